@@ -22,8 +22,8 @@ import (
 const systemBusAddress = "unix:path=/run/dbus/system_bus_socket"
 
 // connectBus opens a private connection and authenticates. It does not negotiate file descriptors.
-// So the bus passes none on, and no peer can fill the descriptor table. It also leaves the process
-// descriptor out of the credentials. maxReply bounds the replies and signals that it reads, in bytes.
+// So the bus passes none on, and no peer can fill the descriptor table.
+// maxReply bounds the replies and signals that it reads, in bytes.
 // take may be nil, see framedConn.
 func connectBus(ctx context.Context, address string, maxReply uint64, take func([]byte) bool, options ...dbus.ConnOption) (*dbus.Conn, *framedConn, error) {
 	stream, err := dialBus(ctx, address)

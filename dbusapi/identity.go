@@ -11,6 +11,9 @@ import (
 )
 
 const (
+	// unknownPID is the error for a client outside of the PID namespace of the bus.
+	unknownPID = "org.freedesktop.DBus.Error.UnixProcessIdUnknown"
+
 	systemdName    = "org.freedesktop.systemd1"
 	systemdPath    = "/org/freedesktop/systemd1"
 	systemdManager = "org.freedesktop.systemd1.Manager"
@@ -65,19 +68,20 @@ type authorizationRequest struct {
 // busAuthority asks the bus, systemd and polkit over the connection of the server.
 type busAuthority struct{ conn *dbus.Conn }
 
+// credentials avoids GetConnectionCredentials, whose reply may carry a descriptor of the process.
 func (a *busAuthority) credentials(ctx context.Context, name string) (uid, pid uint32, err error) {
-	var values map[string]dbus.Variant
-	call := a.conn.BusObject().CallWithContext(ctx, driverName+".GetConnectionCredentials", 0, name)
-	if err = call.Store(&values); err != nil {
+	bus := a.conn.BusObject()
+	user := bus.GoWithContext(ctx, driverName+".GetConnectionUnixUser", 0, nil, name)
+	process := bus.GoWithContext(ctx, driverName+".GetConnectionUnixProcessID", 0, nil, name)
+	if err = (<-user.Done).Store(&uid); err != nil {
 		return 0, 0, err
 	}
-	uid, known := values["UnixUserID"].Value().(uint32)
-	if !known {
-		return 0, 0, errors.New("the bus does not report the user ID")
+	err = (<-process.Done).Store(&pid)
+	if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == unknownPID {
+		return uid, 0, nil
 	}
-	pid, _ = values["ProcessID"].Value().(uint32)
 
-	return uid, pid, nil
+	return uid, pid, err
 }
 
 func (a *busAuthority) unit(ctx context.Context, pid uint32) (string, error) {

@@ -303,7 +303,7 @@ func (l *loop) updateServing(ctx context.Context, serving bool) {
 // currentReadiness reports to the election whether this node can take a role.
 func (l *loop) currentReadiness() election.Readiness {
 	return election.Readiness{
-		Qualified: isElectable(l.view) && (l.role.allowed || l.startup.restored),
+		Qualified: isElectable(l.view) && l.mayTakeRole(),
 		Up:        l.view.State == levels.StateUp || l.view.State == levels.StateShuttingDown, // the vice stays one until it is demoted
 	}
 }

@@ -62,7 +62,22 @@ func settings(c *Config) []setting {
 
 	return append(list,
 		setting{name: "address", value: fmt.Sprint(c.Addresses), unset: len(c.Addresses) == 0},
-		setting{name: "resource", value: fmt.Sprint(c.Resources), unset: len(c.Resources) == 0})
+		setting{name: "resource", value: resourceSettings(c), unset: len(c.Resources) == 0})
+}
+
+// resourceSettings returns the resources in the form that released versions hash. A key that they do not know counts only
+// if it is set.
+func resourceSettings(c *Config) string {
+	entries := make([]string, len(c.Resources))
+	for i, r := range c.Resources {
+		entries[i] = fmt.Sprintf("{%v %v %v %v %v %v %v %v %v}",
+			r.Name, r.Agent, r.Target, r.Parameters, r.StartTimeout, r.StopTimeout, r.MonitorTimeout, r.MonitorInterval, r.MonitorDepth)
+		if r.SecretsFile != "" {
+			entries[i] += fmt.Sprintf("secrets_file=%q", r.SecretsFile)
+		}
+	}
+
+	return fmt.Sprint(entries)
 }
 
 // nodeSettings returns one key of all [[node]] entries in their order.

@@ -1,7 +1,9 @@
 package config
 
 import (
+	"errors"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,7 +20,7 @@ const (
 	maxParameterSize = 16 << 10
 )
 
-// Resource is one [[resource]] entry: something that a resource agent of the field starts, monitors and stops.
+// Resource is one [[resource]] entry: something that an OCF resource agent starts, monitors and stops.
 type Resource struct {
 	Name string
 	// Agent is the name of the resource agent, such as "ocf:heartbeat:Filesystem".
@@ -32,6 +34,10 @@ type Resource struct {
 	StartTimeout, StopTimeout, MonitorTimeout, MonitorInterval time.Duration
 	// MonitorDepth selects the thoroughness of the monitor. The agent's description has its values.
 	MonitorDepth int
+	// SecretsFile is the path of a file with more parameters, or "". Only [Resource.WithSecrets] reads it.
+	SecretsFile string `json:",omitempty"`
+	// SecretNames are the parameters that [Resource.WithSecrets] has added.
+	SecretNames []string `json:",omitempty"`
 }
 
 // Unit returns the unit that starts and stops the resource, such as "cssc-resource@data.service".
@@ -70,6 +76,9 @@ func (r *reader) resource(t *table) {
 	t.level("level", func(level levels.Level) { entry.Target.Level = level })
 	entry.Target.Group = role
 	t.sub("parameters", func(t *table) { entry.Parameters = t.parameters() })
+	if t.text("secrets_file", &entry.SecretsFile) && !filepath.IsAbs(entry.SecretsFile) {
+		t.problem("secrets_file", `want an absolute path, like "/etc/cssc/secrets/db.toml"`)
+	}
 	t.duration("start_timeout", time.Second, maxDuration, &entry.StartTimeout)
 	t.duration("stop_timeout", time.Second, maxDuration, &entry.StopTimeout)
 	t.duration("monitor_timeout", time.Second, maxDuration, &entry.MonitorTimeout)
@@ -125,19 +134,27 @@ func (t *table) parameters() map[string]string {
 			continue
 		}
 		text := fmt.Sprint(value)
-		switch {
-		case name == "" || strings.ContainsFunc(name, func(c rune) bool { return !isBare(c) }):
-			t.problem(name, "a parameter has letters, digits, '_' and '-' only")
-		case strings.ContainsRune(text, 0):
-			t.problem(name, "the value has a zero character, which no program can receive")
-		case len(text) > maxParameterSize:
-			t.problem(name, "the value has %d bytes, limit %d", len(text), maxParameterSize)
-		default:
-			out[name] = text
+		if err := checkParameter(name, text); err != nil {
+			t.problem(name, "%v", err)
 		}
+		out[name] = text
 	}
 
 	return out
+}
+
+// checkParameter returns an error if a parameter cannot be an environment variable.
+func checkParameter(name, value string) error {
+	switch {
+	case name == "" || strings.ContainsFunc(name, func(c rune) bool { return !isBare(c) }):
+		return errors.New("a parameter has letters, digits, '_' and '-' only")
+	case strings.ContainsRune(value, 0):
+		return errors.New("the value has a zero character, which no program can receive")
+	case len(value) > maxParameterSize:
+		return fmt.Errorf("the value has %d bytes, limit %d", len(value), maxParameterSize)
+	default:
+		return nil
+	}
 }
 
 // checkResources checks the levels of the resources.

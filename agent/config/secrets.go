@@ -1,0 +1,161 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/BurntSushi/toml"
+)
+
+const (
+	// hiddenValue stands for a value that must not be shown.
+	hiddenValue = "[left out]"
+	// minSecretSize is the size of the shortest secret that is searched for in text. Shorter ones match harmless text.
+	minSecretSize = 4
+)
+
+// WithSecrets returns the resource with the parameters of its secrets file added. An error never quotes the file. It wraps
+// [fs.ErrPermission] if this process may not read the file.
+func (r Resource) WithSecrets() (Resource, error) {
+	if r.SecretsFile == "" || len(r.SecretNames) > 0 {
+		return r, nil
+	}
+	secrets, info, err := readSecrets(r.SecretsFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w; create it with mode 0600 on every node that can have the role", err)
+	}
+	if err != nil {
+		return r, fmt.Errorf("secrets file %s: %w", r.SecretsFile, err)
+	}
+	if !isPrivate(info) {
+		return r, fmt.Errorf("secrets file %[1]s: users other than root have access to it; run: chown root %[1]s; chmod 600 %[1]s",
+			r.SecretsFile)
+	}
+	names := sortedKeys(secrets)
+	for _, name := range names {
+		if _, twice := r.Parameters[name]; twice {
+			return r, fmt.Errorf("secrets file %s: %s is also set in the resource's parameters; remove it there", r.SecretsFile, name)
+		}
+	}
+	maps.Copy(secrets, r.Parameters)
+	r.Parameters, r.SecretNames = secrets, names
+
+	return r, nil
+}
+
+// isPrivate reports whether only root and the user of this process have access to a file.
+func isPrivate(info fs.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+
+	return ok && (stat.Uid == 0 || int(stat.Uid) == os.Geteuid()) && info.Mode().Perm()&0o077 == 0
+}
+
+func readSecrets(path string) (map[string]string, fs.FileInfo, error) {
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO must not block
+	if err != nil {
+		return nil, nil, errors.Unwrap(err)
+	}
+	defer func() { _ = file.Close() }()
+	info, err := file.Stat()
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case !info.Mode().IsRegular():
+		return nil, nil, errors.New("not a regular file")
+	case info.Size() > MaxSize/2:
+		return nil, nil, fmt.Errorf("it has %d bytes, limit %d", info.Size(), MaxSize/2)
+	}
+	data, err := io.ReadAll(io.LimitReader(file, MaxSize))
+	if err != nil {
+		return nil, nil, err
+	}
+	secrets, err := parseSecrets(data)
+
+	return secrets, info, err
+}
+
+// parseSecrets reads lines of the form name = "value". Errors name only the line: in a malformed file, even what looks
+// like a name may be the secret.
+func parseSecrets(data []byte) (map[string]string, error) {
+	text, err := Normalize(data)
+	if err != nil {
+		return nil, err
+	}
+	file := &source{text: text}
+	malformed := func(offset int) error {
+		line, _ := file.place(offset)
+
+		return fmt.Errorf("line %d is not valid; set each parameter once, in straight quotes, without a [table]: name = 'value'", line)
+	}
+	if offset, deep := findDeepKey(text); deep {
+		return nil, malformed(offset)
+	}
+	var values map[string]any
+	if _, err := toml.Decode(text, &values); err != nil {
+		syntax, _ := errors.AsType[toml.ParseError](err)
+
+		return nil, malformed(syntax.Position.Start)
+	}
+	if len(values) == 0 || len(values) > maxParameters {
+		return nil, fmt.Errorf("it has %d parameters; want 1 to %d lines of the form name = 'value'", len(values), maxParameters)
+	}
+	secrets, places := map[string]string{}, locate(text)
+	for _, name := range sortedKeys(values) {
+		value, isText := values[name].(string)
+		if !isText {
+			return nil, malformed(places[keyPath("", name)])
+		}
+		if err := checkParameter(name, value); err != nil {
+			line, _ := file.place(places[keyPath("", name)])
+
+			return nil, fmt.Errorf("line %d: %w", line, err)
+		}
+		secrets[name] = value
+	}
+
+	return secrets, nil
+}
+
+// IsSecret reports whether a parameter comes from the secrets file, or has a name like "password".
+func (r Resource) IsSecret(name string) bool {
+	return slices.Contains(r.SecretNames, name) ||
+		regexp.MustCompile(`(?i)(pass(word|wd|phrase)?|pwd?|secret|token|(api|access|secret)[_-]?key)$`).MatchString(name)
+}
+
+// Redactor returns a replacer that removes the values of secret parameters from text, such as the output of the agent. It
+// finds each line of a value by itself, so text can be passed line by line.
+func (r Resource) Redactor() *strings.Replacer {
+	var secrets, pairs []string
+	for name, value := range r.Parameters {
+		if r.IsSecret(name) {
+			secrets = append(secrets, secretLines(value)...)
+		}
+	}
+	slices.SortFunc(secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) }) // one may begin with another
+	for _, secret := range secrets {
+		pairs = append(pairs, secret, hiddenValue)
+	}
+
+	return strings.NewReplacer(pairs...)
+}
+
+// secretLines returns the lines of a value that are long enough to be searched for.
+func secretLines(value string) []string {
+	var lines []string
+	for line := range strings.Lines(value) {
+		if line = strings.TrimSpace(line); len(line) >= minSecretSize {
+			lines = append(lines, line)
+		}
+	}
+
+	return lines
+}

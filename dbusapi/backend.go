@@ -28,7 +28,7 @@ type Backend interface {
 	// Keys performs the request and returns the resulting keys of the cluster, the primary key
 	// first. Keys, ResetVoter and Failover return levels.ErrRefused in a cluster of one.
 	Keys(ctx context.Context, request levels.KeyRequest) ([]levels.KeyView, error)
-	// ResetVoter lets this node vote again after the loss of its state file. by names the caller.
+	// ResetVoter founds the cluster without the unreachable nodes, which the caller declares off. by names the caller.
 	ResetVoter(ctx context.Context, by string) error
 	// Failover records an operator's statement that a node is off.
 	Failover(ctx context.Context, request levels.FailoverRequest) error

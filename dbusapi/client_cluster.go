@@ -32,8 +32,8 @@ func nodeIDs(names []string) []levels.NodeID {
 	return nodes
 }
 
-// ResetVoter lets the agent's node vote again after the loss of its state file. Read cssc(1) first:
-// only an operator can know that this is safe.
+// ResetVoter founds the cluster without the unreachable nodes, if no reachable node has a record of the voters.
+// The caller confirms that those nodes are off and stay off; otherwise there may be two masters.
 func (c *Client) ResetVoter(ctx context.Context) error {
 	return c.manager(ctx, "ResetVoter", []any{uint64(0)})
 }

@@ -82,8 +82,10 @@ type link struct {
 
 // session is one connection to the bus. done is closed when the connection has ended.
 type session struct {
-	conn  *dbus.Conn
-	watch *watcher
+	// address is the address of the bus.
+	address string
+	conn    *dbus.Conn
+	watch   *watcher
 	// callSlots bounds the batches of calls in flight. Its capacity is maxCallSlots, and it is
 	// never closed.
 	callSlots chan struct{}
@@ -187,7 +189,7 @@ func (l *link) connect(ctx context.Context) (*session, error) {
 
 		return nil, fmt.Errorf("connect to %s: %w", l.options.address(), err)
 	}
-	s := &session{callSlots: make(chan struct{}, maxCallSlots), conn: conn, watch: watch}
+	s := &session{callSlots: make(chan struct{}, maxCallSlots), address: l.options.address(), conn: conn, watch: watch}
 	if err := l.prepare(connCtx, s); err != nil {
 		cancel()
 		_ = conn.Close()

@@ -15,11 +15,12 @@
 //   - An agent that exceeds its time limit is ended together with its process group, and Run returns even if the kernel
 //     cannot end it.
 //   - The size of everything that is read from an agent is bounded.
+//   - Neither the log nor a [Result] has the literal value of a secret parameter.
 //
 // # What is not guaranteed
 //
-// An agent can leave processes in another process group. They stay in the control group of the unit, and systemd ends them
-// with it.
+// An agent can leave processes in another process group. They stay in the control group of the unit, also after "su -", and end
+// with it. What the agent asks another service to start, such as systemd or a container engine, does not.
 //
 // # Concurrency
 //

@@ -1,7 +1,6 @@
 package resource
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,8 +11,6 @@ import (
 	"os/exec"
 	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -23,14 +20,14 @@ import (
 const (
 	// killDelay is the time that an agent has after SIGTERM.
 	killDelay = 2 * time.Second
-	// drainTime bounds the wait for the end of the output. A server that the agent has started may keep it open.
-	drainTime = 200 * time.Millisecond
-	// maxReason bounds the reason of an agent in an error.
-	maxReason = 240
 )
 
-// runningPromoted is the status of a monitor that finds a promoted instance.
-const runningPromoted = 8
+// Exit statuses other than 0 that mean that the resource runs.
+const (
+	runningPromoted  = 8
+	degraded         = 190
+	degradedPromoted = 191
+)
 
 // Outcome says what the answer of an agent means.
 type Outcome int
@@ -52,6 +49,8 @@ type Result struct {
 	Err     error
 	// Status is the exit status of a definite answer.
 	Status int
+	// Warning says what is wrong although the action has succeeded.
+	Warning string
 }
 
 // IsRefusal reports whether the agent has refused the action because of its parameters or of this node, before it did
@@ -65,21 +64,24 @@ type Call struct {
 	Limit time.Duration
 	// Resource has the parameters.
 	Resource config.Resource
-	// Interval is the time between two monitors, and 0 for other actions.
+	// Interval is the time between two monitors, and 0 for a probe and for other actions.
 	Interval time.Duration
 }
 
 // Runner calls an agent, one action at a time.
 type Runner struct {
+	// Relay may be nil. Output that a daemon keeps open is then read only as long as this process runs.
+	Relay Relay
+
 	agent Agent
-	// stdout receives the output of the agent, log what it says about its work; both may be nil.
+	// stdout receives the standard output of the agent as it is, log the remaining output without secrets; both may be nil.
 	stdout, log io.Writer
 	// stuck is closed when a call ends that SIGKILL did not end in time. It is nil if there is none.
 	stuck <-chan struct{}
 }
 
 // NewRunner returns a runner that passes what the agent says to log.
-func NewRunner(a Agent, log io.Writer) *Runner { return &Runner{agent: a, stdout: log, log: log} }
+func NewRunner(a Agent, log io.Writer) *Runner { return &Runner{agent: a, log: log} }
 
 // Run calls the agent and waits for its answer, at most for the time limit or until ctx ends.
 func (r *Runner) Run(ctx context.Context, call Call) Result {
@@ -94,41 +96,63 @@ func (r *Runner) Run(ctx context.Context, call Call) Result {
 			return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w", object, context.Cause(ctx))}
 		}
 	}
-	said := &reason{}
-	command := exec.Command(r.agent.path(), call.Action) //nolint:noctx // end ends the whole group
-	command.Env = r.environment(call)
-	command.Stdout, command.Stderr = r.stdout, io.Writer(said)
-	if r.log != nil {
-		command.Stderr = io.MultiWriter(said, r.log)
-	}
-	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	command.WaitDelay = drainTime
-	if err := command.Start(); err != nil {
+	command, pipe, err := r.start(call)
+	if err != nil {
 		return Result{Outcome: NotExecuted, Err: fmt.Errorf("%s cannot be executed: %w", object, causeOf(err))}
 	}
+	said := newOutput(r.log, call.Resource)
+	finish := said.follow(pipe, r.Relay)
 	ended, failure := make(chan struct{}), error(nil)
 	go func() {
 		defer close(ended)
 		failure = command.Wait()
+		finish()
 	}()
 	limit := time.NewTimer(call.Limit)
 	defer limit.Stop()
 	select {
 	case <-ended:
-		if exit, ok := errors.AsType[*exec.ExitError](failure); ok && call.Action == "monitor" && exit.ExitCode() == runningPromoted {
-			return Result{} // as redis without replicas
+		result := answer(object, call.Action, failure, said.reason())
+		if tool := said.missingTool(); tool != "" && result.Err == nil && result.Warning == "" {
+			result.Warning = fmt.Sprintf("%s succeeded without Pacemaker's %s, which it tried to run; "+
+				"it may not work as documented, so prefer a systemd unit", object, tool)
 		}
 
-		return answer(object, failure, said.String())
+		return result
 	case <-limit.C:
 		r.end(command.Process.Pid, ended)
+		err := fmt.Errorf("%s did not answer within %s and was ended%s", object, call.Limit, colon(said.reason()))
 
-		return Result{Outcome: Unanswered, Err: fmt.Errorf("%s did not answer within %s and was ended%s", object, call.Limit, colon(said.String()))}
+		return Result{Outcome: Unanswered, Err: err}
 	case <-ctx.Done():
 		r.end(command.Process.Pid, ended)
 
 		return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w", object, context.Cause(ctx))}
 	}
+}
+
+// start starts the agent and returns the pipe with its output.
+func (r *Runner) start(call Call) (*exec.Cmd, *os.File, error) {
+	read, write, err := os.Pipe()
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = write.Close() }()
+	command := exec.Command(r.agent.path(), call.Action) //nolint:noctx // end ends the whole group
+	command.Env = r.environment(call)
+	command.Stdout, command.Stderr = r.stdout, write
+	if r.stdout == nil && r.log != nil {
+		command.Stdout = write
+	}
+	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	command.WaitDelay = drainTime
+	if err := command.Start(); err != nil {
+		_ = read.Close()
+
+		return nil, nil, err
+	}
+
+	return command, read, nil
 }
 
 // end ends the process group of a call. If the kernel does not end it in time, the next call waits for that.
@@ -165,6 +189,9 @@ func (r *Runner) environment(call Call) []string {
 		"OCF_RESKEY_CRM_meta_name=" + call.Action, "OCF_RESKEY_CRM_meta_on_node=" + host,
 		"OCF_RESKEY_CRM_meta_timeout=" + milliseconds(call.Limit), "OCF_RESKEY_CRM_meta_interval=" + milliseconds(call.Interval),
 		"HA_DATEFMT= ", // the journal has the time
+		// pam_systemd would move what "su -" starts into a session, where it outlives the lease. With this class it opens
+		// none: by definition since systemd 258, and before that because logind rejects the class.
+		"XDG_SESSION_CLASS=none",
 	}
 	for _, name := range slices.Sorted(maps.Keys(call.Resource.Parameters)) {
 		env = append(env, "OCF_RESKEY_"+name+"="+call.Resource.Parameters[name])
@@ -174,7 +201,7 @@ func (r *Runner) environment(call Call) []string {
 }
 
 // answer explains how a call has ended.
-func answer(object string, failure error, said string) Result {
+func answer(object, action string, failure error, said string) Result {
 	exit, exited := errors.AsType[*exec.ExitError](failure)
 	switch {
 	case failure == nil, errors.Is(failure, exec.ErrWaitDelay): // a server keeps the output open
@@ -183,6 +210,15 @@ func answer(object string, failure error, said string) Result {
 		return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w", object, failure)}
 	case !exit.Exited():
 		return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w%s", object, exit, colon(said))}
+	case action == "monitor" && exit.ExitCode() == runningPromoted: // as redis without replicas
+		return Result{}
+	case exit.ExitCode() == degraded, exit.ExitCode() == degradedPromoted:
+		text := fmt.Sprintf("%s returned %d, the resource is active but degraded%s", object, exit.ExitCode(), colon(said))
+		if action == "stop" {
+			return Result{Outcome: Failed, Status: exit.ExitCode(), Err: errors.New(text)}
+		}
+
+		return Result{Status: exit.ExitCode(), Warning: text}
 	}
 	name, meaning, defined := explainStatus(exit.ExitCode())
 	if !defined {
@@ -213,60 +249,6 @@ func explainStatus(code int) (name, meaning string, defined bool) {
 	}
 
 	return table[code][0], table[code][1], true
-}
-
-// reason keeps the last thing that an agent has said about a failure. The reason of ocf_exit_reason has precedence. It is
-// safe for concurrent use, because a call that SIGKILL does not end may still write.
-type reason struct {
-	mu           sync.Mutex
-	partial      []byte
-	last, marked string
-}
-
-// Write reads the complete lines.
-func (r *reason) Write(text []byte) (int, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.partial = append(r.partial, text...)
-	for {
-		end := bytes.IndexByte(r.partial, '\n')
-		if end < 0 {
-			break
-		}
-		r.line(string(r.partial[:end]))
-		r.partial = r.partial[end+1:]
-	}
-	if len(r.partial) > maxOutput {
-		r.partial = nil
-	}
-
-	return len(text), nil
-}
-
-func (r *reason) line(text string) {
-	text = strings.TrimSpace(text)
-	if own, found := strings.CutPrefix(text, "ocf-exit-reason:"); found {
-		r.marked = own
-	} else if text != "" {
-		r.last = text
-	}
-}
-
-// String returns the reason, shortened.
-func (r *reason) String() string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.line(string(r.partial))
-	r.partial = nil
-	text := r.marked
-	if text == "" {
-		text = r.last
-	}
-	if len(text) > maxReason {
-		text = strings.ToValidUTF8(text[:maxReason], "") + "…"
-	}
-
-	return text
 }
 
 func colon(text string) string {

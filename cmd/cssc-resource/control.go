@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,42 +34,92 @@ type control struct {
 	notify    func(state string)
 }
 
-// configured returns the resource from the configuration.
-func (c *control) configured() (config.Resource, error) {
+func (c *control) unit() string { return unitOf(c.name) }
+
+func unitOf(name string) string { return config.Resource{Name: name}.Unit() }
+
+// instance is a resource with its agent.
+type instance struct {
+	*record
+
+	runner *resource.Runner
+}
+
+func (i *instance) stop(ctx context.Context) resource.Result {
+	return i.runner.Run(ctx, resource.Call{Action: "stop", Limit: i.Limits.Stop, Resource: i.Resource})
+}
+
+// probe is a monitor without an interval, which tells the agent that the resource need not run.
+func (i *instance) probe(ctx context.Context) resource.Result {
+	r := i.Resource
+	r.MonitorDepth = 0 // a deeper check may write to a shared disk
+
+	return i.runner.Run(ctx, resource.Call{Action: "monitor", Limit: i.Limits.Monitor, Resource: r})
+}
+
+// configured returns the resource from the configuration, and whether this node can have a role.
+func (c *control) configured() (r config.Resource, isEligible bool, err error) {
 	loaded, err := config.Load(c.configDir)
 	if err != nil {
-		return config.Resource{}, fmt.Errorf("the configuration is not valid, see \"cssc verify\": %w", err)
+		return r, false, fmt.Errorf("the configuration is not valid, see \"cssc verify\": %w", err)
 	}
 	index := slices.IndexFunc(loaded.Resources, func(r config.Resource) bool { return r.Name == c.name })
 	if index < 0 {
-		return config.Resource{}, fmt.Errorf("%s has no [[resource]] with this name", c.configDir)
+		return r, false, fmt.Errorf("%s has no [[resource]] with this name", c.configDir)
 	}
 
-	return loaded.Resources[index], nil
+	return loaded.Resources[index], loaded.Levels.Eligible, nil
+}
+
+// prepare adds the secrets, the agent and its time limits to a configured resource.
+func (c *control) prepare(ctx context.Context, r config.Resource) (*instance, error) {
+	agent, err := resource.Find(c.root, r.Agent)
+	if err != nil {
+		return nil, err
+	}
+	if r, err = r.WithSecrets(); err != nil {
+		return nil, err
+	}
+	described, err := agent.ReadMetadata(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	return &instance{&record{Resource: r, Limits: described.Limits(r)}, resource.NewRunner(agent, c.log)}, nil
 }
 
 // start starts the resource. If that fails, systemd calls cleanUp.
 func (c *control) start(ctx context.Context) error {
-	r, err := c.configured()
+	r, _, err := c.configured()
 	if err != nil {
 		return err
 	}
-	agent, err := resource.Find(c.root, r.Agent)
+	i, err := c.prepare(ctx, r)
 	if err != nil {
 		return err
 	}
-	described, err := agent.ReadMetadata(ctx)
+	unlock, err := c.lock(ctx)
 	if err != nil {
 		return err
 	}
-	started := &record{Resource: r, Limits: described.Limits(r)}
-	if err := c.save(started); err != nil {
+	defer unlock()
+	if err := c.save(i.record); err != nil {
 		return err // nobody could stop it
 	}
-	result := resource.NewRunner(agent, c.log).Run(ctx, resource.Call{Action: "start", Limit: started.Limits.Start, Resource: r})
+	if err := cmp.Or(c.stopUnmanaged(ctx, i), context.Cause(ctx)); err != nil {
+		return err
+	}
+	i.runner.Relay = c
+	result := i.runner.Run(ctx, resource.Call{Action: "start", Limit: i.Limits.Start, Resource: i.Resource})
+	if result.Status == 0 { // otherwise it is degraded, and the monitor shows for how long
+		i.Warning = result.Warning
+	}
 	if result.IsRefusal() {
-		started.Refused = result.Status
-		_ = c.save(started) // stop then asks the agent more often than necessary
+		i.Refused = result.Status
+	}
+	_ = c.save(i.record) // the first record is enough to stop it
+	if result.Err != nil {
+		c.endLeftovers()
 	}
 
 	return result.Err
@@ -89,7 +140,10 @@ func (c *control) stop(ctx context.Context) error {
 	if err != nil || started != nil {
 		return c.cleanUp(ctx)
 	}
-	r, err := c.configured()
+	r, _, err := c.configured()
+	if err == nil {
+		r, err = r.WithSecrets()
+	}
 	if err != nil {
 		return fmt.Errorf("nothing says how to stop it: %w", err)
 	}
@@ -100,9 +154,10 @@ func (c *control) stop(ctx context.Context) error {
 	return c.cleanUp(ctx)
 }
 
-// cleanUp stops what was started, if anything was. It tries again until the agent reports success, because another node may start the
-// resource as soon as this unit is inactive.
+// cleanUp stops what was started, if anything was. It tries again until the resource is known to be stopped, because another
+// node may start it as soon as this unit is inactive.
 func (c *control) cleanUp(ctx context.Context) error {
+	defer c.endLeftovers()
 	for delay := firstRetry; ; delay = min(2*delay, lastRetry) {
 		err := c.tryStop(ctx)
 		if err == nil {
@@ -138,12 +193,22 @@ func (c *control) tryStop(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	result := resource.NewRunner(agent, c.log).Run(ctx, resource.Call{Action: "stop", Limit: started.Limits.Stop, Resource: started.Resource})
-	if result.Err != nil && (started.Refused == 0 || result.Status != started.Refused) {
-		return result.Err
+	i := &instance{started, resource.NewRunner(agent, c.log)}
+	if stopped := i.stop(ctx); stopped.Err != nil {
+		if !isStopped(started.Refused, stopped, i.probe(ctx)) {
+			return stopped.Err
+		}
+		_, _ = fmt.Fprintf(c.log, "<4>%s: it does not run, so the failed stop is ignored: %v\n", c.name, stopped.Err)
 	}
 
-	return c.forget() // a start that the agent has refused with this status has started nothing
+	return c.forget()
+}
+
+// isStopped reports whether a resource does not run although its stop has failed. Either the probe says so, or the agent
+// still gives the refusal with which it has started nothing.
+func isStopped(refused int, stopped, probed resource.Result) bool {
+	return probed.Status == statusNotRunning ||
+		refused != 0 && probed.Err != nil && (stopped.Status == refused || probed.Status == refused)
 }
 
 // systemctl runs systemctl. The program speaks no D-Bus itself.

@@ -24,6 +24,11 @@ if [ "$1" = meta-data ]; then
 fi
 echo "$1" >>"$OCF_RESKEY_log"
 if [ -e "$OCF_RESKEY_log.$1" ]; then exit "$(cat "$OCF_RESKEY_log.$1")"; fi
+case $1 in
+start) touch "$OCF_RESKEY_log.running" ;;
+stop) rm -f "$OCF_RESKEY_log.running" ;;
+monitor) test -e "$OCF_RESKEY_log.running" || exit 7 ;;
+esac
 `
 
 // node is a node with one resource and its agent.
@@ -84,7 +89,7 @@ func TestStopEndsOnlyWhenTheResourceIsStopped(t *testing.T) {
 	n := newNode(t)
 	ctx := t.Context()
 	n.check("clean-up without a start", n.cleanUp(ctx), "", "")
-	n.check("start", n.start(ctx), "", "start")
+	n.check("start", n.start(ctx), "", "monitor start")
 	n.write("cssc.toml", "", 0o600)
 	n.answer("stop", "1")
 	n.systemctl = func(context.Context, ...string) (string, error) { // the first question after a failed stop
@@ -92,7 +97,7 @@ func TestStopEndsOnlyWhenTheResourceIsStopped(t *testing.T) {
 
 		return "running\n", nil
 	}
-	n.check("stop", n.stop(ctx), "", strings.Repeat(" stop", 2)[1:])
+	n.check("stop", n.stop(ctx), "", "stop monitor stop")
 	if len(n.notified) != 1 || !strings.Contains(n.notified[0], "it is not stopped, and tries again in 1s: ocf:test:Web stop returned 1") {
 		n.t.Errorf("reported %q", n.notified)
 	}
@@ -111,14 +116,15 @@ func TestFailedStartIsCleanedUp(t *testing.T) {
 	n := newNode(t)
 	ctx := t.Context()
 	n.answer("start", "1")
-	n.check("failed start", n.start(ctx), "ocf:test:Web start returned 1 (OCF_ERR_GENERIC)", "start")
+	n.check("failed start", n.start(ctx), "ocf:test:Web start returned 1 (OCF_ERR_GENERIC)", "monitor start")
 	n.check("its clean-up", n.cleanUp(ctx), "", "stop")
 	n.answer("start", "6")
 	n.answer("stop", "6")
-	n.check("refused start", n.start(ctx), "OCF_ERR_CONFIGURED", "start")
-	n.check("its clean-up", n.cleanUp(ctx), "", "stop")
+	n.check("refused start", n.start(ctx), "OCF_ERR_CONFIGURED", "monitor start")
+	n.answer("monitor", "6")
+	n.check("its clean-up", n.cleanUp(ctx), "", "stop monitor")
 	n.systemctl = func(context.Context, ...string) (string, error) { return "stopping\n", errors.New("exit status 1") }
-	n.check("lost record", n.stop(ctx), "OCF_ERR_CONFIGURED", "stop")
+	n.check("lost record", n.stop(ctx), "OCF_ERR_CONFIGURED", "stop monitor")
 	if err := errors.Join(n.forget(), os.Remove(filepath.Join(n.root, "resource.d/test/Web"))); err != nil {
 		t.Fatal(err)
 	}
@@ -135,14 +141,14 @@ func TestFailedResourceIsStartedAgain(t *testing.T) {
 	n := newNode(t)
 	ctx, stop := context.WithCancel(t.Context())
 	n.check("monitor without a start", n.monitor(ctx), "it is not started", "")
-	n.check("start", n.start(ctx), "", "start")
+	n.check("start", n.start(ctx), "", "monitor start")
 	n.answer("monitor", "7")
 	n.check("monitor", n.monitor(ctx), "it does not run", "monitor")
 	n.systemctl = func(_ context.Context, args ...string) (string, error) {
 		if got := strings.Join(args, " "); got != "reload cssc-resource@web.service" {
 			t.Errorf("systemctl %s", got)
 		}
-		n.answer("monitor", "0")
+		_ = os.Remove(n.calls + ".monitor")
 
 		return "", n.restart(ctx)
 	}
@@ -151,7 +157,7 @@ func TestFailedResourceIsStartedAgain(t *testing.T) {
 			stop()
 		}
 	}
-	n.check("second monitor", n.monitor(ctx), "", "stop start monitor")
+	n.check("second monitor", n.monitor(ctx), "", "stop monitor start monitor")
 }
 
 // TestMeaningOfMonitors
@@ -212,7 +218,7 @@ func TestCommandLine(t *testing.T) {
 	}{
 		{[]string{"--version"}, 0, "cssc-resource devel"},
 		{[]string{"--help"}, 0, "-config-dir"},
-		{[]string{"start"}, 2, "want start, stop, clean-up, recover or monitor, and the name of a resource"},
+		{[]string{"start"}, 2, "want start, stop, clean-up, recover, monitor, probe, evict or relay, and the name of a resource"},
 		{[]string{"begin", "web"}, 2, "want start, stop"},
 		{[]string{"--config-dir", "/nowhere", "start", "web"}, 1, "web: /nowhere has no [[resource]] with this name"},
 	} {

@@ -50,10 +50,14 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 
 		return 0
 	}
-	actions := map[string]func(context.Context) error{"start": c.start, "stop": c.stop, "clean-up": c.cleanUp, "recover": c.restart, "monitor": c.monitor}
+	actions := map[string]func(context.Context) error{
+		"start": c.start, "stop": c.stop, "clean-up": c.cleanUp, "recover": c.restart, "monitor": c.monitor,
+		"probe": c.probe, "evict": c.evict, "relay": c.relay,
+	}
 	action := actions[flags.Arg(0)]
 	if c.name = flags.Arg(1); action == nil || flags.NArg() != 2 {
-		_, _ = fmt.Fprintf(errOut, "cssc-resource: want start, stop, clean-up, recover or monitor, and the name of a resource, got %q; see \"cssc-resource --help\"\n", flags.Args())
+		_, _ = fmt.Fprintf(errOut, "cssc-resource: want start, stop, clean-up, recover, monitor, probe, evict or relay, "+
+			"and the name of a resource, got %q; see \"cssc-resource --help\"\n", flags.Args())
 
 		return 2
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,7 +39,12 @@ func (c *control) monitor(ctx context.Context) error {
 	}
 	runner, limits := resource.NewRunner(agent, c.log), started.Limits
 	call := resource.Call{Action: "monitor", Limit: limits.Monitor, Resource: started.Resource, Interval: limits.Interval}
-	err = c.watch(ctx, limits.Interval, func() resource.Result { return runner.Run(ctx, call) })
+	err = c.watch(ctx, limits.Interval, func() resource.Result {
+		result := runner.Run(ctx, call)
+		result.Warning = cmp.Or(result.Warning, started.Warning)
+
+		return result
+	})
 	if err != nil {
 		started.Failed = true
 		err = errors.Join(err, c.save(started))
@@ -60,15 +66,15 @@ func (c *control) watch(ctx context.Context, interval time.Duration, ask func() 
 		if err != nil {
 			return err
 		}
-		if m.isReady && !wasReady {
-			c.notify(daemon.SdNotifyReady)
-		}
-		if text := describe(result.Err, interval); text != last {
+		if text := describe(result, interval); text != last {
 			last = text
 			c.notify("STATUS=" + text)
-			if result.Err != nil {
+			if result.Err != nil || result.Warning != "" {
 				_, _ = fmt.Fprintf(c.log, "<4>%s: %s\n", c.name, text)
 			}
+		}
+		if m.isReady && !wasReady {
+			c.notify(daemon.SdNotifyReady)
 		}
 		if repeat {
 			continue
@@ -111,9 +117,13 @@ func (m *monitoring) judge(result resource.Result) (repeat bool, err error) {
 	return false, nil
 }
 
-func describe(err error, interval time.Duration) string {
-	if err != nil {
-		return "the last monitor has no result: " + err.Error()
+// describe returns the status of the unit. cssc-agent shows all but the last form as a problem.
+func describe(result resource.Result, interval time.Duration) string {
+	switch {
+	case result.Err != nil:
+		return "the last monitor has no result: " + result.Err.Error()
+	case result.Warning != "":
+		return result.Warning
 	}
 
 	return fmt.Sprintf("the resource runs, monitored every %s", interval)

@@ -1,12 +1,15 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
@@ -18,15 +21,21 @@ type record struct {
 	Limits   resource.Limits
 	// Refused is the exit status with which the agent has refused the start, or 0.
 	Refused int `json:",omitempty"`
+	// Warning is that of the start.
+	Warning string `json:",omitempty"`
 	// Failed means that the resource has failed after its start and must be started again.
 	Failed bool `json:",omitempty"`
 }
 
-func (c *control) recordPath() string { return filepath.Join(c.runDir, "resources", c.name+".json") }
+func (c *control) path(file string) string { return filepath.Join(c.runDir, "resources", file) }
+
+func (c *control) recordPath() string { return c.path(c.name + ".json") }
 
 // load returns the record, or nil if there is none.
-func (c *control) load() (*record, error) {
-	text, err := os.ReadFile(c.recordPath())
+func (c *control) load() (*record, error) { return loadRecord(c.recordPath()) }
+
+func loadRecord(path string) (*record, error) {
+	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // the record of a resource that is not started
 	}
@@ -41,25 +50,49 @@ func (c *control) load() (*record, error) {
 	return r, nil
 }
 
-// save writes the record at once or not at all. Only root reads it, because parameters may be passwords.
 func (c *control) save(r *record) error {
 	text, err := json.Marshal(r)
-	if err != nil {
-		return fmt.Errorf("record the start: %w", err)
-	}
-	path := c.recordPath()
-	err = os.MkdirAll(filepath.Dir(path), 0o700)
 	if err == nil {
-		err = os.WriteFile(path+".new", text, 0o600)
-	}
-	if err == nil {
-		err = os.Rename(path+".new", path)
+		err = writePrivate(c.recordPath(), text)
 	}
 	if err != nil {
 		return fmt.Errorf("record the start: %w", err)
 	}
 
 	return nil
+}
+
+// writePrivate replaces a file atomically. Only root reads it, because parameters may be passwords.
+func writePrivate(path string, text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	if err := os.WriteFile(path+".new", text, 0o600); err != nil {
+		return err
+	}
+
+	return os.Rename(path+".new", path)
+}
+
+// lock keeps a start and an eviction of the resource apart.
+func (c *control) lock(ctx context.Context) (unlock func(), err error) {
+	_ = os.MkdirAll(c.path(""), 0o700) // the next call reports a failure
+	file, err := os.OpenFile(c.path(c.name+".lock"), os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, fmt.Errorf("lock the resource: %w", err)
+	}
+	for {
+		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		if err == nil {
+			return func() { _ = file.Close() }, nil
+		}
+		if !errors.Is(err, syscall.EWOULDBLOCK) || ctx.Err() != nil {
+			_ = file.Close()
+
+			return nil, fmt.Errorf("lock the resource: %w", err)
+		}
+		time.Sleep(pollInterval)
+	}
 }
 
 func (c *control) forget() error {

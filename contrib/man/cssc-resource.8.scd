@@ -2,13 +2,13 @@ cssc-resource(8)
 
 # NAME
 
-cssc-resource, cssc-resource@.service, cssc-monitor@.service - run a resource agent of OCF
+cssc-resource, cssc-resource@.service, cssc-monitor@.service, cssc-probe@.service, cssc-evict@.service - run a resource agent of OCF
 
 # SYNOPSIS
 
-*cssc-resource* [_options_] *start*|*stop*|*clean-up*|*recover*|*monitor* _NAME_
+*cssc-resource* [_options_] *start*|*stop*|*clean-up*|*recover*|*monitor*|*probe*|*evict*|*relay* _NAME_
 
-cssc-resource@_NAME_.service, cssc-monitor@_NAME_.service
+cssc-resource@_NAME_.service, cssc-monitor@_NAME_.service, cssc-probe@_NAME_.service, cssc-evict@_NAME_.service
 
 # DESCRIPTION
 
@@ -16,21 +16,30 @@ Each _[[resource]]_ in *cssc.toml*(5) is started, monitored and stopped by its r
 /usr/lib/ocf/resource.d. It has two units, which *cssc-generator*(8) makes members of the targets of its role. So it starts and stops
 at its level, and is shown like every other unit.
 
-cssc-resource@_NAME_.service starts and stops the resource and has no process in between.
+cssc-resource@_NAME_.service starts and stops the resource and holds its daemons.
 cssc-monitor@_NAME_.service asks the agent at intervals whether the resource runs, and fails if it does not. By default the
 master then hands over to another node, see _on_member_failure_ in *cssc.toml*(5).
 
-A stop that fails is repeated until it succeeds. Until then the unit is _deactivating_, and the node counts as serving: another
+A stop that fails is repeated until it succeeds or a probe returns "not running".
+Until then the unit is _deactivating_, and the node counts as serving: another
 node could otherwise start the resource a second time. Only when the operating system shuts down, the first failure ends the stop.
 
-An agent that exceeds its time limit gets SIGTERM, and two seconds later SIGKILL, together with its process group.
+An agent that exceeds its time limit gets SIGTERM, and two seconds later SIGKILL, together with its process group. So do
+the processes that remain in the unit after a stop or a failed start.
+
+On every node, *cssc-agent*(8) starts cssc-probe@_NAME_.service to find a resource that runs outside its unit: at its own start, when
+the resource is added, before another node starts it, and at least every two minutes. If the resource runs without its role, or its
+state is unknown, every node shows a problem, and cssc-evict@_NAME_.service stops it; see _stray_ in *cssc.toml*(5). Until then no
+node that reaches this one starts the resource. Mask cssc-probe@_NAME_.service to exempt a resource on one node.
 
 # COMMANDS
 
 systemd calls these.
 
 *start*
-	Start the resource with the parameters of the configuration.
+	Start the resource with the parameters of the configuration. If it already runs, stop it first, so that its daemons end up in the
+	unit. These agents of the provider heartbeat have no daemon and are not stopped: Filesystem, LVM, LVM-activate, Raid1, mdraid,
+	crypt, ZFS, iscsi, exportfs, IPaddr, IPaddr2, IPv6addr, IPsrcaddr, Route, iface-bridge, iface-vlan, portblock and symlink.
 
 *stop*
 	Stop it with the parameters of its start.
@@ -43,7 +52,17 @@ systemd calls these.
 	failure.
 
 *monitor*
-	Monitor it until SIGTERM or a failure.
+	Monitor it until SIGTERM or a failure. A degraded resource (190 or 191) has not failed.
+
+*probe*
+	Record whether it runs outside its unit.
+
+*evict*
+	Try once to stop it, unless its unit has started it.
+
+*relay*
+	Copy standard input to the journal, without secrets. *start* leaves this process in the unit if a daemon keeps the agent's
+	output open.
 
 # OPTIONS
 
@@ -66,8 +85,11 @@ systemd calls these.
 
 An agent gets PATH, *OCF_ROOT*, *OCF_RESOURCE_INSTANCE* (the name), *OCF_RESOURCE_PROVIDER*, *OCF_RESOURCE_TYPE*,
 *OCF_RA_VERSION_MAJOR*, *OCF_RA_VERSION_MINOR*, *OCF_CHECK_LEVEL* (_monitor_depth_), a variable with the prefix *OCF_RESKEY_* for each
-parameter, and those with the prefix *OCF_RESKEY_CRM_meta_* for name, interval, timeout and on_node. It gets nothing else, and none
-of Pacemaker's tools.
+parameter, and those with the prefix *OCF_RESKEY_CRM_meta_* for name, interval, timeout and on_node. It gets none of
+Pacemaker's tools.
+
+XDG_SESSION_CLASS=none keeps what *su* and *runuser* start in the unit. Before systemd 258, pam_systemd then logs that it failed
+to create a session. That is harmless as long as the module is _optional_ in /etc/pam.d, which is the default.
 
 # EXIT STATUS
 
@@ -83,12 +105,13 @@ of Pacemaker's tools.
 # FILES
 
 /run/cssc/resources
-	What was started, readable for root.
+	What was started and what the last probe found. Only root can read it.
 
 # DIAGNOSTICS
 
 *cssc status* shows why a resource has failed, with the exit status of the agent and its reason. *journalctl -u 'cssc-\*@NAME.service'*
-has all that the agent says.
+has the agent's output, without the values of secret parameters. cssc cannot filter what an agent encodes, or sends to syslog or a
+file itself.
 
 # EXAMPLES
 

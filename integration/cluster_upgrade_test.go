@@ -12,9 +12,6 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// releasedVersion is the commit of the released version, whose voters count by the node table.
-const releasedVersion = "e0a7443"
-
 // restartedUnit is a unit of the master's targets.
 const restartedUnit = "restarted.service"
 
@@ -27,10 +24,10 @@ type upgradeCluster struct {
 	released, current string // install trees
 }
 
-// newUpgradeCluster boots a cluster of the released version.
-func newUpgradeCluster(t *testing.T, size int) *upgradeCluster {
+// newUpgradeCluster boots a cluster of a released version.
+func newUpgradeCluster(t *testing.T, release string, size int) *upgradeCluster {
 	t.Helper()
-	released, err := lab.CommitTree(releasedVersion)
+	released, err := lab.CommitTree(release)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +35,7 @@ func newUpgradeCluster(t *testing.T, size int) *upgradeCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := newStoppedCluster(t, lab.ClusterConfig{Size: size}, calmLease)
+	f := newStoppedCluster(t, lab.ClusterConfig{Size: size, DBusDaemon: true}, calmLease)
 	u := &upgradeCluster{f, &pairCluster{f.Cluster, t}, released, current}
 	u.pair.install()
 	for _, node := range f.Members() {
@@ -46,6 +43,9 @@ func newUpgradeCluster(t *testing.T, size int) *upgradeCluster {
 		(&testNode{node, t}).unit(restartedUnit, "[Unit]\nStartLimitIntervalSec=0\n[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=cssc-master-0.target\n")
 	}
 	f.Boot(t)
+	if release != lab.FirstRelease {
+		return u
+	}
 	lab.Eventually(t, settleLimit, "the first node of the table without the master's role as the vice", func() error {
 		roles, err := f.readRoles(f.Members())
 		final := f.Members()[0]
@@ -62,12 +62,12 @@ func newUpgradeCluster(t *testing.T, size int) *upgradeCluster {
 	return u
 }
 
-// onUpgradeCluster runs a test on a new cluster for each trial.
+// onUpgradeCluster runs a test on a new cluster of the first release for each trial.
 func onUpgradeCluster(t *testing.T, size int, scenario func(t *testing.T, u *upgradeCluster)) {
 	t.Helper()
 	t.Parallel()
 	for trial := range trials() {
-		t.Run(fmt.Sprint(trial+1), func(t *testing.T) { scenario(t, newUpgradeCluster(t, size)) })
+		t.Run(fmt.Sprint(trial+1), func(t *testing.T) { scenario(t, newUpgradeCluster(t, lab.FirstRelease, size)) })
 	}
 }
 
@@ -184,6 +184,22 @@ func TestUpgradeFromRelease(t *testing.T) {
 		}
 		u.requireRefused(u.spares(before)[0])
 	})
+}
+
+// TestUpgradeFromSecondRelease upgrades the nodes in random order, and downgrades them again. No role changes, and each
+// service keeps its process.
+func TestUpgradeFromSecondRelease(t *testing.T) {
+	t.Parallel()
+	u := newUpgradeCluster(t, lab.SecondRelease, 3)
+	before, recorders := u.waitStable(), u.recorderProcesses()
+	for _, step := range []struct{ name, tree string }{{"upgraded", u.current}, {"downgraded", u.released}} {
+		for _, node := range u.shuffled() {
+			u.fault("%s is %s", node.Name, step.name)
+			u.change(node, step.tree)
+			u.requireUnchanged(before, recorders)
+		}
+		u.pair.waitEntries("all nodes are " + step.name)
+	}
 }
 
 // TestPowerCutDuringUpgrade cuts the master's power after one or two nodes are upgraded. Both versions

@@ -45,7 +45,9 @@ func runWithoutCSSC(t *testing.T, config lab.NodeConfig, scenario func(t *testin
 	for _, suite := range lab.Suites() {
 		t.Run(suite, func(t *testing.T) {
 			t.Parallel()
-			n := &testNode{lab.New(t).Node(t, lab.NodeConfig{Suite: suite, Extra: config.Extra}), t}
+			own := config
+			own.Suite = suite
+			n := &testNode{lab.New(t).Node(t, own), t}
 			n.Copy(t, lab.BuildProgram(t, "./integration/cmd/probe"), "/usr/bin/probe")
 			scenario(t, n)
 		})

@@ -29,6 +29,8 @@ type ClusterConfig struct {
 	IPv6 bool
 	// Packages is the version of the nodes' Debian packages, or empty for the files of "make install".
 	Packages string
+	// DBusDaemon is that of [NodeConfig], for every node.
+	DBusDaemon bool
 }
 
 // Cluster is a lab whose nodes run cssc with one configuration.
@@ -60,7 +62,9 @@ func NewCluster(t TB, config ClusterConfig) *Cluster {
 func (c *Cluster) AddUnlistedNode(t TB, name string) *Node {
 	t.Helper()
 	suites := Suites()
-	node := c.Node(t, NodeConfig{Name: name, Suite: suites[len(c.Nodes())%len(suites)], Extra: c.config.Extra, IPv6: c.config.IPv6})
+	node := c.Node(t, NodeConfig{
+		Name: name, Suite: suites[len(c.Nodes())%len(suites)], Extra: c.config.Extra, IPv6: c.config.IPv6, DBusDaemon: c.config.DBusDaemon,
+	})
 	if c.config.Packages == "" {
 		node.Install(t)
 

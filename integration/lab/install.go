@@ -70,6 +70,12 @@ func makeInstallTree() (string, error) {
 	return tree, command(ctx, "make", "-s", "-C", top, "build", "install", "install-python", "DESTDIR="+tree)
 }
 
+// The commits of the released versions, for [CommitTree]. Their nodes need [NodeConfig.DBusDaemon].
+const (
+	FirstRelease  = "e0a7443" // its voters count by the node table
+	SecondRelease = "c99776e"
+)
+
 // CommitTree is InstallTree for another commit of this repository. The tree is kept in the cache.
 func CommitTree(commit string) (string, error) {
 	top, err := Repository()

@@ -24,6 +24,8 @@ type NodeConfig struct {
 	Suite string
 	// Extra is installed in addition to the base system; by default Bare.
 	Extra Extra
+	// DBusDaemon selects dbus-daemon on every suite. The released versions cannot be operated under dbus-broker.
+	DBusDaemon bool
 }
 
 // Node is a container with its own systemd.
@@ -70,6 +72,10 @@ func (l *Lab) MakeNode(ctx context.Context, config NodeConfig) (*Node, error) {
 	node := l.addNode(config)
 	if err := node.build(base); err != nil {
 		return nil, err
+	}
+	if config.DBusDaemon {
+		// Both are installed, and this alias selects dbus-broker.
+		return node, os.RemoveAll(filepath.Join(node.Root(), "etc/systemd/system/dbus.service"))
 	}
 
 	return node, nil

@@ -14,12 +14,15 @@ import (
 
 // The supported suites.
 const (
-	Bookworm = "bookworm" // systemd 252
-	Trixie   = "trixie"   // systemd 257
+	Bookworm = "bookworm" // systemd 252, dbus-daemon
+	Trixie   = "trixie"   // systemd 257, dbus-broker
 )
 
 // Suites returns the suites, the older one first.
 func Suites() []string { return []string{Bookworm, Trixie} }
+
+// imageVersion is part of the names in the cache. Raise it with every change to the content of the root file systems.
+const imageVersion = "v2"
 
 // makeLimit bounds the creation of one root file system.
 const makeLimit = 10 * time.Minute
@@ -79,12 +82,13 @@ func (e Extra) debianPackages() []string {
 func Prepare(ctx context.Context, suite string, extra Extra) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, makeLimit)
 	defer cancel()
-	base, err := cached(ctx, suite, func(into string) error { return makeBase(ctx, suite, into) })
+	name := suite + "-" + imageVersion
+	base, err := cached(ctx, name, func(into string) error { return makeBase(ctx, suite, into) })
 	if err != nil || extra == Bare {
 		return base, err
 	}
 
-	return cached(ctx, suite+"-"+string(extra), func(into string) error { return makeExtra(ctx, base, into, extra) })
+	return cached(ctx, name+"-"+string(extra), func(into string) error { return makeExtra(ctx, base, into, extra) })
 }
 
 // cached returns a folder of the cache. If it is missing, build creates it under a temporary name.
@@ -124,8 +128,12 @@ func makeBase(ctx context.Context, suite, into string) error {
 	if err != nil {
 		return err
 	}
+	more := []string{"libpam-systemd"}
+	if suite == Trixie {
+		more = append(more, "dbus-broker")
+	}
 
-	return emptyArchives(into)
+	return installPackages(ctx, into, more)
 }
 
 // makeExtra installs packages into a copy of the base, because debootstrap cannot configure every package. An

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 const safety = "../../contrib/man/cssc-safety.7.scd"
@@ -24,10 +25,10 @@ func TestSafetyManualNumbersMatchCode(t *testing.T) {
 	rows := map[string][]string{}
 	for _, profile := range profiles {
 		m := profileTimes(t, profile)
-		off := m.Lease * time.Duration(m.ClockErrorPermille) / 1000
+		off := m.Lease * time.Duration(m.DriftPermille) / 1000
 		until := m.Lease - off
 		for row, value := range map[string]time.Duration{
-			"lease": m.Lease, "renewal every": m.RenewEvery, "demote after": m.CeaseAfter, "the agent kills after": until - m.KillMargin,
+			"lease": m.Lease, "renewal every": m.AnsweredEvery, "demote after": m.CeaseAfter, "the agent kills after": until - m.KillMargin,
 			"the guard kills after": until - m.KillMargin/2, "master acts until": until, "voter bound until": m.Lease + off,
 		} {
 			rows[row] = append(rows[row], strconv.FormatFloat(float64(value)/float64(time.Millisecond), 'g', 6, 64))
@@ -46,7 +47,7 @@ func TestSafetyManualNumbersMatchCode(t *testing.T) {
 	}
 }
 
-func profileTimes(t *testing.T, profile string) config.Mastership {
+func profileTimes(t *testing.T, profile string) election.Config {
 	t.Helper()
 	dir := t.TempDir()
 	text := fmt.Sprintf("[mastership]\nprofile = %q\n", profile)
@@ -58,7 +59,7 @@ func profileTimes(t *testing.T, profile string) config.Mastership {
 		t.Fatal(err)
 	}
 
-	return loaded.Mastership
+	return loaded.Election()
 }
 
 // TestSafetyManualCountsMajorities calculates the table of cluster sizes.

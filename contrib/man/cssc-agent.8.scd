@@ -31,8 +31,12 @@ end of init is shown by *cssc status*; units that need it are wanted by cssc-rea
 
 ## Stopping the agent does not leave the cluster
 
-Stopping, restarting, upgrading or killing the agent stops no service and changes no role. After a restart
-the agent continues a run where it stopped. To take the node out of the cluster, use *cssc shutdown*.
+Restarting or upgrading the agent stops no service and changes no role; the agent continues a run where it stopped.
+But a master whose agent stays away loses its lease: after _restart_grace_ (10 s) if the agent was stopped, within one
+lease (2 s) if it was killed. *cssc-guard*(8) then kills the services of the role, and the vice takes over. Services that
+only have callbacks get no _demote_. The lease does not end in a cluster of one or two voters.
+
+To take the node out of the cluster, use *cssc shutdown*.
 
 ## Shutdown of the node
 
@@ -52,8 +56,8 @@ same files on all nodes and start their agents. The first election then waits un
 until *cssc voter reset*. After that, a majority of the voters elects the master.
 
 A master may act only while a majority of voters has recently promised to support no other node: this is its
-lease. Without a connection to a majority, the master releases the role before the lease ends, and its master
-services have stopped by then. Only after that can another node become master. Services without a role keep
+lease. Without a connection to a majority, the master releases the role before the lease ends, and stops or kills
+the services of the role. Only after the lease can another node become master. Services without a role keep
 running. *cssc status* shows the reachable nodes, and *cssc explain* why a node has its role.
 
 Before a planned restart, the agent requests a longer promise from the voters, so that no role changes while it
@@ -117,8 +121,9 @@ Installing the package _cssc-agent_ starts and enables nothing; run *systemctl e
 configuration of a cluster, run *systemctl daemon-reload*, which also sets up the guard, and then restart the agent.
 
 An upgrade restarts the guard and the agent if they run. Roles and services do not change, even while a sequence runs.
-Nodes can be upgraded in any order; check *cssc status* before the next one. A downgrade to the previous version works
-in the same way.
+Nodes can be upgraded in any order; check *cssc status* before the next one. A downgrade to the first release (e0a7443)
+fails once all nodes have been upgraded: its agent cannot read _vote.json_ and restarts in a loop. Install the newer version
+again, and do not remove the file.
 
 Removing the package takes the node out of the cluster like *cssc shutdown --noboot*: the role is handed over, then the
 services of the levels stop in reverse order. If that fails, the package stays installed and the services keep running;

@@ -13,11 +13,14 @@ node. A cluster of one is its own master.
 The guarantee: *at any moment at most one node acts as master*. To act means to run what the role
 brings: the units that the targets cssc-master-\*.target and cssc-master.target want, and the
 services that were called in _init_ or _promote_ with the role master and not yet in _demote_. This
-holds while nodes fail and return, while links are cut, and while nodes are added, removed and replaced, in
-any order and whatever the configuration files say.
+holds while nodes fail and return, while links are cut, and while *cssc apply* adds and removes nodes or changes settings.
+
+The exception: *a stop that outlasts a lost lease on an unreachable node*. The other nodes cannot learn that a file system is still
+mounted there, or that a process survives SIGKILL, so the next master starts when the lease has ended. *WHAT IS NOT GUARANTEED* says how
+to protect data against this, and what the guarantee assumes of machines and operators.
 
 The price: a master without a connection to a majority stops serving within one lease, although it
-works. No master is preferred over a risk of two.
+works. *cssc* would rather have no master than risk two. *KNOWN LIMITS* lists when a service stays down although a majority is up.
 
 # THE LEASE
 
@@ -71,8 +74,8 @@ has answered:
 
 [[ *at*
 :[ *what*
-|  250 ms
-:  The next request is sent, and one every 250 ms.
+|  400 ms
+:  The next request is sent, and repeated every 100 ms.
 |  1200 ms
 :  The master releases the role: _demote_ runs, with the policy _fence_. A majority that answers
    before demote level 0 has begun cancels this without an effect.
@@ -87,8 +90,8 @@ has answered:
 :  Counted on a voter from the receipt of that request: it may vote. The vice asks at once, the
    others follow at intervals of one _stagger_.
 
-A takeover therefore begins one lease after the last renewal, which was at most a quarter of the
-lease before the fault, and takes a few milliseconds and the time that _promote_ takes.
+A takeover therefore begins one lease after the last renewal, which was at most _renewal every_
+before the fault, and takes a few milliseconds and the time that _promote_ takes.
 
 ## The profiles
 
@@ -106,10 +109,10 @@ milliseconds, with the default clock error of 1 percent.
 :  250
 :  10000
 |  renewal every
-:  250
-:  70
-:  31.25
-:  1250
+:  400
+:  112
+:  62.5
+:  2000
 |  demote after
 :  1200
 :  336
@@ -189,7 +192,7 @@ the only protection that holds even where this page says "not guaranteed".
 |  4
 :  3
 :  1
-:  As three. Survives the loss of two if the master is none of them.
+:  As three. Survives the loss of two unless one of them is the master.
 |  5
 :  3
 :  2
@@ -197,7 +200,7 @@ the only protection that holds even where this page says "not guaranteed".
 |  6
 :  4
 :  2
-:  As five. Survives the loss of three if the master is none of them.
+:  As five. Survives the loss of three unless one of them is the master.
 |  7
 :  4
 :  3
@@ -207,8 +210,12 @@ The master of an even number of voters has two votes, so the number of votes is 
 
 "Lost" means off, unreachable, out of the cluster, or without its saved votes. If more are lost, there
 is no master: the previous one releases its role as described above, services without a role keep running,
-no new ones start, and nodes are shown as headless. As soon as a majority is there again, it elects a master
-automatically. *cssc doctor* shows the effect of losing each node now.
+no new ones start, and nodes are shown as headless. When a majority of the votes is back, it elects a master
+automatically, but see *KNOWN LIMITS*. *cssc doctor* shows the effect of losing each node now.
+
+A node that shuts down gracefully gives its vote back if the rest could not elect a master otherwise; a node that fails keeps its vote.
+So when n3, n2 and n1 are shut down in turn, n1 serves to the end. After that, n2 and n3 elect no master until n1 is back.
+*cssc shutdown --all* changes no votes.
 
 A *witness* is a voter with eligible = false: any small machine, which runs no service of the cluster. It
 needs a reliable disk and clock like any voter, and must not fail together with one of
@@ -221,12 +228,13 @@ Nodes with vote = false do not affect safety. There may be hundreds.
 Of two voters, neither can distinguish a dead peer from a broken link. With *two_node = "hold"*, the
 only choice, no time limit lets a node become master without the other's vote:
 
-- The master continues if it loses the other node, without a time limit: the other's promise does not end.
+- The master continues if it loses the other node, without a time limit: it has two of the three votes.
 - The other node never takes over automatically. It is headless until the master returns, or until an operator who
   knows that the master is off runs *cssc failover --fenced*.
 - A switchover, a lock and a shutdown work, because both take part.
 - A node that boots while the other is off is not master, even when it was before: it needs the other's
-  vote, or *cssc failover*.
+  vote, or *cssc failover*. This does not apply to a sole voter: the other node had shut down gracefully before it, or was named
+  in *cssc failover --fenced*. A sole voter elects itself.
 
 A third voter makes all of this automatic.
 
@@ -273,9 +281,13 @@ An address with _role = "vice"_ is on one node at most, too. The vice has a leas
 renewal. Before the master gives it to another node, it waits until the last one has ended, with the clock error on both sides. All
 nodes must have the same _[mastership] lease_: while a longer one is loaded, a change of master and a cut at the same time can leave the address on two nodes.
 
+## Fencing devices
+
 *cssc* controls no fencing device: no power switch, no management board, no reservation on a shared disk.
-Its guarantee needs none. Use one for the cases that are not guaranteed, see below. A script that has
-a confirmation from the device may then run *cssc failover --fenced* _NODE_ *--yes* in a cluster of two.
+
+*Do not let a script on the nodes power-cycle the peer and run cssc failover --fenced.* When only the link is cut, n2 resets n1 and becomes
+the sole voter. n1 boots behind the dead link, finds no master, and does the same to n2. n2 boots and elects itself: two masters, although
+the device confirmed each step. A fenced node must *stay off* until it can reach the new master. For automatic takeover, add a witness.
 
 # WHAT IS NOT GUARANTEED
 
@@ -306,9 +318,9 @@ _Do:_ self_fence = "reboot", and the token at the storage.
 lease the unmount begins with the other stops, or at the latest when the guard has killed the services, and takes from a tenth of a second
 to forever. Meanwhile the next master may mount the same disk, and two nodes that write to a file system such as ext4 or XFS destroy it.
 Network file systems, and disks that each node has for itself, are not affected. _Do_, for a file system on a shared disk, at least one of these:
-let the disk refuse the old node, by a reservation or a change of its access in a _[[resource]]_ before it or a callback of a lower level of _promote_;
-let the file system refuse the second mount (ext4: *tune2fs -O mmp*). In addition self_fence = "reboot" ends a node that does not unmount, one
-lease after the end of its own.
+let the file system refuse the second mount (ext4: *tune2fs -O mmp*); let the storage revoke the access of the old node, in a unit or a
+callback of your own at a lower level of _promote_. The resource agents _sg_persist_ and _mpathpersist_ cannot do that here: they need Pacemaker.
+In addition self_fence = "reboot" ends a node that does not unmount, but only after the next master may have mounted.
 
 *An address while the kernel is late.* The kernel checks the lifetimes of addresses at most once a second, and each change of any address
 is a check. If *cssc-address*(8) is killed or stopped, and something else changes an address of the node within the
@@ -321,7 +333,7 @@ groups are killed. A service that registers callbacks and is no member, a proces
 user, or a job on another machine are not. _Do:_ let everything that must end with the role
 be wanted by cssc-master-_L_.target or cssc-master.target.
 
-*What is started past systemd.* systemd starts no unit of a role on a node without the role, see *cssc-units*(7). It
+*Processes started outside systemd.* systemd starts no unit of a role on a node without the role, see *cssc-units*(7). It
 cannot prevent that a person runs the program itself, calls *mount*(8), or masks the condition.
 _Do:_ leave the units of roles to *cssc*.
 
@@ -334,9 +346,12 @@ callback of _promote_.
 snapshot of the machine has forgotten promises without detecting it. One such node can make two masters. _Do:_ never restore the state of a voter. Remove /var/lib/cssc/ after restoring a
 machine: then the node is a new voter. A disk that loses confirmed writes has the same effect.
 
-*One machine twice.* Two machines that run with the name, the key and the record of one voter, such as a
+*One machine twice.* Two machines that run with the name, the key, the state file and the machine ID of one voter, such as a
 clone and its original, are one voter with two promises. The others ignore the second one as long as
-the first one is reachable. _Do:_ rename clones before their first start.
+the first one is reachable. _Do:_ give a clone its own name and *machine-id*(5) before its first start.
+
+*A machine that has not joined yet.* Without a configuration it is a cluster of one, and starts the units of the master. _Do:_ on a new
+or replaced machine, enable those units only after *cssc join*.
 
 *Two different node tables for new nodes.* If files that name different nodes reach machines without a cluster at the
 same time, two clusters can begin, each with a master. _Do:_ copy one file to all new nodes, and make later changes with
@@ -351,9 +366,48 @@ node reports this as a problem, and so does *cssc doctor*.
 *A majority that loses its disks at once.* No election is possible: there is no master until an operator
 runs *cssc failover --fenced*.
 
-*That there is a master.* With a majority there is one, usually within three leases after the last fault.
-A cluster in which it changes more often than _flap_limit_ within _flap_window_ holds the next change; when
-_promote_ fails on every node there is none.
+# KNOWN LIMITS
+
+## No master although most nodes are up
+
+A majority usually has a master within three leases after the last fault. It has none in these cases:
+
+- _promote_ fails on every node, or the master has changed more often than _flap_limit_ within _flap_window_.
+- The votes are with nodes that are off. If n2 has failed, and the witness and then the master are shut down, these two elect no master
+  after their boot. _Do:_ start n2, or make sure that it is off and run *cssc failover --fenced n2*.
+- The disk of /var/lib/cssc is slow. An election needs eight *fsync*(2) calls within _demote after_: by default 100 ms each works, and 150 ms
+  does not. Masters are then elected and lost again and again, and the hints blame the network. _Do:_ use a faster disk or a longer lease.
+- That disk is full on a voter that the election needs. *cssc status* notices it only at the next write. _Do:_ monitor the free space, or
+  run *cssc doctor* on every node.
+- The nodes share no key. *cssc apply* does not compare the keys of a new _keyring_ path, and *cssc keys rotate* must not run on two nodes
+  at once. _Do:_ copy one keyring file to all nodes and run *cssc reload* on each.
+- A node was off while the port or the other nodes changed: it contacts only the addresses of its old file. _Do:_ copy the new file to it
+  and restart its agent.
+
+A voter that was deleted from the files by hand keeps its vote. After a boot, *cssc status* may not show it, and *cssc apply* does not
+remove it. _Do:_ remove nodes only with *cssc apply*.
+
+## Failures that cause no takeover
+
+In these cases *cssc status --check* exits with 0 and /master answers 200. _Do:_ monitor the service from where its clients are.
+
+- The master loses the carrier or the route of a separate client network.
+- A service hangs. Only a _[[resource]]_ is probed; a plain unit needs WatchdogSec= or a check of your own.
+- A member was stopped with *systemctl stop*. Only *cssc members* shows that.
+
+## Changes that are acknowledged and lost
+
+The configuration and the lock of a node are saved on one disk first, not by a majority.
+
+- *cssc apply* can report success although a node could not write the file.
+- If the master fails during an apply, the nodes may keep different files without reporting it. When it returns, its file can replace one
+  that was applied meanwhile.
+- A node that missed an apply can be elected, and starts services with its old file.
+- An apply right after one with *--no-wait* can report "no changes" and do nothing. One that waits at its prompt overwrites what another
+  operator applies meanwhile.
+- *cssc lock* succeeds on a full disk, and is forgotten at the next boot.
+
+_Do:_ make one change at a time, with all nodes up. Then compare /etc/cssc/cssc.toml on the nodes, and apply again if they differ.
 
 # WHAT A SERVICE MUST DO
 
@@ -375,7 +429,7 @@ Two commands rely on a statement of the operator that no node can check. If it i
 be two masters:
 
 *cssc failover* *--fenced* _NODE_
-	You confirm that no other node is master or will be without a connection to this one, and that _NODE_ is off. Every unreachable node must be
+	You confirm that no other node is master or will be without a connection to this one, and that _NODE_ is off and stays off until it can reach this node. Every unreachable node must be
 	named, separated by commas. Use it if the master of two nodes is lost, or if a cluster has lost most of
 	its voters. This node begins the record of the voters anew, and adds the others when they answer.
 
@@ -428,15 +482,14 @@ and run on n1:
 
 	$ *cssc failover --fenced n2,n3*
 
-n1 becomes master, and its services start. Then add two machines with these names and an empty
-/var/lib/cssc, in any order: each gets its vote when it joins.
+n1 becomes master, and its services start. Then add two machines with these names, the configuration of the
+cluster and an empty /var/lib/cssc, in any order: each gets its vote when it joins.
 
 # HOW THIS IS CHECKED
 
 The arithmetic is one file, _serfcmm/election/lease.go_. The rule is checked by a model (*make model*), by
 every interleaving of the real code for small clusters, by simulated clusters with wrong clocks, lost disks
-and cut links (*make sim*), by deliberate bugs (*make mutants*), and on real nodes with every fault named
-here. _docs/troubleshooting.md_ in the source names for each failure the tests that prove it. A test compares
+and cut links (*make sim*), by deliberate bugs (*make mutants*), and on real nodes. _docs/troubleshooting.md_ in the source names for each failure the tests that prove it. A test compares
 the figures of this page with the code.
 
 # SEE ALSO

@@ -337,16 +337,19 @@ result.
 	Replace /etc/cssc/cssc.toml on every node by _FILE_ ("-" for standard input) and load it. First,
 	every reachable node checks the file together with its own conf.d. If one refuses it, nothing
 	changes, and the message names that node. Each node keeps its own table _[local]_. A node that is
-	away gets the newest file when it returns, even if addresses have changed.
+	away gets the newest file when it returns, if it reaches a node at an address and port of its old file.
 
-	No service stops and no role changes, with one exception: a running node that _FILE_ removes is
-	first shut down as by *cssc shutdown* _NODE_ *--noboot*. Votes change one at a time. The command ends
+	Most changes stop no service and change no role. A running node that _FILE_ removes is first shut down
+	as by *cssc shutdown* _NODE_ *--noboot*, and one with _eligible = false_ gives up its role. A new port can cost
+	the master its lease. So does a new _keyring_ path with different keys on the nodes, which is not checked.
+
+	Votes change one at a time. The command ends
 	when every reachable node has the file and its vote. On a single node, a file with several nodes
 	creates the cluster; the agent then restarts once.
 
 	Refused while another apply or an operation runs, without a master or a majority, while a node
 	runs a release without this command, and for files over 180 KiB. An interrupted *cssc apply* can be
-	run again.
+	run again. *cssc-safety*(7) lists how a change can be lost although the command succeeds.
 
 	*--dry-run*
 		Let every node check the file, print the changes and the steps, and do nothing.
@@ -387,7 +390,8 @@ result.
 *cssc keys rotate*
 	Create a new key, copy it to every node, encrypt with it, and remove the old keys. Every node
 	rewrites its keyring file. If a node does not answer, the old key stays in use: start that node, or
-	remove it from the configuration, and rotate again.
+	remove it from the configuration, and rotate again. Never rotate on two nodes at once: a node can be
+	left without a common key.
 
 *cssc keys remove* _KEY_
 	Remove a key that is not in use from every node, such as one left by an interrupted rotation.
@@ -409,7 +413,7 @@ result.
 	other node is master, and that the named nodes will not run without a connection to this one. Every
 	unreachable node must be named. This node becomes master as the only voter; the others get their
 	votes back when they return. If a named node is not off, there are two masters: switch its power off
-	first. Refused if a named node is reachable. See *cssc-safety*(7).
+	first, and leave it off until the link works. Refused if a named node is reachable. See *cssc-safety*(7).
 
 # COMMANDS FOR SERVICES
 

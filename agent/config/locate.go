@@ -13,24 +13,40 @@ type locator struct {
 	table  string // the current table
 	places map[string]int
 	arrays map[string]int // number of entries seen of each array of tables
+	// statements are the table headers and the assignments outside of inline tables, in the order of the text.
+	statements []span
+	// values are the strings, numbers, booleans and dates, in the order of the text.
+	values   []span
+	comments []span
+}
+
+// span is a part of the text with the key that it belongs to.
+type span struct {
+	path       string
+	start, end int
 }
 
 // locate returns the byte offset of every key and table header of text.
-func locate(text string) map[string]int {
+func locate(text string) map[string]int { return scan(text).places }
+
+// scan reads text up to its end, or until it is not TOML. The caller has bounded its depth with findDeepKey.
+func scan(text string) *locator {
 	l := &locator{text: text, places: map[string]int{}, arrays: map[string]int{}}
 	for l.skipBlank(); l.at < len(l.text); l.skipBlank() {
 		start := l.at
 		if l.peek() == '[' {
 			l.header()
+			l.statements = append(l.statements, span{l.table, start, l.at})
 		} else {
-			l.assignment(l.table)
+			path := l.assignment(l.table)
+			l.statements = append(l.statements, span{path, start, min(l.at, len(text))})
 		}
 		if l.at == start { // no progress: the text is not valid TOML
 			break
 		}
 	}
 
-	return l.places
+	return l
 }
 
 // maxDepth bounds the tables and lists within each other. The deepest settings need five.
@@ -143,7 +159,8 @@ func (l *locator) note(path string, offset int) {
 	}
 }
 
-func (l *locator) assignment(table string) {
+// assignment reads a key with its value, and returns the path of the key.
+func (l *locator) assignment(table string) string {
 	start := l.at
 	path := table
 	for _, part := range l.key() {
@@ -156,6 +173,8 @@ func (l *locator) assignment(table string) {
 		l.skipBlank()
 		l.value(path)
 	}
+
+	return path
 }
 
 // key reads a dotted key.
@@ -211,9 +230,11 @@ func (l *locator) quoted() string {
 }
 
 func (l *locator) value(path string) {
+	start := l.at
 	switch l.peek() {
 	case '"', '\'':
 		l.quoted()
+		l.values = append(l.values, span{path, start, l.at})
 	case '[':
 		index := 0
 		l.listed(']', func() {
@@ -226,6 +247,7 @@ func (l *locator) value(path string) {
 		for l.at < len(l.text) && !strings.ContainsRune(",]}#\n", rune(l.text[l.at])) {
 			l.at++
 		}
+		l.values = append(l.values, span{path, start, start + len(strings.TrimSpace(l.text[start:l.at]))})
 	}
 }
 
@@ -258,9 +280,11 @@ func (l *locator) skipBlank() {
 		case ' ', '\t', '\r', '\n':
 			l.at++
 		case '#':
+			start := l.at
 			for l.at < len(l.text) && l.text[l.at] != '\n' {
 				l.at++
 			}
+			l.comments = append(l.comments, span{start: start, end: l.at})
 		default:
 			return
 		}

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -34,6 +35,8 @@ type Resource struct {
 	StartTimeout, StopTimeout, MonitorTimeout, MonitorInterval time.Duration
 	// MonitorDepth selects the thoroughness of the monitor. The agent's description has its values.
 	MonitorDepth int
+	// ExclusiveDisk is the operator's statement that two nodes cannot write to the disk at once. It only ends a warning.
+	ExclusiveDisk bool `json:",omitempty"`
 	// SecretsFile is the path of a file with more parameters, or "". Only [Resource.WithSecrets] reads it.
 	SecretsFile string `json:",omitempty"`
 	// SecretNames are the parameters that [Resource.WithSecrets] has added.
@@ -75,7 +78,13 @@ func (r *reader) resource(t *table) {
 	t.choice("role", []string{levels.RoleMaster.String(), levels.RoleVice.String()}, &role)
 	t.level("level", func(level levels.Level) { entry.Target.Level = level })
 	entry.Target.Group = role
-	t.sub("parameters", func(t *table) { entry.Parameters = t.parameters() })
+	if _, isText := t.values["parameters"].(string); isText { // sub would quote it
+		t.lookup("parameters")
+		t.problem("parameters", `want a table, like { device = "/dev/sdb" }, got a string`)
+	} else {
+		t.sub("parameters", func(t *table) { r.parameters(t, &entry) })
+	}
+	t.flag("exclusive_disk", &entry.ExclusiveDisk)
 	if t.text("secrets_file", &entry.SecretsFile) && !filepath.IsAbs(entry.SecretsFile) {
 		t.problem("secrets_file", `want an absolute path, like "/etc/cssc/secrets/db.toml"`)
 	}
@@ -119,28 +128,56 @@ func (r *reader) resourceName(t *table, into *string) bool {
 }
 
 // parameters reads the parameters of an agent. All values become text, as an agent receives them.
-func (t *table) parameters() map[string]string {
-	out := map[string]string{}
+func (r *reader) parameters(t *table, entry *Resource) {
+	entry.Parameters, t.known = map[string]string{}, sortedKeys(t.values)
 	if len(t.values) > maxParameters {
-		t.problem("", "%d parameters, limit %d", len(t.values), maxParameters)
+		t.report(t.source.at(t.path, fmt.Sprintf("%d parameters, limit %d", len(t.values), maxParameters)))
+
+		return
 	}
-	for _, name := range sortedKeys(t.values) {
-		value, _ := t.lookup(name)
-		switch value.(type) {
-		case string, int64, float64, bool:
+	for _, name := range t.known {
+		key, text := keyPath(t.path, name), fmt.Sprint(t.values[name])
+		warn := func(text string) { r.config.Warnings = append(r.config.Warnings, t.source.at(key, text)) }
+		switch value := t.values[name].(type) {
+		case string, bool:
+		case int64, float64:
+			if written := numberText(t.source.literal(key)); written != "" && written != text {
+				text = written
+				r.config.Settings[keyPath(keyPath("resource", entry.Name)+".parameters", name)] = text
+				warn("the agent gets this number as written (octal with a leading 0), but older versions of cssc convert it; " +
+					"put the text that the agent expects in quotes")
+			}
 		default:
 			t.problem(name, "want a string, a number, true or false, got %s", describe(value))
 
 			continue
 		}
-		text := fmt.Sprint(value)
 		if err := checkParameter(name, text); err != nil {
 			t.problem(name, "%v", err)
 		}
-		out[name] = text
+		if text != "" && entry.IsSecret(name) && isWorldReadable(t.source.name) {
+			warn("this looks like a secret, and every user can read the file; move it to a secrets_file, see cssc.toml(5)")
+		}
+		entry.Parameters[name] = text
+	}
+}
+
+// numberText returns a TOML number without the notation that only TOML has, or "" for a whole number that is best
+// passed in decimal. The digits stay, because 1.10 may be a version and 0o750 a file mode.
+func numberText(literal string) string {
+	text := strings.TrimPrefix(strings.ReplaceAll(literal, "_", ""), "+")
+	if strings.HasPrefix(text, "0b") || strings.Trim(text, "-0123456789") == "" {
+		return ""
 	}
 
-	return out
+	return strings.Replace(text, "0o", "0", 1)
+}
+
+// isWorldReadable is also true for a missing file, which "cssc apply" creates with mode 0644.
+func isWorldReadable(path string) bool {
+	info, err := os.Stat(path)
+
+	return err != nil || info.Mode().Perm()&0o004 != 0
 }
 
 // checkParameter returns an error if a parameter cannot be an environment variable.

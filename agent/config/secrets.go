@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -127,8 +126,10 @@ func parseSecrets(data []byte) (map[string]string, error) {
 
 // IsSecret reports whether a parameter comes from the secrets file, or has a name like "password".
 func (r Resource) IsSecret(name string) bool {
-	return slices.Contains(r.SecretNames, name) ||
-		regexp.MustCompile(`(?i)(pass(word|wd|phrase)?|pwd?|secret|token|(api|access|secret)[_-]?key)$`).MatchString(name)
+	word := strings.ReplaceAll(strings.ToLower(name), "_", "")
+	endings := []string{"password", "passwd", "passphrase", "pass", "pwd", "pw", "secret", "token", "apikey", "accesskey", "secretkey"}
+
+	return slices.Contains(r.SecretNames, name) || slices.ContainsFunc(endings, func(end string) bool { return strings.HasSuffix(word, end) })
 }
 
 // Redactor returns a replacer that removes the values of secret parameters from text, such as the output of the agent. It

@@ -3,6 +3,7 @@ package config
 import (
 	"encoding"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +17,20 @@ type source struct {
 	places map[string]int
 	// lines are -1 and the offsets of all line ends, once a position was asked for.
 	lines []int
+	// literals are the values as the file spells them, once one was asked for.
+	literals map[string]string
+}
+
+// literal returns the value of a key as the file spells it.
+func (s *source) literal(key string) string {
+	if s.literals == nil {
+		s.literals = map[string]string{}
+		for _, value := range scan(s.text).values {
+			s.literals[value.path] = s.text[value.start:value.end]
+		}
+	}
+
+	return s.literals[key]
 }
 
 // at returns a problem at the position of a key or of the nearest table around it.
@@ -77,7 +92,11 @@ const maxUnknownKeys = 20
 
 // reportUnknownKeys reports the keys that were not looked up, in alphabetical order.
 func (t *table) reportUnknownKeys() {
-	unknown := slices.DeleteFunc(sortedKeys(t.values), func(key string) bool { return slices.Contains(t.known, key) })
+	rest := maps.Clone(t.values)
+	for _, key := range t.known {
+		delete(rest, key)
+	}
+	unknown := sortedKeys(rest)
 	for _, key := range unknown[:min(len(unknown), maxUnknownKeys)] {
 		t.problem(key, "unknown key; %s", didYouMean(key, t.known))
 	}

@@ -94,38 +94,50 @@ const localMark = "\n# This table belongs to this node alone; cssc apply keeps i
 // SplitLocal removes the table [local] from the text of a file. Its lines become empty, so that the
 // line numbers stay the same. local contains its keys.
 func SplitLocal(text string) (shared, local string) {
-	before, after, found := strings.Cut(text, localMark)
-	shared, local = cutLocal(before)
-	if found {
-		more, own := cutLocal(after)
-		local += own
+	if _, deep := findDeepKey(text); deep {
+		return text, "" // the check of the file refuses it
+	}
+	for _, comment := range scan(text).comments {
+		if comment.start == 0 || !strings.HasPrefix(text[comment.start-1:], localMark) {
+			continue
+		}
+		shared, local = cutLocal(text[:comment.start-1])
+		more, own := cutLocal(text[comment.start-1+len(localMark):])
 		if strings.TrimSpace(more) != "" {
 			shared += more
 		}
+
+		return shared, local + own
 	}
 
-	return shared, local
+	return cutLocal(text)
 }
 
 func cutLocal(text string) (shared, local string) {
-	lines := strings.SplitAfter(text, "\n")
-	inside, settings := false, strings.Builder{}
-	for i, line := range lines {
-		bare := strings.TrimSpace(line)
-		if strings.HasPrefix(bare, "[") {
-			header, _, _ := strings.Cut(bare, "#")
-			inside = strings.Join(strings.Fields(strings.Trim(strings.TrimSpace(header), "[]")), "") == "local"
-		}
-		if !inside || bare == "" || strings.HasPrefix(bare, "#") {
+	var kept, own strings.Builder
+	file, from, hasHeader := scan(text), 0, false
+	isLocal := func(s span) bool { return s.path == "local" || strings.HasPrefix(s.path, "local.") }
+	for _, statement := range file.statements {
+		if !isLocal(statement) || statement.start < from {
 			continue
 		}
-		if !strings.HasPrefix(bare, "[") {
-			settings.WriteString(bare + "\n")
+		rest, _, _ := strings.Cut(text[statement.end:], "\n")
+		lines := text[statement.start : statement.end+len(rest)]
+		if strings.HasPrefix(lines, "[") {
+			hasHeader = true
+		} else if hasHeader {
+			own.WriteString(strings.TrimSpace(lines) + "\n")
 		}
-		lines[i] = "\n"
+		kept.WriteString(strings.TrimRight(text[from:statement.start], " \t") + strings.Repeat("\n", 1+strings.Count(lines, "\n")))
+		from = min(statement.start+len(lines)+1, len(text))
+	}
+	for _, value := range file.values {
+		if !hasHeader && isLocal(value) { // dotted keys, or an inline table
+			fmt.Fprintf(&own, "%s = %s\n", strings.TrimPrefix(value.path, "local."), text[value.start:value.end])
+		}
 	}
 
-	return strings.Join(lines, ""), settings.String()
+	return kept.String() + text[from:], own.String()
 }
 
 // JoinLocal appends the table [local] of one node to the shared text.
@@ -165,7 +177,8 @@ func flatten(into map[string]string, path string, values map[string]any) {
 	}
 }
 
-// Changes returns the differences of two configurations, one on each line, nodes first.
+// Changes returns the differences of two configurations, one on each line, nodes first. It leaves out the values of
+// resource parameters, which may be passwords.
 func Changes(from, to Config) []string {
 	lines := nodeChanges(from.Nodes, to.Nodes)
 	keys := maps.Clone(from.Settings)
@@ -174,21 +187,24 @@ func Changes(from, to Config) []string {
 	}
 	maps.Copy(keys, to.Settings)
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		before, after := valueOr(from.Settings, key), valueOr(to.Settings, key)
-		if before != after {
-			lines = append(lines, fmt.Sprintf("%s: %s → %s", key, before, after))
+		if from.Settings[key] != to.Settings[key] {
+			lines = append(lines, fmt.Sprintf("%s: %s → %s", key, shownValue(from.Settings, key), shownValue(to.Settings, key)))
 		}
 	}
 
 	return lines
 }
 
-func valueOr(settings map[string]string, key string) string {
-	if value, set := settings[key]; set {
+func shownValue(settings map[string]string, key string) string {
+	value, set := settings[key]
+	switch {
+	case !set:
+		return "default"
+	case isParameterSetting(key):
+		return hiddenValue
+	default:
 		return value
 	}
-
-	return "default"
 }
 
 func nodeChanges(from, to []Node) []string {

@@ -1,0 +1,110 @@
+package config
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/BurntSushi/toml"
+)
+
+// isParameterSetting reports whether a key of Config.Settings is a parameter of a resource.
+func isParameterSetting(key string) bool {
+	rest, found := strings.CutPrefix(key, "resource.")
+
+	return found && strings.Contains(rest, ".parameters.")
+}
+
+// resourcePattern matches what belongs to a resource, also in a misspelled or misplaced table.
+func resourcePattern() *regexp.Regexp { return regexp.MustCompile(`(?i)resource|param`) }
+
+// syntaxText describes an error of the TOML parser. The parser quotes the text that it rejects, so within a resource its
+// message is not used.
+func syntaxText(err toml.ParseError) string {
+	if resourcePattern().MatchString(err.LastKey) {
+		return `not valid TOML; check that text is in quotes (single ones if it has a backslash), brackets are closed and no key is repeated`
+	}
+
+	return "not valid TOML: " + err.Message
+}
+
+// RedactFile returns the text of a configuration file without the values of resource parameters, including those that are
+// commented out. The line numbers stay. If the text is not TOML, all values from the first resource on are left out.
+func RedactFile(text string) string {
+	ofResource := resourcePattern()
+	first := ofResource.FindStringIndex(text)
+	if first == nil {
+		return text
+	}
+	begin := strings.LastIndexByte(text[:first[0]], '\n') + 1
+	if _, deep := findDeepKey(text); deep || toml.Unmarshal([]byte(text), new(map[string]any)) != nil {
+		return text[:begin] + redactLines(text[begin:])
+	}
+	public := regexp.MustCompile(`^resource\[\d+]\.(name|agent|role|level|\w+_timeout|monitor_(interval|depth)|secrets_file|exclusive_disk)$`)
+	file := scan(text)
+	hidden := slices.DeleteFunc(file.values, func(v span) bool { return !ofResource.MatchString(v.path) || public.MatchString(v.path) })
+	for _, comment := range file.comments {
+		if at := strings.IndexAny(text[comment.start:comment.end], `="`); at >= 0 && comment.start >= begin {
+			hidden = append(hidden, span{start: comment.start + at + 1, end: comment.end})
+		}
+	}
+	slices.SortFunc(hidden, func(a, b span) int { return cmp.Compare(a.start, b.start) })
+	var out strings.Builder
+	from := 0
+	for _, part := range hidden {
+		out.WriteString(text[from:part.start] + `"` + hiddenValue + `"` + strings.Repeat("\n", strings.Count(text[part.start:part.end], "\n")))
+		from = part.end
+	}
+
+	return out.String() + text[from:]
+}
+
+// redactLines keeps only table headers and the first key of each line.
+func redactLines(text string) string {
+	header, key := regexp.MustCompile(`^\s*(\[+[a-z.]+]+)?\s*$`), regexp.MustCompile(`^\s*[\w.-]+\s+=\s*`)
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		if !header.MatchString(line) {
+			lines[i] = key.FindString(line) + hiddenValue
+		}
+	}
+
+	return strings.Join(lines, "\n")
+}
+
+// RedactJSON removes the values of resource parameters from a document that contains a [Config] or the text of a file.
+func RedactJSON(data []byte) ([]byte, error) {
+	var document any
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	if err := decoder.Decode(&document); err != nil {
+		return nil, err
+	}
+
+	return json.Marshal(redactValue(document, false))
+}
+
+func redactValue(value any, isParameter bool) any {
+	switch value := value.(type) {
+	case map[string]any:
+		for key, inner := range value {
+			value[key] = redactValue(inner, isParameter || key == "Parameters" || isParameterSetting(key))
+		}
+	case []any:
+		for i, inner := range value {
+			value[i] = redactValue(inner, isParameter)
+		}
+	case string:
+		if isParameter {
+			return hiddenValue
+		}
+		if strings.Contains(value, "\n") {
+			return RedactFile(value)
+		}
+	}
+
+	return value
+}

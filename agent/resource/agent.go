@@ -3,9 +3,11 @@ package resource
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -45,6 +47,18 @@ func Find(root, name string) (Agent, error) {
 }
 
 func (a Agent) path() string { return filepath.Join(a.root, "resource.d", a.provider, a.kind) }
+
+// script returns the code of the agent without comment lines, or "" if it cannot be read.
+func (a Agent) script() string {
+	file, err := os.Open(a.path())
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = file.Close() }()
+	text, _ := io.ReadAll(io.LimitReader(file, maxOutput)) // a part is enough for warnings
+
+	return regexp.MustCompile(`(?m)^[ \t]*#.*$`).ReplaceAllString(string(text), "")
+}
 
 // advice names an installed agent with a similar name, or the package to install.
 func (a Agent) advice() string {

@@ -1,10 +1,10 @@
 package resource
 
 import (
-	"bytes"
 	"context"
 	"encoding/xml"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -67,7 +67,8 @@ func (a Agent) ReadMetadata(ctx context.Context) (Metadata, error) {
 
 func parseMetadata(text []byte) (Metadata, error) {
 	var m Metadata
-	decoder := xml.NewDecoder(bytes.NewReader(text))
+	decoder := xml.NewDecoder(strings.NewReader(descriptionText(text)))
+	decoder.CharsetReader = func(_ string, decoded io.Reader) (io.Reader, error) { return decoded, nil }
 	decoder.Strict = false // some agents forget to escape an ampersand
 	if err := decoder.Decode(&m); err != nil {
 		return m, fmt.Errorf("its description is not valid XML: %w", err)
@@ -79,6 +80,20 @@ func parseMetadata(text []byte) (Metadata, error) {
 	}
 
 	return m, nil
+}
+
+// descriptionText decodes a description whatever encoding it declares: as Unicode if it is that, else as ISO 8859-1.
+// Names and times are ASCII, so a wrong guess affects only prose.
+func descriptionText(data []byte) string {
+	if text, err := config.Decode(data); err == nil {
+		return text
+	}
+	var text strings.Builder
+	for _, b := range data {
+		text.WriteRune(rune(b))
+	}
+
+	return text.String()
 }
 
 // action returns the action with the depth, or else the first one with the name. Actions for a promoted instance come

@@ -2,8 +2,9 @@ package resource
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"maps"
+	"io/fs"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,7 +15,7 @@ import (
 )
 
 // Verify compares the resources with the descriptions of their agents on this node. It returns a problem for each
-// resource that cannot start, and warnings about what may surprise.
+// resource that cannot start, and warnings about what may surprise. Neither quotes the value of a parameter.
 func Verify(ctx context.Context, root string, c config.Config) (problems, warnings []config.Problem) {
 	if !c.Levels.Eligible {
 		return nil, nil // this node never has a role
@@ -31,43 +32,26 @@ func Verify(ctx context.Context, root string, c config.Config) (problems, warnin
 
 			continue
 		}
-		problems = append(problems, described.checkParameters(r)...)
-		warnings = append(warnings, described.warnings(r, c)...)
+		r, err := r.WithSecrets()
+		switch {
+		case err == nil:
+			problems = append(problems, described.missingParameters(r)...)
+		case !errors.Is(err, fs.ErrPermission): // that is left to Validate, which runs as root
+			problems = append(problems, problem(r, "secrets_file", "%v", err))
+		}
+		wrong, doubtful := described.checkValues(r)
+		problems = slices.Concat(problems, wrong, described.unknownParameters(r))
+		warnings = slices.Concat(warnings, doubtful, described.warnings(r, c))
 	}
 
 	return problems, warnings
 }
 
-// Validate lets the agents check the resources that need no other one before them: one with a device of a volume group that
-// is active elsewhere, for example, would be refused here. It returns a warning for each refusal. An agent may need the
-// rights of root for that.
-func Validate(ctx context.Context, root string, c config.Config) []config.Problem {
-	var warnings []config.Problem
-	for _, r := range c.Resources {
-		isFirst := !slices.ContainsFunc(c.Resources, func(other config.Resource) bool {
-			return other.Target.Group == r.Target.Group && other.Target.Level < r.Target.Level
-		})
-		index := slices.IndexFunc(c.Resources, func(other config.Resource) bool { return other.Target == r.Target })
-		a, err := Find(root, r.Agent)
-		if !isFirst || c.Resources[index].Name != r.Name || err != nil || !c.Levels.Eligible {
-			continue
-		}
-		result := NewRunner(a, nil).Run(ctx, Call{Action: "validate-all", Limit: defaultLimit, Resource: r})
-		if result.Err != nil && result.Status != unimplemented {
-			warnings = append(warnings, problem(r, "parameters", "%v", result.Err))
-		}
-	}
-
-	return warnings
-}
-
-// unimplemented is the status of an agent that does not know the action.
-const unimplemented = 3
-
 // description is what an agent says about itself, or why it does not.
 type description struct {
 	Metadata
-	err error
+	script string
+	err    error
 }
 
 func describe(ctx context.Context, root, name string) *description {
@@ -77,80 +61,35 @@ func describe(ctx context.Context, root, name string) *description {
 	}
 	m, err := a.ReadMetadata(ctx)
 
-	return &description{m, err}
+	return &description{m, a.script(), err}
 }
 
 func problem(r config.Resource, key, format string, args ...any) config.Problem {
 	return config.Problem{Key: "resource " + r.Name + " " + key, Text: fmt.Sprintf(format, args...)}
 }
 
-func (d *description) checkParameters(r config.Resource) []config.Problem {
-	var problems []config.Problem
-	var names []string
-	for _, p := range d.Parameters {
-		names = append(names, p.Name)
-		value, given := r.Parameters[p.Name]
-		switch {
-		case !given && p.isRequired():
-			problems = append(problems, problem(r, "parameters", "%s is missing; %s needs it", p.Name, r.Agent))
-		case given && !p.accepts(value):
-			problems = append(problems, problem(r, "parameters", "%s = %q is not valid; %s wants %s", p.Name, value, r.Agent, p.wanted()))
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(r.Parameters)) {
-		if slices.Contains(names, name) || strings.HasPrefix(name, "trace_") { // all agents of resource-agents know those
-			continue
-		}
-		advice := "allowed are " + strings.Join(slices.Sorted(slices.Values(names)), ", ")
-		if near := config.Closest(name, names); near != "" {
-			advice = fmt.Sprintf("did you mean %q? %s", near, advice)
-		}
-		problems = append(problems, problem(r, "parameters", "%s has no parameter %s; %s", r.Agent, name, advice))
-	}
+// pacemakerTools returns the programs of Pacemaker that the agent names.
+func (d *description) pacemakerTools() []string {
+	code := regexp.MustCompile(`(?s)<longdesc.*?</longdesc>`).ReplaceAllString(d.script, "")
+	code = strings.ReplaceAll(code, "ocf_promotion_score", "crm_attribute") // a wrapper in ocf-shellfuncs
+	tools := regexp.MustCompile(`\b(crm_(attribute|failcount|master|mon|node|resource|standby|ticket)|attrd_updater|cibadmin)\b`)
 
-	return problems
-}
-
-// isRequired reports whether the agent has no value of its own.
-func (p Parameter) isRequired() bool {
-	return (p.Required == "1" || p.Required == "true") && p.Content.Default == ""
-}
-
-// accepts reports whether the value has the type of the parameter. Some agents accept more, as Filesystem force_unmount
-// = "safe"; their description then has the value in quotes. A default that does not have the type shows that the agent
-// names a wrong one.
-func (p Parameter) accepts(value string) bool {
-	pattern := p.pattern()
-
-	return pattern == nil || pattern.MatchString(value) || p.Content.Default != "" && !pattern.MatchString(p.Content.Default) ||
-		strings.Contains(p.Description, `"`+value+`"`)
-}
-
-func (p Parameter) pattern() *regexp.Regexp {
-	switch p.Content.Type {
-	case "integer":
-		return regexp.MustCompile(`^[-+]?[0-9]+$`)
-	case "boolean": // as ocf_is_true reads it
-		return regexp.MustCompile(`^(?i:true|false|yes|no|on|off|1|0)$`)
-	default:
-		return nil
-	}
-}
-
-func (p Parameter) wanted() string {
-	if p.Content.Type == "integer" {
-		return "a whole number"
-	}
-
-	return "true or false"
+	return slices.Compact(slices.Sorted(slices.Values(tools.FindAllString(code, -1))))
 }
 
 // warnings names agents that do less than their users may expect, and time limits that do not fit.
 func (d *description) warnings(r config.Resource, c config.Config) []config.Problem {
 	var out []config.Problem
-	if _, promotable := d.action("promote", 0); promotable {
+	if kind := agentKind(r); kind == "sg_persist" || kind == "mpathpersist" {
+		out = append(out, problem(r, "agent", "%s reserves a disk only when it is promoted, which cssc never does, so it protects nothing; "+
+			"see cssc-safety(7)", r.Agent))
+	} else if _, promotable := d.action("promote", 0); promotable {
 		out = append(out, problem(r, "agent", "%s can also promote one of several instances, with the tools of Pacemaker; "+
 			"cssc runs one instance and never promotes it", r.Agent))
+	}
+	if tools := d.pacemakerTools(); len(tools) > 0 {
+		out = append(out, problem(r, "agent", "%s can call Pacemaker (%s); under cssc such calls fail, and the agent may still report success; "+
+			"test that it does its job with these parameters", r.Agent, strings.Join(tools, ", ")))
 	}
 	limits := d.Limits(r)
 	for _, one := range []struct {
@@ -179,3 +118,6 @@ func unitTimeout(c config.Config, sequence levels.Sequence, r config.Resource) t
 
 	return settings.Timeout
 }
+
+// agentKind returns the last part of the agent's name, such as "Filesystem".
+func agentKind(r config.Resource) string { return r.Agent[strings.LastIndexByte(r.Agent, ':')+1:] }

@@ -70,7 +70,7 @@ type installRequest struct {
 type installResponse struct{}
 
 // Apply replaces the configuration of every node, or with DryRun only checks it. It returns the changes and steps when
-// the master has decided. The nodes load the file afterwards.
+// the master has decided. The nodes load the file afterwards. A dry run adds the warnings of all nodes about resources.
 func (a *Agent) Apply(ctx context.Context, request levels.ApplyRequest) ([]string, error) {
 	text, err := config.Normalize(request.File)
 	if err != nil {
@@ -78,6 +78,16 @@ func (a *Agent) Apply(ctx context.Context, request levels.ApplyRequest) ([]strin
 	}
 	shared, _ := config.SplitLocal(text)
 	peerRequest := applyRequest{File: []byte(shared), By: request.By, Reason: request.Reason, DryRun: request.DryRun}
+	plan, err := a.applyOnMaster(ctx, peerRequest)
+	if err == nil && request.DryRun && len(plan) > 0 {
+		plan = append(plan, a.resourceWarnings(ctx, peerRequest.File)...)
+	}
+
+	return plan, err
+}
+
+// applyOnMaster coordinates an apply, or asks the master to.
+func (a *Agent) applyOnMaster(ctx context.Context, peerRequest applyRequest) ([]string, error) {
 	c := a.config.Load()
 	a.WaitPublished(ctx)
 	status := a.Status()
@@ -227,6 +237,9 @@ func (a *Agent) coordinateApply(ctx context.Context, request applyRequest) ([]st
 
 		return nil, fmt.Errorf("%s: %w", self, err)
 	}
+	if err := checkResourceRoles(&run.now, &run.next); err != nil {
+		return nil, err
+	}
 	if err := run.begin(ctx); err != nil {
 		return nil, err
 	}
@@ -359,7 +372,7 @@ func (r *applyRun) stageMembers(ctx context.Context, request stageRequest) (newe
 	staged := map[levels.NodeID]bool{r.now.Levels.Node: true}
 	var mutex sync.Mutex
 	var problems []error
-	r.each(r.members, func(node levels.NodeID) {
+	forEachNode(r.members, func(node levels.NodeID) {
 		answer, err := callNode[stageResponse](ctx, r.Agent, outgoingCall{node, methodStage, request, stageTimeout})
 		mutex.Lock()
 		defer mutex.Unlock()
@@ -408,8 +421,8 @@ func firstOf(problems []error) error {
 	return fmt.Errorf("%w; %s", problems[0], strings.Join(rest, "; "))
 }
 
-// each calls a function for each node, for several at a time.
-func (r *applyRun) each(nodes []levels.NodeID, with func(levels.NodeID)) {
+// forEachNode calls a function for each node, for several at a time.
+func forEachNode(nodes []levels.NodeID, with func(levels.NodeID)) {
 	slots, work := make(chan struct{}, maxConcurrentStages), sync.WaitGroup{}
 	for _, node := range nodes {
 		slots <- struct{}{}
@@ -447,7 +460,7 @@ func (r *applyRun) decide(ctx context.Context, generation uint64) error {
 	r.journal.log(ctx, msgConfigApplied, "generation", generation, "by", r.asked.By, "reason", r.asked.Reason,
 		"changes", strings.Join(config.Changes(r.now, r.next), "; "))
 	request := installRequest{Generation: generation, Cluster: store.HexID(r.view.Cluster)}
-	r.each(r.members, func(node levels.NodeID) { // a node that misses it requests the file later
+	forEachNode(r.members, func(node levels.NodeID) { // a node that misses it requests the file later
 		_, _ = callNode[installResponse](ctx, r.Agent, outgoingCall{node, methodInstall, request, installTimeout})
 	})
 

@@ -34,7 +34,7 @@ func (f configFiles) Check(ctx context.Context, text string) (config.Config, err
 		err = checkAddresses(c)
 	}
 	if err == nil {
-		err = checkResources(ctx, c)
+		err = checkResources(ctx, &c)
 	}
 	if err != nil || c.ClusterOfOne() {
 		return c, err
@@ -80,9 +80,11 @@ func checkAddresses(c config.Config) error {
 	return nil
 }
 
-// checkResources refuses a resource that this node cannot start.
-func checkResources(ctx context.Context, c config.Config) error {
-	if problems, _ := resource.Verify(ctx, resource.Root, c); len(problems) > 0 {
+// checkResources refuses a resource that this node cannot start, and adds the warnings to c.
+func checkResources(ctx context.Context, c *config.Config) error {
+	problems, warnings := resource.Verify(ctx, resource.Root, *c)
+	c.Warnings = append(c.Warnings, warnings...)
+	if len(problems) > 0 {
 		return &config.InvalidError{Problems: problems}
 	}
 

@@ -1,0 +1,154 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// methodValidate is the method of validateRequest.
+const methodValidate = "validate-configuration"
+
+// validateTimeout limits the checks on one node. It leaves time to send the warnings that are known by then.
+const validateTimeout = responseTimeout - time.Second/2
+
+// resourceValidator is an optional part of [ConfigFiles]. It lets the resource agents check this node. changed names the
+// resources that differ from the active configuration.
+type resourceValidator interface {
+	ValidateResources(ctx context.Context, next config.Config, changed []string) ([]config.Problem, error)
+}
+
+// validateRequest asks a node whether it can run the resources of a file.
+type validateRequest struct {
+	File []byte `json:"file"`
+}
+
+type validateResponse struct {
+	Warnings []string `json:"warnings"`
+}
+
+// resourceWarnings checks the resources of a file on every eligible node, and returns lines for the plan. They do not
+// prevent the apply: an agent may miss something that a lower level provides.
+func (a *Agent) resourceWarnings(ctx context.Context, file []byte) []string {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout+time.Second)
+	defer cancel()
+	next, _ := a.checkFile(ctx, string(file)) // validateOn reports the error
+	if len(next.Resources) == 0 {
+		return nil
+	}
+	var eligible []levels.NodeID
+	for _, node := range next.Nodes {
+		if node.Eligible {
+			eligible = append(eligible, node.Name)
+		}
+	}
+	if next.ClusterOfOne() {
+		eligible = []levels.NodeID{next.Levels.Node}
+	}
+	var mutex sync.Mutex
+	nodesOf := map[string][]levels.NodeID{}
+	forEachNode(eligible, func(node levels.NodeID) {
+		warnings := a.validateOn(ctx, node, file)
+		mutex.Lock()
+		defer mutex.Unlock()
+		for _, text := range warnings {
+			nodesOf[text] = append(nodesOf[text], node)
+		}
+	})
+	var lines []string
+	for _, text := range slices.Sorted(maps.Keys(nodesOf)) {
+		slices.Sort(nodesOf[text])
+		lines = append(lines, fmt.Sprintf("warning: %s: %s", names(nodesOf[text]), text))
+	}
+
+	return cleanPlan(lines)
+}
+
+// validateOn returns the warnings of one node. A check that did not run is a warning, too.
+func (a *Agent) validateOn(ctx context.Context, node levels.NodeID, file []byte) []string {
+	status := a.Status()
+	if node == status.Node {
+		return a.validateFile(ctx, file)
+	}
+	if !slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == node && n.Alive }) {
+		return []string{notValidated("the node is not reachable")}
+	}
+	answer, err := callNode[validateResponse](ctx, a, outgoingCall{node, methodValidate, validateRequest{file}, responseTimeout})
+	switch {
+	case isUnknownRequest(err):
+		return []string{notValidated("the node runs an older release")}
+	case err != nil:
+		return []string{notValidated(err.Error())}
+	default:
+		return answer.Warnings
+	}
+}
+
+func notValidated(why string) string {
+	return "resources not validated: " + why + "; after the apply, run there: cssc verify"
+}
+
+// handleValidate checks the resources of a file for another node.
+func (a *Agent) handleValidate(ctx context.Context, _ levels.NodeID, request validateRequest) (any, error) {
+	if err := a.mayApply(); err != nil {
+		return nil, err
+	}
+
+	return validateResponse{Warnings: cleanPlan(a.validateFile(ctx, request.File))}, nil
+}
+
+// validateFile returns the warnings about the resources of a file on this node.
+func (a *Agent) validateFile(ctx context.Context, file []byte) []string {
+	ctx, cancel := context.WithTimeout(ctx, validateTimeout)
+	defer cancel()
+	next, err := a.checkFile(ctx, string(file))
+	var found []config.Problem
+	if validator, ok := a.options.Ports.Files.(resourceValidator); ok && err == nil {
+		found, err = validator.ValidateResources(ctx, next, changedResources(a.config.Load(), &next))
+	}
+	var warnings []string
+	for _, warning := range slices.Concat(next.Warnings, found) {
+		if strings.HasPrefix(warning.Key, "resource") {
+			warnings = append(warnings, warning.String())
+		}
+	}
+	if err != nil {
+		warnings = append(warnings, notValidated(err.Error()))
+	}
+
+	return warnings
+}
+
+// changedResources returns the names of the resources that are new or different in next.
+func changedResources(now, next *config.Config) []string {
+	var changed []string
+	for _, r := range next.Resources {
+		if !slices.ContainsFunc(now.Resources, func(old config.Resource) bool { return old.Name == r.Name && reflect.DeepEqual(old, r) }) {
+			changed = append(changed, r.Name)
+		}
+	}
+
+	return changed
+}
+
+// checkResourceRoles refuses to move a resource to the other role. The nodes load a file independently, so one would start
+// the resource before the other has stopped it.
+func checkResourceRoles(now, next *config.Config) error {
+	for _, r := range next.Resources {
+		moves := func(old config.Resource) bool { return old.Name == r.Name && old.Target.Group != r.Target.Group }
+		if !now.ClusterOfOne() && slices.ContainsFunc(now.Resources, moves) {
+			return fmt.Errorf("%w: resource %s changes its role to %s, so two nodes could run it at once; "+
+				"remove it with one apply, wait until it has stopped, and add it with the next", levels.ErrRefused, r.Name, r.Target.Group)
+		}
+	}
+
+	return nil
+}

@@ -1,0 +1,43 @@
+package units
+
+import "github.com/cssc-ha/cssc/levels"
+
+// RoleMount is a mount unit of the master or the vice, with its settings of the same names.
+type RoleMount struct{ Unit, What, Type, Options string }
+
+// RoleMounts returns the mount units of the roles that are installed below root, or on this system if root is empty. It
+// includes those of /etc/fstab and those behind an automount unit.
+func RoleMounts(root string) []RoleMount {
+	installed := &Installed{tree: openTree(root, loadPath())}
+	names := map[string]bool{}
+	for unit, members := range installed.tree.levelMembers() {
+		target, _ := ParseTargetUnit(unit)
+		if role, err := levels.ParseRole(target.Group); err != nil || !role.Leads() {
+			continue
+		}
+		for _, member := range installed.withStarted(members) {
+			if unitType(member) == "mount" {
+				names[member] = true
+			}
+		}
+	}
+	var mounts []RoleMount
+	for _, name := range sortedUnits(names) {
+		mounts = append(mounts, installed.tree.roleMount(name))
+	}
+
+	return mounts
+}
+
+func (t *tree) roleMount(name string) RoleMount {
+	settings := map[string]string{}
+	for _, path := range t.unitPaths(name) {
+		for _, option := range t.read(path) {
+			if option.Section == "Mount" {
+				settings[option.Name] = option.Value
+			}
+		}
+	}
+
+	return RoleMount{Unit: name, What: settings["What"], Type: settings["Type"], Options: settings["Options"]}
+}

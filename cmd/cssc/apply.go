@@ -106,7 +106,8 @@ func (a *app) apply(ctx context.Context, agent agentPort, path string, data []by
 	if err := a.stopRemoved(ctx, agent, before, data, flags.reason); err != nil {
 		return err
 	}
-	request.DryRun = false
+	warnings := slices.DeleteFunc(slices.Clone(plan), func(line string) bool { return !strings.HasPrefix(line, "warning: ") })
+	request.DryRun = false // only the dry run has warnings
 	if plan, err = agent.Apply(ctx, request); err != nil {
 		return a.applyError(path, err)
 	}
@@ -123,7 +124,7 @@ func (a *app) apply(ctx context.Context, agent agentPort, path string, data []by
 		after = before // the agent restarts
 	}
 
-	return a.printJSON(applyDocument{Action: "apply", Plan: plan, Generation: after.Generation})
+	return a.printJSON(applyDocument{Action: "apply", Plan: append(plan, warnings...), Generation: after.Generation})
 }
 
 // applyError replaces the path of the installed file in the agent's error by the path of the

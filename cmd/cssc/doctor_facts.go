@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
@@ -32,20 +35,7 @@ const (
 // facts collects the input of the checks. Missing facts carry the reason.
 func (a *app) facts(ctx context.Context) doctor.Facts {
 	facts := doctor.Facts{CLI: version, Root: os.Geteuid() == 0}
-	loaded, err := config.Load(configDir)
-	facts.Config = doctor.FactOf(loaded, err)
-	if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
-		for _, problem := range invalid.Problems {
-			facts.ConfigProblems = append(facts.ConfigProblems, problem.String())
-		}
-	}
-	if err == nil {
-		ring, err := keyring.Load(loaded.Security.Keyring)
-		facts.Keyring = doctor.FactOf(len(ring), err)
-		for _, found := range a.graph(units.LevelRangesOf(loaded.Levels)) {
-			facts.Units = append(facts.Units, doctor.Unit{Name: found.Key, Text: found.Text})
-		}
-	}
+	a.configFacts(ctx, &facts)
 	members, err := a.agentFacts(ctx, &facts)
 	if err != nil {
 		facts.Agent.Why, facts.Keys.Why, facts.Members.Why = err.Error(), noAnswer, noAnswer
@@ -53,13 +43,45 @@ func (a *app) facts(ctx context.Context) doctor.Facts {
 		facts.Reach = slices.DeleteFunc(facts.Reach, func(hint string) bool {
 			return strings.Contains(hint, "cssc doctor") || strings.HasPrefix(hint, "details:") // doctor adds these hints itself
 		})
+	} else {
+		facts.DryRunDenied = doctor.FactOf(a.checkOperations(ctx))
 	}
-	host, limits := a.host(ctx, hostRequest{members: members, address: ownAddress(loaded)})
+	host, limits := a.host(ctx, hostRequest{members: members, address: ownAddress(facts.Config.Value)})
 	if facts.Host = host; facts.Members.Why == "" {
 		facts.Members, facts.MembersUnread = limits, max(0, len(members)-maxMembers)
 	}
 
 	return facts
+}
+
+// configFacts reads the configuration and checks what it names.
+func (a *app) configFacts(ctx context.Context, facts *doctor.Facts) {
+	loaded, err := loadUntilDone(ctx, configDir)
+	facts.Config = doctor.FactOf(loaded, err)
+	if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
+		for _, problem := range invalid.Problems {
+			if !facts.Root && errors.Is(unix.Access(problem.File, unix.R_OK), fs.ErrPermission) {
+				facts.Config.Why = "this user may not read " + problem.File + "; run as root"
+			} else {
+				facts.ConfigProblems = append(facts.ConfigProblems, problem.String())
+			}
+		}
+	}
+	if err != nil {
+		return
+	}
+	ring, err := keyring.Load(loaded.Security.Keyring)
+	facts.Keyring = doctor.FactOf(len(ring), err)
+	for _, found := range a.graph(units.LevelRangesOf(loaded.Levels)) {
+		facts.Units = append(facts.Units, doctor.Unit{Name: found.Key, Text: found.Text})
+	}
+	for _, found := range resourceFindings(ctx, loaded, true) {
+		if found.Severity == "error" {
+			facts.ResourceProblems = append(facts.ResourceProblems, found.line)
+		} else {
+			facts.ResourceWarnings = append(facts.ResourceWarnings, found.line)
+		}
+	}
 }
 
 const noAnswer = "the agent does not answer"

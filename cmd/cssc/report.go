@@ -100,7 +100,7 @@ func (a *app) report(ctx context.Context, options reportOptions, path string) er
 		return fmt.Errorf("report: %w", err)
 	}
 	b := bundle.New(file, bundle.Options{
-		Folder: name, Limits: bundle.Limits{Part: reportPart, Total: reportTotal}, Secrets: bundle.NewSecrets(secretKeys()...), Now: a.now,
+		Folder: name, Limits: bundle.Limits{Part: reportPart, Total: reportTotal}, Secrets: reportSecrets(), Now: a.now,
 	})
 	for _, part := range a.reportParts(ctx, status, options) {
 		b.Add(ctx, part)
@@ -262,7 +262,7 @@ func configParts() []bundle.Part {
 	files, _ := filepath.Glob(filepath.Join(configDir, "conf.d", "*.toml"))
 	var parts []bundle.Part
 	for _, path := range append([]string{filepath.Join(configDir, "cssc.toml")}, files...) {
-		parts = append(parts, filePart("config/"+strings.TrimPrefix(path, configDir+"/"), path))
+		parts = append(parts, redactedPart("config/"+strings.TrimPrefix(path, configDir+"/"), path, redactConfig))
 	}
 
 	return parts

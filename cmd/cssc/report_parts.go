@@ -105,13 +105,16 @@ func stateParts() []bundle.Part {
 		Name: "files.txt", Source: "the names, sizes and modes in " + strings.Join([]string{configDir, stateDir, runDir}, ", "), Limit: reportPartTimeout,
 		Collect: func(context.Context) ([]byte, error) { return folderLines(configDir, stateDir, runDir), nil },
 	}}
-	secret := keyringPath()
+	secret := map[string]bool{keyringPath(): true}
+	for _, r := range configuredResources() {
+		secret[filepath.Clean(r.SecretsFile)] = true
+	}
 	for folder, dir := range map[string]string{"state/": stateDir, "run/": runDir} {
 		entries, _ := os.ReadDir(dir) // files.txt contains the error
 		for i, entry := range entries {
 			path := filepath.Join(dir, entry.Name())
-			if i < maxStateFiles && entry.Type().IsRegular() && path != secret && !strings.Contains(entry.Name(), "key") {
-				parts = append(parts, filePart(folder+entry.Name(), path))
+			if i < maxStateFiles && entry.Type().IsRegular() && !secret[path] && !strings.Contains(entry.Name(), "key") {
+				parts = append(parts, statePart(folder+entry.Name(), path))
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -52,6 +53,11 @@ func (a *app) verifyCommand() *cobra.Command {
 				path = args[0]
 			}
 			findings, files, err := a.verify(ctx, path, len(args) == 0)
+			if cmd.Context().Err() != nil {
+				a.printError("verify: interrupted")
+
+				return statusError(exitInterrupted)
+			}
 			if err != nil {
 				return err
 			}
@@ -73,7 +79,7 @@ func completeConfiguration(_ *cobra.Command, given []string, _ string) ([]string
 // verify returns all findings. It checks the operating system only for this node's own
 // configuration.
 func (a *app) verify(ctx context.Context, path string, own bool) ([]finding, []string, error) {
-	loaded, err := loadConfig(path)
+	loaded, err := loadConfig(ctx, path)
 	if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
 		return problemFindings("error", "configuration", invalid.Problems), nil, nil
 	}
@@ -92,6 +98,10 @@ func (a *app) verify(ctx context.Context, path string, own bool) ([]finding, []s
 	findings = append(findings, problemFindings("error", "time limits",
 		config.Verify(loaded, limits.window, limits.stopTimeout))...)
 	findings = append(findings, resourceFindings(ctx, loaded, own)...)
+	if os.Geteuid() != 0 && slices.ContainsFunc(loaded.Resources, func(r config.Resource) bool { return r.SecretsFile != "" }) {
+		const text = "not checked, secrets files that only root may read: run as root"
+		findings = append(findings, finding{Severity: "warning", Check: "configuration", Text: text, line: text})
+	}
 	if own {
 		findings = append(findings, addressFindings(loaded)...)
 		findings = append(findings, keyringFindings(loaded.Security.Keyring)...)
@@ -117,12 +127,19 @@ func addressFindings(loaded config.Config) []finding {
 }
 
 // resourceFindings compares the resources with what their agents on this node say about themselves. With own, the agents also
-// check what they need on this node.
+// check what they need on this node, and the check for shared disks includes mount units.
 func resourceFindings(ctx context.Context, loaded config.Config, own bool) []finding {
 	problems, warnings := resource.Verify(ctx, resource.Root, loaded)
 	if own && len(problems) == 0 && os.Geteuid() == 0 {
 		warnings = append(warnings, resource.Validate(ctx, resource.Root, loaded)...)
 	}
+	var mounts []resource.Mount
+	if own && !loaded.ClusterOfOne() {
+		for _, mount := range units.RoleMounts("") {
+			mounts = append(mounts, resource.Mount(mount))
+		}
+	}
+	warnings = append(warnings, resource.SharedDisks(ctx, loaded, mounts)...)
 
 	return append(problemFindings("error", "configuration", problems), problemFindings("warning", "configuration", warnings)...)
 }
@@ -153,21 +170,38 @@ func problemFindings(severity, check string, problems []config.Problem) []findin
 	return findings
 }
 
-// loadConfig reads a folder, or a single file.
-func loadConfig(path string) (config.Config, error) {
+// loadUntilDone reads a directory, but returns when ctx ends: a pipe or a hung file system can block forever.
+func loadUntilDone(ctx context.Context, dir string) (config.Config, error) {
+	var loaded config.Config
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		loaded, err = config.Load(dir)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return loaded, err
+	case <-ctx.Done():
+		return config.Config{}, fmt.Errorf("read the configuration: %w", ctx.Err())
+	}
+}
+
+// loadConfig reads a directory, or a single file.
+func loadConfig(ctx context.Context, path string) (config.Config, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err == nil && info.IsDir(), path == configDir:
-		return config.Load(path)
+		return loadUntilDone(ctx, path)
 	case err != nil:
 		return config.Config{}, newFailure(exitFailed, fmt.Errorf("verify: %w", err))
 	}
 
-	return loadFile(path)
+	return loadFile(ctx, path)
 }
 
 // loadFile loads a single file through a temporary folder that contains only a link to it.
-func loadFile(path string) (config.Config, error) {
+func loadFile(ctx context.Context, path string) (config.Config, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return config.Config{}, fmt.Errorf("verify %s: %w", path, err)
@@ -181,7 +215,7 @@ func loadFile(path string) (config.Config, error) {
 	if err := os.Symlink(path, alias); err != nil {
 		return config.Config{}, fmt.Errorf("verify %s: %w", path, err)
 	}
-	loaded, err := config.Load(dir)
+	loaded, err := loadUntilDone(ctx, dir)
 	rename := func(problems []config.Problem) {
 		for i := range problems {
 			if problems[i].File == alias {

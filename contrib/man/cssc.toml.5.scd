@@ -48,7 +48,7 @@ The nodes of the cluster, in the order of preference for roles. Without entries,
 cluster is this node. Nodes that are not listed are rejected.
 
 A majority of the nodes with a vote elects the master. Three voters survive the loss
-of one, five the loss of two; a fourth or a sixth adds nothing. With two, see *two_node*.
+of one, five the loss of two. Four survive the loss of two unless one of them is the master. With two, see *two_node*.
 
 *name*
 	The node's name. Required.
@@ -151,10 +151,15 @@ move those with another interface. A changed level takes effect with the next st
 
 # [[resource]]
 
-Something that a resource agent of OCF starts, monitors and stops on the node with a role, such as a file system, see
+Something that an OCF resource agent starts, monitors and stops on the node with a role, such as a file system, see
 *cssc-resource*(8). Resources of the same role and level start in the order of the files, each only after the one before it, and stop in
 reverse. *cssc apply* and *cssc reload* start new resources and stop removed ones. Other changes take effect at the next start, for
 example after *cssc switchover*.
+
+*cssc apply* checks the resources on every eligible node. It refuses a missing agent, an unusable secrets file, and parameters that
+contradict the agent's description. It then runs the agent's own check (validate-all at level 10) for each new or changed resource and
+for the first one of each role, for at most 5 s. Failures appear in the plan as warnings and do not stop the apply, because the agent may
+need something that only exists on the node with the role. Read them first with *cssc apply --dry-run*.
 
 *name*
 	The name of the resource. Its units are cssc-resource@_NAME_.service and cssc-monitor@_NAME_.service. Required.
@@ -165,9 +170,28 @@ example after *cssc switchover*.
 *parameters*
 	A table with the parameters of the agent. Its manual has them, for example *ocf_heartbeat_Filesystem*(7).
 
+	The agent receives text. Numbers keep their digits: 1.10 is passed as 1.10, 0x1F as 0x1F, and 0o750 as 0750. Older versions of cssc
+	convert such numbers, so quote them. Write booleans as true and false; agents read "Yes" and "On" as false, so *cssc apply* refuses those.
+
+	cssc logs no parameter values, and *cssc report* removes them from the configuration. An agent may print values itself, see
+	*cssc-resource*(8). By default every user can read cssc.toml, so put passwords into *secrets_file*.
+
+*secrets_file*
+	The absolute path of a file with more parameters, one on each line in the form name = 'value'. It is TOML with strings only; within
+	single quotes a backslash has no special meaning. The file must belong to root, have mode 0600 or 0400, and not repeat a key of
+	*parameters*. Create it on every eligible node: *cssc apply* does not copy it, and nodes do not compare its content. A change takes
+	effect at the next start of the resource. Default: none.
+
+*exclusive_disk*
+	*cssc verify*, *cssc doctor* and *cssc apply* warn about a file system, volume group, RAID array or ZFS pool that two nodes could
+	write to after a lost lease, see *cssc-safety*(7). Network and cluster file systems, bind mounts, DRBD, and ext4 with multi-mount
+	protection cause no warning. Set this key to true if each node has its own disk, or if the storage admits one node at a time. It only
+	silences the warning and protects nothing. For a mount unit of a role, use the mount option x-cssc.exclusive. Default: false.
+
 *role*
 	_master_ or _vice_. Two nodes may be vice for a moment when the network is cut, so a resource that must not run twice belongs
-	to the master. Default: _master_.
+	to the master. *cssc apply* refuses to change the role: remove the resource, wait until it has stopped, and add it again.
+	Default: _master_.
 
 *level*
 	The level of the role's targets, a number or "last". Services that use the resource need a higher one. Default: 0.
@@ -233,7 +257,7 @@ differs from the master gets a role only after all others, and *cssc status* sho
 Four times are derived from the lease and seldom need to be set:
 
 *renew_every*
-	The interval between renewals of the lease while every second one is lost. The next renewal follows after 1.6 times
+	Base interval for lease renewals. The next renewal follows after 1.6 times
 	this interval if the last one was answered (up to twice if that is less than 62.5 ms), else after 0.4 times or less. At least two intervals must fit into cease_after.
 	Default: an eighth of the lease.
 
@@ -257,7 +281,7 @@ NAME is master or vice. Nodes may have different values.
 *on_member_failure*
 	What the node does when a unit of the role's targets fails after its start and systemd does not start it again.
 	It is reported in each case. Units whose *on_failure* for promote is _continue_ do not count. A component that is
-	registered for promote or demote and reports that it is not well counts like such a unit: *org.cssc.Agent1*(5).
+	registered for promote or demote and reports that it is unhealthy counts like such a unit: *org.cssc.Agent1*(5).
 
 	_switchover_
 		The master hands over to a node on which no such unit has failed. A node that has given up the role for that
@@ -275,7 +299,7 @@ NAME is master or vice. Nodes may have different values.
 *keyring*
 	The absolute path of the file with the cluster's keys. *cssc keys generate* creates it; it
 	is equal on every node, and only root can read it. *cssc keys rotate* replaces it; in
-	another folder than /etc/cssc that needs ReadWritePaths= of the folder in
+	a directory other than /etc/cssc that needs ReadWritePaths= for it in
 	cssc-agent.service. Required in a cluster of more than one node, or:
 
 *insecure*
@@ -318,8 +342,8 @@ then again InhibitDelayMaxSec=.
 	The maximum number of callbacks of one connection. Default: 1024.
 
 *history_runs*
-	The number of finished runs in the history. Default: 200. The newest runs, of together 4 MiB, are kept with
-	their levels, the others may lose them. A run of more than 1 MiB, with thousands of units, has none.
+	The number of finished runs in the history. Default: 200. The newest 4 MiB of runs keep their
+	per-level detail; older runs may lose it. A run of more than 1 MiB, with thousands of units, has none.
 
 # [endpoints]
 
@@ -347,6 +371,7 @@ change.
 
 /etc/cssc/cssc.toml, /etc/cssc/conf.d/\*.toml
 	Read in this order. A package can install a file in conf.d, for example with the components of its service.
+	*cssc apply* keeps the mode of each node's cssc.toml. With mode 0600, *cssc doctor* skips the checks that need the file unless root runs it.
 
 /etc/cssc/keyring
 	The default file of *cssc keys generate*.
@@ -414,6 +439,16 @@ A file system of the master:
 name = "data"
 agent = "ocf:heartbeat:Filesystem"
 parameters = { device = "/dev/vg0/data", directory = "/srv/data", fstype = "ext4" }
+```
+
+A resource whose password only root can read:
+
+```
+[[resource]]
+name = "db"
+agent = "ocf:heartbeat:pgsql"
+parameters = { monitor_user = "monitor" }
+secrets_file = "/etc/cssc/secrets/db.toml"  # has the line: monitor_password = 'example'
 ```
 
 One of many nodes without vote and role, in a separate file:

@@ -14,6 +14,7 @@ import (
 // Secrets finds the secrets that must not get into a bundle.
 type Secrets struct {
 	encodings [][]byte
+	replacers []*strings.Replacer
 	patterns  []*regexp.Regexp
 	// name matches a name in JSON whose value is secret.
 	name *regexp.Regexp
@@ -34,11 +35,16 @@ const (
 // as "password".
 func NewSecrets(keys ...[]byte) Secrets {
 	s := Secrets{name: regexp.MustCompile(`(?i)^` + secretNames + `$`), patterns: []*regexp.Regexp{
+		// Resource parameters, as older versions logged them in changes and syntax errors.
+		regexp.MustCompile(`(\bresource\.(?:\S+\.)?parameters\.[\w-]+: (?:default → |not valid TOML: ))([^\[\n].*)`),
+		regexp.MustCompile(`(\bresource\.\S+\.parameters\.[\w-]+: )((?:["'\\0-9+-]|true|false).*)`),
 		// Settings whose whole value is secret, also in a comment.
 		regexp.MustCompile(`(?m)^(\s*[#;]?\s*(?:Environment|PassEnvironment|SetCredential|SetCredentialEncrypted)\s*=)(.+)$`),
 		regexp.MustCompile(`(?i)(\bauthorization["']?[ \t]*[:=][ \t]*["']?(?:(?:basic|bearer|digest)[ \t]+)?)(\[left out\]|[^\s"']+)`),
 		// A secret name with its value: password=x, "api_token": "x".
 		regexp.MustCompile(`(?i)((?:^|[^\w-])` + secretNames + `\\?["']?[ \t]*[:=][ \t]*)` + secretValue),
+		// The same after a known secret, such as "password", was removed from the name.
+		regexp.MustCompile(`(\[left out\][\w-]*\\?["']?[ \t]*[:=][ \t]*)` + secretValue),
 		// The same as a command-line option: --password x.
 		regexp.MustCompile(`(?i)((?:^|[\s"'\[=])--?` + secretNames + `["']?,?[ \t]+)` + secretValue),
 		// Before the host of a web address, the name may be a token: https://TOKEN@host, https://TOKEN:x-oauth-basic@host.
@@ -58,6 +64,13 @@ func NewSecrets(keys ...[]byte) Secrets {
 			[]byte(decimalForm(key, " ")), []byte(decimalForm(key, ",")), []byte(decimalForm(key, ", ")),
 		)
 	}
+
+	return s
+}
+
+// With returns a Secrets that also applies a replacer, which replaces known values by "[left out]".
+func (s Secrets) With(replacer *strings.Replacer) Secrets {
+	s.replacers = append(slices.Clone(s.replacers), replacer)
 
 	return s
 }
@@ -84,6 +97,11 @@ func (s Secrets) Redact(data []byte) (clean []byte, count int) {
 
 func (s Secrets) redactText(data []byte) (clean []byte, count int) {
 	data, count = s.redactKeys(data, redactedText)
+	for _, replacer := range s.replacers {
+		before := bytes.Count(data, []byte(redactedText))
+		data = []byte(replacer.Replace(string(data)))
+		count += bytes.Count(data, []byte(redactedText)) - before
+	}
 	for _, pattern := range s.patterns {
 		data = pattern.ReplaceAllFunc(data, func(match []byte) []byte {
 			groups := pattern.FindSubmatch(match)

@@ -133,6 +133,7 @@ func faultCases() []faultCase {
 		}, []string{
 			"agent fail no answer from the agent: cssc-agent is not running → start it: systemctl start", "versions skip the versions of the agents",
 			"drift skip", "keys skip the keys of the other nodes", "nodes skip", "quorum skip", "limits skip the limits of the members",
+			"bus skip operations",
 		}},
 		{"agent down, standalone", func(f *Facts) { f.Host.Standalone = true }, []string{"boot warn the next boot is stand-alone"}},
 		{"attention", func(f *Facts) { f.Agent.Value.Attention = []string{"init is held at level 3"} }, []string{"agent warn init is held at level 3 → details"}},
@@ -160,8 +161,11 @@ func faultCases() []faultCase {
 			f.Config.Why, f.ConfigProblems = "cssc.toml:2:1", []string{"/etc/cssc/cssc.toml:2:1: cluster.nmae: unknown key"}
 		}, []string{
 			"configuration fail /etc/cssc/cssc.toml:2:1: cluster.nmae: unknown key → correct it", "keys skip", "voters skip", "logind skip", "limits skip", "units skip",
-			"guard skip", "network skip",
+			"resources skip", "guard skip", "network skip",
 		}},
+		{"resources", func(f *Facts) {
+			f.ResourceProblems, f.ResourceWarnings = []string{"resource db agent: not installed"}, []string{"srv.mount: if its disk is shared"}
+		}, []string{"resources fail resource db agent: not installed → correct it", "resources warn srv.mount: if its disk is shared"}},
 		{"drift", func(f *Facts) {
 			n := node(f, "n3")
 			n.InStep, n.Differs, n.ConfigHash = false, []string{"mastership.lease"}, "bb"

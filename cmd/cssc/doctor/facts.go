@@ -41,6 +41,10 @@ type Facts struct {
 	// Config is the configuration on disk. ConfigProblems lists its errors.
 	Config         Fact[config.Config]
 	ConfigProblems []string
+	// ResourceProblems keep resources from starting on this node. ResourceWarnings include unprotected disks.
+	ResourceProblems, ResourceWarnings []string
+	// DryRunDenied reports that the user may not request operations. It is unknown if the dry run has failed.
+	DryRunDenied Fact[bool]
 	// Keyring is the number of keys in the keyring file.
 	Keyring Fact[int]
 	Host    Host

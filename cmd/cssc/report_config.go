@@ -1,0 +1,73 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
+)
+
+// redactedPart is the content of a file after redact.
+func redactedPart(name, path string, redact func([]byte) ([]byte, error)) bundle.Part {
+	part := filePart(name, path)
+	part.Collect = func(context.Context) ([]byte, error) {
+		data, err := readRegular(path)
+		if err != nil {
+			return nil, err
+		}
+
+		return redact(data)
+	}
+
+	return part
+}
+
+// redactConfig removes resource parameters from a configuration file.
+func redactConfig(data []byte) ([]byte, error) {
+	text, err := config.Decode(data)
+	if err != nil { // Latin-1, or UTF-16 without a byte-order mark
+		text = strings.ToValidUTF8(strings.ReplaceAll(string(data), "\x00", ""), "\uFFFD")
+	}
+
+	return []byte(config.RedactFile(text)), nil
+}
+
+// redactRecord removes resource parameters from a state file with a configuration, and drops its checksum.
+func redactRecord(data []byte) ([]byte, error) {
+	clean, err := config.RedactJSON(data[max(0, bytes.IndexByte(data, '{')):])
+	if err != nil {
+		return nil, errors.New("left out: the file is damaged, so resource parameters cannot be removed from it")
+	}
+
+	return clean, nil
+}
+
+// statePart is a state file of the agent.
+func statePart(name, path string) bundle.Part {
+	if strings.Contains(name, "config") { // also NAME.damaged-N and temporary files
+		return redactedPart(name, path, redactRecord)
+	}
+
+	return filePart(name, path)
+}
+
+// configuredResources returns the resources of this node's files, or nil if those are invalid.
+func configuredResources() []config.Resource {
+	loaded, _ := config.Load(configDir) // verify.txt has the error
+
+	return loaded.Resources
+}
+
+// reportSecrets finds the keys of the cluster, and the secrets of resources that an agent or its service has logged.
+func reportSecrets() bundle.Secrets {
+	secrets := bundle.NewSecrets(secretKeys()...)
+	for _, r := range configuredResources() {
+		r, _ = r.WithSecrets() // verify.txt has the error
+		secrets = secrets.With(r.Redactor())
+	}
+
+	return secrets
+}

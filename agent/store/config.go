@@ -34,7 +34,8 @@ func (s *Store) SaveConfig(c config.Config) error {
 	return nil
 }
 
-// LoadConfig returns the configuration that was saved last in this boot.
+// LoadConfig returns the configuration that was saved last in this boot. A store without an incarnation also accepts one
+// from before a soft reboot.
 func (s *Store) LoadConfig() (config.Config, error) {
 	var record configRecord
 	body, err := readRecordFile(s.configPath())
@@ -44,7 +45,7 @@ func (s *Store) LoadConfig() (config.Config, error) {
 	if err == nil {
 		err = json.Unmarshal(body, &record)
 	}
-	if err == nil && record.Incarnation != s.incarnation {
+	if err == nil && s.incarnation != "" && record.Incarnation != s.incarnation {
 		err = fmt.Errorf("read %s: it is of another boot", s.configPath())
 	}
 

@@ -21,6 +21,8 @@ type (
 		Lost bool
 		// Unplanned means that the master was elected because the former one was lost.
 		Unplanned bool `json:",omitempty"`
+		// Declined means that the node lacks a prerequisite of the role. It demotes if necessary, and releases the role.
+		Declined bool `json:",omitempty"`
 	}
 	// MasterProgress reports how far init is on the master. It controls the gate of the other
 	// nodes.

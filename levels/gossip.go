@@ -4,6 +4,9 @@ package levels
 // Such a node can take over a role.
 const WithoutRole = "units run without their role: "
 
+// TakesNoRole begins the problem of a node that lacks a prerequisite of a role, such as its guard.
+const TakesNoRole = "takes no role: "
+
 // MaxGossipProblem is the maximum size of GossipState.Problem in bytes.
 const MaxGossipProblem = 64
 

@@ -42,7 +42,7 @@ func (m *Machine) desiredRole() Role {
 		return RoleNone
 	case !m.state.Qualified:
 		return RoleOffline
-	case m.state.DesiredRole == RoleOffline || m.state.DesiredRole == RoleNone:
+	case m.state.DesiredRole == RoleOffline || m.state.DesiredRole == RoleNone || m.state.ElectionRole.Declined:
 		return RoleSpare
 	default:
 		return m.state.DesiredRole
@@ -391,6 +391,9 @@ func (m *Machine) describePlannedRun(run *RunState, stopped map[Target]bool) []s
 func (m *Machine) describeStage(position Position, stage Stage) []string {
 	units := func(verb string, target Target) []string {
 		members := slices.DeleteFunc(slices.Clone(m.members[target]), func(unit string) bool { return m.wantedBy(stage.RetainedRole, unit) })
+		if stage.Kind == StageStop {
+			members = append(members, m.formerOf(target)...)
+		}
 		if len(members) == 0 {
 			return nil
 		}

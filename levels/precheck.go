@@ -50,7 +50,9 @@ func (n *NodeView) Obstacles() []string {
 	serves := strings.HasPrefix(n.Trouble, StillRuns)
 	add(serves, "it %s, although it is no longer master; end what keeps that from stopping, or reboot it", n.Trouble)
 	harmless := strings.HasPrefix(n.Trouble, FailedMemberProblem) || strings.HasPrefix(n.Trouble, WithoutRole)
-	add(!n.Barred && !serves && !harmless && n.Trouble != "", "%s; fix the cause, then run there: cssc sequence retry", n.Trouble)
+	declines := strings.HasPrefix(n.Trouble, TakesNoRole)
+	add(declines, "it %s; run there: cssc doctor", n.Trouble)
+	add(!n.Barred && !serves && !declines && !harmless && n.Trouble != "", "%s; fix the cause, then run there: cssc sequence retry", n.Trouble)
 
 	return list
 }

@@ -90,6 +90,8 @@ type Snapshot struct {
 	RetainedUnits []string `json:"kept,omitempty"`
 	// RetainedTerm is the term in which RetainedUnits were left active.
 	RetainedTerm Term `json:"kept_in,omitempty"`
+	// FormerMembers are units that have left an active target of a role, see formermembers.go.
+	FormerMembers []MemberView `json:"former,omitempty"`
 }
 
 // TargetMembers lists the units that a target wants.
@@ -281,6 +283,7 @@ func (m *Machine) Save() Snapshot {
 	snapshot.RetainedUnits = slices.Clone(m.state.RetainedUnits)
 	snapshot.MasterCalls = slices.Clone(m.state.MasterCalls)
 	snapshot.StoppedUnits = slices.Clone(m.state.StoppedUnits)
+	snapshot.FormerMembers = slices.Clone(m.state.FormerMembers)
 	snapshot.Members, snapshot.Outcomes = nil, nil
 	for _, target := range slices.SortedFunc(maps.Keys(m.members), compareTargets) {
 		snapshot.Members = append(snapshot.Members, TargetMembers{target, slices.Clone(m.members[target])})

@@ -20,6 +20,7 @@ func (m *Machine) stopTarget(stage Stage) {
 	run, target := m.state.Run, stage.Target
 	mayBeActive, started := m.mayBeActive(target), m.startedTargets[target]
 	m.forgetTarget(target)
+	m.stopFormer(target)
 	switch {
 	case m.unitsLeftToSystemd() || !mayBeActive:
 	case len(m.members[target]) > 0:

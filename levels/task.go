@@ -164,6 +164,8 @@ func (m *Machine) setMemberOutcome(target Target, member Member) {
 		m.outcomes[memberKey{target, member.Unit}] = MemberView{
 			Unit: member.Unit, Target: target, Outcome: member.Outcome, Reason: member.Reason,
 		}
+	} else {
+		m.rememberFormer(target, member.Unit)
 	}
 	if succeeded(member.Outcome) {
 		m.forgetEnded(func(ended MemberView) bool { return ended.Target == target && ended.Unit == member.Unit })
@@ -193,6 +195,9 @@ func (m *Machine) finishTask(ev TaskFinished) {
 			m.addLateMember(task, member)
 		}
 		finish(member)
+	}
+	if task.Stop && len(task.Units) == 0 && ev.Err == "" {
+		m.stopUnreported(task)
 	}
 	reason := strings.TrimSpace(ev.Err)
 	if reason == "" {
@@ -246,12 +251,14 @@ func (m *Machine) task(id TaskID) (Task, bool) {
 
 // observeMembers replaces the members of all targets.
 func (m *Machine) observeMembers(ev MembersObserved) {
+	previous := m.members
 	m.members = map[Target][]string{}
 	for target, units := range ev.Members {
 		if units = slices.Compact(slices.Sorted(slices.Values(units))); len(units) > 0 {
 			m.members[target] = units
 		}
 	}
+	m.updateFormer(previous)
 	maps.DeleteFunc(m.outcomes, func(key memberKey, _ MemberView) bool {
 		return !slices.Contains(m.members[key.target], key.unit)
 	})

@@ -1,0 +1,96 @@
+package levels
+
+import "slices"
+
+// A unit can leave its target while it runs: by cssc detach, a removed link or another configuration. If a role has
+// started it, it still belongs to that role. So the machine remembers it, and stops it together with the target.
+
+// rememberFormer records a unit that an active target of a role does not want any more.
+func (m *Machine) rememberFormer(target Target, unit string) {
+	role, _ := ParseRole(target.Group)
+	former := MemberView{Target: target, Unit: unit}
+	if role.Leads() && m.activeTargets[target] && !m.stopsAsMember(former) && !slices.Contains(m.state.FormerMembers, former) {
+		m.state.FormerMembers = append(m.state.FormerMembers, former)
+	}
+}
+
+// stopsAsMember reports whether an active target of the same role wants the unit.
+func (m *Machine) stopsAsMember(former MemberView) bool {
+	for target := range m.activeTargets {
+		if _, wanted := slices.BinarySearch(m.members[target], former.Unit); wanted && target.Group == former.Target.Group {
+			return true
+		}
+	}
+
+	return false
+}
+
+// updateFormer compares the members with the previous ones.
+func (m *Machine) updateFormer(previous map[Target][]string) {
+	m.dropFormer(m.stopsAsMember)
+	for _, target := range slices.Concat(m.targetsOfRole(RoleMaster), m.targetsOfRole(RoleVice)) {
+		for _, unit := range previous[target] {
+			m.rememberFormer(target, unit)
+		}
+	}
+}
+
+func (m *Machine) dropFormer(matches func(MemberView) bool) {
+	if m.state.FormerMembers = slices.DeleteFunc(m.state.FormerMembers, matches); len(m.state.FormerMembers) == 0 {
+		m.state.FormerMembers = nil
+	}
+}
+
+func (m *Machine) formerOf(target Target) []string {
+	var units []string
+	for _, former := range m.state.FormerMembers {
+		if former.Target == target {
+			units = append(units, former.Unit)
+		}
+	}
+
+	return units
+}
+
+// stopFormer stops the former members of a target.
+func (m *Machine) stopFormer(target Target) {
+	units := m.formerOf(target)
+	if len(units) == 0 || m.unitsLeftToSystemd() {
+		return
+	}
+	m.dropFormer(func(former MemberView) bool { return former.Target == target })
+	m.enterPhase(PhaseStopping, "")
+	m.stopMembers(target, Task{Target: target, Units: units, Kill: m.state.Run.Fenced})
+}
+
+// stopUnreported stops by name what the stop of a whole target has left out. These units had left the target before the
+// machine learned of it.
+func (m *Machine) stopUnreported(task Task) {
+	for i := range m.state.Run.Participants {
+		if p := &m.state.Run.Participants[i]; p.Task == task.ID && p.Busy && p.Outcome == OutcomeRunning {
+			task.Units = append(task.Units, p.Name)
+		}
+	}
+	if len(task.Units) > 0 {
+		m.stopMembers(task.Target, task)
+	}
+}
+
+// FormerMembers returns the units that the role has started and not stopped yet, and that its targets no longer want.
+func (m *Machine) FormerMembers(role Role) []string {
+	var units []string
+	for _, former := range m.state.FormerMembers {
+		if former.Target.Group == role.String() {
+			units = append(units, former.Unit)
+		}
+	}
+	if run := m.state.Run; run != nil {
+		for i := range run.Participants {
+			if p := &run.Participants[i]; p.Stop && p.Busy && p.Target.Group == role.String() {
+				units = append(units, p.Name)
+			}
+		}
+	}
+
+	return slices.DeleteFunc(units, func(unit string) bool { return m.wantedBy(role, unit) })
+}

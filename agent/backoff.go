@@ -23,6 +23,9 @@ func (l *loop) localProblem(view *levels.View) string {
 	if len(l.leftovers.running) > 0 {
 		return clusterview.LeftoverProblem(l.leftovers.running)
 	}
+	if obstacle := l.activation.obstacle(); obstacle != "" && view.Barred == nil {
+		return obstacle
+	}
 
 	return clusterview.LocalProblem(view, l.backoff.endText, l.strays.found)
 }

@@ -354,26 +354,3 @@ func TestFullDiskPreventsVoting(t *testing.T) {
 		c.nodes["n2"].waitStatus("a master", func(s *levels.Status) bool { return s.Master != "" })
 	})
 }
-
-// TestMissingGuardIsAProblem checks that a node that can become master reports a missing guard.
-func TestMissingGuardIsAProblem(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitFormed()
-		n2 := c.nodes["n2"]
-		told := func(s *levels.Status) bool {
-			return strings.Contains(strings.Join(s.Problems, "; "), "systemctl start cssc-guard")
-		}
-		if told(n2.agent.Status()) {
-			t.Errorf("problems %q although the guard runs", n2.agent.Status().Problems)
-		}
-		n2.set(func() { n2.unguarded = true })
-		n2.changed <- struct{}{}
-		n2.waitStatus("the problem", told)
-		n2.set(func() { n2.unguarded = false })
-		since := time.Now()
-		n2.waitStatus("no problem", func(s *levels.Status) bool { return !told(s) })
-		if took := time.Since(since); took > 2*resyncProblem {
-			t.Errorf("the problem is reported for %v after the start of the guard, want at most %v", took, 2*resyncProblem)
-		}
-	})
-}

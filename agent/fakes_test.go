@@ -58,6 +58,11 @@ func (f *fakeUnits) Start(ctx context.Context, action levels.StartUnits, report 
 func (f *fakeUnits) start(unit string, action levels.StartUnits) levels.Member {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if unit == guardService {
+		f.unguarded = f.masked[unit]
+
+		return levels.Member{Unit: unit}
+	}
 	if since, up := f.active[unit]; up && f.ended[unit] == "" {
 		if action.Resume && since >= action.Since {
 			return levels.Member{Unit: unit, Outcome: levels.OutcomeDone}
@@ -198,6 +203,11 @@ func (f *fakeUnits) Reload(context.Context) error {
 	takes := f.reloadTime
 	f.mu.Unlock()
 	time.Sleep(takes)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.generate != nil {
+		return f.generate()
+	}
 
 	return nil
 }

@@ -23,7 +23,7 @@ const (
 
 	resyncBusy = time.Second
 	resyncIdle = 2 * time.Minute
-	// resyncProblem is the interval while the guard is missing or a unit runs without its role.
+	// resyncProblem is the interval while a prerequisite of a role is missing or a unit runs without its role.
 	resyncProblem = 10 * time.Second
 	// retryPause is the interval at which a failed write is tried again.
 	retryPause = time.Second
@@ -95,6 +95,7 @@ type loop struct {
 	inputs     inputs
 	tasks      *taskRunner
 	startup    startupPart
+	activation activationPart
 	disk       diskPart
 	election   electionPart
 	leftovers  leftoverPart
@@ -409,7 +410,7 @@ func (l *loop) handleStepResult(ctx context.Context, next queuedEvent, result le
 
 // applyConfig activates a new configuration.
 func (l *loop) applyConfig(ctx context.Context, next *config.Config) {
-	*next = withVoters(*next, *l.config.Load(), &election.State{Record: l.election.machine.View().Record})
+	*next = l.keepVoters(*next)
 	l.config.Store(next)
 	l.endpoints.configure()
 	l.problems.check("config", l.ports.Store.SaveConfig(*next))

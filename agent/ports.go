@@ -61,7 +61,7 @@ type System interface {
 	Inhibitors(ctx context.Context) ([]string, error)
 	// CanSoftReboot reports whether systemd has soft reboots.
 	CanSoftReboot(ctx context.Context) (bool, error)
-	// Running reports whether a service is active or activating.
+	// Running reports whether a service has started and is still active.
 	Running(ctx context.Context, service string) (bool, error)
 	// Inhibit takes an inhibitor, which delays a shutdown. Release releases it; a second call does nothing.
 	Inhibit(ctx context.Context) error

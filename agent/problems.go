@@ -37,15 +37,6 @@ func (p problems) list() []string {
 	return texts
 }
 
-func (p problems) applyGuard(missing bool) {
-	if missing {
-		p.set("guard", guardService+" does not run: when this agent dies or hangs as master, nothing stops what only a master may run; "+
-			"systemctl start "+guardService)
-	} else {
-		p.clear("guard")
-	}
-}
-
 // applyLock sets the problem of a locked node that could be master but for its lock.
 func (p problems) applyLock(view *levels.View, roleAllowed bool) {
 	if view.State == levels.StateJoining && !view.Qualified && roleAllowed {

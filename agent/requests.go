@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -127,83 +124,6 @@ func (a *Agent) Sync(ctx context.Context) error {
 	_, err = a.ask(ctx, request{event: levels.SyncRequested{}})
 
 	return err
-}
-
-// Reload loads the configuration files and the keyring. If they are not valid, it returns levels.ErrInvalid with every
-// problem, and nothing changes.
-func (a *Agent) Reload(ctx context.Context) error {
-	_, err := a.reload(ctx)
-
-	return err
-}
-
-// reload is Reload. It also reports whether the agent restarts to load the configuration. Only one call runs at a time:
-// the files may change while systemd runs the generators, and the older configuration must not come into force last.
-func (a *Agent) reload(ctx context.Context) (restarts bool, err error) {
-	select {
-	case a.reloading <- struct{}{}:
-		defer func() { <-a.reloading }()
-	case <-ctx.Done():
-		return false, fmt.Errorf("reload: %w: another reload has not ended", levels.ErrTryAgain)
-	}
-	next, err := a.options.Load()
-	newKeys := false
-	if files := a.options.Ports.Files; err == nil && files != nil && !next.ClusterOfOne() && next.Security.Keyring != "" {
-		newKeys, err = files.HasNewKeys(next.Security.Keyring)
-	}
-	if err != nil {
-		a.journal.log(ctx, msgConfigRefused, "error", err.Error())
-
-		return false, fmt.Errorf("reload: %w: the running configuration stays in force:\n%s", levels.ErrInvalid, err.Error())
-	}
-	if err := a.options.Ports.Units.Reload(ctx); err != nil {
-		return false, fmt.Errorf("reload: make the targets anew: %w", err)
-	}
-	now := a.config.Load()
-	if now != nil {
-		if err := a.changeRoleUnits(ctx, *now, next); err != nil {
-			return false, err
-		}
-	}
-	if now != nil && (newKeys || needsRestart(now, &next)) {
-		return true, a.restart(ctx)
-	}
-	_, err = a.ask(ctx, request{event: levels.Configured{Config: next.Levels}, config: &next})
-
-	return false, err
-}
-
-// changeRoleUnits stops the units of addresses and resources that the next configuration does not have, and restarts the addresses
-// that move to another interface. After the reload of systemd the former are members of no level, so nothing else stops them before the end of the role.
-func (a *Agent) changeRoleUnits(ctx context.Context, now, next config.Config) error {
-	units := a.options.Ports.Units
-	removed, moved := config.ChangedAddresses(now, next)
-	var names []string
-	for _, address := range moved {
-		names = append(names, address.Unit())
-	}
-	active, err := units.Active(ctx, names)
-	if err != nil {
-		return fmt.Errorf("reload: change the addresses: %w", err)
-	}
-	stopped := slices.Concat(removed, config.RemovedResources(now, next), slices.Sorted(maps.Keys(active)))
-	if len(stopped) == 0 {
-		return nil
-	}
-	if _, err := units.Stop(ctx, levels.StopUnits{Units: stopped}); err != nil {
-		return fmt.Errorf("reload: stop what the new configuration does not have: %w", err)
-	}
-	for _, address := range moved {
-		if _, isActive := active[address.Unit()]; !isActive {
-			continue
-		}
-		// A unit that fails is shown and handled like any other.
-		if _, err := units.Start(ctx, levels.StartUnits{Target: address.Target, Units: []string{address.Unit()}}, func(levels.Member) {}); err != nil {
-			return fmt.Errorf("reload: start the changed address %s: %w", address.IP.Addr(), err)
-		}
-	}
-
-	return nil
 }
 
 // ClientVanished reports that a client has disconnected.

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -40,9 +41,10 @@ type resyncResult struct {
 	lost        []levels.Target
 	// active are the active ones of the stray candidates, see [Units].
 	active map[string]bool
-	// topTargets are the highest targets of the sequences, of which the first resync requires a file.
-	topTargets []string
-	// mustReload reports that systemd lacks targets, or the order of units that another generator has made.
+	// marker is the unit that stands for the active configuration. hasMarker reports that systemd has it.
+	marker    string
+	hasMarker bool
+	// mustReload reports that systemd lacks the order of units that another generator has made.
 	mustReload bool
 	// unstartable are the members without a usable unit file, with the reason.
 	unstartable map[string]string
@@ -58,11 +60,9 @@ type resyncResult struct {
 	// recordErr is the error of RoleFiles.RecordGenerated.
 	recordErr error
 	digest    string
-	// guardMissing: the guard is wanted on this node and does not run.
-	guardMissing bool
+	guardRuns bool
+	guardErr  error
 }
-
-const guardService = "cssc-guard.service"
 
 // request makes the next resync begin at once. During a run each started unit is a change, so they share one resync.
 func (r *resyncPart) request(isRunning bool, now levels.Instant) {
@@ -91,7 +91,6 @@ func (l *loop) startResync() {
 	l.resync.count++
 	if found.first {
 		found.clients = l.machine.Clients()
-		found.topTargets = topTargets(&l.config.Load().Levels)
 	}
 	var expected []levels.Target
 	if l.view.Run == nil && l.view.State == levels.StateUp {
@@ -100,7 +99,7 @@ func (l *loop) startResync() {
 	}
 	ports, digest := l.ports, l.options.Digest
 	c := l.config.Load()
-	guarded := !c.ClusterOfOne() && c.Levels.Eligible
+	found.marker = activeconfig.Marker(c)
 	if c.Levels.Eligible {
 		for _, address := range c.Addresses {
 			found.addresses = append(found.addresses, address.Unit())
@@ -122,7 +121,9 @@ func (l *loop) startResync() {
 			found.mustReload, found.recordErr = ports.RoleFiles.RecordGenerated()
 		}
 		found.digest = digest()
-		found.guardMissing = guarded && found.queryGuard(ctx, ports.System)
+		if activeconfig.NeedsGuard(c) {
+			found.queryGuard(ctx, ports.System)
+		}
 		logind.Wait()
 
 		return resyncDone{result: found}
@@ -143,27 +144,24 @@ func (r *resyncResult) queryLogind(ctx context.Context, system System, inhibit b
 	r.window, r.logindErr = system.InhibitDelay(ctx)
 }
 
-// queryGuard reports whether the guard does not run. Without an answer it counts as running.
-func (r *resyncResult) queryGuard(ctx context.Context, system System) (missing bool) {
+func (r *resyncResult) queryGuard(ctx context.Context, system System) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	running, err := system.Running(ctx, guardService)
-
-	return err == nil && !running
+	r.guardRuns, r.guardErr = system.Running(ctx, guardService)
 }
 
 func (r *resyncResult) queryUnits(ctx context.Context, units Units, expected []levels.Target, strays []string) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
+	missing, err := units.Unstartable(ctx, []string{r.marker}) // first, so that the members are not older than the marker
+	if r.hasMarker, r.unitsErr = len(missing) == 0, err; err != nil {
+		return
+	}
 	if r.members, r.unitsErr = units.Members(ctx); r.unitsErr == nil && len(expected) > 0 {
 		r.lost, r.unitsErr = units.Lost(ctx, expected)
 	}
 	if r.unitsErr == nil {
 		r.unstartable, r.unitsErr = units.Unstartable(ctx, memberUnits(r.members))
-	}
-	if r.unitsErr == nil && len(r.topTargets) > 0 {
-		missing, err := units.Unstartable(ctx, r.topTargets)
-		r.mustReload = r.mustReload || err == nil && len(missing) > 0
 	}
 	if r.unitsErr == nil && len(strays) > 0 {
 		r.active, _ = units.Active(ctx, strays) // the next resync tries again
@@ -174,18 +172,6 @@ func (r *resyncResult) queryUnits(ctx context.Context, units Units, expected []l
 	if r.unitsErr == nil && len(r.addresses) > 0 {
 		r.reported, _ = units.StatusTexts(ctx, r.addresses) // the next resync tries again
 	}
-}
-
-// topTargets returns the units of the highest level of each sequence. They are missing if cssc-generator ran with another
-// configuration, or with none that was valid.
-func topTargets(c *levels.Config) []string {
-	var units []string
-	for _, sequence := range levels.Sequences() {
-		top := levels.Position{Sequence: sequence, Level: c.Sequences[sequence].LevelRange.Top}
-		units = append(units, "cssc-"+levels.SequenceTarget(top).String()+".target")
-	}
-
-	return units
 }
 
 // memberUnits returns the units of all targets, sorted.
@@ -207,15 +193,11 @@ func (l *loop) applyResync(ctx context.Context, found resyncResult) {
 	if l.view.Run != nil || unobserved || found.unitsErr != nil || found.logindErr != nil || l.shutdown.announced {
 		pause = resyncBusy
 	}
-	if found.guardMissing {
-		pause = min(pause, resyncProblem)
-	}
 	l.resync.at = l.ports.Clock().Add(pause)
 	c := l.config.Load()
 	l.shutdown.applyLogind(found, c)
 	l.cancelShutdown(ctx, found)
 	l.problems.applyDigest(found.digest, c)
-	l.problems.applyGuard(found.guardMissing)
 	if found.first {
 		l.applyClients(found)
 		l.startup.acceptsRequests = true
@@ -227,6 +209,7 @@ func (l *loop) applyResync(ctx context.Context, found resyncResult) {
 		return
 	}
 	l.problems.clear("units")
+	l.applyPrerequisites(&found)
 	l.problems.applyUnstartable(found.unstartable)
 	l.problems.applyReported(found.reported)
 	l.applyMembers(found)
@@ -315,6 +298,8 @@ func (l *loop) sendFirstRole(ctx context.Context, found resyncResult) {
 	case found.preparing:
 		l.role.allowed = true
 		l.shutdown.handleAnnounced(ctx, levels.ModeReboot)
+	case !l.activation.units.isMet && !l.startup.restored:
+		// Init would miss levels and members.
 	default:
 		l.role.allowed = true
 		l.problems.clear("preparing")
@@ -323,6 +308,10 @@ func (l *loop) sendFirstRole(ctx context.Context, found resyncResult) {
 
 // syncDue reports whether new members wait for a sync and nothing delays it.
 func (l *loop) syncDue() bool {
+	if l.activation.isStaged || l.tasks.calls[callGenerate] { // a resource must stop before the one that replaces it starts
+		return false
+	}
+
 	return l.resync.wantSync && l.startup.acceptsRequests && l.view.Run == nil && l.view.State == levels.StateUp
 }
 
@@ -386,6 +375,7 @@ const (
 	callStray     = "stop of stray units"
 	// callConditions loads the conditions of the units on the files of the roles.
 	callConditions = "conditions"
+	callGenerate   = "generated units"
 	callSwitchover = "switchover"
 )
 
@@ -401,6 +391,8 @@ func (l *loop) handleCallDone(ctx context.Context, result callDone) {
 		l.restart.granted = l.restart.granted || l.units.leftToSystemd
 	case callStray:
 		l.resync.now = l.resync.now || result.err == nil
+	case callGenerate:
+		l.resync.now = true
 	case callConditions:
 		l.roleFiles.mustReload = result.err != nil
 	}

@@ -68,7 +68,9 @@ func (l *loop) sendRole(ctx context.Context) {
 	if l.role.provisional && l.view.State == levels.StateJoining {
 		return
 	}
-	l.push(l.role.decision)
+	decision := l.role.decision
+	decision.Declined = l.declinesMaster()
+	l.push(decision)
 	if !l.role.followsElection && l.role.masterProgress.Master != "" {
 		l.push(l.role.masterProgress)
 	}

@@ -21,7 +21,7 @@ type roleFilePart struct {
 	// err is the error of the last update.
 	err error
 	// mustReload reports that the units have no condition on the files yet, because an older agent ran before, or that
-	// targets of the levels are missing.
+	// members of other generators lack their order.
 	mustReload bool
 }
 

@@ -84,29 +84,6 @@ func TestUnitsOfARoleNeedItsFile(t *testing.T) {
 	})
 }
 
-// TestMissingTargetsAreMade
-//
-// Goal: a member of a level of which systemd has no target starts.
-// Method: the generator has run with fewer levels. The target and its member exist after a reload.
-func TestMissingTargetsAreMade(t *testing.T) {
-	runTest(t, func(w *testEnv) {
-		w.unstartable["cssc-init-3.target"] = "it has no unit file"
-		r := w.startAgent()
-		w.waitStatus("a reload", func(*levels.Status) bool { return w.reloads == 1 })
-		w.set(func() {
-			clear(w.unstartable)
-			w.addMember("init-3", "late.service")
-		})
-		w.changed <- struct{}{}
-		w.waitStatus("the member", func(*levels.Status) bool { return strings.Contains(w.serviceLog(), "start late.service") })
-		time.Sleep(2 * resyncIdle)
-		if w.reloads != 1 {
-			w.t.Errorf("%d reloads, want one", w.reloads)
-		}
-		r.end()
-	})
-}
-
 // TestMembersOfOtherGeneratorsAreOrdered
 //
 // Goal: a member that another generator has made gets the order of its level. Method: systemd is reloaded once.

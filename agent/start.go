@@ -51,14 +51,14 @@ func (l *loop) start(ctx context.Context) error {
 		l.problems.set("config", "the configuration cannot be read, the node goes on with the one before: "+configErr.Error())
 	} else {
 		if before, err := l.ports.Store.LoadConfig(); err == nil {
-			c = withVoters(c, before, vote)
+			c, l.activation.previous = withVoters(c, before, vote), &before
 		}
 		l.problems.check("config", l.ports.Store.SaveConfig(c))
 	}
 	l.config.Store(&c)
 	l.endpoints.configure()
 	l.restoreMachine(ctx, boot, c)
-	l.disk.machine = l.machine
+	l.disk.machine, l.units.former = l.machine, l.machine.FormerMembers
 	now := l.ports.Clock()
 	l.view = l.machine.View()
 	if l.startup.restored && configErr == nil && !reflect.DeepEqual(c.Levels, l.machine.Save().Config) {

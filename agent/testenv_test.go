@@ -86,6 +86,8 @@ type testEnv struct {
 	streams bool
 	// reloadTime is the duration of a daemon-reload.
 	reloadTime time.Duration
+	// generate, unless nil, is the generator. A daemon-reload calls it with mu held, and fails with its error.
+	generate func() error
 
 	config   config.Config
 	badFile  error

@@ -27,6 +27,8 @@ type unitPart struct {
 	push func(levels.Event)
 
 	members map[levels.Target][]string
+	// former returns the units that a role has started and that are no longer its members.
+	former func(levels.Role) []string
 	// begun counts the tasks on units.
 	begun int
 	// context ends when systemd stops all units itself; then leftToSystemd is true and no unit is touched.
@@ -129,7 +131,7 @@ func (u *unitPart) killMembers(ctx context.Context, action election.KillMembers)
 
 // masterMembers lists the units that only a master runs.
 func (u *unitPart) masterMembers() []string {
-	var units []string
+	units := u.former(levels.RoleMaster)
 	seen := map[string]bool{}
 	for target, members := range u.members {
 		if target.Group != levels.RoleMaster.String() {

@@ -121,7 +121,7 @@ func attachable(ctx context.Context, s *session, name string, targets []levels.T
 	}
 	for _, target := range names[1:] {
 		if states[target].loadState != "loaded" {
-			return fmt.Errorf("%w: there is no %s; the numbers of levels are set in %s", levels.ErrInvalid, target, sourcePath)
+			return fmt.Errorf("%w: there is no %s; the numbers of levels are set in %s; after a change there, run: cssc reload", levels.ErrInvalid, target, sourcePath)
 		}
 	}
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -37,6 +38,8 @@ type Driver struct {
 	memberCache memberCache
 	watch       unitWatch
 	statuses    statusWatch
+	// guardActive holds a bool, from the first signal about the guard on.
+	guardActive atomic.Value
 	// changed has capacity 1, because several changes need one new reading. It is never closed.
 	changed chan struct{}
 	// reloads has capacity 1 and holds the newest state. It is never closed.
@@ -54,6 +57,10 @@ func NewDriver(options Options) *Driver {
 			dbus.WithMatchInterface(systemdManager), dbus.WithMatchMember(member),
 		})
 	}
+	d.link.matches = append(d.link.matches, []dbus.MatchOption{
+		dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(unitObject(guardUnit).path),
+		dbus.WithMatchInterface(propertiesInterface), dbus.WithMatchMember("PropertiesChanged"), dbus.WithMatchArg(0, unitInterface),
+	})
 
 	return d
 }
@@ -62,7 +69,7 @@ func NewDriver(options Options) *Driver {
 func (d *Driver) Run(ctx context.Context) error { return d.link.run(ctx) }
 
 // Changed receives after a daemon-reload, after a reconnect, after a level target or a member was started
-// or stopped by others, and after a unit of the last call of Ended has ended or become active. The
+// or stopped by others, and after the guard or a unit of the last call of Ended has ended or become active. The
 // caller should then read Members, Lost and Ended again. The channel has
 // capacity 1 and is never closed.
 func (d *Driver) Changed() <-chan struct{} { return d.changed }
@@ -124,7 +131,8 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 		}
 	case propertiesChanged:
 		changed, _ := argument[map[string]dbus.Variant](signal, 1)
-		if activeState := value[string](changed, "ActiveState"); activeState != "" && d.watch.unitChanged(signal.Path, activeState) {
+		activeState := value[string](changed, "ActiveState")
+		if activeState != "" && (d.watch.unitChanged(signal.Path, activeState) || d.guardChanged(signal.Path, activeState)) {
 			d.notifyChanged()
 		}
 		if kind, _ := argument[string](signal, 0); kind == serviceInterface && d.statuses.set(signal.Path, value[string](changed, "StatusText"), false) {
@@ -142,6 +150,13 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 		d.memberCache.invalidate()
 		d.notifyChanged()
 	}
+}
+
+// guardChanged reports whether a signal says that the guard has become active, or is no longer active.
+func (d *Driver) guardChanged(path dbus.ObjectPath, activeState string) bool {
+	isActive := activeState == "active"
+
+	return path == unitObject(guardUnit).path && d.guardActive.Swap(isActive) != isActive
 }
 
 // argument returns one argument of a signal if it has exactly the type T. dbus.Store would convert

@@ -60,12 +60,12 @@ func (s *System) Stopping(ctx context.Context) (bool, error) {
 	return state == "stopping", err
 }
 
-// Running reports whether a service is active, activating or reloading. It is false for an unknown
-// service.
+// Running reports whether a service is active or reloading. It is false for an unknown service, and for one that is
+// still starting or waits for a restart.
 func (s *System) Running(ctx context.Context, service string) (bool, error) {
 	state, err := systemdProperty[string](ctx, s, unitObject(service), systemdName+".Unit", "ActiveState")
 
-	return state == "active" || state == "activating" || state == "reloading", err
+	return state == "active" || state == "reloading", err
 }
 
 // StopTimeout returns the loaded TimeoutStopSec= of a service, or 0 if there is no limit.

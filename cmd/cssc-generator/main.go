@@ -9,9 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -48,7 +50,7 @@ func run(args []string, root string, warn io.Writer) int {
 
 		return 2
 	}
-	loaded, valid := configuration(filepath.Join(root, "/etc/cssc"), warn)
+	loaded, valid := configuration(root, warn)
 	var addresses []units.Address
 	var resources []units.Resource
 	var members []units.GeneratedMember
@@ -73,11 +75,15 @@ func run(args []string, root string, warn io.Writer) int {
 	if len(addresses) > 0 && !loaded.ClusterOfOne() {
 		maps.Copy(generated.Files, units.GenerateEarly())
 	}
-	if valid && !loaded.ClusterOfOne() && loaded.Levels.Eligible {
+	if activeconfig.NeedsGuard(&loaded) {
 		maps.Copy(generated.Files, units.GenerateGuard(ranges, installed, loaded.Mastership.Lease))
 	}
-	for name, text := range generated.Files {
-		if err := write(filepath.Join(args[0], name), text); err != nil {
+	names := slices.Collect(maps.Keys(generated.Files))
+	if marker := activeconfig.Marker(&loaded); valid {
+		generated.Files[marker], names = markerText, append(names, marker) // last, because it vouches for the others
+	}
+	for _, name := range names {
+		if err := write(filepath.Join(args[0], name), generated.Files[name]); err != nil {
 			_, _ = fmt.Fprintf(warn, "cssc-generator: write unit: %v\n", err)
 
 			return 1
@@ -87,16 +93,23 @@ func run(args []string, root string, warn io.Writer) int {
 	return 0
 }
 
-// configuration loads the configuration. If that is not valid, it returns the default levels.
-func configuration(dir string, warn io.Writer) (loaded config.Config, valid bool) {
-	loaded, err := config.LoadEarly(dir)
+const markerText = `# Made by cssc-generator: the name tells cssc-agent which configuration the generated units are for.
+[Unit]
+Description=Marker of the active configuration of cssc
+Documentation=man:cssc-generator(8)
+RefuseManualStart=yes
+`
+
+// configuration loads the active configuration. If there is none and the files are not valid, it returns the default levels.
+func configuration(root string, warn io.Writer) (loaded config.Config, valid bool) {
+	loaded, err := activeconfig.Load(filepath.Join(root, "/run/cssc"), filepath.Join(root, "/etc/cssc"))
 	if err == nil {
 		return loaded, true
 	}
 	for line := range strings.Lines(err.Error()) {
 		_, _ = fmt.Fprintf(warn, "cssc-generator: %s\n", strings.TrimSpace(line))
 	}
-	_, _ = fmt.Fprintln(warn, "cssc-generator: the configuration is not valid, so the default levels apply; check it with cssc verify, then run systemctl daemon-reload")
+	_, _ = fmt.Fprintln(warn, "cssc-generator: the configuration is not valid, so the default levels apply; check it with cssc verify")
 
 	return config.Config{Levels: levels.DefaultConfig("")}, false
 }

@@ -15,11 +15,11 @@ func TestRunSucceedsWithInvalidConfiguration(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, text string
-		files      int
+		files      int // the levels, and the marker of a valid configuration
 		message    string
 	}{
-		{"none", "", 101, ""},
-		{"good", "[sequence.init]\nlevels = 2\n", 101 - 8, ""},
+		{"none", "", 101 + 1, ""},
+		{"good", "[sequence.init]\nlevels = 2\n", 101 - 8 + 1, ""},
 		{"syntax", "[sequence.init\n", 101, "cssc.toml:1"},
 		{"depth", strings.Repeat("a.", 8000) + "a = 1\n", 101, "cssc.toml:1:18: more than 8 tables"},
 		{"range", "[sequence.init]\nlevels = 1000\n", 101, "cssc.toml:2"},
@@ -46,7 +46,7 @@ func TestRunSucceedsWithInvalidConfiguration(t *testing.T) {
 			if got := warn.String(); (c.message == "") != (got == "") || !strings.Contains(got, c.message) {
 				t.Errorf("message %q, want %q", got, c.message)
 			}
-			if c.message != "" && !strings.Contains(warn.String(), "daemon-reload") {
+			if c.message != "" && !strings.Contains(warn.String(), "cssc verify") {
 				t.Errorf("message %q does not name a remedy", warn.String())
 			}
 		})

@@ -11,7 +11,7 @@ cssc-generator - create the targets of the levels
 # DESCRIPTION
 
 systemd runs the generator before anything else at boot, and at every *systemctl daemon-reload*. It reads
-/etc/cssc and the unit files, and writes into the first of the three folders:
+the active configuration and the unit files, and writes into the first of the three directories:
 
 - a target for every level of every sequence, and the plain targets such as cssc-ready.target, see
   *cssc-units*(7); *cssc.toml*(5) sets the numbers of levels;
@@ -22,7 +22,12 @@ systemd runs the generator before anything else at boot, and at every *systemctl
 - on an eligible node, the membership of the units of the master's addresses, see *cssc-address*(8), and of the resources
   of a role, see *cssc-resource*(8);
 - on an eligible node of a larger cluster, the dependency that starts *cssc-guard*(8) with the agent, its
-  WatchdogSec=, and its order; with an address, also the one that starts cssc-address-early.service.
+  WatchdogSec=, and its order; with an address, also the one that starts cssc-address-early.service;
+- last, the empty unit cssc-config-_DIGEST_.target, whose name identifies the configuration.
+
+The active configuration is the one that *cssc-agent*(8) has loaded. An edit of /etc/cssc, valid or not, changes no
+unit until the agent loads it. Only before the first start of the agent in a boot does the generator read /etc/cssc.
+If systemd's units are those of another configuration, the agent reloads systemd, and takes no role until they match.
 
 All generators run at the same time, so it does not see the units of others, such as those of Podman's .container
 files. The agent records these in /run/cssc/generated-members and reloads systemd once.
@@ -30,8 +35,8 @@ files. The agent records these in /run/cssc/generated-members and reloads system
 It starts and stops nothing, needs no bus and no network, and takes a few milliseconds.
 
 A configuration with an error does not block the boot. The generator then creates the targets for the
-default numbers of levels and reports the error; *cssc-agent*(8) does not start. When it starts later and
-misses targets of its levels, it reloads systemd. The host may get its name after the generator has run. A unit of a low
+default numbers of levels and reports the error; *cssc-agent*(8) does not start.
+The host may get its name after the generator has run. A unit of a low
 level that is ordered After= one of a higher level contradicts the levels. The generator omits the line
 that would close the cycle, so that systemd drops no job, and names the two units. It reads at most 1024 unit files; if
 the levels depend on more, it says how many it has not read.
@@ -54,7 +59,10 @@ None.
 # FILES
 
 /etc/cssc/cssc.toml, /etc/cssc/conf.d/\*.toml
-	The configuration.
+	The configuration at boot.
+
+/run/cssc/config.json
+	The active configuration, written by the agent.
 
 /run/systemd/generator/cssc-\*
 	The generated units.
@@ -74,9 +82,9 @@ In a container without /dev/kmsg they appear only on its console.
 
 Apply a new number of levels:
 
-	# *cssc verify && systemctl daemon-reload && cssc reload*
+	# *cssc verify && systemctl reload cssc-agent*
 
-Create the targets of a configuration in another folder, to inspect them:
+Create the targets in another directory, to inspect them:
 
 	# *mkdir /tmp/units && /usr/lib/systemd/system-generators/cssc-generator /tmp/units /tmp/units /tmp/units*
 

@@ -1,0 +1,150 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// Reload loads the configuration files and the keyring. If they are not valid, it returns levels.ErrInvalid with every
+// problem, and nothing changes.
+func (a *Agent) Reload(ctx context.Context) error {
+	_, err := a.reload(ctx)
+
+	return err
+}
+
+// beginReload waits for the end of other reloads: the files may change while systemd runs the generators, and the older
+// configuration must not become active last. The caller must call endReload.
+func (a *Agent) beginReload(ctx context.Context) error {
+	select {
+	case a.reloading <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("reload: %w: another reload has not ended", levels.ErrTryAgain)
+	}
+}
+
+// endReload withdraws a staged configuration that has not become active. The next resync then restores the units.
+func (a *Agent) endReload(ctx context.Context) {
+	_ = a.call(context.WithoutCancel(ctx), func(_ context.Context, l *loop) {
+		if !l.activation.isStaged || l.restart.at != 0 {
+			return
+		}
+		l.activation.isStaged, l.resync.now = false, true
+		if err := l.ports.Store.SaveConfig(*l.config.Load()); err != nil {
+			l.problems.set("config", err.Error())
+		}
+	})
+	<-a.reloading
+}
+
+// reload is Reload. It also reports whether the agent restarts to load the configuration.
+func (a *Agent) reload(ctx context.Context) (restarts bool, err error) {
+	if err := a.beginReload(ctx); err != nil {
+		return false, err
+	}
+	defer a.endReload(ctx)
+	next, err := a.options.Load()
+	newKeys := false
+	if files := a.options.Ports.Files; err == nil && files != nil && !next.ClusterOfOne() && next.Security.Keyring != "" {
+		newKeys, err = files.HasNewKeys(next.Security.Keyring)
+	}
+	if err != nil {
+		a.journal.log(ctx, msgConfigRefused, "error", err.Error())
+
+		return false, fmt.Errorf("reload: %w: the running configuration stays in force:\n%s", levels.ErrInvalid, err.Error())
+	}
+	if err := a.stageUnits(ctx, &next); err != nil {
+		return false, err
+	}
+	now := a.config.Load()
+	if err := a.changeRoleUnits(ctx, *now, next); err != nil {
+		return false, err
+	}
+	if newKeys || needsRestart(now, &next) {
+		return true, a.restart(ctx)
+	}
+	_, err = a.ask(ctx, request{event: levels.Configured{Config: next.Levels}, config: &next})
+
+	return false, err
+}
+
+// regenerate generates the units of the active configuration again. previous, unless nil, is the configuration that the
+// running units were started with.
+func (a *Agent) regenerate(ctx context.Context, previous *config.Config) error {
+	if err := a.beginReload(ctx); err != nil {
+		return err
+	}
+	defer a.endReload(ctx)
+	active := a.config.Load()
+	if err := a.stageUnits(ctx, active); err != nil {
+		return err
+	}
+
+	return a.changeRoleUnits(ctx, *cmp.Or(previous, active), *active)
+}
+
+// stageUnits saves the configuration for cssc-generator, cssc-address and cssc-resource, and lets systemd generate its units.
+func (a *Agent) stageUnits(ctx context.Context, next *config.Config) error {
+	var saveErr error
+	err := a.callAndWait(ctx, func(_ context.Context, l *loop) {
+		l.activation.isStaged = true
+		saveErr = l.ports.Store.SaveConfig(l.keepVoters(*next))
+	})
+	if err != nil {
+		return fmt.Errorf("reload: %w", err)
+	}
+	if saveErr != nil {
+		return fmt.Errorf("reload: %w: %w; make room in /run, then repeat the command", levels.ErrTryAgain, saveErr)
+	}
+	if err := a.options.Ports.Units.Reload(ctx); err != nil {
+		return fmt.Errorf("reload: generate the targets: %w", err)
+	}
+
+	return nil
+}
+
+// keepVoters adds the nodes of the active configuration that still vote.
+func (l *loop) keepVoters(next config.Config) config.Config {
+	return withVoters(next, *l.config.Load(), &election.State{Record: l.election.machine.View().Record})
+}
+
+// changeRoleUnits stops the units of addresses and resources that the next configuration does not have, and restarts the addresses
+// that move to another interface.
+func (a *Agent) changeRoleUnits(ctx context.Context, now, next config.Config) error {
+	units := a.options.Ports.Units
+	removed, moved := config.ChangedAddresses(now, next)
+	var names []string
+	for _, address := range moved {
+		names = append(names, address.Unit())
+	}
+	active, err := units.Active(ctx, names)
+	if err != nil {
+		return fmt.Errorf("reload: change the addresses: %w", err)
+	}
+	stopped := slices.Concat(removed, config.RemovedResources(now, next), slices.Sorted(maps.Keys(active)))
+	if len(stopped) == 0 {
+		return nil
+	}
+	if _, err := units.Stop(ctx, levels.StopUnits{Units: stopped}); err != nil {
+		return fmt.Errorf("reload: stop what the new configuration does not have: %w", err)
+	}
+	for _, address := range moved {
+		if _, isActive := active[address.Unit()]; !isActive {
+			continue
+		}
+		// A unit that fails is shown and handled like any other.
+		if _, err := units.Start(ctx, levels.StartUnits{Target: address.Target, Units: []string{address.Unit()}}, func(levels.Member) {}); err != nil {
+			return fmt.Errorf("reload: start the changed address %s: %w", address.IP.Addr(), err)
+		}
+	}
+
+	return nil
+}

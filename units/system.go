@@ -222,7 +222,7 @@ func (s *System) take(ctx context.Context, session *session) error {
 		return nil
 	}
 	var fd dbus.UnixFD
-	err := session.call(ctx, loginObject(), loginManager+".Inhibit",
+	err := session.callForDescriptor(ctx, loginObject(), loginManager+".Inhibit",
 		"shutdown", "cssc", "cluster services are stopped in order first", "delay").Store(&fd)
 	if err != nil {
 		return fmt.Errorf("take the delay inhibitor: %w", err)

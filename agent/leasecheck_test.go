@@ -145,7 +145,7 @@ func TestEndpointsFollowTheConfiguration(t *testing.T) {
 		if status := w.waitUp(); !slices.Contains(status.Problems, "in use") {
 			t.Errorf("problems %q, want that of the endpoints", status.Problems)
 		}
-		w.set(func() { w.config.Endpoints.Listen, w.digest, seen.problem = "", "d2", "" })
+		w.set(func() { w.config.Endpoints.Listen, w.config.Digest, w.digest, seen.problem = "", "d2", "d2", "" })
 		if err := r.agent.Reload(w.t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -32,12 +33,12 @@ func (a *Agent) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.K
 
 // ResetVoter lets this node vote again although its state file was lost.
 func (a *Agent) ResetVoter(ctx context.Context, by string) error {
-	return a.requestElection(ctx, operatorRequest{event: election.ResetRequested{Leap: leap()}, what: "reset voter", by: by})
+	return a.requestElection(ctx, operatorRequest{event: election.ResetRequested{Leap: leap(), Time: time.Now()}, what: "reset voter", by: by})
 }
 
 // Failover records an operator's statement that nodes are off and stay off.
 func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) error {
-	event := election.FencingConfirmed{Leap: leap()}
+	event := election.FencingConfirmed{Leap: leap(), Time: time.Now()}
 	for node := range strings.SplitSeq(string(request.Fenced), ",") {
 		event.Nodes = append(event.Nodes, election.NodeID(strings.TrimSpace(node)))
 	}
@@ -48,7 +49,7 @@ func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) er
 	})
 }
 
-// leap returns a random increase of the term, so that two clusters that wrong statements have founded share no term.
+// leap returns a random increase of the term, for a node whose wall clock is implausible.
 func leap() election.Term { return election.Term(1 + rand.Uint32N(1<<30)) }
 
 // ForgetCluster makes this node a new one, which may join another cluster.

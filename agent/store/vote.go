@@ -30,6 +30,7 @@ type (
 		PromisedID   HexID           `json:"promised_id,omitempty"`
 		PromisedTerm election.Term   `json:"promised_term"`
 		Hold         time.Duration   `json:"hold"`
+		ViceBound    time.Duration   `json:"vice_bound,omitempty"`
 
 		// Format 2.
 		Cluster HexID       `json:"cluster,omitempty"`
@@ -110,6 +111,7 @@ func recordOf(state *election.State, machine string) voteRecord {
 		Format: voteFormat, Voter: HexID(state.Voter), Machine: machine, Term: state.Term,
 		Vote: state.Vote.Node, VoteID: HexID(state.Vote.Voter), Master: state.Master.Node, MasterID: HexID(state.Master.Voter),
 		Promised: state.Promised.Node, PromisedID: HexID(state.Promised.Voter), PromisedTerm: state.PromisedTerm, Hold: state.PromiseLength,
+		ViceBound: state.ViceBound,
 	}
 	if state.Record.Version == 0 {
 		record.Format, record.MasterTerm = 1, state.Record.Term
@@ -135,6 +137,7 @@ func (r *voteRecord) state() *election.State {
 	state := &election.State{
 		Voter: election.VoterID(r.Voter), Cluster: election.ClusterID(r.Cluster), Term: r.Term, Vote: identity(r.Vote, r.VoteID),
 		Master: identity(r.Master, r.MasterID), Promised: identity(r.Promised, r.PromisedID), PromisedTerm: r.PromisedTerm, PromiseLength: r.Hold,
+		ViceBound: r.ViceBound,
 	}
 	if r.Record == nil {
 		state.Record.Term = r.MasterTerm

@@ -1,5 +1,7 @@
 package election
 
+import "time"
+
 //sumtype:decl
 
 // Event is a message, a request or an observation. The owner passes it to [Machine.Step].
@@ -42,13 +44,18 @@ type (
 	// that result.
 	PersistFailed struct{}
 	// ResetRequested is an operator's statement that all silent nodes are off, so that a node without a
-	// record may found the cluster. Leap is a random number.
-	ResetRequested struct{ Leap Term }
+	// record may found the cluster. Leap and Time are those of FencingConfirmed.
+	ResetRequested struct {
+		Leap Term
+		Time time.Time
+	}
 	// FencingConfirmed is an operator's statement that the nodes are off. They must stay off until they can
-	// receive messages of this node. Leap is a random number.
+	// receive messages of this node. Time is the wall clock, from which the next term follows. If it is zero or
+	// implausible, the term rises by Leap, a random number.
 	FencingConfirmed struct {
 		Nodes []NodeID
 		Leap  Term
+		Time  time.Time
 	}
 	// ForgetRequested makes this node a new voter with the given random identities.
 	ForgetRequested struct {

@@ -308,7 +308,7 @@ func (e *exploredState) key(seed maphash.Seed) uint64 {
 		writer.words(string(m.From), string(m.To), string(m.Target), string(m.Vice), string(m.Master))
 		writer.numbers(int64(m.Kind), int64(m.Term), e.age(asker, m.Round), int64(m.Refusal), int64(m.MasterTerm), int64(m.Lease),
 			int64(m.Released), e.sinceAnswer(m), int64(m.Voter), int64(m.Record.Term), int64(m.Record.Version), int64(m.Wire))
-		writer.flags(m.Unproven, m.Leaving, m.MayLeave, m.HasViceLease)
+		writer.flags(m.Unproven, m.Leaving, m.MayLeave, m.HasViceLease, m.Echo != 0)
 		air = append(air, string(writer.text))
 	}
 	slices.Sort(air)
@@ -334,7 +334,7 @@ func (e *exploredState) sinceAnswer(m *Message) int64 {
 // age returns how many rounds ago the sender used this one.
 func (e *exploredState) age(asker NodeID, round Round) int64 {
 	i := e.index(asker)
-	if i < 0 || round == 0 || round == lastRound {
+	if i < 0 || round == 0 {
 		return -1
 	}
 
@@ -369,7 +369,8 @@ func (c *canonicalWriter) flags(flags ...bool) {
 // ignored reports whether a field only counts, dates or explains.
 func ignored(name string) bool {
 	switch name {
-	case "config", "result", "serial", "dropped", "stale", "reason", "noMasterReason", "Reason", "values", "wishList", "firstRound", "now", "flapLoggedAt", "newCluster", "answer":
+	case "config", "result", "serial", "dropped", "stale", "reason", "noMasterReason", "Reason", "values", "wishList", "firstRound", "now", "flapLoggedAt", "newCluster", "answer",
+		"echo":
 		return true
 	default:
 		return false

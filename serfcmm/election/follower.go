@@ -13,7 +13,6 @@ type follower struct {
 	// mayLeaveNow reports that the master does not need this node, which is about to leave.
 	mayLeaveNow    bool
 	masterProgress Progress
-	masterLength   time.Duration // of the last master's lease
 	viceLease      viceLease
 	lastRound      Round
 	// knownUntil is when a silent master counts as lost.
@@ -25,6 +24,9 @@ type follower struct {
 	lastVice, lastMaster NodeID
 	// formerVice is the newest vice that a master has named, which may be this node.
 	formerVice NodeID
+	// stoppingUntil is until when services of the mastership of stoppingTerm count as running, by the word of its master.
+	stoppingUntil Instant
+	stoppingTerm  Term
 	// noMasterReason explains why no master is known.
 	noMasterReason string
 	// masterChanges are the times of the unplanned changes of master, the newest first.
@@ -128,11 +130,13 @@ func (m *Machine) replaceVoter(sender *peer, id Identity) {
 }
 
 // maxTermAhead limits how far a received term may exceed the known ones, so that a faulty node cannot
-// exhaust the numbers.
-const maxTermAhead = Term(1) << 32
+// exhaust the numbers. A new node must accept the sum of all leaps of its cluster.
+const maxTermAhead = Term(1) << 40
 
 func (m *Machine) dispatch(message Message, sender *peer) {
 	sender.update(message)
+	m.noteNewerTerm(message)
+	m.noteStopping(message, sender)
 	switch message.Kind {
 	case KindPreVote:
 		m.handlePreVote(message)
@@ -146,7 +150,7 @@ func (m *Machine) dispatch(message Message, sender *peer) {
 	case KindProbe:
 		m.requestTerms(message.From)
 		if m.hasRecord() || !m.serving { // otherwise a cluster could be founded while the old mastership's services run
-			m.sendState(Message{Kind: KindReport, Wire: message.Wire, Round: message.Round}, message.From)
+			m.answerProbe(message)
 		}
 		m.sendReleases(func(node Node) bool { return node.ID == message.From })
 	case KindPreVoteReply, KindVoteReply:
@@ -154,6 +158,7 @@ func (m *Machine) dispatch(message Message, sender *peer) {
 	case KindPromise:
 		m.recordPromise(message)
 	case KindReport:
+		m.noteReport(message, sender)
 		if message.Wire >= Wire2 && message.Round > m.firstRound && message.Round <= m.round {
 			sender.reportedAt, sender.mustReport = m.now, false
 		}
@@ -196,6 +201,9 @@ func (p *peer) update(message Message) {
 func (m *Machine) sendState(message Message, to NodeID) {
 	message.To, message.Term = to, m.state.Term
 	message.MasterTerm, message.Master = m.state.Record.Term, m.state.Master.Node
+	if m.isStopping() && message.Refusal == RefusalNone {
+		message.Refusal = RefusalServing
+	}
 	m.send(message)
 }
 
@@ -211,7 +219,7 @@ func (m *Machine) followMaster(message Message, isNew bool) {
 	m.masterID, m.vice = message.From, message.Vice
 	m.lastMaster, m.lastVice, m.formerVice = message.From, message.Vice, message.Vice
 	m.mayLeaveNow = message.MayLeave
-	m.masterProgress, m.lastRound, m.masterLength = message.Progress, message.Round, message.Lease
+	m.masterProgress, m.lastRound = message.Progress, message.Round
 	m.extendViceLease(message)
 	if message.Released == message.Term { // the master no longer needs a longer promise
 		m.knownUntil = 0

@@ -58,14 +58,13 @@ func (m *Machine) found(why string, term Term) {
 	}
 	m.state.Term, m.state.Vote, m.state.Master = max(m.state.Term, term), Identity{}, Identity{}
 	m.dirty = true
-	m.freeSince = m.now
+	m.freeSince, m.inquiryUntil = m.now, 0
 	m.note(TopicVoters, "this node founds a cluster: %s", why)
 }
 
 // foundAnew founds the cluster again after an operator has confirmed that no other node is or becomes
-// master. The operator must name every silent node. The term rises by a random number, so that two clusters
-// founded by a wrong statement do not share one.
-func (m *Machine) foundAnew(operation string, off []NodeID, leap Term) error {
+// master. The operator must name every silent node. The term leaps above those that they may have reached (leap.go).
+func (m *Machine) foundAnew(operation string, off []NodeID, by leap) error {
 	var unnamed []string
 	m.eachNode(m.votesOrEligible, func(id NodeID) {
 		if !m.isPresent(id) && !slices.Contains(off, id) {
@@ -79,12 +78,14 @@ func (m *Machine) foundAnew(operation string, off []NodeID, leap Term) error {
 		return requestError(operation, ErrNotNeeded, "%s is the master", m.masterID)
 	case m.away || m.serving || !m.self().Vote || !m.self().Eligible || !m.readiness.Qualified:
 		return requestError(operation, ErrNotNeeded, "this node cannot be the master: it must be an eligible voter, qualified, and have no services of an old mastership")
+	case m.isLastMasterStopping():
+		return requestError(operation, ErrServing, "%s; stop them, or switch that node off", m.stoppingText())
 	case len(unnamed) > 0:
 		return requestError(operation, ErrSilent, "name every node that is silent and off: %s", strings.Join(unnamed, ","))
 	}
 	m.abandonBallot("an operator founds the cluster again")
 	m.forgetPromise()
-	m.found("an operator has confirmed that no other node is master; off: "+joinNodes(off), m.nextTerm()+leap)
+	m.found("an operator has confirmed that no other node is master; off: "+joinNodes(off, ", "), m.leapTerm(by))
 	m.forgetMaster("founded again")
 	m.masterChanges = nil
 	m.resetBackoff()
@@ -94,10 +95,10 @@ func (m *Machine) foundAnew(operation string, off []NodeID, leap Term) error {
 
 // resetVoter lets a node without a record found a cluster while other nodes are silent. A node with a record founds
 // it again if all nodes are there, but too many votes are lost with their state files.
-func (m *Machine) resetVoter(leap Term) error {
+func (m *Machine) resetVoter(by leap) error {
 	const operation = "reset the voter"
 	if m.hasRecord() {
-		return m.replaceLostVotes(operation, leap)
+		return m.replaceLostVotes(operation, by)
 	}
 	var silent []NodeID
 	for _, node := range m.config.Nodes {
@@ -118,11 +119,11 @@ func (m *Machine) resetVoter(leap Term) error {
 		return requestError(operation, ErrNotNeeded, "%s founds the cluster; run the command there", founder)
 	}
 
-	return m.foundAnew(operation, silent, leap)
+	return m.foundAnew(operation, silent, by)
 }
 
 // replaceLostVotes founds the cluster again if all nodes are there, but cannot elect a master.
-func (m *Machine) replaceLostVotes(operation string, leap Term) error {
+func (m *Machine) replaceLostVotes(operation string, by leap) error {
 	isSilent := func(node Node) bool { return m.votesOrEligible(node) && !m.isPresent(node.ID) }
 	if m.isMaster() || m.knowsMaster() || m.isElectorate(m.isPresent) || slices.ContainsFunc(m.config.Nodes, isSilent) {
 		return requestError(operation, ErrNotNeeded, "its state file is valid")
@@ -136,12 +137,12 @@ func (m *Machine) replaceLostVotes(operation string, leap Term) error {
 		}
 	}
 
-	return m.foundAnew(operation, nil, leap)
+	return m.foundAnew(operation, nil, by)
 }
 
 // confirmFencing applies an operator's statement that nodes are off. If the other nodes can elect a master,
 // it only ends the delays of their election.
-func (m *Machine) confirmFencing(off []NodeID, leap Term) error {
+func (m *Machine) confirmFencing(off []NodeID, by leap) error {
 	const operation = "take over from a fenced node"
 	for _, id := range off {
 		switch {
@@ -151,8 +152,8 @@ func (m *Machine) confirmFencing(off []NodeID, leap Term) error {
 			return requestError(operation, ErrNotNeeded, "the last message of %s came %v ago, so it is not off", id, m.now.Sub(m.peers[id].lastMessageAt))
 		}
 	}
-	if m.isMaster() || m.knowsMaster() || !m.isElectorate(m.isPresent) {
-		return m.foundAnew(operation, off, leap)
+	if m.isMaster() || m.knowsMaster() || !m.isElectorate(m.isPresent) || m.inquiryEnd() != 0 {
+		return m.foundAnew(operation, off, by)
 	}
 	if slices.Contains(off, m.promise.to.Node) {
 		m.forgetPromise()
@@ -201,13 +202,13 @@ func (m *Machine) repeatReports() {
 	}
 }
 
-func joinNodes(ids []NodeID) string {
+func joinNodes(ids []NodeID, separator string) string {
 	text := make([]string, len(ids))
 	for i, id := range ids {
 		text[i] = string(id)
 	}
 
-	return strings.Join(text, ", ")
+	return strings.Join(text, separator)
 }
 
 // releaseOldTerms releases the terms of this node from before a boot, because none of its old services runs

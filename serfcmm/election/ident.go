@@ -39,6 +39,4 @@ const (
 	Forever = Instant(1<<63 - 1)
 	// Endless is an unlimited duration.
 	Endless = time.Duration(1<<63 - 1)
-
-	lastRound = Round(1<<64 - 1)
 )

@@ -31,6 +31,3 @@ func driftMargin(lease time.Duration, drift int) time.Duration {
 
 	return time.Duration(whole*part + (rest*part+permille-1)/permille)
 }
-
-// KillMargin returns how long before the end of the current lease the remaining services are killed.
-func (m *Machine) KillMargin() time.Duration { return m.config.KillMargin }

@@ -41,7 +41,7 @@ const (
 	RefusalHash              // the configurations differ
 	RefusalCandidate         // the candidate is not qualified
 	RefusalUnproven          // the voter has no record
-	RefusalServing           // services of the voter's own mastership still run
+	RefusalServing           // services of the voter's own mastership, or of the last one, still run
 	RefusalAway              // the voter has left the cluster
 	RefusalUnsaved           // the voter cannot write its state file
 	RefusalRecord            // the sender's record is older than the voter's, which Votes contains
@@ -77,7 +77,7 @@ type Message struct {
 	Kind     Kind
 	From, To NodeID
 	// Wire is the version of the message format. A reply has that of its request. Version 1 omits Voter,
-	// Cluster, Record, Votes, Received, HasViceLease, Leaving and MayLeave.
+	// Cluster, Record, Votes, Received, HasViceLease, ViceBound, Echo, Leaving and MayLeave.
 	Wire uint8
 	// Voter, Cluster and Record describe the sender.
 	Voter   VoterID
@@ -96,7 +96,8 @@ type Message struct {
 	// Readiness describes the sender.
 	Readiness Readiness
 
-	// Refusal is the reason of a rejection. Remaining is the time after which to try again, or Endless.
+	// Refusal is the reason of a rejection. Remaining is the time after which to try again, or Endless. A probe or
+	// report may state RefusalServing (lastmaster.go), and a report RefusalRecord (solevoter.go).
 	Refusal   Refusal
 	Remaining time.Duration
 	// MasterTerm is the highest elected term that the sender knows, and Master its master. In a reply to a
@@ -123,6 +124,11 @@ type Message struct {
 	// vice's lease; 0 does not. HasViceLease, in an answer, reports that the sender has that lease.
 	Received     uint64
 	HasViceLease bool
+	// ViceBound, in a renewal and in the reply to a vote, is State.ViceBound of the sender.
+	ViceBound time.Duration
+	// Echo, in a promise, is a number that the master returns in its next renewals, or 0. Such a renewal cannot be a late one
+	// from before the start of the voter's process.
+	Echo uint64
 	// Leaving reports that the sender is about to leave in order. MayLeave, in a renewal, allows the
 	// receiver to leave.
 	Leaving, MayLeave bool

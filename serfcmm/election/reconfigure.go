@@ -43,11 +43,12 @@ func (m *Machine) hasStored(id NodeID) bool {
 	return m.isAnswering(id) && m.answers[id].stored == m.state.Record.RecordNumber
 }
 
-// isAnswering reports whether the node has recently made a promise.
+// isAnswering reports whether the node has recently made a promise, for no less than the configured lease.
 func (m *Machine) isAnswering(id NodeID) bool {
 	answer, there := m.answers[id]
 
-	return there && m.now.Sub(answer.from) <= 3*m.config.RenewEvery
+	return there && m.now.Sub(answer.from) <= 3*m.config.RenewEvery &&
+		answer.until.Sub(answer.from) >= m.config.masterLease(m.config.Lease)
 }
 
 // wish is a voter with whether the master wants it and whether it answers.

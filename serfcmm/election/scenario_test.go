@@ -337,11 +337,15 @@ func (c *cluster) eventLine(command string, n *member, named map[string]string) 
 	}
 }
 
-// configure replaces the table or the hash of a node, and creates nodes that are new in the table.
+// configure replaces the table, the lease or the hash of a node, and creates nodes that are new in the table.
 func (c *cluster) configure(n *member, named map[string]string) {
 	c.t.Helper()
 	if text, given := named["nodes"]; given {
 		c.replaceTable(n, text)
+	}
+	if lease, given := named["lease"]; given {
+		n.config.Lease = parseTime(c.t, lease)
+		n.config = n.config.DefaultTimes()
 	}
 	if hash, given := named["hash"]; given {
 		n.config.Hash = hash

@@ -104,7 +104,7 @@ func TestElectionWaitsForSavedTerm(t *testing.T) {
 		Readiness: election.Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1, FirstSerial: 1,
 	})
 	now, written := election.Instant(1), 0
-	for ; written == 0 && now < 10*second; now = now.Add(10 * time.Millisecond) {
+	for ; written == 0 && now < 40*second; now = now.Add(10 * time.Millisecond) {
 		if result := machine.Step(now, election.Ticked{}); result.Persist != nil && result.Persist.Term > 5 {
 			written++
 			if machine.MayAct(now) {

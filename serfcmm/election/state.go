@@ -20,6 +20,8 @@ type State struct {
 	Promised      Identity
 	PromisedTerm  Term
 	PromiseLength time.Duration
+	// ViceBound is the length of the longest lease that a vice may have, or 0 if that is the shortest one.
+	ViceBound time.Duration
 }
 
 // MayHaveLed reports whether the state shows that the node was master or a candidate. It is false for nil.

@@ -119,6 +119,7 @@ func (m *Machine) dropOldWire(message Message, sender *peer) {
 // byTable adapts a message of version 1, whose sender counts votes by the node table.
 func (m Message) byTable() Message {
 	m.Voter, m.Cluster, m.Record, m.Votes = 0, 0, RecordNumber{}, nil
+	m.ViceBound, m.Echo = 0, 0
 	if m.Kind == KindRenew || m.Kind == KindPromise {
 		m.Record.Term = m.Term
 	}

@@ -60,6 +60,9 @@ func (m *Machine) keepsVice() bool {
 	if p := m.peers[m.vice]; p != nil && p.lastMessageAt < m.since {
 		return m.now < m.since.Add(m.config.Lease)
 	}
+	if p, changed := m.peers[m.vice], m.transition.changedAt; p != nil && p.lastMessageAt < changed && m.now < changed.Add(m.config.Lease) {
+		return true // by a shorter lease, the pause between two of the old renewals would count as silence
+	}
 
 	return m.isReadyVice(m.vice) || m.isCurrentPeer(m.vice) && (m.isJointInit() || m.now < m.viceSince.Add(minViceLeases*m.config.Lease))
 }

@@ -10,6 +10,9 @@ import "time"
 //
 // A new master does not know to whom the last one has said so. It waits for P(1+ρ), or until its vice answers that it still has
 // the lease, since then no other node has one. If it was the vice itself, it waits until its services of that role have stopped.
+//
+// The last master may have had a longer lease than the new one. So a master grants P only after a quorum has saved a bound of at
+// least P, and lowers that bound when its longer grants have ended. Votes report the bound, and the new master waits for the highest.
 
 // minViceLease is the shortest lease of a vice. The kernel can enforce it for an address, without the guard.
 const minViceLease = 2 * time.Second
@@ -32,6 +35,8 @@ type viceGrant struct {
 	freeAt Instant
 	// isOwn reports that this node had the lease when it was elected, so no other node has one.
 	isOwn bool
+	// boundSince is since when renewals carry a bound that covers the configured lease. Until boundUntil it is not lowered.
+	boundSince, boundUntil Instant
 }
 
 // ViceLease returns the time for which this node may act as the only vice. The value may have ended. It is zero on a master and
@@ -48,7 +53,8 @@ func (m *Machine) extendViceLease(message Message) {
 		return
 	}
 	if l.answer != 0 && message.Received >= l.answer && message.Received <= m.serial { // a higher one is from another process
-		l.Lease = Lease{Term: message.Term, From: l.answeredAt, Until: l.answeredAt.Add(m.config.masterLease(viceLength(message.Lease)))}
+		until := l.answeredAt.Add(m.config.masterLease(viceLength(message.Lease)))
+		l.Lease = Lease{Term: message.Term, From: l.answeredAt, Until: max(l.Until, until)}
 		l.answer = 0
 	}
 	if l.answer == 0 || message.Received == 0 {
@@ -58,9 +64,9 @@ func (m *Machine) extendViceLease(message Message) {
 
 // awaitOldVice begins the time in which the vice of an earlier mastership may still have its lease.
 func (m *Machine) awaitOldVice() {
-	m.viceGrant = viceGrant{
-		freeAt: m.now.Add(m.config.promiseLength(viceLength(max(m.config.Lease, m.masterLength)))), isOwn: m.viceLease.Valid(m.now),
-	}
+	m.raiseViceBound(m.config.Lease)
+	freeAt := m.now.Add(m.config.promiseLength(viceLength(m.state.ViceBound)))
+	m.viceGrant = viceGrant{freeAt: freeAt, isOwn: m.viceLease.Valid(m.now), boundSince: m.now, boundUntil: freeAt}
 	m.viceLease = viceLease{}
 }
 
@@ -78,6 +84,9 @@ func (m *Machine) grantViceLease(message *Message) {
 	if message.To != m.vice || message.Wire < Wire2 || message.Lease != m.config.Lease || g.holder != m.vice && m.now < g.freeAt {
 		return
 	}
+	if m.config.Lease > minViceLease && (m.state.ViceBound < m.config.Lease || m.lease.From < g.boundSince) {
+		return
+	}
 	message.Received = m.peers[m.vice].serial
 	g.holder, g.freeAt = m.vice, max(g.freeAt, m.now.Add(m.config.promiseLength(viceLength(message.Lease))))
 }
@@ -86,5 +95,44 @@ func (m *Machine) grantViceLease(message *Message) {
 func (m *Machine) noteViceLease(message Message) {
 	if message.HasViceLease && m.viceGrant.holder == "" {
 		m.viceGrant.holder = message.From
+	}
+}
+
+// setViceBound saves the bound for the lease of a vice.
+func (m *Machine) setViceBound(bound time.Duration) {
+	if bound <= minViceLease {
+		bound = 0
+	}
+	if bound = min(bound, longestLease); bound != m.state.ViceBound {
+		m.state.ViceBound, m.dirty = bound, true
+	}
+}
+
+func (m *Machine) raiseViceBound(bound time.Duration) { m.setViceBound(max(bound, m.state.ViceBound)) }
+
+// updateViceBound adapts the master's bound to the configured lease.
+func (m *Machine) updateViceBound() {
+	switch g := &m.viceGrant; {
+	case m.config.Lease > viceLength(m.state.ViceBound):
+		m.setViceBound(m.config.Lease)
+		g.boundSince = m.now
+	case m.now >= g.boundUntil:
+		m.setViceBound(m.config.Lease)
+	}
+}
+
+// viceBoundOf returns the bound that a renewal states. A master of an earlier release states only its lease.
+func (m *Machine) viceBoundOf(renewal Message) time.Duration {
+	if m.mayBeForRestart(renewal) {
+		return renewal.ViceBound
+	}
+
+	return max(renewal.ViceBound, renewal.Lease)
+}
+
+// followViceBound saves the bound of a renewal. A late renewal does not lower it.
+func (m *Machine) followViceBound(renewal Message) {
+	if bound := m.viceBoundOf(renewal); bound > m.state.ViceBound || m.isCurrent(renewal) {
+		m.setViceBound(bound)
 	}
 }

@@ -1,9 +1,11 @@
 package election
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Phase is the state of this node in the election. The zero value is unknown.
@@ -165,15 +167,56 @@ func (m *Machine) whyText() string {
 		return "the master has changed too often: the next change is delayed"
 	case m.knowsMaster():
 		return ""
+	case m.isLastMasterStopping():
+		return "no master: " + m.stoppingText() + "; run there: cssc status"
 	case !m.quorate():
 		return "no majority of voters can be reached"
+	case m.longPromiseText() != "":
+		return "no master: " + m.longPromiseText()
 	case m.candidacyObstacle() != "":
 		return "no master; this node is no candidate: " + m.candidacyObstacle()
+	case m.inquiryEnd() != 0:
+		return "no master: " + m.inquiryText()
 	case m.noMasterReason != "":
 		return "no master: " + m.noMasterReason
 	default:
 		return "no master yet"
 	}
+}
+
+// noteLongPromise records for longPromiseText whether a reply to a ballot reports a promise that outlasts a lease.
+func (m *Machine) noteLongPromise(reply Message, until Instant) {
+	p := m.peers[reply.From]
+	p.promisedUntil = 0
+	if reply.Refusal == RefusalPromised && m.outlastsLease(until) {
+		p.promisedUntil = until
+	}
+}
+
+func (m *Machine) outlastsLease(until Instant) bool {
+	return until != Forever && until > m.now.Add(m.config.promiseLength(m.config.Lease))
+}
+
+// longPromiseText names a voter that delays the election by a promise that outlasts a lease, or is empty.
+func (m *Machine) longPromiseText() string {
+	const text = "%s may not vote for another %v: it promised that to %s for a planned restart or a longer lease; " +
+		"only if %[3]s is off and stays off, run on %[1]s: cssc failover --fenced %[3]s"
+	if !m.isUnpromised() && m.outlastsLease(m.promise.until) {
+		return fmt.Sprintf(text, m.config.Self, m.timeLeft(m.promise.until), m.promise.to.Node)
+	}
+	master := m.state.Master.Node
+	for _, node := range m.config.Nodes {
+		if p := m.peers[node.ID]; p != nil && m.now < p.promisedUntil && m.isPresent(node.ID) && master != "" && !m.isPresent(master) {
+			return fmt.Sprintf(text, node.ID, m.timeLeft(p.promisedUntil), master)
+		}
+	}
+
+	return ""
+}
+
+// timeLeft returns the time until the instant, rounded up to seconds.
+func (m *Machine) timeLeft(until Instant) time.Duration {
+	return (until.Sub(m.now) + time.Second - 1).Truncate(time.Second)
 }
 
 // formingText explains what a node without a record waits for.

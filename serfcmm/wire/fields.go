@@ -2,6 +2,7 @@ package wire
 
 import (
 	"encoding/binary"
+	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -13,16 +14,18 @@ import (
 // it needs a new version: nodes then send the newest version that the receiver reads, and use the field
 // when all nodes read it (serfcmm/election/upgrade.go).
 const (
-	tagVoter     = 1 // 8 bytes
-	tagCluster   = 2 // 8 bytes
-	tagRecord    = 3 // term and version, as varints
-	tagVotes     = 4 // 9 bytes for each voter: its ID and its number of votes
-	tagLeaving   = 5 // empty
-	tagMayLeave  = 6 // empty
-	tagReceived  = 7 // a serial, as varint
-	tagViceLease = 8 // empty
+	tagVoter     = 1  // 8 bytes
+	tagCluster   = 2  // 8 bytes
+	tagRecord    = 3  // term and version, as varints
+	tagVotes     = 4  // 9 bytes for each voter: its ID and its number of votes
+	tagLeaving   = 5  // empty
+	tagMayLeave  = 6  // empty
+	tagReceived  = 7  // a serial, as varint
+	tagViceLease = 8  // empty
+	tagViceBound = 9  // nanoseconds, as varint
+	tagEcho      = 10 // 8 bytes
 
-	newestTag = tagViceLease
+	newestTag = tagEcho
 	voteSize  = 9
 )
 
@@ -53,15 +56,27 @@ func appendFields(dst []byte, m *election.Message) []byte {
 	if m.MayLeave {
 		dst = append(dst, tagMayLeave, 0)
 	}
-	if m.Received != 0 {
-		dst = append(dst, tagReceived, 0)
-		begin := len(dst)
-		dst = binary.AppendUvarint(dst, m.Received)
-		dst[begin-1] = byte(len(dst) - begin)
-	}
+	dst = appendNumberField(dst, tagReceived, m.Received)
 	if m.HasViceLease {
 		dst = append(dst, tagViceLease, 0)
 	}
+	dst = appendNumberField(dst, tagViceBound, uint64(m.ViceBound))
+	if m.Echo != 0 {
+		dst = binary.BigEndian.AppendUint64(append(dst, tagEcho, 8), m.Echo)
+	}
+
+	return dst
+}
+
+// appendNumberField appends a field with a varint, unless that is zero.
+func appendNumberField(dst []byte, tag byte, number uint64) []byte {
+	if number == 0 {
+		return dst
+	}
+	dst = append(dst, tag, 0)
+	begin := len(dst)
+	dst = binary.AppendUvarint(dst, number)
+	dst[begin-1] = byte(len(dst) - begin)
 
 	return dst
 }
@@ -123,6 +138,12 @@ func readField(r *reader, tag byte, m *election.Message) {
 		}
 	case tagViceLease:
 		m.HasViceLease = true
+	case tagViceBound:
+		if m.ViceBound = time.Duration(r.uvarint()); m.ViceBound <= 0 {
+			r.fail("an invalid bound for the lease of the vice")
+		}
+	case tagEcho:
+		m.Echo = r.fixed()
 	}
 }
 

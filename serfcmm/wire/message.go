@@ -63,8 +63,8 @@ func Check(m *election.Message) error {
 		return rangeError("serial", max(m.Serial, m.Received))
 	case m.Remaining < 0:
 		return rangeError("remaining time", m.Remaining)
-	case m.Lease < 0:
-		return rangeError("lease", m.Lease)
+	case m.Lease < 0, m.ViceBound < 0:
+		return rangeError("lease", min(m.Lease, m.ViceBound))
 	case m.Progress.Reached < lastLevel || m.Progress.Reached > MaxLevel:
 		return rangeError("level", m.Progress.Reached)
 	case len(m.MasterChanges) > election.MaxChanges:

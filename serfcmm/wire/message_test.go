@@ -27,7 +27,7 @@ func full() Envelope {
 			MasterChanges: []time.Duration{time.Second, time.Minute},
 			Wire:          election.Wire2, Voter: 0x11, Cluster: 0x22, Record: election.RecordNumber{Term: 7, Version: 300},
 			Votes: []election.VoteShare{{ID: 0x11, Votes: 2}, {ID: 0x33, Votes: 1}}, Leaving: true, MayLeave: true,
-			Received: 300, HasViceLease: true,
+			Received: 300, HasViceLease: true, ViceBound: 10 * time.Second, Echo: 7,
 		},
 	}
 }
@@ -36,7 +36,7 @@ func full() Envelope {
 func release1(envelope Envelope) Envelope {
 	m := &envelope.Message
 	m.Wire, m.Voter, m.Cluster, m.Record, m.Votes, m.Leaving, m.MayLeave = election.Wire1, 0, 0, election.RecordNumber{}, nil, false, false
-	m.Received, m.HasViceLease = 0, false
+	m.Received, m.HasViceLease, m.ViceBound, m.Echo = 0, false, 0, 0
 
 	return envelope
 }
@@ -155,6 +155,7 @@ func drawEnvelope(t *rapid.T) Envelope {
 	if m := &envelope.Message; flag.Draw(t, "version 2") {
 		m.Wire, m.Leaving, m.MayLeave = election.Wire2, flag.Draw(t, "leaving"), flag.Draw(t, "may leave")
 		m.Received, m.HasViceLease = rapid.Uint64Range(0, maxSerial).Draw(t, "received"), flag.Draw(t, "vice lease")
+		m.ViceBound, m.Echo = time.Duration(rapid.Int64Min(0).Draw(t, "vice bound")), rapid.Uint64().Draw(t, "echo")
 		m.Voter, m.Cluster = election.VoterID(rapid.Uint64().Draw(t, "voter")), election.ClusterID(rapid.Uint64().Draw(t, "cluster"))
 		m.Record = election.RecordNumber{Term: election.Term(term.Draw(t, "record")), Version: rapid.Uint32().Draw(t, "version")}
 		for i := range rapid.IntRange(0, election.MaxVoters).Draw(t, "voters") {
@@ -202,6 +203,7 @@ func TestLargestMessageFits(t *testing.T) {
 	m.Hash = strings.Repeat("h", election.MaxHash)
 	m.Term, m.MasterTerm, m.Released, m.Round = MaxTerm, MaxTerm, MaxTerm, maxRound
 	m.Serial, m.Received = maxSerial, maxSerial
+	m.ViceBound, m.Echo = election.Endless, 1<<64-1
 	m.Lease, m.Remaining, m.Progress.Reached = election.Endless, election.Endless, MaxLevel
 	m.Voter, m.Cluster, m.Record = 1<<64-1, 1<<64-1, election.RecordNumber{Term: MaxTerm, Version: 1<<32 - 1}
 	m.Votes = nil

@@ -130,7 +130,7 @@ func foundings() []mutant {
 			"a node that forgets its cluster founds the next one by old reports",
 		},
 		{
-			"confirmation-without-term-gap", file, "m.nextTerm()+leap", "m.nextTerm()",
+			"confirmation-without-term-gap", file, "m.leapTerm(by)", "m.nextTerm()",
 			"two clusters that were founded by a wrong fencing confirmation share a term",
 		},
 		{

@@ -14,7 +14,10 @@ type mutant struct {
 // changes the behavior.
 func mutants() []mutant {
 	var all []mutant
-	for _, group := range [][]mutant{arithmetic(), votes(), promises(), releases(), restarts(), leases(), vices(), viceLeases(), candidates(), records(), identities(), foundings(), upgrades()} {
+	for _, group := range [][]mutant{
+		arithmetic(), votes(), promises(), releases(), restarts(), leases(), vices(), viceLeases(), candidates(), records(),
+		identities(), foundings(), upgrades(), timings(), takeovers(),
+	} {
 		all = append(all, group...)
 	}
 
@@ -73,7 +76,7 @@ func votes() []mutant {
 			"in release 1 a node with another table, and so with other quorums, becomes master",
 		},
 		{
-			"master-votes", file, "case m.isMaster():\n\t\treturn RefusalPromised, m.lease.Until.Sub(m.now)\n", "",
+			"master-votes", file, "case m.isMaster() && !m.isStopping():\n\t\treturn RefusalPromised, m.lease.Until.Sub(m.now)\n", "",
 			"a master votes for another node while it acts",
 		},
 		{
@@ -124,7 +127,7 @@ func promises() []mutant {
 			"a promise is sent before it is on disk",
 		},
 		{
-			"promise-starts-early", file, "until, round := m.now.Add(length), question.Round", "until, round := m.now.Add(length-m.config.RenewEvery), question.Round",
+			"promise-starts-early", file, "asked := m.now.Add(", "asked := m.now.Add(-m.config.RenewEvery + ",
 			"a promise starts before the receipt of its request",
 		},
 		{
@@ -132,11 +135,11 @@ func promises() []mutant {
 			"a voter that has promised a newer candidate answers an older master",
 		},
 		{
-			"endless-promise-stays", file, "m.promise.until == Forever && question.Record.Version > 0", "false",
+			"endless-promise-stays", file, "kept.until == Forever && question.Record.Version > 0", "false",
 			"the promise of a voter of two nodes of release 1 never ends",
 		},
 		{
-			"promise-shortened", file, "m.promise.until > until && !givenBack {", "m.promise.until > until && !givenBack && false {",
+			"promise-shortened", file, "until: max(asked, kept.until)", "until: asked",
 			"a late renewal shortens the promise for a planned restart",
 		},
 		{
@@ -155,7 +158,7 @@ func releases() []mutant {
 			"a late renewal from before a planned restart ends the long promise early",
 		},
 		{
-			"late-renewal-after-restart", "machine.go", "round: lastRound", "round: 0",
+			"late-renewal-after-restart", "machine.go", "m.promise.firmUntil = m.promise.until", "",
 			"a late renewal ends the long promise early at a voter that has restarted",
 		},
 		{
@@ -190,7 +193,7 @@ func restarts() []mutant {
 			"a restarted voter votes while its promise to the master holds",
 		},
 		{
-			"restart-shortens-promise", file, "until: m.now.Add(m.state.PromiseLength), round", "until: m.now.Add(m.state.PromiseLength / 2), round",
+			"restart-shortens-promise", file, "until: m.now.Add(m.state.PromiseLength)", "until: m.now.Add(m.state.PromiseLength / 2)",
 			"a restarted voter counts its promise from before the time at which it may have made it",
 		},
 		{
@@ -229,7 +232,7 @@ func leases() []mutant {
 			"a lease starts at the receipt of the answer",
 		},
 		{
-			"first-lease-from-receipt", file, "until: b.sent.Add(m.config.masterLease(m.config.Lease))", "until: m.now.Add(m.config.masterLease(m.config.Lease))",
+			"first-lease-from-receipt", file, "m.askedUntil = b.sent.Add(", "m.askedUntil = m.now.Add(",
 			"the first lease starts at the receipt of the last vote",
 		},
 		{
@@ -253,7 +256,7 @@ func leases() []mutant {
 			"members are killed too late",
 		},
 		{
-			"ceases-too-late", file, "before := m.config.masterLease(m.config.Lease) - m.config.CeaseAfter", "before := time.Duration(0)",
+			"ceases-too-late", "timing.go", "m.lease.Until.Add(-m.schedule().ceaseMargin)", "m.lease.Until",
 			"nothing is demoted or killed before the end of the lease",
 		},
 		{
@@ -319,11 +322,11 @@ func viceLeases() []mutant {
 			"a node that is cut off keeps the address of the vice, and the next vice adds it, too",
 		},
 		{
-			"vice-lease-after-election", file, "freeAt: m.now.Add(m.config.promiseLength(", "freeAt: m.now.Add(0 * m.config.promiseLength(",
+			"vice-lease-after-election", file, "freeAt := m.now.Add(m.config.promiseLength(", "freeAt := m.now.Add(0 * m.config.promiseLength(",
 			"a new master gives the lease to its vice while the vice of the last master has it",
 		},
 		{
-			"vice-lease-from-receipt", file, "Until: l.answeredAt.Add(", "Until: m.now.Add(",
+			"vice-lease-from-receipt", file, "until := l.answeredAt.Add(", "until := m.now.Add(",
 			"a late renewal extends the lease of a node that is no longer vice",
 		},
 		{
@@ -370,7 +373,7 @@ func candidates() []mutant {
 			"a candidate requests votes for a term that had a master",
 		},
 		{
-			"candidate-despite-promise", file, "m.knownUntil, m.promise.until)", "m.knownUntil)",
+			"candidate-despite-promise", file, "m.knownUntil, m.promise.until,", "m.knownUntil,",
 			"a voter is a candidate while its promise to another node holds",
 		},
 		{

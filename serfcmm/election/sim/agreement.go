@@ -218,3 +218,32 @@ func (w *simulation) reasons() string {
 func (w *simulation) sinceHeal() time.Duration { return time.Duration(w.t) - w.plan.Heal }
 
 func text(term election.Term) string { return strconv.FormatUint(uint64(term), 10) }
+
+// recoveryLimit returns the time after the faults within which there must be a master: three leases after
+// the end of longer promises and the last late message.
+func (w *simulation) recoveryLimit() time.Duration {
+	extra := max(w.plan.Window, 2*(w.longestLease-w.plan.Lease))
+	if w.plan.Network.Delayed > 0 {
+		extra = max(extra, w.plan.Network.MaxExtraDelay)
+	}
+	for i := range w.nodes {
+		if n := &w.nodes[i]; n.saved != nil && n.saved.PromiseLength != election.Endless {
+			extra = max(extra, n.saved.PromiseLength*5/4-w.plan.Lease)
+		}
+	}
+	able := w.plan.Eligible & w.table
+	for i := range w.nodes {
+		if state := w.nodes[i].state(); state == nil || len(state.Record.Voters) == 0 {
+			able &^= 1 << i
+		}
+	}
+	if ones(able) == 1 { // the only node that can be elected may wait after a release
+		for i := range w.nodes {
+			if n := &w.nodes[i]; able>>i&1 == 1 && n.releases > 0 {
+				extra += time.Second << min(n.releases, 6)
+			}
+		}
+	}
+
+	return 3*w.plan.Lease + extra
+}

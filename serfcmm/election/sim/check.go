@@ -27,6 +27,7 @@ import (
 //	P2     a node that runs services of a mastership, or has no record, gives no vote
 //	fence  an operator's statement is rejected if it omits a silent node
 //	grace  a planned restart is granted for the requested time
+//	timing loading other timing settings neither shortens a lease nor makes its master cease
 //	guard  a running agent kills its members in time, before the guard does
 //	vice   a master names no vice that cannot take over, or could take over less well than another
 //	V1     at most one node has the lease of the vice at any time, in true time
@@ -301,10 +302,11 @@ func (w *simulation) checkAnswer(n *node, to int, message *election.Message, at 
 		*p = promised{}
 	}
 	next, before := end(at, int64(lease)), p.until
-	if question == nil || question.message.Kind != election.KindRenew || question.message.Released != question.message.Term || question.message.Round <= p.made {
+	isNewest := message.Term > p.term || message.Term == p.term && message.Round > p.made
+	if question == nil || question.message.Kind != election.KindRenew || question.message.Released != question.message.Term || !isNewest {
 		next = max(next, before) // otherwise the master has shortened a longer promise
 	}
-	if next != before {
+	if isNewest {
 		p.made = message.Round
 	}
 	p.until, p.term = next, max(p.term, message.Term)
@@ -414,7 +416,7 @@ func (w *simulation) checkViceReplaced(n *node, next election.NodeID) {
 	if n.heard[i].standing.Up {
 		named = 0
 	}
-	if max(named, heard) < viceSilence(w.plan.Lease) && w.couldBeVice(n, i) {
+	if max(named, heard) < viceSilence(n.loaded.Lease) && w.couldBeVice(n, i) {
 		w.fail("sits", "%s replaces %s by %s after %v", n.id, n.namedVice, next, time.Duration(w.t-n.namedAt))
 	}
 }
@@ -432,13 +434,13 @@ func (w *simulation) couldBeVice(n *node, i int) bool {
 // hasBetterVice reports whether another listed node with the same configuration has been up for a long time and the
 // named vice is not new.
 func (w *simulation) hasBetterVice(n *node, named int, hash string) bool {
-	if w.truth.acting != n.index || w.t-max(w.truth.began, n.viceSince, n.drifted) < 4*int64(w.plan.Lease) {
+	if w.truth.acting != n.index || w.t-max(w.truth.began, n.viceSince, n.drifted) < 4*int64(n.loaded.Lease) {
 		return false
 	}
 	for i := range w.nodes {
 		h := &n.heard[i]
 		if i != n.index && i != named && n.listed>>i&1 == 1 && w.nodes[i].table.Eligible && h.standing == (election.Readiness{Qualified: true, Up: true}) &&
-			h.hash == hash && !h.fresh && w.t-h.true < int64(w.plan.Lease)/2 && w.t-n.startedAt > 4*int64(w.plan.Lease) {
+			h.hash == hash && !h.fresh && w.t-h.true < int64(n.loaded.Lease)/2 && w.t-n.startedAt > 4*int64(n.loaded.Lease) {
 			return true
 		}
 	}
@@ -462,12 +464,12 @@ func (w *simulation) checkOneVice(n *node) {
 // checkGrace requires that a planned restart is granted for the requested time, minus the duration of the
 // request.
 func (w *simulation) checkGrace(n *node, granted election.RestartGranted) {
-	if granted.Until == 0 || granted.Until == election.Forever || w.plan.Grace == 0 || n.acted {
+	if granted.Until == 0 || granted.Until == election.Forever || n.asked.RestartGrace == 0 || n.acted {
 		return
 	}
-	least := w.plan.Grace - w.plan.Grace/8 - w.plan.Lease
-	if got := granted.Until.Sub(n.clock.read(w.t)); got < least && n.held == nil && w.t-n.resumedAt > int64(w.plan.Lease) {
-		w.fail("grace", "%s is granted a restart of %v, but requested %v", n.id, got, w.plan.Grace)
+	least := n.asked.RestartGrace - n.asked.RestartGrace/8 - n.asked.Lease
+	if got := granted.Until.Sub(n.clock.read(w.t)); got < least && n.held == nil && w.t-n.resumedAt > int64(n.asked.Lease) {
+		w.fail("grace", "%s is granted a restart of %v, but requested %v", n.id, got, n.asked.RestartGrace)
 	}
 }
 

@@ -11,7 +11,7 @@
 // demote. A guard kills them at the end of the saved lease. At Plan.Heal all faults end, and the cluster
 // must agree on a master.
 //
-// Faults also change node tables, lose disks and restart agents. A cluster begins without state, with a
+// Faults also change node tables and timing settings, lose disks and restart agents. A cluster begins without state, with a
 // record, or with nodes of release 1.
 //
 // After every event the invariants of check.go are checked. If no quorum is left after the faults, a

@@ -67,6 +67,9 @@ func Generate(seed uint64) Plan {
 	if g.chance(250) {
 		g.plan.Settle = g.leases(1, 2)
 	}
+	if g.chance(300) {
+		g.changeTimings()
+	}
 
 	return g.plan
 }
@@ -232,7 +235,7 @@ func (g *generator) fault(end time.Duration) Fault {
 		f.Node, f.Careless = g.IntN(g.plan.Nodes), g.chance(400)
 	case KindRemove:
 		f.Node, f.Other = NodeMaster, g.IntN(g.plan.Nodes)
-	case KindUnknown, KindDrift, KindLock, KindDown, KindLeave, KindUnsaved, KindUpgrade:
+	case KindUnknown, KindDrift, KindLock, KindDown, KindLeave, KindUnsaved, KindUpgrade, KindTiming:
 	}
 	f.For = min(f.For, end-f.At)
 

@@ -40,7 +40,7 @@ type voterFacts struct {
 type promised struct {
 	until int64
 	term  election.Term
-	// made is the round of the request that determined until. It is unknown after a restart.
+	// made is the newest request of the term that the voter has granted.
 	made election.Round
 }
 

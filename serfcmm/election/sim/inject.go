@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"time"
-
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -53,6 +51,8 @@ func (w *simulation) inject(i int) {
 		w.applyRequest(n, f)
 	case KindTable:
 		w.changeTable(f)
+	case KindTiming:
+		w.changeTiming(f)
 	case KindWipe, KindWreck:
 		w.loseDisks(f)
 	case KindUpgrade:
@@ -89,7 +89,7 @@ func (w *simulation) endFault(i int, hit uint32) {
 	case KindDrift, KindLock, KindDown, KindLeave, KindUnsaved:
 		w.setNode(n, f, false)
 	case KindUnknown, KindReplay, KindStall, KindFreeze, KindKill, KindCrash, KindClock, KindHandover, KindRestart, KindReset, KindFence,
-		KindTable, KindWipe, KindWreck, KindRemove, KindUpgrade:
+		KindTable, KindWipe, KindWreck, KindRemove, KindUpgrade, KindTiming:
 	}
 }
 
@@ -448,6 +448,7 @@ func (w *simulation) joinCluster(n *node, cluster election.ClusterID) {
 
 func (w *simulation) restore(n *node) {
 	n.drifting, n.listed = false, w.table
+	n.config = w.plan.config(n.index)
 	w.writeConfig(n)
 	n.left, n.leaving, n.keptOff = false, false, false
 	n.standing = election.Readiness{Qualified: true, Up: true}
@@ -465,33 +466,4 @@ func (w *simulation) restore(n *node) {
 	if n.paused {
 		w.resume(n)
 	}
-}
-
-// recoveryLimit returns the time after the faults within which there must be a master: three leases after
-// the end of longer promises and the last late message.
-func (w *simulation) recoveryLimit() time.Duration {
-	extra := w.plan.Window
-	if w.plan.Network.Delayed > 0 {
-		extra = max(extra, w.plan.Network.MaxExtraDelay)
-	}
-	for i := range w.nodes {
-		if n := &w.nodes[i]; n.saved != nil && n.saved.PromiseLength != election.Endless {
-			extra = max(extra, n.saved.PromiseLength*5/4-w.plan.Lease)
-		}
-	}
-	able := w.plan.Eligible & w.table
-	for i := range w.nodes {
-		if state := w.nodes[i].state(); state == nil || len(state.Record.Voters) == 0 {
-			able &^= 1 << i
-		}
-	}
-	if ones(able) == 1 { // the only node that can be elected may wait after a release
-		for i := range w.nodes {
-			if n := &w.nodes[i]; able>>i&1 == 1 && n.releases > 0 {
-				extra += time.Second << min(n.releases, 6)
-			}
-		}
-	}
-
-	return 3*w.plan.Lease + extra
 }

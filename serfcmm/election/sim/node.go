@@ -17,6 +17,8 @@ type node struct {
 	id      election.NodeID
 	table   election.Node
 	config  election.Config
+	loaded  election.Config // the configuration of its machine, which is older than config during a pause
+	asked   election.Config // the configuration at its last request for a planned restart
 	clock   clock
 	rand    rand.PCG
 	machine *election.Machine // nil while the agent is down
@@ -208,7 +210,7 @@ func (w *simulation) start(n *node) {
 	}
 	w.restoreState(n, &options)
 	w.printf("%s starts at its %v: state %+v, lease %v, serving %v, disk %v", n.id, now, options.State, options.Lease, options.Serving, n.disk != nil)
-	n.machine = election.New(options)
+	n.machine, n.loaded = election.New(options), n.config
 	if n.machine.Lease().Term > n.mem.Record.Term { // it continues a mastership that could not be saved
 		n.founding = n.leads
 	}
@@ -384,8 +386,9 @@ func (w *simulation) step(n *node, event election.Event) {
 	if w.log != nil {
 		w.transcribe(n, now, event, &result)
 	}
-	if _, isConfig := event.(election.Configured); isConfig {
-		n.drifted = w.t
+	if next, isConfig := event.(election.Configured); isConfig {
+		w.checkTiming(n, next.Config, before)
+		n.drifted, n.loaded = w.t, next.Config
 	}
 	isQualified := n.qualified
 	if ready, told := event.(election.ReadinessChanged); told {

@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"math"
-
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -21,10 +19,6 @@ type lastMessage struct {
 func (w *simulation) noteStart(n *node, options election.Options) {
 	n.releaseHeard = 0
 	n.heard = [MaxNodes]lastMessage{}
-	promises := &w.truth.voters[n.voter].promises
-	for i := range promises {
-		promises[i].made = math.MaxUint64
-	}
 	switch {
 	case options.Lease.Term != 0 && options.Now >= options.Lease.Until:
 		w.rare.met(RareRecordOver)
@@ -44,13 +38,13 @@ func (w *simulation) noteReceived(n *node, l *packet) {
 		return
 	}
 	now := n.clock.read(w.t)
-	if h := &n.heard[l.from]; m.Serial > h.serial || now.Sub(h.at) > w.plan.Lease {
+	if h := &n.heard[l.from]; m.Serial > h.serial || now.Sub(h.at) > n.loaded.Lease {
 		h.standing, h.hash, h.serial, h.at = m.Readiness, m.Hash, m.Serial, now
 	}
 	n.heard[l.from].fresh = m.Unproven || m.Cluster != 0 && n.mem.Cluster != 0 && m.Cluster != n.mem.Cluster
 	silent := w.t - n.heard[l.from].true
 	n.heard[l.from].true = w.t
-	if n.namedVice == m.From && (!w.couldBeVice(n, int(l.from)) || silent >= viceSilence(w.plan.Lease)) {
+	if n.namedVice == m.From && (!w.couldBeVice(n, int(l.from)) || silent >= viceSilence(n.loaded.Lease)) {
 		n.namedAt = 0 // the vice may be replaced
 	}
 	if l.sent < w.nodes[l.from].startedAt {

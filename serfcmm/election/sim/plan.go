@@ -82,12 +82,13 @@ const (
 	KindWreck         // the nodes From lose power and their disks at the same time
 	KindRemove        // an operator removes the voter Other
 	KindUpgrade       // the agent of release 1 is upgraded
+	KindTiming        // each node loads the timing settings with the number Count at a random time within For
 )
 
 func kindNames() []string {
 	return []string{
 		"unknown", "cut", "air", "replay", "stall", "freeze", "kill", "crash", "clock", "drift", "lock", "down",
-		"handover", "restart", "leave", "unsaved", "reset", "fence", "table", "wipe", "wreck", "remove", "upgrade",
+		"handover", "restart", "leave", "unsaved", "reset", "fence", "table", "wipe", "wreck", "remove", "upgrade", "timing",
 	}
 }
 

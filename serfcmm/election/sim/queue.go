@@ -25,6 +25,7 @@ const (
 	eventResume                       // a paused process continues
 	eventHeal                         // all faults end
 	eventProbe                        // check whether all nodes agree
+	eventTiming                       // a node loads other timing settings
 	eventTable                        // a node receives another node table
 	eventLeave                        // a leaving node checks whether it may leave
 	eventGossip                       // a node learns which others have left

@@ -19,7 +19,7 @@ func (w *simulation) applyRequest(n *node, f *Fault) {
 		}
 	case KindRestart:
 		if leads && n.away == 0 {
-			n.away, n.stays = f.For, f.Record
+			n.away, n.stays, n.asked = f.For, f.Record, n.loaded
 			w.applyEvents(n, election.RestartRequested{})
 		}
 	case KindReset, KindFence:
@@ -29,7 +29,7 @@ func (w *simulation) applyRequest(n *node, f *Fault) {
 			w.applyEvents(n, election.RemovalRequested{Nodes: []election.NodeID{w.nodes[other].id}})
 		}
 	case KindUnknown, KindCut, KindNetwork, KindReplay, KindStall, KindFreeze, KindKill, KindCrash, KindClock, KindDrift, KindLock, KindDown,
-		KindLeave, KindUnsaved, KindTable, KindWipe, KindWreck, KindUpgrade:
+		KindLeave, KindUnsaved, KindTable, KindWipe, KindWreck, KindUpgrade, KindTiming:
 	}
 }
 
@@ -170,7 +170,7 @@ func (w *simulation) setNode(n *node, f *Fault, begin bool) {
 	case KindLeave:
 		event = w.leaveOrJoin(n, begin)
 	case KindUnknown, KindCut, KindNetwork, KindReplay, KindStall, KindFreeze, KindKill, KindCrash, KindClock, KindHandover, KindRestart,
-		KindReset, KindFence, KindTable, KindWipe, KindWreck, KindRemove, KindUpgrade:
+		KindReset, KindFence, KindTable, KindWipe, KindWreck, KindRemove, KindUpgrade, KindTiming:
 	}
 	if event != nil && n.machine != nil {
 		if n.paused {

@@ -65,8 +65,10 @@ type simulation struct {
 	spoiled       bool  // a wrong statement has ended a promise, so two nodes may be master with the same record
 	lastWord      int64 // time of an operator's last statement after the faults
 	hashes        [128]string
-	steps         int
-	broken        *ViolationError
+	// longestLease is the longest lease that a node has loaded.
+	longestLease time.Duration
+	steps        int
+	broken       *ViolationError
 }
 
 // Run runs a plan until its end or the first violation. The same plan always gives the same result.
@@ -107,7 +109,7 @@ func (r *Runner) run(plan Plan, log io.Writer) (outcome Outcome) {
 func (w *simulation) begin(plan Plan) {
 	w.plan, w.t, w.end, w.healed, w.due, w.agreed, w.agreedOn = plan, 0, math.MaxInt64, false, 0, 0, 0
 	w.networkFaults, w.vice, w.steps, w.broken = w.networkFaults[:0], -1, 0, nil
-	w.viceHolder = -1
+	w.viceHolder, w.longestLease = -1, plan.Lease
 	w.table, w.careful, w.spoiled, w.lastWord = plan.Listed, false, false, 0
 	if w.hashes[0] == "" {
 		for i := range w.hashes {
@@ -163,6 +165,8 @@ func (w *simulation) handle(m timedEvent) {
 		if n := &w.nodes[m.node]; m.gen == n.startGen && n.machine == nil {
 			w.start(n)
 		}
+	case eventTiming:
+		w.loadTiming(&w.nodes[m.node], int(m.arg))
 	case eventTable:
 		w.installTable(&w.nodes[m.node], uint8(m.arg))
 	case eventTick, eventDemote, eventRested, eventRelease, eventResume, eventLeave, eventGossip, eventViceStopped:

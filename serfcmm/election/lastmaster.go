@@ -1,0 +1,45 @@
+package election
+
+// A master that has lost its lease may fail to stop a service, such as a busy mount. It then states RefusalServing in its probes,
+// reports and replies. A node that receives this neither votes nor is a candidate, until the services have stopped or that master
+// is silent. The lease rule does not depend on it.
+
+// isStopping reports whether services of a lost mastership may still run on this node.
+func (m *Machine) isStopping() bool { return m.serving && (m.ceasing || m.restoring) }
+
+// noteStopping applies what the newest message of the last master says about its services.
+func (m *Machine) noteStopping(message Message, sender *peer) {
+	if message.From != m.state.Master.Node || message.Serial != sender.serial {
+		return
+	}
+	if message.Refusal == RefusalServing && m.released < m.state.Record.Term {
+		m.stoppingTerm, m.stoppingUntil = m.state.Record.Term, m.now.Add(2*m.probeEvery())
+		m.abandonBallot(m.stoppingText())
+	} else if message.Refusal == RefusalNone {
+		m.stoppingUntil = min(m.stoppingUntil, m.now)
+	}
+}
+
+// stoppingEnd returns until when the last master's services count as running, or 0.
+func (m *Machine) stoppingEnd() Instant {
+	if m.stoppingTerm != m.state.Record.Term {
+		return 0
+	}
+
+	return m.stoppingUntil
+}
+
+func (m *Machine) isLastMasterStopping() bool { return m.now < m.stoppingEnd() }
+
+// awaitsLastMaster reports whether a pre-vote that is won stays open for the reply of the last master. After an outage of the whole
+// network, that master returns at about the same time as the voters. An ordinary takeover does not wait.
+func (m *Machine) awaitsLastMaster() bool {
+	last := m.state.Master.Node
+	_, replied := m.ballot.answers[last]
+
+	return m.timeouts > 0 && m.now < m.ballot.until && !replied && m.peers[last] != nil && m.released < m.state.Record.Term
+}
+
+func (m *Machine) stoppingText() string {
+	return "services of the last master " + string(m.state.Master.Node) + " have not stopped"
+}

@@ -29,6 +29,7 @@
 //   - Connections take turns, so a flood of calls on one delays another by one call at most.
 //   - Queues are limited. A call beyond the limit gets the error Busy at once.
 //   - No client can make the agent read a call beyond MaxCall, keep a file descriptor open, or panic.
+//     A call or signal that cannot be decoded is dropped, by the client too.
 //   - Publish, Invoke and NotifyCanceled never block. Changed properties are signalled before the
 //     notices of the same publication.
 //   - BusLost follows the last call of the lost connection. Clients of a bus that stops are not reported

@@ -25,6 +25,9 @@ const systemBusAddress = "unix:path=/run/dbus/system_bus_socket"
 // So the bus passes none on, and no peer can fill the descriptor table.
 // maxReply bounds the replies and signals that it reads, in bytes.
 // take may be nil, see framedConn.
+//
+// dbus-broker closes such a connection if a reply or a matching broadcast has a descriptor. So call no method
+// that may return one, and name a sender in every match rule.
 func connectBus(ctx context.Context, address string, maxReply uint64, take func([]byte) bool, options ...dbus.ConnOption) (*dbus.Conn, *framedConn, error) {
 	stream, err := dialBus(ctx, address)
 	if err != nil {
@@ -223,7 +226,7 @@ func (f *framedConn) next() error {
 		return errors.New("bus sent a message beyond 128 MiB")
 	case isCall && size <= MaxCall, !isCall && size <= f.maxReply:
 		f.frame, err = f.read(int(size))
-		if err == nil && f.take != nil && f.take(f.frame) {
+		if err == nil && (f.take != nil && f.take(f.frame) || isUndecodable(f.frame)) {
 			f.frame = nil
 		}
 	case isCall && fields <= maxHeader:
@@ -236,7 +239,7 @@ func (f *framedConn) next() error {
 		if start, err = f.read(shortBody); err != nil {
 			return err
 		}
-		if f.frame = shortenedCall(header, start, int(body), order); f.frame == nil {
+		if f.frame = shortenedCall(header, start, int(body), order); f.frame == nil || isUndecodable(f.frame) {
 			f.frame = refusedCall(header, order)
 		}
 		_, err = f.in.Discard(int(body) - shortBody)
@@ -245,6 +248,17 @@ func (f *framedConn) next() error {
 	}
 
 	return err
+}
+
+// isUndecodable reports whether godbus would close the connection over a call or a signal, which every local user may send.
+// The buses accept more than godbus does, for example deeper nesting.
+func isUndecodable(message []byte) bool {
+	if kind := dbus.Type(message[1]); kind == dbus.TypeMethodReply || kind == dbus.TypeError {
+		return false
+	}
+	_, err := dbus.DecodeMessage(bytes.NewReader(message))
+
+	return err != nil
 }
 
 func (f *framedConn) read(size int) ([]byte, error) {

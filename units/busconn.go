@@ -2,7 +2,9 @@ package units
 
 import (
 	"bufio"
+	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -21,10 +23,7 @@ func connectBus(ctx context.Context, address string, signals dbus.SignalHandler)
 	if err != nil {
 		return nil, err
 	}
-	stream := struct {
-		io.Reader
-		io.WriteCloser
-	}{bufio.NewReader(socket), socket}
+	stream := &busStream{WriteCloser: socket, in: bufio.NewReader(socket)}
 	conn, err := dbus.NewConn(stream, dbus.WithContext(ctx), dbus.WithSignalHandler(signals))
 	if err != nil {
 		return nil, errors.Join(err, socket.Close())
@@ -39,6 +38,76 @@ func connectBus(ctx context.Context, address string, signals dbus.SignalHandler)
 	}
 
 	return conn, nil
+}
+
+const (
+	// fixedHeader is the size of the part of a message that has its type and lengths.
+	fixedHeader = 16
+	// maxSignal bounds the signals and calls that are read, in bytes.
+	maxSignal = 1 << 20
+)
+
+// busStream drops the signals and calls that are too large, or over which godbus would close the connection.
+type busStream struct {
+	io.WriteCloser
+
+	in *bufio.Reader
+	// isFramed is set at the end of the authentication, before godbus starts its reader.
+	isFramed bool
+	unread   []byte
+}
+
+// Write sends a message, or one line of the authentication.
+func (b *busStream) Write(data []byte) (int, error) {
+	if string(data) == "BEGIN\r\n" {
+		b.isFramed = true
+	}
+
+	return b.WriteCloser.Write(data)
+}
+
+// Read returns the stream without the dropped messages.
+func (b *busStream) Read(into []byte) (count int, err error) {
+	if !b.isFramed {
+		return b.in.Read(into)
+	}
+	for len(b.unread) == 0 {
+		if b.unread, err = b.next(); err != nil {
+			return 0, err
+		}
+	}
+	count = copy(into, b.unread)
+	b.unread = b.unread[count:]
+
+	return count, nil
+}
+
+// next returns the next message, or nil if it is dropped.
+func (b *busStream) next() ([]byte, error) {
+	head, err := b.in.Peek(fixedHeader)
+	if err != nil {
+		return nil, err
+	}
+	var order binary.ByteOrder = binary.LittleEndian
+	if head[0] == 'B' {
+		order = binary.BigEndian
+	}
+	size := fixedHeader + (int(order.Uint32(head[12:]))+7)&^7 + int(order.Uint32(head[4:]))
+	isReply := dbus.Type(head[1]) == dbus.TypeMethodReply || dbus.Type(head[1]) == dbus.TypeError
+	if !isReply && size > maxSignal {
+		_, err = b.in.Discard(size)
+
+		return nil, err
+	}
+	message := make([]byte, size)
+	if _, err = io.ReadFull(b.in, message); err != nil || isReply {
+		return message, err
+	}
+	if _, err = dbus.DecodeMessage(bytes.NewReader(message)); err != nil {
+		message = nil
+	}
+
+	return message, nil
 }
 
 // dialBus connects to the first Unix socket in a list of D-Bus addresses that answers.

@@ -8,8 +8,8 @@
 // ends. cssc-generator adds one cssc-address@IP.service to the master's targets for each [[address]]
 // of the configuration.
 //
-// holder.go decides, on one goroutine, and early.go adds an address before its process runs. host.go is the
-// access to the node, neighbors.go speaks ARP and neighbor discovery.
+// holder.go and conflict.go decide, on one goroutine, and early.go adds an address before its process runs. host.go is
+// the access to the node, neighbors.go that to the network, with the packets of arp.go and ndp.go.
 //
 // Exit status: 0 after a stop, 1 if the address cannot be taken or kept, 2 for a wrong command line.
 package main

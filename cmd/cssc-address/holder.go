@@ -32,6 +32,9 @@ const (
 	// announcements is how often the address is announced, at intervals of renewInterval. A switch or a
 	// neighbor may miss one.
 	announcements = 5
+	// announceInterval is the interval between later announcements. A former holder that resumes from a pause answers the requests in
+	// its queue by unicast, which this node cannot see. The next announcement brings those clients back.
+	announceInterval = 2 * time.Second
 	// checkInterval is the interval at which the network is asked again who uses the address. RFC 5227 allows one defense in
 	// that time.
 	checkInterval = 10 * time.Second
@@ -46,10 +49,11 @@ type host interface {
 	read() (lease.Record, error)
 	// inspect returns the state of the address. The error says why this node cannot have it.
 	inspect() (addressState, error)
-	// user returns the hardware address of another machine that uses the address, or "".
+	// user probes for the address and returns the hardware address of another machine that claims it, or "".
 	user() (string, error)
-	// lateUser returns the hardware address of a machine that has answered since, or "", and ends the question.
-	lateUser() string
+	// ask sends a probe to a hardware address, and heard returns a claim since its last call. Neither waits.
+	ask(hardware string) error
+	heard() claim
 	// set adds the address or renews it.
 	set(lifetime time.Duration) error
 	// remove removes the address if it is there.
@@ -76,21 +80,25 @@ type holder struct {
 	host host
 	// role is "master" or "vice".
 	role string
+	// force adds the address even if another machine still answers after leftoverTimeout.
+	force bool
 	// absent reports that the address was removed at the end of a lease, or that there was none yet.
 	absent bool
 	// record is the newest valid record. It stays in force if the file cannot be read later.
 	record lease.Record
-	// pending is the number of announcements to make.
-	pending int
+	// pending is the number of announcements to make, and announceAt the time of the next one after them.
+	pending    int
+	announceAt int64
 	// silent reports that the last announcement has failed.
 	silent bool
 	// connected is the last state of the link.
 	connected bool
-	// checkAt is the time of the next check for another user. asked reports that late answers to the last one are to be read, and
-	// other is who has answered so far.
-	checkAt int64
-	asked   bool
-	other   string
+	// checkAt is the time of the next check for another user, and defendAt the earliest time of the next defense.
+	checkAt, defendAt int64
+	// inquiry is the running check of a claim, or nil.
+	inquiry *inquiry
+	// claimedSince is the time of the first claim that keeps this node from adding the address, or 0.
+	claimedSince int64
 	// reported is the other user that the status shows.
 	reported string
 	// failedSince is the time since which the address cannot be set, or 0.
@@ -136,7 +144,7 @@ func (h *holder) take(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if h.host.now() >= begin+int64(limit) {
+		if h.host.now() >= max(begin, h.claimedSince)+int64(limit) {
 			return err
 		}
 		h.host.wait(h.host.now() + int64(retryInterval))
@@ -148,6 +156,8 @@ func (h *holder) take(ctx context.Context) error {
 // tryTake tries once to add the address. With an error it returns how long to try again.
 func (h *holder) tryTake() (limit time.Duration, err error) {
 	if !h.mayRenew(renewMargin) {
+		h.inquiry, h.claimedSince = nil, 0
+
 		return startLimit, h.noLease()
 	}
 	state, err := h.host.inspect()
@@ -155,19 +165,15 @@ func (h *holder) tryTake() (limit time.Duration, err error) {
 		return startLimit, err
 	}
 	if !state.present { // else a killed process of this program has left it
-		user, err := h.host.user()
-		if err != nil {
-			return startLimit, err
-		}
-		if user != "" {
-			return conflictLimit, fmt.Errorf("it is used by another machine, %s; remove it there, or take another address", user)
+		if limit, err := h.requireUnused(); err != nil {
+			return limit, err
 		}
 	}
 	if !h.mayRenew(renewMargin) { // the role can be given up during the question
 		return startLimit, h.noLease()
 	}
 	h.connected, h.pending = state.connected, announcements
-	h.asked, h.checkAt = !state.present, h.host.now()
+	h.inquiry, h.claimedSince, h.checkAt = nil, 0, h.host.now()
 
 	return startLimit, h.renew()
 }
@@ -208,15 +214,14 @@ func (h *holder) renew() error {
 	return nil
 }
 
-// announce makes one of the pending announcements. After an error it is repeated with the next renewal: an interface
-// that has just come up has no address for IPv6 yet.
+// announce makes an announcement if one is due. After an error it is repeated with the next renewal.
 func (h *holder) announce() {
-	if h.pending == 0 {
+	if h.pending == 0 && h.host.now() < h.announceAt {
 		return
 	}
 	err := h.host.announce()
 	if err == nil {
-		h.pending--
+		h.pending, h.announceAt = max(h.pending-1, 0), h.host.now()+int64(announceInterval)
 	} else if !h.silent {
 		h.host.log("announce the address", err)
 	}
@@ -237,6 +242,7 @@ func (h *holder) keep() error {
 			_ = h.host.remove()
 			h.absent = true
 		}
+		h.inquiry, h.claimedSince = nil, 0
 		h.host.wait(next)
 
 		return nil
@@ -250,7 +256,9 @@ func (h *holder) keep() error {
 		h.failedSince = 0
 	case h.failedSince == 0:
 		h.failedSince = now
-		h.host.log("renew the address", err)
+		if h.inquiry == nil { // else the claim may come from a cache
+			h.host.log("renew the address", err)
+		}
 	case now >= h.failedSince+int64(repairLimit):
 		return err
 	}
@@ -278,40 +286,4 @@ func (h *holder) repair() error {
 	h.connected = state.connected
 
 	return h.renew()
-}
-
-// checkUser looks for another machine that has taken the address, too, or that has answered late at the start. It reads late
-// answers with the renewal after the question. The address stays, because clients use it: the neighbors are told again where it is.
-func (h *holder) checkUser() {
-	now := h.host.now()
-	switch {
-	case h.asked:
-		h.asked = false
-		if late := h.host.lateUser(); late != "" {
-			h.other = late
-		}
-		h.reportUser()
-	case now >= h.checkAt:
-		h.checkAt, h.asked = now+int64(checkInterval), true
-		h.other, _ = h.host.user() // the next check asks again
-	}
-}
-
-// reportUser shows who else uses the address, and defends it.
-func (h *holder) reportUser() {
-	if h.other != "" {
-		h.pending = max(h.pending, 1)
-	}
-	if h.other == h.reported {
-		return
-	}
-	h.reported = h.other
-	if h.other == "" {
-		h.host.report("")
-
-		return
-	}
-	err := fmt.Errorf("another machine, %s, uses it, too; remove it there", h.other)
-	h.host.report(err.Error())
-	h.host.log("the address stays here", err)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -27,6 +28,12 @@ type node struct {
 	late, problem string
 	cut           bool
 	isReady       bool
+	// cached is what a switch answers to broadcast probes, and with proxiesUnicast to all probes.
+	cached         string
+	proxiesUnicast bool
+	// received is the claim that waits in the socket, and lost the number of probes that the network drops next.
+	received claim
+	lost     int
 	// length is that of the lease.
 	length int64
 	// pause is how long the process stands still before it sets the address.
@@ -74,10 +81,38 @@ func (n *node) user() (string, error) {
 		n.asking()
 	}
 
-	return n.other, nil
+	return cmp.Or(n.cached, n.other), nil
 }
 
-func (n *node) lateUser() string { return n.late }
+func (n *node) ask(to string) error {
+	switch user := cmp.Or(n.other, n.late); {
+	case n.lost > 0:
+		n.lost--
+	case n.cached != "" && (to == everybody || n.proxiesUnicast):
+		n.received = claim{n.cached, true}
+	case user != "" && (to == everybody || to == user):
+		n.received = claim{user, true}
+	}
+
+	return nil
+}
+
+func (n *node) heard() (heard claim) {
+	heard, n.received = n.received, claim{}
+
+	return heard
+}
+
+// announcedIn counts the announcements in a period of milliseconds.
+func (n *node) announcedIn(from, to int) (count int) {
+	for _, at := range n.announced {
+		if at >= ms(from) && at < ms(to) {
+			count++
+		}
+	}
+
+	return count
+}
 
 func (n *node) report(problem string) { n.problem = problem }
 
@@ -235,7 +270,7 @@ func TestAddressComesBack(t *testing.T) {
 		6001: func(n *node) { n.cut = true },
 		7001: func(n *node) { n.cut = false },
 	})
-	if err != nil || len(n.announced) != 3*announcements {
+	if err != nil || n.announcedIn(3000, 4500) != announcements || n.announcedIn(7000, 8500) != announcements {
 		t.Errorf("%v, announced at %v", err, n.announced)
 	}
 }
@@ -254,19 +289,18 @@ func TestOtherUserIsReported(t *testing.T) {
 			}
 		}
 	}
-	announced := 0
 	n, err := runNode(t, 60000, 60000, map[int]func(*node){
-		2:     func(n *node) { n.late = "02:00:00:00:00:07" },
-		600:   check("another machine, 02:00:00:00:00:07, uses it, too"),
+		2:     func(n *node) { n.late, n.received = "02:00:00:00:00:07", claim{"02:00:00:00:00:07", true} },
+		1100:  check("another machine, 02:00:00:00:00:07, uses it, too"),
 		5000:  func(n *node) { n.late = "" },
 		15000: check(""),
-		20000: func(n *node) { n.other, announced = "02:00:00:00:00:08", len(n.announced) },
+		20000: func(n *node) { n.other = "02:00:00:00:00:08" },
 		32000: check("02:00:00:00:00:08"),
 		42000: func(n *node) { n.other = "" },
 		55000: check(""),
 	})
-	if more := len(n.announced) - announced; err != nil || more < 2 || more > 3 {
-		t.Errorf("%v, announced %d times while another machine had the address, want once every 10 s", err, more)
+	if err != nil || n.announcedIn(20100, 21500) < announcements {
+		t.Errorf("%v, announced at %v", err, n.announced)
 	}
 }
 

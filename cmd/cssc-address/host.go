@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -26,9 +27,8 @@ type systemHost struct {
 	link int
 	// held reports that this process has added the address and not removed it.
 	held bool
-	// near is the connection of user, which the next announcement uses, too, and lateUser closes; or nil. Closing takes the kernel
-	// up to 20 ms, and clients must not wait for that.
-	near neighbors
+	// near is the socket on the interface, or nil. It stays open, so that it receives the claims of other machines.
+	near *neighbors
 }
 
 func newSystemHost(ctx context.Context, s settings) (*systemHost, error) {
@@ -75,7 +75,12 @@ func (s *systemHost) inspect() (addressState, error) {
 		return addressState{}, err
 	}
 	if link.Attrs().Flags&net.FlagUp == 0 {
+		s.leave() // the socket would report that again when the interface is up
+
 		return addressState{}, fmt.Errorf("interface %s is down", link.Attrs().Name)
+	}
+	if err := s.follow(link.Attrs()); err != nil {
+		return addressState{}, err
 	}
 	state := addressState{connected: link.Attrs().Flags&net.FlagRunning != 0}
 	found, err := address.Find(s.address.IP.Addr())
@@ -141,53 +146,58 @@ func (s *systemHost) remove() error {
 	return address.Remove(s.address.IP.Addr())
 }
 
-// meet returns nil without an error if the interface has no neighbors.
-func (s *systemHost) meet() (neighbors, error) {
-	link, err := net.InterfaceByIndex(s.link)
-	if err != nil || len(link.HardwareAddr) == 0 || link.Flags&net.FlagLoopback != 0 {
-		return nil, err
+// follow opens the socket on the interface, again if the interface has changed. Only Ethernet has neighbors.
+func (s *systemHost) follow(link *netlink.LinkAttrs) (err error) {
+	if s.near != nil {
+		if was := s.near.link; was.Index == link.Index && was.Name == link.Name && bytes.Equal(was.HardwareAddr, link.HardwareAddr) {
+			return nil
+		}
+	}
+	s.leave()
+	if len(link.HardwareAddr) == hardwareLength && link.Flags&net.FlagLoopback == 0 {
+		s.near, err = openNeighbors(&net.Interface{Index: link.Index, Name: link.Name, HardwareAddr: link.HardwareAddr}, s.address.IP.Addr())
 	}
 
-	return meet(link, s.address.IP.Addr())
+	return err
 }
 
 func (s *systemHost) user() (string, error) {
-	s.leave()
-	near, err := s.meet()
-	if near == nil {
-		return "", err
+	if s.near == nil {
+		return "", nil
 	}
-	s.near = near
 
-	return near.user()
+	return s.near.user()
 }
 
-func (s *systemHost) lateUser() string {
-	if s.near == nil {
-		return ""
+func (s *systemHost) ask(hardware string) error {
+	to, err := net.ParseMAC(hardware)
+	if s.near == nil || err != nil {
+		return err
 	}
-	defer s.leave()
 
-	return s.near.lateUser()
+	return s.near.send(s.near.protocol.probe(to))
+}
+
+func (s *systemHost) heard() claim {
+	if s.near == nil {
+		return claim{}
+	}
+
+	return s.near.heard()
 }
 
 func (s *systemHost) announce() error {
-	if s.near != nil {
-		return s.near.announce()
+	if s.near == nil {
+		return nil
 	}
-	near, err := s.meet()
-	if near == nil {
-		return err
-	}
-	defer near.close()
 
-	return near.announce()
+	return s.near.send(s.near.protocol.announcement())
 }
 
 // leave closes the connection to the neighbors.
 func (s *systemHost) leave() {
 	if s.near != nil {
-		s.near.close()
+		_ = s.near.conn.Close()
 		s.near = nil
 	}
 }

@@ -35,6 +35,7 @@ func main() {
 type settings struct {
 	record, link, role string
 	address            config.Address
+	force              bool
 }
 
 // run executes one command line and returns the exit status.
@@ -45,6 +46,7 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	flags.StringVar(&s.role, "role", "master", "role that has the address: master or vice")
 	flags.StringVar(&s.record, "record", "", "file with the lease record (default: that of the role)")
 	flags.StringVar(&s.link, "interface", "", "interface of the address (default: the one with its network)")
+	flags.BoolVar(&s.force, "force", false, "add the address even if another machine seems to use it")
 	early := flags.Bool("early", false, "add addresses while systemd starts their units, see cssc-address-early.service")
 	show := flags.Bool("version", false, "print the version and exit")
 	err := flags.Parse(args)
@@ -111,5 +113,5 @@ func serve(ctx context.Context, s settings) error {
 	}
 	defer host.close()
 
-	return (&holder{host: host, role: s.role}).run(ctx)
+	return (&holder{host: host, role: s.role, force: s.force}).run(ctx)
 }

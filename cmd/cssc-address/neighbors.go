@@ -1,7 +1,7 @@
 package main
 
 import (
-	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -10,11 +10,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mdlayher/arp"
 	"github.com/mdlayher/ethernet"
-	"github.com/mdlayher/ndp"
 	"github.com/mdlayher/packet"
 	"github.com/vishvananda/netlink"
+	"golang.org/x/net/bpf"
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -30,36 +30,72 @@ const (
 	lateInterval = time.Millisecond
 	// sendLimit bounds one message.
 	sendLimit = 100 * time.Millisecond
+	// maxPacket bounds a received packet in bytes, and maxHeard the packets that are read between two renewals.
+	maxPacket = 256
+	maxHeard  = 256
+	// hardwareLength is the length of an Ethernet address.
+	hardwareLength = 6
 )
 
-// neighbors speaks to the machines on the network of an interface. Both functions need a link with
-// hardware addresses.
-type neighbors interface {
-	// user returns the hardware address of another machine that uses the IP address, or "".
-	user() (string, error)
-	// lateUser returns who has answered since.
-	lateUser() string
-	// announce tells all machines that the IP address has the hardware address of this interface.
-	announce() error
-	close()
+// claim says that a machine has an IP address.
+type claim struct {
+	// user is the hardware address of the machine, or "" if there is no claim.
+	user string
+	// isAnswer reports that a probe has caused the claim.
+	isAnswer bool
 }
 
-// meet opens the connection for the protocol of the address.
-func meet(link *net.Interface, ip netip.Addr) (neighbors, error) {
-	if ip.Is4() {
-		conn, err := packet.Listen(link, packet.Raw, int(ethernet.EtherTypeARP), nil)
-		if err != nil {
-			return nil, fmt.Errorf("open a socket for ARP on %s: %w", link.Name, err)
-		}
+// frame is a packet with the hardware address of its destination or source.
+type frame struct {
+	peer    net.HardwareAddr
+	payload []byte
+}
 
-		return &arpNeighbors{conn: conn, link: link, ip: ip}, nil
+// protocol encodes ARP or neighbor discovery for one IP address.
+type protocol interface {
+	// filter keeps unrelated packets from waking the process.
+	filter() []bpf.Instruction
+	probe(to net.HardwareAddr) (frame, error)
+	announcement() (frame, error)
+	// parse returns the claim in a packet with its IP address, or zero values.
+	parse(received frame) (netip.Addr, claim)
+}
+
+// lastWord returns the last 32 bits of an address.
+func lastWord(ip netip.Addr) uint32 {
+	full := ip.As16()
+
+	return binary.BigEndian.Uint32(full[12:])
+}
+
+// neighbors is a packet socket for the claims to one IP address on an Ethernet interface.
+type neighbors struct {
+	conn     *packet.Conn
+	protocol protocol
+	link     *net.Interface
+	ip       netip.Addr
+	// known are neighbors that are asked for their own addresses, each with the address of this node in its network. The first answer
+	// shows how long answers take, and sets answered.
+	known    map[netip.Addr]netip.Addr
+	answered bool
+	buffer   [maxPacket]byte
+}
+
+// openNeighbors opens the socket for the protocol of the address.
+func openNeighbors(link *net.Interface, ip netip.Addr) (*neighbors, error) {
+	n, kind := &neighbors{protocol: arpProtocol{link, ip}, link: link, ip: ip}, ethernet.EtherTypeARP
+	if ip.Is6() {
+		n.protocol, kind = ndpProtocol{link, ip}, ethernet.EtherTypeIPv6
 	}
-	conn, _, err := ndp.Listen(link, ndp.LinkLocal)
+	filter, err := bpf.Assemble(n.protocol.filter())
+	if err == nil {
+		n.conn, err = packet.Listen(link, packet.Datagram, int(kind), &packet.Config{Filter: filter})
+	}
 	if err != nil {
-		return nil, fmt.Errorf("open a socket for neighbor discovery on %s: %w", link.Name, err)
+		return nil, fmt.Errorf("open a packet socket on %s: %w", link.Name, err)
 	}
 
-	return &ndpNeighbors{conn, link, ip}, nil
+	return n, nil
 }
 
 // probe sends a question and reads answers until one names a user. It repeats the question. interval returns how long the next
@@ -89,21 +125,11 @@ func probe(ask func() error, interval func() time.Duration, setDeadline func(tim
 	return "", nil
 }
 
-// readLate reads the answers that are there.
-func readLate(setDeadline func(time.Time) error, read func() (user string, err error)) string {
-	if setDeadline(time.Now().Add(lateInterval)) != nil {
-		return ""
-	}
-	user, _ := readUser(read) // it ends with the deadline
-
-	return user
-}
-
 // isOwn reports whether an interface of this node has the hardware address. Another interface in the same network answers, too.
-func isOwn(hardware net.HardwareAddr) bool {
+func isOwn(hardware string) bool {
 	all, _ := net.Interfaces() // without a list it counts as another machine
 
-	return slices.ContainsFunc(all, func(one net.Interface) bool { return bytes.Equal(one.HardwareAddr, hardware) })
+	return slices.ContainsFunc(all, func(one net.Interface) bool { return one.HardwareAddr.String() == hardware })
 }
 
 // readUser reads answers until one names a user.
@@ -115,43 +141,31 @@ func readUser(read func() (user string, err error)) (string, error) {
 	}
 }
 
-type arpNeighbors struct {
-	conn *packet.Conn
-	link *net.Interface
-	ip   netip.Addr
-	// known are neighbors that are asked for their own addresses, each with the address of this node in its network. The first answer
-	// shows how long answers take, and sets answered.
-	known    map[netip.Addr]netip.Addr
-	answered bool
-}
-
-func (a *arpNeighbors) close() { _ = a.conn.Close() }
-
 // findKnown selects neighbors with which the kernel has spoken, such as other nodes of the cluster.
-func (a *arpNeighbors) findKnown() {
-	a.known, a.answered = map[netip.Addr]netip.Addr{}, false
-	all, _ := netlink.NeighList(a.link.Index, netlink.FAMILY_V4) // without any, answers get more time
-	addresses, _ := a.link.Addrs()
+func (n *neighbors) findKnown() {
+	n.known, n.answered = map[netip.Addr]netip.Addr{}, false
+	all, _ := netlink.NeighList(n.link.Index, netlink.FAMILY_V4) // without any, answers get more time
+	addresses, _ := n.link.Addrs()
 	const spoken = netlink.NUD_REACHABLE | netlink.NUD_STALE | netlink.NUD_DELAY | netlink.NUD_PROBE
 	for _, one := range all {
 		ip, ok := netip.AddrFromSlice(one.IP)
-		if ip = ip.Unmap(); !ok || ip == a.ip || one.State&spoken == 0 || len(a.known) == maxKnown {
+		if ip = ip.Unmap(); !ok || ip == n.ip || one.State&spoken == 0 || len(n.known) == maxKnown {
 			continue
 		}
 		for _, address := range addresses {
-			if own, err := netip.ParsePrefix(address.String()); err == nil && own.Addr() != a.ip && own.Contains(ip) {
-				a.known[ip] = own.Addr()
+			if own, err := netip.ParsePrefix(address.String()); err == nil && own.Addr() != n.ip && own.Contains(ip) {
+				n.known[ip] = own.Addr()
 			}
 		}
 	}
 }
 
-// ask sends a probe as in RFC 5227: without an own address, so that no machine changes its table.
-func (a *arpNeighbors) ask() error {
-	err := a.send(netip.IPv4Unspecified(), a.ip)
-	for ip, own := range a.known {
-		if err == nil && !a.answered {
-			err = a.send(own, ip)
+// askAll probes for the address, and asks the known neighbors for theirs.
+func (n *neighbors) askAll() error {
+	err := n.send(n.protocol.probe(ethernet.Broadcast))
+	for ip, own := range n.known {
+		if err == nil && !n.answered {
+			err = n.send(arpProtocol{link: n.link}.request(ethernet.Broadcast, own, ip))
 		}
 	}
 
@@ -159,126 +173,74 @@ func (a *arpNeighbors) ask() error {
 }
 
 // interval returns how long an answer may take.
-func (a *arpNeighbors) interval() time.Duration {
-	if a.answered {
+func (n *neighbors) interval() time.Duration {
+	if n.answered {
 		return shortInterval
 	}
 
 	return probeInterval
 }
 
-// send sends a request from the sender for the target.
-func (a *arpNeighbors) send(sender, target netip.Addr) error {
-	request, err := arp.NewPacket(arp.OperationRequest, a.link.HardwareAddr, sender, make(net.HardwareAddr, len(a.link.HardwareAddr)), target)
-	if err != nil {
-		return err
+// send sends a frame, unless encoding it has failed.
+func (n *neighbors) send(message frame, err error) error {
+	if err == nil {
+		err = n.conn.SetWriteDeadline(time.Now().Add(sendLimit))
 	}
-	body, err := request.MarshalBinary()
-	if err != nil {
-		return err
+	if err == nil {
+		_, err = n.conn.WriteTo(message.payload, &packet.Addr{HardwareAddr: message.peer})
 	}
-	frame := ethernet.Frame{Destination: ethernet.Broadcast, Source: a.link.HardwareAddr, EtherType: ethernet.EtherTypeARP, Payload: body}
-	raw, err := frame.MarshalBinary()
-	if err != nil {
-		return err
-	}
-	_, err = a.conn.WriteTo(raw, &packet.Addr{HardwareAddr: ethernet.Broadcast})
 
 	return err
 }
 
-func (a *arpNeighbors) user() (string, error) {
-	a.findKnown()
-	defer clear(a.known) // a late answer of one must not end the time for late users
+// user probes for the address and returns the hardware address in the first claim, or "".
+func (n *neighbors) user() (string, error) {
+	n.heard() // earlier claims are out of date
+	if n.ip.Is4() {
+		n.findKnown()
+	}
 
-	return probe(a.ask, a.interval, a.conn.SetDeadline, a.read)
+	return probe(n.askAll, n.interval, n.conn.SetReadDeadline, n.read)
 }
 
-func (a *arpNeighbors) lateUser() string { return readLate(a.conn.SetDeadline, a.read) }
-
-// read reads one frame and returns who uses the IP address according to it, or "".
-func (a *arpNeighbors) read() (string, error) {
-	buffer := make([]byte, 256)
-	length, _, err := a.conn.ReadFrom(buffer)
+// read waits for one packet and returns the other machine that claims the address in it, or "". The first answer of a known
+// neighbor ends the wait after the first probe.
+func (n *neighbors) read() (string, error) {
+	length, from, err := n.conn.ReadFrom(n.buffer[:])
 	if err != nil {
 		return "", err
 	}
-
-	return a.userIn(buffer[:length]), nil
-}
-
-// userIn returns the sender of a frame if that is another machine with the IP address. The first answer of a known neighbor ends the
-// time for the first question.
-func (a *arpNeighbors) userIn(raw []byte) string {
-	var frame ethernet.Frame
-	var answer arp.Packet
-	if frame.UnmarshalBinary(raw) != nil || answer.UnmarshalBinary(frame.Payload) != nil {
-		return ""
+	ip, found := n.protocol.parse(frame{from.(*packet.Addr).HardwareAddr, n.buffer[:length]})
+	if _, known := n.known[ip]; known && found.isAnswer && !n.answered {
+		n.answered = true
+		_ = n.conn.SetReadDeadline(time.Now())
 	}
-	if _, known := a.known[answer.SenderIP]; known && answer.Operation == arp.OperationReply && !a.answered {
-		a.answered = true
-		_ = a.conn.SetDeadline(time.Now())
-	}
-	if answer.SenderIP != a.ip || isOwn(answer.SenderHardwareAddr) {
-		return ""
-	}
-
-	return answer.SenderHardwareAddr.String()
-}
-
-func (a *arpNeighbors) announce() error {
-	return errors.Join(a.conn.SetDeadline(time.Now().Add(sendLimit)), a.send(a.ip, a.ip))
-}
-
-type ndpNeighbors struct {
-	conn *ndp.Conn
-	link *net.Interface
-	ip   netip.Addr
-}
-
-func (n *ndpNeighbors) close() { _ = n.conn.Close() }
-
-func (n *ndpNeighbors) user() (string, error) {
-	group, err := ndp.SolicitedNodeMulticast(n.ip)
-	if err != nil {
-		return "", err
-	}
-	own := &ndp.LinkLayerAddress{Direction: ndp.Source, Addr: n.link.HardwareAddr}
-	ask := &ndp.NeighborSolicitation{TargetAddress: n.ip, Options: []ndp.Option{own}}
-
-	interval := func() time.Duration { return probeInterval }
-
-	return probe(func() error { return n.conn.WriteTo(ask, nil, group) }, interval, n.conn.SetDeadline, n.read)
-}
-
-func (n *ndpNeighbors) lateUser() string { return readLate(n.conn.SetDeadline, n.read) }
-
-// read reads one message and returns who uses the IP address according to it, or "".
-func (n *ndpNeighbors) read() (string, error) {
-	message, _, from, err := n.conn.ReadFrom()
-	if err != nil {
-		return "", err
-	}
-	answer, ok := message.(*ndp.NeighborAdvertisement)
-	if !ok || answer.TargetAddress != n.ip {
+	if ip != n.ip || isOwn(found.user) {
 		return "", nil
 	}
-	for _, option := range answer.Options {
-		if address, ok := option.(*ndp.LinkLayerAddress); ok {
-			if isOwn(address.Addr) {
-				return "", nil
-			}
 
-			return address.Addr.String(), nil
-		}
-	}
-
-	return from.String(), nil
+	return found.user, nil
 }
 
-func (n *ndpNeighbors) announce() error {
-	own := &ndp.LinkLayerAddress{Direction: ndp.Target, Addr: n.link.HardwareAddr}
-	message := &ndp.NeighborAdvertisement{Override: true, TargetAddress: n.ip, Options: []ndp.Option{own}}
+// heard reads the waiting packets without blocking. It returns a claim of another machine, an answer if there is one.
+func (n *neighbors) heard() (heard claim) {
+	raw, err := n.conn.SyscallConn()
+	if err != nil {
+		return claim{}
+	}
+	_ = raw.Control(func(fd uintptr) {
+		for range maxHeard {
+			length, from, err := unix.Recvfrom(int(fd), n.buffer[:], unix.MSG_DONTWAIT)
+			source, ok := from.(*unix.SockaddrLinklayer)
+			if err != nil || !ok {
+				return
+			}
+			ip, found := n.protocol.parse(frame{source.Addr[:hardwareLength], n.buffer[:length]})
+			if ip == n.ip && !heard.isAnswer && found != heard && !isOwn(found.user) {
+				heard = found
+			}
+		}
+	})
 
-	return errors.Join(n.conn.SetDeadline(time.Now().Add(sendLimit)), n.conn.WriteTo(message, nil, netip.IPv6LinkLocalAllNodes()))
+	return heard
 }

@@ -33,7 +33,7 @@ func TestQuestionsAreShort(t *testing.T) {
 			t.Errorf("without an answer: got %q, %v after %v", user, err, waited)
 		}
 		begin = time.Now()
-		near, asked := arpNeighbors{}, 0
+		near, asked := neighbors{}, 0
 		user, err = probe(func() error { asked++; return nil }, near.interval, setDeadline, func() (string, error) {
 			if near.answered {
 				time.Sleep(time.Until(deadline))

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"encoding/binary"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/mdlayher/ndp"
+	"golang.org/x/net/bpf"
+	"golang.org/x/net/ipv6"
+	"golang.org/x/sys/unix"
+)
+
+// These are offsets in an IPv6 packet. targetEndAt is the last word of the target of an advertisement.
+const (
+	lengthAt     = 4
+	nextHeaderAt = 6
+	hopLimitAt   = 7
+	targetEndAt  = ipv6.HeaderLen + 20
+)
+
+// ndpProtocol implements protocol for IPv6. It builds whole packets, because an ICMPv6 socket cannot choose the hardware
+// address of the destination, and needs a usable source address.
+type ndpProtocol struct {
+	link *net.Interface
+	ip   netip.Addr
+}
+
+// filter passes the neighbor advertisements whose target ends like the address.
+func (n ndpProtocol) filter() []bpf.Instruction {
+	return []bpf.Instruction{
+		bpf.LoadAbsolute{Off: nextHeaderAt, Size: 1},
+		bpf.JumpIf{Val: unix.IPPROTO_ICMPV6, SkipFalse: 5},
+		bpf.LoadAbsolute{Off: ipv6.HeaderLen, Size: 1},
+		bpf.JumpIf{Val: uint32(ipv6.ICMPTypeNeighborAdvertisement), SkipFalse: 3},
+		bpf.LoadAbsolute{Off: targetEndAt, Size: 4},
+		bpf.JumpIf{Val: lastWord(n.ip), SkipFalse: 1},
+		bpf.RetConstant{Val: maxPacket},
+		bpf.RetConstant{},
+	}
+}
+
+func (n ndpProtocol) probe(to net.HardwareAddr) (_ frame, err error) {
+	destination := n.ip
+	if to.String() == everybody {
+		if destination, err = ndp.SolicitedNodeMulticast(n.ip); err != nil {
+			return frame{}, err
+		}
+		to = groupAddress(destination)
+	}
+	own := &ndp.LinkLayerAddress{Direction: ndp.Source, Addr: n.link.HardwareAddr}
+
+	return ndpFrame(to, n.source(), destination, &ndp.NeighborSolicitation{TargetAddress: n.ip, Options: []ndp.Option{own}})
+}
+
+// source returns the link-local address of the interface, or the one that its hardware address implies. The answer to the
+// unspecified address would go to all neighbors and change their tables.
+func (n ndpProtocol) source() netip.Addr {
+	addresses, _ := n.link.Addrs()
+	for _, address := range addresses {
+		if own, err := netip.ParsePrefix(address.String()); err == nil && own.Addr().Is6() && own.Addr().IsLinkLocalUnicast() {
+			return own.Addr()
+		}
+	}
+	mac := n.link.HardwareAddr
+
+	return netip.AddrFrom16([16]byte{0xfe, 0x80, 8: mac[0] ^ 2, mac[1], mac[2], 0xff, 0xfe, mac[3], mac[4], mac[5]})
+}
+
+// announcement has the router flag if the kernel's own advertisements do. Without it, neighbors stop using the address as a router.
+func (n ndpProtocol) announcement() (frame, error) {
+	forwarding, err := os.ReadFile("/proc/sys/net/ipv6/conf/" + n.link.Name + "/forwarding")
+	message := &ndp.NeighborAdvertisement{
+		Router: err == nil && strings.TrimSpace(string(forwarding)) != "0", Override: true, TargetAddress: n.ip,
+		Options: []ndp.Option{&ndp.LinkLayerAddress{Direction: ndp.Target, Addr: n.link.HardwareAddr}},
+	}
+	all := netip.IPv6LinkLocalAllNodes()
+
+	return ndpFrame(groupAddress(all), n.ip, all, message)
+}
+
+func (ndpProtocol) parse(received frame) (netip.Addr, claim) {
+	data := received.payload
+	if len(data) < ipv6.HeaderLen || data[hopLimitAt] != ndp.HopLimit { // a router has forwarded it
+		return netip.Addr{}, claim{}
+	}
+	end := min(len(data), ipv6.HeaderLen+int(binary.BigEndian.Uint16(data[lengthAt:])))
+	message, _ := ndp.ParseMessage(data[ipv6.HeaderLen:end])
+	advertisement, ok := message.(*ndp.NeighborAdvertisement)
+	if !ok {
+		return netip.Addr{}, claim{}
+	}
+	user := received.peer // the answer to a unicast probe may lack the option
+	for _, option := range advertisement.Options {
+		if address, ok := option.(*ndp.LinkLayerAddress); ok {
+			user = address.Addr
+		}
+	}
+
+	return advertisement.TargetAddress, claim{user.String(), advertisement.Solicited}
+}
+
+func ndpFrame(to net.HardwareAddr, source, destination netip.Addr, message ndp.Message) (frame, error) {
+	body, err := ndp.MarshalMessageChecksum(message, source, destination)
+	header := []byte{ipv6.Version << 4, nextHeaderAt: unix.IPPROTO_ICMPV6, hopLimitAt: ndp.HopLimit}
+	binary.BigEndian.PutUint16(header[lengthAt:], uint16(len(body)))
+
+	return frame{to, slices.Concat(header, source.AsSlice(), destination.AsSlice(), body)}, err
+}
+
+// groupAddress returns the hardware address of a multicast group (RFC 2464).
+func groupAddress(group netip.Addr) net.HardwareAddr {
+	return binary.BigEndian.AppendUint32([]byte{0x33, 0x33}, lastWord(group))
+}

@@ -11,10 +11,12 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
 )
 
 const (
-	configFolder = "/etc/cssc"
+	runDir    = "/run/cssc"
+	configDir = "/etc/cssc"
 	// maxEarly bounds the addresses that are added at the same time. Their units add the others.
 	maxEarly = 16
 	// maxUnitName is the longest name of a unit.
@@ -61,7 +63,7 @@ func serveEarly(ctx context.Context, conn *net.UnixConn, add func(unit string)) 
 // addEarly tries once to add the address of a unit. The process of the unit then renews it, and reports what fails here. If that
 // process never comes, the kernel removes the address after its lifetime.
 func addEarly(ctx context.Context, unit string, out io.Writer) {
-	c, err := config.LoadEarly(configFolder)
+	c, err := activeconfig.Load(runDir, configDir)
 	i := slices.IndexFunc(c.Addresses, func(a config.Address) bool { return a.Unit() == unit })
 	if err != nil || i < 0 {
 		return

@@ -104,6 +104,15 @@ func (n *Node) Start(ctx context.Context) error {
 		"systemd-nspawn", "--quiet", "--boot", "--directory="+n.Root(), "--register=no", "--keep-unit",
 		"--machine="+n.machine, "--hostname="+n.Name, "--network-bridge=br0", "--link-journal=no",
 		"--bind="+n.lab.Shared()+":/lab", "--resolv-conf=off", "--timezone=off", "--console=pipe")
+	if n.ClientAddress != "" {
+		process.Args = append(process.Args, "--network-veth-extra="+n.clientLink()+":"+ClientInterface)
+	}
+	if n.disk != nil {
+		if err = n.disk.powerOn(); err != nil {
+			return err
+		}
+		process.Args = append(process.Args, "--bind="+n.disk.mountPoint+":"+stateDirectory)
+	}
 	process.Env = []string{"PATH=" + os.Getenv("PATH"), "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1"}
 	process.Stdout, process.Stderr = written, written
 	// With a separate control group and session, an interrupt of the test does not reach the process.
@@ -115,6 +124,9 @@ func (n *Node) Start(ctx context.Context) error {
 	go run.wait()
 	n.run = run
 	err = Await(ctx, bootLimit, func() error { return run.findInit() })
+	if err == nil {
+		err = n.connectClientLink(ctx)
+	}
 	if err != nil {
 		_ = killGroup(n.group)
 
@@ -263,23 +275,6 @@ func (n *Node) WaitExitWithin(t TB, limit time.Duration) Exit {
 	return run.exit
 }
 
-// PowerCut kills every process of the node at the same time, and waits for their end. After a kill of PID 1
-// alone, the others would run until PID 1 is scheduled, which takes tens of milliseconds on a busy machine.
-func (n *Node) PowerCut(t TB) {
-	t.Helper()
-	run := n.current()
-	if err := syscall.Kill(run.pid, syscall.SIGKILL); err != nil {
-		t.Fatalf("cut the power of node %s: %v", n.Name, err)
-	}
-	// cgroup.kill would also kill the processes of the next boot in a group of the same name.
-	for _, process := range groupProcesses(n.group, run.process.Process.Pid) {
-		_ = syscall.Kill(process, syscall.SIGKILL) // most have already ended
-	}
-	if exit := n.WaitExit(t); exit != Killed {
-		t.Fatalf("cut the power of node %s: it %v first", n.Name, exit)
-	}
-}
-
 // Reboot reboots the node in order and waits for the next boot.
 func (n *Node) Reboot(t TB) {
 	t.Helper()
@@ -296,6 +291,7 @@ func (n *Node) kill() {
 	n.busMutex.Lock()
 	n.closeBus()
 	n.busMutex.Unlock()
+	n.disk.powerOff()
 	run := n.current()
 	if run.pid != 0 && !run.ended() {
 		_ = syscall.Kill(run.pid, syscall.SIGKILL)

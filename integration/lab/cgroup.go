@@ -72,13 +72,18 @@ func removeGroup(group string) error {
 	return os.Remove(group)
 }
 
+// setFreezer asks the kernel to freeze ("1") or resume ("0") every process of the group.
+func setFreezer(group, value string) error {
+	return os.WriteFile(filepath.Join(group, "cgroup.freeze"), []byte(value), 0)
+}
+
 // freezeGroup freezes or resumes every process of the group, and waits for the effect.
 func freezeGroup(group string, frozen bool) error {
 	value := "0"
 	if frozen {
 		value = "1"
 	}
-	if err := os.WriteFile(filepath.Join(group, "cgroup.freeze"), []byte(value), 0); err != nil {
+	if err := setFreezer(group, value); err != nil {
 		return err
 	}
 
@@ -115,15 +120,13 @@ func groupProcesses(group string, without int) (all []int) {
 
 // unitGroup returns the control group of a unit of the running node.
 func (n *Node) unitGroup(unit string) (string, error) {
-	found, err := filepath.Glob(filepath.Join(n.group, "*", "system.slice", unit))
-	if err == nil && len(found) == 0 {
-		err = fmt.Errorf("node %s: unit %s has no process", n.Name, unit)
-	}
-	if err != nil {
-		return "", err
+	for _, slices := range []string{"*.slice", "*.slice/*.slice"} {
+		if found, _ := filepath.Glob(filepath.Join(n.group, "*", slices, unit)); len(found) > 0 {
+			return found[0], nil
+		}
 	}
 
-	return found[0], nil
+	return "", fmt.Errorf("node %s: unit %s has no process", n.Name, unit)
 }
 
 // UnitProcesses returns the processes of a service by the host's IDs, so that the caller can read or signal

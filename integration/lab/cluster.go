@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"syscall"
 )
 
 const (
@@ -29,8 +28,8 @@ type ClusterConfig struct {
 	IPv6 bool
 	// Packages is the version of the nodes' Debian packages, or empty for the files of "make install".
 	Packages string
-	// DBusDaemon is that of [NodeConfig], for every node.
-	DBusDaemon bool
+	// DBusDaemon, StateDisk and ClientNetwork are those of [NodeConfig], for every node.
+	DBusDaemon, StateDisk, ClientNetwork bool
 }
 
 // Cluster is a lab whose nodes run cssc with one configuration.
@@ -63,7 +62,8 @@ func (c *Cluster) AddUnlistedNode(t TB, name string) *Node {
 	t.Helper()
 	suites := Suites()
 	node := c.Node(t, NodeConfig{
-		Name: name, Suite: suites[len(c.Nodes())%len(suites)], Extra: c.config.Extra, IPv6: c.config.IPv6, DBusDaemon: c.config.DBusDaemon,
+		Name: name, Suite: suites[len(c.Nodes())%len(suites)], Extra: c.config.Extra, IPv6: c.config.IPv6,
+		DBusDaemon: c.config.DBusDaemon, StateDisk: c.config.StateDisk, ClientNetwork: c.config.ClientNetwork,
 	})
 	if c.config.Packages == "" {
 		node.Install(t)
@@ -151,21 +151,6 @@ func (c *Cluster) Boot(t TB, nodes ...*Node) {
 	}
 	for _, node := range nodes {
 		node.WaitBoot(t)
-	}
-}
-
-// CutPower calls PowerCut for several nodes at the same time.
-func (c *Cluster) CutPower(t TB, nodes ...*Node) {
-	t.Helper()
-	for _, node := range nodes {
-		if err := syscall.Kill(node.PID(), syscall.SIGKILL); err != nil {
-			t.Fatalf("cut the power of node %s: %v", node.Name, err)
-		}
-	}
-	for _, node := range nodes {
-		if exit := node.WaitExit(t); exit != Killed {
-			t.Fatalf("cut the power of node %s: it %v first", node.Name, exit)
-		}
 	}
 }
 

@@ -12,7 +12,9 @@
 //	created ──Boot──▶ running ──reboot, poweroff, halt, PowerCut──▶ exited ──Boot──▶ running
 //
 // A cluster is a lab whose nodes run cssc with one configuration and one key. All nodes of a lab have the
-// folder [Lab.Shared] as /lab. Frames between any two nodes can be dropped, all or a percentage.
+// folder [Lab.Shared] as /lab. Frames between any two nodes can be dropped, all or a percentage. Other faults
+// are a silent power cut, a lost carrier on the client network, a slow, full or frozen state disk, a hung service,
+// and a configuration file that is edited behind the agent's back.
 //
 // The overlay's upper layer exists as long as the lab. So a node's disk is kept after a reboot and a power
 // cut; /run and /tmp are not.
@@ -41,5 +43,6 @@
 //
 // # Testing
 //
-// lab_test.go (build tag integration) boots, reboots, cuts and cleans both suites.
+// lab_test.go (build tag integration) boots, reboots, cuts and cleans both suites. faults_test.go checks
+// that each fault acts.
 package lab

@@ -8,9 +8,10 @@ import (
 )
 
 // path returns the host's path of a file in the node: in the file system of its processes while it runs,
-// otherwise on its disk.
+// otherwise on its disk. It bypasses the faults of the state disk.
 func (n *Node) path(path string) string {
-	if run := n.current(); !run.ended() && run.pid != 0 {
+	isOnStateDisk := n.disk != nil && strings.HasPrefix(path, stateDirectory+"/")
+	if run := n.current(); !run.ended() && run.pid != 0 && !isOnStateDisk {
 		return filepath.Join(fmt.Sprintf("/proc/%d/root", run.pid), path)
 	}
 

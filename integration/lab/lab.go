@@ -25,8 +25,9 @@ type Lab struct {
 	folder string
 	groups string
 
-	mutex sync.Mutex
-	nodes []*Node
+	mutex            sync.Mutex
+	nodes            []*Node
+	hasClientNetwork bool
 }
 
 // New creates an empty lab that ends with the test. It first removes labs whose owner has ended.

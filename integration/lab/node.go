@@ -26,6 +26,10 @@ type NodeConfig struct {
 	Extra Extra
 	// DBusDaemon selects dbus-daemon on every suite. The released versions cannot be operated under dbus-broker.
 	DBusDaemon bool
+	// StateDisk puts /var/lib/cssc on a file system that can be slow, full or frozen.
+	StateDisk bool
+	// ClientNetwork connects the node to a second network, by [ClientInterface].
+	ClientNetwork bool
 }
 
 // Node is a container with its own systemd.
@@ -34,15 +38,19 @@ type Node struct {
 	Suite string
 	// Address is the node's address in the lab's network.
 	Address string
+	// ClientAddress is the node's address in the client network, or empty.
+	ClientAddress string
 
 	network string // the prefix length of the address, and flags
 	lab     *Lab
 	machine string // unique on the machine; names the network link
 	folder  string
 	group   string
+	disk    *stateDisk // or nil
 
-	mutex sync.Mutex
-	run   *nodeBoot // nil before the first boot
+	mutex        sync.Mutex
+	run          *nodeBoot // nil before the first boot
+	isCarrierCut bool
 
 	busMutex sync.Mutex
 	busConn  *dbus.Conn // to the node's bus, or nil
@@ -73,6 +81,16 @@ func (l *Lab) MakeNode(ctx context.Context, config NodeConfig) (*Node, error) {
 	if err := node.build(base); err != nil {
 		return nil, err
 	}
+	if config.StateDisk {
+		if err := node.mountStateDisk(); err != nil {
+			return nil, fmt.Errorf("state disk: %w", err)
+		}
+	}
+	if config.ClientNetwork {
+		if err := l.buildClientNetwork(ctx); err != nil {
+			return nil, fmt.Errorf("client network: %w", err)
+		}
+	}
 	if config.DBusDaemon {
 		// Both are installed, and this alias selects dbus-broker.
 		return node, os.RemoveAll(filepath.Join(node.Root(), "etc/systemd/system/dbus.service"))
@@ -96,6 +114,9 @@ func (l *Lab) addNode(config NodeConfig) *Node {
 	}
 	if config.IPv6 {
 		node.Address, node.network = fmt.Sprintf("2001:db8::%d", number), "/64 nodad"
+	}
+	if config.ClientNetwork {
+		node.ClientAddress = fmt.Sprintf("198.51.100.%d", number)
 	}
 	l.nodes = append(l.nodes, node)
 
@@ -127,6 +148,10 @@ func (n *Node) configure() error {
 		"etc/systemd/system/lab-network.service": "[Unit]\nDefaultDependencies=no\nBefore=network-pre.target\n" +
 			"[Service]\nType=oneshot\nRemainAfterExit=yes\n" +
 			"ExecStart=/bin/ip addr add " + n.Address + n.network + " dev host0\nExecStart=/bin/ip link set host0 up\n",
+	}
+	if n.ClientAddress != "" {
+		files["etc/systemd/system/lab-network.service"] += fmt.Sprintf(
+			"ExecStart=/bin/ip addr add %s/24 dev %[2]s\nExecStart=/bin/ip link set %[2]s up\n", n.ClientAddress, ClientInterface)
 	}
 	var all error
 	for path, text := range files {

@@ -81,20 +81,14 @@ func (d *Database) Check(when string, primary *lab.Node, standbys ...*lab.Node) 
 		return nil
 	})
 	for _, standby := range standbys {
-		lab.Eventually(d.t, limit, standby.Name+" to be in step "+when, func() error {
-			if status := standby.Run(d.t, "pg-cssc", "status"); !strings.Contains(status, standby.Name+": standby, in step") {
-				return errors.New(status)
-			}
-
-			return nil
-		})
-		if state := d.query(standby, "select pg_is_in_recovery()"); !slices.Equal(state, []string{"t"}) {
+		d.WaitStatus(standby, standby.Name+": standby, in step", when)
+		if state := d.Query(standby, "select pg_is_in_recovery()"); !slices.Equal(state, []string{"t"}) {
 			d.t.Fatalf("%s: %s takes writes, too", when, standby.Name)
 		}
 	}
 	written, _ := d.Acknowledged()
 	there := map[string]bool{}
-	for _, number := range d.query(primary, "select number from shop.public.numbers") {
+	for _, number := range d.Query(primary, "select number from shop.public.numbers") {
 		there[number] = true
 	}
 	missing := slices.DeleteFunc(slices.Clone(written), func(number string) bool { return there[number] })
@@ -104,8 +98,20 @@ func (d *Database) Check(when string, primary *lab.Node, standbys ...*lab.Node) 
 	d.t.Logf("%s %s: %d numbers acknowledged, none is missing", time.Now().Format(time.TimeOnly), when, len(written))
 }
 
-// query runs a statement in the database of the client, on a node itself.
-func (d *Database) query(node *lab.Node, statement string) []string {
+// WaitStatus waits until the output of "pg-cssc status" on the node contains the text.
+func (d *Database) WaitStatus(node *lab.Node, text, when string) {
+	d.t.Helper()
+	lab.Eventually(d.t, limit, fmt.Sprintf("%q %s", text, when), func() error {
+		if status := node.Run(d.t, "pg-cssc", "status"); !strings.Contains(status, text) {
+			return errors.New(status)
+		}
+
+		return nil
+	})
+}
+
+// Query runs a statement in the database of the client, on a node itself.
+func (d *Database) Query(node *lab.Node, statement string) []string {
 	d.t.Helper()
 	output, _, err := node.Exec("su", "-", "postgres", "-c", `psql -XAtq -d shop -c "`+statement+`"`)
 	if err != nil {

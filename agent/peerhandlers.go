@@ -32,6 +32,7 @@ func (a *Agent) handlers() map[string]handler {
 		methodStage:          typedHandler(a.handleStage),
 		methodInstall:        typedHandler(a.handleInstall),
 		methodFile:           typedHandler(a.handleFile),
+		methodValidate:       typedHandler(a.handleValidate),
 		methodTakeover:       typedHandler(a.handleTakeover),
 		methodInhibitors:     typedHandler(a.handleInhibitors),
 	}

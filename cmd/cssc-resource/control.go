@@ -14,6 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
 )
 
 const (
@@ -57,9 +58,9 @@ func (i *instance) probe(ctx context.Context) resource.Result {
 	return i.runner.Run(ctx, resource.Call{Action: "monitor", Limit: i.Limits.Monitor, Resource: r})
 }
 
-// configured returns the resource from the configuration, and whether this node can have a role.
+// configured returns the resource from the active configuration, and whether this node can have a role.
 func (c *control) configured() (r config.Resource, isEligible bool, err error) {
-	loaded, err := config.Load(c.configDir)
+	loaded, err := activeconfig.Load(c.runDir, c.configDir)
 	if err != nil {
 		return r, false, fmt.Errorf("the configuration is not valid, see \"cssc verify\": %w", err)
 	}

@@ -8,6 +8,7 @@
 //	cssc-resource probe NAME     record whether it runs outside its unit, of cssc-probe@NAME.service
 //	cssc-resource evict NAME     stop it if no unit has started it, of cssc-evict@NAME.service
 //	cssc-resource relay NAME     log what its daemons write to the output of the start
+//	cssc-resource validate       check the resources on standard input, for "cssc apply"
 //
 // Two units share the work, so that a killed monitor does not stop the resource, and a failed one lets the agent stop it in
 // the order of the levels. docs/resources.md has the rules.

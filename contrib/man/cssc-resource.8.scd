@@ -37,7 +37,8 @@ node that reaches this one starts the resource. Mask cssc-probe@_NAME_.service t
 systemd calls these.
 
 *start*
-	Start the resource with the parameters of the configuration. If it already runs, stop it first, so that its daemons end up in the
+	Start the resource with the parameters that *cssc-agent*(8) has loaded.
+	If it already runs, stop it first, so that its daemons end up in the
 	unit. These agents of the provider heartbeat have no daemon and are not stopped: Filesystem, LVM, LVM-activate, Raid1, mdraid,
 	crypt, ZFS, iscsi, exportfs, IPaddr, IPaddr2, IPv6addr, IPsrcaddr, Route, iface-bridge, iface-vlan, portblock and symlink.
 
@@ -64,10 +65,14 @@ systemd calls these.
 	Copy standard input to the journal, without secrets. *start* leaves this process in the unit if a daemon keeps the agent's
 	output open.
 
+*validate*
+	Read resources from standard input, run their agents' validate-all and print warnings. *cssc-agent*(8) runs it during
+	*cssc apply*, in a transient unit. The format is internal.
+
 # OPTIONS
 
 *--config-dir* _FOLDER_
-	Read the configuration in this folder instead of /etc/cssc.
+	Read the configuration in this folder instead of /etc/cssc, if *cssc-agent*(8) has not loaded one.
 
 *--ocf-root* _FOLDER_
 	Find the agents in this folder instead of /usr/lib/ocf.

@@ -56,7 +56,7 @@ func (s *System) StartTransient(ctx context.Context, t Transient) (net.Conn, err
 		{"TimeoutStopUSec", limit},
 		{"CollectMode", dbus.MakeVariant("inactive-or-failed")},
 	}
-	call := session.call(ctx, managerObject(), systemdManager+".StartTransientUnit", t.Unit, "fail", properties, []auxiliary{})
+	call := session.callForDescriptor(ctx, managerObject(), systemdManager+".StartTransientUnit", t.Unit, "fail", properties, []auxiliary{})
 	if call.Err != nil {
 		return nil, fmt.Errorf("start %s: %w", t.Unit, call.Err)
 	}

@@ -40,11 +40,14 @@ func RedactFile(text string) string {
 		return text
 	}
 	begin := strings.LastIndexByte(text[:first[0]], '\n') + 1
-	if _, deep := findDeepKey(text); deep || toml.Unmarshal([]byte(text), new(map[string]any)) != nil {
+	var file *locator
+	if _, deep := findDeepKey(text); !deep && toml.Unmarshal([]byte(text), new(map[string]any)) == nil {
+		file = scan(text)
+	}
+	if file == nil || file.at < len(text) {
 		return text[:begin] + redactLines(text[begin:])
 	}
 	public := regexp.MustCompile(`^resource\[\d+]\.(name|agent|role|level|\w+_timeout|monitor_(interval|depth)|secrets_file|exclusive_disk)$`)
-	file := scan(text)
 	hidden := slices.DeleteFunc(file.values, func(v span) bool { return !ofResource.MatchString(v.path) || public.MatchString(v.path) })
 	for _, comment := range file.comments {
 		if at := strings.IndexAny(text[comment.start:comment.end], `="`); at >= 0 && comment.start >= begin {

@@ -25,6 +25,7 @@
 //   - A read returns one complete record. It is at least as new as the last Write that had returned when
 //     the read began.
 //   - The record survives the death of the writer at any instruction.
+//   - Watch reports a new, shortened or released lease at once. Readers poll for renewals.
 //   - Only one process can write. The kernel releases its lock when the process ends.
 //   - Write allocates no memory and takes about a microsecond. It repairs a file that was removed or truncated. The page is locked
 //     in memory if the limits of the process allow it.

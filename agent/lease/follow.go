@@ -3,6 +3,7 @@ package lease
 import (
 	"fmt"
 	"os"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -52,6 +53,8 @@ type Timer struct {
 
 	file *os.File
 	conn syscall.RawConn
+	// isWoken reports a call of Wake that no Wait has consumed.
+	isWoken atomic.Bool
 }
 
 // NewTimer creates a timer.
@@ -82,8 +85,15 @@ func (t *Timer) Wait(until int64) {
 		setTimer(timer, at)
 		isSet = true
 
-		return false
+		return t.isWoken.Load() // the setting may have replaced that of Wake
 	})
+	t.isWoken.Store(false)
+}
+
+// Wake ends the current Wait, or else the next one. Any goroutine may call it.
+func (t *Timer) Wake() {
+	t.isWoken.Store(true)
+	t.Set(1)
 }
 
 // Set makes Expired return at the given time of CLOCK_BOOTTIME, and replaces an earlier setting. Any goroutine may call it.

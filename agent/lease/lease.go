@@ -87,7 +87,7 @@ func (w *Writer) lockAndMap(path string) error {
 func (w *Writer) Last() (Record, error) { return w.last, w.err }
 
 // Write replaces the record in force. It sets Seq and PID. It cannot fail. If the file was removed, replaced or
-// truncated, Write repairs that first.
+// truncated, Write repairs that first. Any change but a renewal is reported to [Watch].
 func (w *Writer) Write(r Record) {
 	switch removed, truncated := inspect(w.file); {
 	case removed:
@@ -98,6 +98,9 @@ func (w *Writer) Write(r Record) {
 	w.seq++
 	r.Seq, r.PID = w.seq, w.pid
 	w.page.writeRecord(r)
+	if !r.isRenewalOf(w.last) {
+		w.announce()
+	}
 	w.last, w.err = r, nil
 }
 

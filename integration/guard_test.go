@@ -319,6 +319,9 @@ func TestGuardRebootsTheNodeWhenSIGKILLDoesNotHelp(t *testing.T) {
 				t.Errorf("%s: the journal of the guard lacks %q:\n%s", n.Suite, want, journal)
 			}
 		}
+		n.Boot(t)
+		n.Run(t, "systemctl", "start", "cssc-guard.service")
+		g.awaitMessage(`forced the last reboot of this node: .* unit=stubborn.service reason="it survives SIGKILL"`)
 	})
 }
 

@@ -3,6 +3,7 @@ package units
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -29,17 +30,32 @@ type MasterMember struct {
 	// IsStopping reports whether the unit is stopping and its main process has ended. Any remaining
 	// process is then one of its stop commands.
 	IsStopping bool `json:"Ending"`
+	// IsIdle reports whether an active service has neither a main process nor a stop command, so that its stop releases nothing.
+	IsIdle bool `json:"Idle,omitempty"`
 }
 
 // MasterMembers returns the master's targets and their members, sorted by name. It includes the
 // units that systemd stops with a member target, and those that a member socket, timer or path
 // starts. A unit that other targets want as well is included, too.
 func (p *PrivateConn) MasterMembers(ctx context.Context) ([]MasterMember, error) {
+	return p.MasterMembersWith(ctx, nil)
+}
+
+// MasterMembersWith is [PrivateConn.MasterMembers] with units that have been members. It omits those that have stopped and cannot
+// start again.
+func (p *PrivateConn) MasterMembersWith(ctx context.Context, former []string) ([]MasterMember, error) {
 	s, err := p.session(ctx)
 	if err != nil {
 		return nil, err
 	}
-	states, err := s.masterMemberStates(ctx)
+	states := map[string]*state{}
+	targets, err := s.masterTargets(ctx)
+	if err == nil {
+		err = s.addMemberStates(ctx, states, targets)
+	}
+	if err == nil {
+		err = s.addFormerStates(ctx, states, former)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("list the members of the master's targets: %w", err)
 	}
@@ -47,10 +63,8 @@ func (p *PrivateConn) MasterMembers(ctx context.Context) ([]MasterMember, error)
 	return s.groups(ctx, states)
 }
 
-// masterMemberStates reads the members level by level of their dependencies.
-func (s *session) masterMemberStates(ctx context.Context) (map[string]*state, error) {
-	next, err := s.masterTargets(ctx)
-	found := map[string]*state{}
+// addMemberStates reads the units and what stops with them, level by level of their dependencies.
+func (s *session) addMemberStates(ctx context.Context, found map[string]*state, next []string) (err error) {
 	for depth := 0; err == nil && len(next) > 0 && depth < maxNesting; depth++ {
 		var states map[string]*state
 		if states, err = s.readSome(ctx, next, memberProperties); err == nil {
@@ -59,7 +73,23 @@ func (s *session) masterMemberStates(ctx context.Context) (map[string]*state, er
 		}
 	}
 
-	return found, err
+	return err
+}
+
+// addFormerStates adds the former members. Closed connections of sockets and transient units are dropped, or they would fill the list.
+func (s *session) addFormerStates(ctx context.Context, found map[string]*state, former []string) error {
+	former = slices.DeleteFunc(slices.Clone(former), func(name string) bool { return found[name] != nil || !mayKill(name) })
+	states, err := s.readSome(ctx, former, func(string) []string { return []string{"ActiveState", "LoadState"} })
+	if err != nil {
+		return err
+	}
+	former = slices.DeleteFunc(former, func(name string) bool {
+		isConnection, _ := path.Match("*@[0-9]*-*.service", name)
+
+		return states[name].inactive() && (isConnection || states[name].loadState == "not-found")
+	})
+
+	return s.addMemberStates(ctx, found, former[:min(len(former), max(maxMasterMembers-len(found), 0))])
 }
 
 // masterTargets returns the loaded targets of the master role.
@@ -143,6 +173,7 @@ func (s *session) groups(ctx context.Context, states map[string]*state) ([]Maste
 		return nil, err
 	}
 	out := make([]MasterMember, len(names))
+	var withoutMain []*MasterMember
 	for i, name := range names {
 		p, st := byName[name], states[name]
 		if p.group == "" && p.slice != "" {
@@ -150,9 +181,30 @@ func (s *session) groups(ctx context.Context, states map[string]*state) ([]Maste
 		}
 		ending := p.main == 0 && (st.activeState == "deactivating" || st.inactive())
 		out[i] = MasterMember{Unit: name, Group: p.group, IsActive: !st.inactive() && st.activeState != "deactivating", IsStopping: ending}
+		if out[i].IsActive && p.main == 0 && unitType(name) == "service" {
+			withoutMain = append(withoutMain, &out[i])
+		}
 	}
+	s.markIdle(ctx, withoutMain)
 
 	return out, nil
+}
+
+// markIdle sets IsIdle for the services that are known to have no stop command.
+func (s *session) markIdle(ctx context.Context, services []*MasterMember) {
+	keys := []string{"ExecStop", "ExecStopPost"}
+	var requests []request
+	for _, service := range services {
+		for _, key := range keys {
+			requests = append(requests, request{unitObject(service.Unit), propertiesGet, []any{systemdName + ".Service", key}})
+		}
+	}
+	calls := s.callAll(ctx, requests)
+	for i, service := range services {
+		service.IsIdle = !slices.ContainsFunc(calls[i*len(keys):(i+1)*len(keys)], func(call *dbus.Call) bool {
+			return call.Err != nil || len(callValue[[][]any](call)) > 0
+		})
+	}
 }
 
 // processes holds what the interface of a unit's type reports about its processes.

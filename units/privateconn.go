@@ -26,15 +26,16 @@ const (
 // The guard uses it to find and stop the master's members. It connects on demand, also after an
 // error.
 //
-// One goroutine must own it; only [PrivateConn.Changed] and [PrivateConn.LastRefusal] are safe for
+// One goroutine must own it; only [PrivateConn.Changed], [PrivateConn.Received] and [PrivateConn.LastRefusal] are safe for
 // concurrent use.
 type PrivateConn struct {
 	options Options
 	// refused is the newest refusal since the last Stop, or nil.
 	refused atomic.Pointer[UnitError]
 	// changed has capacity 1, because several changes need one new reading. It is never closed.
-	changed chan struct{}
-	current *session
+	changed  chan struct{}
+	current  *session
+	received atomic.Uint64
 }
 
 // NewPrivateConn returns a PrivateConn that is not connected yet. It uses the bus at the address of
@@ -46,6 +47,13 @@ func NewPrivateConn(options Options) *PrivateConn {
 // Changed receives after a daemon-reload and after a change of a master target. The result of
 // [PrivateConn.MasterMembers] may then be different. Nothing is received while disconnected.
 func (p *PrivateConn) Changed() <-chan struct{} { return p.changed }
+
+// Received returns the number of messages received so far. It tells a busy PID 1 from one that hangs.
+func (p *PrivateConn) Received() uint64 { return p.received.Load() }
+
+func (p *PrivateConn) connOptions() []dbus.ConnOption {
+	return []dbus.ConnOption{dbus.WithSignalHandler(p), dbus.WithIncomingInterceptor(func(*dbus.Message) { p.received.Add(1) })}
+}
 
 // DeliverSignal handles a signal of PID 1. It implements dbus.SignalHandler.
 func (p *PrivateConn) DeliverSignal(_, _ string, signal *dbus.Signal) {
@@ -90,7 +98,7 @@ func (p *PrivateConn) session(ctx context.Context) (*session, error) {
 	p.Close()
 	dialers := []func() (*dbus.Conn, error){
 		func() (*dbus.Conn, error) { return p.dial(privateSocket) },
-		func() (*dbus.Conn, error) { return dbus.Connect(p.options.address(), dbus.WithSignalHandler(p)) },
+		func() (*dbus.Conn, error) { return dbus.Connect(p.options.address(), p.connOptions()...) },
 	}
 	if p.options.Address != "" {
 		dialers = dialers[1:]
@@ -111,7 +119,7 @@ func (p *PrivateConn) session(ctx context.Context) (*session, error) {
 
 // dial connects to a peer that is no bus, so it sends no Hello.
 func (p *PrivateConn) dial(address string) (*dbus.Conn, error) {
-	conn, err := dbus.Dial(address, dbus.WithSignalHandler(p))
+	conn, err := dbus.Dial(address, p.connOptions()...)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"net/netip"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/address"
 )
@@ -37,9 +38,11 @@ func (a *addressRemover) run(ctx context.Context) {
 	for {
 		select {
 		case all := <-a.requests:
+			begin := time.Now()
 			for _, ip := range all {
 				_ = address.Remove(ip) // the next request tries again, and the kernel removes it in any case
 			}
+			rest(ctx, min(restFactor*time.Since(begin), defaultTick))
 		case <-ctx.Done():
 			return
 		}

@@ -7,7 +7,8 @@
 //	cssc-guard [--record FILE] [--groups FOLDER]   run until SIGTERM
 //
 // guard.go watches the lease on one goroutine that never waits for another program. termination.go
-// is the forced termination. systemdclient.go talks to PID 1 on separate goroutines, because PID 1
+// is the forced termination, and survivors.go decides whether it has failed.
+// systemdclient.go talks to PID 1 on separate goroutines, because PID 1
 // may be slow. host.go implements the interface host, the access to kernel and journal.
 //
 // Exit status: 0 after a normal stop, 1 after a failed start, 2 for a wrong command line.

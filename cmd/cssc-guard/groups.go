@@ -1,19 +1,13 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 )
-
-// flagForkNoExec is the kernel's process flag PF_FORKNOEXEC: the process has not called exec since
-// its fork.
-const flagForkNoExec = 0x40
 
 // groups gives access to the control group hierarchy and to the processes in it. It needs only the
 // kernel.
@@ -90,43 +84,11 @@ func (g groups) isStartPending(group string) bool {
 // hasUnexecutedChild reports whether a child of PID 1 in the group or a subgroup has not called
 // exec yet.
 func (g groups) hasUnexecutedChild(group string) bool {
-	found := false
-	_ = filepath.WalkDir(g.root+group, func(path string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return fs.SkipDir // the group may be removed meanwhile
-		case !entry.IsDir():
-			return nil
+	for _, child := range g.read(group, "cgroup.procs") {
+		if child.parent == 1 && child.flags&flagForkNoExec != 0 {
+			return true
 		}
-		text, _ := os.ReadFile(filepath.Join(path, "cgroup.procs"))
-		for number := range strings.FieldsSeq(string(text)) {
-			pid, _ := strconv.Atoi(number)
-			child, ok := g.process(pid)
-			found = found || ok && child.parent == 1 && child.flags&flagForkNoExec != 0
-		}
-
-		return nil
-	})
-
-	return found
-}
-
-// process holds fields of /proc/PID/stat.
-type process struct {
-	state  string
-	parent int
-	flags  uint64
-}
-
-func (g groups) process(pid int) (process, bool) {
-	text, err := os.ReadFile(filepath.Join(g.processes, strconv.Itoa(pid), "stat"))
-	// The command name is in parentheses and may contain any character.
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	if err != nil || len(fields) < 7 {
-		return process{}, false
 	}
-	parent, _ := strconv.Atoi(fields[1])
-	flags, _ := strconv.ParseUint(fields[6], 10, 64)
 
-	return process{state: fields[0], parent: parent, flags: flags}, true
+	return false
 }

@@ -17,8 +17,13 @@ const (
 	// listRefreshInterval is the interval for listing the members during a lease, in case a signal
 	// was lost.
 	listRefreshInterval = 5 * time.Minute
+	// leaseNotHeld is the value of refreshAt on a node without a lease.
+	leaseNotHeld = lease.Forever
 	// logInterval is the least time between two messages about the same problem.
 	logInterval = 10 * time.Second
+	// restFactor is how many times longer than its last pass a polling loop sleeps. The guard has real-time priority, and would
+	// otherwise take a slow CPU away from PID 1 and from the processes that must exit.
+	restFactor = 9
 )
 
 // host is the guard's access to the node. Tests replace it. No method except wait blocks.
@@ -33,7 +38,7 @@ type host interface {
 	members() memberList
 	// requestList requests a new list and returns at once.
 	requestList()
-	// disconnect closes the connections to PID 1 until the next request.
+	// disconnect closes the connections to PID 1 until the next request. Later lists omit the former members.
 	disconnect()
 	// forbidStarts makes systemd refuse to start members again.
 	forbidStarts()
@@ -42,24 +47,32 @@ type host interface {
 	kill(names []string)
 	// lastError returns the last error or refusal of PID 1, or "".
 	lastError() string
+	// isSystemdResponsive reports whether PID 1 owes no list, or has sent anything since the last call.
+	isSystemdResponsive() bool
 	// removeAddresses removes the addresses that these units have added, and does not wait for that.
 	removeAddresses(names []string)
-	// killGroup kills every process of a control group.
+	// killGroup kills every process of a control group, except for the stop command of a resource.
 	killGroup(group string) error
 	// freeze stops or continues every process of a control group.
 	freeze(group string, on bool)
 	// populated reports whether a control group contains a process.
 	populated(group string) bool
+	// inspect describes the threads of a populated control group.
+	inspect(group string) threads
+	// isResourceStopping reports whether the stop command of a resource runs in a control group.
+	isResourceStopping(group string) bool
 	// isStartPending reports whether PID 1 waits until a process of the group has called exec.
 	isStartPending(group string) bool
 	// reboot asks PID 1 for a forced reboot, and the kernel after the grace time.
-	reboot(grace time.Duration)
+	reboot(grace time.Duration, reason rebootReason)
 	// ping notifies systemd's watchdog.
 	ping()
+	// setWatchdog changes the timeout of systemd's watchdog and reports whether systemd will receive that.
+	setWatchdog(timeout time.Duration) bool
 	log(kind messageKind, fields ...field)
 }
 
-// memberList is a list of the members of the master's targets.
+// memberList is a list of the units that are members of the master's targets, or have been during this mastership.
 type memberList struct {
 	// since is the time of the request for the list, or 0 if there is no list yet.
 	since   int64
@@ -73,6 +86,11 @@ type guard struct {
 	pingInterval time.Duration
 	// tick is the interval during a forced termination.
 	tick time.Duration
+	// watchdogTimeout is the timeout that systemd applies, or 0. pingedAt is the time of the last ping.
+	watchdogTimeout time.Duration
+	pingedAt        int64
+	// leaseLength is the length of a regular lease, or 0 if it is unknown.
+	leaseLength time.Duration
 
 	// lastRecord is the newest valid record. It stays in force if the file cannot be read later.
 	lastRecord lease.Record
@@ -86,18 +104,11 @@ type guard struct {
 	nextErrorLog int64
 }
 
-// leastSpare is the least time that remains of the watchdog's interval at a ping, in case the guard wakes up late.
-const leastSpare = 25 * time.Millisecond
+func newGuard(h host, watchdogTimeout time.Duration) *guard {
+	g := &guard{host: h}
+	g.useWatchdog(watchdogTimeout)
 
-// newGuard returns a guard that pings the watchdog after three quarters of each interval, or earlier if less than leastSpare
-// would remain. An interval of 0 means that there is no watchdog.
-func newGuard(h host, interval time.Duration) *guard {
-	ping := defaultTick
-	if interval > 0 {
-		ping = max(interval-max(interval/4, leastSpare), interval/2)
-	}
-
-	return &guard{host: h, pingInterval: ping, tick: min(ping, defaultTick)}
+	return g
 }
 
 // run watches the lease until ctx ends.
@@ -134,25 +145,32 @@ func (g *guard) thawAll() {
 
 // check reads the lease once, does what is due, and returns the time of the next check.
 func (g *guard) check() int64 {
-	g.host.ping()
+	now := g.host.now() // before the record, which may be renewed during a delay between the two
 	g.readLease()
-	now := g.host.now()
+	g.serveWatchdog(now)
+	nextPing := g.pingedAt + int64(g.pingInterval)
 	switch {
 	case g.lastRecord.Due(now):
-		return min(now+int64(g.tick), g.terminate(now))
+		next := g.terminate(now)
+		end := g.host.now()
+
+		return min(nextPing, max(next, end+min(restFactor*(end-now), int64(g.tick))))
 	case g.lastRecord.Held:
 		g.endTermination()
+		if g.refreshAt == leaseNotHeld { // a list would slow down the first starts of the takeover
+			g.refreshAt = now + int64(min(g.leaseLength/8, relistDelay))
+		}
 		if now >= g.refreshAt {
 			g.refreshAt = now + int64(listRefreshInterval)
 			g.host.requestList()
 		}
 	default:
 		g.endTermination()
-		g.refreshAt = 0
+		g.refreshAt = leaseNotHeld
 		g.host.disconnect()
 	}
 
-	return g.nextReading(now)
+	return min(nextPing, g.refreshAt, g.nextReading(now))
 }
 
 // nextReading returns the time of the next reading. Without a lease it is early enough for one that begins meanwhile: the
@@ -192,6 +210,7 @@ func (g *guard) readLease() {
 		if g.lastRecord.Held != record.Held || g.lastRecord.Term != record.Term {
 			g.host.log(msgLeaseRecorded, field{"term", number(record.Term)}, field{"held", boolean(record.Held)})
 		}
+		g.noteLeaseLength(record)
 		g.lastRecord, g.readError = record, ""
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, lease.ErrNone):
 		if g.lastRecord.Held { // the agent can neither renew nor release this lease

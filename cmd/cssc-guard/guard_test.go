@@ -17,7 +17,7 @@ import (
 
 const ms = int64(time.Millisecond)
 
-// fakeHost is a host with simulated time. A control group ends after a given number of SIGKILLs.
+// fakeHost is a host with simulated time. A killed control group is empty at once, unless it is in lingers.
 // PID 1 answers at once, or never while mute is set.
 type fakeHost struct {
 	time   int64
@@ -25,8 +25,19 @@ type fakeHost struct {
 	err    error
 	list   memberList
 	listed []units.MasterMember // the members that PID 1 would return
-	alive  map[string]int       // number of SIGKILLs after which a group is empty
-	frozen map[string]bool
+	alive  map[string]int       // 1 for a group with a process that was not killed
+	// lingers describes the killed processes of a group, which stay until exitAt. killed holds those groups after their kill.
+	lingers map[string]threads
+	killed  map[string]bool
+	exitAt  int64
+	// killError makes every kill fail. resourceStop is the group in which the stop command of a resource runs.
+	killError    error
+	resourceStop string
+	// isBusy makes a mute PID 1 count as responsive. cost is the time that each look at a group takes.
+	isBusy   bool
+	cost     int64
+	watchdog time.Duration
+	frozen   map[string]bool
 	// mute makes PID 1 ignore all requests. notExecuted holds the groups in which PID 1 waits for
 	// exec. While one of them is frozen, PID 1 does not answer either.
 	mute        bool
@@ -44,6 +55,7 @@ type fakeHost struct {
 
 func newFakeHost(members ...units.MasterMember) *fakeHost {
 	w := &fakeHost{time: 1000 * ms, err: lease.ErrNone, listed: members, alive: map[string]int{}, frozen: map[string]bool{}, notExecuted: map[string]bool{}}
+	w.lingers, w.killed, w.exitAt = map[string]threads{}, map[string]bool{}, lease.Forever
 	for _, m := range members {
 		if m.Group != "" {
 			w.alive[m.Group] = 1
@@ -61,7 +73,7 @@ func (w *fakeHost) now() int64                       { return w.time }
 func (w *fakeHost) read() (lease.Record, error)      { return w.record, w.err }
 func (w *fakeHost) members() memberList              { return w.list }
 func (w *fakeHost) disconnect()                      {}
-func (w *fakeHost) populated(group string) bool      { return w.alive[group] > 0 }
+func (w *fakeHost) isSystemdResponsive() bool        { return !w.mute || w.isBusy }
 func (w *fakeHost) isStartPending(group string) bool { return w.notExecuted[group] }
 func (w *fakeHost) lastError() string                { return w.refusal }
 func (w *fakeHost) ping()                            { w.pings++ }
@@ -72,6 +84,29 @@ func (w *fakeHost) removeAddresses(names []string) {
 			delete(w.addresses, ip.String())
 		}
 	}
+}
+
+func (w *fakeHost) isResourceStopping(group string) bool { return group == w.resourceStop }
+
+func (w *fakeHost) populated(group string) bool {
+	w.time += w.cost
+
+	return w.inspect(group) != threads{}
+}
+
+func (w *fakeHost) inspect(group string) (found threads) {
+	if w.killed[group] && w.time < w.exitAt {
+		found = w.lingers[group]
+	}
+	found.hasRunning = w.alive[group] > 0
+
+	return found
+}
+
+func (w *fakeHost) setWatchdog(timeout time.Duration) bool {
+	w.watchdog = timeout
+
+	return true
 }
 
 func (w *fakeHost) forbidStarts() {
@@ -104,9 +139,11 @@ func (w *fakeHost) kill(names []string) { w.recordCall("ask to kill %s", strings
 
 func (w *fakeHost) killGroup(group string) error {
 	w.recordCall("kill %s", group)
-	w.alive[group]--
+	if w.killError == nil && group != w.resourceStop {
+		w.alive[group], w.killed[group] = 0, true
+	}
 
-	return nil
+	return w.killError
 }
 
 func (w *fakeHost) freeze(group string, on bool) {
@@ -116,7 +153,9 @@ func (w *fakeHost) freeze(group string, on bool) {
 	w.frozen[group] = on
 }
 
-func (w *fakeHost) reboot(grace time.Duration) { w.recordCall("reboot within %v", grace) }
+func (w *fakeHost) reboot(grace time.Duration, _ rebootReason) {
+	w.recordCall("reboot within %v", grace)
+}
 
 func (w *fakeHost) log(kind messageKind, fields ...field) {
 	text := entry{kind, fields}.text()
@@ -194,40 +233,6 @@ func TestMembersAreKilledBeforeLeaseEnd(t *testing.T) {
 	w.wantLog(t, "2050ms log forced termination finished: term=7")
 }
 
-// TestSurvivorsAreKilledAgainAndNodeReboots has a member that survives one or all SIGKILLs. The
-// node may reboot only at the end of the lease, and only with self_fence.
-func TestSurvivorsAreKilledAgainAndNodeReboots(t *testing.T) {
-	t.Parallel()
-	for kills, want := range map[int]string{2: "", 1000: "2000ms reboot within 250ms"} {
-		for _, fence := range []bool{true, false} {
-			w := newFakeHost(service("db"))
-			w.alive["/db"] = kills
-			g := newGuard(w, 500*time.Millisecond)
-			w.writeLease(7, fence)
-			w.runGuard(g, 10*time.Second)
-			got := ""
-			for _, line := range w.calls {
-				if strings.Contains(line, "reboot") {
-					got += line
-				}
-			}
-			if !fence {
-				want = ""
-			}
-			if got != want {
-				t.Errorf("%d kills, fence %v: reboot %q, want %q\n%s", kills, fence, got, want, strings.Join(w.calls[:12], "\n"))
-			}
-			if at := slices.Index(w.calls, "1950ms ask to kill db.service"); at < 0 {
-				t.Errorf("%d kills: PID 1 got no kill request halfway:\n%s", kills, strings.Join(w.calls[:min(8, len(w.calls))], "\n"))
-			}
-			logged := slices.IndexFunc(w.calls, func(line string) bool { return strings.Contains(line, survivorText) })
-			if (logged >= 0) != (kills > 2) {
-				t.Errorf("%d kills: survivor reported %v\n%s", kills, logged >= 0, strings.Join(w.calls[:8], "\n"))
-			}
-		}
-	}
-}
-
 // TestStopCommandsAreNotKilled checks that a stop command may run after the kill, for at most the
 // length of a lease.
 func TestStopCommandsAreNotKilled(t *testing.T) {
@@ -300,7 +305,7 @@ func TestOldListMissesNewMembers(t *testing.T) {
 	w.mute, w.calls = false, nil
 	w.listed[1].IsStopping, w.listed[1].IsActive = true, false
 	w.runGuard(g, 200*time.Millisecond)
-	w.wantLog(t, "1971ms freeze /ip false", "1971ms stop ip.service")
+	w.wantLog(t, "1971ms freeze /ip false")
 }
 
 // TestNewlyListedMemberIsKilled checks that a member missing in the first list is killed as soon as
@@ -369,7 +374,7 @@ func TestKillWithoutSystemdReply(t *testing.T) {
 func TestLateGuardKillsAtOnce(t *testing.T) {
 	t.Parallel()
 	w := newFakeHost(service("db"))
-	w.alive["/db"] = 1000
+	w.lingers["/db"] = blocked
 	w.writeLease(7, true)
 	w.time += 60_000 * ms
 	g := newGuard(w, 500*time.Millisecond)
@@ -384,7 +389,7 @@ func TestLateGuardKillsAtOnce(t *testing.T) {
 func TestSurvivorsAreCheckedAfterKill(t *testing.T) {
 	t.Parallel()
 	w := newFakeHost(service("db"))
-	w.alive["/db"], w.mute = 2, true
+	w.lingers["/db"], w.exitAt, w.mute = blocked, 2180*ms, true
 	g := newGuard(w, 500*time.Millisecond)
 	w.writeLease(7, true)
 	w.runGuard(g, 1100*time.Millisecond)

@@ -18,13 +18,15 @@ import (
 
 // systemHost implements host on the real system.
 type systemHost struct {
-	record  *lease.Follower
-	runDir  string
-	timer   *lease.Timer
-	groups  groups
-	systemd *systemdClient
-	notify  *sdnotify.Notifier
-	journal *journal
+	record     *lease.Follower
+	recordPath string
+	runDir     string
+	reboots    rebootStore
+	timer      *lease.Timer
+	groups     groups
+	systemd    *systemdClient
+	notify     *sdnotify.Notifier
+	journal    *journal
 	// addresses removes addresses.
 	addresses *addressRemover
 	// disconnected reports whether the connections to PID 1 are closed or about to be.
@@ -49,9 +51,10 @@ func newSystemHost(ctx context.Context, s settings) (*systemHost, error) {
 	w := &systemHost{
 		record: lease.NewFollower(s.record), runDir: filepath.Dir(s.record), timer: timer, groups: findGroups(s.groups),
 		notify: sdnotify.New(os.Getenv("NOTIFY_SOCKET")), journal: newJournal(), interval: interval,
-		addresses: newAddressRemover(),
+		addresses: newAddressRemover(), recordPath: s.record,
 	}
 	w.systemd = newSystemdClient(filepath.Join(w.runDir, "guard-members"), w.now)
+	w.reboots = rebootStore{stateDir: stateDir, runDir: w.runDir}
 	w.ctx, w.cancel = context.WithCancel(ctx)
 
 	return w, nil
@@ -64,6 +67,12 @@ func (w *systemHost) start() {
 	w.active.Go(func() { w.systemd.run(w.ctx, w.systemd.commandQueue) })
 	w.active.Go(func() { w.journal.run(w.ctx) })
 	w.active.Go(func() { w.addresses.run(w.ctx) })
+	w.active.Go(func() {
+		if err := lease.Watch(w.ctx, w.recordPath, w.timer.Wake); err != nil {
+			w.log(msgLeaseUnwatched, field{"error", err.Error()})
+		}
+	})
+	go w.reboots.report(w.journal.send) // close does not wait for the disk
 	// The end of ctx interrupts wait.
 	w.active.Go(func() {
 		<-w.ctx.Done()
@@ -78,7 +87,8 @@ func (w *systemHost) start() {
 // disk fails.
 func (w *systemHost) warmUp() {
 	const missingGroup = "/cssc-guard-rehearsal"
-	_ = w.groups.kill(missingGroup)
+	_ = w.groups.killMember(missingGroup)
+	_ = w.groups.inspect(missingGroup)
 	_ = w.groups.populated(missingGroup)
 	_ = w.groups.hasUnexecutedChild(missingGroup)
 }
@@ -110,7 +120,7 @@ func (w *systemHost) disconnect() {
 	}
 	w.disconnected = true
 	for _, queue := range []*requestQueue{w.systemd.listQueue, w.systemd.commandQueue} {
-		queue.enqueue(func(p *pendingRequests) { p.disconnect = true })
+		queue.enqueue(func(p *pendingRequests) { p.disconnect, p.forget = true, true })
 	}
 }
 
@@ -130,27 +140,31 @@ func (w *systemHost) kill(names []string) {
 
 func (w *systemHost) removeAddresses(names []string) { w.addresses.request(names) }
 
-func (w *systemHost) killGroup(group string) error     { return w.groups.kill(group) }
+func (w *systemHost) killGroup(group string) error     { return w.groups.killMember(group) }
 func (w *systemHost) freeze(group string, on bool)     { w.groups.freeze(group, on) }
 func (w *systemHost) populated(group string) bool      { return w.groups.populated(group) }
 func (w *systemHost) isStartPending(group string) bool { return w.groups.isStartPending(group) }
 func (w *systemHost) lastError() string                { return w.systemd.lastError() }
 func (w *systemHost) ping()                            { w.notify.Send("WATCHDOG=1") }
 
+func (w *systemHost) inspect(group string) threads         { return w.groups.inspect(group) }
+func (w *systemHost) isResourceStopping(group string) bool { return w.groups.isResourceStopping(group) }
+func (w *systemHost) isSystemdResponsive() bool            { return w.systemd.isResponsive() }
+
+func (w *systemHost) setWatchdog(timeout time.Duration) bool {
+	return w.notify.Send("WATCHDOG_USEC=" + signed(timeout.Microseconds()))
+}
+
 func (w *systemHost) log(kind messageKind, fields ...field) { w.journal.put(kind, fields) }
 
 // reboot asks PID 1 for the reboot, which syncs the file systems first. After the grace time it
-// calls reboot(2), so that a hanging PID 1 cannot prevent the reboot.
-func (w *systemHost) reboot(grace time.Duration) {
+// calls reboot(2), so that neither a hanging PID 1 nor the disk can prevent the reboot.
+func (w *systemHost) reboot(grace time.Duration, reason rebootReason) {
+	reason.Time = time.Now()
 	w.log(msgReboot, field{"grace", grace.String()})
 	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.reboot = true })
 	w.active.Go(func() {
-		timer := time.NewTimer(grace)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-w.ctx.Done(): // a stop of the guard must not cancel the reboot
-		}
+		waitForReboot(w.ctx, grace, func() { _ = w.reboots.save(reason) }) // the journal has the reason too, if it survives
 		_ = unix.Reboot(unix.LINUX_REBOOT_CMD_RESTART)
 	})
 }

@@ -72,9 +72,9 @@ func TestPendingStartIsDetected(t *testing.T) {
 	} {
 		g := groups{t.TempDir(), t.TempDir()}
 		err := errors.Join(os.MkdirAll(g.root+"/ip.service/.control", 0o755), os.MkdirAll(g.root+c.group, 0o755),
-			os.WriteFile(g.root+c.group+"/cgroup.procs", []byte("7\n"), 0o600),
-			os.Mkdir(g.processes+"/1", 0o755), os.Mkdir(g.processes+"/7", 0o755),
-			os.WriteFile(g.processes+"/1/stat", []byte(c.manager), 0o600), os.WriteFile(g.processes+"/7/stat", []byte(c.child), 0o600))
+			os.WriteFile(g.root+c.group+"/cgroup.procs", []byte("7\n"), 0o600))
+		writeStat(t, g, "1", c.manager, 0)
+		writeStat(t, g, "7", c.child, 0)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,6 +17,8 @@ const (
 	msgMemberSurvives
 	msgReboot
 	msgTerminationOver
+	msgRebooted
+	msgLeaseUnwatched
 	messageCount
 )
 
@@ -49,6 +51,8 @@ func (k messageKind) describe() messageText {
 		msgMemberSurvives:  {"57f0e2c8b9d6413a8e7fd5034b2c9ae1", priorityAlert, "a member still runs without a lease"},
 		msgReboot:          {"f36ad81b4c7e4950a2d8c3b6e90f5174", priorityAlert, "forced reboot of the node"},
 		msgTerminationOver: {"0bd74fa9e6c3458d9a21e5f87c60b3d9", priorityInfo, "forced termination finished"},
+		msgRebooted:        {"9c1e5b7d42a84f63b0d8e27a6f35c914", priorityError, "the guard forced the last reboot of this node"},
+		msgLeaseUnwatched:  {"e47a0c93d1b6482f8a5c36f9b20d7e58", priorityWarning, "changes of the lease record are noticed late"},
 	}
 
 	return table[min(k, messageCount-1)]

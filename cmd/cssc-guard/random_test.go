@@ -58,7 +58,8 @@ func TestGuardWithRandomEvents(t *testing.T) {
 			"silence": func(*rapid.T) { w.mute = !w.mute },
 			"start": func(t *rapid.T) {
 				i := rapid.IntRange(0, len(names)-1).Draw(t, "which")
-				w.alive["/"+names[i]] = rapid.IntRange(1, 3).Draw(t, "kills")
+				w.alive["/"+names[i]] = 1
+				w.lingers["/"+names[i]] = rapid.SampledFrom([]threads{{}, exiting, closing, blocked}).Draw(t, "after a kill")
 				w.listed[i] = service(names[i])
 			},
 			"stop command": func(t *rapid.T) {

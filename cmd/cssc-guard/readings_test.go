@@ -72,19 +72,64 @@ func TestEndedMembersAreListedSeldom(t *testing.T) {
 	}
 }
 
-// TestGuardNotifiesWatchdog checks that the watchdog gets two pings in each interval, also during a
-// termination.
+// TestGuardNotifiesWatchdog checks that the watchdog gets a ping in each interval, and few more during a termination.
 func TestGuardNotifiesWatchdog(t *testing.T) {
 	t.Parallel()
 	w := newFakeHost(service("db"))
-	w.alive["/db"] = 1000
-	g := newGuard(w, 62*time.Millisecond)
+	w.lingers["/db"] = blocked
+	g := newGuard(w, 333*time.Millisecond)
 	w.writeLease(7, false)
 	for range 40 {
 		w.pings = 0
-		w.runGuard(g, 62*time.Millisecond)
-		if w.pings < 2 {
+		w.runGuard(g, 300*time.Millisecond)
+		if w.pings < 1 || w.pings > 5 {
 			t.Fatalf("%d pings in the interval, at %dms", w.pings, w.time/ms)
 		}
 	}
+}
+
+// TestWatchdogFollowsLease changes the lease in both directions. Neither the long lease for a restart of the agent nor one that
+// is ended early changes the timeout.
+func TestWatchdogFollowsLease(t *testing.T) {
+	t.Parallel()
+	w := newFakeHost()
+	g := newGuard(w, time.Second)
+	for i, step := range []struct {
+		isHeld       bool
+		length, want int64
+	}{
+		{false, 9000, 3000}, {true, 8910, 3000}, {true, 1800, 600}, {true, 600_000, 600}, {true, 1800, 600},
+		{true, 6000, 600}, {true, 6000, 2000}, {true, 10, 2000}, {false, 300, 250},
+	} {
+		until := w.time + step.length*ms
+		w.record, w.err = lease.Record{Held: step.isHeld, From: w.time, Until: until, KillAt: until - 10*ms}, nil
+		w.runGuard(g, 100*time.Millisecond)
+		if next := g.check(); int64(w.watchdog) != step.want*ms || next >= g.pingedAt+step.want*ms {
+			t.Errorf("step %d: timeout %v, next check in %d ms; want a timeout of %d ms", i, w.watchdog, (next-w.time)/ms, step.want)
+		}
+	}
+}
+
+// TestSlowMachineKeepsItsCPU bounds the guard's share of a CPU on which each look at a group takes 2 ms, and its requests to a
+// PID 1 that is too busy to send a list.
+func TestSlowMachineKeepsItsCPU(t *testing.T) {
+	t.Parallel()
+	w := newFakeHost(service("db"), service("web"))
+	g := newGuard(w, 333*time.Millisecond)
+	w.writeLease(7, true)
+	w.runGuard(g, 899*time.Millisecond)
+	w.mute, w.isBusy = true, true
+	w.runGuard(g, 10*time.Millisecond)
+	w.alive["/db"], w.cost, w.calls = 1, 2*ms, nil
+	used := int64(0)
+	for end := w.time + 10_000*ms; w.time < end; {
+		begin := w.time
+		next := g.check()
+		used += w.time - begin
+		w.wait(next)
+	}
+	if used > 1100*ms {
+		t.Errorf("the guard used %d ms of 10 s, want about a tenth", used/ms)
+	}
+	w.wantLog(t, "1913ms freeze /db true")
 }

@@ -24,7 +24,7 @@ func TestFrozenCommandDoesNotBlockSystemd(t *testing.T) {
 	w.alive["/ip"], w.notExecuted["/ip"], w.frozen["/ip"], g.termination.frozen["/ip"] = 1, true, true, true
 	w.list.since, w.calls = 1, nil
 	w.runGuard(g, 10*time.Millisecond)
-	w.wantLog(t, "1901ms freeze /ip false", "1902ms freeze /ip true", "1906ms freeze /ip false", "1906ms stop ip.service")
+	w.wantLog(t, "1901ms freeze /ip false", "1902ms freeze /ip true", "1906ms freeze /ip false")
 	w.alive["/ip"] = 0
 	w.runGuard(g, 10*time.Second)
 	if slices.ContainsFunc(w.calls, func(line string) bool { return strings.Contains(line, survivorText) }) {
@@ -78,9 +78,9 @@ func TestNextGuardThawsFrozenGroups(t *testing.T) {
 // list and beside a member that survives SIGKILL.
 func TestRefusedStopIsRepeatedAndReported(t *testing.T) {
 	t.Parallel()
-	for _, kills := range []int{1, 1000} {
+	for _, left := range []threads{{}, blocked} {
 		w := newFakeHost(service("db"), units.MasterMember{Unit: "ip.service", IsActive: true})
-		w.alive["/db"], w.refusal = kills, "unit ip.service: no"
+		w.lingers["/db"], w.refusal = left, "unit ip.service: no"
 		g := newGuard(w, 500*time.Millisecond)
 		w.writeLease(7, false)
 		w.runGuard(g, 500*time.Millisecond)
@@ -93,12 +93,12 @@ func TestRefusedStopIsRepeatedAndReported(t *testing.T) {
 			}
 		}
 		if requests != 4 {
-			t.Errorf("%d kills: %d stop requests in 4 s, want 4: %q", kills, requests, w.calls[:min(20, len(w.calls))])
+			t.Errorf("%+v: %d stop requests in 4 s, want 4: %q", left, requests, w.calls[:min(20, len(w.calls))])
 		}
 		if !slices.ContainsFunc(w.calls, func(line string) bool {
 			return strings.Contains(line, survivorText) && strings.HasSuffix(line, `fence=false listed=never pid1="unit ip.service: no"`)
 		}) {
-			t.Errorf("%d kills: the refusal is not reported: %q", kills, w.calls[:min(20, len(w.calls))])
+			t.Errorf("%+v: the refusal is not reported: %q", left, w.calls[:min(20, len(w.calls))])
 		}
 	}
 }

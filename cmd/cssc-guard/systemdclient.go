@@ -31,6 +31,11 @@ type systemdClient struct {
 	// is the content of the file.
 	file  string
 	saved []byte
+	// isOutdated reports whether the list is from before this mastership. Only the goroutine of listQueue uses it.
+	isOutdated bool
+	// awaitsList is set from a request for a list until one arrives. received is the message count that isResponsive last saw.
+	awaitsList atomic.Bool
+	received   uint64
 }
 
 // requestQueue is a connection to PID 1 with its waiting requests.
@@ -52,6 +57,8 @@ type pendingRequests struct {
 	// list requests a list of members. connect opens the connection in advance. disconnect closes
 	// it, because PID 1 sends every signal to an open connection.
 	list, connect, disconnect bool
+	// forget says that a mastership has ended, so that its former members are not listed again.
+	forget bool
 }
 
 func newSystemdClient(file string, now func() int64) *systemdClient {
@@ -104,6 +111,21 @@ func merge(names, more []string) []string {
 // forced termination are not delayed.
 const relistDelay = 200 * time.Millisecond
 
+// PID 1 runs jobs only while it has no request to answer. So a list is followed by a pause of listRestFactor times its duration,
+// at most maxListRest.
+const (
+	listRestFactor = 2
+	maxListRest    = 2 * time.Second
+)
+
+// rest sleeps for the given time or until ctx ends.
+func rest(ctx context.Context, length time.Duration) {
+	select {
+	case <-time.After(length):
+	case <-ctx.Done():
+	}
+}
+
 // run handles one queue until ctx ends. The list queue also requests a list after a reported
 // change.
 func (s *systemdClient) run(ctx context.Context, q *requestQueue) {
@@ -118,8 +140,11 @@ func (s *systemdClient) run(ctx context.Context, q *requestQueue) {
 		case <-ctx.Done():
 			return
 		case <-q.wake:
-			pending := q.take()
+			pending, begin := q.take(), time.Now()
 			s.execute(ctx, q, pending)
+			if pending.list {
+				rest(ctx, min(listRestFactor*time.Since(begin), maxListRest))
+			}
 			if pending.disconnect { // changes reported before do not matter now
 				relist = nil
 				select {
@@ -152,15 +177,13 @@ func (s *systemdClient) execute(ctx context.Context, q *requestQueue, p pendingR
 	if len(p.kill) > 0 {
 		err = errors.Join(err, q.conn.Kill(ctx, p.kill))
 	}
+	if q == s.listQueue && p.forget {
+		s.isOutdated = true
+	}
 	switch {
 	case p.list:
-		since := s.now()
-		members, listErr := q.conn.MasterMembers(ctx)
-		if listErr == nil {
-			s.members.Store(&memberList{since: since, members: members})
-			s.save(members)
-		}
-		err = errors.Join(err, listErr)
+		err = errors.Join(err, s.list(ctx))
+		s.isOutdated = s.isOutdated || p.disconnect
 	case p.connect:
 		err = errors.Join(err, q.conn.Connect(ctx))
 	}
@@ -174,6 +197,35 @@ func (s *systemdClient) execute(ctx context.Context, q *requestQueue, p pendingR
 	q.mu.Lock()
 	q.lastError = err
 	q.mu.Unlock()
+}
+
+// list reads the members. A unit stays listed until the mastership ends, because a daemon-reload that removes it from the targets
+// does not stop it.
+func (s *systemdClient) list(ctx context.Context) error {
+	var former []string
+	if !s.isOutdated {
+		former = names(s.members.Load().members)
+	}
+	s.awaitsList.Store(true)
+	since := s.now()
+	members, err := s.listQueue.conn.MasterMembersWith(ctx, former)
+	if err != nil {
+		return err
+	}
+	s.isOutdated = false
+	s.members.Store(&memberList{since: since, members: members})
+	s.awaitsList.Store(false)
+	s.save(members)
+
+	return nil
+}
+
+// isResponsive reports whether PID 1 owes no list, or has sent anything since the last call. One goroutine must own it.
+func (s *systemdClient) isResponsive() bool {
+	before := s.received
+	s.received = s.listQueue.conn.Received() + s.commandQueue.conn.Received()
+
+	return s.received != before || !s.awaitsList.Load()
 }
 
 // lastError returns the errors of the last pass of each queue and the last refusals of PID 1, on

@@ -9,27 +9,30 @@ import (
 )
 
 const (
-	// pollInterval is the interval for checking whether killed members have ended.
-	pollInterval = time.Millisecond
-	// listInterval is the interval for listing the members while their state is unknown. It is
-	// longer, because each list delays the stop jobs of PID 1.
+	// pollInterval is the shortest interval for checking whether killed members have ended. slowPollInterval replaces it when
+	// nothing is urgent any more.
+	pollInterval     = time.Millisecond
+	slowPollInterval = 20 * time.Millisecond
+	// inspectDelay is the time after a kill in which threads are not inspected. Most are gone by then.
+	inspectDelay = 5 * time.Millisecond
+	// listInterval is the interval for requesting a list of the members while their state is unknown. systemdClient merges the
+	// requests if PID 1 is slow.
 	listInterval = 5 * time.Millisecond
 	// longestListInterval is the longest interval for listing the members after all have ended. PID 1 reports changes
 	// meanwhile.
 	longestListInterval = 5 * time.Second
-	// killInterval is the interval for killing members that survive the deadline.
+	// killInterval is the shortest interval for killing a member again.
 	killInterval = 20 * time.Millisecond
-	// stopInterval is the interval for repeating stop requests to PID 1.
-	stopInterval = time.Second
-	// maxMemberRestarts bounds the kills of members that are started again. Beyond it the
-	// termination has failed.
-	maxMemberRestarts = 20
+	// minStopInterval and maxStopInterval bound the interval for repeating a stop request, which doubles each time.
+	minStopInterval = 500 * time.Millisecond
+	maxStopInterval = 8 * time.Second
 	// minKillTime and maxKillTime bound the time for killing. It is the part of the kill margin
-	// that the agent has not used.
-	minKillTime = 20 * time.Millisecond
-	maxKillTime = 2 * time.Second
-	// minSystemdTime and maxSystemdTime bound the time for what only PID 1 can do: stop members
-	// without processes, and run the members' stop commands.
+	// that the agent has not used. A lease that was ended early has no margin, and gets at least defaultKillTime.
+	minKillTime     = 20 * time.Millisecond
+	defaultKillTime = 250 * time.Millisecond
+	maxKillTime     = 2 * time.Second
+	// minSystemdTime and maxSystemdTime bound the time for a step that only PID 1 can take: stop a member
+	// without processes, or run a member's stop commands.
 	minSystemdTime = time.Second
 	maxSystemdTime = 30 * time.Second
 	// minRebootGrace and maxRebootGrace bound the time that PID 1 has for a reboot before the
@@ -38,202 +41,317 @@ const (
 	maxRebootGrace = time.Second
 )
 
-// termination is the forced termination of the master's members at the end of one lease. It has
-// these steps:
-//
-//	startedAt         kill the control groups of all members, and ask PID 1 to stop the members
-//	secondKillAt      kill the remaining ones again, and ask PID 1 to kill them as well
-//	deadline          report members that survive SIGKILL; with self_fence, reboot the node
-//	systemdDeadline   do the same for what only PID 1 can end: an active member without a process,
-//	                  a stop command that does not end, or a missing list
+// phase is how far a member has ended.
+type phase uint8
+
+const (
+	phaseServing  phase = iota // it runs and must be killed
+	phaseUnknown               // it has a process that is newer than the last list: the service again, or a stop command
+	phaseWaiting               // it is active without a running process, and PID 1 must stop it
+	phaseStopping              // its stop command runs
+	phaseEnded                 // it is inactive, and has only killed processes if any
+	phaseCount
+)
+
+// memberState is what a termination knows about one member. A time of 0 means that the condition does not hold.
+type memberState struct {
+	units.MasterMember
+
+	phase phase
+	// hasReached holds the phases in which the member has been.
+	hasReached [phaseCount]bool
+	// hadProcess reports whether the first kill found a process. Without one the member has then ended, even if PID 1 has not
+	// noticed it.
+	hadProcess bool
+	// killError is the error of the last kill.
+	killError error
+	// runningSince is the time since which the group has had a process that was not killed. The other times are those of the
+	// conditions in [threads].
+	runningSince, dyingSince, blockedSince, closingSince int64
+	// killedAt and stoppedAt are the times of the last kill and the last stop request.
+	killedAt, stoppedAt int64
+	stopInterval        time.Duration
+	// restarts counts the kills after the first.
+	restarts int
+}
+
+// termination is the forced termination of the master's members at the end of one lease. The guard kills each member and asks
+// PID 1 to stop it. From the deadline on, it looks for survivors.
 //
 // The termination continues after all members have ended, because something may start a member
 // again. It ends with a new lease, or when the agent has released the lease.
 type termination struct {
-	term                                               uint64
-	startedAt, secondKillAt, deadline, systemdDeadline int64
-	grace                                              time.Duration
+	term                uint64
+	startedAt, deadline int64
+	// killTime is how long a killed process may stay blocked. systemdTime is how long PID 1 may make no progress.
+	killTime, systemdTime int64
+	grace                 time.Duration
 
-	// killedOnce reports whether all groups were killed once. killed holds the units that had a
-	// process then. Without a process they have ended, even if PID 1 has not noticed it.
-	killedOnce bool
-	killedAt   int64
-	killed     map[string]bool
-	// populatedSince is the time since which a group has contained a process.
-	populatedSince map[string]int64
-	// frozen holds the groups with a process of unknown purpose: the restarted service or a stop
-	// command. The next list shows which it is.
+	// members is nil before the first list.
+	members map[string]*memberState
+	// frozen holds the groups of the members in phaseUnknown.
 	frozen map[string]bool
-	// systemdTime is how long PID 1 may take for that list and for stopping units.
-	systemdTime int64
-	// memberRestarts counts the kills of members that were started after all had ended.
-	memberRestarts int
-	// killedTwice reports whether the second kill was done, allGone whether all members have ended
-	// once, and reported whether survivors were reported.
-	killedTwice, allGone, reported bool
-	// These are the earliest times of the next kill, kill request, stop request and log message.
-	// listedAt is the time of the last request for a list.
-	nextKill, nextKillRequest, nextStop, nextLog, listedAt int64
+	// progressAt is the last time at which a member came closer to its end, and heardAt the last at which PID 1 was responsive.
+	progressAt, heardAt int64
+	// allGone reports whether all killed processes have been gone once, and reported whether a survivor was reported.
+	allGone, reported bool
+	// nextLog is the earliest time of the next message about a restart. listedAt is the time of the last request for a list.
+	nextLog, listedAt int64
 }
 
-func newTermination(r lease.Record, now int64) *termination {
-	t := &termination{term: r.Term, startedAt: now, frozen: map[string]bool{}, populatedSince: map[string]int64{}}
-	t.setDeadlines(r, now)
+// newTermination returns the termination for a record. length is that of the leases before it, because the agent may have cut
+// this one short.
+func newTermination(r lease.Record, length time.Duration, now int64) *termination {
+	length = max(length, time.Duration(r.Until-r.From))
+	killTime := time.Duration(r.Until - r.KillAt)
+	if killTime < minKillTime {
+		killTime = max(length/20, defaultKillTime)
+	}
+	killTime = min(killTime, maxKillTime)
 
-	return t
-}
-
-// setDeadlines sets the times of the later steps. If the guard is late, they count from now.
-func (t *termination) setDeadlines(r lease.Record, now int64) {
-	span := min(max(time.Duration(r.Until-r.KillAt), minKillTime), maxKillTime)
-	t.deadline = min(max(r.Until, now+int64(span)), now+int64(maxKillTime))
-	t.secondKillAt = now + (t.deadline-now)/2
-	length := time.Duration(r.Until - r.From)
-	t.systemdTime = int64(min(max(length, minSystemdTime), maxSystemdTime))
-	t.systemdDeadline = t.deadline + t.systemdTime
-	t.grace = min(max(length/4, minRebootGrace), maxRebootGrace)
+	return &termination{
+		term: r.Term, startedAt: now, deadline: now + int64(killTime), heardAt: now, frozen: map[string]bool{},
+		killTime: int64(killTime), systemdTime: int64(min(max(length, minSystemdTime), maxSystemdTime)),
+		grace: min(max(length/4, minRebootGrace), maxRebootGrace),
+	}
 }
 
 // terminate does the due steps of the forced termination and returns the time of the next check.
 func (g *guard) terminate(now int64) int64 {
 	if g.termination == nil || g.termination.term != g.lastRecord.Term {
-		g.termination = newTermination(g.lastRecord, now)
+		g.thawAll()
+		g.termination = newTermination(g.lastRecord, g.leaseLength, now)
 		g.host.forbidStarts()
 	}
 	t, list := g.termination, g.host.members()
-	if !t.killedOnce && list.since != 0 {
-		g.killAll(list, now)
-	}
+	members := g.killNewMembers(list, now)
 	g.host.removeAddresses(names(list.members)) // a killed process may have added one meanwhile
-	serving, unknown, ending := g.classifyMembers(list, now)
-	g.thawRemoved(list)
-	fresh := list.since > t.startedAt // requested after the first kill
-	interval := g.tick
-	switch {
-	case !fresh || len(unknown) > 0:
-		interval = listInterval
-	case t.allGone && len(serving)+len(ending) == 0: // the agent does not run, perhaps for hours
-		interval = min(max(g.tick, time.Duration(now-t.startedAt)/8), longestListInterval)
+	var count [phaseCount]int
+	isDying := false
+	for _, m := range members {
+		g.observe(m, list, now)
+		count[m.phase]++
+		isDying = isDying || m.dyingSince != 0
 	}
-	if now >= t.listedAt+int64(interval) {
-		t.listedAt = now
-		g.host.requestList()
-	}
-	g.freezeUnknown(unknown)
-	switch {
-	case !t.killedOnce:
-	case len(serving) > 0:
-		g.killRemaining(serving, now)
-	case !t.allGone:
+	g.killRestarted(members, now)
+	g.freezeUnknown(members)
+	g.requestStops(members, list, now)
+	if t.members != nil && !t.allGone && !isDying && count[phaseServing] == 0 {
 		t.allGone = true
 		g.host.log(msgTerminated, field{"term", number(t.term)},
 			field{"after_us", number(uint64(g.host.now()-t.startedAt) / 1000)},
 			field{"before_end_us", signed((g.lastRecord.Until - g.host.now()) / 1000)})
 	}
-	// Stop requests are repeated even without a fresh list, because one may have been lost
-	// or refused.
-	if repeat := t.allGone && fresh || now >= t.killedAt+int64(stopInterval); len(ending) > 0 && repeat && now >= t.nextStop {
-		t.nextStop = now + int64(stopInterval)
-		g.host.stop(names(ending))
-	}
-	g.reportSurvivors(serving, unknown, ending, now)
+	g.reportSurvivor(members, list, now)
+	// A list from before the kill may lack members, and one from before the deadline of PID 1 proves no failure.
+	needsList := list.since <= t.startedAt || count[phaseUnknown] > 0 ||
+		count[phaseWaiting] > 0 && now >= t.systemdDeadline() && list.since < t.systemdDeadline()
+	g.refreshList(needsList, now)
+
+	return g.nextPoll(count[phaseServing]+count[phaseUnknown] > 0 || !t.allGone && now < t.deadline, needsList || isDying, now)
+}
+
+// nextPoll returns the time of the next check during a termination.
+func (g *guard) nextPoll(isUrgent, isWaiting bool, now int64) int64 {
+	t, interval := g.termination, g.tick
 	switch {
-	case t.allGone && len(serving)+len(unknown) == 0 && now < t.systemdDeadline && !fresh:
-		return now + int64(listInterval) // the next list may contain new members
-	case t.allGone && len(serving)+len(unknown) == 0 && now < t.systemdDeadline:
-		return min(now+int64(g.tick), t.systemdDeadline)
-	case t.allGone && len(serving)+len(unknown) == 0:
-		return now + int64(g.tick)
-	case t.reported:
-		return now + int64(killInterval)
+	case isUrgent && !t.reported:
+		interval = pollInterval
+	case isWaiting && now < t.deadline:
+		interval = listInterval
+	case isUrgent, isWaiting:
+		interval = slowPollInterval
+	}
+	if now < t.systemdDeadline() {
+		return min(now+int64(interval), t.systemdDeadline())
+	}
+
+	return now + int64(interval)
+}
+
+// refreshList requests a list if one is due. The interval grows while nothing happens, because the agent may be down for hours.
+func (g *guard) refreshList(isUrgent bool, now int64) {
+	t, interval := g.termination, listInterval
+	if !isUrgent {
+		interval = min(max(g.tick, time.Duration(now-max(t.startedAt, t.progressAt))/8), longestListInterval)
+	}
+	if now >= t.listedAt+int64(interval) {
+		t.listedAt = now
+		g.host.requestList()
+	}
+}
+
+// killNewMembers kills the members that are listed for the first time and requests their stop. It returns the states of all
+// listed members.
+func (g *guard) killNewMembers(list memberList, now int64) []*memberState {
+	t := g.termination
+	isFirst := t.members == nil && list.since != 0
+	if isFirst {
+		t.members, t.deadline = map[string]*memberState{}, now+t.killTime
+	}
+	var added []*memberState
+	all := make([]*memberState, len(list.members))
+	for i, member := range list.members {
+		m := t.members[member.Unit]
+		if m == nil {
+			m = &memberState{}
+			t.members[member.Unit], added = m, append(added, m)
+		}
+		m.MasterMember, all[i] = member, m
+	}
+	err := g.kill(added, now)
+	if isFirst {
+		fields := []field{{"term", number(t.term)}, {"members", number(uint64(len(all)))}, {"late_us", signed((now - g.lastRecord.KillAt) / 1000)}}
+		if err != nil {
+			fields = append(fields, field{"error", err.Error()})
+		}
+		g.host.log(msgTerminating, fields...)
+	}
+
+	return all
+}
+
+// kill kills the members and requests their stop. It asks PID 1 to kill only those that it cannot kill itself, because that
+// request may arrive late and hit a stop command.
+func (g *guard) kill(members []*memberState, now int64) (err error) {
+	var stops, kills []string
+	for _, m := range members {
+		if m.Group != "" {
+			g.killProcesses(m, now)
+		}
+		if m.killError != nil {
+			err = m.killError
+		}
+		if !m.claimStopRequest(now) {
+			continue
+		}
+		stops = append(stops, m.Unit)
+		if m.killError != nil {
+			kills = append(kills, m.Unit)
+		}
+	}
+	if len(stops) > 0 {
+		g.host.stop(stops)
+	}
+	if len(kills) > 0 {
+		g.host.kill(kills)
+	}
+
+	return err
+}
+
+func (g *guard) killProcesses(m *memberState, now int64) {
+	if m.killedAt == 0 {
+		m.hadProcess = g.host.populated(m.Group)
+	}
+	m.killedAt, m.killError = now, g.host.killGroup(m.Group)
+	if m.killError == nil {
+		m.runningSince = 0
+		track(&m.dyingSince, true, now)
+	}
+}
+
+// claimStopRequest reports whether another stop request may be sent now, and if so counts it as sent.
+func (m *memberState) claimStopRequest(now int64) bool {
+	if now < m.stoppedAt+int64(m.stopInterval) {
+		return false
+	}
+	m.stoppedAt, m.stopInterval = now, min(max(2*m.stopInterval, minStopInterval), maxStopInterval)
+
+	return true
+}
+
+// track updates the time since which a condition has held.
+func track(since *int64, holds bool, now int64) {
+	switch {
+	case !holds:
+		*since = 0
+	case *since == 0:
+		*since = now
+	}
+}
+
+// observe updates the state of a member from the kernel and the list.
+func (g *guard) observe(m *memberState, list memberList, now int64) {
+	var found threads
+	switch {
+	case m.Group == "" || !g.host.populated(m.Group):
+	case m.dyingSince != 0 && now < m.dyingSince+int64(inspectDelay):
+		found.hasDying = true
 	default:
-		return now + int64(pollInterval)
+		found = g.host.inspect(m.Group)
+	}
+	isDying := m.dyingSince != 0 && found.hasDying // the children of a stop command exit too
+	track(&m.dyingSince, isDying, now)
+	track(&m.blockedSince, isDying && found.hasBlocked, now)
+	track(&m.closingSince, isDying && found.hasClosing, now)
+	track(&m.runningSince, found.hasRunning, now)
+	switch isListed := list.since > m.runningSince; {
+	case !found.hasRunning && m.IsActive:
+		m.phase = phaseWaiting
+	case !found.hasRunning:
+		m.phase = phaseEnded
+	case isListed && m.IsStopping, g.host.isResourceStopping(m.Group):
+		m.phase = phaseStopping
+	case isListed, m.killError != nil:
+		m.phase = phaseServing
+	default:
+		m.phase = phaseUnknown
+	}
+	if m.phase == phaseEnded && list.since > m.stoppedAt {
+		m.stopInterval = 0
+	}
+	if isDying || !m.hasReached[m.phase] { // other stop jobs may wait for this member
+		m.hasReached[m.phase], g.termination.progressAt = true, now
 	}
 }
 
-// killAll kills the groups of all members and requests their stop.
-func (g *guard) killAll(list memberList, now int64) {
+// killRestarted kills the members that run after the first kill.
+func (g *guard) killRestarted(members []*memberState, now int64) {
 	t := g.termination
-	t.killedOnce, t.killedAt, t.killed = true, now, map[string]bool{}
-	t.setDeadlines(g.lastRecord, now)
-	var failed error
-	for _, member := range list.members {
-		if member.Group == "" {
-			continue
-		}
-		if g.host.populated(member.Group) {
-			t.killed[member.Unit] = true
-			t.populatedSince[member.Group] = now
-		}
-		if err := g.host.killGroup(member.Group); err != nil {
-			failed = err
+	var due []*memberState
+	for _, m := range members {
+		if m.phase == phaseServing && (m.restarts == 0 && m.killError == nil || now >= m.killedAt+int64(killInterval)) {
+			m.restarts++
+			due = append(due, m)
 		}
 	}
-	g.host.stop(names(list.members))
-	if failed != nil { // PID 1 can kill them without cgroup.kill
-		g.host.kill(names(list.members))
+	if len(due) > 0 && g.kill(due, now) == nil && now >= t.nextLog {
+		t.nextLog = now + int64(logInterval)
+		g.host.log(msgMemberRestarted, field{"term", number(t.term)}, field{"unit", due[0].Unit}, field{"members", number(uint64(len(due)))})
 	}
-	fields := []field{{"term", number(t.term)}, {"members", number(uint64(len(list.members)))}, {"late_us", signed((now - g.lastRecord.KillAt) / 1000)}}
-	if failed != nil {
-		fields = append(fields, field{"error", failed.Error()})
-	}
-	g.host.log(msgTerminating, fields...)
 }
 
-// classifyMembers sorts the members that have not ended. serving still run and must be killed.
-// unknown were started after the last list. ending is left to PID 1: members that run their stop
-// commands, and active members without a process.
-func (g *guard) classifyMembers(list memberList, now int64) (serving, unknown, ending []units.MasterMember) {
-	t := g.termination
-	for _, member := range list.members {
-		runs := member.Group != "" && g.host.populated(member.Group)
-		if !runs {
-			delete(t.populatedSince, member.Group)
-			g.thaw(member.Group) // PID 1 would block on the next command in this group
-			if member.IsActive {
-				ending = append(ending, member)
-			}
-
-			continue
-		}
-		since, before := t.populatedSince[member.Group]
-		if !before {
-			since = now
-			t.populatedSince[member.Group] = now
-		}
-		switch known := list.since > since; {
-		case known && member.IsStopping:
-			g.thaw(member.Group)
-			ending = append(ending, member)
-		case known, since == t.killedAt:
-			serving = append(serving, member)
-		default:
-			unknown = append(unknown, member)
+// requestStops repeats the stop requests that may have been lost, refused or canceled. It waits for a newer list or an error, so
+// that requests do not pile up in front of a slow PID 1.
+func (g *guard) requestStops(members []*memberState, list memberList, now int64) {
+	var due []string
+	hasFailed := g.host.lastError() != ""
+	for _, m := range members {
+		if m.phase == phaseWaiting && (list.since > m.stoppedAt || hasFailed) && m.claimStopRequest(now) {
+			due = append(due, m.Unit)
 		}
 	}
-
-	return serving, unknown, ending
+	if len(due) > 0 {
+		g.host.stop(due)
+	}
 }
 
-// freezeUnknown freezes processes that were started after the first kill. Each may be a stop
+// freezeUnknown freezes processes that were started after the first kill, and thaws all other groups. Each may be a stop
 // command, or the service again if PID 1 restarted it before it read the stop request. A group is
 // not frozen while PID 1 waits for exec in it, because PID 1 would then wait forever.
-func (g *guard) freezeUnknown(unknown []units.MasterMember) {
-	for _, member := range unknown {
-		if g.host.isStartPending(member.Group) {
-			g.thaw(member.Group)
-
-			continue
+func (g *guard) freezeUnknown(members []*memberState) {
+	var groups []string
+	for _, m := range members {
+		awaitsKill := m.phase == phaseServing && m.runningSince != 0 && m.killError == nil
+		if (m.phase == phaseUnknown || awaitsKill) && !g.host.isStartPending(m.Group) {
+			groups = append(groups, m.Group)
+			g.termination.frozen[m.Group] = true
+			g.host.freeze(m.Group, true)
 		}
-		g.termination.frozen[member.Group] = true
-		g.host.freeze(member.Group, true)
 	}
-}
-
-// thawRemoved thaws groups of units that are no longer members.
-func (g *guard) thawRemoved(list memberList) {
 	for group := range g.termination.frozen {
-		if !slices.ContainsFunc(list.members, func(m units.MasterMember) bool { return m.Group == group }) {
+		if !slices.Contains(groups, group) {
 			g.thaw(group)
 		}
 	}
@@ -241,37 +359,8 @@ func (g *guard) thawRemoved(list memberList) {
 
 // thaw thaws a group that this termination has frozen.
 func (g *guard) thaw(group string) {
-	if g.termination.frozen[group] {
-		delete(g.termination.frozen, group)
-		g.host.freeze(group, false)
-	}
-}
-
-// killRemaining kills the members that still run after the first kill.
-func (g *guard) killRemaining(serving []units.MasterMember, now int64) {
-	t := g.termination
-	restarted := slices.ContainsFunc(serving, func(m units.MasterMember) bool { return t.populatedSince[m.Group] != t.killedAt })
-	due := t.allGone || restarted || t.killedTwice && now >= t.deadline || !t.killedTwice && now >= t.secondKillAt
-	if !due || now < t.nextKill {
-		return
-	}
-	t.killedTwice, t.nextKill = true, now+int64(killInterval)
-	if t.allGone {
-		t.memberRestarts++
-	}
-	for _, member := range serving {
-		_ = g.host.killGroup(member.Group) // killAll has reported the error, and PID 1 kills as well
-		g.thaw(member.Group)
-	}
-	if now >= t.nextKillRequest {
-		t.nextKillRequest = now + int64(stopInterval)
-		g.host.stop(names(serving))
-		g.host.kill(names(serving))
-	}
-	if t.allGone && now >= t.nextLog {
-		t.nextLog = now + int64(logInterval)
-		g.host.log(msgMemberRestarted, field{"term", number(t.term)}, field{"unit", serving[0].Unit}, field{"members", number(uint64(len(serving)))})
-	}
+	delete(g.termination.frozen, group)
+	g.host.freeze(group, false)
 }
 
 func names(members []units.MasterMember) []string {
@@ -281,62 +370,4 @@ func names(members []units.MasterMember) []string {
 	}
 
 	return out
-}
-
-// unstoppedMember returns the first unit that only PID 1 can stop and has not stopped.
-func (t *termination) unstoppedMember(g *guard, ending []units.MasterMember) (unit string, found bool) {
-	for _, member := range ending {
-		if !t.killed[member.Unit] || g.host.populated(member.Group) {
-			return member.Unit, true
-		}
-	}
-
-	return "", false
-}
-
-// unknownMember returns the first unit whose state PID 1 has not reported within systemdTime.
-func (t *termination) unknownMember(unknown []units.MasterMember, now int64) (unit string, found bool) {
-	for _, member := range unknown {
-		if now >= t.populatedSince[member.Group]+t.systemdTime {
-			return member.Unit, true
-		}
-	}
-
-	return "", false
-}
-
-// reportSurvivors reports the first member that has not ended in time. With self_fence it reboots
-// the node.
-func (g *guard) reportSurvivors(serving, unknown, ending []units.MasterMember, now int64) {
-	t := g.termination
-	if t.reported || now < t.deadline {
-		return
-	}
-	var unit, why string
-	unstoppedMember, isStuck := t.unstoppedMember(g, ending)
-	unknownMember, isHidden := t.unknownMember(unknown, now)
-	switch systemdLate := now >= t.systemdDeadline; {
-	case len(serving) > 0 && !t.allGone:
-		unit, why = serving[0].Unit, "it survives SIGKILL"
-	case systemdLate && !t.killedOnce:
-		why = "PID 1 does not list the members"
-	case systemdLate && len(serving) > 0 && t.memberRestarts > maxMemberRestarts:
-		unit, why = serving[0].Unit, "it is started again and again"
-	case systemdLate && isStuck:
-		unit, why = unstoppedMember, "PID 1 does not stop it"
-	case systemdLate && isHidden:
-		unit, why = unknownMember, "PID 1 does not report its state"
-	default:
-		return
-	}
-	t.reported = true
-	listed := "never"
-	if since := g.host.members().since; since > t.startedAt {
-		listed = time.Duration(now - since).String()
-	}
-	g.host.log(msgMemberSurvives, field{"term", number(t.term)}, field{"unit", unit}, field{"reason", why}, field{"fence", boolean(g.lastRecord.SelfFence)},
-		field{"listed", listed}, field{"pid1", g.host.lastError()})
-	if g.lastRecord.SelfFence {
-		g.host.reboot(t.grace)
-	}
 }

@@ -26,19 +26,26 @@ guard
 . removes the addresses of *cssc-address*(8);
 . asks systemd to stop those units and targets, so that Restart= starts none of them again and
   units without a process, such as mounts and addresses, are stopped too;
-. kills again what is left, itself and through systemd;
-. if a service still runs at the end of the lease, reports it, and with
+. asks systemd to kill what it cannot kill itself;
+. reports a member that survives (see SURVIVORS), and with
   *self_fence = "reboot"* in *cssc.toml*(5) reboots the node by force.
 
-Units that another role also wants are killed, too. Commands that a unit runs to stop
-(ExecStop=, ExecStopPost=) may run for one more lease, except those that run at the
-time of the first kill. A process that systemd starts between the kill and the stop is paused
+If the agent shortens or ends the lease, for example because it has learned of a newer term, the guard acts on the new end at once.
+
+Units that another role also wants are killed, too. So is every unit that has been a member since this node became
+master, even if a *systemctl daemon-reload* has removed it from the targets and the guard was restarted since.
+
+The stop command of a resource (*cssc-resource*(8)) and its children are spared, so that a stop under way does not start
+over; the other processes of the resource are killed. The stop commands of other units (ExecStop=, ExecStopPost=) are
+killed only if they run at the time of the first kill.
+A process that systemd starts between the kill and the stop is paused
 after its exec, until it is known which of the two it is; earlier, systemd 257 would wait for it.
-Units that are started again without a lease are killed again, and running ones are stopped every second.
+Units that are started again without a lease are killed again. Stop requests are repeated at growing intervals.
 
 The guard talks to systemd over systemd's own socket, not over the message bus, and kills without
 the help of either. It requests a real-time priority and locked memory, and continues
-if it does not get them; *systemctl status* shows the result.
+if it does not get them; *systemctl status* shows the result. The slower the machine, the longer the guard
+pauses between its checks and requests, so that systemd has CPU time for the stop jobs.
 
 *cssc-generator* makes the agent start the guard on every eligible node of a larger
 cluster. It runs there permanently, because starting it for each mastership would take too
@@ -49,13 +56,36 @@ lease (but at least 250 ms) and TimeoutAbortSec= to a sixteenth
 checks the lease immediately. With the default lease it runs before the lease ends. With one below 1.6 s it may come too late if the
 agent was stopped at the same moment. The guard ignores WatchdogSignal=, so that it can do its work after a pause of the machine.
 
+When the lease changes, the running guard sets the watchdog timeout to a third of the new one, unless WatchdogSec= is 0.
+TimeoutAbortSec= follows with the next daemon-reload.
+
+# SURVIVORS
+
+A member counts as a survivor in these cases. "A lease" is at least 1 s and at most 30 s here.
+
+- A killed process is still blocked in a system call at the end of the lease, usually by a disk or a network file
+  system. If the agent has ended the lease early, it gets a twentieth of the lease, but at least 250 ms.
+- A killed process is blocked during its exit for a lease, or has not exited after two minutes. Until then it may
+  free its memory or wait for a CPU: it no longer executes its program.
+- A stop command still runs, or a unit that holds something without a process, such as a mount or a resource, is still
+  active, and no member has come closer to its end for a lease. Targets, timers and finished services without a stop
+  command do not count.
+- systemd has been silent for a lease while the guard needs an answer. A systemd that is only slow gets 30 s more.
+- A member has been started again more than 20 times.
+
+The next master does not wait for these times. A mount whose stop job waits for a slow exit stays mounted that long, also
+with *self_fence*.
+
+Before a forced reboot, the guard saves the reason, and logs it after the next boot. The reboot waits for the disk
+for at most a quarter of the lease (100 ms to 1 s); with a frozen or full disk the reason may be lost.
+
 # WHAT IS NOT GUARANTEED
 
 Processes that a service has moved out of its control group, such as into the session of a
 user, are not found. A process that waits in the kernel for a disk dies only when the disk
 answers; without *self_fence* it may then finish what it was writing. A machine whose clocks
 stop, such as a paused virtual machine, cannot know that the lease has ended. The guard lists
-the members when a lease begins, after each change of them, and every five minutes
+the members within 200 ms of the start of a lease and of each change of them, and every five minutes
 while it is held. If systemd does not
 answer for that long, new members may be missed. It ends at most 4096 units; *cssc verify* warns of more. A guard that is
 killed while it keeps a process paused, a few milliseconds after the end of a lease, may
@@ -98,6 +128,10 @@ cssc-guard.service is stopped, only the agent enforces the lease.
 	The last list of members and their control groups, for a restarted guard that has no time
 	to request a new one.
 
+/var/lib/cssc/forced-reboot
+	The reason of a forced reboot, until the guard has logged it. /run/cssc/forced-reboot marks that the reboot is still
+	to come.
+
 # DIAGNOSTICS
 
 *journalctl -x -u cssc-guard* explains each message. "lease expires" has the time in
@@ -120,7 +154,7 @@ self_fence = "reboot"
 
 After a forced reboot, find the unit that caused it:
 
-	# *journalctl -b -1 -x -u cssc-guard*
+	# *journalctl -b -x -u cssc-guard*
 
 # SEE ALSO
 

@@ -29,8 +29,8 @@ func (h *hardware) powerOff(id levels.NodeID) {
 	time.Sleep(10 * testLease)
 }
 
-// TestShorterLeaseKeepsOneMaster isolates the master after the lease was shortened. The voters have ended their longer
-// promises, so the master must not count on them.
+// TestShorterLeaseKeepsOneMaster isolates the master after the lease was shortened. The master counts on the longer
+// promises, so the voters must keep them.
 func TestShorterLeaseKeepsOneMaster(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()

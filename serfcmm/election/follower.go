@@ -193,13 +193,13 @@ func (p *peer) update(message Message) {
 	}
 	p.hasRecord = p.hasRecord || !message.Unproven
 	if message.Kind == KindProbe || message.Kind == KindReport {
-		p.term = max(p.term, message.Term)
+		p.term, p.viceBound = max(p.term, message.Term), max(p.viceBound, message.ViceBound)
 	}
 }
 
 // sendState completes and sends a probe or report, which contains the state of this node.
 func (m *Machine) sendState(message Message, to NodeID) {
-	message.To, message.Term = to, m.state.Term
+	message.To, message.Term, message.ViceBound = to, m.state.Term, m.state.ViceBound
 	message.MasterTerm, message.Master = m.state.Record.Term, m.state.Master.Node
 	if m.isStopping() && message.Refusal == RefusalNone {
 		message.Refusal = RefusalServing

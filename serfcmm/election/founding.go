@@ -86,6 +86,7 @@ func (m *Machine) foundAnew(operation string, off []NodeID, by leap) error {
 	m.abandonBallot("an operator founds the cluster again")
 	m.forgetPromise()
 	m.found("an operator has confirmed that no other node is master; off: "+joinNodes(off, ", "), m.leapTerm(by))
+	m.eachNode(anyNode, func(id NodeID) { m.raiseViceBound(m.peers[id].viceBound) }) // no vote reports it
 	m.forgetMaster("founded again")
 	m.masterChanges = nil
 	m.resetBackoff()

@@ -124,7 +124,7 @@ type Message struct {
 	// vice's lease; 0 does not. HasViceLease, in an answer, reports that the sender has that lease.
 	Received     uint64
 	HasViceLease bool
-	// ViceBound, in a renewal and in the reply to a vote, is State.ViceBound of the sender.
+	// ViceBound, in a renewal, probe, report or reply to a vote, is State.ViceBound of the sender.
 	ViceBound time.Duration
 	// Echo, in a promise, is a number that the master returns in its next renewals, or 0. Such a renewal cannot be a late one
 	// from before the start of the voter's process.

@@ -262,7 +262,8 @@ func (c *cluster) saved(n *member, m election.Message) {
 	case m.Kind == election.KindVoteReply && m.Refusal == election.RefusalNone:
 		bad = d == nil || d.Term != m.Term || d.Vote.Node != m.To || d.Promised.Node != m.To || d.PromisedTerm < m.Term
 	case m.Kind == election.KindPromise && m.Refusal == election.RefusalNone && n.votes():
-		bad = d == nil || d.Promised.Node != m.To || d.PromisedTerm < m.Term || d.PromiseLength < n.config.Lease
+		bad = d == nil || d.Promised.Node != m.To || d.PromisedTerm < m.Term ||
+			d.PromiseLength < c.nodes[m.To].config.Lease
 	}
 	if bad {
 		c.t.Fatalf("I8: %s tells %s %s, on disk is %s\n%s", n.id, m.To, messageText(m), stateText(d, nil), c.out.String())

@@ -53,7 +53,7 @@ func (m *Machine) answerProbe(probe Message) {
 // noteReport applies a report to the wait of a sole voter.
 func (m *Machine) noteReport(report Message, sender *peer) {
 	switch {
-	case m.inquiryEnd() == 0 || m.ballot != nil:
+	case m.inquiryEnd() == 0 || m.ballot != nil || m.knowsMaster() || !m.isUnpromised():
 	case m.hasNewerRecord(report):
 		m.storeRecord(report, Identity{})
 	case report.Round > m.inquiryRound && report.Round <= m.round:

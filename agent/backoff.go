@@ -27,7 +27,7 @@ func (l *loop) localProblem(view *levels.View) string {
 		return obstacle
 	}
 
-	return clusterview.LocalProblem(view, l.backoff.endText, l.strays.found)
+	return clusterview.LocalProblem(view, l.backoff.endText, append(l.probes.strays(), l.strays.found...))
 }
 
 // endText is the end of a back-off as a time of day.

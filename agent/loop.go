@@ -109,6 +109,7 @@ type loop struct {
 	units      unitPart
 	roleFiles  roleFilePart
 	strays     strayPart
+	probes     probePart
 	resync     resyncPart
 	files      filePart
 	restart    restartPart

@@ -35,6 +35,7 @@ func (a *Agent) handlers() map[string]handler {
 		methodValidate:       typedHandler(a.handleValidate),
 		methodTakeover:       typedHandler(a.handleTakeover),
 		methodInhibitors:     typedHandler(a.handleInhibitors),
+		methodProbe:          typedHandler(a.handleProbe),
 	}
 }
 

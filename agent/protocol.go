@@ -72,6 +72,7 @@ const (
 	methodFile           = "configuration"
 	methodTakeover       = "takeover"
 	methodInhibitors     = "inhibitors"
+	methodProbe          = "probe-resources"
 )
 
 // operationRequest starts an operation, or with DryRun returns its steps.

@@ -54,7 +54,7 @@ type resyncResult struct {
 	ended    []levels.Member
 	tasks    int
 	unitsErr error
-	// addresses are the units of the addresses, which report only problems, and reported their texts.
+	// addresses are the units of the addresses and resource monitors, which report problems, and reported their texts.
 	addresses []string
 	reported  map[string]string
 	// recordErr is the error of RoleFiles.RecordGenerated.
@@ -103,6 +103,9 @@ func (l *loop) startResync() {
 	if c.Levels.Eligible {
 		for _, address := range c.Addresses {
 			found.addresses = append(found.addresses, address.Unit())
+		}
+		for _, resource := range c.Resources {
+			found.addresses = append(found.addresses, resource.Monitor())
 		}
 	}
 	strays := l.strayCandidates()
@@ -211,9 +214,10 @@ func (l *loop) applyResync(ctx context.Context, found resyncResult) {
 	l.problems.clear("units")
 	l.applyPrerequisites(&found)
 	l.problems.applyUnstartable(found.unstartable)
-	l.problems.applyReported(found.reported)
+	l.problems.applyReported(withoutHealthyMonitors(found.reported))
 	l.applyMembers(found)
 	l.applyStrays(ctx, found)
+	l.scheduleProbes()
 	l.applyEnded(found)
 	l.problems.check("generated members", found.recordErr)
 	l.roleFiles.mustReload = l.roleFiles.mustReload || found.mustReload

@@ -1,0 +1,205 @@
+package agent
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+const (
+	// probeCallTimeout bounds a question to a node that was heard within the lease. silentCallTimeout is that for the others,
+	// such as the master that has just failed.
+	probeCallTimeout  = time.Second
+	silentCallTimeout = 100 * time.Millisecond
+	// freshProbeTimeout bounds the wait for a new probe on another node. After it, that node's previous result counts.
+	freshProbeTimeout = 5 * time.Second
+	// minProbeCallInterval and maxProbeCallInterval bound the interval between two questions.
+	minProbeCallInterval = 20 * time.Millisecond
+	maxProbeCallInterval = 500 * time.Millisecond
+)
+
+// probeRequest asks a node whether resources run there outside their units. A new Key makes it probe again.
+type probeRequest struct {
+	Resources []string `json:"resources"`
+	Key       string   `json:"key"`
+}
+
+type probeResponse struct {
+	// Obstacles describe the resources that are not known to be stopped.
+	Obstacles []string `json:"obstacles,omitempty"`
+	// Pending means that the node still probes, or does not have one of the resources in its configuration yet.
+	Pending bool `json:"pending,omitempty"`
+}
+
+// probeQuestion is the key of a request, and the first round that begins after its arrival.
+type probeQuestion struct {
+	key   string
+	round int
+}
+
+func (a *Agent) handleProbe(ctx context.Context, from levels.NodeID, request probeRequest) (any, error) {
+	var answer probeResponse
+	if err := a.callAndWait(ctx, func(_ context.Context, l *loop) { answer = l.answerProbe(from, request) }); err != nil {
+		return nil, err
+	}
+
+	return answer, nil
+}
+
+func (l *loop) answerProbe(from levels.NodeID, request probeRequest) probeResponse {
+	p := &l.probes
+	if p.questions == nil {
+		p.questions = map[levels.NodeID]probeQuestion{}
+	}
+	if p.questions[from].key != request.Key {
+		p.wanted = p.begun + 1
+		p.questions[from] = probeQuestion{request.Key, p.wanted}
+	}
+	l.scheduleProbes()
+	answer := probeResponse{Pending: p.ended < p.questions[from].round}
+	for _, name := range request.Resources {
+		switch result, isProbed := p.results[name]; {
+		case !hasResource(l.config.Load().Resources, name):
+			answer.Pending = true
+		case result.mayRun:
+			answer.Obstacles = append(answer.Obstacles, result.describe(name))
+		case !isProbed && p.begun > p.ended:
+			answer.Obstacles = append(answer.Obstacles, "the first probe of resource "+name+" has not ended")
+		}
+	}
+
+	return answer
+}
+
+// resourceGate returns a function for the task of the order. It waits until no reachable node runs one of the order's
+// resources outside its unit. After an error, the units must not be started.
+func (l *loop) resourceGate(order levels.StartUnits) func(context.Context) error {
+	g := &startGate{agent: l.tasks.agent, target: order.Target, term: l.role.decision.Term}
+	for _, r := range l.config.Load().Resources {
+		if r.Target == order.Target && (len(order.Units) == 0 || slices.Contains(order.Units, r.Unit())) {
+			g.names, g.units = append(g.names, r.Name), append(g.units, r.Unit())
+			l.applyProbe(r, l.probes.results[r.Name]) // with the role, it is no stray any more
+		}
+	}
+	if _, canProbe := l.ports.Units.(resourceProber); !canProbe || len(g.names) == 0 {
+		return func(context.Context) error { return nil }
+	}
+	for _, peer := range l.election.machine.View().Peers {
+		g.nodes = append(g.nodes, levels.NodeID(peer.Node))
+	}
+
+	return g.wait
+}
+
+// startGate is the wait for other nodes before one start of resources.
+type startGate struct {
+	agent        *Agent
+	target       levels.Target
+	term         levels.Term
+	names, units []string
+	nodes        []levels.NodeID
+}
+
+func (g *startGate) wait(ctx context.Context) error {
+	active, _ := g.agent.options.Ports.Units.Active(ctx, g.units) // without an answer, all are asked for
+	request := probeRequest{Key: rand.Text()}
+	for i, unit := range g.units {
+		if _, isActive := active[unit]; !isActive { // a restarted agent repeats its starts
+			request.Resources = append(request.Resources, g.names[i])
+		}
+	}
+	if len(request.Resources) == 0 || len(g.nodes) == 0 {
+		return nil
+	}
+	var waits sync.WaitGroup
+	errs, slots := make([]error, len(g.nodes)), make(chan struct{}, maxConcurrentStages)
+	for i, node := range g.nodes {
+		slots <- struct{}{}
+		waits.Go(func() {
+			errs[i] = g.waitForNode(ctx, node, request)
+			<-slots
+		})
+	}
+	waits.Wait()
+	if at := slices.IndexFunc(errs, func(err error) bool { return err != nil }); at >= 0 {
+		return errs[at]
+	}
+
+	return g.inLoop(ctx, func(*loop) {})
+}
+
+// waitForNode asks a node until it has no obstacle. A node that does not answer keeps its obstacles while it is heard.
+func (g *startGate) waitForNode(ctx context.Context, node levels.NodeID, request probeRequest) error {
+	topic, begin := fmt.Sprint("start gate ", g.target, " ", node), time.Now()
+	defer func() {
+		ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeCallTimeout)
+		defer cancel()
+		_ = g.agent.call(ending, func(_ context.Context, l *loop) { l.problems.clear(topic) })
+	}()
+	var obstacle error
+	for interval := minProbeCallInterval; ; interval = min(interval+interval/8, maxProbeCallInterval) {
+		isHeard, timeout := false, silentCallTimeout
+		if err := g.inLoop(ctx, func(l *loop) {
+			l.problems.check(topic, obstacle)
+			isHeard = l.hasHeard(node)
+		}); err != nil {
+			return errors.Join(obstacle, err)
+		}
+		if isHeard {
+			timeout = probeCallTimeout
+		}
+		answer, err := callNode[probeResponse](ctx, g.agent, outgoingCall{node, methodProbe, request, timeout})
+		switch {
+		case err != nil && (!isHeard || errors.Is(err, levels.ErrRefused)): // unreachable, or of an older release
+			return nil
+		case err != nil:
+			answer.Pending = true
+		case len(answer.Obstacles) > 0:
+			obstacle = fmt.Errorf("the start of %s waits for %s: %s", g.target, node, strings.Join(cleanPlan(answer.Obstacles), "; "))
+		default:
+			obstacle = nil
+		}
+		if obstacle == nil && (!answer.Pending || time.Since(begin) > freshProbeTimeout) {
+			return nil
+		}
+		select {
+		case <-time.After(interval):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// inLoop calls do in the event loop. It returns an error if the start is no longer wanted.
+func (g *startGate) inLoop(ctx context.Context, do func(*loop)) error {
+	role, _ := levels.ParseRole(g.target.Group)
+	var outdated error
+	if err := g.agent.callAndWait(ctx, func(_ context.Context, l *loop) {
+		do(l)
+		run, isMaster := l.view.Run, role == levels.RoleMaster
+		isEnding := run != nil && (run.Sequence == levels.Shut || run.Sequence == levels.Demote && (isMaster || l.role.decision.Role != role))
+		outdated = l.requireLease(isMaster, "start "+g.target.String())
+		if isEnding || !l.machine.MayRunUnitsOf(role) || isMaster && l.role.decision.Term != g.term {
+			outdated = fmt.Errorf("start %s: this node is giving up the role", g.target)
+		}
+	}); err != nil {
+		return err
+	}
+
+	return outdated
+}
+
+// hasHeard reports whether a message of the node has arrived within the last lease.
+func (l *loop) hasHeard(node levels.NodeID) bool {
+	return slices.ContainsFunc(l.election.machine.View().Peers, func(peer election.PeerView) bool {
+		return levels.NodeID(peer.Node) == node && peer.LastMessageAt != 0 &&
+			time.Duration(l.ports.LeaseClock()-peer.LastMessageAt) < l.config.Load().Mastership.Lease
+	})
+}

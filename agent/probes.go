@@ -1,0 +1,225 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// maxConcurrentProbes bounds the resource agents that run at a time.
+	maxConcurrentProbes = 4
+	// probeRoundTimeout is a last resort. cssc-resource applies the time limits of each resource.
+	probeRoundTimeout = time.Hour
+)
+
+// resourceProber is implemented by [Units] that can find and stop resources outside their units. See units.Driver.Probe.
+type resourceProber interface {
+	Probe(ctx context.Context, name string, evict bool) (mayRun bool, doubt string, err error)
+}
+
+// probePart finds resources that run on this node outside their units, and stops them. A round probes all resources, and
+// one round runs at a time.
+type probePart struct {
+	// results are by the names of the resources.
+	results map[string]probeResult
+	// begun and ended count the rounds. wanted is the last one that another node waits for.
+	begun, ended, wanted int
+	// at is the time of the next round. interval doubles while nothing is found.
+	at       levels.Instant
+	interval time.Duration
+	// questions holds the newest question of each node.
+	questions map[levels.NodeID]probeQuestion
+}
+
+type probeResult struct {
+	mayRun bool
+	doubt  string
+	// err is the error of the last probe. The other fields are then those of an earlier one.
+	err error
+	// isStopLogged reports that the journal has the attempt to stop it.
+	isStopLogged bool
+}
+
+// strays names the resources that may run without their role, for other nodes.
+func (p *probePart) strays() []string {
+	var names []string
+	for name, result := range p.results {
+		if result.mayRun {
+			names = append(names, "resource:"+name)
+		}
+	}
+	slices.Sort(names)
+
+	return names
+}
+
+// scheduleProbes begins a round if one is due, or else makes sure that a resync calls it again in time.
+func (l *loop) scheduleProbes() {
+	p, resources := &l.probes, l.config.Load().Resources
+	prober, canProbe := l.ports.Units.(resourceProber)
+	if !canProbe || p.begun > p.ended {
+		return
+	}
+	for name := range p.results {
+		if !hasResource(resources, name) {
+			delete(p.results, name)
+			l.problems.clear("probe " + name)
+		}
+	}
+	switch {
+	case len(resources) == 0 || l.units.leftToSystemd:
+		p.begun = max(p.begun, p.wanted)
+		p.ended = p.begun
+
+		return
+	case len(resources) > len(p.results):
+		p.interval = 0
+	case p.wanted <= p.begun && l.ports.Clock() < p.at:
+		l.resync.at = min(l.resync.at, p.at)
+
+		return
+	}
+	p.begun++
+	l.tasks.runWithAgent(probeRoundTimeout, func(ctx context.Context, a *Agent) taskResult {
+		a.probeResources(ctx, prober, resources)
+		_ = a.call(l.tasks.context, func(_ context.Context, l *loop) { l.endProbeRound() })
+
+		return nil
+	})
+}
+
+func hasResource(resources []config.Resource, name string) bool {
+	return slices.ContainsFunc(resources, func(r config.Resource) bool { return r.Name == name })
+}
+
+func (l *loop) endProbeRound() {
+	p := &l.probes
+	p.ended, p.interval = p.begun, min(max(2*p.interval, resyncProblem), resyncIdle)
+	if len(p.strays()) > 0 {
+		p.interval = resyncProblem
+	}
+	p.at = l.ports.Clock().Add(p.interval)
+	l.scheduleProbes()
+}
+
+// probeResources is one round. It stops no resource below one that still runs: a disk stays reserved while it is mounted.
+func (a *Agent) probeResources(ctx context.Context, prober resourceProber, resources []config.Resource) {
+	probe := func(r config.Resource, evict bool) (isGone bool) {
+		mayRun, doubt, err := prober.Probe(ctx, r.Name, evict)
+		_ = a.call(ctx, func(_ context.Context, l *loop) { l.applyProbe(r, probeResult{mayRun: mayRun, doubt: clean(doubt), err: err}) })
+
+		return err == nil && !mayRun
+	}
+	var probes sync.WaitGroup
+	slots := make(chan struct{}, maxConcurrentProbes)
+	for _, r := range resources {
+		slots <- struct{}{}
+		probes.Go(func() {
+			probe(r, false)
+			<-slots
+		})
+	}
+	probes.Wait()
+	isStuck := map[string]bool{}
+	for _, r := range slices.Backward(inStartOrder(resources)) {
+		if isStuck[r.Target.Group] {
+			continue
+		}
+		evicts := false
+		if a.callAndWait(ctx, func(ctx context.Context, l *loop) { evicts = l.beginEviction(ctx, r) }) != nil {
+			return
+		}
+		isStuck[r.Target.Group] = evicts && !probe(r, true)
+	}
+}
+
+func inStartOrder(resources []config.Resource) []config.Resource {
+	rank := func(r config.Resource) levels.Level {
+		if r.Target.Level == levels.Last {
+			return levels.MaxLevel + 1
+		}
+
+		return r.Target.Level
+	}
+
+	return slices.SortedStableFunc(slices.Values(resources), func(a, b config.Resource) int { return cmp.Compare(rank(a), rank(b)) })
+}
+
+// hasRoleOf reports whether the resource belongs on this node. The start of its unit then takes it over.
+func (l *loop) hasRoleOf(r config.Resource) bool {
+	role, _ := levels.ParseRole(r.Target.Group)
+
+	return l.role.decision.Role == role || l.machine.Role() == role
+}
+
+func (l *loop) mayEvict(r config.Resource) bool {
+	knowsRole := l.role.decision.Master != "" || l.knowsItsRole()
+
+	return knowsRole && !l.hasRoleOf(r) && !l.units.leftToSystemd && l.config.Load().Mastership.Stray == "stop"
+}
+
+// beginEviction reports whether the resource must be stopped now, and logs the first attempt.
+func (l *loop) beginEviction(ctx context.Context, r config.Resource) bool {
+	result := l.probes.results[r.Name]
+	if !result.mayRun || !l.mayEvict(r) {
+		return false
+	}
+	if !result.isStopLogged {
+		l.journal.log(ctx, msgStrayStopped, "units", fmt.Sprint([]string{r.Unit()}),
+			"role", l.view.Role, "master", l.view.Master, "vice", l.view.Vice)
+		result.isStopLogged = true
+		l.probes.results[r.Name] = result
+	}
+
+	return true
+}
+
+// applyProbe records a result and sets its problem.
+func (l *loop) applyProbe(r config.Resource, result probeResult) {
+	if before := l.probes.results[r.Name]; before.mayRun && (result.mayRun || result.err != nil) {
+		result.mayRun, result.doubt, result.isStopLogged = true, cmp.Or(result.doubt, before.doubt), before.isStopLogged
+	}
+	if l.hasRoleOf(r) {
+		result = probeResult{}
+	}
+	if l.probes.results == nil {
+		l.probes.results = map[string]probeResult{}
+	}
+	l.probes.results[r.Name] = result
+	switch topic := "probe " + r.Name; {
+	case result.mayRun && l.mayEvict(r):
+		l.problems.set(topic, result.describe(r.Name)+"; cssc-agent keeps trying to stop it")
+	case result.mayRun:
+		l.problems.set(topic, result.describe(r.Name)+"; to stop it: systemctl start cssc-evict@"+r.Name)
+	case result.err != nil:
+		l.problems.set(topic, fmt.Sprintf("resource %s cannot be probed, so it could run here unnoticed: %s", r.Name, clean(result.err.Error())))
+	default:
+		l.problems.clear(topic)
+	}
+}
+
+func (r probeResult) describe(name string) string {
+	if r.doubt != "" {
+		return fmt.Sprintf("resource %s may run without its role: %s", name, r.doubt)
+	}
+
+	return fmt.Sprintf("resource %s runs without its role", name)
+}
+
+// withoutHealthyMonitors removes the status texts of resource monitors that are no warnings.
+func withoutHealthyMonitors(texts map[string]string) map[string]string {
+	maps.DeleteFunc(texts, func(unit, text string) bool {
+		return strings.HasPrefix(unit, "cssc-monitor@") && strings.HasPrefix(text, "the resource runs, monitored")
+	})
+
+	return texts
+}

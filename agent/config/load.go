@@ -195,7 +195,7 @@ func syntaxProblem(file *source, err error) Problem {
 	if !ok {
 		return Problem{File: file.name, Line: 1, Column: 1, Text: "not valid TOML: " + strings.TrimPrefix(err.Error(), "toml: ")}
 	}
-	problem := Problem{File: file.name, Key: parseErr.LastKey, Text: "not valid TOML: " + parseErr.Message}
+	problem := Problem{File: file.name, Key: parseErr.LastKey, Text: syntaxText(parseErr)}
 	problem.Line, problem.Column = file.place(parseErr.Position.Start)
 
 	return problem

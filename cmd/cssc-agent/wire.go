@@ -159,7 +159,11 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	bus.endpointServer = n.endpointServer
 	n.agent = agent.New(agent.Options{
 		Ports: agent.Ports{
-			Units: n.driver, RoleFiles: units.RoleFiles{RunDir: s.runDir}, System: n.system, NewPeers: n.newPeers(s), Lease: masterLease, ViceLease: viceLease, Bus: bus, Store: state, Endpoints: n.endpointServer, Notify: notifier{sdnotify.New(os.Getenv("NOTIFY_SOCKET"))}, Files: configFiles{s.configDir, n.peerNode.Load}, AskAt: askAt, Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer,
+			Units: n.driver, RoleFiles: units.RoleFiles{RunDir: s.runDir}, System: n.system, NewPeers: n.newPeers(s),
+			Lease: masterLease, ViceLease: viceLease, Bus: bus, Store: state, Endpoints: n.endpointServer,
+			Notify: notifier{sdnotify.New(os.Getenv("NOTIFY_SOCKET"))},
+			Files:  validatingFiles{configFiles{s.configDir, n.peerNode.Load}, n.system}, AskAt: askAt,
+			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer,
 		},
 		Journal: handler, Version: version, Incarnation: incarnation,
 		Load: load, Digest: func() string { return config.Digest(s.configDir) },

@@ -21,17 +21,22 @@ import (
 // Stop also stops what a socket, a timer or a path among these units has started, unless it is a
 // member itself.
 //
-// With Kill, every process of the units gets SIGKILL, repeatedly until none is left. The error says
-// that systemd did not answer before ctx ended, or that units were still active then.
+// With Kill, every process of the units gets SIGKILL, repeatedly until none is left. Stop commands
+// are spared for a second, those of a resource always. The error says that systemd did not answer
+// before ctx ended, or that units were still active then.
 func (d *Driver) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Member, error) {
-	d.jobs.waitTargetStop(ctx, TargetUnit(action.Target))
-	w := d.newTask("stop", TargetUnit(action.Target), action.Units)
+	target := ""
+	if action.Target != (levels.Target{}) {
+		target = TargetUnit(action.Target)
+		d.jobs.waitTargetStop(ctx, target)
+	}
+	w := d.newTask("stop", target, action.Units)
 	defer d.endTask(w)
 	w.kill = action.Kill
 	stop := stopping{task: w, readTargets: d.readTargets, retainedFor: action.Keep, isMember: d.memberCache.contains}
 
 	members, err := d.runAttempts(ctx, w, stop.attempt)
-	if err == nil && len(w.only) == 0 && !stop.down {
+	if err == nil && len(w.only) == 0 && stop.isTargetUp {
 		d.stopTarget(ctx, w.target)
 	}
 
@@ -75,8 +80,8 @@ type stopping struct {
 	known       map[string]*state
 	retainedFor []levels.Target
 	isMember    func(unit string) bool
-	// down reports whether the target was inactive before anything was stopped.
-	down bool
+	// isTargetUp reports whether the target was active before all its members were stopped.
+	isTargetUp bool
 }
 
 func (w *stopping) attempt(ctx context.Context, s *session) error {
@@ -109,9 +114,13 @@ func (w *stopping) findParts(ctx context.Context, s *session) error {
 	if len(w.parts) > 0 {
 		return nil
 	}
-	names := []string{w.target}
+	var kept []string
 	for _, target := range w.retainedFor {
-		names = append(names, TargetUnit(target))
+		kept = append(kept, TargetUnit(target))
+	}
+	names := kept
+	if w.target != "" {
+		names = append([]string{w.target}, kept...)
 	}
 	states, err := w.readTargets(ctx, s, names...)
 	if err != nil {
@@ -119,11 +128,11 @@ func (w *stopping) findParts(ctx context.Context, s *session) error {
 	}
 	w.known = states
 	w.addParts(w.only)
-	w.down = states[w.target].down()
-	if len(w.only) == 0 {
+	if len(w.only) == 0 && w.target != "" {
+		w.isTargetUp = !states[w.target].down()
 		w.addParts(states[w.target].members())
 	}
-	for _, name := range names[1:] {
+	for _, name := range kept {
 		retained := states[name].members()
 		for _, p := range w.parts {
 			if !p.finished && slices.Contains(retained, p.unit) {
@@ -158,10 +167,10 @@ func (w *stopping) addTriggered(ctx context.Context, s *session) (isNew bool, er
 	return len(w.parts) > before, nil
 }
 
-// hasStopped reports whether there is nothing left to stop. With SIGKILL that includes processes
-// of an inactive unit.
+// hasStopped reports whether there is nothing left to stop. That includes the processes of a failed
+// unit, and with SIGKILL those of any inactive one.
 func (w *stopping) hasStopped(ctx context.Context, s *session, unit string, st *state) bool {
-	return st.down() && (!w.kill || s.countProcesses(ctx, unit) == 0)
+	return st.down() && (!w.kill && st.activeState != "failed" || !s.mayHaveProcesses(ctx, unit))
 }
 
 // request requests a stop job for every open part that is not inactive.
@@ -185,9 +194,7 @@ func (w *stopping) request(ctx context.Context, s *session) error {
 		}
 	}
 	if w.kill { // before the stop, whose commands must run: they remove an address, for example
-		s.killAll(ctx, slices.DeleteFunc(killable(units), func(unit string) bool {
-			return isResource(unit) && states[unit] != nil && states[unit].activeState == "deactivating"
-		}), "all")
+		s.killAll(ctx, slices.DeleteFunc(killable(units), func(unit string) bool { return s.isStopUnderWay(ctx, unit, states[unit]) }), "all")
 	}
 	requests := make([]request, len(units))
 	for i, unit := range units {
@@ -210,13 +217,34 @@ func (w *stopping) request(ctx context.Context, s *session) error {
 	return nil
 }
 
+// isStopUnderWay reports whether the unit runs a stop command and has no main process. SIGKILL would abort that command, or make
+// a resource begin its stop again. At the end of a lease, the guard kills the other processes of such a unit.
+func (s *session) isStopUnderWay(ctx context.Context, unit string, st *state) bool {
+	if st == nil || st.activeState != "deactivating" {
+		return false
+	}
+	if isResource(unit) {
+		return true
+	}
+	if st.subState != "stop" && st.subState != "stop-post" {
+		return false
+	}
+	main, known := s.typeProperties(ctx, unit, "MainPID")["MainPID"].Value().(uint32)
+
+	return known && main == 0
+}
+
 func (w *stopping) finish(ctx context.Context, s *session, p *part, st *state, result string) {
 	why := ""
 	if st.activeState == "failed" {
 		why = s.failureReason(ctx, p.unit, st)
 	}
 	if st.activeState == "failed" || w.kill && st.inactive() { // SendSIGKILL=no leaves processes behind
-		if left := s.countProcesses(ctx, p.unit); left > 0 {
+		left, known := s.countProcesses(ctx, p.unit)
+		if !known {
+			return // wait asks again
+		}
+		if left > 0 {
 			if p.survived++; w.kill && p.survived <= maxSurvivals {
 				return // wait kills them again
 			}
@@ -278,17 +306,22 @@ func (d *Driver) Kill(ctx context.Context, units []string) error {
 	return errors.Join(errs...)
 }
 
-// countProcesses returns the number of processes in a unit's control group, and 0 if systemd does
-// not answer.
-func (s *session) countProcesses(ctx context.Context, unit string) int {
+// countProcesses returns the number of processes in a unit's control group. known is false if systemd
+// does not answer.
+func (s *session) countProcesses(ctx context.Context, unit string) (count int, known bool) {
 	var processes []struct {
 		Group   string
 		PID     uint32
 		Command string
 	}
-	if s.call(ctx, managerObject(), systemdManager+".GetUnitProcesses", unit).Store(&processes) != nil {
-		return 0
-	}
+	err := s.call(ctx, managerObject(), systemdManager+".GetUnitProcesses", unit).Store(&processes)
 
-	return len(processes)
+	return len(processes), err == nil || ctx.Err() == nil && !s.broken(err) // systemd refuses the call for an unloaded unit
+}
+
+// mayHaveProcesses reports whether a unit's control group is not known to be empty.
+func (s *session) mayHaveProcesses(ctx context.Context, unit string) bool {
+	count, known := s.countProcesses(ctx, unit)
+
+	return count > 0 || !known
 }

@@ -34,7 +34,7 @@ func (d *Driver) Active(ctx context.Context, units []string) (map[string]bool, e
 	active := map[string]bool{}
 	for _, unit := range units {
 		st := states[unit]
-		isUsed := st.active() || unitType(unit) == "slice" && s.countProcesses(ctx, unit) > 0 // units start in an inactive slice, too
+		isUsed := st.active() || unitType(unit) == "slice" && s.mayHaveProcesses(ctx, unit) // units start in an inactive slice, too
 		if isUsed && st.job == 0 {
 			conditions := s.call(ctx, unitObject(unit), propertiesGet, unitInterface, "Conditions")
 			active[unit] = hasRoleCondition(conditions)

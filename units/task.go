@@ -16,7 +16,7 @@ import (
 type task struct {
 	jobTracker *jobTracker
 	verb       string
-	// target is the unit of the level target.
+	// target is the unit of the level target. It is empty in a stop of single units.
 	target string
 	// since is the time of the request. Older time stamps of a unit are not results of this task.
 	since monotonic

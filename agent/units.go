@@ -29,6 +29,8 @@ type unitPart struct {
 	members map[levels.Target][]string
 	// former returns the units that a role has started and that are no longer its members.
 	former func(levels.Role) []string
+	// scripts holds the last run of each unit that counts as a finished script.
+	scripts map[string]levels.Member
 	// begun counts the tasks on units.
 	begun int
 	// context ends when systemd stops all units itself; then leftToSystemd is true and no unit is touched.

@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -63,6 +64,26 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 		}
 	}
 	m.state.Ended = ended
+}
+
+// IsFinishedScript reports whether an ended unit is a script that has done its work within the time limit of its level. Such
+// a unit does not belong in MembersEnded.
+func (m *Machine) IsFinishedScript(member Member) bool {
+	config := &m.state.Config
+	for target := range m.activeTargets {
+		if member.ScriptTime == 0 || !slices.Contains(m.members[target], member.Unit) {
+			continue
+		}
+		position := startPosition(target)
+		for _, sequence := range []Sequence{Init, position.Sequence} { // init also starts the targets of a role
+			settings := config.Sequences[sequence]
+			if member.ScriptTime <= cmp.Or(config.Components[member.Unit].Timeout, settings.Levels[position.Level].Timeout, settings.Timeout) {
+				return true
+			}
+		}
+	}
+
+	return false
 }
 
 // reportEnded reports the failure of a member that no run waits for.

@@ -73,6 +73,9 @@ type Member struct {
 	Outcome Outcome `json:"outcome"`
 	// Reason is a text for operators, such as "exit status 1" or "start timed out".
 	Reason string `json:"reason,omitempty"`
+	// ScriptTime is the run time of an ended service that states no Type= and has exited with status 0, see
+	// Machine.IsFinishedScript. It is 0 for any other unit.
+	ScriptTime time.Duration `json:"-"`
 }
 
 // Kind is the kind of a participant.

@@ -182,7 +182,11 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 		properties := s.typeProperties(ctx, unit, "Type", "ExecMainCode", "ExecMainStatus", "ExecMainExitTimestampMonotonic", "RuntimeMaxUSec",
 			"StatusErrno", "StatusText")
 		if outcome, reason := classifyEnd(unit, st, properties); outcome != levels.OutcomeWaiting {
-			ended = append(ended, levels.Member{Unit: unit, Outcome: outcome, Reason: reason})
+			member := levels.Member{Unit: unit, Outcome: outcome, Reason: reason}
+			if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
+				member.ScriptTime = took
+			}
+			ended = append(ended, member)
 		}
 	}
 

@@ -131,8 +131,8 @@ func (e *electionPart) readClock() election.Instant {
 // timer may be a tenth early or late.
 func (e *electionPart) due(now levels.Instant) levels.Instant { return now.Add(e.deadline.Sub(e.now)) }
 
-// stepElection steps the election and performs its actions: first the lease record, then the disk, then the
-// messages, so that every message is true when it is read.
+// stepElection steps the election and performs its actions: first the lease record and the kill, which must not wait for
+// the disk, then the disk, then the messages, so that every message is true when it is read.
 func (l *loop) stepElection(ctx context.Context, event election.Event) error {
 	result := l.election.machine.Step(l.election.readClock(), event)
 	l.election.deadline = result.Wake
@@ -140,6 +140,12 @@ func (l *loop) stepElection(ctx context.Context, event election.Event) error {
 	l.election.recordLease()
 	l.election.recordViceLease()
 	l.election.recordLeaseInForce()
+	for _, action := range result.Actions {
+		if kill, ok := action.(election.KillMembers); ok {
+			l.roleFiles.revoke(kill.Term)
+			l.units.killMembers(ctx, kill)
+		}
+	}
 	saved := l.disk.saveVote(result.Persist)
 	for _, action := range result.Actions {
 		l.performElection(ctx, action, saved)
@@ -151,7 +157,7 @@ func (l *loop) stepElection(ctx context.Context, event election.Event) error {
 	return result.Err
 }
 
-// recordLease writes the lease for the guard. An expired lease stays in the record until none of its units run.
+// recordLease writes the lease for the guard. A lost lease ends at once, and stays in the record until none of its units run.
 func (e *electionPart) recordLease() {
 	if e.record == nil {
 		return
@@ -164,9 +170,14 @@ func (e *electionPart) recordLease() {
 		next.Held, next.Term = true, uint64(held.Term)
 		next.From, next.Until, next.KillAt = int64(held.From), int64(held.Until), lease.Forever
 		if held.Until != election.Forever {
-			next.KillAt = int64(held.Until) - int64(c.Mastership.KillMargin)/2
+			next.KillAt = int64(held.Until) - int64(e.machine.KillMargin())/2
 		}
 	case e.serving:
+		if last, err := e.record.Last(); err == nil && last.Held && last.KillAt > int64(e.now) {
+			last.KillAt, last.Until = int64(e.now), int64(e.now)
+			e.record.Write(last)
+		}
+
 		return
 	}
 	writeIfNew(e.record, next)
@@ -221,9 +232,7 @@ func (l *loop) performElection(ctx context.Context, action election.Action, save
 		if l.role.followsElection {
 			l.push(l.role.masterProgress)
 		}
-	case election.KillMembers:
-		l.roleFiles.revoke(action.Term)
-		l.units.killMembers(ctx, action)
+	case election.KillMembers: // stepElection has performed it
 	case election.RestartGranted:
 		l.restart.granted = true
 		if l.election.machine.Lease().Term != 0 { // else there is no role to keep

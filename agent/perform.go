@@ -124,9 +124,10 @@ func (l *loop) invoke(call levels.Invoke) {
 	}
 }
 
-// requireLease checks the lease against the clock right before an action that only a master may do.
+// requireLease checks the lease against the clock right before an action that only a master may do. The machine receives
+// the loss of the lease before the error, see prioritizeDecision.
 func (l *loop) requireLease(masterOnly bool, what string) error {
-	if masterOnly && l.machine.Role() == levels.RoleMaster && !l.election.machine.MayAct(l.ports.LeaseClock()) {
+	if masterOnly && !l.election.machine.MayAct(l.ports.LeaseClock()) {
 		return fmt.Errorf("%s: the lease has run out", what)
 	}
 
@@ -135,7 +136,7 @@ func (l *loop) requireLease(masterOnly bool, what string) error {
 
 func (l *loop) startUnits(order levels.StartUnits) {
 	group := order.Target.Group
-	masterOnly := group == levels.RoleMaster.String() || group == levels.Promote.String()
+	masterOnly := group == levels.RoleMaster.String() || group == levels.Promote.String() && l.machine.Role() == levels.RoleMaster
 	err := l.requireLease(masterOnly, "start "+order.Target.String())
 	var strays chan struct{}
 	if role, _ := levels.ParseRole(group); err == nil && role.Leads() {

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"slices"
 
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -43,6 +44,10 @@ func (l *loop) applyRoleDecision(ctx context.Context, decided election.RoleDecid
 			return
 		}
 	}
+	hasEnded := l.role.decision.Role == levels.RoleMaster && decision.Role != levels.RoleMaster
+	if hasEnded && decision.Role == levels.RoleUnknown && levels.Term(l.roleFiles.killedTerm) == l.role.decision.Term {
+		decision.Lost = true // the election omits it if the services stop in the same step; the machine would keep its role
+	}
 	l.election.serving = l.election.serving || decision.Role == levels.RoleMaster
 	l.role.provisional = decided.Provisional
 	if l.role.decided && l.role.decision == decision {
@@ -53,7 +58,21 @@ func (l *loop) applyRoleDecision(ctx context.Context, decided election.RoleDecid
 		"vice", decided.Vice, "lost", decided.Lost, "reason", decided.Reason)
 	if l.role.followsElection {
 		l.sendRole(ctx)
+		if hasEnded && !l.role.unsent {
+			l.prioritizeDecision()
+		}
 	}
+}
+
+// prioritizeDecision moves the end of a mastership to the front of the queue, in place of older decisions. Results and timeouts
+// that have piled up during a stall would otherwise start a promote in the old term, or count as failures of its services.
+func (l *loop) prioritizeDecision() {
+	l.queue = slices.DeleteFunc(l.queue, func(next queuedEvent) bool {
+		_, isDecision := next.event.(levels.RoleChanged)
+
+		return isDecision
+	})
+	l.queue = slices.Insert(l.queue, 0, queuedEvent{request: request{event: l.role.decision}})
 }
 
 // sendRole sends the machine its role if it has changed or the machine has lost it. A machine before init waits for

@@ -62,6 +62,9 @@ func (l *loop) startElection(ctx context.Context, c config.Config, vote *electio
 	held := l.previousLease(ctx, c, vote)
 	mayHaveLed := vote == nil || vote.MayHaveLed(election.NodeID(c.Levels.Node))
 	l.leftovers.unknown = !own && !c.ClusterOfOne() && (held.Term != 0 || !l.startup.restored && mayHaveLed)
+	l.leftovers.interrupted = own && !l.view.MasterReady
+	l.leftovers.firstStart = l.leftovers.unknown && vote == nil && held.Term == 0
+	l.gossip.left = l.gossip.left && (held.Term == 0 || c.ClusterOfOne()) // a node with leftovers leaves after their end
 	options := election.Options{
 		Config: c.Election(), State: vote, MinTerm: election.Term(max(l.disk.durable.Term, l.view.Term)),
 		Serving: own || l.leftovers.remain() && (vote != nil || held.Term != 0), Now: now, FirstRound: election.Round(now), FirstSerial: uint64(max(0, time.Now().UnixNano())), Left: l.gossip.left,
@@ -266,9 +269,7 @@ func (l *loop) updateElection(ctx context.Context) {
 	if !becomesMaster && (serving != l.election.serving || serving != l.election.machine.Serving()) {
 		l.updateServing(ctx, serving)
 	}
-	if !becomesMaster {
-		l.abandonMastership(ctx)
-	}
+	l.followStopRequest(ctx)
 	if vice := l.machine.MayRunUnitsOf(levels.RoleVice); vice != l.election.vice {
 		l.election.vice = vice
 		if !vice {
@@ -359,28 +360,6 @@ func untilText(until election.Instant) string {
 	}
 
 	return strconv.FormatInt(int64(until), 10)
-}
-
-// restartGrantTimeout bounds the wait for the voters, well below TimeoutStopSec= of the unit.
-const restartGrantTimeout = 5 * time.Second
-
-// requestRestartGrant starts a planned stop by asking the voters for one long promise. It returns false if there is
-// nothing to wait for.
-func (l *loop) requestRestartGrant(ctx context.Context) bool {
-	if l.election.machine == nil || l.restart.requested {
-		return false
-	}
-	if l.waitsForSystemd() {
-		limit := l.config.Load().Shutdown.Emergency
-		l.restart.requested, l.restart.deadline = true, l.ports.Clock().Add(limit)
-		l.systemd.notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (limit + restartGrantTimeout).Microseconds()))
-
-		return true
-	}
-	l.restart.requested, l.restart.deadline = true, l.ports.Clock().Add(restartGrantTimeout)
-	_ = l.stepElection(ctx, election.RestartRequested{})
-
-	return !l.restart.granted
 }
 
 // noPeers implements Peers in a cluster of one.

@@ -16,6 +16,8 @@ type leavePart struct {
 	// votesFor is the master that needs the vote; deadline is the time at which the node leaves anyway.
 	votesFor levels.NodeID
 	deadline levels.Instant
+	// isSystemEnding reports that the operating system shuts down before the node has left, because units do not stop.
+	isSystemEnding bool
 }
 
 // leaveLeases bounds, in leases, how long a leaving node waits until the master can do without its vote.
@@ -61,8 +63,14 @@ func (l *loop) endShutdown(ctx context.Context, action levels.LeaveCluster) {
 	l.endShutdownWhenFree(ctx)
 }
 
-// endShutdownWhenFree ends a pending shutdown if the vote is no longer needed.
+// endShutdownWhenFree ends a pending shutdown if the vote is no longer needed and another node may take over.
 func (l *loop) endShutdownWhenFree(ctx context.Context) {
+	if l.leave.pending != nil && l.blocksSuccessor() {
+		l.leave.deadline = max(l.leave.deadline, l.ports.Clock().Add(leaveLeases*l.config.Load().Mastership.Lease))
+		l.endWithoutLeaving(*l.leave.pending)
+
+		return
+	}
 	if l.leave.pending == nil || l.waitsForSystemd() || l.isVoteNeeded() {
 		return
 	}

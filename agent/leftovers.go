@@ -8,16 +8,20 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // leftoverPart holds what may still run of a mastership that this node has given up. Until systemd has stopped it, the
-// node counts as serving: it keeps its lease record for the guard, does not end the promises of the voters, and neither
-// votes nor is a candidate.
+// node counts as serving: it renews its lease, so that no other node starts. If the lease is lost, it keeps the record for the
+// guard, objects to candidates, and is no candidate itself.
 type leftoverPart struct {
 	// unknown reports that this node was the master, and that no saved state says what runs. No role is taken before
 	// systemd has said it.
 	unknown bool
+	// interrupted reports that the agent has restarted during a role change of the master, and has lost the results of earlier
+	// stops.
+	interrupted bool
+	// firstStart reports that the node has no trace of a mastership. What runs was started without cssc, and is not killed.
+	firstStart bool
 	// units may still run, because a demote has not stopped them; running are those that systemd could not stop either.
 	// Both are sorted.
 	units, running []string
@@ -25,36 +29,82 @@ type leftoverPart struct {
 	mounted bool
 	// retryAt is the time of the next attempt to stop them.
 	retryAt levels.Instant
-	// release is the successor in a request for a release that waits for the result; nil if none waits.
+	// cancel ends the attempt in progress. It is nil if there is none, or if its result is outdated.
+	cancel context.CancelFunc
+	// release is the successor in a request for a release that waits for their end; nil if none waits.
 	release *levels.NodeID
 }
 
 // remain reports whether something may still run.
 func (p *leftoverPart) remain() bool { return p.unknown || len(p.units) > 0 }
 
-// follow records the units that a demote of the master has not stopped. They may run again with the next mastership.
+// follow records the units that a demote of the master has not stopped. They stay on record until the node serves as master
+// again, because a promote that fails early is undone only up to its level.
 func (p *leftoverPart) follow(action levels.Action, role levels.Role) {
 	switch action := action.(type) {
 	case levels.ReportSequenceStarted:
 		if role == levels.RoleMaster && action.Sequence != levels.Demote {
-			p.units, p.running = nil, nil
+			p.running, p.release, p.firstStart = nil, nil, false
+			p.interrupted, p.unknown = p.interrupted || p.unknown, false
+			p.endAttempt()
 		}
+	case levels.ReportMasterReady:
+		p.units, p.interrupted, p.mounted = nil, false, false
 	case levels.ReportSequenceFinished:
 		if action.Record.Sequence == levels.Demote && action.Record.From == levels.RoleMaster {
-			p.units = slices.Compact(slices.Sorted(slices.Values(append(p.units, action.Record.Unstopped()...))))
-			p.retryAt = 0
+			p.add(action.Record.Unstopped())
+			if p.interrupted && role != levels.RoleMaster {
+				p.interrupted, p.unknown = false, true
+			}
 		}
 	default:
 	}
 }
 
-// leftoversDone is the result of one attempt to stop the leftovers: those that still run.
+// add records more units. The next attempt covers all of them.
+func (p *leftoverPart) add(units []string) {
+	p.units, p.retryAt = sortedUnion(p.units, units), 0
+	p.endAttempt()
+}
+
+func sortedUnion(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
+func (p *leftoverPart) endAttempt() {
+	if p.cancel != nil {
+		p.cancel()
+		p.cancel = nil
+	}
+}
+
+// leftoversDone is the result of one attempt to stop the leftovers.
 type leftoversDone struct {
-	units []string
-	err   error
+	// units need another attempt. running are those that are not known to have stopped.
+	units, running []string
 }
 
 func (leftoversDone) message() {}
+
+// leftoversAfter returns what a stop of the units has left.
+func leftoversAfter(units []string, members []levels.Member, err error) leftoversDone {
+	running := slices.Clone(units)
+	for _, member := range members {
+		running = slices.DeleteFunc(running, func(unit string) bool { return unit == member.Unit })
+		if member.Outcome == levels.OutcomeFailed { // also what a member has started
+			running = append(running, member.Unit)
+		}
+	}
+	slices.Sort(running)
+	if err == nil {
+		return leftoversDone{units: running, running: running}
+	}
+	if len(running) == 0 { // a socket, for example, has stopped, and its service has not
+		running = units
+	}
+
+	return leftoversDone{units: sortedUnion(units, running), running: running}
+}
 
 // endLeftovers stops the leftovers. It tries again until systemd reports that none of them runs.
 func (l *loop) endLeftovers(now levels.Instant) {
@@ -62,86 +112,108 @@ func (l *loop) endLeftovers(now levels.Instant) {
 	if now < part.retryAt || !l.canEndLeftovers() {
 		return
 	}
-	order, limit := levels.StopUnits{Units: part.units, Kill: true}, resyncTimeout
-	if part.unknown {
-		order.Units, order.Keep = l.units.masterMembers(), l.units.targetsOf(l.view.Role)
+	order, limit := levels.StopUnits{Units: part.units, Keep: l.units.targetsOf(l.view.Role), Kill: true}, resyncTimeout
+	if l.view.Role != levels.RoleVice && l.machine.MayRunUnitsOf(levels.RoleVice) { // a switchover retains them
+		order.Keep = append(order.Keep, l.units.targetsOf(levels.RoleVice)...)
 	}
-	if l.units.leftToSystemd { // their stop is requested already, so that the task only waits
+	if part.unknown {
+		order.Units = sortedUnion(part.units, l.units.masterMembers())
+	}
+	if part.firstStart || l.units.leftToSystemd { // the time limits of systemd apply
 		order.Kill, limit = false, l.units.taskTimeout()
 	}
 	driver, journal, unknown := l.ports.Units, l.journal, part.unknown
-	l.tasks.calls[callLeftovers] = true
+	attempt, cancel := context.WithTimeout(l.tasks.context, limit)
+	l.tasks.calls[callLeftovers], part.cancel = true, cancel
 	l.tasks.run(limit, func(ctx context.Context) taskResult {
 		if len(order.Units) == 0 {
 			return leftoversDone{}
 		}
-		members, err := driver.Stop(ctx, order)
-		result := leftoversDone{units: slices.Clone(order.Units), err: err}
-		var killed []string
-		for _, member := range members {
-			if member.Outcome == levels.OutcomeDone || member.Outcome == levels.OutcomeFailed {
-				killed = append(killed, member.Unit)
-			}
-			result.units = slices.DeleteFunc(result.units, func(unit string) bool { return unit == member.Unit })
-			if member.Outcome == levels.OutcomeFailed { // also what a member has started
-				result.units = append(result.units, member.Unit)
-			}
-		}
-		if unknown && len(killed) > 0 {
-			journal.log(ctx, msgMembersKilled, "reason", "the state of this boot is gone, so that nobody knows until when they may run", "units", fmt.Sprint(killed))
+		members, err := driver.Stop(attempt, order)
+		if unknown {
+			journal.logFoundRunning(ctx, members, order.Kill)
 		}
 
-		slices.Sort(result.units)
-
-		return result
+		return leftoversAfter(order.Units, members, err)
 	})
+}
+
+// logFoundRunning reports the master's units that a new agent has found running and has stopped.
+func (j journal) logFoundRunning(ctx context.Context, members []levels.Member, wereKilled bool) {
+	var units []string
+	for _, member := range members {
+		if member.Outcome == levels.OutcomeDone {
+			units = append(units, member.Unit)
+		}
+	}
+	switch {
+	case len(units) == 0:
+	case wereKilled:
+		j.log(ctx, msgMembersKilled, "reason", "they are left from a mastership before this start of the agent", "units", fmt.Sprint(units))
+	default:
+		j.log(ctx, msgStrayStopped, "reason", "they ran before the agent started; the master starts them again", "units", fmt.Sprint(units))
+	}
 }
 
 // canEndLeftovers reports whether there are leftovers, and no attempt to stop them that has not ended. A master may still
 // stop its units in order.
 func (l *loop) canEndLeftovers() bool {
-	return l.leftovers.remain() && !l.tasks.calls[callLeftovers] && l.units.members != nil &&
-		(l.leftovers.unknown || l.view.Role != levels.RoleMaster)
+	return l.leftovers.remain() && !l.tasks.calls[callLeftovers] && l.units.members != nil && l.view.Role != levels.RoleMaster
 }
 
 // handleLeftovers applies the result of an attempt, and answers a release that waits for it.
 func (l *loop) handleLeftovers(ctx context.Context, result leftoversDone) {
 	part := &l.leftovers
 	delete(l.tasks.calls, callLeftovers)
+	if part.cancel == nil {
+		return
+	}
+	part.endAttempt()
 	part.retryAt = l.ports.Clock().Add(resyncBusy)
-	if part.remain() { // else the node is master again
-		part.unknown, part.units, part.running = false, result.units, result.units
+	part.unknown, part.units, part.running = false, result.units, result.running
+	to := part.release
+	if to == nil {
+		return
 	}
-	if to := part.release; to != nil {
-		part.release = nil
-		if len(part.units) > 0 {
-			l.push(levels.RoleReleased{Err: strings.Join(part.units, ", ") + " still runs"})
-
-			return
-		}
+	l.sendRole(ctx) // a decision that has waited for the result precedes the response
+	part.release = nil
+	if !part.remain() {
 		l.releaseRole(ctx, *to)
+
+		return
 	}
+	isLastToLeave := l.config.Load().ClusterOfOne() && l.view.State == levels.StateShuttingDown
+	isBlocked := l.election.machine.Lease().Term != 0 && !isLastToLeave
+	if isBlocked {
+		part.release = to
+	}
+	l.push(levels.RoleReleased{Err: strings.Join(part.running, ", ") + " still runs", Blocked: isBlocked})
 }
 
 // awaitSystemd keeps the mastership while systemd stops its units, in a shutdown that bypassed the agent. The sequences
 // go on meanwhile, because systemd waits for them.
 func (l *loop) awaitSystemd() {
-	all := slices.Sorted(slices.Values(l.units.masterMembers()))
-	l.leftovers.units = slices.DeleteFunc(slices.Clone(all), func(unit string) bool { return strings.HasSuffix(unit, ".mount") })
-	l.leftovers.mounted = len(l.leftovers.units) < len(all)
+	part, all := &l.leftovers, l.units.masterMembers()
+	isMount := func(unit string) bool { return strings.HasSuffix(unit, ".mount") }
+	part.add(all)
+	part.unknown, part.mounted = false, slices.ContainsFunc(part.units, isMount)
+	part.units = slices.DeleteFunc(part.units, isMount)
 	l.push(levels.RoleReleased{Err: "systemd has not stopped its units yet"})
 }
 
 // waitsForSystemd reports whether the agent must not stop yet, because systemd still stops the units of its mastership.
-func (l *loop) waitsForSystemd() bool { return l.units.leftToSystemd && l.leftovers.remain() }
+func (l *loop) waitsForSystemd() bool {
+	return (l.units.leftToSystemd || l.leave.isSystemEnding) && l.leftovers.remain()
+}
 
-// abandonMastership lets the lease end if leftovers prevent its release and the node no longer acts as master.
-func (l *loop) abandonMastership(ctx context.Context) {
-	if len(l.leftovers.units) == 0 || l.leftovers.release != nil || l.units.leftToSystemd || l.view.Role == levels.RoleMaster || l.election.machine.View().Phase != election.PhaseLeading {
-		return
+// blocksSuccessor reports whether this node must stay in the election, because another node would start beside its leftovers.
+func (l *loop) blocksSuccessor() bool {
+	if !l.leftovers.remain() && !l.leftovers.mounted || l.config.Load().ClusterOfOne() {
+		return false
 	}
-	_ = l.stepElection(ctx, election.LeaveRequested{})
-	_ = l.stepElection(ctx, election.JoinRequested{})
+	master := levels.NodeID(l.election.machine.View().Master)
+
+	return master == "" || master == l.view.Node
 }
 
 // reportLeftovers raises the alarm for what this node and others could not stop, on every node.
@@ -165,7 +237,11 @@ func (l *loop) reportLeftovers(ctx context.Context, view *levels.View, gossip []
 		if _, known := l.problems[topic]; !known {
 			l.journal.log(ctx, msgStillServing, "node", node.Name, "problem", problem)
 		}
-		l.problems.set(topic, fmt.Sprintf("%[1]s %[2]s, which only a master may run, and its mastership has ended; "+
-			"on %[1]s, end what keeps it from stopping, or reboot", node.Name, problem))
+		effect := "its mastership has ended"
+		if view.Master == node.Name {
+			effect = "no other node takes over until that has stopped"
+		}
+		l.problems.set(topic, fmt.Sprintf("%[1]s %[2]s, which only a master may run, and %[3]s; "+
+			"on %[1]s, end what keeps it from stopping, or reboot", node.Name, problem, effect))
 	}
 }

@@ -85,28 +85,6 @@ func TestHandoverNeedsAStoppedUnit(t *testing.T) {
 	})
 }
 
-// TestFailedPromoteWithAnUnstoppedUnit checks that a node that cannot stop what a failed promote has started lets its
-// lease end, so that another node becomes master.
-func TestFailedPromoteWithAnUnstoppedUnit(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitFormed()
-		time.Sleep(time.Second) // until the new master grants permits
-		n2 := c.nodes["n2"]
-		n2.set(func() { n2.busy["mount.service"], n2.failing["lead.service"] = true, 1000 })
-		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, By: "test"}); err != nil {
-			t.Fatal(err)
-		}
-		c.waitRole("n3", levels.RoleMaster)
-		c.nodes["n3"].waitStatus("the alarm", func(s *levels.Status) bool {
-			return strings.Contains(strings.Join(s.Problems, "; "), "n2 still runs mount.service")
-		})
-	}, func(c *cluster) {
-		for _, w := range c.nodes {
-			w.addMember("master-0", "mount.service")
-		}
-	})
-}
-
 // TestUnusableRunState starts the agent of a master on every kind of missing, damaged and foreign state in /run/cssc. There must
 // be no second master, and soon one that serves.
 func TestUnusableRunState(t *testing.T) {

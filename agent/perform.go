@@ -82,7 +82,7 @@ func (l *loop) performNodeActions(ctx context.Context, actions []levels.Action) 
 		case levels.ReportOperationStarted:
 			if action.Operation.Kind == levels.OperationStart {
 				l.role.followsElection = false // the machine no longer has its role, and gets it again
-				l.leave.pending = nil
+				l.leave.pending, l.shutdown.accepted = nil, false
 			}
 		default:
 		}
@@ -136,7 +136,7 @@ func (l *loop) requireLease(masterOnly bool, what string) error {
 
 func (l *loop) startUnits(order levels.StartUnits) {
 	group := order.Target.Group
-	masterOnly := group == levels.RoleMaster.String() || group == levels.Promote.String() && l.machine.Role() == levels.RoleMaster
+	masterOnly := (group == levels.RoleMaster.String() || group == levels.Promote.String()) && l.machine.Role() == levels.RoleMaster
 	err := l.requireLease(masterOnly, "start "+order.Target.String())
 	var strays chan struct{}
 	if role, _ := levels.ParseRole(group); err == nil && role.Leads() {

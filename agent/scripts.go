@@ -8,7 +8,7 @@ import (
 
 // withoutScripts removes the finished scripts from the ended units. The journal gets one warning for each run of a script.
 func (l *loop) withoutScripts(ended []levels.Member) []levels.Member {
-	return slices.DeleteFunc(slices.Clone(ended), func(member levels.Member) bool {
+	rest := slices.DeleteFunc(slices.Clone(ended), func(member levels.Member) bool {
 		if l.units.scripts[member.Unit] == member { // a new time limit does not change the result of an earlier run
 			return true
 		}
@@ -24,4 +24,9 @@ func (l *loop) withoutScripts(ended []levels.Member) []levels.Member {
 
 		return true
 	})
+	for i := range rest {
+		rest[i].ScriptTime = 0 // the view, with which they are compared, has none
+	}
+
+	return rest
 }

@@ -70,6 +70,14 @@ func (l *loop) cancelShutdown(ctx context.Context, found resyncResult) {
 	l.journal.log(ctx, msgShutdownCanceled, "state", l.view.State)
 	l.shutdown.announced, l.shutdown.released, l.shutdown.accepted, l.shutdown.waiting = false, false, false, false
 	l.units.manage(l.tasks.context)
+	l.leave.isSystemEnding = false
+	if l.leave.pending != nil {
+		l.leave.pending.Mode = levels.ModeNoboot
+	}
+	if l.leftovers.mounted { // the agent must unmount them after all
+		l.leftovers.mounted = false
+		l.leftovers.add(l.units.masterMembers())
+	}
 	if l.view.State == levels.StateShuttingDown || l.view.State == levels.StateLeaving {
 		l.push(levels.OperationRequested{
 			Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "logind", Reason: reasonShutdownCanceled,
@@ -197,21 +205,41 @@ func (l *loop) leaveAndEnd(action levels.LeaveCluster) {
 		return
 	}
 	l.gossip.left, l.shutdown.mode = true, action.Mode
-	peers, system, store := l.gossip.peers, l.ports.System, l.ports.Store
-	announced := l.shutdown.announced
-	if action.Mode != levels.ModeNoboot {
-		l.shutdown.released = true
-	}
-	journal := l.journal
+	peers, journal, end := l.gossip.peers, l.journal, l.prepareEnding(action)
 	l.tasks.call(callLeave, endTimeout, func(ctx context.Context) error {
 		leaving, cancel := context.WithTimeout(ctx, leaveTimeout)
 		defer cancel()
 		if err := peers.Leave(leaving); err != nil {
 			journal.log(ctx, msgEndingFailed, "step", "leave the cluster", "error", err.Error())
 		}
-		if action.Mode == levels.ModeNoboot {
+		if end == nil {
 			return nil
 		}
+
+		return end(ctx)
+	})
+}
+
+// callEnd ends a node that has not left the cluster.
+const callEnd = "ending"
+
+// endWithoutLeaving ends a node whose units do not stop. The node keeps its lease while the operating system shuts down.
+func (l *loop) endWithoutLeaving(action levels.LeaveCluster) {
+	if end := l.prepareEnding(action); end != nil {
+		l.leave.isSystemEnding = true
+		l.tasks.call(callEnd, endTimeout, end)
+	}
+}
+
+// prepareEnding returns the task that ends the node, or nil if the node stays up or is already ending.
+func (l *loop) prepareEnding(action levels.LeaveCluster) func(context.Context) error {
+	if action.Mode == levels.ModeNoboot || l.leave.isSystemEnding {
+		return nil
+	}
+	l.shutdown.released = true
+	system, store, journal, announced := l.ports.System, l.ports.Store, l.journal, l.shutdown.announced
+
+	return func(ctx context.Context) error {
 		if action.Mode == levels.ModeStandalone {
 			if err := store.SetStandalone(); err != nil {
 				journal.log(ctx, msgEndingFailed, "step", "mark the next boot as standalone", "error", err.Error())
@@ -234,7 +262,7 @@ func (l *loop) leaveAndEnd(action levels.LeaveCluster) {
 		}
 
 		return nil
-	})
+	}
 }
 
 // endingOf returns the mode that the operating system receives.

@@ -53,10 +53,16 @@ func (m *Machine) isConsistentRole(ev RoleChanged) bool {
 	return false
 }
 
-// roleReleased applies the response to ReleaseRole. An error makes a lock or a switchover fail.
-// Otherwise the node continues as if the role had been released.
-func (m *Machine) roleReleased(problem string) {
-	if m.state.Release == nil {
+// roleReleased applies the response to ReleaseRole. After an error, an operation fails and the node promotes again, unless
+// it is a shutdown that must continue. Without an operation, the node waits for a blocked release and ignores any other error.
+func (m *Machine) roleReleased(ev RoleReleased) {
+	release, op := m.state.Release, m.state.Operation
+	if release == nil {
+		return
+	}
+	if ev.Blocked && op == nil {
+		release.Deadline = 0
+
 		return
 	}
 	m.state.Release = nil
@@ -64,19 +70,25 @@ func (m *Machine) roleReleased(problem string) {
 		m.restartBackoff()
 	}
 	m.state.MustReleaseRole = false
-	op := m.state.Operation
-	if problem == "" || op == nil || op.Kind == OperationShutdown {
-		if problem != "" {
-			m.emit(ReportDropped{Reason: "the role was not released: " + problem})
-		}
-		if op != nil {
-			op.Released = true
-			m.beginSuccessorWait(op, m.roleToAwait(op))
-		}
-		m.state.DesiredRole = RoleSpare
+	if ev.Err != "" && op != nil && !op.continuesAfter(ev) {
+		m.state.PromoteAgain = m.desiredRole().Leads()
+		m.finishOperation(ResultFailed, "the role was not released: "+ev.Err+failureHint(op))
 
 		return
 	}
-	m.state.PromoteAgain = m.desiredRole().Leads()
-	m.finishOperation(ResultFailed, "the role was not released: "+problem+failureHint(op))
+	if ev.Err != "" {
+		m.emit(ReportDropped{Reason: "the role was not released: " + ev.Err})
+	}
+	if op != nil {
+		op.Released = true
+		m.beginSuccessorWait(op, m.roleToAwait(op))
+	}
+	if !release.isBlocked() || m.state.DesiredRole == RoleMaster { // else the election has assigned another role meanwhile
+		m.state.DesiredRole = RoleSpare
+	}
+}
+
+// continuesAfter reports whether the operation continues although the role was not released.
+func (op *OperationState) continuesAfter(ev RoleReleased) bool {
+	return op.Kind == OperationShutdown && (!ev.Blocked || op.Forced || op.KeepVoting || op.Shut)
 }

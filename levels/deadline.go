@@ -14,8 +14,8 @@ func (m *Machine) tick() {
 	if m.now >= m.state.RegisterUntil {
 		m.state.RegisterUntil = 0
 	}
-	if release := m.state.Release; release != nil && m.now >= release.Deadline {
-		m.roleReleased(fmt.Sprintf("no response from the election within %v", releaseTimeout))
+	if release := m.state.Release; release != nil && !release.isBlocked() && m.now >= release.Deadline {
+		m.roleReleased(RoleReleased{Err: fmt.Sprintf("no response from the election within %v", releaseTimeout)})
 	}
 	if sync := m.state.Sync; sync != nil && m.now >= sync.Task.Deadline {
 		m.syncFinished(TaskFinished{Task: sync.Task.ID, Err: "timed out"})
@@ -103,7 +103,8 @@ func (m *Machine) escalate(i int) {
 		return
 	}
 	if participant.StopAttempts == 2 {
-		m.emit(ReportDropped{Reason: fmt.Sprintf("unit %s still runs %v after SIGKILL; see: systemctl status %s", participant.Name, secondAttemptLimit, participant.Name)})
+		m.emit(ReportDropped{Reason: fmt.Sprintf("unit %s still runs %v after its forced stop; see: systemctl status %s",
+			participant.Name, secondAttemptLimit, participant.Name)})
 	}
 	m.markIdle(i)
 	m.reassign(i, 0)

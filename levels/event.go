@@ -163,7 +163,12 @@ type (
 	// Configured replaces the configuration. A run in progress keeps its level ranges.
 	Configured struct{ Config Config }
 	// RoleReleased is the response to ReleaseRole. Err says why the role was not released.
-	RoleReleased struct{ Err string }
+	RoleReleased struct {
+		Err string
+		// Blocked means that the node keeps the lease because units of the role still run. The owner repeats the
+		// response until they have stopped, the lease is lost, or the node promotes again.
+		Blocked bool `json:",omitempty"`
+	}
 	// Ticked reports that time has passed. The caller sends it when Result.Wake is due.
 	Ticked struct{}
 	// Resumed must follow Restore. The machine issues every action without a result again; Invoke

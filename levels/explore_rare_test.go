@@ -136,7 +136,7 @@ func countStates(counts map[string]*int, before stateSummary, next move, result 
 	count("member survived SIGKILL", ticked && has(func(a Action) bool {
 		d, ok := a.(ReportDropped)
 
-		return ok && strings.Contains(d.Reason, "SIGKILL")
+		return ok && strings.Contains(d.Reason, "forced stop")
 	}))
 	count("result of a removed task", next.done != 0 && before.runs && !slices.Contains(before.tasks, next.done))
 	count("retry failed again", after.spent["retry"] > 0 && run != nil && run.Phase == PhaseHeld && !before.held)

@@ -31,6 +31,9 @@ func (m *Machine) retry(sequence Sequence) error {
 		if sequence == Promote {
 			m.state.Backoff, m.state.MemberFailure = nil, nil
 		}
+		if sequence == Promote && m.state.Release.isBlocked() && m.state.Operation == nil { // no other node can serve
+			m.state.Release, m.state.MustReleaseRole = nil, false
+		}
 
 		return nil
 	}

@@ -260,7 +260,7 @@ func (r *randomHistory) rare() Event {
 	case 11:
 		r.releasing = false
 
-		return RoleReleased{Err: rapid.SampledFrom([]string{"", "no quorum"}).Draw(r.t, "err")}
+		return rapid.SampledFrom([]RoleReleased{{}, {Err: "no quorum"}, {Err: "still runs", Blocked: true}}).Draw(r.t, "response")
 	case 12:
 		return Resumed{}
 	case 13:

@@ -299,7 +299,7 @@ func (m *Machine) applyObservation(ev Event) {
 		m.state.Config = ev.Config
 		m.indexConfig()
 	case RoleReleased:
-		m.roleReleased(ev.Err)
+		m.roleReleased(ev)
 	case Ticked:
 		m.tick()
 	case Resumed:

@@ -75,7 +75,7 @@ type Member struct {
 	Reason string `json:"reason,omitempty"`
 	// ScriptTime is the run time of an ended service that states no Type= and has exited with status 0, see
 	// Machine.IsFinishedScript. It is 0 for any other unit.
-	ScriptTime time.Duration `json:"-"`
+	ScriptTime time.Duration `json:"script_time,omitempty"`
 }
 
 // Kind is the kind of a participant.

@@ -7,7 +7,9 @@ func (m *Machine) resume() {
 		m.emit(PersistQualified{Qualified: m.state.Qualified})
 	}
 	if release := m.state.Release; release != nil {
-		release.Deadline = max(release.Deadline, m.now.Add(secondAttemptLimit))
+		if !release.isBlocked() {
+			release.Deadline = max(release.Deadline, m.now.Add(secondAttemptLimit))
+		}
 		m.emit(ReleaseRole{To: release.To})
 	}
 	if op := m.state.Operation; op != nil && op.SuccessorWait != nil {

@@ -204,7 +204,7 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 		s.step(SyncRequested{NewOnly: first == "new-only"})
 	case "released":
 		s.releases = 0
-		s.step(RoleReleased{Err: named["err"]})
+		s.step(RoleReleased{Err: named["err"] + named["blocked"], Blocked: named["blocked"] != ""})
 	case "resumed":
 		s.step(Resumed{})
 	case "save-restore":

@@ -117,6 +117,9 @@ type RoleRelease struct {
 	Deadline Instant `json:"deadline"`
 }
 
+// isBlocked reports whether the release waits, without a deadline, for units that do not stop.
+func (r *RoleRelease) isBlocked() bool { return r != nil && r.Deadline == 0 }
+
 // RunState is the state of the run in progress.
 type RunState struct {
 	Number      RunNumber   `json:"number"`

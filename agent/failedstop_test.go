@@ -1,0 +1,171 @@
+package agent
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// withBusyMaster runs a test on a cluster whose master n1 cannot stop lead.service. base.service starts at the level below it.
+func withBusyMaster(t *testing.T, policy levels.Policy, scenario func(c *cluster, n1 *testEnv)) {
+	t.Helper()
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		time.Sleep(time.Second) // until the master grants permits
+		n1 := c.nodes["n1"]
+		n1.set(func() { n1.busy["lead.service"] = true })
+		scenario(c, n1)
+	}, func(c *cluster) {
+		for _, w := range c.nodes {
+			w.config.Levels.Sequences[levels.Demote].OnFailure = policy
+			w.members[levels.RoleTarget(levels.RoleMaster, 0)] = []string{"base.service"}
+			w.addMember("master-1", "lead.service")
+		}
+	})
+}
+
+func (c *cluster) requestOfMaster(request levels.OperationRequested) {
+	c.t.Helper()
+	request.By = "test"
+	if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *cluster) crashMaster() {
+	n1 := c.nodes["n1"]
+	c.killAgent("n1")
+	c.lives["n1"] = n1.startAgent()
+}
+
+// requireWaitForStop checks that all nodes report the unit of n1, and that another node serves only after it has stopped.
+func (c *cluster) requireWaitForStop() {
+	c.t.Helper()
+	c.requireSingleMaster(time.Minute)
+	for id, w := range c.nodes {
+		w.waitStatus("the alarm on "+string(id), func(s *levels.Status) bool { return alarm(s) && !s.MasterReady })
+	}
+	n1 := c.nodes["n1"]
+	n1.set(func() { clear(n1.busy) })
+	c.requireSingleMaster(3 * testLease)
+	if nodes := c.servingNodes(); len(nodes) != 1 {
+		c.t.Errorf("after the stop the master's unit runs on %v", nodes)
+	}
+	c.nodes["n3"].waitStatus("a ready master and no alarm", func(s *levels.Status) bool { return s.MasterReady && !alarm(s) })
+}
+
+// TestFailedStopKeepsTheMaster checks that an operation fails with the name of the unit, and that the master serves again.
+func TestFailedStopKeepsTheMaster(t *testing.T) {
+	for name, request := range map[string]levels.OperationRequested{
+		"switchover":        {Kind: levels.OperationSwitchover},
+		"forced switchover": {Kind: levels.OperationSwitchover, Force: true},
+		"lock":              {Kind: levels.OperationDisqualify},
+		"forced lock":       {Kind: levels.OperationDisqualify, Force: true},
+		"shutdown":          {Kind: levels.OperationShutdown},
+	} {
+		for _, policy := range []levels.Policy{levels.PolicyAbort, levels.PolicyContinue} {
+			t.Run(name+"/"+policy.String(), func(t *testing.T) {
+				withBusyMaster(t, policy, func(c *cluster, _ *testEnv) {
+					c.requestOfMaster(request)
+					c.requireSingleMaster(time.Minute)
+					s := c.waitRole("n1", levels.RoleMaster)
+					if last := s.Operations[len(s.Operations)-1]; s.Term != 1 || alarm(s) || !strings.Contains(last.Error, "lead.service") {
+						t.Errorf("term %d, problems %q, operation %+v", s.Term, s.Problems, last)
+					}
+				})
+			})
+		}
+	}
+}
+
+// TestFailedStopBlocksOtherNodes covers the cases in which the old master cannot serve either, also with a crash of its agent.
+func TestFailedStopBlocksOtherNodes(t *testing.T) {
+	for name, fault := range map[string]func(*cluster, *testEnv){
+		"promote fails below the unit": func(c *cluster, n1 *testEnv) {
+			n1.set(func() { n1.failing["base.service"] = 1000 })
+			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+		},
+		"the agent crashes in that promote": func(c *cluster, n1 *testEnv) {
+			n1.register(":1.9", &component{name: "slow", takes: 5 * time.Second, fails: 1000}, "promote:0")
+			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+			n1.waitStatus("promote", func(s *levels.Status) bool { return s.Run != nil && s.Run.Sequence == levels.Promote })
+			c.crashMaster()
+		},
+		"forced noboot": func(c *cluster, _ *testEnv) {
+			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: true})
+		},
+		"forced reboot": func(c *cluster, _ *testEnv) {
+			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationShutdown, Force: true})
+		},
+	} {
+		for variant, then := range map[string]func(*cluster){"same agent": func(*cluster) {}, "new agent": (*cluster).crashMaster} {
+			t.Run(name+"/"+variant, func(t *testing.T) {
+				withBusyMaster(t, levels.PolicyContinue, func(c *cluster, n1 *testEnv) {
+					fault(c, n1)
+					c.requireSingleMaster(5 * testLease)
+					then(c)
+					c.requireWaitForStop()
+				})
+			})
+		}
+	}
+}
+
+// TestRebootWithAFailedStop checks that the node does reboot, and that its lease outlasts the agent by restart_grace.
+func TestRebootWithAFailedStop(t *testing.T) {
+	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
+		c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationShutdown, Force: true})
+		c.requireSingleMaster(testLease)
+		c.lives["n1"].stop()
+		c.requireSingleMaster(n1.config.Shutdown.Emergency + n1.config.Mastership.RestartGrace - time.Second)
+		n1.set(func() {
+			clear(n1.active)
+			if !slices.Equal(n1.endings, []levels.Mode{levels.ModeReboot}) {
+				t.Errorf("endings %v, want one reboot", n1.endings)
+			}
+		})
+		c.waitRole("n2", levels.RoleMaster)
+	})
+}
+
+// TestNewerTermEndsTheRecordedLease lets a master with most of its lease left learn of a successor, as after a pause of its clock.
+func TestNewerTermEndsTheRecordedLease(t *testing.T) {
+	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
+		err := n1.agent.call(t.Context(), func(ctx context.Context, l *loop) {
+			l.push(levels.Ticked{})
+			_ = l.stepElection(ctx, election.Received{Message: election.Message{
+				Kind: election.KindPromise, Wire: election.Wire2, From: "n2", To: "n1", Term: 1,
+				Refusal: election.RefusalTerm, MasterTerm: 2, Master: "n2",
+			}})
+			if r, _ := n1.lease.Last(); !r.Held || max(r.KillAt, r.Until) > int64(n1.leaseClock()) {
+				t.Errorf("the record at %d is %+v, want one that is held and has ended", n1.leaseClock(), r)
+			}
+			if first, _ := l.queue[0].event.(levels.RoleChanged); !first.Lost {
+				t.Errorf("the first event is %#v, want the loss", l.queue[0].event)
+			}
+		})
+		if err != nil {
+			c.t.Fatal(err)
+		}
+	})
+}
+
+// TestStallInASwitchover stalls the event loop during demote, for longer than the time limit of a callback that answers at once.
+func TestStallInASwitchover(t *testing.T) {
+	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
+		n1.set(func() { clear(n1.busy) })
+		n1.register(":1.9", &component{name: "web", takes: time.Second}, "demote:last", "promote:0")
+		c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+		time.Sleep(time.Second / 2)
+		_ = n1.agent.call(t.Context(), func(context.Context, *loop) { time.Sleep(5 * time.Minute) })
+		c.requireSingleMaster(5 * testLease)
+		if s := c.waitRole("n1", levels.RoleSpare); s.FailedPromote != nil || strings.Contains(n1.serviceLog(), "call web promote") {
+			t.Errorf("failed promote %+v, services saw %q", s.FailedPromote, n1.serviceLog())
+		}
+	})
+}

@@ -169,3 +169,16 @@ func TestStallInASwitchover(t *testing.T) {
 		}
 	})
 }
+
+// TestFailedStopOfAFormerMember detaches a unit that does not stop. It must also prevent the second switchover.
+func TestFailedStopOfAFormerMember(t *testing.T) {
+	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
+		n1.set(func() { delete(n1.members, levels.RoleTarget(levels.RoleMaster, 1)) })
+		time.Sleep(resyncIdle + time.Second)
+		for range 2 {
+			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+			c.requireSingleMaster(5 * testLease)
+			c.waitRole("n1", levels.RoleMaster)
+		}
+	})
+}

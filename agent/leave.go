@@ -65,13 +65,20 @@ func (l *loop) endShutdown(ctx context.Context, action levels.LeaveCluster) {
 
 // endShutdownWhenFree ends a pending shutdown if the vote is no longer needed and another node may take over.
 func (l *loop) endShutdownWhenFree(ctx context.Context) {
-	if l.leave.pending != nil && l.blocksSuccessor() {
+	if l.leave.pending == nil {
+		return
+	}
+	if l.blocksSuccessor() {
 		l.leave.deadline = max(l.leave.deadline, l.ports.Clock().Add(leaveLeases*l.config.Load().Mastership.Lease))
 		l.endWithoutLeaving(*l.leave.pending)
 
 		return
 	}
-	if l.leave.pending == nil || l.waitsForSystemd() || l.isVoteNeeded() {
+	if l.election.machine.Lease().Term != 0 && !l.leftovers.remain() { // the successor may need the vote of this node
+		l.updateServing(ctx, false)
+		_ = l.stepElection(ctx, election.ReleaseRequested{})
+	}
+	if l.waitsForSystemd() || l.isVoteNeeded() {
 		return
 	}
 	action := *l.leave.pending

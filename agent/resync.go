@@ -259,6 +259,7 @@ func (l *loop) applyMembers(found resyncResult) {
 // applyEnded passes on which members have ended, if that has changed. It queries again if a task on units has begun
 // since, because the result may be outdated.
 func (l *loop) applyEnded(found resyncResult) {
+	found.ended = l.withoutScripts(found.ended)
 	switch {
 	case len(found.observed) == 0:
 	case found.tasks != l.units.begun:

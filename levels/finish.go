@@ -8,7 +8,9 @@ func (m *Machine) finishRun(outcome, reason string) {
 	}
 	m.state.Run = nil
 	m.indexParticipants()
-	m.emit(ReportSequenceFinished{Record: m.runRecord(run, outcome, reason)})
+	record := m.runRecord(run, outcome, reason)
+	m.rememberUnstopped(&record)
+	m.emit(ReportSequenceFinished{Record: record})
 	switch outcome {
 	case outcomeCompleted:
 		for _, target := range run.EmptyPlainTargets {

@@ -63,6 +63,20 @@ func (m *Machine) stopFormer(target Target) {
 	m.stopMembers(target, Task{Target: target, Units: units, Kill: m.state.Run.Fenced})
 }
 
+// rememberUnstopped records the units that a demote could not stop and that the role does not want, so that the next demote
+// tries again.
+func (m *Machine) rememberUnstopped(record *RunRecord) {
+	if record.Sequence != Demote {
+		return
+	}
+	for _, unit := range record.Unstopped() {
+		former := MemberView{Target: RoleTarget(record.From, 0), Unit: unit} // the last target that a demote stops
+		if !m.wantedBy(record.From, unit) && !slices.Contains(m.state.FormerMembers, former) {
+			m.state.FormerMembers = append(m.state.FormerMembers, former)
+		}
+	}
+}
+
 // stopUnreported stops by name what the stop of a whole target has left out. These units had left the target before the
 // machine learned of it.
 func (m *Machine) stopUnreported(task Task) {

@@ -96,6 +96,17 @@ func TestFailedStopBlocksOtherNodes(t *testing.T) {
 			n1.waitStatus("promote", func(s *levels.Status) bool { return s.Run != nil && s.Run.Sequence == levels.Promote })
 			c.crashMaster()
 		},
+		"short cut": func(c *cluster, n1 *testEnv) {
+			c.network.isolate("n1")
+			n1.waitStatus("the end of the role", func(s *levels.Status) bool { return s.Role != levels.RoleMaster })
+			c.network.heal()
+		},
+		"outage of the whole network": func(c *cluster, _ *testEnv) {
+			c.network.isolate("n1")
+			c.network.isolate("n2")
+			time.Sleep(5 * testLease)
+			c.network.heal()
+		},
 		"forced noboot": func(c *cluster, _ *testEnv) {
 			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: true})
 		},

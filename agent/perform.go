@@ -59,6 +59,9 @@ func (l *loop) startParticipants(ctx context.Context, actions []levels.Action) {
 		case levels.StartUnits:
 			l.startUnits(action)
 		case levels.StopUnits:
+			if action.Kill && l.role.decision.Lost && l.view.Run != nil && l.view.Run.Sequence == levels.Demote { // the policy fence
+				l.roleFiles.revoke(election.Term(l.view.Term))
+			}
 			l.units.stopUnits(action)
 		case levels.ReportSequenceStarted:
 			if action.Sequence == levels.Demote {

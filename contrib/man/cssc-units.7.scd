@@ -109,12 +109,25 @@ systemd does not start it again: it failed, or its main process exited by itself
 - a service with *Type=oneshot* has finished, or *RemainAfterExit=yes* keeps it active
 - somebody has stopped the unit, for example with *systemctl stop*
 - a service that has a socket, a timer or a path unit exits with status 0
+- a service that states no *Type=* exits with status 0 within the time limit of its level
 
 *cssc status*, *cssc status --check*, the endpoints of *cssc-agent*(8), the signal _ComponentFailed_ of
 *org.cssc.Agent1*(5) and the journal report the failure at once. *cssc sync* starts all units again that have ended,
 also those that were stopped. While a run is in progress, failures are reported at its end.
 
-A script that sets something up and exits needs *Type=oneshot*: with the default type, its end counts as a failure.
+The last case is a finished script. The journal warns of it, because its level has not waited for its end. Give a script
+*Type=oneshot*. Give a daemon any other type, also *Type=simple*, so that every exit counts as a failure.
+
+# A STOP THAT FAILS
+
+A unit has stopped when systemd reports it as inactive, or as failed without a process. Until all units of the master have
+stopped, no node that can reach it takes over; see *cssc-safety*(7).
+
+systemd does not repeat an *ExecStop=* that fails or is killed, so such a service counts as stopped once its processes are gone.
+For what outlasts its processes, use a mount unit or a _[[resource]]_: their stop is repeated until it succeeds.
+
+When the agent first starts on a node of a cluster, it stops the running units of the master as *systemctl stop* would. The
+elected master starts them again.
 
 # UNITS OF A ROLE
 

@@ -276,6 +276,27 @@ clusters: lab ## only the stories of clusters, each fault TRIALS (1) times, with
 	@names=$$(sed -n 's/^func \(Test[A-Za-z]*\)(t .*/\1/p' integration/cluster_*_test.go | paste -sd '|'); \
 	CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -timeout 8h -run "^($$names)\$$" ./integration
 
+SEQUENCES ?= 200
+JOBS      ?= 4
+
+# Each process plays ten sequences with its own seed, on its own cluster.
+.PHONY: random
+random: lab ## SEQUENCES (200) of TestRandomChanges in JOBS (4) processes, from seed FIRST (1), as root; logs in build/random
+	@rm -rf $(BUILD)/random; mkdir -p $(BUILD)/random
+	$(GO) test -tags integration -c -o $(BUILD)/random/test ./integration
+	@cd $(BUILD)/random; seq $(FIRST) $$(($(FIRST) + ($(SEQUENCES) - 1) / 10)) | xargs -P $(JOBS) -I @ sh -c \
+	  'CSSC_SEED=@ CSSC_TRIALS=10 CSSC_KEEP=@ ./test -test.v -test.timeout 1h -test.run "^TestRandomChanges$$" >@.log 2>&1; status=$$?; \
+	  echo "seed @: $$(grep -o "[0-9]* sequences passed.*" @.log)"; \
+	  test $$status = 0 || { echo "seed @: FAILED, see $(BUILD)/random/@.log"; exit 1; }'
+
+.PHONY: trials
+trials: lab ## what is too long for CI, as root: "make random" and all TestTrial… tests, some on virtual machines
+	$(call install_missing,qemu-system-x86_64=qemu-system-x86 mke2fs=e2fsprogs)
+	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
+	failed=0; make --no-print-directory -o lab random || failed=1; \
+	$(GO) test -json -tags integration,trials -count=1 -p 1 -parallel 4 -timeout 3h -run '^TestTrial' ./integration/... | $(BUILD)/summary; \
+	exit $$failed
+
 .PHONY: bench
 bench: lab ## the figures that matter, each beside a reference in the same run, as root; 8 minutes (BENCH=-all: two hours)
 	$(GO) run ./integration/cmd/bench $(BENCH)

@@ -31,6 +31,8 @@ const (
 	// resumeLimit bounds how long the services of a frozen node may run beside the new master after the node
 	// resumes. The node cannot notice the change earlier.
 	resumeLimit = 500 * time.Millisecond
+	// lateStopLimit bounds the stop of a resource on an unreachable node after the next master has started it.
+	lateStopLimit = 10 * time.Second
 	// takeoverAllowance is the time of a takeover beyond the leases on a machine that also boots nodes.
 	takeoverAllowance = 10 * time.Second
 )
@@ -110,7 +112,7 @@ func (t *testCluster) write(word, node, text string) {
 		err = appendLine(t.historyFile(), r.String())
 	}
 	if err != nil {
-		t.t.Fatalf("write to the history: %v", err)
+		t.t.Errorf("write to the history: %v", err)
 	}
 }
 
@@ -148,11 +150,15 @@ func (t *testCluster) records() []history.Record {
 	return t.read
 }
 
+func (t *testCluster) rules() history.Rules {
+	return history.Rules{ResumeGrace: resumeLimit, StopGrace: lateStopLimit, ReconnectGrace: t.lease}
+}
+
 // checkHistory checks the whole history and prints the times of each fault. CSSC_FIGURES names a file for the
 // figures of many runs, CSSC_KEEP a folder for the artifacts of a failed run.
 func (t *testCluster) checkHistory() {
 	records := t.records()
-	report := history.Check(records, history.Rules{ResumeGrace: resumeLimit})
+	report := history.Check(records, t.rules())
 	for _, violation := range report.Violations {
 		t.t.Errorf("%s", violation)
 	}
@@ -203,7 +209,7 @@ func (t *testCluster) clusterState() string {
 	return text.String()
 }
 
-// saveArtifacts writes the history and the agents' journals into a folder that is kept after the test.
+// saveArtifacts writes the history and the journals into a folder that is kept after the test.
 func (t *testCluster) saveArtifacts(folder string, records []history.Record) {
 	var text strings.Builder
 	for _, r := range records {
@@ -216,7 +222,7 @@ func (t *testCluster) saveArtifacts(folder string, records []history.Record) {
 	}
 	for _, node := range t.Nodes() {
 		if err == nil {
-			journal := node.Journal(t.t, "-o", "short-monotonic", "-u", agentUnit, "-u", guardUnit)
+			journal := node.Journal(t.t, "-o", "short-monotonic")
 			err = os.WriteFile(filepath.Join(folder, node.Name), []byte(journal), 0o644)
 		}
 	}

@@ -23,51 +23,91 @@ const (
 	randomSteps = 5 // of a sequence
 )
 
-// randomChanges plays random faults and changes of the node table on a cluster.
+// The addresses that settingValues draws in the client network.
+const (
+	clientAddress     = "198.51.100.100"
+	nextClientAddress = "198.51.100.101"
+)
+
+// randomChanges plays random faults and changes of the configuration on a cluster.
 type randomChanges struct {
 	*addressCluster
+
+	settings randomSettings
+	// unchanged are the settingValues that changeSettings has yet to draw.
+	unchanged map[string]string
+	lasting   []lastingFault
 }
 
-// TestRandomChanges plays random sequences of added, removed and replaced nodes, reboots, shutdowns in order, power
-// cuts, cut links, killed and frozen programs, and commands of an operator. There is never more than one master, nor
-// more than one node with an address of a role, and after each sequence all nodes are one cluster, in which each has
-// its vote. CSSC_TRIALS is the number of sequences; one stands for as many as fit into randomTime.
-func TestRandomChanges(t *testing.T) {
-	r := &randomChanges{&addressCluster{newStoppedCluster(t, lab.ClusterConfig{Size: 4, More: addressText}, 2*time.Second)}}
-	all := r.Members()
-	r.SetMembers(all[:3]...)
-	for _, node := range r.Members() {
-		r.Configure(t, node)
+// newRandomChanges boots three of four nodes and starts the observers.
+func newRandomChanges(t *testing.T) *randomChanges {
+	cluster := newStoppedCluster(t, lab.ClusterConfig{Size: 4, StateDisk: true, ClientNetwork: true}, 2*time.Second)
+	r := &randomChanges{addressCluster: &addressCluster{cluster}, settings: initialSettings()}
+	r.SetMembers(r.Nodes()[:3]...)
+	for _, node := range r.Nodes() {
+		r.installFiles(node)
+		r.configure(node)
 	}
+	r.watchMounts()
 	r.Boot(t)
 	r.HostAddress(t)
-	r.watchAddress(sharedAddress)
-	r.watchAddress(viceAddress)
-	r.waitRoles()
+	// Linux answers ARP on any interface, so the observers also see the address of a node that has lost its carrier.
+	for _, address := range watchedAddresses {
+		r.watchAddress(address)
+	}
+	r.waitService()
+
+	return r
+}
+
+var watchedAddresses = []string{sharedAddress, viceAddress, clientAddress, nextClientAddress}
+
+// TestRandomChanges plays random sequences of all faults of the lab, added, removed and replaced nodes, changed settings, and
+// commands of an operator. The master's service, its resource and the addresses are never on two nodes. After each sequence
+// they run again, and each node has its vote. CSSC_TRIALS is the number of sequences; one stands for as many as fit into
+// randomTime.
+func TestRandomChanges(t *testing.T) {
+	r := newRandomChanges(t)
 	steps := []func(){
 		r.powerCut, r.powerCut, r.reboot, r.shutDown, r.cutLink, r.cutLink, r.bootAll, r.remove, r.add, r.replace,
 		r.operate, r.operate, r.operate, r.operate, r.killProgram, r.killProgram, r.freeze,
+		r.disturbDisk, r.disturbDisk, r.disturbDisk, r.cutCarrier, r.hangService, r.hangService, r.editConfig, r.editConfig,
+		r.changeSettings, r.changeSettings, r.changeSettings, r.changeTiming,
 	}
-	played := 0
-	begin := time.Now()
-	defer func() { t.Logf("%d sequences in %v", played, time.Since(begin)) }()
+	var report history.Report
+	played, begin := 0, time.Now()
+	defer func() {
+		t.Logf("%d sequences passed in %v; %d starts of the resource, %d of them before an unreachable node had stopped it",
+			played, time.Since(begin).Round(time.Second), report.Mounts, report.LateStops)
+	}()
 	for ; played < trials() || trials() == 1 && time.Since(begin) < randomTime; played++ {
 		r.fault("sequence %d", played+1)
 		for range randomSteps {
 			steps[r.random.IntN(len(steps))]()
 			r.sleepLeases(2 * r.random.Float64())
 		}
-		for len(r.Members()) < len(all) {
-			r.add()
-		}
+		r.addAll()
 		r.waitWhole()
-		if r.checkAnswers(sharedAddress) == 0 || r.checkAnswers(viceAddress) == 0 {
-			t.Error("an observer has seen no address")
+		r.waitService()
+		for _, address := range watchedAddresses {
+			if r.checkAnswers(address); address != nextClientAddress && !r.wasAnswered(address) {
+				t.Errorf("the observer has never seen %s", address)
+			}
 		}
-		if t.Failed() {
+		if report = history.Check(r.records(), r.rules()); report.Mounts == 0 {
+			t.Error("the observer has never seen the resource")
+		}
+		if t.Failed() || len(report.Violations) > 0 { // checkHistory reports them
 			return
 		}
 	}
+}
+
+// wasAnswered reports whether the observer of an address has recorded a hardware address.
+func (r *randomChanges) wasAnswered(address string) bool {
+	text, err := os.ReadFile(r.answersOf(address))
+
+	return err == nil && strings.Contains(string(text), ":")
 }
 
 // running returns the listed nodes that are on.
@@ -95,6 +135,16 @@ func (r *randomChanges) target() *lab.Node {
 	return r.pick(running)
 }
 
+// bootedTarget is target for steps that run commands on the node.
+func (r *randomChanges) bootedTarget() *lab.Node {
+	node := r.target()
+	if node != nil {
+		node.WaitBoot(r.t)
+	}
+
+	return node
+}
+
 func (r *randomChanges) powerCut() {
 	if node := r.target(); node != nil {
 		r.fault("power cut of %s", node.Name)
@@ -120,6 +170,7 @@ func (r *randomChanges) shutDown() {
 // end waits until the node is off.
 func (r *randomChanges) end(node *lab.Node, argv ...string) {
 	r.t.Helper()
+	r.thawDisk(node)
 	node.WaitBoot(r.t)
 	node.Run(r.t, argv...)
 	node.WaitExit(r.t)
@@ -127,18 +178,19 @@ func (r *randomChanges) end(node *lab.Node, argv ...string) {
 
 // cutLink cuts one node off, or a link, or one direction of it. What was cut before works again.
 func (r *randomChanges) cutLink() {
-	r.heal()
+	r.healLinks()
 	one := r.pick(r.Members())
 	other := r.pick(r.without(one))
 	switch r.random.IntN(4) {
 	case 0:
-		r.fault("%s is cut off", one.Name)
-		r.Isolate(r.t, one)
+		r.isolate(one)
 	case 1:
 		r.fault("link of %s and %s", one.Name, other.Name)
+		r.markCut(one, other)
 		r.Disconnect(r.t, one, other)
 	case 2:
 		r.fault("link from %s to %s", one.Name, other.Name)
+		r.markCut(one, other)
 		r.Cut(r.t, one, other)
 	default:
 		r.fault("no link is cut any more")
@@ -155,17 +207,15 @@ func (r *randomChanges) bootAll() {
 	}
 }
 
-// apply gives the cluster a node table by "cssc apply", typed on a node that stays. Nodes that are off get it when
+// apply gives the cluster the settings and a node table by "cssc apply", typed on a node that stays. Nodes that are off get it when
 // they return.
 func (r *randomChanges) apply(nodes []*lab.Node) {
 	r.t.Helper()
 	r.SetMembers(nodes...)
-	if err := os.WriteFile(filepath.Join(r.Shared(), "cssc.toml"), []byte(r.Text()), 0o600); err != nil {
-		r.t.Fatal(err)
-	}
+	file := r.shareFile()
 	lab.Eventually(r.t, 2*settleLimit, "cssc apply", func() error { // there may be no master for a while
 		typed := r.pick(r.running())
-		output, code, err := typed.Exec("cssc", "apply", "/lab/cssc.toml", "--yes", "--no-wait")
+		output, code, err := typed.Exec("cssc", "apply", file, "--yes", "--no-wait")
 		if _, command, found := strings.Cut(strings.TrimSpace(output), "; first run: "); found { // the removed node has become master
 			_, _, err = typed.Exec(append(strings.Fields(command), "--yes")...)
 		}
@@ -177,15 +227,38 @@ func (r *randomChanges) apply(nodes []*lab.Node) {
 	})
 }
 
+// waitFiles waits until every listed node has the current configuration. An apply during faults may have failed or been lost, so
+// it is repeated.
+func (r *randomChanges) waitFiles() {
+	r.t.Helper()
+	lab.Eventually(r.t, settleLimit, "the configuration on every node", func() error {
+		for _, node := range r.Members() {
+			if text := node.ReadFile(r.t, "/etc/cssc/cssc.toml"); text != r.file(r.settings) {
+				output, _, err := node.Exec("timeout", "30", "cssc", "apply", r.shareFile(), "--yes")
+
+				return errors.Join(err, fmt.Errorf("%s has another file, and cssc apply says: %s", node.Name, output))
+			}
+		}
+
+		return nil
+	})
+}
+
 // allOn ends all faults, so that there is a master soon.
 func (r *randomChanges) allOn() {
 	r.t.Helper()
+	r.healLinks()
+	r.endFaults(func(f lastingFault) bool { return f.kind == diskFault || f.kind == frozenDiskFault })
 	r.bootAll()
-	r.heal()
 	for _, node := range r.Members() {
 		node.WaitBoot(r.t)
+	}
+	r.endFaults(func(lastingFault) bool { return true })
+	for _, node := range r.Members() {
 		r.release(node)
 	}
+	r.resetSettings()
+	r.waitFiles()
 }
 
 // remove takes a node out of the cluster. If it is lost first, the others must be able to elect a master without it.
@@ -228,10 +301,16 @@ func (r *randomChanges) add() {
 		nodes := slices.Concat(listed, []*lab.Node{node})
 		slices.SortFunc(nodes, func(a, b *lab.Node) int { return strings.Compare(a.Name, b.Name) })
 		r.apply(nodes)
-		r.Configure(r.t, node)
+		r.configure(node)
 		node.PowerOn(r.t)
 
 		return
+	}
+}
+
+func (r *randomChanges) addAll() {
+	for len(r.Members()) < len(r.Nodes()) {
+		r.add()
 	}
 }
 

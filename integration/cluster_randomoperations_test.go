@@ -22,14 +22,17 @@ func (r *randomChanges) operate() {
 		{"cssc", "start"},
 		{"cssc", "reload"},
 		{"systemctl", "restart", agentUnit},
+		{"systemctl", "reload", agentUnit},
 		{"systemctl", "daemon-reload"},
 		{"systemctl", "daemon-reexec"},
 	}
-	node, command := r.target(), commands[r.random.IntN(len(commands))]
-	if node == nil {
-		return
+	if node := r.bootedTarget(); node != nil {
+		r.try(node, commands[r.random.IntN(len(commands))]...)
 	}
-	node.WaitBoot(r.t)
+}
+
+// try runs a command that may be refused, fail or take too long.
+func (r *randomChanges) try(node *lab.Node, command ...string) {
 	r.fault("%s on %s", strings.Join(command, " "), node.Name)
 	output, code, err := node.Exec(append([]string{"timeout", "10"}, command...)...)
 	if err != nil || code == 2 || code > 128 { // a wrong command line, or a signal
@@ -39,20 +42,21 @@ func (r *randomChanges) operate() {
 
 // killProgram ends or stops the agent, or ends the guard.
 func (r *randomChanges) killProgram() {
-	node := r.target()
+	node := r.bootedTarget()
 	if node == nil {
 		return
 	}
-	node.WaitBoot(r.t)
 	switch r.random.IntN(3) {
 	case 0:
 		r.fault("agent of %s killed", node.Name)
+		defer r.markUnreachable(node)()
 		r.signal(node, agentUnit, "KILL")
 	case 1:
 		r.fault("guard of %s killed", node.Name)
 		r.signal(node, guardUnit, "KILL")
 	default:
 		r.fault("agent of %s stopped", node.Name)
+		defer r.markUnreachable(node)()
 		r.signal(node, agentUnit, "STOP")
 		r.sleepLeases(3 * r.random.Float64())
 		r.signal(node, agentUnit, "CONT")
@@ -74,6 +78,7 @@ func (r *randomChanges) freeze() {
 		return
 	}
 	r.fault("%s is frozen", node.Name)
+	r.thawDisk(node)
 	node.Freeze(r.t)
 	r.write(history.Pause, node.Name, "")
 	r.sleepLeases(3 * r.random.Float64())

@@ -10,6 +10,10 @@ type Rules struct {
 	// ResumeGrace is how long the services of a paused node may run beside a new master after the node
 	// resumes, because the node cannot notice the change earlier. 0 allows none.
 	ResumeGrace time.Duration
+	// StopGrace is how long an unreachable node may keep the resource's file system beside a new master, pauses not counted.
+	StopGrace time.Duration
+	// ReconnectGrace is how long a node still counts as unreachable after the end of a fault.
+	ReconnectGrace time.Duration
 }
 
 // Report is the result of Check.
@@ -20,6 +24,8 @@ type Report struct {
 	MaxResumeOverlap time.Duration
 	// Starts counts the starts of masterships, WithoutTerm those with an unknown term.
 	Starts, WithoutTerm int
+	// Mounts counts the mounts of the resource, LateStops those that an unreachable node overlapped within StopGrace.
+	Mounts, LateStops int
 }
 
 func (r *Report) violated(format string, args ...any) {
@@ -27,7 +33,7 @@ func (r *Report) violated(format string, args ...any) {
 }
 
 // Check finds two masters at the same time, a master that is also the vice, a start although the lock was
-// taken, and a term that does not rise.
+// taken, a term that does not rise, and a resource on two nodes.
 func Check(records []Record, rules Rules) Report {
 	var report Report
 	processes, paused := Processes(records), pauses(records)
@@ -38,6 +44,7 @@ func Check(records []Record, rules Rules) Report {
 		report.lock(process, processes, paused)
 	}
 	report.terms(processes)
+	report.mounts(records, rules)
 
 	return report
 }
@@ -45,6 +52,9 @@ func Check(records []Record, rules Rules) Report {
 // pair checks two processes, of which other started later.
 func (r *Report) pair(one, other Process, paused map[string][]interval, rules Rules) {
 	exclusive := one.Role == Lead && other.Role == Lead || one.Node == other.Node
+	if one.Role == Resource || other.Role == Resource {
+		exclusive = one.Role == other.Role
+	}
 	if !exclusive {
 		return
 	}
@@ -60,7 +70,7 @@ func (r *Report) pair(one, other Process, paused map[string][]interval, rules Ru
 
 // lock checks a start that found the lock taken, by a paused process, which is allowed, or by a running one.
 func (r *Report) lock(process Process, processes []Process, paused map[string][]interval) {
-	if process.lockTakenAt == 0 || process.Role != Lead {
+	if process.lockTakenAt == 0 || process.Role == Second {
 		return
 	}
 	for _, other := range processes {

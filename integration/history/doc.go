@@ -19,7 +19,7 @@
 //
 // Check finds every two processes of one role that overlap between their first and last records, every start
 // that found the kernel's lock of its role taken, and every mastership whose term is not higher than the one
-// before.
+// before. It also finds the file system of a resource on two nodes, from the test's records of the mount tables.
 //
 // CheckGates finds every participant that started before all those of the level below had ended, on its own
 // node, and on the master if there is a gate.
@@ -40,5 +40,5 @@
 //
 // # Testing
 //
-// check_test.go and gate_test.go contain each violation once.
+// check_test.go, mounts_test.go and gate_test.go contain each violation once.
 package history

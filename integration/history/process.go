@@ -34,7 +34,7 @@ func Processes(records []Record) []Process {
 	var processes []Process
 	place := map[string]int{}
 	for _, r := range records {
-		if r.Duty != Lead && r.Duty != Second {
+		if r.Duty != Lead && r.Duty != Second && r.Duty != Resource {
 			continue
 		}
 		at, known := place[r.Life]
@@ -66,16 +66,18 @@ func Processes(records []Record) []Process {
 type interval struct{ from, to time.Duration }
 
 // pauses returns the intervals in which each node was paused.
-func pauses(records []Record) map[string][]interval {
-	all := map[string][]interval{}
+func pauses(records []Record) map[string][]interval { return spans(records, Pause, Resume) }
+
+// spans returns the intervals of each node between two kinds of records. They may overlap.
+func spans(records []Record, begin, end string) map[string][]interval {
+	all, ended := map[string][]interval{}, map[string]int{}
 	for _, r := range records {
-		switch r.Word {
-		case Pause:
+		switch {
+		case r.Word == begin:
 			all[r.Node] = append(all[r.Node], interval{r.At, 1 << 62})
-		case Resume:
-			if at := len(all[r.Node]) - 1; at >= 0 {
-				all[r.Node][at].to = r.At
-			}
+		case r.Word == end && ended[r.Node] < len(all[r.Node]):
+			all[r.Node][ended[r.Node]].to = r.At
+			ended[r.Node]++
 		}
 	}
 

@@ -20,12 +20,18 @@ const (
 	Heal       = "heal"   // the fault ends
 	Pause      = "pause"  // every process of the node was paused
 	Resume     = "resume" // they are about to resume
+
+	Unreachable = "unreachable" // a fault starts that can keep the node's agent from answering
+	Reachable   = "reachable"   // one such fault ends
+	Mounted     = "mounted"     // the kernel has the resource's file system in the node
+	Unmounted   = "unmounted"   // it no longer has
 )
 
 // Roles of recorders.
 const (
-	Lead   = "lead"   // in the master's targets: at most one at any time
-	Second = "second" // in the vice's targets
+	Lead     = "lead"     // in the master's targets: at most one at any time
+	Second   = "second"   // in the vice's targets
+	Resource = "resource" // the daemon of a resource of the master: at most one at any time
 )
 
 // Record is one line of the file.
@@ -35,7 +41,7 @@ type Record struct {
 	// Life names the process that wrote the record, or "test".
 	Life string
 	Node string
-	// Duty is Lead or Second, or "-" for records of the test.
+	// Duty is the role of the recorder, or "-" for records of the test.
 	Duty string
 	Word string
 	Text string

@@ -1,0 +1,215 @@
+package integration_test
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// settingValues returns the values that TestRandomChanges draws for each key of the configuration, as TOML with "|" between
+// them. An empty value omits the key, and the first one is the initial value. Values that make the cluster wait for an
+// operator, and times that a busy machine cannot meet, are left out.
+func settingValues() map[string]string {
+	values := map[string]string{
+		"cluster.name":                 `"lab"|"plant"`,
+		"cluster.gate_vice":            `|true`,
+		"cluster.registration_timeout": `|"30s"`,
+
+		"node.address":  `|:7950`,    // the port of every node
+		"node.eligible": `|n1|n2|n3`, // the node that has false
+		"node.vote":     `|n1|n2|n3`,
+
+		"component.name":       `"lead.service"|"second.service"|"cssc-resource@data.service"`,
+		"component.required":   `|[]`,
+		"component.timeout":    `|"60s"`,
+		"component.on_failure": `|"abort"|"continue"|"fence"`,
+		"component.unit":       `|"absent.service"`,
+
+		"address.ip":        `"198.51.100.100/24"|"198.51.100.100/32"|"198.51.100.101/24"`,
+		"address.interface": `|"client0"`,
+		"address.role":      `|"vice"`,
+		"address.level":     `|0|2|"last"`,
+
+		"resource.name":             `extra|other`, // name and role are those of a second resource
+		"resource.role":             `master|vice`,
+		"resource.agent":            `"ocf:cssc:Recorder"|"ocf:cssc:Copy"`,
+		"resource.parameters":       `|{ login = true }|{ stop_delay = "0.3" }|{ stop_delay = "1.5" }`,
+		"resource.secrets_file":     `|"/etc/cssc/secrets.toml"`,
+		"resource.exclusive_disk":   `|true`,
+		"resource.level":            `|1|3|"last"`,
+		"resource.start_timeout":    `|"30s"`,
+		"resource.stop_timeout":     `|"30s"`,
+		"resource.monitor_timeout":  `|"30s"`,
+		"resource.monitor_interval": `|"1s"|"1m"`,
+		"resource.monitor_depth":    `|10`,
+
+		"role.master.on_member_failure": `|"restart"|"report"`,
+		"role.vice.on_member_failure":   `|"restart"`,
+
+		"security.keyring":           `"/etc/cssc/keyring"|"/etc/cssc/keyring-copy"`,
+		"security.insecure":          `|true`,
+		"security.remote_operations": `|["apply", "shutdown", "start", "switchover", "qualify", "disqualify"]`,
+
+		"shutdown.timeout":                `|"54m"`,
+		"shutdown.emergency":              `|"30s"`,
+		"shutdown.margin":                 `|"2s"`,
+		"limits.registrations":            `|2000`,
+		"limits.registrations_per_client": `|10`,
+		"limits.history_runs":             `|1|50`,
+		"endpoints.listen":                `|"127.0.0.1:7947"|"0.0.0.0:7948"`,
+		"endpoints.exposed":               `|true`,
+
+		"local.node":      `|"HOST"`, // the node's own name
+		"local.log_level": `|"debug"`,
+	}
+	maps.Copy(values, mastershipValues())
+	for _, sequence := range levels.Sequences() {
+		table := "sequence." + sequence.String()
+		values[table+".levels"] = `|3|6`
+		for _, table := range []string{table, table + ".level.0"} {
+			values[table+".timeout"], values[table+".on_failure"] = `|"60s"`, `|"abort"|"continue"|"fence"`
+		}
+	}
+
+	return values
+}
+
+func mastershipValues() map[string]string {
+	return map[string]string{
+		"mastership.profile":              `|"wide"|"fast"`,
+		"mastership.lease":                `|"1500ms"|"4s"`,
+		"mastership.clock_error_permille": `|0|100`,
+		"mastership.restart_grace":        `|"0s"|"4s"|"12s"`,
+		"mastership.formation_timeout":    `|"2m"`,
+		"mastership.flap_limit":           `0|3|16`,
+		"mastership.flap_window":          `"5s"|"10s"`,
+		"mastership.two_node":             `|"hold"`,
+		"mastership.self_fence":           `|"reboot"`,
+		"mastership.stray":                `|"report"`,
+		"mastership.renew_every":          `|"100ms"|"300ms"`,
+		"mastership.cease_after":          `|"1s"|"1400ms"`,
+		"mastership.kill_margin":          `|"150ms"|"400ms"`,
+		"mastership.stagger":              `|"60ms"|"400ms"`,
+	}
+}
+
+// randomSettings has one of the settingValues for each key.
+type randomSettings map[string]string
+
+func initialSettings() randomSettings {
+	s := randomSettings{}
+	for key, values := range settingValues() {
+		s[key], _, _ = strings.Cut(values, "|")
+	}
+
+	return s
+}
+
+// table returns the lines of a table, except the named keys.
+func (s randomSettings) table(name string, except ...string) string {
+	var text strings.Builder
+	for _, path := range slices.Sorted(maps.Keys(s)) {
+		if key, found := strings.CutPrefix(path, name+"."); found && s[path] != "" && !slices.Contains(except, key) {
+			fmt.Fprintf(&text, "%s = %s\n", key, s[path])
+		}
+	}
+
+	return text.String()
+}
+
+// text returns cssc.toml for the nodes of a lab, without [local]. It ends with the addresses and the resources.
+func (s randomSettings) text(nodes []string) string {
+	var text strings.Builder
+	for _, name := range []string{"cluster", "sequence", "mastership", "role", "security", "shutdown", "limits", "endpoints"} {
+		fmt.Fprintf(&text, "[%s]\n%s", name, s.table(name))
+	}
+	for _, node := range nodes {
+		fmt.Fprintf(&text, "[[node]]\nname = %q\naddress = \"192.0.2.%s%s\"\neligible = %v\nvote = %v\n",
+			node, node[1:], s["node.address"], s["node.eligible"] != node && s["node.vote"] != node, s["node.vote"] != node)
+	}
+	fmt.Fprintf(&text, "[[component]]\n%s[[address]]\n%s", s.table("component"), s.table("address"))
+	fmt.Fprintf(&text, "[[resource]]\nname = \"data\"\n%s", s.table("resource", "name", "role"))
+	// A resource cannot change its role and keep its name.
+	fmt.Fprintf(&text, "[[resource]]\nname = \"%s-%s\"\nrole = %[2]q\nagent = \"ocf:cssc:Recorder\"\n", s["resource.name"], s["resource.role"])
+
+	return text.String()
+}
+
+// draw gives a key another value with which the configuration is valid, and reports whether there is one.
+func (s randomSettings) draw(t *testing.T, random *rand.Rand, key string) bool {
+	old, values, directory := s[key], strings.Split(settingValues()[key], "|"), t.TempDir()
+	for _, i := range random.Perm(len(values)) {
+		s[key] = values[i]
+		text := s.text([]string{"n1", "n2", "n3"}) + "[local]\nnode = \"n1\"\n" + s.table("local", "node")
+		if _, err := config.Check(directory, text); err == nil && values[i] != old {
+			return true
+		}
+	}
+	s[key] = old
+
+	return false
+}
+
+// configurationKeys returns the keys below a table. The parser names them when it rejects an unknown key, and names the type
+// of each when it rejects a date.
+func configurationKeys(t *testing.T, header, prefix string) (keys []string) {
+	problem := func(key string) string {
+		_, err := config.Check(t.TempDir(), header+"\n"+key+" = 2000-01-01\n")
+		if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
+			for _, p := range invalid.Problems {
+				if strings.ReplaceAll(p.Key, "[0]", "") == prefix+key || strings.ReplaceAll(p.Key, "[1]", "") == prefix+key {
+					return p.Text
+				}
+			}
+		}
+		t.Fatalf("a date as %s%s: got %v, want a problem at that key", prefix, key, err)
+
+		return ""
+	}
+	_, allowed, found := strings.Cut(problem("unknown"), "allowed are ")
+	switch {
+	case strings.HasSuffix(prefix, ".level."):
+		allowed = "0"
+	case !found: // the user names the keys
+		return []string{strings.TrimSuffix(prefix, ".")}
+	}
+	for key := range strings.SplitSeq(allowed, ", ") {
+		switch text, path := problem(key), prefix+key; {
+		case strings.HasPrefix(text, "want a table"):
+			keys = append(keys, configurationKeys(t, header+"\n["+path+"]", path+".")...)
+		case strings.HasPrefix(text, "want entries"):
+			keys = append(keys, configurationKeys(t, header+"\n[["+path+"]]", path+".")...)
+		default:
+			keys = append(keys, path)
+		}
+	}
+
+	return keys
+}
+
+// TestRandomSettingsCoverEveryKey fails if the configuration has a key that TestRandomChanges cannot change.
+func TestRandomSettingsCoverEveryKey(t *testing.T) {
+	t.Parallel()
+	keys, random := configurationKeys(t, "", ""), rand.New(rand.NewPCG(1, 0))
+	file := func(s randomSettings) string { return s.text([]string{"n1", "n2", "n3"}) + s.table("local") }
+	for _, key := range keys {
+		if key == "node.name" { // changes when nodes are added and removed
+			continue
+		}
+		if s := initialSettings(); !s.draw(t, random, key) || file(s) == file(initialSettings()) {
+			t.Errorf("TestRandomChanges never changes %s; add valid values to settingValues", key)
+		}
+	}
+	for key := range settingValues() {
+		if !slices.Contains(keys, key) {
+			t.Errorf("settingValues has %s, which the configuration has not", key)
+		}
+	}
+}

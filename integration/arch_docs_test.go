@@ -74,7 +74,7 @@ func messages(t *testing.T) []message {
 	id := regexp.MustCompile(`"[0-9a-f]{32}"`)
 	quiet := []string{"info", "debug", "priorityInfo", "priorityDebug"}
 	var all []message
-	for _, dir := range []string{"agent", "units", "dbusapi", "serfcmm", "levels", "cmd"} {
+	for _, dir := range []string{"agent", "units", "dbusapi", "serfcmm", "levels", "internal", "cmd"} {
 		walk(t, filepath.Join(top, dir), func(path string) {
 			if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return

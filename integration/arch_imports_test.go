@@ -23,7 +23,12 @@ func rules() map[string]rule {
 		"units":   {imports: []string{"levels", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "godbus"}},
-		"agent":   {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "agent/clusterview", "agent/lease", "agent/store", "x/sys"}},
+		"agent": {imports: []string{
+			"levels", "levels/clusterops", "agent/config", "serfcmm/election", "agent/clusterview", "agent/lease", "agent/store",
+			"internal/activeconfig", "x/sys",
+		}},
+
+		"internal/activeconfig": {imports: []string{"agent/config", "agent/store"}},
 
 		"serfcmm/election":     {std: pure},
 		"serfcmm/election/sim": {imports: []string{"serfcmm/election"}},

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -38,9 +39,20 @@ func (s source) line(node ast.Node) string {
 	return fmt.Sprintf("%s:%d", s, s.set.Position(node.Pos()).Line)
 }
 
-// sources parses every Go file of the project, tests included.
+var parseOnce = sync.OnceValues(parseSources) //nolint:gochecknoglobals // shared by parallel tests, which only read it
+
+// sources returns every Go file of the project, tests included.
 func sources(t *testing.T) []source {
 	t.Helper()
+	all, err := parseOnce()
+	if err != nil {
+		t.Fatalf("parse the project: %v", err)
+	}
+
+	return all
+}
+
+func parseSources() ([]source, error) {
 	var all []source
 	err := filepath.WalkDir(top, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -66,11 +78,8 @@ func sources(t *testing.T) []source {
 
 		return err
 	})
-	if err != nil {
-		t.Fatalf("parse the project: %v", err)
-	}
 
-	return all
+	return all, err
 }
 
 // imports returns the file's import paths without quotes.
@@ -214,7 +223,7 @@ func sentence(doc *ast.CommentGroup) bool {
 // TestTopLevelFolders fixes the list of top-level folders.
 func TestTopLevelFolders(t *testing.T) {
 	t.Parallel()
-	allowed := []string{"agent", "cmd", "contrib", "dbusapi", "docs", "integration", "levels", "serfcmm", "units", "build"}
+	allowed := []string{"agent", "cmd", "contrib", "dbusapi", "docs", "integration", "internal", "levels", "serfcmm", "units", "build"}
 	entries, err := os.ReadDir(top)
 	if err != nil {
 		t.Fatal(err)

@@ -29,6 +29,14 @@ register callbacks over D-Bus, see *org.cssc.Agent1*(5), or with *cssc run-callb
 The agent reports to systemd that it is ready as soon as it answers on the bus, before any sequence. The
 end of init is shown by *cssc status*; units that need it are wanted by cssc-ready.target.
 
+## The active configuration
+
+The agent loads /etc/cssc when it starts, and at *systemctl reload cssc-agent*, *cssc reload* and *cssc apply*. Targets, guard, addresses
+and resources follow what it has loaded; an edit and *systemctl daemon-reload* alone change nothing.
+
+A node takes no role until systemd's units match that configuration and, in a cluster of several nodes, *cssc-guard*(8) runs. The agent
+reloads systemd and starts the guard itself.
+
 ## Stopping the agent does not leave the cluster
 
 Restarting or upgrading the agent stops no service and changes no role; the agent continues a run where it stopped.
@@ -117,8 +125,7 @@ that is with the cluster again. The word _cssc.standalone_ on the kernel command
 
 ## Packages
 
-Installing the package _cssc-agent_ starts and enables nothing; run *systemctl enable --now cssc-agent*. After the first
-configuration of a cluster, run *systemctl daemon-reload*, which also sets up the guard, and then restart the agent.
+Installing the package _cssc-agent_ starts and enables nothing; run *systemctl enable --now cssc-agent*.
 
 An upgrade restarts the guard and the agent if they run. Roles and services do not change, even while a sequence runs.
 Nodes can be upgraded in any order; check *cssc status* before the next one. A downgrade to the first release (e0a7443)

@@ -158,6 +158,14 @@ stopped only then. If the *node* fails in that time, the takeover waits for that
 
 A booting node tells the others that it no longer acts in its old term, so that they need not wait.
 
+A sole voter that boots waits up to 35 s, or three leases if that is longer, for the other listed nodes, in case one has taken over.
+Then it elects itself. *cssc explain* shows the wait, and *cssc failover --fenced* ends it.
+
+## Changing the lease
+
+The settings of _[mastership]_ can change while the cluster runs, on the nodes in any order. A longer lease that was granted before runs out
+first, so the next takeover can still take that long. Upgrade all nodes first: with earlier releases, a shorter lease can make two masters.
+
 ## Handing over
 
 A switchover waits for no lease. The old master completes _demote_, then releases the term
@@ -170,6 +178,9 @@ Every mastership has its own, rising number: the term. It is in the info of ever
 callback, in *CSSC_TERM* of *cssc run-callback*, and in *cssc status*. Use it as a *fencing token*: send it
 with every write, and let the storage refuse writes with a lower term than it has seen. This is
 the only protection that holds even where this page says "not guaranteed".
+
+Store terms in 64 bits. *cssc failover --fenced* and *cssc voter reset* take the new term from the wall clock, so it rises even across
+nodes that have not met in between. For that, two such commands must be further apart than the clocks differ, plus 2 s.
 
 # SIZE OF THE CLUSTER
 
@@ -234,7 +245,7 @@ only choice, no time limit lets a node become master without the other's vote:
 - A switchover, a lock and a shutdown work, because both take part.
 - A node that boots while the other is off is not master, even when it was before: it needs the other's
   vote, or *cssc failover*. This does not apply to a sole voter: the other node had shut down gracefully before it, or was named
-  in *cssc failover --fenced*. A sole voter elects itself.
+  in *cssc failover --fenced*. A sole voter elects itself after a wait, see *Restarts*.
 
 A third voter makes all of this automatic.
 
@@ -265,7 +276,9 @@ before it.
 Only what systemd reports as inactive, without a process. A node on which anything else of its mastership remains
 counts as serving. It does not end its voters' promises early, neither votes nor takes a role, and tries again every
 second to stop the rest. Every node reports it in *cssc status*, by the exit status of *cssc status --check* and in the
-journal. *self_fence* reboots the node one lease after the end of its own.
+journal. While the other nodes hear from it, they elect no master and refuse *cssc failover*.
+
+*self_fence* reboots such a node, but not while its members are still making progress towards their end; see *SURVIVORS* in *cssc-guard*(8).
 
 Missing, damaged or foreign state in /run/cssc means that nobody knows what runs. A node that may have been master then
 stops the units of the master's targets before it votes or takes a role. The guard obeys the record that is there, and a removed
@@ -278,8 +291,8 @@ An _[[address]]_ of *cssc.toml*(5) ends with the lease even if none of these lay
 1.8 s is too short for that: there *cssc-address* itself or *cssc-guard*(8) removes the address before the lease ends.
 
 An address with _role = "vice"_ is on one node at most, too. The vice has a lease for it, which the master extends with each
-renewal. Before the master gives it to another node, it waits until the last one has ended, with the clock error on both sides. All
-nodes must have the same _[mastership] lease_: while a longer one is loaded, a change of master and a cut at the same time can leave the address on two nodes.
+renewal. Before the master gives it to another node, it waits until the last one has ended, with the clock error on both sides. This
+also holds while the lease is changed.
 
 ## Fencing devices
 
@@ -321,12 +334,14 @@ Network file systems, and disks that each node has for itself, are not affected.
 let the file system refuse the second mount (ext4: *tune2fs -O mmp*); let the storage revoke the access of the old node, in a unit or a
 callback of your own at a lower level of _promote_. The resource agents _sg_persist_ and _mpathpersist_ cannot do that here: they need Pacemaker.
 In addition self_fence = "reboot" ends a node that does not unmount, but only after the next master may have mounted.
+*cssc verify* and *cssc doctor* warn about disks without known protection, see _exclusive_disk_ in *cssc.toml*(5).
 
 *An address while the kernel is late.* The kernel checks the lifetimes of addresses at most once a second, and each change of any address
 is a check. If *cssc-address*(8) is killed or stopped, and something else changes an address of the node within the
 second after the last renewal, the address of the master can be there up to 0.7 s after the end of the lease, unless the guard
 removes it. With a lease under 1.8 s, the address of a node whose processes are all frozen is there up to 1.25 s after the last
-renewal. The next master waits for both if it can reach the node.
+renewal. The next master waits for both if it can reach the node. A virtual machine that resumes may answer queued ARP
+requests; the master's next announcement, within 2 s, brings those clients back.
 
 *Processes that are not members.* Only the units of the master's targets and what runs in their control
 groups are killed. A service that registers callbacks and is no member, a process in the session of a
@@ -360,8 +375,8 @@ same time, two clusters can begin, each with a master. _Do:_ copy one file to al
 *An attacker with the key.* Votes are encrypted and authenticated; a host that has the key and reaches the port can
 forge them. With *insecure = true*, every host that reaches the port can. Likewise, root on a node can do anything to that node.
 
-*The guard is stopped.* If cssc-guard.service is stopped or masked, only the first two layers remain. The
-node reports this as a problem, and so does *cssc doctor*.
+*Agent and guard fail together.* A node takes no role without a running guard, and the agent starts a stopped one again. If it is not
+back within 5 s, a master gives up the role, even if no other node can take it. Until then only the first two layers remain.
 
 *A majority that loses its disks at once.* No election is possible: there is no master until an operator
 runs *cssc failover --fenced*.

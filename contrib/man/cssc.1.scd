@@ -268,6 +268,7 @@ Many of these commands have the following options:
 *cssc reload*
 	Make the agent load its configuration and its keyring again. An invalid file is reported, and what
 	was loaded before stays active. For new keys, the agent restarts by itself; services run on.
+	*systemctl reload cssc-agent* does the same.
 
 # OTHER NODES
 
@@ -346,6 +347,9 @@ result.
 	Votes change one at a time. The command ends
 	when every reachable node has the file and its vote. On a single node, a file with several nodes
 	creates the cluster; the agent then restarts once.
+
+	The plan ends with the warnings of the eligible nodes about resources, which do not change the exit
+	status. It shows no values of resource parameters.
 
 	Refused while another apply or an operation runs, without a master or a majority, while a node
 	runs a release without this command, and for files over 180 KiB. An interrupted *cssc apply* can be
@@ -436,7 +440,7 @@ result.
 
 *cssc detach* _UNIT_
 	Remove a systemd unit from all levels, and restore how it was started before *cssc attach*. A running
-	unit keeps running.
+	unit keeps running; if a role has started it, until the node gives up that role.
 
 *cssc run-callback* *--component* _NAME_ *--init* _LEVEL_ ... -- _COMMAND_ [_ARGUMENT_ ...]
 	Register callbacks and run _COMMAND_ for each invocation. Exit status 0 means done. Any other
@@ -502,7 +506,7 @@ result.
 	Check the node, the cluster and the operating system, and show how to fix problems. The verdicts
 	are *FAIL*, broken or unsafe; *WARN*, works now but has a risk or an unexpected effect;
 	*SKIP*, not checked, with the reason; and *PASS*. A terminal shows them in this order, and passes only as a
-	number. Nothing is changed. Without the agent, some checks are skipped.
+	number. Nothing is changed. Without the agent, or without access to cssc.toml, some checks are skipped.
 	Other nodes are checked only through their agents, so run it on every node, best as root. The checks
 	are:
 
@@ -514,8 +518,10 @@ result.
 	- *clock*: the system clocks, which leases do not need, and the rates of the lease clocks, which they do need
 	- *logind*, *limits*: the time limits nest, including those of the members of levels
 	- *units*: the unit dependencies, as in *cssc verify*, such as members that something else also starts
+	- *resources*: their agents, parameters and secrets files; disks that may be shared and are not protected
 	- *guard*, *watchdog*: the guard runs; guard, agent and PID 1 are monitored
-	- *bus*, *state*, *journal*, *network*: bus policy and polkit, free space for state, a persistent journal, the MTU
+	- *bus*: bus policy and polkit; the agent identifies the caller and, if the caller may request it, serves a dry run
+	- *state*, *journal*, *network*: free space for state, a persistent journal, the MTU
 
 	*--strict*
 		Also exit with status 6 for a warning.
@@ -537,6 +543,7 @@ result.
 
 	The bundle never contains the keyring. The node's keys are removed from all other parts, in every
 	encoding; so are values of *Environment=* and values after words such as password, secret and token.
+	Resource parameters are removed from configuration and state, and secrets files are not collected.
 	Other secrets cannot be recognized: check the content before you send it. Run the command as root to
 	include more.
 

@@ -125,7 +125,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Makes this node forget the cluster that it belongs to, its votes and promises, so that it may join another one. Refused while it is or follows a master. No flags are defined. Action: voter.
 
 *Apply(ay file, t flags, a{sv} options, out as plan)*
-	Replaces cssc.toml on every node. File is its text, plain or compressed with gzip. Every node that is there checks it first; when one refuses it, nothing changes. Returns the changes and the steps as soon as the file is decided; the nodes then load it by themselves. Flag 1 only checks. Options: reason (s). Action: apply.
+	Replaces cssc.toml on every node. File is its text, plain or compressed with gzip. Every node that is there checks it first; when one refuses it, nothing changes. Returns the changes and the steps as soon as the file is decided; the nodes then load it by themselves. Flag 1 only checks, and appends the nodes' warnings about resources to the steps. Options: reason (s). Action: apply.
 
 *Join(s address, t flags, a{sv} options, out as plan)*
 	Takes the configuration of the cluster that the node at the address belongs to, forgets the votes of this node, and restarts the agent. Refused for a member, and while services of this node run. Flag 1 only checks. Options: keyring (s), the file with the keys of the cluster, empty for a cluster without; /etc/cssc/keyring when it is not given. Action: apply.

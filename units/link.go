@@ -183,7 +183,7 @@ func (l *link) connect(ctx context.Context) (*session, error) {
 	watch := &watcher{peer: l.peer, onSignal: l.onSignal, ownerChangedSignal: make(chan struct{}, 1)}
 	connCtx, cancel := context.WithCancel(ctx)
 	timeout := time.AfterFunc(dialTimeout, cancel)
-	conn, err := dbus.Connect(l.options.address(), dbus.WithContext(connCtx), dbus.WithSignalHandler(watch))
+	conn, err := connectBus(connCtx, l.options.address(), watch)
 	if err != nil {
 		cancel()
 

@@ -6,7 +6,7 @@ cssc-address, cssc-address@.service, cssc-address-early.service - an IP address 
 
 # SYNOPSIS
 
-*cssc-address* [*--role* _ROLE_] [*--record* _FILE_] [*--interface* _NAME_] _IP/LENGTH_
+*cssc-address* [*--force*] [*--role* _ROLE_] [*--record* _FILE_] [*--interface* _NAME_] _IP/LENGTH_
 
 *cssc-address* *--early*
 
@@ -24,17 +24,23 @@ up to 10 s; after that, the address is added as soon as there is one.
 
 The program adds the address with a lifetime of one second, and renews that four times a second, but only as long as the
 lease lasts. If the program, the agent and the guard are killed, stopped or without CPU time, the kernel itself
-removes the address, 1.0 to 1.25 seconds after the last renewal. With a lease of 2 s or more that is before another node can become
+removes the address, 1.0 to 1.25 seconds after the last renewal. With a lease of 1.8 s or more that is before another node can become
 master. With a shorter lease of the master, this program and *cssc-guard*(8) remove the address before the lease ends. *cssc-safety*(7) has the
 exceptions.
 
 Before it adds the address, the program asks the network by ARP or neighbor discovery whether another machine uses it. This
 takes 10 ms, or 2 ms if a neighbor that the node knows answers at once. It waits while one answers, as the last master may within a second after its process was killed. If one still answers
 after 3 s, the unit fails, and *cssc status* shows the hardware address of that machine.
-Then the program tells the neighbors the new place of the address, five times within a second.
 
-Every 10 s it asks again. If another machine has taken the address meanwhile, it stays here as well, because clients use it. The program
-announces it again, and *cssc status* and the journal name the other machine until it no longer answers.
+A switch may answer from its cache, so the program confirms an answer by unicast, and ignores it after 0.1 s if the machine is silent.
+If the switch answers unicast probes too, conflicts cannot be detected. The program then waits 2 s, logs a warning and adds the address.
+
+The program announces the address five times within a second, and then every 2 s. For IPv6, announcements have the router flag if the
+interface forwards packets, and the interface needs no link-local address. Only Ethernet interfaces, including bonds, bridges and VLANs, get
+probes and announcements.
+
+It listens for other machines that claim the address, and probes every 10 s. In a conflict the address stays, because clients use it. The
+program announces it five more times, at most once in 10 s. *cssc status* and the journal name the other machine until it no longer answers.
 
 Clients would wait while *systemd*(1) starts the process of the unit, which takes 15 to 40 ms. So in a cluster of several
 nodes, cssc-address-early.service runs all the time, and adds the address when the agent requests the start of the unit. It reads the lease and
@@ -43,7 +49,7 @@ within 1.25 s. If the unit must start after another one of its level, by After=,
 
 The address is added again at once if somebody has deleted it, if *networkctl reload* or NetworkManager has removed it, and when
 the interface is up again. If that fails for 5 s, for example because the interface was removed, the unit fails. By default the
-master then hands over to another node, see _on_member_failure_ in *cssc.toml*(5).
+master then hands over to another node, see _on_member_failure_ in *cssc.toml*(5). Loss of carrier does not fail the unit.
 
 The address gets the length 32 or 128, and uses the network that the interface already has. For IPv6 it is marked as deprecated, so that
 connections of the node itself begin at the node's own address.
@@ -52,6 +58,10 @@ connections of the node itself begin at the node's own address.
 
 *--early*
 	Add each address that the agent names, until SIGTERM. cssc-address-early.service runs this.
+
+*--force*
+	Add the address after 2 s even if another machine still answers for it. This is for networks that answer in place of a machine
+	that is gone. The lease still keeps the address on one node of the cluster.
 
 *--interface* _NAME_
 	The interface of the address. By default it is the one that has an address in the same network. An address with the
@@ -106,6 +116,13 @@ ip = "192.0.2.100/24"
 Show where it is:
 
 	$ *ip address show to 192.0.2.100*
+
+Set *--force* for all addresses, with *systemctl edit cssc-address@.service* on every node:
+
+```
+[Service]
+Environment=OPTIONS=--force
+```
 
 # SEE ALSO
 

@@ -1,0 +1,40 @@
+package units
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/godbus/dbus/v5"
+)
+
+// TestBusStreamDropsBadSignals checks that undecodable and oversized signals vanish between other messages, in both byte orders.
+func TestBusStreamDropsBadSignals(t *testing.T) {
+	t.Parallel()
+	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+		encode := func(kind dbus.Type, body ...any) []byte {
+			message := dbus.Message{Type: kind, Body: body, Headers: map[dbus.HeaderField]dbus.Variant{
+				dbus.FieldPath: dbus.MakeVariant(dbus.ObjectPath("/")), dbus.FieldInterface: dbus.MakeVariant("org.example.Test"),
+				dbus.FieldMember: dbus.MakeVariant("Test"), dbus.FieldReplySerial: dbus.MakeVariant(uint32(1)),
+				dbus.FieldSignature: dbus.MakeVariant(dbus.ParseSignatureMust("s")),
+			}}
+			var out bytes.Buffer
+			if err := message.EncodeTo(&out, order); err != nil {
+				t.Fatal(err)
+			}
+
+			return out.Bytes()
+		}
+		long := strings.Repeat("x", maxSignal)
+		signal, reply := encode(dbus.TypeSignal, "text"), encode(dbus.TypeMethodReply, long)
+		all := slices.Concat(encode(dbus.TypeSignal), signal, encode(dbus.TypeSignal, long), reply)
+		got, err := io.ReadAll(&busStream{in: bufio.NewReader(bytes.NewReader(all)), isFramed: true})
+		if want := slices.Concat(signal, reply); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%v: got %d bytes and %v, want %d bytes", order, len(got), err, len(want))
+		}
+	}
+}

@@ -118,7 +118,7 @@ func foundings() []mutant {
 			"a node with a new disk founds a second cluster beside the first one",
 		},
 		{
-			"founded-without-unlisted-voter", file, "\tm.eachNode(anyNode, func", "\tm.eachNode(m.votesOrEligible, func",
+			"founded-without-unlisted-voter", file, "[]string\n\tm.eachNode(anyNode, func", "[]string\n\tm.eachNode(m.votesOrEligible, func",
 			"a node with a new disk founds a second cluster beside a master that its table lists without a vote",
 		},
 		{

@@ -93,7 +93,7 @@ func parseSecrets(data []byte) (map[string]string, error) {
 	malformed := func(offset int) error {
 		line, _ := file.place(offset)
 
-		return fmt.Errorf("line %d is not valid; set each parameter once, in straight quotes, without a [table]: name = 'value'", line)
+		return fmt.Errorf("line %d is not valid; want name = 'value' with straight quotes and plain spaces, each name once, no [table]", line)
 	}
 	if offset, deep := findDeepKey(text); deep {
 		return nil, malformed(offset)

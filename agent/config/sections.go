@@ -120,11 +120,14 @@ func (r *reader) sequence(t *table, sequence levels.Sequence) {
 	}
 	t.enum("on_failure", policies(), &settings.OnFailure)
 	t.sub("level", func(t *table) {
+		unknown := 0
 		for _, key := range sortedKeys(t.values) {
 			level, err := levels.ParseLevel(key)
 			if err != nil {
 				t.known = append(t.known, key)
-				t.problem(key, "no such level; want a number in 0…%d or last", levels.MaxLevel)
+				if unknown++; unknown <= maxUnknownKeys {
+					t.problem(key, "no such level; want a number in 0…%d or last", levels.MaxLevel)
+				}
 
 				continue
 			}

@@ -173,7 +173,7 @@ need something that only exists on the node with the role. Read them first with 
 	The agent receives text. Numbers keep their digits: 1.10 is passed as 1.10, 0x1F as 0x1F, and 0o750 as 0750. Older versions of cssc
 	convert such numbers, so quote them. Write booleans as true and false; agents read "Yes" and "On" as false, so *cssc apply* refuses those.
 
-	cssc logs no parameter values, and *cssc report* removes them from the configuration. An agent may print values itself, see
+	*cssc* logs no parameter values, and *cssc report* removes them from the configuration. An agent may print values itself, see
 	*cssc-resource*(8). By default every user can read cssc.toml, so put passwords into *secrets_file*.
 
 *secrets_file*

@@ -1,0 +1,100 @@
+package resource
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func pairWith(resources ...config.Resource) config.Config {
+	return config.Config{Levels: levels.DefaultConfig("n1"), Nodes: []config.Node{{Eligible: true}, {Eligible: true}}, Resources: resources}
+}
+
+// requireFinding checks that there is one finding with the text, or none if that is empty.
+func requireFinding(t *testing.T, what any, got []config.Problem, want string) {
+	t.Helper()
+	if len(got) != min(1, len(want)) || !strings.Contains(fmt.Sprint(got), want) {
+		t.Errorf("%v: got %q, want %q", what, got, want)
+	}
+}
+
+// TestDescriptionsAreNotTrustedBlindly uses agents in ISO 8859-1 with wrong types and with calls to Pacemaker.
+func TestDescriptionsAreNotTrustedBlindly(t *testing.T) {
+	const plain = "#!/bin/sh\n# crm_mon\necho '<?xml version=\"1.0\" encoding=\"ISO-8859-1\"?><resource-agent>Z\xfcrich" + `<parameters>
+<parameter name="hosts"><content type="integer"/></parameter><parameter name="wait"><content type="integer" default="1"/></parameter>
+<parameter name="force"><content type="boolean" default="0"/></parameter><parameter name="flag"/><parameter name="text"/></parameters>
+<actions><action name="start"/><action name="stop"/><action name="monitor"/></actions></resource-agent>'; exit
+ocf_is_true "${OCF_RESKEY_flag}"
+`
+	root := install(t, map[string]string{"Plain": plain, "Scored": plain + "$SBIN/crm_master -v 1\n", "sg_persist": plain})
+	for _, c := range []struct{ agent, name, value, problem, warning string }{
+		{"Plain", "hosts", "a b", "", "hosts is not a whole number"},
+		{"Plain", "wait", "5s", "", "wait is not a whole number"},
+		{"Plain", "force", "Yes", "write force = true", ""},
+		{"Plain", "flag", "On", "write flag = true", ""},
+		{"Plain", "force", "YES", "", ""},
+		{"Plain", "force", "True", "", ""},
+		{"Plain", "text", "Yes", "", ""},
+		{"Scored", "text", "", "", "can call Pacemaker (crm_master)"},
+		{"sg_persist", "text", "", "", "it protects nothing"},
+	} {
+		r := config.Resource{Name: "a", Agent: "ocf:test:" + c.agent, Parameters: map[string]string{c.name: c.value}}
+		problems, warnings := Verify(t.Context(), root, pairWith(r))
+		requireFinding(t, c, problems, c.problem)
+		requireFinding(t, c, warnings, c.warning)
+	}
+}
+
+// TestValidationChecksTheNode covers the check level, a changed resource after another one, and an agent that hangs.
+func TestValidationChecksTheNode(t *testing.T) {
+	root := install(t, map[string]string{"Web": agentText(t)})
+	web := func(name, do string) config.Resource {
+		return config.Resource{Name: name, Agent: "ocf:test:Web", Parameters: map[string]string{"do": do}}
+	}
+	v := Validation{Config: pairWith(web("a", "test $OCF_CHECK_LEVEL = 10"), web("b", "exit 5")), Changed: []string{"b"}, Timeout: time.Minute}
+	requireFinding(t, "changed", v.Run(t.Context(), root), "expected if it needs an earlier resource")
+	v = Validation{Config: pairWith(web("a", "exec sleep 300")), Timeout: time.Second}
+	requireFinding(t, "hanging", v.Run(t.Context(), root), "not checked within 1s")
+}
+
+// TestSharedDisksAreFlagged gives each file system as a resource and as a mount unit.
+func TestSharedDisksAreFlagged(t *testing.T) {
+	t.Parallel()
+	image := func(features byte) string {
+		path, data := filepath.Join(t.TempDir(), "disk"), make([]byte, 2048)
+		data[0x438], data[0x439], data[0x461] = 0x53, 0xEF, features
+		if err := os.WriteFile(path, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		return path
+	}
+	for m, want := range map[Mount]string{
+		{What: image(2), Type: "ext4"}:               "(tune2fs -O mmp);",
+		{What: image(3), Type: "ext4"}:               "",
+		{What: "UUID=absent"}:                        "cannot be checked here: no such file",
+		{What: "-L data", Type: "xfs"}:               "one node at a time;",
+		{What: "tank/data", Type: "zfs"}:             "one node at a time;",
+		{What: "/dev/sdb", Type: "gfs2"}:             "",
+		{What: "/dev/drbd0", Type: "xfs"}:            "",
+		{What: "server:/data", Type: "nfs"}:          "",
+		{What: "/srv", Options: "rw,bind"}:           "",
+		{What: "/dev/sdb", Options: exclusiveOption}: "",
+	} {
+		requireFinding(t, m, SharedDisks(t.Context(), pairWith(), []Mount{m}), want)
+		c := pairWith(config.Resource{
+			Agent: "ocf:heartbeat:Filesystem", Parameters: map[string]string{"device": m.What, "fstype": m.Type, "options": m.Options},
+		})
+		requireFinding(t, m, SharedDisks(t.Context(), c, nil), want)
+		c.Resources[0].ExclusiveDisk = true
+		requireFinding(t, "exclusive_disk", SharedDisks(t.Context(), c, nil), "")
+		c.Nodes[1].Eligible = false
+		requireFinding(t, "one eligible node", SharedDisks(t.Context(), c, []Mount{m}), "")
+	}
+}

@@ -152,11 +152,15 @@ func (l *loop) startUnits(order levels.StartUnits) {
 		return
 	}
 	units, results, rest := l.ports.Units, l.tasks.results, l.units.delayStart(order.Target)
+	waitForProbes := l.resourceGate(order)
 	l.units.runUnitTask(order.Task, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
 		if !rest.waitDelay(ctx) {
 			return nil, context.Cause(ctx)
 		}
 		waitClosed(ctx, strays)
+		if err := waitForProbes(ctx); err != nil {
+			return nil, err
+		}
 
 		return units.Start(ctx, order, func(member levels.Member) {
 			select {

@@ -70,6 +70,7 @@ func (l *loop) answerProbe(from levels.NodeID, request probeRequest) probeRespon
 		case !hasResource(l.config.Load().Resources, name):
 			answer.Pending = true
 		case result.mayRun:
+			p.at = min(p.at, l.ports.Clock().Add(resyncBusy)) // the service is down until the next attempt
 			answer.Obstacles = append(answer.Obstacles, result.describe(name))
 		case !isProbed && p.begun > p.ended:
 			answer.Obstacles = append(answer.Obstacles, "the first probe of resource "+name+" has not ended")

@@ -115,7 +115,9 @@ func (l *loop) endProbeRound() {
 func (a *Agent) probeResources(ctx context.Context, prober resourceProber, resources []config.Resource) {
 	probe := func(r config.Resource, evict bool) (isGone bool) {
 		mayRun, doubt, err := prober.Probe(ctx, r.Name, evict)
-		_ = a.call(ctx, func(_ context.Context, l *loop) { l.applyProbe(r, probeResult{mayRun: mayRun, doubt: clean(doubt), err: err}) })
+		_ = a.call(ctx, func(_ context.Context, l *loop) {
+			l.applyProbe(r, probeResult{mayRun: mayRun, doubt: clean(doubt), err: err})
+		})
 
 		return err == nil && !mayRun
 	}

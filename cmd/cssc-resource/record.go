@@ -81,6 +81,8 @@ func (c *control) lock(ctx context.Context) (unlock func(), err error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock the resource: %w", err)
 	}
+	poll := time.NewTicker(pollInterval)
+	defer poll.Stop()
 	for {
 		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		if err == nil {
@@ -91,7 +93,7 @@ func (c *control) lock(ctx context.Context) (unlock func(), err error) {
 
 			return nil, fmt.Errorf("lock the resource: %w", err)
 		}
-		time.Sleep(pollInterval)
+		<-poll.C
 	}
 }
 

@@ -54,7 +54,8 @@ most InhibitDelayMaxSec=, which the drop-in zz-cssc.conf sets. If that is too sh
 times, *cssc status* shows a problem.
 
 Ways that bypass logind, such as *systemctl start reboot.target* or Ctrl-Alt-Del, first stop
-*cssc-leave.service*. It calls the callbacks, and systemd stops the units of the levels in reverse order.
+*cssc-leave.service*. It calls the callbacks, and systemd stops the units of the levels in reverse order. If the master has a
+mount unit, the takeover then waits for _restart_grace_, because systemd unmounts only after the agent has stopped.
 
 ## Clusters of several nodes
 

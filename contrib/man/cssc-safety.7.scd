@@ -273,12 +273,13 @@ before it.
 
 ## What counts as stopped
 
-Only what systemd reports as inactive, without a process. A node on which anything else of its mastership remains
-counts as serving. It does not end its voters' promises early, neither votes nor takes a role, and tries again every
-second to stop the rest. Every node reports it in *cssc status*, by the exit status of *cssc status --check* and in the
-journal. While the other nodes hear from it, they elect no master and refuse *cssc failover*.
+Only what systemd reports as inactive, or as failed without a process. While anything else of its mastership remains, a node
+counts as serving: it renews its lease and repeats the stop, so no other node takes over. *--force* does not override that. If it has lost
+the lease, the nodes that hear from it elect no master and refuse *cssc failover*. Every node reports the unit in *cssc status*, by the exit
+status of *cssc status --check* and in the journal. When the stop succeeds, service returns without an operator.
 
-*self_fence* reboots such a node, but not while its members are still making progress towards their end; see *SURVIVORS* in *cssc-guard*(8).
+After a lost lease, *self_fence* reboots such a node, but not while its members still make progress towards their end;
+see *SURVIVORS* in *cssc-guard*(8).
 
 Missing, damaged or foreign state in /run/cssc means that nobody knows what runs. A node that may have been master then
 stops the units of the master's targets before it votes or takes a role. The guard obeys the record that is there, and a removed
@@ -320,16 +321,22 @@ The remaining risk is a clock source that is broken or that a hypervisor scales 
 rates of the nodes.
 
 *Containers, virtual machines and other processes outside of the service.* Only the units of the role and
-their control groups are stopped. _Do:_ start them in a slice that belongs to the role, see *cssc-units*(7).
+their control groups are stopped. What a resource agent starts through systemd, libvirt, a container engine or a second *su* inside a login
+shell is not killed; only the stop of the resource ends it. _Do:_ start them in a slice that belongs to the role, see *cssc-units*(7).
 
 *A service that does not stop.* A process that waits in the kernel for a disk or a network file system
 survives SIGKILL until that answers, and may then finish its write. A mount that a process uses stays mounted.
-In a planned _demote_ the node then stays master. After a lost lease it cannot, see *What counts as stopped*.
+The other nodes wait only while they hear the agent of that node. When it has been silent for a lease, another node takes over, and does
+not step back when they meet again. A node that reboots or powers off keeps its lease for up to _shutdown.emergency_, and then for
+_restart_grace_; a longer shutdown is not covered. Nodes of earlier releases do not wait after a lost lease, and no node waits for units of the vice.
 _Do:_ self_fence = "reboot", and the token at the storage.
+
+*A stop command that fails.* A plain service whose ExecStop= fails counts as stopped once its processes are gone. _Do:_ use a mount unit
+or a _[[resource]]_ for what outlasts them.
 
 *A mount.* Killing processes does not end what they have set up in the kernel: a mount, a volume group, an export. At the end of a lost
 lease the unmount begins with the other stops, or at the latest when the guard has killed the services, and takes from a tenth of a second
-to forever. Meanwhile the next master may mount the same disk, and two nodes that write to a file system such as ext4 or XFS destroy it.
+to forever. If the node is unreachable, the next master may meanwhile mount the same disk, and two nodes that write to a file system such as ext4 or XFS destroy it.
 Network file systems, and disks that each node has for itself, are not affected. _Do_, for a file system on a shared disk, at least one of these:
 let the file system refuse the second mount (ext4: *tune2fs -O mmp*); let the storage revoke the access of the old node, in a unit or a
 callback of your own at a lower level of _promote_. The resource agents _sg_persist_ and _mpathpersist_ cannot do that here: they need Pacemaker.
@@ -349,7 +356,8 @@ user, or a job on another machine are not. _Do:_ let everything that must end wi
 be wanted by cssc-master-_L_.target or cssc-master.target.
 
 *Processes started outside systemd.* systemd starts no unit of a role on a node without the role, see *cssc-units*(7). It
-cannot prevent that a person runs the program itself, calls *mount*(8), or masks the condition.
+cannot prevent that a person runs the program itself, calls *mount*(8), or masks the condition. A _[[resource]]_ that is started by hand
+can run for two minutes before a probe finds it, and the master does not wait for the probes of unreachable nodes.
 _Do:_ leave the units of roles to *cssc*.
 
 *Storage that accepts writes from every node.* That at most one node acts does not mean that its last write has

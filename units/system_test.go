@@ -262,7 +262,7 @@ func TestSystemProperties(t *testing.T) {
 	if count != 2 || !stopping || limit != 0 || inhibitDelay < 1e6*time.Second || errors.Join(err, stoppingErr, limitErr, delayErr) != nil {
 		t.Errorf("got %v, %v, %v, %v; %v", count, stopping, limit, inhibitDelay, errors.Join(err, stoppingErr, limitErr, delayErr))
 	}
-	for state, want := range map[string]bool{"active": true, "activating": true, "reloading": true, "inactive": false, "failed": false} {
+	for state, want := range map[string]bool{"active": true, "activating": false, "reloading": true, "inactive": false, "failed": false} {
 		f.set(func() { f.values["ActiveState"] = state })
 		if running, err := s.Running(limited(t), "x.service"); err != nil || running != want {
 			t.Errorf("a service that is %s: running %t, %v; want %t", state, running, err, want)

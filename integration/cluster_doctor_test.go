@@ -187,9 +187,9 @@ func (t *testCluster) plantOnHost(node *lab.Node) {
 // plantInCluster plants the faults that other nodes see, one after the other.
 func (t *testCluster) plantInCluster(master, vice, spare *lab.Node) {
 	t.t.Helper()
-	sh(t.t, master, "systemctl stop cssc-guard.service")
-	t.waitDoctorResults(master, "no guard", "guard fail cssc-guard.service is inactive")
-	sh(t.t, master, "systemctl start cssc-guard.service")
+	sh(t.t, spare, "systemctl mask --now cssc-guard.service")
+	t.waitDoctorResults(spare, "no guard", "guard fail cssc-guard.service is inactive")
+	sh(t.t, spare, "systemctl unmask cssc-guard.service; systemctl start cssc-guard.service")
 
 	t.fault("another configuration on the spare")
 	sh(t.t, spare, "printf '[sequence.init]\\nlevels = 9\\n' >/etc/cssc/conf.d/99-test.toml; cssc reload")

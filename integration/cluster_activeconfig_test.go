@@ -1,0 +1,103 @@
+//go:build integration
+
+package integration_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+const activeText = "[[address]]\nip = \"" + sharedAddress + "/24\"\n" +
+	"[[resource]]\nname = \"odd\"\nagent = \"ocf:cssc:Odd\"\nparameters = { place = \"/run/odd\" }\n"
+
+// awaitWork waits until the node is master, and has the resource and the address that no other node has.
+func (t *testCluster) awaitWork(master *lab.Node, when string) {
+	t.t.Helper()
+	lab.Eventually(t.t, settleLimit, "the master's work on "+master.Name+" alone "+when, func() error {
+		for _, node := range t.Members() {
+			want := map[bool]string{true: "0 1\n", false: "1 0\n"}[node == master]
+			got, _, err := node.Exec("sh", "-c", "test -e /run/odd; echo $? $(ip -o address show to "+sharedAddress+" | wc -l)")
+			if err != nil || got != want {
+				return fmt.Errorf("status of the resource and number of addresses on %s: %s, %w", node.Name, got, err)
+			}
+		}
+
+		return t.checkMaster(master)
+	})
+}
+
+// switchTo repeats a switchover until the master accepts it.
+func (t *testCluster) switchTo(from, to *lab.Node, when string) {
+	t.t.Helper()
+	lab.Eventually(t.t, settleLimit, "a switchover to "+to.Name+" "+when, func() error {
+		if output, code, err := from.Exec("cssc", "switchover", "--yes", "--to", to.Name); err != nil || code != 0 {
+			return fmt.Errorf("exit %d, %s, %w", code, output, err)
+		}
+
+		return nil
+	})
+	t.awaitWork(to, when)
+}
+
+// TestNodesFollowTheActiveConfiguration
+//
+// Goal: only what the agent has loaded counts, a demote stops all that the role has started, and a node without a guard has no role.
+// Method: two nodes and a witness with a service, an address and a resource. Files are broken or replaced before a daemon-reload or a
+// boot, a unit leaves its target, the witness becomes eligible, and its guard is stopped and masked.
+func TestNodesFollowTheActiveConfiguration(t *testing.T) {
+	c := newStoppedCluster(t, lab.ClusterConfig{Size: 3, Witnesses: []string{"n3"}, More: activeText}, 2*time.Second)
+	for _, node := range c.Members() {
+		node.WriteScript(t, "/usr/lib/ocf/resource.d/cssc/Odd", oddAgent)
+	}
+	c.Boot(t)
+	roles := c.waitStable()
+	first, second, witness := roles.master, roles.vice, c.Member(t, "n3")
+	write := func(node *lab.Node, text string) { node.WriteFile(t, "/etc/cssc/cssc.toml", text) }
+
+	write(first, c.Text()+"bogus=1\n")
+	write(second, strings.Replace(c.Text(), activeText, "", 1))
+	sh(t, first, "systemctl daemon-reload; ! systemctl reload cssc-agent")
+	sh(t, second, "systemctl daemon-reload")
+	c.switchTo(first, second, "from a broken file to an old one")
+	sh(t, second, "systemctl disable lead.service")
+	c.switchTo(second, first, "after a unit has left its target")
+
+	sh(t, second, "systemctl enable lead.service")
+	write(second, "bogus=1\n")
+	second.PowerCut(t)
+	second.PowerOn(t)
+	lab.Eventually(t, settleLimit, "a start of the agent that fails", func() error {
+		if output, _, err := second.Exec("journalctl", "-b", "-u", agentUnit); err != nil || !strings.Contains(output, "bogus") {
+			return fmt.Errorf("journal: %s, %w", output, err)
+		}
+
+		return nil
+	})
+	write(second, c.Text())
+	c.switchTo(first, second, "after a boot with a broken file")
+	sh(t, second, "pgrep -x cssc-guard")
+
+	for _, node := range c.Members() {
+		write(node, strings.Replace(c.Text(), "eligible = false\n", "", 1))
+		sh(t, node, "systemctl reload cssc-agent")
+	}
+	c.switchTo(second, witness, "after it has become eligible")
+	before, recorders := c.waitStable(), c.recorderProcesses()
+	sh(t, witness, "pgrep -x cssc-guard; systemctl stop cssc-guard")
+	lab.Eventually(t, settleLimit, "a new guard", func() error {
+		if _, code, err := witness.Exec("pgrep", "-x", "cssc-guard"); err != nil || code != 0 {
+			return fmt.Errorf("pgrep: exit %d, %w", code, err)
+		}
+
+		return nil
+	})
+	c.requireUnchanged(before, recorders)
+	sh(t, witness, "systemctl mask --now cssc-guard")
+	after := c.waitRoles(first, second)
+	c.awaitWork(after.master, "after the guard of the master was masked")
+	c.waitStatusText(after.master, "cssc-guard.service does not run")
+}

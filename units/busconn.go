@@ -18,13 +18,13 @@ import (
 // every connection, and godbus never closes their descriptors.
 //
 // Each match rule of such a connection must name a sender: dbus-broker disconnects it if a matching broadcast has a descriptor.
-func connectBus(ctx context.Context, address string, signals dbus.SignalHandler) (*dbus.Conn, error) {
+func connectBus(ctx context.Context, address string, signals dbus.SignalHandler, more ...dbus.ConnOption) (*dbus.Conn, error) {
 	socket, err := dialBus(ctx, address)
 	if err != nil {
 		return nil, err
 	}
 	stream := &busStream{WriteCloser: socket, in: bufio.NewReader(socket)}
-	conn, err := dbus.NewConn(stream, dbus.WithContext(ctx), dbus.WithSignalHandler(signals))
+	conn, err := dbus.NewConn(stream, append([]dbus.ConnOption{dbus.WithContext(ctx), dbus.WithSignalHandler(signals)}, more...)...)
 	if err != nil {
 		return nil, errors.Join(err, socket.Close())
 	}

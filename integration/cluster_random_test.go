@@ -86,6 +86,7 @@ func TestRandomChanges(t *testing.T) {
 			steps[r.random.IntN(len(steps))]()
 			r.sleepLeases(2 * r.random.Float64())
 		}
+		r.moveMaster()
 		r.addAll()
 		r.waitWhole()
 		r.waitService()
@@ -257,8 +258,12 @@ func (r *randomChanges) allOn() {
 	for _, node := range r.Members() {
 		r.release(node)
 	}
+	hadWitness := r.settings["node.eligible"]+r.settings["node.vote"] != ""
 	r.resetSettings()
 	r.waitFiles()
+	if hadWitness { // it could not be unlocked
+		r.allOn()
+	}
 }
 
 // remove takes a node out of the cluster. If it is lost first, the others must be able to elect a master without it.

@@ -40,6 +40,23 @@ func (r *randomChanges) try(node *lab.Node, command ...string) {
 	}
 }
 
+// moveMaster asks or forces the master to give up its role. Many faults do harm only then.
+func (r *randomChanges) moveMaster() {
+	master := r.Member(r.t, r.lastMaster(r.records()).Node)
+	if !master.Running() {
+		return
+	}
+	if r.random.IntN(2) == 0 {
+		master.WaitBoot(r.t)
+		r.try(master, "cssc", "switchover", "--yes")
+
+		return
+	}
+	r.healLinks()
+	r.isolate(master)
+	r.sleepLeases(1 + r.random.Float64())
+}
+
 // killProgram ends or stops the agent, or ends the guard.
 func (r *randomChanges) killProgram() {
 	node := r.bootedTarget()
@@ -93,6 +110,10 @@ func (r *randomChanges) release(node *lab.Node) {
 		_, _, started := node.Exec("cssc", "start")
 		output, code, err := node.Exec("cssc", "unlock")
 		ready := code == 0 || strings.Contains(output, "not locked") && !strings.Contains(output, "the node is down") && !strings.Contains(output, "wait until")
+		if strings.Contains(output, "not eligible") {
+			view, _ := node.View(r.t.Context())
+			ready = view.State == "up"
+		}
 		if err == nil && !ready {
 			err = errors.New(output)
 		}

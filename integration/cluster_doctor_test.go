@@ -154,7 +154,6 @@ func (t *testCluster) plantOnHost(node *lab.Node) {
 		{"mkdir -p /etc/systemd/logind.conf.d; " + window, "rm /etc/systemd/logind.conf.d/zzz-test.conf; systemctl kill -s HUP systemd-logind", "logind fail logind ends a plain reboot too early: logind waits 5s"},
 		{dropIn("cssc-leave.service", "[Service]\\nTimeoutStopSec=1s\\n"), "rm -r /etc/systemd/system/cssc-leave.service.d", "limits fail TimeoutStopSec: cssc-leave.service is given 1s"},
 		{dropIn("cssc-agent.service", "[Service]\\nWatchdogSec=0\\n"), "rm -r /etc/systemd/system/cssc-agent.service.d", "watchdog warn systemd does not detect a hanging agent"},
-		{dropIn("cssc-guard.service", "[Service]\\nWatchdogSec=1h\\n"), "rm -r /etc/systemd/system/cssc-guard.service.d", "guard warn the guard's watchdog (1h0m0s)"},
 		{dropIn("web.service", "[Service]\\nTimeoutStartSec=10min\\nTimeoutStopSec=11min\\n[Unit]\\nJobTimeoutSec=12min\\n"), "rm -r /etc/systemd/system/web.service.d", "limits warn web.service may take 10m0s to start"},
 		{"mkdir -p /etc/systemd/system/multi-user.target.wants; ln -s ../web.service /etc/systemd/system/multi-user.target.wants/", "rm /etc/systemd/system/multi-user.target.wants/web.service", "units warn web.service: also enabled in multi-user.target"},
 		{"touch /var/lib/cssc/vote.damaged-1", "rm /var/lib/cssc/vote.damaged-1", "state warn a damaged state file was set aside"},

@@ -243,17 +243,22 @@ class ConnectionManager(Dispatcher):
             self._link = link
         _end(self.connected, None)
 
-    def _owner(self, link: Link, bus: Bus) -> "Future[list[Any]]":
+    def _owner(self, link: Link, bus: Bus) -> "Future[None]":
         """Request the owner of the agent's name. The reply is handled in the thread of the main context, in order
         with the signals, so that it cannot replace a newer owner."""
-        future = bus.call_driver("GetNameOwner", BUS_NAME)
+        # A future wakes its waiters before it runs its callbacks. This one ends only when the owner is recorded.
+        recorded: "Future[None]" = Future()
 
         def take(answered: "Future[list[Any]]") -> None:
-            if not answered.cancelled() and answered.exception() is None:
+            try:
                 self._owner_is(link, str(answered.result()[0]))
+            except Error as error:
+                _end(recorded, error)
+            else:
+                _end(recorded, None)
 
-        future.add_done_callback(take)
-        return future
+        bus.call_driver("GetNameOwner", BUS_NAME).add_done_callback(take)
+        return recorded
 
     def _match_events(self, link: Link) -> None:
         rule = f"type='signal',sender='{BUS_NAME}',path_namespace='{ROOT_PATH}'"

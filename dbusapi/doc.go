@@ -52,7 +52,7 @@
 //
 // # Concurrency
 //
-// Server and Client are safe for concurrent use. Each connection has one reader, which never blocks. The
+// Server and Client are safe for concurrent use. Each connection has one reader, which waits for nothing but the bus. The
 // server has one sender and several workers for it. The client calls all handlers on one goroutine, in the
 // order of the invocations. Run and Close return when every goroutine has ended.
 //

@@ -230,9 +230,8 @@ func TestRepliesWaitForQueueSpace(t *testing.T) {
 		if o.put(signal) {
 			t.Fatal("there is room beyond the limit")
 		}
-		ctx, cancel := context.WithCancel(t.Context())
 		for range maxReplies + 1 {
-			go o.reply(ctx, &dbus.Message{Type: dbus.TypeMethodReply})
+			go o.reply(&dbus.Message{Type: dbus.TypeMethodReply})
 		}
 		for range maxOutgoing {
 			<-o.messages
@@ -241,7 +240,7 @@ func TestRepliesWaitForQueueSpace(t *testing.T) {
 		if got := len(o.messages); got != maxReplies {
 			t.Errorf("%d replies wait, want %d", got, maxReplies)
 		}
-		cancel()
+		close(o.ended)
 		synctest.Wait()
 	})
 }

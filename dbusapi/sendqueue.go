@@ -19,11 +19,14 @@ type sendQueue struct {
 	replies chan struct{}
 	// flushed is closed when all messages before the nil were sent.
 	flushed chan struct{}
+	// ended is closed when run has returned.
+	ended chan struct{}
 }
 
 func newSendQueue() *sendQueue {
 	return &sendQueue{
 		messages: make(chan any, maxOutgoing), replies: make(chan struct{}, maxReplies), flushed: make(chan struct{}),
+		ended: make(chan struct{}),
 	}
 }
 
@@ -37,34 +40,24 @@ func (s *sendQueue) put(message any) bool {
 	}
 }
 
-// reply queues a reply and waits for room until ctx ends. Only workers call it, so a blocked bus
-// stops nothing else.
-func (s *sendQueue) reply(ctx context.Context, message any) {
+// reply queues a reply and waits for room until the sender ends. A dropped reply could block its caller for ever: dbus-broker
+// limits neither the open calls of a connection nor their duration.
+func (s *sendQueue) reply(message any) {
 	select {
-	case <-ctx.Done():
+	case <-s.ended:
 		return
 	case s.replies <- struct{}{}:
 	}
 	select {
-	case <-ctx.Done():
+	case <-s.ended:
 	case s.messages <- message:
-	}
-}
-
-// refuse queues a reply if there is room. Otherwise the caller gets no reply and times out.
-func (s *sendQueue) refuse(message any) {
-	select {
-	case s.replies <- struct{}{}:
-		if !s.put(message) {
-			<-s.replies
-		}
-	default:
 	}
 }
 
 // run sends messages until ctx ends. Waiting messages are combined into one write. After a write
 // error it returns; the error also ends the connection.
 func (s *sendQueue) run(ctx context.Context, to *framedConn, log *slog.Logger) {
+	defer close(s.ended)
 	for {
 		select {
 		case <-ctx.Done():

@@ -39,16 +39,18 @@ func newSession(ctx context.Context, server *Server) (*session, error) {
 	}
 	s.conn = conn
 	s.authority = &busAuthority{conn: conn}
+	runCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	s.cancel = cancel
+	s.group.Go(func() { s.sendQueue.run(runCtx, transport, server.log) })
 	// One rule reports all clients that disconnect. It must exist before the first call.
 	err = conn.AddMatchSignalContext(ctx,
 		dbus.WithMatchSender(driverName), dbus.WithMatchInterface(driverName),
 		dbus.WithMatchMember("NameOwnerChanged"), dbus.WithMatchArg(2, ""))
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("watch for disconnected clients: %w", err), conn.Close())
+		s.stop()
+
+		return nil, fmt.Errorf("watch for disconnected clients: %w", err)
 	}
-	runCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	s.cancel = cancel
-	s.group.Go(func() { s.sendQueue.run(runCtx, transport, server.log) })
 	for range workers {
 		s.group.Go(func() { s.runJobs(runCtx) })
 	}
@@ -93,7 +95,7 @@ func (s *session) names(ctx context.Context) (map[string]bool, error) {
 }
 
 // intercept takes the calls from godbus, which would run each in its own goroutine and lose their
-// order. It runs on the reading goroutine and never blocks.
+// order. It runs on the reading goroutine, and waits only for room for the error Busy.
 func (s *session) intercept(message *dbus.Message) {
 	if message.Type != dbus.TypeMethodCall {
 		return
@@ -117,7 +119,7 @@ func (s *session) takeDone(message []byte) bool {
 
 func (s *session) queueCall(c *call) {
 	if err := s.callQueue.put(c); err != nil && c.wantsReply() {
-		s.sendQueue.refuse(c.failure(err))
+		s.sendQueue.reply(c.failure(err))
 	}
 }
 
@@ -159,7 +161,7 @@ func (s *session) runJob(ctx context.Context, p *callerQueue, next job) {
 		if panicValue := recover(); panicValue != nil {
 			s.server.log.ErrorContext(ctx, "panic in a bus call", "panic", panicValue)
 			if next.call != nil {
-				s.answer(ctx, next.call, nil, fmt.Errorf("internal error: %v", panicValue))
+				s.answer(next.call, nil, fmt.Errorf("internal error: %v", panicValue))
 			}
 		}
 	}()
@@ -194,7 +196,7 @@ func (s *session) prepareAndRun(ctx context.Context, p *callerQueue, c *call) {
 	}
 	prepared, err := s.server.objects.prepare(c)
 	if err != nil {
-		s.answer(ctx, c, nil, err)
+		s.answer(c, nil, err)
 
 		return
 	}
@@ -213,7 +215,7 @@ func (s *session) prepareAndRun(ctx context.Context, p *callerQueue, c *call) {
 		return
 	}
 	if err = s.identify(ctx, p); err != nil {
-		s.answer(ctx, c, nil, err)
+		s.answer(c, nil, err)
 
 		return
 	}
@@ -223,7 +225,7 @@ func (s *session) prepareAndRun(ctx context.Context, p *callerQueue, c *call) {
 		return
 	}
 	if err = s.callQueue.beginAuthorizing(p); err != nil {
-		s.answer(ctx, c, nil, err)
+		s.answer(c, nil, err)
 
 		return
 	}
@@ -251,7 +253,7 @@ func (s *session) authorize(ctx context.Context, p *callerQueue, c *call, prepar
 		id:          fmt.Sprintf("cssc%s-%d", p.name, c.serial),
 	})
 	if err != nil {
-		s.answer(ctx, c, nil, err)
+		s.answer(c, nil, err)
 
 		return
 	}
@@ -267,21 +269,21 @@ func (s *session) execute(ctx context.Context, p *callerQueue, c *call, prepared
 	runCtx, cancel := context.WithTimeout(withCaller(ctx, s, p), backendTimeout)
 	defer cancel()
 	values, err := prepared.run(runCtx)
-	s.answer(ctx, c, values, err)
+	s.answer(c, values, err)
 }
 
 // answer sends the reply to a call if the caller expects one.
-func (s *session) answer(ctx context.Context, c *call, values []any, err error) {
+func (s *session) answer(c *call, values []any, err error) {
 	if !c.wantsReply() {
 		return
 	}
 	switch {
 	case err != nil:
-		s.sendQueue.reply(ctx, c.failure(err))
+		s.sendQueue.reply(c.failure(err))
 	case len(values) == 0:
-		s.sendQueue.reply(ctx, encodeEmptyReply(c))
+		s.sendQueue.reply(encodeEmptyReply(c))
 	default:
-		s.sendQueue.reply(ctx, c.reply(values))
+		s.sendQueue.reply(c.reply(values))
 	}
 }
 

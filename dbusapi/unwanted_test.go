@@ -3,9 +3,12 @@ package dbusapi
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"testing"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // TestUndecodableMessagesDisconnectNobody sends signals and calls that a bus may pass on, but that godbus may fail to decode.
@@ -53,5 +56,19 @@ func TestUndecodableMessagesDisconnectNobody(t *testing.T) {
 				t.Errorf("the client or the agent has lost its connection: %v", err)
 			}
 		})
+	}
+}
+
+// TestEveryCallOfAFloodIsAnswered sends far more calls than the queues hold, on a bus that allows it, as dbus-broker does.
+func TestEveryCallOfAFloodIsAnswered(t *testing.T) {
+	bus, _ := start(t)
+	object, replies := bus.Connect(t).Object(BusName, RootPath), make(chan *dbus.Call, 5*MaxQueuedPerClient)
+	for range cap(replies) {
+		object.Go("org.freedesktop.DBus.Introspectable.Introspect", 0, replies)
+	}
+	for range cap(replies) {
+		if err := decodeError(receive(t, "a reply", replies).Err); err != nil && !errors.Is(err, levels.ErrBusy) {
+			t.Fatal(err)
+		}
 	}
 }

@@ -173,8 +173,9 @@ need something that only exists on the node with the role. Read them first with 
 	The agent receives text. Numbers keep their digits: 1.10 is passed as 1.10, 0x1F as 0x1F, and 0o750 as 0750. Older versions of cssc
 	convert such numbers, so quote them. Write booleans as true and false; agents read "Yes" and "On" as false, so *cssc apply* refuses those.
 
-	*cssc* logs no parameter values, and *cssc report* removes them from the configuration. An agent may print values itself, see
-	*cssc-resource*(8). By default every user can read cssc.toml, so put passwords into *secrets_file*.
+	*cssc* logs no parameter values, and *cssc report* removes them from the configuration. From an agent's output, cssc removes
+	values of at least four bytes that come from *secrets_file* or have a name like password. It cannot filter what an agent encodes, or
+	sends to syslog or a file itself. By default every user can read cssc.toml, so put passwords into *secrets_file*.
 
 *secrets_file*
 	The absolute path of a file with more parameters, one on each line in the form name = 'value'. It is TOML with strings only; within
@@ -252,7 +253,8 @@ differs from the master gets a role only after all others, and *cssc status* sho
 	_stop_ or _report_: what the agent does with a unit that runs on this node without its role. Every node shows
 	it as a problem in both cases. The agent never stops a unit whose condition is masked, see *cssc-units*(7), nor
 	while it knows no master, unless it was master itself and has given up the role. Nodes may have different values.
-	Default: _stop_.
+	It also applies to a _[[resource]]_ that a probe finds. With either value, other nodes do not start that resource until it is
+	stopped, see *cssc-resource*(8). Default: _stop_.
 
 Four times are derived from the lease and seldom need to be set:
 

@@ -15,6 +15,7 @@ import (
 func (w *simulation) checkAgreement() {
 	why := w.disagreement()
 	if why != "" && w.agreed == 0 {
+		w.allowForSoleVoters()
 		w.helpCluster()
 	}
 	switch {
@@ -31,6 +32,24 @@ func (w *simulation) checkAgreement() {
 	}
 	if w.end == math.MaxInt64 || w.plan.Settle > 0 {
 		w.push(timedEvent{at: w.t + int64(w.plan.Renew), what: eventProbe})
+	}
+}
+
+// soleVoterWait is how long a sole voter waits for other nodes after its start, with the slowest clock.
+const soleVoterWait = 39 * time.Second
+
+// allowForSoleVoters delays L1 while a sole voter waits for a node that cannot answer, because it is off or in another cluster.
+func (w *simulation) allowForSoleVoters() {
+	for i := range w.nodes {
+		n := &w.nodes[i]
+		if n.machine == nil || w.truth.acting >= 0 || len(n.mem.Record.Voters) != 1 || !n.mayVote(&n.mem.Record) {
+			continue
+		}
+		for j := range w.nodes {
+			if other := &w.nodes[j]; n.knows(int8(j)) && (other.machine == nil || other.mem.Cluster != 0 && other.mem.Cluster != n.mem.Cluster) {
+				w.due = max(w.due, n.startedAt+int64(soleVoterWait+w.recoveryLimit()))
+			}
+		}
 	}
 }
 

@@ -26,6 +26,7 @@ func shrinkOnce(plan Plan, again func(Plan) bool) Plan {
 		smaller := plan
 		smaller.ClockErrors, smaller.Boot, smaller.Faults = slices.Clone(plan.ClockErrors), slices.Clone(plan.Boot), slices.Clone(plan.Faults)
 		change(&smaller)
+		smaller.Network.MinDelay = min(smaller.Network.MinDelay, smaller.Network.MaxDelay)
 		if again(smaller) {
 			plan = smaller
 		}

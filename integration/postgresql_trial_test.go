@@ -13,6 +13,9 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
+// createBatch writes 20 MB.
+const createBatch = "create table batch as select repeat('x', 1000) from generate_series(1, 20000)"
+
 // TestTrialPostgreSQLStandbyBehind
 //
 // Goal: a standby that lacks acknowledged transactions is not promoted: not by a switchover after "pg-cssc force", and not because
@@ -44,7 +47,7 @@ func TestTrialPostgreSQLStandbyBehind(t *testing.T) {
 tc class add dev host0 parent 1: classid 1:1 htb rate 1gbit
 tc qdisc add dev host0 parent 1:1 tbf rate 8mbit burst 32k latency 50ms
 tc filter add dev host0 parent 1: protocol ip u32 match ip dst 192.0.2.2 match ip sport 5432 0xffff flowid 1:1`)
-	p.Query(first, "create table batch as select repeat('x', 1000) from generate_series(1, 20000)")
+	p.Query(first, createBatch)
 	p.Check("after the batch", first)
 	first.Run(t, "systemctl", "kill", "--kill-whom=main", "--signal=CONT", "pg-cssc.service")
 	p.WaitStatus(second, "n2: standby, in step", "after the batch")
@@ -67,6 +70,7 @@ func TestTrialPostgreSQLPrimaryDoesNotStop(t *testing.T) {
 	requireFailedSwitchover(t, first, "did not stop cleanly")
 	p.Check("after the failed switchover", first, second)
 
+	p.Query(first, createBatch) // so the next primary is lost before it completes its first checkpoint
 	first.WriteFile(t, "/etc/systemd/system/pg-cssc-hand-over.service.d/skip.conf", "[Service]\nExecStart=\nExecStart=/bin/true\n")
 	first.Run(t, "systemctl", "daemon-reload")
 	first.Run(t, "cssc", "switchover", "--yes")
@@ -77,6 +81,7 @@ func TestTrialPostgreSQLPrimaryDoesNotStop(t *testing.T) {
 	p.WaitStatus(first, "n1: standby", "when the former primary is master again")
 	second.Boot(t)
 	p.Check("after the return of the newer data", first, second)
+	t.Logf("copies of all data on %s: %d", first.Name, strings.Count(first.Journal(t, "-u", "pg-cssc*"), "copy all data"))
 
 	first.Run(t, "cssc", "shutdown", "--all", "--noboot", "--yes")
 	if result := first.Run(t, "systemctl", "show", "-P", "Result", "pg-cssc-hand-over.service"); strings.TrimSpace(result) != "success" {

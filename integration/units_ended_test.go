@@ -24,7 +24,10 @@ func TestEndedServicesAreReportedAndRestarted(t *testing.T) {
 		service("web", "ExecStart=/bin/sleep infinity")
 		service("restarts", "ExecStart=/bin/sleep infinity\nRestart=always\nRestartSec=100ms")
 		n.installOneshot("finished", "cssc-master-1.target")
+		service("script", "ExecStart=/bin/sleep 0.3")
+		n.unit("setup.service", "[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=cssc-init-2.target\n")
 		n.bootUp()
+		n.requireFinishedScripts("script.service", "setup.service")
 		n.awaitCheck(0, "")
 
 		n.Run(t, "systemctl", "kill", "--signal=KILL", "restarts.service")
@@ -49,16 +52,35 @@ func TestEndedServicesAreReportedAndRestarted(t *testing.T) {
 		n.awaitStarts("web", 2)
 		n.awaitCheck(0, "")
 
-		service("exits", "ExecStart=/bin/true")
+		service("exits", "Type=simple\nExecStart=/bin/true")
 		n.Run(t, "cssc", "sync")
 		n.awaitCheck(6, "exits.service of master-2 failed after its start: exited with status 0")
 		journal := n.Run(t, "journalctl", "--unit=cssc-agent", "--output=cat")
-		for _, unit := range []string{"web", "restarts", "finished"} {
+		for _, unit := range []string{"web", "restarts", "finished", "script"} {
 			if strings.Contains(journal, unit+".service failed") || strings.Contains(journal, "unit="+unit) {
 				t.Errorf("%s.service was reported as failed:\n%s", unit, journal)
 			}
 		}
 	})
+}
+
+// requireFinishedScripts waits for one warning about each unit, and checks that the node is healthy.
+func (n *testNode) requireFinishedScripts(units ...string) {
+	n.t.Helper()
+	for _, unit := range units {
+		lab.Eventually(n.t, upLimit, "one warning about "+unit, func() error {
+			if journal := n.Journal(n.t, "-u", agentUnit, "-p", "warning"); strings.Count(journal, unit+" states no Type=") != 1 {
+				return fmt.Errorf("got\n%s", journal)
+			}
+
+			return nil
+		})
+	}
+	for _, path := range []string{"/master", "/ready"} {
+		if output := n.Run(n.t, "/usr/bin/probe", "get", "http://127.0.0.1:7947"+path); !strings.Contains(output, "200") {
+			n.t.Errorf("%s with finished scripts: got %q, want 200", path, output)
+		}
+	}
 }
 
 // awaitCheck waits until "cssc status --check" exits with the status and its output contains the text.

@@ -193,3 +193,19 @@ func TestFailedStopOfAFormerMember(t *testing.T) {
 		}
 	})
 }
+
+// TestDeadlinesWaitForTheResumedAgent starts an agent long after it died in a promote. Its service must not be blamed.
+func TestDeadlinesWaitForTheResumedAgent(t *testing.T) {
+	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
+		n1.register(":1.9", &component{name: "web", takes: 10 * time.Second}, "promote:0")
+		c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+		n1.waitStatus("promote", func(s *levels.Status) bool { return s.Run != nil && s.Run.Sequence == levels.Promote })
+		c.killAgent("n1")
+		n1.set(func() { clear(n1.active); n1.memberTime = time.Second })
+		time.Sleep(5 * time.Minute)
+		c.lives["n1"] = n1.startAgent()
+		if s := c.waitRole("n1", levels.RoleSpare); s.FailedPromote != nil {
+			t.Errorf("failed promote: %+v", s.FailedPromote)
+		}
+	})
+}

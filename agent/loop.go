@@ -339,7 +339,9 @@ func (l *loop) processBatch(ctx context.Context, now levels.Instant) {
 			continue
 		}
 		result := l.machine.Step(now, next.event)
-		l.wake = result.Wake
+		if !l.startup.restored || l.startup.resumed { // else a deadline that passed without an agent would fail its participant
+			l.wake = result.Wake
+		}
 		actions = append(actions, result.Actions...)
 		responses[i] = response{result: result, err: result.Err}
 		l.responses.add(next.idempotencyKey, responses[i])

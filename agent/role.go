@@ -78,7 +78,8 @@ func (l *loop) prioritizeDecision() {
 // sendRole sends the machine its role if it has changed or the machine has lost it. A machine before init waits for
 // a decision that is not provisional: as a spare it would start what it has to cancel as the vice.
 func (l *loop) sendRole(ctx context.Context) {
-	if !l.role.allowed || !l.role.decided || l.leftovers.unknown || l.role.followsElection && !l.role.unsent {
+	awaitsLeftovers := l.leftovers.unknown && !l.role.decision.Lost
+	if !l.role.allowed || !l.role.decided || awaitsLeftovers || l.role.followsElection && !l.role.unsent {
 		return
 	}
 	if !l.role.followsElection {

@@ -31,7 +31,7 @@ func (a *Agent) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.K
 	return (*peers).Keys(ctx, request)
 }
 
-// ResetVoter lets this node vote again although its state file was lost.
+// ResetVoter founds the cluster without the unreachable nodes, which the caller declares off.
 func (a *Agent) ResetVoter(ctx context.Context, by string) error {
 	return a.requestElection(ctx, operatorRequest{event: election.ResetRequested{Leap: leap(), Time: time.Now()}, what: "reset voter", by: by})
 }

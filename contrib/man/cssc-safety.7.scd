@@ -12,7 +12,7 @@ node. A cluster of one is its own master.
 
 The guarantee: *at any moment at most one node acts as master*. To act means to run what the role
 brings: the units that the targets cssc-master-\*.target and cssc-master.target want, and the
-services that were called in _init_ or _promote_ with the role master and not yet in _demote_. This
+services that were called in _init_ or _promote_ with the role master and not yet in _demote_, if they run in such units. This
 holds while nodes fail and return, while links are cut, and while *cssc apply* adds and removes nodes or changes settings.
 
 The exception: *a stop that outlasts a lost lease on an unreachable node*. The other nodes cannot learn that a file system is still
@@ -301,7 +301,8 @@ also holds while the lease is changed.
 
 *Do not let a script on the nodes power-cycle the peer and run cssc failover --fenced.* When only the link is cut, n2 resets n1 and becomes
 the sole voter. n1 boots behind the dead link, finds no master, and does the same to n2. n2 boots and elects itself: two masters, although
-the device confirmed each step. A fenced node must *stay off* until it can reach the new master. For automatic takeover, add a witness.
+the device confirmed each step. A fenced node must *stay off* until it can reach the new master. Even scripts that only power off
+can fence each other and leave both nodes off. For automatic takeover, add a witness.
 
 # WHAT IS NOT GUARANTEED
 

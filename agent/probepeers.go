@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -26,7 +27,7 @@ const (
 	maxProbeCallInterval = 500 * time.Millisecond
 )
 
-// probeRequest asks a node whether resources run there outside their units. A new Key makes it probe again.
+// probeRequest asks a node whether resources run there, in their units or outside. A new Key makes it probe again.
 type probeRequest struct {
 	Resources []string `json:"resources"`
 	Key       string   `json:"key"`
@@ -49,6 +50,16 @@ func (a *Agent) handleProbe(ctx context.Context, from levels.NodeID, request pro
 	var answer probeResponse
 	if err := a.callAndWait(ctx, func(_ context.Context, l *loop) { answer = l.answerProbe(from, request) }); err != nil {
 		return nil, err
+	}
+	if prober, canProbe := a.options.Ports.Units.(resourceProber); canProbe {
+		// Its stop may have failed, or this node's configuration may give it another role.
+		started, err := prober.StartedResources(ctx, request.Resources)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range started {
+			answer.Obstacles = append(answer.Obstacles, config.Resource{Name: name}.Unit()+" has not stopped")
+		}
 	}
 
 	return answer, nil
@@ -81,7 +92,7 @@ func (l *loop) answerProbe(from levels.NodeID, request probeRequest) probeRespon
 }
 
 // resourceGate returns a function for the task of the order. It waits until no reachable node runs one of the order's
-// resources outside its unit. After an error, the units must not be started.
+// resources. After an error, the units must not be started.
 func (l *loop) resourceGate(order levels.StartUnits) func(context.Context) error {
 	g := &startGate{agent: l.tasks.agent, target: order.Target, term: l.role.decision.Term}
 	for _, r := range l.config.Load().Resources {
@@ -189,6 +200,11 @@ func (g *startGate) inLoop(ctx context.Context, do func(*loop)) error {
 		outdated = l.requireLease(isMaster, "start "+g.target.String())
 		if isEnding || !l.machine.MayRunUnitsOf(role) || isMaster && l.role.decision.Term != g.term {
 			outdated = fmt.Errorf("start %s: this node is giving up the role", g.target)
+		}
+		for _, name := range g.names {
+			if !slices.ContainsFunc(l.config.Load().Resources, func(r config.Resource) bool { return r.Name == name && r.Target == g.target }) {
+				outdated = fmt.Errorf("start %s: the configuration of resource %s has changed meanwhile", g.target, name)
+			}
 		}
 	}); err != nil {
 		return err

@@ -24,6 +24,7 @@ const (
 // resourceProber is implemented by [Units] that can find and stop resources outside their units. See units.Driver.Probe.
 type resourceProber interface {
 	Probe(ctx context.Context, name string, evict bool) (mayRun bool, doubt string, err error)
+	StartedResources(ctx context.Context, names []string) ([]string, error)
 }
 
 // probePart finds resources that run on this node outside their units, and stops them. A round probes all resources, and

@@ -42,6 +42,13 @@ func (f *fakeUnits) Probe(_ context.Context, name string, evict bool) (mayRun bo
 	return mayRun, "", err
 }
 
+func (f *fakeUnits) StartedResources(_ context.Context, names []string) ([]string, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return f.active[config.Resource{Name: name}.Unit()] == 0 }), nil
+}
+
 func withProbedResources(c *cluster) {
 	for _, w := range c.nodes {
 		w.config.Resources = []config.Resource{

@@ -46,8 +46,9 @@ func (t *testCluster) switchTo(from, to *lab.Node, when string) {
 // TestNodesFollowTheActiveConfiguration
 //
 // Goal: only what the agent has loaded counts, a demote stops all that the role has started, and a node without a guard has no role.
-// Method: two nodes and a witness with a service, an address and a resource. Files are broken or replaced before a daemon-reload or a
-// boot, a unit leaves its target, the witness becomes eligible, and its guard is stopped and masked.
+// Method: two nodes and a witness with a service, an address and a resource. One node gives the resource another role. Files are
+// broken or replaced before a daemon-reload or a boot. A unit leaves its target. The witness becomes eligible, and its guard is
+// stopped and masked.
 func TestNodesFollowTheActiveConfiguration(t *testing.T) {
 	c := newStoppedCluster(t, lab.ClusterConfig{Size: 3, Witnesses: []string{"n3"}, More: activeText}, 2*time.Second)
 	for _, node := range c.Members() {
@@ -57,6 +58,13 @@ func TestNodesFollowTheActiveConfiguration(t *testing.T) {
 	roles := c.waitStable()
 	first, second, witness := roles.master, roles.vice, c.Member(t, "n3")
 	write := func(node *lab.Node, text string) { node.WriteFile(t, "/etc/cssc/cssc.toml", text) }
+
+	write(second, c.Text()+"role = \"vice\"\n")
+	sh(t, second, "systemctl reload cssc-agent")
+	c.waitStatusText(second, "cssc-resource@odd.service has not stopped")
+	c.awaitWork(first, "while the vice wants the resource, too")
+	write(second, c.Text())
+	sh(t, second, "systemctl reload cssc-agent")
 
 	write(first, c.Text()+"bogus=1\n")
 	write(second, strings.Replace(c.Text(), activeText, "", 1))

@@ -54,6 +54,30 @@ func (d *Driver) Probe(ctx context.Context, name string, evict bool) (mayRun boo
 	}
 }
 
+// StartedResources returns those of the resources whose units are starting, active or stopping.
+func (d *Driver) StartedResources(ctx context.Context, names []string) ([]string, error) {
+	s, err := d.link.session(ctx)
+	if err != nil {
+		return nil, err
+	}
+	units := make([]string, len(names))
+	for i, name := range names {
+		units[i] = resourcePrefix + name + ".service"
+	}
+	states, err := s.readSummaries(ctx, units)
+	if err != nil {
+		return nil, err
+	}
+	var started []string
+	for i, unit := range units {
+		if !states[unit].inactive() {
+			started = append(started, names[i])
+		}
+	}
+
+	return started, nil
+}
+
 // runOnce starts a oneshot service and waits for its end. It polls, because the driver does not report the jobs of others
 // while a task is open.
 func (s *session) runOnce(ctx context.Context, unit string) error {

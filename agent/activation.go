@@ -117,11 +117,10 @@ func (l *loop) applyPrerequisites(found *resyncResult) {
 		return
 	}
 	declined := l.declinesMaster()
-	if !a.isStaged && !l.tasks.calls[callGenerate] && a.units.observe(now, found.hasMarker) {
+	if !a.isStaged && !l.tasks.calls[callGenerate] && a.units.observe(now, found.hasMarker && a.previous == nil) {
 		l.generateUnits()
 	}
 	if a.units.isMet {
-		a.previous = nil
 		l.problems.clear(callGenerate)
 	}
 	l.resync.at = min(l.resync.at, now.Add(a.units.interval()))

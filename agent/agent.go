@@ -77,7 +77,7 @@ type Agent struct {
 
 	inputs
 
-	// done is closed when Run returns.
+	// done is closed when the loop has ended.
 	done chan struct{}
 
 	applied appliedFiles

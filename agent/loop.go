@@ -156,11 +156,11 @@ func newLoop(ctx context.Context, a *Agent) *loop {
 // Run runs the agent until ctx ends, and then returns nil. Services keep running, and the node keeps its role for the
 // next start of the agent. An error means that the agent could not start, or that an invariant of the machine is broken.
 func (a *Agent) Run(ctx context.Context) (err error) {
-	defer close(a.done)
 	taskContext, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	l := newLoop(taskContext, a)
 	defer func() { l.units.cancel(nil) }()
 	defer l.tasks.group.Wait()
+	defer close(a.done) // before the wait, because tasks call the loop
 	defer cancel(errStopped)
 	defer l.timer.stop()
 	defer l.recoverPanic(&err)
@@ -472,6 +472,7 @@ func (l *loop) handleTimers(ctx context.Context, now levels.Instant) error {
 func (l *loop) stop(ctx context.Context) {
 	l.systemd.notify("STOPPING=1")
 	l.journal.log(ctx, msgAgentStopping, "cause", fmt.Sprint(context.Cause(ctx)))
+	l.withdrawStaged()
 	if err := l.disk.snapshot(); err != nil {
 		l.journal.log(ctx, msgProblem, "problem", err.Error())
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
@@ -31,18 +32,21 @@ func (a *Agent) beginReload(ctx context.Context) error {
 	}
 }
 
-// endReload withdraws a staged configuration that has not become active. The next resync then restores the units.
 func (a *Agent) endReload(ctx context.Context) {
-	_ = a.call(context.WithoutCancel(ctx), func(_ context.Context, l *loop) {
-		if !l.activation.isStaged || l.restart.at != 0 {
-			return
-		}
-		l.activation.isStaged, l.resync.now = false, true
-		if err := l.ports.Store.SaveConfig(*l.config.Load()); err != nil {
-			l.problems.set("config", err.Error())
-		}
-	})
+	_ = a.call(context.WithoutCancel(ctx), func(_ context.Context, l *loop) { l.withdrawStaged() })
 	<-a.reloading
+}
+
+// withdrawStaged withdraws a staged configuration that has not become active, unless the agent restarts to load it. The next
+// resync then restores the units.
+func (l *loop) withdrawStaged() {
+	if !l.activation.isStaged || l.restart.at != 0 {
+		return
+	}
+	l.activation.isStaged, l.resync.now = false, true
+	if err := l.ports.Store.SaveConfig(*l.config.Load()); err != nil {
+		l.problems.set("config", err.Error())
+	}
 }
 
 // reload is Reload. It also reports whether the agent restarts to load the configuration.
@@ -129,12 +133,17 @@ func (a *Agent) changeRoleUnits(ctx context.Context, now, next config.Config) er
 	if err != nil {
 		return fmt.Errorf("reload: change the addresses: %w", err)
 	}
-	stopped := slices.Concat(removed, config.RemovedResources(now, next), slices.Sorted(maps.Keys(active)))
-	if len(stopped) == 0 {
-		return nil
+	if err := a.stopRemoved(ctx, slices.AppendSeq(removed, maps.Keys(active))); err != nil {
+		return err
 	}
-	if _, err := units.Stop(ctx, levels.StopUnits{Units: stopped}); err != nil {
-		return fmt.Errorf("reload: stop what the new configuration does not have: %w", err)
+	resources := config.RemovedResources(now, next)
+	for _, r := range slices.Backward(inStartOrder(now.Resources)) { // systemd no longer has their order
+		if !slices.Contains(resources, r.Unit()) {
+			continue
+		}
+		if err := a.stopRemoved(ctx, []string{r.Monitor(), r.Unit()}); err != nil {
+			return err
+		}
 	}
 	for _, address := range moved {
 		if _, isActive := active[address.Unit()]; !isActive {
@@ -147,4 +156,24 @@ func (a *Agent) changeRoleUnits(ctx context.Context, now, next config.Config) er
 	}
 
 	return nil
+}
+
+func (a *Agent) stopRemoved(ctx context.Context, units []string) error {
+	if len(units) == 0 {
+		return nil
+	}
+	members, err := a.options.Ports.Units.Stop(ctx, levels.StopUnits{Units: units})
+	if running := strings.Join(leftoversAfter(units, members, err).running, " "); running != "" {
+		return fmt.Errorf("reload: %w: the new configuration removes %[2]s, which has not stopped; to find the cause: systemctl status %[2]s",
+			levels.ErrRefused, running)
+	}
+
+	return nil
+}
+
+// changesRoleUnits reports whether changeRoleUnits has anything to do.
+func changesRoleUnits(now, next config.Config) bool {
+	removed, moved := config.ChangedAddresses(now, next)
+
+	return len(removed)+len(moved)+len(config.RemovedResources(now, next)) > 0
 }

@@ -91,3 +91,41 @@ func TestNewestFileStaysInForce(t *testing.T) {
 		r.end()
 	})
 }
+
+// TestRemovedResourcesStopInReverse also checks that a resource stays while the one above it does not stop.
+func TestRemovedResourcesStopInReverse(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		target := levels.RoleTarget(levels.RoleMaster, 0)
+		disk, mount := config.Resource{Name: "disk", Target: target}, config.Resource{Name: "mount", Target: target}
+		w.config.Resources, w.members[target] = []config.Resource{disk, mount}, []string{disk.Unit(), mount.Unit()}
+		r := w.startAgent()
+		w.waitUp()
+		w.set(func() { w.config.Resources, w.busy[mount.Unit()], w.log = nil, true, nil })
+		if err := r.agent.Reload(w.t.Context()); err == nil || !strings.Contains(err.Error(), mount.Unit()) {
+			w.t.Errorf("Reload = %v, want an error that names the busy resource", err)
+		}
+		w.set(func() { clear(w.busy) })
+		err := r.agent.Reload(w.t.Context())
+		r.end()
+		if want := []string{"stop " + mount.Unit(), "stop " + disk.Unit()}; err != nil || !slices.Equal(w.log, want) {
+			w.t.Errorf("Reload = %v, and the units saw %q; want %q", err, w.log, want)
+		}
+	})
+}
+
+// TestAgentStopsDuringAReload stops the agent while one of its own tasks waits for a removed resource.
+func TestAgentStopsDuringAReload(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		w.config.Resources = []config.Resource{{Name: "mount", Target: levels.RoleTarget(levels.RoleMaster, 0)}}
+		r := w.startAgent()
+		w.waitUp()
+		r.end()
+		w.config.Resources, w.stuck = nil, true
+		r = w.startAgent()
+		time.Sleep(time.Second)
+		begin := time.Now()
+		if r.end(); time.Since(begin) > time.Second {
+			w.t.Errorf("the agent took %v to stop", time.Since(begin))
+		}
+	})
+}

@@ -313,7 +313,7 @@ func (l *loop) sendFirstRole(ctx context.Context, found resyncResult) {
 
 // syncDue reports whether new members wait for a sync and nothing delays it.
 func (l *loop) syncDue() bool {
-	if l.activation.isStaged || l.tasks.calls[callGenerate] { // a resource must stop before the one that replaces it starts
+	if l.activation.isStaged || l.activation.previous != nil { // a resource must stop before the one that replaces it starts
 		return false
 	}
 
@@ -398,6 +398,9 @@ func (l *loop) handleCallDone(ctx context.Context, result callDone) {
 		l.resync.now = l.resync.now || result.err == nil
 	case callGenerate:
 		l.resync.now = true
+		if result.err == nil {
+			l.activation.previous = nil
+		}
 	case callConditions:
 		l.roleFiles.mustReload = result.err != nil
 	}

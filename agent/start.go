@@ -51,7 +51,10 @@ func (l *loop) start(ctx context.Context) error {
 		l.problems.set("config", "the configuration cannot be read, the node goes on with the one before: "+configErr.Error())
 	} else {
 		if before, err := l.ports.Store.LoadConfig(); err == nil {
-			c, l.activation.previous = withVoters(c, before, vote), &before
+			c = withVoters(c, before, vote)
+			if changesRoleUnits(before, c) {
+				l.activation.previous = &before
+			}
 		}
 		l.problems.check("config", l.ports.Store.SaveConfig(c))
 	}

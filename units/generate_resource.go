@@ -17,6 +17,8 @@ type Resource struct {
 	// Unit starts and stops the resource, Monitor is the unit that monitors it.
 	Unit, Monitor string
 	Target        levels.Target
+	// OrderOnly leaves out the membership. A node that is no longer eligible still has to stop its resources in order.
+	OrderOnly bool
 }
 
 // GenerateResources renders what makes the units of the resources members of their targets. Each resource needs the one
@@ -30,7 +32,9 @@ func GenerateResources(resources []Resource) map[string]string {
 			out[r.Unit+".d/"+resourceDropIn] = head + "Requires=" + before + "\nAfter=" + before + "\n"
 		}
 		last[target] = r.Unit
-		wanted[target] += "Wants=" + r.Unit + " " + r.Monitor + "\n"
+		if !r.OrderOnly {
+			wanted[target] += "Wants=" + r.Unit + " " + r.Monitor + "\n"
+		}
 	}
 	for target, lines := range wanted {
 		out[target+".d/"+resourceDropIn] = head + lines

@@ -54,13 +54,15 @@ func run(args []string, root string, warn io.Writer) int {
 	var addresses []units.Address
 	var resources []units.Resource
 	var members []units.GeneratedMember
+	for _, r := range loaded.Resources {
+		resources = append(resources, units.Resource{Unit: r.Unit(), Monitor: r.Monitor(), Target: r.Target, OrderOnly: !loaded.Levels.Eligible})
+	}
 	if loaded.Levels.Eligible {
 		for _, a := range loaded.Addresses {
 			addresses = append(addresses, units.Address{Unit: a.Unit(), IP: a.IP, Interface: a.Interface, Target: a.Target})
 			members = append(members, units.GeneratedMember{Unit: a.Unit(), Target: a.Target})
 		}
 		for _, r := range loaded.Resources {
-			resources = append(resources, units.Resource{Unit: r.Unit(), Monitor: r.Monitor(), Target: r.Target})
 			members = append(members, units.GeneratedMember{Unit: r.Unit(), Target: r.Target}, units.GeneratedMember{Unit: r.Monitor(), Target: r.Target})
 		}
 	}

@@ -8,6 +8,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // TestRunSucceedsWithInvalidConfiguration covers valid, missing and invalid configurations, and wrong arguments.
@@ -165,6 +169,23 @@ func TestResourcesAreMembers(t *testing.T) {
 		if got, err := os.ReadFile(filepath.Join(out, name)); !strings.HasSuffix(string(got), want) {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, want)
 		}
+	}
+}
+
+// TestIneligibleNodeOnlyOrdersResources covers a master that has just been made a witness, and must stop them.
+func TestIneligibleNodeOnlyOrdersResources(t *testing.T) {
+	t.Parallel()
+	root, out := t.TempDir(), t.TempDir()
+	target := levels.RoleTarget(levels.RoleMaster, 0)
+	active := config.Config{Levels: levels.DefaultConfig("w")}
+	active.Levels.Eligible, active.Resources = false, []config.Resource{{Name: "vg", Target: target}, {Name: "data", Target: target}}
+	if err := store.New(store.Options{RunDir: filepath.Join(root, "run/cssc"), Incarnation: "boot"}).SaveConfig(active); err != nil {
+		t.Fatal(err)
+	}
+	code := run([]string{out, "", ""}, root, t.Output())
+	got, err := filepath.Glob(filepath.Join(out, "*", "50-cssc-resource.conf"))
+	if code != 0 || err != nil || len(got) != 1 || !strings.Contains(got[0], "cssc-resource@data") {
+		t.Errorf("exit %d, drop-ins %q, %v; want only the order of the second resource", code, got, err)
 	}
 }
 

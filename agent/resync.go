@@ -250,7 +250,8 @@ func (l *loop) applyMembers(found resyncResult) {
 		l.units.members = found.members
 	}
 	for _, target := range found.lost {
-		if !slices.Contains(l.view.LostTargets, target) {
+		isReissued := l.startup.restored && !l.startup.resumed && l.units.isEmptyPlainTarget(target) // by Resumed
+		if !isReissued && !slices.Contains(l.view.LostTargets, target) {
 			l.push(levels.TargetLost{Target: target})
 		}
 	}
@@ -262,6 +263,7 @@ func (l *loop) applyEnded(found resyncResult) {
 	found.ended = l.withoutScripts(found.ended)
 	switch {
 	case len(found.observed) == 0:
+	case l.view.Role == levels.RoleMaster && l.role.decision.Lost: // the guard may have killed them
 	case found.tasks != l.units.begun:
 		l.resync.now = true
 	case !sameEnded(found.ended, l.view.EndedMembers):

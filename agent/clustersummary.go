@@ -33,6 +33,9 @@ func (l *loop) clusterSummary(request levels.OperationRequested, reported map[le
 			if request.By == levels.ByFailedMember && strings.HasPrefix(node.Trouble, levels.FailedMemberProblem) {
 				obstacles = append(obstacles, "it is no better: "+node.Trouble)
 			}
+			if l.leftovers.elsewhere != "" && !strings.HasPrefix(node.Trouble, levels.StillRuns) {
+				obstacles = append(obstacles, l.leftovers.elsewhere+"; end what keeps that from stopping, or reboot that node")
+			}
 			b.Candidates = append(b.Candidates, levels.TakeoverCandidate{Node: node.Node, Obstacles: obstacles})
 		}
 	}

@@ -282,7 +282,8 @@ func (l *loop) updateElection(ctx context.Context) {
 
 func (l *loop) updateReadiness(ctx context.Context) {
 	event := election.ReadinessChanged{
-		Readiness: l.currentReadiness(), Yielding: isGivingUpRole(l.view), Leaving: l.leave.pending != nil && !l.leave.pending.KeepVoting,
+		Readiness: l.currentReadiness(), Yielding: isGivingUpRole(l.view) || l.leftovers.elsewhere != "",
+		Leaving: l.leave.pending != nil && !l.leave.pending.KeepVoting,
 	}
 	if event != l.election.sentReadiness {
 		l.election.sentReadiness = event

@@ -134,6 +134,10 @@ func TestRebootWithAFailedStop(t *testing.T) {
 		c.requireSingleMaster(testLease)
 		c.lives["n1"].stop()
 		c.requireSingleMaster(n1.config.Shutdown.Emergency + n1.config.Mastership.RestartGrace - time.Second)
+		if master := c.nodes["n2"].agent.Status().Master; master != "n1" {
+			t.Errorf("master %q before the end of restart_grace, want n1", master)
+		}
+		c.network.isolate("n1") // it is off
 		n1.set(func() {
 			clear(n1.active)
 			if !slices.Equal(n1.endings, []levels.Mode{levels.ModeReboot}) {
@@ -207,5 +211,49 @@ func TestDeadlinesWaitForTheResumedAgent(t *testing.T) {
 		if s := c.waitRole("n1", levels.RoleSpare); s.FailedPromote != nil {
 			t.Errorf("failed promote: %+v", s.FailedPromote)
 		}
+	})
+}
+
+// TestFailedStopOfAnEarlierTerm heals a cut after the takeover, while the old master still demotes. No third node may start.
+func TestFailedStopOfAnEarlierTerm(t *testing.T) {
+	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
+		n1.register(":1.9", &component{name: "slow", takes: 25 * time.Second}, "demote:0")
+		c.network.isolate("n1")
+		c.waitRole("n2", levels.RoleMaster)
+		c.network.heal()
+		time.Sleep(5 * testLease)
+		for id, w := range c.nodes {
+			if !alarm(w.agent.Status()) {
+				t.Errorf("%s reports %q", id, w.agent.Status().Problems)
+			}
+		}
+		n2 := c.nodes["n2"].agent
+		_, _, err := n2.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n3", By: "test"})
+		if err == nil || !strings.Contains(err.Error(), "n1 still runs lead.service") {
+			t.Errorf("switchover: %v, want it refused", err)
+		}
+		if _, _, err := n2.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, Force: true}); err != nil {
+			c.t.Fatal(err)
+		}
+		c.waitRole("n2", levels.RoleOffline)
+		c.requireWaitForStop()
+	})
+}
+
+// TestKillByTheGuardIsNoMemberFailure starts an agent after the guard has killed the units of its mastership.
+func TestKillByTheGuardIsNoMemberFailure(t *testing.T) {
+	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
+		c.killAgent("n1")
+		n1.set(func() { clear(n1.active); n1.ended = map[string]string{"lead.service": "killed by signal 9"} })
+		c.waitRole("n2", levels.RoleMaster)
+		c.lives["n1"] = n1.startAgent()
+		c.waitRole("n1", levels.RoleSpare)
+		n1.set(func() {
+			for _, notice := range n1.notices {
+				if failure, ok := notice.(levels.ReportFailed); ok {
+					t.Errorf("reported: %+v", failure)
+				}
+			}
+		})
 	})
 }

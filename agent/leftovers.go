@@ -5,10 +5,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// leftoverAlarmDelay is how long units may take to stop after the end of a lost lease before all nodes report them.
+const leftoverAlarmDelay = 2 * time.Second
 
 // leftoverPart holds what may still run of a mastership that this node has given up. Until systemd has stopped it, the
 // node counts as serving: it renews its lease, so that no other node starts. If the lease is lost, it keeps the record for the
@@ -27,6 +31,10 @@ type leftoverPart struct {
 	units, running []string
 	// mounted reports that systemd unmounts something of the mastership only after the agent has stopped, in a shutdown.
 	mounted bool
+	// lostTerm is the newest mastership whose demote has outlasted its lease.
+	lostTerm levels.Term
+	// elsewhere names another live node and its leftovers, by gossip. This node is no candidate and hands over to no node meanwhile.
+	elsewhere string
 	// retryAt is the time of the next attempt to stop them.
 	retryAt levels.Instant
 	// cancel ends the attempt in progress. It is nil if there is none, or if its result is outdated.
@@ -109,6 +117,11 @@ func leftoversAfter(units []string, members []levels.Member, err error) leftover
 // endLeftovers stops the leftovers. It tries again until systemd reports that none of them runs.
 func (l *loop) endLeftovers(now levels.Instant) {
 	part := &l.leftovers
+	isDemoting := l.isDemoteOverdue()
+	if isDemoting && l.view.Run.Term != part.lostTerm && l.units.members != nil {
+		part.lostTerm = l.view.Run.Term
+		part.add(l.units.masterMembers())
+	}
 	if now < part.retryAt || !l.canEndLeftovers() {
 		return
 	}
@@ -121,6 +134,9 @@ func (l *loop) endLeftovers(now levels.Instant) {
 	}
 	if part.firstStart || l.units.leftToSystemd { // the time limits of systemd apply
 		order.Kill, limit = false, l.units.taskTimeout()
+	}
+	if isDemoting { // they are being killed already, so the task only waits
+		order.Keep, order.Kill, limit = nil, false, leftoverAlarmDelay
 	}
 	driver, journal, unknown := l.ports.Units, l.journal, part.unknown
 	attempt, cancel := context.WithTimeout(l.tasks.context, limit)
@@ -158,7 +174,14 @@ func (j journal) logFoundRunning(ctx context.Context, members []levels.Member, w
 // canEndLeftovers reports whether there are leftovers, and no attempt to stop them that has not ended. A master may still
 // stop its units in order.
 func (l *loop) canEndLeftovers() bool {
-	return l.leftovers.remain() && !l.tasks.calls[callLeftovers] && l.units.members != nil && l.view.Role != levels.RoleMaster
+	return l.leftovers.remain() && !l.tasks.calls[callLeftovers] && l.units.members != nil &&
+		(l.view.Role != levels.RoleMaster || l.isDemoteOverdue())
+}
+
+// isDemoteOverdue reports whether the master still demotes after the end of its lease, so that another node may be master.
+func (l *loop) isDemoteOverdue() bool {
+	return l.view.Role == levels.RoleMaster && l.view.Run != nil && l.view.Run.Sequence == levels.Demote && l.role.decision.Lost &&
+		l.election.machine.Lease().Term == 0 && !l.units.leftToSystemd
 }
 
 // handleLeftovers applies the result of an attempt, and answers a release that waits for it.
@@ -219,9 +242,11 @@ func (l *loop) blocksSuccessor() bool {
 // reportLeftovers raises the alarm for what this node and others could not stop, on every node.
 func (l *loop) reportLeftovers(ctx context.Context, view *levels.View, gossip []levels.GossipState) {
 	running := map[levels.NodeID]string{}
+	l.leftovers.elsewhere = ""
 	for i := range gossip {
 		if state := &gossip[i]; state.StillServing && state.Alive && state.Node != view.Node {
 			running[state.Node] = state.Problem
+			l.leftovers.elsewhere = string(state.Node) + " " + state.Problem
 		}
 	}
 	if len(l.leftovers.running) > 0 {
@@ -238,7 +263,7 @@ func (l *loop) reportLeftovers(ctx context.Context, view *levels.View, gossip []
 			l.journal.log(ctx, msgStillServing, "node", node.Name, "problem", problem)
 		}
 		effect := "its mastership has ended"
-		if view.Master == node.Name {
+		if view.Master == node.Name || view.Master == "" && node.Name != view.Node {
 			effect = "no other node takes over until that has stopped"
 		}
 		l.problems.set(topic, fmt.Sprintf("%[1]s %[2]s, which only a master may run, and %[3]s; "+

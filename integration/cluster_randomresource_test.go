@@ -54,6 +54,7 @@ const mountInterval = 20 * time.Millisecond
 
 // installFiles installs the files that settingValues names, on a node that is off.
 func (r *randomChanges) installFiles(node *lab.Node) {
+	(&testNode{node, r.t}).installCallback("callback", "init:1", "promote:1")
 	for _, name := range []string{"Recorder", "Copy"} {
 		node.WriteScript(r.t, "/usr/lib/ocf/resource.d/cssc/"+name, recorderAgent)
 	}

@@ -27,10 +27,10 @@ func settingValues() map[string]string {
 		"node.vote":     `|n1|n2|n3`,
 
 		"component.name":       `"lead.service"|"second.service"|"cssc-resource@data.service"`,
-		"component.required":   `|[]`,
+		"component.required":   `|["promote:1"]|["init:1", "promote:1"]`, // required and unit are those of a callback
 		"component.timeout":    `|"60s"`,
 		"component.on_failure": `|"abort"|"continue"|"fence"`,
-		"component.unit":       `|"absent.service"`,
+		"component.unit":       `|"callback.service"`,
 
 		"address.ip":        `"198.51.100.100/24"|"198.51.100.100/32"|"198.51.100.101/24"`,
 		"address.interface": `|"client0"`,
@@ -134,7 +134,8 @@ func (s randomSettings) text(nodes []string) string {
 		fmt.Fprintf(&text, "[[node]]\nname = %q\naddress = \"192.0.2.%s%s\"\neligible = %v\nvote = %v\n",
 			node, node[1:], s["node.address"], s["node.eligible"] != node && s["node.vote"] != node, s["node.vote"] != node)
 	}
-	fmt.Fprintf(&text, "[[component]]\n%s[[address]]\n%s", s.table("component"), s.table("address"))
+	fmt.Fprintf(&text, "[[component]]\nname = \"callback\"\n%s", s.table("component", "name"))
+	fmt.Fprintf(&text, "[[component]]\n%s[[address]]\n%s", s.table("component", "required", "unit"), s.table("address"))
 	fmt.Fprintf(&text, "[[resource]]\nname = \"data\"\n%s", s.table("resource", "name", "role"))
 	// A resource cannot change its role and keep its name.
 	fmt.Fprintf(&text, "[[resource]]\nname = \"%s-%s\"\nrole = %[2]q\nagent = \"ocf:cssc:Recorder\"\n", s["resource.name"], s["resource.role"])
@@ -164,7 +165,7 @@ func configurationKeys(t *testing.T, header, prefix string) (keys []string) {
 		_, err := config.Check(t.TempDir(), header+"\n"+key+" = 2000-01-01\n")
 		if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
 			for _, p := range invalid.Problems {
-				if strings.ReplaceAll(p.Key, "[0]", "") == prefix+key || strings.ReplaceAll(p.Key, "[1]", "") == prefix+key {
+				if strings.ReplaceAll(p.Key, "[0]", "") == prefix+key {
 					return p.Text
 				}
 			}

@@ -135,7 +135,7 @@ func Repository() (string, error) {
 	}
 }
 
-// BuildProgram compiles a package of this module statically into build/ and returns the
+// BuildProgram compiles a package of this module statically into build/, once a process, and returns the
 // program's path.
 func BuildProgram(t TB, pkg string) string {
 	t.Helper()
@@ -144,6 +144,9 @@ func BuildProgram(t TB, pkg string) string {
 		t.Fatalf("build %s: %v", pkg, err)
 	}
 	program := filepath.Join(top, "build", "test", filepath.Base(pkg))
+	if _, isBuilt := builtPrograms.Load(pkg); isBuilt {
+		return program
+	}
 	unlock, err := lock(context.Background(), filepath.Join(top, "build", "program.lock"))
 	if err != nil {
 		t.Fatalf("build %s: %v", pkg, err)
@@ -154,9 +157,13 @@ func BuildProgram(t TB, pkg string) string {
 	if output, err := process.CombinedOutput(); err != nil {
 		t.Fatalf("build %s: %v\n%s", pkg, err, output)
 	}
+	builtPrograms.Store(pkg, true)
 
 	return program
 }
+
+//nolint:gochecknoglobals // one build per process is the purpose
+var builtPrograms sync.Map
 
 // diskJournal reads the journal files of a node that is off.
 func (n *Node) diskJournal(args ...string) (string, error) {

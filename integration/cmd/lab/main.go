@@ -62,19 +62,15 @@ func run(ctx context.Context, args []string) error {
 
 func prepare(ctx context.Context) error {
 	for _, suite := range lab.Suites() {
-		for _, extra := range []lab.Extra{lab.Bare, lab.WithPolkit, lab.WithPython, lab.WithAgents, lab.WithCockpit} {
+		for _, extra := range []lab.Extra{lab.Bare, lab.WithPolkit, lab.WithPython, lab.WithAgents, lab.WithCockpit, lab.WithPostgreSQL} {
 			if _, err := lab.Prepare(ctx, suite, extra); err != nil {
 				return err
 			}
 		}
 	}
-	for _, extra := range []lab.Extra{lab.WithHAProxy, lab.WithPostgreSQL} {
-		if _, err := lab.Prepare(ctx, lab.Bookworm, extra); err != nil {
-			return err
-		}
-	}
+	_, err := lab.Prepare(ctx, lab.Bookworm, lab.WithHAProxy)
 
-	return nil
+	return err
 }
 
 // wanted is what to boot: a cluster with this number of nodes, or one node of each suite.

@@ -165,7 +165,7 @@ func configurationKeys(t *testing.T, header, prefix string) (keys []string) {
 		_, err := config.Check(t.TempDir(), header+"\n"+key+" = 2000-01-01\n")
 		if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
 			for _, p := range invalid.Problems {
-				if strings.ReplaceAll(p.Key, "[0]", "") == prefix+key {
+				if strings.ReplaceAll(p.Key, "[1]", "") == prefix+key {
 					return p.Text
 				}
 			}

@@ -39,7 +39,7 @@ func (s source) line(node ast.Node) string {
 	return fmt.Sprintf("%s:%d", s, s.set.Position(node.Pos()).Line)
 }
 
-var parseOnce = sync.OnceValues(parseSources) //nolint:gochecknoglobals // shared by parallel tests, which only read it
+var parseOnce = sync.OnceValues(parseSources) // shared by parallel tests, which only read it
 
 // sources returns every Go file of the project, tests included.
 func sources(t *testing.T) []source {

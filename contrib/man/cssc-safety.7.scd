@@ -333,7 +333,7 @@ _restart_grace_; a longer shutdown is not covered. Nodes of earlier releases do 
 _Do:_ self_fence = "reboot", and the token at the storage.
 
 *A stop command that fails.* A plain service whose ExecStop= fails counts as stopped once its processes are gone. _Do:_ use a mount unit
-or a _[[resource]]_ for what outlasts them.
+or a _[[resource]]_ for what outlasts them. *cssc* believes a resource agent that reports a successful stop.
 
 *A mount.* Killing processes does not end what they have set up in the kernel: a mount, a volume group, an export. At the end of a lost
 lease the unmount begins with the other stops, or at the latest when the guard has killed the services, and takes from a tenth of a second
@@ -410,6 +410,11 @@ A majority usually has a master within three leases after the last fault. It has
 
 A voter that was deleted from the files by hand keeps its vote. After a boot, *cssc status* may not show it, and *cssc apply* does not
 remove it. _Do:_ remove nodes only with *cssc apply*.
+
+## Delays
+
+- A unit of the vice that does not stop delays that node's takeover until the timeout of its level, 90 s by default.
+- systemd does not restart the agent while a unit with After=cssc-agent.service is stopping. _Do:_ give such units a short TimeoutStopSec=.
 
 ## Failures that cause no takeover
 

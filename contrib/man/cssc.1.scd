@@ -268,7 +268,7 @@ Many of these commands have the following options:
 *cssc reload*
 	Make the agent load its configuration and its keyring again. An invalid file is reported, and what
 	was loaded before stays active. For new keys, the agent restarts by itself; services run on.
-	*systemctl reload cssc-agent* does the same.
+	*systemctl reload cssc-agent* does the same. A reload continues after the command has timed out.
 
 # OTHER NODES
 

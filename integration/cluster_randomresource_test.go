@@ -30,7 +30,7 @@ meta-data)
 	for depth in 0 10; do echo "<action name=\"monitor\" timeout=\"20\" interval=\"5\" depth=\"$depth\"/>"; done
 	echo '</actions></resource-agent>' ;;
 start)
-	mountpoint -q $place || mount --mkdir -t tmpfs tmpfs $place || exit 1
+	mountpoint -q $place || mount --mkdir -t tmpfs none $place || exit 1
 	daemon || exit 0
 	run='exec 9>/run/data.lock; flock 9; setsid probe hold /lab resource </dev/null >/dev/null 2>&1 &'
 	if [ -n "$OCF_RESKEY_login" ]; then su - root -c "$run"; else sh -c "$run"; fi ;;

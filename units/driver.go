@@ -130,14 +130,7 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 			d.notifyChanged()
 		}
 	case propertiesChanged:
-		changed, _ := argument[map[string]dbus.Variant](signal, 1)
-		activeState := value[string](changed, "ActiveState")
-		if activeState != "" && (d.watch.unitChanged(signal.Path, activeState) || d.guardChanged(signal.Path, activeState)) {
-			d.notifyChanged()
-		}
-		if kind, _ := argument[string](signal, 0); kind == serviceInterface && d.statuses.set(signal.Path, value[string](changed, "StatusText"), false) {
-			d.notifyChanged()
-		}
+		d.handleProperties(signal)
 	case systemdManager + ".Reloading":
 		d.memberCache.invalidate()
 		if active, ok := argument[bool](signal, 0); ok {
@@ -148,6 +141,17 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 		}
 	case systemdManager + ".UnitFilesChanged":
 		d.memberCache.invalidate()
+		d.notifyChanged()
+	}
+}
+
+func (d *Driver) handleProperties(signal *dbus.Signal) {
+	changed, _ := argument[map[string]dbus.Variant](signal, 1)
+	activeState := value[string](changed, "ActiveState")
+	if activeState != "" && (d.watch.unitChanged(signal.Path, activeState) || d.guardChanged(signal.Path, activeState)) {
+		d.notifyChanged()
+	}
+	if kind, _ := argument[string](signal, 0); kind == serviceInterface && d.statuses.set(signal.Path, value[string](changed, "StatusText"), false) {
 		d.notifyChanged()
 	}
 }

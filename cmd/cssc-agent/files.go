@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
 	"github.com/cssc-ha/cssc/levels"
@@ -23,6 +24,8 @@ type configFiles struct {
 	// peerNode returns the connection to the other nodes; nil in a cluster of one.
 	peerNode func() *serfcmm.Node
 }
+
+var _ agent.ConfigFiles = configFiles{}
 
 func (f configFiles) main() string { return filepath.Join(f.dir, "cssc.toml") }
 

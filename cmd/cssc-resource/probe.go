@@ -90,8 +90,8 @@ func (c *control) examine(ctx context.Context, ask func(*instance) (finding, err
 	switch {
 	case err != nil && isEligible:
 		return unprobed, err
-	case err != nil, c.isManaged(ctx, i): // a witness needs no secrets file
-		return absent, nil
+	case err != nil, c.isManaged(ctx, i):
+		return absent, nil //nolint:nilerr // a witness needs no secrets file
 	}
 	found, why := ask(i)
 	if found != absent && c.isManaged(ctx, i) { // its unit has started meanwhile
@@ -164,7 +164,7 @@ func (c *control) stopUnmanaged(ctx context.Context, i *instance) error {
 // would kill the users of a file system.
 func hasNoDaemon(agent string) bool {
 	return slices.Contains([]string{
-		"Filesystem", "LVM", "LVM-activate", "Raid1", "mdraid", "crypt", "ZFS", "iscsi", "exportfs",
+		"Filesystem", "LVM", "LVM-activate", "Raid1", "mdraid", "crypt", "ZFS", "iscsi", "exportfs", //nolint:misspell // the name of an agent
 		"IPaddr", "IPaddr2", "IPv6addr", "IPsrcaddr", "Route", "iface-bridge", "iface-vlan", "portblock", "symlink",
 	}, strings.TrimPrefix(agent, "ocf:heartbeat:"))
 }

@@ -24,7 +24,7 @@ type transition struct {
 	changedAt Instant
 }
 
-func (c *Config) schedule() schedule {
+func (c Config) schedule() schedule {
 	return schedule{
 		renewEvery: c.RenewEvery, answeredEvery: c.AnsweredEvery, ceaseMargin: c.masterLease(c.Lease) - c.CeaseAfter, killMargin: c.KillMargin,
 	}

@@ -27,7 +27,7 @@ func (p *Plan) timing(self, number int) election.Config {
 		return c
 	}
 	g := &generator{Rand: rand.New(rand.NewPCG(p.Seed, uint64(2000+number)))}
-	percent := func(of time.Duration, from ...time.Duration) time.Duration { return of * pick(g, from...) / 100 }
+	percent := func(of time.Duration, from ...int) time.Duration { return of * time.Duration(pick(g, from...)) / 100 }
 	c.Lease = percent(p.Lease, 20, 50, 90, 100, 110, 200, 500, 800)
 	c.DriftPermille = pick(g, p.Drift, min(2*p.Drift, 100), 100)
 	c.CeaseAfter = percent(c.Lease, 30, 60, 60, 80)

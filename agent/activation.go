@@ -139,7 +139,7 @@ func (l *loop) applyPrerequisites(found *resyncResult) {
 // generateUnits makes systemd follow the active configuration.
 func (l *loop) generateUnits() {
 	agent, previous := l.tasks.agent, l.activation.previous
-	l.tasks.call(callGenerate, resyncTimeout+levels.ReloadTimeout, func(ctx context.Context) error {
+	l.tasks.call(callGenerate, l.reloadTimeout(), func(ctx context.Context) error {
 		if err := agent.regenerate(ctx, previous); err != nil {
 			return fmt.Errorf("generate the units of the active configuration: %w", err)
 		}

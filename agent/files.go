@@ -135,7 +135,7 @@ func (l *loop) loadInstalled(now levels.Instant) {
 	}
 	l.files.loadAt = now.Add(loadFilePause)
 	agent := l.tasks.agent
-	l.tasks.call(callLoadFile, resyncTimeout+requestTimeout+levels.ReloadTimeout, func(ctx context.Context) error {
+	l.tasks.call(callLoadFile, l.reloadTimeout(), func(ctx context.Context) error {
 		restarts, err := agent.reload(ctx)
 		if err != nil || restarts { // the next process loads it again
 			return err

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
@@ -14,12 +15,31 @@ import (
 )
 
 // Reload loads the configuration files and the keyring. If they are not valid, it returns levels.ErrInvalid with every
-// problem, and nothing changes.
+// problem, and nothing changes. The reload continues if ctx ends first, because the stop of a removed resource can take long.
 func (a *Agent) Reload(ctx context.Context) error {
-	_, err := a.reload(ctx)
+	result := make(chan error, 1)
+	err := a.call(ctx, func(_ context.Context, l *loop) {
+		l.tasks.run(l.reloadTimeout(), func(ctx context.Context) taskResult {
+			_, err := a.reload(ctx)
+			result <- err
 
-	return err
+			return nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return fmt.Errorf("reload: %w: it continues, and waits for systemd or for the stop of a removed resource; "+
+			"to see what it waits for: systemctl list-jobs", levels.ErrTryAgain)
+	}
 }
+
+// reloadTimeout bounds a reload with the stops that it needs.
+func (l *loop) reloadTimeout() time.Duration { return levels.ReloadTimeout + l.units.taskTimeout() }
 
 // beginReload waits for the end of other reloads: the files may change while systemd runs the generators, and the older
 // configuration must not become active last. The caller must call endReload.

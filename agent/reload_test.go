@@ -129,3 +129,17 @@ func TestAgentStopsDuringAReload(t *testing.T) {
 		}
 	})
 }
+
+// TestReloadOutlastsItsCaller checks that a slow reload is completed after the caller has stopped waiting.
+func TestReloadOutlastsItsCaller(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		r := w.startAgent()
+		w.waitUp()
+		w.set(func() { w.config.Hash, w.reloadTime = "newer", time.Minute })
+		if err := r.agent.Reload(shortContext(w.t)); !errors.Is(err, levels.ErrTryAgain) {
+			w.t.Errorf("Reload = %v, want ErrTryAgain", err)
+		}
+		w.waitStatus("the new configuration", func(s *levels.Status) bool { return s.ConfigHash == "newer" })
+		r.end()
+	})
+}

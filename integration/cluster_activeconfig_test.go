@@ -14,6 +14,29 @@ import (
 const activeText = "[[address]]\nip = \"" + sharedAddress + "/24\"\n" +
 	"[[resource]]\nname = \"odd\"\nagent = \"ocf:cssc:Odd\"\nparameters = { place = \"/run/odd\" }\n"
 
+// newActiveCluster boots two nodes and a witness with activeText.
+func newActiveCluster(t *testing.T) *testCluster {
+	c := newStoppedCluster(t, lab.ClusterConfig{Size: 3, Witnesses: []string{"n3"}, More: activeText}, 2*time.Second)
+	for _, node := range c.Members() {
+		node.WriteScript(t, "/usr/lib/ocf/resource.d/cssc/Odd", oddAgent)
+	}
+	c.Boot(t)
+
+	return c
+}
+
+// awaitSuccess repeats a shell command until it succeeds.
+func awaitSuccess(t *testing.T, node *lab.Node, line string) {
+	t.Helper()
+	lab.Eventually(t, settleLimit, line+" on "+node.Name, func() error {
+		if output, code, err := node.Exec("sh", "-c", line); err != nil || code != 0 {
+			return fmt.Errorf("exit %d, %s, %w", code, output, err)
+		}
+
+		return nil
+	})
+}
+
 // awaitWork waits until the node is master, and has the resource and the address that no other node has.
 func (t *testCluster) awaitWork(master *lab.Node, when string) {
 	t.t.Helper()
@@ -33,13 +56,7 @@ func (t *testCluster) awaitWork(master *lab.Node, when string) {
 // switchTo repeats a switchover until the master accepts it.
 func (t *testCluster) switchTo(from, to *lab.Node, when string) {
 	t.t.Helper()
-	lab.Eventually(t.t, settleLimit, "a switchover to "+to.Name+" "+when, func() error {
-		if output, code, err := from.Exec("cssc", "switchover", "--yes", "--to", to.Name); err != nil || code != 0 {
-			return fmt.Errorf("exit %d, %s, %w", code, output, err)
-		}
-
-		return nil
-	})
+	awaitSuccess(t.t, from, "cssc switchover --yes --to "+to.Name)
 	t.awaitWork(to, when)
 }
 
@@ -50,11 +67,7 @@ func (t *testCluster) switchTo(from, to *lab.Node, when string) {
 // broken or replaced before a daemon-reload or a boot. A unit leaves its target. The witness becomes eligible, and its guard is
 // stopped and masked.
 func TestNodesFollowTheActiveConfiguration(t *testing.T) {
-	c := newStoppedCluster(t, lab.ClusterConfig{Size: 3, Witnesses: []string{"n3"}, More: activeText}, 2*time.Second)
-	for _, node := range c.Members() {
-		node.WriteScript(t, "/usr/lib/ocf/resource.d/cssc/Odd", oddAgent)
-	}
-	c.Boot(t)
+	c := newActiveCluster(t)
 	roles := c.waitStable()
 	first, second, witness := roles.master, roles.vice, c.Member(t, "n3")
 	write := func(node *lab.Node, text string) { node.WriteFile(t, "/etc/cssc/cssc.toml", text) }
@@ -78,13 +91,7 @@ func TestNodesFollowTheActiveConfiguration(t *testing.T) {
 	write(second, "bogus=1\n")
 	second.PowerCut(t)
 	second.PowerOn(t)
-	lab.Eventually(t, settleLimit, "a start of the agent that fails", func() error {
-		if output, _, err := second.Exec("journalctl", "-b", "-u", agentUnit); err != nil || !strings.Contains(output, "bogus") {
-			return fmt.Errorf("journal: %s, %w", output, err)
-		}
-
-		return nil
-	})
+	awaitSuccess(t, second, "journalctl -b -u cssc-agent | grep bogus")
 	write(second, c.Text())
 	c.switchTo(first, second, "after a boot with a broken file")
 	sh(t, second, "pgrep -x cssc-guard")
@@ -96,16 +103,32 @@ func TestNodesFollowTheActiveConfiguration(t *testing.T) {
 	c.switchTo(second, witness, "after it has become eligible")
 	before, recorders := c.waitStable(), c.recorderProcesses()
 	sh(t, witness, "pgrep -x cssc-guard; systemctl stop cssc-guard")
-	lab.Eventually(t, settleLimit, "a new guard", func() error {
-		if _, code, err := witness.Exec("pgrep", "-x", "cssc-guard"); err != nil || code != 0 {
-			return fmt.Errorf("pgrep: exit %d, %w", code, err)
-		}
-
-		return nil
-	})
+	awaitSuccess(t, witness, "pgrep -x cssc-guard")
 	c.requireUnchanged(before, recorders)
 	sh(t, witness, "systemctl mask --now cssc-guard")
 	after := c.waitRoles(first, second)
 	c.awaitWork(after.master, "after the guard of the master was masked")
 	c.waitStatusText(after.master, "cssc-guard.service does not run")
+}
+
+// TestGuardAndAgentRestartDuringAStop
+//
+// Goal: systemd restarts both although a stop job of a member is pending, so that the master keeps the others from starting.
+// Method: the stop of a resource fails in a switchover. Guard and agent are killed, and later restarted as by an upgrade.
+func TestGuardAndAgentRestartDuringAStop(t *testing.T) {
+	c := newActiveCluster(t)
+	master := c.waitStable().master
+	master.WriteFile(t, "/etc/odd/stop", "exit 1\n")
+	master.Run(t, "cssc", "switchover", "--yes", "--no-wait")
+	awaitSuccess(t, master, "test $(systemctl is-active cssc-resource@odd) = deactivating")
+	for _, restart := range []string{"pkill -KILL -x 'cssc-(guard|agent)'", "timeout 30 systemctl restart cssc-guard cssc-agent"} {
+		sh(t, master, restart)
+		c.sleepLeases(2)
+		awaitSuccess(t, master, "pgrep -x cssc-guard && pgrep -x cssc-agent")
+		for _, node := range c.without(master) {
+			node.Run(t, "test", "!", "-e", "/run/odd")
+		}
+	}
+	master.Run(t, "rm", "/etc/odd/stop")
+	c.awaitWork(c.waitRoles().master, "after the stop has succeeded")
 }

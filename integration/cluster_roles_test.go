@@ -137,7 +137,9 @@ func (t *testCluster) waitNodeRoles(roles map[*lab.Node]string) {
 			list, _, err := node.Exec("systemctl", "list-units", "--plain", "--no-legend", "--type=target", "--state=active", "cssc-*")
 			var up []string
 			for line := range strings.Lines(list) {
-				up = append(up, strings.Fields(line)[0])
+				if name := strings.Fields(line)[0]; !strings.HasSuffix(name, "-order.target") {
+					up = append(up, name)
+				}
 			}
 			slices.Sort(up)
 			if want := targetsOf(role); err == nil && !slices.Equal(up, want) {

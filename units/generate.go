@@ -35,7 +35,10 @@ func Generate(ranges LevelRanges, installed *Installed) Generated {
 	for _, r := range builder.specs {
 		out.Files[TargetUnit(r.target)] = builder.render(r)
 	}
-	out.Files[agentUnit+".d/"+dropInName] = builder.renderAgent()
+	// The reference also keeps the targets loaded with their time stamps. From these a restarted agent sees which momentary
+	// targets it has already started.
+	out.Files[orderTarget(agentUnit)] = renderOrderTarget(agentUnit, builder.targets())
+	out.Files[agentUnit+".d/"+dropInName] = "# Made by cssc-generator.\n[Unit]\nWants=" + orderTarget(agentUnit) + "\n"
 	out.Files[leaveUnit+".d/"+dropInName] = builder.renderLeave()
 
 	return out
@@ -150,13 +153,18 @@ func (o *orderBuilder) render(r targetSpec) string {
 	return text.String()
 }
 
-// renderAgent orders the agent before every target. The reference also keeps the targets loaded
-// with their time stamps. From these a restarted agent sees which momentary targets it has already
-// started.
-func (o *orderBuilder) renderAgent() string {
+// orderTarget returns the name of the target that orders a service of cssc before other units.
+func orderTarget(service string) string {
+	return strings.TrimSuffix(service, ".service") + "-order" + targetSuffix
+}
+
+// renderOrderTarget renders a target by which the service stops after the units at shutdown. With Before= in the service itself,
+// systemd would not restart it while one of the units is stopping, which is when it is needed most.
+func renderOrderTarget(service string, units []string) string {
 	var text strings.Builder
-	text.WriteString("# Made by cssc-generator: order, and a reference that keeps the targets loaded.\n[Unit]\n")
-	writeNames(&text, "Before", o.targets())
+	fmt.Fprintf(&text, "# Made by cssc-generator.\n[Unit]\nDescription=Order of %[1]s at shutdown\nDocumentation=man:cssc-generator(8)\n"+
+		"DefaultDependencies=no\nConflicts=shutdown.target\nBefore=shutdown.target\nAfter=%[1]s\n", service)
+	writeNames(&text, "Before", units)
 
 	return text.String()
 }

@@ -42,12 +42,12 @@ func GenerateGuard(ranges LevelRanges, installed *Installed, lease time.Duration
 	}
 	var guard strings.Builder
 	guard.WriteString("# Made by cssc-generator from " + sourcePath + ": watchdog for the lease, and order at shutdown.\n[Unit]\n")
-	writeNames(&guard, "Before", targets)
-	writeNames(&guard, "Before", sortedUnits(members))
+	guard.WriteString("Wants=" + orderTarget(guardUnit) + "\n")
 	fmt.Fprintf(&guard, "[Service]\nWatchdogSec=%dms\nTimeoutAbortSec=%dms\n",
 		max(lease/watchdogParts, shortestWatchdog).Milliseconds(), max(lease/abortParts, shortestAbort).Milliseconds())
 
 	return map[string]string{
+		orderTarget(guardUnit):          renderOrderTarget(guardUnit, append(targets, sortedUnits(members)...)),
 		guardUnit + ".d/" + guardDropIn: guard.String(),
 		agentUnit + ".d/" + guardAgentDropIn: "# Made by cssc-generator from " + sourcePath +
 			": this node may become master of a larger cluster.\n[Unit]\nWants=" + guardUnit + "\nAfter=" + guardUnit + "\n",

@@ -18,10 +18,10 @@ func TestGuardStopsAfterAgent(t *testing.T) {
 	}}
 	files := GenerateGuard(defaultLevelRanges(), installed, 250*time.Millisecond)
 	guard, agent := files["cssc-guard.service.d/50-cssc.conf"], files["cssc-agent.service.d/50-cssc-guard.conf"]
-	if len(files) != 2 || !strings.Contains(guard, "\n[Service]\nWatchdogSec=250ms\nTimeoutAbortSec=50ms\n") {
+	if len(files) != 3 || !strings.Contains(guard, "[Unit]\nWants=cssc-guard-order.target\n[Service]\nWatchdogSec=250ms\nTimeoutAbortSec=50ms\n") {
 		t.Errorf("%d files, the guard's drop-in is\n%s", len(files), guard)
 	}
-	before := names(guard, "Before")
+	before := names(files["cssc-guard-order.target"], "Before")
 	for unit, want := range map[string]bool{
 		"cssc-master-0.target": true, "cssc-master-10.target": true, "cssc-master-last.target": true, "cssc-master.target": true,
 		"db.service": true, "both.service": true, "ip.service": true,

@@ -344,7 +344,7 @@ func FuzzScan(f *testing.F) {
 			"a.service": one, "b.service": other, "cssc-init-2.target.d/x.conf": other,
 			"cssc-init-2.target.wants/a.service": "-> ../a.service", "cssc-init-5.target.wants/b.service": "-> ../b.service",
 		})
-		if got := Generate(defaultLevelRanges(), Scan(root)); len(got.Files) != 103 {
+		if got := Generate(defaultLevelRanges(), Scan(root)); len(got.Files) != 104 {
 			t.Fatalf("%d files", len(got.Files))
 		}
 	})

@@ -19,14 +19,14 @@ func TestRunSucceedsWithInvalidConfiguration(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, text string
-		files      int // the levels, and the marker of a valid configuration
+		files      int // the levels, the agent's order, and the marker of a valid configuration
 		message    string
 	}{
-		{"none", "", 101 + 1, ""},
-		{"good", "[sequence.init]\nlevels = 2\n", 101 - 8 + 1, ""},
-		{"syntax", "[sequence.init\n", 101, "cssc.toml:1"},
-		{"depth", strings.Repeat("a.", 8000) + "a = 1\n", 101, "cssc.toml:1:18: more than 8 tables"},
-		{"range", "[sequence.init]\nlevels = 1000\n", 101, "cssc.toml:2"},
+		{"none", "", 102 + 1, ""},
+		{"good", "[sequence.init]\nlevels = 2\n", 102 - 8 + 1, ""},
+		{"syntax", "[sequence.init\n", 102, "cssc.toml:1"},
+		{"depth", strings.Repeat("a.", 8000) + "a = 1\n", 102, "cssc.toml:1:18: more than 8 tables"},
+		{"range", "[sequence.init]\nlevels = 1000\n", 102, "cssc.toml:2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -128,7 +128,7 @@ func TestAddressesAreMembers(t *testing.T) {
 			unit + ".d/50-cssc-address.conf":              "Environment=ADDRESS=2001:db8::5/64 INTERFACE= ROLE=master\n",
 			unit + ".d/zz-cssc-role.conf":                 "ConditionPathExists=/run/cssc/role/master\n",
 			"cssc-master-1.target":                        unit,
-			"cssc-guard.service.d/50-cssc.conf":           unit,
+			"cssc-guard-order.target":                     unit,
 
 			"cssc-agent.service.d/50-cssc-address-early.conf":    "Wants=cssc-address-early.service\n",
 			"cssc-address@.service.d/50-cssc-address-early.conf": "Wants=cssc-address-early.service\n",

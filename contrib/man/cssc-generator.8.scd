@@ -23,6 +23,8 @@ the active configuration and the unit files, and writes into the first of the th
   of a role, see *cssc-resource*(8);
 - on an eligible node of a larger cluster, the dependency that starts *cssc-guard*(8) with the agent, its
   WatchdogSec=, and its order; with an address, also the one that starts cssc-address-early.service;
+- cssc-agent-order.target and cssc-guard-order.target, by which these two services stop after the levels at shutdown, and can
+  still restart while a member is stopping;
 - last, the empty unit cssc-config-_DIGEST_.target, whose name identifies the configuration.
 
 The active configuration is the one that *cssc-agent*(8) has loaded. An edit of /etc/cssc, valid or not, changes no

@@ -60,11 +60,7 @@ func (l *loop) startElection(ctx context.Context, c config.Config, vote *electio
 	now := l.ports.LeaseClock()
 	own := l.startup.restored && l.view.Role == levels.RoleMaster
 	held := l.previousLease(ctx, c, vote)
-	mayHaveLed := vote == nil || vote.MayHaveLed(election.NodeID(c.Levels.Node))
-	l.leftovers.unknown = !own && !c.ClusterOfOne() && (held.Term != 0 || !l.startup.restored && mayHaveLed)
-	l.leftovers.interrupted = own && !l.view.MasterReady
-	l.leftovers.firstStart = l.leftovers.unknown && vote == nil && held.Term == 0
-	l.gossip.left = l.gossip.left && (held.Term == 0 || c.ClusterOfOne()) // a node with leftovers leaves after their end
+	l.restoreLeftovers(vote, held, own)
 	options := election.Options{
 		Config: c.Election(), State: vote, MinTerm: election.Term(max(l.disk.durable.Term, l.view.Term)),
 		Serving: own || l.leftovers.remain() && (vote != nil || held.Term != 0), Now: now, FirstRound: election.Round(now), FirstSerial: uint64(max(0, time.Now().UnixNano())), Left: l.gossip.left,
@@ -84,6 +80,16 @@ func (l *loop) startElection(ctx context.Context, c config.Config, vote *electio
 	_ = l.stepElection(ctx, election.Ticked{})
 
 	return nil
+}
+
+// restoreLeftovers determines what a new agent must ask systemd about. own means that the saved state is that of a master.
+func (l *loop) restoreLeftovers(vote *election.State, held election.Lease, own bool) {
+	c := l.config.Load()
+	mayHaveLed := vote == nil || vote.MayHaveLed(election.NodeID(c.Levels.Node))
+	l.leftovers.unknown = !own && !c.ClusterOfOne() && (held.Term != 0 || !l.startup.restored && mayHaveLed)
+	l.leftovers.interrupted = own && !l.view.MasterReady
+	l.leftovers.firstStart = l.leftovers.unknown && vote == nil && held.Term == 0
+	l.gossip.left = l.gossip.left && (held.Term == 0 || c.ClusterOfOne()) // a node with leftovers leaves after their end
 }
 
 // withVoters keeps unlisted nodes that still vote.
@@ -268,6 +274,9 @@ func (l *loop) updateElection(ctx context.Context) {
 	serving := view.Role == levels.RoleMaster || l.role.decision.Role == levels.RoleMaster || l.leftovers.remain()
 	if !becomesMaster && (serving != l.election.serving || serving != l.election.machine.Serving()) {
 		l.updateServing(ctx, serving)
+	}
+	if !serving {
+		l.problems.clear(callKill) // its units have stopped after all
 	}
 	l.followStopRequest(ctx)
 	if vice := l.machine.MayRunUnitsOf(levels.RoleVice); vice != l.election.vice {

@@ -39,6 +39,8 @@ type resyncResult struct {
 	inhibit     error
 	members     map[levels.Target][]string
 	lost        []levels.Target
+	// emptyTarget is the newest task on an empty target that had begun before the query.
+	emptyTarget chan struct{}
 	// active are the active ones of the stray candidates, see [Units].
 	active map[string]bool
 	// marker is the unit that stands for the active configuration. hasMarker reports that systemd has it.
@@ -111,14 +113,15 @@ func (l *loop) startResync() {
 	strays := l.strayCandidates()
 	inhibit := !l.shutdown.released && !l.shutdown.announced
 	// The task waits for the start of an empty target, which is not lost.
-	plain, known := l.units.lastEmptyTarget, l.units.members
+	found.emptyTarget = l.units.lastEmptyTarget
+	known := l.units.members
 	l.tasks.run(resyncTimeout, func(ctx context.Context) taskResult {
 		var logind sync.WaitGroup
 		logind.Go(func() { found.queryLogind(ctx, ports.System, inhibit) })
 		if found.first && len(found.clients) > 0 {
 			found.alive, found.aliveErr = ports.Bus.Alive(ctx, found.clients)
 		}
-		waitClosed(ctx, plain)
+		waitClosed(ctx, found.emptyTarget)
 		found.queryUnits(ctx, ports.Units, expected, strays)
 		if found.unitsErr == nil && !sameMembers(found.members, known) {
 			found.mustReload, found.recordErr = ports.RoleFiles.RecordGenerated()
@@ -250,8 +253,10 @@ func (l *loop) applyMembers(found resyncResult) {
 		l.units.members = found.members
 	}
 	for _, target := range found.lost {
-		isReissued := l.startup.restored && !l.startup.resumed && l.units.isEmptyPlainTarget(target) // by Resumed
-		if !isReissued && !slices.Contains(l.view.LostTargets, target) {
+		isOutdated := l.startup.restored && !l.startup.resumed || found.emptyTarget != l.units.lastEmptyTarget // Resumed starts them
+		if isOutdated && l.units.isEmptyPlainTarget(target) {
+			l.resync.at = min(l.resync.at, l.ports.Clock().Add(resyncBusy))
+		} else if !slices.Contains(l.view.LostTargets, target) {
 			l.push(levels.TargetLost{Target: target})
 		}
 	}

@@ -29,10 +29,7 @@ func (m *Machine) retry(sequence Sequence) error {
 	if hasFailed || hasFailedBefore && sequence == Promote && m.state.Run == nil {
 		m.state.Failed = nil
 		if sequence == Promote {
-			m.state.Backoff, m.state.MemberFailure = nil, nil
-		}
-		if sequence == Promote && m.state.Release.isBlocked() && m.state.Operation == nil { // no other node can serve
-			m.state.Release, m.state.MustReleaseRole = nil, false
+			m.allowPromote()
 		}
 
 		return nil
@@ -71,6 +68,14 @@ func (m *Machine) retry(sequence Sequence) error {
 	}
 
 	return nil
+}
+
+// allowPromote forgets the failures. A node whose release is blocked keeps the role, because no other node can serve.
+func (m *Machine) allowPromote() {
+	m.state.Backoff, m.state.MemberFailure = nil, nil
+	if m.state.Release.isBlocked() && m.state.Operation == nil {
+		m.state.Release, m.state.MustReleaseRole = nil, false
+	}
 }
 
 // retryCallback invokes a component again. If it is not registered, it gets time to register.

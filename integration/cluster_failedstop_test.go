@@ -49,6 +49,26 @@ func TestFailedStopStartsNoOtherNode(t *testing.T) {
 	f.waitRoles().master.Run(t, "findmnt", "/srv/data")
 }
 
+// TestFailedStopCommandFailsTheSwitchover mounts by the commands of a oneshot service, which leaves no process to judge by.
+func TestFailedStopCommandFailsTheSwitchover(t *testing.T) {
+	f := newStoppedCluster(t, lab.ClusterConfig{Size: 2}, 2*time.Second)
+	for _, node := range f.Members() {
+		(&testNode{node, t}).unit("data.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\n"+
+			"ExecStart=/bin/sh -c 'findmnt /srv/data || mount --mkdir -t tmpfs none /srv/data'\nExecStop=/bin/umount /srv/data\n"+
+			"[Install]\nWantedBy=cssc-master-1.target\n")
+	}
+	f.Boot(t)
+	roles := f.waitStable()
+	leave := f.occupyMount(roles.master)
+	f.failSwitchover(roles.master)
+	f.waitRoles()
+	sh(t, roles.vice, "! findmnt /srv/data")
+	leave()
+	awaitSuccess(t, roles.master, "cssc switchover --yes")
+	sh(t, roles.vice, "findmnt /srv/data")
+	sh(t, roles.master, "! findmnt /srv/data")
+}
+
 // bootBesideAService boots the nodes, and attaches a running service before the first start of each agent. The service
 // does not start while /run/broken exists.
 func (t *testCluster) bootBesideAService() {

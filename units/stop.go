@@ -254,7 +254,19 @@ func (w *stopping) finish(ctx context.Context, s *session, p *part, st *state, r
 		}
 	}
 	outcome, reason := classifyStop(st, result, why)
+	if st.activeState == "failed" && !w.kill && isMasterTarget(w.target) && s.hasFailedToUndo(ctx, p.unit) {
+		outcome, reason = levels.OutcomeFailed, "its stop command failed, so what it has set up may remain; see: journalctl -u "+p.unit
+	}
 	w.finishPart(p, outcome, reason)
+}
+
+// hasFailedToUndo reports whether a failed unit is a oneshot service that had started successfully. The absence of processes
+// proves nothing for it. A resource repeats its stop in ExecStopPost=.
+func (s *session) hasFailedToUndo(ctx context.Context, unit string) bool {
+	properties := s.typeProperties(ctx, unit, "Type", "ExecMainStatus")
+
+	return !isResource(unit) && value[string](properties, "Type") == "oneshot" && value[int32](properties, "ExecMainStatus") == 0 &&
+		slices.Contains([]string{"exit-code", "timeout"}, value[string](properties, "Result"))
 }
 
 // maxSurvivals is how often a stop with Kill finds processes in an inactive unit before it gives up.

@@ -332,7 +332,8 @@ not step back when they meet again. A node that reboots or powers off keeps its 
 _restart_grace_; a longer shutdown is not covered. Nodes of earlier releases do not wait after a lost lease, and no node waits for units of the vice.
 _Do:_ self_fence = "reboot", and the token at the storage.
 
-*A stop command that fails.* A plain service whose ExecStop= fails counts as stopped once its processes are gone. _Do:_ use a mount unit
+*A stop command that fails.* A failed ExecStop= of a oneshot service fails a planned handover, and the master starts the service again.
+In every other case, and if that start fails, a plain service counts as stopped once its processes are gone. _Do:_ use a mount unit
 or a _[[resource]]_ for what outlasts them. *cssc* believes a resource agent that reports a successful stop.
 
 *A mount.* Killing processes does not end what they have set up in the kernel: a mount, a volume group, an export. At the end of a lost

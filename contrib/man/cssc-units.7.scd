@@ -123,7 +123,8 @@ The last case is a finished script. The journal warns of it, because its level h
 A unit has stopped when systemd reports it as inactive, or as failed without a process. Until all units of the master have
 stopped, no node that can reach it takes over; see *cssc-safety*(7).
 
-systemd does not repeat an *ExecStop=* that fails or is killed, so such a service counts as stopped once its processes are gone.
+If the *ExecStop=* of a master's oneshot service fails, a planned _demote_ fails, and the node starts the service again. But systemd does not
+repeat the command: after a lost lease, or if that start fails, a service counts as stopped once its processes are gone.
 For what outlasts its processes, use a mount unit or a _[[resource]]_: their stop is repeated until it succeeds.
 
 When the agent first starts on a node of a cluster, it stops the running units of the master as *systemctl stop* would. The

@@ -88,3 +88,22 @@ func TestTrialFrozenDiskInASwitchover(t *testing.T) {
 	}
 	(&testNode{old, t}).awaitCheck(0, "")
 }
+
+// TestTrialFailedStopOfAnEarlierTerm checks that a mount that has outlasted a cut is reported after it, and that no third node
+// mounts it.
+func TestTrialFailedStopOfAnEarlierTerm(t *testing.T) {
+	f := newMountCluster(t, lab.ClusterConfig{Size: 3})
+	f.Boot(t)
+	before := f.waitStable()
+	leave := f.occupyMount(before.master)
+	f.fault("the master %s is cut off", before.master.Name)
+	f.Isolate(t, before.master)
+	after := f.waitTakeover(before, f.without(before.master))
+	f.heal()
+	f.waitStatusText(after.master, before.master.Name+" still runs ")
+	f.failSwitchover(after.master)
+	sh(t, after.vice, "! findmnt /srv/data")
+	leave()
+	awaitSuccess(t, before.master, "! findmnt /srv/data && cssc status --check")
+	awaitSuccess(t, after.master, "cssc switchover --yes")
+}

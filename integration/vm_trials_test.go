@@ -61,7 +61,7 @@ func newVMCluster(t *testing.T, units map[string]string) *vmCluster {
 		if c.ask(sharedAddress) == "n2" {
 			return nil
 		}
-		output, _, _ := c.Member(t, "n1").Exec("sh", "-c", "test -e "+masterFile+" && cssc switchover")
+		output, _, _ := c.Member(t, "n1").Exec("sh", "-c", "test -e "+masterFile+" && cssc switchover --yes")
 
 		return fmt.Errorf("it does not answer; switchover: %s", output)
 	})

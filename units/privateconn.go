@@ -1,6 +1,7 @@
 package units
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -51,8 +52,8 @@ func (p *PrivateConn) Changed() <-chan struct{} { return p.changed }
 // Received returns the number of messages received so far. It tells a busy PID 1 from one that hangs.
 func (p *PrivateConn) Received() uint64 { return p.received.Load() }
 
-func (p *PrivateConn) connOptions() []dbus.ConnOption {
-	return []dbus.ConnOption{dbus.WithSignalHandler(p), dbus.WithIncomingInterceptor(func(*dbus.Message) { p.received.Add(1) })}
+func (p *PrivateConn) countReceived() dbus.ConnOption {
+	return dbus.WithIncomingInterceptor(func(*dbus.Message) { p.received.Add(1) })
 }
 
 // DeliverSignal handles a signal of PID 1. It implements dbus.SignalHandler.
@@ -97,8 +98,10 @@ func (p *PrivateConn) session(ctx context.Context) (*session, error) {
 	}
 	p.Close()
 	dialers := []func() (*dbus.Conn, error){
-		func() (*dbus.Conn, error) { return p.dial(privateSocket) },
-		func() (*dbus.Conn, error) { return dbus.Connect(p.options.address(), p.connOptions()...) },
+		func() (*dbus.Conn, error) { return p.dial(ctx, privateSocket) },
+		func() (*dbus.Conn, error) {
+			return connectBus(context.WithoutCancel(ctx), p.options.address(), p, p.countReceived())
+		},
 	}
 	if p.options.Address != "" {
 		dialers = dialers[1:]
@@ -118,10 +121,15 @@ func (p *PrivateConn) session(ctx context.Context) (*session, error) {
 }
 
 // dial connects to a peer that is no bus, so it sends no Hello.
-func (p *PrivateConn) dial(address string) (*dbus.Conn, error) {
-	conn, err := dbus.Dial(address, p.connOptions()...)
+func (p *PrivateConn) dial(ctx context.Context, address string) (*dbus.Conn, error) {
+	socket, err := dialBus(ctx, address)
 	if err != nil {
 		return nil, err
+	}
+	stream := &privateStream{busStream{WriteCloser: socket, in: bufio.NewReader(socket)}}
+	conn, err := dbus.NewConn(stream, dbus.WithSignalHandler(p), p.countReceived())
+	if err != nil {
+		return nil, errors.Join(err, socket.Close())
 	}
 	if err := conn.Auth([]dbus.Auth{dbus.AuthExternal(strconv.Itoa(os.Getuid()))}); err != nil {
 		_ = conn.Close()

@@ -38,6 +38,8 @@ type host interface {
 	members() memberList
 	// requestList requests a new list and returns at once.
 	requestList()
+	// expediteList skips one pause between two lists.
+	expediteList()
 	// disconnect closes the connections to PID 1 until the next request. Later lists omit the former members.
 	disconnect()
 	// forbidStarts makes systemd refuse to start members again.

@@ -72,6 +72,7 @@ func (w *fakeHost) recordCall(format string, args ...any) {
 func (w *fakeHost) now() int64                       { return w.time }
 func (w *fakeHost) read() (lease.Record, error)      { return w.record, w.err }
 func (w *fakeHost) members() memberList              { return w.list }
+func (w *fakeHost) expediteList()                    {}
 func (w *fakeHost) disconnect()                      {}
 func (w *fakeHost) isSystemdResponsive() bool        { return !w.mute || w.isBusy }
 func (w *fakeHost) isStartPending(group string) bool { return w.notExecuted[group] }

@@ -114,6 +114,8 @@ func (w *systemHost) requestList() {
 	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.connect, p.disconnect = true, false })
 }
 
+func (w *systemHost) expediteList() { w.systemd.skipRest() }
+
 func (w *systemHost) disconnect() {
 	if w.disconnected {
 		return

@@ -13,6 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -36,6 +39,8 @@ type systemdClient struct {
 	// awaitsList is set from a request for a list until one arrives. received is the message count that isResponsive last saw.
 	awaitsList atomic.Bool
 	received   uint64
+	// urgent carries the request of skipRest. It has capacity 1 and is never closed.
+	urgent chan struct{}
 }
 
 // requestQueue is a connection to PID 1 with its waiting requests.
@@ -65,7 +70,7 @@ func newSystemdClient(file string, now func() int64) *systemdClient {
 	open := func() *requestQueue {
 		return &requestQueue{conn: units.NewPrivateConn(units.Options{}), wake: make(chan struct{}, 1)}
 	}
-	c := &systemdClient{listQueue: open(), commandQueue: open(), now: now, file: file}
+	c := &systemdClient{listQueue: open(), commandQueue: open(), now: now, file: file, urgent: make(chan struct{}, 1)}
 	list := memberList{}
 	if text, err := os.ReadFile(file); err == nil && json.Unmarshal(text, &list.members) == nil {
 		list.since, c.saved = 1, text // older than any other list
@@ -111,12 +116,31 @@ func merge(names, more []string) []string {
 // forced termination are not delayed.
 const relistDelay = 200 * time.Millisecond
 
-// PID 1 runs jobs only while it has no request to answer. So a list is followed by a pause of listRestFactor times its duration,
-// at most maxListRest.
+// PID 1 runs jobs only while it has no request to answer, so a pause follows each list. It is a multiple of the list's duration, or
+// of the guard's CPU time if that gives more. The first has a low bound, because the list may only have waited for a daemon-reload.
 const (
-	listRestFactor = 2
-	maxListRest    = 2 * time.Second
+	listRestFactor, maxListRest = 2, 2 * time.Second
+	cpuRestFactor, maxCPURest   = 6, 15 * time.Second
 )
+
+func cpuTime() time.Duration { return time.Duration(lease.ReadClock(unix.CLOCK_PROCESS_CPUTIME_ID)) }
+
+// restAfterList pauses after a list with the given duration and CPU time.
+func (s *systemdClient) restAfterList(ctx context.Context, took, used time.Duration) {
+	select {
+	case <-time.After(max(min(listRestFactor*took, maxListRest), min(cpuRestFactor*used, maxCPURest))):
+	case <-s.urgent:
+	case <-ctx.Done():
+	}
+}
+
+// skipRest ends the current pause between two lists, or else the next one.
+func (s *systemdClient) skipRest() {
+	select {
+	case s.urgent <- struct{}{}:
+	default:
+	}
+}
 
 // rest sleeps for the given time or until ctx ends.
 func rest(ctx context.Context, length time.Duration) {
@@ -140,10 +164,10 @@ func (s *systemdClient) run(ctx context.Context, q *requestQueue) {
 		case <-ctx.Done():
 			return
 		case <-q.wake:
-			pending, begin := q.take(), time.Now()
+			pending, begin, used := q.take(), time.Now(), cpuTime()
 			s.execute(ctx, q, pending)
 			if pending.list {
-				rest(ctx, min(listRestFactor*time.Since(begin), maxListRest))
+				s.restAfterList(ctx, time.Since(begin), cpuTime()-used)
 			}
 			if pending.disconnect { // changes reported before do not matter now
 				relist = nil

@@ -122,6 +122,7 @@ func (g *guard) terminate(now int64) int64 {
 		g.thawAll()
 		g.termination = newTermination(g.lastRecord, g.leaseLength, now)
 		g.host.forbidStarts()
+		g.host.expediteList()
 	}
 	t, list := g.termination, g.host.members()
 	members := g.killNewMembers(list, now)

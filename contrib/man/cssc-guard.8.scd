@@ -85,7 +85,7 @@ Processes that a service has moved out of its control group, such as into the se
 user, are not found. A process that waits in the kernel for a disk dies only when the disk
 answers; without *self_fence* it may then finish what it was writing. A machine whose clocks
 stop, such as a paused virtual machine, cannot know that the lease has ended. The guard lists
-the members within 200 ms of the start of a lease and of each change of them, and every five minutes
+the members about 200 ms after the start of a lease and after each change of them (later on a slow machine), and every five minutes
 while it is held. If systemd does not
 answer for that long, new members may be missed. It ends at most 4096 units; *cssc verify* warns of more. A guard that is
 killed while it keeps a process paused, a few milliseconds after the end of a lease, may

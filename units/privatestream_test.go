@@ -1,0 +1,33 @@
+package units
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"io"
+	"testing"
+
+	"github.com/godbus/dbus/v5"
+)
+
+func TestPrivateStreamDropsUnusedSignals(t *testing.T) {
+	t.Parallel()
+	var sent, want bytes.Buffer
+	for _, name := range []string{"UnitNew", "PropertiesChanged", "JobRemoved", "JobNew", "Reloading", "UnitRemoved"} {
+		to := io.Writer(&sent)
+		if name == "JobRemoved" || name == "Reloading" {
+			to = io.MultiWriter(&sent, &want)
+		}
+		signal := dbus.Message{Type: dbus.TypeSignal, Body: []any{"JobRemoved"}, Headers: map[dbus.HeaderField]dbus.Variant{
+			dbus.FieldPath: dbus.MakeVariant(dbus.ObjectPath("/")), dbus.FieldInterface: dbus.MakeVariant(systemdManager),
+			dbus.FieldMember: dbus.MakeVariant(name), dbus.FieldSignature: dbus.MakeVariant(dbus.SignatureOf("")),
+		}}
+		if err := signal.EncodeTo(to, binary.LittleEndian); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got, err := io.ReadAll(&privateStream{busStream{in: bufio.NewReader(&sent), isFramed: true}})
+	if err != nil || !bytes.Equal(got, want.Bytes()) {
+		t.Errorf("read %q, %v; want %q", got, err, want.Bytes())
+	}
+}

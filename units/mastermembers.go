@@ -269,14 +269,14 @@ func sliceGroup(slice string) string {
 	if name == "-" {
 		return ""
 	}
-	var path strings.Builder
+	var group strings.Builder
 	for i := range len(name) {
 		if name[i] == '-' {
-			path.WriteString("/" + escapeGroup(name[:i]+".slice"))
+			group.WriteString("/" + escapeGroup(name[:i]+".slice"))
 		}
 	}
 
-	return path.String() + "/" + escapeGroup(slice)
+	return group.String() + "/" + escapeGroup(slice)
 }
 
 // escapeGroup returns the name of a unit's control group. systemd puts an underscore before names

@@ -98,8 +98,15 @@ func TestWatchdogFollowsLease(t *testing.T) {
 		isHeld       bool
 		length, want int64
 	}{
-		{false, 9000, 3000}, {true, 8910, 3000}, {true, 1800, 600}, {true, 600_000, 600}, {true, 1800, 600},
-		{true, 6000, 600}, {true, 6000, 2000}, {true, 10, 2000}, {false, 300, 250},
+		{false, 9000, 3000},
+		{true, 8910, 3000},
+		{true, 1800, 600},
+		{true, 600_000, 600},
+		{true, 1800, 600},
+		{true, 6000, 600},
+		{true, 6000, 2000},
+		{true, 10, 2000},
+		{false, 300, 250},
 	} {
 		until := w.time + step.length*ms
 		w.record, w.err = lease.Record{Held: step.isHeld, From: w.time, Until: until, KillAt: until - 10*ms}, nil

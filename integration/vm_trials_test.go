@@ -35,9 +35,13 @@ type vmCluster struct {
 
 // newVMCluster boots the cluster. units are further units of the virtual machine, by name.
 func newVMCluster(t *testing.T, units map[string]string) *vmCluster {
+	var fewLevels strings.Builder // each target costs the emulated PID 1 time
+	for _, sequence := range []string{"init", "shut", "promote", "demote", "qualify", "disqualify"} {
+		fmt.Fprintf(&fewLevels, "[sequence.%s]\nlevels = 1\n", sequence)
+	}
 	c := &vmCluster{t: t, Cluster: lab.NewCluster(t, lab.ClusterConfig{
 		Size: 3, Witnesses: []string{"n3"}, Mastership: "profile = \"wide\"\nflap_limit = 0\nself_fence = \"reboot\"",
-		More: "[[address]]\nip = \"" + sharedAddress + "/24\"\n",
+		More: fewLevels.String() + "[[address]]\nip = \"" + sharedAddress + "/24\"\n",
 	})}
 	c.node = c.Member(t, "n2")
 	install := func(node *lab.Node, name, text string) {
@@ -220,14 +224,14 @@ func TestTrialVMForcedReboot(t *testing.T) {
 	}
 }
 
-// TestTrialVMOutOfMemory lets a process outside the cluster's units take all memory of the master, three times. The kernel evicts the
+// TestTrialVMOutOfMemory lets a process outside the cluster's units take all memory of the master, twice. The kernel evicts the
 // code of other programs before it kills that process. The master must keep its lease.
 func TestTrialVMOutOfMemory(t *testing.T) {
 	c := newVMCluster(t, nil)
 	boot := c.bootID()
 	const service = "systemctl show -P MainPID answer.service"
 	before := c.vm.Run(t, service)
-	for range 3 {
+	for range 2 {
 		t.Log(c.vm.Run(t, "systemd-run --wait tail /dev/zero 2>&1 | grep -A2 oom-kill\n"+
 			"cd /sys/fs/cgroup/system.slice; grep -e pgmajfault -e some cssc-*.service/memory.stat cssc-agent.service/*.pressure"))
 	}

@@ -302,6 +302,9 @@ func (g *guard) observe(m *memberState, list memberList, now int64) {
 	if m.phase == phaseEnded && list.since > m.stoppedAt {
 		m.stopInterval = 0
 	}
+	if m.phase == phaseUnknown && !m.hasReached[phaseUnknown] {
+		g.host.expediteList() // a stop command stays frozen until the next list
+	}
 	if isDying || !m.hasReached[m.phase] { // other stop jobs may wait for this member
 		m.hasReached[m.phase], g.termination.progressAt = true, now
 	}

@@ -162,7 +162,7 @@ func TestTrialVMSlowCPU(t *testing.T) {
 	units := map[string]string{}
 	for i := range 16 {
 		units[fmt.Sprintf("held-%d.service", i)] = fmt.Sprintf("[Unit]\nBefore=answer.service\nAfter=held-%d.service\n[Service]\n"+
-			"Type=oneshot\nRemainAfterExit=yes\nExecStart=touch /run/%%N\nExecStop=rm /run/%%N", i+4)
+			"Type=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=true", i+4)
 	}
 	c := newVMCluster(t, units)
 	boot := c.bootID()
@@ -174,10 +174,13 @@ func TestTrialVMSlowCPU(t *testing.T) {
 		return used * time.Microsecond
 	}
 	before := guardCPU()
+	// PID 1 keeps this link until a unit has stopped. The agent kills stop commands that are late, so their effect is no evidence.
+	const invocations = "set -- /run/systemd/units/invocation:held-*; "
+	c.vm.Run(t, invocations+"test $# = 16")
 	c.Isolate(t, c.node)
 	c.awaitAnswer(c.node.Address, "")
 	begin := time.Now()
-	c.vm.Await(t, "set -- /run/held-*; test ! -e $1")
+	c.vm.Await(t, invocations+"test ! -L $1")
 	used, took := guardCPU()-before, time.Since(begin)
 	t.Logf("the members stopped within %v, in which the guard used %v of CPU time", took, used)
 	if took > 6*vmLease || used > took/3 {
@@ -233,7 +236,7 @@ func TestTrialVMOutOfMemory(t *testing.T) {
 	before := c.vm.Run(t, service)
 	for range 2 {
 		t.Log(c.vm.Run(t, "systemd-run --wait tail /dev/zero 2>&1 | grep -A2 oom-kill\n"+
-			"cd /sys/fs/cgroup/system.slice; grep -e pgmajfault -e some cssc-*.service/memory.stat cssc-agent.service/*.pressure"))
+			"cd /sys/fs/cgroup/system.slice; grep pgmajfault cssc-*.service/memory.stat"))
 	}
 	if after := c.vm.Run(t, service); after != before {
 		t.Errorf("the service had the process %q and now has %q", before, after)

@@ -34,13 +34,13 @@ type vmCluster struct {
 }
 
 // newVMCluster boots the cluster. units are further units of the virtual machine, by name.
-func newVMCluster(t *testing.T, units map[string]string) *vmCluster {
+func newVMCluster(t *testing.T, lease time.Duration, units map[string]string) *vmCluster {
 	var fewLevels strings.Builder // each target costs the emulated PID 1 time
 	for _, sequence := range []string{"init", "shut", "promote", "demote", "qualify", "disqualify"} {
 		fmt.Fprintf(&fewLevels, "[sequence.%s]\nlevels = 1\n", sequence)
 	}
 	c := &vmCluster{t: t, Cluster: lab.NewCluster(t, lab.ClusterConfig{
-		Size: 3, Witnesses: []string{"n3"}, Mastership: "profile = \"wide\"\nflap_limit = 0\nself_fence = \"reboot\"",
+		Size: 3, Witnesses: []string{"n3"}, Mastership: fmt.Sprintf("lease = %q\nflap_limit = 0\nself_fence = \"reboot\"", lease),
 		More: fewLevels.String() + "[[address]]\nip = \"" + sharedAddress + "/24\"\n",
 	})}
 	c.node = c.Member(t, "n2")
@@ -132,7 +132,7 @@ func (c *vmCluster) requireBoot(id string) {
 // TestTrialVMPauseWithStoppedClocks resumes a master after another has taken over. By its own clock it has most of the lease left, but
 // its service must end as soon as it learns of the new term. A client whose ARP request it answers late must find the new master again.
 func TestTrialVMPauseWithStoppedClocks(t *testing.T) {
-	c := newVMCluster(t, nil)
+	c := newVMCluster(t, vmLease, nil)
 	boot := c.bootID()
 	c.vm.Pause(t)
 	c.awaitAnswer(sharedAddress, "n1")
@@ -164,7 +164,7 @@ func TestTrialVMSlowCPU(t *testing.T) {
 		units[fmt.Sprintf("held-%d.service", i)] = fmt.Sprintf("[Unit]\nBefore=answer.service\nAfter=held-%d.service\n[Service]\n"+
 			"Type=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=true", i+4)
 	}
-	c := newVMCluster(t, units)
+	c := newVMCluster(t, vmLease, units)
 	boot := c.bootID()
 	guardCPU := func() (used time.Duration) {
 		if _, err := fmt.Sscanf(c.vm.Run(t, "cat /sys/fs/cgroup/system.slice/cssc-guard.service/cpu.stat"), "usage_usec %d", &used); err != nil {
@@ -197,7 +197,7 @@ func TestTrialVMSlowCPU(t *testing.T) {
 func TestTrialVMForcedReboot(t *testing.T) {
 	for name, frozen := range map[string]string{"data disk": "/mnt", "root disk": "/"} {
 		t.Run(name, func(t *testing.T) {
-			c := newVMCluster(t, map[string]string{
+			c := newVMCluster(t, 3*vmLease, map[string]string{ // making the disk must not cost the lease
 				"writer.service": "[Service]\nType=exec\nExecStart=sh -c 'while sleep 1; do echo >" + frozen + "/data; done'",
 			})
 			boot := c.bootID()
@@ -230,7 +230,7 @@ func TestTrialVMForcedReboot(t *testing.T) {
 // TestTrialVMOutOfMemory lets a process outside the cluster's units take all memory of the master, twice. The kernel evicts the
 // code of other programs before it kills that process. The master must keep its lease.
 func TestTrialVMOutOfMemory(t *testing.T) {
-	c := newVMCluster(t, nil)
+	c := newVMCluster(t, vmLease, nil)
 	boot := c.bootID()
 	const service = "systemctl show -P MainPID answer.service"
 	before := c.vm.Run(t, service)

@@ -162,7 +162,7 @@ func TestTrialVMSlowCPU(t *testing.T) {
 	units := map[string]string{}
 	for i := range 16 {
 		units[fmt.Sprintf("held-%d.service", i)] = fmt.Sprintf("[Unit]\nBefore=answer.service\nAfter=held-%d.service\n[Service]\n"+
-			"Type=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=true", i+4)
+			"Type=oneshot\nRemainAfterExit=yes\nExecStart=touch /run/%%N\nExecStop=rm /run/%%N", i+4)
 	}
 	c := newVMCluster(t, vmLease, units)
 	boot := c.bootID()
@@ -173,16 +173,14 @@ func TestTrialVMSlowCPU(t *testing.T) {
 
 		return used * time.Microsecond
 	}
-	before := guardCPU()
-	// PID 1 keeps this link until a unit has stopped. The agent kills stop commands that are late, so their effect is no evidence.
-	const invocations = "set -- /run/systemd/units/invocation:held-*; "
-	c.vm.Run(t, invocations+"test $# = 16")
+	const held = "set -- /run/held-*; "
+	c.vm.Run(t, held+"test $# = 16")
+	before, begin := guardCPU(), time.Now()
 	c.Isolate(t, c.node)
 	c.awaitAnswer(c.node.Address, "")
-	begin := time.Now()
-	c.vm.Await(t, invocations+"test ! -L $1")
+	c.vm.Await(t, held+"test ! -e $1")
 	used, took := guardCPU()-before, time.Since(begin)
-	t.Logf("the members stopped within %v, in which the guard used %v of CPU time", took, used)
+	t.Logf("the members stopped %v after the cut, in which the guard used %v of CPU time", took, used)
 	if took > 6*vmLease || used > took/3 {
 		t.Errorf("want at most %v, and a third of the time", 6*vmLease)
 	}

@@ -174,7 +174,7 @@ func (t *task) wait(ctx context.Context, s *session, finish func(p *part, st *st
 	}
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
-	kills := 0
+	kills := map[string]int{}
 	for all := false; ; { // the jobs are new, so only ended ones need a read
 		if err := t.pollParts(ctx, s, all, finish); err != nil {
 			return err
@@ -194,15 +194,30 @@ func (t *task) wait(ctx context.Context, s *session, finish func(p *part, st *st
 		case <-ticker.C:
 			all = true
 			if t.kill {
-				whom := "main"
-				if kills++; kills > sparedKills {
-					whom = "all"
-					open = slices.DeleteFunc(open, isResource)
-				}
-				s.killAll(ctx, killable(open), whom)
+				s.killAgain(ctx, killable(open), kills)
 			}
 		}
 	}
+}
+
+// killAgain repeats SIGKILL. kills counts the signals since the stop of each unit began, which may be long after the request
+// if its job waits for others. Until there are more than sparedKills, the stop commands are spared.
+func (s *session) killAgain(ctx context.Context, units []string, kills map[string]int) {
+	states := s.readSummary(ctx, units)
+	var spared, overdue []string
+	for _, unit := range units {
+		if st := states[unit]; st == nil || st.subState != "exited" {
+			kills[unit]++
+		}
+		switch {
+		case kills[unit] <= sparedKills:
+			spared = append(spared, unit)
+		case !isResource(unit):
+			overdue = append(overdue, unit)
+		}
+	}
+	s.killAll(ctx, spared, "main")
+	s.killAll(ctx, overdue, "all")
 }
 
 // batchJobEnds waits up to jobBatchDelay for the end of the other jobs. Reading many units with one

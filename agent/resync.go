@@ -157,7 +157,7 @@ func (r *resyncResult) queryGuard(ctx context.Context, system System) {
 }
 
 func (r *resyncResult) queryUnits(ctx context.Context, units Units, expected []levels.Target, strays []string) {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, resyncTimeout-queryTimeout) // a slow PID 1 needs seconds to list all targets
 	defer cancel()
 	missing, err := units.Unstartable(ctx, []string{r.marker}) // first, so that the members are not older than the marker
 	if r.hasMarker, r.unitsErr = len(missing) == 0, err; err != nil {

@@ -25,6 +25,7 @@ const gcPercent = 20
 
 func main() {
 	debug.SetGCPercent(gcPercent)
+	lease.LockProgram()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()

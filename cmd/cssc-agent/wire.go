@@ -41,6 +41,7 @@ const (
 // serve runs the agent until ctx ends.
 func serve(ctx context.Context, s settings, complaints io.Writer) error {
 	debug.SetGCPercent(gcPercent)
+	lease.LockProgram()
 	background, stopBackground := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopBackground()
 	level := new(slog.LevelVar)

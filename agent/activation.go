@@ -60,6 +60,13 @@ func (p *prerequisite) interval() time.Duration {
 	}
 }
 
+// succeed records the configuration of the previous agent process, if next changes the units of a role.
+func (a *activationPart) succeed(previous, next config.Config) {
+	if changesRoleUnits(previous, next) {
+		a.previous = &previous
+	}
+}
+
 func (a *activationPart) isComplete(c *config.Config) bool {
 	return a.units.isMet && (a.guard.isMet || !activeconfig.NeedsGuard(c))
 }

@@ -261,7 +261,9 @@ func TestKillByTheGuardIsNoMemberFailure(t *testing.T) {
 // TestLateStopClearsTheProblemOfTheKill lets the kill at the end of a lease time out.
 func TestLateStopClearsTheProblemOfTheKill(t *testing.T) {
 	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
-		hasProblem := func(s *levels.Status) bool { return strings.Contains(strings.Join(s.Problems, "; "), "kill the members") }
+		hasProblem := func(s *levels.Status) bool {
+			return strings.Contains(strings.Join(s.Problems, "; "), "kill the members")
+		}
 		n1.set(func() { n1.stuck = true })
 		c.network.isolate("n1")
 		n1.waitStatus("the problem", hasProblem)

@@ -52,9 +52,7 @@ func (l *loop) start(ctx context.Context) error {
 	} else {
 		if before, err := l.ports.Store.LoadConfig(); err == nil {
 			c = withVoters(c, before, vote)
-			if changesRoleUnits(before, c) {
-				l.activation.previous = &before
-			}
+			l.activation.succeed(before, c)
 		}
 		l.problems.check("config", l.ports.Store.SaveConfig(c))
 	}

@@ -166,12 +166,13 @@ func TestTrialVMSlowCPU(t *testing.T) {
 	}
 	c := newVMCluster(t, vmLease, units)
 	boot := c.bootID()
-	guardCPU := func() (used time.Duration) {
+	guardCPU := func() time.Duration {
+		var used int64
 		if _, err := fmt.Sscanf(c.vm.Run(t, "cat /sys/fs/cgroup/system.slice/cssc-guard.service/cpu.stat"), "usage_usec %d", &used); err != nil {
 			t.Fatal(err)
 		}
 
-		return used * time.Microsecond
+		return time.Duration(used) * time.Microsecond
 	}
 	const held = "set -- /run/held-*; "
 	c.vm.Run(t, held+"test $# = 16")

@@ -97,6 +97,19 @@ func (m *memberCache) contains(unit string) bool {
 	return false
 }
 
+// isOfMaster reports whether the unit is a stored member of a target of the master.
+func (m *memberCache) isOfMaster(unit string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for target, members := range m.members {
+		if target.Group == levels.RoleMaster.String() && slices.Contains(members, unit) {
+			return true
+		}
+	}
+
+	return false
+}
+
 func (m *memberCache) store(v cacheVersion, members map[levels.Target][]string, after map[string][]string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

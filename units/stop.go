@@ -21,6 +21,9 @@ import (
 // Stop also stops what a socket, a timer or a path among these units has started, unless it is a
 // member itself.
 //
+// Processes that a service of the master leaves in its control group, as with KillMode=process, get SIGTERM. Stop waits for
+// their end.
+//
 // With Kill, every process of the units gets SIGKILL, repeatedly until none is left. Stop commands
 // are spared for a second, those of a resource always. The error says that systemd did not answer
 // before ctx ended, or that units were still active then.
@@ -33,7 +36,7 @@ func (d *Driver) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Me
 	w := d.newTask("stop", target, action.Units)
 	defer d.endTask(w)
 	w.kill = action.Kill
-	stop := stopping{task: w, readTargets: d.readTargets, retainedFor: action.Keep, isMember: d.memberCache.contains}
+	stop := stopping{task: w, readTargets: d.readTargets, retainedFor: action.Keep, cache: &d.memberCache}
 
 	members, err := d.runAttempts(ctx, w, stop.attempt)
 	if err == nil && len(w.only) == 0 && stop.isTargetUp {
@@ -79,7 +82,7 @@ type stopping struct {
 	// known are states that were read for the next request of stops.
 	known       map[string]*state
 	retainedFor []levels.Target
-	isMember    func(unit string) bool
+	cache       *memberCache
 	// isTargetUp reports whether the target was active before all its members were stopped.
 	isTargetUp bool
 }
@@ -153,7 +156,7 @@ func (w *stopping) addTriggered(ctx context.Context, s *session) (isNew bool, er
 			names = append(names, p.unit)
 		}
 	}
-	triggered, err := s.triggeredUnits(ctx, names, w.isMember)
+	triggered, err := s.triggeredUnits(ctx, names, w.cache.contains)
 	if err != nil {
 		return false, err
 	}
@@ -168,9 +171,17 @@ func (w *stopping) addTriggered(ctx context.Context, s *session) (isNew bool, er
 }
 
 // hasStopped reports whether there is nothing left to stop. That includes the processes of a failed
-// unit, and with SIGKILL those of any inactive one.
+// unit, and some of an inactive one.
 func (w *stopping) hasStopped(ctx context.Context, s *session, unit string, st *state) bool {
-	return st.down() && (!w.kill && st.activeState != "failed" || !s.mayHaveProcesses(ctx, unit))
+	return st.down() && (!w.countsProcesses(unit, st) || !s.mayHaveProcesses(ctx, unit))
+}
+
+// countsProcesses reports whether a unit that is no longer active has stopped only when its control group is empty.
+// KillMode= and SendSIGKILL= can leave processes there. Those of other levels, such as the sessions of sshd, may run on every node.
+func (w *stopping) countsProcesses(unit string, st *state) bool {
+	isOfMaster := isMasterTarget(w.target) || w.target == "" && w.cache.isOfMaster(unit)
+
+	return st.activeState == "failed" || st.inactive() && (w.kill || isOfMaster && unitType(unit) == "service" && !isGeneratedMember(unit))
 }
 
 // request requests a stop job for every open part that is not inactive.
@@ -239,25 +250,32 @@ func (w *stopping) finish(ctx context.Context, s *session, p *part, st *state, r
 	if st.activeState == "failed" {
 		why = s.failureReason(ctx, p.unit, st)
 	}
-	if st.activeState == "failed" || w.kill && st.inactive() { // SendSIGKILL=no leaves processes behind
-		left, known := s.countProcesses(ctx, p.unit)
-		if !known {
-			return // wait asks again
-		}
-		if left > 0 {
-			if p.survived++; w.kill && p.survived <= maxSurvivals {
-				return // wait kills them again
-			}
-			w.finishPart(p, levels.OutcomeFailed, fmt.Sprintf("%d processes survive the stop", left))
-
-			return
-		}
+	if w.countsProcesses(p.unit, st) && w.handleRemaining(ctx, s, p, st) {
+		return
 	}
 	outcome, reason := classifyStop(st, result, why)
 	if st.activeState == "failed" && !w.kill && isMasterTarget(w.target) && s.hasFailedToUndo(ctx, p.unit) {
 		outcome, reason = levels.OutcomeFailed, "its stop command failed, so what it has set up may remain; see: journalctl -u "+p.unit
 	}
 	w.finishPart(p, outcome, reason)
+}
+
+// handleRemaining reports whether a unit that is no longer active may have processes. The part then fails, or wait asks again
+// until the time limit of the level.
+func (w *stopping) handleRemaining(ctx context.Context, s *session, p *part, st *state) (mayRemain bool) {
+	left, known := s.countProcesses(ctx, p.unit)
+	switch {
+	case !known || left == 0:
+		return !known
+	case w.kill || st.activeState == "failed":
+		if p.survived++; !w.kill || p.survived > maxSurvivals { // otherwise wait kills them again
+			w.finishPart(p, levels.OutcomeFailed, fmt.Sprintf("%d processes survive the stop", left))
+		}
+	case !p.isTerminated:
+		p.isTerminated = s.call(ctx, managerObject(), systemdManager+".KillUnit", p.unit, "all", int32(syscall.SIGTERM)).Err == nil
+	}
+
+	return true
 }
 
 // hasFailedToUndo reports whether a failed unit is a oneshot service that had started successfully. The absence of processes

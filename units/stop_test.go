@@ -37,3 +37,58 @@ func TestKillSparesAStopUnderWay(t *testing.T) {
 	}
 	f.called(t, "KillUnit a.service all 9", 1)
 }
+
+// TestStopEndsProcessesOfAnInactiveService covers KillMode=process, which leaves processes in the unit after a successful stop.
+func TestStopEndsProcessesOfAnInactiveService(t *testing.T) {
+	t.Parallel()
+	master := levels.RoleTarget(levels.RoleMaster, 1)
+	for name, test := range map[string]struct {
+		target  levels.Target
+		action  levels.StopUnits
+		state   string
+		signals int
+	}{
+		"demote":         {master, levels.StopUnits{Target: master}, "active", 1},
+		"stopped before": {master, levels.StopUnits{Target: master}, "inactive", 1},
+		"stray":          {master, levels.StopUnits{Units: []string{"a.service"}}, "active", 1},
+		"init":           {level(1), levels.StopUnits{Target: level(1)}, "active", 0},
+		"init by name":   {level(1), levels.StopUnits{Units: []string{"a.service"}}, "active", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newFake(t)
+			f.loaded = 1 // the members are cached
+			type process struct {
+				Group   string
+				PID     uint32
+				Command string
+			}
+			left, isTerminated := []process{{"/a.service", 7, "worker"}}, false
+			f.answer = func(member string, _ []any) ([]any, bool, error) {
+				isTerminated = isTerminated || member == "KillUnit"
+				if member == "GetUnitProcesses" && isTerminated {
+					left = left[:0]
+				}
+
+				return []any{left}, member == "GetUnitProcesses", nil
+			}
+			f.target(TargetUnit(test.target), map[string]*fakeUnit{"a.service": {state: state{activeState: test.state}}})
+			d := newDriver(t, f)
+			if _, err := d.Members(limited(t)); err != nil {
+				t.Fatal(err)
+			}
+			members, err := d.Stop(limited(t), test.action)
+			if err != nil || len(members) != 1 || members[0].Outcome != levels.OutcomeDone {
+				t.Errorf("got %v, %v, want a stopped unit", members, err)
+			}
+			f.set(func() {
+				if hasEnded := len(left) == 0; hasEnded != (test.signals > 0) {
+					t.Errorf("processes after the stop: %v", left)
+				}
+			})
+			if got := f.count("KillUnit"); got != test.signals || f.count("KillUnit a.service all 15") != got {
+				t.Errorf("want %d times SIGTERM, got the requests %q", test.signals, f.log())
+			}
+		})
+	}
+}

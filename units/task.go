@@ -43,6 +43,8 @@ type part struct {
 	member   levels.Member
 	// survived counts the reads that found processes in the inactive unit after SIGKILL.
 	survived int
+	// isTerminated reports that the processes of the inactive unit have got SIGTERM.
+	isTerminated bool
 }
 
 func (d *Driver) newTask(verb, target string, only []string) *task {

@@ -69,8 +69,8 @@ func (l *loop) startElection(ctx context.Context, c config.Config, vote *electio
 	}
 	if held.Term != 0 && !l.gossip.left && (l.startup.restored || c.ClusterOfOne()) { // else the services start again, in a term of their own
 		options.Lease, options.Vice = held, election.NodeID(l.view.Vice)
-		run := l.view.Run
-		options.DemoteStarted = own && run != nil && run.Sequence == levels.Demote
+		run := l.machine.Save().Run
+		options.DemoteStarted = own && run != nil && run.LostLease // a planned demote needs renewals until its end
 	}
 	l.election.sentReadiness.Readiness, l.election.serving = options.Readiness, options.Serving || options.Lease.Term != 0
 	l.election.machine = election.New(options)

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -270,4 +271,37 @@ func TestLateStopClearsTheProblemOfTheKill(t *testing.T) {
 		n1.set(func() { n1.stuck = false; clear(n1.busy) })
 		n1.waitStatus("its end", func(s *levels.Status) bool { return !hasProblem(s) })
 	})
+}
+
+// TestRestartInAPlannedDemoteKeepsTheLease restarts the agent in a switchover that outlasts restart_grace. A lost lease would
+// kill the services that are stopping, and reboot the node with self_fence.
+func TestRestartInAPlannedDemoteKeepsTheLease(t *testing.T) {
+	for name, restart := range map[string]func(*cluster){
+		"crash": (*cluster).crashMaster,
+		"planned": func(c *cluster) {
+			c.lives["n1"].end()
+			c.lives["n1"] = c.nodes["n1"].startAgent()
+		},
+	} {
+		for _, isBusy := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, "/busy=", isBusy), func(t *testing.T) {
+				withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
+					n1.set(func() { n1.busy["lead.service"] = isBusy })
+					n1.register(":1.9", &component{name: "slow", takes: 30 * time.Second}, "demote:0")
+					c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+					c.requireSingleMaster(time.Second)
+					restart(c)
+					c.requireSingleMaster(2 * n1.config.Mastership.RestartGrace)
+					if _, held := n1.agent.CheckLease(1); !held || !slices.Equal(c.servingNodes(), []levels.NodeID{"n1"}) {
+						t.Errorf("during demote: lease held %v, the master's unit runs on %v", held, c.servingNodes())
+					}
+					c.requireSingleMaster(time.Minute)
+					want := map[bool]levels.NodeID{false: "n2", true: "n1"}[isBusy]
+					if s := c.waitRole(want, levels.RoleMaster); !s.MasterReady || alarm(s) {
+						t.Errorf("%s: ready %v, problems %q", want, s.MasterReady, s.Problems)
+					}
+				})
+			})
+		}
+	}
 }

@@ -284,7 +284,7 @@ func (s *session) hasFailedToUndo(ctx context.Context, unit string) bool {
 	properties := s.typeProperties(ctx, unit, "Type", "ExecMainStatus")
 
 	return !isResource(unit) && value[string](properties, "Type") == "oneshot" && value[int32](properties, "ExecMainStatus") == 0 &&
-		slices.Contains([]string{"exit-code", "timeout"}, value[string](properties, "Result"))
+		slices.Contains([]string{"exit-code", "timeout", "signal", "core-dump", "oom-kill"}, value[string](properties, "Result"))
 }
 
 // maxSurvivals is how often a stop with Kill finds processes in an inactive unit before it gives up.

@@ -92,3 +92,30 @@ func TestStopEndsProcessesOfAnInactiveService(t *testing.T) {
 		})
 	}
 }
+
+// TestFailedStopCommandOfAOneshotService checks each way in which the command can fail. A service with a main process has stopped.
+func TestFailedStopCommandOfAOneshotService(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	members, want := map[string]*fakeUnit{}, map[string]levels.Outcome{}
+	for _, result := range []string{"exit-code", "timeout", "signal", "core-dump", "oom-kill"} {
+		for kind, outcome := range map[string]levels.Outcome{"oneshot": levels.OutcomeFailed, "simple": levels.OutcomeDone} {
+			unit := kind + "-" + result + ".service"
+			want[unit] = outcome
+			members[unit] = &fakeUnit{
+				state: state{activeState: "active"}, stopState: "failed",
+				typed: map[string]any{"Type": kind, "Result": result, "ExecMainStatus": int32(0)},
+			}
+		}
+	}
+	f.target("cssc-master-1.target", members)
+	stopped, err := newDriver(t, f).Stop(limited(t), levels.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1)})
+	if err != nil || len(stopped) != len(want) {
+		t.Fatalf("got %v, %v", stopped, err)
+	}
+	for _, member := range stopped {
+		if member.Outcome != want[member.Unit] {
+			t.Errorf("%s: got %v, want %v", member.Unit, member.Outcome, want[member.Unit])
+		}
+	}
+}

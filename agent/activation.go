@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -60,10 +61,31 @@ func (p *prerequisite) interval() time.Duration {
 	}
 }
 
-// succeed records the configuration of the previous agent process, if next changes the units of a role.
-func (a *activationPart) succeed(previous, next config.Config) {
-	if changesRoleUnits(previous, next) {
-		a.previous = &previous
+// changeStore is implemented by a [Store] that lets the next agent process finish an interrupted change of the configuration.
+type changeStore interface {
+	SavePreviousConfig(c *config.Config) error
+	LoadPreviousConfig() (config.Config, error)
+}
+
+// succeed records the configuration that the units of the previous agent process were started with, if next changes them.
+// saved is the last one that it has saved, possibly in the middle of a reload.
+func (a *activationPart) succeed(s Store, saved, next config.Config) {
+	if changesRoleUnits(saved, next) {
+		a.previous = &saved
+	}
+	if changes, ok := s.(changeStore); ok {
+		if replaced, err := changes.LoadPreviousConfig(); err == nil && changesRoleUnits(replaced, next) {
+			a.previous = &replaced
+		}
+	}
+	a.savePrevious(s, nil)
+}
+
+// savePrevious saves the oldest configuration whose units may still run. replaced is the active one during a reload, else nil.
+// If saving fails and the agent crashes, removed units run until the next demote.
+func (a *activationPart) savePrevious(s Store, replaced *config.Config) {
+	if changes, ok := s.(changeStore); ok {
+		_ = changes.SavePreviousConfig(cmp.Or(a.previous, replaced))
 	}
 }
 

@@ -53,7 +53,10 @@ func (a *Agent) beginReload(ctx context.Context) error {
 }
 
 func (a *Agent) endReload(ctx context.Context) {
-	_ = a.call(context.WithoutCancel(ctx), func(_ context.Context, l *loop) { l.withdrawStaged() })
+	_ = a.call(context.WithoutCancel(ctx), func(_ context.Context, l *loop) {
+		l.withdrawStaged()
+		l.activation.savePrevious(l.ports.Store, nil)
+	})
 	<-a.reloading
 }
 
@@ -120,6 +123,7 @@ func (a *Agent) stageUnits(ctx context.Context, next *config.Config) error {
 	var saveErr error
 	err := a.callAndWait(ctx, func(_ context.Context, l *loop) {
 		l.activation.isStaged = true
+		l.activation.savePrevious(l.ports.Store, l.config.Load())
 		saveErr = l.ports.Store.SaveConfig(l.keepVoters(*next))
 	})
 	if err != nil {

@@ -143,3 +143,33 @@ func TestReloadOutlastsItsCaller(t *testing.T) {
 		r.end()
 	})
 }
+
+// TestRemovalSurvivesACrash kills the agent, repeatedly, while it waits for the stop of a removed resource.
+func TestRemovalSurvivesACrash(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		mount := config.Resource{Name: "mount", Target: levels.RoleTarget(levels.RoleMaster, 0)}
+		w.config.Resources, w.members[mount.Target] = []config.Resource{mount}, []string{mount.Unit()}
+		r := w.startAgent()
+		w.waitUp()
+		w.set(func() { w.config.Resources, w.stuck, w.log = nil, true, nil })
+		if err := r.agent.Reload(shortContext(w.t)); !errors.Is(err, levels.ErrTryAgain) {
+			w.t.Errorf("Reload = %v, want ErrTryAgain", err)
+		}
+		for _, isStuck := range []bool{true, false} {
+			time.Sleep(time.Second)
+			w.set(func() { w.dying = true })
+			<-r.result
+			r.stop()
+			w.set(func() { w.dying, w.stuck = false, isStuck })
+			r = w.startAgent()
+		}
+		time.Sleep(resyncProblem)
+		r.end()
+		if want := []string{"stop " + mount.Unit()}; !slices.Equal(w.log, want) {
+			w.t.Errorf("the units saw %q, want %q", w.log, want)
+		}
+		if _, err := w.newStore().LoadPreviousConfig(); err == nil {
+			w.t.Error("the finished change is still on record")
+		}
+	})
+}

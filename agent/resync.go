@@ -407,6 +407,7 @@ func (l *loop) handleCallDone(ctx context.Context, result callDone) {
 		l.resync.now = true
 		if result.err == nil {
 			l.activation.previous = nil
+			l.activation.savePrevious(l.ports.Store, nil)
 		}
 	case callConditions:
 		l.roleFiles.mustReload = result.err != nil

@@ -48,11 +48,12 @@ func (l *loop) start(ctx context.Context) error {
 		if err != nil || boot.Machine == nil {
 			return fmt.Errorf("start the agent: %w", configErr)
 		}
+		l.activation.succeed(l.ports.Store, c, c)
 		l.problems.set("config", "the configuration cannot be read, the node goes on with the one before: "+configErr.Error())
 	} else {
 		if before, err := l.ports.Store.LoadConfig(); err == nil {
 			c = withVoters(c, before, vote)
-			l.activation.succeed(before, c)
+			l.activation.succeed(l.ports.Store, before, c)
 		}
 		l.problems.check("config", l.ports.Store.SaveConfig(c))
 	}

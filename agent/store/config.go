@@ -2,7 +2,9 @@ package store
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -18,8 +20,24 @@ type configRecord struct {
 
 func (s *Store) configPath() string { return filepath.Join(s.runDir, "config.json") }
 
+func (s *Store) previousConfigPath() string { return filepath.Join(s.runDir, "previous-config.json") }
+
 // SaveConfig saves the active configuration for the rest of this boot. An agent that restarts with invalid files uses it.
-func (s *Store) SaveConfig(c config.Config) error {
+func (s *Store) SaveConfig(c config.Config) error { return s.saveConfig(s.configPath(), c) }
+
+// SavePreviousConfig saves the configuration that a change in progress replaces. nil ends the change.
+func (s *Store) SavePreviousConfig(c *config.Config) error {
+	if c != nil {
+		return s.saveConfig(s.previousConfigPath(), *c)
+	}
+	if err := os.Remove(s.previousConfigPath()); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+
+	return nil
+}
+
+func (s *Store) saveConfig(path string, c config.Config) error {
 	body, err := json.Marshal(configRecord{Format: bootFormat, Incarnation: s.incarnation, Config: c})
 	if err != nil {
 		return fmt.Errorf("keep the configuration: %w", err)
@@ -27,7 +45,7 @@ func (s *Store) SaveConfig(c config.Config) error {
 	if err := os.MkdirAll(s.runDir, 0o755); err != nil {
 		return fmt.Errorf("keep the configuration: %w", err)
 	}
-	if err := replaceFile(s.configPath(), appendRecord(nil, body), false); err != nil {
+	if err := replaceFile(path, appendRecord(nil, body), false); err != nil {
 		return fmt.Errorf("keep the configuration: %w", err)
 	}
 
@@ -36,17 +54,24 @@ func (s *Store) SaveConfig(c config.Config) error {
 
 // LoadConfig returns the configuration that was saved last in this boot. A store without an incarnation also accepts one
 // from before a soft reboot.
-func (s *Store) LoadConfig() (config.Config, error) {
+func (s *Store) LoadConfig() (config.Config, error) { return s.loadConfig(s.configPath()) }
+
+// LoadPreviousConfig returns what SavePreviousConfig has saved, and an error if no change was in progress.
+func (s *Store) LoadPreviousConfig() (config.Config, error) {
+	return s.loadConfig(s.previousConfigPath())
+}
+
+func (s *Store) loadConfig(path string) (config.Config, error) {
 	var record configRecord
-	body, err := readRecordFile(s.configPath())
+	body, err := readRecordFile(path)
 	if err == nil {
-		err = checkFormat(s.configPath(), body, bootFormat)
+		err = checkFormat(path, body, bootFormat)
 	}
 	if err == nil {
 		err = json.Unmarshal(body, &record)
 	}
 	if err == nil && s.incarnation != "" && record.Incarnation != s.incarnation {
-		err = fmt.Errorf("read %s: it is of another boot", s.configPath())
+		err = fmt.Errorf("read %s: it is of another boot", path)
 	}
 
 	return record.Config, err

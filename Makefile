@@ -102,6 +102,7 @@ install: $(BUILD)/bin/cssc-agent ## install what "make build" (and "make docs", 
 	into $(DESTDIR)$(LICENSEDIR) LICENSE $(BUILD)/THIRD-PARTY-NOTICES; \
 	into $(DESTDIR)$(DOCDIR) README.md CHANGELOG.md; \
 	into $(DESTDIR)$(DOCDIR)/docs docs/*; \
+	into $(DESTDIR)$(DOCDIR)/docs/internals docs/internals/*; \
 	into $(DESTDIR)$(DOCDIR)/examples contrib/dist/examples/*; \
 	(cd contrib/examples && find * -type f ! -name '*_test.go') | while read -r f; do \
 	  install -D -m $$(test -x contrib/examples/$$f && echo 0755 || echo 0644) contrib/examples/$$f $(DESTDIR)$(DOCDIR)/examples/$$f; done; \

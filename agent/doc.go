@@ -3,7 +3,7 @@
 //
 // # Model
 //
-// docs/architecture.md lists the steps of one batch, the contract of the loop and its parts. Read in this order:
+// docs/internals/architecture.md lists the steps of one batch, the contract of the loop and its parts. Read in this order:
 //
 //   - ports.go: what the agent needs from systemd, logind, the bus, the other nodes and the disk
 //   - agent.go, requests.go, remote.go: the methods that clients call; they wait for the loop

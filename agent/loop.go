@@ -69,7 +69,7 @@ func (resyncDone) message()  {}
 func (callDone) message()    {}
 
 // loop is the event loop. It owns the machine of the levels and determines the order of effects. One goroutine owns the
-// loop and its parts, which docs/architecture.md lists.
+// loop and its parts, which docs/internals/architecture.md lists.
 type loop struct {
 	options     Options
 	ports       Ports
@@ -321,7 +321,7 @@ func (l *loop) processQueue(ctx context.Context) error {
 }
 
 // processBatch saves one batch of events, steps the machine with them, and performs the actions in the order that
-// docs/architecture.md lists.
+// docs/internals/architecture.md lists.
 func (l *loop) processBatch(ctx context.Context, now levels.Instant) {
 	l.sendRole(ctx)
 	batch := l.queue

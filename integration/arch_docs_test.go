@@ -193,8 +193,8 @@ func TestDocumentLinksResolve(t *testing.T) {
 	t.Parallel()
 	link := regexp.MustCompile(`\]\(([^)\s]*)\)`)
 	linked := map[string]bool{}
-	pages := glob(t, "docs/*.md")
-	for _, page := range append([]string{filepath.Join(top, "README.md")}, pages...) {
+	pages := slices.Concat(glob(t, "docs/*.md"), glob(t, "docs/internals/*.md"))
+	for _, page := range append([]string{filepath.Join(top, "README.md"), filepath.Join(top, "CHANGELOG.md")}, pages...) {
 		for _, match := range link.FindAllStringSubmatch(readFile(t, page), -1) {
 			if strings.Contains(match[1], "://") {
 				continue

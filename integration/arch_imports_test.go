@@ -9,7 +9,7 @@ import (
 )
 
 // rule lists the packages that a package may import besides the standard library. A std that is not nil
-// restricts the standard library too. The import table of docs/architecture.md has the same rules.
+// restricts the standard library too. The import table of docs/internals/architecture.md has the same rules.
 type rule struct {
 	std     []string
 	imports []string
@@ -121,7 +121,7 @@ func TestPackageImportsAreAllowed(t *testing.T) {
 			case strings.HasPrefix(name, "cmd/") && !strings.HasPrefix(name, s.folder+"/"):
 				t.Errorf("%s imports %s: no package may import a command or a package below another command", s, name)
 			case !ruled && (!strings.HasPrefix(s.folder, "cmd/") || strings.Count(s.folder, "/") > 1) && !strings.HasPrefix(s.folder, "integration"):
-				t.Errorf("%s: package %s has no rule; add it here and in the import table of docs/architecture.md", s, s.folder)
+				t.Errorf("%s: package %s has no rule; add it here and in the import table of docs/internals/architecture.md", s, s.folder)
 			case ruled && standard && allowed.std != nil && !slices.Contains(allowed.std, name):
 				t.Errorf("%s imports %s; %s may import of the standard library only %v", s, name, s.folder, allowed.std)
 			case ruled && !standard && !slices.Contains(allowed.imports, name):
@@ -136,7 +136,7 @@ func TestPackageImportsAreAllowed(t *testing.T) {
 	}
 }
 
-// TestArchitecturePageShowsTheRealImports compares the import table of docs/architecture.md, rows
+// TestArchitecturePageShowsTheRealImports compares the import table of docs/internals/architecture.md, rows
 // "| `package` | … | imports |", with what the packages import.
 func TestArchitecturePageShowsTheRealImports(t *testing.T) {
 	t.Parallel()
@@ -167,10 +167,10 @@ func TestArchitecturePageShowsTheRealImports(t *testing.T) {
 // has its imports in back quotes; other words are prose.
 func importTable(t *testing.T) map[string][]string {
 	t.Helper()
-	_, rest, found := strings.Cut(read(t, "docs/architecture.md"), "<!-- import table -->")
+	_, rest, found := strings.Cut(read(t, "docs/internals/architecture.md"), "<!-- import table -->")
 	rows, _, ended := strings.Cut(rest, "<!-- end of import table -->")
 	if !found || !ended {
-		t.Fatal("docs/architecture.md: no table between <!-- import table --> and <!-- end of import table -->")
+		t.Fatal("docs/internals/architecture.md: no table between <!-- import table --> and <!-- end of import table -->")
 	}
 	table := map[string][]string{}
 	for row := range strings.Lines(rows) {

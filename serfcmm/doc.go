@@ -1,5 +1,5 @@
 // Package serfcmm connects the nodes of a cluster. It combines Serf's membership and gossip with election
-// messages and peer requests in one [Node]. See docs/gossip.md.
+// messages and peer requests in one [Node]. See docs/internals/gossip.md.
 //
 // # Model
 //

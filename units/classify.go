@@ -27,7 +27,7 @@ type startResult struct {
 }
 
 // classifyStart returns the outcome of a started member. No single value is sufficient, see
-// docs/systemd.md.
+// docs/internals/systemd.md.
 func classifyStart(e startResult) (levels.Outcome, string) {
 	if outcome, reason := classifyLoad(e.state); outcome != levels.OutcomeWaiting {
 		return outcome, reason

@@ -1,5 +1,5 @@
 // Package units connects package levels with systemd. It generates the level targets, starts and
-// stops their members, and shuts the system down. See docs/systemd.md for the reasons.
+// stops their members, and shuts the system down. See docs/internals/systemd.md for the reasons.
 //
 // # Model
 //

@@ -24,7 +24,7 @@ type Generated struct {
 }
 
 // Generate renders the targets of all levels and the drop-ins of the agent's units. The result
-// depends only on the arguments. docs/systemd.md explains each line.
+// depends only on the arguments. docs/internals/systemd.md explains each line.
 //
 // Each target is ordered before the members of all higher levels, not only of the next one. An
 // empty level is never active and would interrupt the order. A line that would close a cycle is

@@ -22,7 +22,7 @@ const (
 )
 
 // RoleFiles are the files that exist while the node has a role. The units of a role's targets have
-// a condition on them, so systemd starts no such unit on another node. See docs/systemd.md.
+// a condition on them, so systemd starts no such unit on another node. See docs/internals/systemd.md.
 type RoleFiles struct {
 	// RunDir is the directory of the state of this boot. Empty means "/run/cssc".
 	RunDir string

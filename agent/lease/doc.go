@@ -1,5 +1,5 @@
 // Package lease implements the lease record: one page of shared memory in which the agent writes for its
-// guard how long this node may act as master. See docs/systemd.md for the guard.
+// guard how long this node may act as master. See docs/internals/systemd.md for the guard.
 //
 // # Model
 //

@@ -2,7 +2,7 @@
 // the lease to shared memory (package agent/lease). Just before the lease ends without a renewal, the
 // guard kills every process of the members of the master's targets and asks systemd to stop the
 // members. If a member survives, self_fence = "reboot" makes the guard reboot the node.
-// docs/systemd.md has the reasons and the measurements.
+// docs/internals/systemd.md has the reasons and the measurements.
 //
 //	cssc-guard [--record FILE] [--groups FOLDER]   run until SIGTERM
 //

@@ -83,7 +83,8 @@ func testNames(t *testing.T) map[string]bool {
 func TestDocumentsNameRealCommands(t *testing.T) {
 	t.Parallel()
 	var files []string
-	for _, pattern := range []string{"README.md", "CHANGELOG.md", "docs/*.md", "contrib/dist/catalog/*", "contrib/man/*.scd"} {
+	patterns := []string{"README.md", "CHANGELOG.md", "docs/*.md", "docs/internals/*.md", "contrib/dist/catalog/*", "contrib/man/*.scd"}
+	for _, pattern := range patterns {
 		found, err := filepath.Glob("../../" + pattern)
 		if err != nil || len(found) == 0 {
 			t.Fatalf("%s: %v", pattern, err)

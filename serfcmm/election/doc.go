@@ -1,5 +1,5 @@
 // Package election elects the master of a cluster. It corresponds to Raft's leader election without a log,
-// with a lease for the master. See docs/voters.md for the rules and their reasons.
+// with a lease for the master. See docs/internals/voters.md for the rules and their reasons.
 //
 // The package is pure: it has no clock, no goroutine, no log and no I/O.
 //

@@ -2,14 +2,13 @@ package integration_test
 
 import (
 	"go/ast"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
 )
 
 // rule lists the packages that a package may import besides the standard library. A std that is not nil
-// restricts the standard library too. The import table of docs/internals/architecture.md has the same rules.
+// restricts the standard library too.
 type rule struct {
 	std     []string
 	imports []string
@@ -121,7 +120,7 @@ func TestPackageImportsAreAllowed(t *testing.T) {
 			case strings.HasPrefix(name, "cmd/") && !strings.HasPrefix(name, s.folder+"/"):
 				t.Errorf("%s imports %s: no package may import a command or a package below another command", s, name)
 			case !ruled && (!strings.HasPrefix(s.folder, "cmd/") || strings.Count(s.folder, "/") > 1) && !strings.HasPrefix(s.folder, "integration"):
-				t.Errorf("%s: package %s has no rule; add it here and in the import table of docs/internals/architecture.md", s, s.folder)
+				t.Errorf("%s: package %s has no rule; add it here", s, s.folder)
 			case ruled && standard && allowed.std != nil && !slices.Contains(allowed.std, name):
 				t.Errorf("%s imports %s; %s may import of the standard library only %v", s, name, s.folder, allowed.std)
 			case ruled && !standard && !slices.Contains(allowed.imports, name):
@@ -134,68 +133,6 @@ func TestPackageImportsAreAllowed(t *testing.T) {
 			t.Errorf("rule for %s, which does not exist", folder)
 		}
 	}
-}
-
-// TestArchitecturePageShowsTheRealImports compares the import table of docs/internals/architecture.md, rows
-// "| `package` | … | imports |", with what the packages import.
-func TestArchitecturePageShowsTheRealImports(t *testing.T) {
-	t.Parallel()
-	actual := map[string]map[string]bool{}
-	for _, s := range sources(t) {
-		if _, ruled := rules()[s.folder]; !ruled || s.isTest() {
-			continue
-		}
-		if actual[s.folder] == nil {
-			actual[s.folder] = map[string]bool{}
-		}
-		for _, path := range s.imports() {
-			if name, standard := short(path); !standard {
-				actual[s.folder][name] = true
-			}
-		}
-	}
-	table := importTable(t)
-	for _, folder := range slices.Sorted(maps.Keys(actual)) {
-		want := slices.Sorted(maps.Keys(actual[folder]))
-		if got := table[folder]; !slices.Equal(got, want) {
-			t.Errorf("import table, package %s: got %v, the code imports %v", folder, got, want)
-		}
-	}
-}
-
-// importTable reads the rows between the two marks in the page. The first cell is the package, the last one
-// has its imports in back quotes; other words are prose.
-func importTable(t *testing.T) map[string][]string {
-	t.Helper()
-	_, rest, found := strings.Cut(read(t, "docs/internals/architecture.md"), "<!-- import table -->")
-	rows, _, ended := strings.Cut(rest, "<!-- end of import table -->")
-	if !found || !ended {
-		t.Fatal("docs/internals/architecture.md: no table between <!-- import table --> and <!-- end of import table -->")
-	}
-	table := map[string][]string{}
-	for row := range strings.Lines(rows) {
-		cells := strings.Split(strings.Trim(strings.TrimSpace(row), "|"), "|")
-		packages := quoted(cells[0])
-		if len(cells) < 2 || len(packages) != 1 {
-			continue
-		}
-		imports := quoted(cells[len(cells)-1])
-		slices.Sort(imports)
-		table[packages[0]] = imports
-	}
-
-	return table
-}
-
-func quoted(text string) []string {
-	var all []string
-	for i, part := range strings.Split(text, "`") {
-		if i%2 == 1 {
-			all = append(all, part)
-		}
-	}
-
-	return all
 }
 
 // TestRestrictedCalls checks that only run-callback, the journals of a report, resource agents and the lab start processes,

@@ -166,7 +166,8 @@ func TestTroubleshootingPageListsEveryWarning(t *testing.T) {
 	rows := map[string]string{}
 	for _, match := range regexp.MustCompile("(?m)^\\| ([^|]+) \\| `([0-9a-f]{32})` \\| ([^|]+) \\|$").FindAllStringSubmatch(catalogue, -1) {
 		rows[match[2]] = match[1]
-		for title := range strings.SplitSeq(match[3], " · ") {
+		for link := range strings.SplitSeq(match[3], " · ") {
+			title, _, _ := strings.Cut(strings.TrimPrefix(link, "["), "](")
 			if !strings.Contains(catalogue, "\n### "+title+"\n") {
 				t.Errorf("troubleshooting.md: the message %q leads to %q, which is no section", match[1], title)
 			}

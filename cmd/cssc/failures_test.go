@@ -11,36 +11,54 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// TestFailureCatalogueNamesRealTests checks docs/troubleshooting.md. Every section has the symptom, the
-// agent's reaction, a remedy and its tests. Every named test and scenario case exists.
-func TestFailureCatalogueNamesRealTests(t *testing.T) {
+// TestTroubleshootingSectionsAreComplete checks that every failure in docs/troubleshooting.md has a symptom, a
+// response, a fix, and a row in docs/internals/failures.md. The page itself names no tests.
+func TestTroubleshootingSectionsAreComplete(t *testing.T) {
 	t.Parallel()
-	tests := testNames(t)
-	sections := strings.Split(readText(t, "../../docs/troubleshooting.md"), "\n### ")[1:]
-	if len(sections) < 70 {
-		t.Errorf("%d sections only", len(sections))
+	page, failures := readText(t, "../../docs/troubleshooting.md"), readText(t, "../../docs/internals/failures.md")
+	if name := regexp.MustCompile(`\b(?:Test|Fuzz)[A-Z]\w+|\.txtar`).FindString(page); name != "" {
+		t.Errorf("troubleshooting.md names the test %s; move it to docs/internals/failures.md", name)
+	}
+	page, _, _ = strings.Cut(page, "\n### Events that need no action\n")
+	sections := strings.Split(page, "\n### ")[1:]
+	if len(sections) == 0 {
+		t.Error("troubleshooting.md has no sections")
 	}
 	seen := map[string]bool{}
 	for _, section := range sections {
 		title, body, _ := strings.Cut(section, "\n")
-		body, _, _ = strings.Cut(body, "\n## ")
 		if seen[title] {
 			t.Errorf("troubleshooting.md: %s is there twice", title)
 		}
 		seen[title] = true
-		for _, part := range []string{"\n- **Symptom:** ", "\n- **Agent:** ", "\n- **Do:** ", "\n- **Tests:** "} {
+		for _, part := range []string{"\n- **Symptom:** ", "\n- **Response:** ", "\n- **Fix:** "} {
 			if strings.Count(body, part) != 1 {
 				t.Errorf("troubleshooting.md, %s: want %q once", title, part)
 			}
 		}
-		_, proof, _ := strings.Cut(body, "**Tests:**")
-		named := regexp.MustCompile("`([^`]+)`|([a-z0-9]+(?:-[a-z0-9]+)+)").FindAllStringSubmatch(proof, -1)
-		if len(named) == 0 {
-			t.Errorf("troubleshooting.md, %s: no test is named", title)
+		if !strings.Contains(failures, "\n| "+title+" | ") {
+			t.Errorf("failures.md has no row for %q", title)
+		}
+	}
+}
+
+// TestFailureMapNamesRealTests checks that every row of docs/internals/failures.md names tests or scenario cases,
+// and that they exist.
+func TestFailureMapNamesRealTests(t *testing.T) {
+	t.Parallel()
+	tests := testNames(t)
+	rows := regexp.MustCompile(`(?m)^\| ([^|]+) \|([^|]*)\|$`).FindAllStringSubmatch(readText(t, "../../docs/internals/failures.md"), -1)
+	if len(rows) == 0 {
+		t.Error("failures.md has no rows")
+	}
+	for _, row := range rows {
+		named := regexp.MustCompile("`([^`]+)`|([a-z0-9]+(?:-[a-z0-9]+)+)").FindAllStringSubmatch(row[2], -1)
+		if len(named) == 0 && row[1] != "failure" {
+			t.Errorf("failures.md, %s: no test is named", row[1])
 		}
 		for _, name := range named {
 			if !tests[name[1]+name[2]] {
-				t.Errorf("troubleshooting.md, %s: there is no test %s", title, name[1]+name[2])
+				t.Errorf("failures.md, %s: there is no test %s", row[1], name[1]+name[2])
 			}
 		}
 	}

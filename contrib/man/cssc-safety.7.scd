@@ -519,7 +519,7 @@ cluster and an empty /var/lib/cssc, in any order: each gets its vote when it joi
 
 The arithmetic is one file, _serfcmm/election/lease.go_. The rule is checked by a model (*make model*), by
 every interleaving of the real code for small clusters, by simulated clusters with wrong clocks, lost disks
-and cut links (*make sim*), by deliberate bugs (*make mutants*), and on real nodes. _docs/troubleshooting.md_ in the source names for each failure the tests that prove it. A test compares
+and cut links (*make sim*), by deliberate bugs (*make mutants*), and on real nodes. _docs/internals/failures.md_ lists the tests for each failure. A test compares
 the figures of this page with the code.
 
 # SEE ALSO

@@ -128,15 +128,9 @@ that is with the cluster again. The word _cssc.standalone_ on the kernel command
 
 Installing the package _cssc-agent_ starts and enables nothing; run *systemctl enable --now cssc-agent*.
 
-An upgrade restarts the guard and the agent if they run. Roles and services do not change, even while a sequence runs.
-Nodes can be upgraded in any order; check *cssc status* before the next one. A downgrade to the first release (e0a7443)
-fails once all nodes have been upgraded: its agent cannot read _vote.json_ and restarts in a loop. Install the newer version
-again, and do not remove the file.
-
-Removing the package takes the node out of the cluster like *cssc shutdown --noboot*: the role is handed over, then the
-services of the levels stop in reverse order. If that fails, the package stays installed and the services keep running;
-see *cssc status*. /etc/cssc and /var/lib/cssc stay. Purging removes them, including the keyring and the saved votes, and
-the files of *cssc attach*. To remove the node from the cluster as well, run *cssc apply* with a file that does not list it.
+An upgrade restarts the guard and the agent without affecting roles or services. Once all nodes are upgraded, you cannot go
+back to version 0.1. Removing the package takes the node out of the cluster like *cssc shutdown --noboot*; purging it also
+deletes the keyring and the saved votes. The steps are in /usr/share/doc/cssc/docs/packages.md, in the package _cssc-doc_.
 
 # OPTIONS
 

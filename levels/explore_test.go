@@ -217,7 +217,7 @@ func explore(t *testing.T, c exploreCase, counts map[string]*int) int {
 }
 
 // requireProgress checks that a run without open tasks and invocations is held or waits with a
-// reason, or has a time limit (L2 of docs/levels.md).
+// reason, or has a time limit (L2 of docs/internals/invariants.md).
 func (e *exploredState) requireProgress(t *testing.T, c exploreCase, moves []move) {
 	t.Helper()
 	run := e.machine.state.Run

@@ -34,7 +34,7 @@ type randomHistory struct {
 
 // TestRandomHistoriesKeepInvariants applies random events in any order. The invariants must hold, a
 // rejected request must change nothing, and a restored machine must behave like the original. When
-// everything has responded, every run must have ended or have a reason (L2 of docs/levels.md).
+// everything has responded, every run must have ended or have a reason (L2 of docs/internals/invariants.md).
 func TestRandomHistoriesKeepInvariants(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// Check returns an error for each broken invariant, by name. I4, I5 and I7 refer to docs/levels.md.
+// Check returns an error for each broken invariant, by name. I4, I5 and I7 refer to docs/internals/invariants.md.
 //
 //	role-qualified        (I7) a node that is not qualified is neither master nor vice
 //	level-in-range        the current level is in the level range of the run

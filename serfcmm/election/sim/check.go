@@ -7,7 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// The invariants. Those with an I are in docs/levels.md, those with an R concern the record. The others
+// The invariants. Those with an I are in docs/internals/invariants.md, those with an R concern the record. The others
 // follow from the lease rule and detect a violation before two masters meet:
 //
 //	I1     at most one node is master at any time: by its lease, by the saved lease that its next agent

@@ -1,5 +1,5 @@
 // Package clusterops grants permits for operations and runs the operations on all nodes of a cluster.
-// See docs/operations.md for the rules.
+// See docs/operations.md for the rules and docs/internals/operations.md for their reasons.
 //
 // The package is pure: it has no clock, no goroutine, no log and no I/O.
 //

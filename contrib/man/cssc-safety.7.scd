@@ -2,45 +2,42 @@ cssc-safety(7)
 
 # NAME
 
-cssc-safety - why a cluster never has two masters, and what that does not cover
+cssc-safety - why a cluster has at most one master, and the limits of that guarantee
 
 # DESCRIPTION
 
 This page explains why a cluster has at most one master, what that depends on, and what services and
-operators must do. It needs no setup: the rules apply in every cluster of more than one
-node. A cluster of one is its own master.
+operators must do. The rules need no setup and apply to every cluster of more than one node. A cluster of one is its own master.
 
-The guarantee: *at any moment at most one node acts as master*. To act means to run what the role
-brings: the units that the targets cssc-master-\*.target and cssc-master.target want, and the
-services that were called in _init_ or _promote_ with the role master and not yet in _demote_, if they run in such units. This
-holds while nodes fail and return, while links are cut, and while *cssc apply* adds and removes nodes or changes settings.
+The guarantee: *at any moment at most one node acts as master*. Acting as master means running the units that
+cssc-master-\*.target and cssc-master.target want. That includes services in such units that were called in _init_ or _promote_ with
+the master role, until they are called in _demote_. The guarantee holds while nodes fail and return, while links are cut, and while
+*cssc apply* adds nodes, removes nodes or changes settings.
 
 The exception: *a stop that outlasts a lost lease on an unreachable node*. The other nodes cannot learn that a file system is still
-mounted there, or that a process survives SIGKILL, so the next master starts when the lease has ended. *WHAT IS NOT GUARANTEED* says how
-to protect data against this, and what the guarantee assumes of machines and operators.
+mounted there, or that a process survives SIGKILL, so the next master starts when the lease has ended. *WHAT IS NOT GUARANTEED*
+explains how to protect data against this, and what the guarantee assumes about machines and operators.
 
-The price: a master without a connection to a majority stops serving within one lease, although it
-works. *cssc* would rather have no master than risk two. *KNOWN LIMITS* lists when a service stays down although a majority is up.
+The price: a master that loses contact with the majority stops serving within one lease, even if it is otherwise
+healthy. *cssc* would rather have no master than risk two. *KNOWN LIMITS* lists when a service stays down although a majority is up.
 
 # THE LEASE
 
-A lease is the time for which a master may act without hearing from a majority again. It is
-granted by the voters. The nodes agree on the voters: every node keeps the same numbered record of the voters on its
-disk, and only the master changes it, by one vote at a time. The node table lists the nodes to add.
-Gossip, which reports failed nodes, promotes and demotes no node. The vice only asks first for votes.
-Two commands of an operator overrule the voters, see *COMMANDS THAT SAFETY RESTS ON*.
+A lease is the time for which a master may act without hearing from a majority again. The voters grant it.
+Every node keeps the same numbered record of the voters on its disk, and only the master changes that record, one vote at a time.
+The node table only says which nodes to add. Gossip reports failed nodes, but never promotes or demotes one. The vice merely gets to
+ask for votes first. Two operator commands overrule the voters, see *COMMANDS THAT OVERRULE THE VOTERS*.
 
-. The master asks all voters for a renewal of the lease. The next one follows after a fifth of the
-  lease (a quarter with _floor_) if they have answered, and after a twentieth or less if not.
-. A voter that is bound to no other node answers with a *promise*: from the moment at which it
-  received the request it gives no other node a vote or a promise for the lease, lengthened by
-  the clock error. It saves the node, the term and the duration on its disk before it answers.
-. The master may act until the end of the lease, shortened by the clock error, counted from the moment
-  at which it *sent* the newest request that a majority, itself included, has answered. It checks
-  its clock before every action.
-. A vote is a promise too. A node becomes master with the votes of a majority, each given once in a
-  term, to a node that is not locked and has no older record of the voters. Before it asks
-  for votes it asks whether it would get them, so that a node behind a broken link does not disturb the others.
+. The master asks all voters to renew the lease. If they answer, it asks again after a fifth of the
+  lease (a quarter with _floor_); otherwise after a twentieth or less.
+. A voter that is not bound to another node answers with a *promise*: it will give no other node a vote or a promise for one
+  lease plus the clock error, counted from when it *received* the request. It saves the node, the term and the duration
+  to disk before it answers.
+. The master may act for one lease minus the clock error, counted from when it *sent* the latest request that a
+  majority, itself included, has answered. It checks its clock before every action.
+. A vote is also a promise. A node becomes master with the votes of a majority. Each voter votes once per
+  term, and only for a node that is not locked and whose voter record is not older than its own. A candidate first asks
+  whether it would win, so that a node behind a broken link does not disturb the others.
 
 ```
           sent
@@ -51,51 +48,49 @@ voter         |------------- lease + error ---------------------|  may answer an
 
 ## Why this is sufficient
 
-Two masters at one moment would need two majorities of promises at that moment. Two majorities of one record
-have a voter in common, as have those of a record and the next, which differ by one vote; the next is made only
-when a majority has the present one on its disk. And a voter is bound to one node at a time. That voter's promise
-to the old master ends after the old master's lease does: it began later, at receipt and not at
-sending, and it is longer.
+Two simultaneous masters would need two majorities of unexpired promises. Any two majorities of one record share a voter. So
+do the majorities of two consecutive records, which differ by one vote; the master writes the next record only after a majority has
+saved the current one. The shared voter is bound to one node at a time, and its promise to the old master outlasts that master's
+lease: the promise starts later, on receipt, and it is longer.
 
-So a late, lost, repeated or reordered message can cost a master its role, but can never make
-two. Clocks are not compared between nodes and need not show the same time. What must hold is that
-each of them runs at the right *rate*, within the clock error.
+A late, lost, duplicated or reordered message can therefore cost a master its role, but can never produce
+two masters. Nodes do not compare their clocks, which need not show the same time. Each clock only has to
+run at the right *rate*, within the clock error.
 
-An example, with a lease of 2 s and a clock error of 1 percent. A master whose clock is slow by 1
-percent acts until its clock shows 1980 ms after sending: 2000 ms have passed. A voter whose clock is
-fast by 1 percent received the request the moment it was sent, and is free when its clock shows 2020
-ms: again 2000 ms have passed. Even with the worst rates and a message without delay, the
-voter is free only when the master has ended.
+For example, take a lease of 2 s and a clock error of 1 percent. A master whose clock is 1 percent slow
+acts until it shows 1980 ms after sending, when 2000 ms have really passed. A voter whose clock is 1 percent
+fast, and that received the request instantly, is free when it shows 2020 ms, again after 2000 ms.
+Even in this worst case, the voter is not free before the master has stopped.
 
 ## What happens without answers
 
-With the default profile, counted on the master from the sending of the last request that a majority
-has answered:
+These times are for the default profile. They count from when the master sent the last request that a majority
+answered:
 
 [[ *at*
 :[ *what*
 |  400 ms
 :  The next request is sent, and repeated every 100 ms.
 |  1200 ms
-:  The master releases the role: _demote_ runs, with the policy _fence_. A majority that answers
-   before demote level 0 has begun cancels this without an effect.
+:  The master releases the role: _demote_ runs, with the policy _fence_. If a majority answers
+   before demote level 0 has begun, the master continues unaffected.
 |  1780 ms
-:  The agent kills what still runs of the master's targets, whole control groups by SIGKILL.
+:  The agent sends SIGKILL to the control groups of all members of the master's targets that still run.
 |  1880 ms
-:  *cssc-guard*(8) does the same if the agent has not: it may be killed, stopped or without CPU time.
+:  *cssc-guard*(8) does the same if the agent has not, for example because it was killed, stopped or starved of CPU time.
 |  1980 ms
 :  The lease ends. Services that still run are reported as an alert; with *self_fence = "reboot"* the
    node is rebooted by force.
 |  2020 ms
-:  Counted on a voter from the receipt of that request: it may vote. The vice asks at once, the
+:  Each voter, counting from its receipt of that request, may vote again. The vice asks at once, the
    others follow at intervals of one _stagger_.
 
 A takeover therefore begins one lease after the last renewal, which was at most _renewal every_
-before the fault, and takes a few milliseconds and the time that _promote_ takes.
+before the fault. It takes a few milliseconds plus the duration of _promote_.
 
 ## The profiles
 
-_[mastership] profile_, or _lease_ and the times that follow from it, see *cssc.toml*(5). All in
+Set _profile_ or _lease_ in _[mastership]_, see *cssc.toml*(5). All times are in
 milliseconds, with the default clock error of 1 percent.
 
 [[ *profile*
@@ -139,22 +134,21 @@ milliseconds, with the default clock error of 1 percent.
 :  252.5
 :  10100
 
-A shorter lease brings the next master sooner, but a healthy master also loses its role sooner: a network
-or CPU that stops for _demote after_ is enough. Every value is safe; _floor_ is for
-dedicated machines, _wide_ for networks with long pauses. The time for _demote_
-after a lost lease is that between _demote after_ and _the agent kills_: 580 ms by default.
+A shorter lease speeds up a takeover, but a healthy master also loses its role sooner: a network
+or CPU stall as long as _demote after_ is enough. Every value is safe. _floor_ is meant for
+dedicated machines, and _wide_ for networks with long pauses. After a lost lease, _demote_ has the time
+between _demote after_ and _the agent kills after_, which is 580 ms by default.
 
 ## Restarts
 
-A restarted voter does not know when it gave its last promise. It assumes that it gave the promise
-just now, and for its whole length answers only the node that has it. A voter that has
-_lost_ its file in /var/lib/cssc is a new one: it has no vote until the master adds it, and the old one is taken
-out.
+A restarted voter does not know when it gave its last promise. It assumes that it has just given it,
+and answers only that promise's holder until it expires. A voter that has _lost_ its file in /var/lib/cssc counts
+as a new voter: it has no vote until the master adds it and removes its old identity.
 
-A master whose agent is killed restarts within a few hundred milliseconds and continues, as long as its
-lease has not ended: /run/cssc/lease keeps it outside of the process. Before a planned restart, an
-upgrade for instance, the agent asks the voters for one promise of _restart_grace_, 10 s, and is
-stopped only then. If the *node* fails in that time, the takeover waits for that promise.
+If a master's agent is killed, it restarts within a few hundred milliseconds and continues, provided that its
+lease has not ended; /run/cssc/lease keeps the lease outside the process. Before a planned restart, such as an
+upgrade, the agent asks the voters for a single promise of _restart_grace_ (10 s). If the *node* fails
+during that time, the takeover waits for that promise to expire.
 
 A booting node tells the others that it no longer acts in its old term, so that they need not wait.
 
@@ -163,24 +157,25 @@ Then it elects itself. *cssc explain* shows the wait, and *cssc failover --fence
 
 ## Changing the lease
 
-The settings of _[mastership]_ can change while the cluster runs, on the nodes in any order. A longer lease that was granted before runs out
-first, so the next takeover can still take that long. Upgrade all nodes first: with earlier releases, a shorter lease can make two masters.
+The settings of _[mastership]_ can change while the cluster runs, on the nodes in any order. A longer lease that was
+already granted runs out first, so the next takeover can still take that long. Upgrade all nodes first: with versions 0.1 and 0.2,
+shortening the lease can produce two masters.
 
 ## Handing over
 
-A switchover waits for no lease. The old master completes _demote_, then releases the term
+A switchover does not wait for the lease. The old master completes _demote_, then releases the term
 and names the next master. This cancels the voters' promises to the old one. The new master's promote
 level 0 begins after the old one's demote _last_.
 
 ## The term
 
-Every mastership has its own, rising number: the term. It is in the info of every
-callback, in *CSSC_TERM* of *cssc run-callback*, and in *cssc status*. Use it as a *fencing token*: send it
+Every mastership has a number, the term, which is higher than all before it. It is passed to every
+callback, in *CSSC_TERM* to the commands of *cssc run-callback*, and shown by *cssc status*. Use it as a *fencing token*: send it
 with every write, and let the storage refuse writes with a lower term than it has seen. This is
-the only protection that holds even where this page says "not guaranteed".
+the only protection that also holds in the cases under *WHAT IS NOT GUARANTEED*.
 
 Store terms in 64 bits. *cssc failover --fenced* and *cssc voter reset* take the new term from the wall clock, so it rises even across
-nodes that have not met in between. For that, two such commands must be further apart than the clocks differ, plus 2 s.
+nodes that have had no contact in between. This requires two such commands to be further apart than the difference of the clocks plus 2 s.
 
 # SIZE OF THE CLUSTER
 
@@ -199,11 +194,11 @@ nodes that have not met in between. For that, two such commands must be further 
 |  3
 :  2
 :  1
-:  The smallest cluster that survives a loss by itself; the third may be a witness.
+:  The smallest cluster that fails over automatically; the third may be a witness.
 |  4
 :  3
 :  1
-:  As three. Survives the loss of two unless one of them is the master.
+:  Like three. Survives the loss of two unless one of them is the master.
 |  5
 :  3
 :  2
@@ -211,7 +206,7 @@ nodes that have not met in between. For that, two such commands must be further 
 |  6
 :  4
 :  2
-:  As five. Survives the loss of three unless one of them is the master.
+:  Like five. Survives the loss of three unless one of them is the master.
 |  7
 :  4
 :  3
@@ -221,31 +216,31 @@ The master of an even number of voters has two votes, so the number of votes is 
 
 "Lost" means off, unreachable, out of the cluster, or without its saved votes. If more are lost, there
 is no master: the previous one releases its role as described above, services without a role keep running,
-no new ones start, and nodes are shown as headless. When a majority of the votes is back, it elects a master
-automatically, but see *KNOWN LIMITS*. *cssc doctor* shows the effect of losing each node now.
+no new ones start, and the nodes are shown as headless. Once a majority of the votes is back, it elects a master
+automatically, except as listed under *KNOWN LIMITS*. *cssc doctor* shows what losing each node would do right now.
 
 A node that shuts down gracefully gives its vote back if the rest could not elect a master otherwise; a node that fails keeps its vote.
 So when n3, n2 and n1 are shut down in turn, n1 serves to the end. After that, n2 and n3 elect no master until n1 is back.
 *cssc shutdown --all* changes no votes.
 
-A *witness* is a voter with eligible = false: any small machine, which runs no service of the cluster. It
-needs a reliable disk and clock like any voter, and must not fail together with one of
-the nodes that it decides between: do not place it on the host of one of them or behind its switch.
+A *witness* is a voter with eligible = false: any small machine that runs none of the cluster's services. Like any voter, it
+needs a reliable disk and clock. It must not fail together with another voter, so do not place it on the same host or
+behind the same switch as one.
 
 Nodes with vote = false do not affect safety. There may be hundreds.
 
 ## Two nodes
 
-Of two voters, neither can distinguish a dead peer from a broken link. With *two_node = "hold"*, the
-only choice, no time limit lets a node become master without the other's vote:
+With two voters, neither can tell a dead peer from a broken link. Under *two_node = "hold"*, the
+only choice, no timeout ever lets a node become master without the other's vote:
 
-- The master continues if it loses the other node, without a time limit: it has two of the three votes.
+- The master continues indefinitely if it loses the other node, because it has two of the three votes.
 - The other node never takes over automatically. It is headless until the master returns, or until an operator who
   knows that the master is off runs *cssc failover --fenced*.
 - A switchover, a lock and a shutdown work, because both take part.
-- A node that boots while the other is off is not master, even when it was before: it needs the other's
-  vote, or *cssc failover*. This does not apply to a sole voter: the other node had shut down gracefully before it, or was named
-  in *cssc failover --fenced*. A sole voter elects itself after a wait, see *Restarts*.
+- A node that boots while the other is off does not become master, even if it was master before. It needs the other's
+  vote, or *cssc failover*. The exception is a sole voter, whose peer shut down gracefully before it or was named
+  in *cssc failover --fenced*: it elects itself after a wait, see *Restarts*.
 
 A third voter makes all of this automatic.
 
@@ -254,7 +249,7 @@ A third voter makes all of this automatic.
 Each side counts the votes that it reaches. The side with a majority has a master, after a new election if
 the old one is on another side; the other nodes are headless. Without a majority on any side there is no master.
 
-A link that works in one direction only counts as cut: a promise needs a request and a response. A node
+A one-way link counts as cut, because a promise needs a request and a response. A node
 that only receives messages cannot become master, and its return does not disturb the others.
 
 # HOW SERVICES ARE STOPPED
@@ -273,31 +268,32 @@ before it.
 
 ## What counts as stopped
 
-Only what systemd reports as inactive, or as failed without a process. While anything else of its mastership remains, a node
-counts as serving: it renews its lease and repeats the stop, so no other node takes over. *--force* does not override that. If it has lost
-the lease, the nodes that hear from it elect no master and refuse *cssc failover*. Every node reports the unit in *cssc status*, by the exit
-status of *cssc status --check* and in the journal. When the stop succeeds, service returns without an operator.
+A unit counts as stopped only when systemd reports it as inactive, or as failed without a process. Until all of the master's
+units have stopped, the node counts as serving: it keeps renewing its lease and retrying the stop, so no other node takes over. *--force*
+does not override that. If the node has lost the lease, the nodes that hear from it elect no master and refuse *cssc failover*. Every node
+reports the unit in *cssc status*, in the exit status of *cssc status --check*, and in the journal. Once the stop succeeds, service
+returns automatically.
 
-After a lost lease, *self_fence* reboots such a node, but not while its members still make progress towards their end;
+After a lost lease, *self_fence* reboots such a node, but not while its members are still making progress in stopping;
 see *SURVIVORS* in *cssc-guard*(8).
 
-Missing, damaged or foreign state in /run/cssc means that nobody knows what runs. A node that may have been master then
-stops the units of the master's targets before it votes or takes a role. The guard obeys the record that is there, and a removed
-one only until there is another.
+If the state in /run/cssc is missing, damaged or foreign, the agent cannot know what is running. A node that may have been master then
+stops the units of the master's targets before it votes or takes a role. The guard enforces the current lease record; if the file was
+removed, it enforces the last one until a new one appears.
 
 ## Addresses
 
 An _[[address]]_ of *cssc.toml*(5) ends with the lease even if none of these layers works. The kernel removes it 1.0 to 1.25 s after
-*cssc-address*(8) has renewed it for the last time, which it does only while the lease lasts 1.3 s longer. A lease under
+*cssc-address*(8) last renewed it, and renewals stop when the lease has less than 1.3 s left. A lease under
 1.8 s is too short for that: there *cssc-address* itself or *cssc-guard*(8) removes the address before the lease ends.
 
-An address with _role = "vice"_ is on one node at most, too. The vice has a lease for it, which the master extends with each
-renewal. Before the master gives it to another node, it waits until the last one has ended, with the clock error on both sides. This
-also holds while the lease is changed.
+An address with _role = "vice"_ is also on at most one node. The vice holds a lease for it, which the master extends with each
+renewal. Before the master grants that lease to another node, it waits for the previous one to expire, allowing for the clock error on
+both sides. This also holds while the lease setting is being changed.
 
 ## Fencing devices
 
-*cssc* controls no fencing device: no power switch, no management board, no reservation on a shared disk.
+*cssc* does not control fencing devices such as power switches, management boards or reservations on a shared disk.
 
 *Do not let a script on the nodes power-cycle the peer and run cssc failover --fenced.* When only the link is cut, n2 resets n1 and becomes
 the sole voter. n1 boots behind the dead link, finds no master, and does the same to n2. n2 boots and elects itself: two masters, although
@@ -311,82 +307,82 @@ guard, and its processes later continue where they stopped. If the pause was lon
 the lease, another node is master. The resumed node detects the delay and kills the services before
 anything else, usually within a millisecond. Until then a service may complete its current operation, such as a write.
 If the hypervisor also stops the clocks, the node detects the delay only when
-it receives the new term. _Do:_ use the term as a fencing token; keep pauses of the host shorter than the
+it receives the new term. _Do:_ use the term as a fencing token; keep the host's pauses shorter than the
 lease, or first run *cssc lock*; give the host a watchdog. Suspending the
 operating system has the same effect, but its clock continues, so the node detects the delay immediately.
 
-*A clock whose rate is wrong.* By default 1 percent is allowed, on each node; quartz is a hundred times
-better. Time services are harmless, both when they set a clock, forwards or backwards, and when they change its
-rate, as *chronyd* does by up to 8.3 percent: the lease clock is CLOCK_MONOTONIC_RAW and the time in suspend.
+*A clock whose rate is wrong.* By default each node's clock may be off by 1 percent; a quartz oscillator is a hundred times
+more accurate. Time services are harmless, whether they step the clock in either direction or slew it, as *chronyd* does by up to
+8.3 percent. The lease clock is CLOCK_MONOTONIC_RAW plus the time spent in suspend.
 The remaining risk is a clock source that is broken or that a hypervisor scales wrongly. _Do:_ *cssc doctor* compares the
 rates of the nodes.
 
-*Containers, virtual machines and other processes outside of the service.* Only the units of the role and
+*Containers, virtual machines and other processes outside the service.* Only the units of the role and
 their control groups are stopped. What a resource agent starts through systemd, libvirt, a container engine or a second *su* inside a login
 shell is not killed; only the stop of the resource ends it. _Do:_ start them in a slice that belongs to the role, see *cssc-units*(7).
 
 *A service that does not stop.* A process that waits in the kernel for a disk or a network file system
-survives SIGKILL until that answers, and may then finish its write. A mount that a process uses stays mounted.
-The other nodes wait only while they hear the agent of that node. When it has been silent for a lease, another node takes over, and does
-not step back when they meet again. A node that reboots or powers off keeps its lease for up to _shutdown.emergency_, and then for
-_restart_grace_; a longer shutdown is not covered. Nodes of earlier releases do not wait after a lost lease, and no node waits for units of the vice.
-_Do:_ self_fence = "reboot", and the token at the storage.
+survives SIGKILL until the wait ends, and may then finish its write. A busy mount stays mounted.
+The other nodes wait only while they hear from that node's agent. Once it has been silent for a lease, another node takes over, and
+keeps the role when contact returns. A node that reboots or powers off keeps its lease for up to _shutdown.emergency_, and then for
+_restart_grace_; a longer shutdown is not covered. Nodes of versions 0.1 and 0.2 do not wait after a lost lease, and no node waits for
+units of the vice. _Do:_ set self_fence = "reboot", and let the storage check the term.
 
 *A stop command that fails.* A failed ExecStop= of a oneshot service fails a planned handover, and the master starts the service again.
 In every other case, and if that start fails, a plain service counts as stopped once its processes are gone. _Do:_ use a mount unit
-or a _[[resource]]_ for what outlasts them. *cssc* believes a resource agent that reports a successful stop.
+or a _[[resource]]_ for anything that outlasts its processes. *cssc* trusts a resource agent that reports a successful stop.
 
-*A mount.* Killing processes does not end what they have set up in the kernel: a mount, a volume group, an export. At the end of a lost
-lease the unmount begins with the other stops, or at the latest when the guard has killed the services, and takes from a tenth of a second
-to forever. If the node is unreachable, the next master may meanwhile mount the same disk, and two nodes that write to a file system such as ext4 or XFS destroy it.
-Network file systems, and disks that each node has for itself, are not affected. _Do_, for a file system on a shared disk, at least one of these:
-let the file system refuse the second mount (ext4: *tune2fs -O mmp*); let the storage revoke the access of the old node, in a unit or a
-callback of your own at a lower level of _promote_. The resource agents _sg_persist_ and _mpathpersist_ cannot do that here: they need Pacemaker.
-In addition self_fence = "reboot" ends a node that does not unmount, but only after the next master may have mounted.
+*A mount.* Killing processes does not undo what they have set up in the kernel, such as a mount, a volume group or an export. After a
+lost lease, the unmount begins together with the other stops, at the latest when the guard has killed the services. It takes at least a
+tenth of a second, and may never finish. If the node is unreachable, the next master may mount the same disk in the meantime, and two
+writers destroy a file system such as ext4 or XFS. Network file systems and local disks are not affected. _Do:_ protect a file system on a
+shared disk in at least one of two ways. Either let the file system refuse a second mount (ext4: *tune2fs -O mmp*), or revoke the old
+node's access to the storage, in your own unit or callback at a lower level of _promote_. The resource agents _sg_persist_ and
+_mpathpersist_ cannot do that, because they need Pacemaker. self_fence = "reboot" also reboots a node that fails to unmount, but possibly
+after the next master has mounted.
 *cssc verify* and *cssc doctor* warn about disks without known protection, see _exclusive_disk_ in *cssc.toml*(5).
 
-*An address while the kernel is late.* The kernel checks the lifetimes of addresses at most once a second, and each change of any address
-is a check. If *cssc-address*(8) is killed or stopped, and something else changes an address of the node within the
-second after the last renewal, the address of the master can be there up to 0.7 s after the end of the lease, unless the guard
-removes it. With a lease under 1.8 s, the address of a node whose processes are all frozen is there up to 1.25 s after the last
-renewal. The next master waits for both if it can reach the node. A virtual machine that resumes may answer queued ARP
+*An address that the kernel removes late.* The kernel checks address lifetimes at most once a second, and any change of an address
+counts as a check. Suppose that *cssc-address*(8) is killed or stopped, and something else changes an address of the node within a
+second of the last renewal. The master's address can then outlast the lease by up to 0.7 s, unless the guard
+removes it. With a lease under 1.8 s, a node whose processes are all frozen keeps the address for up to 1.25 s after the last
+renewal. In both cases the next master waits if it can reach the node. A virtual machine that resumes may answer queued ARP
 requests; the master's next announcement, within 2 s, brings those clients back.
 
 *Processes that are not members.* Only the units of the master's targets and what runs in their control
-groups are killed. A service that registers callbacks and is no member, a process in the session of a
-user, or a job on another machine are not. _Do:_ let everything that must end with the role
-be wanted by cssc-master-_L_.target or cssc-master.target.
+groups are killed. That excludes a service that registers callbacks but is not a member, a process in a user's
+session, and a job on another machine. _Do:_ make everything that must end with the role
+a member of cssc-master-_L_.target or cssc-master.target.
 
 *Processes started outside systemd.* systemd starts no unit of a role on a node without the role, see *cssc-units*(7). It
-cannot prevent that a person runs the program itself, calls *mount*(8), or masks the condition. A _[[resource]]_ that is started by hand
+cannot keep a user from running the program directly, calling *mount*(8), or masking the condition. A _[[resource]]_ that is started by hand
 can run for two minutes before a probe finds it, and the master does not wait for the probes of unreachable nodes.
 _Do:_ leave the units of roles to *cssc*.
 
-*Storage that accepts writes from every node.* That at most one node acts does not mean that its last write has
-arrived before the next master's first one: it may still be in a switch or in a queue of the kernel. _Do:_
-storage that checks the term, or revokes the access of the old node (reservations, export lists) in a
-callback of _promote_.
+*Storage that accepts writes from every node.* The old master's last write may still be in a switch or a kernel queue, and
+arrive after the new master's first one. _Do:_ use storage that checks the term, or revoke the old node's access (reservations,
+export lists) in a callback of _promote_.
 
-*A state file that goes back in time.* A node whose /var/lib/cssc is restored from a backup or from a
-snapshot of the machine has forgotten promises without detecting it. One such node can make two masters. _Do:_ never restore the state of a voter. Remove /var/lib/cssc/ after restoring a
-machine: then the node is a new voter. A disk that loses confirmed writes has the same effect.
+*An outdated state file.* A node whose /var/lib/cssc is restored from a backup or a machine
+snapshot has forgotten promises and cannot detect that. One such node can produce two masters. _Do:_ never restore the state of a
+voter. After restoring a machine, remove /var/lib/cssc/, so that the node becomes a new voter. A disk that loses confirmed writes has the same effect.
 
-*One machine twice.* Two machines that run with the name, the key, the state file and the machine ID of one voter, such as a
-clone and its original, are one voter with two promises. The others ignore the second one as long as
+*A cloned machine.* Two machines that share the name, key, state file and machine ID of one voter
+act as one voter that can give two promises. The others ignore the second one as long as
 the first one is reachable. _Do:_ give a clone its own name and *machine-id*(5) before its first start.
 
 *A machine that has not joined yet.* Without a configuration it is a cluster of one, and starts the units of the master. _Do:_ on a new
 or replaced machine, enable those units only after *cssc join*.
 
 *Two different node tables for new nodes.* If files that name different nodes reach machines without a cluster at the
-same time, two clusters can begin, each with a master. _Do:_ copy one file to all new nodes, and make later changes with
+same time, two clusters can form, each with a master. _Do:_ copy one file to all new nodes, and make later changes with
 *cssc apply*.
 
 *An attacker with the key.* Votes are encrypted and authenticated; a host that has the key and reaches the port can
 forge them. With *insecure = true*, every host that reaches the port can. Likewise, root on a node can do anything to that node.
 
 *Agent and guard fail together.* A node takes no role without a running guard, and the agent starts a stopped one again. If it is not
-back within 5 s, a master gives up the role, even if no other node can take it. Until then only the first two layers remain.
+back within 5 s, a master gives up the role, even if no other node can take it. Until then only _demote_ and the agent stop services.
 
 *A majority that loses its disks at once.* No election is possible: there is no master until an operator
 runs *cssc failover --fenced*.
@@ -401,7 +397,7 @@ A majority usually has a master within three leases after the last fault. It has
 - The votes are with nodes that are off. If n2 has failed, and the witness and then the master are shut down, these two elect no master
   after their boot. _Do:_ start n2, or make sure that it is off and run *cssc failover --fenced n2*.
 - The disk of /var/lib/cssc is slow. An election needs eight *fsync*(2) calls within _demote after_: by default 100 ms each works, and 150 ms
-  does not. Masters are then elected and lost again and again, and the hints blame the network. _Do:_ use a faster disk or a longer lease.
+  does not. Masters are then repeatedly elected and lost, and the hints blame the network. _Do:_ use a faster disk or a longer lease.
 - That disk is full on a voter that the election needs. *cssc status* notices it only at the next write. _Do:_ monitor the free space, or
   run *cssc doctor* on every node.
 - The nodes share no key. *cssc apply* does not compare the keys of a new _keyring_ path, and *cssc keys rotate* must not run on two nodes
@@ -427,7 +423,7 @@ In these cases *cssc status --check* exits with 0 and /master answers 200. _Do:_
 
 ## Changes that are acknowledged and lost
 
-The configuration and the lock of a node are saved on one disk first, not by a majority.
+The configuration and a node's lock are committed on a single disk, not by a majority.
 
 - *cssc apply* can report success although a node could not write the file.
 - If the master fails during an apply, the nodes may keep different files without reporting it. When it returns, its file can replace one
@@ -448,55 +444,55 @@ _Do:_ make one change at a time, with all nodes up. Then compare /etc/cssc/cssc.
 - Send the term with every request, and refuse requests with an older one. Asking for the master before a
   write is no substitute: the answer may be outdated when it is used.
 - Tolerate a second call for the same term, sequence and level.
-- Acknowledge only writes that are safe: *cssc* moves the role and not the data. A
+- Acknowledge only writes that are safe: *cssc* moves the role, not the data. A
   primary that acknowledges before its secondary has the data loses it with the node.
 
 *contrib/examples/tally* in the source is a service that does all of this, with a checker.
 
-# COMMANDS THAT SAFETY RESTS ON
+# COMMANDS THAT OVERRULE THE VOTERS
 
-Two commands rely on a statement of the operator that no node can check. If it is wrong, there may
+Two commands rely on an assurance from the operator that no node can verify. If it is wrong, there may
 be two masters:
 
 *cssc failover* *--fenced* _NODE_
-	You confirm that no other node is master or will be without a connection to this one, and that _NODE_ is off and stays off until it can reach this node. Every unreachable node must be
-	named, separated by commas. Use it if the master of two nodes is lost, or if a cluster has lost most of
-	its voters. This node begins the record of the voters anew, and adds the others when they answer.
+	You confirm that no other node is master, or will become master without contact with this one, and that _NODE_ is off and stays
+	off until it can reach this node. Name every unreachable node, separated by commas. Use this if the master of two nodes is lost, or
+	if a cluster has lost most of its voters. This node starts a new voter record, and adds the others when they answer.
 
 *cssc voter reset*
-	The same, for a cluster that has never had a master: the nodes that have not answered are off. If all
-	nodes are there, but most votes are lost with their disks, the command is safe.
+	The same for a cluster that has never had a master: you confirm that the nodes that have not answered are off. If all
+	nodes are reachable but most votes were lost with their disks, the command is safe.
 
 These commands and events are safe, although they may interrupt services:
 
 *cssc lock --force*, *cssc shutdown --force*
-	Leave the cluster without a master or a vice, or continue without failed nodes. All rules of the
+	These may leave the cluster without a master or a vice, or skip failed nodes. All rules of the
 	lease apply: a forced node runs its _demote_ and releases the term.
 
 *kill -9*, *systemctl stop*, *restart* of the agent or the bus, *reboot -f*, pulling the plug
-	The rules are made for these cases.
+	The rules are designed for these cases.
 
 *cssc keys rotate*, *cssc reload* with any node table
-	Do not change promises.
+	These do not affect promises.
 
 # EXAMPLES
 
-*The power of the master fails.* Three voters, profile default. n1 sent its last message at 0 s and fails at 0.1 s.
-n2, the vice, and n3 are bound until 2.02 s. n2 asks, n3 votes, both have it on disk, and n2 is master in
+*The master loses power.* Three voters, profile default. n1 sent its last message at 0 s and fails at 0.1 s.
+n2, the vice, and n3 are bound until 2.02 s. n2 asks, n3 votes, both save the vote, and n2 is master in
 the next term a few milliseconds later. When n1 returns, it does not take its role back: it becomes the
 vice if there is none, else a spare.
 
-*The network of the master fails.* n1 keeps running, and sent its last answered request at 0 s. At 1.2 s it begins
-_demote_; at 1.78 s the remaining services are killed. At 2.02 s n2 may be elected. No client was served by two. The
+*The master is cut off.* n1 keeps running, and sent its last answered request at 0 s. At 1.2 s it begins
+_demote_; at 1.78 s the remaining services are killed. At 2.02 s n2 may be elected. The two never serve at once. The
 services without a role on n1 keep running.
 
-*The agent of the master hangs.* At 1.88 s the guard kills the members of the master's targets, without
+*The master's agent hangs.* At 1.88 s the guard kills the members of the master's targets, without
 the agent. A stopped agent that continues an hour later detects that its lease has ended before it
 does anything else.
 
 *The host of a virtual machine pauses it for a minute.* Another node is master after two seconds. When the
 machine continues, its guard detects the end of the lease and kills the services. Before that, a
-service may have written: storage that checks the term has refused it.
+service may have written: storage that checks the term refuses that write.
 
 *A switch splits four voters 2 : 2.* The master has two of the five votes. So its half has three and continues, and the
 other half is headless. If the master fails now, there is none until the switch is repaired. A fifth voter in a third
@@ -517,10 +513,10 @@ cluster and an empty /var/lib/cssc, in any order: each gets its vote when it joi
 
 # HOW THIS IS CHECKED
 
-The arithmetic is one file, _serfcmm/election/lease.go_. The rule is checked by a model (*make model*), by
-every interleaving of the real code for small clusters, by simulated clusters with wrong clocks, lost disks
-and cut links (*make sim*), by deliberate bugs (*make mutants*), and on real nodes. _docs/internals/failures.md_ lists the tests for each failure. A test compares
-the figures of this page with the code.
+The arithmetic is in one file, _serfcmm/election/lease.go_. It is checked by a model (*make model*), by exploring
+every interleaving of the real code in small clusters, by simulating wrong clocks, lost disks and cut links (*make sim*), by
+planted bugs (*make mutants*), and on real nodes. _docs/internals/failures.md_ lists the tests for each failure. A test compares
+the timing tables of this page with the code.
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ cssc_close(3)
 
 # NAME
 
-cssc_close - end the use of the library
+cssc_close - close the connection and free all resources
 
 # SYNOPSIS
 
@@ -14,7 +14,7 @@ void cssc_close(void);
 
 # DESCRIPTION
 
-*cssc_close*() ends the connection to the bus and with it every registration, closes the descriptor of *cssc_fd*(3), and frees all memory. Open invocations fail: the agent sees the connection end. Functions that wait to be called are not called.
+*cssc_close*() closes the bus connection, which removes every registration. It also closes the descriptor of *cssc_fd*(3) and frees all memory. Open invocations fail: the agent sees the connection end. Pending callbacks are not called.
 
 The next call of any function connects again. A process that exits need not call it.
 

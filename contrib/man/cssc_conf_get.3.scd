@@ -14,7 +14,7 @@ cssc_error_t cssc_conf_get(cssc_conf_t tag, ...);
 
 # DESCRIPTION
 
-*cssc_conf_get*() gets one value. What must follow the tag depends on it:
+*cssc_conf_get*() gets one value. The remaining arguments depend on the tag:
 
 *CSSC_CONF_CHANNEL*, char \*_buffer_, int _size_
 	The channel on which the events are published: a name on the system bus.
@@ -23,17 +23,17 @@ cssc_error_t cssc_conf_get(cssc_conf_t tag, ...);
 	How to subscribe to the event that the master is ready: a match rule, as *sd_bus_add_match*(3) takes it. The signal's first argument is the name of the node, its second the term.
 
 *CSSC_CONF_EVT_DISQUALIFY*, char \*_buffer_, int _size_
-	The same for a node that may hold no role any more; the first argument is its name.
+	The same for a node that may no longer hold a role; the first argument is its name.
 
 *CSSC_CONF_EVT_QUALIFY*, char \*_buffer_, int _size_
 	The same for a node that may hold a role again.
 
 *CSSC_CONF_LEVELS*, cssc_sequence_t _sequence_, int \*_level_
-	The highest level of the sequence that has a number; *CSSC_LAST_LEVEL* follows it.
+	The highest numbered level of the sequence; *CSSC_LAST_LEVEL* follows it.
 
-_buffer_ is a place for _size_ bytes, the zero at the end included; 256 are enough today.
+_buffer_ has room for _size_ bytes, including the terminating null byte; 256 are enough for all current values.
 
-The value comes from the agent. If the agent is missing, the function does not wait for it.
+The value comes from the agent. If the agent is not running, the function does not wait for it.
 
 # RETURN VALUE
 
@@ -47,13 +47,13 @@ The value comes from the agent. If the agent is missing, the function does not w
 	The process was forked from the one that uses the library.
 
 *CSSC_EINVAL*
-	The tag or the sequence is unknown, or there is no place to store the value.
+	The tag or the sequence is unknown, or the output pointer is NULL.
 
 *CSSC_EAGAIN*
-	The agent is not there, or is only starting. Nothing is stored.
+	The agent is not running, or is still starting. Nothing is stored.
 
 *CSSC_ENOTSUP*
-	There is no message bus, or something else went wrong that the program cannot mend; *cssc_error_text*(3) says what. Nothing is stored.
+	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason. Nothing is stored.
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ cssc_dispatch(3)
 
 # NAME
 
-cssc_dispatch - take messages in and call the program's functions
+cssc_dispatch - read messages and call the program's functions
 
 # SYNOPSIS
 
@@ -16,9 +16,9 @@ cssc_error_t cssc_dispatch(int fd);
 
 *cssc_dispatch*() reads the received messages, maintains the connection, and calls the functions of the program: callbacks, the notification of a cancellation, results of operations. It never waits. _fd_ is the descriptor of *cssc_fd*(3).
 
-The functions are called one after another, in the order of the agent, in the thread that called *cssc_dispatch*(), and may call everything of the library. A slow function delays the others: start the work and return.
+The functions are called one after another, in the order in which the agent sent them, in the thread that called *cssc_dispatch*(), and may call any function of the library. A slow function delays the others: start the work and return.
 
-Messages that do not come from the owner of the agent's name, or not in the form of the interface, are ignored.
+Messages that do not come from the owner of the agent's name, or that do not match the interface, are ignored.
 
 # RETURN VALUE
 
@@ -32,7 +32,7 @@ Messages that do not come from the owner of the agent's name, or not in the form
 	_fd_ is not the descriptor of *cssc_fd*(3).
 
 *CSSC_ENOMSG*
-	Nothing had arrived. Also for a call from within one of the functions, or while another thread is in *cssc_dispatch*(). Go on waiting.
+	Nothing had arrived. Also returned for a call from within one of the functions, or while another thread is in *cssc_dispatch*(). Keep waiting.
 
 *CSSC_ENOTSUP*
 	The event loop fails; *cssc_error_text*(3) says how.

@@ -17,16 +17,16 @@ cssc_error_t cssc_done(cssc_call_tag_t call_tag, int status);
 
 # DESCRIPTION
 
-*cssc_done*() answers one invocation of a callback: *CSSC_STATUS_DONE*, or *CSSC_STATUS_ERROR*. When every participant of the level is done, the next level begins. What follows an error depends on the sequence and the configuration; *cssc_fail*(3) reports one with its reason.
+*cssc_done*() answers one invocation of a callback: *CSSC_STATUS_DONE*, or *CSSC_STATUS_ERROR*. When every participant of the level is done, the next level begins. The effect of an error depends on the sequence and the configuration; *cssc_fail*(3) reports one with its reason.
 
-_call_tag_ is what the callback was called with. The call must be made in the process that was invoked, from any thread, and once.
+_call_tag_ is the tag that was passed to the callback. Call the function once, from any thread of the invoked process.
 
 No result is lost while the agent restarts: the library keeps it, and *cssc_dispatch*(3) repeats it until the agent has accepted it. So *cssc_done*() does not wait for a missing agent; it returns *CSSC_OK*.
 
 # RETURN VALUE
 
 *CSSC_OK*
-	The agent has taken the answer, or the library keeps it and gives it again until the agent has.
+	The agent has accepted the answer, or the library will repeat it until the agent does.
 
 *CSSC_EACCES*
 	polkit no longer allows the caller to answer. The invocation stays open. Or the process was forked from the one that was invoked.
@@ -41,11 +41,11 @@ No result is lost while the agent restarts: the library keeps it, and *cssc_disp
 	No such invocation is open: it was answered before, canceled, replaced by a newer one, or its bus was restarted. No action is needed.
 
 *CSSC_ENOTSUP*
-	There is no message bus, or something else went wrong that the program cannot mend; *cssc_error_text*(3) says what.
+	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason.
 
 # NOTES
 
-It waits for the agent's reply, a few milliseconds as a rule and never more than five seconds.
+The function waits for a running agent's reply, usually for a few milliseconds and at most five seconds.
 
 # SEE ALSO
 

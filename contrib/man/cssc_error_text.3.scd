@@ -14,9 +14,9 @@ const char *cssc_error_text(void);
 
 # DESCRIPTION
 
-*cssc_error_text*() returns the error message of the last library call in this thread, for users and logs: what was attempted, why it failed, and what to do. It is empty after a call that succeeded. Within the function that is told the result of an operation, see *cssc_op_request*(3), it is why the operation failed.
+*cssc_error_text*() returns the error message of the last library call in this thread, for users and logs: what was attempted, why it failed, and what to do. It is empty after a call that succeeded. In the result function of *cssc_op_request*(3), it says why the operation failed.
 
-The text is at most 1023 bytes and good until the next call in the same thread. Programs should decide by the error, not by the text.
+The text is at most 1023 bytes and stays valid until the next call in the same thread. Programs should branch on the error code, not on the text.
 
 # SEE ALSO
 

@@ -14,12 +14,12 @@ cssc_error_t cssc_fail(cssc_call_tag_t call_tag, const char *reason);
 
 # DESCRIPTION
 
-*cssc_fail*() is *cssc_done*(3) with *CSSC_STATUS_ERROR* and a reason, which *cssc status* and the journal show. Describe what was attempted, on what, why it failed, and what to do. It is cut off at 1024 bytes. Line breaks become spaces; control characters and bytes that are not UTF-8 become question marks. NULL is no reason.
+*cssc_fail*() is *cssc_done*(3) with *CSSC_STATUS_ERROR* and a reason, which *cssc status* and the journal show. Describe what was attempted, on what, why it failed, and what to do. The reason is truncated to 1024 bytes. Line breaks become spaces; control characters and bytes that are not UTF-8 become question marks. Pass NULL to give no reason.
 
 # RETURN VALUE
 
 *CSSC_OK*
-	The agent has taken the answer, or the library keeps it and gives it again until the agent has.
+	The agent has accepted the answer, or the library will repeat it until the agent does.
 
 *CSSC_EACCES*
 	polkit no longer allows the caller to answer. The invocation stays open. Or the process was forked from the one that was invoked.
@@ -31,7 +31,7 @@ cssc_error_t cssc_fail(cssc_call_tag_t call_tag, const char *reason);
 	No such invocation is open: it was answered before, canceled, replaced by a newer one, or its bus was restarted. No action is needed.
 
 *CSSC_ENOTSUP*
-	There is no message bus, or something else went wrong that the program cannot mend; *cssc_error_text*(3) says what.
+	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason.
 
 # SEE ALSO
 

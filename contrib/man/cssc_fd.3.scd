@@ -14,9 +14,9 @@ cssc_error_t cssc_fd(int *fd_out);
 
 # DESCRIPTION
 
-*cssc_fd*() stores the one descriptor that becomes readable when *cssc_dispatch*(3) has something to do: a message of the agent, upkeep of the connection, or a time that has come. *poll*(2), *select*(2) or an *epoll*(7) of the program's own wait for it to be readable, without a time limit, and nothing else is needed. It is the descriptor of *sd_event_get_fd*(3).
+*cssc_fd*() stores the one descriptor that becomes readable when *cssc_dispatch*(3) has something to do: a message of the agent, connection maintenance, or an expired timer. Wait for it to become readable with *poll*(2), *select*(2) or *epoll*(7); no timeout is needed. It is the descriptor of *sd_event_get_fd*(3).
 
-It stays the same until *cssc_close*(3), over restarts of the agent and of the bus, and belongs to the library: do not read from it and do not close it.
+It stays the same until *cssc_close*(3), across restarts of the agent and of the bus, and belongs to the library: do not read from it and do not close it.
 
 # RETURN VALUE
 
@@ -27,10 +27,10 @@ It stays the same until *cssc_close*(3), over restarts of the agent and of the b
 	The process was forked from the one that uses the library. Nothing is stored.
 
 *CSSC_EINVAL*
-	There is no place to store it.
+	The output pointer is NULL.
 
 *CSSC_ENOTSUP*
-	The descriptor cannot be made: the process has too many, or no memory. Nothing is stored.
+	The descriptor cannot be created: the process is out of descriptors or memory. Nothing is stored.
 
 # SEE ALSO
 

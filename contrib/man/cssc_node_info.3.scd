@@ -2,7 +2,7 @@ cssc_node_info(3)
 
 # NAME
 
-cssc_node_info - this node as it is now
+cssc_node_info - get the current state of this node
 
 # SYNOPSIS
 
@@ -39,11 +39,11 @@ _role_
 	*CSSC_ROLE_MASTER*, *CSSC_ROLE_VICE*, *CSSC_ROLE_SPARE*, *CSSC_ROLE_OFFLINE* (locked), *CSSC_ROLE_NONE* (never eligible).
 
 _term_
-	Number of the mastership, which only rises; the fencing token.
+	Number of the mastership, which only increases; the fencing token.
 
-An unknown value of a newer agent is *CSSC_STATE_UNKNOWN* or *CSSC_ROLE_UNKNOWN*. The structure holds no pointers and may be copied.
+A value from a newer agent that the library does not know is reported as *CSSC_STATE_UNKNOWN* or *CSSC_ROLE_UNKNOWN*. The structure holds no pointers and may be copied.
 
-The value comes from the agent. If the agent is missing, the function does not wait for it.
+The value comes from the agent. If the agent is not running, the function does not wait for it.
 
 # RETURN VALUE
 
@@ -54,17 +54,17 @@ The value comes from the agent. If the agent is missing, the function does not w
 	The process was forked from the one that uses the library.
 
 *CSSC_EINVAL*
-	There is no place to store it.
+	The output pointer is NULL.
 
 *CSSC_EAGAIN*
-	The agent is not there, or is only starting. Nothing is stored.
+	The agent is not running, or is still starting. Nothing is stored.
 
 *CSSC_ENOTSUP*
-	There is no message bus, or something else went wrong that the program cannot mend; *cssc_error_text*(3) says what. Nothing is stored.
+	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason. Nothing is stored.
 
 # NOTES
 
-That a node was master a moment ago says nothing of now. Act as a master from callbacks, whose order the agent keeps, and by the term.
+The result may be outdated as soon as the function returns. Act as master only on callbacks, which the agent orders, and use the term as a fencing token.
 
 # SEE ALSO
 

@@ -16,11 +16,11 @@ cssc_error_t cssc_notify_registration(cssc_notify_t notify_func);
 
 # DESCRIPTION
 
-*cssc_notify_registration*() registers _notify_func_, which is called when a sequence is canceled on this node: some of its callbacks were invoked, and the rest will not be. Causes: a node that is elected master while it initializes begins init again at level 0 in its new role; a node that loses its role does not go on with promote; a shutdown cancels everything else.
+*cssc_notify_registration*() registers _notify_func_, which is called when a sequence is canceled on this node: some of its callbacks were invoked, and the rest will not be. Causes: a node that is elected master while it initializes begins init again at level 0 in its new role; a node that loses its role does not continue promote; a shutdown cancels everything else.
 
 *cssc_dispatch*(3) calls the function with the sequence and with the level at which callbacks were last invoked. The open invocations of the sequence are canceled by then: *cssc_done*(3) returns *CSSC_ESRCH* for them. The next run begins after this notification was sent.
 
-A process has one such function. It is kept as registrations are: see *cssc_register*(3).
+A process can have one such function. It survives restarts like a registration, see *cssc_register*(3).
 
 # RETURN VALUE
 
@@ -28,19 +28,19 @@ A process has one such function. It is kept as registrations are: see *cssc_regi
 	The function will be called.
 
 *CSSC_EALREADY*
-	This process has a function for it already.
+	This process has already registered a function.
 
 *CSSC_EACCES*
 	The caller is neither root nor allowed by polkit (action org.cssc.agent1.register), or the process was forked from the one that uses the library.
 
 *CSSC_EINVAL*
-	There is no function.
+	_notify_func_ is NULL.
 
 *CSSC_EAGAIN*
-	The agent was not there for as long as *cssc_set_wait*(3) says. Nothing is registered; try again later.
+	The agent did not appear within the time set by *cssc_set_wait*(3). Nothing is registered; try again later.
 
 *CSSC_ENOTSUP*
-	There is no message bus, or something else went wrong that the program cannot mend; *cssc_error_text*(3) says what.
+	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason.
 
 # SEE ALSO
 

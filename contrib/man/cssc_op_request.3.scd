@@ -30,14 +30,14 @@ cssc_error_t cssc_op_request(const cssc_opparam_t *op_args);
 
 # DESCRIPTION
 
-*cssc_op_request*() asks for an operation on a node and returns when it is accepted or refused. Set the whole structure to zero first, then what is needed:
+*cssc_op_request*() asks for an operation on a node and returns when it is accepted or refused. Zero the structure, then set the fields that you need:
 
 _operation_
-	*CSSC_OP_DISQUALIFY*: the node gives its role up, if it has one, another takes it over, and the node holds none until it is qualified again; its sequences are demote and disqualify.
+	*CSSC_OP_DISQUALIFY*: the node hands over its role, if it has one, and holds none until it is qualified again; its sequences are demote and disqualify.
 
 	*CSSC_OP_QUALIFY*: the node may hold a role again; its sequence is qualify.
 
-	*CSSC_OP_SHUTDOWN*: the node gives its role up as for disqualify, runs shut, leaves the cluster and reboots.
+	*CSSC_OP_SHUTDOWN*: the node hands over its role as for disqualify, runs shut, leaves the cluster and reboots.
 
 	*CSSC_OP_SWITCHOVER*: the master hands its role over, to the vice or to the node named by _to_.
 
@@ -45,18 +45,18 @@ _node_id_
 	The name of the node; NULL or "" is this one, and the master for a switchover.
 
 _flags_
-	*CSSC_FLAG_NOBOOT*, of a shutdown: the services of the cluster stop, the node does not reboot.
+	*CSSC_FLAG_NOBOOT*, for a shutdown: the cluster services stop, but the node does not reboot.
 
 _result_func_, _client_data_
 	Called by *cssc_dispatch*(3) when the operation has ended, with *CSSC_RES_COMPLETED*, or *CSSC_RES_FAILED*, which includes canceled, or *CSSC_RES_UNKNOWN* when the agent was restarted meanwhile and does not know the operation any more. Within the function *cssc_error_text*(3) says why it failed. NULL if the program does not need the result.
 
 _to_
-	The node that shall take over, of a switchover.
+	For a switchover, the node that should take over.
 
 _reason_
-	Why, for people and records; at most 1024 bytes.
+	A reason for operators and the history; at most 1024 bytes.
 
-One operation is in progress in a cluster at a time. The other endings of a shutdown and the operations on the whole cluster are those of *cssc*(1) and *org.cssc.Agent1*(5).
+A cluster runs one operation at a time. For the other endings of a shutdown and for cluster-wide operations, use *cssc*(1) or *org.cssc.Agent1*(5).
 
 # RETURN VALUE
 
@@ -73,14 +73,14 @@ One operation is in progress in a cluster at a time. The other endings of a shut
 	An argument is missing or unknown, or does not belong to the operation, or there is no such node.
 
 *CSSC_EAGAIN*
-	The agent is not there, or cannot reach the node, or gives no answer: then the operation may have been accepted. The library does not repeat it.
+	The agent is not running, or cannot reach the node, or gives no answer: then the operation may have been accepted. The library does not repeat it.
 
 *CSSC_ENOTSUP*
-	The operation is refused, because something else must hold first; *cssc_error_text*(3) says what. Or there is no message bus.
+	The operation is refused, because a precondition is not met; *cssc_error_text*(3) names it. Or there is no message bus.
 
 # NOTES
 
-A node that reboots takes the program along: of its own shutdown a program need not wait for the result.
+A program that requests a reboot of its own node is stopped by it, and need not wait for the result.
 
 # SEE ALSO
 

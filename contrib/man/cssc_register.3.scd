@@ -35,27 +35,27 @@ cssc_error_t cssc_register(const cssc_regparam_t *reg_args);
 
 # DESCRIPTION
 
-*cssc_register*() registers _callback_func_ for a level of a sequence on this node, and returns when the agent has acknowledged it. Structure and name are copied. Set the whole structure to zero first, then what is needed:
+*cssc_register*() registers _callback_func_ for a level of a sequence on this node, and returns when the agent has acknowledged it. The structure and the name are copied. Zero the structure, then set the fields that you need:
 
 _component_name_
-	The visible name, equal on every node: 1 to 128 letters, digits and @.\_:-
+	The name that status and journal show, the same on every node: 1 to 128 letters, digits and @.\_:-
 
 _callback_func_
 	The function to call.
 
 _sequence_, _level_
-	When. Sequences are *CSSC_INIT*, *CSSC_SHUT*, *CSSC_PROMOTE*, *CSSC_DEMOTE*, *CSSC_DISQUALIFY*, *CSSC_QUALIFY*; levels are 0 to N, as configured and told by *cssc_conf_get*(3), and *CSSC_LAST_LEVEL*, which follows N. For *CSSC_MASTER_CHANGE* the level is 0: the function is called when a master is ready, after the registration and for each new one. That is for services on any node that use those of the master. Its answer keeps nothing waiting, and a failure is only reported.
+	When to call it. Sequences are *CSSC_INIT*, *CSSC_SHUT*, *CSSC_PROMOTE*, *CSSC_DEMOTE*, *CSSC_DISQUALIFY*, *CSSC_QUALIFY*; levels are 0 to N, as reported by *cssc_conf_get*(3), and *CSSC_LAST_LEVEL*, which follows N. For *CSSC_MASTER_CHANGE* the level is 0: the function is called when a master is ready, after the registration and for each new one. This is for services on any node that depend on the master's services. Nothing waits for its answer, and a failure is only reported.
 
 _client_data_
-	Handed to the function; may be NULL.
+	Passed to the function; may be NULL.
 
 _timeout_usec_
 	How long one call may take, in microseconds, at most a day; 0 is the configured time.
 
 _on_failure_
-	What follows a failure: *CSSC_POLICY_HOLD*, *CSSC_POLICY_ABORT*, *CSSC_POLICY_CONTINUE*, *CSSC_POLICY_FENCE*, or *CSSC_POLICY_CONFIGURED*.
+	The failure policy: *CSSC_POLICY_HOLD*, *CSSC_POLICY_ABORT*, *CSSC_POLICY_CONTINUE*, *CSSC_POLICY_FENCE*, or *CSSC_POLICY_CONFIGURED*.
 
-A component may be registered at many levels, once at each. If the agent is missing, for example during its restart, *cssc_register*() waits for it up to the time of *cssc_set_wait*(3). The registration then survives restarts of the agent and of the message bus. It ends with *cssc_unregister*(3), *cssc_close*(3), or the process.
+A component may be registered at many levels, once at each. If the agent is not running, for example during its restart, *cssc_register*() waits for it up to the time of *cssc_set_wait*(3). The registration then survives restarts of the agent and of the message bus. It ends with *cssc_unregister*(3), *cssc_close*(3), or the exit of the process.
 
 ## The callback
 
@@ -68,13 +68,13 @@ _node_info_
 	This node as of the start of the run: see *cssc_node_info*(3). The role says what a centralized service has to become; the term is the fencing token of the mastership. It is valid until the function returns, and may be copied.
 
 _call_tag_
-	This invocation; never the same twice.
+	Identifies this invocation; tags never repeat.
 
 The function should start the work and return; report the end of the work with *cssc_done*(3) or *cssc_fail*(3), from the function itself or later, from any thread. Until then, the next level does not begin on this node.
 
 The same level may be called twice, with two tags: after a cancellation, and after a restart of the message bus. Work must be idempotent by term, sequence and level.
 
-An invocation becomes void when its sequence is canceled (*cssc_notify_registration*(3)), when a newer one of the same registration comes, and when the message bus is restarted. A late *cssc_done*() then returns *CSSC_ESRCH*, and no action is needed.
+An invocation becomes void when its sequence is canceled (*cssc_notify_registration*(3)), when a newer one for the same registration arrives, and when the message bus is restarted. A late *cssc_done*() then returns *CSSC_ESRCH*, and no action is needed.
 
 # RETURN VALUE
 
@@ -88,17 +88,17 @@ An invocation becomes void when its sequence is canceled (*cssc_notify_registrat
 	The caller is neither root nor allowed by polkit (action org.cssc.agent1.register), or the process was forked from the one that uses the library.
 
 *CSSC_EINVAL*
-	An argument is missing, out of range, or not what the configuration knows: a level above N, a name with other letters, a time above a day.
+	An argument is missing, out of range, or invalid for the configuration: a level above N, a name with other characters, or a timeout above a day.
 
 *CSSC_EAGAIN*
-	The agent was not there for as long as *cssc_set_wait*(3) says, or it has as many registrations as it takes. Nothing is registered; try again later.
+	The agent did not appear within the time set by *cssc_set_wait*(3), or it has reached its limit of registrations. Nothing is registered; try again later.
 
 *CSSC_ENOTSUP*
-	There is no message bus, or something else went wrong that the program cannot mend; *cssc_error_text*(3) says what.
+	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason.
 
 # NOTES
 
-The first invocation may be waiting for *cssc_dispatch*(3) when *cssc_register*() returns, if the program was started late and its level is running. For levels that the node has passed already, a late program is not called: it reads *cssc_node_info*(3).
+The first invocation may be waiting for *cssc_dispatch*(3) when *cssc_register*() returns, if the program was started late and its level is running. A program is not called for levels that the node has already passed; it should read *cssc_node_info*(3).
 
 # SEE ALSO
 

@@ -30,7 +30,7 @@ It does not change the time limit for the reply of a running agent: 25 seconds, 
 	The time is negative.
 
 *CSSC_ENOTSUP*
-	There is no memory, or there are too many descriptors.
+	The process is out of memory or descriptors.
 
 # SEE ALSO
 

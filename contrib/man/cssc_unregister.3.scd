@@ -2,7 +2,7 @@ cssc_unregister(3)
 
 # NAME
 
-cssc_unregister - take a registration back
+cssc_unregister - remove a registration
 
 # SYNOPSIS
 
@@ -15,9 +15,9 @@ cssc_error_t cssc_unregister(const char *component_name, cssc_sequence_t sequenc
 
 # DESCRIPTION
 
-*cssc_unregister*() takes back what *cssc_register*(3) registered in this process, and returns when the agent knows. The callback is not called afterwards; an invocation that was not delivered yet is answered with done. One that was delivered is still to be answered with *cssc_done*(3).
+*cssc_unregister*() removes a registration that this process made with *cssc_register*(3), and returns when the agent has acknowledged that. The callback is not called afterwards; an invocation that was not delivered yet is answered with done. One that was delivered must still be answered with *cssc_done*(3).
 
-While the agent is not there it waits as long as *cssc_set_wait*(3) says.
+If the agent is not running, the function waits for the time set by *cssc_set_wait*(3).
 
 # RETURN VALUE
 
@@ -34,10 +34,10 @@ While the agent is not there it waits as long as *cssc_set_wait*(3) says.
 	There is no component name.
 
 *CSSC_EAGAIN*
-	The agent was not there for as long as *cssc_set_wait*(3) says. The registration stays.
+	The agent did not appear within the time set by *cssc_set_wait*(3). The registration stays.
 
 *CSSC_ENOTSUP*
-	There is no message bus, or something else went wrong that the program cannot mend; *cssc_error_text*(3) says what.
+	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason.
 
 # SEE ALSO
 

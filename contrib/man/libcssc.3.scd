@@ -27,7 +27,7 @@ With this library, a service registers callbacks with *cssc-agent*(8) for levels
 |  *cssc_notify_registration*(3)
 :  get a notification when a sequence is canceled
 |  *cssc_report_health*(3)
-:  report that a component is not well, or well again
+:  report that a component is unhealthy or has recovered
 |  *cssc_fd*(3)
 :  the descriptor to wait for
 |  *cssc_dispatch*(3)
@@ -43,17 +43,17 @@ With this library, a service registers callbacks with *cssc-agent*(8) for levels
 |  *cssc_set_wait*(3)
 :  set the maximum wait for a missing agent
 |  *cssc_close*(3)
-:  end the use of the library
+:  close the connection and free all resources
 |  *cssc_strerror*(3)
 :  describe an error
 |  *cssc_error_text*(3)
 :  get the reason for the last failed call
 
-A service that needs none of this is a unit that a level's target wants: *cssc-units*(7). A command that is run at levels needs *cssc run-callback*, see *cssc*(1).
+A service that needs none of this can be a plain unit, see *cssc-units*(7). To run a command at a level, use *cssc run-callback*, see *cssc*(1).
 
 # EVENT LOOP
 
-The program waits with *poll*(2) for the descriptor of *cssc_fd*(3) to be readable, beside its own descriptors and without a time limit, and then calls *cssc_dispatch*(3):
+Add the descriptor from *cssc_fd*(3) to your *poll*(2) set, without a timeout, and call *cssc_dispatch*(3) when it is readable:
 
 ```
 struct pollfd watched = {.events = POLLIN};
@@ -77,15 +77,15 @@ The descriptor also works in an *epoll*(7) or *sd-event*(3) loop, level-triggere
 
 Every function can be called from any thread at any time; one lock protects the library. Calls that wait for the agent block the others, usually for milliseconds.
 
-Only *cssc_dispatch*(3) calls the functions of the program, in its thread, one after another, and without the lock. They can call every function of the library, and so can other threads meanwhile. If a second thread calls *cssc_dispatch*() at the same time, it gets *CSSC_ENOMSG*.
+Only *cssc_dispatch*(3) calls the program's functions. It calls them one at a time, in the calling thread, without holding the lock. They can call every function of the library, and so can other threads meanwhile. If a second thread calls *cssc_dispatch*() at the same time, it gets *CSSC_ENOMSG*.
 
 *cssc_done*(3) can be called from the callback or from another thread.
 
 After *cssc_unregister*(3) or *cssc_close*(3) in another thread, a function that *cssc_dispatch*() is calling at this moment may still run.
 
-A forked process can only execute another program: every function returns *CSSC_EACCES* in it. The descriptors are closed on exec. A daemon must fork first and then register. Signals are not handled by the library, and its functions are not for signal handlers. As sd-bus reads the environment, do not call *setenv*(3) in another thread meanwhile.
+A forked process can only execute another program: every function returns *CSSC_EACCES* in it. The descriptors are closed on exec. A daemon must fork first and then register. The library does not handle signals, and its functions are not async-signal-safe. sd-bus reads the environment, so do not call *setenv*(3) concurrently in another thread.
 
-# WHAT IS KEPT
+# RESTARTS
 
 When the *agent* restarts, it keeps the registrations of existing connections, and the open invocations. The library restores missing registrations and reports of *cssc_report_health*(3), receives missed invocations once, and repeats every result until the agent has accepted it.
 
@@ -97,7 +97,7 @@ When the *message bus* restarts, registrations and invocations are lost. The lib
 
 A callback may be repeated: its work must be idempotent by term, sequence and level. If the agent no longer knows an operation, its result is *CSSC_RES_UNKNOWN*. After *CSSC_EAGAIN* of *cssc_op_request*(3), the operation may still have begun.
 
-The library does not stop a service when its node loses its role. The agent does, by demote, and before the lease ends by killing the members of the master's targets. A service that is not a member of these must check the term itself.
+The library does not stop a service when its node loses its role. The agent does that through demote, and kills the members of the master's targets before the lease ends. A service that is not a member must check the term itself.
 
 # ERRORS
 
@@ -106,7 +106,7 @@ The page of each function lists its errors.
 [[ *CSSC_OK*
 :< done
 |  *CSSC_EALREADY*
-:  it is registered, or in progress, already
+:  already registered or in progress
 |  *CSSC_EACCES*
 :  permission denied; or in a process that was forked
 |  *CSSC_EINVAL*
@@ -116,7 +116,7 @@ The page of each function lists its errors.
 |  *CSSC_ESRCH*
 :  no such invocation is open
 |  *CSSC_EAGAIN*
-:  not now; the same call may succeed later
+:  temporary failure; the same call may succeed later
 |  *CSSC_EBADF*
 :  not the descriptor of *cssc_fd*(3)
 |  *CSSC_ENOMSG*
@@ -126,7 +126,7 @@ The page of each function lists its errors.
 |  *CSSC_ENOTSUP*
 :  anything else
 
-A function that fails also sets *errno*(3) to the value of the same name, such as _ENOMSG_, which has another number. Every function may return *CSSC_ENOTSUP* if memory is exhausted.
+A function that fails also sets *errno*(3) to the value of the same name, such as _ENOMSG_; the numbers differ. Every function may return *CSSC_ENOTSUP* if memory is exhausted.
 
 # NAMES OF OTHER INTERFACES
 

@@ -20,14 +20,14 @@ _disqualify_ and _qualify_. At each level it starts the units of the level and i
 services registered, all at the same time. The next level begins when all of them are done. The agent
 does not decide what a service does or where it runs.
 
-Units belong to levels by systemd's own means, see *cssc-units*(7). Services that need more information
+Units join levels through ordinary systemd dependencies, see *cssc-units*(7). Services that need more information
 register callbacks over D-Bus, see *org.cssc.Agent1*(5), or with *cssc run-callback*. Operators use
 *cssc*(1).
 
 ## Start
 
-The agent reports to systemd that it is ready as soon as it answers on the bus, before any sequence. The
-end of init is shown by *cssc status*; units that need it are wanted by cssc-ready.target.
+The agent reports to systemd that it is ready as soon as it answers on the bus, before any sequence. *cssc status*
+shows when init is complete; units that must wait for that belong in cssc-ready.target.
 
 ## The active configuration
 
@@ -40,7 +40,7 @@ reloads systemd and starts the guard itself.
 ## Stopping the agent does not leave the cluster
 
 Restarting or upgrading the agent stops no service and changes no role; the agent continues a run where it stopped.
-But a master whose agent stays away loses its lease: after _restart_grace_ (10 s) if the agent was stopped, within one
+But a master whose agent stays down loses its lease: after _restart_grace_ (10 s) if the agent was stopped, within one
 lease (2 s) if it was killed. *cssc-guard*(8) then kills the services of the role, and the vice takes over. Services that
 only have callbacks get no _demote_. The lease does not end in a cluster of one or two voters.
 
@@ -53,7 +53,7 @@ logind, runs the same sequences as *cssc shutdown*, and then releases the inhibi
 most InhibitDelayMaxSec=, which the drop-in zz-cssc.conf sets. If that is too short for the configured
 times, *cssc status* shows a problem.
 
-Ways that bypass logind, such as *systemctl start reboot.target* or Ctrl-Alt-Del, first stop
+Shutdowns that bypass logind, such as *systemctl start reboot.target* or Ctrl-Alt-Del, first stop
 *cssc-leave.service*. It calls the callbacks, and systemd stops the units of the levels in reverse order. If the master has a
 mount unit, the takeover then waits for _restart_grace_, because systemd unmounts only after the agent has stopped.
 
@@ -70,14 +70,14 @@ the services of the role. Only after the lease can another node become master. S
 running. *cssc status* shows the reachable nodes, and *cssc explain* why a node has its role.
 
 Before a planned restart, the agent requests a longer promise from the voters, so that no role changes while it
-is away. Each node saves its promises in /var/lib/cssc before it gives them. A node that lost this record is
+is down. Each node saves its promises in /var/lib/cssc before it gives them. A node that lost this record is
 a new voter: it votes again when the master has given it a vote.
 
-With two voters, no node can distinguish a dead peer from a broken link. The master then continues alone, and
+With two voters, neither can tell a dead peer from a broken link. The master then continues alone, and
 only an operator can let the other node take over, with *cssc failover*. It is better to add a third voter with
 eligible = false, on any small machine.
 
-*cssc-safety*(7) explains why there are never two masters, and what this does not cover. Read it before you store
+*cssc-safety*(7) explains why there is at most one master, and the limits of that guarantee. Read it before you store
 important data in a cluster.
 
 A node whose _promote_ fails releases the role, and the next node tries. The failed node gets no role for ten
@@ -94,7 +94,7 @@ listens.
 	Yes: this node may act as master now, promote, or init in the role, is complete, and no unit of the master's
 	targets has failed since. A unit whose failed start is ignored (*on_failure = "continue"*) does not count. The agent checks its
 	lease at the time of the response, as it does before every action of a master. An agent that is stopped,
-	isolated or without CPU time answers no, or not at all. While promote or demote runs, the answer is no.
+	isolated or starved of CPU time answers no, or not at all. While promote or demote runs, the answer is no.
 
 */vice*
 	Yes: this node is the vice, knows its master, promote is complete, and no unit of the vice's targets has failed since.
@@ -110,19 +110,19 @@ listens.
 */metrics*
 	Metrics for Prometheus, *cssc-metrics*(7).
 
-A yes of /master was true when it was sent, and has the header _Cssc-Term_. After a term was seen, no node that is
-asked later says yes in a lower one. Use the answer to route clients, not as a fence, because it may be outdated on
+A 200 from /master was true when it was sent, and carries the header _Cssc-Term_. Once you have seen a term, no later
+request gets a 200 with a lower one. Use the answer to route clients, not as a fence, because it may be outdated on
 arrival. A service must refuse requests while it is not primary, and send the term with every write.
 
 Each connection carries one request. At most 128 connections are open and 500 per second are accepted; a request must
 arrive within two seconds. Further connections, and more than eight simultaneous requests for /live, are refused and
-counted. /contrib/examples/haproxy in the sources is a tested configuration for HAProxy.
+counted. _contrib/examples/haproxy_ in the source is a tested configuration for HAProxy.
 
 ## Without the cluster
 
 *cssc shutdown --standalone* creates the marker /var/lib/cssc/standalone. At the next boot, the agent does not start
-("condition not met"), and no unit of a level starts. *cssc-standalone.service* removes the marker, so the boot after
-that is with the cluster again. The word _cssc.standalone_ on the kernel command line has the same effect for one boot.
+("condition not met"), and no unit of a level starts. *cssc-standalone.service* removes the marker, so the node rejoins the
+cluster at the following boot. The word _cssc.standalone_ on the kernel command line has the same effect for one boot.
 
 ## Packages
 
@@ -135,13 +135,13 @@ deletes the keyring and the saved votes. The steps are in /usr/share/doc/cssc/do
 # OPTIONS
 
 *--config-dir* _DIR_
-	Read the configuration from this folder instead of /etc/cssc.
+	Read the configuration from this directory instead of /etc/cssc.
 
 *--state-dir* _DIR_
-	Keep persistent state in this folder instead of /var/lib/cssc.
+	Keep persistent state in this directory instead of /var/lib/cssc.
 
 *--run-dir* _DIR_
-	Keep the state of this boot in this folder instead of /run/cssc.
+	Keep the state of this boot in this directory instead of /run/cssc.
 
 *--bus* _ADDRESS_
 	Use this bus instead of the system bus; for tests.
@@ -169,7 +169,7 @@ deletes the keyring and the saved votes. The steps are in /usr/share/doc/cssc/do
 	The address of the system bus, unless *--bus* is given.
 
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*
-	Set by systemd. The agent reports that it is ready, its status, and that its event loop responds.
+	Set by systemd. The agent reports readiness and its status, and its event loop sends watchdog pings.
 
 *JOURNAL_STREAM*
 	Set by systemd. The agent then writes to the journal with fields, otherwise as text to standard error.
@@ -189,7 +189,7 @@ deletes the keyring and the saved votes. The steps are in /usr/share/doc/cssc/do
 /var/lib/cssc
 	The persistent state: the term, the votes and promises (_vote.json_), the lock and cluster-wide operations
 	(_state.json_), the history, the addresses of the other nodes, and _standalone_, see above. Every file has a checksum and
-	is replaced atomically. A damaged file is renamed, reported and never used. Never restore this folder from a backup,
+	is replaced atomically. A damaged file is renamed, reported and never used. Never restore this directory from a backup,
 	see *cssc-safety*(7).
 
 /usr/lib/systemd/system-generators/cssc-generator

@@ -15,31 +15,32 @@ the active configuration and the unit files, and writes into the first of the th
 
 - a target for every level of every sequence, and the plain targets such as cssc-ready.target, see
   *cssc-units*(7); *cssc.toml*(5) sets the numbers of levels;
-- for each of them the Before= and After= lines by which systemd alone, without the agent, stops
+- for each of them the Before= and After= lines that let systemd, even without the agent, stop
   members in the reverse order of their levels;
 - for each unit that only a role's targets start, the condition that keeps it from starting on a node
   without the role;
-- on an eligible node, the membership of the units of the master's addresses, see *cssc-address*(8), and of the resources
-  of a role, see *cssc-resource*(8);
+- on an eligible node, the dependencies that add the units of addresses (*cssc-address*(8)) and resources
+  (*cssc-resource*(8)) to the targets of their role;
 - on an eligible node of a larger cluster, the dependency that starts *cssc-guard*(8) with the agent, its
   WatchdogSec=, and its order; with an address, also the one that starts cssc-address-early.service;
-- cssc-agent-order.target and cssc-guard-order.target, by which these two services stop after the levels at shutdown, and can
-  still restart while a member is stopping;
+- cssc-agent-order.target and cssc-guard-order.target, which make agent and guard stop after the levels at shutdown, but
+  still let them restart while a member is stopping;
 - last, the empty unit cssc-config-_DIGEST_.target, whose name identifies the configuration.
 
 The active configuration is the one that *cssc-agent*(8) has loaded. An edit of /etc/cssc, valid or not, changes no
 unit until the agent loads it. Only before the first start of the agent in a boot does the generator read /etc/cssc.
 If systemd's units are those of another configuration, the agent reloads systemd, and takes no role until they match.
 
-All generators run at the same time, so it does not see the units of others, such as those of Podman's .container
+All generators run at the same time, so this one does not see units from the others, such as those for Podman's .container
 files. The agent records these in /run/cssc/generated-members and reloads systemd once.
 
 It starts and stops nothing, needs no bus and no network, and takes a few milliseconds.
 
 A configuration with an error does not block the boot. The generator then creates the targets for the
 default numbers of levels and reports the error; *cssc-agent*(8) does not start.
-The host may get its name after the generator has run. A unit of a low
-level that is ordered After= one of a higher level contradicts the levels. The generator omits the line
+The host name need not be set yet when the generator runs.
+
+A unit of a low level that is ordered After= one of a higher level contradicts the levels. The generator omits the line
 that would close the cycle, so that systemd drops no job, and names the two units. It reads at most 1024 unit files; if
 the levels depend on more, it says how many it has not read.
 

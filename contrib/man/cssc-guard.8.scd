@@ -6,23 +6,22 @@ cssc-guard, cssc-guard.service - kill the master's services when the lease ends
 
 # SYNOPSIS
 
-*cssc-guard* [*--record* _FILE_] [*--groups* _FOLDER_]
+*cssc-guard* [*--record* _FILE_] [*--groups* _DIR_]
 
 cssc-guard.service
 
 # DESCRIPTION
 
 A master may act until its lease ends, and the agent stops its services before that time.
-The guard does so if the agent cannot, because it was killed, stopped, or gets no CPU time.
+The guard does so if the agent cannot, because it was killed, stopped, or starved of CPU time.
 It is a small separate process that reads the end of the lease from a
 page of shared memory. The agent writes each renewal there before it acts on
-it. Half of the kill margin before the end of a lease that was not renewed, the
-guard
+it. If the lease is not renewed, then half a kill margin before its end the guard
 
 . removes /run/cssc/role/master, without which systemd starts no unit of the master;
-. kills every process of every unit that the targets cssc-master-\*.target and
-  cssc-master.target want or take down with them, and of what members that are sockets, timers or
-  paths start, by their control groups;
+. kills the control groups of all units that cssc-master-\*.target and
+  cssc-master.target want or stop along with themselves, and of the units that member sockets, timers
+  and paths have started;
 . removes the addresses of *cssc-address*(8);
 . asks systemd to stop those units and targets, so that Restart= starts none of them again and
   units without a process, such as mounts and addresses, are stopped too;
@@ -35,15 +34,15 @@ If the agent shortens or ends the lease, for example because it has learned of a
 Units that another role also wants are killed, too. So is every unit that has been a member since this node became
 master, even if a *systemctl daemon-reload* has removed it from the targets and the guard was restarted since.
 
-The stop command of a resource (*cssc-resource*(8)) and its children are spared, so that a stop under way does not start
+The stop command of a resource (*cssc-resource*(8)) and its children are spared, so that a stop in progress does not start
 over; the other processes of the resource are killed. The stop commands of other units (ExecStop=, ExecStopPost=) are
 killed only if they run at the time of the first kill.
-A process that systemd starts between the kill and the stop is paused
-after its exec, until it is known which of the two it is; earlier, systemd 257 would wait for it.
+A process that systemd starts between the kill and the stop is paused until the guard knows
+whether it is the service or a stop command. The pause begins after its exec, because systemd 257 would otherwise wait for it.
 Units that are started again without a lease are killed again. Stop requests are repeated at growing intervals.
 
-The guard talks to systemd over systemd's own socket, not over the message bus, and kills without
-the help of either. It requests a real-time priority and locked memory, and continues
+The guard talks to systemd over systemd's own socket, not over the message bus, and needs neither
+to kill. It requests a real-time priority and locked memory, and continues
 if it does not get them; *systemctl status* shows the result. The slower the machine, the longer the guard
 pauses between its checks and requests, so that systemd has CPU time for the stop jobs.
 
@@ -53,7 +52,7 @@ long, and does nothing while no lease is held. At shutdown it stops after all
 members of the master's targets. The generator also sets WatchdogSec= to a third of the
 lease (but at least 250 ms) and TimeoutAbortSec= to a sixteenth
 (at least 50 ms): systemd kills and restarts a guard that is stopped or hangs, and the new one
-checks the lease immediately. With the default lease it runs before the lease ends. With one below 1.6 s it may come too late if the
+checks the lease immediately. With the default lease it runs before the lease ends. With a lease below 1.6 s it may be too late if the
 agent was stopped at the same moment. The guard ignores WatchdogSignal=, so that it can do its work after a pause of the machine.
 
 When the lease changes, the running guard sets the watchdog timeout to a third of the new one, unless WatchdogSec= is 0.
@@ -61,14 +60,14 @@ TimeoutAbortSec= follows with the next daemon-reload.
 
 # SURVIVORS
 
-A member counts as a survivor in these cases. "A lease" is at least 1 s and at most 30 s here.
+A member counts as a survivor in these cases. Here "a lease" is limited to between 1 s and 30 s.
 
 - A killed process is still blocked in a system call at the end of the lease, usually by a disk or a network file
   system. If the agent has ended the lease early, it gets a twentieth of the lease, but at least 250 ms.
 - A killed process is blocked during its exit for a lease, or has not exited after two minutes. Until then it may
   free its memory or wait for a CPU: it no longer executes its program.
 - A stop command still runs, or a unit that holds something without a process, such as a mount or a resource, is still
-  active, and no member has come closer to its end for a lease. Targets, timers and finished services without a stop
+  active, and no member has made progress in stopping for a lease. Targets, timers and finished services without a stop
   command do not count.
 - systemd has been silent for a lease while the guard needs an answer. A systemd that is only slow gets 30 s more.
 - A member has been started again more than 20 times.
@@ -81,24 +80,23 @@ for at most a quarter of the lease (100 ms to 1 s); with a frozen or full disk t
 
 # WHAT IS NOT GUARANTEED
 
-Processes that a service has moved out of its control group, such as into the session of a
-user, are not found. A process that waits in the kernel for a disk dies only when the disk
-answers; without *self_fence* it may then finish what it was writing. A machine whose clocks
-stop, such as a paused virtual machine, cannot know that the lease has ended. The guard lists
-the members about 200 ms after the start of a lease and after each change of them (later on a slow machine), and every five minutes
-while it is held. If systemd does not
-answer for that long, new members may be missed. It ends at most 4096 units; *cssc verify* warns of more. A guard that is
-killed while it keeps a process paused, a few milliseconds after the end of a lease, may
-leave systemd 257 waiting for that process; a guard that is stopped does not. While
-cssc-guard.service is stopped, only the agent enforces the lease.
+- Processes that a service has moved out of its control group, for example into a user's session, are not found.
+- A process that waits in the kernel for a disk exits only when the disk responds. Without *self_fence* it may then finish its write.
+- A machine whose clocks stop, such as a paused virtual machine, cannot know that the lease has ended.
+- The guard lists the members about 200 ms after a lease begins or the members change (later on a slow machine), and every five
+  minutes while the lease is held. It may miss new members while systemd does not answer.
+- The guard stops at most 4096 units; *cssc verify* warns if there are more.
+- If the guard is killed while it keeps a process paused, a few milliseconds after the end of a lease, systemd 257 may keep waiting
+  for that process. Stopping the guard does not have this effect.
+- While cssc-guard.service is stopped, only the agent enforces the lease.
 
 # OPTIONS
 
 *--record* _FILE_
 	Read the lease from this file instead of /run/cssc/lease.
 
-*--groups* _FOLDER_
-	Use the control groups in this folder instead of /sys/fs/cgroup.
+*--groups* _DIR_
+	Use the control groups in this directory instead of /sys/fs/cgroup.
 
 *--version*
 	Print the version.
@@ -117,27 +115,27 @@ cssc-guard.service is stopped, only the agent enforces the lease.
 # ENVIRONMENT
 
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*
-	Set by systemd. The guard reports that it is ready, and that it responds.
+	Set by systemd. The guard reports readiness and sends watchdog pings.
 
 # FILES
 
 /run/cssc/lease
-	The lease, written by *cssc-agent*(8), readable for root.
+	The lease, written by *cssc-agent*(8), readable by root.
 
 /run/cssc/guard-members
 	The last list of members and their control groups, for a restarted guard that has no time
 	to request a new one.
 
 /var/lib/cssc/forced-reboot
-	The reason of a forced reboot, until the guard has logged it. /run/cssc/forced-reboot marks that the reboot is still
-	to come.
+	The reason of a forced reboot, until the guard has logged it. /run/cssc/forced-reboot marks the reboot as
+	pending.
 
 # DIAGNOSTICS
 
-*journalctl -x -u cssc-guard* explains each message. "lease expires" has the time in
-microseconds by which the guard was late, "all members of the master have ended" the time
-that killing took and what was left of the lease. "a member still runs without a lease" has how old the
-last list from systemd is, and what systemd refused.
+*journalctl -x -u cssc-guard* explains each message. "lease expires" includes how late the guard
+was, in microseconds. "all members of the master have ended" includes how long the kill took and how
+much of the lease was left. "a member still runs without a lease" includes the age of the last unit
+list from systemd, and what systemd refused.
 
 # EXAMPLES
 

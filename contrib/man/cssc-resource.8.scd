@@ -2,7 +2,7 @@ cssc-resource(8)
 
 # NAME
 
-cssc-resource, cssc-resource@.service, cssc-monitor@.service, cssc-probe@.service, cssc-evict@.service - run a resource agent of OCF
+cssc-resource, cssc-resource@.service, cssc-monitor@.service, cssc-probe@.service, cssc-evict@.service - run an OCF resource agent
 
 # SYNOPSIS
 
@@ -12,7 +12,7 @@ cssc-resource@_NAME_.service, cssc-monitor@_NAME_.service, cssc-probe@_NAME_.ser
 
 # DESCRIPTION
 
-Each _[[resource]]_ in *cssc.toml*(5) is started, monitored and stopped by its resource agent, a program of another project in
+Each _[[resource]]_ in *cssc.toml*(5) is started, monitored and stopped by its resource agent, a third-party program in
 /usr/lib/ocf/resource.d. It has two units, which *cssc-generator*(8) makes members of the targets of its role. So it starts and stops
 at its level, and is shown like every other unit.
 
@@ -22,10 +22,11 @@ master then hands over to another node, see _on_member_failure_ in *cssc.toml*(5
 
 A stop that fails is repeated until it succeeds or a probe returns "not running".
 Until then the unit is _deactivating_, and the node counts as serving: another
-node could otherwise start the resource a second time. Only when the operating system shuts down, the first failure ends the stop.
+node could otherwise start the resource a second time. The exception is a shutdown of the operating system, in which the
+first failure ends the stop.
 
-An agent that exceeds its time limit gets SIGTERM, and two seconds later SIGKILL, together with its process group. So do
-the processes that remain in the unit after a stop or a failed start.
+An agent that exceeds its time limit gets SIGTERM, and two seconds later SIGKILL, together with its process group. The same
+happens to processes that remain in the unit after a stop or a failed start.
 
 On every node, *cssc-agent*(8) starts cssc-probe@_NAME_.service to find a resource that runs outside its unit: at its own start, when
 the resource is added, before another node starts it, and at least every two minutes. If the resource runs without its role, or its
@@ -43,7 +44,7 @@ systemd calls these.
 	crypt, ZFS, iscsi, exportfs, IPaddr, IPaddr2, IPv6addr, IPsrcaddr, Route, iface-bridge, iface-vlan, portblock and symlink.
 
 *stop*
-	Stop it with the parameters of its start.
+	Stop it, with the parameters that it was started with.
 
 *clean-up*
 	The same after a failed start or a killed stop, if anything was started.
@@ -71,14 +72,14 @@ systemd calls these.
 
 # OPTIONS
 
-*--config-dir* _FOLDER_
-	Read the configuration in this folder instead of /etc/cssc, if *cssc-agent*(8) has not loaded one.
+*--config-dir* _DIR_
+	Read the configuration in this directory instead of /etc/cssc, if *cssc-agent*(8) has not loaded one.
 
-*--ocf-root* _FOLDER_
-	Find the agents in this folder instead of /usr/lib/ocf.
+*--ocf-root* _DIR_
+	Find the agents in this directory instead of /usr/lib/ocf.
 
-*--run-dir* _FOLDER_
-	Keep what was started in this folder instead of /run/cssc.
+*--run-dir* _DIR_
+	Record what was started in this directory instead of /run/cssc.
 
 *--version*
 	Print the version.
@@ -86,7 +87,7 @@ systemd calls these.
 # ENVIRONMENT
 
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*
-	Set by systemd. The program reports that the resource runs, that it responds, and why something has failed.
+	Set by systemd. The program reports readiness once the resource runs, sends watchdog pings, and gives the reason for a failure.
 
 An agent gets PATH, *OCF_ROOT*, *OCF_RESOURCE_INSTANCE* (the name), *OCF_RESOURCE_PROVIDER*, *OCF_RESOURCE_TYPE*,
 *OCF_RA_VERSION_MAJOR*, *OCF_RA_VERSION_MINOR*, *OCF_CHECK_LEVEL* (_monitor_depth_), a variable with the prefix *OCF_RESKEY_* for each

@@ -21,12 +21,12 @@ ExecStart=/usr/sbin/named
 WantedBy=cssc-init-3.target
 ```
 
-Then run *systemctl enable named.service*. For a unit of the distribution, whose file you do not
+Then run *systemctl enable named.service*. For a packaged unit, whose file you should not
 edit, run *cssc attach named.service --init 3*.
 
-*cssc attach* makes the level the only start of the unit. It removes links such as
-multi-user.target.wants/named.service, masks those of packages and generators, and ends the D-Bus
-activation of the unit. The drop-in /etc/systemd/system/named.service.d/50-cssc.conf lists what it
+*cssc attach* makes the level the only thing that starts the unit. It removes links such as
+multi-user.target.wants/named.service, masks those of packages and generators, and disables the unit's D-Bus
+activation. The drop-in /etc/systemd/system/named.service.d/50-cssc.conf lists what it
 changed, and *cssc detach* restores it. After *cssc attach*, do not use *systemctl disable* or
 *systemctl reenable* for the unit: both remove it from its level. *cssc verify* reports that.
 
@@ -95,28 +95,28 @@ generator omits the line and warns; *cssc verify* names the units.
 |  takes longer than the participant's time limit
 :  failed, and is stopped
 
-StartLimitBurst= does not limit the starts by the agent: it resets the count of each unit first.
+StartLimitBurst= does not apply to the agent's starts, because it resets each unit's counter first.
 
 *on_failure* in *cssc.toml*(5) sets the effect of a failure on the run. *cssc status* shows the
 unit with its reason, and the commands that help.
 
 # AFTER THE START
 
-The agent watches each unit of a level as long as its target is active. The unit has failed if it has ended and
-systemd does not start it again: it failed, or its main process exited by itself, with any status. This is no failure:
+The agent watches each unit of a level as long as its target is active. The unit has failed if it has stopped and
+systemd does not restart it, whether systemd marks it as failed or its main process exited with any status. These cases are not failures:
 
 - *Restart=* starts the unit again
 - a service with *Type=oneshot* has finished, or *RemainAfterExit=yes* keeps it active
-- somebody has stopped the unit, for example with *systemctl stop*
+- the unit was stopped on request, for example with *systemctl stop*
 - a service that has a socket, a timer or a path unit exits with status 0
 - a service that states no *Type=* exits with status 0 within the time limit of its level
 
 *cssc status*, *cssc status --check*, the endpoints of *cssc-agent*(8), the signal _ComponentFailed_ of
-*org.cssc.Agent1*(5) and the journal report the failure at once. *cssc sync* starts all units again that have ended,
-also those that were stopped. While a run is in progress, failures are reported at its end.
+*org.cssc.Agent1*(5) and the journal report the failure at once. *cssc sync* restarts all units that have ended,
+including those that were stopped. While a run is in progress, failures are reported at its end.
 
-The last case is a finished script. The journal warns of it, because its level has not waited for its end. Give a script
-*Type=oneshot*. Give a daemon any other type, also *Type=simple*, so that every exit counts as a failure.
+The last case is a finished script. The journal warns about it, because its level did not wait for it to finish. Give a script
+*Type=oneshot*. Give a daemon any other type, even *Type=simple*, so that every exit counts as a failure.
 
 # A STOP THAT FAILS
 
@@ -125,7 +125,7 @@ stopped, no node that can reach it takes over; see *cssc-safety*(7).
 
 If the *ExecStop=* of a master's oneshot service fails, a planned _demote_ fails, and the node starts the service again. But systemd does not
 repeat the command: after a lost lease, or if that start fails, a service counts as stopped once its processes are gone.
-For what outlasts its processes, use a mount unit or a _[[resource]]_: their stop is repeated until it succeeds.
+For anything that outlasts its processes, use a mount unit or a _[[resource]]_: their stop is repeated until it succeeds.
 
 When the agent first starts on a node of a cluster, it stops the running units of the master as *systemctl stop* would. The
 elected master starts them again.
@@ -133,13 +133,13 @@ elected master starts them again.
 # UNITS OF A ROLE
 
 A unit of cssc-master-_L_.target, cssc-master.target, cssc-vice-_L_.target or cssc-vice.target starts
-only on a node with that role. systemd itself skips every other start, whether it comes from a person, the script of
-a package, a timer, a socket, D-Bus or another unit. *systemctl start* then succeeds without an effect, and
+only on a node with that role. systemd itself skips every other start, whether it comes from a user, a package
+script, a timer, a socket, D-Bus or another unit. *systemctl start* then succeeds but does nothing, and
 the journal reports an unmet condition on /run/cssc/role/master or /run/cssc/role/vice. On the node with the
 role, *systemctl restart* works as usual.
 
 The same applies to what a member socket, timer or path starts. A unit that both roles want may run in both,
-and a unit that another level wants, too, may run on every node.
+and a unit that another level also wants may run on every node.
 
 A unit that needs such a service starts without it if it has only *Requires=* or *Wants=*. Use *BindsTo=* together with
 *After=*, or attach that unit to the role as well. Attach a socket together with its service: on other nodes it would fail
@@ -149,7 +149,7 @@ Such a unit can still run on another node: it was running when it was attached, 
 it. *cssc status* then shows the problem on every node, and the agent stops the unit. With *stray = "report"* in
 *cssc.toml*(5) it only reports it.
 
-To start a service without the role on purpose, for a repair for example, first make sure that it runs on no
+To start a service deliberately without the role, for example for a repair, first make sure that it runs on no
 other node. Then mask its condition until the next reboot:
 
 	# *mkdir -p /run/systemd/system/db.service.d*++
@@ -164,7 +164,7 @@ link, and run *systemctl daemon-reload* again. Until then, *cssc verify* reports
 
 Containers, virtual machines and units of *systemd-run*(1) do not run in the control group of the service that starts them,
 so they may survive it. Start them in a slice, and make the slice a unit of the same role, at a level before
-the service. When the role ends, everything in the slice is stopped, and killed before the end of a lost lease. What is
+the service. When the role ends, everything in the slice is stopped, and killed before the end of a lost lease. Anything
 started in it on a node without the role is stopped.
 
 ```
@@ -197,10 +197,10 @@ at a shutdown before the service is called, because services are ordered only af
 Do not let anything else start a unit of a level: systemd would start it before its level, or on a
 node without its role. *cssc verify* finds the links in multi-user.target and others, Wants=,
 Requires=, BindsTo=, Upholds= and OnFailure= of other units, sockets, timers, paths, automounts, D-Bus
-activation and SYSTEMD_WANTS of udev, and names the command that ends each of them. A mount unit is also
+activation and SYSTEMD_WANTS of udev, and names the command that removes each of them. A mount unit is also
 started by each unit that needs a path on it, for example by RequiresMountsFor=, WorkingDirectory= or
-StateDirectory=. For a socket or a timer that belongs to the unit the command is *cssc attach* with the
-level of the unit.
+StateDirectory=. For the unit's own socket or timer, that command is *cssc attach* with the
+unit's level.
 
 Do not use BindsTo=, Requires= or PartOf= on cssc-agent.service: a restart of the agent
 would restart the unit.
@@ -210,7 +210,7 @@ stopped from outside is shown as a lost level; *cssc sync* starts it again.
 
 # EXAMPLES
 
-A database on the master only, a cache on master and vice, monitoring on every node. The cache keeps
+A database only on the master, a cache on master and vice, monitoring on every node. The cache keeps
 running when the vice becomes master:
 
 	# *cssc attach postgresql.service --role master --level 3*++

@@ -12,15 +12,14 @@ cssc.toml - configuration of the cluster's agents
 # DESCRIPTION
 
 The agent *cssc-agent*(8), the generator of the level targets and *cssc verify* read
-these files. Without any file, the configuration is complete, too: a cluster of one node with
-the host's name.
+these files. Without any file, the node is a cluster of one, named after the host.
 
 The main file is read first, then the files in conf.d in alphabetical order. Tables
-are merged key by key, and a later file wins; _[[node]]_, _[[component]]_, _[[address]]_ and _[[resource]]_ entries add
-up. The files are equal on every node, except the table _[local]_.
+are merged key by key, and a later file wins; _[[node]]_, _[[component]]_, _[[address]]_ and _[[resource]]_ entries
+accumulate. The files must be identical on every node, except for the table _[local]_.
 
 The format is TOML. A time is a string with a unit, such as "90s", "5m" or "1h30m". An
-unknown key, a wrong type or contradicting settings are errors, which are reported with
+unknown key, a wrong type or contradictory settings are errors, and are reported with
 file, line, column and the allowed values. The agent does not start with an invalid
 configuration; on *cssc reload* it keeps the loaded one.
 
@@ -35,12 +34,11 @@ Files are UTF-8. A byte-order mark, UTF-16 with one, and Windows line ends are a
 	The name of the cluster. Default: "local".
 
 *gate_vice*
-	Whether the vice waits for the master also at the init levels that only services of its role
+	Whether the vice also waits for the master at the init levels that only services of its role
 	use. At levels with other services, every node waits for the master. Default: false.
 
 *registration_timeout*
-	The maximum time that a sequence waits for the registration of a required component before the
-	level that needs it. After that, the component counts as failed. Default: "90s".
+	How long a level waits for a required component to register. After that, the component counts as failed. Default: "90s".
 
 # [[node]]
 
@@ -54,10 +52,10 @@ of one, five the loss of two. Four survive the loss of two unless one of them is
 	The node's name. Required.
 
 *address*
-	The address of the node for the other nodes: an IP address or a host name, with or without a
-	port, as in "192.0.2.1", "n1.example:7946" or "[2001:db8::1]:7946". Without one the
-	port is 7946; it is used with TCP and UDP. Required in a cluster of more than one node,
-	and each node needs its own. An IPv6 link-local address (fe80::) is not possible.
+	The address at which the other nodes reach this one: an IP address or a host name, with or without a
+	port, as in "192.0.2.1", "n1.example:7946" or "[2001:db8::1]:7946". The default
+	port is 7946, for both TCP and UDP. Required in a cluster of more than one node,
+	and each node needs its own. IPv6 link-local addresses (fe80::) are not supported.
 
 *eligible*
 	Whether the node can hold a role. A node that votes and is not eligible is a
@@ -65,9 +63,9 @@ of one, five the loss of two. Four survive the loss of two unless one of them is
 
 *vote*
 	Whether the node's vote counts for the quorum. Default: true. At most 29 nodes get a vote. There may be hundreds of nodes
-	with vote and eligible = false: they follow the master, run init and report their
-	state. From 51 nodes on gossip is slower, and detects a failed node later: after
-	about half a minute with 300 nodes. Takeovers are not slower.
+	with both vote and eligible set to false: they follow the master, run init and report their
+	state. Above 50 nodes, gossip slows down and takes longer to detect a failed node,
+	about half a minute with 300 nodes. Takeovers are not affected.
 
 # [sequence.NAME]
 
@@ -75,8 +73,8 @@ NAME is init, shut, promote, demote, disqualify or qualify.
 
 *levels*
 	The highest numbered level N, 0 to 99; the level _last_ comes after it. Must be the
-	same on every node. Default: 10. With fewer levels than before, callbacks that are registered
-	above them are still called, until their programs restart.
+	same on every node. Default: 10. If you lower it, callbacks that are registered
+	at higher levels are still called until their programs restart.
 
 *timeout*
 	The time limit of one participant of a level, unless a level or a component sets
@@ -88,14 +86,14 @@ NAME is init, shut, promote, demote, disqualify or qualify.
 
 	_hold_
 		The run stays at the level until *cssc sequence retry*, *skip* or *abort*, or until
-		the component answers late. Default for init, qualify and disqualify.
+		the component reports success after all. Default for init, qualify and disqualify.
 
 	_abort_
 		The run ends and is undone. Default for promote and demote. A shut, and a demote that
 		no operation requested, cannot be undone: they continue.
 
 	_continue_
-		The failure is recorded and the run continues, after a hanging unit was killed. Default for
+		The failure is recorded and the run continues, after any hung unit has been killed. Default for
 		shut.
 
 	_fence_
@@ -123,7 +121,7 @@ unit of a level, that of the unit.
 	Overrides the timeout of the level and of the sequence.
 
 *on_failure*
-	Overrides that of the level and of the sequence.
+	Overrides the policy of the level and of the sequence.
 
 *unit*
 	The unit that is stopped after the component's last shut level. Default: the
@@ -131,16 +129,16 @@ unit of a level, that of the unit.
 
 # [[address]]
 
-An IP address for clients, which only the master has, or only the vice. The kernel removes it if that node hangs, see *cssc-address*(8). Its
+An IP address for clients, held only by the master or only by the vice. The kernel removes it if that node hangs, see *cssc-address*(8). Its
 unit, cssc-address@_IP_.service, is a member of the role's targets. *cssc apply* and *cssc reload* add new addresses, remove old ones, and
-move those with another interface. A changed level takes effect with the next start or stop.
+move those whose interface has changed. A changed level takes effect with the next start or stop.
 
 *ip*
-	The address with the length of its network, as in "192.0.2.100/24" or "2001:db8::100/64". No node may
-	have it already. Required.
+	The address with its prefix length, as in "192.0.2.100/24" or "2001:db8::100/64". It must not
+	already be configured on any node. Required.
 
 *interface*
-	The name of the interface. Default: the one that has another address in that network. Required with the length 32 or 128.
+	The name of the interface. Default: the one that has another address in that network. Required for the prefix lengths 32 and 128.
 
 *role*
 	_master_ or _vice_. Default: _master_.
@@ -168,10 +166,10 @@ need something that only exists on the node with the role. Read them first with 
 	The agent, as in "ocf:heartbeat:Filesystem". It must be installed on every node that can have the role. Required.
 
 *parameters*
-	A table with the parameters of the agent. Its manual has them, for example *ocf_heartbeat_Filesystem*(7).
+	A table with the parameters of the agent. Its man page lists them, for example *ocf_heartbeat_Filesystem*(7).
 
-	The agent receives text. Numbers keep their digits: 1.10 is passed as 1.10, 0x1F as 0x1F, and 0o750 as 0750. Older versions of cssc
-	convert such numbers, so quote them. Write booleans as true and false; agents read "Yes" and "On" as false, so *cssc apply* refuses those.
+	The agent receives text. Numbers keep their digits: 1.10 is passed as 1.10, 0x1F as 0x1F, and 0o750 as 0750. Version 0.2
+	converts such numbers, so quote them. Write booleans as true and false; agents read "Yes" and "On" as false, so *cssc apply* refuses those.
 
 	*cssc* logs no parameter values, and *cssc report* removes them from the configuration. From an agent's output, cssc removes
 	values of at least four bytes that come from *secrets_file* or have a name like password. It cannot filter what an agent encodes, or
@@ -198,7 +196,7 @@ need something that only exists on the node with the role. Read them first with 
 	The level of the role's targets, a number or "last". Services that use the resource need a higher one. Default: 0.
 
 *start_timeout*, *stop_timeout*, *monitor_timeout*, *monitor_interval*
-	Times that replace those that the agent recommends. The level must allow the first two, see _timeout_ of _[[component]]_; *cssc
+	These override the times that the agent recommends. The level's time limit must cover the first two, see _timeout_ of _[[component]]_; *cssc
 	verify* compares them.
 
 *monitor_depth*
@@ -206,7 +204,7 @@ need something that only exists on the node with the role. Read them first with 
 
 # [mastership]
 
-No effect in a cluster of one. The settings must be equal on every node. A node that
+No effect in a cluster of one. The settings must be the same on every node. A node that
 differs from the master gets a role only after all others, and *cssc status* shows the differences.
 
 *profile*
@@ -214,8 +212,8 @@ differs from the master gets a role only after all others, and *cssc status* sho
 
 *lease*
 	The time for which the master may act without a response from a majority, instead of the profile's;
-	"250ms" to "10m". A lost master is replaced soon after this time. The shorter it is,
-	the sooner a node on a busy machine or network loses the role without need.
+	"250ms" to "10m". A lost master is replaced soon after this time. A shorter lease also
+	makes it more likely that a busy machine or network costs a healthy master its role.
 
 *clock_error_permille*
 	The maximum error of the rate of any node's clock, in permille, 0 to 100. The
@@ -239,14 +237,14 @@ differs from the master gets a role only after all others, and *cssc status* sho
 	The time window of flap_limit. Default: "10m".
 
 *two_node*
-	Without a witness, neither of two nodes can distinguish a dead peer from a broken link. With
+	Without a witness, neither of two nodes can tell a dead peer from a broken link. With
 	_hold_, the only choice, the master continues alone if it loses the other node, and no node
 	takes over automatically from a lost master. A planned change of master works. An operator who knows
 	that a node is off can run *cssc failover*. A third voter with eligible = false, on
 	any small machine, is better.
 
 *self_fence*
-	_off_ or _reboot_: the action of a node that cannot stop the services of a lost role.
+	_off_ or _reboot_: what a node does if it cannot stop the services of a lost role.
 	Default: _off_.
 
 *stray*
@@ -259,8 +257,9 @@ differs from the master gets a role only after all others, and *cssc status* sho
 Four times are derived from the lease and seldom need to be set:
 
 *renew_every*
-	Base interval for lease renewals. The next renewal follows after 1.6 times
-	this interval if the last one was answered (up to twice if that is less than 62.5 ms), else after 0.4 times or less. At least two intervals must fit into cease_after.
+	Base interval for lease renewals. After an answered renewal, the next one follows at 1.6 times this interval;
+	if that is under 62.5 ms, the factor rises to at most 2. After an unanswered one, the factor is 0.4 or less. At least two
+	intervals must fit into cease_after.
 	Default: an eighth of the lease.
 
 *cease_after*
@@ -268,7 +267,7 @@ Four times are derived from the lease and seldom need to be set:
 	This time must end before kill_margin begins. Default: six tenths of the lease.
 
 *kill_margin*
-	Services that still run at this time before the end of the lease are killed. Default: a tenth of the
+	Services that are still running this long before the end of the lease are killed. Default: a tenth of the
 	lease, at least 50 ms and at most a fifth of the lease.
 
 *stagger*
@@ -282,7 +281,7 @@ NAME is master or vice. Nodes may have different values.
 
 *on_member_failure*
 	What the node does when a unit of the role's targets fails after its start and systemd does not start it again.
-	It is reported in each case. Units whose *on_failure* for promote is _continue_ do not count. A component that is
+	The failure is always reported. Units whose *on_failure* for promote is _continue_ do not count. A component that is
 	registered for promote or demote and reports that it is unhealthy counts like such a unit: *org.cssc.Agent1*(5).
 
 	_switchover_
@@ -294,15 +293,15 @@ NAME is master or vice. Nodes may have different values.
 		The node starts the unit again: at once, then after 10 s, 1 min, and every 6 min. A component is only reported.
 
 	_report_
-		Nothing else. Default for the vice.
+		The failure is only reported. Default for the vice.
 
 # [security]
 
 *keyring*
 	The absolute path of the file with the cluster's keys. *cssc keys generate* creates it; it
-	is equal on every node, and only root can read it. *cssc keys rotate* replaces it; in
-	a directory other than /etc/cssc that needs ReadWritePaths= for it in
-	cssc-agent.service. Required in a cluster of more than one node, or:
+	must be identical on every node and readable only by root. *cssc keys rotate* replaces it; outside
+	/etc/cssc, that requires ReadWritePaths= for the directory in cssc-agent.service.
+	Required in a cluster of more than one node, unless *insecure* is set.
 
 *insecure*
 	Run without a key. Every host that reaches the port can then read and forge the messages
@@ -329,11 +328,10 @@ NAME is master or vice. Nodes may have different values.
 *margin*
 	The part of InhibitDelayMaxSec= that remains when the agent releases the shutdown. Default: "5s".
 
-The times must nest: a participant's *timeout* in shut, demote and disqualify, then the
-levels of all three one after the other, then *shutdown.timeout*, then InhibitDelayMaxSec=
-of *logind.conf*(5); and *shutdown.emergency*, then TimeoutStopSec= of cssc-leave.service,
-then again InhibitDelayMaxSec=.
-*cssc verify* reports a time that does not fit.
+Each time must fit into the next: a participant's *timeout* in shut, demote and disqualify; all
+levels of those three sequences together; *shutdown.timeout*; InhibitDelayMaxSec=
+of *logind.conf*(5). The same goes for *shutdown.emergency*, TimeoutStopSec= of cssc-leave.service,
+and InhibitDelayMaxSec=. *cssc verify* reports a time that does not fit.
 
 # [limits]
 
@@ -453,7 +451,7 @@ parameters = { monitor_user = "monitor" }
 secrets_file = "/etc/cssc/secrets/db.toml"  # has the line: monitor_password = 'example'
 ```
 
-One of many nodes without vote and role, in a separate file:
+One of many nodes without a vote or a role, in a separate file:
 
 ```
 [[node]]

@@ -396,6 +396,7 @@ A majority usually has a master within three leases after the last fault. It has
 - _promote_ fails on every node, or the master has changed more often than _flap_limit_ within _flap_window_.
 - The votes are with nodes that are off. If n2 has failed, and the witness and then the master are shut down, these two elect no master
   after their boot. _Do:_ start n2, or make sure that it is off and run *cssc failover --fenced n2*.
+- The master crashed during the few milliseconds of a voter change, and is still down.
 - The disk of /var/lib/cssc is slow. An election needs eight *fsync*(2) calls within _demote after_: by default 100 ms each works, and 150 ms
   does not. Masters are then repeatedly elected and lost, and the hints blame the network. _Do:_ use a faster disk or a longer lease.
 - That disk is full on a voter that the election needs. *cssc status* notices it only at the next write. _Do:_ monitor the free space, or

@@ -268,7 +268,7 @@ before it.
 
 ## What counts as stopped
 
-A unit counts as stopped only when systemd reports it as inactive, or as failed without a process. Until all of the master's
+A unit counts as stopped only when systemd reports it as inactive or failed, and no process remains in its control group. Until all of the master's
 units have stopped, the node counts as serving: it keeps renewing its lease and retrying the stop, so no other node takes over. *--force*
 does not override that. If the node has lost the lease, the nodes that hear from it elect no master and refuse *cssc failover*. Every node
 reports the unit in *cssc status*, in the exit status of *cssc status --check*, and in the journal. Once the stop succeeds, service

@@ -123,6 +123,9 @@ The last case is a finished script. The journal warns about it, because its leve
 A unit has stopped when systemd reports it as inactive, or as failed without a process. Until all units of the master have
 stopped, no node that can reach it takes over; see *cssc-safety*(7).
 
+A service of the master must also leave its control group empty. Processes that remain there, as with *KillMode=process*, get
+SIGTERM, and the handover waits for them.
+
 If the *ExecStop=* of a master's oneshot service fails, a planned _demote_ fails, and the node starts the service again. But systemd does not
 repeat the command: after a lost lease, or if that start fails, a service counts as stopped once its processes are gone.
 For anything that outlasts its processes, use a mount unit or a _[[resource]]_: their stop is repeated until it succeeds.

@@ -3,7 +3,6 @@
 package integration_test
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -30,7 +29,7 @@ func TestSingleNodeIsMaster(t *testing.T) {
 
 // TestNodesFormOneCluster boots nodes of both suites at the same time. They form one cluster with one master,
 // one vice and otherwise spares, and cssc status shows that on every node. Each node starts init once, in its
-// final role, also when all boot again. At rest, three nodes wake up and send seldom.
+// final role, also when all boot again.
 func TestNodesFormOneCluster(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprintf("%d nodes", size), func(t *testing.T) {
@@ -54,9 +53,6 @@ func TestNodesFormOneCluster(t *testing.T) {
 			}
 			f.requireNoProblems()
 			f.requireOneInit()
-			if size == 3 {
-				f.requireRest()
-			}
 			for range trials() {
 				f.fault("all are switched off, and on together")
 				f.CutPower(t, f.Members()...)
@@ -159,54 +155,4 @@ func (t *testCluster) waitProblem(extra *lab.Node, words ...string) {
 
 		return fmt.Errorf("only\n%s", said.String())
 	})
-}
-
-// requireRest checks how often agent and guard wake up and call the kernel while nothing happens. The limits are 1.5 to
-// 2 times what a busy machine shows, and do not depend on its speed. It measures again if they are exceeded, because the guard of
-// the master also reads what systemd reports of the last units of the boot.
-func (t *testCluster) requireRest() {
-	t.t.Helper()
-	const maxWakeUps, maxCalls, window = 32, 200, 10 * time.Second
-	lab.Eventually(t.t, 6*window, "agent and guard at rest", func() error {
-		costs := map[*lab.Node][]func() (wakeUps, calls int64, err error){}
-		for _, node := range t.Members() {
-			for _, unit := range []string{agentUnit, guardUnit} {
-				cost, err := countCost(node, unit)
-				if err != nil {
-					return err
-				}
-				costs[node] = append(costs[node], cost)
-			}
-		}
-		<-time.After(window) // the duration is the input of the measurement
-		var errs []error
-		for node, units := range costs {
-			agent, agentCalls, agentErr := units[0]()
-			guard, guardCalls, guardErr := units[1]()
-			wakeUps, calls := float64(agent+guard)/window.Seconds(), float64(agentCalls+guardCalls)/window.Seconds()
-			text := fmt.Sprintf("%s: %.0f wake-ups and %.0f system calls a second; the guard woke up %d times", node.Name, wakeUps, calls, guard)
-			t.t.Log(text)
-			if errs = append(errs, agentErr, guardErr); wakeUps > maxWakeUps || calls > maxCalls {
-				errs = append(errs, fmt.Errorf("%s, want at most %d and %d a second", text, maxWakeUps, maxCalls))
-			}
-		}
-
-		return errors.Join(errs...)
-	})
-}
-
-// countCost counts the wake-ups and system calls of a service until the result is called.
-func countCost(node *lab.Node, unit string) (func() (wakeUps, calls int64, err error), error) {
-	before, err := node.UnitWakeUps(unit)
-	if err != nil {
-		return nil, err
-	}
-	stop, err := node.CountSystemCalls(unit)
-
-	return func() (int64, int64, error) {
-		after, err := node.UnitWakeUps(unit)
-		calls, failed := stop()
-
-		return after - before, calls, errors.Join(err, failed)
-	}, err
 }

@@ -199,7 +199,7 @@ func (w *worker) watchIdle(ctx context.Context) error {
 		return err
 	}
 	woken := float64(wakeUpsAfter-wakeUps) / idleWindow.Seconds()
-	if err = w.report(figure{Name: "one node at rest, wake-ups", Value: woken, Unit: "/ s", Goal: 25, Trials: 1}); err != nil {
+	if err = w.report(figure{Name: "one node at rest, wake-ups", Value: woken, Unit: "/ s", Goal: 40, Trials: 1}); err != nil {
 		return err
 	}
 

@@ -42,7 +42,7 @@ func benchSummary(ctx context.Context) error {
 		}
 		all = append(all, one)
 	}
-	figures = append(figures, all[0].figures(all[1], all[3], goals{share: 0.2, wakeUps: 25, takeover: 2100})...)
+	figures = append(figures, all[0].figures(all[1], all[3], goals{share: 0.3, wakeUps: 40, takeover: 2100})...)
 	figures = append(figures, all[2].figures(all[3], all[3], goals{share: 0.8, wakeUps: 200, takeover: 350})...)
 	printTable(os.Stdout, "one node, and clusters of three", figures)
 

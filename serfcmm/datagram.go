@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -68,18 +67,10 @@ func (t *transportFilter) receive(packet []byte, from netip.AddrPort) {
 	}
 	select {
 	case t.packets <- &memberlist.Packet{Buf: slices.Clone(packet), From: net.UDPAddrFromAddrPort(from), Timestamp: time.Now()}:
-		removeStoppedTimers()
 		t.onGossip()
 	default:
 		t.droppedPackets.Add(1)
 	}
-}
-
-// removeStoppedTimers lets memberlist handle the last packet, and then sets a timer. Go wakes two threads at the time of a
-// stopped timer unless another one was set meanwhile, and memberlist stops two timers at each answer to a ping.
-func removeStoppedTimers() {
-	runtime.Gosched()
-	time.AfterFunc(time.Hour, func() {}).Stop()
 }
 
 // PacketCh returns the packets for memberlist.

@@ -30,8 +30,6 @@ type transportFilter struct {
 
 	// onElectionPacket receives each election packet. It must not block or use the packet later.
 	onElectionPacket func(packet []byte, from netip.AddrPort)
-	// onGossip is called after each other packet, usually when memberlist has handled it.
-	onGossip func()
 	// packets are for memberlist. The channel is bounded and never closed. If it is full, new packets are lost.
 	packets        chan *memberlist.Packet
 	droppedPackets *atomic.Uint64
@@ -48,7 +46,7 @@ func newTransportFilter(transport Transport, onElectionPacket func([]byte, netip
 	stop := make(chan struct{})
 
 	return &transportFilter{
-		Transport: transport, onElectionPacket: onElectionPacket, onGossip: func() {}, droppedPackets: dropped, installFilter: func() {},
+		Transport: transport, onElectionPacket: onElectionPacket, droppedPackets: dropped, installFilter: func() {},
 		packets: make(chan *memberlist.Packet, gossipBacklog), stop: stop, limiter: newStreamLimiter(stop),
 	}
 }
@@ -67,7 +65,6 @@ func (t *transportFilter) receive(packet []byte, from netip.AddrPort) {
 	}
 	select {
 	case t.packets <- &memberlist.Packet{Buf: slices.Clone(packet), From: net.UDPAddrFromAddrPort(from), Timestamp: time.Now()}:
-		t.onGossip()
 	default:
 		t.droppedPackets.Add(1)
 	}
@@ -113,17 +110,6 @@ type messageFilter struct {
 	memberlist.Delegate
 
 	onRPC func(message []byte)
-	// onSerf is called when Serf has handled a message and may forward it.
-	onSerf func()
-	pause  *gossipPause // nil in a small cluster
-}
-
-// GetBroadcasts returns what Serf has to send to all nodes. memberlist calls it for each packet.
-func (m *messageFilter) GetBroadcasts(overhead, space int) [][]byte {
-	messages := m.Delegate.GetBroadcasts(overhead, space)
-	m.pause.afterMessages(len(messages), space)
-
-	return messages
 }
 
 // NotifyMsg receives one message. It must not block.
@@ -134,7 +120,6 @@ func (m *messageFilter) NotifyMsg(message []byte) {
 		return
 	}
 	m.Delegate.NotifyMsg(message)
-	m.onSerf()
 }
 
 // nameOwners records which machine uses which node name. It is safe for concurrent use.

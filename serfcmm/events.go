@@ -96,7 +96,7 @@ func (n *Node) handleEvent(s *session, event serf.Event) {
 	switch event := event.(type) {
 	case serf.MemberEvent:
 		own := func(m serf.Member) bool { return m.Name == string(n.options.Self) }
-		if s.pushed == 0 || slices.ContainsFunc(event.Members, own) {
+		if slices.ContainsFunc(event.Members, own) {
 			s.notifyNews()
 		} else {
 			notify(s.learned)

@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-metrics"
-
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -115,49 +113,6 @@ func TestAddressChangesWithoutAnswers(t *testing.T) {
 		}
 		if took := (<-arrived).Sub(begin); took > 100*time.Millisecond {
 			t.Errorf("n1 sends from its new address after %v", took)
-		}
-	})
-}
-
-// roundSink counts memberlist's rounds of gossip.
-type roundSink struct {
-	metrics.BlackholeSink
-
-	rounds atomic.Int64
-}
-
-// AddSampleWithLabels receives the duration of each round, among others.
-func (s *roundSink) AddSampleWithLabels(key []string, _ float32, _ []metrics.Label) {
-	if slices.Contains(key, "gossip") {
-		s.rounds.Add(1)
-	}
-}
-
-// Goal: in a large cluster at rest, nodes do not wake up for gossip. A round follows a received packet only.
-// Method: the rounds of 60 nodes in a minute of virtual time, which memberlist reports to a global receiver. So the test is not
-// parallel.
-func TestGossipOfALargeClusterPauses(t *testing.T) {
-	rounds := &roundSink{}
-	config := metrics.DefaultConfig("")
-	config.EnableRuntimeMetrics, config.EnableHostname = false, false
-	if _, err := metrics.NewGlobal(config, rounds); err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _, _ = metrics.NewGlobal(config, &metrics.BlackholeSink{}) }()
-	const size = 60
-	bubble(t, size, func(t *testing.T, c *cluster) {
-		t.Helper()
-		c.startFormed()
-		time.Sleep(time.Minute) // the repeated joins have ended
-		before := rounds.rounds.Load()
-		if before == 0 {
-			t.Fatal("memberlist reports no rounds")
-		}
-		time.Sleep(time.Minute)
-		each := float64(rounds.rounds.Load()-before) / 60 / size
-		t.Logf("%.1f rounds a second and node", each)
-		if each > 3 {
-			t.Errorf("%.1f rounds a second and node at rest, want one for each packet at most, 3", each)
 		}
 	})
 }

@@ -113,7 +113,7 @@ type session struct {
 	keyQueries chan keyQuery
 	// membersChanged has capacity 1 and signals that missing nodes may have changed.
 	membersChanged chan struct{}
-	// pushed is how often pushNews sends each message at least. 0 means that it does not run, and that memberlist's gossip pauses instead.
+	// pushed is how often pushNews sends each message at least. It is 0 in a large cluster, where pushNews does not run.
 	pushed int
 	// news signals that this node may have something to send, learned that it has learned something from others. Both have
 	// capacity 1.
@@ -205,10 +205,7 @@ func (n *Node) serfConfig(s *session) *serf.Config {
 	list.DeadNodeReclaimTime = time.Second // the node table decides which address is valid
 	list.LogOutput, list.Logger = nil, n.log.logger()
 	s.transport.installFilter = func() {
-		filter := &messageFilter{Delegate: list.Delegate, onRPC: func(text []byte) { n.receiveRequest(s, text) }, onSerf: func() {}}
-		if list.Delegate = filter; s.pushed == 0 {
-			filter.pause, filter.onSerf, s.transport.onGossip = newGossipPause(list, s), s.notifyNews, s.notifyNews
-		}
+		list.Delegate = &messageFilter{Delegate: list.Delegate, onRPC: func(text []byte) { n.receiveRequest(s, text) }}
 	}
 	list.Transport = s.transport
 	list.Alive, list.Merge = (*admission)(n), (*admission)(n)

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 // receive before Serf is complete, and would allocate 64 KiB for each packet.
 type sockets struct {
 	address netip.AddrPort
-	udp     *datagramSocket
+	udp     *net.UDPConn
 	tcp     *net.TCPListener
 	// streams is unbuffered, so that waiting streams stay in the kernel. It is never closed.
 	streams chan net.Conn
@@ -51,12 +51,8 @@ func listen(ctx context.Context, address netip.AddrPort) (Transport, error) {
 	if err != nil {
 		return nil, errors.Join(err, tcp.Close())
 	}
-	conn := packets.(*net.UDPConn)
-	_ = conn.SetReadBuffer(receiveBuffer) // a smaller buffer only loses more packets
-	udp, err := newDatagramSocket(conn)
-	if err != nil {
-		return nil, errors.Join(err, tcp.Close())
-	}
+	udp := packets.(*net.UDPConn)
+	_ = udp.SetReadBuffer(receiveBuffer) // a smaller buffer only loses more packets
 
 	return &sockets{
 		address: address, udp: udp, tcp: tcp.(*net.TCPListener),
@@ -73,12 +69,12 @@ func (s *sockets) Start(receive func([]byte, netip.AddrPort)) {
 func (s *sockets) readPackets(receive func([]byte, netip.AddrPort)) {
 	buffer := make([]byte, largestPacket)
 	for {
-		size, from, err := s.udp.receive(buffer)
+		size, from, err := s.udp.ReadFromUDPAddrPort(buffer)
 		switch {
-		case errors.Is(err, os.ErrClosed):
+		case errors.Is(err, net.ErrClosed):
 			return
 		case err == nil && size > 0: // else an ICMP error for an earlier packet
-			receive(buffer[:size], from)
+			receive(buffer[:size], netip.AddrPortFrom(from.Addr().Unmap().WithZone(""), from.Port()))
 		}
 	}
 }
@@ -141,7 +137,24 @@ func (s *sockets) WriteTo(packet []byte, to string) (time.Time, error) {
 		return time.Time{}, fmt.Errorf("send to %q: %w", to, err)
 	}
 
-	return time.Now(), s.udp.send(packet, address)
+	return time.Now(), s.send(packet, address)
+}
+
+// send sends one packet, or drops it if the send buffer is full. Packets for unreachable hosts fill that buffer while the
+// kernel resolves their addresses. The methods of net.UDPConn would then wait for seconds, and delay the renewals of the lease.
+func (s *sockets) send(packet []byte, to netip.AddrPort) error {
+	var address unix.Sockaddr = &unix.SockaddrInet6{Addr: to.Addr().As16(), Port: int(to.Port())}
+	if ip := to.Addr().Unmap(); ip.Is4() {
+		address = &unix.SockaddrInet4{Addr: ip.As4(), Port: int(to.Port())}
+	}
+	conn, err := s.udp.SyscallConn()
+	if err != nil {
+		return err
+	}
+	var sendErr error
+	err = conn.Control(func(fd uintptr) { sendErr = unix.Sendto(int(fd), packet, unix.MSG_DONTWAIT, address) })
+
+	return errors.Join(err, sendErr)
 }
 
 // WriteToAddress sends one packet.
@@ -169,7 +182,7 @@ func (s *sockets) Shutdown() error {
 	var err error
 	s.once.Do(func() {
 		close(s.stop)
-		err = errors.Join(s.udp.close(), s.tcp.Close())
+		err = errors.Join(s.udp.Close(), s.tcp.Close())
 	})
 	s.readers.Wait()
 

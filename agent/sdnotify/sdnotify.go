@@ -2,7 +2,7 @@
 package sdnotify
 
 import (
-	"unsafe"
+	"errors"
 
 	"golang.org/x/sys/unix"
 )
@@ -10,22 +10,14 @@ import (
 // Notifier sends notifications to systemd without blocking, because PID 1 may not read them. One goroutine must own it.
 type Notifier struct {
 	socket int // -1 without a service manager
-	to     unix.RawSockaddrUnix
-	length uintptr // of to
+	to     unix.SockaddrUnix
 }
 
 // New returns a Notifier for the socket in NOTIFY_SOCKET. Without a path it sends nothing.
 func New(path string) *Notifier {
-	n := &Notifier{socket: -1, to: unix.RawSockaddrUnix{Family: unix.AF_UNIX}}
-	if path == "" || len(path) >= len(n.to.Path) {
+	n := &Notifier{socket: -1, to: unix.SockaddrUnix{Name: path}}
+	if path == "" {
 		return n
-	}
-	copy(unsafe.Slice((*byte)(unsafe.Pointer(&n.to.Path)), len(n.to.Path)), path)
-	n.length = unsafe.Offsetof(n.to.Path) + uintptr(len(path))
-	if path[0] == '@' {
-		n.to.Path[0] = 0
-	} else {
-		n.length++ // the final zero belongs to a path
 	}
 	socket, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err == nil {
@@ -35,19 +27,18 @@ func New(path string) *Notifier {
 	return n
 }
 
-// Send sends one state and reports whether systemd will receive it. It bypasses Go's scheduler, like package lease. It connects
-// the socket first, because the kernel would look for the path each time, and again if systemd has another socket.
+// Send sends one state and reports whether systemd will receive it. It connects the socket at the first call, and again if
+// systemd has replaced its socket.
 func (n *Notifier) Send(state string) bool {
 	if n.socket < 0 {
 		return false
 	}
 	for range 2 {
-		_, _, err := unix.RawSyscall6(unix.SYS_SENDTO, uintptr(n.socket), uintptr(unsafe.Pointer(unsafe.StringData(state))), uintptr(len(state)),
-			unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL, 0, 0)
-		if err != unix.ENOTCONN && err != unix.ECONNREFUSED {
-			return err == 0
+		err := unix.Send(n.socket, []byte(state), unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL)
+		if !errors.Is(err, unix.ENOTCONN) && !errors.Is(err, unix.ECONNREFUSED) {
+			return err == nil
 		}
-		_, _, _ = unix.RawSyscall(unix.SYS_CONNECT, uintptr(n.socket), uintptr(unsafe.Pointer(&n.to)), n.length)
+		_ = unix.Connect(n.socket, &n.to) // the next attempt fails if this one does
 	}
 
 	return false

@@ -38,3 +38,21 @@ func TestNotifierDoesNotBlock(t *testing.T) {
 	}
 	_ = listener.Close()
 }
+
+// TestAbstractSocket checks that a path with a leading @ names an abstract socket, as sd_notify(3) specifies.
+func TestAbstractSocket(t *testing.T) {
+	t.Parallel()
+	path := "@" + t.TempDir()
+	listener, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = listener.Close() }()
+	if !New(path).Send("READY=1") {
+		t.Fatal("the state was not sent")
+	}
+	buffer := make([]byte, 64)
+	if length, err := listener.Read(buffer); string(buffer[:length]) != "READY=1" || err != nil {
+		t.Errorf("got %q, %v", buffer[:length], err)
+	}
+}

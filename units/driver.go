@@ -17,9 +17,7 @@ const (
 	agentUnit = "cssc-agent.service"
 	leaveUnit = "cssc-leave.service"
 
-	// pollInterval is the interval at which a task reads the units' states, in case a signal was
-	// lost.
-	pollInterval = time.Second
+	defaultPollInterval = time.Second
 	// jobBatchDelay delays the reading after the end of a job, so that other jobs that end at the
 	// same time are read with the same call.
 	jobBatchDelay = 10 * time.Millisecond
@@ -38,6 +36,8 @@ type Driver struct {
 	memberCache memberCache
 	watch       unitWatch
 	statuses    statusWatch
+	// pollInterval is the interval at which a task reads the units' states, in case a signal was lost.
+	pollInterval time.Duration
 	// guardActive holds a bool, from the first signal about the guard on.
 	guardActive atomic.Value
 	// changed has capacity 1, because several changes need one new reading. It is never closed.
@@ -48,7 +48,10 @@ type Driver struct {
 
 // NewDriver returns a Driver that is not connected yet.
 func NewDriver(options Options) *Driver {
-	d := &Driver{link: newLink(options, systemdName), jobs: newJobTracker(), changed: make(chan struct{}, 1), reloads: make(chan bool, 1)}
+	d := &Driver{
+		link: newLink(options, systemdName), jobs: newJobTracker(), pollInterval: defaultPollInterval,
+		changed: make(chan struct{}, 1), reloads: make(chan bool, 1),
+	}
 	d.link.onSignal = d.handleSignal
 	d.link.ready = d.subscribe
 	for _, member := range []string{"JobRemoved", "Reloading", "UnitFilesChanged"} {

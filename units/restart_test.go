@@ -3,9 +3,9 @@ package units
 import (
 	"context"
 	"errors"
+	"math"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
@@ -51,15 +51,14 @@ func TestStartFinishesAfterLosingSignals(t *testing.T) {
 }
 
 // TestSignalsReplacePolling checks that a task finishes at the signal for its last job. Method: ten
-// rounds must take less than half as many polling intervals.
+// rounds of start and stop with a driver that never polls.
 func TestSignalsReplacePolling(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": {hold: true}})
 	d := newDriver(t, f)
-	began := time.Now()
-	const rounds = 10
-	for range rounds {
+	d.pollInterval = math.MaxInt64
+	for range 10 {
 		f.set(func() { f.calls = nil })
 		w := startInBackground(t, d, levels.StartUnits{Target: level(0)})
 		f.called(t, "EnqueueUnitJob cssc-init-0.target start", 1)
@@ -68,9 +67,6 @@ func TestSignalsReplacePolling(t *testing.T) {
 		if _, err := d.Stop(limited(t), levels.StopUnits{Target: level(0)}); err != nil {
 			t.Fatal(err)
 		}
-	}
-	if took := time.Since(began); took > rounds*pollInterval/2 {
-		t.Errorf("%d rounds took %v, so signals for ended jobs are ignored", rounds, took)
 	}
 }
 

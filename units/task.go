@@ -28,6 +28,8 @@ type task struct {
 	wake   chan struct{}
 	report func(levels.Member)
 	watch  *unitWatch
+	// pollInterval is that of the driver.
+	pollInterval time.Duration
 	// kill makes a stop send SIGKILL every killInterval.
 	kill bool
 }
@@ -50,7 +52,7 @@ type part struct {
 func (d *Driver) newTask(verb, target string, only []string) *task {
 	w := &task{
 		jobTracker: d.jobs, verb: verb, target: target, only: only, since: monotonicNow(),
-		wake: make(chan struct{}, 1), report: func(levels.Member) {}, watch: &d.watch,
+		wake: make(chan struct{}, 1), report: func(levels.Member) {}, watch: &d.watch, pollInterval: d.pollInterval,
 	}
 	d.jobs.open(w)
 
@@ -170,7 +172,7 @@ func (t *task) assign(jobs []jobRef) {
 // wait calls finish for each open part whose job has ended or whose unit is idle, until no part is
 // open. The state that finish receives was read after the end of the job.
 func (t *task) wait(ctx context.Context, s *session, finish func(p *part, st *state, result string)) error {
-	interval := pollInterval
+	interval := t.pollInterval
 	if t.kill {
 		interval = killInterval
 	}

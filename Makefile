@@ -147,6 +147,23 @@ check: lint ## no root, two minutes: linters, format, vet, unit and architecture
 lint: ## linters, vet and format, as configured in .golangci.yml
 	$(LINT) run --allow-parallel-runners ./...
 
+# The release whose exported Go API must keep working, and its simulators and test helpers, which may change.
+API_RELEASE  := c99776e
+API_PACKAGES := ./agent/... ./dbusapi/... ./levels/... ./serfcmm/... ./units/...
+API_EXCLUDED := agent/releasetest serfcmm/election/model serfcmm/election/sim serfcmm/serfcmmtest
+
+# apidiff exits with 0 whatever it finds, so its output decides. It fails only if a package is missing or does not compile.
+.PHONY: apidiff
+apidiff: ## incompatible changes of the exported Go API since the release (needs the Git history)
+	@apidiff=$$($(TOOL) -n apidiff); release=$$(mktemp -d); trap 'rm -rf "$$release"' EXIT; failed=0; \
+	git -c safe.directory='*' archive $(API_RELEASE) | tar -x -C "$$release"; \
+	packages=$$(cd "$$release" && rm -r $(API_EXCLUDED) && $(GO) list $(API_PACKAGES)); \
+	for package in $$packages; do \
+	  (cd "$$release" && "$$apidiff" -w api "$$package"); \
+	  changes=$$("$$apidiff" -incompatible "$$release/api" "$$package"); \
+	  test -z "$$changes" || { printf '%s breaks the API of $(API_RELEASE):\n%s\n' "$$package" "$$changes"; failed=1; }; done; \
+	exit $$failed
+
 .PHONY: fmt
 fmt: ## format the code as the linters want it
 	$(LINT) fmt ./...
@@ -261,7 +278,7 @@ test: deps ## everything, as root: what CI runs; prints a summary
 	  wait $$! || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
 
 .PHONY: computed
-computed: lint docs-check python-check cockpit-check fuzz-peers search ## the part of "test" that needs no nodes and no exact times
+computed: lint apidiff docs-check python-check cockpit-check fuzz-peers search ## the part of "test" that needs no nodes and no exact times
 
 .PHONY: search
 search: ## simulations and model checks of the election

@@ -205,11 +205,22 @@ mutants: ## plant bugs in the election, one at a time, and show which layer of i
 # What other nodes can say: no execution of a million may be believed, loop or panic.
 FUZZ_PEERS := ./serfcmm/wire:FuzzDecode ./serfcmm/election:FuzzReceived ./serfcmm/keyring:FuzzKeyring
 
+# $(call fuzz_each,PAIRS,EXECUTIONS) bounds each target by a count, which a busy machine does not reduce.
+define fuzz_each
+	@mkdir -p $(BUILD); for pair in $(1); do echo "== $$pair"; \
+	  $(GO) test "$${pair%%:*}" -run '^$$' -fuzz "^$${pair##*:}\$$" -fuzztime $(2)x -fuzzminimizetime 1x >$(BUILD)/$@.txt 2>&1 || \
+	    { cat $(BUILD)/$@.txt; exit 1; }; tail -n 3 $(BUILD)/$@.txt; done
+endef
+
 .PHONY: fuzz-peers
 fuzz-peers: ## 1,000,000 executions of each fuzz target that other nodes can reach
-	@mkdir -p $(BUILD); for pair in $(FUZZ_PEERS); do echo "== $$pair"; \
-	  $(GO) test "$${pair%%:*}" -run '^$$' -fuzz "^$${pair##*:}\$$" -fuzztime 1000000x -fuzzminimizetime 1x >$(BUILD)/fuzz.txt 2>&1 || \
-	    { cat $(BUILD)/fuzz.txt; exit 1; }; tail -n 3 $(BUILD)/fuzz.txt; done
+	$(call fuzz_each,$(FUZZ_PEERS),1000000)
+
+FUZZ_BUS := ./dbusapi:FuzzFraming ./dbusapi:FuzzDecoders ./dbusapi:FuzzCallbackMessages
+
+.PHONY: fuzz-bus
+fuzz-bus: ## 20,000 executions of each fuzz target of the D-Bus parsers
+	$(call fuzz_each,$(FUZZ_BUS),20000)
 
 .PHONY: model
 model: ## every state of the models of the lease rule and of the voters, and the bugs planted in them (needs rumur, cc and 8 GB)
@@ -278,7 +289,7 @@ test: deps ## everything, as root: what CI runs; prints a summary
 	  wait $$! || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
 
 .PHONY: computed
-computed: lint apidiff docs-check python-check cockpit-check fuzz-peers search ## the part of "test" that needs no nodes and no exact times
+computed: lint apidiff docs-check python-check cockpit-check fuzz-peers fuzz-bus search ## the part of "test" that needs no nodes and no exact times
 
 .PHONY: search
 search: ## simulations and model checks of the election

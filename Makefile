@@ -279,6 +279,7 @@ lab: deps
 
 # The tests of clusters run one at a time and leave half of the processor time to what "computed" runs.
 .PHONY: test
+test: export CSSC_KEEP ?= $(abspath $(BUILD))/failed
 test: deps ## everything, as root: what CI runs; prints a summary
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
 	others=$$($(GO) list ./... | grep -vxFf <($(GO) list $(LABS) $(SEARCHES))); { failed=0; \

@@ -322,10 +322,10 @@ func TestStopIncludesWhatMembersHaveStarted(t *testing.T) {
 	f.target("cssc-vice-1.target", map[string]*fakeUnit{"both.timer": trigger("kept.service")})
 	f.target("cssc-init-1.target", map[string]*fakeUnit{"own.service": {state: up}})
 	for _, name := range []string{"each@1-7-0.service", "each@2-8-0.service", "each@own.service", "job.service", "kept.service"} {
-		f.add(name, &fakeUnit{state: up})
+		f.set(func() { f.add(name, &fakeUnit{state: up}) })
 	}
-	f.add("idle.service", &fakeUnit{})
-	f.loaded = 1
+	f.set(func() { f.add("idle.service", &fakeUnit{}) })
+	f.set(func() { f.loaded = 1 })
 	d := newDriver(t, f)
 	if _, err := d.Members(limited(t)); err != nil {
 		t.Fatal(err)

@@ -20,17 +20,19 @@ func TestKillSparesAStopUnderWay(t *testing.T) {
 	f.target("cssc-master-1.target", members)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	f.answer = func(member string, args []any) ([]any, bool, error) {
-		switch {
-		case member != "KillUnit":
-		case args[1] == "main": // the second round
-			cancel()
-		case args[0] != "a.service":
-			t.Errorf("the stop command of %s is killed", args[0])
-		}
+	f.set(func() {
+		f.answer = func(member string, args []any) ([]any, bool, error) {
+			switch {
+			case member != "KillUnit":
+			case args[1] == "main": // the second round
+				cancel()
+			case args[0] != "a.service":
+				t.Errorf("the stop command of %s is killed", args[0])
+			}
 
-		return nil, false, nil
-	}
+			return nil, false, nil
+		}
+	})
 	_, err := newDriver(t, f).Stop(ctx, levels.StopUnits{Units: sortedUnits(members), Kill: true})
 	if !errors.Is(err, context.Canceled) || !strings.HasPrefix(err.Error(), "stop a.service: ") {
 		t.Errorf("got %v, want a canceled stop of a.service", err)

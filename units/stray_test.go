@@ -25,14 +25,16 @@ func TestActiveUnits(t *testing.T) {
 		"none.service":   {},
 	}
 	names := []string{"off.service", "deaf.service", "missing.service", "job.timer"}
-	f.add("job.timer", &fakeUnit{state: state{triggers: []string{"job.service"}}})
-	f.add("job.service", &fakeUnit{state: state{activeState: "active"}, typed: map[string]any{"Conditions": conditions["db.service"]}})
-	for name, list := range conditions {
-		names = append(names, name)
-		f.add(name, &fakeUnit{state: state{activeState: "active"}, typed: map[string]any{"Conditions": list}})
-	}
-	f.add("off.service", &fakeUnit{})
-	f.add("deaf.service", &fakeUnit{state: state{activeState: "active"}})
+	f.set(func() {
+		f.add("job.timer", &fakeUnit{state: state{triggers: []string{"job.service"}}})
+		f.add("job.service", &fakeUnit{state: state{activeState: "active"}, typed: map[string]any{"Conditions": conditions["db.service"]}})
+		for name, list := range conditions {
+			names = append(names, name)
+			f.add(name, &fakeUnit{state: state{activeState: "active"}, typed: map[string]any{"Conditions": list}})
+		}
+		f.add("off.service", &fakeUnit{})
+		f.add("deaf.service", &fakeUnit{state: state{activeState: "active"}})
+	})
 	d := newDriver(t, f)
 	got, err := d.Active(limited(t), names)
 	want := map[string]bool{"db.service": true, "both.service": true, "masked.service": false, "none.service": false, "deaf.service": false, "job.service": true}
@@ -48,9 +50,11 @@ func TestActiveUnits(t *testing.T) {
 func TestCachedMembers(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
-	f.add("cssc-master-1.target", &fakeUnit{state: state{wants: []string{"db.service"}}})
-	f.add("db.service", &fakeUnit{})
-	f.loaded = 1
+	f.set(func() {
+		f.add("cssc-master-1.target", &fakeUnit{state: state{wants: []string{"db.service"}}})
+		f.add("db.service", &fakeUnit{})
+		f.loaded = 1
+	})
 	d := newDriver(t, f)
 	if _, err := d.Members(limited(t)); err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"math"
 	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -66,8 +67,14 @@ func TestPublishPacer(t *testing.T) {
 // Method: the messages of n2 and n3 with the default lease, until n3 only asks for votes.
 func TestPauseBetweenPings(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, testPauseBetweenPings) // in virtual time, the timer for a silence never expires
+}
+
+func testPauseBetweenPings(t *testing.T) {
+	t.Helper()
 	const interval = 400 * time.Millisecond
 	h, now := newHeardNodes(), time.Now()
+	<-h.silent // the initial timer expires at once
 	want := func(what string, want time.Duration) {
 		t.Helper()
 		if got := h.pause(2, now); got != want {

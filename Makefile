@@ -18,7 +18,14 @@ LINT     := $(TOOL) golangci-lint
 INTEGRATION := ./integration/... ./units/...
 # Packages whose tests boot nodes, and packages whose tests only compute.
 LABS := ./integration ./integration/lab
-SEARCHES := ./serfcmm/election/...
+SEARCHES := ./levels/... ./serfcmm/election/...
+# Simulations of serfcmm with many nodes or hours of virtual time. Under the race detector they take ten times as long, and the
+# other tests of the package run the same code.
+LONG_TESTS := OneMasterOverRealSerf MembershipHoldsForHours ObserversDoNotDisturbElections ProgressReachesAllObservers \
+              GossipAtRest GossipOfALargeCluster NodesRejoiningTogetherAreAlive LostNodesAreNoticedWithFewPings SuspicionIsSentAtOnce
+LONG       := ^Test($(subst $() ,|,$(strip $(LONG_TESTS))))$$
+# Without this option, every process that a test starts waits for a second before it exits.
+RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -skip '$(LONG)'
 
 # sudo drops this folder, into which Go's own archive is unpacked.
 export PATH := $(PATH):/usr/local/go/bin
@@ -182,8 +189,8 @@ golden: ## rewrite the golden scenario files; read the diff before you commit it
 	@git --no-pager diff --stat -- '*testdata*'; echo "Read the diff: every line of it is a change of behaviour."
 
 .PHONY: race
-race: ## unit tests under the race detector (needs a C compiler)
-	CGO_ENABLED=1 $(GO) test -race ./...
+race: ## unit tests under the race detector, without the simulations (needs a C compiler)
+	$(RACE) $$($(GO) list ./... | grep -vxFf <($(GO) list $(SEARCHES)))
 
 .PHONY: fuzz
 fuzz: ## every fuzz target for FUZZTIME (10s) each
@@ -285,16 +292,20 @@ test: deps ## everything, as root: what CI runs; prints a summary
 	others=$$($(GO) list ./... | grep -vxFf <($(GO) list $(LABS) $(SEARCHES))); { failed=0; \
 	  nice -n 19 make --no-print-directory -k computed >$(BUILD)/computed.txt 2>&1 & trap "kill $$! 2>/dev/null || :" EXIT; \
 	  make --no-print-directory lab; \
-	  $(GO) test -json -tags integration -p 2 -timeout 18m $$others || failed=1; \
+	  $(RACE) -json -tags integration -p 2 -timeout 18m $$others || failed=1; \
 	  $(GO) test -json -tags integration -p 1 -parallel 4 -timeout 45m $(LABS) || failed=1; \
 	  wait $$! || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
 
 .PHONY: computed
-computed: lint apidiff docs-check python-check cockpit-check fuzz-peers fuzz-bus search ## the part of "test" that needs no nodes and no exact times
+computed: lint apidiff docs-check python-check cockpit-check fuzz-peers fuzz-bus search long-tests ## the part of "test" that needs no nodes and no exact times
 
 .PHONY: search
-search: ## simulations and model checks of the election
+search: ## simulations and model checks of the levels and the election
 	@$(GO) test -json -tags integration -timeout 45m $(SEARCHES)
+
+.PHONY: long-tests
+long-tests: ## the simulations with real Serf that are too long for the race detector
+	@$(GO) test -json -tags integration -timeout 45m -run '$(LONG)' ./serfcmm
 
 .PHONY: integration
 integration: lab ## only the tests with real systemds, as root

@@ -382,10 +382,7 @@ func (l *loop) finishBatch(ctx context.Context, now levels.Instant) {
 	l.endShutdownWhenFree(ctx)
 	l.followFiles(ctx, now)
 	l.followShutdown(ctx)
-	if l.syncDue() && len(l.queue) == 0 && now >= l.resync.syncAt {
-		l.resync.wantSync = false
-		l.pushFrom(fromSync, levels.SyncRequested{NewOnly: true})
-	}
+	l.syncNewMembers(now)
 }
 
 // handleStepResult updates the loop after the machine has accepted or rejected an event.

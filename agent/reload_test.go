@@ -173,3 +173,21 @@ func TestRemovalSurvivesACrash(t *testing.T) {
 		}
 	})
 }
+
+// TestMemberAddedWithARestartIsStarted lets systemd get a new member while no agent runs, as in a change of the keyring's path.
+func TestMemberAddedWithARestartIsStarted(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		target := levels.RoleTarget(levels.RoleMaster, 0)
+		w.members[target] = []string{"old.service"}
+		r := w.startAgent()
+		w.waitUp()
+		r.end()
+		w.members[target], w.log = []string{"new.service", "old.service"}, nil
+		r = w.startAgent()
+		time.Sleep(resyncProblem)
+		r.end()
+		if want := []string{"start new.service"}; !slices.Equal(w.log, want) {
+			w.t.Errorf("the units saw %q, want %q", w.log, want)
+		}
+	})
+}

@@ -21,6 +21,8 @@ type resyncPart struct {
 	// wantSync reports that members were added, which a sync starts, not before syncAt.
 	wantSync bool
 	syncAt   levels.Instant
+	// mayOweSync reports that the previous agent process may have ended between a change of the members and its sync.
+	mayOweSync bool
 }
 
 // resyncResult is what one resync has found.
@@ -226,7 +228,7 @@ func (l *loop) applyResync(ctx context.Context, found resyncResult) {
 	l.roleFiles.mustReload = l.roleFiles.mustReload || found.mustReload
 	l.checkRoleFiles()
 	if l.startup.restored && !l.startup.resumed {
-		l.startup.resumed = true
+		l.startup.resumed, l.resync.mayOweSync = true, true
 		l.push(levels.Resumed{})
 	}
 	l.sendFirstRole(ctx, found)
@@ -315,6 +317,21 @@ func (l *loop) sendFirstRole(ctx context.Context, found resyncResult) {
 	default:
 		l.role.allowed = true
 		l.problems.clear("preparing")
+	}
+}
+
+// syncNewMembers starts the members that were added to levels that have been reached.
+func (l *loop) syncNewMembers(now levels.Instant) {
+	r := &l.resync
+	if len(l.queue) > 0 {
+		return
+	}
+	if r.mayOweSync && l.view.Run == nil && !l.view.Syncing {
+		r.mayOweSync, r.wantSync = false, r.wantSync || l.machine.HasNewMembers()
+	}
+	if l.syncDue() && now >= r.syncAt {
+		r.wantSync = false
+		l.pushFrom(fromSync, levels.SyncRequested{NewOnly: true})
 	}
 }
 

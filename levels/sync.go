@@ -28,6 +28,19 @@ func (m *Machine) sync(ev SyncRequested) error {
 	return nil
 }
 
+// HasNewMembers reports whether a target that has been reached has a member that the machine has never tried to start.
+func (m *Machine) HasNewMembers() bool {
+	for target := range m.activeTargets {
+		for _, unit := range m.members[target] {
+			if _, isTried := m.outcomes[memberKey{target, unit}]; !isTried {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
 // compareSync orders the targets as they were started: init, the roles, the plain targets.
 func compareSync(a, b Target) int {
 	rank := func(t Target) int {

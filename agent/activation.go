@@ -93,15 +93,15 @@ func (a *activationPart) isComplete(c *config.Config) bool {
 	return a.units.isMet && (a.guard.isMet || !activeconfig.NeedsGuard(c))
 }
 
-// obstacle tells the other nodes why this one takes no role. It is empty if nothing is known to be missing.
-func (a *activationPart) obstacle() string {
+// obstacle tells the other nodes why this one takes no role. It is zero if nothing is known to be missing.
+func (a *activationPart) obstacle() levels.Problem {
 	switch {
 	case a.guard.isMissing:
-		return levels.TakesNoRole + guardService + " does not run"
+		return levels.NewProblem(levels.ProblemGuardStopped, levels.TakesNoRole+guardService+" does not run")
 	case a.units.isMissing:
-		return levels.TakesNoRole + "its units are of another configuration"
+		return levels.NewProblem(levels.ProblemUnitsOutdated, levels.TakesNoRole+"its units are of another configuration")
 	default:
-		return ""
+		return levels.Problem{}
 	}
 }
 

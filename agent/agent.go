@@ -118,7 +118,7 @@ type request struct {
 	// coordinator is the node whose cluster-wide operation this belongs to, or empty.
 	coordinator levels.NodeID
 	// obstacles say what keeps other nodes from taking over, as they report it themselves.
-	obstacles map[levels.NodeID][]string
+	obstacles map[levels.NodeID][]levels.Problem
 	// leavesUnits belongs to a shutdown in which systemd stops all units.
 	leavesUnits bool
 }

@@ -123,8 +123,6 @@ func oldNode(node levels.NodeID) error {
 		levels.ErrRefused, node)
 }
 
-func unknownRequest(text string) bool { return strings.Contains(text, "does not know the question") }
-
 // mayApply returns an error if other nodes may not replace the configuration of this one.
 func (a *Agent) mayApply() error {
 	if c := a.config.Load(); !c.Security.RemoteApply {

@@ -8,6 +8,9 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+// retryPromote is the command that ends a promote back-off.
+const retryPromote = "cssc sequence retry promote"
+
 // backoffText writes the texts about a promote back-off. It caches the end as a time of day, so that the text stays
 // the same.
 type backoffText struct {
@@ -19,11 +22,11 @@ type backoffText struct {
 }
 
 // localProblem is the problem of this node that the others see.
-func (l *loop) localProblem(view *levels.View) string {
+func (l *loop) localProblem(view *levels.View) levels.Problem {
 	if len(l.leftovers.running) > 0 {
 		return clusterview.LeftoverProblem(l.leftovers.running)
 	}
-	if obstacle := l.activation.obstacle(); obstacle != "" && view.Barred == nil {
+	if obstacle := l.activation.obstacle(); obstacle.Kind != "" && view.Barred == nil {
 		return obstacle
 	}
 

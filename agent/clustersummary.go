@@ -1,8 +1,6 @@
 package agent
 
 import (
-	"strings"
-
 	"github.com/cssc-ha/cssc/agent/clusterview"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -20,7 +18,7 @@ func (l *loop) addClusterSummaries(batch []queuedEvent) {
 
 // clusterSummary describes the nodes that could take over a role, and the requested successor. The given obstacles
 // are those that the nodes report themselves.
-func (l *loop) clusterSummary(request levels.OperationRequested, reported map[levels.NodeID][]string) *levels.ClusterSummary {
+func (l *loop) clusterSummary(request levels.OperationRequested, reported map[levels.NodeID][]levels.Problem) *levels.ClusterSummary {
 	gossip, seen := l.gossip.peers.GossipStates(), l.election.machine.View()
 	l.gossip.recordLeaves(gossip)
 	observed := l.clusterView(l.view, gossip)
@@ -30,13 +28,17 @@ func (l *loop) clusterSummary(request levels.OperationRequested, reported map[le
 	for i := range observed.Nodes {
 		if node := &observed.Nodes[i]; !node.Self && (node.Eligible || node.Node == request.To) {
 			obstacles := append(clusterview.Obstacles(node, &seen), reported[node.Node]...)
-			if request.By == levels.ByFailedMember && strings.HasPrefix(node.Trouble, levels.FailedMemberProblem) {
-				obstacles = append(obstacles, "it is no better: "+node.Trouble)
+			kind := node.ReportedProblem().Kind
+			if request.By == levels.ByFailedMember && kind == levels.ProblemMemberFailed {
+				obstacles = append(obstacles, levels.NewProblem(kind, "it is no better: "+node.Trouble))
 			}
-			if l.leftovers.elsewhere != "" && !strings.HasPrefix(node.Trouble, levels.StillRuns) {
-				obstacles = append(obstacles, l.leftovers.elsewhere+"; end what keeps that from stopping, or reboot that node")
+			if l.leftovers.elsewhere != "" && kind != levels.ProblemLeftoverUnits {
+				obstacles = append(obstacles, levels.NewProblem(levels.ProblemLeftoverUnits,
+					l.leftovers.elsewhere+"; end what keeps that from stopping, or reboot that node"))
 			}
-			b.Candidates = append(b.Candidates, levels.TakeoverCandidate{Node: node.Node, Obstacles: obstacles})
+			b.Candidates = append(b.Candidates, levels.TakeoverCandidate{
+				Node: node.Node, Obstacles: levels.ProblemTexts(obstacles), Details: obstacles,
+			})
 		}
 	}
 

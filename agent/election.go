@@ -330,11 +330,11 @@ func (l *loop) currentReadiness() election.Readiness {
 
 // publishState publishes the gossip state if it has changed.
 func (l *loop) publishState(view *levels.View) {
-	c := l.config.Load()
+	c, problem := l.config.Load(), l.localProblem(view)
 	state := levels.GossipState{
 		Node: view.Node, State: view.State, Role: view.Role, Term: view.Term, Reached: view.Reached, InitStarted: view.ReachedAny,
 		Qualified: view.Qualified, ConfigHash: c.Hash, Fingerprint: c.Fingerprint, Version: l.options.Version, Incarnation: l.incarnation,
-		RunningLevel: runningLevel(view), Problem: l.localProblem(view), InBackoff: view.Barred != nil,
+		RunningLevel: runningLevel(view), Problem: problem.Text, ProblemKind: problem.Kind, InBackoff: view.Barred != nil,
 		StillServing: len(l.leftovers.running) > 0,
 	}
 	l.clusterOps.publishedOperation(&state, view)

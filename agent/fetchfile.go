@@ -2,7 +2,6 @@ package agent
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -252,7 +251,5 @@ func (a *Agent) join(ctx context.Context, request levels.JoinRequest, answer fil
 
 // isUnknownRequest reports whether the node runs a release that does not know the request.
 func isUnknownRequest(err error) bool {
-	refusal, ok := errors.AsType[*nodeError](err)
-
-	return ok && unknownRequest(refusal.text)
+	return slices.ContainsFunc(levels.ObstaclesOf(err), func(p levels.Problem) bool { return p.Kind == levels.ProblemUnknownRequest })
 }

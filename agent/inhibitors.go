@@ -43,12 +43,14 @@ func (a *Agent) checkInhibitors(ctx context.Context, operation levels.OperationR
 		return nil
 	}
 
-	advice := "wait until that has ended, or use --force"
-	if operation.Kind == levels.OperationRollingReboot {
-		advice = "wait until that has ended"
+	obstacle := levels.NewProblem(levels.ProblemInhibited,
+		"a shutdown is forbidden now by "+strings.Join(found, ", ")+"; wait until that has ended", "systemd-inhibit --list")
+	if operation.Kind != levels.OperationRollingReboot {
+		obstacle.Text += ", or use --force"
+		obstacle.Forceable = true
 	}
 
-	return fmt.Errorf("%v: %w: a shutdown is forbidden now by %s; %s", operation.Kind, levels.ErrRefused, strings.Join(found, ", "), advice)
+	return fmt.Errorf("%v: %w", operation.Kind, levels.Refuse(obstacle))
 }
 
 // checkSoftReboot returns an error that names the nodes whose systemd has no soft reboots.
@@ -71,7 +73,8 @@ func (a *Agent) checkSoftReboot(ctx context.Context, ofCluster bool) error {
 	}
 	slices.Sort(without)
 
-	return fmt.Errorf("%w: systemd before 254 has no soft-reboot, and runs on %s; reboot instead", levels.ErrRefused, strings.Join(without, ", "))
+	return levels.Refuse(levels.NewProblem(levels.ProblemNoSoftReboot,
+		"systemd before 254 has no soft-reboot, and runs on "+strings.Join(without, ", ")+"; reboot instead"))
 }
 
 // otherInhibitors asks the other nodes.

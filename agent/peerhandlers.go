@@ -72,8 +72,10 @@ func (a *Agent) dispatchPeerRequest(ctx context.Context, handlers map[string]han
 	}
 	handle := handlers[received.Ask]
 	if handle == nil || received.Version != protocolVersion {
-		return encodeResponse(nil, fmt.Errorf("%w: its cssc-agent is of version %s and does not know the question %.40q (%d)",
-			levels.ErrRefused, a.options.Version, received.Ask, received.Version))
+		text := fmt.Sprintf("its cssc-agent is of version %s and does not know the question %.40q (%d)",
+			a.options.Version, received.Ask, received.Version)
+
+		return encodeResponse(nil, levels.Refuse(levels.NewProblem(levels.ProblemUnknownRequest, text)))
 	}
 
 	if request.Outside && received.Ask != methodFile {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -24,6 +25,8 @@ const (
 	textLimit = 4 << 10
 	// planLimit is the maximum number of lines of a plan.
 	planLimit = 512
+	// maxObstacles is the maximum number of obstacles that a refusal carries beside its text.
+	maxObstacles = 32
 )
 
 // clean makes a text of another node valid UTF-8 on one line, of at most textLimit bytes.
@@ -35,6 +38,18 @@ func clean(text string) string {
 
 		return r
 	}, strings.ToValidUTF8(text[:min(len(text), textLimit)], " "))
+}
+
+// cleanProblems applies the limits of texts and plans to the problems of another node.
+func cleanProblems(received []levels.Problem) []levels.Problem {
+	list := slices.Clone(received[:min(len(received), planLimit)])
+	for i := range list {
+		p := &list[i]
+		p.Kind, p.Severity = levels.ProblemKind(clean(string(p.Kind))), levels.Severity(clean(string(p.Severity)))
+		p.Node, p.Unit, p.Text, p.Commands = levels.NodeID(clean(string(p.Node))), clean(p.Unit), clean(p.Text), cleanPlan(p.Commands)
+	}
+
+	return list
 }
 
 // requestEnvelope is the JSON form of a request.
@@ -55,6 +70,8 @@ type responseEnvelope struct {
 type errorEnvelope struct {
 	Kind string `json:"kind"`
 	Text string `json:"text"`
+	// Obstacles are those of a refusal. Earlier releases neither send nor read them.
+	Obstacles []levels.Problem `json:"obstacles,omitempty"`
 }
 
 // The methods of peer requests. Each has a request type and a response type.
@@ -191,7 +208,9 @@ func errorKinds() []errorKind {
 func encodeError(err error) *errorEnvelope {
 	for _, row := range errorKinds() {
 		if errors.Is(err, row.sentinel) {
-			return &errorEnvelope{Kind: row.kind, Text: err.Error()}
+			obstacles := levels.ObstaclesOf(err)
+
+			return &errorEnvelope{Kind: row.kind, Text: err.Error(), Obstacles: obstacles[:min(len(obstacles), maxObstacles)]}
 		}
 	}
 
@@ -220,6 +239,9 @@ func decodeError(node levels.NodeID, r *errorEnvelope) error {
 
 			break
 		}
+	}
+	if len(r.Obstacles) > 0 && errors.Is(failure.sentinel, levels.ErrRefused) {
+		failure.sentinel = &levels.RefusalError{Reason: failure.text, Obstacles: cleanProblems(r.Obstacles)}
 	}
 
 	return failure

@@ -41,6 +41,7 @@ type (
 	remoteProgress struct {
 		id     levels.OperationID
 		step   string
+		waits  bool
 		to     levels.NodeID
 		result levels.OperationResult
 		reason string
@@ -90,6 +91,7 @@ func (l *loop) updateRemote(ctx context.Context, progress remoteProgress) {
 	}
 	view := &l.remotes.list[at]
 	view.Step, view.To = progress.step, cmp.Or(progress.to, view.To)
+	view.Waiting = progress.waits && progress.result == levels.ResultRunning
 	l.publisher.eventsUnpublished = true
 	l.publisher.stale.Store(true)
 	if progress.result == levels.ResultRunning {
@@ -177,7 +179,7 @@ func (r *remoteFollower) hasNews(operation *levels.OperationView) bool {
 	if r.view.Step == step && r.view.To == to {
 		return false
 	}
-	r.view.Step, r.view.To = step, to
+	r.view.Step, r.view.To, r.view.Waiting = step, to, operation.IsWaiting()
 
 	return true
 }
@@ -246,7 +248,7 @@ func (r *remoteFollower) lost(how string) string {
 }
 
 func (r *remoteFollower) news() remoteProgress {
-	return remoteProgress{id: r.view.ID, step: r.view.Step, to: r.view.To}
+	return remoteProgress{id: r.view.ID, step: r.view.Step, waits: r.view.Waiting, to: r.view.To}
 }
 
 func (r *remoteFollower) ended(result levels.OperationResult, reason string) taskResult {

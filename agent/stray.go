@@ -131,7 +131,7 @@ func (p problems) applyStrays(found, stopping []string) {
 // applyPeerStrays sets a problem for each other node on which units run without their role.
 func (p problems) applyPeerStrays(nodes []levels.NodeView) {
 	for i := range nodes {
-		if node := &nodes[i]; !node.Self && node.Alive && strings.HasPrefix(node.Trouble, levels.WithoutRole) {
+		if node := &nodes[i]; !node.Self && node.Alive && node.ReportedProblem().Kind == levels.ProblemStrayUnits {
 			p.set("stray "+string(node.Node), string(node.Node)+": "+node.Trouble)
 		} else {
 			p.clear("stray " + string(node.Node))

@@ -29,11 +29,13 @@ type takeoverRequest struct {
 type takeoverResponse struct {
 	// Obstacles say what is in the way, each with what to do.
 	Obstacles []string `json:"obstacles"`
+	// Details are the same obstacles with their kinds. Earlier releases neither send nor read them.
+	Details []levels.Problem `json:"details,omitempty"`
 }
 
 // takeoverObstacles asks the nodes that could take over from this master what is in the way. A node that does not know
 // the question, or has just failed, reports nothing.
-func (a *Agent) takeoverObstacles(ctx context.Context, operation levels.OperationRequested) map[levels.NodeID][]string {
+func (a *Agent) takeoverObstacles(ctx context.Context, operation levels.OperationRequested) map[levels.NodeID][]levels.Problem {
 	moves := []levels.OperationKind{levels.OperationSwitchover, levels.OperationDisqualify, levels.OperationShutdown, levels.OperationRollingReboot}
 	status := a.Status()
 	if !slices.Contains(moves, operation.Kind) || operation.Force || operation.CallbacksOnly || operation.KeepVoting || status == nil || status.Role != levels.RoleMaster {
@@ -47,7 +49,7 @@ func (a *Agent) takeoverObstacles(ctx context.Context, operation levels.Operatio
 	questions.Go(func() { broken, _ = a.options.Ports.Units.Unstartable(ctx, slices.Sorted(maps.Keys(units))) })
 	type reply struct {
 		node      levels.NodeID
-		obstacles []string
+		obstacles []levels.Problem
 	}
 	replies := make(chan reply)
 	asking, stop := context.WithCancel(ctx)
@@ -59,7 +61,7 @@ func (a *Agent) takeoverObstacles(ctx context.Context, operation levels.Operatio
 			questions.Go(func() { replies <- reply{node.Node, a.askTakeover(asking, node.Node, units)} })
 		}
 	}
-	obstacles := map[levels.NodeID][]string{}
+	obstacles := map[levels.NodeID][]levels.Problem{}
 	for range asked {
 		if r := <-replies; len(r.obstacles) > 0 {
 			obstacles[r.node] = r.obstacles
@@ -69,23 +71,30 @@ func (a *Agent) takeoverObstacles(ctx context.Context, operation levels.Operatio
 	}
 	questions.Wait()
 	for node, list := range obstacles {
-		obstacles[node] = slices.DeleteFunc(list, func(obstacle string) bool {
-			unit, _, _ := strings.Cut(obstacle, " ")
-
-			return broken[unit] != "" // this master could not start it again either
+		obstacles[node] = slices.DeleteFunc(list, func(obstacle levels.Problem) bool {
+			return broken[obstacle.Unit] != "" // this master could not start it again either
 		})
 	}
 
 	return obstacles
 }
 
-func (a *Agent) askTakeover(ctx context.Context, node levels.NodeID, units map[string]levels.Target) []string {
+func (a *Agent) askTakeover(ctx context.Context, node levels.NodeID, units map[string]levels.Target) []levels.Problem {
 	answer, err := callNode[takeoverResponse](ctx, a, outgoingCall{node, methodTakeover, takeoverRequest{Units: units}, takeoverTimeout})
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
-		return []string{"it has not answered whether it can run the master's services; repeat the command, or use --force"}
+		obstacle := levels.NewProblem(levels.ProblemNoAnswer,
+			"it has not answered whether it can run the master's services; repeat the command, or use --force")
+		obstacle.Forceable = true
+
+		return []levels.Problem{obstacle}
+	}
+	if len(answer.Details) == 0 {
+		for _, text := range cleanPlan(answer.Obstacles) {
+			answer.Details = append(answer.Details, levels.LegacyProblem(text))
+		}
 	}
 
-	return cleanPlan(answer.Obstacles)
+	return cleanProblems(answer.Details)
 }
 
 // masterUnits returns the units that only a master runs and that have not failed here. It does not ask PID 1, because a
@@ -120,21 +129,22 @@ func (a *Agent) handleTakeover(ctx context.Context, _ levels.NodeID, request tak
 	if err != nil {
 		return nil, err
 	}
-	answer := takeoverResponse{Obstacles: []string{}}
+	var list []levels.Problem
 	for _, unit := range names {
 		switch target := request.Units[unit]; {
 		case broken[unit] != "":
-			answer.Obstacles = append(answer.Obstacles, fmt.Sprintf("%s cannot be started there: %s", unit, broken[unit]))
+			list = append(list, levels.NewProblem(levels.ProblemUnitUnstartable, unit+" cannot be started there: "+broken[unit]).WithUnit(unit))
 		case !here[unit]:
-			answer.Obstacles = append(answer.Obstacles, fmt.Sprintf("%s is at no level there; run there: cssc attach %s %s", unit, unit, strings.Join(attachFlags(target), " ")))
+			attach := "cssc attach " + unit + " " + strings.Join(attachFlags(target), " ")
+			list = append(list, levels.NewProblem(levels.ProblemUnitDetached, unit+" is at no level there; run there: "+attach, attach).WithUnit(unit))
 		}
 	}
 	if status := a.Status(); status != nil && status.FailedPromote != nil && status.Barred == nil && status.FailedPromote.Role == levels.RoleMaster {
-		answer.Obstacles = append(answer.Obstacles, fmt.Sprintf("the last promote to master failed there: %s; fix the cause, then run there: cssc sequence retry promote",
-			status.FailedPromote.Reason))
+		text := fmt.Sprintf("the last promote to master failed there: %s; fix the cause, then run there: %s", status.FailedPromote.Reason, retryPromote)
+		list = append(list, levels.NewProblem(levels.ProblemPromoteFailed, text, retryPromote))
 	}
 
-	return answer, nil
+	return takeoverResponse{Obstacles: append([]string{}, levels.ProblemTexts(list)...), Details: list}, nil
 }
 
 // attachFlags returns the flags of cssc attach for a target of the master.

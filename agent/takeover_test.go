@@ -136,3 +136,19 @@ func TestRollingRebootKeepsMasterWithoutSuccessor(t *testing.T) {
 		}
 	})
 }
+
+// TestObstaclesReachTheRequester asks on a spare for a switchover. The obstacle passes from the vice through the master.
+func TestObstaclesReachTheRequester(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		n2 := c.nodes["n2"]
+		n2.set(func() { n2.members[levels.RoleTarget(levels.RoleMaster, 0)] = nil })
+		request := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", DryRun: true}
+		_, _, err := c.nodes["n3"].agent.OperationOn(c.t.Context(), "", request)
+		got := levels.ObstaclesOf(err)
+		if len(got) != 1 || got[0].Kind != levels.ProblemUnitDetached || got[0].Node != "n2" || got[0].Unit != "lead.service" ||
+			strings.Join(got[0].Commands, "; ") != "cssc attach lead.service --role master --level 0" {
+			t.Errorf("obstacles %+v of %v", got, err)
+		}
+	})
+}

@@ -1,5 +1,8 @@
 package levels
 
+// Nodes of earlier releases recognize a problem in gossip by its beginning. The following texts must therefore stay while
+// such nodes may be in the cluster. This release decides by ProblemKind.
+
 // WithoutRole begins the problem of a node on which units of a role run that the node does not have.
 // Such a node can take over a role.
 const WithoutRole = "units run without their role: "
@@ -42,6 +45,8 @@ type GossipState struct {
 	RunningLevel Position
 	// Problem is a short text such as "held: naming failed".
 	Problem string
+	// ProblemKind is the kind of Problem. Earlier releases do not publish it.
+	ProblemKind ProblemKind
 	// InBackoff means that promote has failed on the node and that it takes no role for now.
 	InBackoff bool
 	// StillServing means that units of a mastership that has ended could not be stopped. Problem names them.

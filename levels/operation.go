@@ -178,29 +178,28 @@ func (m *Machine) finishOperation(result OperationResult, reason string) {
 // operationView returns the view of the operation in progress, with its current step.
 func (m *Machine) operationView(op *OperationState) OperationView {
 	view := op.OperationView
-	view.Step = m.stepText(op)
+	view.Step, view.Waiting = m.currentStep(op)
 
 	return view
 }
 
-// stepText describes the current step of an operation. Texts that begin with "waiting for " are
-// shown as waits by the command line.
-func (m *Machine) stepText(op *OperationState) string {
+// currentStep describes the current step of an operation. See OperationView.Waiting.
+func (m *Machine) currentStep(op *OperationState) (text string, isWaiting bool) {
 	run := m.state.Run
 	switch {
 	case op.SuccessorWait != nil:
-		return m.successorWaitText(op)
+		return m.successorWaitText(op), true
 	case run != nil && run.Phase == PhaseCancelling:
-		return fmt.Sprintf("cancelling %v at level %v", run.Sequence, run.level())
+		return fmt.Sprintf("cancelling %v at level %v", run.Sequence, run.level()), false
 	case run != nil:
-		return fmt.Sprintf("%v level %v", run.Sequence, run.level())
+		return fmt.Sprintf("%v level %v", run.Sequence, run.level()), false
 	case m.state.Release != nil:
-		return "releasing the role"
+		return "releasing the role", false
 	case op.Kind == OperationStart && m.state.MasterKnown && m.unregisteredComponent() != "":
-		return "waiting for " + m.unregisteredComponent() + " to register"
+		return "waiting for " + m.unregisteredComponent() + " to register", true
 	case op.Kind == OperationStart:
-		return "waiting for a master"
+		return "waiting for a master", true
 	default:
-		return "starting"
+		return "starting", false
 	}
 }

@@ -22,47 +22,8 @@ type TakeoverCandidate struct {
 	Node NodeID `json:"node"`
 	// Obstacles say what keeps the node from taking over now, and what to do about it.
 	Obstacles []string `json:"obstacles,omitempty"`
-}
-
-// Obstacles says what keeps the node from taking over a role now, and what to do about it. It
-// returns nil if the node can take over.
-func (n *NodeView) Obstacles() []string {
-	var list []string
-	add := func(holds bool, format string, args ...any) {
-		if holds {
-			list = append(list, fmt.Sprintf(format, args...))
-		}
-	}
-	add(!n.Eligible, "it is not eligible by its configuration; choose another node")
-	add(!n.Alive && n.State.HasLeft(), "it has left the cluster; run there: cssc start")
-	add(!n.Alive && !n.State.HasLeft(), "there are no messages from it; check that it is running and reachable")
-	if !n.Alive || !n.Eligible {
-		return list
-	}
-	add(!n.Qualified, "it is locked; run: cssc unlock %s", n.Node)
-	add(n.State != StateUp, "it is %v; wait until it is up", n.State)
-	differs := ""
-	if len(n.Differs) > 0 {
-		differs = " (" + strings.Join(n.Differs, ", ") + ")"
-	}
-	add(!n.InStep, "its configuration differs%s; on the node with the right file, run: cssc apply /etc/cssc/cssc.toml", differs)
-	add(n.Barred, "%s; wait, or fix the cause and run there: cssc sequence retry promote", n.problemText())
-	serves := strings.HasPrefix(n.Trouble, StillRuns)
-	add(serves, "it %s, although it is no longer master; end what keeps that from stopping, or reboot it", n.Trouble)
-	harmless := strings.HasPrefix(n.Trouble, FailedMemberProblem) || strings.HasPrefix(n.Trouble, WithoutRole)
-	declines := strings.HasPrefix(n.Trouble, TakesNoRole)
-	add(declines, "it %s; run there: cssc doctor", n.Trouble)
-	add(!n.Barred && !serves && !declines && !harmless && n.Trouble != "", "%s; fix the cause, then run there: cssc sequence retry", n.Trouble)
-
-	return list
-}
-
-func (n *NodeView) problemText() string {
-	if n.Trouble == "" {
-		return "promote failed there"
-	}
-
-	return n.Trouble
+	// Details are the same obstacles with their kinds. They only describe a refusal, so a replay does not need them.
+	Details []Problem `json:"details,omitempty"`
 }
 
 // checkPreconditions returns an error that names every unmet precondition of the operation.
@@ -73,19 +34,28 @@ func (m *Machine) checkPreconditions(ev OperationRequested) error {
 	if text := m.conflictingOperation(ev); text != "" {
 		return fmt.Errorf("%w: %s", ErrOperationInProgress, text) // other reasons may change with its end
 	}
-	reasons := m.unmetPreconditions(ev)
-	switch len(reasons) {
-	case 0:
+	obstacles := m.unmetPreconditions(ev)
+	if len(obstacles) == 0 {
 		return nil
-	case 1:
-		return fmt.Errorf("%w: %s", ErrRefused, reasons[0])
-	default:
-		for i := range reasons {
+	}
+	reasons := ProblemTexts(obstacles)
+	for i := range obstacles {
+		if node := obstacles[i].Node; node != "" {
+			reasons[i] = fmt.Sprintf("%s cannot take over: %s", node, reasons[i])
+		} else {
+			obstacles[i].Node = m.state.Config.Node
+		}
+		if len(obstacles) > 1 {
 			reasons[i] = fmt.Sprintf("(%d) %s", i+1, reasons[i])
 		}
-
-		return fmt.Errorf("%w: %s", ErrRefused, strings.Join(reasons, "; "))
 	}
+
+	return &RefusalError{Reason: strings.Join(reasons, "; "), Obstacles: obstacles}
+}
+
+// obstacle returns a list of one problem.
+func obstacle(kind ProblemKind, text string, commands ...string) []Problem {
+	return []Problem{NewProblem(kind, text, commands...)}
 }
 
 // conflictingOperation describes the operation in progress, or returns "" if the requested one may
@@ -100,13 +70,14 @@ func (m *Machine) conflictingOperation(ev OperationRequested) string {
 		return ""
 	}
 
+	step, _ := m.currentStep(running)
 	advice := "wait until it ends"
 	if run := m.state.Run; run != nil && run.OperationID == running.ID && run.Phase == PhaseHeld {
 		advice = fmt.Sprintf("it is held: %s; run: cssc sequence retry, skip or abort", run.Reason)
 	}
 
 	return fmt.Sprintf("operation %d, %v by %s, for %v, current step: %s; %s",
-		running.ID, running.Kind, running.By, m.now.Sub(running.Started), m.stepText(running), advice)
+		running.ID, running.Kind, running.By, m.now.Sub(running.Started), step, advice)
 }
 
 // validateArguments checks the arguments, independent of the state.
@@ -129,26 +100,27 @@ func (m *Machine) validateArguments(ev OperationRequested) error {
 	return nil
 }
 
-// unmetPreconditions lists what keeps the operation from starting, and what to do about it.
-func (m *Machine) unmetPreconditions(ev OperationRequested) []string {
+// unmetPreconditions lists what keeps the operation from starting, and what to do about it. Only the
+// obstacles of a successor have a node.
+func (m *Machine) unmetPreconditions(ev OperationRequested) []Problem {
 	switch ev.Kind {
 	case OperationShutdown:
 		switch m.state.State {
 		case StateDown:
-			return []string{"the node is already down"}
+			return obstacle(ProblemNoChange, "the node is already down")
 		case StateLeaving:
 			if isCanceledShutdown(ev) {
 				return nil
 			}
 
-			return []string{"the node is already leaving"}
+			return obstacle(ProblemNoChange, "the node is already leaving")
 		case StateJoining, StateInitializing, StateUp, StateShuttingDown:
 		}
 
 		return nil
 	case OperationStart:
 		if m.state.State != StateDown {
-			return []string{fmt.Sprintf("the node is %v; only a node that is down can be started", m.state.State)}
+			return obstacle(ProblemWrongState, fmt.Sprintf("the node is %v; only a node that is down can be started", m.state.State))
 		}
 
 		return nil
@@ -160,23 +132,23 @@ func (m *Machine) unmetPreconditions(ev OperationRequested) []string {
 }
 
 // unmetRolePreconditions does the same for lock, unlock and switchover.
-func (m *Machine) unmetRolePreconditions(ev OperationRequested) []string {
-	var reasons []string
+func (m *Machine) unmetRolePreconditions(ev OperationRequested) []Problem {
+	var reasons []Problem
 	early := ev.Kind == OperationQualify && (m.state.State == StateJoining || m.state.State == StateInitializing)
 	switch {
 	case m.state.State == StateDown:
-		reasons = append(reasons, "the node is down; run: cssc start")
+		reasons = append(reasons, NewProblem(ProblemNodeLeft, "the node is down; run: cssc start", "cssc start"))
 	case m.state.State != StateUp && !early:
-		reasons = append(reasons, fmt.Sprintf("the node is %v; wait until it is up", m.state.State))
+		reasons = append(reasons, NewProblem(ProblemWrongState, fmt.Sprintf("the node is %v; wait until it is up", m.state.State)))
 	}
 	if !m.state.Config.Eligible {
-		return append(reasons, "the node is not eligible by its configuration")
+		return append(reasons, NewProblem(ProblemNotEligible, "the node is not eligible by its configuration"))
 	}
 	reasons = append(reasons, m.heldReasons(ev.Kind)...)
 	switch ev.Kind {
 	case OperationQualify:
 		if m.state.Qualified && (m.state.Backoff == nil || !m.state.Backoff.Active) {
-			reasons = append(reasons, "the node is not locked")
+			reasons = append(reasons, NewProblem(ProblemNoChange, "the node is not locked"))
 		}
 	case OperationDisqualify:
 		reasons = append(reasons, m.lockReasons(ev)...)
@@ -189,7 +161,7 @@ func (m *Machine) unmetRolePreconditions(ev OperationRequested) []string {
 }
 
 // heldReasons names a held run that the operation would have to wait for.
-func (m *Machine) heldReasons(kind OperationKind) []string {
+func (m *Machine) heldReasons(kind OperationKind) []Problem {
 	run := m.state.Run
 	if run == nil || run.Phase != PhaseHeld {
 		return nil
@@ -205,37 +177,40 @@ func (m *Machine) heldReasons(kind OperationKind) []string {
 		return nil // the operation cancels the run, or does not depend on it
 	}
 
-	return []string{fmt.Sprintf("%v is held at level %v: %s; first run: cssc sequence retry, skip or abort", run.Sequence, run.level(), run.Reason)}
+	text := fmt.Sprintf("%v is held at level %v: %s; first run: cssc sequence retry, skip or abort", run.Sequence, run.level(), run.Reason)
+
+	return obstacle(ProblemHeld, text, "cssc sequence retry", "cssc sequence skip", "cssc sequence abort")
 }
 
-func (m *Machine) lockReasons(ev OperationRequested) []string {
+func (m *Machine) lockReasons(ev OperationRequested) []Problem {
 	switch {
 	case !m.state.Qualified:
-		return []string{"the node is already locked"}
+		return obstacle(ProblemNoChange, "the node is already locked")
 	case !m.isMaster() || ev.Force:
 		return nil
 	}
-	var reasons []string
+	var reasons []Problem
 	if !m.hasTakeoverTarget(ev) {
-		reasons = append(reasons, "this node is master, and no other node can take over"+
+		reasons = obstacle(ProblemNoSuccessor, "this node is master, and no other node can take over"+
 			m.noTakeoverReason(ev)+"; unlock or repair a node, or use --force and accept that there is no master")
+		reasons[0].Forceable = true
 	}
 
 	return append(reasons, quorumReason(ev.ClusterSummary)...)
 }
 
-func (m *Machine) switchReasons(ev OperationRequested) []string {
+func (m *Machine) switchReasons(ev OperationRequested) []Problem {
 	switch {
 	case !m.isMaster() && m.state.Master == "":
-		return []string{fmt.Sprintf("this node is %v, and no master is known; run: cssc explain", m.state.Role)}
+		return obstacle(ProblemNoMaster, fmt.Sprintf("this node is %v, and no master is known; run: cssc explain", m.state.Role), "cssc explain")
 	case !m.isMaster() && m.state.Role == RoleMaster:
-		return []string{fmt.Sprintf("this node is giving up the master role; run the command on the master %s", m.state.Master)}
+		return obstacle(ProblemNotMaster, fmt.Sprintf("this node is giving up the master role; run the command on the master %s", m.state.Master))
 	case !m.isMaster():
-		return []string{fmt.Sprintf("this node is %v; run the command on the master %s", m.state.Role, m.state.Master)}
+		return obstacle(ProblemNotMaster, fmt.Sprintf("this node is %v; run the command on the master %s", m.state.Role, m.state.Master))
 	case ev.To == m.state.Config.Node:
-		return []string{fmt.Sprintf("%s is already master", ev.To)}
+		return obstacle(ProblemNoChange, fmt.Sprintf("%s is already master", ev.To))
 	}
-	var reasons []string
+	var reasons []Problem
 	to := ev.To
 	if to == "" {
 		to = m.takeoverTarget(ev)
@@ -245,27 +220,27 @@ func (m *Machine) switchReasons(ev OperationRequested) []string {
 	}
 	switch candidate, known := ev.ClusterSummary.other(to); {
 	case to == "":
-		reasons = append(reasons, "no other node can take over"+m.noTakeoverReason(ev)+"; unlock, repair or add a node")
+		reasons = append(reasons, NewProblem(ProblemNoSuccessor, "no other node can take over"+m.noTakeoverReason(ev)+"; unlock, repair or add a node"))
 	case ev.ClusterSummary == nil && ev.To != "" && !m.hasOtherVice():
-		reasons = append(reasons, "no other node can take over; unlock, repair or add a node")
+		reasons = append(reasons, NewProblem(ProblemNoSuccessor, "no other node can take over; unlock, repair or add a node"))
 	case ev.ClusterSummary == nil:
 	case !known:
-		reasons = append(reasons, fmt.Sprintf("%s is not in the node table; to list the nodes, run: cssc nodes", to))
+		reasons = append(reasons, NewProblem(ProblemUnknownNode, fmt.Sprintf("%s is not in the node table; to list the nodes, run: cssc nodes", to),
+			"cssc nodes"))
 	default:
-		for _, obstacle := range candidate.Obstacles {
-			reasons = append(reasons, fmt.Sprintf("%s cannot take over: %s", to, obstacle))
-		}
+		reasons = candidate.obstacles()
 	}
 
 	return append(reasons, quorumReason(ev.ClusterSummary)...)
 }
 
-func quorumReason(summary *ClusterSummary) []string {
+func quorumReason(summary *ClusterSummary) []Problem {
 	if summary == nil || summary.Quorate {
 		return nil
 	}
 
-	return []string{fmt.Sprintf("only %d of %d voters are reachable, so no other node can be elected; start the missing nodes or repair the network", summary.VotersHeard, summary.Voters)}
+	return obstacle(ProblemNoQuorum, fmt.Sprintf("only %d of %d voters are reachable, so no other node can be elected; "+
+		"start the missing nodes or repair the network", summary.VotersHeard, summary.Voters))
 }
 
 func (c *ClusterSummary) other(node NodeID) (TakeoverCandidate, bool) {
@@ -316,11 +291,11 @@ func (m *Machine) noTakeoverReason(ev OperationRequested) string {
 	var list []string
 	for _, candidate := range ev.ClusterSummary.Candidates {
 		if len(candidate.Obstacles) > 0 && len(list) < 5 {
-			obstacle := candidate.Obstacles[0]
-			if end := strings.LastIndex(obstacle, "; "); end >= 0 {
-				obstacle = obstacle[:end] // without the advice, because the caller gives its own
+			text := candidate.Obstacles[0]
+			if end := strings.LastIndex(text, "; "); end >= 0 {
+				text = text[:end] // without the advice, because the caller gives its own
 			}
-			list = append(list, fmt.Sprintf("%s: %s", candidate.Node, obstacle))
+			list = append(list, fmt.Sprintf("%s: %s", candidate.Node, text))
 		}
 	}
 

@@ -163,6 +163,8 @@ type OperationView struct {
 	Error   string          `json:"error,omitempty"`
 	Started Instant         `json:"started"`
 	Ended   Instant         `json:"ended,omitempty"`
+	// Waiting means that the step waits for another node or a component, and not for a run.
+	Waiting bool `json:"waiting,omitempty"`
 }
 
 // NodeView describes a node of the cluster as this node sees it: its configuration, and its last
@@ -204,6 +206,8 @@ type NodeView struct {
 	// the node takes no role for now, because promote has failed on it.
 	Trouble string `json:"-"`
 	Barred  bool   `json:"-"`
+	// TroubleKind is empty for a node of an earlier release; ReportedProblem handles that.
+	TroubleKind ProblemKind `json:"-"`
 	// Why says what keeps the node from a role, or else which problem it has.
 	Why string `json:"why,omitempty"`
 }

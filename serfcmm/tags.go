@@ -28,6 +28,7 @@ const (
 	tagOrigin      = "o" // the machine, in hexadecimal
 	tagDoing       = "a" // the running level; missing without a run
 	tagProblem     = "w" // missing without a problem
+	tagProblemKind = "k" // missing without a problem, and in earlier releases
 	tagBackoff     = "b"
 	tagServing     = "u" // units of an ended mastership could not be stopped
 	tagWire        = "n" // newest version of the election messages that the node reads; missing in release 1
@@ -61,6 +62,9 @@ func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, er
 	if state.Problem != "" {
 		tags[tagProblem] = state.Problem
 	}
+	if state.ProblemKind != "" {
+		tags[tagProblemKind] = string(state.ProblemKind)
+	}
 	if state.InBackoff {
 		tags[tagBackoff] = "1"
 	}
@@ -80,6 +84,7 @@ func stateOf(member *serf.Member) levels.GossipState {
 		Node: levels.NodeID(member.Name), Qualified: tags[tagQualified] == "1",
 		ConfigHash: text(tagHash), Version: text(tagVersion), Incarnation: text(tagIncarnation),
 		Fingerprint: text(tagFingerprint), Problem: text(tagProblem), InBackoff: tags[tagBackoff] == "1", StillServing: tags[tagServing] == "1",
+		ProblemKind: levels.ProblemKind(text(tagProblemKind)),
 	}
 	if text := tags[tagDoing]; text != "" {
 		if position, err := levels.ParsePosition(text); err == nil {

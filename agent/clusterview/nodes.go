@@ -45,7 +45,7 @@ func (b *builder) describeSelf(node *levels.NodeView) {
 	node.State, node.Role, node.Term, node.Qualified = b.Self.State, b.Self.Role, b.Self.Term, b.Self.Qualified
 	node.Reached, node.ReachedAny = b.Self.Reached, b.Self.ReachedAny
 	node.Alive, node.InStep, node.Version, node.ConfigHash = true, true, b.Version, b.Config.Hash
-	node.Barred, node.Trouble = b.Self.Barred != nil, b.LocalProblem
+	node.Barred, node.Trouble, node.TroubleKind = b.Self.Barred != nil, b.LocalProblem.Text, b.LocalProblem.Kind
 }
 
 // describeUnknown describes another node while this one has left the cluster and receives nothing. The other one is
@@ -59,14 +59,14 @@ func (b *builder) describeUnknown(node *levels.NodeView) {
 // why explains why this node has no role. The election knows only that a node is not qualified; the local problem
 // explains why.
 func (b *builder) why() string {
-	if b.LocalProblem == "" {
+	if b.LocalProblem.Kind == "" {
 		return b.Election.Why
 	}
-	if front, found := strings.CutSuffix(b.Election.Why, "it is not qualified"); found {
-		return front + b.LocalProblem
+	if b.Election.Cause == election.CauseUnqualified {
+		return "no master; this node is no candidate: " + b.LocalProblem.Text
 	}
 	if b.Self.Barred != nil && b.Election.Why == "" {
-		return b.LocalProblem
+		return b.LocalProblem.Text
 	}
 
 	return b.Election.Why
@@ -103,7 +103,7 @@ func (b *builder) describe(node *levels.NodeView) {
 	node.State, node.Role, node.Term, node.Qualified = state.State, state.Role, state.Term, state.Qualified
 	node.Reached, node.ReachedAny = state.Reached, state.InitStarted
 	node.Alive, node.Version, node.ConfigHash = state.Alive, state.Version, state.ConfigHash
-	node.Trouble, node.Barred = state.Problem, state.InBackoff
+	node.Trouble, node.TroubleKind, node.Barred = state.Problem, state.ProblemKind, state.InBackoff
 	peer := b.peer(node.Node)
 	if peer.LastMessageAt != 0 {
 		node.Heard = max(1, levels.Instant(peer.LastMessageAt).Add(b.clockOffset))

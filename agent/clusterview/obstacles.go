@@ -12,12 +12,12 @@ import (
 
 // Obstacles explains why a node cannot take over a role now; nil if it can. The master receives messages from every
 // node, which are newer than gossip. Another node only decides whether to wait, so it takes an initializing node for up.
-func Obstacles(node *levels.NodeView, seen *election.View) []string {
+func Obstacles(node *levels.NodeView, seen *election.View) []levels.Problem {
 	i := slices.IndexFunc(seen.Peers, func(p election.PeerView) bool { return p.Node == election.NodeID(node.Node) })
 	early := node.State == levels.StateDown || node.State == levels.StateJoining || node.State == levels.StateInitializing
 	leads := seen.Role == election.RoleMaster
 	if i < 0 || leads && !seen.Peers[i].Alive {
-		return node.Obstacles()
+		return node.TakeoverObstacles()
 	}
 	readiness, fresh := seen.Peers[i].Readiness, *node
 	if early && (leads && readiness.Up || !leads && node.Alive && node.State != levels.StateDown) {
@@ -29,30 +29,32 @@ func Obstacles(node *levels.NodeView, seen *election.View) []string {
 			fresh.Trouble = ""
 		}
 	}
-	list := fresh.Obstacles()
+	list := fresh.TakeoverObstacles()
 	if leads && !readiness.Qualified && len(list) == 0 {
-		list = append(list, fmt.Sprintf("it takes no role now, and gossip has not given the reason yet; "+
-			"run: cssc explain %[1]s, or, if it is locked: cssc unlock %[1]s", node.Node))
+		explain, unlock := "cssc explain "+string(node.Node), "cssc unlock "+string(node.Node)
+		text := "it takes no role now, and gossip has not given the reason yet; run: " + explain + ", or, if it is locked: " + unlock
+		list = append(list, levels.NewProblem(levels.ProblemNotReady, text, explain, unlock).WithNode(node.Node))
 	}
 
 	return list
 }
 
 // LeftoverProblem names the units of an ended mastership that this node could not stop.
-func LeftoverProblem(units []string) string {
-	return truncate(levels.StillRuns+strings.Join(units, ", "), levels.MaxGossipProblem)
+func LeftoverProblem(units []string) levels.Problem {
+	return gossipProblem(levels.ProblemLeftoverUnits, levels.StillRuns+strings.Join(units, ", "))
 }
 
 // LocalProblem explains to the other nodes why a run of this node is held, why it wants no role, which units run without
 // their role, or which of its members failed after the start; until is the text for the end of its promote back-off.
-func LocalProblem(view *levels.View, until func(*levels.PromoteBackoff) string, strays []string) string {
+func LocalProblem(view *levels.View, until func(*levels.PromoteBackoff) string, strays []string) levels.Problem {
 	switch run := view.Run; {
 	case run != nil && run.Phase == levels.PhaseHeld:
-		return truncate("held: "+ShortReason(run.Reason), levels.MaxGossipProblem)
+		return gossipProblem(levels.ProblemHeld, "held: "+ShortReason(run.Reason))
 	case view.Barred != nil:
-		return truncate(fmt.Sprintf("promote failed, no role %s: %s", until(view.Barred), ShortReason(view.Barred.Reason)), levels.MaxGossipProblem)
+		return gossipProblem(levels.ProblemPromoteFailed,
+			fmt.Sprintf("promote failed, no role %s: %s", until(view.Barred), ShortReason(view.Barred.Reason)))
 	case len(strays) > 0:
-		return truncate(levels.WithoutRole+strings.Join(strays, " "), levels.MaxGossipProblem)
+		return gossipProblem(levels.ProblemStrayUnits, levels.WithoutRole+strings.Join(strays, " "))
 	default:
 		return failedMember(view)
 	}
@@ -60,17 +62,22 @@ func LocalProblem(view *levels.View, until func(*levels.PromoteBackoff) string, 
 
 // failedMember names the first member that failed after its start, unless the node is fit for service without it. The
 // failed member of an ended mastership counts, too.
-func failedMember(view *levels.View) string {
+func failedMember(view *levels.View) levels.Problem {
 	for _, member := range view.EndedMembers {
 		if member.Outcome == levels.OutcomeFailed && !member.Optional {
-			return truncate(levels.FailedMemberProblem+member.Name()+": "+member.Reason, levels.MaxGossipProblem)
+			return gossipProblem(levels.ProblemMemberFailed, levels.FailedMemberProblem+member.Name()+": "+member.Reason)
 		}
 	}
 	if view.GaveUp != nil {
-		return truncate(levels.FailedMemberProblem+view.GaveUp.Member().Name()+": "+view.GaveUp.Reason, levels.MaxGossipProblem)
+		return gossipProblem(levels.ProblemMemberFailed, levels.FailedMemberProblem+view.GaveUp.Member().Name()+": "+view.GaveUp.Reason)
 	}
 
-	return ""
+	return levels.Problem{}
+}
+
+// gossipProblem returns a problem whose text fits into a gossip state.
+func gossipProblem(kind levels.ProblemKind, text string) levels.Problem {
+	return levels.NewProblem(kind, truncate(text, levels.MaxGossipProblem))
 }
 
 // ShortReason shortens the reason of a failed sequence, as in "naming failed: no disk".

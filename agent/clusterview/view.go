@@ -22,7 +22,7 @@ type Input struct {
 	// LeftAt is the time at which gossip first reported a node as left.
 	LeftAt map[levels.NodeID]election.Instant
 	// LocalProblem explains why this node can have no role; see the function of that name.
-	LocalProblem string
+	LocalProblem levels.Problem
 	// Now and LeaseNow are the same moment on the two clocks.
 	Now      levels.Instant
 	LeaseNow election.Instant

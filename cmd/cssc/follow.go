@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -267,7 +266,7 @@ func (f *follower) finished(sequence, outcome, reason string) {
 func (f *follower) draw(status *levels.Status, operation levels.OperationView) {
 	p := f.app.paint()
 	step := printable(operation.Step)
-	waits := strings.HasPrefix(step, "waiting for ")
+	waits := operation.IsWaiting()
 	if waits && !f.remote && f.step != operation.Step {
 		f.step = operation.Step
 		f.progress.printLines("  " + step)

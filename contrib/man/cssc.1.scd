@@ -703,6 +703,7 @@ operations[].result                            string
 operations[].error                             string, optional
 operations[].started                           instant
 operations[].ended                             instant, optional
+operations[].waiting                           boolean, optional
 pending[]                                      object
 pending[].tag                                  number
 pending[].registration                         object

@@ -161,7 +161,7 @@ func (m *Machine) newPlan(r levels.OperationRequested) (*Plan, error) {
 		return plan, nil
 	}
 	if why := m.rollingObstacles(); len(why) > 0 {
-		return nil, fmt.Errorf("%w: %s", levels.ErrRefused, strings.Join(why, "; "))
+		return nil, &levels.RefusalError{Reason: strings.Join(levels.ProblemTexts(why), "; "), Obstacles: why}
 	}
 	m.draftRolling(plan)
 
@@ -228,8 +228,8 @@ func (m *Machine) draftRolling(plan *Plan) {
 }
 
 // rollingObstacles returns all unmet preconditions of a rolling reboot.
-func (m *Machine) rollingObstacles() []string {
-	var why []string
+func (m *Machine) rollingObstacles() []levels.Problem {
+	var why []levels.Problem
 	quorumLoss := ""
 	for i := range m.cluster.Nodes {
 		node := &m.cluster.Nodes[i]
@@ -237,17 +237,19 @@ func (m *Machine) rollingObstacles() []string {
 			continue
 		}
 		if node.State != levels.StateUp {
-			why = append(why, fmt.Sprintf("%s is %v; wait until it is up", node.Node, node.State))
+			text := fmt.Sprintf("%s is %v; wait until it is up", node.Node, node.State)
+			why = append(why, levels.NewProblem(levels.ProblemWrongState, text).WithNode(node.Node))
 		}
 		if quorumLoss == "" {
 			quorumLoss = m.cluster.quorumLossReason(m.config.Hold, node.Node)
 		}
 	}
 	if quorumLoss != "" {
-		why = append(why, quorumLoss+"; bring the missing voters back first")
+		why = append(why, levels.NewProblem(levels.ProblemNoQuorum, quorumLoss+"; bring the missing voters back first"))
 	}
 	if m.cluster.vice() == "" {
-		why = append(why, "no vice is ready to take over from the master; unlock a node or bring one back")
+		why = append(why, levels.NewProblem(levels.ProblemNoSuccessor,
+			"no vice is ready to take over from the master; unlock a node or bring one back"))
 	}
 
 	return why

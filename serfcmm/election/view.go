@@ -53,6 +53,21 @@ func (m *Machine) phase() Phase {
 	}
 }
 
+// Cause says why there is no master or why this node is no candidate.
+type Cause uint8
+
+// The causes.
+const (
+	CauseNone        Cause = iota
+	CauseAway              // this node has left the cluster
+	CauseNoVote            // this node has no vote
+	CauseNoQuorum          // no majority of voters answers
+	CauseRestoring         // services of a lost mastership still run
+	CauseFlapping          // the master has changed too often
+	CauseUnqualified       // there is no master, and this node is not qualified
+	CauseNoMaster          // there is no master for another reason
+)
+
 // View is a copy of the machine's state for status reports.
 type View struct {
 	Phase Phase
@@ -77,6 +92,8 @@ type View struct {
 	OldNodes []NodeID
 	// Why explains why there is no master or why this node is no candidate. It is empty without a problem.
 	Why string
+	// Cause classifies Why.
+	Cause Cause
 	// Peers are the other nodes in the order of the table.
 	Peers []PeerView
 	// Dropped counts invalid messages, Stale late and repeated ones.
@@ -100,10 +117,11 @@ type PeerView struct {
 func (m *Machine) View() View {
 	v := View{
 		Phase: m.phase(), Role: m.lastRole.Role, Term: m.state.Record.Term, Master: m.masterID, Vice: m.vice,
-		Progress: m.masterProgress, Quorate: m.quorate(), Lease: m.Lease(), MayVote: m.isVoter(), Why: m.whyText(),
+		Progress: m.masterProgress, Quorate: m.quorate(), Lease: m.Lease(), MayVote: m.isVoter(),
 		Dropped: m.dropped, Stale: m.stale, Record: m.state.Record.clone(), Voter: m.state.Voter, Cluster: m.state.Cluster,
 		MayLeave: m.isDispensable(),
 	}
+	v.Cause, v.Why = m.why()
 	if m.followsTable() && m.isMaster() {
 		v.OldNodes = m.oldNodes()
 	}
@@ -150,37 +168,42 @@ func (m *Machine) quorate() bool {
 	}
 }
 
-// whyText explains the current problem, or is empty.
-func (m *Machine) whyText() string {
+// why classifies and explains the current problem. The text is empty without one.
+func (m *Machine) why() (Cause, string) {
 	switch phase := m.phase(); {
 	case phase == PhaseAway:
-		return "this node has left the cluster"
+		return CauseAway, "this node has left the cluster"
 	case phase == PhaseForming && m.knowsMaster():
-		return "this node waits for a vote from " + string(m.masterID)
+		return CauseNoVote, "this node waits for a vote from " + string(m.masterID)
 	case phase == PhaseForming:
-		return m.formingText()
+		return CauseNoVote, m.formingText()
 	case phase == PhaseCeasing:
-		return "no majority of voters answers"
+		return CauseNoQuorum, "no majority of voters answers"
 	case phase == PhaseRestoring:
-		return "the mastership was lost, and its services have not stopped yet"
+		return CauseRestoring, "the mastership was lost, and its services have not stopped yet"
 	case m.heldUntil() > m.now && phase != PhaseLeading:
-		return "the master has changed too often: the next change is delayed"
+		return CauseFlapping, "the master has changed too often: the next change is delayed"
 	case m.knowsMaster():
-		return ""
+		return CauseNone, ""
 	case m.isLastMasterStopping():
-		return "no master: " + m.stoppingText() + "; run there: cssc status"
+		return CauseNoMaster, "no master: " + m.stoppingText() + "; run there: cssc status"
 	case !m.quorate():
-		return "no majority of voters can be reached"
+		return CauseNoQuorum, "no majority of voters can be reached"
 	case m.longPromiseText() != "":
-		return "no master: " + m.longPromiseText()
+		return CauseNoMaster, "no master: " + m.longPromiseText()
 	case m.candidacyObstacle() != "":
-		return "no master; this node is no candidate: " + m.candidacyObstacle()
+		cause := CauseNoMaster
+		if m.self().Eligible && !m.readiness.Qualified {
+			cause = CauseUnqualified
+		}
+
+		return cause, "no master; this node is no candidate: " + m.candidacyObstacle()
 	case m.inquiryEnd() != 0:
-		return "no master: " + m.inquiryText()
+		return CauseNoMaster, "no master: " + m.inquiryText()
 	case m.noMasterReason != "":
-		return "no master: " + m.noMasterReason
+		return CauseNoMaster, "no master: " + m.noMasterReason
 	default:
-		return "no master yet"
+		return CauseNoMaster, "no master yet"
 	}
 }
 

@@ -1,0 +1,91 @@
+package levels
+
+import "strings"
+
+// Earlier releases send texts without kinds. This file is the only place that derives a kind from a text. Its phrases are
+// those of the releases: they do not follow a rewording, and a new kind needs none.
+
+// legacyPhrase identifies a kind by the beginning of a text, or by a part of it.
+type legacyPhrase struct {
+	kind         ProblemKind
+	prefix, part string
+}
+
+// legacyPhrases returns the phrases on which a decision depends. The first match counts. The problems in gossip come first,
+// because they may quote any text of a service.
+func legacyPhrases() []legacyPhrase {
+	return []legacyPhrase{
+		{kind: ProblemHeld, prefix: "held: "},
+		{kind: ProblemMemberFailed, prefix: "failed: "},
+		{kind: ProblemLeftoverUnits, prefix: "still runs "},
+		{kind: ProblemStrayUnits, prefix: "units run without their role: "},
+		{kind: ProblemGuardStopped, prefix: "takes no role: cssc-guard"},
+		{kind: ProblemUnitsOutdated, prefix: "takes no role: "},
+		{kind: ProblemPromoteFailed, part: legacyBackoff},
+		{kind: ProblemLocked, prefix: legacyLocked},
+		{kind: ProblemNodeSilent, prefix: "silent"},
+		{kind: ProblemFlapping, prefix: "the master has changed too often"},
+		{kind: ProblemNetworkFailed, prefix: "cannot listen on "},
+		{kind: ProblemConfigRejected, prefix: "the configuration cannot be read"},
+		{kind: ProblemUnitMasked, prefix: "it is masked"},
+		{kind: ProblemUnitUnstartable, part: " cannot be started there: "},
+		{kind: ProblemUnitDetached, part: " is at no level there"},
+		{kind: ProblemKeysDiffer, part: " and this node have different keys"},
+		{kind: ProblemLogindDelayShort, part: "InhibitDelayMaxSec: "},
+		{kind: ProblemUnknownRequest, part: "does not know the question"},
+	}
+}
+
+const (
+	legacyBackoff = "promote failed, no role "
+	legacyLocked  = "locked; to unlock: "
+)
+
+// LegacyProblem returns the problem for a text that has arrived without a kind, as from a node of an earlier release. An
+// unknown text has the kind ProblemOther.
+func LegacyProblem(text string) Problem {
+	problem := NewProblem(legacyKind(text), text)
+	for _, command := range []string{"cssc start", "cssc sync", "cssc reload", "cssc sequence retry promote", "cssc unlock"} {
+		if strings.Contains(text, command) {
+			problem.Commands = append(problem.Commands, command)
+		}
+	}
+	if problem.Kind == ProblemPromoteFailed {
+		problem.Text = text[strings.Index(text, legacyBackoff):]
+	}
+	if problem.Kind == ProblemLocked {
+		problem.Commands = []string{strings.TrimPrefix(text, legacyLocked)}
+	}
+	if problem.Kind == ProblemUnitUnstartable || problem.Kind == ProblemUnitDetached {
+		problem.Unit, _, _ = strings.Cut(text, " ")
+	}
+
+	return problem
+}
+
+func legacyKind(text string) ProblemKind {
+	for _, phrase := range legacyPhrases() {
+		if strings.HasPrefix(text, phrase.prefix) && strings.Contains(text, phrase.part) {
+			return phrase.kind
+		}
+	}
+
+	return ProblemOther
+}
+
+// legacyObstacles returns the text of a refusal as one obstacle.
+func legacyObstacles(text string) []Problem {
+	obstacle := LegacyProblem(text)
+	if front, rest, found := strings.Cut(text, " cannot take over: "); found {
+		obstacle = LegacyProblem(rest).WithNode(NodeID(front[strings.LastIndex(front, " ")+1:]))
+		obstacle.Text = rest
+	}
+	obstacle.Forceable = strings.Contains(text, "--force")
+
+	return []Problem{obstacle}
+}
+
+// IsWaiting returns Waiting, which earlier releases express only by the text of the step.
+func (o *OperationView) IsWaiting() bool {
+	return o.Waiting || strings.HasPrefix(o.Step, "waiting for ")
+}

@@ -1,0 +1,77 @@
+package levels
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Obstacles returns the texts of TakeoverObstacles.
+func (n *NodeView) Obstacles() []string { return ProblemTexts(n.TakeoverObstacles()) }
+
+// TakeoverObstacles says what keeps the node from taking over a role now, and what to do about it. It returns nil if the
+// node can take over.
+func (n *NodeView) TakeoverObstacles() []Problem {
+	var list []Problem
+	add := func(holds bool, kind ProblemKind, text string, commands ...string) {
+		if holds {
+			list = append(list, NewProblem(kind, text, commands...).WithNode(n.Node))
+		}
+	}
+	add(!n.Eligible, ProblemNotEligible, "it is not eligible by its configuration; choose another node")
+	add(!n.Alive && n.State.HasLeft(), ProblemNodeLeft, "it has left the cluster; run there: cssc start", "cssc start")
+	add(!n.Alive && !n.State.HasLeft(), ProblemNodeSilent, "there are no messages from it; check that it is running and reachable")
+	if !n.Alive || !n.Eligible {
+		return list
+	}
+	unlock := "cssc unlock " + string(n.Node)
+	add(!n.Qualified, ProblemLocked, "it is locked; run: "+unlock, unlock)
+	add(n.State != StateUp, ProblemWrongState, fmt.Sprintf("it is %v; wait until it is up", n.State))
+	differs := ""
+	if len(n.Differs) > 0 {
+		differs = " (" + strings.Join(n.Differs, ", ") + ")"
+	}
+	const apply, retry = "cssc apply /etc/cssc/cssc.toml", "cssc sequence retry"
+	add(!n.InStep, ProblemConfigDiffers, "its configuration differs"+differs+"; on the node with the right file, run: "+apply, apply)
+	add(n.Barred, ProblemPromoteFailed,
+		cmp.Or(n.Trouble, "promote failed there")+"; wait, or fix the cause and run there: "+retry+" promote", retry+" promote")
+	switch kind := n.ReportedProblem().Kind; kind { //nolint:exhaustive // any other kind is an obstacle, even that of a later release
+	case "", ProblemMemberFailed, ProblemStrayUnits:
+	case ProblemLeftoverUnits:
+		add(true, kind, "it "+n.Trouble+", although it is no longer master; end what keeps that from stopping, or reboot it")
+	case ProblemGuardStopped, ProblemUnitsOutdated:
+		add(true, kind, "it "+n.Trouble+"; run there: cssc doctor", "cssc doctor")
+	default:
+		add(!n.Barred, kind, n.Trouble+"; fix the cause, then run there: "+retry, retry)
+	}
+
+	return list
+}
+
+// ReportedProblem returns Trouble with its kind, or the zero value if the node reports no problem.
+func (n *NodeView) ReportedProblem() Problem {
+	switch {
+	case n.Trouble == "":
+		return Problem{}
+	case n.TroubleKind == "":
+		return NewProblem(legacyKind(n.Trouble), n.Trouble).WithNode(n.Node)
+	default:
+		return NewProblem(n.TroubleKind, n.Trouble).WithNode(n.Node)
+	}
+}
+
+// obstacles returns Details, or derives them from the texts.
+func (c *TakeoverCandidate) obstacles() []Problem {
+	list := slices.Clone(c.Details)
+	if len(list) == 0 {
+		for _, text := range c.Obstacles {
+			list = append(list, NewProblem(legacyKind(text), text))
+		}
+	}
+	for i := range list {
+		list[i].Node = c.Node
+	}
+
+	return list
+}

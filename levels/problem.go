@@ -1,0 +1,89 @@
+package levels
+
+import "errors"
+
+// Severity says how urgent a problem is.
+type Severity string
+
+// The severities.
+const (
+	// SeverityWarning means that services run, but something needs attention.
+	SeverityWarning Severity = "warning"
+	// SeverityError means that services or a takeover are affected now.
+	SeverityError Severity = "error"
+)
+
+// Problem is something that needs an operator, or an obstacle to an operation. Programs decide by Kind and never by Text,
+// which may be reworded. The zero value means that there is no problem.
+type Problem struct {
+	Kind     ProblemKind `json:"kind"`
+	Severity Severity    `json:"severity"`
+	// Node and Unit are empty unless the problem concerns exactly one.
+	Node NodeID `json:"node,omitempty"`
+	Unit string `json:"unit,omitempty"`
+	// Text describes the problem and its remedy to an operator.
+	Text string `json:"text"`
+	// Commands are the shell commands that help. They run on Node, unless Text names another node.
+	Commands []string `json:"commands,omitempty"`
+	// Forceable means that this is an obstacle that the option force overrides.
+	Forceable bool `json:"forceable,omitempty"`
+}
+
+// NewProblem returns a problem with the severity of its kind.
+func NewProblem(kind ProblemKind, text string, commands ...string) Problem {
+	return Problem{Kind: kind, Severity: kind.Severity(), Text: text, Commands: commands}
+}
+
+// WithNode returns the problem as one of a node.
+func (p Problem) WithNode(node NodeID) Problem {
+	p.Node = node
+
+	return p
+}
+
+// WithUnit returns the problem as one of a unit.
+func (p Problem) WithUnit(unit string) Problem {
+	p.Unit = unit
+
+	return p
+}
+
+// ProblemTexts returns the text of each problem, or nil if there are none.
+func ProblemTexts(problems []Problem) []string {
+	var texts []string
+	for i := range problems {
+		texts = append(texts, problems[i].Text)
+	}
+
+	return texts
+}
+
+// RefusalError is an ErrRefused with its obstacles.
+type RefusalError struct {
+	// Reason describes all obstacles to an operator.
+	Reason    string
+	Obstacles []Problem
+}
+
+// Refuse returns the error for a single obstacle.
+func Refuse(obstacle Problem) error {
+	return &RefusalError{Reason: obstacle.Text, Obstacles: []Problem{obstacle}}
+}
+
+// Error returns the text of ErrRefused and the reason.
+func (e *RefusalError) Error() string { return ErrRefused.Error() + ": " + e.Reason }
+
+// Unwrap returns ErrRefused.
+func (e *RefusalError) Unwrap() error { return ErrRefused }
+
+// ObstaclesOf returns at least one obstacle for an ErrRefused, and nil for any other error.
+func ObstaclesOf(err error) []Problem {
+	if refusal, ok := errors.AsType[*RefusalError](err); ok && len(refusal.Obstacles) > 0 {
+		return refusal.Obstacles
+	}
+	if errors.Is(err, ErrRefused) {
+		return legacyObstacles(err.Error())
+	}
+
+	return nil
+}

@@ -1,0 +1,99 @@
+package levels
+
+import "slices"
+
+// ProblemKind identifies what is wrong, independent of the wording. A kind keeps its name and its meaning. Later versions
+// add kinds, so programs must accept unknown ones.
+type ProblemKind string
+
+// Problems of the cluster and its nodes. org.cssc.Agent1(5) lists all kinds with the comments of this file.
+const (
+	ProblemNoMaster       ProblemKind = "no-master"       // no master is known
+	ProblemNoQuorum       ProblemKind = "no-quorum"       // no majority of the voters answers
+	ProblemNoVote         ProblemKind = "no-vote"         // the node has no vote yet
+	ProblemFlapping       ProblemKind = "flapping"        // the master has changed too often, so the next change is delayed
+	ProblemMastershipLost ProblemKind = "mastership-lost" // the node has lost the master role and still stops its services
+	ProblemNodeLeft       ProblemKind = "node-left"       // the node has left the cluster
+	ProblemNodeSilent     ProblemKind = "node-silent"     // the node is down or unreachable
+	ProblemLocked         ProblemKind = "locked"          // the node is locked
+	ProblemNotJoined      ProblemKind = "not-joined"      // the node is configured but has never joined
+	ProblemUnlistedVoter  ProblemKind = "unlisted-voter"  // the node has a vote but is not in the configuration
+	ProblemOtherCluster   ProblemKind = "other-cluster"   // the node belongs to another cluster
+	ProblemOldRelease     ProblemKind = "old-release"     // a node runs a release without the record of voters
+	ProblemConfigDiffers  ProblemKind = "config-differs"  // the configurations of two nodes differ
+)
+
+// Problems that a node also publishes by gossip. Their names have at most 16 bytes, so that all tags fit.
+const (
+	ProblemHeld          ProblemKind = "held"           // a run is held and waits for an operator
+	ProblemPromoteFailed ProblemKind = "promote-failed" // promote has failed on the node
+	ProblemMemberFailed  ProblemKind = "member-failed"  // a unit or component has failed
+	ProblemLeftoverUnits ProblemKind = "leftover-units" // units of an ended mastership could not be stopped
+	ProblemStrayUnits    ProblemKind = "stray-units"    // units or resources run without their role
+	ProblemGuardStopped  ProblemKind = "guard-stopped"  // cssc-guard.service does not run
+	ProblemUnitsOutdated ProblemKind = "units-outdated" // the generated units do not match the active configuration
+)
+
+// Problems of the units, the configuration and the host of a node.
+const (
+	ProblemRoleGivenUp      ProblemKind = "role-given-up"      // the node has given up the master role for a failed member
+	ProblemTargetStopped    ProblemKind = "target-stopped"     // a target was stopped, but not by the agent
+	ProblemUnitUnstartable  ProblemKind = "unit-unstartable"   // systemd cannot start a unit because of its file
+	ProblemUnitMasked       ProblemKind = "unit-masked"        // a unit is masked
+	ProblemUnitWarning      ProblemKind = "unit-warning"       // the unit of an address or a resource reports a warning
+	ProblemProbeFailed      ProblemKind = "probe-failed"       // a resource cannot be probed
+	ProblemStartBlocked     ProblemKind = "start-blocked"      // a start waits until a resource has stopped on another node
+	ProblemReloadNeeded     ProblemKind = "reload-needed"      // the configuration files differ from the active configuration
+	ProblemConfigRejected   ProblemKind = "config-rejected"    // the configuration files cannot be used
+	ProblemStateUnwritable  ProblemKind = "state-unwritable"   // a file in /run/cssc or /var/lib/cssc cannot be written
+	ProblemStateDamaged     ProblemKind = "state-damaged"      // a state file was damaged and is not used
+	ProblemSystemdFailed    ProblemKind = "systemd-failed"     // the agent cannot communicate with systemd
+	ProblemLogindFailed     ProblemKind = "logind-failed"      // logind does not answer or grants no inhibitor
+	ProblemLogindDelayShort ProblemKind = "logind-delay-short" // InhibitDelayMaxSec= is too short for a shutdown
+	ProblemSystemStopping   ProblemKind = "system-stopping"    // the operating system is shutting down
+	ProblemShutdownCanceled ProblemKind = "shutdown-canceled"  // the operating system canceled its shutdown after the node had left
+	ProblemEndpointsFailed  ProblemKind = "endpoints-failed"   // health checks and metrics cannot be served
+	ProblemTaskFailed       ProblemKind = "task-failed"        // another task of the agent has failed
+	ProblemStatusShortened  ProblemKind = "status-shortened"   // the status of another node was too long for a response
+)
+
+// Problems of the connection to the other nodes.
+const (
+	ProblemNetworkFailed     ProblemKind = "network-failed"     // the node cannot open the cluster network
+	ProblemAddressUnresolved ProblemKind = "address-unresolved" // the host name of a node cannot be resolved
+	ProblemKeysDiffer        ProblemKind = "keys-differ"        // another host uses different keys
+	ProblemKeysIncomplete    ProblemKind = "keys-incomplete"    // a change of keys has not reached all nodes
+	ProblemPeerRejected      ProblemKind = "peer-rejected"      // a host is not in the node table, or uses the name of another
+	ProblemMessageInvalid    ProblemKind = "message-invalid"    // a message could not be encoded or decoded
+)
+
+// Further obstacles to an operation.
+const (
+	ProblemWrongState     ProblemKind = "wrong-state"     // the state of the node does not allow the operation
+	ProblemNoChange       ProblemKind = "no-change"       // the node is already as requested
+	ProblemNotEligible    ProblemKind = "not-eligible"    // the configuration allows the node no role
+	ProblemNotMaster      ProblemKind = "not-master"      // only the master performs the operation
+	ProblemNotReady       ProblemKind = "not-ready"       // the node takes no role now, for a reason that is not known yet
+	ProblemNoSuccessor    ProblemKind = "no-successor"    // no other node can take over
+	ProblemNoAnswer       ProblemKind = "no-answer"       // the node has not answered whether it can take over
+	ProblemUnitDetached   ProblemKind = "unit-detached"   // a unit of the master belongs to no level of the node
+	ProblemUnknownNode    ProblemKind = "unknown-node"    // the node is not in the node table
+	ProblemInhibited      ProblemKind = "inhibited"       // a process holds a shutdown inhibitor
+	ProblemNoSoftReboot   ProblemKind = "no-soft-reboot"  // the systemd of a node has no soft reboot
+	ProblemUnknownRequest ProblemKind = "unknown-request" // the release of the node does not know the request
+	ProblemOther          ProblemKind = "other"           // anything else, such as a text of an earlier release
+)
+
+// Severity returns the severity of the problems of this kind. A kind that is not listed here is a warning.
+func (k ProblemKind) Severity() Severity {
+	if slices.Contains([]ProblemKind{
+		ProblemNoMaster, ProblemNoQuorum, ProblemMastershipLost, ProblemOtherCluster, ProblemHeld, ProblemPromoteFailed,
+		ProblemMemberFailed, ProblemLeftoverUnits, ProblemStrayUnits, ProblemGuardStopped, ProblemUnitsOutdated, ProblemRoleGivenUp,
+		ProblemTargetStopped, ProblemUnitUnstartable, ProblemStartBlocked, ProblemStateUnwritable, ProblemSystemdFailed,
+		ProblemShutdownCanceled, ProblemNetworkFailed,
+	}, k) {
+		return SeverityError
+	}
+
+	return SeverityWarning
+}

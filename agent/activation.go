@@ -109,12 +109,15 @@ func (a *activationPart) report(p problems) {
 	p.clear("guard")
 	p.clear("generator")
 	if a.guard.isMissing {
-		p.set("guard", guardService+" does not run: this node takes no role, because nothing would stop its services if the agent failed; "+
-			"to find the cause: systemctl status "+guardService+"; then run: systemctl start "+guardService)
+		p.set("guard", levels.ProblemGuardStopped,
+			guardService+" does not run: this node takes no role, because nothing would stop its services if the agent failed; "+
+				"to find the cause: systemctl status "+guardService+"; then run: systemctl start "+guardService,
+			"systemctl status "+guardService, "systemctl start "+guardService)
 	}
 	if a.units.isOverdue {
-		p.set("generator", "the units of systemd do not match the active configuration, even after a daemon-reload: this node takes no role; "+
-			"to find the cause: journalctl -b -t cssc-generator")
+		p.set("generator", levels.ProblemUnitsOutdated,
+			"the units of systemd do not match the active configuration, even after a daemon-reload: this node takes no role; "+
+				"to find the cause: journalctl -b -t cssc-generator", "journalctl -b -t cssc-generator")
 	}
 }
 

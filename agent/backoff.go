@@ -54,8 +54,11 @@ func (b *backoffText) reportBackoff(view *levels.View) {
 
 		return
 	}
-	b.problems.set("promote", fmt.Sprintf("promote to %s failed %s: %s; the cluster gives this node no role %s; "+
-		"put it right, then \"cssc sequence retry promote\" or \"cssc unlock\"", backoff.Role, timesText(backoff.Failures), clusterview.ShortReason(backoff.Reason), b.endText(backoff)))
+	b.problems.set("promote", levels.ProblemPromoteFailed,
+		fmt.Sprintf("promote to %s failed %s: %s; the cluster gives this node no role %s; "+
+			"put it right, then \"cssc sequence retry promote\" or \"cssc unlock\"",
+			backoff.Role, timesText(backoff.Failures), clusterview.ShortReason(backoff.Reason), b.endText(backoff)),
+		"cssc unlock", retryPromote)
 }
 
 func timesText(n int) string {

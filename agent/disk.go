@@ -145,7 +145,8 @@ func (d *diskPart) compactLog(ctx context.Context, now levels.Instant, quiet boo
 
 // runProblem reports that /run cannot be written.
 func (d *diskPart) runProblem(_ context.Context, err error) {
-	d.problems.set("run", fmt.Sprintf("%v; a restart of the agent would forget what happens now: make room in /run", err))
+	d.problems.set("run", levels.ProblemStateUnwritable,
+		fmt.Sprintf("%v; a restart of the agent would forget what happens now: make room in /run", err))
 }
 
 // saveDurable writes the durable state. A failure becomes a problem, and retry tries again.
@@ -154,8 +155,9 @@ func (d *diskPart) saveDurable() {
 	err := d.store.SaveDurable(&state)
 	d.unsaved = err != nil
 	if err != nil {
-		d.problems.set("var", fmt.Sprintf("%v; a reboot would forget term %d and qualified=%v: make /var/lib/cssc writable",
-			err, state.Term, state.Qualified))
+		d.problems.set("var", levels.ProblemStateUnwritable,
+			fmt.Sprintf("%v; a reboot would forget term %d and qualified=%v: make /var/lib/cssc writable",
+				err, state.Term, state.Qualified))
 
 		return
 	}
@@ -194,7 +196,8 @@ func (d *diskPart) saveVote(state *election.State) bool {
 	}
 	d.unsavedVote = nil
 	if err != nil {
-		d.problems.set("vote", fmt.Sprintf("%v; this node neither votes nor stands for election until it can: make /var/lib/cssc writable", err))
+		d.problems.set("vote", levels.ProblemStateUnwritable,
+			fmt.Sprintf("%v; this node neither votes nor stands for election until it can: make /var/lib/cssc writable", err))
 
 		return false
 	}
@@ -211,7 +214,7 @@ func (d *diskPart) appendHistory(record levels.RunRecord) {
 		RunRecord: record, Incarnation: d.incarnation,
 		StartedAt: wall.Add(-now.Sub(record.Started)), EndedAt: wall.Add(-now.Sub(record.Ended)),
 	})
-	d.problems.check("history", err)
+	d.problems.check("history", levels.ProblemStateUnwritable, err)
 	if record.Run > d.durable.Run {
 		d.durable.Run, d.unsaved, d.runUnsaved = record.Run, true, true
 	}

@@ -56,13 +56,9 @@ func (g *gossipPart) recordLeaves(gossip []levels.GossipState) {
 
 // updatePeerProblems replaces the problems of the connections to other nodes.
 func (g *gossipPart) updatePeerProblems() {
-	for topic := range g.problems {
-		if len(topic) > len(peerTopic) && topic[:len(peerTopic)] == peerTopic {
-			g.problems.clear(topic)
-		}
-	}
-	for _, problem := range g.peers.Problems() {
-		g.problems.set(peerTopic+problem, problem)
+	g.problems.clearAll(peerTopic)
+	for _, problem := range peerProblems(g.peers) {
+		g.problems[peerTopic+problem.Text] = problem
 	}
 }
 

@@ -62,7 +62,7 @@ func (e *endpointPart) updateProblem() {
 		return
 	}
 	if text := e.endpoints.Problem(); text != "" {
-		e.problems.set("endpoints", text)
+		e.problems.set("endpoints", levels.ProblemEndpointsFailed, text)
 	} else {
 		e.problems.clear("endpoints")
 	}

@@ -266,7 +266,8 @@ func (l *loop) reportLeftovers(ctx context.Context, view *levels.View, gossip []
 		if view.Master == node.Name || view.Master == "" && node.Name != view.Node {
 			effect = "no other node takes over until that has stopped"
 		}
-		l.problems.set(topic, fmt.Sprintf("%[1]s %[2]s, which only a master may run, and %[3]s; "+
-			"on %[1]s, end what keeps it from stopping, or reboot", node.Name, problem, effect))
+		text := fmt.Sprintf("%[1]s %[2]s, which only a master may run, and %[3]s; "+
+			"on %[1]s, end what keeps it from stopping, or reboot", node.Name, problem, effect)
+		l.problems[topic] = levels.NewProblem(levels.ProblemLeftoverUnits, text).WithNode(node.Name)
 	}
 }

@@ -413,10 +413,10 @@ func (l *loop) applyConfig(ctx context.Context, next *config.Config) {
 	*next = l.keepVoters(*next)
 	l.config.Store(next)
 	l.endpoints.configure()
-	l.problems.check("config", l.ports.Store.SaveConfig(*next))
+	l.problems.check("config", levels.ProblemStateUnwritable, l.ports.Store.SaveConfig(*next))
 	l.resync.now = true
 	if err := l.gossip.peers.Reconfigure(*next); err != nil {
-		l.problems.set("peers", "the new node table: "+err.Error())
+		l.problems.set("peers", levels.ProblemConfigRejected, "the new node table: "+err.Error())
 	} else {
 		l.problems.clear("peers")
 	}

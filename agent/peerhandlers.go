@@ -135,7 +135,10 @@ func (a *Agent) handleStatus(ctx context.Context, _ levels.NodeID, _ statusReque
 	if err == nil && len(document) > responseLimit {
 		short := a.withClocks(a.Status())
 		short.Registrations, short.Members, short.Pending = nil, nil, nil
-		short.Problems = append(slices.Clone(short.Problems), "registrations, members and invocations are left out, because they are too long for a response; run on this node: cssc status")
+		notice := levels.NewProblem(levels.ProblemStatusShortened,
+			"registrations, members and invocations are left out, because they are too long for a response; run on this node: cssc status", "cssc status")
+		short.Problems = append(slices.Clone(short.Problems), notice.Text)
+		short.Diagnosis = append(slices.Clone(short.Diagnosis), notice.WithNode(short.Node))
 		document, err = json.Marshal(short)
 	}
 

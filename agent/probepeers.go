@@ -160,7 +160,7 @@ func (g *startGate) waitForNode(ctx context.Context, node levels.NodeID, request
 	for interval := minProbeCallInterval; ; interval = min(interval+interval/8, maxProbeCallInterval) {
 		isHeard, timeout := false, silentCallTimeout
 		if err := g.inLoop(ctx, func(l *loop) {
-			l.problems.check(topic, obstacle)
+			l.problems.check(topic, levels.ProblemStartBlocked, obstacle)
 			isHeard = l.hasHeard(node)
 		}); err != nil {
 			return errors.Join(obstacle, err)

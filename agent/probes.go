@@ -200,11 +200,13 @@ func (l *loop) applyProbe(r config.Resource, result probeResult) {
 	l.probes.results[r.Name] = result
 	switch topic := "probe " + r.Name; {
 	case result.mayRun && l.mayEvict(r):
-		l.problems.set(topic, result.describe(r.Name)+"; cssc-agent keeps trying to stop it")
+		l.problems[topic] = levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; cssc-agent keeps trying to stop it").WithUnit(r.Unit())
 	case result.mayRun:
-		l.problems.set(topic, result.describe(r.Name)+"; to stop it: systemctl start cssc-evict@"+r.Name)
+		evict := "systemctl start cssc-evict@" + r.Name
+		l.problems[topic] = levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; to stop it: "+evict, evict).WithUnit(r.Unit())
 	case result.err != nil:
-		l.problems.set(topic, fmt.Sprintf("resource %s cannot be probed, so it could run here unnoticed: %s", r.Name, clean(result.err.Error())))
+		text := fmt.Sprintf("resource %s cannot be probed, so it could run here unnoticed: %s", r.Name, clean(result.err.Error()))
+		l.problems[topic] = levels.NewProblem(levels.ProblemProbeFailed, text).WithUnit(r.Unit())
 	default:
 		l.problems.clear(topic)
 	}

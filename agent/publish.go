@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -158,15 +159,18 @@ func (l *loop) makeStatus(view *levels.View) *levels.Status {
 	l.backoff.reportBackoff(view)
 	l.endpoints.updateProblem()
 	_, changed := l.problems["reload"]
+	own := l.problems.list(view.Node)
 	next := &levels.Status{
 		View: *view, Version: l.options.Version, Quorate: observed.Quorate, LeaseRemaining: uint64(observed.LeaseRemaining.Microseconds()),
 		Headless:   view.State == levels.StateUp && view.Master == "",
-		ConfigHash: c.Hash, NeedReload: changed, Problems: l.problems.list(),
+		ConfigHash: c.Hash, NeedReload: changed, Problems: append([]string{}, levels.ProblemTexts(own)...), Diagnosis: own,
 		Nodes:    observed.Nodes,
-		Election: observed.Phase, Why: observed.Why, Voters: observed.Voters, VotersHeard: observed.VotersHeard, Votes: observed.Votes,
+		Election: observed.Phase, Why: observed.Why, WhyKind: observed.WhyKind,
+		Voters: observed.Voters, VotersHeard: observed.VotersHeard, Votes: observed.Votes,
 	}
 	next.Generation, next.MessageVersion, next.OldNodes = l.files.generationInForce(seen.Cluster), observed.MessageVersion, observed.OldNodes
 	next.Operations = l.remotes.allOperations(view.Operations, l.clusterOps.operations())
+	next.Diagnosis = diagnose.Attention(next)
 
 	return next
 }

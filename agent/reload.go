@@ -68,7 +68,7 @@ func (l *loop) withdrawStaged() {
 	}
 	l.activation.isStaged, l.resync.now = false, true
 	if err := l.ports.Store.SaveConfig(*l.config.Load()); err != nil {
-		l.problems.set("config", err.Error())
+		l.problems.set("config", levels.ProblemStateUnwritable, err.Error())
 	}
 }
 

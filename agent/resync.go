@@ -51,7 +51,7 @@ type resyncResult struct {
 	// mustReload reports that systemd lacks the order of units that another generator has made.
 	mustReload bool
 	// unstartable are the members without a usable unit file, with the reason.
-	unstartable map[string]string
+	unstartable []levels.Problem
 	// observed are the units that should be active, and ended those of them that are not. tasks is the number of tasks
 	// on units that had begun before the query.
 	observed []string
@@ -169,7 +169,7 @@ func (r *resyncResult) queryUnits(ctx context.Context, units Units, expected []l
 		r.lost, r.unitsErr = units.Lost(ctx, expected)
 	}
 	if r.unitsErr == nil {
-		r.unstartable, r.unitsErr = units.Unstartable(ctx, memberUnits(r.members))
+		r.unstartable, r.unitsErr = unstartableUnits(ctx, units, memberUnits(r.members))
 	}
 	if r.unitsErr == nil && len(strays) > 0 {
 		r.active, _ = units.Active(ctx, strays) // the next resync tries again
@@ -212,7 +212,7 @@ func (l *loop) applyResync(ctx context.Context, found resyncResult) {
 		l.files.askSoon(l.ports.Clock())
 	}
 	if found.unitsErr != nil { // without members nothing may begin
-		l.problems.set("units", "systemd cannot be asked: "+found.unitsErr.Error())
+		l.problems.set("units", levels.ProblemSystemdFailed, "systemd cannot be asked: "+found.unitsErr.Error())
 
 		return
 	}
@@ -224,7 +224,7 @@ func (l *loop) applyResync(ctx context.Context, found resyncResult) {
 	l.applyStrays(ctx, found)
 	l.scheduleProbes()
 	l.applyEnded(found)
-	l.problems.check("generated members", found.recordErr)
+	l.problems.check("generated members", levels.ProblemStateUnwritable, found.recordErr)
 	l.roleFiles.mustReload = l.roleFiles.mustReload || found.mustReload
 	l.checkRoleFiles()
 	if l.startup.restored && !l.startup.resumed {
@@ -308,7 +308,7 @@ func (l *loop) sendFirstRole(ctx context.Context, found resyncResult) {
 		l.role.allowed = true
 		l.leaveUnitsToSystemd()
 	case found.stopping, found.preparing && !l.startup.restored:
-		l.problems.set("preparing", "the operating system is shutting down, init does not begin")
+		l.problems.set("preparing", levels.ProblemSystemStopping, "the operating system is shutting down, init does not begin")
 	case found.preparing:
 		l.role.allowed = true
 		l.shutdown.handleAnnounced(ctx, levels.ModeReboot)
@@ -408,9 +408,25 @@ const (
 	callSwitchover = "switchover"
 )
 
+// callProblemKind returns the kind of the problem that a failed call causes.
+func callProblemKind(name string) levels.ProblemKind {
+	switch name {
+	case callKill:
+		return levels.ProblemLeftoverUnits
+	case callStray:
+		return levels.ProblemStrayUnits
+	case callGenerate:
+		return levels.ProblemUnitsOutdated
+	case callSwitchover:
+		return levels.ProblemNoSuccessor
+	default:
+		return levels.ProblemTaskFailed
+	}
+}
+
 func (l *loop) handleCallDone(ctx context.Context, result callDone) {
 	delete(l.tasks.calls, result.what)
-	l.problems.check(result.what, result.err)
+	l.problems.check(result.what, callProblemKind(result.what), result.err)
 	switch result.what {
 	case callJoin:
 		l.gossip.left = result.err != nil

@@ -28,7 +28,7 @@ type roleFilePart struct {
 // open creates the folder of the files. restored reports that an agent ran before in this boot.
 func (r *roleFilePart) open(restored bool) {
 	isNew, err := r.files.Create()
-	r.problems.check("role files", err)
+	r.problems.check("role files", levels.ProblemStateUnwritable, err)
 	r.mustReload = isNew && restored
 }
 
@@ -50,7 +50,7 @@ func (r *roleFilePart) set(role levels.Role, exists bool) error {
 // revoke removes the file of the master before its units are killed, so that nothing starts them again.
 func (r *roleFilePart) revoke(term election.Term) {
 	r.killedTerm = term
-	r.problems.check("role files", r.set(levels.RoleMaster, false))
+	r.problems.check("role files", levels.ProblemStateUnwritable, r.set(levels.RoleMaster, false))
 }
 
 // updateRoleFiles must be called before the first unit of a new role is started.
@@ -62,7 +62,7 @@ func (l *loop) updateRoleFiles() {
 		r.set(levels.RoleMaster, l.machine.MayRunUnitsOf(levels.RoleMaster) && mayLead && !l.units.leftToSystemd),
 		r.set(levels.RoleVice, l.machine.MayRunUnitsOf(levels.RoleVice) && !l.units.leftToSystemd),
 	)
-	r.problems.check("role files", r.err)
+	r.problems.check("role files", levels.ProblemStateUnwritable, r.err)
 }
 
 // checkRoleFiles writes the files again, in case someone has removed one, and loads the conditions if they are

@@ -96,7 +96,8 @@ func (l *loop) hasShutdownBySystem() bool {
 func (p problems) applyCanceledShutdown(view *levels.View) {
 	last := len(view.Operations) - 1
 	if view.State == levels.StateDown && last >= 0 && view.Operations[last].Reason == reasonShutdownCanceled {
-		p.set("canceled shutdown", reasonShutdownCanceled+", but this node has left the cluster; to return and to start its services: cssc start")
+		p.set("canceled shutdown", levels.ProblemShutdownCanceled,
+			reasonShutdownCanceled+", but this node has left the cluster; to return and to start its services: cssc start", "cssc start")
 	} else {
 		p.clear("canceled shutdown")
 	}
@@ -287,13 +288,15 @@ func (s *shutdownPart) handleEnding(ctx context.Context, err error) {
 // applyLogind updates the problems with logind and the time for which it waits.
 func (s *shutdownPart) applyLogind(found resyncResult, c *config.Config) {
 	if found.logindErr != nil {
-		s.problems.set("logind", "logind cannot be asked, a plain reboot would not wait for the sequences: "+found.logindErr.Error())
+		s.problems.set("logind", levels.ProblemLogindFailed,
+			"logind cannot be asked, a plain reboot would not wait for the sequences: "+found.logindErr.Error())
 
 		return
 	}
 	s.problems.clear("logind")
 	if found.inhibit != nil && !s.announced {
-		s.problems.set("inhibitor", "logind gave no delay inhibitor, a plain reboot would not wait for the sequences: "+found.inhibit.Error())
+		s.problems.set("inhibitor", levels.ProblemLogindFailed,
+			"logind gave no delay inhibitor, a plain reboot would not wait for the sequences: "+found.inhibit.Error())
 	} else {
 		s.problems.clear("inhibitor")
 	}
@@ -301,7 +304,7 @@ func (s *shutdownPart) applyLogind(found resyncResult, c *config.Config) {
 	s.problems.clear("window")
 	for _, problem := range config.Verify(*c, found.window, 0) {
 		if problem.Key == "InhibitDelayMaxSec" {
-			s.problems.set("window", problem.String())
+			s.problems.set("window", levels.ProblemLogindDelayShort, problem.String())
 		}
 	}
 }

@@ -49,13 +49,14 @@ func (l *loop) start(ctx context.Context) error {
 			return fmt.Errorf("start the agent: %w", configErr)
 		}
 		l.activation.succeed(l.ports.Store, c, c)
-		l.problems.set("config", "the configuration cannot be read, the node goes on with the one before: "+configErr.Error())
+		l.problems.set("config", levels.ProblemConfigRejected,
+			"the configuration cannot be read, the node goes on with the one before: "+configErr.Error(), "cssc verify")
 	} else {
 		if before, err := l.ports.Store.LoadConfig(); err == nil {
 			c = withVoters(c, before, vote)
 			l.activation.succeed(l.ports.Store, before, c)
 		}
-		l.problems.check("config", l.ports.Store.SaveConfig(c))
+		l.problems.check("config", levels.ProblemStateUnwritable, l.ports.Store.SaveConfig(c))
 	}
 	l.config.Store(&c)
 	l.endpoints.configure()
@@ -96,7 +97,8 @@ func (l *loop) tolerateDamage(ctx context.Context, topic string, err error) erro
 	}
 	if ok {
 		l.journal.log(ctx, msgStateDamaged, "file", damaged.File, "kept_as", damaged.Aside, "error", damaged.Error())
-		l.problems.set("damaged "+topic, damaged.Error()+"; see what happened to the disk, then remove the file; this notice goes with the next start of the agent")
+		l.problems.set("damaged "+topic, levels.ProblemStateDamaged,
+			damaged.Error()+"; see what happened to the disk, then remove the file; this notice goes with the next start of the agent")
 	}
 
 	return nil
@@ -113,7 +115,8 @@ func (l *loop) restoreMachine(ctx context.Context, boot *store.BootState, c conf
 			return
 		}
 		l.journal.log(ctx, msgStateDamaged, "file", "the boot state", "error", err.Error())
-		l.problems.set("damaged boot", fmt.Sprintf("the saved state of this boot was not used: %v; the node begins its init again", err))
+		l.problems.set("damaged boot", levels.ProblemStateDamaged,
+			fmt.Sprintf("the saved state of this boot was not used: %v; the node begins its init again", err))
 	}
 	l.disk.serial = 0
 	l.machine = levels.New(levels.Options{
@@ -166,7 +169,7 @@ func (l *loop) repair(finished []levels.RunRecord, qualified bool) {
 	if len(finished) > 0 {
 		l.disk.durable.Run = max(l.disk.durable.Run, finished[len(finished)-1].Run)
 		kept, err := l.ports.Store.History(1)
-		l.problems.check("history", err)
+		l.problems.check("history", levels.ProblemStateUnwritable, err)
 		for _, record := range finished {
 			if len(kept) == 0 || kept[0].Run < record.Run {
 				l.disk.appendHistory(record)

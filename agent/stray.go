@@ -122,9 +122,9 @@ func (p problems) applyStrays(found, stopping []string) {
 	case 0:
 		p.clear("stray")
 	case len(stopping):
-		p.set("stray", levels.WithoutRole+names+"; the agent stops them")
+		p.set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; the agent stops them")
 	default:
-		p.set("stray", levels.WithoutRole+names+"; to stop them: systemctl stop "+names)
+		p.set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; to stop them: systemctl stop "+names, "systemctl stop "+names)
 	}
 }
 
@@ -132,7 +132,7 @@ func (p problems) applyStrays(found, stopping []string) {
 func (p problems) applyPeerStrays(nodes []levels.NodeView) {
 	for i := range nodes {
 		if node := &nodes[i]; !node.Self && node.Alive && node.ReportedProblem().Kind == levels.ProblemStrayUnits {
-			p.set("stray "+string(node.Node), string(node.Node)+": "+node.Trouble)
+			p["stray "+string(node.Node)] = levels.NewProblem(levels.ProblemStrayUnits, string(node.Node)+": "+node.Trouble).WithNode(node.Node)
 		} else {
 			p.clear("stray " + string(node.Node))
 		}

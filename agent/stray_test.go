@@ -143,3 +143,23 @@ func TestAttachedUnitIsAStray(t *testing.T) {
 		}
 	})
 }
+
+// TestDiagnosisNamesKindAndNode leaves a unit running on the spare. The master learns the kind by gossip, and both publish it.
+func TestDiagnosisNamesKindAndNode(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		if got := c.nodes["n1"].agent.Status().Diagnosis; got == nil {
+			t.Error("no diagnosis, as in the status of an earlier release")
+		}
+		c.nodes["n3"].runStray("lead.service")
+		for _, id := range []levels.NodeID{"n1", "n3"} {
+			status := c.nodes[id].waitStatus("the stray unit", reportsStray)
+			if got := status.Diagnosis; len(got) != 1 || got[0].Kind != levels.ProblemStrayUnits || got[0].Severity != levels.SeverityError || got[0].Node != "n3" {
+				t.Errorf("diagnosis of %s: %+v", id, got)
+			}
+			if n3 := status.Nodes[2]; n3.TroubleKind != levels.ProblemStrayUnits || n3.Problem.Kind != levels.ProblemStrayUnits {
+				t.Errorf("n3 as %s sees it: %+v", id, n3)
+			}
+		}
+	}, func(c *cluster) { c.nodes["n3"].config.Mastership.Stray = "report" })
+}

@@ -17,7 +17,7 @@ func (n *systemdNotifier) notify(state string) {
 		return
 	}
 	if err := n.notifier.Notify(state); err != nil {
-		n.problems.set("notify", "systemd does not hear the agent: "+err.Error())
+		n.problems.set("notify", levels.ProblemSystemdFailed, "systemd does not hear the agent: "+err.Error())
 
 		return
 	}

@@ -24,10 +24,11 @@ func rules() map[string]rule {
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "godbus"}},
 		"agent": {imports: []string{
 			"levels", "levels/clusterops", "agent/config", "serfcmm/election", "agent/clusterview", "agent/lease", "agent/store",
-			"internal/activeconfig", "x/sys",
+			"internal/activeconfig", "internal/diagnose", "x/sys",
 		}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store"}},
+		"internal/diagnose":     {std: pure, imports: []string{"levels"}},
 
 		"serfcmm/election":     {std: pure},
 		"serfcmm/election/sim": {imports: []string{"serfcmm/election"}},
@@ -57,7 +58,7 @@ func rules() map[string]rule {
 
 		"agent/endpoints": {imports: []string{"levels", "go-metrics", "prometheus"}},
 
-		"cmd/cssc/doctor": {std: pure, imports: []string{"levels", "agent/config"}},
+		"cmd/cssc/doctor": {std: pure, imports: []string{"levels", "agent/config", "internal/diagnose"}},
 		"cmd/cssc/bundle": {imports: []string{}},
 		"cmd/cssc/screen": {imports: []string{"bubbletea", "x/ansi"}},
 

@@ -15,6 +15,7 @@ const (
 	ProblemMastershipLost ProblemKind = "mastership-lost" // the node has lost the master role and still stops its services
 	ProblemNodeLeft       ProblemKind = "node-left"       // the node has left the cluster
 	ProblemNodeSilent     ProblemKind = "node-silent"     // the node is down or unreachable
+	ProblemNodeUnseen     ProblemKind = "node-unseen"     // the node has not been seen since the agent started
 	ProblemLocked         ProblemKind = "locked"          // the node is locked
 	ProblemNotJoined      ProblemKind = "not-joined"      // the node is configured but has never joined
 	ProblemUnlistedVoter  ProblemKind = "unlisted-voter"  // the node has a vote but is not in the configuration

@@ -17,12 +17,17 @@ type Status struct {
 	// Problems are standing warnings, each with what to do, sorted.
 	Problems []string   `json:"problems"`
 	Nodes    []NodeView `json:"nodes"`
+	// Diagnosis is everything that needs an operator: a held run, the problems of the cluster, and Problems with their kinds.
+	// It is nil only in the status of an earlier release.
+	Diagnosis []Problem `json:"diagnosis,omitzero"`
 	// Election is the phase of this node's election: away, forming, following, pre-voting,
 	// campaigning, leading, ceasing or restoring.
 	Election string `json:"election"`
 	// Why is the reason why there is no master or why this node cannot become master. It is empty
 	// if there is none.
 	Why string `json:"why,omitempty"`
+	// WhyKind is the kind of Why.
+	WhyKind ProblemKind `json:"why_kind,omitempty"`
 	// Voters is the number of voters, and VotersHeard how many of them are reachable, including
 	// this node.
 	Voters      int `json:"voters"`

@@ -210,6 +210,8 @@ type NodeView struct {
 	TroubleKind ProblemKind `json:"-"`
 	// Why says what keeps the node from a role, or else which problem it has.
 	Why string `json:"why,omitempty"`
+	// Problem is the problem that Why describes. It is zero if Why describes none, as for a witness.
+	Problem Problem `json:"problem,omitzero"`
 }
 
 // ClockView is a reading of a node's clocks at the time of the response. CalendarUSec counts

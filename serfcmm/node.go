@@ -362,7 +362,10 @@ func (n *Node) GossipStates() []levels.GossipState {
 
 // Problems returns the current problems as sorted texts for operators. A single event stays in the list for
 // a minute.
-func (n *Node) Problems() []string { return n.problems.list() }
+func (n *Node) Problems() []string { return levels.ProblemTexts(n.problems.list()) }
+
+// TypedProblems returns Problems with their kinds.
+func (n *Node) TypedProblems() []levels.Problem { return n.problems.list() }
 
 // Stats returns the message counters.
 func (n *Node) Stats() Stats { return n.counters.read() }

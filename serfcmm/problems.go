@@ -1,10 +1,14 @@
 package serfcmm
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
@@ -77,14 +81,35 @@ func (p *problems) prune() {
 	}
 }
 
-func (p *problems) list() []string {
+// list returns the problems in the order of their texts.
+func (p *problems) list() []levels.Problem {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	var texts []string
-	for _, one := range p.all {
-		texts = append(texts, one.text)
+	var list []levels.Problem
+	for key, one := range p.all {
+		list = append(list, typedProblem(key, one.text))
 	}
-	slices.Sort(texts)
+	slices.SortFunc(list, func(a, b levels.Problem) int { return cmp.Compare(a.Text, b.Text) })
 
-	return slices.Compact(texts)
+	return slices.CompactFunc(list, func(a, b levels.Problem) bool { return a.Text == b.Text })
+}
+
+// typedProblem returns a problem with the kind of its key. A key is a topic, optionally followed by the name of a host.
+func typedProblem(key, text string) levels.Problem {
+	switch topic, _, _ := strings.Cut(key, " "); topic {
+	case "network":
+		return levels.NewProblem(levels.ProblemNetworkFailed, text)
+	case "addresses":
+		return levels.NewProblem(levels.ProblemAddressUnresolved, text)
+	case "key":
+		return levels.NewProblem(levels.ProblemKeysDiffer, text, "cssc keys list")
+	case "rotation":
+		return levels.NewProblem(levels.ProblemKeysIncomplete, text, "cssc keys list")
+	case "unlisted", "refused", "impostor":
+		return levels.NewProblem(levels.ProblemPeerRejected, text)
+	case "malformed", "unsent":
+		return levels.NewProblem(levels.ProblemMessageInvalid, text)
+	default:
+		return levels.NewProblem(levels.ProblemOther, text)
+	}
 }

@@ -150,6 +150,20 @@ func (s *System) Activatable(ctx context.Context, name string) (bool, error) {
 // Unstartable returns the units that systemd cannot start because of their files, with the reason and
 // what to do.
 func (d *Driver) Unstartable(ctx context.Context, units []string) (map[string]string, error) {
+	problems, err := d.TypedUnstartable(ctx, units)
+	if err != nil {
+		return nil, err
+	}
+	reasons := map[string]string{}
+	for _, problem := range problems {
+		reasons[problem.Unit] = problem.Text
+	}
+
+	return reasons, nil
+}
+
+// TypedUnstartable returns the result of Unstartable as problems, in no particular order.
+func (d *Driver) TypedUnstartable(ctx context.Context, units []string) ([]levels.Problem, error) {
 	s, err := d.link.session(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read units: %w", err)
@@ -161,13 +175,14 @@ func (d *Driver) Unstartable(ctx context.Context, units []string) (map[string]st
 	if err != nil {
 		return nil, err
 	}
-	out := map[string]string{}
+	var out []levels.Problem
 	for unit, st := range states {
 		switch outcome, reason := classifyLoad(st); {
 		case st.loadState == "masked":
-			out[unit] = "it is masked; run there: systemctl unmask " + unit
+			unmask := "systemctl unmask " + unit
+			out = append(out, levels.NewProblem(levels.ProblemUnitMasked, "it is masked; run there: "+unmask, unmask).WithUnit(unit))
 		case outcome != levels.OutcomeWaiting:
-			out[unit] = reason
+			out = append(out, levels.NewProblem(levels.ProblemUnitUnstartable, reason).WithUnit(unit))
 		}
 	}
 

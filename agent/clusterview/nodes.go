@@ -56,20 +56,42 @@ func (b *builder) describeUnknown(node *levels.NodeView) {
 	node.Why = "unknown, because this node has left the cluster"
 }
 
-// why explains why this node has no role. The election knows only that a node is not qualified; the local problem
-// explains why.
-func (b *builder) why() string {
-	if b.LocalProblem.Kind == "" {
-		return b.Election.Why
+// why explains why this node has no role, and returns the problem behind that. The election knows only that a node is not
+// qualified; the local problem explains why.
+func (b *builder) why() (string, levels.Problem) {
+	switch local := b.LocalProblem; {
+	case local.Kind != "" && b.Election.Cause == election.CauseUnqualified:
+		return "no master; this node is no candidate: " + local.Text, local
+	case b.Election.Why != "":
+		return b.Election.Why, levels.NewProblem(causeKind(b.Election.Cause), b.Election.Why)
+	case b.Self.Barred != nil:
+		return local.Text, local
+	default:
+		return "", levels.Problem{}
 	}
-	if b.Election.Cause == election.CauseUnqualified {
-		return "no master; this node is no candidate: " + b.LocalProblem.Text
-	}
-	if b.Self.Barred != nil && b.Election.Why == "" {
-		return b.LocalProblem.Text
+}
+
+func causeKind(cause election.Cause) levels.ProblemKind {
+	switch cause {
+	case election.CauseAway:
+		return levels.ProblemNodeLeft
+	case election.CauseNoVote:
+		return levels.ProblemNoVote
+	case election.CauseNoQuorum:
+		return levels.ProblemNoQuorum
+	case election.CauseRestoring:
+		return levels.ProblemMastershipLost
+	case election.CauseFlapping:
+		return levels.ProblemFlapping
+	case election.CauseNone, election.CauseUnqualified, election.CauseNoMaster:
 	}
 
-	return b.Election.Why
+	return levels.ProblemNoMaster
+}
+
+// setProblem makes a problem the reason that is shown for a node.
+func setProblem(node *levels.NodeView, kind levels.ProblemKind, text string, commands ...string) {
+	node.Why, node.Problem = text, levels.NewProblem(kind, text, commands...).WithNode(node.Node)
 }
 
 // gossipState returns the node's gossip state, or the zero value. Both lists are in the order of the table, so that
@@ -126,7 +148,7 @@ func (b *builder) describe(node *levels.NodeView) {
 		node.Differs = config.Differences(b.Config.Fingerprint, state.Fingerprint)
 	}
 	if !node.Alive {
-		node.Why = absence(node, state.Node == "")
+		explainAbsence(node, state.Node == "")
 	}
 }
 
@@ -169,16 +191,16 @@ func (b *builder) assignRole(node *levels.NodeView) {
 	}
 }
 
-// absence explains why a node is not alive. The text has no times, since each change of it is sent to every client on
+// explainAbsence explains why a node is not alive. The text has no times, since each change of it is sent to every client on
 // the bus.
-func absence(node *levels.NodeView, unseen bool) string {
+func explainAbsence(node *levels.NodeView, unseen bool) {
 	switch {
 	case unseen && node.Heard == 0:
-		return "not seen since the agent started"
+		setProblem(node, levels.ProblemNodeUnseen, "not seen since the agent started")
 	case node.State.HasLeft():
-		return "has left the cluster"
+		setProblem(node, levels.ProblemNodeLeft, "has left the cluster", "cssc start")
 	default:
-		return "silent"
+		setProblem(node, levels.ProblemNodeSilent, "silent")
 	}
 }
 
@@ -186,18 +208,19 @@ func absence(node *levels.NodeView, unseen bool) string {
 func (b *builder) explain(nodes []levels.NodeView) {
 	// If the master has another configuration, this node must change, and not those that agree with the master.
 	master := slices.IndexFunc(nodes, func(n levels.NodeView) bool { return n.Role == levels.RoleMaster && !n.Self && !n.InStep })
+	why, problem := b.why()
 	for i := range nodes {
 		node := &nodes[i]
 		switch {
 		case !node.Alive, !node.Self && b.Election.Phase == election.PhaseAway: // has its reason
 		case node.Self && node.State == levels.StateDown:
-			node.Why = "not in the cluster; to rejoin: cssc start"
+			setProblem(node, levels.ProblemNodeLeft, "not in the cluster; to rejoin: cssc start", "cssc start")
 		case node.Self && node.State == levels.StateJoining:
-			node.Why = "waits for a master"
+			setProblem(node, levels.ProblemNoMaster, "waits for a master")
 		case node.Self && master >= 0:
-			node.Why = "its configuration differs from the master's: " + settings(&nodes[master])
+			setProblem(node, levels.ProblemConfigDiffers, "its configuration differs from the master's: "+settings(&nodes[master]))
 		case !node.InStep && master < 0:
-			node.Why = "configuration differs: " + settings(node)
+			setProblem(node, levels.ProblemConfigDiffers, "configuration differs: "+settings(node))
 		case !node.Eligible && node.Vote:
 			node.Why = "not eligible: votes only"
 		case !node.Eligible:
@@ -205,11 +228,12 @@ func (b *builder) explain(nodes []levels.NodeView) {
 		case !node.Qualified && node.Version == "" && !node.Self:
 			node.Why = "its state has not arrived yet"
 		case !node.Qualified:
-			node.Why = "locked; to unlock: cssc unlock " + string(node.Node)
-		case node.Self:
-			node.Why = cmp.Or(b.why(), node.Trouble)
+			unlock := "cssc unlock " + string(node.Node)
+			setProblem(node, levels.ProblemLocked, "locked; to unlock: "+unlock, unlock)
+		case node.Self && why != "":
+			node.Why, node.Problem = why, problem.WithNode(node.Node)
 		default:
-			node.Why = node.Trouble
+			node.Why, node.Problem = node.Trouble, node.ReportedProblem()
 		}
 	}
 }

@@ -37,6 +37,7 @@ type View struct {
 	// Phase is the phase of this node's election. Why explains why there is no master, or why this node cannot
 	// become master; otherwise it is empty.
 	Phase, Why string
+	WhyKind    levels.ProblemKind
 	// Voters is the number of voters, VotersHeard that of the voters that are alive.
 	Voters, VotersHeard int
 	// Votes is the number of votes in the record.
@@ -59,8 +60,9 @@ type builder struct {
 func New(input Input) View {
 	b := builder{Input: input, clockOffset: input.Now.Sub(levels.Instant(input.LeaseNow))}
 	seen := input.Election
+	why, problem := b.why()
 	view := View{
-		Quorate: seen.Quorate, Nodes: b.nodes(), Phase: seen.Phase.String(), Why: b.why(),
+		Quorate: seen.Quorate, Nodes: b.nodes(), Phase: seen.Phase.String(), Why: why, WhyKind: problem.Kind,
 		MessageVersion: messageVersion(seen), OldNodes: nodeIDs(seen.OldNodes),
 	}
 	view.Voters, view.VotersHeard = countVoters(view.Nodes)

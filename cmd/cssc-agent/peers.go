@@ -20,6 +20,8 @@ import (
 // peers implements agent.Peers with a serfcmm.Node.
 type peers struct{ *serfcmm.Node }
 
+var _ agent.TypedPeers = peers{}
+
 // machineName returns a digest of the machine ID for state files; it is empty without a machine ID.
 func machineName() string {
 	id, err := os.ReadFile("/etc/machine-id")

@@ -237,3 +237,5 @@ func (b *busAdapter) Publish(status *levels.Status, notices []levels.Action) {
 
 // backend implements dbusapi.Backend with the agent.
 type backend struct{ *agent.Agent }
+
+var _ agent.TypedUnits = (*units.Driver)(nil)

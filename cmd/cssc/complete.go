@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -162,7 +163,7 @@ func anyNode(*levels.Status, levels.NodeView) bool { return true }
 func lockable(_ *levels.Status, node levels.NodeView) bool { return node.Eligible && node.Qualified }
 
 func isLockedOrInBackoff(_ *levels.Status, node levels.NodeView) bool {
-	return node.Eligible && !node.Qualified || backoffText(node) != ""
+	return node.Eligible && !node.Qualified || diagnose.InBackoff(node)
 }
 
 // successor reports whether the node can be the target of a switchover.

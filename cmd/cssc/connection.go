@@ -12,6 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -72,6 +73,7 @@ func readReport(text string) (*levels.Status, error) {
 	if err := json.Unmarshal([]byte(text), status); err != nil {
 		return nil, fmt.Errorf("read the status: %w; cssc and the agent may have different versions: cssc version", err)
 	}
+	diagnose.Complete(status)
 
 	return status, nil
 }

@@ -18,7 +18,8 @@
 //	doctor report                                             all of these sources, as far as available
 //
 // Three packages belong to this command alone: doctor (checks of facts), screen (the terminal of
-// watch) and bundle (the archive of report).
+// watch) and bundle (the archive of report). Package internal/diagnose finds what needs attention and
+// the reasons of explain; the agent uses it too.
 //
 // Output has three forms: tables, colours and live progress on a terminal; plain lines elsewhere; and
 // JSON with --json. The plain and the JSON form are stable; see cssc(1).

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
@@ -39,10 +39,9 @@ func (a *app) facts(ctx context.Context) doctor.Facts {
 	members, err := a.agentFacts(ctx, &facts)
 	if err != nil {
 		facts.Agent.Why, facts.Keys.Why, facts.Members.Why = err.Error(), noAnswer, noAnswer
-		_, facts.Reach = classify(err)
-		facts.Reach = slices.DeleteFunc(facts.Reach, func(hint string) bool {
-			return strings.Contains(hint, "cssc doctor") || strings.HasPrefix(hint, "details:") // doctor adds these hints itself
-		})
+		if _, facts.Reach = classify(err); errors.Is(err, errNoAgent) {
+			facts.Reach = []string{startAgentHint} // doctor adds the other hints itself
+		}
 	} else {
 		facts.DryRunDenied = doctor.FactOf(a.checkOperations(ctx))
 	}
@@ -103,15 +102,12 @@ func (a *app) agentFacts(ctx context.Context, facts *doctor.Facts) ([]levels.Mem
 	if err != nil {
 		return nil, err
 	}
-	for i, node := range status.Nodes {
-		status.Nodes[i].Barred = backoffText(node) != "" // other nodes do not send this field
-	}
 	facts.Agent.Value = doctor.Agent{
 		Version: status.Version, Node: status.Node, State: status.State, Role: status.Role, Master: status.Master, Vice: status.Vice,
 		Election: status.Election, Quorate: status.Quorate, Voters: status.Voters, VotersHeard: status.VotersHeard, Votes: status.Votes,
-		Nodes: status.Nodes, Attention: ownAttention(status), Delayed: takeoverDelay(status),
+		Nodes: status.Nodes, Attention: diagnose.Local(status), Delayed: takeoverDelay(status),
 	}
-	if !hasSeveralVoters(status) {
+	if !diagnose.HasSeveralVoters(status) {
 		return status.Members, nil
 	}
 	facts.Agent.Value.Obstacle = takeoverObstacle(asking, agent, status)
@@ -154,15 +150,6 @@ func takeoverDelay(status *levels.Status) string {
 	return status.Why
 }
 
-// ownAttention returns the problems of the node itself. Separate checks report the problems of the
-// cluster.
-func ownAttention(status *levels.Status) []string {
-	alone := *status
-	alone.Nodes, alone.Headless, alone.Quorate, alone.Why = nil, false, true, ""
-
-	return attention(&alone)
-}
-
 // readOtherNodes reads the status of every reachable node twice, to compare the rates of the
 // clocks.
 func (a *app) readOtherNodes(ctx context.Context, agent agentPort, status *levels.Status) []doctor.Other {
@@ -187,7 +174,7 @@ func (a *app) readOtherNodes(ctx context.Context, agent agentPort, status *level
 		case before.err != nil:
 			other.Why = strings.TrimPrefix(before.err.Error(), "status of "+string(node.Node)+": ")
 		default:
-			other.Attention = ownAttention(before.status)
+			other.Attention = diagnose.Local(before.status)
 			other.Delayed, other.Master, other.Nodes = takeoverDelay(before.status), before.status.Master, before.status.Nodes
 			after := a.read(ctx, agent, node.Node)
 			other.Clock = compareClocks(before, after)

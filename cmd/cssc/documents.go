@@ -3,6 +3,7 @@ package main
 import (
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -39,10 +40,10 @@ type (
 	}
 	// explainDocument is the output of cssc explain.
 	explainDocument struct {
-		Node    string           `json:"node"`
-		Role    levels.Role      `json:"role"`
-		State   levels.NodeState `json:"state"`
-		Reasons []reason         `json:"reasons"`
+		Node    string            `json:"node"`
+		Role    levels.Role       `json:"role"`
+		State   levels.NodeState  `json:"state"`
+		Reasons []diagnose.Reason `json:"reasons"`
 	}
 	// transitionDocument is the output of cssc plot.
 	transitionDocument struct {

@@ -85,6 +85,8 @@ func (a *app) printError(text string, hints ...string) {
 	}
 }
 
+const startAgentHint = "start it: systemctl start cssc-agent"
+
 // classify returns the exit status and the hints for an error.
 func classify(err error) (code int, hints []string) {
 	if known, ok := errors.AsType[*failure](err); ok {
@@ -95,7 +97,7 @@ func classify(err error) (code int, hints []string) {
 		return exitUnreachable, []string{"systemctl status dbus.service"}
 	case errors.Is(err, errNoAgent):
 		return exitUnreachable, []string{
-			"start it: systemctl start cssc-agent",
+			startAgentHint,
 			"details: systemctl status cssc-agent; journalctl -b -u cssc-agent",
 			"check the whole node: cssc doctor",
 		}

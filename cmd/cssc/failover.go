@@ -132,7 +132,7 @@ func (a *app) failoverPlan(status *levels.Status, fenced []levels.NodeView) []st
 	for _, node := range fenced {
 		presence := "the node still sends messages, so it is not off; the agent will refuse"
 		if !node.Alive {
-			presence = a.silenceText(node)
+			presence = a.explainer().SilenceText(node)
 		}
 		plan = append(plan, fmt.Sprintf("%s (%s) counts as off: %s", node.Node, orDash(node.Address), presence))
 		names = append(names, node.Node)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -133,7 +134,7 @@ func (f *follower) handleUnknownOperation() error {
 // afterwards.
 func (f *follower) held(status *levels.Status) error {
 	f.progress.printLines()
-	run, hints, where := status.Run, heldHints(status.Run.Sequence), ""
+	run, hints, where := status.Run, diagnose.HeldHints(status.Run.Sequence), ""
 	if f.remote {
 		where = " on " + f.node + "; run the listed commands on that node"
 	}

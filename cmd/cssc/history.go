@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/internal/diagnose"
 )
 
 func (a *app) historyCommand() *cobra.Command {
@@ -258,7 +260,7 @@ const recentRuns = 20
 
 // failureReason returns the newest failed run for explain. It is not marked as bad, because the
 // cause may be gone.
-func failureReason(records []record) []reason {
+func failureReason(records []record) []diagnose.Reason {
 	index := slices.IndexFunc(records, func(r record) bool { return r.Outcome == "failed" })
 	if index < 0 {
 		return nil
@@ -269,5 +271,5 @@ func failureReason(records []record) []reason {
 		text += ": " + r.Reason
 	}
 
-	return []reason{{"history", false, text, []string{fmt.Sprintf("cssc history %d; cssc plot %d", r.Run, r.Run)}}}
+	return []diagnose.Reason{{About: "history", Text: text, Do: []string{fmt.Sprintf("cssc history %d; cssc plot %d", r.Run, r.Run)}}}
 }

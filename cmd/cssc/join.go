@@ -3,19 +3,15 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
-
-// joinFromOther moves a node from another cluster to this one. The shutdown comes first, because a
-// master does not forget its cluster.
-const joinFromOther = "cssc shutdown --noboot && cssc voter forget && cssc start"
 
 // limitJoin limits the restart of the agent on the joining node.
 const limitJoin = time.Minute + levels.ReloadTimeout
@@ -74,7 +70,7 @@ func (a *app) join(ctx context.Context, agent agentPort, wanted levels.JoinReque
 	if err != nil {
 		return err
 	}
-	if !hasSeveralVoters(status) && status.State != levels.StateDown {
+	if !diagnose.HasSeveralVoters(status) && status.State != levels.StateDown {
 		if err := a.follow(ctx, agent, request{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Reason: what}); err != nil {
 			return err
 		}
@@ -109,7 +105,7 @@ func (a *app) joined(ctx context.Context) (*levels.Status, error) {
 	defer ticker.Stop()
 	for {
 		status, err := a.status(ctx)
-		if err == nil && hasSeveralVoters(status) {
+		if err == nil && diagnose.HasSeveralVoters(status) {
 			return status, nil
 		}
 		if err != nil && !isTransient(err) && ctx.Err() == nil {
@@ -170,62 +166,5 @@ func voteText(p painter, node levels.NodeView) string {
 		return p.warn("pending")
 	default:
 		return yesNo(node.Vote)
-	}
-}
-
-// voterProblems lists the differences between the votes and the configuration, with the commands
-// that help.
-func voterProblems(status *levels.Status) []string {
-	var problems []string
-	for _, node := range status.Nodes {
-		switch {
-		case node.Unlisted:
-			problems = append(problems, fmt.Sprintf("%s has a vote but is not in the configuration; remove the vote with: cssc apply %s/cssc.toml", node.Node, configDir))
-		case node.OtherCluster:
-			problems = append(problems, fmt.Sprintf("%s belongs to another cluster, which may have its own master; to let it join this one, run on %s: %s", node.Node, node.Node, joinFromOther))
-		case hasNotJoined(node):
-			problems = append(problems, fmt.Sprintf("%s is configured but has not joined; run on %s: cssc join %s", node.Node, node.Node, memberAddress(status)))
-		}
-	}
-	if len(status.OldNodes) > 0 {
-		problems = append(problems, fmt.Sprintf("older release on %s (message version %d): the configuration files decide who votes until all nodes are upgraded",
-			joinNodes(status.OldNodes), status.MessageVersion))
-	}
-
-	return problems
-}
-
-// hasNotJoined reports whether a configured voter has no vote and never sent a message.
-func hasNotJoined(node levels.NodeView) bool {
-	return node.VotePending && !node.Alive && node.Heard == 0 && !node.Self
-}
-
-// memberAddress returns the address of this node for a join command.
-func memberAddress(status *levels.Status) string {
-	for _, node := range status.Nodes {
-		if node.Self && node.Address != "" {
-			return node.Address
-		}
-	}
-
-	return "ADDRESS"
-}
-
-// voteReason explains a missing vote, or a vote of a node that is not configured.
-func voteReason(status *levels.Status, node levels.NodeView) []reason {
-	name := string(node.Node)
-	switch {
-	case node.Unlisted:
-		return []reason{{"voter", true, name + " has a vote but is not in the configuration", []string{"cssc apply " + configDir + "/cssc.toml"}}}
-	case node.OtherCluster:
-		return []reason{{"voter", true, name + " has no vote: it belongs to another cluster", []string{"on " + name + ": " + joinFromOther}}}
-	case hasNotJoined(node):
-		return []reason{{"voter", true, name + " has no vote: it has not joined", []string{"on " + name + ": cssc join " + memberAddress(status)}}}
-	case node.VotePending && status.Master == "":
-		return []reason{{"voter", true, name + " has no vote yet: only a master gives it one", nil}}
-	case node.VotePending:
-		return []reason{{"voter", false, fmt.Sprintf("%s has no vote yet: %s gives it one when it answers", name, status.Master), nil}}
-	default:
-		return nil
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/timeline"
 )
@@ -50,7 +51,7 @@ func (a *app) readAllHistories(ctx context.Context, limit int) (nodeHistories, e
 func readHistories(ctx context.Context, agent agentPort, status *levels.Status, limit int) nodeHistories {
 	var found nodeHistories
 	for _, node := range status.Nodes {
-		if isSilent(node) || hasLeft(node) {
+		if diagnose.IsSilent(node) || diagnose.HasLeft(node) {
 			found.missing = append(found.missing, missingNode{string(node.Node), "down or unreachable"})
 
 			continue

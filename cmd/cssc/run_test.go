@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -285,7 +286,7 @@ func TestListsAreNeverNull(t *testing.T) {
 		levels.Status{View: levels.View{Run: &levels.RunView{}}},
 		[]levels.KeyView{{Key: "k"}},
 		[]string(nil),
-		explainDocument{Reasons: []reason{{}}},
+		explainDocument{Reasons: []diagnose.Reason{{}}},
 		transitionDocument{Runs: []record{{}}},
 		attachDocument{},
 		applyDocument{},
@@ -318,7 +319,7 @@ func TestExplainedUnits(t *testing.T) {
 		status, changed := scenarioUp(), member
 		change(status, &changed)
 		status.Members = []levels.MemberView{changed}
-		reasons := unitReasons(status, "db")
+		reasons := diagnose.Unit(status, "db.service")
 		if got := reasons[len(reasons)-1]; got.Text != want || len(got.Do) == 0 {
 			t.Errorf("%+v, want %s", got, want)
 		}

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -42,7 +42,7 @@ func (a *app) statusCommand() *cobra.Command {
 			if unasked != nil {
 				return unasked
 			}
-			if check && len(attention(status)) > 0 {
+			if check && len(diagnose.Attention(status)) > 0 {
 				return statusError(exitAttention)
 			}
 
@@ -100,7 +100,11 @@ func (a *app) nodeStatus(ctx context.Context, here *levels.Status, name string) 
 func (a *app) showStatus(status *levels.Status) error {
 	switch {
 	case a.asJSON:
-		return a.printJSON(statusDocument{Status: *status, Attention: slices.Concat([]string{}, attention(status))})
+		document := statusDocument{Status: *status}
+		document.Diagnosis = diagnose.Attention(status) // the status may be limited to one node
+		document.Attention = levels.ProblemTexts(document.Diagnosis)
+
+		return a.printJSON(document)
 	case a.terminalOut:
 		a.printf("%s", a.statusScreen(status))
 	default:
@@ -123,79 +127,4 @@ func onlyNode(nodes []levels.NodeView, name string) ([]levels.NodeView, error) {
 	}
 
 	return nodes[index : index+1], nil
-}
-
-// attention lists what needs an operator.
-func attention(status *levels.Status) []string {
-	var list []string
-	if run := status.Run; run != nil && run.Phase == levels.PhaseHeld {
-		list = append(list, fmt.Sprintf("%s is held at level %s", run.Sequence, run.Level))
-	}
-
-	return append(list, standingProblems(status)...)
-}
-
-// standingProblems is attention without a held run, which the screen shows separately.
-func standingProblems(status *levels.Status) []string {
-	var list []string
-	if len(status.LostTargets) > 0 {
-		list = append(list, fmt.Sprintf("%s was stopped, but not by the agent; start it again with: cssc sync",
-			targetText(status.LostTargets)))
-	}
-	list = append(list, clusterProblems(status)...)
-
-	return append(list, status.Problems...)
-}
-
-// targetText names up to three targets and counts the rest.
-func targetText(targets []levels.Target) string {
-	const most = 3
-	if len(targets) == 1 {
-		return "level " + targets[0].String()
-	}
-	names := make([]string, 0, most)
-	for _, target := range targets[:min(len(targets), most)] {
-		names = append(names, target.String())
-	}
-	words := "levels " + strings.Join(names, ", ")
-	if more := len(targets) - most; more > 0 {
-		words += fmt.Sprintf(" and %d more", more)
-	}
-
-	return words
-}
-
-// failedOf returns the failed participants of a run.
-func failedOf(run *levels.RunView) []levels.Participant {
-	var list []levels.Participant
-	for _, participant := range run.Participants {
-		if participant.Outcome == levels.OutcomeFailed {
-			list = append(list, participant)
-		}
-	}
-
-	return list
-}
-
-// heldHints returns the commands for a held run.
-func heldHints(sequence levels.Sequence) []string {
-	return []string{
-		fmt.Sprintf("retry after fixing the cause:  cssc sequence retry %s", sequence),
-		fmt.Sprintf("continue without what failed:  cssc sequence skip %s", sequence),
-		fmt.Sprintf("end the run as failed:         cssc sequence abort %s", sequence),
-	}
-}
-
-// investigate returns the command that shows why a participant failed.
-func investigate(participant levels.Participant, registrations []levels.Registration) string {
-	if participant.Kind == levels.KindMember {
-		return "journalctl -b -u " + participant.Name
-	}
-	for _, registration := range registrations {
-		if registration.Component == participant.Name && registration.Unit != "" {
-			return "journalctl -b -u " + registration.Unit
-		}
-	}
-
-	return "the journal of the service that registered " + participant.Name
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -23,10 +24,10 @@ func (a *app) statusScreen(status *levels.Status) string {
 			fmt.Fprintf(&screen, "\n%s %s\n", p.strong("operation"), printable(operationText(operation)))
 		}
 	}
-	if list := standingProblems(status); len(list) > 0 {
+	if list := diagnose.Standing(status); len(list) > 0 {
 		fmt.Fprintf(&screen, "\n%s\n", p.warn("needs attention"))
 		for _, item := range list {
-			fmt.Fprintf(&screen, "  %s %s\n", p.warn("!"), wrapped(printable(item), 4, a.width()))
+			fmt.Fprintf(&screen, "  %s %s\n", p.warn("!"), wrapped(printable(item.Text), 4, a.width()))
 		}
 	}
 
@@ -36,7 +37,7 @@ func (a *app) statusScreen(status *levels.Status) string {
 // clusterText describes mastership and quorum in one line.
 func (a *app) clusterText(status *levels.Status) string {
 	p := a.paint()
-	if status.Election == electionAway {
+	if status.Election == diagnose.ElectionAway {
 		return p.warn("this node has left the cluster")
 	}
 	parts := make([]string, 0, 4)
@@ -63,6 +64,20 @@ func (a *app) clusterText(status *levels.Status) string {
 	return strings.Join(parts, p.dim(" · "))
 }
 
+// quorumText describes the quorum for the cluster line.
+func quorumText(status *levels.Status) string {
+	switch {
+	case status.Quorate && diagnose.HasSeveralVoters(status):
+		return fmt.Sprintf("quorum %d of %d", status.VotersHeard, status.Voters)
+	case status.Quorate:
+		return "quorum"
+	case diagnose.HasSeveralVoters(status):
+		return fmt.Sprintf("no quorum, %d of %d voters", status.VotersHeard, status.Voters)
+	default:
+		return "no quorum"
+	}
+}
+
 func (a *app) nodeGrid(status *levels.Status) *grid {
 	p := a.paint()
 	g := &grid{header: []string{"  NODE", "ROLE", "STATE", "LEVEL", "WHY"}}
@@ -73,9 +88,9 @@ func (a *app) nodeGrid(status *levels.Status) *grid {
 		case node.Self:
 			mark = stateMark(p, status) + " "
 			level = reachedText(status)
-		case status.Election == electionAway:
+		case status.Election == diagnose.ElectionAway:
 			state = p.dim("unknown")
-		case isSilent(node) && node.Heard != 0:
+		case diagnose.IsSilent(node) && node.Heard != 0:
 			why = "no messages for " + a.since(node.Heard)
 		}
 		g.add(mark+p.strong(printable(string(node.Node))), roleText(p, node), state, level,
@@ -87,7 +102,7 @@ func (a *app) nodeGrid(status *levels.Status) *grid {
 
 // presence returns the state of a node, or "silent" if it sends no messages.
 func presence(p painter, node levels.NodeView) string {
-	if isSilent(node) {
+	if diagnose.IsSilent(node) {
 		return p.bad("silent")
 	}
 
@@ -166,8 +181,8 @@ func nodeWhy(node levels.NodeView, status *levels.Status) string {
 	switch {
 	case !node.Self:
 		return node.Why
-	case run != nil && run.Phase == levels.PhaseHeld && len(failedOf(run)) > 0:
-		return "held: " + participantNames(failedOf(run)) + " failed"
+	case run != nil && run.Phase == levels.PhaseHeld && len(diagnose.FailedParticipants(run)) > 0:
+		return "held: " + participantNames(diagnose.FailedParticipants(run)) + " failed"
 	case run != nil && run.Phase != levels.PhaseRunning && run.Reason != "":
 		return run.Phase.String() + ": " + run.Reason
 	case run != nil:
@@ -199,10 +214,10 @@ func (a *app) runScreen(status *levels.Status) string {
 		fmt.Fprintf(&screen, "  %s\n", a.participantLine(participant))
 	}
 	if run.Phase == levels.PhaseHeld {
-		for _, participant := range failedOf(run) {
-			fmt.Fprintf(&screen, "\n  find the cause:                %s", printable(investigate(participant, status.Registrations)))
+		for _, participant := range diagnose.FailedParticipants(run) {
+			fmt.Fprintf(&screen, "\n  find the cause:                %s", printable(diagnose.Investigate(participant, status.Registrations)))
 		}
-		for _, hint := range heldHints(run.Sequence) {
+		for _, hint := range diagnose.HeldHints(run.Sequence) {
 			fmt.Fprintf(&screen, "\n  %s", hint)
 		}
 		screen.WriteString("\n")
@@ -298,8 +313,8 @@ func (a *app) statusLines(status *levels.Status) string {
 				quoted(string(operation.Node)), quoted(operation.Step))
 		}
 	}
-	for _, item := range attention(status) {
-		fmt.Fprintf(&lines, "attention %s\n", quoted(item))
+	for _, item := range diagnose.Attention(status) {
+		fmt.Fprintf(&lines, "attention %s\n", quoted(item.Text))
 	}
 
 	return lines.String()

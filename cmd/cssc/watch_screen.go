@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/screen"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -233,10 +234,10 @@ func (f *fullScreen) buildContent() screen.Content {
 		}
 		content.Rows = append(content.Rows, row)
 	}
-	if list := standingProblems(status); len(list) > 0 {
+	if list := diagnose.Standing(status); len(list) > 0 {
 		attention := screen.Section{Heading: p.warn("needs attention")}
 		for _, item := range list {
-			text := "  " + p.warn("!") + " " + wrapped(printable(item), 4, a.width())
+			text := "  " + p.warn("!") + " " + wrapped(printable(item.Text), 4, a.width())
 			attention.Lines = append(attention.Lines, lines(text)...)
 		}
 		content.Sections = append(content.Sections, attention)
@@ -309,7 +310,7 @@ func (f *fullScreen) explain(ctx context.Context, name string, width int) []stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
-	reasons := a.reasons(status, found[0])
+	reasons := a.explainer().Node(status, found[0])
 	from := ""
 	if !found[0].Self && found[0].Alive {
 		there, err := f.agent.NodeStatus(ctx, name)

@@ -764,8 +764,25 @@ nodes[].config_hash                            string, optional
 nodes[].in_step                                boolean
 nodes[].differs[]                              string, optional
 nodes[].why                                    string, optional
+nodes[].problem                                object, optional
+nodes[].problem.kind                           string
+nodes[].problem.severity                       string
+nodes[].problem.node                           string, optional
+nodes[].problem.unit                           string, optional
+nodes[].problem.text                           string
+nodes[].problem.commands[]                     string, optional
+nodes[].problem.forceable                      boolean, optional
+diagnosis[]                                    object, optional
+diagnosis[].kind                               string
+diagnosis[].severity                           string
+diagnosis[].node                               string, optional
+diagnosis[].unit                               string, optional
+diagnosis[].text                               string
+diagnosis[].commands[]                         string, optional
+diagnosis[].forceable                          boolean, optional
 election                                       string
 why                                            string, optional
+why_kind                                       string, optional
 voters                                         number
 voters_heard                                   number
 votes                                          number, optional
@@ -953,6 +970,7 @@ state                                          string
 reasons[]                                      object
 reasons[].about                                string
 reasons[].bad                                  boolean
+reasons[].kind                                 string, optional
 reasons[].text                                 string
 reasons[].do[]                                 string
 ```
@@ -1015,6 +1033,7 @@ skipped                                        number
 results[]                                      object
 results[].check                                string
 results[].verdict                              string
+results[].kind                                 string, optional
 results[].text                                 string
 results[].do[]                                 string
 ```

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -35,8 +36,8 @@ func agent(f Facts) []Result {
 	}
 	a := f.Agent.Value
 	results := []Result{pass("cssc-agent %s answers: %s is %s, %s", a.Version, a.Node, a.Role, a.State)}
-	for _, text := range a.Attention {
-		results = append(results, warn(text, "details: cssc explain"))
+	for _, problem := range a.Attention {
+		results = append(results, warn(problem.Text, "details: cssc explain").withKind(problem.Kind))
 	}
 
 	return results
@@ -126,17 +127,22 @@ func silentNodes(f Facts) []Result {
 		case node.Self:
 		case node.Alive:
 			present = append(present, node.Node)
-		case node.Heard != 0 && node.State.HasLeft():
+		case diagnose.HasLeft(node):
 			results = append(results, warn(fmt.Sprintf("%s has left the cluster", node.Node), fmt.Sprintf("on %s: cssc start, or boot it", node.Node)))
 		default:
 			silent = append(silent, node.Node)
 		}
 	}
 	if len(silent) > 1 && len(present) == 0 {
-		return append(results, failNetwork(f, "this node reaches none of the other nodes: "+joined(silent)+"; look here first"+ownNetworkProblem(f),
+		text, own := "this node reaches none of the other nodes: "+joined(silent)+"; look here first", ownNetworkProblem(f)
+		if own.Kind != "" {
+			text += ": " + own.Text
+		}
+
+		return append(results, failNetwork(f, text,
 			"check here: the network; that nothing else uses the cluster port (ss -tulpn) and no firewall closes it for TCP or UDP; the addresses in the node table",
 			"compare the keys with those of another node: cksum /etc/cssc/keyring",
-			"if the others are down, start them; on one of them: cssc doctor"))
+			"if the others are down, start them; on one of them: cssc doctor").withKind(own.Kind))
 	}
 	for _, node := range silent {
 		if via := reachedBy(f, node); len(via) > 0 {
@@ -162,15 +168,15 @@ func failNetwork(f Facts, text string, do ...string) Result {
 	return fail(text, do...)
 }
 
-// ownNetworkProblem returns what the agent says about its connection to all other nodes, after a colon.
-func ownNetworkProblem(f Facts) string {
-	for _, text := range f.Agent.Value.Attention {
-		if strings.HasPrefix(text, "cannot listen on ") || strings.Contains(text, " and this node have different keys") {
-			return ": " + text
+// ownNetworkProblem returns what the agent says about its connection to all other nodes, or the zero value.
+func ownNetworkProblem(f Facts) levels.Problem {
+	for _, problem := range f.Agent.Value.Attention {
+		if problem.Kind == levels.ProblemNetworkFailed || problem.Kind == levels.ProblemKeysDiffer {
+			return problem
 		}
 	}
 
-	return ""
+	return levels.Problem{}
 }
 
 // reachedBy returns the other nodes that reach the node.
@@ -217,8 +223,9 @@ func nodes(f Facts) []Result {
 			results = append(results, fail(fmt.Sprintf("%s does not hear the master %s, although it is reached over TCP: the election uses UDP", other.Node, f.Agent.Value.Master),
 				fmt.Sprintf("check that UDP of %s is open both ways, first in the firewall of %s", addressOf(f, other.Node), other.Node)))
 		default:
-			for _, text := range other.Attention {
-				results = append(results, warn(fmt.Sprintf("on %s: %s", other.Node, text), fmt.Sprintf("on %s: cssc explain", other.Node)))
+			for _, problem := range other.Attention {
+				there := fmt.Sprintf("on %s: ", other.Node)
+				results = append(results, warn(there+problem.Text, there+"cssc explain").withKind(problem.Kind))
 			}
 		}
 	}

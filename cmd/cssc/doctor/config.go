@@ -15,7 +15,7 @@ func configuration(f Facts) []Result {
 	if len(f.ConfigProblems) > 0 {
 		var results []Result
 		for _, problem := range f.ConfigProblems {
-			results = append(results, fail(problem, "correct it, then run: cssc verify && cssc reload"))
+			results = append(results, fail(problem, "correct it, then run: cssc verify && cssc reload").withKind(levels.ProblemConfigRejected))
 		}
 
 		return results

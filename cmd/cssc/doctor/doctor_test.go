@@ -136,7 +136,7 @@ func faultCases() []faultCase {
 			"bus skip operations",
 		}},
 		{"agent down, standalone", func(f *Facts) { f.Host.Standalone = true }, []string{"boot warn the next boot is stand-alone"}},
-		{"attention", func(f *Facts) { f.Agent.Value.Attention = []string{"init is held at level 3"} }, []string{"agent warn init is held at level 3 → details"}},
+		{"attention", func(f *Facts) { f.Agent.Value.Attention = problems(levels.ProblemHeld, "init is held at level 3") }, []string{"agent warn init is held at level 3 → details"}},
 		{
 			"not enabled", func(f *Facts) { f.Host.Enabled["cssc-agent.service"] = Fact[string]{Value: "disabled"} },
 			[]string{"boot warn not enabled, so not started at the next boot: cssc-agent.service (disabled) → systemctl enable"},
@@ -226,7 +226,7 @@ func faultCases() []faultCase {
 			"quorum warn if n2 is lost: n1 continues alone, and no node can take over from it",
 		}},
 		{"node that does not answer", func(f *Facts) { f.Others[0] = Other{Node: "n1", Why: "timed out"} }, []string{"nodes warn n1 sends gossip but does not answer requests: timed out"}},
-		{"trouble elsewhere", func(f *Facts) { f.Others[1].Attention = []string{"init is held at level 2"} }, []string{"nodes warn on n3: init is held at level 2 → on n3: cssc explain"}},
+		{"trouble elsewhere", func(f *Facts) { f.Others[1].Attention = problems(levels.ProblemHeld, "init is held at level 2") }, []string{"nodes warn on n3: init is held at level 2 → on n3: cssc explain"}},
 		{"no quorum", func(f *Facts) {
 			silence(f, "n1")
 			silence(f, "n3")
@@ -238,8 +238,8 @@ func faultCases() []faultCase {
 		{"port in use", func(f *Facts) {
 			silence(f, "n1")
 			silence(f, "n3")
-			f.Agent.Value.Quorate, f.Agent.Value.Attention = false, []string{"cannot listen on 192.0.2.2:7946: in use"}
-		}, []string{"drift skip", "nodes fail this node reaches none of the other nodes: n1, n3; look here first: cannot listen on 192.0.2.2:7946: in use → check here", "quorum fail"}},
+			f.Agent.Value.Quorate, f.Agent.Value.Attention = false, problems(levels.ProblemNetworkFailed, "port 7946 is in use")
+		}, []string{"drift skip", "nodes fail this node reaches none of the other nodes: n1, n3; look here first: port 7946 is in use → check here", "quorum fail"}},
 		{"cut link", func(f *Facts) { node(f, "n3").Alive, f.Others = false, f.Others[:1] }, []string{
 			"nodes fail n3 does not reach this node, but reaches n1 → check the network between n3 and this node", "quorum warn", "quorum warn",
 		}},
@@ -258,7 +258,7 @@ func faultCases() []faultCase {
 			node(f, "n2").Qualified, node(f, "n3").Eligible, f.Agent.Value.Vice = false, false, ""
 		}, []string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but no node could take over → n2 is locked: cssc unlock n2"}},
 		{"heir barred", func(f *Facts) {
-			node(f, "n2").Barred, node(f, "n3").Qualified, f.Agent.Value.Vice = true, false, ""
+			node(f, "n2").Problem.Kind, node(f, "n3").Qualified, f.Agent.Value.Vice = levels.ProblemPromoteFailed, false, ""
 		}, []string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but no node could take over → n2 can hold no role after a failed promote: cssc explain n2; n3 is locked"}},
 		{"one eligible", func(f *Facts) {
 			f.Config.Value.Nodes[1].Eligible, f.Config.Value.Nodes[2].Eligible = false, false
@@ -280,8 +280,7 @@ func faultCases() []faultCase {
 		{"short window", func(f *Facts) { f.Host.Window.Value = 5 * time.Second }, []string{"logind fail logind ends a plain reboot too early: logind waits 5s"}},
 		{"short window, of which the agent complains, too", func(f *Facts) {
 			f.Host.Window.Value = 5 * time.Second
-			problem := config.Verify(f.Config.Value, f.Host.Window.Value, 0)[0]
-			f.Agent.Value.Attention = []string{problem.String()}
+			f.Agent.Value.Attention = problems(levels.ProblemLogindDelayShort, "in other words")
 		}, []string{"logind fail logind ends a plain reboot too early: logind waits 5s"}},
 		{"short stop", func(f *Facts) { f.Host.StopTimeout.Value = time.Second }, []string{"limits fail TimeoutStopSec: cssc-leave.service is given 1s"}},
 		{"slow member", func(f *Facts) {
@@ -409,4 +408,8 @@ func TestVerdictsRoundTrip(t *testing.T) {
 	if v.UnmarshalText([]byte("good")) == nil {
 		t.Error("any word is a verdict")
 	}
+}
+
+func problems(kind levels.ProblemKind, text string) []levels.Problem {
+	return []levels.Problem{levels.NewProblem(kind, text)}
 }

@@ -1,9 +1,6 @@
 package doctor
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // check is a named check.
 type check struct {
@@ -49,14 +46,19 @@ func Examine(f Facts) []Result {
 		}
 	}
 
-	return slices.DeleteFunc(results, func(r Result) bool { return isDuplicate(r, results) })
+	return withoutDuplicates(results)
 }
 
-// isDuplicate reports whether the agent's warning repeats the result of another check.
-func isDuplicate(r Result, results []Result) bool {
-	_, complaint, found := strings.Cut(r.Text, ": ")
+// withoutDuplicates removes a warning of the agent if another check fails for a problem of the same kind.
+func withoutDuplicates(results []Result) []Result {
+	for _, failure := range slices.Clone(results) {
+		if failure.Verdict != Fail || failure.Kind == "" {
+			continue
+		}
+		if at := slices.IndexFunc(results, func(r Result) bool { return r.Check == "agent" && r.Kind == failure.Kind }); at >= 0 {
+			results = slices.Delete(results, at, at+1)
+		}
+	}
 
-	return r.Check == "agent" && r.Verdict == Warn && slices.ContainsFunc(results, func(other Result) bool {
-		return other.Check != r.Check && (strings.HasSuffix(other.Text, ": "+r.Text) || found && strings.HasSuffix(other.Text, complaint))
-	})
+	return results
 }

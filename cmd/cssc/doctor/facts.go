@@ -72,7 +72,7 @@ type Agent struct {
 	Votes int
 	Nodes []levels.NodeView
 	// Attention describes what needs an operator.
-	Attention []string
+	Attention []levels.Problem
 	// Obstacle is what keeps the vice from running all services of the master, or empty.
 	Obstacle string
 	// Delayed is the reason why this node would not take over from a lost master now, or empty.
@@ -85,7 +85,7 @@ type Other struct {
 	// Why is the reason for a missing response.
 	Why string
 	// Attention describes what needs an operator on that node.
-	Attention []string
+	Attention []levels.Problem
 	Clock     Fact[Clock]
 	// Delayed is the reason why the node would not take over from a lost master now, or empty.
 	Delayed string

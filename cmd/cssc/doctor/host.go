@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // logind checks that logind allows enough time for a shutdown.
@@ -17,7 +18,9 @@ func logind(f Facts) []Result {
 	}
 	for _, problem := range config.Verify(f.Config.Value, f.Host.Window.Value, 0) {
 		if problem.Key == "InhibitDelayMaxSec" {
-			return []Result{fail("logind ends a plain reboot too early: "+problem.Text, "find the setting: grep -r InhibitDelayMaxSec /etc/systemd /run/systemd /usr/lib/systemd")}
+			const do = "find the setting: grep -r InhibitDelayMaxSec /etc/systemd /run/systemd /usr/lib/systemd"
+
+			return []Result{fail("logind ends a plain reboot too early: "+problem.Text, do).withKind(levels.ProblemLogindDelayShort)}
 		}
 	}
 

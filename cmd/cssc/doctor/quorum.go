@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -73,9 +74,7 @@ func masterOfOthers(f Facts) (master levels.NodeID, followers string) {
 // checkLoss describes what happens if the node is lost now.
 func checkLoss(f Facts, node levels.NodeView) Result {
 	a := f.Agent.Value
-	left, all := levels.CountVotes(a.Nodes)
-	all = max(all, a.Votes)
-	left -= node.Votes()
+	left, all := diagnose.VotesWithout(a.Nodes, a.Votes, node.Node)
 	enough := 2*left > all
 	name := string(node.Node)
 	words := "if " + name + " is lost: "
@@ -156,7 +155,7 @@ func successors(a Agent, lost levels.NodeID) (successor levels.NodeID, second st
 }
 
 func canLead(node levels.NodeView) bool {
-	return node.Alive && node.Eligible && node.Qualified && node.InStep && node.State == levels.StateUp && !node.Barred
+	return node.Alive && node.Eligible && node.Qualified && node.InStep && node.State == levels.StateUp && !diagnose.InBackoff(node)
 }
 
 // successorHints lists for each eligible node why it cannot take over.
@@ -173,7 +172,7 @@ func successorHints(a Agent, lost levels.NodeID) []string {
 			do = append(do, name+" is locked: cssc unlock "+name)
 		case !node.InStep:
 			do = append(do, name+" has a different configuration: make the files equal")
-		case node.Barred:
+		case diagnose.InBackoff(node):
 			do = append(do, name+" can hold no role after a failed promote: cssc explain "+name)
 		default:
 			do = append(do, fmt.Sprintf("%s is %s: cssc explain %s", name, node.State, name))

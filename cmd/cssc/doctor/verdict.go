@@ -3,6 +3,8 @@ package doctor
 import (
 	"fmt"
 	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // Verdict is the result of a check. The zero value is Pass.
@@ -42,10 +44,18 @@ type Result struct {
 	// Check is the name of the check.
 	Check   string  `json:"check"`
 	Verdict Verdict `json:"verdict"`
+	// Kind is set if the result reports a problem that an agent can report, too.
+	Kind levels.ProblemKind `json:"kind,omitempty"`
 	// Text is one sentence without a full stop.
 	Text string `json:"text"`
 	// Do lists the steps to fix it, in order; empty for a pass.
 	Do []string `json:"do"`
+}
+
+func (r Result) withKind(kind levels.ProblemKind) Result {
+	r.Kind = kind
+
+	return r
 }
 
 // Count returns the number of results with the verdict.

@@ -1,0 +1,96 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Attention returns everything that needs an operator. The result is never nil.
+func Attention(status *levels.Status) []levels.Problem {
+	list := []levels.Problem{}
+	if run := status.Run; run != nil && run.Phase == levels.PhaseHeld {
+		sequence := run.Sequence.String()
+		held := levels.NewProblem(levels.ProblemHeld, fmt.Sprintf("%s is held at level %s", sequence, run.Level),
+			"cssc sequence retry "+sequence, "cssc sequence skip "+sequence, "cssc sequence abort "+sequence)
+		if failed := FailedParticipants(run); len(failed) == 1 && failed[0].Kind == levels.KindMember {
+			held.Unit = failed[0].Name
+		}
+		list = append(list, held.WithNode(status.Node))
+	}
+
+	return append(list, Standing(status)...)
+}
+
+// Standing is Attention without a held run, which a screen shows separately.
+func Standing(status *levels.Status) []levels.Problem {
+	var list []levels.Problem
+	if len(status.LostTargets) > 0 {
+		text := targetText(status.LostTargets) + " was stopped, but not by the agent; start it again with: cssc sync"
+		list = append(list, levels.NewProblem(levels.ProblemTargetStopped, text, "cssc sync").WithNode(status.Node))
+	}
+
+	return slices.Concat(list, clusterProblems(status), ownProblems(status))
+}
+
+// Local is Attention without the problems of master, quorum and other nodes.
+func Local(status *levels.Status) []levels.Problem {
+	alone := *status
+	alone.Nodes, alone.Headless, alone.Quorate, alone.Why = nil, false, true, ""
+
+	return Attention(&alone)
+}
+
+// ownProblems returns the Problems of the status with the kinds that its agent has given them.
+func ownProblems(status *levels.Status) []levels.Problem {
+	var list []levels.Problem
+	for _, text := range status.Problems {
+		if at := slices.IndexFunc(status.Diagnosis, func(p levels.Problem) bool { return p.Text == text }); at >= 0 {
+			list = append(list, status.Diagnosis[at])
+
+			continue
+		}
+		problem := levels.LegacyProblem(text).WithNode(status.Node)
+		problem.Text = text
+		list = append(list, problem)
+	}
+
+	return list
+}
+
+// Complete adds the kinds and the diagnosis to the status of an earlier release. It leaves any other status unchanged.
+func Complete(status *levels.Status) {
+	if status.Diagnosis != nil {
+		return
+	}
+	if status.Why != "" {
+		status.WhyKind = levels.LegacyProblem(status.Why).Kind
+	}
+	for i := range status.Nodes {
+		node := &status.Nodes[i]
+		if problem := levels.LegacyProblem(node.Why); problem.Kind != levels.ProblemOther {
+			node.Problem = problem.WithNode(node.Node)
+		}
+	}
+	status.Diagnosis = Attention(status)
+}
+
+// targetText names up to three targets and counts the rest.
+func targetText(targets []levels.Target) string {
+	const most = 3
+	if len(targets) == 1 {
+		return "level " + targets[0].String()
+	}
+	names := make([]string, 0, most)
+	for _, target := range targets[:min(len(targets), most)] {
+		names = append(names, target.String())
+	}
+	words := "levels " + strings.Join(names, ", ")
+	if more := len(targets) - most; more > 0 {
+		words += fmt.Sprintf(" and %d more", more)
+	}
+
+	return words
+}

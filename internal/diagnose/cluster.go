@@ -1,0 +1,137 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	applyFile = "cssc apply /etc/cssc/cssc.toml"
+	// equalFiles gives all nodes the same configuration.
+	equalFiles = "on the node that has the right file, run: " + applyFile
+	// joinFromOther moves a node from another cluster to this one. The shutdown comes first, because a master does not
+	// forget its cluster.
+	joinFromOther = "cssc shutdown --noboot && cssc voter forget && cssc start"
+)
+
+// clusterProblems describes the problems of the cluster as a whole.
+func clusterProblems(status *levels.Status) []levels.Problem {
+	if status.Election == ElectionAway {
+		left := levels.NewProblem(levels.ProblemNodeLeft, "this node has left the cluster; to rejoin: cssc start", "cssc start")
+
+		return []levels.Problem{left.WithNode(status.Node)}
+	}
+	quorum, namesVoters := quorumProblems(status)
+
+	return slices.Concat(masterProblems(status), quorum, voterProblems(status), silenceProblems(status, namesVoters), driftProblems(status))
+}
+
+func masterProblems(status *levels.Status) []levels.Problem {
+	const explain = "cssc explain"
+	if status.Headless {
+		text := "no master"
+		if why := whyText(status); why != "" {
+			text += " (" + why + ")"
+		}
+		text += ": running services continue, no new ones start"
+		if HasSeveralVoters(status) {
+			text += "; details: " + explain
+		}
+
+		return []levels.Problem{levels.NewProblem(levels.ProblemNoMaster, text, explain)}
+	}
+	if status.Why != "" && slices.Contains([]string{electionForming, electionCeasing, electionRestoring}, status.Election) {
+		return []levels.Problem{levels.NewProblem(status.WhyKind, status.Why+"; details: "+explain, explain).WithNode(status.Node)}
+	}
+
+	return nil
+}
+
+// whyText returns the reason for the missing master without the words "no master".
+func whyText(status *levels.Status) string {
+	for _, front := range []string{"no master: ", "no master; ", "no master yet"} {
+		if rest, found := strings.CutPrefix(status.Why, front); found {
+			return rest
+		}
+	}
+
+	return status.Why
+}
+
+// quorumProblems describes a missing quorum. namesVoters means that it names the missing voters.
+func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters bool) {
+	if !HasSeveralVoters(status) || status.Quorate {
+		return nil, false
+	}
+	text, enough := votesText(status)
+	if enough {
+		text = fmt.Sprintf("%d of %d voters are alive but do not answer vote requests; check that UDP is open on the cluster port",
+			status.VotersHeard, status.Voters)
+	} else if missing := nodeNames(status, func(n levels.NodeView) bool { return n.Vote && !n.Alive }); len(missing) > 0 {
+		text += "; missing: " + strings.Join(missing, ", ")
+	}
+
+	return []levels.Problem{levels.NewProblem(levels.ProblemNoQuorum, "no quorum: "+text, "cssc doctor")}, !enough
+}
+
+// voterProblems lists the differences between the votes and the configuration.
+func voterProblems(status *levels.Status) []levels.Problem {
+	var list []levels.Problem
+	for _, node := range status.Nodes {
+		add := func(kind levels.ProblemKind, text, command string) {
+			list = append(list, levels.NewProblem(kind, string(node.Node)+" "+text+": "+command, command).WithNode(node.Node))
+		}
+		switch name := string(node.Node); {
+		case node.Unlisted:
+			add(levels.ProblemUnlistedVoter, "has a vote but is not in the configuration; remove the vote with", applyFile)
+		case node.OtherCluster:
+			add(levels.ProblemOtherCluster, "belongs to another cluster, which may have its own master; to let it join this one, run on "+name, joinFromOther)
+		case hasNotJoined(node):
+			add(levels.ProblemNotJoined, "is configured but has not joined; run on "+name, "cssc join "+memberAddress(status))
+		}
+	}
+	if len(status.OldNodes) > 0 {
+		var names []string
+		for _, node := range status.OldNodes {
+			names = append(names, string(node))
+		}
+		text := fmt.Sprintf("older release on %s (message version %d): the configuration files decide who votes until all nodes are upgraded",
+			strings.Join(names, ", "), status.MessageVersion)
+		list = append(list, levels.NewProblem(levels.ProblemOldRelease, text))
+	}
+
+	return list
+}
+
+// silenceProblems names the missing nodes that no other problem names.
+func silenceProblems(status *levels.Status, skipVoters bool) []levels.Problem {
+	names := nodeNames(status, func(n levels.NodeView) bool { return IsSilent(n) && (!skipVoters || !n.Vote) && !hasNotJoined(n) })
+	switch front := "no messages from " + strings.Join(names, ", "); len(names) {
+	case 0:
+		return nil
+	case 1:
+		return []levels.Problem{levels.NewProblem(levels.ProblemNodeSilent, front+": the node is down or unreachable").WithNode(levels.NodeID(names[0]))}
+	default:
+		return []levels.Problem{levels.NewProblem(levels.ProblemNodeSilent, front+": the nodes are down or unreachable")}
+	}
+}
+
+func driftProblems(status *levels.Status) []levels.Problem {
+	if master := masterDrift(status); master != nil {
+		text := fmt.Sprintf("this node and the master %s have different configurations (%s); %s", master.Node, differences(*master), equalFiles)
+
+		return []levels.Problem{levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(status.Node)}
+	}
+	var list []levels.Problem
+	for _, node := range status.Nodes {
+		if node.Alive && !node.InStep {
+			text := fmt.Sprintf("%s takes a role only if no other node can: its configuration differs (%s); %s", node.Node, differences(node), equalFiles)
+			list = append(list, levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(node.Node))
+		}
+	}
+
+	return list
+}

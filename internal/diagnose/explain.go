@@ -1,0 +1,108 @@
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Reason is one finding of an explanation.
+type Reason struct {
+	// About is the subject: unit, result, waits, node, run, role, master, quorum, voter, configuration, problem, services or
+	// history.
+	About string `json:"about"`
+	// Bad means that there is a problem, whose kind is Kind.
+	Bad  bool               `json:"bad"`
+	Kind levels.ProblemKind `json:"kind,omitempty"`
+	Text string             `json:"text"`
+	// Do lists the steps to fix it; empty if there is nothing to do.
+	Do []string `json:"do"`
+}
+
+func good(about, text string, do ...string) Reason { return Reason{About: about, Text: text, Do: do} }
+
+func bad(about string, kind levels.ProblemKind, text string, do ...string) Reason {
+	return Reason{About: about, Bad: true, Kind: kind, Text: text, Do: do}
+}
+
+// Explainer explains the nodes of a status at one moment.
+type Explainer struct {
+	Now levels.Instant
+	// Duration formats a duration for an operator.
+	Duration func(time.Duration) string
+}
+
+// Node explains a node as the status shows it. The reasons are in their order of display.
+func (e Explainer) Node(status *levels.Status, node levels.NodeView) []Reason {
+	if !node.Self && status.Election == ElectionAway {
+		return []Reason{good("node", fmt.Sprintf("%s is %s", node.Node, node.Why),
+			"cssc start", "or run this command on "+string(node.Node))}
+	}
+	list := []Reason{e.presenceReason(status, node)}
+	if node.Self {
+		list = append(list, runReasons(status)...)
+	}
+	list = append(list, e.roleReason(status, node), e.masterReason(status))
+	list = append(list, voteReason(status, node)...)
+	list = append(list, startOrderReason(status, node)...)
+	if HasSeveralVoters(status) {
+		list = append(list, e.quorumReason(status))
+	}
+	list = append(list, configurationReasons(status, node)...)
+	if node.Self {
+		for _, problem := range ownProblems(status) {
+			list = append(list, bad("problem", problem.Kind, problem.Text))
+		}
+	}
+	for i := range list {
+		list[i].Do = slices.DeleteFunc(list[i].Do, func(step string) bool { return step == "" })
+	}
+
+	return list
+}
+
+// presenceReason describes the state of the node.
+func (e Explainer) presenceReason(status *levels.Status, node levels.NodeView) Reason {
+	switch {
+	case node.Self && node.State == levels.StateDown:
+		return bad("node", levels.ProblemNodeLeft, fmt.Sprintf("%s is not in the cluster", node.Node), "cssc start")
+	case HasLeft(node):
+		return bad("node", levels.ProblemNodeLeft, fmt.Sprintf("%s has left the cluster", node.Node),
+			"on "+string(node.Node)+": cssc start, or boot it")
+	case IsSilent(node):
+		return bad("node", levels.ProblemNodeSilent,
+			fmt.Sprintf("%s is down or unreachable: %s", node.Node, e.SilenceText(node)),
+			"on "+string(node.Node)+": systemctl status cssc-agent; journalctl -b -u cssc-agent",
+			"check that "+orDash(node.Address)+" accepts TCP and UDP from this node, and that both have the same keys",
+		)
+	}
+	text := fmt.Sprintf("%s is %s", node.Node, node.State)
+	switch {
+	case node.ReachedAny && node.Reached == levels.Last:
+		text += ", init is complete"
+	case node.ReachedAny:
+		text += ", init has reached level " + node.Reached.String()
+	}
+	if node.Self && status.Ready {
+		text = fmt.Sprintf("%s is %s, init is complete", node.Node, node.State)
+	}
+
+	return good("node", text)
+}
+
+// SilenceText describes since when a missing node sends no messages.
+func (e Explainer) SilenceText(node levels.NodeView) string {
+	switch {
+	case HasLeft(node):
+		return "has left the cluster"
+	case node.Heard == 0:
+		return "not seen since the agent started"
+	default:
+		return "no messages for " + e.Duration(e.Now.Sub(node.Heard))
+	}
+}
+
+func orDash(text string) string { return cmp.Or(text, "-") }

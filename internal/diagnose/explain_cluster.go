@@ -1,0 +1,112 @@
+package diagnose
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// masterReason names the master, or explains why there is none.
+func (e Explainer) masterReason(status *levels.Status) Reason {
+	switch {
+	case status.Master != "" && status.MasterReady:
+		return good("master", fmt.Sprintf("%s is master of term %d and ready", status.Master, status.Term))
+	case status.Master != "":
+		return good("master", fmt.Sprintf("%s is master of term %d and not ready yet", status.Master, status.Term))
+	case status.WhyKind == levels.ProblemFlapping:
+		return bad("master", levels.ProblemFlapping, "no master: "+status.Why,
+			"find out why masters are lost: cssc history; journalctl -b -u cssc-agent, on every node",
+			"elections resume automatically when the oldest change is older than mastership.flap_window",
+		)
+	case whyText(status) != "":
+		return bad("master", levels.ProblemNoMaster, "no master: "+whyText(status))
+	default:
+		return bad("master", levels.ProblemNoMaster, "no master; state of the election: "+orDash(status.Election))
+	}
+}
+
+// startOrderReason names the nodes that must start first after a shutdown of all nodes. Nodes that have left in order may
+// have no vote.
+func startOrderReason(status *levels.Status, node levels.NodeView) []Reason {
+	left := nodeNames(status, func(n levels.NodeView) bool { return n.VotePending && HasLeft(n) })
+	if !node.Self || len(left) == 0 {
+		return nil
+	}
+	voters := strings.Join(nodeNames(status, func(n levels.NodeView) bool { return n.Vote }), ", ")
+
+	return []Reason{good("voter", fmt.Sprintf("left without a vote: %s; after a shutdown of all nodes, start %s first: the others cannot elect a master",
+		strings.Join(left, ", "), voters))}
+}
+
+// quorumReason reports the reachable and the missing voters.
+func (e Explainer) quorumReason(status *levels.Status) Reason {
+	var missing []string
+	for _, node := range status.Nodes {
+		if node.Vote && !node.Alive {
+			missing = append(missing, fmt.Sprintf("%s (%s, %s)", node.Node, orDash(node.Address), e.SilenceText(node)))
+		}
+	}
+	text, _ := votesText(status)
+	if len(missing) > 0 {
+		text += "; missing: " + strings.Join(missing, ", ")
+	}
+	if status.Quorate {
+		return good("quorum", text)
+	}
+	r := bad("quorum", levels.ProblemNoQuorum, text, "start cssc-agent on the missing nodes, or repair the network to them")
+	silent := nodeNames(status, func(n levels.NodeView) bool { return (n.Vote || n.Eligible) && !n.Alive })
+	switch _, enough := votesText(status); {
+	case status.Master != "" || enough:
+	case len(silent) == 0:
+		r.Do = []string{"begin the cluster again with the votes that are left: cssc voter reset"}
+	case len(silent) == 1:
+		r.Do = append(r.Do, fmt.Sprintf("only if %s is off and stays off: cssc failover --fenced %s", silent[0], silent[0]))
+	default:
+		r.Do = append(r.Do, fmt.Sprintf("only if %s are off and stay off: cssc failover --fenced %s", strings.Join(silent, ", "), strings.Join(silent, ",")))
+	}
+
+	return r
+}
+
+// configurationReasons reports differences between the configurations.
+func configurationReasons(status *levels.Status, node levels.NodeView) []Reason {
+	if !HasSeveralVoters(status) {
+		return nil
+	}
+	if !node.Self {
+		if node.InStep {
+			return nil
+		}
+
+		return []Reason{bad("configuration", levels.ProblemConfigDiffers, "differs from this node's: "+differences(node), equalFiles)}
+	}
+	var list []Reason
+	for _, problem := range driftProblems(status) {
+		list = append(list, bad("configuration", levels.ProblemConfigDiffers, problem.Text))
+	}
+
+	return list
+}
+
+// voteReason explains a missing vote, or a vote of a node that is not configured.
+func voteReason(status *levels.Status, node levels.NodeView) []Reason {
+	name := string(node.Node)
+	switch {
+	case node.Unlisted:
+		return []Reason{bad("voter", levels.ProblemUnlistedVoter,
+			name+" has a vote but is not in the configuration", applyFile)}
+	case node.OtherCluster:
+		return []Reason{bad("voter", levels.ProblemOtherCluster,
+			name+" has no vote: it belongs to another cluster", "on "+name+": "+joinFromOther)}
+	case hasNotJoined(node):
+		return []Reason{bad("voter", levels.ProblemNotJoined,
+			name+" has no vote: it has not joined", "on "+name+": cssc join "+memberAddress(status))}
+	case node.VotePending && status.Master == "":
+		return []Reason{bad("voter", levels.ProblemNoVote, name+" has no vote yet: only a master gives it one")}
+	case node.VotePending:
+		return []Reason{good("voter", fmt.Sprintf("%s has no vote yet: %s gives it one when it answers", name, status.Master))}
+	default:
+		return nil
+	}
+}

@@ -1,0 +1,90 @@
+package diagnose
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// roleReason explains the role of the node and what prevents a higher one.
+func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reason {
+	name := string(node.Node)
+	switch {
+	case node.Node == status.Master:
+		return e.masterOwnReason(status, node)
+	case !node.Eligible && node.Vote:
+		return good("role", name+" is a witness: it votes and never holds a role (eligible = false)")
+	case !node.Eligible:
+		return good("role", name+" never holds a role (eligible = false) and has no vote (vote = false)")
+	case !node.Alive:
+		return bad("role", levels.ProblemNodeSilent, name+" can hold no role while it is unreachable")
+	case !node.Qualified:
+		return bad("role", levels.ProblemLocked, name+" is locked and can hold no role", "cssc unlock "+name)
+	case InBackoff(node):
+		return bad("role", levels.ProblemPromoteFailed, name+" can hold no role: "+node.Problem.Text,
+			"fix the cause, then run: cssc sequence retry promote", "cssc unlock "+name)
+	case node.Self && masterDrift(status) != nil:
+		return bad("role", levels.ProblemConfigDiffers,
+			name+" takes a role only if no other node can: its configuration differs from the master's")
+	case !node.Self && !node.InStep && masterDrift(status) == nil:
+		return bad("role", levels.ProblemConfigDiffers,
+			name+" takes a role only if no other node can: its configuration differs from this node's")
+	case node.Self && status.Election == electionForming:
+		return bad("role", levels.ProblemNoVote, name+" does not vote and cannot become master: "+orDash(status.Why),
+			"start the missing nodes; this node then votes again automatically",
+			"if one of them never returns: wait longer than the lease and restart_grace, then run: cssc voter reset",
+		)
+	case node.Self && status.Election == ElectionAway:
+		return bad("role", levels.ProblemNodeLeft,
+			name+" is not in the cluster: it does not vote and cannot become master", "cssc start")
+	case node.Self && status.Election == electionRestoring:
+		return bad("role", levels.ProblemMastershipLost,
+			name+" lost the master role and is stopping its services; it can be elected again when they have stopped")
+	case node.Node == status.Vice:
+		return viceReason(status, node)
+	case node.State != levels.StateUp:
+		return good("role", fmt.Sprintf("%s is %s: it can become vice or master when it is up", name, node.State))
+	case node.Self && status.Why != "" && status.Master != "":
+		return good("role", name+" cannot become master now: "+status.Why)
+	case status.Vice != "":
+		return good("role", fmt.Sprintf("%s is spare: %s is vice", name, status.Vice))
+	default:
+		return good("role", name+" is spare and can become vice or master")
+	}
+}
+
+// viceReason says whether the vice would take over from the master.
+func viceReason(status *levels.Status, node levels.NodeView) Reason {
+	name, master := string(node.Node), orDash(string(status.Master))
+	left, all := VotesWithout(status.Nodes, status.Votes, status.Master)
+	switch {
+	case node.Self && status.Why != "":
+		return bad("role", status.WhyKind,
+			fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %s", name, master, status.Why))
+	case HasSeveralVoters(status) && 2*left <= all:
+		text := fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %d of %d votes would be left, which is no majority", name, master, left, all)
+
+		return bad("role", levels.ProblemNoQuorum, text, "start the missing voters, or add a witness: a third node with eligible = false")
+	case node.State != levels.StateUp:
+		return good("role", fmt.Sprintf("%s is vice and %s: it takes over from %s when it is up", name, node.State, master))
+	}
+
+	return good("role", name+" is vice: it takes over if "+master+" is lost")
+}
+
+func (e Explainer) masterOwnReason(status *levels.Status, node levels.NodeView) Reason {
+	text := fmt.Sprintf("%s is master of term %d", node.Node, status.Term)
+	switch {
+	case !node.Self:
+	case status.Election == electionCeasing:
+		return bad("role", levels.ProblemNoQuorum,
+			text+", and is giving up the role: no majority of voters answers", "see the quorum below")
+	case status.LeaseRemaining > 0:
+		text += "; a majority renews its lease, which lasts " + e.Duration(time.Duration(status.LeaseRemaining)*time.Microsecond) + " from now"
+	case HasSeveralVoters(status):
+		text += " without a time limit: no other node could take over"
+	}
+
+	return good("role", text)
+}

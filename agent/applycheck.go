@@ -66,7 +66,7 @@ func (a *Agent) resourceWarnings(ctx context.Context, file []byte) []string {
 	var lines []string
 	for _, text := range slices.Sorted(maps.Keys(nodesOf)) {
 		slices.Sort(nodesOf[text])
-		lines = append(lines, fmt.Sprintf("warning: %s: %s", names(nodesOf[text]), text))
+		lines = append(lines, fmt.Sprintf("%s%s: %s", levels.PlanWarning, names(nodesOf[text]), text))
 	}
 
 	return cleanPlan(lines)

@@ -223,7 +223,7 @@ func (r probeResult) describe(name string) string {
 // withoutHealthyMonitors removes the status texts of resource monitors that are no warnings.
 func withoutHealthyMonitors(texts map[string]string) map[string]string {
 	maps.DeleteFunc(texts, func(unit, text string) bool {
-		return strings.HasPrefix(unit, "cssc-monitor@") && strings.HasPrefix(text, "the resource runs, monitored")
+		return strings.HasPrefix(unit, "cssc-monitor@") && strings.HasPrefix(text, config.HealthyMonitorStatus)
 	})
 
 	return texts

@@ -17,3 +17,6 @@ type JoinRequest struct {
 	By               string
 	DryRun           bool
 }
+
+// PlanWarning begins a line of the plan of an ApplyRequest that is a warning and not a step.
+const PlanWarning = "warning: "

@@ -204,3 +204,7 @@ func (r *reader) checkResources() {
 		}
 	}
 }
+
+// HealthyMonitorStatus begins the STATUS= of a resource's monitor that has no warning. A monitor keeps running through an
+// upgrade of the agent, so the text must stay.
+const HealthyMonitorStatus = "the resource runs, monitored"

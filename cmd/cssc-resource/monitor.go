@@ -9,6 +9,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
 )
 
@@ -126,7 +127,7 @@ func describe(result resource.Result, interval time.Duration) string {
 		return result.Warning
 	}
 
-	return fmt.Sprintf("the resource runs, monitored every %s", interval)
+	return fmt.Sprintf("%s every %s", config.HealthyMonitorStatus, interval)
 }
 
 // keepAlive answers the watchdog of systemd until the returned function is called.

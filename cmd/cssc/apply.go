@@ -106,7 +106,7 @@ func (a *app) apply(ctx context.Context, agent agentPort, path string, data []by
 	if err := a.stopRemoved(ctx, agent, before, data, flags.reason); err != nil {
 		return err
 	}
-	warnings := slices.DeleteFunc(slices.Clone(plan), func(line string) bool { return !strings.HasPrefix(line, "warning: ") })
+	warnings := slices.DeleteFunc(slices.Clone(plan), func(line string) bool { return !strings.HasPrefix(line, levels.PlanWarning) })
 	request.DryRun = false // only the dry run has warnings
 	if plan, err = agent.Apply(ctx, request); err != nil {
 		return a.applyError(path, err)

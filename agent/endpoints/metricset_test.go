@@ -57,7 +57,11 @@ func TestManualHasEveryMetric(t *testing.T) {
 // /metrics.
 func TestMetricsShowEvents(t *testing.T) {
 	t.Parallel()
-	s, address := serving(t, newMaster())
+	master := newMaster()
+	master.snapshot.Load().Diagnosis = []levels.Problem{
+		levels.NewProblem(levels.ProblemMemberFailed, "a"), levels.NewProblem(levels.ProblemReloadNeeded, "b"), levels.NewProblem(levels.ProblemMemberFailed, "c"),
+	}
+	s, address := serving(t, master)
 	second := levels.Instant(time.Second)
 	record := levels.RunRecord{
 		Sequence: levels.Promote, Outcome: "completed", Started: second, Ended: 3 * second,
@@ -81,6 +85,7 @@ func TestMetricsShowEvents(t *testing.T) {
 		`cssc_build_info{goversion="go`, `cssc_node_info{cluster="lab",node="n1"} 1`,
 		`cssc_role{role="master"} 1`, `cssc_role{role="vice"} 0`, `cssc_state{state="shutting-down"} 0`, `cssc_state{state="up"} 1`,
 		"cssc_term 5", "cssc_lease_remaining_seconds 1.5", "cssc_master_ready 1", "cssc_quorate 0",
+		`cssc_diagnosis{kind="member-failed",severity="error"} 2`, `cssc_diagnosis{kind="reload-needed",severity="warning"} 1`,
 		`cssc_sequences_total{outcome="completed",sequence="promote"} 1`, `cssc_sequences_total{outcome="failed",sequence="shut"} 0`,
 		`cssc_sequence_duration_seconds_sum{sequence="promote"} 2`, `cssc_level_duration_seconds_bucket{sequence="promote",le="1"} 1`,
 		`cssc_participants_total{kind="member",outcome="failed",sequence="promote"} 1`,

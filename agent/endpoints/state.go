@@ -89,6 +89,10 @@ func nodeGauges(source Source) []gauge {
 		flag("cssc_ready", "Whether init is complete on this node.", func(s *levels.Status) bool { return s.Ready }),
 		flag("cssc_master_ready", "Whether the master that the node knows is ready for service.", func(s *levels.Status) bool { return s.MasterReady }),
 		simple("cssc_problems", "Standing problems, which \"cssc status\" explains.", func(s *levels.Status) float64 { return float64(len(s.Problems)) }),
+		{
+			desc: prometheus.NewDesc("cssc_diagnosis", "Problems of a kind that need an operator.", []string{"kind", "severity"}, nil),
+			read: countProblems,
+		},
 		flag("cssc_reload_needed", "Whether the configuration files differ from the loaded configuration.", func(s *levels.Status) bool { return s.NeedReload }),
 	}
 }
@@ -115,6 +119,17 @@ func activityGauges() []gauge {
 		simple("cssc_operations_running", "Operations in progress on this node.", func(s *levels.Status) float64 {
 			return counted(s.Operations, func(o *levels.OperationView) bool { return o.Result == levels.ResultRunning })
 		}),
+	}
+}
+
+// countProblems emits the number of problems of each kind that occurs.
+func countProblems(s *levels.Status, emit func(float64, ...string)) {
+	counts := map[levels.ProblemKind]float64{}
+	for i := range s.Diagnosis {
+		counts[s.Diagnosis[i].Kind]++
+	}
+	for kind, count := range counts {
+		emit(count, string(kind), string(kind.Severity()))
 	}
 }
 

@@ -76,6 +76,11 @@ process are also available.
 *cssc_problems*
 	Current problems; *cssc status* lists them.
 
+*cssc_diagnosis*{kind,severity}
+	Number of problems of a kind, including a held run and the problems of the cluster; *cssc status*
+	lists them with node and unit. A kind without a problem has no series. The severity is warning
+	or error. *org.cssc.Agent1*(5) lists the kinds under PROBLEMS.
+
 *cssc_reload_needed*
 	Whether the configuration files differ from the loaded configuration.
 
@@ -204,6 +209,7 @@ cssc_sequence_held == 1                                         # cssc status sa
 cssc_voters_heard < cssc_voters                                 # for 1m: a node is missing
 increase(cssc_transitions_total[10m]) > 2
 cssc_problems > 0
+cssc_diagnosis{severity="error"} > 0                            # for 1m
 ```
 
 Nodes are never scraped at the same moment. So two nodes that show a lease in the same minute are no

@@ -37,6 +37,7 @@ func (s *Server) managerMethods() []method {
 		{m, "SubscribeCancellation", "t", "", s.prepareSubscribe},
 		{m, "RequestOperation", "ssta{sv}", "o", s.prepareRequest},
 		{m, "PlanOperation", "ssta{sv}", "as", s.preparePlan},
+		{m, "ListObstacles", "ssta{sv}", problemsSignature, s.prepareObstacles},
 		{m, "MasterReady", "", "st", s.prepareMasterReady},
 		{m, "GetConfig", "s", "v", s.prepareConfig},
 		{m, "GetStatus", "t", "s", s.prepareStatus},

@@ -191,7 +191,7 @@ func TestIntrospectionLeadsToEveryObject(t *testing.T) {
 		}
 		for _, i := range node.Interfaces {
 			interfaces[i.Name]++
-			if i.Name == ManagerInterface && (len(i.Methods) != 29 || len(i.Signals) != 15 || len(i.Properties) != 28) {
+			if i.Name == ManagerInterface && (len(i.Methods) != 30 || len(i.Signals) != 15 || len(i.Properties) != 30) {
 				t.Errorf("Manager has %d methods, %d signals, %d properties", len(i.Methods), len(i.Signals), len(i.Properties))
 			}
 		}

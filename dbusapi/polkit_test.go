@@ -112,6 +112,7 @@ func changing() []struct {
 		{"RequestOperation", []any{"switchover", "", uint64(0), none}, "switchover"},
 		{"RequestOperation", []any{"start", "", uint64(0), none}, "start"},
 		{"PlanOperation", []any{"shutdown", "", uint64(0), none}, "shutdown"},
+		{"ListObstacles", []any{"shutdown", "", uint64(0), none}, "shutdown"},
 		{"Retry", []any{"init", uint64(0)}, "sequence"},
 		{"Skip", []any{"init", uint64(0)}, "sequence"},
 		{"Abort", []any{"init", uint64(0)}, "sequence"},

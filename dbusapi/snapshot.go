@@ -155,10 +155,12 @@ func managerProperties() []property[Status] {
 		{"ReachedLevel", "s", "true", reachedLevel},
 		{"LostTargets", "as", "true", func(s *Status) any { return texts(s.LostTargets) }},
 		{"Problems", "as", "true", func(s *Status) any { return append([]string{}, s.Problems...) }},
+		{"Diagnosis", problemsSignature, "true", func(s *Status) any { return problemRows(s.Diagnosis) }},
 		{"ConfigHash", "s", "true", func(s *Status) any { return s.ConfigHash }},
 		{"NeedReload", "b", "true", func(s *Status) any { return s.NeedReload }},
 		{"Election", "s", "true", func(s *Status) any { return s.Election }},
 		{"Why", "s", "true", func(s *Status) any { return printable(s.Why) }},
+		{"WhyKind", "s", "true", func(s *Status) any { return string(s.WhyKind) }},
 		{"Voters", "u", "true", func(s *Status) any { return uint32(max(0, s.Voters)) }},
 		{"VotersHeard", "u", "true", func(s *Status) any { return uint32(max(0, s.VotersHeard)) }},
 	}
@@ -210,6 +212,7 @@ func nodeProperties() []property[levels.NodeView] {
 		{"InStep", "b", "true", func(n *levels.NodeView) any { return n.InStep }},
 		{"Differs", "as", "true", func(n *levels.NodeView) any { return append([]string{}, n.Differs...) }},
 		{"Why", "s", "true", func(n *levels.NodeView) any { return printable(n.Why) }},
+		{"WhyKind", "s", "true", func(n *levels.NodeView) any { return printable(string(n.Problem.Kind)) }},
 	}
 }
 

@@ -129,6 +129,10 @@ func (c *connection) Plan(ctx context.Context, wanted request) ([]string, error)
 	return c.PlanOperation(ctx, wireRequest(wanted))
 }
 
+func (c *connection) Obstacles(ctx context.Context, wanted request) ([]levels.Problem, error) {
+	return c.ListObstacles(ctx, wireRequest(wanted))
+}
+
 func (c *connection) Request(ctx context.Context, wanted request) (levels.OperationID, error) {
 	return c.RequestOperation(ctx, wireRequest(wanted))
 }

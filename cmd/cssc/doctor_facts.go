@@ -110,7 +110,7 @@ func (a *app) agentFacts(ctx context.Context, facts *doctor.Facts) ([]levels.Mem
 	if !diagnose.HasSeveralVoters(status) {
 		return status.Members, nil
 	}
-	facts.Agent.Value.Obstacle = takeoverObstacle(asking, agent, status)
+	facts.Agent.Value.Obstacle = takeoverObstacle(asking, agent, status).Text
 	var keys sync.WaitGroup // the request waits for missing nodes
 	keys.Go(func() {
 		facts.Keys = doctor.FactOf(a.readKeys(ctx))

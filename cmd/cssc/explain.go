@@ -84,16 +84,16 @@ func (a *app) checkVice(ctx context.Context, status *levels.Status, node levels.
 	if node.Node != status.Vice {
 		return reasons
 	}
-	obstacle, _ := askAgent(ctx, a, func(agent agentPort, ctx context.Context) (string, error) {
+	obstacle, _ := askAgent(ctx, a, func(agent agentPort, ctx context.Context) (levels.Problem, error) {
 		return takeoverObstacle(ctx, agent, status), nil
 	})
-	if obstacle == "" {
+	if obstacle.Kind == "" {
 		return reasons
 	}
 
-	text := fmt.Sprintf("%s cannot run all services of the master %s: %s", node.Node, status.Master, obstacle)
+	text := fmt.Sprintf("%s cannot run all services of the master %s: %s", node.Node, status.Master, obstacle.Text)
 
-	return append(reasons, diagnose.Reason{About: "services", Bad: true, Kind: levels.ProblemNoSuccessor, Text: text})
+	return append(reasons, diagnose.Reason{About: "services", Bad: true, Kind: obstacle.Kind, Text: text})
 }
 
 // reasonsThere returns the reasons from the status of another node. Their commands name that node.

@@ -21,6 +21,8 @@ type agentPort interface {
 	NodeHistory(ctx context.Context, node string, limit int) ([]record, error)
 	// Plan checks a request and returns its steps.
 	Plan(ctx context.Context, request request) ([]string, error)
+	// Obstacles returns why a request would be refused.
+	Obstacles(ctx context.Context, request request) ([]levels.Problem, error)
 	Request(ctx context.Context, request request) (levels.OperationID, error)
 	Retry(ctx context.Context, sequence levels.Sequence) error
 	Skip(ctx context.Context, sequence levels.Sequence) error

@@ -634,6 +634,10 @@ versions may add fields; none changes its meaning. Levels are strings,
 CLOCK_BOOTTIME of this boot; fields of the type _duration_ are nanoseconds. Fields marked
 _optional_ are omitted when they are empty.
 
+Scripts should decide by _kind_, _why\_kind_ and _severity_, because texts may be reworded.
+*org.cssc.Agent1*(5) lists the kinds under PROBLEMS. In the status, _diagnosis_ has one
+problem for each text of _attention_.
+
 ## cssc status
 
 ; schema: status

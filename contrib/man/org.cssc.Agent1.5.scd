@@ -67,6 +67,9 @@ The node and its agent, on the object /org/cssc/Agent1.
 *PlanOperation(s operation, s node, t flags, a{sv} options, out as steps)*
 	Checks an operation and returns its steps as text, one per line; changes nothing. Arguments, errors and action as for RequestOperation.
 
+*ListObstacles(s operation, s node, t flags, a{sv} options, out a(sssssasb) obstacles)*
+	Lists why the operation would be refused, see *PROBLEMS*; the list is empty if it would start. Changes nothing. Arguments, action and all errors except Refused as for RequestOperation.
+
 *MasterReady(out s node, out t term)*
 	Names the master that is ready for service and its term, or fails with TryAgain while none is.
 
@@ -249,6 +252,9 @@ All are read-only.
 *Problems as*
 	Current problems, as text.
 
+*Diagnosis a(sssssasb)*
+	Everything that needs an operator, see *PROBLEMS*: a held run, the problems of the cluster, and those of the property Problems. *cssc status* shows the same list.
+
 *ConfigHash s*
 	Hash of the safety-relevant part of the configuration.
 
@@ -260,6 +266,9 @@ All are read-only.
 
 *Why s*
 	Reason for a missing master, or why this node cannot become master; empty without a problem.
+
+*WhyKind s*
+	Kind of the problem that Why describes; empty without one.
 
 *Voters u*
 	Number of the nodes whose vote counts for the majority.
@@ -325,6 +334,9 @@ All are read-only.
 
 *Why s*
 	The reason for a missing role, or another problem; empty without one.
+
+*WhyKind s*
+	Kind of the problem that Why describes; empty if Why describes none, as for a witness.
 
 # INTERFACE org.cssc.Agent1.Operation
 
@@ -409,6 +421,9 @@ _GetStatus_ answers one JSON object. Times are nanoseconds of the boot-time cloc
 node, cluster, version, state, role, term, master, vice, qualified, ready, master\_ready, quorate, headless, lease\_remaining\_usec, config\_hash, need\_reload, problems, election, why, voters, voters\_heard
 	As the properties of the Manager.
 
+diagnosis, why\_kind
+	As the properties of the Manager, see *PROBLEMS*. The status of an earlier release has no diagnosis. In the list nodes, problem is the problem that why describes.
+
 reached, reached\_any
 	Highest init level reached; counts when reached\_any is true.
 
@@ -420,6 +435,91 @@ run
 
 registrations, members, operations, pending, nodes, lost\_targets
 	Lists with the fields of the objects above.
+
+# PROBLEMS
+
+A problem, and an obstacle to an operation, has the following fields, in this order on the bus and with these keys in JSON. Decide by the kind: texts may be reworded in any release.
+
+kind (s)
+	One of the names below. A kind keeps its name and meaning. Later versions add kinds, so accept unknown ones.
+
+severity (s)
+	_error_ if services or a takeover are affected now, else _warning_. It follows from the kind.
+
+node (s), unit (s)
+	The node and the unit concerned; empty unless there is exactly one.
+
+text (s)
+	The problem and its remedy, for an operator.
+
+commands (as)
+	Shell commands that help, if there are any. Run them on the node concerned, unless the text names another one.
+
+forceable (b)
+	Whether this is an obstacle that the option force overrides.
+
+; kinds: written by go test ./integration -run ProblemKind -update-kinds
+```
+address-unresolved  warning  the host name of a node cannot be resolved
+config-differs      warning  the configurations of two nodes differ
+config-rejected     warning  the configuration files cannot be used
+endpoints-failed    warning  health checks and metrics cannot be served
+flapping            warning  the master has changed too often, so the next change is delayed
+guard-stopped       error    cssc-guard.service does not run
+held                error    a run is held and waits for an operator
+inhibited           warning  a process holds a shutdown inhibitor
+keys-differ         warning  another host uses different keys
+keys-incomplete     warning  a change of keys has not reached all nodes
+leftover-units      error    units of an ended mastership could not be stopped
+locked              warning  the node is locked
+logind-delay-short  warning  InhibitDelayMaxSec= is too short for a shutdown
+logind-failed       warning  logind does not answer or grants no inhibitor
+mastership-lost     error    the node has lost the master role and still stops its services
+member-failed       error    a unit or component has failed
+message-invalid     warning  a message could not be encoded or decoded
+network-failed      error    the node cannot open the cluster network
+no-answer           warning  the node has not answered whether it can take over
+no-change           warning  the node is already as requested
+no-master           error    no master is known
+no-quorum           error    no majority of the voters answers
+no-soft-reboot      warning  the systemd of a node has no soft reboot
+no-successor        warning  no other node can take over
+no-vote             warning  the node has no vote yet
+node-left           warning  the node has left the cluster
+node-silent         warning  the node is down or unreachable
+node-unseen         warning  the node has not been seen since the agent started
+not-eligible        warning  the configuration allows the node no role
+not-joined          warning  the node is configured but has never joined
+not-master          warning  only the master performs the operation
+not-ready           warning  the node takes no role now, for a reason that is not known yet
+old-release         warning  a node runs a release without the record of voters
+other               warning  anything else, such as a text of an earlier release
+other-cluster       error    the node belongs to another cluster
+peer-rejected       warning  a host is not in the node table, or uses the name of another
+probe-failed        warning  a resource cannot be probed
+promote-failed      error    promote has failed on the node
+reload-needed       warning  the configuration files differ from the active configuration
+role-given-up       error    the node has given up the master role for a failed member
+shutdown-canceled   error    the operating system canceled its shutdown after the node had left
+start-blocked       error    a start waits until a resource has stopped on another node
+state-damaged       warning  a state file was damaged and is not used
+state-unwritable    error    a file in /run/cssc or /var/lib/cssc cannot be written
+status-shortened    warning  the status of another node was too long for a response
+stray-units         error    units or resources run without their role
+system-stopping     warning  the operating system is shutting down
+systemd-failed      error    the agent cannot communicate with systemd
+target-stopped      error    a target was stopped, but not by the agent
+task-failed         warning  another task of the agent has failed
+unit-detached       warning  a unit of the master belongs to no level of the node
+unit-masked         warning  a unit is masked
+unit-unstartable    error    systemd cannot start a unit because of its file
+unit-warning        warning  the unit of an address or a resource reports a warning
+units-outdated      error    the generated units do not match the active configuration
+unknown-node        warning  the node is not in the node table
+unknown-request     warning  the release of the node does not know the request
+unlisted-voter      warning  the node has a vote but is not in the configuration
+wrong-state         warning  the state of the node does not allow the operation
+```
 
 # CONFIGURATION KEYS
 
@@ -488,7 +588,7 @@ Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _o
 	Another node is unreachable; nothing has changed there.
 
 *.Refused* (org.cssc.Agent1.Error.Refused)
-	A precondition of the operation does not hold; the text names it.
+	A precondition of the operation does not hold; the text names it, and ListObstacles returns it as data.
 
 *.NotHeld* (org.cssc.Agent1.Error.NotHeld)
 	There is no held run of that sequence.

@@ -82,6 +82,16 @@
       <arg name="options" type="a{sv}" direction="in"/>
       <arg name="steps" type="as" direction="out"/>
     </method>
+    <!-- Lists why the operation would be refused; empty if it would start. Changes nothing. Each
+         obstacle has kind, severity, node, unit, text, commands and forceable. Arguments, action and
+         all errors except Refused as for RequestOperation. -->
+    <method name="ListObstacles">
+      <arg name="operation" type="s" direction="in"/>
+      <arg name="node" type="s" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+      <arg name="options" type="a{sv}" direction="in"/>
+      <arg name="obstacles" type="a(sssssasb)" direction="out"/>
+    </method>
     <!-- Names the master that is ready for service and its term, or fails with TryAgain while none
          is. -->
     <method name="MasterReady">
@@ -431,6 +441,11 @@
     <property name="Problems" type="as" access="read">
       <annotation name="org.freedesktop.DBus.Property.EmitsChangedSignal" value="true"/>
     </property>
+    <!-- Everything that needs an operator: a held run, the problems of the cluster, and Problems.
+         Each has kind, severity, node, unit, text, commands and forceable. -->
+    <property name="Diagnosis" type="a(sssssasb)" access="read">
+      <annotation name="org.freedesktop.DBus.Property.EmitsChangedSignal" value="true"/>
+    </property>
     <!-- Hash of the safety-relevant part of the configuration. -->
     <property name="ConfigHash" type="s" access="read">
       <annotation name="org.freedesktop.DBus.Property.EmitsChangedSignal" value="true"/>
@@ -447,6 +462,10 @@
     </property>
     <!-- Why there is no master, or why this node does not stand; empty when all is well. -->
     <property name="Why" type="s" access="read">
+      <annotation name="org.freedesktop.DBus.Property.EmitsChangedSignal" value="true"/>
+    </property>
+    <!-- The kind of the problem that Why describes; empty without one. -->
+    <property name="WhyKind" type="s" access="read">
       <annotation name="org.freedesktop.DBus.Property.EmitsChangedSignal" value="true"/>
     </property>
     <!-- Number of the nodes whose vote counts for the majority. -->

@@ -1,0 +1,74 @@
+package dbusapi
+
+import (
+	"context"
+	"errors"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// problemsSignature is the D-Bus type of a list of problemRow.
+const problemsSignature = "a(sssssasb)"
+
+// problemRow is a levels.Problem on the bus.
+type problemRow struct {
+	Kind, Severity, Node, Unit, Text string
+	Commands                         []string
+	Forceable                        bool
+}
+
+func problemRows(problems []levels.Problem) []problemRow {
+	rows := make([]problemRow, len(problems))
+	for index, p := range problems {
+		rows[index] = problemRow{
+			Kind: printable(string(p.Kind)), Severity: printable(string(p.Severity)), Node: printable(string(p.Node)),
+			Unit: printable(p.Unit), Text: printable(p.Text), Commands: []string{}, Forceable: p.Forceable,
+		}
+		for _, command := range p.Commands {
+			rows[index].Commands = append(rows[index].Commands, printable(command))
+		}
+	}
+
+	return rows
+}
+
+// prepareObstacles plans an operation and returns a refusal as data. The error reply of PlanOperation cannot carry it, because
+// GDBus and dbus-python lose the text of an error that has a second argument.
+func (s *Server) prepareObstacles(c *call) (preparedCall, error) {
+	prepared, err := s.preparePlan(c)
+	if err != nil {
+		return preparedCall{}, err
+	}
+	plan := prepared.run
+	prepared.run = func(ctx context.Context) ([]any, error) {
+		_, err := plan(ctx)
+		if err != nil && !errors.Is(err, levels.ErrRefused) {
+			return nil, err
+		}
+
+		return []any{problemRows(levels.ObstaclesOf(err))}, nil
+	}
+
+	return prepared, nil
+}
+
+// ListObstacles returns why the agent would refuse an operation, or nothing if it would start. It changes nothing. With an agent
+// of an earlier release, the result is the text of the refusal as one obstacle.
+func (c *Client) ListObstacles(ctx context.Context, request OperationRequest) ([]levels.Problem, error) {
+	var rows []problemRow
+	err := c.manager(ctx, "ListObstacles", request.arguments(), &rows)
+	if errors.Is(err, ErrUnknownCall) {
+		if _, err = c.PlanOperation(ctx, request); errors.Is(err, levels.ErrRefused) {
+			return levels.ObstaclesOf(err), nil
+		}
+	}
+	var obstacles []levels.Problem
+	for _, row := range rows {
+		obstacles = append(obstacles, levels.Problem{
+			Kind: levels.ProblemKind(row.Kind), Severity: levels.Severity(row.Severity), Node: levels.NodeID(row.Node),
+			Unit: row.Unit, Text: row.Text, Commands: row.Commands, Forceable: row.Forceable,
+		})
+	}
+
+	return obstacles, err
+}

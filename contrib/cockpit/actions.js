@@ -7,7 +7,7 @@ const named = (status, fits) => status.nodes.filter(fits).map((node) => node.nod
 const lockable = (node) => node.eligible && node.qualified;
 const present = (node) => node.alive || node.self;
 const successors = (status) => named(status, (node) => lockable(node) && present(node) && node.node !== status.master);
-const locked = (node) => node.eligible && (!node.qualified || (node.why ?? "").includes("promote failed, no role "));
+const locked = (node) => node.eligible && (!node.qualified || node.problem?.kind === "promote-failed");
 const inCluster = (status) => status.election !== "away";
 const severalNodes = (status) => inCluster(status) && status.nodes.length > 1;
 

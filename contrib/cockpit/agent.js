@@ -31,11 +31,17 @@ export function connect({ onChange }) {
 
 	return {
 		status: async () => {
-			const [[text], attention] = await Promise.all([call("GetStatus", [0]), readAttention()]);
-			return { ...JSON.parse(text), attention };
+			const status = JSON.parse((await call("GetStatus", [0]))[0]);
+			return status.diagnosis ? status : completed(status);
 		},
 		statusOf: async (node) => JSON.parse((await call("NodeStatus", [node, 0]))[0]),
 		plan: async (request) => (await change("PlanOperation", operationArguments(request)))[0],
+		// An agent of an earlier release cannot tell, so the user may try.
+		isForceable: (request) =>
+			change("ListObstacles", operationArguments(request)).then(
+				([obstacles]) => obstacles.some((obstacle) => obstacle[FORCEABLE]),
+				(error) => error.name === "org.freedesktop.DBus.Error.UnknownMethod",
+			),
 		request: async (request) =>
 			Number((await change("RequestOperation", operationArguments(request)))[0].split("/").at(-1)),
 		retry: ({ sequence }) => change("Retry", [sequence, 0]),
@@ -49,12 +55,14 @@ export function connect({ onChange }) {
 	};
 }
 
-// What needs attention is concluded by the command, which names what to do.
-const readAttention = () =>
+const FORCEABLE = 6; // the position of that field in an obstacle
+
+// An agent of an earlier release publishes no diagnosis. The command derives it.
+const completed = (status) =>
 	cockpit
 		.spawn(["cssc", "status", "--json"], { err: "ignore" })
-		.then((text) => JSON.parse(text).attention)
-		.catch(() => undefined);
+		.then((text) => JSON.parse(text))
+		.catch(() => status);
 
 // Units are changed by commands, not by the agent.
 const runAsRoot = (...args) => cockpit.spawn(args, { superuser: "require", err: "message" });

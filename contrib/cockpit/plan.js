@@ -7,6 +7,7 @@ import { translate as _ } from "./text.js";
 
 const cockpit = globalThis.cockpit;
 const byId = (id) => document.getElementById(id);
+const REFUSED = "org.cssc.Agent1.Error.Refused";
 
 export class PlanDialog {
 	#agent;
@@ -48,17 +49,29 @@ export class PlanDialog {
 		byId("confirm").disabled = true;
 		byId("steps").setAttribute("aria-busy", "true");
 		let steps = [];
-		let refusal = "";
+		let refusal;
 		try {
 			steps = await this.#steps();
 		} catch (error) {
-			refusal = cockpit.message(error);
+			refusal = error;
 		}
 		if (mine !== this.#newest) return;
 		byId("steps").removeAttribute("aria-busy");
 		byId("steps").replaceChildren(...steps.map((step) => element("li", {}, step)));
-		showRefusal(refusal);
 		byId("confirm").disabled = Boolean(refusal);
+		await this.#showRefusal(refusal);
+	}
+
+	// showRefusal shows an error, and offers the option force if that overrides an obstacle.
+	async #showRefusal(error) {
+		byId("refusal").textContent = error ? cockpit.message(error) : "";
+		byId("refusal").hidden = !error;
+		if (error?.name !== REFUSED || !ACTIONS[this.#action.kind].isOperation || byId("force")) return;
+		const plan = this.#newest;
+		const isForceable = await this.#agent.isForceable(operationOf(this.#action, chosenValues()));
+		if (!isForceable || plan !== this.#newest || byId("force")) return;
+		const force = element("input", { type: "checkbox", id: "force", name: "force" });
+		byId("choices").append(element("label", { class: "field" }, force, " ", _("Force")));
 	}
 
 	async #steps() {
@@ -79,8 +92,8 @@ export class PlanDialog {
 			byId("plan").close();
 			this.#onStarted(operation);
 		} catch (error) {
-			showRefusal(cockpit.message(error));
 			byId("confirm").disabled = false;
+			await this.#showRefusal(error);
 		}
 	}
 }
@@ -90,16 +103,6 @@ function chosenValues() {
 	return Object.fromEntries(
 		fields.map((field) => [field.name, field.type === "checkbox" ? field.checked : field.value]),
 	);
-}
-
-// showRefusal shows an error, and offers --force if the text names it.
-function showRefusal(text) {
-	byId("refusal").textContent = text;
-	byId("refusal").hidden = !text;
-	if (text.includes("--force") && !byId("force")) {
-		const force = element("input", { type: "checkbox", id: "force", name: "force" });
-		byId("choices").append(element("label", { class: "field" }, force, " ", _("Force")));
-	}
 }
 
 function control({ name, label, options }) {

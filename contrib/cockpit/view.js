@@ -48,7 +48,8 @@ export function nodeRows(status, others = []) {
 			state: presence(status, node),
 			level: there ? ownLevel(there) : otherLevel(node),
 			why,
-			remedies: hasLeft(status) ? [] : remedies(why, status), // then the notice has the button
+			// After a leave, the notice has the button. During a run, the row shows the run and not the problem.
+			remedies: hasLeft(status) || there?.run || there?.syncing ? [] : remedies(node.problem, status),
 		};
 	});
 }
@@ -65,7 +66,7 @@ function otherLevel(node) {
 	return node.reached === "last" ? _("init complete") : format(_("init $0"), node.reached);
 }
 
-const otherReason = (node) => (node.why === "silent" ? "" : (node.why ?? "")); // the state says that it is silent
+const otherReason = (node) => (node.problem?.kind === "node-silent" ? "" : (node.why ?? "")); // the state says so
 
 function ownLevel(status) {
 	if (status.run) return format(_("$0 $1 of $2"), status.run.sequence, status.run.level, status.run.top);
@@ -90,35 +91,27 @@ const failedNames = (run) =>
 
 // attention lists what needs a person, each with the actions that help.
 export function attention(status) {
-	const texts = status.attention ?? [
-		...(isHeld(status.run) ? [`${status.run.sequence} is held at level ${status.run.level}`] : []),
-		...(status.problems ?? []),
-	];
-	return texts
-		.filter((text) => !(hasLeft(status) && text.startsWith("this node has left")))
-		.map((text) => ({ text, remedies: remedies(text, status) }));
+	const problems = status.diagnosis ?? (status.problems ?? []).map((text) => ({ text }));
+	return problems
+		.filter(({ kind }) => kind !== "node-left") // the notice says so
+		.map((problem) => ({ text: problem.text, remedies: remedies(problem, status) }));
 }
 
-// The texts name the command that helps, so the page offers the same as a button.
-const COMMANDS = [
-	[/\bcssc start\b/, () => [{ kind: "start" }]],
-	[/\bcssc sync\b/, () => [{ kind: "sync" }]],
-	[/\bcssc reload\b/, () => [{ kind: "reload" }]],
-	[/\bcssc unlock\b(?: ([^\s,;]+))?/, ([, node], { nodes }) => [{ kind: "qualify", node: knownNode(nodes, node) }]],
-	[/\bcssc sequence retry ([a-z]+)/, ([, sequence]) => [{ kind: "retry", sequence }]],
-];
-
-// knownNode returns undefined for a word that is no node; then the person chooses one.
-const knownNode = (nodes, word) => nodes.find(({ node }) => node === word)?.node;
-
-function remedies(text, status) {
-	if (isHeld(status.run) && text.startsWith(`${status.run.sequence} is held`))
-		return ["retry", "skip", "abort"].map((kind) => ({ kind, sequence: status.run.sequence }));
-	return COMMANDS.flatMap(([pattern, remedy]) => {
-		const found = text.match(pattern);
-		return found ? remedy(found, status) : [];
+// remedies returns an action for each command of a problem that the page can perform. Only unlock reaches another node.
+function remedies({ node, commands = [] } = {}, status) {
+	return commands.flatMap((command) => {
+		const [program, verb, ...operands] = command.split(" ");
+		if (program !== "cssc") return [];
+		if (verb === "unlock") return [{ kind: "qualify", node: operands[0] }]; // without a node, the dialog asks for one
+		if (node !== status.node) return [];
+		if (verb === "sequence" && SEQUENCE_VERBS.includes(operands[0]))
+			return [{ kind: operands[0], sequence: operands[1] }];
+		return PLAIN_VERBS.includes(verb) ? [{ kind: verb }] : [];
 	});
 }
+
+const SEQUENCE_VERBS = ["retry", "skip", "abort"];
+const PLAIN_VERBS = ["start", "sync", "reload"];
 
 const OUTCOMES = {
 	done: ["✓", "good"],

@@ -35,6 +35,13 @@ test("a switchover begins with the vice, other operations with this node", () =>
 	assert.deepEqual(options({ kind: "qualify", node: "n3" }, cluster()), []);
 });
 
+test("a node in a promote back-off can be unlocked", () => {
+	const status = cluster();
+	Object.assign(status.nodes[1], { why: "promote failed, no role now", problem: { kind: "member-failed" } });
+	Object.assign(status.nodes[2], { why: "other words", problem: { kind: "promote-failed" } });
+	assert.deepEqual(options({ kind: "qualify" }, status), [["n3"]]);
+});
+
 test("requests have the names of the bus interface", () => {
 	assert.deepEqual(operationOf({ kind: "reboot" }, { node: "n2" }), { kind: "shutdown", node: "n2", mode: "reboot" });
 	assert.deepEqual(operationOf({ kind: "switchover" }, { to: "n3", force: true }), {

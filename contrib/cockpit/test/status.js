@@ -29,7 +29,7 @@ export const cluster = (more = {}) => ({
 	election: "leading",
 	voters: 3,
 	voters_heard: 3,
-	attention: [],
+	diagnosis: [],
 	problems: [],
 	operations: [],
 	members: [],

@@ -15,8 +15,9 @@ test("the headline names master, vice, term and quorum in the words of cssc stat
 
 test("a node shows its level and why, from its own document while it is busy", () => {
 	const status = cluster();
-	Object.assign(status.nodes[1], { alive: false, heard: 5, why: "silent" });
-	Object.assign(status.nodes[2], { qualified: false, role: "offline", why: "locked; to unlock: cssc unlock n3" });
+	Object.assign(status.nodes[1], { alive: false, heard: 5, why: "mute", problem: { kind: "node-silent" } });
+	const problem = { kind: "locked", node: "n3", commands: ["cssc unlock n3"] };
+	Object.assign(status.nodes[2], { qualified: false, role: "offline", why: "locked", problem });
 	const rows = nodeRows(status);
 	assert.equal(rows[0].level, "init complete");
 	assert.deepEqual([rows[1].state.text, rows[1].level, rows[1].why], ["silent", "", ""]);
@@ -27,14 +28,22 @@ test("a node shows its level and why, from its own document while it is busy", (
 	assert.deepEqual([row.level, row.why], ["init 3 of 4", "held: cache failed"]);
 });
 
-test("each problem has the button of the command that its text names", () => {
-	const [unlock] = attention(cluster({ attention: ["no node may be master; run: cssc unlock NODE"] }))[0].remedies;
-	assert.deepEqual(unlock, { kind: "qualify", node: undefined }, "without a node, the dialog asks for it");
-	const kinds = (text, more) => attention(cluster({ attention: [text], ...more }))[0].remedies.map((r) => r.kind);
-	assert.deepEqual(kinds("init is held at level 3", { run: heldRun }), ["retry", "skip", "abort"]);
-	assert.deepEqual(kinds("level init-3 was stopped, but not by the agent; start it again with: cssc sync"), ["sync"]);
-	assert.deepEqual(kinds("promote failed; fix the cause, then run: cssc sequence retry promote"), ["retry"]);
-	assert.deepEqual(kinds("no messages from n2: the node is down or unreachable"), []);
+test("each problem has the buttons of its commands, whatever its text says", () => {
+	const offered = (commands, node = "n1") =>
+		attention(cluster({ diagnosis: [{ kind: "other", node, text: "run: cssc sync", commands }] }))[0].remedies;
+	assert.deepEqual(offered(undefined), []);
+	assert.deepEqual(offered(["journalctl -b -u db", "cssc members", "cssc reload"]), [{ kind: "reload" }]);
+	assert.deepEqual(offered(["cssc sequence retry init", "cssc sequence abort init"]), [
+		{ kind: "retry", sequence: "init" },
+		{ kind: "abort", sequence: "init" },
+	]);
+	assert.deepEqual(offered(["cssc unlock"]), [{ kind: "qualify", node: undefined }]);
+	assert.deepEqual(offered(["cssc start", "cssc unlock n2"], "n2"), [{ kind: "qualify", node: "n2" }]);
+});
+
+test("attention omits that this node has left, and shows the texts of an agent without a diagnosis", () => {
+	assert.deepEqual(attention(cluster({ election: "away", diagnosis: [{ kind: "node-left", text: "gone" }] })), []);
+	assert.deepEqual(attention(cluster({ diagnosis: undefined, problems: ["a"] })), [{ text: "a", remedies: [] }]);
 });
 
 test("a run shows which levels are done, and the units whose journal helps", () => {

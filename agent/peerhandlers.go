@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -129,20 +130,35 @@ func (a *Agent) handleState(ctx context.Context, _ levels.NodeID, request stateR
 	return answer, nil
 }
 
-// handleStatus returns the status. If it is too long, the longest lists are replaced by a problem.
+// handleStatus returns the status. If it is too long, the problems of other nodes are left out. If that is not enough, the
+// longest lists are replaced by a problem.
 func (a *Agent) handleStatus(ctx context.Context, _ levels.NodeID, _ statusRequest) (any, error) {
 	document, err := a.statusDocument(ctx)
-	if err == nil && len(document) > responseLimit {
-		short := a.withClocks(a.Status())
+	if err != nil || len(document) <= responseLimit {
+		return statusResponse{Status: document}, err
+	}
+	short := a.withClocks(a.Status())
+	keepLocalProblems(short)
+	if document, err = json.Marshal(short); err == nil && len(document) > responseLimit {
 		short.Registrations, short.Members, short.Pending = nil, nil, nil
 		notice := levels.NewProblem(levels.ProblemStatusShortened,
 			"registrations, members and invocations are left out, because they are too long for a response; run on this node: cssc status", "cssc status")
 		short.Problems = append(slices.Clone(short.Problems), notice.Text)
-		short.Diagnosis = append(slices.Clone(short.Diagnosis), notice.WithNode(short.Node))
+		short.Diagnosis = append(short.Diagnosis, notice.WithNode(short.Node))
 		document, err = json.Marshal(short)
 	}
 
 	return statusResponse{Status: document}, err
+}
+
+// keepLocalProblems removes from a copy of the status the problems that grow with the number of nodes. Their texts stay in Why.
+func keepLocalProblems(status *levels.Status) {
+	status.Diagnosis, status.Nodes = diagnose.Local(status), slices.Clone(status.Nodes)
+	for i := range status.Nodes {
+		if !status.Nodes[i].Self {
+			status.Nodes[i].Problem = levels.Problem{}
+		}
+	}
 }
 
 // statusDocument returns the document of GetStatus with the clocks of this node.

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -144,7 +145,17 @@ func (a *Agent) handleTakeover(ctx context.Context, _ levels.NodeID, request tak
 		list = append(list, levels.NewProblem(levels.ProblemPromoteFailed, text, retryPromote))
 	}
 
-	return takeoverResponse{Obstacles: append([]string{}, levels.ProblemTexts(list)...), Details: list}, nil
+	return newTakeoverResponse(list), nil
+}
+
+// newTakeoverResponse omits the details if they make the response too long, because the master takes an error for consent.
+func newTakeoverResponse(obstacles []levels.Problem) takeoverResponse {
+	answer := takeoverResponse{Obstacles: append([]string{}, levels.ProblemTexts(obstacles)...), Details: obstacles}
+	if document, err := json.Marshal(answer); err != nil || len(document) > responseLimit {
+		answer.Details = nil
+	}
+
+	return answer
 }
 
 // attachFlags returns the flags of cssc attach for a target of the master.

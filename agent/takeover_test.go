@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -151,4 +152,16 @@ func TestObstaclesReachTheRequester(t *testing.T) {
 			t.Errorf("obstacles %+v of %v", got, err)
 		}
 	})
+}
+
+// TestManyObstaclesFitIntoAResponse checks that the details do not cost the master the obstacles themselves.
+func TestManyObstaclesFitIntoAResponse(t *testing.T) {
+	obstacle := levels.NewProblem(levels.ProblemUnitDetached, strings.Repeat("x", 200))
+	for count, details := range map[int]int{10: 10, 1000: 0} {
+		data := encodeResponse(newTakeoverResponse(slices.Repeat([]levels.Problem{obstacle}, count)), nil)
+		got, err := decodeResponse[takeoverResponse]("n2", data)
+		if err != nil || len(got.Obstacles) != count || len(got.Details) != details {
+			t.Errorf("%d obstacles and %d details, %v; want %d and %d", len(got.Obstacles), len(got.Details), err, count, details)
+		}
+	}
 }

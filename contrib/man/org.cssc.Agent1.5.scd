@@ -95,7 +95,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Returns the newest run records, newest first, each as a JSON document; limit 0 means all. No flags are defined.
 
 *NodeStatus(s node, t flags, out s json)*
-	Returns the document of GetStatus from the agent of any node, with a reading of its clocks; an empty name is this node. Fails with Unreachable if the node is unreachable. Lists that are too long for a message are omitted, and the problems say so. No flags are defined.
+	Returns the document of GetStatus from the agent of any node, with a reading of its clocks; an empty name is this node. Fails with Unreachable if the node is unreachable. Lists that are too long for a message are omitted, and the problems say so. Before that, diagnosis and the problem of each node are limited to the node that answers. No flags are defined.
 
 *NodeHistory(s node, u limit, t flags, out as records)*
 	Is History for any node; an empty name is this node. Returns the newest runs that fit into one response. Fails with Unreachable if the node is unreachable. No flags are defined.

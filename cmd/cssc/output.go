@@ -247,8 +247,6 @@ func durationText(d time.Duration) string {
 	}
 }
 
-func usec(count uint64) time.Duration { return time.Duration(min(count, 1<<50)) * time.Microsecond }
-
 // since returns the formatted time since then; empty if then is 0.
 func (a *app) since(then levels.Instant) string {
 	if then == 0 {

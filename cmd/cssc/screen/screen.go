@@ -62,17 +62,18 @@ type Screen struct{ program *tea.Program }
 // New creates a screen. Nothing is drawn before Run.
 func New(ctx context.Context, options Options) *Screen {
 	begin := &model{ctx: ctx, options: options}
-
-	return &Screen{tea.NewProgram(begin,
-		tea.WithContext(ctx), tea.WithInput(options.In), tea.WithOutput(options.Out), tea.WithEnvironment(options.Environment),
+	program := tea.NewProgram(begin,
+		tea.WithInput(options.In), tea.WithOutput(options.Out), tea.WithEnvironment(options.Environment),
 		tea.WithFPS(framesPerSecond), tea.WithoutSignalHandler(),
-	)}
+	)
+	context.AfterFunc(ctx, program.Quit) // tea.WithContext would close the input while another goroutine reads it
+
+	return &Screen{program}
 }
 
 // Run uses the terminal until a key or ctx ends it, and then restores it. Both return nil.
 func (s *Screen) Run() error {
-	_, err := s.program.Run()
-	if err != nil && !errors.Is(err, tea.ErrProgramKilled) {
+	if _, err := s.program.Run(); err != nil && !errors.Is(err, tea.ErrProgramKilled) {
 		return fmt.Errorf("draw on the terminal: %w", err)
 	}
 

@@ -24,13 +24,13 @@ type backoffText struct {
 // localProblem is the problem of this node that the others see.
 func (l *loop) localProblem(view *levels.View) levels.Problem {
 	if len(l.leftovers.running) > 0 {
-		return clusterview.LeftoverProblem(l.leftovers.running)
+		return clusterview.DescribeLeftovers(l.leftovers.running)
 	}
 	if obstacle := l.activation.obstacle(); obstacle.Kind != "" && view.Barred == nil {
 		return obstacle
 	}
 
-	return clusterview.LocalProblem(view, l.backoff.endText, append(l.probes.strays(), l.strays.found...))
+	return clusterview.DescribeLocal(view, l.backoff.endText, append(l.probes.strays(), l.strays.found...))
 }
 
 // endText is the end of a back-off as a time of day.

@@ -27,7 +27,7 @@ func (l *loop) clusterSummary(request levels.OperationRequested, reported map[le
 	}
 	for i := range observed.Nodes {
 		if node := &observed.Nodes[i]; !node.Self && (node.Eligible || node.Node == request.To) {
-			obstacles := append(clusterview.Obstacles(node, &seen), reported[node.Node]...)
+			obstacles := append(clusterview.TakeoverObstacles(node, &seen), reported[node.Node]...)
 			kind := node.ReportedProblem().Kind
 			if request.By == levels.ByFailedMember && kind == levels.ProblemMemberFailed {
 				obstacles = append(obstacles, levels.NewProblem(kind, "it is no better: "+node.Trouble))

@@ -38,7 +38,7 @@ func (l *loop) clusterView(view *levels.View, gossip []levels.GossipState) clust
 
 	return clusterview.New(clusterview.Input{
 		Config: l.config.Load(), Version: l.options.Version, Self: view, Election: &seen, GossipStates: gossip, LeftAt: l.gossip.leftAt,
-		LocalProblem: l.localProblem(view), Now: l.ports.Clock(), LeaseNow: l.ports.LeaseClock(),
+		Problem: l.localProblem(view), Now: l.ports.Clock(), LeaseNow: l.ports.LeaseClock(),
 	})
 }
 

@@ -250,7 +250,7 @@ func (l *loop) reportLeftovers(ctx context.Context, view *levels.View, gossip []
 		}
 	}
 	if len(l.leftovers.running) > 0 {
-		running[view.Node] = clusterview.LeftoverProblem(l.leftovers.running).Text
+		running[view.Node] = clusterview.DescribeLeftovers(l.leftovers.running).Text
 	}
 	for _, node := range l.config.Load().Nodes {
 		topic, problem := "leftovers of "+string(node.Name), running[node.Name]

@@ -45,7 +45,7 @@ func (b *builder) describeSelf(node *levels.NodeView) {
 	node.State, node.Role, node.Term, node.Qualified = b.Self.State, b.Self.Role, b.Self.Term, b.Self.Qualified
 	node.Reached, node.ReachedAny = b.Self.Reached, b.Self.ReachedAny
 	node.Alive, node.InStep, node.Version, node.ConfigHash = true, true, b.Version, b.Config.Hash
-	node.Barred, node.Trouble, node.TroubleKind = b.Self.Barred != nil, b.LocalProblem.Text, b.LocalProblem.Kind
+	node.Barred, node.Trouble, node.TroubleKind = b.Self.Barred != nil, b.Problem.Text, b.Problem.Kind
 }
 
 // describeUnknown describes another node while this one has left the cluster and receives nothing. The other one is
@@ -59,7 +59,7 @@ func (b *builder) describeUnknown(node *levels.NodeView) {
 // why explains why this node has no role, and returns the problem behind that. The election knows only that a node is not
 // qualified; the local problem explains why.
 func (b *builder) why() (string, levels.Problem) {
-	switch local := b.LocalProblem; {
+	switch local := b.Problem; {
 	case local.Kind != "" && b.Election.Cause == election.CauseUnqualified:
 		return "no master; this node is no candidate: " + local.Text, local
 	case b.Election.Why != "":

@@ -10,9 +10,9 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// Obstacles explains why a node cannot take over a role now; nil if it can. The master receives messages from every
+// TakeoverObstacles explains why a node cannot take over a role now; nil if it can. The master receives messages from every
 // node, which are newer than gossip. Another node only decides whether to wait, so it takes an initializing node for up.
-func Obstacles(node *levels.NodeView, seen *election.View) []levels.Problem {
+func TakeoverObstacles(node *levels.NodeView, seen *election.View) []levels.Problem {
 	i := slices.IndexFunc(seen.Peers, func(p election.PeerView) bool { return p.Node == election.NodeID(node.Node) })
 	early := node.State == levels.StateDown || node.State == levels.StateJoining || node.State == levels.StateInitializing
 	leads := seen.Role == election.RoleMaster
@@ -39,14 +39,14 @@ func Obstacles(node *levels.NodeView, seen *election.View) []levels.Problem {
 	return list
 }
 
-// LeftoverProblem names the units of an ended mastership that this node could not stop.
-func LeftoverProblem(units []string) levels.Problem {
+// DescribeLeftovers names the units of an ended mastership that this node could not stop.
+func DescribeLeftovers(units []string) levels.Problem {
 	return gossipProblem(levels.ProblemLeftoverUnits, levels.StillRuns+strings.Join(units, ", "))
 }
 
-// LocalProblem explains to the other nodes why a run of this node is held, why it wants no role, which units run without
+// DescribeLocal explains to the other nodes why a run of this node is held, why it wants no role, which units run without
 // their role, or which of its members failed after the start; until is the text for the end of its promote back-off.
-func LocalProblem(view *levels.View, until func(*levels.PromoteBackoff) string, strays []string) levels.Problem {
+func DescribeLocal(view *levels.View, until func(*levels.PromoteBackoff) string, strays []string) levels.Problem {
 	switch run := view.Run; {
 	case run != nil && run.Phase == levels.PhaseHeld:
 		return gossipProblem(levels.ProblemHeld, "held: "+ShortReason(run.Reason))

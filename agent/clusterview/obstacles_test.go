@@ -73,7 +73,7 @@ func TestObstaclesAreCurrent(t *testing.T) {
 		"the vice believes a card of its lock": {locked, peer(election.RoleVice, up, true), "it is locked"},
 		"not in the view":                      {early, &election.View{Role: election.RoleMaster}, "wait until it is up"},
 	} {
-		got := levels.ProblemTexts(Obstacles(c.node, c.seen))
+		got := Obstacles(c.node, c.seen)
 		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0], c.want)) {
 			t.Errorf("%s: obstacles %q, want %q", name, got, c.want)
 		}

@@ -21,8 +21,10 @@ type Input struct {
 	GossipStates []levels.GossipState
 	// LeftAt is the time at which gossip first reported a node as left.
 	LeftAt map[levels.NodeID]election.Instant
-	// LocalProblem explains why this node can have no role; see the function of that name.
-	LocalProblem levels.Problem
+	// Problem explains why this node can have no role; see DescribeLocal.
+	Problem levels.Problem
+	// LocalProblem is a text that stands in for Problem if that is not set.
+	LocalProblem string
 	// Now and LeaseNow are the same moment on the two clocks.
 	Now      levels.Instant
 	LeaseNow election.Instant
@@ -58,6 +60,9 @@ type builder struct {
 
 // New computes the view.
 func New(input Input) View {
+	if input.Problem.Kind == "" && input.LocalProblem != "" {
+		input.Problem = levels.NewProblem(levels.LegacyProblem(input.LocalProblem).Kind, input.LocalProblem)
+	}
 	b := builder{Input: input, clockOffset: input.Now.Sub(levels.Instant(input.LeaseNow))}
 	seen := input.Election
 	why, problem := b.why()

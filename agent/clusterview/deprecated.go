@@ -1,0 +1,25 @@
+package clusterview
+
+import (
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// Obstacles returns the texts of TakeoverObstacles.
+//
+// Deprecated: Use TakeoverObstacles, which also has their kinds.
+func Obstacles(node *levels.NodeView, seen *election.View) []string {
+	return levels.ProblemTexts(TakeoverObstacles(node, seen))
+}
+
+// LeftoverProblem returns the text of DescribeLeftovers.
+//
+// Deprecated: Use DescribeLeftovers, which also has the kind.
+func LeftoverProblem(units []string) string { return DescribeLeftovers(units).Text }
+
+// LocalProblem returns the text of DescribeLocal.
+//
+// Deprecated: Use DescribeLocal, which also has the kind.
+func LocalProblem(view *levels.View, until func(*levels.PromoteBackoff) string, strays []string) string {
+	return DescribeLocal(view, until, strays).Text
+}

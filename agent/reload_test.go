@@ -158,7 +158,9 @@ func TestRemovalSurvivesACrash(t *testing.T) {
 		for _, isStuck := range []bool{true, false} {
 			time.Sleep(time.Second)
 			w.set(func() { w.dying = true })
-			<-r.result
+			if err := <-r.result; err != nil {
+				w.t.Errorf("Run = %v, want it killed", err)
+			}
 			r.stop()
 			w.set(func() { w.dying, w.stuck = false, isStuck })
 			r = w.startAgent()

@@ -219,9 +219,11 @@ define fuzz_each
 	    { cat $(BUILD)/$@.txt; exit 1; }; tail -n 3 $(BUILD)/$@.txt; done
 endef
 
+EXECUTIONS ?= 100000
+
 .PHONY: fuzz-peers
-fuzz-peers: ## 1,000,000 executions of each fuzz target that other nodes can reach
-	$(call fuzz_each,$(FUZZ_PEERS),1000000)
+fuzz-peers: ## EXECUTIONS (100000) of each fuzz target that other nodes can reach
+	$(call fuzz_each,$(FUZZ_PEERS),$(EXECUTIONS))
 
 FUZZ_BUS := ./dbusapi:FuzzFraming ./dbusapi:FuzzDecoders ./dbusapi:FuzzCallbackMessages
 
@@ -331,10 +333,11 @@ random: lab ## SEQUENCES (200) of TestRandomChanges in JOBS (4) processes, from 
 	  test $$status = 0 || { echo "seed @: FAILED, see $(BUILD)/random/@.log"; exit 1; }'
 
 .PHONY: trials
-trials: lab ## what is too long for CI, as root: "make random" and all TestTrial… tests, some on virtual machines
+trials: lab ## what is too long for CI, as root: "make random", long fuzzing and all TestTrial… tests, some on virtual machines
 	$(call install_missing,qemu-system-x86_64=qemu-system-x86 mke2fs=e2fsprogs)
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
 	failed=0; make --no-print-directory -o lab random || failed=1; \
+	make --no-print-directory fuzz-peers EXECUTIONS=1000000 || failed=1; \
 	$(GO) test -json -tags integration,trials -count=1 -p 1 -parallel 4 -timeout 3h -run '^TestTrial' ./integration/... | $(BUILD)/summary; \
 	exit $$failed
 

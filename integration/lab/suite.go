@@ -109,6 +109,7 @@ func cached(ctx context.Context, name string, build func(into string) error) (st
 		return folder, nil // another process has created it
 	}
 	temporary := folder + ".making"
+	_ = syscall.Unmount(filepath.Join(temporary, "proc"), syscall.MNT_DETACH) // left by a process that died in installPackages
 	if err = os.RemoveAll(temporary); err != nil {
 		return "", fmt.Errorf("lab cache: %w", err)
 	}

@@ -38,6 +38,23 @@ type appliedFiles struct {
 // restartDelay delays a restart of the agent, so that the response to the request is sent first.
 const restartDelay = 200 * time.Millisecond
 
+// load reads the state from disk.
+func (f *appliedFiles) load(from Store) (err error) {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	f.state, err = from.LoadApplied()
+
+	return err
+}
+
+// isPending reports whether an installed file is not loaded yet.
+func (f *appliedFiles) isPending() bool {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+
+	return f.state.Pending
+}
+
 // generation returns the number of the installed file, or 0 if none was applied in this cluster.
 func (f *appliedFiles) generation(cluster election.ClusterID) uint64 {
 	f.mutex.Lock()

@@ -37,8 +37,7 @@ func (l *loop) start(ctx context.Context) error {
 	if err := l.tolerateDamage(ctx, "vote", err); err != nil {
 		return err
 	}
-	l.files.applied.state, err = l.ports.Store.LoadApplied()
-	if err := l.tolerateDamage(ctx, "configuration", err); err != nil {
+	if err := l.tolerateDamage(ctx, "configuration", l.files.applied.load(l.ports.Store)); err != nil {
 		return err
 	}
 	c, configErr := l.options.Load()

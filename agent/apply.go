@@ -82,6 +82,7 @@ func (a *Agent) Apply(ctx context.Context, request levels.ApplyRequest) ([]strin
 	if err == nil && request.DryRun && len(plan) > 0 {
 		plan = append(plan, a.resourceWarnings(ctx, peerRequest.File)...)
 	}
+	_ = a.callAndWait(ctx, func(context.Context, *loop) { a.stale.Store(true) }) // the next status must show the installed file
 
 	return plan, err
 }

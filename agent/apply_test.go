@@ -205,6 +205,31 @@ func TestApplyDuringLoad(t *testing.T) {
 	}, withFiles)
 }
 
+// TestStatusShowsAFileThatIsNotLoaded checks what "cssc apply" waits for. Otherwise it would take the end of an earlier
+// apply for the end of its own.
+func TestStatusShowsAFileThatIsNotLoaded(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		time.Sleep(2 * time.Second)
+		n3 := c.nodes["n3"]
+		n3.set(func() { n3.reloadTime = 2 * time.Second })
+		for _, runs := range []int{71, 72} {
+			if _, err := c.apply("n3", tableOf(fmt.Sprintf("[limits]\nhistory_runs = %d\n", runs), "n1", "n2", "n3")); err != nil {
+				t.Fatal(err)
+			}
+			n3.agent.WaitPublished(c.t.Context())
+			if !n3.agent.Status().NeedReload {
+				t.Errorf("n3 needs no reload right after the file with history_runs = %d was installed", runs)
+			}
+			time.Sleep(time.Second)
+		}
+		n3.waitStatus("n3 needs no reload", func(s *levels.Status) bool { return !s.NeedReload })
+		if got := n3.agent.config.Load().Limits.HistoryRuns; got != 72 {
+			t.Errorf("history_runs is %d when no reload is needed, want 72", got)
+		}
+	}, withFiles)
+}
+
 // TestApplyReachesWhoReturns checks that a node that was off or isolated gets the newest file when it returns, also if it
 // asks the master while that one still loads the file.
 func TestApplyReachesWhoReturns(t *testing.T) {

@@ -159,6 +159,7 @@ func (l *loop) makeStatus(view *levels.View) *levels.Status {
 	l.backoff.reportBackoff(view)
 	l.endpoints.updateProblem()
 	_, changed := l.problems["reload"]
+	changed = changed || l.files.applied.isPending()
 	own := l.problems.list(view.Node)
 	next := &levels.Status{
 		View: *view, Version: l.options.Version, Quorate: observed.Quorate, LeaseRemaining: uint64(observed.LeaseRemaining.Microseconds()),

@@ -270,11 +270,11 @@ func (f *fakeAgent) NodeStatus(_ context.Context, node levels.NodeID) (string, e
 
 // NodeHistory returns the history that the script has set for the node, and rejects the first request as one
 // too many.
-func (f *fakeAgent) NodeHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
+func (f *fakeAgent) NodeHistory(_ context.Context, node levels.NodeID, limit int) ([]string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if node == "" || node == f.status.Node {
-		return f.History(ctx, limit)
+		return f.ownHistory(limit), nil
 	}
 	if err := f.known(node); err != nil {
 		return nil, fmt.Errorf("history of %s: %w", node, err)
@@ -395,11 +395,18 @@ func (f *fakeAgent) WaitPublished(context.Context)  {}
 func (f *fakeAgent) BusLost()                       {}
 
 func (f *fakeAgent) History(_ context.Context, limit int) ([]string, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	return f.ownHistory(limit), nil
+}
+
+func (f *fakeAgent) ownHistory(limit int) []string {
 	if limit == 0 || limit > len(f.history) {
-		limit = len(f.history)
+		return f.history
 	}
 
-	return f.history[:limit], nil
+	return f.history[:limit]
 }
 
 func (f *fakeAgent) ConfigValue(key string) (any, error) {

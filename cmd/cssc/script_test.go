@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -71,7 +72,7 @@ type stageKey struct{}
 
 // scriptEnv has the bus and the agent of one script.
 type scriptEnv struct {
-	bus    *exec.Cmd
+	bus    atomic.Pointer[exec.Cmd] // the scripted agent also stops it
 	agent  *fakeAgent
 	cancel context.CancelFunc
 	served chan struct{}
@@ -99,14 +100,15 @@ func (s *scriptEnv) startBus(dir string) (string, error) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		return "", err
 	}
-	s.bus = exec.Command("dbus-daemon", "--config-file="+file, "--nofork", "--print-address")
-	out, err := s.bus.StdoutPipe()
+	bus := exec.Command("dbus-daemon", "--config-file="+file, "--nofork", "--print-address")
+	out, err := bus.StdoutPipe()
 	if err != nil {
 		return "", err
 	}
-	if err := s.bus.Start(); err != nil {
+	if err := bus.Start(); err != nil {
 		return "", err
 	}
+	s.bus.Store(bus)
 	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
 		return "", fmt.Errorf("dbus-daemon: %w", err)
 	}
@@ -115,10 +117,9 @@ func (s *scriptEnv) startBus(dir string) (string, error) {
 }
 
 func (s *scriptEnv) stopBus() {
-	if s.bus != nil {
-		_ = s.bus.Process.Kill()
-		_ = s.bus.Wait()
-		s.bus = nil
+	if bus := s.bus.Swap(nil); bus != nil {
+		_ = bus.Process.Kill()
+		_ = bus.Wait()
 	}
 }
 
@@ -313,9 +314,7 @@ func scriptRegistered(ts *testscript.TestScript, _ bool, args []string) {
 func scriptAnswered(ts *testscript.TestScript, _ bool, args []string) {
 	agent := scriptEnvOf(ts).agent
 	wanted := regexp.MustCompile(args[0])
-	waitFor(ts, fmt.Sprintf("%s in %q", args[0], agent.answers), func() bool {
-		return slices.ContainsFunc(agent.answers, wanted.MatchString)
-	})
+	waitFor(ts, "an answer that matches "+args[0], func() bool { return slices.ContainsFunc(agent.answers, wanted.MatchString) })
 }
 
 // scriptExits is "exits STATUS PROGRAM ARGUMENT…". It is exec with the expected exit status.

@@ -36,8 +36,9 @@ func (m *Machine) isLastMasterStopping() bool { return m.now < m.stoppingEnd() }
 func (m *Machine) awaitsLastMaster() bool {
 	last := m.state.Master.Node
 	_, replied := m.ballot.answers[last]
+	isLate := m.timeouts > 0 || m.hasYielded
 
-	return m.timeouts > 0 && m.now < m.ballot.until && !replied && m.peers[last] != nil && m.released < m.state.Record.Term
+	return isLate && m.now < m.ballot.until && !replied && m.peers[last] != nil && m.released < m.state.Record.Term
 }
 
 func (m *Machine) stoppingText() string {

@@ -233,7 +233,7 @@ fuzz-bus: ## 20,000 executions of each fuzz target of the D-Bus parsers
 
 .PHONY: model
 model: ## every state of the models of the lease rule and of the voters, and the bugs planted in them (needs rumur, cc and 8 GB)
-	$(GO) test -tags integration -timeout 30m ./serfcmm/election -run '^TestModel' -v
+	$(GO) test -tags integration,model -timeout 30m ./serfcmm/election -run '^TestModel' -v
 	GOGC=25 $(GO) test -tags model -timeout 60m ./serfcmm/election/model/voters -run '^TestModel' -v
 
 .PHONY: cover
@@ -286,7 +286,10 @@ $(BUILD)/browser/node_modules/.package-lock.json: integration/browser/package-lo
 lab: deps
 	$(GO) run ./integration/cmd/lab prepare
 
-# The tests of clusters run one at a time and leave half of the processor time to what "computed" runs.
+CLUSTER_TESTS = ^($(shell grep -ho '^func Test[A-Za-z0-9]*' integration/cluster_*_test.go | cut -c6- | paste -sd '|'))$$
+
+# Cluster tests depend on leases, so only two run at a time, and not beside the tests that build packages or start a browser.
+# "computed" gets the CPU time that they leave.
 .PHONY: test
 test: export CSSC_KEEP ?= $(abspath $(BUILD))/failed
 test: deps ## everything, as root: what CI runs; prints a summary
@@ -295,7 +298,8 @@ test: deps ## everything, as root: what CI runs; prints a summary
 	  nice -n 19 make --no-print-directory -k computed >$(BUILD)/computed.txt 2>&1 & trap "kill $$! 2>/dev/null || :" EXIT; \
 	  make --no-print-directory lab; \
 	  $(RACE) -json -tags integration -p 2 -timeout 18m $$others || failed=1; \
-	  $(GO) test -json -tags integration -p 1 -parallel 4 -timeout 45m $(LABS) || failed=1; \
+	  $(GO) test -json -tags integration -parallel 2 -timeout 45m -run '$(CLUSTER_TESTS)' ./integration || failed=1; \
+	  $(GO) test -json -tags integration -p 1 -parallel 4 -timeout 45m -skip '$(CLUSTER_TESTS)' $(LABS) || failed=1; \
 	  wait $$! || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
 
 .PHONY: computed
@@ -312,12 +316,11 @@ long-tests: ## the simulations with real Serf that are too long for the race det
 .PHONY: integration
 integration: lab ## only the tests with real systemds, as root
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
-	$(GO) test -json -tags integration -p 1 -parallel 4 -timeout 18m $(INTEGRATION) | $(BUILD)/summary
+	$(GO) test -json -tags integration -p 1 -parallel 2 -timeout 60m $(INTEGRATION) | $(BUILD)/summary
 
 .PHONY: clusters
 clusters: lab ## only the stories of clusters, each fault TRIALS (1) times, with the figures, as root
-	@names=$$(sed -n 's/^func \(Test[A-Za-z]*\)(t .*/\1/p' integration/cluster_*_test.go | paste -sd '|'); \
-	CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -timeout 8h -run "^($$names)\$$" ./integration
+	@CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -parallel 1 -timeout 8h -run '$(CLUSTER_TESTS)' ./integration
 
 SEQUENCES ?= 200
 JOBS      ?= 4
@@ -333,11 +336,11 @@ random: lab ## SEQUENCES (200) of TestRandomChanges in JOBS (4) processes, from 
 	  test $$status = 0 || { echo "seed @: FAILED, see $(BUILD)/random/@.log"; exit 1; }'
 
 .PHONY: trials
-trials: lab ## what is too long for CI, as root: "make random", long fuzzing and all TestTrial… tests, some on virtual machines
+trials: lab ## what is too long for CI, as root: "make random sim model", long fuzzing and all TestTrial… tests, some on virtual machines
 	$(call install_missing,qemu-system-x86_64=qemu-system-x86 mke2fs=e2fsprogs)
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
 	failed=0; make --no-print-directory -o lab random || failed=1; \
-	make --no-print-directory fuzz-peers EXECUTIONS=1000000 || failed=1; \
+	make --no-print-directory -k fuzz-peers sim model EXECUTIONS=1000000 SEEDS=250000 || failed=1; \
 	$(GO) test -json -tags integration,trials -count=1 -p 1 -parallel 4 -timeout 3h -run '^TestTrial' ./integration/... | $(BUILD)/summary; \
 	exit $$failed
 

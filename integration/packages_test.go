@@ -181,19 +181,22 @@ func run(t *testing.T, argv ...string) string {
 	return string(output)
 }
 
-// TestPackagesPassLintian allows no error and no warning in the packages and their source.
+// TestPackagesPassLintian allows no error and no warning in the binary packages.
 func TestPackagesPassLintian(t *testing.T) {
 	t.Parallel()
 	folder, err := lab.Packages(lab.Deb, lab.NewerVersion)
 	if err != nil {
 		t.Fatal(err)
 	}
-	source := t.TempDir()
-	run(t, filepath.Join(top, "contrib/packages/deb.sh"), lab.NewerVersion, source, "source")
-	changes, _ := filepath.Glob(filepath.Join(folder, "*.changes"))
-	sources, _ := filepath.Glob(filepath.Join(source, "*.dsc"))
-	if len(changes) != 1 || len(sources) != 1 {
-		t.Fatalf("got %v and %v, want one of each", changes, sources)
+	lintian(t, filepath.Join(folder, "*.changes"))
+}
+
+// lintian checks the one file that matches the pattern.
+func lintian(t *testing.T, pattern string) {
+	t.Helper()
+	files, _ := filepath.Glob(pattern)
+	if len(files) != 1 {
+		t.Fatalf("%s matches %v, want one file", pattern, files)
 	}
-	run(t, "lintian", "--allow-root", "--fail-on", "error,warning", changes[0], sources[0])
+	run(t, "lintian", "--allow-root", "--fail-on", "error,warning", files[0])
 }

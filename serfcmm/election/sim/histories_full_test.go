@@ -2,5 +2,5 @@
 
 package sim_test
 
-// histories is the number of histories of the full run, as in CI.
-const histories = 250_000
+// histories is the number of histories in CI. "make trials" runs more.
+const histories = 40_000

@@ -22,7 +22,7 @@
 // the reasons of explain; the agent uses it too.
 //
 // Output has three forms: tables, colours and live progress on a terminal; plain lines elsewhere; and
-// JSON with --json. The plain and the JSON form are stable; see cssc(1).
+// JSON with --json. The plain and the JSON form are stable; see cssc(1) and cssc-json(5).
 //
 // # Guarantees
 //

@@ -7,7 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// JSON documents. cssc(1) lists their fields; a test compares them.
+// JSON documents. cssc-json(5) lists their fields; a test compares them.
 type (
 	// statusDocument is the status with what needs an operator.
 	statusDocument struct {

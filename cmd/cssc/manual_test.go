@@ -50,7 +50,7 @@ func TestManualNamesEveryCommandAndFlag(t *testing.T) {
 func TestManualExplainsFlagsWithTheirCommand(t *testing.T) {
 	t.Parallel()
 	text := readText(t, manual)
-	_, common, _ := strings.Cut(text, "\n# COMMANDS THAT CHANGE THE NODE\n")
+	_, common, _ := strings.Cut(text, "\n# NODE COMMANDS\n")
 	common, _, _ = strings.Cut(common, "\n*cssc ")
 	sections := map[string]string{}
 	for _, part := range strings.Split(text, "\n*cssc ")[1:] {

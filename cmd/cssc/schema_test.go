@@ -14,11 +14,14 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-var update = flag.Bool("update", false, "write the JSON listings of the manual anew")
+var update = flag.Bool("update", false, "rewrite the listings of cssc-json(5) and the expected output of the scripts")
 
-const manual = "../../contrib/man/cssc.1.scd"
+const (
+	manual     = "../../contrib/man/cssc.1.scd"
+	jsonManual = "../../contrib/man/cssc-json.5.scd"
+)
 
-// TestManualListsEveryFieldOfEveryDocument compares the listings in cssc(1) with the printed types, so that a
+// TestManualListsEveryFieldOfEveryDocument compares the listings in cssc-json(5) with the printed types, so that a
 // removed or changed field shows. Rewrite them with -update, and read the difference.
 func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 	documents := map[string]any{
@@ -26,7 +29,7 @@ func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 		"verify": verifyDocument{}, "doctor": doctorDocument{}, "report": reportDocument{}, "attach": attachDocument{}, "version": versionDocument{},
 		"explain": explainDocument{}, "keys": levels.KeyView{}, "keyfile": keyFileDocument{}, "apply": applyDocument{},
 	}
-	text, err := os.ReadFile(manual)
+	text, err := os.ReadFile(jsonManual)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +46,7 @@ func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 		seen[parts[1]] = true
 		want := strings.Join(fieldsOf(reflect.TypeOf(document), ""), "\n") + "\n"
 		if parts[2] != want && !*update {
-			t.Errorf("cssc(1) lists of %q:\n%swant:\n%srun: go test ./cmd/cssc -run Manual -update", parts[1], parts[2], want)
+			t.Errorf("cssc-json(5) lists for %q:\n%swant:\n%srun: go test ./cmd/cssc -run Manual -update", parts[1], parts[2], want)
 		}
 
 		return "; schema: " + parts[1] + "\n```\n" + want + "```\n"
@@ -54,7 +57,7 @@ func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 		}
 	}
 	if *update {
-		if err := os.WriteFile(manual, []byte(renewed), 0o644); err != nil {
+		if err := os.WriteFile(jsonManual, []byte(renewed), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}

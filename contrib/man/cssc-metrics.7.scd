@@ -10,17 +10,17 @@ http://_ADDRESS_/metrics
 
 # DESCRIPTION
 
-With *[endpoints] listen* in *cssc.toml*(5), each node's agent provides its metrics in the text format of
-Prometheus. Names and labels do not change within a major version, but
-new ones may be added. Counters begin at 0 when the agent starts, or when *listen* is set for
-the first time, and count what happened on this node.
+If *[endpoints] listen* is set in *cssc.toml*(5), each node's agent exposes its metrics in the Prometheus
+text format. Names and labels do not change within a major version, but new ones may be added.
+Counters start at 0 when the agent starts, or when *listen* is first set, and count what happened on
+this node.
 
 Every label has a fixed set of values, as in *cssc status*: a role is
-master, vice, spare, offline or none, a sequence init, shut, promote, demote, disqualify or
+master, vice, spare, offline or none, and a sequence is init, shut, promote, demote, disqualify or
 qualify. The usual *go_* and *process_* metrics of the agent's
 process are also available.
 
-# GAUGES OF THE NODE AND ITS CLUSTER
+# NODE AND CLUSTER GAUGES
 
 *cssc_build_info*{version,goversion}
 	The agent's version; always 1.
@@ -29,19 +29,20 @@ process are also available.
 	The names of the node and of its cluster; always 1.
 
 *cssc_role*{role}
-	1 for the role that the agent last reported, 0 for the others. Whether the node
-	may act as master now is shown by *cssc_lease_remaining_seconds*.
+	1 for the role that the agent last reported, 0 for the others. To tell whether the node
+	may act as master right now, use *cssc_lease_remaining_seconds*.
 
 *cssc_state*{state}
 	1 for the node's state, 0 for the others: down, joining, initializing, up,
 	shutting-down, leaving.
 
 *cssc_lease_remaining_seconds*
-	The time for which the node may act as master without a renewal of its lease, at the
-	time of the request: 0 without a lease, +Inf in a cluster of one, and in one of two that holds.
+	How long the node may still act as master without renewing its lease, at the time of the scrape.
+	It is 0 without a lease, and +Inf in a cluster of one or while the master of two nodes continues
+	alone (_two_node = "hold"_).
 
 *cssc_term*
-	The term of the mastership that the node knows.
+	The current mastership term, as known to this node.
 
 *cssc_quorate*
 	Whether a majority of the voters is reachable, 0 or 1.
@@ -53,16 +54,16 @@ process are also available.
 	Reachable voters, including this node.
 
 *cssc_nodes*
-	Nodes of the node table.
+	Nodes in the node table.
 
 *cssc_nodes_alive*
 	Nodes that are alive, including this node.
 
 *cssc_nodes_out_of_step*
-	Nodes whose configuration differs from this node's in settings that must be equal.
+	Nodes whose configuration differs from this node's in settings that must match.
 
 *cssc_headless*
-	Whether the node is up and knows no master.
+	Whether the node is up but knows of no master.
 
 *cssc_qualified*
 	Whether the node can hold a role: 0 after *cssc lock*.
@@ -71,7 +72,7 @@ process are also available.
 	Whether init is complete on this node.
 
 *cssc_master_ready*
-	Whether the master that the node knows is ready for service.
+	Whether the master, as known to this node, is ready for service.
 
 *cssc_problems*
 	Current problems; *cssc status* lists them.
@@ -84,22 +85,22 @@ process are also available.
 *cssc_reload_needed*
 	Whether the configuration files differ from the loaded configuration.
 
-# GAUGES OF RUNS AND OPERATIONS
+# RUN AND OPERATION GAUGES
 
 *cssc_sequence_running*{sequence}
-	1 for the sequence that runs, 0 for the others.
+	1 for the running sequence, 0 for the others.
 
 *cssc_sequence_held*
-	Whether the run waits for an operator or for the component that failed.
+	Whether the run is waiting for an operator or for the component that failed.
 
 *cssc_registrations*
 	Registered callbacks.
 
 *cssc_callbacks_pending*
-	Open invocations.
+	Invocations that have not been answered yet.
 
 *cssc_members*
-	Units of the levels.
+	Units that belong to a level.
 
 *cssc_members_failed*
 	Units that failed when their level last started them.
@@ -107,10 +108,10 @@ process are also available.
 *cssc_operations_running*
 	Running operations that were requested on this node.
 
-# COUNTERS AND TIMES
+# COUNTERS AND HISTOGRAMS
 
 *cssc_transitions_total*
-	Changes of the mastership that this node has seen, wherever the master is.
+	Changes of master that this node has seen, no matter which node became master.
 
 *cssc_role_changes_total*{role}
 	How often this node took the role.
@@ -119,13 +120,13 @@ process are also available.
 	Runs that ended: completed, failed or canceled.
 
 *cssc_sequence_duration_seconds*{sequence}
-	Histogram of the time of runs that completed.
+	Histogram of the duration of completed runs.
 
 *cssc_sequence_holds_total*{sequence}
 	Runs held after a failure.
 
 *cssc_level_duration_seconds*{sequence}
-	Histogram of the time of reached levels, without empty ones.
+	Histogram of the duration of reached levels, excluding empty ones.
 
 *cssc_participants_total*{kind,sequence,outcome}
 	Callbacks and members of the levels by their outcome at the end of the run: done,
@@ -138,20 +139,20 @@ process are also available.
 	Operations that ended: done, failed or canceled.
 
 *cssc_targets_lost_total*
-	Level targets that others than the agent have stopped.
+	Level targets that were stopped outside the agent.
 
-# COUNTERS OF THE CONNECTION TO OTHER NODES
+# CLUSTER NETWORK METRICS
 
 *cssc_peer_messages_total*{result}
-	Messages about votes and leases since the agent's start: sent, received, unsent (no
+	Vote and lease messages since the agent started: sent, received, unsent (no
 	address, no network, full queue), dropped (the agent did not read them in time), malformed,
 	unlisted, misdirected, impostor (a second machine with the same name), undecryptable.
 
 *cssc_events_dropped_total*
-	Events of other nodes dropped because of a full queue.
+	Events from other nodes dropped because of a full queue.
 
 *cssc_questions_refused_total*
-	Requests of other nodes refused because of a full queue.
+	Requests from other nodes refused because of a full queue.
 
 *cssc_gossip_refused_total*
 	Gossip members refused because they are not in the node table.
@@ -172,25 +173,25 @@ process are also available.
 	Signs that this node is too slow for gossip: probe, timeout.
 
 *cssc_gossip_streams_total*{direction}
-	TCP streams of gossip with other nodes: in, out.
+	Gossip TCP streams with other nodes: in, out.
 
 *cssc_gossip_sent_bytes_total*{protocol}
 	Bytes sent by gossip: udp, tcp.
 
 *cssc_gossip_queue*{queue}
-	Messages in the gossip queues at the last reading: intent, event, query.
+	Messages in the gossip queues at the last sample: intent, event, query.
 
 *cssc_gossip_health_score*
-	The health of this node as measured by gossip: 0 is good; higher values mean a slower node.
+	The health of this node as measured by gossip: 0 is healthy; higher values mean a slower node.
 
 *cssc_gossip_probe_seconds*
 	Histogram of the duration of gossip probes of other nodes.
 
-# METRICS OF THE ENDPOINTS
+# ENDPOINT METRICS
 
 *cssc_endpoint_requests_total*{endpoint,code}
-	Responses by HTTP status for master, vice, ready, live, metrics, and other for paths that
-	do not exist.
+	Responses by endpoint and HTTP status. The endpoint is master, vice, ready, live, metrics, or
+	other for unknown paths.
 
 *cssc_endpoint_shed_total*
 	Requests and connections refused because there were too many.
@@ -212,8 +213,8 @@ cssc_problems > 0
 cssc_diagnosis{severity="error"} > 0                            # for 1m
 ```
 
-Nodes are never scraped at the same moment. So two nodes that show a lease in the same minute are no
-sign of two masters.
+Nodes are never scraped at exactly the same moment, so two nodes that report a lease within the same
+minute do not indicate two masters.
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ org.cssc.Agent1(5)
 
 # NAME
 
-org.cssc.Agent1 - the bus interface of cssc-agent
+org.cssc.Agent1 - the D-Bus interface of cssc-agent
 
 # DESCRIPTION
 
@@ -13,29 +13,29 @@ org.cssc.Agent1 - the bus interface of cssc-agent
 |  /org/cssc/Agent1/node/NAME
 :  one node of the cluster
 |  /org/cssc/Agent1/operation/NUMBER
-:  one operation, until some time after its end
+:  one operation, kept for some time after it ends
 |  /org/cssc/Agent1/registration/NUMBER
 :  one registration
 
-In _NAME_ every byte but letters and digits, and a digit at the front, is written as an underscore and two hexadecimal digits.
+In _NAME_, a leading digit and every byte other than a letter or a digit is escaped as an underscore and two hexadecimal digits.
 
-No method waits until an operation has ended. Methods take flags or options; undefined bits and keys are refused. Every signal ends with options; later versions may add some, so ignore unknown ones. Properties change before the signals that explain the change. A client that connects late can read the current state from the properties.
+No method waits for an operation to end. Methods take flags or options; undefined bits and keys are rejected. The last argument of every signal is a dictionary; later versions may add keys, so ignore unknown ones. Properties change before the signals that explain the change. A client that connects late can read the current state from the properties.
 
 ## Callbacks at levels
 
 A component calls _RegisterCallback_ and receives the signal _Callback_ when its level is reached. When its work is done, it calls _Done_ with the tag of the signal. The next level begins when all participants are done. Work must be idempotent by term, sequence and level.
 
-The signals _Callback_ and _SequenceCanceled_ are sent to one connection only. The bus policy lets only root send them, but also compare the sender with the owner of the name.
+The signals _Callback_ and _SequenceCanceled_ are sent to one connection only. The bus policy allows only root to send them, but clients should still check that the sender owns the name.
 
-The agent may restart at any time. Registrations and open invocations stay, and answers to earlier invocations are accepted. When the owner of the name changes, call _GetPendingCallbacks_. When the bus restarts, connect and register again. When a connection ends, its registrations end, and its open invocations fail.
+The agent may restart at any time. Registrations and open invocations survive the restart, and answers to earlier invocations are accepted. When the owner of the name changes, call _GetPendingCallbacks_. When the bus restarts, connect and register again. When a connection ends, its registrations end, and its open invocations fail.
 
-The info of an invocation has the role and the term as of the start of the run. The term is a fencing token: send it with every message, and refuse messages with an older one.
+The info of an invocation contains the role and the term as of the start of the run. The term is a fencing token: send it with every message, and reject messages with an older one.
 
-A component that uses the services of the master can register for _master-change_ at level 0, on any node. It is called when it registers, if a master is ready, and whenever one is ready in a new term: flag 2 says that the former one was lost, otherwise it handed over. No sequence waits for the answer, but the time limit counts, and a failure is reported.
+A component that uses the services of the master can register for _master-change_ at level 0, on any node. It is called when it registers, if a master is ready, and whenever one is ready in a new term: flag 2 is set if the previous master was lost rather than handing over. No sequence waits for the answer, but the time limit still applies, and a failure is reported.
 
-In two cases there is no callback. A component that registers late is not called for passed levels; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_. _contrib/examples/tally_ in the source is a service pair that does all of this.
+There are two cases without a callback. A component that registers late is not called for levels that have already passed; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_. _contrib/examples/tally_ in the source tree is a pair of services that does all of this.
 
-There are clients for C (*libcssc*(3)), Python (module _cssc_), Go (package _dbusapi_ in the source) and shells (*cssc run-callback*, see *cssc*(1)). A service that only has to run at a level needs no client: *cssc-units*(7). _contrib/examples/porter_ in the source is one service in all four.
+There are clients for C (*libcssc*(3)), Python (module _cssc_), Go (package _dbusapi_ in the source) and shells (*cssc run-callback*, see *cssc*(1)). A service that only has to run at a level needs no client, see *cssc-units*(7). _contrib/examples/porter_ in the source tree implements the same service in all four languages.
 
 # INTERFACE org.cssc.Agent1.Manager
 
@@ -44,25 +44,31 @@ The node and its agent, on the object /org/cssc/Agent1.
 ## Methods
 
 *RegisterCallback(s component, s sequence, i level, a{sv} options, out o registration)*
-	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify or qualify; level is 0 to N, or -1 for last. For master-change it is 0. Options: cookie (t) is part of every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence) override the configuration. A component may hold each level of each sequence once, else AlreadyRegistered. The signal may arrive before the reply: be ready to receive it before calling. The registration ends with the connection. Action: register.
+	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify or qualify; level is 0 to N, or -1 for last. For master-change it is 0. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence) override the configuration. A component can register for each level of each sequence only once; a second call fails with AlreadyRegistered. The signal may arrive before the reply: be ready to receive it before calling. The registration ends with the connection. Action: register.
 
 *UnregisterCallback(o registration)*
 	Removes one registration of the calling connection. Action: register.
 
 *Done(t tag, i status, s message)*
-	Answers an invocation: status 0 is done, -1 is an error that message explains; it is put on one line and cut off at 1024 bytes. Only the connection that was invoked may answer, and once: after that, and after a cancellation, NoSuchInvocation. Action: register.
+	Answers an invocation. Status 0 means success, and -1 a failure that message explains. The message is joined into one line and truncated to 1024 bytes. Only the connection that was invoked may answer, and only once; a second answer, or one after a cancellation, fails with NoSuchInvocation. Action: register.
 
 *ReportHealth(s component, b healthy, s reason)*
-	Reports that a component is not well, with the reason (at most 1024 bytes), or well again. The calling connection must have registered it, else NoSuchRegistration. A component that is registered for promote or demote counts like a failed unit of the node's role, so a master hands over; any other one makes the node not ready. The report ends with the registrations of the component. Action: register.
+	Reports that a component is unhealthy, with the reason (at most 1024 bytes), or healthy again. Fails with NoSuchRegistration unless the calling connection has registered the component. An unhealthy component that is registered for promote or demote is treated like a failed unit of the node's role, so a master hands over; any other one makes the node not ready. The report is cleared when the component's registrations end. Action: register.
 
 *GetPendingCallbacks(out a(tsosita{sv}) invocations)*
-	Lists the open invocations of the calling connection: tag, component, registration, sequence, level, flags and info as in the Callback signal. Call it after the owner of the agent's name changed: invocations that are not listed are canceled, and listed unknown ones were missed.
+	Lists the open invocations of the calling connection: tag, component, registration, sequence, level, flags and info as in the Callback signal. Call it after the owner of the agent's name has changed: invocations that are not listed were canceled, and listed ones that the client does not know were missed.
 
 *SubscribeCancellation(t flags)*
-	Subscribes to the SequenceCanceled signal; once per connection, else AlreadyRegistered. No flags are defined. Action: register.
+	Subscribes to the SequenceCanceled signal. A second call on the same connection fails with AlreadyRegistered. No flags are defined. Action: register.
 
 *RequestOperation(s operation, s node, t flags, a{sv} options, out o operation\_path)*
-	Starts an operation and returns at once: disqualify, qualify, shutdown, switchover or start (back after a shutdown with noboot); for the whole cluster, cluster-shutdown (all nodes in order, the master last) or rolling-reboot (one node after the other). An empty node means this node, or the master for a switchover and for the whole cluster. One operation that affects the cluster runs at a time: a second one is refused with OperationInProgress, which names the first; a shutdown with force does not wait. Another node must allow the operation in its security.remote\_operations. An operation on another node also has an object here, with a number above 1000000, until it ends there or the node is lost (failed); a restart of this agent ends only the tracking, and the operation continues. Flag 1 is noboot: the shutdown is not followed by a reboot. Options: mode (s: reboot, poweroff, halt, noboot, standalone, soft-reboot; shutdown and cluster-shutdown only, and soft-reboot also for rolling-reboot), to (s: the node that shall take over; switchover only), force (b), reason (s), callbacks-only (b: leave the units to systemd, which is stopping them itself; shutdown of this node only). The end is told by OperationRemoved and the properties of the operation's object. Action: that of the operation.
+	Starts an operation and returns immediately. Operation is disqualify, qualify, shutdown, switchover or start (rejoin after a shutdown with noboot); or, for the whole cluster, cluster-shutdown (all nodes in order, the master last) or rolling-reboot (one node at a time). An empty node means this node, or the master for a switchover or a cluster-wide operation. OperationRemoved and the properties of the operation's object report the result. Action: that of the operation.
+
+	Only one operation that affects the cluster runs at a time. A second one fails with OperationInProgress, which names the first; a shutdown with force does not wait.
+
+	Another node must allow the operation in its security.remote\_operations. An operation on another node also has a local object, with a number above 1000000, until it ends there or fails because the node is lost. If this agent restarts, the operation continues but is no longer tracked.
+
+	Flag 1 is noboot: the shutdown is not followed by a reboot. Options: mode (s: reboot, poweroff, halt, noboot, standalone, soft-reboot; for shutdown and cluster-shutdown only, except that rolling-reboot accepts soft-reboot), to (s: the node that should take over; switchover only), force (b), reason (s), callbacks-only (b: leave the units to systemd, which is already stopping them; only for a shutdown of this node).
 
 *PlanOperation(s operation, s node, t flags, a{sv} options, out as steps)*
 	Checks an operation and returns its steps as text, one per line; changes nothing. Arguments, errors and action as for RequestOperation.
@@ -71,7 +77,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Lists why the operation would be refused, see *PROBLEMS*; the list is empty if it would start. Changes nothing. Arguments, action and all errors except Refused as for RequestOperation.
 
 *MasterReady(out s node, out t term)*
-	Names the master that is ready for service and its term, or fails with TryAgain while none is.
+	Returns the master and its term, or fails with TryAgain while no master is ready for service.
 
 *GetConfig(s key, out v value)*
 	Returns one configuration value: channel, event.master-ready, event.disqualified, event.qualified (how to subscribe to the events), levels.SEQUENCE (the highest numbered level), and further keys of the agent's configuration.
@@ -86,7 +92,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Lists the registrations: number, component, sequence, level, connection, unit, time limit in microseconds (0 = as configured), failure policy, object. No flags are defined.
 
 *ListOperations(t flags, out a(tsssssto) operations)*
-	Lists the running and the latest operations, including those on other nodes that were requested here: number, operation, node, requester, step, result (running, done, failed, canceled), start on the boot-time clock in microseconds, object. No flags are defined.
+	Lists running and recent operations, including those on other nodes that were requested here: number, operation, node, requester, step, result (running, done, failed, canceled), start on the boot-time clock in microseconds, object. No flags are defined.
 
 *ListMembers(t flags, out a(ssss) members)*
 	Lists the units that the level targets want: unit, target, outcome of the last task, reason. No flags are defined.
@@ -95,10 +101,10 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Returns the newest run records, newest first, each as a JSON document; limit 0 means all. No flags are defined.
 
 *NodeStatus(s node, t flags, out s json)*
-	Returns the document of GetStatus from the agent of any node, with a reading of its clocks; an empty name is this node. Fails with Unreachable if the node is unreachable. Lists that are too long for a message are omitted, and the problems say so. Before that, diagnosis and the problem of each node are limited to the node that answers. No flags are defined.
+	Returns the document of GetStatus from the agent of any node, with a reading of its clocks; an empty name is this node. Fails with Unreachable if the node is unreachable. Lists that are too long for a message are omitted, and the problems say so. Before any list is omitted, diagnosis and the per-node problems are reduced to those of the responding node. No flags are defined.
 
 *NodeHistory(s node, u limit, t flags, out as records)*
-	Is History for any node; an empty name is this node. Returns the newest runs that fit into one response. Fails with Unreachable if the node is unreachable. No flags are defined.
+	Like History, but for any node; an empty name is this node. Returns the newest runs that fit into one response. Fails with Unreachable if the node is unreachable. No flags are defined.
 
 *Retry(s sequence, t flags)*
 	Retries the failed participants of the held run; fails with NotHeld if no run is held. No flags are defined. Action: sequence.
@@ -110,33 +116,35 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Ends the held run as failed; fails with NotHeld if no run is held. No flags are defined. Action: sequence.
 
 *Sync(t flags)*
-	Starts missing units of levels that are already reached, in level order; Busy while a run is in progress. No flags are defined. Action: sequence.
+	Starts missing units of levels that are already reached, in level order; fails with Busy while a run is in progress. No flags are defined. Action: sequence.
 
 *Reload(t flags)*
-	Loads the configuration again. An invalid one is refused with InvalidArgs, and the previous one stays active. No flags are defined. Action: reload.
+	Reloads the configuration. An invalid one is rejected with InvalidArgs, and the previous one stays active. No flags are defined. Action: reload.
 
 *Keys(s verb, s key, t flags, out a(sbasas) keys)*
-	Asks every node for the keys that gossip and votes are encrypted with, after doing what verb says: list nothing; rotate makes a new key, gives it to every node, then uses it, then makes every node forget the others; remove makes every node forget the named key, which must not be in use. A key is named by 12 hexadecimal digits, and is itself never told; key is empty but for remove. Answers key, primary, the nodes that have it, the listed nodes that do not or have not answered. It may take seconds. Refused in a cluster of one; rotate and remove also when a node does not answer: then the former key stays in use, and they may be repeated. No flags are defined. Action: keys.
+	Performs verb, then asks every node for the keys that encrypt gossip and votes. The verb list changes nothing. The verb rotate creates a new key, distributes it to every node, switches to it, and then removes the other keys from every node. The verb remove removes the named key, which must not be in use, from every node; only remove uses the argument key.
+
+	A key is identified by 12 hexadecimal digits. The key itself is never returned. Each entry holds the identifier, whether the key is the primary one, the nodes that have it, and the configured nodes that lack it or have not answered. The call may take several seconds. It is refused in a cluster of one. Rotate and remove are also refused if a node does not answer; the previous key then stays in use, and the call can be repeated. No flags are defined. Action: keys.
 
 *ResetVoter(t flags)*
-	Begins the cluster without the nodes that are silent, if neither this node nor a reachable one has a record of the voters. The caller confirms that the silent nodes are off and stay off, else there may be two masters. No flags are defined. Action: voter.
+	Forms the cluster without the unreachable nodes, if neither this node nor a reachable one has a record of the voters. The caller confirms that those nodes are off and will stay off; otherwise there may be two masters. No flags are defined. Action: voter.
 
 *Failover(s fenced\_node, t flags, a{sv} options)*
-	Confirms that the fenced nodes, separated by commas, are off and will not run without a connection to this node. If the others cannot elect a master without them, this node becomes master, and every unreachable node must be named. If one of them is not off, there are two masters. Refused if a named node is reachable. Options: reason (s). No flags are defined. Action: failover.
+	Confirms that the fenced nodes, separated by commas, are off and will not run while disconnected from this node. If the others cannot elect a master without them, this node becomes master, and every unreachable node must be named. If one of them is still running, there will be two masters. Refused if a named node is reachable. Options: reason (s). No flags are defined. Action: failover.
 
 *ForgetCluster(t flags)*
-	Makes this node forget the cluster that it belongs to, its votes and promises, so that it may join another one. Refused while it is or follows a master. No flags are defined. Action: voter.
+	Makes this node forget its cluster, votes and promises, so that it can join another cluster. Refused while the node is master or follows one. No flags are defined. Action: voter.
 
 *Apply(ay file, t flags, a{sv} options, out as plan)*
-	Replaces cssc.toml on every node. File is its text, plain or compressed with gzip. Every node that is there checks it first; when one refuses it, nothing changes. Returns the changes and the steps as soon as the file is decided; the nodes then load it by themselves. Flag 1 only checks, and appends the nodes' warnings about resources to the steps. Options: reason (s). Action: apply.
+	Replaces cssc.toml on every node. File is its text, plain or compressed with gzip. Every reachable node checks it first; if any node rejects it, nothing changes. Returns the changes and the steps as soon as the file is committed; the nodes then load it on their own. Flag 1 only checks, and appends the nodes' warnings about resources to the steps. Options: reason (s). Action: apply.
 
 *Join(s address, t flags, a{sv} options, out as plan)*
-	Takes the configuration of the cluster that the node at the address belongs to, forgets the votes of this node, and restarts the agent. Refused for a member, and while services of this node run. Flag 1 only checks. Options: keyring (s), the file with the keys of the cluster, empty for a cluster without; /etc/cssc/keyring when it is not given. Action: apply.
+	Fetches the cluster configuration from the node at the address, discards this node's votes, and restarts the agent. Refused if this node is already a member, or while its services are running. Flag 1 only checks. Options: keyring (s), the file with the cluster's keys, or empty for a cluster without encryption; the default is /etc/cssc/keyring. Action: apply.
 
 ## Signals
 
 *Callback(t tag, o registration, s component, s sequence, i level, t flags, a{sv} info)*
-	Invokes one registration; sent to its connection alone, at most one unanswered per registration. Flag 1 is noboot: the shutdown will not be followed by a reboot. Flag 2 is failover: in a call for master-change, the former master was lost. Info: cookie (t), node, cluster, state, role, master, vice (s) and term (t) as of the start of the run, resume (b) when the agent restarted meanwhile and sends the same tag again.
+	Invokes one registration; sent only to its connection. A registration has at most one unanswered invocation. Flag 1 is noboot: the shutdown will not be followed by a reboot. Flag 2 is failover: in a call for master-change, the former master was lost. Info: cookie (t), node, cluster, state, role, master, vice (s) and term (t) as of the start of the run, and resume (b) if the agent has restarted and is resending the same tag.
 
 *SequenceCanceled(s sequence, i last\_level, a{sv} info)*
 	A sequence was canceled; sent to each subscribed connection. Its open invocations are canceled. Last\_level is the level at which callbacks were last invoked.
@@ -145,16 +153,16 @@ The node and its agent, on the object /org/cssc/Agent1.
 	The master has completed its last init or promote level: services on it are ready.
 
 *NodeDisqualified(s node, a{sv} info)*
-	The node has completed disqualify, because it is locked or shuts down, and can hold no role.
+	The node has completed disqualify, because it is locked or shutting down, and cannot hold a role.
 
 *NodeQualified(s node, a{sv} info)*
 	The node can hold a role again, after qualify or after its return.
 
 *NodeJoined(s node, a{sv} info)*
-	The node is a member of the cluster now.
+	The node has joined the cluster.
 
 *NodeLeft(s node, a{sv} info)*
-	The node has left the cluster in order.
+	The node has left the cluster gracefully.
 
 *NodeFailed(s node, a{sv} info)*
 	The node was lost without leaving the cluster.
@@ -174,13 +182,13 @@ The node and its agent, on the object /org/cssc/Agent1.
 *ComponentFailed(s component, s sequence, i level, s reason, a{sv} info)*
 	A participant has failed; sent once. Info: kind (s: callback or member), policy (s), run (t), target (s, members only).
 	A unit that fails after its start, while no run waits for it, has after\_start (b) instead of policy and run; the level
-	is the one that starts it. A component that is not well has it, too; the level is that of its registration.
+	is the one that starts it. So does an unhealthy component; the level is then that of its registration.
 
 *OperationNew(t id, o operation\_path, s node, a{sv} info)*
 	An operation has begun. Info: operation, by, mode, to, reason (s).
 
 *OperationRemoved(t id, o operation\_path, s node, s result, a{sv} info)*
-	An operation has ended: done, failed or canceled. Its properties were changed before. Info: operation, by, mode, to, reason, error (s).
+	An operation has ended: done, failed or canceled. Its properties are updated first. Info: operation, by, mode, to, reason, error (s).
 
 ## Properties
 
@@ -202,7 +210,7 @@ All are read-only.
 	Role of this node: unknown, master, vice, spare, offline, none.
 
 *Term t*
-	Number of the present mastership; it only rises.
+	Number of the current mastership term; it never decreases.
 
 *Master s*
 	Name of the master, empty while none is known.
@@ -223,10 +231,10 @@ All are read-only.
 	Whether this node is part of a majority.
 
 *Headless b*
-	Whether the node is up but knows no master.
+	Whether the node is up but knows of no master.
 
 *LeaseRemainingUSec t*
-	Remaining time of the mastership lease in microseconds; 0 without a lease that ends. Changes are not signalled.
+	Remaining time of the mastership lease in microseconds; 0 if there is no lease or it does not expire. Changes are not signalled.
 
 *Sequence s*
 	Sequence that is running now, empty when none is.
@@ -247,7 +255,7 @@ All are read-only.
 	Highest init level reached since init began, as a number or last; empty before the first.
 
 *LostTargets as*
-	Permanent targets that were stopped, but not by the agent.
+	Permanent targets that were stopped outside the agent.
 
 *Problems as*
 	Current problems, as text.
@@ -271,10 +279,10 @@ All are read-only.
 	Kind of the problem that Why describes; empty without one.
 
 *Voters u*
-	Number of the nodes whose vote counts for the majority.
+	Number of nodes whose vote counts for the majority.
 
 *VotersHeard u*
-	Number of those that are alive, this node included.
+	Number of voters that are alive, including this node.
 
 # INTERFACE org.cssc.Agent1.Node
 
@@ -306,7 +314,7 @@ All are read-only.
 	Whether it is this node. Never changes.
 
 *Address s*
-	Address it is reached at; empty in a cluster of one without configuration.
+	Its network address; empty in a cluster of one without configuration.
 
 *Vote b*
 	Whether its vote counts for the majority.
@@ -315,7 +323,7 @@ All are read-only.
 	Whether it is reachable; always true for this node. If false, the properties are the last known ones.
 
 *HeardUSec t*
-	When its last message came, on the boot-time clock in microseconds; 0 = never. Changes are not signalled.
+	When its last message arrived, on the boot-time clock in microseconds; 0 = never. Changes are not signalled.
 
 *ReachedLevel s*
 	Highest init level it has reached, as a number or last; empty before the first.
@@ -330,7 +338,7 @@ All are read-only.
 	Whether ConfigHash equals this node's, or is unknown. If false, the node gets a role only after all others.
 
 *Differs as*
-	Settings that differ when it is not in step, such as mastership.lease.
+	Settings that differ if InStep is false, such as mastership.lease.
 
 *Why s*
 	The reason for a missing role, or another problem; empty without one.
@@ -368,7 +376,7 @@ All are read-only.
 	Reason that the requester gave. Never changes.
 
 *Step s*
-	Current step: a level, or the node that it waits for.
+	Current step: a level, or the node that it is waiting for.
 
 *Result s*
 	Result: running, done, failed, canceled.
@@ -391,32 +399,32 @@ One registration, on /org/cssc/Agent1/registration/NUMBER.
 All are read-only.
 
 *Id t*
-	Number of the registration; never used twice in one boot. Never changes.
+	Number of the registration; unique within a boot. Never changes.
 
 *Component s*
 	Component that registered. Never changes.
 
 *Sequence s*
-	Sequence it is called in. Never changes.
+	Sequence in which it is called. Never changes.
 
 *Level i*
-	Level it is called at, -1 for last. Never changes.
+	Level at which it is called, -1 for last. Never changes.
 
 *Client s*
 	Connection that is called. Never changes.
 
 *Unit s*
-	Unit the connection's process runs in; empty when unknown. Never changes.
+	Unit in which the connection's process runs; empty when unknown. Never changes.
 
 *TimeoutUSec t*
 	Time limit in microseconds; 0 = as configured. Never changes.
 
 *OnFailure s*
-	Policy after a failure; inherit = as configured. Never changes.
+	Failure policy; inherit = as configured. Never changes.
 
 # STATUS DOCUMENT
 
-_GetStatus_ answers one JSON object. Times are nanoseconds of the boot-time clock, durations nanoseconds unless the name says otherwise, levels the texts "0" to "99" and "last". Keys are only ever added.
+_GetStatus_ returns one JSON object, whose fields *cssc-json*(5) lists. Times are nanoseconds on the boot-time clock, durations are nanoseconds unless the name says otherwise, and levels are the strings "0" to "99" and "last". Keys are only ever added.
 
 node, cluster, version, state, role, term, master, vice, qualified, ready, master\_ready, quorate, headless, lease\_remaining\_usec, config\_hash, need\_reload, problems, election, why, voters, voters\_heard
 	As the properties of the Manager.
@@ -425,26 +433,26 @@ diagnosis, why\_kind
 	As the properties of the Manager, see *PROBLEMS*. The status of an earlier release has no diagnosis. In the list nodes, problem is the problem that why describes.
 
 reached, reached\_any
-	Highest init level reached; counts when reached\_any is true.
+	Highest init level reached; valid only if reached\_any is true.
 
 syncing
-	Whether missing participants of reached levels are being started; absent when not.
+	Whether missing participants of reached levels are being started; omitted if false.
 
 run
-	The run in progress, absent without one: run, sequence, level, top, phase, reason, cause, term, started, participants.
+	The run in progress, omitted if there is none: run, sequence, level, top, phase, reason, cause, term, started, participants.
 
 registrations, members, operations, pending, nodes, lost\_targets
 	Lists with the fields of the objects above.
 
 # PROBLEMS
 
-A problem, and an obstacle to an operation, has the following fields, in this order on the bus and with these keys in JSON. Decide by the kind: texts may be reworded in any release.
+A problem, and an obstacle to an operation, has the following fields, in this order on the bus and with these keys in JSON. Clients should test the kind, because texts may be reworded in any release.
 
 kind (s)
 	One of the names below. A kind keeps its name and meaning. Later versions add kinds, so accept unknown ones.
 
 severity (s)
-	_error_ if services or a takeover are affected now, else _warning_. It follows from the kind.
+	_error_ if services or a takeover are affected now, otherwise _warning_. It is determined by the kind.
 
 node (s), unit (s)
 	The node and the unit concerned; empty unless there is exactly one.
@@ -453,7 +461,7 @@ text (s)
 	The problem and its remedy, for an operator.
 
 commands (as)
-	Shell commands that help, if there are any. Run them on the node concerned, unless the text names another one.
+	Suggested shell commands, if any. Run them on the node concerned, unless the text names another one.
 
 forceable (b)
 	Whether this is an obstacle that the option force overrides.
@@ -540,7 +548,7 @@ The keys of GetConfig. Values are strings unless a type is given:
 |  timeout.SEQUENCE
 :  the time limit of a participant in microseconds (t)
 |  on-failure.SEQUENCE
-:  what follows a failure: hold, abort, continue or fence
+:  the failure policy: hold, abort, continue or fence
 |  shutdown.timeout, shutdown.emergency
 :  the limits of a shutdown in microseconds (t)
 
@@ -558,10 +566,10 @@ Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _o
 	The caller may not do this, or the invocation or registration belongs to another connection.
 
 *InteractiveAuthorizationRequired*
-	The call needs an authentication; repeat it with the flag that allows interaction.
+	The call requires authentication; repeat it with the flag that allows interaction.
 
 *Timeout*
-	The agent did not answer in time; the request may have been carried out. *NoReply* is the same from the bus.
+	The agent did not answer in time; the request may have been carried out. *NoReply* from the bus means the same.
 
 *ServiceUnknown*, *NameHasNoOwner*
 	From the bus: the agent is not running. A call does not start it.
@@ -570,13 +578,13 @@ Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _o
 	As in the D-Bus specification.
 
 *.AlreadyRegistered* (org.cssc.Agent1.Error.AlreadyRegistered)
-	The component holds this level of this sequence already, or the connection has subscribed.
+	The component is already registered for this level of this sequence, or the connection has already subscribed.
 
 *.OperationInProgress* (org.cssc.Agent1.Error.OperationInProgress)
-	One operation runs at a time; the text names the running one.
+	Only one operation runs at a time; the text names the running one.
 
 *.NoSuchRegistration* (org.cssc.Agent1.Error.NoSuchRegistration)
-	There is no such registration, or no longer.
+	The registration does not exist, or has ended.
 
 *.NoSuchInvocation* (org.cssc.Agent1.Error.NoSuchInvocation)
 	The tag is not open: answered, canceled or unknown. This says nothing about the result of the work.
@@ -597,7 +605,7 @@ Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _o
 	The value is not known yet, or the agent is starting; wait for the next signal.
 
 *.Busy* (org.cssc.Agent1.Error.Busy)
-	A limit is reached and the call was not accepted; wait for other answers and try again.
+	A limit is reached and the call was not accepted; wait for outstanding replies and try again.
 
 # LIMITS
 
@@ -606,37 +614,37 @@ Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _o
 |  component name
 :  128 bytes of letters, digits and @.\_:-
 |  message of Done, reason of ReportHealth
-:  1024 bytes; the rest is cut off, and control characters are replaced
+:  1024 bytes; the rest is truncated, and control characters are replaced
 |  reason of an operation
 :  1024 bytes without control characters; line breaks become spaces
 |  options
-:  16 options a call
+:  16 options per call
 |  node name
 :  128 bytes
 |  configuration key
 :  128 bytes
 |  a whole call
-:  16384 bytes; longer reasons of Done and ReportHealth are cut off
-|  calls waiting, one connection
+:  16384 bytes; longer reasons of Done and ReportHealth are truncated
+|  queued calls per connection
 :  1024 calls
-|  calls waiting, all connections
+|  queued calls in total
 :  4096 calls, but at least 8 for each connection
-|  History, NodeStatus and NodeHistory at a time
-:  2 of root and 2 of all other users; further ones wait
+|  concurrent calls of History, NodeStatus and NodeHistory
+:  2 for root and 2 for all other users; further calls wait
 |  authorisations in progress
-:  4 authorisations a connection, 64 in all
+:  4 authorisations per connection, 64 in total
 |  authorisation without interaction
 :  3 s
 |  authorisation with interaction
 :  120 s
 |  registrations
-:  as configured; by default 1024 a connection and 4096 a node
+:  as configured; by default 1024 per connection and 4096 per node
 
-File descriptors are not accepted. Calls of one connection are carried out in order; connections take turns.
+File descriptors are not accepted. Calls on one connection are processed in order; connections are served round-robin.
 
 # ACCESS
 
-Reading is open to every local user. Everything else is allowed for root and for users whom polkit allows it; without polkit, for root only. The actions are _org.cssc.agent1.register_ (RegisterCallback, UnregisterCallback, Done, ReportHealth, SubscribeCancellation), _org.cssc.agent1.disqualify_, _.qualify_, _.shutdown_, _.switchover_, _.start_, _.cluster-shutdown_, _.rolling-reboot_ (RequestOperation and PlanOperation), _org.cssc.agent1.sequence_ (Retry, Skip, Abort, Sync), _org.cssc.agent1.reload_ (Reload), _org.cssc.agent1.keys_ (Keys), _org.cssc.agent1.voter_ (ResetVoter, ForgetCluster), _org.cssc.agent1.failover_ (Failover) and _org.cssc.agent1.apply_ (Apply, Join). Rules may look up the details operation, node, mode, to, component and sequence.
+Reading is open to every local user. Everything else is restricted to root and to users that polkit authorizes; without polkit, to root alone. The actions are _org.cssc.agent1.register_ (RegisterCallback, UnregisterCallback, Done, ReportHealth, SubscribeCancellation), _org.cssc.agent1.disqualify_, _.qualify_, _.shutdown_, _.switchover_, _.start_, _.cluster-shutdown_, _.rolling-reboot_ (RequestOperation and PlanOperation), _org.cssc.agent1.sequence_ (Retry, Skip, Abort, Sync), _org.cssc.agent1.reload_ (Reload), _org.cssc.agent1.keys_ (Keys), _org.cssc.agent1.voter_ (ResetVoter, ForgetCluster), _org.cssc.agent1.failover_ (Failover) and _org.cssc.agent1.apply_ (Apply, Join). Rules may look up the details operation, node, mode, to, component and sequence.
 
 # FILES
 
@@ -657,14 +665,14 @@ Read the master and the role, and monitor the signals:
 $ *busctl get-property org.cssc.Agent1 /org/cssc/Agent1 org.cssc.Agent1.Manager Role Term*++
 # *busctl monitor org.cssc.Agent1*
 
-Request a switchover with a reason; *cssc switchover* does the same and waits for its end:
+Request a switchover with a reason; *cssc switchover* does the same and waits for it to finish:
 
 ```
 busctl call org.cssc.Agent1 /org/cssc/Agent1 org.cssc.Agent1.Manager \
     RequestOperation 'ssta{sv}' switchover '' 0 1 reason s 'new memory'
 ```
 
-Allow switchovers to the members of a group, in
+Allow the members of a group to request switchovers, in
 /etc/polkit-1/rules.d/50-cssc.rules:
 
 ```
@@ -676,4 +684,4 @@ polkit.addRule(function(action, subject) {
 
 # SEE ALSO
 
-*libcssc*(3), *cssc*(1), *cssc.toml*(5), *cssc-agent*(8), *cssc-units*(7), *cssc-safety*(7)
+*libcssc*(3), *cssc*(1), *cssc-json*(5), *cssc.toml*(5), *cssc-agent*(8), *cssc-units*(7), *cssc-safety*(7)

@@ -1,0 +1,484 @@
+cssc-json(5)
+
+# NAME
+
+cssc-json - JSON output of cssc
+
+# DESCRIPTION
+
+With *--json*, *cssc*(1) prints one JSON document. *cssc events*, *cssc watch* and commands that follow
+an operation print one document per line. Later versions may add fields, but never change the meaning
+of an existing one.
+
+Each listing below gives the path and the type of every field; _[]_ marks an array. Fields marked
+_optional_ are omitted when they are empty. Levels are strings: "0", "1", ... or "last". An _instant_ is
+a reading of CLOCK_BOOTTIME in the current boot, in nanoseconds. A _duration_ is in nanoseconds.
+
+Scripts should test _kind_, _why\_kind_ and _severity_ rather than texts, which may be reworded.
+*org.cssc.Agent1*(5) lists the kinds under PROBLEMS. In the status, _diagnosis_ has one
+problem for each text in _attention_.
+
+# DOCUMENTS
+
+## cssc status
+
+; schema: status
+```
+node                                           string
+cluster                                        string
+state                                          string
+role                                           string
+term                                           number
+master                                         string
+vice                                           string
+qualified                                      boolean
+ready                                          boolean
+master_ready                                   boolean
+reached                                        string
+reached_any                                    boolean
+run                                            object, optional
+run.run                                        number
+run.sequence                                   string
+run.level                                      string
+run.top                                        string
+run.phase                                      string
+run.reason                                     string, optional
+run.cause                                      string
+run.term                                       number
+run.started                                    instant
+run.participants[]                             object
+run.participants[].kind                        string
+run.participants[].name                        string
+run.participants[].position                    object
+run.participants[].position.sequence           string
+run.participants[].position.level              string
+run.participants[].target                      string, optional
+run.participants[].stop                        boolean, optional
+run.participants[].outcome                     string
+run.participants[].reason                      string, optional
+run.participants[].started                     instant, optional
+run.participants[].ended                       instant, optional
+run.participants[].deadline                    instant, optional
+registrations[]                                object
+registrations[].id                             number
+registrations[].component                      string
+registrations[].position                       object
+registrations[].position.sequence              string
+registrations[].position.level                 string
+registrations[].client                         string
+registrations[].unit                           string, optional
+registrations[].cookie                         number, optional
+registrations[].timeout                        duration, optional
+registrations[].on_failure                     string, optional
+members[]                                      object
+members[].unit                                 string
+members[].target                               string
+members[].outcome                              string
+members[].reason                               string, optional
+members[].ended                                boolean, optional
+operations[]                                   object
+operations[].id                                number
+operations[].kind                              string
+operations[].node                              string
+operations[].mode                              string, optional
+operations[].to                                string, optional
+operations[].by                                string
+operations[].reason                            string, optional
+operations[].step                              string
+operations[].result                            string
+operations[].error                             string, optional
+operations[].started                           instant
+operations[].ended                             instant, optional
+operations[].waiting                           boolean, optional
+pending[]                                      object
+pending[].tag                                  number
+pending[].registration                         object
+pending[].registration.id                      number
+pending[].registration.component               string
+pending[].registration.position                object
+pending[].registration.position.sequence       string
+pending[].registration.position.level          string
+pending[].registration.client                  string
+pending[].registration.unit                    string, optional
+pending[].registration.cookie                  number, optional
+pending[].registration.timeout                 duration, optional
+pending[].registration.on_failure              string, optional
+pending[].position                             object
+pending[].position.sequence                    string
+pending[].position.level                       string
+pending[].noboot                               boolean
+pending[].failover                             boolean, optional
+pending[].info                                 object
+pending[].info.node                            string
+pending[].info.cluster                         string
+pending[].info.state                           string
+pending[].info.role                            string
+pending[].info.term                            number
+pending[].info.master                          string
+pending[].info.vice                            string
+pending[].started                              instant
+pending[].deadline                             instant
+syncing                                        boolean, optional
+lost_targets[]                                 string, optional
+version                                        string
+quorate                                        boolean
+lease_remaining_usec                           number
+headless                                       boolean
+config_hash                                    string
+need_reload                                    boolean
+problems[]                                     string
+nodes[]                                        object
+nodes[].node                                   string
+nodes[].state                                  string
+nodes[].role                                   string
+nodes[].term                                   number
+nodes[].eligible                               boolean
+nodes[].qualified                              boolean
+nodes[].self                                   boolean
+nodes[].address                                string, optional
+nodes[].vote                                   boolean
+nodes[].second_vote                            boolean, optional
+nodes[].vote_pending                           boolean, optional
+nodes[].unlisted                               boolean, optional
+nodes[].other_cluster                          boolean, optional
+nodes[].alive                                  boolean
+nodes[].heard                                  instant, optional
+nodes[].reached                                string
+nodes[].reached_any                            boolean
+nodes[].version                                string, optional
+nodes[].config_hash                            string, optional
+nodes[].in_step                                boolean
+nodes[].differs[]                              string, optional
+nodes[].why                                    string, optional
+nodes[].problem                                object, optional
+nodes[].problem.kind                           string
+nodes[].problem.severity                       string
+nodes[].problem.node                           string, optional
+nodes[].problem.unit                           string, optional
+nodes[].problem.text                           string
+nodes[].problem.commands[]                     string, optional
+nodes[].problem.forceable                      boolean, optional
+diagnosis[]                                    object, optional
+diagnosis[].kind                               string
+diagnosis[].severity                           string
+diagnosis[].node                               string, optional
+diagnosis[].unit                               string, optional
+diagnosis[].text                               string
+diagnosis[].commands[]                         string, optional
+diagnosis[].forceable                          boolean, optional
+election                                       string
+why                                            string, optional
+why_kind                                       string, optional
+voters                                         number
+voters_heard                                   number
+votes                                          number, optional
+config_generation                              number, optional
+message_version                                number, optional
+old_nodes[]                                    string, optional
+clock                                          object, optional
+clock.calendar_usec                            number
+clock.lease                                    number
+attention[]                                    string
+```
+
+## cssc nodes, registrations, members, operations
+
+These commands print the arrays _nodes_, _registrations_, _members_ and _operations_ of the status.
+*cssc sequence show* prints _run_ of the status, or null.
+
+## cssc history
+
+An array of runs; *cssc history* _RUN_ prints a single one. The instants of a run refer to the
+boot in which it ran: *started* is the same moment as *started_at*.
+
+; schema: history
+```
+run                                            number
+node                                           string, optional
+sequence                                       string
+role                                           string
+from                                           string, optional
+to                                             string, optional
+term                                           number
+cause                                          string
+operation                                      number, optional
+operation_kind                                 string, optional
+operation_reason                               string, optional
+lost_lease                                     boolean, optional
+outcome                                        string
+reason                                         string, optional
+started                                        instant
+ended                                          instant
+levels[]                                       object
+levels[].level                                 string
+levels[].entered                               instant
+levels[].reached                               instant, optional
+levels[].waits[]                               object, optional
+levels[].waits[].phase                         string
+levels[].waits[].reason                        string, optional
+levels[].waits[].since                         instant
+levels[].waits[].until                         instant, optional
+levels[].participants[]                        object
+levels[].participants[].kind                   string
+levels[].participants[].name                   string
+levels[].participants[].position               object
+levels[].participants[].position.sequence      string
+levels[].participants[].position.level         string
+levels[].participants[].target                 string, optional
+levels[].participants[].stop                   boolean, optional
+levels[].participants[].outcome                string
+levels[].participants[].reason                 string, optional
+levels[].participants[].started                instant, optional
+levels[].participants[].ended                  instant, optional
+levels[].participants[].deadline               instant, optional
+incarnation                                    string, optional
+started_at                                     string, optional
+ended_at                                       string, optional
+shortened                                      boolean, optional
+```
+
+## cssc plot
+
+; schema: transition
+```
+title                                          string
+cause                                          string
+first_term                                     number
+last_term                                      number
+started_at                                     string
+ended_at                                       string
+not_shown[]                                    object
+not_shown[].node                               string
+not_shown[].reason                             string
+runs[]                                         object
+runs[].run                                     number
+runs[].node                                    string, optional
+runs[].sequence                                string
+runs[].role                                    string
+runs[].from                                    string, optional
+runs[].to                                      string, optional
+runs[].term                                    number
+runs[].cause                                   string
+runs[].operation                               number, optional
+runs[].operation_kind                          string, optional
+runs[].operation_reason                        string, optional
+runs[].lost_lease                              boolean, optional
+runs[].outcome                                 string
+runs[].reason                                  string, optional
+runs[].started                                 instant
+runs[].ended                                   instant
+runs[].levels[]                                object
+runs[].levels[].level                          string
+runs[].levels[].entered                        instant
+runs[].levels[].reached                        instant, optional
+runs[].levels[].waits[]                        object, optional
+runs[].levels[].waits[].phase                  string
+runs[].levels[].waits[].reason                 string, optional
+runs[].levels[].waits[].since                  instant
+runs[].levels[].waits[].until                  instant, optional
+runs[].levels[].participants[]                 object
+runs[].levels[].participants[].kind            string
+runs[].levels[].participants[].name            string
+runs[].levels[].participants[].position        object
+runs[].levels[].participants[].position.sequence string
+runs[].levels[].participants[].position.level  string
+runs[].levels[].participants[].target          string, optional
+runs[].levels[].participants[].stop            boolean, optional
+runs[].levels[].participants[].outcome         string
+runs[].levels[].participants[].reason          string, optional
+runs[].levels[].participants[].started         instant, optional
+runs[].levels[].participants[].ended           instant, optional
+runs[].levels[].participants[].deadline        instant, optional
+runs[].incarnation                             string, optional
+runs[].started_at                              string, optional
+runs[].ended_at                                string, optional
+runs[].shortened                               boolean, optional
+```
+
+## cssc blame
+
+An array of:
+
+; schema: blame
+```
+took_usec                                      number
+node                                           string
+run                                            number
+sequence                                       string
+level                                          string
+kind                                           string
+name                                           string
+stop                                           boolean, optional
+outcome                                        string
+reason                                         string, optional
+```
+
+## cssc events, and commands that follow an operation
+
+One event per line, with the arguments of the signal by name:
+
+; schema: event
+```
+event                                          string
+at                                             string
+fields                                         object, optional
+```
+
+A command that follows an operation prints this line last:
+
+; schema: result
+```
+operation                                      number
+kind                                           string
+node                                           string
+mode                                           string
+result                                         string
+error                                          string, optional
+```
+
+## cssc shutdown, lock, unlock, start with --dry-run
+
+; schema: plan
+```
+kind                                           string
+node                                           string
+mode                                           string
+plan[]                                         string
+```
+
+## cssc explain
+
+; schema: explain
+```
+node                                           string
+role                                           string
+state                                          string
+reasons[]                                      object
+reasons[].about                                string
+reasons[].bad                                  boolean
+reasons[].kind                                 string, optional
+reasons[].text                                 string
+reasons[].do[]                                 string
+```
+
+## cssc keys list, rotate, remove
+
+An array of:
+
+; schema: keys
+```
+key                                            string
+primary                                        boolean
+nodes[]                                        string
+missing[]                                      string
+```
+
+## cssc apply, join
+
+; schema: apply
+```
+action                                         string
+plan[]                                         string
+generation                                     number
+```
+
+## cssc keys generate
+
+; schema: keyfile
+```
+file                                           string
+```
+
+## cssc verify
+
+; schema: verify
+```
+ok                                             boolean
+files[]                                        string
+findings[]                                     object
+findings[].severity                            string
+findings[].check                               string
+findings[].file                                string, optional
+findings[].line                                number, optional
+findings[].column                              number, optional
+findings[].key                                 string, optional
+findings[].text                                string
+```
+
+## cssc doctor
+
+The verdicts are _pass_, _warn_, _fail_ and _skip_; *cssc*(1) lists the checks.
+
+; schema: doctor
+```
+ok                                             boolean
+passed                                         number
+warnings                                       number
+failures                                       number
+skipped                                        number
+results[]                                      object
+results[].check                                string
+results[].verdict                              string
+results[].kind                                 string, optional
+results[].text                                 string
+results[].do[]                                 string
+```
+
+## cssc report
+
+; schema: report
+```
+file                                           string
+bytes                                          number
+parts[]                                        object
+parts[].name                                   string
+parts[].source                                 string
+parts[].read_at                                string
+parts[].took_usec                              number
+parts[].bytes                                  number
+parts[].cut                                    boolean, optional
+parts[].hidden                                 number, optional
+parts[].error                                  string, optional
+```
+
+## cssc attach
+
+; schema: attach
+```
+unit                                           string
+targets[]                                      string
+warnings[]                                     string
+```
+
+## cssc version
+
+; schema: version
+```
+cssc                                           string
+agent                                          string
+go                                             string
+```
+
+# FILES
+
+manifest.json
+	Part of the archive that *cssc report* writes. Its array _parts_ has the same fields as in the
+	output of *cssc report*.
+
+# EXAMPLES
+
+Print the name of the master:
+
+```
+cssc status --json | jq -r .master
+```
+
+List the kinds of the problems that affect services or a takeover:
+
+```
+cssc status --json | jq -r '.diagnosis[]? | select(.severity == "error") | .kind'
+```
+
+# SEE ALSO
+
+*cssc*(1), *org.cssc.Agent1*(5)

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+// The dialog and the connection to the agent, with a scripted bus and just enough of a document.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { cluster } from "./status.js";
+
+class FakeElement {
+	children = [];
+	listeners = {};
+	classList = { toggle() {} };
+
+	constructor(tag, id) {
+		Object.assign(this, { tag, id, checked: false });
+	}
+	setAttribute(name, value) {
+		this[name] = value;
+	}
+	removeAttribute(name) {
+		this[name] = undefined;
+	}
+	addEventListener(name, listener) {
+		this.listeners[name] = listener;
+	}
+	append(...children) {
+		this.children.push(...children);
+		if (this.tag === "select") this.value = this.children[0].value;
+	}
+	replaceChildren(...children) {
+		this.children = children;
+	}
+	querySelectorAll(tags) {
+		return descendants(this).filter((child) => tags.split(", ").includes(child.tag));
+	}
+	showModal() {}
+	close() {}
+}
+
+const descendants = (parent) => (parent.children ?? []).flatMap((child) => [child, ...descendants(child)]);
+const byId = (id) => descendants(page).find((child) => child.id === id);
+const settle = () => new Promise((resolve) => setImmediate(resolve));
+
+const page = new FakeElement("body");
+let methods, calls;
+
+globalThis.document = { getElementById: byId, createElement: (tag) => new FakeElement(tag) };
+globalThis.cockpit = {
+	gettext: (text) => text,
+	message: (error) => error.message,
+	variant: (_type, value) => value,
+	dbus: () => ({
+		subscribe() {},
+		addEventListener() {},
+		call: async (_path, _interface, method, args) => {
+			calls.push([method, ...args]);
+			return methods[method](args.at(-1));
+		},
+	}),
+};
+
+// These modules read globalThis.cockpit when they are loaded.
+const { connect } = await import("../agent.js");
+const { PlanDialog } = await import("../plan.js");
+
+const fails = (name) => Promise.reject({ name, message: "the text of the agent" });
+const refused = () => fails("org.cssc.Agent1.Error.Refused");
+const obstacle = (kind, forceable) => [kind, "warning", "n2", "", "any text", [], forceable];
+
+// openSwitchover opens the dialog with an agent that refuses the plan unless it is forced.
+async function openSwitchover(changedMethods) {
+	const ids = ["plan", "plan-title", "choices", "steps", "refusal", "reason", "reason-row", "confirm", "cancel"];
+	page.replaceChildren(...ids.map((id) => new FakeElement("div", id)));
+	calls = [];
+	methods = {
+		PlanOperation: ({ force }) => (force ? [["demote n1"]] : refused()),
+		RequestOperation: () => ["/org/cssc/Agent1/operation/7"],
+		...changedMethods,
+	};
+	new PlanDialog(connect({}), () => {}).open({ kind: "switchover" }, cluster());
+	await settle();
+}
+
+test("a forceable obstacle offers Force, which the plan and the request then carry", async () => {
+	await openSwitchover({ ListObstacles: () => [[obstacle("unit-masked", true)]] });
+	assert.deepEqual(calls.at(-1), ["ListObstacles", "switchover", "", 0, { to: "n2" }]);
+	assert.equal(byId("refusal").textContent, "the text of the agent");
+	assert.equal(byId("confirm").disabled, true);
+
+	byId("force").checked = true;
+	await byId("choices").listeners.input();
+	assert.equal(byId("refusal").hidden, true);
+	assert.equal(byId("confirm").disabled, false);
+
+	byId("plan").listeners.submit({ preventDefault() {} });
+	await settle();
+	assert.deepEqual(calls.at(-1), ["RequestOperation", "switchover", "", 0, { to: "n2", force: true }]);
+});
+
+test("Force is offered once, however often the plan is refused", async () => {
+	await openSwitchover({ ListObstacles: () => [[obstacle("unit-masked", true)]] });
+	await byId("choices").listeners.input();
+	assert.equal(byId("choices").querySelectorAll("input").length, 1);
+});
+
+test("Force is not offered if it overrides no obstacle", async () => {
+	await openSwitchover({ ListObstacles: () => [[obstacle("locked", false)]] });
+	assert.equal(byId("refusal").hidden, false);
+	assert.equal(byId("force"), undefined);
+});
+
+test("Force is not offered for an error that is not a refusal", async () => {
+	await openSwitchover({
+		PlanOperation: () => fails("org.freedesktop.DBus.Error.AccessDenied"),
+		ListObstacles: () => [[obstacle("unit-masked", true)]],
+	});
+	assert.equal(byId("force"), undefined);
+});
+
+test("without obstacles to read, Force is offered only with an agent of an earlier release", async () => {
+	await openSwitchover({ ListObstacles: () => fails("org.freedesktop.DBus.Error.UnknownMethod") });
+	assert.ok(byId("force"));
+	await openSwitchover({ ListObstacles: () => fails("org.freedesktop.DBus.Error.Timeout") });
+	assert.equal(byId("force"), undefined);
+});
+
+test("obstacles that arrive after another choice are ignored", async () => {
+	let answer;
+	await openSwitchover({
+		PlanOperation: ({ to }) => (to === "n3" ? [["demote n1"]] : refused()),
+		ListObstacles: () =>
+			new Promise((resolve) => {
+				answer = resolve;
+			}),
+	});
+	byId("choice-to").value = "n3";
+	await byId("choices").listeners.input();
+	answer([[obstacle("unit-masked", true)]]);
+	await settle();
+	assert.equal(byId("force"), undefined);
+});

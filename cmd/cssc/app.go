@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -39,7 +38,7 @@ func (a *app) rootCommand() *cobra.Command {
 		Short: "Show and control the services of a cluster",
 		Long: "cssc shows and controls the services of a cluster.\n" +
 			"It talks to the agent of this node. Begin with: cssc status",
-		Args:              a.groupArgs,
+		Args:              groupArgs,
 		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SilenceErrors:     true,
 		SilenceUsage:      true,
@@ -63,8 +62,10 @@ func (a *app) rootCommand() *cobra.Command {
 	}
 	root.AddCommand(
 		a.statusCommand(), a.nodesCommand(), a.registrationsCommand(), a.membersCommand(),
-		a.operationsCommand(), a.historyCommand(), a.plotCommand(), a.blameCommand(), a.eventsCommand(), a.watchCommand(), a.explainCommand(),
-		a.sequenceCommand(), a.shutdownCommand(), a.rebootCommand(), a.startCommand(), a.switchoverCommand(), a.lockCommand(), a.unlockCommand(),
+		a.operationsCommand(), a.historyCommand(), a.plotCommand(), a.blameCommand(),
+		a.eventsCommand(), a.watchCommand(), a.explainCommand(), a.sequenceCommand(),
+		a.shutdownCommand(), a.rebootCommand(), a.startCommand(), a.switchoverCommand(), a.roleCommand("lock", "Keep a node from holding a role, until cssc unlock", levels.OperationDisqualify),
+		a.roleCommand("unlock", "Let a node hold a role again", levels.OperationQualify),
 		a.attachCommand(), a.detachCommand(), a.syncCommand(),
 		a.applyCommand(), a.joinCommand(), a.keysCommand(), a.voterCommand(), a.failoverCommand(),
 		a.runCallbackCommand(), a.verifyCommand(), a.doctorCommand(), a.reportCommand(), a.reloadCommand(), a.versionCommand(),
@@ -86,7 +87,7 @@ func (a *app) limited(ctx context.Context, limit time.Duration) (context.Context
 }
 
 // withAgent connects to the agent, calls work within the time limit, and closes the connection.
-func (a *app) withAgent(ctx context.Context, limit time.Duration, work func(context.Context, agentPort) error) error {
+func (a *app) withAgent(ctx context.Context, limit time.Duration, work func(context.Context, *connection) error) error {
 	ctx, cancel := a.limited(ctx, limit)
 	defer cancel()
 	agent, err := a.dial(ctx, a.address)
@@ -98,25 +99,40 @@ func (a *app) withAgent(ctx context.Context, limit time.Duration, work func(cont
 	return work(ctx, agent)
 }
 
-// askAgent is withAgent for a single request that returns a value.
-func askAgent[T any](ctx context.Context, a *app, question func(agentPort, context.Context) (T, error)) (T, error) {
-	var answer T
-	err := a.withAgent(ctx, callTimeout, func(ctx context.Context, agent agentPort) error {
-		var err error
-		answer, err = question(agent, ctx)
+// ask is withAgent for work that returns a value.
+func ask[T any](ctx context.Context, a *app, limit time.Duration, work func(context.Context, *connection) (T, error)) (T, error) {
+	var result T
+	err := a.withAgent(ctx, limit, func(ctx context.Context, agent *connection) (err error) {
+		result, err = work(ctx, agent)
 
 		return err
 	})
 
-	return answer, err
+	return result, err
 }
 
 func (a *app) status(ctx context.Context) (*levels.Status, error) {
-	return askAgent(ctx, a, agentPort.Status)
+	return ask(ctx, a, callTimeout, func(ctx context.Context, agent *connection) (*levels.Status, error) { return agent.Status(ctx) })
+}
+
+// groupCommand returns a command that only has subcommands.
+func groupCommand(name, short string, commands ...*cobra.Command) *cobra.Command {
+	group := &cobra.Command{
+		Use:   name,
+		Short: short,
+		Args:  groupArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return newFailure(exitUsage, fmt.Errorf("%s: which command?", cmd.CommandPath()),
+				"one of: "+strings.Join(mapSlice(commands, (*cobra.Command).Name), ", "))
+		},
+	}
+	group.AddCommand(commands...)
+
+	return group
 }
 
 // groupArgs checks the arguments of commands that only have subcommands.
-func (a *app) groupArgs(cmd *cobra.Command, args []string) error {
+func groupArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
@@ -232,10 +248,19 @@ func editDistance(from, to string) int {
 
 // oneOf joins words for a message: "a, b or c".
 func oneOf(words []string) string {
-	words = slices.Clone(words)
 	if len(words) < 2 {
 		return strings.Join(words, "")
 	}
 
 	return strings.Join(words[:len(words)-1], ", ") + " or " + words[len(words)-1]
+}
+
+// mapSlice converts every element of a list.
+func mapSlice[From, To any](list []From, convert func(From) To) []To {
+	converted := make([]To, len(list))
+	for i, element := range list {
+		converted[i] = convert(element)
+	}
+
+	return converted
 }

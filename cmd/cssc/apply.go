@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,12 +18,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const (
-	// limitApply limits the wait until every reachable node has the file and its vote.
-	limitApply = 2*time.Minute + levels.ReloadTimeout
-	// lookInterval is the interval at which the status is read during that wait.
-	lookInterval = 250 * time.Millisecond
-)
+// applyTimeout limits the wait until every reachable node has the file and its vote.
+const applyTimeout = 2*time.Minute + levels.ReloadTimeout
 
 func (a *app) applyCommand() *cobra.Command {
 	var flags operationFlags
@@ -37,20 +34,20 @@ func (a *app) applyCommand() *cobra.Command {
 			"  cssc apply cssc.toml --reason 'n4 is new'",
 		Args: arguments(1, "FILE"),
 
-		ValidArgsFunction: completeConfiguration,
+		ValidArgsFunction: completeConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			data, err := readApplied(a.in, args[0])
 			if err != nil {
 				return err
 			}
 
-			return a.withAgent(cmd.Context(), operationTimeout, func(ctx context.Context, agent agentPort) error {
+			return a.withAgent(cmd.Context(), operationTimeout, func(ctx context.Context, agent *connection) error {
 				return a.apply(ctx, agent, args[0], data, flags)
 			})
 		},
 	}
 	flags.add(cmd, false)
-	cmd.Flags().BoolVarP(&flags.yes, "yes", "y", false, "do not ask for confirmation")
+	addYesFlag(cmd, &flags.yes)
 
 	return cmd
 }
@@ -82,7 +79,7 @@ func readApplied(in io.Reader, path string) ([]byte, error) {
 	return []byte(text), nil
 }
 
-func (a *app) apply(ctx context.Context, agent agentPort, path string, data []byte, flags operationFlags) error {
+func (a *app) apply(ctx context.Context, agent *connection, path string, data []byte, flags operationFlags) error {
 	request := levels.ApplyRequest{File: data, Reason: flags.reason, DryRun: true}
 	before, err := agent.Status(ctx)
 	if err != nil {
@@ -90,15 +87,13 @@ func (a *app) apply(ctx context.Context, agent agentPort, path string, data []by
 	}
 	plan, err := agent.Apply(ctx, request)
 	if err != nil {
-		return a.applyError(path, err)
+		return applyError(path, err)
 	}
 	if flags.dryRun || len(plan) == 0 {
 		return a.showApplied(applyDocument{Action: "apply", Plan: plan, Generation: before.Generation})
 	}
-	if asks := !flags.yes && a.terminalIn && a.terminalOut; !asks && !a.asJSON {
-		if err := a.showApplied(applyDocument{Plan: plan}); err != nil {
-			return err
-		}
+	if !a.asksFirst(flags.yes) && !a.asJSON {
+		a.printf("%s", planText("", plan))
 	}
 	if err := a.confirmPlan(ctx, flags.yes, "apply "+path, plan); err != nil {
 		return err
@@ -109,7 +104,7 @@ func (a *app) apply(ctx context.Context, agent agentPort, path string, data []by
 	warnings := slices.DeleteFunc(slices.Clone(plan), func(line string) bool { return !strings.HasPrefix(line, levels.PlanWarning) })
 	request.DryRun = false // only the dry run has warnings
 	if plan, err = agent.Apply(ctx, request); err != nil {
-		return a.applyError(path, err)
+		return applyError(path, err)
 	}
 	if !flags.noWait {
 		if err := a.followApplied(ctx, before.Generation); err != nil {
@@ -129,7 +124,7 @@ func (a *app) apply(ctx context.Context, agent agentPort, path string, data []by
 
 // applyError replaces the path of the installed file in the agent's error by the path of the
 // applied file.
-func (a *app) applyError(path string, err error) error {
+func applyError(path string, err error) error {
 	code, hints := classify(err)
 	text := strings.ReplaceAll(err.Error(), configDir+"/cssc.toml:", path+":")
 
@@ -137,38 +132,30 @@ func (a *app) applyError(path string, err error) error {
 }
 
 func (a *app) showApplied(document applyDocument) error {
-	switch {
-	case a.asJSON:
-		return a.printJSON(document)
-	case len(document.Plan) == 0:
-		a.printf("no changes: the cluster already has this configuration\n")
-	default:
-		for _, step := range document.Plan {
-			a.printf("%s\n", printable(step))
-		}
-	}
+	text := cmp.Or(planText("", document.Plan), "no changes: the cluster already has this configuration\n")
 
-	return nil
+	return a.printResult(document, "%s", text)
 }
 
 // stopRemoved shuts down the running nodes that the file removes, so that their services stop in
 // order.
-func (a *app) stopRemoved(ctx context.Context, agent agentPort, status *levels.Status, data []byte, reason string) error {
+func (a *app) stopRemoved(ctx context.Context, agent *connection, status *levels.Status, data []byte, reason string) error {
 	retained := config.NodeNames(string(data))
 	for _, node := range status.Nodes {
 		if !node.Alive || slices.Contains(retained, node.Node) {
 			continue
 		}
 		if node.Self {
-			return newFailure(exitRefused, fmt.Errorf("apply: the file does not list this node, %s", node.Node), "run cssc apply on a node that the file lists")
+			return newFailure(exitRefused, fmt.Errorf("apply: the file does not list this node, %s", node.Node),
+				"run cssc apply on a node that the file lists")
 		}
-		err := a.follow(ctx, agent, request{Kind: levels.OperationShutdown, Node: string(node.Node), Mode: levels.ModeNoboot, Reason: reason})
+		err := a.follow(ctx, agent, request{Kind: levels.OperationShutdown, Node: node.Node, Mode: levels.ModeNoboot, Reason: reason})
 		if err != nil {
 			return err
 		}
-		leaving, cancel := context.WithTimeout(ctx, limitApply)
+		leaving, cancel := context.WithTimeout(ctx, applyTimeout)
 		defer cancel()
-		if err := a.poll(leaving, agent, func(now *levels.Status) bool {
+		if err := pollStatus(leaving, agent.Status, func(now *levels.Status) bool {
 			return !slices.ContainsFunc(now.Nodes, func(n levels.NodeView) bool { return n.Node == node.Node && n.Alive })
 		}); err != nil {
 			return fmt.Errorf("apply: wait until %s has left: %w", node.Node, err)
@@ -178,56 +165,34 @@ func (a *app) stopRemoved(ctx context.Context, agent agentPort, status *levels.S
 	return nil
 }
 
-// poll reads the status until holds returns true.
-func (a *app) poll(ctx context.Context, agent agentPort, holds func(*levels.Status) bool) error {
-	ticker := time.NewTicker(lookInterval)
-	defer ticker.Stop()
-	for {
-		status, err := agent.Status(ctx)
-		if err == nil && holds(status) {
-			return nil
-		}
-		if err != nil && !isTransient(err) {
-			return err
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-}
-
 // followApplied prints the progress, and waits until all reachable nodes have the file and their
 // votes. The agent may restart during the wait.
 func (a *app) followApplied(ctx context.Context, before uint64) error {
-	ctx, cancel := a.limited(ctx, limitApply)
+	ctx, cancel := a.limited(ctx, applyTimeout)
 	defer cancel()
 	printed := ""
-	ticker := time.NewTicker(lookInterval)
-	defer ticker.Stop()
-	for {
-		status, err := a.status(ctx)
-		if err != nil && !isTransient(err) && ctx.Err() == nil && !errors.Is(err, errNoBus) {
-			return err
+	isDone := func(status *levels.Status) bool {
+		if status.Generation <= before {
+			return false
 		}
-		if err == nil && status.Generation > before {
-			progress, done := appliedProgress(status)
-			if progress != printed && !a.asJSON {
-				a.printf("%s\n", printable(progress))
-			}
-			printed = progress
-			if done {
-				return nil
-			}
+		progress, done := appliedProgress(status)
+		if progress != printed && !a.asJSON {
+			a.printf("%s\n", printable(progress))
 		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return newFailure(exitTimeout, errors.New("apply: the file is accepted, but not every node has loaded it yet: "+printed),
-				"the other nodes still load it: cssc nodes", "why a node waits: cssc explain NODE")
-		}
+		printed = progress
+
+		return done
 	}
+	err := pollStatus(ctx, a.status, isDone)
+	for errors.Is(err, dbusapi.ErrNoBus) && sleep(ctx, pollInterval) {
+		err = pollStatus(ctx, a.status, isDone)
+	}
+	if err != nil && ctx.Err() != nil {
+		return newFailure(exitTimeout, errors.New("apply: the file is accepted, but not every node has loaded it yet: "+printed),
+			"the other nodes still load it: cssc nodes", "why a node waits: cssc explain NODE")
+	}
+
+	return err
 }
 
 // appliedProgress describes which nodes have the file and which vote, and reports whether all are

@@ -11,7 +11,7 @@ import (
 )
 
 func (a *app) attachCommand() *cobra.Command {
-	var places positionFlags
+	places := positionFlags{}
 	var role string
 	var roleLevels []string
 	var ready bool
@@ -25,9 +25,9 @@ func (a *app) attachCommand() *cobra.Command {
 			"  cssc attach chrony.service --init 0\n" +
 			"  cssc attach backup.timer --ready",
 		Args:              arguments(1, "UNIT"),
-		ValidArgsFunction: completeFirst(a.completeUnit),
+		ValidArgsFunction: completeFirst(completeListed(a.attachable)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			targets, err := places.targets()
+			positions, err := places.positions()
 			if err != nil {
 				return err
 			}
@@ -35,7 +35,7 @@ func (a *app) attachCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			targets = append(targets, roleTargets...)
+			targets := append(mapSlice(positions, levels.SequenceTarget), roleTargets...)
 			if ready {
 				targets = append(targets, levels.ReadyTarget())
 			}
@@ -48,26 +48,14 @@ func (a *app) attachCommand() *cobra.Command {
 		},
 	}
 	places.add(cmd, "add it", a.completeLevel)
-	cmd.Flags().StringVar(&role, "role", "", "run it while the node has this `ROLE`: master, vice, spare or offline; with --level only master or vice")
+	cmd.Flags().StringVar(&role, "role", "",
+		"run it while the node has this `ROLE`: master, vice, spare or offline; with --level only master or vice")
 	cmd.Flags().StringSliceVar(&roleLevels, "level", nil, "the `LEVEL` at which --role starts it")
 	cmd.Flags().BoolVar(&ready, "ready", false, "start it when init is complete")
 	setCompletion(cmd, "role", completeFixed(attachRoles()...))
 	setCompletion(cmd, "level", a.completeLevel(levels.Init, levels.Promote))
 
 	return cmd
-}
-
-func (f *positionFlags) targets() ([]levels.Target, error) {
-	positions, err := f.positions()
-	if err != nil {
-		return nil, err
-	}
-	targets := make([]levels.Target, 0, len(positions))
-	for _, position := range positions {
-		targets = append(targets, levels.SequenceTarget(position))
-	}
-
-	return targets, nil
 }
 
 // attachRoles returns the roles that have targets.
@@ -119,13 +107,9 @@ func (a *app) attachUnit(ctx context.Context, unit string, targets []levels.Targ
 	if a.asJSON {
 		return a.printJSON(attachDocument{Unit: unit, Targets: targets, Warnings: warnings})
 	}
-	names := make([]string, len(targets))
-	for i, target := range targets {
-		names[i] = target.String()
-	}
-	a.printf("%s is attached to %s\n", printable(unit), strings.Join(names, ", "))
+	a.printf("%s is attached to %s\n", printable(unit), strings.Join(mapSlice(targets, levels.Target.String), ", "))
 	for _, warning := range warnings {
-		a.printErrorf("%s %s\n", a.errorPaint().warn("warning:"), printable(warning))
+		a.printWarning(warning)
 	}
 	a.printf("levels that are already reached start it when no run is in progress; to start it now: cssc sync\n")
 
@@ -139,19 +123,16 @@ func (a *app) detachCommand() *cobra.Command {
 		Example: "  cssc detach chrony.service",
 		Args:    arguments(1, "UNIT"),
 
-		ValidArgsFunction: completeFirst(a.completeAttached),
+		ValidArgsFunction: completeFirst(completeListed(a.attached)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := a.limited(cmd.Context(), reloadTimeout)
 			defer cancel()
 			if err := a.detach(ctx, args[0]); err != nil {
 				return prefixed("detach "+args[0], err)
 			}
-			if a.asJSON {
-				return a.printJSON(actionDocument{Action: "detach", Unit: args[0]})
-			}
-			a.printf("%s is detached from all levels; it was not stopped\n", printable(args[0]))
 
-			return nil
+			return a.printResult(actionDocument{Action: "detach", Unit: args[0]},
+				"%s is detached from all levels; it was not stopped\n", printable(args[0]))
 		},
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,7 +11,7 @@ import (
 )
 
 func (a *app) blameCommand() *cobra.Command {
-	var choice runChoice
+	var node string
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "blame [RUN]",
@@ -22,27 +21,18 @@ func (a *app) blameCommand() *cobra.Command {
 			"transition. Waiting times are not listed: see cssc plot.",
 		Example:           "  cssc blame\n  cssc blame 12 --all\n  cssc blame 8 --node n2",
 		Args:              arguments(0, "RUN"),
-		ValidArgsFunction: a.completeRun,
+		ValidArgsFunction: completeFirst(a.completeRun),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var err error
-			if choice, err = choice.numbered("cssc blame", args); err != nil {
-				return err
-			}
-			found, err := a.findTransition(cmd.Context(), choice, all)
+			found, err := a.chosenTransition(cmd, node, args, all)
 			if err != nil {
 				return err
 			}
-			a.complainMissing(found.missing)
 			blamed := blame(found.Runs)
-			if a.asJSON {
-				return a.printJSON(blamed)
-			}
-			a.print(a.blameGrid(blamed), "the run had no participants")
 
-			return nil
+			return a.printList(blamed, a.blameGrid(blamed), "the run had no participants")
 		},
 	}
-	a.runFlags(cmd, &choice)
+	a.addNodeFlag(cmd, &node)
 	cmd.Flags().BoolVar(&all, "all", false, "the participants of the whole transition, on every node")
 
 	return cmd
@@ -73,17 +63,13 @@ func blame(runs []timeline.Run) []blameDocument {
 func (a *app) blameGrid(blamed []blameDocument) *grid {
 	g := &grid{header: []string{"TOOK", "NODE", "RUN", "SEQUENCE", "LEVEL", "KIND", "NAME", "OUTCOME", "REASON"}}
 	for _, b := range blamed {
-		outcome := b.Outcome.String()
-		if a.terminalOut {
-			outcome = outcomeMark(a.paint(), b.Outcome) + " " + outcome
-		}
 		kind := b.Kind.String()
 		if b.Stop {
 			kind += " stop"
 		}
 		took := durationText(time.Duration(b.TookUSec) * time.Microsecond)
-		g.add(took, printable(b.Node), strconv.FormatUint(uint64(b.Run), 10), b.Sequence.String(), b.Level.String(), kind,
-			printable(b.Name), outcome, printable(b.Reason))
+		g.add(took, printable(b.Node), decimal(b.Run), b.Sequence.String(), b.Level.String(), kind,
+			printable(b.Name), a.outcomeCell(b.Outcome), printable(b.Reason))
 	}
 
 	return g

@@ -10,8 +10,11 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
+
+	"github.com/cssc-ha/cssc/dbusapi"
 )
 
 // pipeDrainTime limits the reading of the output pipes after the command has exited, because a
@@ -20,7 +23,7 @@ const pipeDrainTime = time.Second
 
 // run runs the command in its own process group. When ctx ends, the group gets SIGTERM and, after
 // the grace time, SIGKILL. The error is the reason that the agent reports.
-func (r *callbackRunner) run(ctx context.Context, invoked invocation) error {
+func (r *callbackRunner) run(ctx context.Context, invoked dbusapi.Invocation) error {
 	last := &lastLine{}
 	command := exec.CommandContext(context.WithoutCancel(ctx), r.command[0], r.command[1:]...)
 	command.Env = append(os.Environ(), environment(invoked)...)
@@ -32,14 +35,11 @@ func (r *callbackRunner) run(ctx context.Context, invoked invocation) error {
 		return err
 	}
 	ended := make(chan struct{})
-	watched := make(chan struct{})
-	go func() {
-		defer close(watched)
-		r.endWith(ctx, command.Process.Pid, ended)
-	}()
+	var watching sync.WaitGroup
+	watching.Go(func() { r.endWith(ctx, command.Process.Pid, ended) })
 	err := command.Wait()
 	close(ended)
-	<-watched
+	watching.Wait()
 
 	return commandFailure(err, last.String())
 }
@@ -52,11 +52,9 @@ func (r *callbackRunner) endWith(ctx context.Context, group int, ended <-chan st
 	case <-ctx.Done():
 	}
 	_ = syscall.Kill(-group, syscall.SIGTERM)
-	timer := time.NewTimer(r.grace)
-	defer timer.Stop()
 	select {
 	case <-ended:
-	case <-timer.C:
+	case <-time.After(r.grace):
 	}
 	_ = syscall.Kill(-group, syscall.SIGKILL)
 }
@@ -74,7 +72,7 @@ func commandFailure(err error, said string) error {
 }
 
 // environment returns the variables that describe the invocation.
-func environment(invoked invocation) []string {
+func environment(invoked dbusapi.Invocation) []string {
 	flags := 0
 	if invoked.Noboot {
 		flags |= 1
@@ -85,16 +83,16 @@ func environment(invoked invocation) []string {
 
 	return []string{
 		"CSSC_COMPONENT=" + invoked.Component,
-		"CSSC_SEQUENCE=" + invoked.Position.Sequence.String(),
-		"CSSC_LEVEL=" + invoked.Position.Level.String(),
-		"CSSC_TAG=" + strconv.FormatUint(uint64(invoked.Tag), 10),
+		"CSSC_SEQUENCE=" + invoked.Sequence.String(),
+		"CSSC_LEVEL=" + invoked.Level.String(),
+		"CSSC_TAG=" + decimal(invoked.Tag),
 		"CSSC_FLAGS=" + strconv.Itoa(flags),
-		"CSSC_COOKIE=" + strconv.FormatUint(invoked.Cookie, 10),
+		"CSSC_COOKIE=" + decimal(invoked.Cookie),
 		"CSSC_NODE=" + string(invoked.Info.Node),
 		"CSSC_CLUSTER=" + invoked.Info.Cluster,
 		"CSSC_STATE=" + invoked.Info.State.String(),
 		"CSSC_ROLE=" + invoked.Info.Role.String(),
-		"CSSC_TERM=" + strconv.FormatUint(uint64(invoked.Info.Term), 10),
+		"CSSC_TERM=" + decimal(invoked.Info.Term),
 		"CSSC_MASTER=" + string(invoked.Info.Master),
 		"CSSC_VICE=" + string(invoked.Info.Vice),
 	}

@@ -42,13 +42,13 @@ func withoutGiven(list []completion, given []string) []completion {
 
 // completeFixed offers a fixed list of words.
 func completeFixed(words ...string) cobra.CompletionFunc {
-	list := make([]completion, len(words))
-	for i, word := range words {
-		list[i].text = word
-	}
+	return completeListed(func() []string { return words })
+}
 
+// completeListed offers the words that list returns at the time of the completion.
+func completeListed(list func() []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return completeFrom(list, begun)
+		return completeFrom(mapSlice(list(), func(word string) completion { return completion{text: word} }), begun)
 	}
 }
 
@@ -93,29 +93,19 @@ func setCompletion(cmd *cobra.Command, flag string, complete cobra.CompletionFun
 	}
 }
 
-// askBriefly sends one request to the agent within completionTimeout. Without a response it returns
-// the zero value.
-func askBriefly[T any](ctx context.Context, a *app, question func(context.Context, agentPort) (T, error)) T {
+// askBriefly sends one request to the agent within completionTimeout. Without a response it returns nil.
+func askBriefly[T any](ctx context.Context, send func(context.Context) (T, error)) T {
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
-	var nothing T
-	agent, err := a.dial(ctx, a.address)
-	if err != nil {
-		return nothing
-	}
-	defer func() { _ = agent.Close() }()
-	answer, err := question(ctx, agent)
-	if err != nil {
-		return nothing
-	}
+	response, _ := send(ctx)
 
-	return answer
+	return response
 }
 
 // fromStatus offers words from the agent's status that are not yet given.
 func (a *app) fromStatus(list func(*levels.Status) []completion) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, given []string, begun string) ([]string, cobra.ShellCompDirective) {
-		status := askBriefly(cmd.Context(), a, func(ctx context.Context, agent agentPort) (*levels.Status, error) { return agent.Status(ctx) })
+		status := askBriefly(cmd.Context(), a.status)
 		if status == nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}

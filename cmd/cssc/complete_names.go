@@ -3,26 +3,19 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // completeRun offers the runs of this node or of the node in --node.
-func (a *app) completeRun(cmd *cobra.Command, given []string, begun string) ([]string, cobra.ShellCompDirective) {
-	if len(given) > 0 {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
-	node := ""
-	if flag := cmd.Flags().Lookup("node"); flag != nil {
-		node = flag.Value.String()
-	}
-
-	return completeFrom(a.runsOf(cmd.Context(), node), begun)
+func (a *app) completeRun(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+	return completeFrom(a.runsOf(cmd.Context(), cmd.Flag("node").Value.String()), begun)
 }
 
 // completeNodeOrRun completes [NODE] [RUN].
@@ -33,7 +26,7 @@ func (a *app) completeNodeOrRun(cmd *cobra.Command, given []string, begun string
 		runs, directive := completeFrom(a.runsOf(cmd.Context(), ""), begun)
 
 		return append(nodes, runs...), directive
-	case len(given) == 1 && strings.Trim(given[0], "0123456789") != "":
+	case len(given) == 1 && isNodeName(given[0]):
 		return completeFrom(a.runsOf(cmd.Context(), given[0]), begun)
 	default:
 		return nil, cobra.ShellCompDirectiveNoFileComp
@@ -41,24 +34,16 @@ func (a *app) completeNodeOrRun(cmd *cobra.Command, given []string, begun string
 }
 
 func (a *app) runsOf(ctx context.Context, node string) []completion {
-	records := askBriefly(ctx, a, func(ctx context.Context, agent agentPort) ([]record, error) {
-		return agent.NodeHistory(ctx, node, recentRuns)
-	})
-	list := make([]completion, len(records))
-	for i, r := range records {
-		list[i] = completion{
-			strconv.FormatUint(uint64(r.Run), 10), fmt.Sprintf("%s %s %s", r.Sequence, r.Outcome, clockText(r.StartedAt)),
-		}
-	}
+	records := askBriefly(ctx, func(ctx context.Context) ([]record, error) { return a.history(ctx, node, recentRuns) })
 
-	return list
+	return mapSlice(records, func(r record) completion {
+		return completion{decimal(r.Run), fmt.Sprintf("%s %s %s", r.Sequence, r.Outcome, clockText(r.StartedAt))}
+	})
 }
 
 // completeKey offers the removable keys: those that do not encrypt.
 func (a *app) completeKey(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-	keys := askBriefly(cmd.Context(), a, func(ctx context.Context, agent agentPort) ([]levels.KeyView, error) {
-		return agent.Keys(ctx, levels.KeyRequest{Verb: levels.KeysList})
-	})
+	keys := askBriefly(cmd.Context(), a.listKeys)
 	var list []completion
 	for _, key := range keys {
 		if !key.Primary {
@@ -72,8 +57,8 @@ func (a *app) completeKey(cmd *cobra.Command, _ []string, begun string) ([]strin
 // completeHeld offers the held sequence, or all sequences if none is held or the agent does not
 // answer.
 func (a *app) completeHeld(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-	status := askBriefly(cmd.Context(), a, func(ctx context.Context, agent agentPort) (*levels.Status, error) { return agent.Status(ctx) })
-	if status != nil && status.Run != nil && status.Run.Phase == levels.PhaseHeld {
+	status := askBriefly(cmd.Context(), a.status)
+	if status != nil && diagnose.IsHeld(status) {
 		return completeFrom([]completion{{status.Run.Sequence.String(), fmt.Sprintf("held at level %s", status.Run.Level)}}, begun)
 	}
 
@@ -92,43 +77,26 @@ func componentOffers(status *levels.Status) []completion {
 }
 
 func memberOffers(status *levels.Status) []completion {
-	var list []completion
-	for _, member := range status.Members {
-		list = append(list, completion{member.Unit, member.Target.String() + " " + member.Outcome.String()})
-	}
-
-	return list
+	return mapSlice(status.Members, func(member levels.MemberView) completion {
+		return completion{member.Unit, member.Target.String() + " " + member.Outcome.String()}
+	})
 }
 
 func operationOffers(status *levels.Status) []completion {
-	var list []completion
-	for _, operation := range status.Operations {
-		list = append(list, completion{
-			strconv.FormatUint(uint64(operation.ID), 10),
-			fmt.Sprintf("%s of %s, %s", operation.Kind, operation.Node, operation.Result),
-		})
-	}
-
-	return list
+	return mapSlice(status.Operations, func(operation levels.OperationView) completion {
+		return completion{decimal(operation.ID), fmt.Sprintf("%s of %s, %s", operation.Kind, operation.Node, operation.Result)}
+	})
 }
 
 // completeComponent offers the configured components, then the registered ones.
 func (a *app) completeComponent(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 	configured := a.levels().Components
-	var list []completion
-	for name, settings := range configured {
-		list = append(list, completion{name, fmt.Sprintf("configured, required at %d levels", len(settings.Required))})
-	}
-	slices.SortFunc(list, func(x, y completion) int { return strings.Compare(x.text, y.text) })
-	status := askBriefly(cmd.Context(), a, func(ctx context.Context, agent agentPort) (*levels.Status, error) { return agent.Status(ctx) })
-	if status != nil {
-		list = append(list, withoutGiven(componentOffers(status), slices.Collect(func(yield func(string) bool) {
-			for name := range configured {
-				if !yield(name) {
-					return
-				}
-			}
-		}))...)
+	names := slices.Sorted(maps.Keys(configured))
+	list := mapSlice(names, func(name string) completion {
+		return completion{name, fmt.Sprintf("configured, required at %d levels", len(configured[name].Required))}
+	})
+	if status := askBriefly(cmd.Context(), a.status); status != nil {
+		list = append(list, withoutGiven(componentOffers(status), names)...)
 	}
 
 	return completeFrom(list, begun)
@@ -154,13 +122,4 @@ func (a *app) completeLevel(sequences ...levels.Sequence) cobra.CompletionFunc {
 
 		return completeFrom(list, begun)
 	}
-}
-
-// completeUnit offers the units that can be attached; completeAttached, those that are attached.
-func (a *app) completeUnit(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-	return completeFixed(a.attachable()...)(nil, nil, begun)
-}
-
-func (a *app) completeAttached(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-	return completeFixed(a.attached()...)(nil, nil, begun)
 }

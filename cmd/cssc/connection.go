@@ -16,26 +16,35 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// connection implements agentPort with a dbusapi.Client. It is safe for concurrent use.
+// connection is a dbusapi.Client that decodes the agent's documents and events. It is safe for concurrent use.
 type connection struct{ *dbusapi.Client }
 
-func dialAgent(ctx context.Context, address string) (agentPort, error) {
-	c, err := dial(ctx, address)
-	if err != nil {
-		return nil, err // an interface with a nil pointer would not be nil
-	}
+// record is a run in the history with its calendar times.
+type record struct {
+	levels.RunRecord
 
-	return c, nil
+	// Incarnation identifies the boot of the run.
+	Incarnation string `json:"incarnation,omitempty"`
+	StartedAt   string `json:"started_at,omitempty"`
+	EndedAt     string `json:"ended_at,omitempty"`
+	// Shortened means that the history had no room for the levels.
+	Shortened bool `json:"shortened,omitempty"`
 }
 
-func dialService(ctx context.Context, address string) (servicePort, error) {
-	c, err := dial(ctx, address)
-	if err != nil {
-		return nil, err
-	}
-
-	return service{c.Client}, nil
+// event is a signal of the agent. AgentLost and AgentFound are generated locally when the
+// connection changes.
+type event struct {
+	Name string `json:"event"`
+	// At is the time of arrival, in RFC 3339.
+	At string `json:"at"`
+	// Fields holds the arguments of the signal by name.
+	Fields map[string]any `json:"fields,omitempty"`
 }
+
+const (
+	eventAgentLost  = "AgentLost"
+	eventAgentFound = "AgentFound"
+)
 
 func dial(ctx context.Context, address string) (*connection, error) {
 	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{
@@ -51,24 +60,18 @@ func dial(ctx context.Context, address string) (*connection, error) {
 }
 
 func (c *connection) Status(ctx context.Context) (*levels.Status, error) {
-	text, err := c.StatusText(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	return readReport(text)
+	return decodeStatus(c.StatusText(ctx))
 }
 
+// NodeStatus returns the status of another node, as its own agent reports it.
 func (c *connection) NodeStatus(ctx context.Context, node string) (*levels.Status, error) {
-	text, err := c.NodeStatusText(ctx, levels.NodeID(node))
+	return decodeStatus(c.NodeStatusText(ctx, levels.NodeID(node)))
+}
+
+func decodeStatus(text string, err error) (*levels.Status, error) {
 	if err != nil {
 		return nil, err
 	}
-
-	return readReport(text)
-}
-
-func readReport(text string) (*levels.Status, error) {
 	status := &levels.Status{}
 	if err := json.Unmarshal([]byte(text), status); err != nil {
 		return nil, fmt.Errorf("read the status: %w; cssc and the agent may have different versions: cssc version", err)
@@ -78,34 +81,22 @@ func readReport(text string) (*levels.Status, error) {
 	return status, nil
 }
 
-func (c *connection) History(ctx context.Context, limit int) ([]record, error) {
-	texts, err := c.Client.History(ctx, limit)
-
-	return readRecords(texts, err)
-}
-
-// NodeHistory repeats the request while the agent is busy with too many of them.
+// NodeHistory returns the newest records of a node first; "" is this node, and limit 0 means all. Another node sends as
+// many as fit into one response. The request is repeated while the agent is busy with too many of them.
 func (c *connection) NodeHistory(ctx context.Context, node string, limit int) ([]record, error) {
 	if node == "" {
-		return c.History(ctx, limit)
+		return decodeRecords(c.History(ctx, limit))
 	}
-	const tries = 10
-	pause := time.NewTicker(callTimeout / 50)
-	defer pause.Stop()
+	const maxTries = 10
 	for try := 1; ; try++ {
 		texts, err := c.Client.NodeHistory(ctx, levels.NodeID(node), limit)
-		if try == tries || !errors.Is(err, levels.ErrBusy) {
-			return readRecords(texts, err)
-		}
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
-			return nil, err
+		if try == maxTries || !errors.Is(err, levels.ErrBusy) || !sleep(ctx, callTimeout/50) {
+			return decodeRecords(texts, err)
 		}
 	}
 }
 
-func readRecords(texts []string, err error) ([]record, error) {
+func decodeRecords(texts []string, err error) ([]record, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -119,26 +110,9 @@ func readRecords(texts []string, err error) ([]record, error) {
 	return records, nil
 }
 
-func wireRequest(r request) dbusapi.OperationRequest {
-	return dbusapi.OperationRequest{
-		Kind: r.Kind, Node: levels.NodeID(r.Node), Mode: r.Mode, To: levels.NodeID(r.To), Force: r.Force, Reason: r.Reason,
-	}
-}
-
-func (c *connection) Plan(ctx context.Context, wanted request) ([]string, error) {
-	return c.PlanOperation(ctx, wireRequest(wanted))
-}
-
-func (c *connection) Obstacles(ctx context.Context, wanted request) ([]levels.Problem, error) {
-	return c.ListObstacles(ctx, wireRequest(wanted))
-}
-
-func (c *connection) Request(ctx context.Context, wanted request) (levels.OperationID, error) {
-	return c.RequestOperation(ctx, wireRequest(wanted))
-}
-
-// Events omits property changes, because the status contains the same data. The exception is the
-// level that another node has reached, for which there is no signal.
+// Events subscribes to the signals; the channel is closed when the bus connection is lost or ctx ends. It omits property
+// changes, because the status contains the same data. The exception is the level that another node has reached, for which
+// there is no signal.
 func (c *connection) Events(ctx context.Context) (<-chan event, error) {
 	source, err := c.Client.Events(ctx)
 	if err != nil {
@@ -240,26 +214,4 @@ func newEvent(happened dbusapi.Event) event {
 	}
 
 	return event{Name: happened.Name, At: time.Now().Format(time.RFC3339Nano), Fields: fields}
-}
-
-// service implements servicePort with a dbusapi.Client.
-type service struct{ client *dbusapi.Client }
-
-func (s service) Close() error { return s.client.Close() }
-
-func (s service) Done(ctx context.Context, tag levels.Tag, cause error) error {
-	return s.client.Done(ctx, tag, cause)
-}
-
-func (s service) Register(ctx context.Context, wanted registration, handle func(context.Context, invocation)) error {
-	return s.client.Register(ctx, dbusapi.Registration{
-		Component: wanted.Component, Sequence: wanted.Position.Sequence, Level: wanted.Position.Level,
-		Cookie: wanted.Cookie, Timeout: wanted.Limit, OnFailure: wanted.OnFailure,
-	}, func(ctx context.Context, called dbusapi.Invocation) {
-		handle(ctx, invocation{
-			Tag: called.Tag, Component: called.Component,
-			Position: levels.Position{Sequence: called.Sequence, Level: called.Level},
-			Noboot:   called.Noboot, Failover: called.Failover, Cookie: called.Cookie, Info: called.Info,
-		})
-	})
 }

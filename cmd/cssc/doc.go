@@ -4,8 +4,8 @@
 //
 // Every command except attach, detach, verify, doctor, report and "keys generate" sends requests to
 // the local agent over D-Bus (org.cssc.Agent1). cssc keeps no state. Commands are methods of app, one
-// file per family. They use the agent only through the interface agentPort, which connection.go
-// implements with package dbusapi.
+// file per family. They reach the agent through a connection, which wraps the client of package
+// dbusapi.
 //
 //	status nodes registrations members operations history   read once, print
 //	explain                                                   read once, find the reasons

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
@@ -20,15 +19,18 @@ func (a *app) doctorCommand() *cobra.Command {
 			"now, but has a risk), SKIP (not checked) or PASS, and says what to do. On a terminal the worst is\n" +
 			"first, and passes are only counted. Without the agent, some checks are skipped. Nothing is changed.\n" +
 			"Run it on every node.",
-		Example: "  cssc doctor\n  cssc doctor --strict || echo 'check this node'\n  cssc doctor --json | jq '.results[] | select(.verdict == \"fail\")'",
-		Args:    arguments(0),
+		Example: "  cssc doctor\n" +
+			"  cssc doctor --strict || echo 'check this node'\n" +
+			"  cssc doctor --json | jq '.results[] | select(.verdict == \"fail\")'",
+		Args: arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := a.limited(cmd.Context(), doctorTimeout)
 			defer cancel()
-			results, err := a.diagnosis(ctx)
-			if err != nil {
-				return err
+			facts := a.facts(ctx)
+			if err := ctx.Err(); err != nil {
+				return fmt.Errorf("doctor: %w", err)
 			}
+			results := doctor.Examine(facts)
 			if err := a.showDiagnosis(results, all); err != nil {
 				return err
 			}
@@ -43,17 +45,6 @@ func (a *app) doctorCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&all, "all", false, "on a terminal, also show the checks that passed")
 
 	return cmd
-}
-
-// diagnosis collects the facts and runs the checks. It returns an error only if the time limit has
-// expired.
-func (a *app) diagnosis(ctx context.Context) ([]doctor.Result, error) {
-	facts := a.facts(ctx)
-	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("doctor: %w", err)
-	}
-
-	return doctor.Examine(facts), nil
 }
 
 // showDiagnosis prints the results. On a terminal the worst come first, and passes only with all.
@@ -74,15 +65,11 @@ func (a *app) showDiagnosis(results []doctor.Result, all bool) error {
 		return nil
 	}
 	p := a.paint()
-	const indent = 21
 	for _, r := range doctor.WorstFirst(results) {
 		if r.Verdict == doctor.Pass && !all {
 			continue
 		}
-		a.printf("%s %s %s\n", verdictText(p, r.Verdict), p.dim(pad(r.Check, indent-6)), wrapped(printable(r.Text), indent, a.width()))
-		for _, step := range r.Do {
-			a.printf("%s%s %s\n", strings.Repeat(" ", indent), p.warn("→"), wrapped(printable(step), indent+2, a.width()))
-		}
+		a.printf("%s", a.findingText(verdictText(p, r.Verdict)+" "+p.dim(pad(r.Check, 15)), r.Text, r.Do, 21, a.width()))
 	}
 	if all || document.Passed < len(results) {
 		a.printf("\n")
@@ -93,41 +80,23 @@ func (a *app) showDiagnosis(results []doctor.Result, all bool) error {
 }
 
 func verdictText(p painter, verdict doctor.Verdict) string {
-	word := strings.ToUpper(verdict.String())
-	switch verdict {
-	case doctor.Pass:
-		return p.good(word)
-	case doctor.Warn:
-		return p.warn(word)
-	case doctor.Fail:
-		return p.bad(word)
-	case doctor.Skip:
-		return p.dim(word)
-	default:
-		return word
-	}
+	colors := map[doctor.Verdict]func(string) string{doctor.Pass: p.good, doctor.Warn: p.warn, doctor.Fail: p.bad, doctor.Skip: p.dim}
+
+	return colors[verdict](strings.ToUpper(string(verdict)))
 }
 
 // words returns the summary line.
 func (d doctorDocument) words(p painter) string {
-	parts := []string{p.good(counted(d.Passed, "check") + " passed")}
+	parts := []string{p.good(doctor.Counted(d.Passed, "check") + " passed")}
 	if d.Warnings > 0 {
-		parts = append(parts, p.warn(counted(d.Warnings, "warning")))
+		parts = append(parts, p.warn(doctor.Counted(d.Warnings, "warning")))
 	}
 	if d.Failures > 0 {
-		parts = append(parts, p.bad(counted(d.Failures, "failure")))
+		parts = append(parts, p.bad(doctor.Counted(d.Failures, "failure")))
 	}
 	if d.Skipped > 0 {
 		parts = append(parts, p.dim(fmt.Sprintf("%d not checked", d.Skipped)))
 	}
 
 	return strings.Join(parts, ", ")
-}
-
-func counted(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -36,21 +37,35 @@ const (
 func (a *app) facts(ctx context.Context) doctor.Facts {
 	facts := doctor.Facts{CLI: version, Root: os.Geteuid() == 0}
 	a.configFacts(ctx, &facts)
-	members, err := a.agentFacts(ctx, &facts)
+	err := a.withAgent(ctx, 0, func(ctx context.Context, agent *connection) error { return a.agentFacts(ctx, agent, &facts) })
 	if err != nil {
-		facts.Agent.Why, facts.Keys.Why, facts.Members.Why = err.Error(), noAnswer, noAnswer
-		if _, facts.Reach = classify(err); errors.Is(err, errNoAgent) {
+		facts.Agent.Why, facts.Keys.Why, facts.Members.Why = err.Error(), doctor.NoAgent, doctor.NoAgent
+		if _, facts.Reach = classify(err); errors.Is(err, dbusapi.ErrNoAgent) {
 			facts.Reach = []string{startAgentHint} // doctor adds the other hints itself
 		}
 	} else {
 		facts.DryRunDenied = doctor.FactOf(a.checkOperations(ctx))
 	}
-	host, limits := a.host(ctx, hostRequest{members: members, address: ownAddress(facts.Config.Value)})
+	members := facts.Agent.Value.Members
+	host, limits := a.host(ctx, members, ownAddress(facts.Config.Value))
 	if facts.Host = host; facts.Members.Why == "" {
 		facts.Members, facts.MembersUnread = limits, max(0, len(members)-maxMembers)
 	}
 
 	return facts
+}
+
+// checkOperations tries a dry run on a connection of its own, on which polkit asks for no password.
+func (a *app) checkOperations(ctx context.Context) (isDenied bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: a.address})
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = client.Close() }()
+
+	return client.CheckOperations(ctx)
 }
 
 // configFacts reads the configuration and checks what it names.
@@ -72,7 +87,7 @@ func (a *app) configFacts(ctx context.Context, facts *doctor.Facts) {
 	ring, err := keyring.Load(loaded.Security.Keyring)
 	facts.Keyring = doctor.FactOf(len(ring), err)
 	for _, found := range a.graph(units.LevelRangesOf(loaded.Levels)) {
-		facts.Units = append(facts.Units, doctor.Unit{Name: found.Key, Text: found.Text})
+		facts.Units = append(facts.Units, found.Key+": "+found.Text)
 	}
 	for _, found := range resourceFindings(ctx, loaded, true) {
 		if found.Severity == "error" {
@@ -83,37 +98,30 @@ func (a *app) configFacts(ctx context.Context, facts *doctor.Facts) {
 	}
 }
 
-const noAnswer = "the agent does not answer"
-
-// agentFacts reads the facts from the agent and, through it, from the other nodes. It returns the
-// members, or an error if the agent does not answer.
-func (a *app) agentFacts(ctx context.Context, facts *doctor.Facts) ([]levels.MemberView, error) {
-	agent, err := a.dial(ctx, a.address)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = agent.Close() }()
+// agentFacts reads the facts from the agent and, through it, from the other nodes.
+func (a *app) agentFacts(ctx context.Context, agent *connection, facts *doctor.Facts) error {
 	asking, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	status, err := agent.Status(asking)
-	if errors.Is(err, errNoAgent) {
-		return nil, errNoAgent // the error of the bus has no useful details
+	if errors.Is(err, dbusapi.ErrNoAgent) {
+		return dbusapi.ErrNoAgent // the error of the bus has no useful details
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	facts.Agent.Value = doctor.Agent{
-		Version: status.Version, Node: status.Node, State: status.State, Role: status.Role, Master: status.Master, Vice: status.Vice,
-		Election: status.Election, Quorate: status.Quorate, Voters: status.Voters, VotersHeard: status.VotersHeard, Votes: status.Votes,
-		Nodes: status.Nodes, Attention: diagnose.Local(status), Delayed: takeoverDelay(status),
-	}
+	facts.Agent.Value = doctor.Agent{Status: *status, Attention: diagnose.Local(status), Delayed: takeoverDelay(status)}
 	if !diagnose.HasSeveralVoters(status) {
-		return status.Members, nil
+		return nil
 	}
 	facts.Agent.Value.Obstacle = takeoverObstacle(asking, agent, status).Text
-	var keys sync.WaitGroup // the request waits for missing nodes
+	// The keys need their own connection: the agent answers the calls of one connection in order, and this call waits
+	// for missing nodes.
+	var keys sync.WaitGroup
+	defer keys.Wait()
 	keys.Go(func() {
-		facts.Keys = doctor.FactOf(a.readKeys(ctx))
+		ctx, cancel := context.WithTimeout(ctx, keysTimeout)
+		defer cancel()
+		facts.Keys = doctor.FactOf(a.listKeys(ctx))
 	})
 	facts.Others = a.readOtherNodes(ctx, agent, status)
 	if status.Master == "" { // a new one may have been elected since
@@ -121,23 +129,8 @@ func (a *app) agentFacts(ctx context.Context, facts *doctor.Facts) ([]levels.Mem
 			facts.Agent.Value.Master, facts.Agent.Value.Quorate = later.Master, later.Quorate
 		}
 	}
-	keys.Wait()
 
-	return status.Members, nil
-}
-
-// readKeys asks for the keys of all nodes on its own connection: the agent answers the calls of one connection in order,
-// and this one waits for missing nodes.
-func (a *app) readKeys(ctx context.Context) ([]levels.KeyView, error) {
-	ctx, cancel := context.WithTimeout(ctx, keysTimeout)
-	defer cancel()
-	agent, err := a.dial(ctx, a.address)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = agent.Close() }()
-
-	return agent.Keys(ctx, levels.KeyRequest{Verb: levels.KeysList})
+	return nil
 }
 
 // takeoverDelay says why the node would not take over from a lost master now. It is empty without a master, which
@@ -152,7 +145,7 @@ func takeoverDelay(status *levels.Status) string {
 
 // readOtherNodes reads the status of every reachable node twice, to compare the rates of the
 // clocks.
-func (a *app) readOtherNodes(ctx context.Context, agent agentPort, status *levels.Status) []doctor.Other {
+func (a *app) readOtherNodes(ctx context.Context, agent *connection, status *levels.Status) []doctor.Other {
 	first := map[levels.NodeID]reading{}
 	begun := a.boot()
 	for _, node := range status.Nodes {
@@ -170,10 +163,9 @@ func (a *app) readOtherNodes(ctx context.Context, agent agentPort, status *level
 			continue
 		}
 		other := doctor.Other{Node: node.Node}
-		switch {
-		case before.err != nil:
+		if before.err != nil {
 			other.Why = strings.TrimPrefix(before.err.Error(), "status of "+string(node.Node)+": ")
-		default:
+		} else {
 			other.Attention = diagnose.Local(before.status)
 			other.Delayed, other.Master, other.Nodes = takeoverDelay(before.status), before.status.Master, before.status.Nodes
 			after := a.read(ctx, agent, node.Node)
@@ -188,16 +180,6 @@ func (a *app) readOtherNodes(ctx context.Context, agent agentPort, status *level
 	return others
 }
 
-// sleep waits for d or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(max(0, d))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}
-
 // reading is the response of another node, with this node's clocks before and after it.
 type reading struct {
 	status         *levels.Status
@@ -207,7 +189,7 @@ type reading struct {
 }
 
 // read sends clockSamples requests and returns the fastest response.
-func (a *app) read(ctx context.Context, agent agentPort, node levels.NodeID) reading {
+func (a *app) read(ctx context.Context, agent *connection, node levels.NodeID) reading {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	var best reading

@@ -7,10 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
-	"unicode"
 
 	"golang.org/x/sys/unix"
 
@@ -29,36 +26,29 @@ const (
 	maxMembers = 500 // the number of members whose limits are read
 )
 
-// hostRequest contains the members, whose limits are read, and the address of this node, which
-// identifies the network interface.
-type hostRequest struct {
-	members []levels.MemberView
-	address string
-}
-
 // isStandaloneBoot reports whether this boot is without the cluster on request, and no agent was started since.
 func isStandaloneBoot(runDir string) bool {
 	return exists(filepath.Join(runDir, "standalone")) && !exists(filepath.Join(runDir, "config.json"))
 }
 
-// readHost reads the state of the operating system from systemd, logind and files. It starts
-// nothing.
-func readHost(ctx context.Context, request hostRequest) (doctor.Host, doctor.Fact[[]doctor.Member]) {
+// readHost reads the state of the operating system from systemd, logind and files, and the time limits of the members.
+// The address of this node identifies its network interface. It starts nothing.
+func readHost(ctx context.Context, members []levels.MemberView, address string) (doctor.Host, doctor.Fact[[]doctor.Member]) {
 	ctx, cancel := context.WithTimeout(ctx, 2*systemTimeout)
 	defer cancel()
-	system := units.NewSystem(units.Options{})
-	go func() { _ = system.Run(ctx) }()
+	system := connectSystemd(ctx)
 	host := doctor.Host{
 		PersistentJournal: doctor.Fact[bool]{Value: exists("/var/log/journal")},
 		StateSpace:        spaceOf(stateDir), RunSpace: spaceOf(runDir),
 		Standalone: exists(filepath.Join(stateDir, "standalone")), StandaloneBoot: isStandaloneBoot(runDir),
-		MTU: mtuOf(request.address),
+		MTU: mtuOf(address),
 	}
 	host.Damaged, _ = filepath.Glob(filepath.Join(stateDir, "*.damaged-*"))
 	host.Targets = doctor.Fact[bool]{Value: exists("/run/systemd/generator/cssc-ready.target")}
 	enforce, _ := os.ReadFile("/sys/fs/selinux/enforce")
 	host.SELinux = string(enforce) == "1"
-	host.BusPolicy = doctor.Fact[bool]{Value: exists("/usr/share/dbus-1/system.d/org.cssc.Agent1.conf") || exists("/etc/dbus-1/system.d/org.cssc.Agent1.conf")}
+	const policy = "/dbus-1/system.d/org.cssc.Agent1.conf"
+	host.BusPolicy.Value = exists("/usr/share"+policy) || exists("/etc"+policy)
 	host.PolkitActions = doctor.Fact[bool]{Value: exists("/usr/share/polkit-1/actions/org.cssc.agent1.policy")}
 	// The first request waits for the bus. If it fails, the others are skipped.
 	first, done := context.WithTimeout(ctx, systemTimeout/2)
@@ -86,17 +76,14 @@ func readHost(ctx context.Context, request hostRequest) (doctor.Host, doctor.Fac
 	guard, err := system.UnitProperties(ctx, guardUnit)
 	host.GuardWatchdog, host.GuardActive = doctor.FactOf(guard.Span("WatchdogUSec"), err), doctor.FactOf(guard.Text("ActiveState"), err)
 
-	return host, memberLimits(ctx, system, request.members)
+	return host, memberLimits(ctx, system, members)
 }
 
 // memberLimits reads the time limits of the members, with one entry per target.
 func memberLimits(ctx context.Context, system *units.System, members []levels.MemberView) doctor.Fact[[]doctor.Member] {
 	var limits []doctor.Member
 	read := map[string]units.Properties{}
-	for i, member := range members {
-		if i == maxMembers {
-			return doctor.Fact[[]doctor.Member]{Value: limits}
-		}
+	for _, member := range members[:min(len(members), maxMembers)] {
 		properties, known := read[member.Unit]
 		if !known {
 			var err error
@@ -126,12 +113,8 @@ func shorter(one, other time.Duration) time.Duration {
 
 // systemdVersion returns the major version in a text such as "257.8-1~deb13u1".
 func systemdVersion(text string) (int, error) {
-	end := strings.IndexFunc(text, func(r rune) bool { return !unicode.IsDigit(r) })
-	if end < 0 {
-		end = len(text)
-	}
-	number, err := strconv.Atoi(text[:end])
-	if err != nil {
+	var number int
+	if _, err := fmt.Sscanf(text, "%d", &number); err != nil {
 		return 0, fmt.Errorf("systemd calls its version %q", text)
 	}
 
@@ -166,10 +149,7 @@ func mtuOf(address string) doctor.Fact[int] {
 		return doctor.Fact[int]{Why: err.Error()}
 	}
 	for _, card := range interfaces {
-		addresses, err := card.Addrs()
-		if err != nil {
-			continue
-		}
+		addresses, _ := card.Addrs() // an interface without readable addresses is skipped
 		for _, own := range addresses {
 			if prefix, err := netip.ParsePrefix(own.String()); err == nil && prefix.Addr().Unmap() == wanted.Addr().Unmap() {
 				return doctor.Fact[int]{Value: card.MTU}

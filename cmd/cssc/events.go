@@ -2,15 +2,17 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/dbusapi"
 )
+
+const eventTimeLayout = "2006-01-02T15:04:05.000Z07:00"
 
 func (a *app) eventsCommand() *cobra.Command {
 	var follow bool
@@ -27,9 +29,11 @@ func (a *app) eventsCommand() *cobra.Command {
 				return usageError("cssc events: --limit %d: must not be negative", limit)
 			}
 			if follow {
-				return a.followEvents(cmd.Context(), limit)
+				return a.withAgent(cmd.Context(), 0, func(ctx context.Context, agent *connection) error {
+					return a.followEvents(ctx, agent, limit)
+				})
 			}
-			records, err := a.records(cmd.Context(), max(limit, 1))
+			records, err := a.history(cmd.Context(), "", max(limit, 1))
 			if err != nil || limit == 0 {
 				return err
 			}
@@ -45,20 +49,13 @@ func (a *app) eventsCommand() *cobra.Command {
 }
 
 // followEvents prints events until ctx ends, --timeout expires or the bus connection is lost.
-func (a *app) followEvents(ctx context.Context, limit int) error {
-	ctx, cancel := a.limited(ctx, 0)
-	defer cancel()
-	agent, err := a.dial(ctx, a.address)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = agent.Close() }()
+func (a *app) followEvents(ctx context.Context, agent *connection, limit int) error {
 	events, err := agent.Events(ctx)
 	if err != nil {
 		return err
 	}
 	if limit > 0 {
-		records, err := agent.History(ctx, limit)
+		records, err := agent.NodeHistory(ctx, "", limit)
 		if err != nil {
 			return err
 		}
@@ -71,11 +68,11 @@ func (a *app) followEvents(ctx context.Context, limit int) error {
 			return err
 		}
 	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.Is(ctx.Err(), context.Canceled) {
+	if ctx.Err() != nil {
 		return nil // a planned end
 	}
 
-	return fmt.Errorf("follow events: %w", errNoBus)
+	return fmt.Errorf("follow events: %w", dbusapi.ErrNoBus)
 }
 
 func (a *app) printEvents(events []event) error {
@@ -95,7 +92,8 @@ func (a *app) printEvents(events []event) error {
 		case "SequenceFinished", "MasterReady", "NodeQualified":
 			name = p.good(name)
 		}
-		if _, err := fmt.Fprintf(a.out, "%s %s%s\n", p.dim(eventTime(happened.At)), name, fieldText(happened.Fields)); err != nil {
+		at := orDash(localTime(happened.At, eventTimeLayout))
+		if err := a.write(p.dim(at) + " " + name + fieldText(happened.Fields) + "\n"); err != nil {
 			return err
 		}
 	}
@@ -103,24 +101,13 @@ func (a *app) printEvents(events []event) error {
 	return nil
 }
 
-func eventTime(at string) string {
-	stamp, err := time.Parse(time.RFC3339Nano, at)
-	if err != nil {
-		return orDash(printable(at))
-	}
-
-	return stamp.Local().Format("2006-01-02T15:04:05.000Z07:00")
-}
-
 // fieldText formats the fields as key=value pairs, sorted by key.
 func fieldText(fields map[string]any) string {
 	var words strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
-		value := fmt.Sprint(fields[key])
-		if value == "" {
-			continue
+		if value := fmt.Sprint(fields[key]); value != "" {
+			fmt.Fprintf(&words, " %s=%s", printable(key), quoted(value))
 		}
-		fmt.Fprintf(&words, " %s=%s", printable(key), quoted(value))
 	}
 
 	return words.String()

@@ -4,16 +4,11 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"time"
 )
 
 // eventLine formats an event for a terminal: time of day and description.
 func (a *app) eventLine(happened event) string {
 	p := a.paint()
-	at := happened.At
-	if stamp, err := time.Parse(time.RFC3339Nano, at); err == nil {
-		at = stamp.Local().Format("15:04:05.000")
-	}
 	words := printable(eventText(happened))
 	switch happened.Name {
 	case "ComponentFailed", "NodeFailed", eventAgentLost:
@@ -30,7 +25,7 @@ func (a *app) eventLine(happened event) string {
 		words = p.warn(words)
 	}
 
-	return p.dim(printable(at)) + "  " + words
+	return p.dim(localTime(happened.At, "15:04:05.000")) + "  " + words
 }
 
 // eventText describes an event. Unknown events are shown with their name and fields.

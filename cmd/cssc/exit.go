@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -65,10 +66,10 @@ func (a *app) finish(ctx context.Context, err error) int {
 	}
 	code, hints := classify(err)
 	text := err.Error()
-	if errors.Is(err, errNoAgent) && !strings.Contains(text, errNoAgent.Error()) {
-		text = errNoAgent.Error() // the error of the bus has no useful details
+	if errors.Is(err, dbusapi.ErrNoAgent) && !strings.Contains(text, dbusapi.ErrNoAgent.Error()) {
+		text = dbusapi.ErrNoAgent.Error() // the error of the bus has no useful details
 	}
-	if errors.Is(err, errNoAgent) && isStandaloneBoot(runDir) {
+	if errors.Is(err, dbusapi.ErrNoAgent) && isStandaloneBoot(runDir) {
 		text += ": " + doctor.StandaloneBoot
 		hints = []string{"to rejoin the cluster: reboot, or: systemctl start cssc-agent"}
 	}
@@ -78,11 +79,15 @@ func (a *app) finish(ctx context.Context, err error) int {
 }
 
 func (a *app) printError(text string, hints ...string) {
-	painter := a.errorPaint()
+	painter := a.paint()
 	a.printErrorf("%s %s\n", painter.bad("cssc:"), printable(text))
 	for _, hint := range hints {
 		a.printErrorf("%s %s\n", painter.dim("hint:"), printable(hint))
 	}
+}
+
+func (a *app) printWarning(text string) {
+	a.printErrorf("%s %s\n", a.paint().warn("warning:"), printable(text))
 }
 
 const startAgentHint = "start it: systemctl start cssc-agent"
@@ -93,21 +98,21 @@ func classify(err error) (code int, hints []string) {
 		return known.code, known.hints
 	}
 	switch {
-	case errors.Is(err, errNoBus), errors.Is(err, units.ErrNoBus):
+	case isAny(err, dbusapi.ErrNoBus, units.ErrNoBus):
 		return exitUnreachable, []string{"systemctl status dbus.service"}
-	case errors.Is(err, errNoAgent):
+	case errors.Is(err, dbusapi.ErrNoAgent):
 		return exitUnreachable, []string{
 			startAgentHint,
 			"details: systemctl status cssc-agent; journalctl -b -u cssc-agent",
 			"check the whole node: cssc doctor",
 		}
-	case errors.Is(err, errDenied), errors.Is(err, dbusapi.ErrInteractionNeeded):
+	case isAny(err, dbusapi.ErrAccessDenied, dbusapi.ErrInteractionNeeded):
 		return exitRefused, []string{"run it as root: sudo cssc …"}
 	case errors.Is(err, levels.ErrOperationInProgress):
 		return exitRefused, []string{"details: cssc operations", "try again when it has ended"}
 	case errors.Is(err, levels.ErrNotHeld):
 		return exitRefused, []string{"what is running: cssc status"}
-	case errors.Is(err, levels.ErrBusy), errors.Is(err, levels.ErrTryAgain):
+	case isAny(err, levels.ErrBusy, levels.ErrTryAgain):
 		return exitRefused, []string{"try again in a moment"}
 	case errors.Is(err, levels.ErrNoSuchNode):
 		return exitRefused, []string{"the nodes are: cssc nodes"}
@@ -115,15 +120,18 @@ func classify(err error) (code int, hints []string) {
 		return exitUnreachable, []string{"state of the nodes: cssc nodes", "on that node: systemctl status cssc-agent; journalctl -b -u cssc-agent"}
 	case errors.Is(err, dbusapi.ErrUnknownCall):
 		return exitFailed, []string{"cssc and the agent have different versions: cssc version"}
-	case errors.Is(err, levels.ErrRefused), errors.Is(err, levels.ErrNotYours), errors.Is(err, dbusapi.ErrLimit),
-		errors.Is(err, levels.ErrAlreadyRegistered), errors.Is(err, levels.ErrInvalid),
-		errors.Is(err, levels.ErrNoSuchRegistration), errors.Is(err, levels.ErrNoSuchInvocation):
+	case isAny(err, levels.ErrRefused, levels.ErrNotYours, dbusapi.ErrLimit, levels.ErrAlreadyRegistered, levels.ErrInvalid,
+		levels.ErrNoSuchRegistration, levels.ErrNoSuchInvocation):
 		return exitRefused, nil
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, dbusapi.ErrTimeout):
+	case isAny(err, context.DeadlineExceeded, dbusapi.ErrTimeout):
 		return exitTimeout, []string{"the request may still be in progress: cssc status", "allow more time: --timeout 5m"}
 	default:
 		return exitFailed, nil
 	}
+}
+
+func isAny(err error, targets ...error) bool {
+	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 }
 
 // printable replaces control characters by spaces, including line breaks and those that change the

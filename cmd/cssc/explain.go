@@ -3,12 +3,14 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/units"
 )
 
 func (a *app) explainer() diagnose.Explainer {
@@ -27,35 +29,37 @@ func (a *app) explainCommand() *cobra.Command {
 		ValidArgsFunction: completeFirst(a.fromStatus(func(status *levels.Status) []completion {
 			return append(nodeOffers(anyNode)(status), memberOffers(status)...)
 		})),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			status, err := a.status(cmd.Context())
-			if err != nil {
-				return err
-			}
-			name := string(status.Node)
-			if len(args) > 0 {
-				name = args[0]
-			}
-			found, err := onlyNode(status.Nodes, name)
-			if err != nil {
-				return a.explainUnit(status, name, err)
-			}
-			if !found[0].Self && found[0].Alive { // an unreachable node is explained from here
-				return a.explainOther(cmd.Context(), status, found[0])
-			}
-			reasons := a.checkVice(cmd.Context(), status, found[0], a.explainer().Node(status, found[0]))
-			if found[0].Self {
-				records, err := a.records(cmd.Context(), recentRuns)
-				if err != nil {
-					return err
-				}
-				reasons = append(reasons, failureReason(records)...)
-			}
-			a.showReasons(found[0], reasons)
-
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return a.explain(cmd.Context(), args) },
 	}
+}
+
+func (a *app) explain(ctx context.Context, args []string) error {
+	status, err := a.status(ctx)
+	if err != nil {
+		return err
+	}
+	name := string(status.Node)
+	if len(args) > 0 {
+		name = args[0]
+	}
+	node, err := findNode(status, name)
+	if err != nil {
+		return a.explainUnit(status, name, err)
+	}
+	if !node.Self && node.Alive { // an unreachable node is explained from here
+		return a.explainOther(ctx, status, node)
+	}
+	reasons := a.checkVice(ctx, status, node, a.explainer().Node(status, node))
+	if node.Self {
+		records, err := a.history(ctx, "", recentRuns)
+		if err != nil {
+			return err
+		}
+		reasons = append(reasons, failureReason(records)...)
+	}
+	a.showReasons(node, reasons)
+
+	return nil
 }
 
 // explainOther shows the reasons as the other node reports them. If it does not answer, it shows
@@ -67,9 +71,7 @@ func (a *app) explainOther(ctx context.Context, here *levels.Status, node levels
 
 		return unasked
 	}
-	records, _ := askAgent(ctx, a, func(agent agentPort, ctx context.Context) ([]record, error) {
-		return agent.NodeHistory(ctx, string(node.Node), recentRuns)
-	}) // the history is optional
+	records, _ := a.history(ctx, string(node.Node), recentRuns) // the history is optional
 	itself, reasons, err := a.reasonsThere(there, records, string(node.Node))
 	if err != nil {
 		return err
@@ -79,12 +81,47 @@ func (a *app) explainOther(ctx context.Context, here *levels.Status, node levels
 	return nil
 }
 
+// explainUnit explains a unit of this node. notNode is the error to return if the name is not a unit either.
+func (a *app) explainUnit(status *levels.Status, name string, notNode error) error {
+	unit, err := units.UnitName(name)
+	if err != nil {
+		return notNode
+	}
+	reasons := diagnose.Unit(status, unit)
+	switch {
+	case len(reasons) > 0:
+		a.showReasons(diagnose.FindNode(status.Nodes, status.Node), reasons)
+
+		return nil
+	case unit == name:
+		return newFailure(exitRefused, fmt.Errorf("unit %q: belongs to no level of this node", name),
+			"the units of the levels: cssc members", "add it: cssc attach "+name+" --init 3")
+	default:
+		return notNode
+	}
+}
+
+// takeoverObstacle returns what keeps the vice from running the master's services, or the zero value. Several obstacles become
+// one with all their texts. The master answers it for a switchover: it compares its units with those of the vice.
+func takeoverObstacle(ctx context.Context, agent *connection, status *levels.Status) levels.Problem {
+	if status.Master == "" || status.Vice == "" || !status.MasterReady {
+		return levels.Problem{}
+	}
+	obstacles, _ := agent.ListObstacles(ctx, request{Kind: levels.OperationSwitchover, To: status.Vice}) // the check is optional
+	obstacles = slices.DeleteFunc(obstacles, func(p levels.Problem) bool { return p.Node != status.Vice })
+	if len(obstacles) == 0 {
+		return levels.Problem{}
+	}
+
+	return levels.NewProblem(obstacles[0].Kind, strings.Join(levels.ProblemTexts(obstacles), "; "))
+}
+
 // checkVice adds what keeps the vice from running all services of the master.
 func (a *app) checkVice(ctx context.Context, status *levels.Status, node levels.NodeView, reasons []diagnose.Reason) []diagnose.Reason {
 	if node.Node != status.Vice {
 		return reasons
 	}
-	obstacle, _ := askAgent(ctx, a, func(agent agentPort, ctx context.Context) (levels.Problem, error) {
+	obstacle, _ := ask(ctx, a, callTimeout, func(ctx context.Context, agent *connection) (levels.Problem, error) {
 		return takeoverObstacle(ctx, agent, status), nil
 	})
 	if obstacle.Kind == "" {
@@ -98,51 +135,55 @@ func (a *app) checkVice(ctx context.Context, status *levels.Status, node levels.
 
 // reasonsThere returns the reasons from the status of another node. Their commands name that node.
 func (a *app) reasonsThere(there *levels.Status, records []record, name string) (levels.NodeView, []diagnose.Reason, error) {
-	found, err := onlyNode(there.Nodes, name)
+	node, err := findNode(there, name)
 	if err != nil {
 		return levels.NodeView{}, nil, err
 	}
-	reasons := append(a.explainer().Node(there, found[0]), failureReason(records)...)
+	reasons := append(a.explainer().Node(there, node), failureReason(records)...)
 	for i := range reasons {
 		for j, step := range reasons[i].Do {
 			reasons[i].Do[j] = fmt.Sprintf("on %s: %s", name, step)
 		}
 	}
 
-	return found[0], reasons, nil
+	return node, reasons, nil
 }
 
 func (a *app) showReasons(node levels.NodeView, reasons []diagnose.Reason) {
-	if a.asJSON {
+	switch {
+	case a.asJSON:
 		_ = a.printJSON(explainDocument{Node: string(node.Node), Role: node.Role, State: node.State, Reasons: reasons})
-
-		return
-	}
-	if !a.terminalOut {
+	case a.terminalOut:
+		a.printf("%s", a.reasonScreen(reasons, a.width()))
+	default:
 		for _, r := range reasons {
 			a.printf("%s bad=%s text=%s do=%s\n", r.About, yesNo(r.Bad), quoted(r.Text), quoted(strings.Join(r.Do, "; ")))
 		}
-
-		return
 	}
-	a.printf("%s", a.reasonScreen(reasons, a.width()))
 }
 
 // reasonScreen formats the reasons for a terminal. Width 0 disables line breaks.
 func (a *app) reasonScreen(reasons []diagnose.Reason, width int) string {
 	p := a.paint()
-	const indent = 17
 	var screen strings.Builder
 	for _, r := range reasons {
 		mark := p.good("✓")
 		if r.Bad {
 			mark = p.bad("✗")
 		}
-		fmt.Fprintf(&screen, "%s %s %s\n", mark, p.dim(pad(r.About, indent-3)), wrapped(printable(r.Text), indent, width))
-		for _, step := range r.Do {
-			fmt.Fprintf(&screen, "%s%s %s\n", strings.Repeat(" ", indent), p.warn("→"), wrapped(printable(step), indent+2, width))
-		}
+		screen.WriteString(a.findingText(mark+" "+p.dim(pad(r.About, 14)), r.Text, r.Do, 17, width))
 	}
 
 	return screen.String()
+}
+
+// findingText formats a finding of explain or doctor: its label, its text at column indent, and the steps that fix it.
+func (a *app) findingText(label, text string, steps []string, indent, width int) string {
+	var lines strings.Builder
+	fmt.Fprintf(&lines, "%s %s\n", label, wrapped(printable(text), indent, width))
+	for _, step := range steps {
+		fmt.Fprintf(&lines, "%s%s %s\n", strings.Repeat(" ", indent), a.paint().warn("→"), wrapped(printable(step), indent+2, width))
+	}
+
+	return lines.String()
 }

@@ -1,21 +1,31 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
+	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// operationPort is the part of a connection that a follower uses.
+type operationPort interface {
+	Events(ctx context.Context) (<-chan event, error)
+	RequestOperation(ctx context.Context, request request) (levels.OperationID, error)
+	Status(ctx context.Context) (*levels.Status, error)
+	NodeStatus(ctx context.Context, node string) (*levels.Status, error)
+}
 
 // follower requests an operation and tracks it to its end. It reads the status after events and at
 // every tick; events also report levels that pass between two reads. It is not safe for concurrent
 // use.
 type follower struct {
 	app      *app
-	agent    agentPort
+	agent    operationPort
 	request  request
 	progress progress
 
@@ -23,8 +33,8 @@ type follower struct {
 	lastStatus *levels.Status
 	// node is the node of the operation.
 	node string
-	// seen holds the participants of each level, as last read.
-	seen map[levels.Position][]levels.Participant
+	// seen holds the participants of each level, as last read. Its keys are texts such as "shut level 3".
+	seen map[string][]levels.Participant
 	// immediateReads counts the status reads in this tick that did not wait for further events.
 	immediateReads int
 	// agentLostAt is the time at which the agent stopped answering; zero while it answers.
@@ -52,6 +62,8 @@ const (
 	eventBatchTime = 100 * time.Millisecond
 	// maxImmediateReads limits the status reads in a tick that do not wait for eventBatchTime.
 	maxImmediateReads = 6
+	// remotePollInterval is the minimum interval between status requests to another node.
+	remotePollInterval = 500 * time.Millisecond
 	// agentTimeout is the maximum time without an answer of the agent.
 	agentTimeout = 30 * time.Second
 	// drainTimeout limits the wait for events that were sent before the operation or the connection
@@ -60,15 +72,14 @@ const (
 )
 
 // follow requests the operation and tracks it to its end.
-func (a *app) follow(ctx context.Context, agent agentPort, request request) error {
-	f := &follower{app: a, agent: agent, request: request, seen: map[levels.Position][]levels.Participant{}}
-	f.progress.app = a
+func (a *app) follow(ctx context.Context, agent operationPort, request request) error {
+	f := &follower{app: a, agent: agent, request: request, progress: progress{app: a}, seen: map[string][]levels.Participant{}}
 	defer f.progress.clearLive()
 	events, err := agent.Events(ctx)
 	if err != nil {
 		return err
 	}
-	if f.id, err = agent.Request(ctx, request); err != nil {
+	if f.id, err = agent.RequestOperation(ctx, request); err != nil {
 		return prefixed(requestText(request), err)
 	}
 
@@ -84,7 +95,8 @@ func (f *follower) watch(ctx context.Context, events <-chan event) error {
 				return err
 			}
 			if f.result != nil {
-				f.printRemaining(events)
+				// Some events arrive after the status already shows the end.
+				f.printEvents(context.WithoutCancel(ctx), events, drainTimeout, func(event) bool { return false })
 
 				return f.ended(*f.result)
 			}
@@ -97,7 +109,10 @@ func (f *follower) watch(ctx context.Context, events <-chan event) error {
 				return f.handleConnectionLost(ctx)
 			}
 			f.printEvent(happened)
-			f.batchEvents(ctx, happened, events)
+			// One status read covers the events that follow closely. This keeps the load on the agent low during a switchover.
+			if !f.removed && !f.hurries(happened) {
+				f.printEvents(ctx, events, eventBatchTime, f.hurries)
+			}
 		case <-ticker.C:
 			f.immediateReads = 0
 		case <-ctx.Done():
@@ -117,21 +132,19 @@ func (f *follower) hurries(happened event) bool {
 	return true
 }
 
-// batchEvents collects the events that follow closely, so that one status read covers them all.
-// This keeps the load on the agent low during a switchover.
-func (f *follower) batchEvents(ctx context.Context, happened event, events <-chan event) {
-	timer := time.NewTimer(eventBatchTime)
-	defer timer.Stop()
-	var open bool
-	for !f.removed && !f.hurries(happened) {
+// printEvents prints events until the operation is removed, isLast returns true, or the time limit expires.
+func (f *follower) printEvents(ctx context.Context, events <-chan event, limit time.Duration, isLast func(event) bool) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for !f.removed {
 		select {
-		case happened, open = <-events:
+		case happened, open := <-events:
 			if !open {
 				return
 			}
-			f.printEvent(happened)
-		case <-timer.C:
-			return
+			if f.printEvent(happened); isLast(happened) {
+				return
+			}
 		case <-ctx.Done():
 			return
 		}
@@ -146,7 +159,7 @@ func (f *follower) poll(ctx context.Context) (over bool, err error) {
 	}
 	f.agentLostAt, f.lastStatus = time.Time{}, status
 	if run := status.Run; run != nil && len(run.Participants) > 0 {
-		f.seen[levels.Position{Sequence: run.Sequence, Level: run.Level}] = run.Participants
+		f.seen[levelText(run)] = run.Participants
 	}
 	index := slices.IndexFunc(status.Operations, func(o levels.OperationView) bool { return o.ID == f.id })
 	if index < 0 {
@@ -154,23 +167,19 @@ func (f *follower) poll(ctx context.Context) (over bool, err error) {
 	}
 	operation := status.Operations[index]
 	f.node, f.remote = string(operation.Node), operation.Node != status.Node
-	if operation.Result != levels.ResultRunning {
+	switch {
+	case operation.Result != levels.ResultRunning:
 		f.result = &operation
+	case f.request.Kind.OfCluster():
+		f.printStep("", operation)
+		f.progress.drawLive(f.spinnerLine(printable(operation.Step), operation))
+	case f.remote:
+		f.printStep(f.node+"  ", operation)
 
-		return false, nil
+		return f.draw(f.readRemote(ctx), operation)
+	default:
+		return f.draw(status, operation)
 	}
-	if f.request.Kind.OfCluster() {
-		f.followCluster(operation)
-
-		return false, nil
-	}
-	if f.remote {
-		return f.followRemote(ctx, operation)
-	}
-	if run := status.Run; run != nil && run.Phase == levels.PhaseHeld {
-		return true, f.held(status)
-	}
-	f.draw(status, operation)
 
 	return false, nil
 }
@@ -194,29 +203,12 @@ func (f *follower) handleUnreachable(ctx context.Context, cause error) (over boo
 	return false, nil
 }
 
-// printRemaining prints the events that arrive after the status already shows the end.
-func (f *follower) printRemaining(events <-chan event) {
-	timer := time.NewTimer(drainTimeout)
-	defer timer.Stop()
-	for !f.removed {
-		select {
-		case happened, open := <-events:
-			if !open {
-				return
-			}
-			f.printEvent(happened)
-		case <-timer.C:
-			return
-		}
-	}
-}
-
 // printEvent prints an event that the status does not show.
 func (f *follower) printEvent(happened event) {
-	if happened.Name == "OperationRemoved" && field(happened, "id") == strconv.FormatUint(uint64(f.id), 10) {
+	if happened.Name == "OperationRemoved" && field(happened, "id") == decimal(f.id) {
 		f.removed = true
 	}
-	if (f.remote || f.request.Kind.OfCluster()) && field(happened, "id") != strconv.FormatUint(uint64(f.id), 10) {
+	if (f.remote || f.request.Kind.OfCluster()) && field(happened, "id") != decimal(f.id) {
 		return
 	}
 	if happened.Name == "SequenceFinished" && field(happened, "sequence") == levels.Shut.String() {
@@ -233,70 +225,71 @@ func (f *follower) printEvent(happened event) {
 	case "SequenceStarted":
 		f.progress.printLines(p.strong(sequence) + " begins")
 	case "LevelReached":
-		f.reached(sequence, level)
+		reached := sequence + " level " + level
+		f.progress.printLines(p.good("✓") + " " + reached + optional("  ", p.dim(participantNames(f.seen[reached]))))
 	case "ComponentFailed":
 		f.progress.printLines(fmt.Sprintf("%s %s level %s: %s failed: %s", p.bad("✗"), sequence, level,
 			field(happened, "component"), p.bad(field(happened, "reason"))))
 	case "SequenceFinished":
-		f.finished(sequence, field(happened, "outcome"), field(happened, "reason"))
+		outcome := field(happened, "outcome")
+		f.progress.printLines(runMark(p, outcome) + " " + p.strong(sequence) + " " + outcome + optional(": ", field(happened, "reason")))
 	}
 }
 
-func (f *follower) reached(sequence, level string) {
-	position, err := parsePosition(sequence, level)
-	if err != nil {
-		return
+// readRemote returns the recent status of the operation's node, or an empty one if that node does not answer.
+func (f *follower) readRemote(ctx context.Context) *levels.Status {
+	if now := f.app.now(); now.Sub(f.remoteReadAt) >= remotePollInterval {
+		f.remoteReadAt = now
+		f.remoteStatus, _ = f.agent.NodeStatus(ctx, f.node) // the operation reports a lost node
 	}
-	line := fmt.Sprintf("%s %s level %s", f.app.paint().good("✓"), sequence, position.Level)
-	if names := participantNames(f.seen[position]); names != "" {
-		line += "  " + f.app.paint().dim(names)
-	}
-	f.progress.printLines(line)
+
+	return cmp.Or(f.remoteStatus, &levels.Status{})
 }
 
-func (f *follower) finished(sequence, outcome, reason string) {
-	line := fmt.Sprintf("%s %s %s", runMark(f.app.paint(), outcome), f.app.paint().strong(sequence), outcome)
-	if reason != "" {
-		line += ": " + reason
+// draw shows the current level and its participants. A held run ends the tracking.
+func (f *follower) draw(status *levels.Status, operation levels.OperationView) (over bool, err error) {
+	if diagnose.IsHeld(status) {
+		return true, f.held(status)
 	}
-	f.progress.printLines(line)
-}
-
-// draw shows the current level and its participants.
-func (f *follower) draw(status *levels.Status, operation levels.OperationView) {
-	p := f.app.paint()
 	step := printable(operation.Step)
-	waits := operation.IsWaiting()
-	if waits && !f.remote && f.step != operation.Step {
-		f.step = operation.Step
-		f.progress.printLines("  " + step)
+	if operation.IsWaiting() {
+		f.printStep("", operation)
+	} else if run := status.Run; run != nil {
+		step = levelText(run) + ", " + run.Phase.String()
 	}
-	if run := status.Run; run != nil && !waits {
-		step = fmt.Sprintf("%s level %s, %s", run.Sequence, run.Level, run.Phase)
-	}
-	lines := []string{fmt.Sprintf("%s %s  %s", p.warn(f.progress.spinner()), step, p.dim(f.app.since(operation.Started)))}
+	lines := []string{f.spinnerLine(step, operation)}
 	if run := status.Run; run != nil {
 		for _, participant := range run.Participants {
 			lines = append(lines, "    "+f.app.participantLine(participant))
 		}
 	}
 	f.progress.drawLive(lines...)
+
+	return false, nil
+}
+
+// printStep prints the step of the operation if it is a new one.
+func (f *follower) printStep(prefix string, operation levels.OperationView) {
+	if operation.Step != f.step {
+		f.step = operation.Step
+		f.progress.printLines("  " + prefix + printable(f.step))
+	}
+}
+
+func (f *follower) spinnerLine(step string, operation levels.OperationView) string {
+	p := f.app.paint()
+
+	return fmt.Sprintf("%s %s  %s", p.warn(f.progress.spinner()), step, p.dim(f.app.since(operation.Started)))
 }
 
 func participantNames(participants []levels.Participant) string {
-	const most = 6
-	names := ""
-	for i, participant := range participants {
-		if i == most {
-			return fmt.Sprintf("%s and %d more", names, len(participants)-most)
-		}
-		if names != "" {
-			names += ", "
-		}
-		names += printable(participant.Name)
+	const maxNames = 6
+	names := mapSlice(participants, func(participant levels.Participant) string { return printable(participant.Name) })
+	if len(names) > maxNames {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
 	}
 
-	return names
+	return strings.Join(names, ", ")
 }
 
 func field(happened event, name string) string {
@@ -306,18 +299,4 @@ func field(happened event, name string) string {
 	}
 
 	return printable(fmt.Sprint(value))
-}
-
-// parsePosition parses a sequence and a level of a signal, in which -1 means last.
-func parsePosition(sequence, level string) (levels.Position, error) {
-	which, err := levels.ParseRegistrationSequence(sequence)
-	if err != nil {
-		return levels.Position{}, err
-	}
-	if level == "-1" {
-		return levels.Position{Sequence: which, Level: levels.Last}, nil
-	}
-	step, err := levels.ParseLevel(level)
-
-	return levels.Position{Sequence: which, Level: step}, err
 }

@@ -1,85 +1,69 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // endsSystem reports whether the operation ends the operating system.
 func endsSystem(r request) bool {
-	if r.Kind != levels.OperationShutdown {
-		return false
-	}
-	switch r.Mode {
-	case levels.ModeReboot, levels.ModePoweroff, levels.ModeHalt, levels.ModeStandalone, levels.ModeSoftReboot:
-		return true
-	case levels.ModeNone, levels.ModeNoboot:
-		return false
-	default:
-		return false
-	}
+	return r.Kind == levels.OperationShutdown && r.Mode != levels.ModeNone && r.Mode != levels.ModeNoboot
 }
 
 // isShutDown reports whether all sequences have finished, so that a lost connection is expected.
 func (f *follower) isShutDown() bool {
+	isIn := func(state levels.NodeState) bool { return f.lastStatus != nil && f.lastStatus.State == state }
 	if f.request.Kind.OfCluster() {
-		return f.isNodeLeaving()
+		return isIn(levels.StateShuttingDown) || isIn(levels.StateLeaving)
 	}
 
-	return !f.remote && endsSystem(f.request) && (f.shut || (f.lastStatus != nil && f.lastStatus.State == levels.StateLeaving))
+	return !f.remote && endsSystem(f.request) && (f.shut || isIn(levels.StateLeaving))
 }
 
-// endShutdown reports the success of a shutdown that ended the connection.
+// endShutdown reports the success of a shutdown that ended the connection. An operation on all nodes is still running then.
 func (f *follower) endShutdown() error {
-	if f.request.Kind.OfCluster() {
-		return f.endWithNode()
+	switch {
+	case !f.request.Kind.OfCluster():
+		return f.succeed(levels.ResultDone, fmt.Sprintf("%s has left the cluster and %s now", f.node, endingText(f.request.Mode)))
+	case f.remote:
+		return f.succeed(levels.ResultRunning, "this node goes down as part of the operation; "+f.node+" continues it")
+	default:
+		return f.succeed(levels.ResultRunning, "this node goes down last; after its boot, see the result with: cssc operations")
 	}
-	f.print("%s has left the cluster and %s now", f.node, endingText(f.request.Mode))
-
-	return f.document(levels.ResultDone, "")
 }
 
 func endingText(mode levels.Mode) string {
-	switch mode {
-	case levels.ModePoweroff:
-		return "powers off"
-	case levels.ModeHalt:
-		return "halts"
-	case levels.ModeStandalone:
-		return "reboots for one stand-alone boot"
-	case levels.ModeSoftReboot:
-		return "restarts its services (soft-reboot)"
-	case levels.ModeNone, levels.ModeReboot, levels.ModeNoboot:
-		return "reboots"
-	default:
-		return "reboots"
-	}
+	return cmp.Or(map[levels.Mode]string{
+		levels.ModePoweroff:   "powers off",
+		levels.ModeHalt:       "halts",
+		levels.ModeStandalone: "reboots for one stand-alone boot",
+		levels.ModeSoftReboot: "restarts its services (soft-reboot)",
+	}[mode], "reboots")
 }
 
 // ended reports the result of the agent.
 func (f *follower) ended(operation levels.OperationView) error {
-	switch operation.Result {
-	case levels.ResultDone:
-		if endsSystem(f.request) {
-			return f.endShutdown()
-		}
-		f.print("%s", f.doneText(operation))
-
-		return f.document(operation.Result, "")
-	case levels.ResultFailed, levels.ResultCanceled, levels.ResultRunning:
-		if err := f.document(operation.Result, operation.Error); err != nil {
-			return err
-		}
-
-		return newFailure(exitFailed, fmt.Errorf("%s: %s: %s", requestText(f.request), operation.Result, orDash(operation.Error)),
-			f.failureHint())
-	default:
-		return fmt.Errorf("%s: unknown result %d", requestText(f.request), operation.Result)
+	switch {
+	case operation.Result == levels.ResultDone && endsSystem(f.request):
+		return f.endShutdown()
+	case operation.Result == levels.ResultDone:
+		return f.succeed(operation.Result, f.doneText(operation))
 	}
+	if err := f.document(operation.Result, operation.Error); err != nil {
+		return err
+	}
+	hint := "details: cssc history; cssc status"
+	if f.remote {
+		hint = "details: cssc status " + f.node + "; on " + f.node + ": cssc history"
+	}
+
+	return newFailure(exitFailed, fmt.Errorf("%s: %s: %s", requestText(f.request), operation.Result, orDash(operation.Error)), hint)
 }
 
 func (f *follower) doneText(operation levels.OperationView) string {
@@ -100,24 +84,14 @@ func (f *follower) doneText(operation levels.OperationView) string {
 		return fmt.Sprintf("%s is back in the cluster after %s", operation.Node, took)
 	case levels.OperationSwitchover:
 		return fmt.Sprintf("%s has handed the mastership over to %s after %s", operation.Node, orDash(string(operation.To)), took)
-	case levels.OperationClusterShutdown:
-		return "all nodes are shut down after " + took + omittedNodes(operation)
+	case levels.OperationClusterShutdown: // here and below, Error names the nodes that were skipped
+		return "all nodes are shut down after " + took + optional(", ", operation.Error)
 	case levels.OperationRollingReboot:
-		return "all nodes were rebooted after " + took + omittedNodes(operation)
+		return "all nodes were rebooted after " + took + optional(", ", operation.Error)
 	case levels.OperationUnknown:
-		return fmt.Sprintf("%s of %s done after %s", operation.Kind, operation.Node, took)
-	default:
-		return fmt.Sprintf("%s of %s done after %s", operation.Kind, operation.Node, took)
-	}
-}
-
-// failureHint names the commands that show the cause of a failure.
-func (f *follower) failureHint() string {
-	if f.remote {
-		return "details: cssc status " + f.node + "; on " + f.node + ": cssc history"
 	}
 
-	return "details: cssc history; cssc status"
+	return fmt.Sprintf("%s of %s done after %s", operation.Kind, operation.Node, took)
 }
 
 // handleUnknownOperation stops tracking an operation that the agent no longer lists.
@@ -142,7 +116,7 @@ func (f *follower) held(status *levels.Status) error {
 		f.app.printf("%s", f.app.runScreen(status))
 		hints = nil // the screen shows them
 	}
-	if err := f.document(levels.ResultRunning, "held at "+run.Sequence.String()+" level "+run.Level.String()); err != nil {
+	if err := f.document(levels.ResultRunning, "held at "+levelText(run)); err != nil {
 		return err
 	}
 
@@ -163,7 +137,7 @@ func (f *follower) handleConnectionLost(ctx context.Context) error {
 	case f.statusError != nil:
 		return f.unknownResult(f.statusError)
 	default:
-		return f.unknownResult(errNoBus)
+		return f.unknownResult(dbusapi.ErrNoBus)
 	}
 }
 
@@ -174,7 +148,7 @@ func (f *follower) unknownResult(cause error) error {
 	case f.remote, f.request.Kind.OfCluster():
 		where = "at: " + f.step
 	case f.lastStatus != nil && f.lastStatus.Run != nil:
-		where = fmt.Sprintf("at %s level %s", f.lastStatus.Run.Sequence, f.lastStatus.Run.Level)
+		where = "at " + levelText(f.lastStatus.Run)
 	}
 
 	return newFailure(exitUnreachable,
@@ -182,8 +156,11 @@ func (f *follower) unknownResult(cause error) error {
 		"the operation may still be running: cssc status; journalctl -b -u cssc-agent")
 }
 
-func (f *follower) print(format string, args ...any) {
-	f.progress.printLines(f.app.paint().good("✓") + " " + printable(fmt.Sprintf(format, args...)))
+// succeed prints the last line of a command that has succeeded.
+func (f *follower) succeed(result levels.OperationResult, text string) error {
+	f.progress.printLines(f.app.paint().good("✓") + " " + printable(text))
+
+	return f.document(result, "")
 }
 
 func (f *follower) document(outcome levels.OperationResult, text string) error {

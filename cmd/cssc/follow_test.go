@@ -8,14 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // fakePort returns its prepared statuses one after the other, and then always the last one. It belongs to one
 // test.
 type fakePort struct {
-	agentPort
-
 	answers []func() (*levels.Status, error)
 	events  chan event
 	asked   int
@@ -23,7 +22,9 @@ type fakePort struct {
 
 func (p *fakePort) Events(context.Context) (<-chan event, error) { return p.events, nil }
 
-func (p *fakePort) Request(context.Context, request) (levels.OperationID, error) { return 5, nil }
+func (p *fakePort) RequestOperation(context.Context, request) (levels.OperationID, error) {
+	return 5, nil
+}
 
 func (p *fakePort) Status(context.Context) (*levels.Status, error) {
 	index := min(p.asked, len(p.answers)-1)
@@ -54,8 +55,8 @@ func runningThere() (*levels.Status, error) {
 	return status, err
 }
 
-func noBus() (*levels.Status, error)     { return nil, errNoBus }
-func noAgent() (*levels.Status, error)   { return nil, errNoAgent }
+func noBus() (*levels.Status, error)     { return nil, dbusapi.ErrNoBus }
+func noAgent() (*levels.Status, error)   { return nil, dbusapi.ErrNoAgent }
 func forgotten() (*levels.Status, error) { return scenarioUp(), nil }
 
 // followed follows a shutdown with the port, and returns the exit status and the output.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -32,7 +33,7 @@ func (a *app) historyCommand() *cobra.Command {
 			if limit < 0 {
 				return usageError("cssc history: --limit %d: must not be negative", limit)
 			}
-			choice, err := chooseRun("cssc history", args)
+			choice, err := parseNodeAndRun(cmd, args)
 			if err != nil {
 				return err
 			}
@@ -57,38 +58,35 @@ func (a *app) historyCommand() *cobra.Command {
 }
 
 func (a *app) listHistory(ctx context.Context, node string, limit int) error {
-	records, err := askAgent(ctx, a, func(agent agentPort, ctx context.Context) ([]record, error) {
-		return agent.NodeHistory(ctx, node, limit)
-	})
+	records, err := a.history(ctx, node, limit)
 	if err != nil {
 		return err
 	}
-	if a.asJSON {
-		return a.printJSON(records)
-	}
-	a.print(a.historyGrid(records, false), "no runs yet")
 
-	return nil
+	return a.printList(records, a.historyGrid(records, false), "no runs yet")
 }
 
 func (a *app) listAll(ctx context.Context, limit int) error {
-	found, err := a.readAllHistories(ctx, limit)
-	if err != nil {
-		return err
-	}
-	found.newestFirst(limit)
-	a.complainMissing(found.missing)
-	if a.asJSON {
-		return a.printJSON(found.records)
-	}
-	a.print(a.historyGrid(found.records, true), "no runs yet on any node")
+	return a.withAgent(ctx, historyTimeout, func(ctx context.Context, agent *connection) error {
+		status, err := agent.Status(ctx)
+		if err != nil {
+			return err
+		}
+		found := readHistories(ctx, agent, status, limit)
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		found.newestFirst(limit)
+		a.warnMissing(found.missing)
 
-	return nil
+		return a.printList(found.records, a.historyGrid(found.records, true), "no runs yet on any node")
+	})
 }
 
-func (a *app) records(ctx context.Context, limit int) ([]record, error) {
-	return askAgent(ctx, a, func(agent agentPort, ctx context.Context) ([]record, error) {
-		return agent.History(ctx, limit)
+// history returns the newest records of a node; "" is this node.
+func (a *app) history(ctx context.Context, node string, limit int) ([]record, error) {
+	return ask(ctx, a, callTimeout, func(ctx context.Context, agent *connection) ([]record, error) {
+		return agent.NodeHistory(ctx, node, limit)
 	})
 }
 
@@ -103,8 +101,8 @@ func (a *app) historyGrid(records []record, several bool) *grid {
 			outcome = runMark(a.paint(), r.Outcome) + " " + printable(r.Outcome)
 		}
 		cells := []string{
-			strconv.FormatUint(uint64(r.Run), 10), r.Sequence.String(), outcome,
-			strconv.FormatUint(uint64(r.Term), 10), clockText(r.StartedAt), durationText(r.Ended.Sub(r.Started)),
+			decimal(r.Run), r.Sequence.String(), outcome,
+			decimal(r.Term), clockText(r.StartedAt), durationText(r.Ended.Sub(r.Started)),
 			printable(r.Cause), printable(r.Reason),
 		}
 		if several {
@@ -128,25 +126,15 @@ func runMark(p painter, outcome string) string {
 }
 
 // clockText formats a time of a record for a table.
-func clockText(at string) string {
-	stamp, err := time.Parse(time.RFC3339Nano, at)
-	if err != nil {
-		return printable(at)
-	}
-
-	return stamp.Local().Format("2006-01-02 15:04:05")
-}
+func clockText(at string) string { return localTime(at, time.DateTime) }
 
 // showRun prints a run with its levels and participants.
 func (a *app) showRun(ctx context.Context, choice runChoice) error {
-	found, err := askAgent(ctx, a, func(agent agentPort, ctx context.Context) (record, error) {
-		records, err := agent.NodeHistory(ctx, choice.node, 0)
-		if err != nil {
-			return record{}, err
-		}
-
-		return choice.among(records)
-	})
+	records, err := a.history(ctx, choice.node, 0)
+	if err != nil {
+		return err
+	}
+	found, err := choice.among(records)
 	if err != nil {
 		return err
 	}
@@ -157,7 +145,7 @@ func (a *app) showRun(ctx context.Context, choice runChoice) error {
 	if a.terminalOut {
 		more := "chart: " + choice.command("plot") + "   by duration: " + choice.command("blame")
 		if found.Outcome == "failed" {
-			more += "   current state: " + strings.TrimSpace("cssc explain "+choice.node)
+			more += "   current state: cssc explain" + optional(" ", choice.node)
 		}
 		a.printf("%s\n", a.paint().dim(printable(more)))
 	}
@@ -186,7 +174,8 @@ func (a *app) recordText(r record) string {
 		}
 		fmt.Fprintf(&lines, "  level %s  %s\n", p.strong(level.Level.String()), p.dim(took))
 		for _, wait := range level.Waits {
-			fmt.Fprintf(&lines, "    %s  %s  %s\n", p.warn(wait.Phase.String()), p.dim(durationText(wait.Until.Sub(wait.Since))), printable(wait.Reason))
+			fmt.Fprintf(&lines, "    %s  %s  %s\n", p.warn(wait.Phase.String()),
+				p.dim(durationText(wait.Until.Sub(wait.Since))), printable(wait.Reason))
 		}
 		for _, participant := range level.Participants {
 			fmt.Fprintf(&lines, "    %s\n", a.participantLine(participant))
@@ -203,43 +192,41 @@ type runChoice struct {
 	given bool // false: the newest run
 }
 
-// chooseRun parses [NODE] [RUN]. A single number is a run.
-func chooseRun(command string, args []string) (runChoice, error) {
-	var choice runChoice
-	if len(args) == 2 {
-		choice.node, args = args[0], args[1:]
-	}
-	if len(args) == 0 {
-		return choice, nil
-	}
-	run, err := strconv.ParseUint(args[0], 10, 64)
-	switch {
-	case err == nil:
-		choice.run, choice.given = run, true
-	case choice.node == "" && strings.Trim(args[0], "0123456789") != "":
-		choice.node = args[0]
-	default:
-		return choice, usageError("%s: run %q: must be a number from the first column of cssc history", command, args[0])
+// parseNodeAndRun parses [NODE] [RUN]. A single number is a run.
+func parseNodeAndRun(cmd *cobra.Command, args []string) (runChoice, error) {
+	if len(args) == 2 || isNodeName(first(args)) {
+		return parseRun(cmd, args[0], args[1:])
 	}
 
-	return choice, nil
+	return parseRun(cmd, "", args)
+}
+
+func isNodeName(argument string) bool { return strings.Trim(argument, "0123456789") != "" }
+
+// parseRun parses [RUN].
+func parseRun(cmd *cobra.Command, node string, args []string) (runChoice, error) {
+	if len(args) == 0 {
+		return runChoice{node: node}, nil
+	}
+	run, err := strconv.ParseUint(args[0], 10, 64)
+	if err != nil {
+		return runChoice{}, usageError("%s: run %q: must be a number from the first column of cssc history", cmd.CommandPath(), args[0])
+	}
+
+	return runChoice{node: node, run: run, given: true}, nil
 }
 
 // among returns the selected run from the history of its node, which begins with the newest.
 func (c runChoice) among(records []record) (record, error) {
-	where := "cssc history -n 0"
-	if c.node != "" {
-		where = "cssc history -n 0 " + c.node
-	}
 	index := 0
 	if c.given {
 		index = slices.IndexFunc(records, func(r record) bool { return uint64(r.Run) == c.run })
 	}
 	switch {
 	case index < 0:
-		return record{}, newFailure(exitRefused, fmt.Errorf("run %d: not in the history", c.run), "available runs: "+where)
+		return record{}, newFailure(exitRefused, fmt.Errorf("run %d: not in the history", c.run), "available runs: cssc history -n 0"+optional(" ", c.node))
 	case len(records) == 0:
-		return record{}, newFailure(exitRefused, fmt.Errorf("history: no runs yet"))
+		return record{}, newFailure(exitRefused, errors.New("history: no runs yet"))
 	default:
 		return records[index], nil
 	}
@@ -247,12 +234,7 @@ func (c runChoice) among(records []record) (record, error) {
 
 // command returns another command line for the same run.
 func (c runChoice) command(verb string) string {
-	text := fmt.Sprintf("cssc %s %d", verb, c.run)
-	if c.node != "" {
-		text += " --node " + c.node
-	}
-
-	return text
+	return fmt.Sprintf("cssc %s %d%s", verb, c.run, optional(" --node ", c.node))
 }
 
 // recentRuns is the number of runs in which explain searches for a failed one.
@@ -266,10 +248,7 @@ func failureReason(records []record) []diagnose.Reason {
 		return nil
 	}
 	r := records[index]
-	text := fmt.Sprintf("the last failed run is run %d, %s, %s", r.Run, r.Sequence, clockText(r.StartedAt))
-	if r.Reason != "" {
-		text += ": " + r.Reason
-	}
+	text := fmt.Sprintf("the last failed run is run %d, %s, %s", r.Run, r.Sequence, clockText(r.StartedAt)) + optional(": ", r.Reason)
 
 	return []diagnose.Reason{{About: "history", Text: text, Do: []string{fmt.Sprintf("cssc history %d; cssc plot %d", r.Run, r.Run)}}}
 }

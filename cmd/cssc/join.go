@@ -13,8 +13,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// limitJoin limits the restart of the agent on the joining node.
-const limitJoin = time.Minute + levels.ReloadTimeout
+// joinTimeout limits the restart of the agent on the joining node.
+const joinTimeout = time.Minute + levels.ReloadTimeout
 
 func (a *app) joinCommand() *cobra.Command {
 	var flags operationFlags
@@ -38,21 +38,21 @@ func (a *app) joinCommand() *cobra.Command {
 				keyring = path
 			}
 
-			return a.withAgent(cmd.Context(), operationTimeout, func(ctx context.Context, agent agentPort) error {
+			return a.withAgent(cmd.Context(), operationTimeout, func(ctx context.Context, agent *connection) error {
 				return a.join(ctx, agent, levels.JoinRequest{Address: args[0], Keyring: keyring}, flags)
 			})
 		},
 	}
 	set := cmd.Flags()
 	set.BoolVar(&flags.dryRun, "dry-run", false, "print the plan and do nothing")
-	set.BoolVarP(&flags.yes, "yes", "y", false, "do not ask for confirmation")
+	addYesFlag(cmd, &flags.yes)
 	set.StringVar(&keyring, "keyring", keyring, "the `FILE` with the keys of the cluster; empty for a cluster without encryption")
 	setCompletion(cmd, "keyring", files)
 
 	return cmd
 }
 
-func (a *app) join(ctx context.Context, agent agentPort, wanted levels.JoinRequest, flags operationFlags) error {
+func (a *app) join(ctx context.Context, agent *connection, wanted levels.JoinRequest, flags operationFlags) error {
 	what := "join " + wanted.Address
 	dry := wanted
 	dry.DryRun = true
@@ -76,95 +76,38 @@ func (a *app) join(ctx context.Context, agent agentPort, wanted levels.JoinReque
 		}
 	}
 	if _, err := agent.Join(ctx, wanted); err != nil {
-		return newFailure(exitRefused, prefixed(what, err), "this node is in no cluster now; run cssc join again, or return to its former cluster with: cssc start")
+		return newFailure(exitRefused, prefixed(what, err),
+			"this node is in no cluster now; run cssc join again, or return to its former cluster with: cssc start")
 	}
 	if status, err = a.joined(ctx); err != nil {
 		return err
 	}
 	if status.State == levels.StateDown {
-		err := a.withAgent(ctx, operationTimeout, func(ctx context.Context, agent agentPort) error {
+		err := a.withAgent(ctx, operationTimeout, func(ctx context.Context, agent *connection) error {
 			return a.follow(ctx, agent, request{Kind: levels.OperationStart, Reason: what})
 		})
 		if err != nil {
 			return err
 		}
 	}
-	if a.asJSON {
-		return a.printJSON(applyDocument{Action: "join", Plan: plan, Generation: status.Generation})
-	}
-	a.printf("%s has joined the cluster %s; details: cssc nodes\n", printable(string(status.Node)), printable(orDash(status.Cluster)))
 
-	return nil
+	return a.printResult(applyDocument{Action: "join", Plan: plan, Generation: status.Generation},
+		"%s has joined the cluster %s; details: cssc nodes\n", printable(string(status.Node)), printable(orDash(status.Cluster)))
 }
 
 // joined waits until the agent runs with the configuration of the cluster.
-func (a *app) joined(ctx context.Context) (*levels.Status, error) {
-	ctx, cancel := context.WithTimeout(ctx, limitJoin)
+func (a *app) joined(ctx context.Context) (status *levels.Status, err error) {
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	ticker := time.NewTicker(lookInterval)
-	defer ticker.Stop()
-	for {
-		status, err := a.status(ctx)
-		if err == nil && diagnose.HasSeveralVoters(status) {
-			return status, nil
-		}
-		if err != nil && !isTransient(err) && ctx.Err() == nil {
-			return nil, err
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return nil, newFailure(exitTimeout, errors.New("join: the agent has the new configuration, but has not restarted in time"),
-				"details: systemctl status cssc-agent; journalctl -b -u cssc-agent", "then run: cssc start")
-		}
+	err = pollStatus(ctx, a.status, func(latest *levels.Status) bool {
+		status = latest
+
+		return diagnose.HasSeveralVoters(status)
+	})
+	if err != nil && ctx.Err() != nil {
+		return nil, newFailure(exitTimeout, errors.New("join: the agent has the new configuration, but has not restarted in time"),
+			"details: systemctl status cssc-agent; journalctl -b -u cssc-agent", "then run: cssc start")
 	}
-}
 
-func (a *app) voterForgetCommand() *cobra.Command {
-	var yes bool
-	cmd := &cobra.Command{
-		Use:   "forget",
-		Short: "Make this node forget its cluster, so that it can join another one",
-		Long: "Make this node forget the cluster that it belongs to, with its votes and promises. Use it on\n" +
-			"a node that \"cssc explain\" reports as belonging to another cluster. The master of the nodes\n" +
-			"that its configuration lists then gives it a vote.",
-		Example: "  cssc voter forget",
-		Args:    arguments(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.withAgent(cmd.Context(), operationTimeout, func(ctx context.Context, agent agentPort) error {
-				plan := []string{
-					"this node forgets its cluster, its votes and its promises",
-					"it gets a vote from the master of the nodes that its configuration lists",
-					"if other nodes of its old cluster still run, they lose this vote",
-				}
-				if err := a.confirmPlan(ctx, yes, "voter forget", plan); err != nil {
-					return err
-				}
-				if err := agent.ForgetCluster(ctx); err != nil {
-					return prefixed("voter forget", err)
-				}
-				if a.asJSON {
-					return a.printJSON(actionDocument{Action: "voter forget"})
-				}
-				a.printf("this node belongs to no cluster now and waits for a master; details: cssc explain\n")
-
-				return nil
-			})
-		},
-	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
-
-	return cmd
-}
-
-// voteText describes the vote of a node as the voters have agreed on it.
-func voteText(p painter, node levels.NodeView) string {
-	switch {
-	case node.Unlisted:
-		return p.warn("unlisted")
-	case node.VotePending:
-		return p.warn("pending")
-	default:
-		return yesNo(node.Vote)
-	}
+	return status, err
 }

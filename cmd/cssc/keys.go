@@ -7,27 +7,43 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
 func (a *app) keysCommand() *cobra.Command {
-	group := &cobra.Command{
-		Use:   "keys",
-		Short: "Create, list, rotate and remove the keys that encrypt cluster traffic",
-		Args:  a.groupArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return newFailure(exitUsage, fmt.Errorf("%s: which command?", cmd.CommandPath()),
-				"one of: generate, list, rotate, remove")
-		},
+	list := &cobra.Command{
+		Use:     "list",
+		Short:   "List the keys and the nodes that have them",
+		Example: "  cssc keys list",
+		Args:    arguments(0),
+		RunE:    a.runKeys(levels.KeysList),
 	}
-	group.AddCommand(a.keysGenerateCommand(), a.keysListCommand(), a.keysRotateCommand(), a.keysRemoveCommand())
+	rotate := &cobra.Command{
+		Use:   "rotate",
+		Short: "Replace the keys on every node by a new one",
+		Long: "Create a new key, copy it to every node, encrypt with it, and remove the old keys. If a node\n" +
+			"does not answer, the old key stays in use: start that node, or remove it from the\n" +
+			"configuration, and rotate again.",
+		Example: "  cssc keys rotate",
+		Args:    arguments(0),
+		RunE:    a.runKeys(levels.KeysRotate),
+	}
+	remove := &cobra.Command{
+		Use:               "remove KEY",
+		Short:             "Remove a key that is not in use from every node",
+		Example:           "  cssc keys remove 3f9c0a77be12",
+		Args:              arguments(1, "KEY"),
+		ValidArgsFunction: completeFirst(a.completeKey),
+		RunE:              a.runKeys(levels.KeysRemove),
+	}
 
-	return group
+	return groupCommand("keys", "Create, list, rotate and remove the keys that encrypt cluster traffic",
+		a.keysGenerateCommand(), list, rotate, remove)
 }
 
 func (a *app) keysGenerateCommand() *cobra.Command {
@@ -44,13 +60,9 @@ func (a *app) keysGenerateCommand() *cobra.Command {
 			if err := writeKeyring(file, force); err != nil {
 				return err
 			}
-			if a.asJSON {
-				return a.printJSON(keyFileDocument{File: file})
-			}
-			a.printf("%s has a new key. Copy the file to every node, readable by root only, and set there\n"+
-				"[security] keyring = %q\n", printable(file), file)
 
-			return nil
+			return a.printResult(keyFileDocument{File: file}, "%s has a new key. Copy the file to every node, readable by root only, and set there\n"+
+				"[security] keyring = %q\n", printable(file), file)
 		},
 	}
 	cmd.Flags().StringVar(&file, "file", "/etc/cssc/keyring", "the `FILE` to write")
@@ -92,100 +104,35 @@ func writeKeyring(path string, force bool) error {
 	return nil
 }
 
-func (a *app) keysListCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:     "list",
-		Short:   "List the keys and the nodes that have them",
-		Example: "  cssc keys list",
-		Args:    arguments(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			keys, err := a.keys(cmd.Context(), levels.KeyRequest{Verb: levels.KeysList})
-			if err != nil {
-				return err
+// runKeys returns the function of a command that sends the verb and prints the resulting keys.
+func (a *app) runKeys(verb levels.KeyVerb) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		keys, err := a.keys(cmd.Context(), levels.KeyRequest{Verb: verb, Key: first(args)})
+		if err != nil {
+			return prefixed("keys "+verb.String(), err)
+		}
+		g := &grid{header: []string{"KEY", "USE", "NODES", "MISSING"}}
+		for _, key := range keys {
+			use := "accepted"
+			if key.Primary {
+				use = a.paint().good("encrypts")
 			}
+			g.add(printable(key.Key), use, printable(joinNodes(key.Nodes)), a.paint().bad(printable(joinNodes(key.Missing))))
+		}
 
-			return a.showKeys(keys)
-		},
+		return a.printList(keys, g, "no keys: cluster traffic is not encrypted")
 	}
-}
-
-func (a *app) keysRotateCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "rotate",
-		Short: "Replace the keys on every node by a new one",
-		Long: "Create a new key, copy it to every node, encrypt with it, and remove the old keys. If a node\n" +
-			"does not answer, the old key stays in use: start that node, or remove it from the\n" +
-			"configuration, and rotate again.",
-		Example: "  cssc keys rotate",
-		Args:    arguments(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.changeKeys(cmd.Context(), levels.KeyRequest{Verb: levels.KeysRotate})
-		},
-	}
-}
-
-func (a *app) keysRemoveCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:     "remove KEY",
-		Short:   "Remove a key that is not in use from every node",
-		Example: "  cssc keys remove 3f9c0a77be12",
-		Args:    arguments(1, "KEY"),
-
-		ValidArgsFunction: completeFirst(a.completeKey),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeKeys(cmd.Context(), levels.KeyRequest{Verb: levels.KeysRemove, Key: args[0]})
-		},
-	}
-}
-
-// changeKeys requests a change and prints the resulting keys.
-func (a *app) changeKeys(ctx context.Context, request levels.KeyRequest) error {
-	keys, err := a.keys(ctx, request)
-	if err != nil {
-		return err
-	}
-
-	return a.showKeys(keys)
 }
 
 // keys sends a key request to the agent, which contacts every node.
 func (a *app) keys(ctx context.Context, request levels.KeyRequest) ([]levels.KeyView, error) {
-	var keys []levels.KeyView
-	err := a.withAgent(ctx, keysTimeout, func(ctx context.Context, agent agentPort) error {
-		var err error
-		keys, err = agent.Keys(ctx, request)
-
-		return err
+	return ask(ctx, a, keysTimeout, func(ctx context.Context, agent *connection) ([]levels.KeyView, error) {
+		return agent.Keys(ctx, request)
 	})
-	if err != nil {
-		return nil, prefixed("keys "+request.Verb.String(), err)
-	}
-
-	return keys, nil
 }
 
-func (a *app) showKeys(keys []levels.KeyView) error {
-	if a.asJSON {
-		return a.printJSON(keys)
-	}
-	g := &grid{header: []string{"KEY", "USE", "NODES", "MISSING"}}
-	for _, key := range keys {
-		use := "accepted"
-		if key.Primary {
-			use = a.paint().good("encrypts")
-		}
-		g.add(printable(key.Key), use, printable(joinNodes(key.Nodes)), a.paint().bad(printable(joinNodes(key.Missing))))
-	}
-	a.print(g, "no keys: cluster traffic is not encrypted")
-
-	return nil
+func (a *app) listKeys(ctx context.Context) ([]levels.KeyView, error) {
+	return a.keys(ctx, levels.KeyRequest{Verb: levels.KeysList})
 }
 
-func joinNodes(nodes []levels.NodeID) string {
-	names := make([]string, len(nodes))
-	for i, node := range nodes {
-		names[i] = string(node)
-	}
-
-	return strings.Join(names, " ")
-}
+func joinNodes(nodes []levels.NodeID) string { return diagnose.JoinNodes(nodes, " ") }

@@ -12,8 +12,8 @@ import (
 // systemLimits holds the time limits of the operating system; 0 = unknown.
 type systemLimits struct {
 	window, stopTimeout time.Duration
-	// unknown explains which limits could not be read.
-	unknown []string
+	// unknown explains which limit could not be read, if any.
+	unknown string
 }
 
 // configuredLevels returns the levels of this node's configuration, or the defaults if it is
@@ -34,39 +34,24 @@ const systemTimeout = 5 * time.Second
 func readLimits(ctx context.Context) systemLimits {
 	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
-	system := units.NewSystem(units.Options{})
-	go func() { _ = system.Run(ctx) }()
-	var limits systemLimits
-	inhibitDelay, err := system.InhibitDelay(ctx)
+	system := connectSystemd(ctx)
+	window, err := system.InhibitDelay(ctx)
 	if err != nil {
-		limits.unknown = append(limits.unknown, "not checked, InhibitDelayMaxSec= of logind is unknown: "+err.Error())
-
-		return limits
+		return systemLimits{unknown: "InhibitDelayMaxSec= of logind is unknown: " + err.Error()}
 	}
-	limits.window = inhibitDelay
-	stop, err := system.StopTimeout(ctx, "cssc-leave.service")
+	stop, err := system.StopTimeout(ctx, leaveUnit)
 	if err != nil {
-		limits.unknown = append(limits.unknown, "not checked, TimeoutStopSec= of cssc-leave.service is unknown: "+err.Error())
-
-		return limits
+		return systemLimits{window: window, unknown: "TimeoutStopSec= of cssc-leave.service is unknown: " + err.Error()}
 	}
-	limits.stopTimeout = stop
 
-	return limits
+	return systemLimits{window: window, stopTimeout: stop}
 }
 
 // checkGraph checks the units that are installed on this machine.
 func checkGraph(ranges units.LevelRanges) []finding {
-	return checkedGraph(units.CheckGraph("", ranges))
+	return mapSlice(units.CheckGraph("", ranges), graphFinding)
 }
 
-func checkedGraph(graph []units.Finding) []finding {
-	var list []finding
-	for _, found := range graph {
-		list = append(list, finding{
-			Severity: "warning", Check: "unit graph", Key: found.Unit, Text: found.Text, line: found.String(),
-		})
-	}
-
-	return list
+func graphFinding(found units.Finding) finding {
+	return finding{Severity: "warning", Check: "unit graph", Key: found.Unit, Text: found.Text, line: found.String()}
 }

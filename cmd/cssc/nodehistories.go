@@ -29,26 +29,11 @@ type missingNode struct {
 	Reason string `json:"reason"`
 }
 
-func (m missingNode) words() string { return m.Node + ": " + m.Reason }
+func (m missingNode) String() string { return m.Node + ": " + m.Reason }
 
-// readAllHistories reads the newest runs of every node; limit 0 = as many as it sends.
-func (a *app) readAllHistories(ctx context.Context, limit int) (nodeHistories, error) {
-	var found nodeHistories
-	err := a.withAgent(ctx, historyTimeout, func(ctx context.Context, agent agentPort) error {
-		status, err := agent.Status(ctx)
-		if err != nil {
-			return err
-		}
-		found = readHistories(ctx, agent, status, limit)
-
-		return ctx.Err()
-	})
-
-	return found, err
-}
-
-// readHistories reads the nodes one after another and skips unreachable ones.
-func readHistories(ctx context.Context, agent agentPort, status *levels.Status, limit int) nodeHistories {
+// readHistories reads the newest runs of one node after another, and skips unreachable nodes. With limit 0, each node
+// sends as many as it can.
+func readHistories(ctx context.Context, agent *connection, status *levels.Status, limit int) nodeHistories {
 	var found nodeHistories
 	for _, node := range status.Nodes {
 		if diagnose.IsSilent(node) || diagnose.HasLeft(node) {
@@ -100,9 +85,9 @@ func (r record) timed() timeline.Run {
 	return timeline.Run{RunRecord: r.RunRecord, Incarnation: r.Incarnation, Begin: r.begin().Local(), End: end.Local()}
 }
 
-func (a *app) complainMissing(missing []missingNode) {
+func (a *app) warnMissing(missing []missingNode) {
 	for _, node := range missing {
-		a.printErrorf("%s %s\n", a.errorPaint().warn("warning:"), printable("not shown: "+node.words()))
+		a.printWarning("not shown: " + node.String())
 	}
 }
 
@@ -115,62 +100,43 @@ type transition struct {
 
 // findTransition returns the selected run, by default the newest of this node. If whole is set, it
 // returns all runs of the same transition, by default the newest of any node.
-func (a *app) findTransition(ctx context.Context, choice runChoice, whole bool) (transition, error) {
-	var found transition
-	err := a.withAgent(ctx, historyTimeout, func(ctx context.Context, agent agentPort) error {
-		status, err := agent.Status(ctx)
-		if err != nil {
-			return err
-		}
-		if whole && !choice.given && choice.node == "" {
-			return found.newest(ctx, agent, status)
-		}
-		records, err := agent.NodeHistory(ctx, choice.node, 0)
-		if err != nil {
-			return err
-		}
-		chosen, err := choice.among(records)
-		if err != nil {
-			return err
-		}
-		chosen.Node = levels.NodeID(cmp.Or(choice.node, string(status.Node)))
-		if !whole {
-			found.Transition = timeline.SingleRun(chosen.timed())
-
-			return nil
-		}
-		found.complete(chosen, readHistories(ctx, agent, status, 0), status)
-
-		return ctx.Err()
-	})
-
-	return found, err
-}
-
-// newest selects the transition of the newest run of any node.
-func (t *transition) newest(ctx context.Context, agent agentPort, status *levels.Status) error {
-	all := readHistories(ctx, agent, status, 0)
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	all.newestFirst(0)
-	chosen, err := runChoice{}.among(all.records)
+func findTransition(ctx context.Context, agent *connection, choice runChoice, whole bool) (transition, error) {
+	status, err := agent.Status(ctx)
 	if err != nil {
-		return err
+		return transition{}, err
 	}
-	t.complete(chosen, all, status)
+	if whole && choice == (runChoice{}) {
+		all := readHistories(ctx, agent, status, 0)
+		all.newestFirst(0)
+		newest, err := choice.among(all.records)
+		if err := cmp.Or(ctx.Err(), err); err != nil {
+			return transition{}, err
+		}
 
-	return nil
+		return all.transitionOf(newest, status), nil
+	}
+	records, err := agent.NodeHistory(ctx, choice.node, 0)
+	if err != nil {
+		return transition{}, err
+	}
+	chosen, err := choice.among(records)
+	if err != nil {
+		return transition{}, err
+	}
+	chosen.Node = cmp.Or(levels.NodeID(choice.node), status.Node)
+	if !whole {
+		return transition{Transition: timeline.SingleRun(chosen.timed())}, nil
+	}
+	all := readHistories(ctx, agent, status, 0)
+
+	return all.transitionOf(chosen, status), ctx.Err()
 }
 
-// complete adds all runs of the same transition.
-func (t *transition) complete(chosen record, all nodeHistories, status *levels.Status) {
-	runs := make([]timeline.Run, 0, len(all.records))
-	for _, r := range all.records {
-		runs = append(runs, r.timed())
-	}
-	t.Transition = timeline.TransitionOf(chosen.timed(), runs)
-	t.missing = append(all.missing, incompleteNodes(status, all.records, t.Begin())...)
+// transitionOf returns all runs that belong to the same transition as the chosen one.
+func (n *nodeHistories) transitionOf(chosen record, status *levels.Status) transition {
+	runs := timeline.TransitionOf(chosen.timed(), mapSlice(n.records, record.timed))
+
+	return transition{runs, slices.Concat(n.missing, incompleteNodes(status, n.records, runs.Begin()))}
 }
 
 // incompleteNodes returns the nodes whose history starts after the given time although they had

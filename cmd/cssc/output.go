@@ -1,15 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
 	"reflect"
+	"strconv"
 	"strings"
 	"time"
-
-	"github.com/jedib0t/go-pretty/v6/table"
-	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/screen"
 	"github.com/cssc-ha/cssc/levels"
@@ -18,11 +17,8 @@ import (
 // painter adds colours to text if on is set.
 type painter struct{ on bool }
 
-func (a *app) paint() painter      { return painter{on: a.terminalOut && a.colourWanted()} }
-func (a *app) errorPaint() painter { return a.paint() }
-
-func (a *app) colourWanted() bool {
-	return a.getenv("NO_COLOR") == "" && a.getenv("TERM") != "dumb"
+func (a *app) paint() painter {
+	return painter{on: a.terminalOut && a.getenv("NO_COLOR") == "" && a.getenv("TERM") != "dumb"}
 }
 
 func (p painter) with(code, words string) string {
@@ -39,6 +35,8 @@ func (p painter) warn(words string) string   { return p.with("33", words) }
 func (p painter) dim(words string) string    { return p.with("2", words) }
 func (p painter) strong(words string) string { return p.with("1", words) }
 
+func (p painter) name(node levels.NodeID) string { return p.strong(printable(string(node))) }
+
 // printf writes to standard output. The caller must make the arguments printable.
 func (a *app) printf(format string, args ...any) { _, _ = fmt.Fprintf(a.out, format, args...) }
 
@@ -53,6 +51,16 @@ func (a *app) printJSON(document any) error {
 	}
 
 	return a.write(whole)
+}
+
+// printResult writes the document with --json, and otherwise the formatted text.
+func (a *app) printResult(document any, format string, args ...any) error {
+	if a.asJSON {
+		return a.printJSON(document)
+	}
+	a.printf(format, args...)
+
+	return nil
 }
 
 // write writes a complete document to standard output.
@@ -134,59 +142,31 @@ type grid struct {
 
 func (g *grid) add(cells ...string) { g.rows = append(g.rows, cells) }
 
-// print writes an aligned table to a terminal. Elsewhere it writes one line per row, with tabs
-// between the cells and "-" for an empty one.
-func (a *app) print(g *grid, nothing string) {
+// printList writes the document with --json, and otherwise the table: aligned on a terminal, and elsewhere
+// with tabs between the cells and "-" for an empty one.
+func (a *app) printList(document any, g *grid, nothing string) error {
 	switch {
+	case a.asJSON:
+		return a.printJSON(document)
 	case len(g.rows) == 0 && a.terminalOut:
 		a.printf("%s\n", a.paint().dim(nothing))
 	case a.terminalOut:
-		a.printf("%s\n", g.render(a.paint(), "", a.width()))
+		a.printf("%s\n", g.render(a.paint(), a.width()))
 	default:
 		a.printf("%s\n", strings.Join(g.header, "\t"))
 		for _, row := range g.rows {
-			a.printf("%s\n", strings.Join(plainCells(row), "\t"))
+			a.printf("%s\n", strings.Join(mapSlice(row, orDash), "\t"))
 		}
 	}
-}
 
-func plainCells(row []string) []string {
-	cells := make([]string, len(row))
-	for i, cell := range row {
-		cells[i] = orDash(cell)
-	}
-
-	return cells
+	return nil
 }
 
 // render formats the table for a terminal of the given width; 0 = do not cut lines.
-func (g *grid) render(p painter, indent string, width int) string {
-	writer := table.NewWriter()
-	style := table.StyleDefault
-	style.Options = table.OptionsNoBordersAndSeparators
-	style.Box.PaddingLeft = ""
-	style.Box.PaddingRight = "  "
-	style.Format.Header = text.FormatDefault
-	writer.SetStyle(style)
-	header := make(table.Row, len(g.header))
-	for i, name := range g.header {
-		header[i] = p.dim(name)
-	}
-	writer.AppendHeader(header)
-	for _, cells := range g.rows {
-		row := make(table.Row, len(cells))
-		for i, cell := range cells {
-			row[i] = cell
-		}
-		writer.AppendRow(row)
-	}
-	lines := strings.Split(writer.Render(), "\n")
-	for i, line := range lines {
-		line = indent + strings.TrimRight(line, " ")
-		if width > 0 {
-			line = screen.Cut(line, width)
-		}
-		lines[i] = line
+func (g *grid) render(p painter, width int) string {
+	lines := screen.Align(append([][]string{mapSlice(g.header, p.dim)}, g.rows...))
+	if width > 0 {
+		lines = mapSlice(lines, func(line string) string { return screen.Cut(line, width) })
 	}
 
 	return strings.Join(lines, "\n")
@@ -219,12 +199,36 @@ func wrapped(words string, indent, width int) string {
 }
 
 // orDash returns "-" for an empty cell.
-func orDash(cell string) string {
-	if cell == "" {
-		return "-"
+func orDash(cell string) string { return cmp.Or(cell, "-") }
+
+// optional returns text after its prefix, or nothing if text is empty.
+func optional(prefix, text string) string {
+	if text == "" {
+		return ""
 	}
 
-	return cell
+	return prefix + text
+}
+
+// unlessZero formats a value, and returns "" for the zero value.
+func unlessZero[T comparable](value T) string {
+	if value == *new(T) {
+		return ""
+	}
+
+	return fmt.Sprint(value)
+}
+
+func decimal[T ~uint64](number T) string { return strconv.FormatUint(uint64(number), 10) }
+
+// localTime converts an RFC 3339 timestamp to the layout, in local time. Any other text stays as it is.
+func localTime(at, layout string) string {
+	stamp, err := time.Parse(time.RFC3339Nano, at)
+	if err != nil {
+		return printable(at)
+	}
+
+	return stamp.Local().Format(layout)
 }
 
 // durationText formats a duration: 40ms, 1.4s, 12s, 3m 5s, 2h 10m, 3d 4h.

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"time"
@@ -14,9 +16,8 @@ import (
 const plainColumns = 120
 
 func (a *app) plotCommand() *cobra.Command {
-	var choice runChoice
 	var whole, asText bool
-	var file string
+	var node, file string
 	cmd := &cobra.Command{
 		Use:   "plot [RUN]",
 		Short: "Draw the timeline of a transition: all nodes, levels and participants",
@@ -26,17 +27,12 @@ func (a *app) plotCommand() *cobra.Command {
 			"  cssc plot 12 > switchover.svg\n" +
 			"  cssc plot 8 --node n2 --transition=false --output promote.svg",
 		Args:              arguments(0, "RUN"),
-		ValidArgsFunction: a.completeRun,
+		ValidArgsFunction: completeFirst(a.completeRun),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var err error
-			if choice, err = choice.numbered("cssc plot", args); err != nil {
-				return err
-			}
-			found, err := a.findTransition(cmd.Context(), choice, whole)
+			found, err := a.chosenTransition(cmd, node, args, whole)
 			if err != nil {
 				return err
 			}
-			a.complainMissing(found.missing)
 			text, err := a.renderTransition(found, asText || a.terminalOut && file == "")
 			if err != nil {
 				return err
@@ -51,7 +47,7 @@ func (a *app) plotCommand() *cobra.Command {
 			return nil
 		},
 	}
-	a.runFlags(cmd, &choice)
+	a.addNodeFlag(cmd, &node)
 	cmd.Flags().BoolVar(&whole, "transition", true, "draw all runs of the same transition; =false draws only RUN")
 	cmd.Flags().BoolVar(&asText, "text", false, "draw a text chart instead of SVG")
 	cmd.Flags().StringVarP(&file, "output", "o", "", "write to `FILE` instead of standard output")
@@ -60,21 +56,26 @@ func (a *app) plotCommand() *cobra.Command {
 	return cmd
 }
 
-// runFlags adds the flags that select a run besides its number.
-func (a *app) runFlags(cmd *cobra.Command, choice *runChoice) {
-	cmd.Flags().StringVar(&choice.node, "node", "", "the `NODE` that RUN belongs to, instead of this node")
+// addNodeFlag adds the flag that names the node of RUN.
+func (a *app) addNodeFlag(cmd *cobra.Command, node *string) {
+	cmd.Flags().StringVar(node, "node", "", "the `NODE` that RUN belongs to, instead of this node")
 	setCompletion(cmd, "node", a.nodesThat(anyNode))
 }
 
-// numbered parses [RUN].
-func (c runChoice) numbered(command string, args []string) (runChoice, error) {
-	named, err := chooseRun(command, args)
-	if err == nil && named.node != "" {
-		err = usageError("%s: run %q: must be a number from the first column of cssc history", command, named.node)
+// chosenTransition finds the transition that [RUN] and --node select, and warns about the nodes that it lacks.
+func (a *app) chosenTransition(cmd *cobra.Command, node string, args []string, whole bool) (transition, error) {
+	choice, err := parseRun(cmd, node, args)
+	if err != nil {
+		return transition{}, err
 	}
-	named.node = c.node
+	found, err := ask(cmd.Context(), a, historyTimeout, func(ctx context.Context, agent *connection) (transition, error) {
+		return findTransition(ctx, agent, choice, whole)
+	})
+	if err == nil {
+		a.warnMissing(found.missing)
+	}
 
-	return named, err
+	return found, err
 }
 
 // renderTransition formats the transition as JSON, text or SVG.
@@ -82,37 +83,27 @@ func (a *app) renderTransition(found transition, asText bool) (string, error) {
 	if a.asJSON {
 		return indented(transitionDocumentOf(found))
 	}
-	notes := make([]string, len(found.missing))
-	for i, node := range found.missing {
-		notes[i] = node.words()
-	}
-	chart := timeline.NewChart(found.Transition, notes)
+	chart := timeline.NewChart(found.Transition, mapSlice(found.missing, missingNode.String))
 	if !asText {
 		return chart.SVG(), nil
 	}
-	columns := a.width()
-	if columns == 0 {
-		columns = plainColumns
-	}
 
-	return chart.Text(columns, a.paintBar), nil
+	return chart.Text(cmp.Or(a.width(), plainColumns), a.paintBar), nil
 }
 
 func transitionDocumentOf(found transition) transitionDocument {
 	first, last := found.Terms()
-	document := transitionDocument{
+
+	return transitionDocument{
 		Title: found.Title(), Cause: found.Cause(), FirstTerm: first, LastTerm: last,
 		StartedAt: found.Begin().Format(time.RFC3339Nano), EndedAt: found.End().Format(time.RFC3339Nano),
-		NotShown: found.missing, Runs: []record{},
+		NotShown: found.missing, Runs: mapSlice(found.Runs, func(run timeline.Run) record {
+			return record{
+				RunRecord: run.RunRecord, Incarnation: run.Incarnation,
+				StartedAt: run.Begin.Format(time.RFC3339Nano), EndedAt: run.End.Format(time.RFC3339Nano),
+			}
+		}),
 	}
-	for _, run := range found.Runs {
-		document.Runs = append(document.Runs, record{
-			RunRecord: run.RunRecord, Incarnation: run.Incarnation,
-			StartedAt: run.Begin.Format(time.RFC3339Nano), EndedAt: run.End.Format(time.RFC3339Nano),
-		})
-	}
-
-	return document
 }
 
 // paintBar colors a part of the text chart like the SVG.

@@ -10,25 +10,22 @@ import (
 )
 
 // positionFlags holds the flags --init, --shut and so on, each with its levels.
-type positionFlags struct {
-	levels map[levels.Sequence]*[]string
-}
+type positionFlags map[levels.Sequence]*[]string
 
 // add defines the flags; complete completes their levels.
-func (f *positionFlags) add(cmd *cobra.Command, what string, complete func(...levels.Sequence) cobra.CompletionFunc) {
-	f.levels = map[levels.Sequence]*[]string{}
+func (f positionFlags) add(cmd *cobra.Command, what string, complete func(...levels.Sequence) cobra.CompletionFunc) {
 	for _, sequence := range levels.Sequences() {
-		f.levels[sequence] = cmd.Flags().StringSlice(sequence.String(), nil,
+		f[sequence] = cmd.Flags().StringSlice(sequence.String(), nil,
 			fmt.Sprintf("%s at this `LEVEL` of %s: 0, 1, … or last; can be repeated", what, sequence))
 		setCompletion(cmd, sequence.String(), complete(sequence))
 	}
 }
 
 // positions returns the given positions in the order of the sequences.
-func (f *positionFlags) positions() ([]levels.Position, error) {
+func (f positionFlags) positions() ([]levels.Position, error) {
 	var list []levels.Position
 	for _, sequence := range levels.Sequences() {
-		for _, text := range *f.levels[sequence] {
+		for _, text := range *f[sequence] {
 			level, err := levels.ParseLevel(strings.TrimSpace(text))
 			if err != nil {
 				return nil, newFailure(exitUsage, fmt.Errorf("--%s %s: no such level", sequence, text),

@@ -35,7 +35,7 @@ func (p *progress) drawLive(lines ...string) {
 	}
 	p.frame++
 	var drawn strings.Builder
-	drawn.WriteString(p.erase())
+	drawn.WriteString(p.eraseLive())
 	width := p.app.width()
 	for _, line := range lines {
 		if width > 0 {
@@ -48,19 +48,15 @@ func (p *progress) drawLive(lines ...string) {
 }
 
 // clearLive removes the live lines.
-func (p *progress) clearLive() {
+func (p *progress) clearLive() { p.app.printf("%s", p.eraseLive()) }
+
+// eraseLive returns the escape sequence that removes the live lines, and forgets them.
+func (p *progress) eraseLive() (sequence string) {
 	if p.liveLines > 0 {
-		p.app.printf("%s", p.erase())
-		p.liveLines = 0
-	}
-}
-
-func (p *progress) erase() string {
-	if p.liveLines == 0 {
-		return ""
+		sequence, p.liveLines = fmt.Sprintf("\x1b[%dA\x1b[J", p.liveLines), 0
 	}
 
-	return fmt.Sprintf("\x1b[%dA\x1b[J", p.liveLines)
+	return sequence
 }
 
 // spinner returns the current character of the animation.

@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,11 +46,9 @@ func (a *app) reportCommand() *cobra.Command {
 			"the journal of cssc's own units, state and versions. Keys, and values that look like passwords,\n" +
 			"are removed. manifest.json lists what is missing. The default for FILE is\n" +
 			"cssc-report-NODE-TIME.tar.gz in this folder. An existing file is not replaced.",
-		Example: "  cssc report\n  cssc report --all --since 2h\n  cssc report --unit postgresql.service /tmp/report.tar.gz",
-		Args:    arguments(0, "FILE"),
-		ValidArgsFunction: completeFirst(func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-			return nil, cobra.ShellCompDirectiveDefault // files and folders
-		}),
+		Example:           "  cssc report\n  cssc report --all --since 2h\n  cssc report --unit postgresql.service /tmp/report.tar.gz",
+		Args:              arguments(0, "FILE"),
+		ValidArgsFunction: completeFirst(files),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if options.since < 0 {
 				return usageError("cssc report: --since %s: must not be negative", options.since)
@@ -61,7 +61,7 @@ func (a *app) reportCommand() *cobra.Command {
 	cmd.Flags().DurationVar(&options.since, "since", 24*time.Hour, "collect the journal of the last `TIME`; 0 = all of it")
 	cmd.Flags().StringSliceVar(&options.units, "unit", nil, "also collect the journal of this `UNIT`; can be repeated")
 	noCompletion(cmd, "since")
-	setCompletion(cmd, "unit", a.completeUnit)
+	setCompletion(cmd, "unit", completeListed(a.attachable))
 
 	return cmd
 }
@@ -84,7 +84,7 @@ func (a *app) report(ctx context.Context, options reportOptions, path string) er
 	defer cancel()
 	status, _ := a.status(ctx) // without a status, the bundle has fewer parts
 	now := a.now()
-	about := reportInfo{Node: a.reportNode(status), CreatedAt: now.Format(time.RFC3339), CSSC: version, Root: os.Geteuid() == 0}
+	about := reportInfo{Node: reportNode(status), CreatedAt: now.Format(time.RFC3339), CSSC: version, Root: os.Geteuid() == 0}
 	if options.since > 0 {
 		about.Since = now.Add(-options.since).Format(time.RFC3339)
 	}
@@ -119,18 +119,12 @@ func (a *app) report(ctx context.Context, options reportOptions, path string) er
 }
 
 // reportNode returns the name of the node for the file name; without a status, that of the host.
-func (a *app) reportNode(status *levels.Status) string {
+func reportNode(status *levels.Status) string {
 	name, _ := os.Hostname()
 	if status != nil {
 		name = string(status.Node)
 	}
-	safe := strings.Map(func(r rune) rune {
-		if r == '-' || r == '.' || r == '_' || (r >= '0' && r <= '9') || (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') {
-			return r
-		}
-
-		return '_'
-	}, name)
+	safe := regexp.MustCompile(`[^A-Za-z0-9._-]`).ReplaceAllString(name, "_")
 
 	return cmp.Or(strings.TrimLeft(safe, "."), "node")
 }
@@ -195,12 +189,9 @@ func (a *app) reportParts(ctx context.Context, status *levels.Status, options re
 			}
 		}
 	}
-	parts = append(parts, configParts()...)
-	parts = append(parts, journalParts(options, a.now())...)
-	parts = append(parts, systemParts()...)
-	parts = append(parts, stateParts()...)
 
-	return append(parts, unitParts(ctx, reportUnits(status))...)
+	return slices.Concat(parts, configParts(), journalParts(options, a.now()), systemParts(), stateParts(),
+		unitParts(ctx, reportUnits(status)))
 }
 
 // nodeParts lists the parts that another node reports about itself.
@@ -241,21 +232,17 @@ func (a *app) commandPart(name string, args ...string) bundle.Part {
 
 // reportUnits returns cssc's own units and the members, each once.
 func reportUnits(status *levels.Status) []string {
-	names := []string{agentUnit, guardUnit, leaveUnit, markerUnit}
-	seen := map[string]bool{}
-	var members []levels.MemberView
-	if status != nil {
-		members = status.Members
-	}
-	for _, member := range members {
-		if !seen[member.Unit] && len(seen) < maxMembers {
-			names = append(names, member.Unit)
+	var members []string
+	for _, member := range cmp.Or(status, &levels.Status{}).Members {
+		if len(members) < maxMembers && !slices.Contains(members, member.Unit) {
+			members = append(members, member.Unit)
 		}
-		seen[member.Unit] = true
 	}
 
-	return names
+	return append(ownUnits(), members...)
 }
+
+func ownUnits() []string { return []string{agentUnit, guardUnit, leaveUnit, markerUnit} }
 
 // configParts lists the configuration files that the agent reads.
 func configParts() []bundle.Part {

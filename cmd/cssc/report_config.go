@@ -12,17 +12,14 @@ import (
 
 // redactedPart is the content of a file after redact.
 func redactedPart(name, path string, redact func([]byte) ([]byte, error)) bundle.Part {
-	part := filePart(name, path)
-	part.Collect = func(context.Context) ([]byte, error) {
+	return bundle.Part{Name: name, Source: path, Limit: reportPartTimeout, Collect: func(context.Context) ([]byte, error) {
 		data, err := readRegular(path)
 		if err != nil {
 			return nil, err
 		}
 
 		return redact(data)
-	}
-
-	return part
+	}}
 }
 
 // redactConfig removes resource parameters from a configuration file.

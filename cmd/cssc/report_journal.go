@@ -19,7 +19,7 @@ const journalLines = 100_000
 
 // journalParts lists the journal of cssc's own units, and that of each requested unit.
 func journalParts(options reportOptions, now time.Time) []bundle.Part {
-	parts := []bundle.Part{journalPart("journal/cssc.txt", options, now, agentUnit, guardUnit, leaveUnit, markerUnit)}
+	parts := []bundle.Part{journalPart("journal/cssc.txt", options, now, ownUnits()...)}
 	for _, name := range options.units {
 		if unit, err := units.UnitName(name); err == nil {
 			name = unit

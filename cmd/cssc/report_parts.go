@@ -46,7 +46,7 @@ func secretKeys() [][]byte {
 
 // filePart is the content of a file.
 func filePart(name, path string) bundle.Part {
-	return bundle.Part{Name: name, Source: path, Limit: reportPartTimeout, Collect: func(context.Context) ([]byte, error) { return readRegular(path) }}
+	return redactedPart(name, path, func(data []byte) ([]byte, error) { return data, nil })
 }
 
 // readRegular reads a regular file up to the size limit of a part. It does not open pipes or
@@ -154,8 +154,7 @@ func folderLines(dirs ...string) []byte {
 // unitParts lists the properties and jobs of PID 1, and the files and properties of each unit. All
 // parts share one connection, which lasts until ctx ends.
 func unitParts(ctx context.Context, names []string) []bundle.Part {
-	system := units.NewSystem(units.Options{})
-	go func() { _ = system.Run(ctx) }()
+	system := connectSystemd(ctx)
 	part := func(name, source string, collect func(ctx context.Context) ([]byte, error)) bundle.Part {
 		return bundle.Part{Name: name, Source: source, Limit: systemTimeout, Collect: collect}
 	}

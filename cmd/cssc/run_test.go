@@ -27,9 +27,8 @@ import (
 func fakeSystem(out, complaints *bytes.Buffer) system {
 	return system{
 		in: strings.NewReader(""), out: out, err: complaints, getenv: func(string) string { return "" },
-		width: func() int { return 0 }, height: func() int { return 0 }, boot: bootClock, lease: new(lease.Clock).Now, now: time.Now,
-		dial:       func(context.Context, string) (agentPort, error) { return nil, errNoBus },
-		serve:      func(context.Context, string) (servicePort, error) { return nil, errNoBus },
+		size: func() (int, int) { return 0, 0 }, boot: bootClock, lease: new(lease.Clock).Now, now: time.Now,
+		dial:       func(context.Context, string) (*connection, error) { return nil, dbusapi.ErrNoBus },
 		attach:     func(context.Context, string, []levels.Target) ([]string, error) { return nil, nil },
 		detach:     func(context.Context, string) error { return nil },
 		attachable: func() []string { return []string{"db.service", "web.service"} },
@@ -37,7 +36,7 @@ func fakeSystem(out, complaints *bytes.Buffer) system {
 		levels:     func() levels.Config { return levels.DefaultConfig("n1") },
 		limits:     func(context.Context) systemLimits { return systemLimits{} },
 		graph:      func(units.LevelRanges) []finding { return nil },
-		host: func(context.Context, hostRequest) (doctor.Host, doctor.Fact[[]doctor.Member]) {
+		host: func(context.Context, []levels.MemberView, string) (doctor.Host, doctor.Fact[[]doctor.Member]) {
 			host := doctor.Host{}
 			host.MarkUnknown("this is a test")
 
@@ -118,7 +117,7 @@ func TestVerifySystemChecksLimitsAndGraph(t *testing.T) {
 		return systemLimits{window: 5 * time.Second, stopTimeout: time.Second}
 	}
 	sys.graph = func(units.LevelRanges) []finding {
-		return checkedGraph([]units.Finding{{Kind: units.FindingCycle, Unit: "a.service", Text: "After=b.service, which is of level 5"}})
+		return mapSlice([]units.Finding{{Kind: units.FindingCycle, Unit: "a.service", Text: "After=b.service, which is of level 5"}}, graphFinding)
 	}
 	if code := run([]string{"verify"}, sys); code != exitFailed {
 		t.Errorf("exit status %d, want %d", code, exitFailed)
@@ -132,7 +131,7 @@ func TestVerifySystemChecksLimitsAndGraph(t *testing.T) {
 		}
 	}
 	out.Reset()
-	sys.limits = func(context.Context) systemLimits { return systemLimits{unknown: []string{"not checked, no logind"}} }
+	sys.limits = func(context.Context) systemLimits { return systemLimits{unknown: "no logind"} }
 	if run([]string{"verify"}, sys); !strings.Contains(out.String(), "warning: not checked, no logind\n") {
 		t.Errorf("verify is silent about what it could not check: %s", out.String())
 	}

@@ -11,38 +11,9 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
-
-// servicePort is the interface of a service to the agent; connection.go implements it.
-type servicePort interface {
-	// Register waits for the agent until ctx ends. It calls handle for each invocation in order;
-	// handle must not block. The context of a call ends when the invocation is canceled.
-	Register(ctx context.Context, registration registration, handle func(context.Context, invocation)) error
-	// Done reports the result of an invocation; a nil cause means success.
-	Done(ctx context.Context, tag levels.Tag, cause error) error
-	Close() error
-}
-
-// registration is a callback to register.
-type registration struct {
-	Component string
-	Position  levels.Position
-	Cookie    uint64
-	Limit     time.Duration
-	OnFailure levels.Policy
-}
-
-// invocation is one call of a callback.
-type invocation struct {
-	Tag       levels.Tag
-	Component string
-	Position  levels.Position
-	Noboot    bool
-	Failover  bool
-	Cookie    uint64
-	Info      levels.Info
-}
 
 // runOptions holds the flags of cssc run-callback.
 type runOptions struct {
@@ -60,7 +31,7 @@ const (
 )
 
 func (a *app) runCallbackCommand() *cobra.Command {
-	var options runOptions
+	options := runOptions{places: positionFlags{}}
 	cmd := &cobra.Command{
 		Use:   "run-callback --component NAME --init LEVEL … -- COMMAND [ARGUMENT …]",
 		Short: "Register callbacks and run a command for each call; its exit status is the answer",
@@ -88,10 +59,12 @@ func (a *app) runCallbackCommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&options.component, "component", "", "register under this `NAME`")
 	options.places.add(cmd, "run COMMAND", a.completeLevel)
-	flags.BoolVar(&options.masterChange, "master-change", false, "run COMMAND when a master is ready, on any node; CSSC_FLAGS is 2 after a failover")
+	flags.BoolVar(&options.masterChange, "master-change", false,
+		"run COMMAND when a master is ready, on any node; CSSC_FLAGS is 2 after a failover")
 	flags.Uint64Var(&options.cookie, "cookie", 0, "a `NUMBER` that COMMAND gets as CSSC_COOKIE")
 	flags.DurationVar(&options.limit, "limit", 0, "the time limit of one call, instead of the configured one")
-	flags.StringVar(&options.onFailure, "on-failure", "", "the `POLICY` after a failure, instead of the configured one: hold, abort, continue or fence")
+	flags.StringVar(&options.onFailure, "on-failure", "",
+		"the `POLICY` after a failure, instead of the configured one: hold, abort, continue or fence")
 	flags.DurationVar(&options.grace, "grace", 5*time.Second, "the time between SIGTERM and SIGKILL when a call is canceled")
 	flags.IntVar(&options.readyFD, "ready-fd", -1, "write a line to this file `DESCRIPTOR` when all callbacks are registered")
 	setCompletion(cmd, "component", a.completeComponent)
@@ -101,7 +74,7 @@ func (a *app) runCallbackCommand() *cobra.Command {
 	return cmd
 }
 
-func (o *runOptions) registrations() ([]registration, error) {
+func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
 	if o.component == "" {
 		return nil, usageError("run-callback: --component is missing")
 	}
@@ -125,19 +98,17 @@ func (o *runOptions) registrations() ([]registration, error) {
 	if len(positions) == 0 {
 		return nil, newFailure(exitUsage, errors.New("run-callback: a level is missing"), "example: --init 3 --shut 7")
 	}
-	wanted := make([]registration, 0, len(positions))
-	for _, position := range positions {
-		wanted = append(wanted, registration{
-			Component: o.component, Position: position, Cookie: o.cookie, Limit: o.limit, OnFailure: policy,
-		})
-	}
 
-	return wanted, nil
+	return mapSlice(positions, func(at levels.Position) dbusapi.Registration {
+		return dbusapi.Registration{
+			Component: o.component, Sequence: at.Sequence, Level: at.Level, Cookie: o.cookie, Timeout: o.limit, OnFailure: policy,
+		}
+	}), nil
 }
 
 // runCallbacks registers the callbacks and serves them until ctx ends.
-func (a *app) runCallbacks(ctx context.Context, options runOptions, wanted []registration, command []string) error {
-	service, err := a.serve(ctx, a.address)
+func (a *app) runCallbacks(ctx context.Context, options runOptions, wanted []dbusapi.Registration, command []string) error {
+	service, err := a.dial(ctx, a.address)
 	if err != nil {
 		return err
 	}
@@ -147,7 +118,7 @@ func (a *app) runCallbacks(ctx context.Context, options runOptions, wanted []reg
 	register, cancel := a.limited(ctx, registrationTimeout)
 	defer cancel()
 	for _, one := range wanted {
-		err := service.Register(register, one, func(call context.Context, invoked invocation) {
+		err := service.Register(register, one, func(call context.Context, invoked dbusapi.Invocation) {
 			runner.running.Go(func() { runner.answer(ctx, call, invoked) })
 		})
 		switch {
@@ -189,7 +160,7 @@ func (a *app) announceReady(options runOptions, count int) error {
 // callbackRunner runs the command for each invocation. It is safe for concurrent use.
 type callbackRunner struct {
 	app     *app
-	service servicePort
+	service *connection
 	command []string
 	grace   time.Duration
 	running sync.WaitGroup
@@ -197,7 +168,7 @@ type callbackRunner struct {
 
 // answer runs the command for one invocation and reports its result. The command is stopped when
 // either context ends; a canceled invocation needs no result.
-func (r *callbackRunner) answer(life, call context.Context, invoked invocation) {
+func (r *callbackRunner) answer(life, call context.Context, invoked dbusapi.Invocation) {
 	ctx, cancel := context.WithCancel(call)
 	defer cancel()
 	defer context.AfterFunc(life, cancel)()
@@ -210,6 +181,7 @@ func (r *callbackRunner) answer(life, call context.Context, invoked invocation) 
 	// When run-callback is stopped, it waits at most closeTimeout for the agent.
 	defer context.AfterFunc(life, func() { time.AfterFunc(closeTimeout, done) })()
 	if err := r.service.Done(report, invoked.Tag, cause); err != nil && !errors.Is(err, levels.ErrNoSuchInvocation) {
-		r.app.printErrorf("cssc: answer %s at %s: %s\n", invoked.Component, invoked.Position, printable(err.Error()))
+		position := levels.Position{Sequence: invoked.Sequence, Level: invoked.Level}
+		r.app.printErrorf("cssc: answer %s at %s: %s\n", invoked.Component, position, printable(err.Error()))
 	}
 }

@@ -283,9 +283,11 @@ func waitFor(ts *testscript.TestScript, what string, condition func() bool) {
 
 // scriptInvoke is "invoke COMPONENT SEQUENCE LEVEL".
 func scriptInvoke(ts *testscript.TestScript, _ bool, args []string) {
-	position, err := parsePosition(args[1], args[2])
+	sequence, err := levels.ParseRegistrationSequence(args[1])
 	ts.Check(err)
-	ts.Check(scriptEnvOf(ts).agent.invoke(args[0], position))
+	level, err := levels.ParseLevel(args[2])
+	ts.Check(err)
+	ts.Check(scriptEnvOf(ts).agent.invoke(args[0], levels.Position{Sequence: sequence, Level: level}))
 }
 
 // scriptCancel is "cancel SEQUENCE".

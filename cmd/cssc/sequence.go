@@ -9,33 +9,23 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// pause is the interval between requests to a busy agent.
-const pause = 200 * time.Millisecond
+// busyInterval is the interval between requests to a busy agent.
+const busyInterval = 200 * time.Millisecond
 
 func (a *app) sequenceCommand() *cobra.Command {
-	group := &cobra.Command{
-		Use:   "sequence",
-		Short: "Show the run in progress; retry, skip or abort a held run",
-		Args:  a.groupArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return newFailure(exitUsage, fmt.Errorf("%s: which command?", cmd.CommandPath()),
-				"one of: show, retry, skip, abort")
-		},
-	}
-	group.AddCommand(
+	return groupCommand("sequence", "Show the run in progress; retry, skip or abort a held run",
 		a.sequenceShowCommand(),
 		a.resolveCommand("retry", "Retry the failed participants of a held run",
-			"retries the failed participants", agentPort.Retry),
+			"retries the failed participants", (*connection).Retry),
 		a.resolveCommand("skip", "Continue a held run without the failed participants",
-			"continues without the failed participants", agentPort.Skip),
+			"continues without the failed participants", (*connection).Skip),
 		a.resolveCommand("abort", "End a held run as failed",
-			"ends as failed", agentPort.Abort),
+			"ends as failed", (*connection).Abort),
 	)
-
-	return group
 }
 
 func (a *app) sequenceShowCommand() *cobra.Command {
@@ -66,7 +56,7 @@ func (a *app) sequenceShowCommand() *cobra.Command {
 }
 
 func (a *app) resolveCommand(
-	verb, short, effect string, act func(agentPort, context.Context, levels.Sequence) error,
+	verb, short, effect string, act func(*connection, context.Context, levels.Sequence) error,
 ) *cobra.Command {
 	return &cobra.Command{
 		Use:   verb + " [SEQUENCE]",
@@ -77,13 +67,13 @@ func (a *app) resolveCommand(
 		ValidArgsFunction: completeFirst(a.completeHeld),
 		Args:              arguments(0, "SEQUENCE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			sequence, err := namedSequence(args)
-			if err != nil {
-				return err
+			sequence, err := levels.ParseSequence(first(args))
+			if err != nil && len(args) > 0 {
+				return newFailure(exitUsage, fmt.Errorf("sequence %q: no such sequence", args[0]), "the sequences are: "+oneOf(sequenceNames()))
 			}
 
-			return a.withAgent(cmd.Context(), callTimeout, func(ctx context.Context, agent agentPort) error {
-				if sequence == levels.SequenceUnknown {
+			return a.withAgent(cmd.Context(), callTimeout, func(ctx context.Context, agent *connection) error {
+				if len(args) == 0 {
 					if sequence, err = heldSequence(ctx, agent); err != nil {
 						return err
 					}
@@ -91,52 +81,27 @@ func (a *app) resolveCommand(
 				if err := act(agent, ctx, sequence); err != nil {
 					return prefixed(verb+" "+sequence.String(), err)
 				}
-				if a.asJSON {
-					return a.printJSON(actionDocument{Action: verb, Sequence: sequence.String()})
-				}
-				a.printf("%s %s; progress: cssc status\n", sequence, effect)
 
-				return nil
+				return a.printResult(actionDocument{Action: verb, Sequence: sequence.String()}, "%s %s; progress: cssc status\n", sequence, effect)
 			})
 		},
 	}
 }
 
-// namedSequence parses the argument; without one it returns SequenceUnknown.
-func namedSequence(args []string) (levels.Sequence, error) {
-	if len(args) == 0 {
-		return levels.SequenceUnknown, nil
-	}
-	sequence, err := levels.ParseSequence(args[0])
-	if err != nil {
-		return 0, newFailure(exitUsage, fmt.Errorf("sequence %q: no such sequence", args[0]),
-			"the sequences are: "+oneOf(sequenceNames()))
-	}
-
-	return sequence, nil
-}
-
 // heldSequence returns the sequence that is held now.
-func heldSequence(ctx context.Context, agent agentPort) (levels.Sequence, error) {
+func heldSequence(ctx context.Context, agent *connection) (levels.Sequence, error) {
 	status, err := agent.Status(ctx)
 	if err != nil {
 		return 0, err
 	}
-	if status.Run == nil || status.Run.Phase != levels.PhaseHeld {
+	if !diagnose.IsHeld(status) {
 		return 0, fmt.Errorf("no run is held: %w", levels.ErrNotHeld)
 	}
 
 	return status.Run.Sequence, nil
 }
 
-func sequenceNames() []string {
-	var words []string
-	for _, sequence := range levels.Sequences() {
-		words = append(words, sequence.String())
-	}
-
-	return words
-}
+func sequenceNames() []string { return mapSlice(levels.Sequences(), levels.Sequence.String) }
 
 // runLines formats a run for the plain status: the lines "run", "participant" and "resume".
 func runLines(run *levels.RunView) string {
@@ -157,58 +122,30 @@ func runLines(run *levels.RunView) string {
 }
 
 func (a *app) syncCommand() *cobra.Command {
-	return a.actCommand("sync", "Start missing units of levels that are already reached, in level order",
-		"the agent starts the missing units; result: cssc members\n", callTimeout, syncWhenQuiet)
+	return a.actionCommand(action{
+		name: "sync", short: "Start missing units of levels that are already reached, in level order",
+		send: (*connection).syncWhenIdle, limit: callTimeout,
+		done: "the agent starts the missing units; result: cssc members",
+	})
 }
 
-// syncWhenQuiet repeats the request while the agent is busy with a run or another sync. Every
+// syncWhenIdle repeats the request while the agent is busy with a run or another sync. Every
 // change of a unit file starts a sync.
-func syncWhenQuiet(agent agentPort, ctx context.Context) error { //nolint:revive // the shape of a method expression
-	ticker := time.NewTicker(pause)
-	defer ticker.Stop()
-	var busy error
-	for {
-		err := agent.Sync(ctx)
-		switch {
-		case errors.Is(err, levels.ErrBusy):
-			busy = err
-		case err != nil && busy != nil && ctx.Err() != nil: // the time has ended during the last request
-			return busy
-		default:
-			return err
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return busy
+func (c *connection) syncWhenIdle(ctx context.Context) error {
+	err := c.Sync(ctx)
+	for errors.Is(err, levels.ErrBusy) && sleep(ctx, busyInterval) {
+		if again := c.Sync(ctx); again == nil || ctx.Err() == nil { // if the time ends during a request, busy stays the cause
+			err = again
 		}
 	}
+
+	return err
 }
 
 func (a *app) reloadCommand() *cobra.Command {
-	return a.actCommand("reload", "Make the agent read its configuration again",
-		"the configuration is loaded\n", reloadTimeout, agentPort.Reload)
-}
-
-// actCommand returns a command without arguments that sends one request to the agent.
-func (a *app) actCommand(name, short, done string, limit time.Duration, act func(agentPort, context.Context) error) *cobra.Command {
-	return &cobra.Command{
-		Use:     name,
-		Short:   short,
-		Example: "  cssc " + name,
-		Args:    arguments(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.withAgent(cmd.Context(), limit, func(ctx context.Context, agent agentPort) error {
-				if err := act(agent, ctx); err != nil {
-					return prefixed(name, err)
-				}
-				if a.asJSON {
-					return a.printJSON(actionDocument{Action: name})
-				}
-				a.printf("%s", done)
-
-				return nil
-			})
-		},
-	}
+	return a.actionCommand(action{
+		name: "reload", short: "Make the agent read its configuration again",
+		send: (*connection).Reload, limit: reloadTimeout,
+		done: "the configuration is loaded",
+	})
 }

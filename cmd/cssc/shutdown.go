@@ -1,14 +1,18 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+type request = dbusapi.OperationRequest
 
 // operationFlags holds the common flags of the commands that request an operation.
 type operationFlags struct {
@@ -20,10 +24,9 @@ func (o *operationFlags) add(cmd *cobra.Command, dangerous bool) {
 	flags := cmd.Flags()
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the plan and do nothing")
 	flags.BoolVar(&o.noWait, "no-wait", false, "do not wait until the operation has ended")
-	flags.StringVar(&o.reason, "reason", "", "the reason, in `WORDS` for the journal and the history")
-	noCompletion(cmd, "reason")
+	addReasonFlag(cmd, &o.reason)
 	if dangerous {
-		flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
+		addYesFlag(cmd, &o.yes)
 		flags.BoolVar(&o.force, "force", false, "proceed even if no other node can take over; for all nodes: continue without failed nodes")
 	}
 }
@@ -59,9 +62,7 @@ func (a *app) shutdownCommand() *cobra.Command {
 				return usageError("cssc shutdown: --all and a node exclude each other")
 			}
 
-			return a.operate(cmd.Context(), flags, request{
-				Kind: kind, Node: first(args), Mode: mode, Force: flags.force, Reason: flags.reason,
-			})
+			return a.operate(cmd.Context(), flags, request{Kind: kind, Node: levels.NodeID(first(args)), Mode: mode})
 		},
 	}
 	flags.add(cmd, true)
@@ -101,13 +102,13 @@ func (a *app) rebootCommand() *cobra.Command {
 				mode = levels.ModeSoftReboot
 			}
 
-			return a.operate(cmd.Context(), flags, request{Kind: levels.OperationRollingReboot, Mode: mode, Force: flags.force, Reason: flags.reason})
+			return a.operate(cmd.Context(), flags, request{Kind: levels.OperationRollingReboot, Mode: mode})
 		},
 	}
 	flags.add(cmd, false)
 	cmd.Flags().BoolVar(&rolling, "rolling", false, "every node of the cluster, one after the other")
 	cmd.Flags().BoolVar(&soft, "soft-reboot", false, "restart all services without the kernel; needs systemd 254 on every node")
-	cmd.Flags().BoolVarP(&flags.yes, "yes", "y", false, "do not ask for confirmation")
+	addYesFlag(cmd, &flags.yes)
 	cmd.Flags().BoolVar(&flags.force, "force", false, "proceed even if no other node can run the master's services")
 
 	return cmd
@@ -125,24 +126,19 @@ func chosenMode(endings []bool) (levels.Mode, error) {
 		}
 		mode = levels.Mode(candidate)
 	}
-	if mode == levels.ModeNone {
-		mode = levels.ModeReboot
-	}
 
-	return mode, nil
+	return cmp.Or(mode, levels.ModeReboot), nil
 }
 
 func (a *app) startCommand() *cobra.Command {
-	var flags operationFlags
+	flags := operationFlags{yes: true}
 	cmd := &cobra.Command{
 		Use:     "start",
 		Short:   "Bring this node back into the cluster after cssc shutdown --noboot",
 		Example: "  cssc start",
 		Args:    arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			flags.yes = true
-
-			return a.operate(cmd.Context(), flags, request{Kind: levels.OperationStart, Reason: flags.reason})
+			return a.operate(cmd.Context(), flags, request{Kind: levels.OperationStart})
 		},
 	}
 	flags.add(cmd, false)
@@ -164,12 +160,11 @@ func (a *app) switchoverCommand() *cobra.Command {
 				return arguments(0)(cmd, args)
 			}
 
-			return newFailure(exitUsage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[0]), "did you mean: cssc switchover --to "+args[0])
+			return newFailure(exitUsage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[0]),
+				"did you mean: cssc switchover --to "+args[0])
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.operate(cmd.Context(), flags, request{
-				Kind: levels.OperationSwitchover, To: to, Force: flags.force, Reason: flags.reason,
-			})
+			return a.operate(cmd.Context(), flags, request{Kind: levels.OperationSwitchover, To: levels.NodeID(to)})
 		},
 	}
 	flags.add(cmd, true)
@@ -179,17 +174,10 @@ func (a *app) switchoverCommand() *cobra.Command {
 	return cmd
 }
 
-func (a *app) lockCommand() *cobra.Command {
-	return a.roleCommand("lock", "Keep a node from holding a role, until cssc unlock", levels.OperationDisqualify)
-}
-
-func (a *app) unlockCommand() *cobra.Command {
-	return a.roleCommand("unlock", "Let a node hold a role again", levels.OperationQualify)
-}
-
+// roleCommand returns cssc lock or cssc unlock.
 func (a *app) roleCommand(name, short string, kind levels.OperationKind) *cobra.Command {
-	var flags operationFlags
 	dangerous, fit := kind == levels.OperationDisqualify, lockable
+	flags := operationFlags{yes: !dangerous}
 	if !dangerous {
 		fit = isLockedOrInBackoff
 	}
@@ -202,13 +190,7 @@ func (a *app) roleCommand(name, short string, kind levels.OperationKind) *cobra.
 
 		ValidArgsFunction: completeFirst(a.nodesThat(fit)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !dangerous {
-				flags.yes = true
-			}
-
-			return a.operate(cmd.Context(), flags, request{
-				Kind: kind, Node: first(args), Force: flags.force, Reason: flags.reason,
-			})
+			return a.operate(cmd.Context(), flags, request{Kind: kind, Node: levels.NodeID(first(args))})
 		},
 	}
 	flags.add(cmd, dangerous)
@@ -219,29 +201,34 @@ func (a *app) roleCommand(name, short string, kind levels.OperationKind) *cobra.
 // operate requests an operation and tracks it. On a terminal it first shows the plan and asks for
 // confirmation.
 func (a *app) operate(ctx context.Context, flags operationFlags, wanted request) error {
+	wanted.Force, wanted.Reason = flags.force, flags.reason
 	limit := operationTimeout
 	if wanted.Kind.OfCluster() {
 		limit = clusterTimeout
 	}
 
-	return a.withAgent(ctx, limit, func(ctx context.Context, agent agentPort) error {
-		if flags.dryRun {
-			return a.showPlan(ctx, agent, wanted)
-		}
-		if !flags.yes && a.terminalIn && a.terminalOut && !a.asJSON {
-			if err := a.confirm(ctx, agent, wanted); err != nil {
+	return a.withAgent(ctx, limit, func(ctx context.Context, agent *connection) error {
+		if flags.dryRun || a.asksFirst(flags.yes) {
+			plan, err := agent.PlanOperation(ctx, wanted)
+			if err != nil {
+				return prefixed(requestText(wanted), err)
+			}
+			if flags.dryRun {
+				return a.printResult(planDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan}, "%s", planText("", plan))
+			}
+			if err := a.confirmPlan(ctx, flags.yes, requestText(wanted), plan); err != nil {
 				return err
 			}
 		}
 		if !flags.noWait {
 			return a.follow(ctx, agent, wanted)
 		}
-		id, err := agent.Request(ctx, wanted)
+		id, err := agent.RequestOperation(ctx, wanted)
 		if err != nil {
 			return prefixed(requestText(wanted), err)
 		}
 		if a.asJSON {
-			return a.printJSONLine(resultDocument{Operation: id, Kind: wanted.Kind, Node: wanted.Node, Mode: wanted.Mode})
+			return a.printJSONLine(resultDocument{Operation: id, Kind: wanted.Kind, Node: string(wanted.Node), Mode: wanted.Mode})
 		}
 		a.printf("operation %d has started; progress: cssc operations\n", id)
 
@@ -249,41 +236,9 @@ func (a *app) operate(ctx context.Context, flags operationFlags, wanted request)
 	})
 }
 
-func (a *app) showPlan(ctx context.Context, agent agentPort, wanted request) error {
-	plan, err := agent.Plan(ctx, wanted)
-	if err != nil {
-		return prefixed(requestText(wanted), err)
-	}
-	if a.asJSON {
-		return a.printJSON(planDocument{Kind: wanted.Kind, Node: wanted.Node, Mode: wanted.Mode, Plan: plan})
-	}
-	for _, step := range plan {
-		a.printf("%s\n", printable(step))
-	}
-
-	return nil
-}
-
-// confirm prints the plan and asks for confirmation.
-func (a *app) confirm(ctx context.Context, agent agentPort, wanted request) error {
-	a.printf("%s will do this:\n", a.paint().strong(requestText(wanted)))
-	plan, err := agent.Plan(ctx, wanted)
-	if err != nil {
-		return prefixed(requestText(wanted), err)
-	}
-	for _, step := range plan {
-		a.printf("  %s\n", printable(step))
-	}
-
-	return a.readYes(ctx)
-}
-
 // requestText describes a request, such as "shutdown n1 (reboot)".
 func requestText(r request) string {
-	words := r.Kind.String()
-	if r.Node != "" {
-		words += " " + r.Node
-	}
+	words := r.Kind.String() + optional(" ", string(r.Node))
 	if r.Mode != levels.ModeNone {
 		words += " (" + r.Mode.String() + ")"
 	}

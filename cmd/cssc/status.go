@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -24,7 +23,7 @@ func (a *app) statusCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			read := a.status
 			if wait {
-				read = a.settledStatus
+				read = func(ctx context.Context) (*levels.Status, error) { return ask(ctx, a, operationTimeout, waitSettled) }
 			}
 			status, err := read(cmd.Context())
 			if err != nil {
@@ -58,11 +57,12 @@ func (a *app) statusCommand() *cobra.Command {
 // statusOf returns the status of one node from its own agent, limited to that node. If the agent
 // does not answer, it returns what this node knows, and the error in unasked.
 func (a *app) statusOf(ctx context.Context, here *levels.Status, name string) (status *levels.Status, unasked, err error) {
-	known, err := onlyNode(here.Nodes, name)
+	node, err := findNode(here, name)
 	if err != nil {
 		return nil, nil, err
 	}
-	if known[0].Self {
+	known := []levels.NodeView{node}
+	if node.Self {
 		here.Nodes = known
 
 		return here, nil, nil
@@ -74,16 +74,17 @@ func (a *app) statusOf(ctx context.Context, here *levels.Status, name string) (s
 
 		return &bare, err, nil
 	}
-	if there.Nodes, err = onlyNode(there.Nodes, name); err != nil {
-		return nil, nil, err
-	}
+	node, err = findNode(there, name)
+	there.Nodes = []levels.NodeView{node}
 
-	return there, nil, nil
+	return there, nil, err
 }
 
 // nodeStatus returns the status of another node and prints its name as the source.
 func (a *app) nodeStatus(ctx context.Context, here *levels.Status, name string) (*levels.Status, error) {
-	there, err := askAgent(ctx, a, func(agent agentPort, ctx context.Context) (*levels.Status, error) { return agent.NodeStatus(ctx, name) })
+	there, err := ask(ctx, a, callTimeout, func(ctx context.Context, agent *connection) (*levels.Status, error) {
+		return agent.NodeStatus(ctx, name)
+	})
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s: shown as last known on %s: %w", name, here.Node, err)
@@ -114,17 +115,14 @@ func (a *app) showStatus(status *levels.Status) error {
 	return nil
 }
 
-func onlyNode(nodes []levels.NodeView, name string) ([]levels.NodeView, error) {
-	index := slices.IndexFunc(nodes, func(node levels.NodeView) bool { return string(node.Node) == name })
-	if index < 0 {
-		known := make([]string, 0, len(nodes))
-		for _, node := range nodes {
-			known = append(known, string(node.Node))
-		}
+// findNode returns the named node. For an unknown name, the error lists the nodes.
+func findNode(status *levels.Status, name string) (levels.NodeView, error) {
+	node := diagnose.FindNode(status.Nodes, levels.NodeID(name))
+	if node.Node == "" {
+		known := mapSlice(status.Nodes, func(node levels.NodeView) string { return string(node.Node) })
 
-		return nil, newFailure(exitRefused, fmt.Errorf("node %q: not a node of this cluster", name),
-			"the nodes are: "+oneOf(known))
+		return node, newFailure(exitRefused, fmt.Errorf("node %q: not a node of this cluster", name), "the nodes are: "+oneOf(known))
 	}
 
-	return nodes[index : index+1], nil
+	return node, nil
 }

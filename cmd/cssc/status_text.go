@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,70 +13,70 @@ import (
 
 // statusScreen formats the status for a terminal, the most important first.
 func (a *app) statusScreen(status *levels.Status) string {
-	var screen strings.Builder
-	p := a.paint()
-	fmt.Fprintf(&screen, "%s  %s\n\n", p.strong(printable(status.Cluster)), a.clusterText(status))
-	screen.WriteString(a.nodeGrid(status).render(p, "", a.width()))
-	screen.WriteString("\n")
+	blocks := []string{a.clusterText(status) + "\n", a.nodeGrid(status).render(a.paint(), a.width()) + "\n"}
 	if status.Run != nil {
-		screen.WriteString("\n" + a.runScreen(status))
+		blocks = append(blocks, a.runScreen(status))
 	}
-	for _, operation := range status.Operations {
-		if operation.Result == levels.ResultRunning {
-			fmt.Fprintf(&screen, "\n%s %s\n", p.strong("operation"), printable(operationText(operation)))
-		}
-	}
-	if list := diagnose.Standing(status); len(list) > 0 {
-		fmt.Fprintf(&screen, "\n%s\n", p.warn("needs attention"))
-		for _, item := range list {
-			fmt.Fprintf(&screen, "  %s %s\n", p.warn("!"), wrapped(printable(item.Text), 4, a.width()))
-		}
+	for _, operation := range runningOperations(status) {
+		blocks = append(blocks, a.operationText(operation)+"\n")
 	}
 
-	return screen.String()
+	return strings.Join(blocks, "\n") + optional("\n", a.attentionScreen(status))
 }
 
-// clusterText describes mastership and quorum in one line.
-func (a *app) clusterText(status *levels.Status) string {
+// attentionScreen lists the problems other than a held run below a heading; it is empty if there are none.
+func (a *app) attentionScreen(status *levels.Status) string {
+	var screen strings.Builder
 	p := a.paint()
-	if status.Election == diagnose.ElectionAway {
-		return p.warn("this node has left the cluster")
-	}
-	parts := make([]string, 0, 4)
-	switch {
-	case status.Master == "":
-		parts = append(parts, p.bad("no master"))
-	case status.MasterReady:
-		parts = append(parts, fmt.Sprintf("master %s %s", p.strong(printable(string(status.Master))), p.good("ready")))
-	default:
-		parts = append(parts, fmt.Sprintf("master %s %s", p.strong(printable(string(status.Master))), p.warn("not ready yet")))
-	}
-	if status.Vice != "" {
-		parts = append(parts, "vice "+p.strong(printable(string(status.Vice))))
-	} else {
-		parts = append(parts, p.dim("no vice"))
-	}
-	parts = append(parts, fmt.Sprintf("term %d", status.Term))
-	if status.Quorate {
-		parts = append(parts, p.good(quorumText(status)))
-	} else {
-		parts = append(parts, p.bad(quorumText(status)))
+	for _, item := range diagnose.Standing(status) {
+		fmt.Fprintf(&screen, "  %s %s\n", p.warn("!"), wrapped(printable(item.Text), 4, a.width()))
 	}
 
-	return strings.Join(parts, p.dim(" · "))
+	return optional(p.warn("needs attention")+"\n", screen.String())
+}
+
+func runningOperations(status *levels.Status) []levels.OperationView {
+	return slices.DeleteFunc(slices.Clone(status.Operations), func(o levels.OperationView) bool { return o.Result != levels.ResultRunning })
+}
+
+// operationText describes an operation in one line.
+func (a *app) operationText(o levels.OperationView) string {
+	details := optional(", mode ", unlessZero(o.Mode)) + optional(", ", o.Step) + optional(", requested by ", o.By)
+
+	return a.paint().strong("operation") + printable(fmt.Sprintf(" %d: %s of %s%s", o.ID, o.Kind, o.Node, details))
+}
+
+// clusterText describes the cluster, its mastership and its quorum in one line.
+func (a *app) clusterText(status *levels.Status) string {
+	p := a.paint()
+	name := p.strong(printable(status.Cluster)) + "  "
+	if status.Election == diagnose.ElectionAway {
+		return name + p.warn("this node has left the cluster")
+	}
+	master := p.bad("no master")
+	switch {
+	case status.Master == "":
+	case status.MasterReady:
+		master = "master " + p.name(status.Master) + " " + p.good("ready")
+	default:
+		master = "master " + p.name(status.Master) + " " + p.warn("not ready yet")
+	}
+	vice := cmp.Or(optional("vice ", p.name(status.Vice)), p.dim("no vice"))
+
+	return name + strings.Join([]string{master, vice, "term " + decimal(status.Term), quorumText(p, status)}, p.dim(" · "))
 }
 
 // quorumText describes the quorum for the cluster line.
-func quorumText(status *levels.Status) string {
+func quorumText(p painter, status *levels.Status) string {
 	switch {
 	case status.Quorate && diagnose.HasSeveralVoters(status):
-		return fmt.Sprintf("quorum %d of %d", status.VotersHeard, status.Voters)
+		return p.good(fmt.Sprintf("quorum %d of %d", status.VotersHeard, status.Voters))
 	case status.Quorate:
-		return "quorum"
+		return p.good("quorum")
 	case diagnose.HasSeveralVoters(status):
-		return fmt.Sprintf("no quorum, %d of %d voters", status.VotersHeard, status.Voters)
+		return p.bad(fmt.Sprintf("no quorum, %d of %d voters", status.VotersHeard, status.Voters))
 	default:
-		return "no quorum"
+		return p.bad("no quorum")
 	}
 }
 
@@ -93,8 +95,7 @@ func (a *app) nodeGrid(status *levels.Status) *grid {
 		case diagnose.IsSilent(node) && node.Heard != 0:
 			why = "no messages for " + a.since(node.Heard)
 		}
-		g.add(mark+p.strong(printable(string(node.Node))), roleText(p, node), state, level,
-			printable(why))
+		g.add(mark+p.name(node.Node), roleText(p, node), state, level, printable(why))
 	}
 
 	return g
@@ -102,11 +103,14 @@ func (a *app) nodeGrid(status *levels.Status) *grid {
 
 // presence returns the state of a node, or "silent" if it sends no messages.
 func presence(p painter, node levels.NodeView) string {
-	if diagnose.IsSilent(node) {
+	switch {
+	case diagnose.IsSilent(node):
 		return p.bad("silent")
+	case node.State == levels.StateUp:
+		return p.good(node.State.String())
+	default:
+		return p.warn(node.State.String())
 	}
-
-	return stateText(p, node.State)
 }
 
 // otherReached returns the progress of init on another node.
@@ -123,7 +127,7 @@ func otherReached(node levels.NodeView) string {
 
 func stateMark(p painter, status *levels.Status) string {
 	switch {
-	case status.Run != nil && status.Run.Phase == levels.PhaseHeld:
+	case diagnose.IsHeld(status):
 		return p.bad("●")
 	case status.State == levels.StateUp:
 		return p.good("●")
@@ -141,29 +145,16 @@ func roleText(p painter, node levels.NodeView) string {
 	case levels.RoleUnknown:
 		return ""
 	case levels.RoleSpare, levels.RoleNone:
-		return node.Role.String()
-	default:
-		return node.Role.String()
 	}
-}
 
-func stateText(p painter, state levels.NodeState) string {
-	switch state {
-	case levels.StateUp:
-		return p.good(state.String())
-	case levels.StateDown, levels.StateLeaving, levels.StateShuttingDown,
-		levels.StateJoining, levels.StateInitializing:
-		return p.warn(state.String())
-	default:
-		return state.String()
-	}
+	return node.Role.String()
 }
 
 // reachedText returns the progress of the run or of init on this node.
 func reachedText(status *levels.Status) string {
 	switch {
 	case status.Run != nil:
-		return status.Run.Sequence.String() + " " + status.Run.Level.String() + " of " + topText(status.Run.Top)
+		return fmt.Sprintf("%s %s of %d", status.Run.Sequence, status.Run.Level, status.Run.Top)
 	case status.Ready:
 		return "init complete"
 	case status.ReachedAny:
@@ -173,15 +164,13 @@ func reachedText(status *levels.Status) string {
 	}
 }
 
-func topText(top levels.Level) string { return strconv.Itoa(int(top)) }
-
 // nodeWhy explains briefly why a node is not fully up or has no role. Only this node knows its run.
 func nodeWhy(node levels.NodeView, status *levels.Status) string {
 	run := status.Run
 	switch {
 	case !node.Self:
 		return node.Why
-	case run != nil && run.Phase == levels.PhaseHeld && len(diagnose.FailedParticipants(run)) > 0:
+	case diagnose.IsHeld(status) && len(diagnose.FailedParticipants(run)) > 0:
 		return "held: " + participantNames(diagnose.FailedParticipants(run)) + " failed"
 	case run != nil && run.Phase != levels.PhaseRunning && run.Reason != "":
 		return run.Phase.String() + ": " + run.Reason
@@ -200,7 +189,7 @@ func (a *app) runScreen(status *levels.Status) string {
 	run := status.Run
 	var screen strings.Builder
 	p := a.paint()
-	title := fmt.Sprintf("%s level %s", run.Sequence, run.Level)
+	title := levelText(run)
 	if run.Phase == levels.PhaseHeld {
 		fmt.Fprintf(&screen, "%s %s", p.bad("HELD"), p.strong(title))
 	} else {
@@ -224,6 +213,11 @@ func (a *app) runScreen(status *levels.Status) string {
 	}
 
 	return screen.String()
+}
+
+// levelText names the current level of a run, such as "init level 3".
+func levelText(run *levels.RunView) string {
+	return fmt.Sprintf("%s level %s", run.Sequence, run.Level)
 }
 
 // participantLine formats a participant: mark, name, kind and result.
@@ -253,15 +247,8 @@ func (a *app) participantAbout(participant levels.Participant) string {
 	if participant.Outcome == levels.OutcomeFailed {
 		reason = p.bad(reason)
 	}
-	words := []string{participant.Outcome.String()}
-	if spent != "" {
-		words = append(words, p.dim(spent))
-	}
-	if reason != "" {
-		words = append(words, reason)
-	}
 
-	return strings.Join(words, "  ")
+	return participant.Outcome.String() + optional("  ", p.dim(spent)) + optional("  ", reason)
 }
 
 func outcomeMark(p painter, outcome levels.Outcome) string {
@@ -289,7 +276,8 @@ func pad(words string, width int) string {
 // key=value pairs.
 func (a *app) statusLines(status *levels.Status) string {
 	var lines strings.Builder
-	fmt.Fprintf(&lines, "cluster %s master=%s master_ready=%s vice=%s term=%d quorate=%s headless=%s election=%s voters=%d voters_heard=%d why=%s\n",
+	fmt.Fprintf(&lines,
+		"cluster %s master=%s master_ready=%s vice=%s term=%d quorate=%s headless=%s election=%s voters=%d voters_heard=%d why=%s\n",
 		quoted(status.Cluster), quoted(string(status.Master)), yesNo(status.MasterReady),
 		quoted(string(status.Vice)), status.Term, yesNo(status.Quorate), yesNo(status.Headless),
 		quoted(status.Election), status.Voters, status.VotersHeard, quoted(status.Why))
@@ -297,9 +285,9 @@ func (a *app) statusLines(status *levels.Status) string {
 		fmt.Fprintf(&lines, "node %s self=%s role=%s state=%s eligible=%s qualified=%s",
 			quoted(string(node.Node)), yesNo(node.Self), node.Role, node.State, yesNo(node.Eligible), yesNo(node.Qualified))
 		if node.Self {
-			fmt.Fprintf(&lines, " ready=%s level=%s", yesNo(status.Ready), reachedLevel(status.Reached, status.ReachedAny))
+			fmt.Fprintf(&lines, " ready=%s level=%s", yesNo(status.Ready), orDash(reachedLevel(status.Reached, status.ReachedAny)))
 		} else {
-			fmt.Fprintf(&lines, " level=%s", reachedLevel(node.Reached, node.ReachedAny))
+			fmt.Fprintf(&lines, " level=%s", orDash(reachedLevel(node.Reached, node.ReachedAny)))
 		}
 		fmt.Fprintf(&lines, " why=%s vote=%s alive=%s in_step=%s\n", quoted(nodeWhy(node, status)),
 			yesNo(node.Vote), yesNo(node.Alive), yesNo(node.InStep))
@@ -307,11 +295,9 @@ func (a *app) statusLines(status *levels.Status) string {
 	if status.Run != nil {
 		lines.WriteString(runLines(status.Run))
 	}
-	for _, operation := range status.Operations {
-		if operation.Result == levels.ResultRunning {
-			fmt.Fprintf(&lines, "operation %d kind=%s node=%s step=%s\n", operation.ID, operation.Kind,
-				quoted(string(operation.Node)), quoted(operation.Step))
-		}
+	for _, operation := range runningOperations(status) {
+		fmt.Fprintf(&lines, "operation %d kind=%s node=%s step=%s\n", operation.ID, operation.Kind,
+			quoted(string(operation.Node)), quoted(operation.Step))
 	}
 	for _, item := range diagnose.Attention(status) {
 		fmt.Fprintf(&lines, "attention %s\n", quoted(item.Text))
@@ -322,7 +308,7 @@ func (a *app) statusLines(status *levels.Status) string {
 
 func reachedLevel(level levels.Level, counts bool) string {
 	if !counts {
-		return "-"
+		return ""
 	}
 
 	return level.String()

@@ -23,19 +23,15 @@ type system struct {
 	getenv   func(string) string
 	// terminalIn and terminalOut mean that input and output are a terminal.
 	terminalIn, terminalOut bool
-	// width returns the number of columns of the terminal; 0 without one.
-	width func() int
-	// height returns the number of lines of the terminal; 0 without one.
-	height func() int
+	// size returns the size of the terminal; 0 without one.
+	size func() (columns, rows int)
 	// boot reads CLOCK_BOOTTIME, on which every levels.Instant is based.
 	boot func() levels.Instant
 	// lease reads the lease clock, in nanoseconds.
 	lease func() int64
 	// now returns the calendar time.
 	now  func() time.Time
-	dial func(ctx context.Context, address string) (agentPort, error)
-	// serve opens a permanent connection for run-callback.
-	serve func(ctx context.Context, address string) (servicePort, error)
+	dial func(ctx context.Context, address string) (*connection, error)
 	// attach and detach change the targets of a unit.
 	attach func(ctx context.Context, unit string, targets []levels.Target) (warnings []string, err error)
 	detach func(ctx context.Context, unit string) error
@@ -48,7 +44,7 @@ type system struct {
 	limits func(ctx context.Context) systemLimits
 	graph  func(ranges units.LevelRanges) []finding
 	// host reads the state of the operating system for doctor.
-	host func(ctx context.Context, request hostRequest) (doctor.Host, doctor.Fact[[]doctor.Member])
+	host func(ctx context.Context, members []levels.MemberView, address string) (doctor.Host, doctor.Fact[[]doctor.Member])
 }
 
 func newSystem() system {
@@ -59,13 +55,11 @@ func newSystem() system {
 		getenv:      os.Getenv,
 		terminalIn:  term.IsTerminal(int(os.Stdin.Fd())),
 		terminalOut: term.IsTerminal(int(os.Stdout.Fd())),
-		width:       terminalWidth,
-		height:      terminalHeight,
+		size:        terminalSize,
 		boot:        bootClock,
 		lease:       new(lease.Clock).Now,
 		now:         time.Now,
-		dial:        dialAgent,
-		serve:       dialService,
+		dial:        dial,
 		attach:      units.Attach,
 		detach:      units.Detach,
 		attachable:  units.Attacher{}.Attachable,
@@ -77,29 +71,24 @@ func newSystem() system {
 	}
 }
 
-func terminalWidth() int {
-	width, _, err := term.GetSize(int(os.Stdout.Fd()))
-	if err != nil {
-		return 0
-	}
+func (s system) width() int {
+	columns, _ := s.size()
 
-	return width
+	return columns
 }
 
-func terminalHeight() int {
-	_, height, err := term.GetSize(int(os.Stdout.Fd()))
-	if err != nil {
-		return 0
-	}
+func terminalSize() (columns, rows int) {
+	columns, rows, _ = term.GetSize(int(os.Stdout.Fd())) // 0 after an error
 
-	return height
+	return columns, rows
 }
 
-func bootClock() levels.Instant {
-	var spec unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &spec); err != nil {
-		return 0
-	}
+func bootClock() levels.Instant { return levels.Instant(lease.ReadClock(unix.CLOCK_BOOTTIME)) }
 
-	return levels.Instant(spec.Nano())
+// connectSystemd opens a connection to systemd and logind, which lasts until ctx ends.
+func connectSystemd(ctx context.Context) *units.System {
+	systemd := units.NewSystem(units.Options{})
+	go func() { _ = systemd.Run(ctx) }()
+
+	return systemd
 }

@@ -44,7 +44,7 @@ func (a *app) verifyCommand() *cobra.Command {
 		Example: "  cssc verify\n  cssc verify ./cssc.toml",
 		Args:    arguments(0, "FILE|DIR"),
 
-		ValidArgsFunction: completeConfiguration,
+		ValidArgsFunction: completeConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := a.limited(cmd.Context(), callTimeout)
 			defer cancel()
@@ -68,12 +68,15 @@ func (a *app) verifyCommand() *cobra.Command {
 }
 
 // completeConfiguration offers TOML files and folders.
-func completeConfiguration(_ *cobra.Command, given []string, _ string) ([]string, cobra.ShellCompDirective) {
-	if len(given) > 0 {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
+func completeConfiguration() cobra.CompletionFunc {
+	return completeFirst(cobra.FixedCompletions([]string{"toml"}, cobra.ShellCompDirectiveFilterFileExt))
+}
 
-	return []string{"toml"}, cobra.ShellCompDirectiveFilterFileExt
+// notChecked returns the warning about a check that could not be made.
+func notChecked(check, what string) finding {
+	text := "not checked, " + what
+
+	return finding{Severity: "warning", Check: check, Text: text, line: text}
 }
 
 // verify returns all findings. It checks the operating system only for this node's own
@@ -91,16 +94,15 @@ func (a *app) verify(ctx context.Context, path string, own bool) ([]finding, []s
 	var limits systemLimits
 	if own {
 		limits = a.limits(ctx)
-		for _, text := range limits.unknown {
-			findings = append(findings, finding{Severity: "warning", Check: "time limits", Text: text, line: text})
+		if limits.unknown != "" {
+			findings = append(findings, notChecked("time limits", limits.unknown))
 		}
 	}
 	findings = append(findings, problemFindings("error", "time limits",
 		config.Verify(loaded, limits.window, limits.stopTimeout))...)
 	findings = append(findings, resourceFindings(ctx, loaded, own)...)
 	if os.Geteuid() != 0 && slices.ContainsFunc(loaded.Resources, func(r config.Resource) bool { return r.SecretsFile != "" }) {
-		const text = "not checked, secrets files that only root may read: run as root"
-		findings = append(findings, finding{Severity: "warning", Check: "configuration", Text: text, line: text})
+		findings = append(findings, notChecked("configuration", "secrets files that only root may read: run as root"))
 	}
 	if own {
 		findings = append(findings, addressFindings(loaded)...)
@@ -118,9 +120,7 @@ func addressFindings(loaded config.Config) []finding {
 	}
 	all, err := config.Interfaces()
 	if err != nil {
-		text := "not checked, the addresses of the master: " + err.Error()
-
-		return []finding{{Severity: "warning", Check: "configuration", Text: text, line: text}}
+		return []finding{notChecked("configuration", "the addresses of the master: "+err.Error())}
 	}
 
 	return problemFindings("warning", "configuration", config.VerifyAddresses(loaded, all))
@@ -135,9 +135,7 @@ func resourceFindings(ctx context.Context, loaded config.Config, own bool) []fin
 	}
 	var mounts []resource.Mount
 	if own && !loaded.ClusterOfOne() {
-		for _, mount := range units.RoleMounts("") {
-			mounts = append(mounts, resource.Mount(mount))
-		}
+		mounts = mapSlice(units.RoleMounts(""), func(mount units.RoleMount) resource.Mount { return resource.Mount(mount) })
 	}
 	warnings = append(warnings, resource.SharedDisks(ctx, loaded, mounts)...)
 
@@ -159,32 +157,22 @@ func keyringFindings(path string) []finding {
 }
 
 func problemFindings(severity, check string, problems []config.Problem) []finding {
-	findings := make([]finding, 0, len(problems))
-	for _, problem := range problems {
-		findings = append(findings, finding{
+	return mapSlice(problems, func(problem config.Problem) finding {
+		return finding{
 			Severity: severity, Check: check, File: problem.File, Line: problem.Line,
 			Column: problem.Column, Key: problem.Key, Text: problem.Text, line: problem.String(),
-		})
-	}
-
-	return findings
+		}
+	})
 }
 
 // loadUntilDone reads a directory, but returns when ctx ends: a pipe or a hung file system can block forever.
 func loadUntilDone(ctx context.Context, dir string) (config.Config, error) {
-	var loaded config.Config
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		loaded, err = config.Load(dir)
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return loaded, err
-	case <-ctx.Done():
-		return config.Config{}, fmt.Errorf("read the configuration: %w", ctx.Err())
+	loaded, err := untilDone(ctx, func() (config.Config, error) { return config.Load(dir) })
+	if err != nil && errors.Is(err, ctx.Err()) {
+		err = fmt.Errorf("read the configuration: %w", err)
 	}
+
+	return loaded, err
 }
 
 // loadConfig reads a directory, or a single file.

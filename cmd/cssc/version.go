@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"runtime"
 	"time"
@@ -18,29 +19,14 @@ func (a *app) versionCommand() *cobra.Command {
 		Example: "  cssc version",
 		Args:    arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			agentVersion := a.agentVersion(cmd.Context())
-			if a.asJSON {
-				return a.printJSON(versionDocument{CSSC: version, Agent: agentVersion, Go: runtime.Version()})
+			ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
+			defer cancel()
+			document := versionDocument{CSSC: version, Go: runtime.Version()}
+			if status, err := a.status(ctx); err == nil {
+				document.Agent = status.Version
 			}
-			a.printf("cssc %s\n", version)
-			if agentVersion == "" {
-				agentVersion = "not running"
-			}
-			a.printf("agent %s\n", printable(agentVersion))
 
-			return nil
+			return a.printResult(document, "cssc %s\nagent %s\n", version, printable(cmp.Or(document.Agent, "not running")))
 		},
 	}
-}
-
-// agentVersion returns the version of the agent; empty if it does not answer.
-func (a *app) agentVersion(ctx context.Context) string {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
-	status, err := a.status(ctx)
-	if err != nil {
-		return ""
-	}
-
-	return status.Version
 }

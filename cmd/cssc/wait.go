@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -10,23 +9,12 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// settledStatus waits until no run is in progress, and returns the status at that time.
-func (a *app) settledStatus(ctx context.Context) (*levels.Status, error) {
-	var status *levels.Status
-	err := a.withAgent(ctx, operationTimeout, func(ctx context.Context, agent agentPort) error {
-		events, err := agent.Events(ctx)
-		if err != nil {
-			return err
-		}
-		status, err = waitSettled(ctx, agent, events)
-
-		return err
-	})
-
-	return status, err
-}
-
-func waitSettled(ctx context.Context, agent agentPort, events <-chan event) (*levels.Status, error) {
+// waitSettled waits until no run is in progress, and returns the status at that time.
+func waitSettled(ctx context.Context, agent *connection) (*levels.Status, error) {
+	events, err := agent.Events(ctx)
+	if err != nil {
+		return nil, err
+	}
 	ticker := time.NewTicker(time.Second) // for changes without an event
 	defer ticker.Stop()
 	for {
@@ -40,7 +28,7 @@ func waitSettled(ctx context.Context, agent agentPort, events <-chan event) (*le
 		select {
 		case _, open := <-events:
 			if !open && ctx.Err() == nil {
-				return nil, fmt.Errorf("wait for the node to settle: %w", errNoBus)
+				return nil, fmt.Errorf("wait for the node to settle: %w", dbusapi.ErrNoBus)
 			}
 		case <-ticker.C:
 		case <-ctx.Done():
@@ -63,11 +51,50 @@ func isSettled(status *levels.Status) bool {
 // isTransient reports whether a request can be repeated: the agent is missing, starting or busy, or
 // has not answered in time.
 func isTransient(err error) bool {
-	for _, sentinel := range []error{errNoAgent, levels.ErrTryAgain, dbusapi.ErrTimeout, levels.ErrBusy} {
-		if errors.Is(err, sentinel) {
-			return true
+	return isAny(err, dbusapi.ErrNoAgent, levels.ErrTryAgain, dbusapi.ErrTimeout, levels.ErrBusy)
+}
+
+// pollInterval is the interval at which pollStatus reads the status.
+const pollInterval = 250 * time.Millisecond
+
+// pollStatus reads the status until isDone accepts it, and ignores transient errors. If ctx ends first, it returns ctx.Err().
+func pollStatus(ctx context.Context, read func(context.Context) (*levels.Status, error), isDone func(*levels.Status) bool) error {
+	for {
+		status, err := read(ctx)
+		switch {
+		case err == nil && isDone(status):
+			return nil
+		case err != nil && !isTransient(err) && ctx.Err() == nil:
+			return err
+		case !sleep(ctx, pollInterval):
+			return ctx.Err()
 		}
 	}
+}
 
-	return false
+// sleep waits for d and returns true, unless ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// untilDone calls a function that cannot be interrupted, and returns early if ctx ends.
+func untilDone[T any](ctx context.Context, call func() (T, error)) (T, error) {
+	var result, zero T
+	done := make(chan error, 1) // buffered, so that a late result does not block the goroutine
+	go func() {
+		var err error
+		result, err = call()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return result, err
+	case <-ctx.Done():
+		return zero, ctx.Err()
+	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -29,19 +30,13 @@ func (a *app) watchCommand() *cobra.Command {
 		Example: "  cssc watch\n  cssc watch --json | jq .master",
 		Args:    arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, cancel := a.limited(cmd.Context(), 0)
-			defer cancel()
-			agent, err := a.dial(ctx, a.address)
-			if err != nil {
-				return err
-			}
-			defer func() { _ = agent.Close() }()
-			if !a.asJSON && a.hasFullScreen() {
-				return a.fullScreen(ctx, agent)
-			}
-			w := &watcher{app: a, agent: agent}
+			return a.withAgent(cmd.Context(), 0, func(ctx context.Context, agent *connection) error {
+				if !a.asJSON && a.hasFullScreen() {
+					return a.fullScreen(ctx, agent)
+				}
 
-			return w.run(ctx)
+				return (&watcher{app: a, agent: agent}).run(ctx)
+			})
 		},
 	}
 }
@@ -49,19 +44,19 @@ func (a *app) watchCommand() *cobra.Command {
 // hasFullScreen reports whether input and output are a terminal of known size that can move its
 // cursor.
 func (a *app) hasFullScreen() bool {
-	return a.terminalIn && a.terminalOut && a.getenv("TERM") != "dumb" && a.width() > 0 && a.height() > 0
+	columns, rows := a.size()
+
+	return a.terminalIn && a.terminalOut && a.getenv("TERM") != "dumb" && columns > 0 && rows > 0
 }
 
 // watcher prints changes of the status until its context ends. It is not safe for concurrent use.
 type watcher struct {
 	app   *app
-	agent agentPort
+	agent *connection
 	// lastDocument is the last printed document, without values that always change.
 	lastDocument string
 	// facts holds the current lines of the plain status.
 	facts []string
-	// agentLostAt is the time at which the agent stopped answering; zero while it answers.
-	agentLostAt time.Time
 }
 
 func (w *watcher) run(ctx context.Context) error {
@@ -76,11 +71,14 @@ func (w *watcher) run(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil // a planned end
+		case err == nil && w.app.asJSON:
+			err = w.showJSON(status)
 		case err == nil:
-			w.agentLostAt = time.Time{}
-			err = w.show(status)
-		case isTransient(err) || errors.Is(err, errNoBus):
-			err = w.printAgentLost(err)
+			err = w.printChanges(lines(w.app.statusLines(status)))
+		case lostText(err) != "" && w.app.asJSON:
+			err = nil
+		case lostText(err) != "":
+			err = w.printChanges([]string{"attention " + quoted(lostText(err))})
 		}
 		if err != nil {
 			return err
@@ -97,46 +95,30 @@ func (w *watcher) run(ctx context.Context) error {
 	}
 }
 
-// show prints a status if it differs from the previous one.
-func (w *watcher) show(status *levels.Status) error {
-	if w.app.asJSON {
-		return w.showJSON(status)
-	}
-
-	return w.printChanges(lines(w.app.statusLines(status)))
-}
-
 // printChanges prints new facts, and "gone" for facts that no longer hold.
 func (w *watcher) printChanges(facts []string) error {
-	now := w.app.now().Format("2006-01-02T15:04:05.000Z07:00")
+	now := w.app.now().Format(eventTimeLayout)
 	var out strings.Builder
-	before := hideElectionRounds(w.facts)
+	before, keys := mapSlice(w.facts, hideElectionRounds), mapSlice(facts, keyOf)
 	for _, fact := range facts {
-		if !slices.Contains(before, hideElectionRounds([]string{fact})[0]) {
+		if !slices.Contains(before, hideElectionRounds(fact)) {
 			fmt.Fprintf(&out, "%s %s\n", now, fact)
 		}
 	}
 	for _, fact := range w.facts {
-		if !slices.Contains(keysOf(facts), keyOf(fact)) {
+		if !slices.Contains(keys, keyOf(fact)) {
 			fmt.Fprintf(&out, "%s gone %s\n", now, keyOf(fact))
 		}
 	}
 	w.facts = facts
-	_, err := fmt.Fprint(w.app.out, out.String())
 
-	return err
+	return w.app.write(out.String())
 }
 
 // hideElectionRounds replaces the states of a running election by a constant one, because they
 // change twice a second.
-func hideElectionRounds(facts []string) []string {
-	asking := strings.NewReplacer(" election=pre-voting ", " election=following ", " election=campaigning ", " election=following ")
-	calm := make([]string, len(facts))
-	for i, fact := range facts {
-		calm[i] = asking.Replace(fact)
-	}
-
-	return calm
+func hideElectionRounds(fact string) string {
+	return strings.NewReplacer(" election=pre-voting ", " election=following ", " election=campaigning ", " election=following ").Replace(fact)
 }
 
 // keyOf returns the kind and the name of a fact, such as "node n1". For "attention" and "resume" it
@@ -151,15 +133,6 @@ func keyOf(fact string) string {
 	return kind + " " + name
 }
 
-func keysOf(facts []string) []string {
-	keys := make([]string, len(facts))
-	for i, fact := range facts {
-		keys[i] = keyOf(fact)
-	}
-
-	return keys
-}
-
 // showJSON prints a status if more has changed than times and election rounds.
 func (w *watcher) showJSON(status *levels.Status) error {
 	bare := *status
@@ -167,7 +140,7 @@ func (w *watcher) showJSON(status *levels.Status) error {
 	if bare.Election == "pre-voting" || bare.Election == "campaigning" {
 		bare.Election = "following" // constant, as in hideElectionRounds
 	}
-	bare.Nodes = append(bare.Nodes[:0:0], bare.Nodes...)
+	bare.Nodes = slices.Clone(bare.Nodes)
 	for i := range bare.Nodes {
 		bare.Nodes[i].Heard = 0
 	}
@@ -180,20 +153,16 @@ func (w *watcher) showJSON(status *levels.Status) error {
 	return w.app.printJSONLine(status)
 }
 
-// printAgentLost prints that the agent does not answer.
-func (w *watcher) printAgentLost(cause error) error {
-	if w.agentLostAt.IsZero() {
-		w.agentLostAt = w.app.now()
+// lostText says why the agent does not answer, or returns "" if the error is a permanent one.
+func lostText(err error) string {
+	switch {
+	case errors.Is(err, dbusapi.ErrNoBus):
+		return dbusapi.ErrNoBus.Error()
+	case isTransient(err):
+		return dbusapi.ErrNoAgent.Error()
+	default:
+		return ""
 	}
-	word := errNoAgent.Error()
-	if errors.Is(cause, errNoBus) {
-		word = errNoBus.Error()
-	}
-	if w.app.asJSON {
-		return nil
-	}
-
-	return w.printChanges([]string{"attention " + quoted(word)})
 }
 
 func lines(text string) []string { return strings.Split(strings.TrimSuffix(text, "\n"), "\n") }

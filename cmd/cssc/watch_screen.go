@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/screen"
-	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -30,7 +29,7 @@ const (
 // answer, and reads the participants on other nodes, for which there are no signals.
 type fullScreen struct {
 	app    *app
-	agent  agentPort
+	agent  *connection
 	screen *screen.Screen
 	// latest is the last status; nil before the first one.
 	latest atomic.Pointer[levels.Status]
@@ -50,7 +49,7 @@ type fullScreen struct {
 }
 
 // fullScreen shows the screen until a key or ctx ends it.
-func (a *app) fullScreen(ctx context.Context, agent agentPort) error {
+func (a *app) fullScreen(ctx context.Context, agent *connection) error {
 	ctx, cancel := context.WithCancel(ctx)
 	f := &fullScreen{app: a, agent: agent}
 	f.screen = screen.New(ctx, screen.Options{
@@ -83,7 +82,7 @@ func (f *fullScreen) followAgent(ctx context.Context) error {
 			if err := f.readStatus(ctx); err != nil {
 				return err
 			}
-			f.draw()
+			f.screen.Show(f.buildContent())
 		}
 		select {
 		case <-pace.C:
@@ -93,7 +92,11 @@ func (f *fullScreen) followAgent(ctx context.Context) error {
 				f.changes = nil
 			}
 		case happened, open := <-f.events:
-			f.log(happened, open)
+			if open {
+				f.screen.Log(f.app.eventLine(happened))
+			} else {
+				f.events = nil
+			}
 		case <-ticker.C:
 			f.due = f.due || f.changes == nil || !f.agentLostAt.IsZero() || len(f.otherStatuses) > 0
 			f.refresh()
@@ -111,28 +114,16 @@ func (f *fullScreen) subscribe(ctx context.Context) {
 	}
 	var err error
 	if f.changes, err = f.agent.Changes(ctx); err != nil {
-		f.changes = nil
-
 		return
 	}
 	f.due = true
 	if f.events, err = f.agent.Events(ctx); err != nil || f.latest.Load() != nil {
 		return
 	}
-	records, _ := f.agent.History(ctx, initialRuns) // the past events are optional
+	records, _ := f.agent.NodeHistory(ctx, "", initialRuns) // the past events are optional
 	for _, happened := range pastEvents(records) {
-		f.log(happened, true)
+		f.screen.Log(f.app.eventLine(happened))
 	}
-}
-
-// log adds an event to the log. A closed channel ends the subscription.
-func (f *fullScreen) log(happened event, open bool) {
-	if !open {
-		f.events = nil
-
-		return
-	}
-	f.screen.Log(f.app.eventLine(happened))
 }
 
 // readStatus reads the status. A missing agent or bus is not an error.
@@ -146,7 +137,7 @@ func (f *fullScreen) readStatus(ctx context.Context) error {
 		f.agentLostAt, f.lostReason, f.stale = time.Time{}, nil, true
 		f.latest.Store(status)
 		f.otherStatuses = f.readBusyNodes(ctx, status)
-	case isTransient(err) || errors.Is(err, errNoBus):
+	case lostText(err) != "":
 		if f.lostReason = err; f.agentLostAt.IsZero() {
 			f.agentLostAt = f.app.now()
 		}
@@ -177,31 +168,24 @@ func (f *fullScreen) readBusyNodes(ctx context.Context, status *levels.Status) [
 
 // isBusy reports whether the node seems to have a run in progress.
 func isBusy(node levels.NodeView, status *levels.Status) bool {
-	switch {
-	case node.State == levels.StateInitializing, node.State == levels.StateShuttingDown:
+	isMaster := node.Node == status.Master
+	if node.State == levels.StateInitializing || node.State == levels.StateShuttingDown || isMaster && !status.MasterReady {
 		return true
-	case node.Node == status.Master && !status.MasterReady:
-		return true
-	}
-	for _, operation := range status.Operations {
-		if operation.Result == levels.ResultRunning && (operation.Node == node.Node || operation.To == node.Node || node.Node == status.Master) {
-			return true
-		}
 	}
 
-	return false
+	return slices.ContainsFunc(runningOperations(status), func(operation levels.OperationView) bool {
+		return isMaster || operation.Node == node.Node || operation.To == node.Node
+	})
 }
 
 // refresh redraws the times and updates an outdated explanation.
 func (f *fullScreen) refresh() {
-	f.draw()
+	f.screen.Show(f.buildContent())
 	if f.stale {
 		f.stale = false
 		f.screen.Refresh()
 	}
 }
-
-func (f *fullScreen) draw() { f.screen.Show(f.buildContent()) }
 
 // buildContent creates the content from the last status.
 func (f *fullScreen) buildContent() screen.Content {
@@ -209,20 +193,17 @@ func (f *fullScreen) buildContent() screen.Content {
 	p := a.paint()
 	var content screen.Content
 	if !f.agentLostAt.IsZero() {
-		word := errNoAgent.Error()
-		if errors.Is(f.lostReason, errNoBus) {
-			word = errNoBus.Error()
-		}
-		content.Notice = p.bad(word) + p.dim(" since "+durationText(a.now().Sub(f.agentLostAt))+", retrying; the last known state is shown below")
+		content.Notice = p.bad(lostText(f.lostReason)) +
+			p.dim(" since "+durationText(a.now().Sub(f.agentLostAt))+", retrying; the last known state is shown below")
 	}
 	if status == nil {
 		return content
 	}
-	content.Title = p.strong(printable(status.Cluster)) + "  " + a.clusterText(status)
+	content.Title = a.clusterText(status)
 	table := a.nodeGrid(status)
 	content.Header = append([]string{"NODE"}, table.header[1:]...)
 	for i, node := range status.Nodes {
-		row := screen.Row{Name: string(node.Node), Cells: append([]string{p.strong(printable(string(node.Node)))}, table.rows[i][1:]...)}
+		row := screen.Row{Name: string(node.Node), Cells: append([]string{p.name(node.Node)}, table.rows[i][1:]...)}
 		if node.Self {
 			row.Mark = stateMark(p, status)
 		}
@@ -234,24 +215,17 @@ func (f *fullScreen) buildContent() screen.Content {
 		}
 		content.Rows = append(content.Rows, row)
 	}
-	if list := diagnose.Standing(status); len(list) > 0 {
-		attention := screen.Section{Heading: p.warn("needs attention")}
-		for _, item := range list {
-			text := "  " + p.warn("!") + " " + wrapped(printable(item.Text), 4, a.width())
-			attention.Lines = append(attention.Lines, lines(text)...)
-		}
-		content.Sections = append(content.Sections, attention)
+	if text := lines(a.attentionScreen(status)); len(text) > 1 {
+		content.Sections = append(content.Sections, screen.Section{Heading: text[0], Lines: text[1:]})
 	}
 	if status.Run != nil {
 		content.Sections = append(content.Sections, a.runSection(status, ""))
 	}
 	for _, there := range f.otherStatuses {
-		content.Sections = append(content.Sections, a.runSection(there, p.strong(printable(string(there.Node)))+"  "))
+		content.Sections = append(content.Sections, a.runSection(there, p.name(there.Node)+"  "))
 	}
-	for _, operation := range status.Operations {
-		if operation.Result == levels.ResultRunning {
-			content.Sections = append(content.Sections, screen.Section{Heading: p.strong("operation") + " " + printable(operationText(operation))})
-		}
+	for _, operation := range runningOperations(status) {
+		content.Sections = append(content.Sections, screen.Section{Heading: a.operationText(operation)})
 	}
 
 	return content
@@ -304,15 +278,15 @@ func (f *fullScreen) explain(ctx context.Context, name string, width int) []stri
 	if status == nil {
 		return nil
 	}
-	found, err := onlyNode(status.Nodes, name)
+	node, err := findNode(status, name)
 	if err != nil {
 		return []string{printable(err.Error())}
 	}
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
-	reasons := a.explainer().Node(status, found[0])
+	reasons := a.explainer().Node(status, node)
 	from := ""
-	if !found[0].Self && found[0].Alive {
+	if !node.Self && node.Alive {
 		there, err := f.agent.NodeStatus(ctx, name)
 		if err == nil {
 			_, reasons, err = a.reasonsThere(there, nil, name)

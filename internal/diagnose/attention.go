@@ -11,7 +11,7 @@ import (
 // Attention returns everything that needs an operator. The result is never nil.
 func Attention(status *levels.Status) []levels.Problem {
 	list := []levels.Problem{}
-	if run := status.Run; run != nil && run.Phase == levels.PhaseHeld {
+	if run := status.Run; IsHeld(status) {
 		sequence := run.Sequence.String()
 		held := levels.NewProblem(levels.ProblemHeld, fmt.Sprintf("%s is held at level %s", sequence, run.Level),
 			"cssc sequence retry "+sequence, "cssc sequence skip "+sequence, "cssc sequence abort "+sequence)

@@ -70,8 +70,8 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 	if enough {
 		text = fmt.Sprintf("%d of %d voters are alive but do not answer vote requests; check that UDP is open on the cluster port",
 			status.VotersHeard, status.Voters)
-	} else if missing := nodeNames(status, func(n levels.NodeView) bool { return n.Vote && !n.Alive }); len(missing) > 0 {
-		text += "; missing: " + strings.Join(missing, ", ")
+	} else if missing := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Vote && !n.Alive }); len(missing) > 0 {
+		text += "; missing: " + JoinNodes(missing, ", ")
 	}
 
 	return []levels.Problem{levels.NewProblem(levels.ProblemNoQuorum, "no quorum: "+text, "cssc doctor")}, !enough
@@ -94,12 +94,8 @@ func voterProblems(status *levels.Status) []levels.Problem {
 		}
 	}
 	if len(status.OldNodes) > 0 {
-		var names []string
-		for _, node := range status.OldNodes {
-			names = append(names, string(node))
-		}
 		text := fmt.Sprintf("older release on %s (message version %d): the configuration files decide who votes until all nodes are upgraded",
-			strings.Join(names, ", "), status.MessageVersion)
+			JoinNodes(status.OldNodes, ", "), status.MessageVersion)
 		list = append(list, levels.NewProblem(levels.ProblemOldRelease, text))
 	}
 
@@ -108,12 +104,12 @@ func voterProblems(status *levels.Status) []levels.Problem {
 
 // silenceProblems names the missing nodes that no other problem names.
 func silenceProblems(status *levels.Status, skipVoters bool) []levels.Problem {
-	names := nodeNames(status, func(n levels.NodeView) bool { return IsSilent(n) && (!skipVoters || !n.Vote) && !hasNotJoined(n) })
-	switch front := "no messages from " + strings.Join(names, ", "); len(names) {
+	names := NodeNames(status.Nodes, func(n levels.NodeView) bool { return IsSilent(n) && (!skipVoters || !n.Vote) && !hasNotJoined(n) })
+	switch front := "no messages from " + JoinNodes(names, ", "); len(names) {
 	case 0:
 		return nil
 	case 1:
-		return []levels.Problem{levels.NewProblem(levels.ProblemNodeSilent, front+": the node is down or unreachable").WithNode(levels.NodeID(names[0]))}
+		return []levels.Problem{levels.NewProblem(levels.ProblemNodeSilent, front+": the node is down or unreachable").WithNode(names[0])}
 	default:
 		return []levels.Problem{levels.NewProblem(levels.ProblemNodeSilent, front+": the nodes are down or unreachable")}
 	}
@@ -121,14 +117,14 @@ func silenceProblems(status *levels.Status, skipVoters bool) []levels.Problem {
 
 func driftProblems(status *levels.Status) []levels.Problem {
 	if master := masterDrift(status); master != nil {
-		text := fmt.Sprintf("this node and the master %s have different configurations (%s); %s", master.Node, differences(*master), equalFiles)
+		text := fmt.Sprintf("this node and the master %s have different configurations (%s); %s", master.Node, Differences(*master), equalFiles)
 
 		return []levels.Problem{levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(status.Node)}
 	}
 	var list []levels.Problem
 	for _, node := range status.Nodes {
 		if node.Alive && !node.InStep {
-			text := fmt.Sprintf("%s takes a role only if no other node can: its configuration differs (%s); %s", node.Node, differences(node), equalFiles)
+			text := fmt.Sprintf("%s takes a role only if no other node can: its configuration differs (%s); %s", node.Node, Differences(node), equalFiles)
 			list = append(list, levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(node.Node))
 		}
 	}

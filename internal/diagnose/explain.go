@@ -45,7 +45,7 @@ func (e Explainer) Node(status *levels.Status, node levels.NodeView) []Reason {
 	if node.Self {
 		list = append(list, runReasons(status)...)
 	}
-	list = append(list, e.roleReason(status, node), e.masterReason(status))
+	list = append(list, e.roleReason(status, node), masterReason(status))
 	list = append(list, voteReason(status, node)...)
 	list = append(list, startOrderReason(status, node)...)
 	if HasSeveralVoters(status) {
@@ -81,13 +81,10 @@ func (e Explainer) presenceReason(status *levels.Status, node levels.NodeView) R
 	}
 	text := fmt.Sprintf("%s is %s", node.Node, node.State)
 	switch {
-	case node.ReachedAny && node.Reached == levels.Last:
+	case node.Self && status.Ready, node.ReachedAny && node.Reached == levels.Last:
 		text += ", init is complete"
 	case node.ReachedAny:
 		text += ", init has reached level " + node.Reached.String()
-	}
-	if node.Self && status.Ready {
-		text = fmt.Sprintf("%s is %s, init is complete", node.Node, node.State)
 	}
 
 	return good("node", text)

@@ -8,7 +8,7 @@ import (
 )
 
 // masterReason names the master, or explains why there is none.
-func (e Explainer) masterReason(status *levels.Status) Reason {
+func masterReason(status *levels.Status) Reason {
 	switch {
 	case status.Master != "" && status.MasterReady:
 		return good("master", fmt.Sprintf("%s is master of term %d and ready", status.Master, status.Term))
@@ -29,14 +29,14 @@ func (e Explainer) masterReason(status *levels.Status) Reason {
 // startOrderReason names the nodes that must start first after a shutdown of all nodes. Nodes that have left in order may
 // have no vote.
 func startOrderReason(status *levels.Status, node levels.NodeView) []Reason {
-	left := nodeNames(status, func(n levels.NodeView) bool { return n.VotePending && HasLeft(n) })
+	left := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.VotePending && HasLeft(n) })
 	if !node.Self || len(left) == 0 {
 		return nil
 	}
-	voters := strings.Join(nodeNames(status, func(n levels.NodeView) bool { return n.Vote }), ", ")
+	voters := JoinNodes(NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Vote }), ", ")
 
 	return []Reason{good("voter", fmt.Sprintf("left without a vote: %s; after a shutdown of all nodes, start %s first: the others cannot elect a master",
-		strings.Join(left, ", "), voters))}
+		JoinNodes(left, ", "), voters))}
 }
 
 // quorumReason reports the reachable and the missing voters.
@@ -47,7 +47,7 @@ func (e Explainer) quorumReason(status *levels.Status) Reason {
 			missing = append(missing, fmt.Sprintf("%s (%s, %s)", node.Node, orDash(node.Address), e.SilenceText(node)))
 		}
 	}
-	text, _ := votesText(status)
+	text, enough := votesText(status)
 	if len(missing) > 0 {
 		text += "; missing: " + strings.Join(missing, ", ")
 	}
@@ -55,15 +55,15 @@ func (e Explainer) quorumReason(status *levels.Status) Reason {
 		return good("quorum", text)
 	}
 	r := bad("quorum", levels.ProblemNoQuorum, text, "start cssc-agent on the missing nodes, or repair the network to them")
-	silent := nodeNames(status, func(n levels.NodeView) bool { return (n.Vote || n.Eligible) && !n.Alive })
-	switch _, enough := votesText(status); {
+	silent := NodeNames(status.Nodes, func(n levels.NodeView) bool { return (n.Vote || n.Eligible) && !n.Alive })
+	switch {
 	case status.Master != "" || enough:
 	case len(silent) == 0:
 		r.Do = []string{"begin the cluster again with the votes that are left: cssc voter reset"}
 	case len(silent) == 1:
 		r.Do = append(r.Do, fmt.Sprintf("only if %s is off and stays off: cssc failover --fenced %s", silent[0], silent[0]))
 	default:
-		r.Do = append(r.Do, fmt.Sprintf("only if %s are off and stay off: cssc failover --fenced %s", strings.Join(silent, ", "), strings.Join(silent, ",")))
+		r.Do = append(r.Do, fmt.Sprintf("only if %s are off and stay off: cssc failover --fenced %s", JoinNodes(silent, ", "), JoinNodes(silent, ",")))
 	}
 
 	return r
@@ -79,7 +79,7 @@ func configurationReasons(status *levels.Status, node levels.NodeView) []Reason 
 			return nil
 		}
 
-		return []Reason{bad("configuration", levels.ProblemConfigDiffers, "differs from this node's: "+differences(node), equalFiles)}
+		return []Reason{bad("configuration", levels.ProblemConfigDiffers, "differs from this node's: "+Differences(node), equalFiles)}
 	}
 	var list []Reason
 	for _, problem := range driftProblems(status) {

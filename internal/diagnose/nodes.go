@@ -1,7 +1,9 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -42,36 +44,50 @@ func HasLeft(node levels.NodeView) bool {
 // IsSilent reports whether the node is missing without having left.
 func IsSilent(node levels.NodeView) bool { return !node.Alive && !HasLeft(node) && !node.Self }
 
-// nodeNames returns the names of the nodes for which are returns true.
-func nodeNames(status *levels.Status, are func(levels.NodeView) bool) []string {
-	var names []string
-	for _, node := range status.Nodes {
-		if are(node) {
-			names = append(names, string(node.Node))
+// NodeNames returns the names of the nodes that match.
+func NodeNames(nodes []levels.NodeView, matches func(levels.NodeView) bool) []levels.NodeID {
+	var names []levels.NodeID
+	for _, node := range nodes {
+		if matches(node) {
+			names = append(names, node.Node)
 		}
 	}
 
 	return names
 }
 
+// JoinNodes joins node names with a separator.
+func JoinNodes(nodes []levels.NodeID, separator string) string {
+	names := make([]string, len(nodes))
+	for i, node := range nodes {
+		names[i] = string(node)
+	}
+
+	return strings.Join(names, separator)
+}
+
+// FindNode returns the node with the name, or the zero value.
+func FindNode(nodes []levels.NodeView, name levels.NodeID) levels.NodeView {
+	if at := slices.IndexFunc(nodes, func(node levels.NodeView) bool { return node.Node == name }); at >= 0 {
+		return nodes[at]
+	}
+
+	return levels.NodeView{}
+}
+
 // masterDrift returns the master if its configuration differs from this node's, else nil. This node
 // must then change, not the others.
 func masterDrift(status *levels.Status) *levels.NodeView {
-	for i := range status.Nodes {
-		if node := &status.Nodes[i]; node.Node == status.Master && !node.Self && !node.InStep {
-			return node
-		}
+	if master := FindNode(status.Nodes, status.Master); master.Node != "" && !master.Self && !master.InStep {
+		return &master
 	}
 
 	return nil
 }
 
-func differences(node levels.NodeView) string {
-	if len(node.Differs) == 0 {
-		return "settings unknown"
-	}
-
-	return strings.Join(node.Differs, ", ")
+// Differences names the settings in which the node's configuration differs from this node's.
+func Differences(node levels.NodeView) string {
+	return cmp.Or(strings.Join(node.Differs, ", "), "settings unknown")
 }
 
 // hasNotJoined reports whether a configured voter has no vote and never sent a message.
@@ -96,10 +112,8 @@ func InBackoff(node levels.NodeView) bool { return node.Problem.Kind == levels.P
 // VotesWithout returns the votes that stay reachable if a node is lost, and all votes. recorded is Status.Votes.
 func VotesWithout(nodes []levels.NodeView, recorded int, lost levels.NodeID) (left, all int) {
 	left, all = levels.CountVotes(nodes)
-	for i := range nodes {
-		if nodes[i].Node == lost && nodes[i].Alive {
-			left -= nodes[i].Votes()
-		}
+	if node := FindNode(nodes, lost); node.Alive {
+		left -= node.Votes()
 	}
 
 	return left, max(all, recorded)

@@ -7,6 +7,11 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+// IsHeld reports whether a run is in progress and held.
+func IsHeld(status *levels.Status) bool {
+	return status.Run != nil && status.Run.Phase == levels.PhaseHeld
+}
+
 // FailedParticipants returns the failed participants of a run.
 func FailedParticipants(run *levels.RunView) []levels.Participant {
 	var list []levels.Participant

@@ -85,7 +85,7 @@ func versions(f Facts) []Result {
 		results = append(results, pass("systemd %d", systemd.Value))
 	}
 	if !f.Agent.ok() {
-		return append(results, skip("the versions of the agents", "the agent does not answer"))
+		return append(results, skip("the versions of the agents", NoAgent))
 	}
 	if f.CLI != f.Agent.Value.Version {
 		results = append(results, warn(fmt.Sprintf("cssc has version %s, the running agent has %s", f.CLI, f.Agent.Value.Version),
@@ -147,13 +147,13 @@ func silentNodes(f Facts) []Result {
 	for _, node := range silent {
 		if via := reachedBy(f, node); len(via) > 0 {
 			results = append(results, failNetwork(f, fmt.Sprintf("%s does not reach this node, but reaches %s", node, joined(via)),
-				fmt.Sprintf("check the network between %s and this node: TCP and UDP of %s, both ways", node, addressOf(f, node))))
+				fmt.Sprintf("check the network between %s and this node: TCP and UDP of %s, both ways", node, nodeOf(f, node).Address)))
 
 			continue
 		}
 		results = append(results, failNetwork(f, fmt.Sprintf("%s is down or unreachable", node),
 			fmt.Sprintf("check that it is on; then on %s: systemctl status cssc-agent; journalctl -b -u cssc-agent", node),
-			fmt.Sprintf("check that %s accepts TCP and UDP from this node, and that both have the same keys; there: cssc doctor", addressOf(f, node))))
+			fmt.Sprintf("check that %s accepts TCP and UDP from this node, and that both have the same keys; there: cssc doctor", nodeOf(f, node).Address)))
 	}
 
 	return results
@@ -183,7 +183,7 @@ func ownNetworkProblem(f Facts) levels.Problem {
 func reachedBy(f Facts, node levels.NodeID) []levels.NodeID {
 	var via []levels.NodeID
 	for _, other := range f.Others {
-		if slices.ContainsFunc(other.Nodes, func(n levels.NodeView) bool { return n.Node == node && n.Alive }) {
+		if diagnose.FindNode(other.Nodes, node).Alive {
 			via = append(via, other.Node)
 		}
 	}
@@ -191,26 +191,13 @@ func reachedBy(f Facts, node levels.NodeID) []levels.NodeID {
 	return via
 }
 
-func addressOf(f Facts, node levels.NodeID) string {
-	for _, entry := range f.Agent.Value.Nodes {
-		if entry.Node == node {
-			return entry.Address
-		}
-	}
-
-	return ""
-}
-
-// isUp reports whether a node has finished to join, so that it should know the master.
-func isUp(f Facts, node levels.NodeID) bool {
-	return slices.ContainsFunc(f.Agent.Value.Nodes, func(n levels.NodeView) bool { return n.Node == node && n.State == levels.StateUp })
+// nodeOf returns a node as this node sees it, or the zero value.
+func nodeOf(f Facts, name levels.NodeID) levels.NodeView {
+	return diagnose.FindNode(f.Agent.Value.Nodes, name)
 }
 
 // nodes checks that all other nodes are reachable and need no attention.
 func nodes(f Facts) []Result {
-	if !f.Agent.ok() {
-		return []Result{skip("the other nodes", "the agent does not answer")}
-	}
 	results := silentNodes(f)
 	for _, other := range f.Others {
 		switch {
@@ -218,10 +205,10 @@ func nodes(f Facts) []Result {
 			results = append(results, warn(fmt.Sprintf("%s sends gossip but does not answer requests: %s", other.Node, other.Why),
 				fmt.Sprintf("on %s: cssc doctor", other.Node),
 				fmt.Sprintf("check that %s is its address, that the node table there has the right one of this node, and that the port is open for TCP both ways",
-					addressOf(f, other.Node))))
-		case other.Master == "" && f.Agent.Value.Master != "" && isUp(f, other.Node):
+					nodeOf(f, other.Node).Address)))
+		case other.Master == "" && f.Agent.Value.Master != "" && nodeOf(f, other.Node).State == levels.StateUp:
 			results = append(results, fail(fmt.Sprintf("%s does not hear the master %s, although it is reached over TCP: the election uses UDP", other.Node, f.Agent.Value.Master),
-				fmt.Sprintf("check that UDP of %s is open both ways, first in the firewall of %s", addressOf(f, other.Node), other.Node)))
+				fmt.Sprintf("check that UDP of %s is open both ways, first in the firewall of %s", nodeOf(f, other.Node).Address, other.Node)))
 		default:
 			for _, problem := range other.Attention {
 				there := fmt.Sprintf("on %s: ", other.Node)
@@ -237,4 +224,19 @@ func nodes(f Facts) []Result {
 	}
 
 	return []Result{pass("all %d nodes are reachable and need no attention", len(f.Agent.Value.Nodes))}
+}
+
+// operations checks the outcome of a dry run. Reading the status proves less: it needs no credentials and no planner.
+func operations(f Facts) Result {
+	switch denied := f.DryRunDenied; {
+	case !f.Agent.ok():
+		return skip("operations", NoAgent)
+	case !denied.ok():
+		return fail("the agent reports its status, but cannot serve operations: "+denied.Why,
+			"details: journalctl -b -u cssc-agent -u dbus -u dbus-broker", "after an upgrade: systemctl restart cssc-agent")
+	case denied.Value:
+		return skip("operations", "this user may not request them; run it as root")
+	default:
+		return pass("the agent identifies callers and serves operations")
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -46,9 +47,6 @@ const votersKey = "node"
 
 // configDrift compares the loaded configurations of the nodes.
 func configDrift(f Facts) []Result {
-	if !f.Agent.ok() {
-		return []Result{skip("the configurations of the nodes", "the agent does not answer")}
-	}
 	const effect = "a node that differs takes a role only if no other node can"
 	a := f.Agent.Value
 	equal, agreed := configGroups(f)
@@ -62,10 +60,7 @@ func configDrift(f Facts) []Result {
 		if node.InStep {
 			continue
 		}
-		differs := "settings unknown"
-		if len(node.Differs) > 0 {
-			differs = strings.Join(node.Differs, ", ")
-		}
+		differs := diagnose.Differences(node)
 		switch {
 		case len(agreed) > len(equal) && slices.Contains(agreed, node.Node):
 			return []Result{fail(fmt.Sprintf("this node has another configuration than %s: %s; %s", joined(agreed), differs, effect),
@@ -124,9 +119,6 @@ func configGroups(f Facts) (equal, agreed []levels.NodeID) {
 
 // voters warns about numbers of voters or eligible nodes that have unexpected effects.
 func voters(f Facts) []Result {
-	if !f.Config.ok() {
-		return []Result{skip("the number of voters", noConfig(f))}
-	}
 	c := f.Config.Value
 	if c.ClusterOfOne() {
 		return []Result{pass("a cluster of one needs no majority")}
@@ -152,20 +144,9 @@ func voters(f Facts) []Result {
 	return []Result{pass("%d voters, %d eligible nodes", count, eligible)}
 }
 
-func noConfig(f Facts) string {
-	if f.Config.Why == "" {
-		return "the configuration is invalid"
-	}
-
-	return f.Config.Why
-}
-
 // limits checks that the time limits nest: those of the configuration, of cssc-leave.service, and
 // of the members.
 func limits(f Facts) []Result {
-	if !f.Config.ok() {
-		return []Result{skip("the time limits", noConfig(f))}
-	}
 	c := f.Config.Value
 	var results []Result
 	for _, problem := range config.Verify(c, 0, f.Host.StopTimeout.Value) {
@@ -181,10 +162,10 @@ func limits(f Facts) []Result {
 		results = append(results, memberLimits(c.Levels, member)...)
 	}
 	if f.MembersUnread > 0 {
-		results = append(results, skip("the limits of "+counted(f.MembersUnread, "further member"), "there are too many to read"))
+		results = append(results, skip("the limits of "+Counted(f.MembersUnread, "further member"), "there are too many to read"))
 	}
 	if len(results) == 0 {
-		return []Result{pass("the time limits nest: %s within their levels, levels within shutdown.timeout", counted(len(f.Members.Value), "member"))}
+		return []Result{pass("the time limits nest: %s within their levels, levels within shutdown.timeout", Counted(len(f.Members.Value), "member"))}
 	}
 
 	return results
@@ -250,7 +231,8 @@ func limitOf(c levels.Config, sequence levels.Sequence, member Member) time.Dura
 	}
 }
 
-func counted(n int, noun string) string {
+// Counted returns a number with its noun, such as "2 members".
+func Counted(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}

@@ -19,10 +19,10 @@ func healthy() Facts {
 	room := Fact[Space]{Value: Space{FreeBytes: 1 << 30, FreeInodes: 1 << 20, Inodes: true}}
 	f := Facts{
 		CLI: "1.2.3", Root: true,
-		Agent: Fact[Agent]{Value: Agent{
-			Version: "1.2.3", Node: "n2", State: levels.StateUp, Role: levels.RoleVice, Master: "n1", Vice: "n2",
-			Election: "following", Quorate: true, Voters: 3, VotersHeard: 3,
-		}},
+		Agent: Fact[Agent]{Value: Agent{Status: levels.Status{
+			View:    levels.View{Node: "n2", State: levels.StateUp, Role: levels.RoleVice, Master: "n1", Vice: "n2"},
+			Version: "1.2.3", Election: "following", Quorate: true, Voters: 3, VotersHeard: 3,
+		}}},
 		Keys:   Fact[[]levels.KeyView]{Value: []levels.KeyView{{Key: "0011223344aa", Primary: true, Nodes: []levels.NodeID{"n1", "n2", "n3"}}}},
 		Config: Fact[config.Config]{Value: clusterConfig()},
 		Host: Host{
@@ -297,7 +297,7 @@ func faultCases() []faultCase {
 			[]string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but n2 would not take over now: the master has changed too often"},
 		},
 		{"many members", func(f *Facts) { f.MembersUnread = 7 }, []string{"limits skip the limits of 7 further members not checked: there are too many to read"}},
-		{"double enablement", func(f *Facts) { f.Units = []Unit{{"db.service", "also enabled in multi-user.target"}} }, []string{"units warn db.service: also enabled in multi-user.target"}},
+		{"double enablement", func(f *Facts) { f.Units = []string{"db.service: also enabled in multi-user.target"} }, []string{"units warn db.service: also enabled in multi-user.target"}},
 		{"no guard", func(f *Facts) { f.Host.GuardActive.Value = "failed" }, []string{"guard fail cssc-guard.service is failed"}},
 		{"guard's watchdog", func(f *Facts) { f.Host.GuardWatchdog.Value = 0 }, []string{"guard warn the guard's watchdog (0s) does not match the lease of 2s"}},
 		{
@@ -387,26 +387,10 @@ func TestWorstComesFirst(t *testing.T) {
 	t.Parallel()
 	var got []string
 	for _, r := range WorstFirst([]Result{pass("a"), skip("b", ""), warn("c"), fail("d"), pass("e"), fail("f")}) {
-		got = append(got, r.Verdict.String())
+		got = append(got, string(r.Verdict))
 	}
 	if order := strings.Join(got, ","); order != "fail,fail,warn,skip,pass,pass" {
 		t.Errorf("the order is %s", order)
-	}
-}
-
-// TestVerdictsRoundTrip checks that the JSON form is the name.
-func TestVerdictsRoundTrip(t *testing.T) {
-	t.Parallel()
-	for _, want := range []Verdict{Pass, Warn, Fail, Skip} {
-		text, _ := want.MarshalText()
-		var got Verdict
-		if err := got.UnmarshalText(text); err != nil || got != want {
-			t.Errorf("%s reads as %s, %v", text, got, err)
-		}
-	}
-	var v Verdict
-	if v.UnmarshalText([]byte("good")) == nil {
-		t.Error("any word is a verdict")
 	}
 }
 

@@ -14,22 +14,44 @@ func checks() []check {
 		{"boot", boot},
 		{"versions", versions},
 		{"configuration", configuration},
-		{"drift", configDrift},
-		{"keys", keys},
-		{"nodes", nodes},
-		{"voters", voters},
-		{"quorum", quorum},
+		{"drift", needsAgent("the configurations of the nodes", configDrift)},
+		{"keys", needsConfig("the keys", keys)},
+		{"nodes", needsAgent("the other nodes", nodes)},
+		{"voters", needsConfig("the number of voters", voters)},
+		{"quorum", needsAgent("the quorum", quorum)},
 		{"clock", clock},
 		{"logind", logind},
-		{"limits", limits},
-		{"units", unitGraph},
-		{"resources", resources},
-		{"guard", guard},
+		{"limits", needsConfig("the time limits", limits)},
+		{"units", needsConfig("the unit dependencies", unitGraph)},
+		{"resources", needsConfig("the resources", resources)},
+		{"guard", needsConfig("the guard", guard)},
 		{"watchdog", watchdog},
-		{"bus", func(f Facts) []Result { return append(bus(f), operations(f, f.DryRunDenied)...) }},
+		{"bus", func(f Facts) []Result { return append(bus(f), operations(f)) }},
 		{"state", state},
 		{"journal", journal},
-		{"network", network},
+		{"network", needsConfig("the MTU", network)},
+	}
+}
+
+// needsAgent skips a check of what if the agent does not answer.
+func needsAgent(what string, run func(Facts) []Result) func(Facts) []Result {
+	return func(f Facts) []Result {
+		if !f.Agent.ok() {
+			return []Result{skip(what, NoAgent)}
+		}
+
+		return run(f)
+	}
+}
+
+// needsConfig skips a check of what if the configuration is not available.
+func needsConfig(what string, run func(Facts) []Result) func(Facts) []Result {
+	return func(f Facts) []Result {
+		if !f.Config.ok() {
+			return []Result{skip(what, f.Config.Why)}
+		}
+
+		return run(f)
 	}
 }
 

@@ -50,7 +50,7 @@ type Facts struct {
 	Host    Host
 	// Units lists problems of the unit dependencies; they are checked only with a valid
 	// configuration.
-	Units []Unit
+	Units []string
 	// Members holds the time limits of the units of the levels.
 	Members Fact[[]Member]
 	// MembersUnread is the number of further units, whose time limits were not read.
@@ -59,18 +59,8 @@ type Facts struct {
 
 // Agent is the state of this node's agent.
 type Agent struct {
-	Version      string
-	Node         levels.NodeID
-	State        levels.NodeState
-	Role         levels.Role
-	Master, Vice levels.NodeID
-	Election     string
-	Quorate      bool
-	// Voters is the number of voters, VotersHeard the number of reachable ones.
-	Voters, VotersHeard int
-	// Votes is the number of votes in the record of the voters.
-	Votes int
-	Nodes []levels.NodeView
+	levels.Status
+
 	// Attention describes what needs an operator.
 	Attention []levels.Problem
 	// Obstacle is what keeps the vice from running all services of the master, or empty.
@@ -145,9 +135,6 @@ type Space struct {
 	Inodes bool
 }
 
-// Unit is one problem of the unit dependencies.
-type Unit struct{ Name, Text string }
-
 // Member is a unit of a level with systemd's time limits; 0 = none.
 type Member struct {
 	Name   string
@@ -169,4 +156,8 @@ func (h *Host) MarkUnknown(why string) {
 	h.Systemd.Why = noSystemd + ": " + why
 }
 
-const noSystemd = "systemd does not answer"
+const (
+	// NoAgent is the reason for the facts that only the agent can supply.
+	NoAgent   = "the agent does not answer"
+	noSystemd = "systemd does not answer"
+)

@@ -14,7 +14,7 @@ func logind(f Facts) []Result {
 	case !f.Host.Window.ok():
 		return []Result{skip("InhibitDelayMaxSec= of logind", f.Host.Window.Why)}
 	case !f.Config.ok():
-		return []Result{skip("InhibitDelayMaxSec= of logind", noConfig(f))}
+		return []Result{skip("InhibitDelayMaxSec= of logind", f.Config.Why)}
 	}
 	for _, problem := range config.Verify(f.Config.Value, f.Host.Window.Value, 0) {
 		if problem.Key == "InhibitDelayMaxSec" {
@@ -29,9 +29,6 @@ func logind(f Facts) []Result {
 
 // unitGraph reports the findings of cssc verify about the unit dependencies.
 func unitGraph(f Facts) []Result {
-	if !f.Config.ok() {
-		return []Result{skip("the unit dependencies", noConfig(f))}
-	}
 	var results []Result
 	if f.Host.Targets.ok() && !f.Host.Targets.Value {
 		do := []string{"systemctl daemon-reload; then: journalctl -b -t cssc-generator"}
@@ -41,8 +38,8 @@ func unitGraph(f Facts) []Result {
 		}
 		results = append(results, fail("the targets of the levels are missing: cssc-generator has not written them", do...))
 	}
-	for _, unit := range f.Units {
-		results = append(results, warn(unit.Name+": "+unit.Text, "details: cssc verify"))
+	for _, text := range f.Units {
+		results = append(results, warn(text, "details: cssc verify"))
 	}
 	if len(results) == 0 {
 		results = append(results, pass("members are started by their level only, and no ordering contradicts the levels"))
@@ -54,8 +51,6 @@ func unitGraph(f Facts) []Result {
 // guard checks that the guard runs if this node needs it, and reports self_fence.
 func guard(f Facts) []Result {
 	switch {
-	case !f.Config.ok():
-		return []Result{skip("the guard", noConfig(f))}
 	case f.Config.Value.ClusterOfOne():
 		return []Result{pass("a cluster of one needs no guard")}
 	case !f.Config.Value.Levels.Eligible:
@@ -193,8 +188,6 @@ const (
 // network checks that gossip packets fit the MTU.
 func network(f Facts) []Result {
 	switch {
-	case !f.Config.ok():
-		return []Result{skip("the MTU", noConfig(f))}
 	case f.Config.Value.ClusterOfOne():
 		return []Result{pass("a cluster of one sends no messages")}
 	case !f.Host.MTU.ok():
@@ -238,18 +231,19 @@ func clockOf(f Facts, other Other) []Result {
 		return []Result{skip("the clocks of "+string(other.Node), other.Clock.Why)}
 	}
 	c := other.Clock.Value
+	rate := max(c.Rate, -c.Rate)
 	var results []Result
-	if allowed := f.Config.Value.Mastership.ClockErrorPermille; f.Config.ok() && max(c.Rate, -c.Rate)-c.RateError > float64(allowed) {
+	if allowed := f.Config.Value.Mastership.ClockErrorPermille; f.Config.ok() && rate-c.RateError > float64(allowed) {
 		results = append(results, fail(fmt.Sprintf("the lease clock of %s differs by %.1f permille from this node's, more than clock_error_permille (%d): leases are not safe",
 			other.Node, c.Rate, allowed), "repair the clock source of one of the two: cat /sys/devices/system/clocksource/clocksource0/current_clocksource",
 			"until then, lock one of them: cssc lock "+string(other.Node)))
 	}
-	if max(c.Ahead, -c.Ahead)-c.Error > maxClockOffset {
-		word, by := "ahead of", c.Ahead
-		if by < 0 {
-			word, by = "behind", -by
+	if c.Ahead.Abs()-c.Error > maxClockOffset {
+		word := "ahead of"
+		if c.Ahead < 0 {
+			word = "behind"
 		}
-		results = append(results, warn(fmt.Sprintf("the system clock of %s is %v %s this node's", other.Node, by.Round(time.Millisecond), word),
+		results = append(results, warn(fmt.Sprintf("the system clock of %s is %v %s this node's", other.Node, c.Ahead.Abs().Round(time.Millisecond), word),
 			"on the node with the wrong time: timedatectl; leases are not affected"))
 	}
 	if f.Config.ok() && c.RateError > float64(f.Config.Value.Mastership.ClockErrorPermille) {
@@ -257,7 +251,7 @@ func clockOf(f Facts, other Other) []Result {
 	}
 	if len(results) == 0 {
 		results = append(results, pass("%s: system clock within %v, lease clock within %.1f permille", other.Node,
-			(max(c.Ahead, -c.Ahead)+c.Error).Round(time.Millisecond), max(c.Rate, -c.Rate)+c.RateError))
+			(c.Ahead.Abs()+c.Error).Round(time.Millisecond), rate+c.RateError))
 	}
 
 	return results

@@ -5,14 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // keys checks the keyring of this node, and that every node has the same keys.
 func keys(f Facts) []Result {
-	if !f.Config.ok() {
-		return []Result{skip("the keys", noConfig(f))}
-	}
 	c := f.Config.Value
 	if c.ClusterOfOne() {
 		return []Result{pass("a cluster of one sends no messages")}
@@ -44,22 +42,20 @@ func sharedKeys(all []levels.KeyView) []Result {
 	for _, key := range all {
 		if key.Primary {
 			primaries = append(primaries, key.Key)
+			results = append(results, without(all, key)...)
 		} else {
 			old = append(old, key.Key)
-		}
-		if key.Primary {
-			results = append(results, without(all, key)...)
 		}
 	}
 	switch {
 	case len(primaries) > 1:
 		results = append(results, warn("the nodes encrypt with different keys: "+strings.Join(primaries, ", ")+"; a key rotation is not complete", "complete it: cssc keys rotate"))
 	case len(old) > 0:
-		do := make([]string, len(old))
-		for i, key := range old {
-			do[i] = "cssc keys remove " + key
+		do := []string{"complete it: cssc keys rotate; or:"}
+		for _, key := range old {
+			do = append(do, "cssc keys remove "+key)
 		}
-		results = append(results, warn("a key rotation is not complete: old keys are still accepted: "+strings.Join(old, ", "), append([]string{"complete it: cssc keys rotate; or:"}, do...)...))
+		results = append(results, warn("a key rotation is not complete: old keys are still accepted: "+strings.Join(old, ", "), do...))
 	}
 	if len(results) > 0 {
 		return results
@@ -91,11 +87,4 @@ func without(all []levels.KeyView, key levels.KeyView) []Result {
 	return results
 }
 
-func joined(nodes []levels.NodeID) string {
-	names := make([]string, len(nodes))
-	for i, node := range nodes {
-		names[i] = string(node)
-	}
-
-	return strings.Join(names, ", ")
-}
+func joined(nodes []levels.NodeID) string { return diagnose.JoinNodes(nodes, ", ") }

@@ -1,9 +1,9 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
@@ -14,9 +14,6 @@ const maxNodes = 9
 
 // quorum checks for a majority and a master, and reports the effect of losing each node.
 func quorum(f Facts) []Result {
-	if !f.Agent.ok() {
-		return []Result{skip("the quorum", "the agent does not answer")}
-	}
 	a := f.Agent.Value
 	if len(a.Nodes) < 2 {
 		return []Result{pass("a cluster of one is its own majority")}
@@ -90,22 +87,26 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 	case !enough:
 		return warn(words+fmt.Sprintf("no quorum, %d of %d: no master; only services without a role keep running", left, all), "start the missing voters, or add voters")
 	case node.Node != a.Master:
-		return pass("%squorum %d of %d, %s stays master", words, left, all, masterText(a))
+		return pass("%squorum %d of %d, %s stays master", words, left, all, cmp.Or(a.Master, "no node"))
 	}
-	successor, second := successors(a, node.Node)
-	switch {
-	case successor == "":
+	able := successors(a, node.Node)
+	if len(able) == 0 {
 		return warn(words+fmt.Sprintf("quorum %d of %d, but no node could take over", left, all), successorHints(a, node.Node)...)
+	}
+	words += fmt.Sprintf("quorum %d of %d, ", left, all)
+	switch successor := able[0]; {
 	case delayOf(f, successor) != "":
-		return warn(words+fmt.Sprintf("quorum %d of %d, but %s would not take over now: %s", left, all, successor, delayOf(f, successor)), "cssc explain "+string(successor))
+		return warn(words+fmt.Sprintf("but %s would not take over now: %s", successor, delayOf(f, successor)), "cssc explain "+string(successor))
 	case successor == a.Vice && a.Obstacle != "":
-		return warn(words + fmt.Sprintf("quorum %d of %d, the vice %s takes over, but cannot run all services: %s", left, all, successor, a.Obstacle))
+		return warn(words + fmt.Sprintf("the vice %s takes over, but cannot run all services: %s", successor, a.Obstacle))
 	case successor == a.Vice:
-		return pass("%squorum %d of %d, the vice %s takes over", words, left, all, successor)
+		return pass("%sthe vice %s takes over", words, successor)
 	case a.Vice == "":
-		return warn(words+fmt.Sprintf("quorum %d of %d, %s could take over, but no vice is ready", left, all, successor), "why there is no vice: cssc explain "+string(successor))
+		return warn(words+fmt.Sprintf("%s could take over, but no vice is ready", successor), "why there is no vice: cssc explain "+string(successor))
+	case len(able) > 1:
+		return pass("%s%s takes over or %s", words, successor, joined(able[1:]))
 	default:
-		return pass("%squorum %d of %d, %s takes over%s", words, left, all, successor, second)
+		return pass("%s%s takes over", words, successor)
 	}
 }
 
@@ -123,35 +124,14 @@ func delayOf(f Facts, node levels.NodeID) string {
 	return ""
 }
 
-func masterText(a Agent) string {
-	if a.Master == "" {
-		return "no node"
+// successors returns the nodes that could take over from the lost one: only the vice if it can, otherwise all of them.
+func successors(a Agent, lost levels.NodeID) []levels.NodeID {
+	able := diagnose.NodeNames(a.Nodes, func(node levels.NodeView) bool { return node.Node != lost && canLead(node) })
+	if slices.Contains(able, a.Vice) {
+		return []levels.NodeID{a.Vice}
 	}
 
-	return string(a.Master)
-}
-
-// successors returns the node that would take over from the lost one, the vice first, and further
-// candidates.
-func successors(a Agent, lost levels.NodeID) (successor levels.NodeID, second string) {
-	var able []string
-	for _, node := range a.Nodes {
-		if node.Node == lost || !canLead(node) {
-			continue
-		}
-		if node.Node == a.Vice {
-			return a.Vice, ""
-		}
-		able = append(able, string(node.Node))
-	}
-	if len(able) == 0 {
-		return "", ""
-	}
-	if len(able) > 1 {
-		second = " or " + strings.Join(able[1:], ", ")
-	}
-
-	return levels.NodeID(able[0]), second
+	return able
 }
 
 func canLead(node levels.NodeView) bool {

@@ -2,9 +2,6 @@ package doctor
 
 // resources reports what keeps a resource from starting on this node, and disks that nothing protects.
 func resources(f Facts) []Result {
-	if !f.Config.ok() {
-		return []Result{skip("the resources", noConfig(f))}
-	}
 	var results []Result
 	for _, text := range f.ResourceProblems {
 		results = append(results, fail(text, "correct it, then run: cssc verify"))
@@ -17,7 +14,7 @@ func resources(f Facts) []Result {
 		results = append(results, skip("secrets files and what the resource agents need", "run as root"))
 	}
 	if len(results) == 0 {
-		return []Result{pass("no problem found with %s and the mount units of the roles", counted(len(c.Resources), "resource"))}
+		return []Result{pass("no problem found with %s and the mount units of the roles", Counted(len(c.Resources), "resource"))}
 	}
 
 	return results

@@ -7,37 +7,16 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Verdict is the result of a check. The zero value is Pass.
-type Verdict uint8
+// Verdict is the result of a check.
+type Verdict string
 
 // The verdicts.
 const (
-	Pass Verdict = iota
-	Warn
-	Fail
-	Skip // not checked
+	Pass Verdict = "pass"
+	Warn Verdict = "warn"
+	Fail Verdict = "fail"
+	Skip Verdict = "skip" // not checked
 )
-
-func verdictNames() []string { return []string{"pass", "warn", "fail", "skip"} }
-
-// String returns the name of the verdict.
-func (v Verdict) String() string { return verdictNames()[v] }
-
-// MarshalText implements encoding.TextMarshaler.
-func (v Verdict) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (v *Verdict) UnmarshalText(text []byte) error {
-	for i, word := range verdictNames() {
-		if word == string(text) {
-			*v = Verdict(i)
-
-			return nil
-		}
-	}
-
-	return fmt.Errorf("verdict %q, want pass, warn, fail or skip", text)
-}
 
 // Result is one finding of a check.
 type Result struct {

@@ -2,6 +2,7 @@ package screen
 
 import (
 	"regexp"
+	"strings"
 
 	"github.com/charmbracelet/x/ansi"
 )
@@ -21,4 +22,23 @@ func Cut(line string, width int) string {
 	}
 
 	return ansi.Truncate(line, ansi.StringWidth(plain[:end])+1, "…")
+}
+
+// Align formats rows of cells as lines with left-aligned columns.
+func Align(rows [][]string) []string {
+	widths := map[int]int{}
+	for _, row := range rows {
+		for column, cell := range row {
+			widths[column] = max(widths[column], ansi.StringWidth(cell))
+		}
+	}
+	lines := make([]string, len(rows))
+	for i, row := range rows {
+		for column, cell := range row {
+			lines[i] += cell + strings.Repeat(" ", widths[column]-ansi.StringWidth(cell)+2)
+		}
+		lines[i] = strings.TrimRight(lines[i], " ")
+	}
+
+	return lines
 }

@@ -1,7 +1,9 @@
 package screen
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/charmbracelet/x/ansi"
@@ -12,7 +14,6 @@ const (
 	minLowerLines = 4
 	// minHeight is the height below which the lower pane is hidden.
 	minHeight = 6
-	gap       = "  "
 )
 
 // frame returns the whole window: exactly height lines, none wider than the window.
@@ -42,13 +43,13 @@ func (m *model) upperHeight() int {
 		return m.height - 1
 	}
 
-	return min(len(m.content(m.current.Rows))+1, m.height-2-min(minLowerLines, m.height/4)) // with one line between the parts
+	return min(len(m.content(0, len(m.current.Rows)))+1, m.height-2-min(minLowerLines, m.height/4)) // +1: a line between the parts
 }
 
 func (m *model) lowerHeight() int { return max(0, m.height-m.upperHeight()-2) }
 
-// content returns all lines of the upper part with the given rows.
-func (m *model) content(rows []Row) []string {
+// content returns all lines of the upper part with count rows, beginning with row first.
+func (m *model) content(first, count int) []string {
 	lines := []string{m.current.Title}
 	if !m.shown {
 		lines[0] = m.dim("waiting for the agent …")
@@ -56,11 +57,11 @@ func (m *model) content(rows []Row) []string {
 	if m.current.Notice != "" {
 		lines = []string{m.current.Notice, m.dim(ansi.Strip(m.current.Title))}
 	}
-	if len(rows) > 0 {
+	if count > 0 {
 		if len(lines) == 1 {
 			lines = append(lines, "")
 		}
-		lines = append(lines, m.table(rows)...)
+		lines = append(lines, m.table(first, count)...)
 	}
 	for _, section := range m.current.Sections {
 		lines = append(append(lines, "", section.Heading), section.Lines...)
@@ -72,21 +73,20 @@ func (m *model) content(rows []Row) []string {
 // upper cuts the content to its height. It first omits rows that are not selected, then the end.
 func (m *model) upper() []string {
 	height := m.upperHeight()
-	all := m.content(m.current.Rows)
+	all := m.content(0, len(m.current.Rows))
 	if len(all) <= height {
 		return all
 	}
-	rest := len(m.content(nil)) + 2 // the header of the table and the line before it
-	room := max(1, height-rest-1)   // one line for the notice about omitted rows
+	rest := len(m.content(0, 0)) + 2 // the header of the table and the line before it
+	room := max(1, height-rest-1)    // one line for the notice about omitted rows
 	if few := max(3, height/3); room < few {
 		room = min(few, max(1, height-4))
 	}
 	if room < len(m.current.Rows) {
 		first := min(max(0, m.selectedIndex()-room/2), len(m.current.Rows)-room)
-		all = m.content(m.current.Rows[first : first+room])
+		all = m.content(first, room)
 		left := m.dim(fmt.Sprintf("  … %d of %d nodes, ↑↓ shows the others", room, len(m.current.Rows)))
-		at := min(len(all), 3+room)
-		all = append(append(append([]string{}, all[:at]...), left), all[at:]...)
+		all = slices.Insert(all, min(len(all), 3+room), left)
 	}
 	if len(all) > height {
 		all = append(all[:max(0, height-1):max(0, height-1)], m.dim(fmt.Sprintf("  … %d more lines: enlarge the window", len(all)-height+1)))
@@ -95,50 +95,28 @@ func (m *model) upper() []string {
 	return all[:min(len(all), height)]
 }
 
-// table formats the rows. The column widths depend on all rows, so that scrolling does not change
-// them.
-func (m *model) table(rows []Row) []string {
-	widths := make([]int, len(m.current.Header))
-	for i, name := range m.current.Header {
-		widths[i] = ansi.StringWidth(name)
+// table formats the header and count rows, beginning with row first. The column widths depend on all rows, so that
+// scrolling does not change them.
+func (m *model) table(first, count int) []string {
+	cells := [][]string{nil}
+	for _, name := range m.current.Header {
+		cells[0] = append(cells[0], m.dim(name))
 	}
 	for _, row := range m.current.Rows {
-		for i, cell := range row.Cells {
-			if i < len(widths) {
-				widths[i] = max(widths[i], ansi.StringWidth(cell))
-			}
-		}
+		cells = append(cells, row.Cells)
 	}
-	header := make([]string, len(m.current.Header))
-	for i, name := range m.current.Header {
-		header[i] = m.dim(name)
-	}
-	lines := []string{"  " + spread(header, widths)}
+	aligned := Align(cells)
+	lines := []string{"  " + aligned[0]}
 	selected := m.selectedIndex()
-	for _, row := range rows {
-		mark := row.Mark
-		if m.current.Rows[selected].Name == row.Name {
+	for i := first; i < first+count; i++ {
+		mark := cmp.Or(m.current.Rows[i].Mark, " ")
+		if i == selected {
 			mark = m.with("1;36", "▸")
 		}
-		if mark == "" {
-			mark = " "
-		}
-		lines = append(lines, mark+" "+spread(row.Cells, widths))
+		lines = append(lines, mark+" "+aligned[i+1])
 	}
 
 	return lines
-}
-
-func spread(cells []string, widths []int) string {
-	var line strings.Builder
-	for i, cell := range cells {
-		line.WriteString(cell)
-		if i < len(cells)-1 && i < len(widths) {
-			line.WriteString(strings.Repeat(" ", max(0, widths[i]-ansi.StringWidth(cell))) + gap)
-		}
-	}
-
-	return strings.TrimRight(line.String(), " ")
 }
 
 // heading returns the line above the lower pane.
@@ -179,10 +157,9 @@ func (m *model) lowerLines() []string {
 	case paneKeys:
 		return keys()
 	case paneLog:
-		return m.log
-	default:
-		return nil
 	}
+
+	return m.log
 }
 
 // lower returns the visible lines of the lower pane, padded to its height.
@@ -193,10 +170,8 @@ func (m *model) lower() []string {
 		first = len(lines) - height - m.scrollOffset
 	}
 	first = min(max(0, first), max(0, len(lines)-height))
-	view := append([]string{}, lines[first:min(len(lines), first+height)]...)
-	for len(view) < height {
-		view = append(view, "")
-	}
+	view := make([]string, height)
+	copy(view, lines[first:])
 
 	return view
 }
@@ -212,12 +187,12 @@ func keys() []string {
 
 // footer returns the last line, which lists the main keys.
 func (m *model) footer() string {
-	words := []string{"q quit", "↑↓ node", "Enter explain", "PgUp PgDn scroll", "? keys"}
+	toggle := "Enter explain"
 	if m.pane != paneLog {
-		words = []string{"q quit", "↑↓ node", "Esc events", "PgUp PgDn scroll", "? keys"}
+		toggle = "Esc events"
 	}
 
-	return m.dim(strings.Join(words, "   "))
+	return m.dim("q quit   ↑↓ node   " + toggle + "   PgUp PgDn scroll   ? keys")
 }
 
 func (m *model) dim(words string) string { return m.with("2", words) }

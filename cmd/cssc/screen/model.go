@@ -46,17 +46,14 @@ func (m *model) Update(message tea.Msg) (tea.Model, tea.Cmd) {
 	switch message := message.(type) {
 	case tea.WindowSizeMsg:
 		m.width, m.height = message.Width, message.Height
-		if m.pane == paneExplain {
-			return m, m.ask() // for the new width
-		}
+
+		return m, m.updateExplanation() // for the new width
 	case Content:
 		m.current, m.shown = message, true
 	case logged:
 		m.appendLog(message)
 	case stale:
-		if m.pane == paneExplain {
-			return m, m.ask()
-		}
+		return m, m.updateExplanation()
 	case explained:
 		m.requestOpen = false
 		m.answered, m.answer = message.name, message.lines
@@ -111,29 +108,41 @@ func (m *model) press(key string) tea.Cmd {
 		m.scroll(-1)
 	case "pgdown", "f":
 		m.scroll(1)
-	case "enter", "space", "x":
-		if m.pane == paneExplain && key != "x" {
-			m.open(paneLog)
+	case "enter", "space":
+		m.toggle(paneExplain)
 
-			return nil
-		}
+		return m.updateExplanation()
+	case "x":
 		m.open(paneExplain)
 
 		return m.ask()
 	case "e":
 		m.open(paneLog)
 	case "?", "h":
-		if m.pane == paneKeys {
-			m.open(paneLog)
-		} else {
-			m.open(paneKeys)
-		}
+		m.toggle(paneKeys)
 	}
 
 	return nil
 }
 
 func (m *model) open(pane pane) { m.pane, m.scrollOffset = pane, 0 }
+
+// toggle opens the pane, or returns to the log if it is already open.
+func (m *model) toggle(pane pane) {
+	if m.pane == pane {
+		pane = paneLog
+	}
+	m.open(pane)
+}
+
+// updateExplanation requests the explanation again if it is open.
+func (m *model) updateExplanation() tea.Cmd {
+	if m.pane != paneExplain {
+		return nil
+	}
+
+	return m.ask()
+}
 
 // move selects another row and updates an open explanation.
 func (m *model) move(by int) tea.Cmd {

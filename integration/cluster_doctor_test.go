@@ -151,9 +151,9 @@ func (t *testCluster) plantOnHost(node *lab.Node) {
 	window := "printf '[Login]\\nInhibitDelayMaxSec=5\\n' >/etc/systemd/logind.conf.d/zzz-test.conf; systemctl kill -s HUP systemd-logind"
 	faults := []faultCase{
 		{"systemctl disable cssc-agent.service 2>/dev/null", "systemctl enable cssc-agent.service 2>/dev/null", "boot warn not enabled"},
-		{"mkdir -p /etc/systemd/logind.conf.d; " + window, "rm /etc/systemd/logind.conf.d/zzz-test.conf; systemctl kill -s HUP systemd-logind", "logind fail logind ends a plain reboot too early: logind waits 5s"},
+		{"mkdir -p /etc/systemd/logind.conf.d; " + window, "rm /etc/systemd/logind.conf.d/zzz-test.conf; systemctl kill -s HUP systemd-logind", "logind fail logind would cut a plain reboot short: logind waits 5s"},
 		{dropIn("cssc-leave.service", "[Service]\\nTimeoutStopSec=1s\\n"), "rm -r /etc/systemd/system/cssc-leave.service.d", "limits fail TimeoutStopSec: cssc-leave.service is given 1s"},
-		{dropIn("cssc-agent.service", "[Service]\\nWatchdogSec=0\\n"), "rm -r /etc/systemd/system/cssc-agent.service.d", "watchdog warn systemd does not detect a hanging agent"},
+		{dropIn("cssc-agent.service", "[Service]\\nWatchdogSec=0\\n"), "rm -r /etc/systemd/system/cssc-agent.service.d", "watchdog warn systemd does not detect a hung agent"},
 		{dropIn("web.service", "[Service]\\nTimeoutStartSec=10min\\nTimeoutStopSec=11min\\n[Unit]\\nJobTimeoutSec=12min\\n"), "rm -r /etc/systemd/system/web.service.d", "limits warn web.service may take 10m0s to start"},
 		{"mkdir -p /etc/systemd/system/multi-user.target.wants; ln -s ../web.service /etc/systemd/system/multi-user.target.wants/", "rm /etc/systemd/system/multi-user.target.wants/web.service", "units warn web.service: also enabled in multi-user.target"},
 		{"touch /var/lib/cssc/vote.damaged-1", "rm /var/lib/cssc/vote.damaged-1", "state warn a damaged state file was set aside"},
@@ -192,19 +192,19 @@ func (t *testCluster) plantInCluster(master, vice, spare *lab.Node) {
 
 	t.fault("another configuration on the spare")
 	sh(t.t, spare, "printf '[sequence.init]\\nlevels = 9\\n' >/etc/cssc/conf.d/99-test.toml; cssc reload")
-	t.waitDoctorResults(master, "drift", "drift fail "+spare.Name+" has another configuration than ")
-	t.waitDoctorResults(spare, "drift", "drift fail this node has another configuration than ")
+	t.waitDoctorResults(master, "drift", "drift fail "+spare.Name+" has a different configuration from ")
+	t.waitDoctorResults(spare, "drift", "drift fail this node's configuration differs from that of ")
 	sh(t.t, spare, "rm /etc/cssc/conf.d/99-test.toml; cssc reload")
 
 	t.fault("UDP of the spare closed")
 	t.DropUDP(t.t, spare, 0)
-	t.waitDoctorResults(master, "the node without UDP", "nodes fail "+spare.Name+" does not hear the master "+master.Name+", although it is reached over TCP")
+	t.waitDoctorResults(master, "the node without UDP", "nodes fail "+spare.Name+" does not hear the master "+master.Name+", although it is reachable over TCP")
 	t.waitDoctorResults(spare, "its closed UDP", "quorum fail this node does not hear the master "+master.Name)
 	t.heal()
 
 	t.fault("port of the spare in use")
 	sh(t.t, spare, "systemctl stop cssc-agent; systemd-run -q --unit=other --socket-property=ListenStream=7946 sleep infinity; systemctl start cssc-agent")
-	t.waitDoctorResults(spare, "its port in use", "nodes fail this node reaches none of the other nodes: ")
+	t.waitDoctorResults(spare, "its port in use", "nodes fail this node cannot reach any other node: ")
 	sh(t.t, spare, "systemctl stop other.socket; systemctl stop other.service || :; systemctl restart cssc-agent")
 	t.waitRoles()
 

@@ -56,7 +56,7 @@ func TestOperationsRequestedOnSpare(t *testing.T) {
 	f.requireCommand(spare, 0, `✓ `+vice.Name+` is locked after .*cssc unlock `+vice.Name, "lock", vice.Name, "--reason", "repair")
 	f.requireCommand(spare, 4, vice.Name+`: disqualify: refused: .*already locked`, "lock", vice.Name)
 	f.requireCommand(spare, 0, `(?s)^source `+vice.Name+`\n.*node `+vice.Name+` self=yes role=offline`, "status", vice.Name)
-	f.requireCommand(spare, 0, `is locked and can hold no role`, "explain", vice.Name)
+	f.requireCommand(spare, 0, `is locked and cannot hold a role`, "explain", vice.Name)
 	f.requireCommand(vice, 0, `disqualify\s+`+vice.Name+`\s+-\s+.*uid 0 on `+spare.Name+`.*done`, "operations")
 	f.requireCommand(spare, 0, `✓ `+vice.Name+` is unlocked after `, "unlock", vice.Name)
 	f.waitRoles()
@@ -79,7 +79,7 @@ func TestOperationsRequestedOnSpare(t *testing.T) {
 
 	f.fault("reboot of the master, typed on a spare")
 	spare = f.spares(before)[0]
-	f.requireCommand(spare, 0, `✓ `+before.master.Name+` has left the cluster and reboots now`, "shutdown", before.master.Name, "--reboot", "--yes")
+	f.requireCommand(spare, 0, `✓ `+before.master.Name+` has left the cluster and is now rebooting`, "shutdown", before.master.Name, "--reboot", "--yes")
 	if exit := before.master.WaitExit(t); exit != lab.Rebooted {
 		t.Errorf("%s ended %v, want a reboot", before.master.Name, exit)
 	}

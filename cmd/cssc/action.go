@@ -55,7 +55,7 @@ func addYesFlag(cmd *cobra.Command, yes *bool) {
 }
 
 func addReasonFlag(cmd *cobra.Command, reason *string) {
-	cmd.Flags().StringVar(reason, "reason", "", "the reason, in `WORDS` for the journal and the history")
+	cmd.Flags().StringVar(reason, "reason", "", "record these `WORDS` as the reason in the journal and the history")
 	noCompletion(cmd, "reason")
 }
 

@@ -37,7 +37,7 @@ func (a *app) rootCommand() *cobra.Command {
 		Use:   "cssc",
 		Short: "Show and control the services of a cluster",
 		Long: "cssc shows and controls the services of a cluster.\n" +
-			"It talks to the agent of this node. Begin with: cssc status",
+			"It talks to the agent of this node. Start with: cssc status",
 		Args:              groupArgs,
 		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SilenceErrors:     true,
@@ -48,7 +48,7 @@ func (a *app) rootCommand() *cobra.Command {
 	root.SetVersionTemplate("cssc {{.Version}}\n")
 	root.Flags().Bool("version", false, "print the version of cssc")
 	root.PersistentFlags().BoolVar(&a.asJSON, "json", false, "print JSON, as described in cssc-json(5)")
-	root.PersistentFlags().StringVar(&a.address, "bus", "", "`ADDRESS` of the D-Bus bus instead of the system bus")
+	root.PersistentFlags().StringVar(&a.address, "bus", "", "connect to this D-Bus `ADDRESS` instead of the system bus")
 	root.PersistentFlags().DurationVar(&a.timeout, "timeout", 0, "give up after this time, such as 90s or 10m")
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
 	noCompletion(root, "bus", "timeout")
@@ -64,8 +64,9 @@ func (a *app) rootCommand() *cobra.Command {
 		a.statusCommand(), a.nodesCommand(), a.registrationsCommand(), a.membersCommand(),
 		a.operationsCommand(), a.historyCommand(), a.plotCommand(), a.blameCommand(),
 		a.eventsCommand(), a.watchCommand(), a.explainCommand(), a.sequenceCommand(),
-		a.shutdownCommand(), a.rebootCommand(), a.startCommand(), a.switchoverCommand(), a.roleCommand("lock", "Keep a node from holding a role, until cssc unlock", levels.OperationDisqualify),
-		a.roleCommand("unlock", "Let a node hold a role again", levels.OperationQualify),
+		a.shutdownCommand(), a.rebootCommand(), a.startCommand(), a.switchoverCommand(),
+		a.roleCommand("lock", "Prevent a node from holding a role until it is unlocked", levels.OperationDisqualify),
+		a.roleCommand("unlock", "Allow a node to hold a role again", levels.OperationQualify),
 		a.attachCommand(), a.detachCommand(), a.syncCommand(),
 		a.applyCommand(), a.joinCommand(), a.keysCommand(), a.voterCommand(), a.failoverCommand(),
 		a.runCallbackCommand(), a.verifyCommand(), a.doctorCommand(), a.reportCommand(), a.reloadCommand(), a.versionCommand(),
@@ -122,7 +123,7 @@ func groupCommand(name, short string, commands ...*cobra.Command) *cobra.Command
 		Short: short,
 		Args:  groupArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return newFailure(exitUsage, fmt.Errorf("%s: which command?", cmd.CommandPath()),
+			return newFailure(exitUsage, fmt.Errorf("%s: a subcommand is missing", cmd.CommandPath()),
 				"one of: "+strings.Join(mapSlice(commands, (*cobra.Command).Name), ", "))
 		},
 	}
@@ -158,19 +159,19 @@ func expectedCommand(name string) string {
 	case "poweroff", "halt":
 		return "stop the services of this node in order first: cssc shutdown --" + name
 	case "log", "logs", "journal":
-		return "what has happened: cssc events, cssc history; the journal of the agent: journalctl -b -u cssc-agent"
+		return "past events: cssc events, cssc history; the agent's journal: journalctl -b -u cssc-agent"
 	case "promote", "demote", "handover", "move", "migrate":
-		return "hand the mastership over: cssc switchover --to NODE"
+		return "hand over the master role: cssc switchover --to NODE"
 	case "standby", "drain", "maintenance", "disqualify":
-		return "keep a node from holding a role: cssc lock NODE"
+		return "prevent a node from holding a role: cssc lock NODE"
 	case "qualify":
-		return "let a node hold a role again: cssc unlock NODE"
+		return "allow a node to hold a role again: cssc unlock NODE"
 	case "enable", "add":
 		return "add a unit to a level: cssc attach UNIT --init 3"
 	case "disable", "remove":
-		return "take a unit out of its level: cssc detach UNIT"
+		return "remove a unit from its level: cssc detach UNIT"
 	case "list", "ls", "ps", "units":
-		return "the units of the levels: cssc members; the nodes: cssc nodes"
+		return "list the units: cssc members; list the nodes: cssc nodes"
 	default:
 		return ""
 	}

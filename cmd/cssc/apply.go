@@ -26,10 +26,10 @@ func (a *app) applyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply FILE",
 		Short: "Replace the configuration on every node; this also adds, removes and changes nodes",
-		Long: "Check FILE, show what it changes, and install it as /etc/cssc/cssc.toml on every node. If\n" +
-			"one node refuses it, nothing changes. A node that is away gets it when it returns. Each node\n" +
-			"keeps its own [local] table and its files in /etc/cssc/conf.d. Votes change one at a time.\n" +
-			"Services keep running, except on a running node that FILE removes: it is shut down first.",
+		Long: "Check FILE, show what it changes, and install it as /etc/cssc/cssc.toml on every node. If any\n" +
+			"node rejects it, nothing changes. An absent node fetches it when it returns. Each node keeps\n" +
+			"its own [local] table and its files in /etc/cssc/conf.d. Votes change one at a time. Services\n" +
+			"keep running, except on a running node that FILE removes: that node is shut down first.",
 		Example: "  cssc apply --dry-run cssc.toml\n" +
 			"  cssc apply cssc.toml --reason 'n4 is new'",
 		Args: arguments(1, "FILE"),
@@ -188,8 +188,8 @@ func (a *app) followApplied(ctx context.Context, before uint64) error {
 		err = pollStatus(ctx, a.status, isDone)
 	}
 	if err != nil && ctx.Err() != nil {
-		return newFailure(exitTimeout, errors.New("apply: the file is accepted, but not every node has loaded it yet: "+printed),
-			"the other nodes still load it: cssc nodes", "why a node waits: cssc explain NODE")
+		return newFailure(exitTimeout, errors.New("apply: the file was accepted, but not every node has loaded it yet: "+printed),
+			"watch the remaining nodes load it: cssc nodes", "see what a node is waiting for: cssc explain NODE")
 	}
 
 	return err

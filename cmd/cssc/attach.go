@@ -49,7 +49,7 @@ func (a *app) attachCommand() *cobra.Command {
 	}
 	places.add(cmd, "add it", a.completeLevel)
 	cmd.Flags().StringVar(&role, "role", "",
-		"run it while the node has this `ROLE`: master, vice, spare or offline; with --level only master or vice")
+		"run it while the node has this `ROLE`: master, vice, spare or offline; --level requires master or vice")
 	cmd.Flags().StringSliceVar(&roleLevels, "level", nil, "the `LEVEL` at which --role starts it")
 	cmd.Flags().BoolVar(&ready, "ready", false, "start it when init is complete")
 	setCompletion(cmd, "role", completeFixed(attachRoles()...))
@@ -68,7 +68,7 @@ func roleTargets(word string, at []string) ([]levels.Target, error) {
 	if word == "" {
 		if len(at) > 0 {
 			return nil, newFailure(exitUsage, fmt.Errorf("--level %s: --role is missing", strings.Join(at, ",")),
-				"a level of a role: --role master --level 3", "a level of a sequence: --init 3")
+				"for a role's level: --role master --level 3", "for a sequence's level: --init 3")
 		}
 
 		return nil, nil
@@ -111,7 +111,7 @@ func (a *app) attachUnit(ctx context.Context, unit string, targets []levels.Targ
 	for _, warning := range warnings {
 		a.printWarning(warning)
 	}
-	a.printf("levels that are already reached start it when no run is in progress; to start it now: cssc sync\n")
+	a.printf("if its level is already reached, it starts once no run is in progress; to start it now: cssc sync\n")
 
 	return nil
 }

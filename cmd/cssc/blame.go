@@ -18,7 +18,7 @@ func (a *app) blameCommand() *cobra.Command {
 		Short: "List the participants of a run by duration",
 		Long: "List the participants of RUN, or of this node's newest run, by duration, the slowest first.\n" +
 			"With --all, list those of the whole transition on every node; without RUN, of the newest\n" +
-			"transition. Waiting times are not listed: see cssc plot.",
+			"transition. Waits are not listed; see cssc plot.",
 		Example:           "  cssc blame\n  cssc blame 12 --all\n  cssc blame 8 --node n2",
 		Args:              arguments(0, "RUN"),
 		ValidArgsFunction: completeFirst(a.completeRun),
@@ -33,7 +33,7 @@ func (a *app) blameCommand() *cobra.Command {
 		},
 	}
 	a.addNodeFlag(cmd, &node)
-	cmd.Flags().BoolVar(&all, "all", false, "the participants of the whole transition, on every node")
+	cmd.Flags().BoolVar(&all, "all", false, "list the participants of the whole transition, on every node")
 
 	return cmd
 }

@@ -16,9 +16,9 @@ func (a *app) doctorCommand() *cobra.Command {
 		Short: "Check the node, the cluster and the operating system, and show how to fix problems",
 		Long: "Check the node, the cluster and the operating system: keys, configuration, versions, quorum,\n" +
 			"clocks, time limits, guard, watchdogs and more. Each result is FAIL (broken or unsafe), WARN (works\n" +
-			"now, but has a risk), SKIP (not checked) or PASS, and says what to do. On a terminal the worst is\n" +
-			"first, and passes are only counted. Without the agent, some checks are skipped. Nothing is changed.\n" +
-			"Run it on every node.",
+			"now, but is risky), SKIP (not checked) or PASS, and says what to do. On a terminal, the worst results\n" +
+			"come first and passes are only counted. Without the agent, some checks are skipped. The command\n" +
+			"changes nothing. Run it on every node.",
 		Example: "  cssc doctor\n" +
 			"  cssc doctor --strict || echo 'check this node'\n" +
 			"  cssc doctor --json | jq '.results[] | select(.verdict == \"fail\")'",
@@ -41,7 +41,7 @@ func (a *app) doctorCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&strict, "strict", false, "also exit with status 6 for a warning")
+	cmd.Flags().BoolVar(&strict, "strict", false, "exit with status 6 for warnings too")
 	cmd.Flags().BoolVar(&all, "all", false, "on a terminal, also show the checks that passed")
 
 	return cmd

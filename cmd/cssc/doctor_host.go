@@ -115,7 +115,7 @@ func shorter(one, other time.Duration) time.Duration {
 func systemdVersion(text string) (int, error) {
 	var number int
 	if _, err := fmt.Sscanf(text, "%d", &number); err != nil {
-		return 0, fmt.Errorf("systemd calls its version %q", text)
+		return 0, fmt.Errorf("cannot parse the systemd version %q", text)
 	}
 
 	return number, nil

@@ -19,9 +19,9 @@ func (a *app) eventsCommand() *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "events",
-		Short: "Print past events, and with --follow new ones, one per line",
+		Short: "Print past events, or follow new ones, one per line",
 		Long: "Print the events of this node from the history of runs, one per line. With --follow,\n" +
-			"continue with new events as they happen.",
+			"keep printing new events as they happen.",
 		Example: "  cssc events\n  cssc events --follow --json",
 		Args:    arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -41,8 +41,8 @@ func (a *app) eventsCommand() *cobra.Command {
 			return a.printEvents(pastEvents(records))
 		},
 	}
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "continue with new events")
-	cmd.Flags().IntVarP(&limit, "limit", "n", 10, "begin with the last `RUNS` runs of the history")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing new events")
+	cmd.Flags().IntVarP(&limit, "limit", "n", 10, "start with the last `RUNS` runs of the history")
 	noCompletion(cmd, "limit")
 
 	return cmd

@@ -65,12 +65,12 @@ func eventPhrases() map[string]string {
 		"NodeJoined":       "${node} has joined",
 		"NodeLeft":         "${node} has left",
 		"NodeFailed":       "${node} is lost",
-		"NodeDisqualified": "${node} can hold no role",
+		"NodeDisqualified": "${node} cannot hold a role",
 		"NodeQualified":    "${node} can hold a role",
 		"OperationNew":     "${by} requested ${operation} of ${node}${: reason}",
 		"OperationRemoved": "${operation} of ${node} is ${result}${: error}",
-		eventAgentLost:     "the agent of this node does not answer",
-		eventAgentFound:    "the agent of this node answers again",
+		eventAgentLost:     "the agent of this node is not answering",
+		eventAgentFound:    "the agent of this node is answering again",
 		"Missed":           "some events were missed",
 	}
 }

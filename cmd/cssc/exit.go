@@ -60,7 +60,7 @@ func (a *app) finish(ctx context.Context, err error) int {
 		return int(status)
 	}
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		a.printError("interrupted; the agent continues the request", "progress: cssc status")
+		a.printError("interrupted; the agent is still processing the request", "progress: cssc status")
 
 		return exitInterrupted
 	}
@@ -111,13 +111,16 @@ func classify(err error) (code int, hints []string) {
 	case errors.Is(err, levels.ErrOperationInProgress):
 		return exitRefused, []string{"details: cssc operations", "try again when it has ended"}
 	case errors.Is(err, levels.ErrNotHeld):
-		return exitRefused, []string{"what is running: cssc status"}
+		return exitRefused, []string{"see what is running: cssc status"}
 	case isAny(err, levels.ErrBusy, levels.ErrTryAgain):
 		return exitRefused, []string{"try again in a moment"}
 	case errors.Is(err, levels.ErrNoSuchNode):
-		return exitRefused, []string{"the nodes are: cssc nodes"}
+		return exitRefused, []string{"list the nodes: cssc nodes"}
 	case errors.Is(err, levels.ErrUnreachable):
-		return exitUnreachable, []string{"state of the nodes: cssc nodes", "on that node: systemctl status cssc-agent; journalctl -b -u cssc-agent"}
+		return exitUnreachable, []string{
+			"state of the nodes: cssc nodes",
+			"on that node: systemctl status cssc-agent; journalctl -b -u cssc-agent",
+		}
 	case errors.Is(err, dbusapi.ErrUnknownCall):
 		return exitFailed, []string{"cssc and the agent have different versions: cssc version"}
 	case isAny(err, levels.ErrRefused, levels.ErrNotYours, dbusapi.ErrLimit, levels.ErrAlreadyRegistered, levels.ErrInvalid,

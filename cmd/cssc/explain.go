@@ -20,10 +20,10 @@ func (a *app) explainer() diagnose.Explainer {
 func (a *app) explainCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "explain [NODE | UNIT]",
-		Short: "Explain why a node waits, why it has its role, and how to change that",
-		Long: "Explain why a node waits, why it has its role and no other, and what is wrong in the\n" +
-			"cluster, with the commands that help. The default for NODE is this node. For a UNIT of a\n" +
-			"level on this node, explain where it belongs, its last result, and what keeps it from starting.",
+		Short: "Explain what a node is waiting for, why it has its role, and how to change that",
+		Long: "Explain what a node is waiting for, why it has its role, and what is wrong in the cluster,\n" +
+			"with suggested commands. NODE defaults to this node. For a UNIT of a level on this node,\n" +
+			"explain where it belongs, its last result, and what keeps it from starting.",
 		Example: "  cssc explain\n  cssc explain n3\n  cssc explain db.service",
 		Args:    arguments(0, "NODE"),
 		ValidArgsFunction: completeFirst(a.fromStatus(func(status *levels.Status) []completion {
@@ -95,7 +95,7 @@ func (a *app) explainUnit(status *levels.Status, name string, notNode error) err
 		return nil
 	case unit == name:
 		return newFailure(exitRefused, fmt.Errorf("unit %q: belongs to no level of this node", name),
-			"the units of the levels: cssc members", "add it: cssc attach "+name+" --init 3")
+			"list the units: cssc members", "add it: cssc attach "+name+" --init 3")
 	default:
 		return notNode
 	}

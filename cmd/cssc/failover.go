@@ -14,33 +14,33 @@ import (
 func (a *app) voterCommand() *cobra.Command {
 	reset := a.actionCommand(action{
 		name:  "voter reset",
-		short: "Begin the cluster without the nodes that are silent",
-		long: "Begin the cluster without the nodes that are silent: a new cluster, or one in which every node\n" +
-			"has lost its saved votes. You confirm that the silent nodes are off and stay off. If one of\n" +
-			"them is master, there are two masters. Refused if a reachable node has a record of the voters.",
+		short: "Form the cluster without the unreachable nodes",
+		long: "Form the cluster without the unreachable nodes. Use this for a new cluster, or for one in which\n" +
+			"every node has lost its saved votes. You confirm that those nodes are off and will stay off: if one\n" +
+			"of them is master, there will be two masters. Refused if a reachable node has a record of the voters.",
 		plan: []string{
-			"this node begins the cluster as its only voter; the others get a vote when they answer",
-			"if a silent node is master, there are two masters",
+			"this node forms the cluster as its only voter; the others get a vote when they answer",
+			"if an unreachable node is master, there will be two masters",
 		},
 		send: (*connection).ResetVoter, limit: operationTimeout,
-		done: "this node votes again; details: cssc explain",
+		done: "this node is forming the cluster; details: cssc explain",
 	})
 	forget := a.actionCommand(action{
 		name:  "voter forget",
 		short: "Make this node forget its cluster, so that it can join another one",
-		long: "Make this node forget the cluster that it belongs to, with its votes and promises. Use it on\n" +
-			"a node that \"cssc explain\" reports as belonging to another cluster. The master of the nodes\n" +
-			"that its configuration lists then gives it a vote.",
+		long: "Make this node forget its cluster, votes and promises. Use it on a node that \"cssc explain\"\n" +
+			"reports as belonging to another cluster. The master of the nodes in its configuration then\n" +
+			"gives it a vote.",
 		plan: []string{
 			"this node forgets its cluster, its votes and its promises",
-			"it gets a vote from the master of the nodes that its configuration lists",
-			"if other nodes of its old cluster still run, they lose this vote",
+			"it gets a vote from the master of the nodes in its configuration",
+			"if other nodes of its old cluster are still running, they lose this vote",
 		},
 		send: (*connection).ForgetCluster, limit: operationTimeout,
-		done: "this node belongs to no cluster now and waits for a master; details: cssc explain",
+		done: "this node no longer belongs to a cluster and is waiting for a master; details: cssc explain",
 	})
 
-	return groupCommand("voter", "Begin a cluster without the silent nodes, or forget the cluster of this node", reset, forget)
+	return groupCommand("voter", "Form a cluster without the unreachable nodes, or make this node forget its cluster", reset, forget)
 }
 
 func (a *app) failoverCommand() *cobra.Command {
@@ -48,10 +48,10 @@ func (a *app) failoverCommand() *cobra.Command {
 	var fenced, reason string
 	cmd := &cobra.Command{
 		Use:   "failover --fenced NODE[,NODE …]",
-		Short: "Take over from nodes that you know to be off",
-		Long: "Take over from nodes that you know to be off and to stay off. Only needed without a majority;\n" +
-			"with one, the cluster does it automatically. Name every node that is unreachable.\n" +
-			"If one of them is not off, there are two masters.",
+		Short: "Take over from nodes that you know are off",
+		Long: "Take over from nodes that you know are off and will stay off. This is only needed without a\n" +
+			"majority; with one, the cluster fails over automatically. Name every unreachable node.\n" +
+			"If one of them is still running, there will be two masters.",
 		Example: "  cssc failover --fenced n1 --reason 'power supply removed'\n  cssc failover --fenced n2,n3",
 		Args:    arguments(0),
 
@@ -66,7 +66,7 @@ func (a *app) failoverCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&fenced, "fenced", "", "the `NODE` that is off; separate several by commas")
+	cmd.Flags().StringVar(&fenced, "fenced", "", "the `NODE` that is off; separate several with commas")
 	addReasonFlag(cmd, &reason)
 	addYesFlag(cmd, &yes)
 	setCompletion(cmd, "fenced", a.nodesThat(silentVoter))
@@ -107,7 +107,7 @@ func (a *app) failoverPlan(status *levels.Status, fenced []levels.NodeView) []st
 	var plan []string
 	var names []levels.NodeID
 	for _, node := range fenced {
-		presence := "the node still sends messages, so it is not off; the agent will refuse"
+		presence := "the node is still sending messages, so it is not off; the agent will refuse"
 		if !node.Alive {
 			presence = a.explainer().SilenceText(node)
 		}
@@ -120,9 +120,10 @@ func (a *app) failoverPlan(status *levels.Status, fenced []levels.NodeView) []st
 	}
 
 	return append(plan,
-		fmt.Sprintf("you confirm that no other node is master, and that %s will not run without a connection to this node", all),
-		fmt.Sprintf("without a majority, %s becomes master as the only voter; the other nodes get their votes back when they return", status.Node),
+		fmt.Sprintf("you confirm that no other node is master, and that %s will not run while disconnected from this node", all),
+		fmt.Sprintf("without a majority, %s becomes master as the only voter; the other nodes get their votes back when they return",
+			status.Node),
 		"the new master starts the master's services",
-		fmt.Sprintf("if %s is not off, there are two masters: switch %s power off first", all, whose),
+		fmt.Sprintf("if %s is not off, there will be two masters: cut %s power first", all, whose),
 	)
 }

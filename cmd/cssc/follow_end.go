@@ -30,21 +30,21 @@ func (f *follower) isShutDown() bool {
 func (f *follower) endShutdown() error {
 	switch {
 	case !f.request.Kind.OfCluster():
-		return f.succeed(levels.ResultDone, fmt.Sprintf("%s has left the cluster and %s now", f.node, endingText(f.request.Mode)))
+		return f.succeed(levels.ResultDone, fmt.Sprintf("%s has left the cluster and is now %s", f.node, endingText(f.request.Mode)))
 	case f.remote:
-		return f.succeed(levels.ResultRunning, "this node goes down as part of the operation; "+f.node+" continues it")
+		return f.succeed(levels.ResultRunning, "this node is going down as part of the operation, which continues on "+f.node)
 	default:
-		return f.succeed(levels.ResultRunning, "this node goes down last; after its boot, see the result with: cssc operations")
+		return f.succeed(levels.ResultRunning, "this node is the last to go down; once it has booted, see the result with: cssc operations")
 	}
 }
 
 func endingText(mode levels.Mode) string {
 	return cmp.Or(map[levels.Mode]string{
-		levels.ModePoweroff:   "powers off",
-		levels.ModeHalt:       "halts",
-		levels.ModeStandalone: "reboots for one stand-alone boot",
-		levels.ModeSoftReboot: "restarts its services (soft-reboot)",
-	}[mode], "reboots")
+		levels.ModePoweroff:   "powering off",
+		levels.ModeHalt:       "halting",
+		levels.ModeStandalone: "rebooting for one stand-alone boot",
+		levels.ModeSoftReboot: "restarting its services (soft-reboot)",
+	}[mode], "rebooting")
 }
 
 // ended reports the result of the agent.
@@ -77,7 +77,7 @@ func (f *follower) doneText(operation levels.OperationView) string {
 		return fmt.Sprintf("%s has left the cluster after %s; its cluster services are stopped, the node stays up; to rejoin: %scssc start",
 			operation.Node, took, where)
 	case levels.OperationDisqualify:
-		return fmt.Sprintf("%s is locked after %s; it can hold no role until: cssc unlock%s", operation.Node, took, node)
+		return fmt.Sprintf("%s is locked after %s; it cannot hold a role until you run: cssc unlock%s", operation.Node, took, node)
 	case levels.OperationQualify:
 		return fmt.Sprintf("%s is unlocked after %s; it may hold a role again", operation.Node, took)
 	case levels.OperationStart:

@@ -50,7 +50,7 @@ func (a *app) historyCommand() *cobra.Command {
 			}
 		},
 	}
-	cmd.Flags().IntVarP(&limit, "limit", "n", 20, "show at most this many `RUNS`; 0 = all that are kept")
+	cmd.Flags().IntVarP(&limit, "limit", "n", 20, "show at most this many `RUNS`; 0 shows all")
 	cmd.Flags().BoolVar(&all, "all", false, "show the runs of every node")
 	noCompletion(cmd, "limit")
 
@@ -165,7 +165,7 @@ func (a *app) recordText(r record) string {
 		fmt.Fprintf(&lines, "  %s\n", printable(r.Reason))
 	}
 	if r.Shortened {
-		lines.WriteString("  its levels are not kept: the history has no room for them; the journal has them\n")
+		lines.WriteString("  the history had no room to keep its levels; see the journal\n")
 	}
 	for _, level := range r.Levels {
 		took := "not reached"
@@ -224,7 +224,8 @@ func (c runChoice) among(records []record) (record, error) {
 	}
 	switch {
 	case index < 0:
-		return record{}, newFailure(exitRefused, fmt.Errorf("run %d: not in the history", c.run), "available runs: cssc history -n 0"+optional(" ", c.node))
+		return record{}, newFailure(exitRefused, fmt.Errorf("run %d: not in the history", c.run),
+			"available runs: cssc history -n 0"+optional(" ", c.node))
 	case len(records) == 0:
 		return record{}, newFailure(exitRefused, errors.New("history: no runs yet"))
 	default:

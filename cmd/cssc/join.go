@@ -22,9 +22,9 @@ func (a *app) joinCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join ADDRESS",
 		Short: "Add this machine to the cluster of the node at ADDRESS",
-		Long: "Take the configuration of the cluster from the node at ADDRESS, and join the cluster. Before\n" +
-			"that, add this machine to the configuration with cssc apply on a member, and copy the keyring\n" +
-			"file from there. Services that this machine runs as its own cluster are stopped first.",
+		Long: "Fetch the cluster's configuration from the node at ADDRESS, and join the cluster. First add\n" +
+			"this machine to the configuration with cssc apply on a member, and copy the keyring file from\n" +
+			"there. Services that this machine runs as a cluster of one are stopped before it joins.",
 		Example: "  cssc join 192.0.2.1",
 		Args:    arguments(1, "ADDRESS"),
 
@@ -46,7 +46,7 @@ func (a *app) joinCommand() *cobra.Command {
 	set := cmd.Flags()
 	set.BoolVar(&flags.dryRun, "dry-run", false, "print the plan and do nothing")
 	addYesFlag(cmd, &flags.yes)
-	set.StringVar(&keyring, "keyring", keyring, "the `FILE` with the keys of the cluster; empty for a cluster without encryption")
+	set.StringVar(&keyring, "keyring", keyring, "the `FILE` with the cluster's keys; empty for a cluster without encryption")
 	setCompletion(cmd, "keyring", files)
 
 	return cmd
@@ -77,7 +77,7 @@ func (a *app) join(ctx context.Context, agent *connection, wanted levels.JoinReq
 	}
 	if _, err := agent.Join(ctx, wanted); err != nil {
 		return newFailure(exitRefused, prefixed(what, err),
-			"this node is in no cluster now; run cssc join again, or return to its former cluster with: cssc start")
+			"this node is not in any cluster now; run cssc join again, or return to its former cluster with: cssc start")
 	}
 	if status, err = a.joined(ctx); err != nil {
 		return err

@@ -25,7 +25,7 @@ func (a *app) keysCommand() *cobra.Command {
 	}
 	rotate := &cobra.Command{
 		Use:   "rotate",
-		Short: "Replace the keys on every node by a new one",
+		Short: "Replace the keys on every node with a new one",
 		Long: "Create a new key, copy it to every node, encrypt with it, and remove the old keys. If a node\n" +
 			"does not answer, the old key stays in use: start that node, or remove it from the\n" +
 			"configuration, and rotate again.",
@@ -61,8 +61,9 @@ func (a *app) keysGenerateCommand() *cobra.Command {
 				return err
 			}
 
-			return a.printResult(keyFileDocument{File: file}, "%s has a new key. Copy the file to every node, readable by root only, and set there\n"+
-				"[security] keyring = %q\n", printable(file), file)
+			return a.printResult(keyFileDocument{File: file},
+				"%s has a new key. Copy the file to every node, readable by root only, and set on each node:\n"+
+					"[security] keyring = %q\n", printable(file), file)
 		},
 	}
 	cmd.Flags().StringVar(&file, "file", "/etc/cssc/keyring", "the `FILE` to write")
@@ -76,7 +77,7 @@ func (a *app) keysGenerateCommand() *cobra.Command {
 // file.
 func writeKeyring(path string, force bool) error {
 	if _, err := os.Lstat(path); err == nil && !force {
-		return newFailure(exitRefused, fmt.Errorf("generate a key: %s exists already", path),
+		return newFailure(exitRefused, fmt.Errorf("generate a key: %s already exists", path),
 			"replace the key of a running cluster: cssc keys rotate",
 			"replace the file anyway: cssc keys generate --force; nodes with the old key are then locked out")
 	}
@@ -95,7 +96,7 @@ func writeKeyring(path string, force bool) error {
 		err = os.Link(temporary.Name(), path) // fails if the file exists
 	}
 	if errors.Is(err, fs.ErrExist) {
-		return newFailure(exitRefused, fmt.Errorf("generate a key: %s exists already", path))
+		return newFailure(exitRefused, fmt.Errorf("generate a key: %s already exists", path))
 	}
 	if err != nil {
 		return fmt.Errorf("generate a key: %w", err)

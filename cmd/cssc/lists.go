@@ -136,7 +136,7 @@ func (a *app) outcomeCell(outcome levels.Outcome) string {
 
 func (a *app) operationsCommand() *cobra.Command {
 	return listCommand(a, listing[levels.OperationView]{
-		noun: "operation", name: "operations", short: "List the running and the latest operations",
+		noun: "operation", name: "operations", short: "List running and recent operations",
 		empty:       "no operations since the agent started",
 		entries:     func(status *levels.Status) []levels.OperationView { return status.Operations },
 		nameOf:      func(operation levels.OperationView) string { return decimal(operation.ID) },

@@ -41,7 +41,7 @@ func (a *app) plotCommand() *cobra.Command {
 				return a.write(text)
 			}
 			if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-				return fmt.Errorf("plot: write the picture: %w", err)
+				return fmt.Errorf("plot: write the chart: %w", err)
 			}
 
 			return nil

@@ -45,7 +45,7 @@ func (a *app) reportCommand() *cobra.Command {
 			"configuration, the results of verify and doctor, the units of the levels and their properties,\n" +
 			"the journal of cssc's own units, state and versions. Keys, and values that look like passwords,\n" +
 			"are removed. manifest.json lists what is missing. The default for FILE is\n" +
-			"cssc-report-NODE-TIME.tar.gz in this folder. An existing file is not replaced.",
+			"cssc-report-NODE-TIME.tar.gz in the current directory. An existing file is never overwritten.",
 		Example:           "  cssc report\n  cssc report --all --since 2h\n  cssc report --unit postgresql.service /tmp/report.tar.gz",
 		Args:              arguments(0, "FILE"),
 		ValidArgsFunction: completeFirst(files),
@@ -58,7 +58,7 @@ func (a *app) reportCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&options.all, "all", false, "also collect status, explanation and history of the other nodes")
-	cmd.Flags().DurationVar(&options.since, "since", 24*time.Hour, "collect the journal of the last `TIME`; 0 = all of it")
+	cmd.Flags().DurationVar(&options.since, "since", 24*time.Hour, "collect the journal of the last `TIME`; 0 collects all of it")
 	cmd.Flags().StringSliceVar(&options.units, "unit", nil, "also collect the journal of this `UNIT`; can be repeated")
 	noCompletion(cmd, "since")
 	setCompletion(cmd, "unit", completeListed(a.attachable))
@@ -94,7 +94,7 @@ func (a *app) report(ctx context.Context, options reportOptions, path string) er
 	}
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return newFailure(exitRefused, fmt.Errorf("report: %s exists already", path), "give another name: cssc report FILE")
+		return newFailure(exitRefused, fmt.Errorf("report: %s already exists", path), "choose another name: cssc report FILE")
 	}
 	if err != nil {
 		return fmt.Errorf("report: %w", err)
@@ -147,11 +147,12 @@ func (a *app) showReport(path string, parts []bundle.Entry) error {
 	p := a.paint()
 	a.printf("%s has %d parts, %d kB", printable(path), len(parts), (info.Size()+1023)/1024)
 	if missing > 0 {
-		a.printf("; %s", p.warn(fmt.Sprintf("%d are missing or incomplete: see manifest.json in it", missing)))
+		a.printf("; %s", p.warn(fmt.Sprintf("%d are missing or incomplete: see its manifest.json", missing)))
 	}
 	a.printf("\n")
 	if a.terminalOut {
-		a.printf("%s\n", p.dim("Keys, and text that looks like a password, are removed. Check the content before you send it: tar -tzf "+printable(path)))
+		a.printf("%s\n", p.dim("Keys, and text that looks like a password, are removed. "+
+			"Check the contents before you send it: tar -tzf "+printable(path)))
 		if os.Geteuid() != 0 {
 			a.printf("%s\n", p.dim("Run as root to include more."))
 		}

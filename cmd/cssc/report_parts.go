@@ -72,8 +72,8 @@ func readRegular(path string) ([]byte, error) {
 func systemParts() []bundle.Part {
 	var parts []bundle.Part
 	for _, path := range []string{
-		"/etc/os-release", "/proc/version", "/proc/cmdline", "/proc/uptime", "/proc/loadavg", "/proc/meminfo", "/proc/pressure/cpu", "/proc/pressure/io",
-		"/proc/pressure/memory", "/proc/net/dev", "/proc/net/snmp", "/proc/self/mounts",
+		"/etc/os-release", "/proc/version", "/proc/cmdline", "/proc/uptime", "/proc/loadavg", "/proc/meminfo",
+		"/proc/pressure/cpu", "/proc/pressure/io", "/proc/pressure/memory", "/proc/net/dev", "/proc/net/snmp", "/proc/self/mounts",
 		"/sys/devices/system/clocksource/clocksource0/current_clocksource",
 	} {
 		parts = append(parts, filePart("system/"+strings.ReplaceAll(strings.Trim(path, "/"), "/", "-"), path))
@@ -102,7 +102,8 @@ func interfaceLines() ([]byte, error) {
 // stateParts lists the agent's state files without keys, and a listing of its folders.
 func stateParts() []bundle.Part {
 	parts := []bundle.Part{{
-		Name: "files.txt", Source: "the names, sizes and modes in " + strings.Join([]string{configDir, stateDir, runDir}, ", "), Limit: reportPartTimeout,
+		Name: "files.txt", Source: "the names, sizes and modes in " + strings.Join([]string{configDir, stateDir, runDir}, ", "),
+		Limit:   reportPartTimeout,
 		Collect: func(context.Context) ([]byte, error) { return folderLines(configDir, stateDir, runDir), nil },
 	}}
 	secret := map[string]bool{keyringPath(): true}

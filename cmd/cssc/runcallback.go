@@ -39,7 +39,7 @@ func (a *app) runCallbackCommand() *cobra.Command {
 			"Exit status 0 means done. Any other status means failed, and the last line that the\n" +
 			"command wrote to standard error is the reason. CSSC_SEQUENCE, CSSC_LEVEL, CSSC_ROLE,\n" +
 			"CSSC_TERM and other variables describe the call, see cssc(1). cssc run-callback runs\n" +
-			"until it is terminated; use it as a service of Type=notify.",
+			"until it is terminated; run it as a service with Type=notify.",
 		Example: "  cssc run-callback --component naming --init 0 --shut last -- /usr/lib/naming/switch",
 
 		ValidArgsFunction: files,
@@ -61,10 +61,10 @@ func (a *app) runCallbackCommand() *cobra.Command {
 	options.places.add(cmd, "run COMMAND", a.completeLevel)
 	flags.BoolVar(&options.masterChange, "master-change", false,
 		"run COMMAND when a master is ready, on any node; CSSC_FLAGS is 2 after a failover")
-	flags.Uint64Var(&options.cookie, "cookie", 0, "a `NUMBER` that COMMAND gets as CSSC_COOKIE")
+	flags.Uint64Var(&options.cookie, "cookie", 0, "a `NUMBER` that is passed to COMMAND as CSSC_COOKIE")
 	flags.DurationVar(&options.limit, "limit", 0, "the time limit of one call, instead of the configured one")
 	flags.StringVar(&options.onFailure, "on-failure", "",
-		"the `POLICY` after a failure, instead of the configured one: hold, abort, continue or fence")
+		"the failure `POLICY`, instead of the configured one: hold, abort, continue or fence")
 	flags.DurationVar(&options.grace, "grace", 5*time.Second, "the time between SIGTERM and SIGKILL when a call is canceled")
 	flags.IntVar(&options.readyFD, "ready-fd", -1, "write a line to this file `DESCRIPTOR` when all callbacks are registered")
 	setCompletion(cmd, "component", a.completeComponent)
@@ -82,7 +82,7 @@ func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
 	if o.onFailure != "" {
 		var err error
 		if policy, err = levels.ParsePolicy(o.onFailure); err != nil {
-			return nil, usageError("run-callback: --on-failure %s: want hold, abort, continue or fence", o.onFailure)
+			return nil, usageError("run-callback: --on-failure %s: must be hold, abort, continue or fence", o.onFailure)
 		}
 	}
 	if o.limit < 0 || o.grace < 0 {

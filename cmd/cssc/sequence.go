@@ -125,7 +125,7 @@ func (a *app) syncCommand() *cobra.Command {
 	return a.actionCommand(action{
 		name: "sync", short: "Start missing units of levels that are already reached, in level order",
 		send: (*connection).syncWhenIdle, limit: callTimeout,
-		done: "the agent starts the missing units; result: cssc members",
+		done: "the agent is starting the missing units; result: cssc members",
 	})
 }
 
@@ -144,7 +144,7 @@ func (c *connection) syncWhenIdle(ctx context.Context) error {
 
 func (a *app) reloadCommand() *cobra.Command {
 	return a.actionCommand(action{
-		name: "reload", short: "Make the agent read its configuration again",
+		name: "reload", short: "Make the agent reload its configuration",
 		send: (*connection).Reload, limit: reloadTimeout,
 		done: "the configuration is loaded",
 	})

@@ -23,11 +23,11 @@ type operationFlags struct {
 func (o *operationFlags) add(cmd *cobra.Command, dangerous bool) {
 	flags := cmd.Flags()
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the plan and do nothing")
-	flags.BoolVar(&o.noWait, "no-wait", false, "do not wait until the operation has ended")
+	flags.BoolVar(&o.noWait, "no-wait", false, "do not wait for the operation to finish")
 	addReasonFlag(cmd, &o.reason)
 	if dangerous {
 		addYesFlag(cmd, &o.yes)
-		flags.BoolVar(&o.force, "force", false, "proceed even if no other node can take over; for all nodes: continue without failed nodes")
+		flags.BoolVar(&o.force, "force", false, "proceed even if no other node can take over; with --all, skip nodes that fail")
 	}
 }
 
@@ -37,10 +37,10 @@ func (a *app) shutdownCommand() *cobra.Command {
 	endings := make([]bool, levels.ModeSoftReboot+1)
 	cmd := &cobra.Command{
 		Use:   "shutdown [NODE | --all]",
-		Short: "Stop the cluster services of a node in order, then reboot it, power off or stay up",
+		Short: "Stop a node's cluster services in order, then reboot, power off or stay up",
 		Long: "Stop the cluster services of a node in reverse order, leave the cluster, and then\n" +
 			"reboot (the default), power off, halt, stay up without the cluster, or reboot for one boot\n" +
-			"without it. The default for NODE is this node. With --all, every node is shut down:\n" +
+			"without it. NODE defaults to this node. With --all, every node is shut down:\n" +
 			"first nodes without a role and spares, all at once, then the vice, then the master.",
 		Example: "  cssc shutdown --dry-run\n" +
 			"  cssc shutdown --reboot --reason 'kernel update'\n" +
@@ -59,7 +59,7 @@ func (a *app) shutdownCommand() *cobra.Command {
 				kind = levels.OperationClusterShutdown
 			}
 			if all && len(args) > 0 {
-				return usageError("cssc shutdown: --all and a node exclude each other")
+				return usageError("cssc shutdown: --all and NODE are mutually exclusive")
 			}
 
 			return a.operate(cmd.Context(), flags, request{Kind: kind, Node: levels.NodeID(first(args)), Mode: mode})
@@ -67,13 +67,13 @@ func (a *app) shutdownCommand() *cobra.Command {
 	}
 	flags.add(cmd, true)
 	set := cmd.Flags()
-	set.BoolVar(&all, "all", false, "every node of the cluster, in order, the master last")
+	set.BoolVar(&all, "all", false, "shut down every node in order, the master last")
 	set.BoolVar(&endings[levels.ModeReboot], "reboot", false, "then reboot (the default)")
 	set.BoolVar(&endings[levels.ModePoweroff], "poweroff", false, "then power off")
 	set.BoolVar(&endings[levels.ModeHalt], "halt", false, "then halt and leave the power on")
 	set.BoolVar(&endings[levels.ModeNoboot], "noboot", false, "then stay up without the cluster; rejoin with cssc start")
 	set.BoolVar(&endings[levels.ModeStandalone], "standalone", false, "then reboot for one boot without the cluster")
-	set.BoolVar(&endings[levels.ModeSoftReboot], "soft-reboot", false, "then restart all services without the kernel; needs systemd 254")
+	set.BoolVar(&endings[levels.ModeSoftReboot], "soft-reboot", false, "then restart userspace without rebooting the kernel; needs systemd 254")
 
 	return cmd
 }
@@ -83,9 +83,9 @@ func (a *app) rebootCommand() *cobra.Command {
 	var rolling, soft bool
 	cmd := &cobra.Command{
 		Use:   "reboot --rolling",
-		Short: "Reboot every node of the cluster, one after the other",
+		Short: "Reboot every node of the cluster, one at a time",
 		Long: "Reboot every node of the cluster, one at a time. Each node must be up again before the\n" +
-			"next one reboots. The vice is last but one. The master is last, after a switchover.\n" +
+			"next one reboots. The vice goes second to last, and the master last, after a switchover.\n" +
 			"The operation stops at the first node that does not return. To reboot one node:\n" +
 			"cssc shutdown NODE --reboot",
 		Example: "  cssc reboot --rolling --dry-run\n  cssc reboot --rolling --reason 'kernel update'",
@@ -94,7 +94,7 @@ func (a *app) rebootCommand() *cobra.Command {
 		ValidArgsFunction: completeMissingFlag("rolling"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !rolling {
-				return newFailure(exitUsage, errors.New("cssc reboot: --rolling is missing"), "one node: cssc shutdown NODE --reboot")
+				return newFailure(exitUsage, errors.New("cssc reboot: --rolling is missing"), "to reboot one node: cssc shutdown NODE --reboot")
 			}
 
 			mode := levels.ModeNone
@@ -106,8 +106,8 @@ func (a *app) rebootCommand() *cobra.Command {
 		},
 	}
 	flags.add(cmd, false)
-	cmd.Flags().BoolVar(&rolling, "rolling", false, "every node of the cluster, one after the other")
-	cmd.Flags().BoolVar(&soft, "soft-reboot", false, "restart all services without the kernel; needs systemd 254 on every node")
+	cmd.Flags().BoolVar(&rolling, "rolling", false, "reboot every node, one at a time")
+	cmd.Flags().BoolVar(&soft, "soft-reboot", false, "restart userspace without rebooting the kernel; needs systemd 254 on every node")
 	addYesFlag(cmd, &flags.yes)
 	cmd.Flags().BoolVar(&flags.force, "force", false, "proceed even if no other node can run the master's services")
 
@@ -122,7 +122,7 @@ func chosenMode(endings []bool) (levels.Mode, error) {
 			continue
 		}
 		if mode != levels.ModeNone {
-			return 0, usageError("cssc shutdown: --%s and --%s exclude each other", mode, levels.Mode(candidate))
+			return 0, usageError("cssc shutdown: --%s and --%s are mutually exclusive", mode, levels.Mode(candidate))
 		}
 		mode = levels.Mode(candidate)
 	}
@@ -151,9 +151,9 @@ func (a *app) switchoverCommand() *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use:   "switchover",
-		Short: "Hand the mastership over to the vice, or to another node",
-		Long: "Hand the mastership over: demote the master level by level, then promote the vice or the\n" +
-			"named node. The command works on every node, and does not wait for a lease to expire.",
+		Short: "Hand over the master role to the vice or to another node",
+		Long: "Hand over the master role: demote the master level by level, then promote the vice or the\n" +
+			"named node. The command can be run on any node, and does not wait for a lease to expire.",
 		Example: "  cssc switchover\n  cssc switchover --to n3 --reason 'new memory for n1'",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
@@ -184,7 +184,7 @@ func (a *app) roleCommand(name, short string, kind levels.OperationKind) *cobra.
 	cmd := &cobra.Command{
 		Use:     name + " [NODE]",
 		Short:   short,
-		Long:    short + ". The default for NODE is this node.",
+		Long:    short + ". NODE defaults to this node.",
 		Example: "  cssc " + name + "\n  cssc " + name + " --dry-run",
 		Args:    arguments(0, "NODE"),
 

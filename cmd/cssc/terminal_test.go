@@ -82,7 +82,7 @@ func TestShutdownShowsProgress(t *testing.T) {
 	r.WaitOutput(`shut.* completed`)
 	r.step()
 	r.WaitExit(exitOK)
-	r.WaitOutput(`n1 has left the cluster and powers off now`)
+	r.WaitOutput(`n1 has left the cluster and is now powering off`)
 }
 
 // TestShutdownCanBeDeclined answers no, answers nothing, and interrupts.
@@ -110,7 +110,7 @@ func TestInterruptDoesNotStopOperation(t *testing.T) {
 	r.WaitOutput(`shut level 3, running`)
 	r.Type("\x03")
 	r.WaitExit(exitInterrupted)
-	r.WaitOutput(`interrupted; the agent continues the request`)
+	r.WaitOutput(`interrupted; the agent is still processing the request`)
 }
 
 // TestHeldStatusOnATerminal compares the output without color.

@@ -60,11 +60,11 @@ func TestWatchSurvivesAgentRestart(t *testing.T) {
 	r := onTerminal(t, scenarioCluster(), []string{"NO_COLOR=1"}, "watch")
 	r.WaitScreen(`master n1 ready`)
 	r.env.stopAgent()
-	r.WaitScreen(`(?s)^cssc-agent is not running since .*, retrying.*n1 +master.*the agent of this node does not answer`)
+	r.WaitScreen(`(?s)^cssc-agent is not running \(lost .*, retrying.*n1 +master.*the agent of this node is not answering`)
 	if err := r.env.startAgent("unix:path=" + r.env.path); err != nil {
 		t.Fatal(err)
 	}
-	r.WaitScreen(`(?s)^plant-7  master n1 ready.*the agent of this node answers again`)
+	r.WaitScreen(`(?s)^plant-7  master n1 ready.*the agent of this node is answering again`)
 	r.Type("\x03")
 	r.WaitExit(exitOK)
 }

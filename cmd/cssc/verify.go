@@ -39,8 +39,8 @@ func (a *app) verifyCommand() *cobra.Command {
 		Short: "Check the configuration, the time limits and the unit graph",
 		Long: "Check that the agent can load the configuration and the keyring, that the time limits nest\n" +
 			"(levels < shutdown < cssc-leave.service < logind), and that the units of the levels can be\n" +
-			"started and stopped in order. The default is " + configDir + ". A FILE is checked\n" +
-			"without the rest of the system, but for the agents of its resources.",
+			"started and stopped in order. The default is " + configDir + ". With a FILE, only that file and\n" +
+			"the agents of its resources are checked.",
 		Example: "  cssc verify\n  cssc verify ./cssc.toml",
 		Args:    arguments(0, "FILE|DIR"),
 

@@ -24,9 +24,9 @@ func (a *app) watchCommand() *cobra.Command {
 		Short: "Show the cluster continuously, with events and explanations",
 		Long: "Show the cluster continuously. On a terminal, it fills the screen with the nodes, the runs\n" +
 			"in progress, problems and events. Enter explains the selected node; ? shows all keys.\n" +
-			"Elsewhere, it prints each new or changed fact on a line with its time, and \"gone\" before a\n" +
-			"fact that no longer holds. It continues after a restart of the agent, until it is ended or\n" +
-			"--timeout expires.",
+			"Elsewhere, it prints each new or changed fact on a line with a timestamp, and prefixes facts\n" +
+			"that no longer hold with \"gone\". It survives a restart of the agent, and runs until it is\n" +
+			"interrupted or --timeout expires.",
 		Example: "  cssc watch\n  cssc watch --json | jq .master",
 		Args:    arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {

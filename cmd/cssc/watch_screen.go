@@ -194,7 +194,7 @@ func (f *fullScreen) buildContent() screen.Content {
 	var content screen.Content
 	if !f.agentLostAt.IsZero() {
 		content.Notice = p.bad(lostText(f.lostReason)) +
-			p.dim(" since "+durationText(a.now().Sub(f.agentLostAt))+", retrying; the last known state is shown below")
+			p.dim(" (lost "+durationText(a.now().Sub(f.agentLostAt))+" ago), retrying; the last known state is shown below")
 	}
 	if status == nil {
 		return content

@@ -11,7 +11,7 @@ import (
 const (
 	applyFile = "cssc apply /etc/cssc/cssc.toml"
 	// equalFiles gives all nodes the same configuration.
-	equalFiles = "on the node that has the right file, run: " + applyFile
+	equalFiles = "on the node with the correct file, run: " + applyFile
 	// joinFromOther moves a node from another cluster to this one. The shutdown comes first, because a master does not
 	// forget its cluster.
 	joinFromOther = "cssc shutdown --noboot && cssc voter forget && cssc start"
@@ -88,7 +88,8 @@ func voterProblems(status *levels.Status) []levels.Problem {
 		case node.Unlisted:
 			add(levels.ProblemUnlistedVoter, "has a vote but is not in the configuration; remove the vote with", applyFile)
 		case node.OtherCluster:
-			add(levels.ProblemOtherCluster, "belongs to another cluster, which may have its own master; to let it join this one, run on "+name, joinFromOther)
+			add(levels.ProblemOtherCluster,
+				"belongs to another cluster, which may have its own master; to let it join this one, run on "+name, joinFromOther)
 		case hasNotJoined(node):
 			add(levels.ProblemNotJoined, "is configured but has not joined; run on "+name, "cssc join "+memberAddress(status))
 		}
@@ -124,7 +125,8 @@ func driftProblems(status *levels.Status) []levels.Problem {
 	var list []levels.Problem
 	for _, node := range status.Nodes {
 		if node.Alive && !node.InStep {
-			text := fmt.Sprintf("%s takes a role only if no other node can: its configuration differs (%s); %s", node.Node, Differences(node), equalFiles)
+			text := fmt.Sprintf("%s takes a role only if no other node can: its configuration differs (%s); %s",
+				node.Node, Differences(node), equalFiles)
 			list = append(list, levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(node.Node))
 		}
 	}

@@ -22,7 +22,7 @@ func masterReason(status *levels.Status) Reason {
 	case whyText(status) != "":
 		return bad("master", levels.ProblemNoMaster, "no master: "+whyText(status))
 	default:
-		return bad("master", levels.ProblemNoMaster, "no master; state of the election: "+orDash(status.Election))
+		return bad("master", levels.ProblemNoMaster, "no master; election state: "+orDash(status.Election))
 	}
 }
 
@@ -35,8 +35,10 @@ func startOrderReason(status *levels.Status, node levels.NodeView) []Reason {
 	}
 	voters := JoinNodes(NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Vote }), ", ")
 
-	return []Reason{good("voter", fmt.Sprintf("left without a vote: %s; after a shutdown of all nodes, start %s first: the others cannot elect a master",
-		JoinNodes(left, ", "), voters))}
+	text := fmt.Sprintf("left without a vote: %s; after a shutdown of all nodes, start %s first: the others cannot elect a master",
+		JoinNodes(left, ", "), voters)
+
+	return []Reason{good("voter", text)}
 }
 
 // quorumReason reports the reachable and the missing voters.
@@ -59,11 +61,12 @@ func (e Explainer) quorumReason(status *levels.Status) Reason {
 	switch {
 	case status.Master != "" || enough:
 	case len(silent) == 0:
-		r.Do = []string{"begin the cluster again with the votes that are left: cssc voter reset"}
+		r.Do = []string{"form the cluster again with the remaining votes: cssc voter reset"}
 	case len(silent) == 1:
 		r.Do = append(r.Do, fmt.Sprintf("only if %s is off and stays off: cssc failover --fenced %s", silent[0], silent[0]))
 	default:
-		r.Do = append(r.Do, fmt.Sprintf("only if %s are off and stay off: cssc failover --fenced %s", JoinNodes(silent, ", "), JoinNodes(silent, ",")))
+		r.Do = append(r.Do, fmt.Sprintf("only if %s are off and stay off: cssc failover --fenced %s",
+			JoinNodes(silent, ", "), JoinNodes(silent, ",")))
 	}
 
 	return r
@@ -103,7 +106,7 @@ func voteReason(status *levels.Status, node levels.NodeView) []Reason {
 		return []Reason{bad("voter", levels.ProblemNotJoined,
 			name+" has no vote: it has not joined", "on "+name+": cssc join "+memberAddress(status))}
 	case node.VotePending && status.Master == "":
-		return []Reason{bad("voter", levels.ProblemNoVote, name+" has no vote yet: only a master gives it one")}
+		return []Reason{bad("voter", levels.ProblemNoVote, name+" has no vote yet: only a master can give it one")}
 	case node.VotePending:
 		return []Reason{good("voter", fmt.Sprintf("%s has no vote yet: %s gives it one when it answers", name, status.Master))}
 	default:

@@ -18,11 +18,11 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 	case !node.Eligible:
 		return good("role", name+" never holds a role (eligible = false) and has no vote (vote = false)")
 	case !node.Alive:
-		return bad("role", levels.ProblemNodeSilent, name+" can hold no role while it is unreachable")
+		return bad("role", levels.ProblemNodeSilent, name+" cannot hold a role while it is unreachable")
 	case !node.Qualified:
-		return bad("role", levels.ProblemLocked, name+" is locked and can hold no role", "cssc unlock "+name)
+		return bad("role", levels.ProblemLocked, name+" is locked and cannot hold a role", "cssc unlock "+name)
 	case InBackoff(node):
-		return bad("role", levels.ProblemPromoteFailed, name+" can hold no role: "+node.Problem.Text,
+		return bad("role", levels.ProblemPromoteFailed, name+" cannot hold a role: "+node.Problem.Text,
 			"fix the cause, then run: cssc sequence retry promote", "cssc unlock "+name)
 	case node.Self && masterDrift(status) != nil:
 		return bad("role", levels.ProblemConfigDiffers,
@@ -63,7 +63,8 @@ func viceReason(status *levels.Status, node levels.NodeView) Reason {
 		return bad("role", status.WhyKind,
 			fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %s", name, master, status.Why))
 	case HasSeveralVoters(status) && 2*left <= all:
-		text := fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %d of %d votes would be left, which is no majority", name, master, left, all)
+		text := fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %d of %d votes would be left, which is not a majority",
+			name, master, left, all)
 
 		return bad("role", levels.ProblemNoQuorum, text, "start the missing voters, or add a witness: a third node with eligible = false")
 	case node.State != levels.StateUp:
@@ -79,7 +80,7 @@ func (e Explainer) masterOwnReason(status *levels.Status, node levels.NodeView) 
 	case !node.Self:
 	case status.Election == electionCeasing:
 		return bad("role", levels.ProblemNoQuorum,
-			text+", and is giving up the role: no majority of voters answers", "see the quorum below")
+			text+", and is giving up the role: it cannot reach a majority of the voters", "see the quorum below")
 	case status.LeaseRemaining > 0:
 		text += "; a majority renews its lease, which lasts " + e.Duration(time.Duration(status.LeaseRemaining)*time.Microsecond) + " from now"
 	case HasSeveralVoters(status):

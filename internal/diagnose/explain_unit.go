@@ -67,9 +67,9 @@ func obstacles(status *levels.Status, member levels.MemberView) []Reason {
 			"cssc explain")}
 	case slices.Contains(status.LostTargets, member.Target):
 		return []Reason{bad("waits", levels.ProblemTargetStopped,
-			fmt.Sprintf("cssc-%s.target was stopped from outside", member.Target), "cssc sync")}
+			fmt.Sprintf("cssc-%s.target was stopped outside the agent", member.Target), "cssc sync")}
 	case member.Ended, member.Outcome == levels.OutcomeFailed && status.Run == nil:
-		return []Reason{bad("waits", levels.ProblemMemberFailed, "nothing starts it again by itself", "after fixing the cause: cssc sync")}
+		return []Reason{bad("waits", levels.ProblemMemberFailed, "it will not be restarted automatically", "after fixing the cause: cssc sync")}
 	case member.Outcome != levels.OutcomeWaiting && member.Outcome != levels.OutcomeFailed:
 		return nil
 	case status.State == levels.StateDown:

@@ -111,7 +111,7 @@ func (b *Bundle) Add(ctx context.Context, part Part) {
 // collect limits the time of part.Collect, even if that function ignores its context.
 func (b *Bundle) collect(ctx context.Context, part Part) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("no time was left: %w", err)
+		return nil, fmt.Errorf("not collected, no time was left: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, part.Limit)
 	defer cancel()
@@ -128,7 +128,7 @@ func (b *Bundle) collect(ctx context.Context, part Part) ([]byte, error) {
 	case got := <-done:
 		return got.data, got.err
 	case <-ctx.Done():
-		return nil, fmt.Errorf("not had within %v: %w", part.Limit, ctx.Err())
+		return nil, fmt.Errorf("not collected within %v: %w", part.Limit, ctx.Err())
 	}
 }
 
@@ -158,7 +158,8 @@ func (b *Bundle) write(name string, data []byte, at time.Time) {
 		return
 	}
 	b.writeError = b.archive.WriteHeader(&tar.Header{
-		Typeflag: tar.TypeReg, Name: path.Join(b.options.Folder, path.Clean("/"+name)), Mode: 0o600, Size: int64(len(data)), ModTime: at.Truncate(time.Second),
+		Typeflag: tar.TypeReg, Name: path.Join(b.options.Folder, path.Clean("/"+name)),
+		Mode: 0o600, Size: int64(len(data)), ModTime: at.Truncate(time.Second),
 	})
 	if b.writeError == nil {
 		_, b.writeError = b.archive.Write(data)

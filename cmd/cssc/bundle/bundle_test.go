@@ -94,7 +94,7 @@ func TestBundleSurvivesFailedParts(t *testing.T) {
 			}
 		}
 		want := map[string]string{
-			"failed.txt": "permission denied", "half.txt": "the rest is lost", "hangs.txt": "not had within 1s", "more5.txt": ErrNoRoom.Error(), "late.txt": "no time was left",
+			"failed.txt": "permission denied", "half.txt": "the rest is lost", "hangs.txt": "not collected within 1s", "more5.txt": ErrNoRoom.Error(), "late.txt": "not collected, no time was left",
 		}
 		total := 0
 		for _, entry := range manifest.Parts {

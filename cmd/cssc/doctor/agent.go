@@ -10,7 +10,7 @@ import (
 )
 
 // StandaloneBoot says why no agent runs in a stand-alone boot.
-const StandaloneBoot = "this boot is without the cluster, as requested with cssc shutdown --standalone"
+const StandaloneBoot = "this node was booted without the cluster, as requested with cssc shutdown --standalone"
 
 const (
 	agentUnit = "cssc-agent.service"
@@ -22,7 +22,8 @@ const (
 // agent checks that the agent answers and that nothing needs attention.
 func agent(f Facts) []Result {
 	if !f.Agent.ok() {
-		result := fail("no answer from the agent: "+f.Agent.Why, append(slices.Clone(f.Reach), "details: systemctl status cssc-agent; journalctl -b -u cssc-agent")...)
+		result := fail("no answer from the agent: "+f.Agent.Why,
+			append(slices.Clone(f.Reach), "details: systemctl status cssc-agent; journalctl -b -u cssc-agent")...)
 		switch {
 		case f.Host.StandaloneBoot:
 			result.Text += "; " + StandaloneBoot
@@ -54,7 +55,8 @@ func boot(f Facts) []Result {
 		case !state.ok():
 			return []Result{skip("what starts at boot", state.Why)}
 		case state.Value == "not-found":
-			return []Result{fail(unit+" is not installed: the programs alone are not enough", "install the package cssc-agent; or in the source tree: sudo make install")}
+			return []Result{fail(unit+" is not installed: the programs alone are not enough",
+				"install the package cssc-agent, or run in the source tree: sudo make install")}
 		case state.Value == "masked" || state.Value == "masked-runtime":
 			return []Result{fail(unit+" is masked", "systemctl unmask "+unit)}
 		case state.Value != "enabled":
@@ -80,7 +82,8 @@ func versions(f Facts) []Result {
 	case !systemd.ok():
 		results = append(results, skip("the version of systemd", systemd.Why))
 	case systemd.Value < OldestSystemd:
-		results = append(results, fail(fmt.Sprintf("systemd %d is older than %d, which cssc needs", systemd.Value, OldestSystemd), "upgrade the operating system"))
+		results = append(results, fail(fmt.Sprintf("systemd %d is older than %d, the minimum for cssc", systemd.Value, OldestSystemd),
+			"upgrade the operating system"))
 	default:
 		results = append(results, pass("systemd %d", systemd.Value))
 	}
@@ -88,8 +91,8 @@ func versions(f Facts) []Result {
 		return append(results, skip("the versions of the agents", NoAgent))
 	}
 	if f.CLI != f.Agent.Value.Version {
-		results = append(results, warn(fmt.Sprintf("cssc has version %s, the running agent has %s", f.CLI, f.Agent.Value.Version),
-			"after an upgrade, run: systemctl restart cssc-agent; no service stops"))
+		results = append(results, warn(fmt.Sprintf("cssc is version %s, but the running agent is %s", f.CLI, f.Agent.Value.Version),
+			"after an upgrade, run: systemctl restart cssc-agent; services keep running"))
 	}
 	nodes := map[string][]string{}
 	for _, node := range f.Agent.Value.Nodes {
@@ -101,7 +104,7 @@ func versions(f Facts) []Result {
 		return append(results, warn("the agents have different versions: "+groupByVersion(nodes), "complete the upgrade, one node at a time"))
 	}
 	if f.CLI == f.Agent.Value.Version {
-		results = append(results, pass("cssc and all reachable agents have version %s", f.CLI))
+		results = append(results, pass("cssc and all reachable agents are version %s", f.CLI))
 	}
 
 	return results
@@ -128,32 +131,35 @@ func silentNodes(f Facts) []Result {
 		case node.Alive:
 			present = append(present, node.Node)
 		case diagnose.HasLeft(node):
-			results = append(results, warn(fmt.Sprintf("%s has left the cluster", node.Node), fmt.Sprintf("on %s: cssc start, or boot it", node.Node)))
+			results = append(results, warn(fmt.Sprintf("%s has left the cluster", node.Node),
+				fmt.Sprintf("on %s: cssc start, or boot it", node.Node)))
 		default:
 			silent = append(silent, node.Node)
 		}
 	}
 	if len(silent) > 1 && len(present) == 0 {
-		text, own := "this node reaches none of the other nodes: "+joined(silent)+"; look here first", ownNetworkProblem(f)
+		text, own := "this node cannot reach any other node: "+joined(silent)+"; check this node first", ownNetworkProblem(f)
 		if own.Kind != "" {
 			text += ": " + own.Text
 		}
 
 		return append(results, failNetwork(f, text,
-			"check here: the network; that nothing else uses the cluster port (ss -tulpn) and no firewall closes it for TCP or UDP; the addresses in the node table",
+			"on this node, check the network, the addresses in the node table, that nothing else uses the cluster port (ss -tulpn), "+
+				"and that no firewall blocks it for TCP or UDP",
 			"compare the keys with those of another node: cksum /etc/cssc/keyring",
 			"if the others are down, start them; on one of them: cssc doctor").withKind(own.Kind))
 	}
 	for _, node := range silent {
 		if via := reachedBy(f, node); len(via) > 0 {
-			results = append(results, failNetwork(f, fmt.Sprintf("%s does not reach this node, but reaches %s", node, joined(via)),
-				fmt.Sprintf("check the network between %s and this node: TCP and UDP of %s, both ways", node, nodeOf(f, node).Address)))
+			results = append(results, failNetwork(f, fmt.Sprintf("%s cannot reach this node, but can reach %s", node, joined(via)),
+				fmt.Sprintf("check the network between %s and this node: TCP and UDP to %s, in both directions", node, nodeOf(f, node).Address)))
 
 			continue
 		}
 		results = append(results, failNetwork(f, fmt.Sprintf("%s is down or unreachable", node),
-			fmt.Sprintf("check that it is on; then on %s: systemctl status cssc-agent; journalctl -b -u cssc-agent", node),
-			fmt.Sprintf("check that %s accepts TCP and UDP from this node, and that both have the same keys; there: cssc doctor", nodeOf(f, node).Address)))
+			fmt.Sprintf("check that it is powered on; then on %s: systemctl status cssc-agent; journalctl -b -u cssc-agent", node),
+			fmt.Sprintf("check that %s accepts TCP and UDP from this node, and that both have the same keys; on that node: cssc doctor",
+				nodeOf(f, node).Address)))
 	}
 
 	return results
@@ -162,7 +168,8 @@ func silentNodes(f Facts) []Result {
 // failNetwork returns a failure that a closed port may cause.
 func failNetwork(f Facts, text string, do ...string) Result {
 	if f.Host.Firewalld.ok() && f.Host.Firewalld.Value {
-		do = append(do, "firewalld filters packets here; to let those of cssc pass: firewall-cmd --permanent --add-service=cssc && firewall-cmd --reload")
+		do = append(do, "firewalld is active on this node; to allow cluster traffic: "+
+			"firewall-cmd --permanent --add-service=cssc && firewall-cmd --reload")
 	}
 
 	return fail(text, do...)
@@ -204,11 +211,13 @@ func nodes(f Facts) []Result {
 		case other.Why != "":
 			results = append(results, warn(fmt.Sprintf("%s sends gossip but does not answer requests: %s", other.Node, other.Why),
 				fmt.Sprintf("on %s: cssc doctor", other.Node),
-				fmt.Sprintf("check that %s is its address, that the node table there has the right one of this node, and that the port is open for TCP both ways",
-					nodeOf(f, other.Node).Address)))
+				fmt.Sprintf("check that %s is its address, that its node table has the right address for this node, "+
+					"and that the port is open for TCP in both directions", nodeOf(f, other.Node).Address)))
 		case other.Master == "" && f.Agent.Value.Master != "" && nodeOf(f, other.Node).State == levels.StateUp:
-			results = append(results, fail(fmt.Sprintf("%s does not hear the master %s, although it is reached over TCP: the election uses UDP", other.Node, f.Agent.Value.Master),
-				fmt.Sprintf("check that UDP of %s is open both ways, first in the firewall of %s", nodeOf(f, other.Node).Address, other.Node)))
+			results = append(results, fail(
+				fmt.Sprintf("%s does not hear the master %s, although it is reachable over TCP: the election uses UDP", other.Node, f.Agent.Value.Master),
+				fmt.Sprintf("check that %s is open for UDP in both directions, starting with the firewall of %s",
+					nodeOf(f, other.Node).Address, other.Node)))
 		default:
 			for _, problem := range other.Attention {
 				there := fmt.Sprintf("on %s: ", other.Node)

@@ -63,14 +63,16 @@ func configDrift(f Facts) []Result {
 		differs := diagnose.Differences(node)
 		switch {
 		case len(agreed) > len(equal) && slices.Contains(agreed, node.Node):
-			return []Result{fail(fmt.Sprintf("this node has another configuration than %s: %s; %s", joined(agreed), differs, effect),
-				"make /etc/cssc here equal to theirs, except [local]; then run here: cssc reload", "or, if the file here is the newer one, give it to all: cssc apply FILE")}
+			return []Result{fail(fmt.Sprintf("this node's configuration differs from that of %s: %s; %s", joined(agreed), differs, effect),
+				"make this node's /etc/cssc match theirs, except [local]; then run here: cssc reload",
+				"or, if this node has the newer file, apply it to all nodes: cssc apply FILE")}
 		case len(equal) > 1:
-			results = append(results, fail(fmt.Sprintf("%s has another configuration than %s: %s; %s", node.Node, joined(equal), differs, effect),
-				fmt.Sprintf("on %s: make /etc/cssc equal to that of this node, except [local]; then run there: cssc reload", node.Node)))
+			results = append(results, fail(
+				fmt.Sprintf("%s has a different configuration from %s: %s; %s", node.Node, joined(equal), differs, effect),
+				fmt.Sprintf("on %s: make /etc/cssc match this node's, except [local]; then run there: cssc reload", node.Node)))
 		default:
 			results = append(results, fail(fmt.Sprintf("%s and this node have different configurations: %s; %s", node.Node, differs, effect),
-				"make /etc/cssc equal on both, except [local]; then run on both: cssc reload"))
+				"make /etc/cssc identical on both, except [local]; then run on both: cssc reload"))
 		}
 	}
 	switch {
@@ -162,10 +164,11 @@ func limits(f Facts) []Result {
 		results = append(results, memberLimits(c.Levels, member)...)
 	}
 	if f.MembersUnread > 0 {
-		results = append(results, skip("the limits of "+Counted(f.MembersUnread, "further member"), "there are too many to read"))
+		results = append(results, skip("the limits of "+Counted(f.MembersUnread, "more member"), "there are too many to read"))
 	}
 	if len(results) == 0 {
-		return []Result{pass("the time limits nest: %s within their levels, levels within shutdown.timeout", Counted(len(f.Members.Value), "member"))}
+		return []Result{pass("the time limits nest: %s within their levels, levels within shutdown.timeout",
+			Counted(len(f.Members.Value), "member"))}
 	}
 
 	return results
@@ -182,7 +185,8 @@ func memberLimits(c levels.Config, member Member) []Result {
 			member.Name, member.Start, startPlace(up, member.Target), start), edit+up.String()+"] timeout"))
 	}
 	if member.Job > start {
-		results = append(results, warn(fmt.Sprintf("%s may wait %v for its start (JobTimeoutSec=, JobRunningTimeoutSec=), but its %s fails after %v",
+		results = append(results, warn(fmt.Sprintf("%s may wait %v to start (JobTimeoutSec=, JobRunningTimeoutSec=), "+
+			"but its %s fails after %v",
 			member.Name, member.Job, startPlace(up, member.Target), start), edit+up.String()+"] timeout"))
 	}
 	if member.Stop > stop {

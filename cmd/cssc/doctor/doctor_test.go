@@ -151,11 +151,11 @@ func faultCases() []faultCase {
 		{"firewalld", func(f *Facts) {
 			f.Host.Firewalld.Value, f.Agent.Value.Master, f.Agent.Value.Quorate = true, "", false
 		}, []string{
-			"quorum fail this node does not hear the master n1, which leads n3: the election uses UDP → check that the cluster port is open for UDP both ways, " +
-				"first in the firewall of this node; details: cssc explain; firewalld filters packets here; to let those of cssc pass: firewall-cmd --permanent --add-service=cssc",
+			"quorum fail this node does not hear the master n1, which leads n3: the election uses UDP → check that the cluster port is open for UDP in both directions, " +
+				"starting with this node's firewall; details: cssc explain; firewalld is active on this node; to allow cluster traffic: firewall-cmd --permanent --add-service=cssc",
 		}},
 		{"old systemd", func(f *Facts) { f.Host.Systemd.Value = 249 }, []string{"versions fail systemd 249 is older than 252"}},
-		{"other cssc", func(f *Facts) { f.CLI = "1.3.0" }, []string{"versions warn cssc has version 1.3.0, the running agent has 1.2.3 → after an upgrade"}},
+		{"other cssc", func(f *Facts) { f.CLI = "1.3.0" }, []string{"versions warn cssc is version 1.3.0, but the running agent is 1.2.3 → after an upgrade"}},
 		{"upgrade half done", func(f *Facts) { node(f, "n3").Version = "1.1.0" }, []string{"versions warn the agents have different versions: 1.1.0 on n3; 1.2.3 on n1, n2"}},
 		{"broken configuration", func(f *Facts) {
 			f.Config.Why, f.ConfigProblems = "cssc.toml:2:1", []string{"/etc/cssc/cssc.toml:2:1: cluster.nmae: unknown key"}
@@ -169,13 +169,13 @@ func faultCases() []faultCase {
 		{"drift", func(f *Facts) {
 			n := node(f, "n3")
 			n.InStep, n.Differs, n.ConfigHash = false, []string{"mastership.lease"}, "bb"
-		}, []string{"drift fail n3 has another configuration than n1, n2: mastership.lease; a node that differs takes a role only if no other node can → on n3: make"}},
+		}, []string{"drift fail n3 has a different configuration from n1, n2: mastership.lease; a node that differs takes a role only if no other node can → on n3: make"}},
 		{"drift here", func(f *Facts) {
 			for _, name := range []levels.NodeID{"n1", "n3"} {
 				n := node(f, name)
 				n.InStep, n.Differs, n.ConfigHash = false, []string{"node.address"}, "bb"
 			}
-		}, []string{"drift fail this node has another configuration than n1, n3: node.address; a node that differs takes a role only if no other node can → make /etc/cssc here equal"}},
+		}, []string{"drift fail this node's configuration differs from that of n1, n3: node.address; a node that differs takes a role only if no other node can → make this node's /etc/cssc match"}},
 		{"drift here, one node unknown", func(f *Facts) {
 			n := node(f, "n3")
 			n.InStep, n.Differs, n.ConfigHash, node(f, "n1").ConfigHash = false, []string{"node.address"}, "bb", ""
@@ -183,7 +183,7 @@ func faultCases() []faultCase {
 				f.Others[1].Nodes[i].ConfigHash = "bb"
 			}
 			f.Others = f.Others[1:]
-		}, []string{"drift fail this node has another configuration than n1, n3: node.address"}},
+		}, []string{"drift fail this node's configuration differs from that of n1, n3: node.address"}},
 		{"drift between two", func(f *Facts) {
 			silence(f, "n1")
 			n := node(f, "n3")
@@ -232,23 +232,23 @@ func faultCases() []faultCase {
 			silence(f, "n3")
 			f.Agent.Value.Quorate = false
 		}, []string{
-			"drift skip the configurations of the other nodes not checked: none is known", "nodes fail this node reaches none of the other nodes: n1, n3; look here first",
+			"drift skip the configurations of the other nodes not checked: none is known", "nodes fail this node cannot reach any other node: n1, n3; check this node first",
 			"quorum fail no quorum: 1 of 3 votes are reachable, 2 are needed",
 		}},
 		{"port in use", func(f *Facts) {
 			silence(f, "n1")
 			silence(f, "n3")
 			f.Agent.Value.Quorate, f.Agent.Value.Attention = false, problems(levels.ProblemNetworkFailed, "port 7946 is in use")
-		}, []string{"drift skip", "nodes fail this node reaches none of the other nodes: n1, n3; look here first: port 7946 is in use → check here", "quorum fail"}},
+		}, []string{"drift skip", "nodes fail this node cannot reach any other node: n1, n3; check this node first: port 7946 is in use → on this node, check", "quorum fail"}},
 		{"cut link", func(f *Facts) { node(f, "n3").Alive, f.Others = false, f.Others[:1] }, []string{
-			"nodes fail n3 does not reach this node, but reaches n1 → check the network between n3 and this node", "quorum warn", "quorum warn",
+			"nodes fail n3 cannot reach this node, but can reach n1 → check the network between n3 and this node", "quorum warn", "quorum warn",
 		}},
 		{"no master", func(f *Facts) { f.Agent.Value.Master, f.Others[0].Master, f.Others[1].Master = "", "", "" }, []string{"quorum fail no master, although a majority is reachable"}},
 		{"UDP closed here", func(f *Facts) { f.Agent.Value.Master, f.Agent.Value.Quorate = "", false }, []string{
-			"quorum fail this node does not hear the master n1, which leads n3: the election uses UDP → check that the cluster port is open for UDP both ways, first in the firewall of this node",
+			"quorum fail this node does not hear the master n1, which leads n3: the election uses UDP → check that the cluster port is open for UDP in both directions, starting with this node's firewall",
 		}},
 		{"UDP closed there", func(f *Facts) { f.Others[1].Master = "" }, []string{
-			"nodes fail n3 does not hear the master n1, although it is reached over TCP: the election uses UDP → check that UDP of 192.0.2.1:7946 is open both ways, first in the firewall of n3",
+			"nodes fail n3 does not hear the master n1, although it is reachable over TCP: the election uses UDP → check that 192.0.2.1:7946 is open for UDP in both directions, starting with the firewall of n3",
 		}},
 		{"UDP closed everywhere", func(f *Facts) {
 			f.Agent.Value.Master, f.Agent.Value.Quorate, f.Others[0].Master, f.Others[1].Master = "", false, "", ""
@@ -259,7 +259,7 @@ func faultCases() []faultCase {
 		}, []string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but no node could take over → n2 is locked: cssc unlock n2"}},
 		{"heir barred", func(f *Facts) {
 			node(f, "n2").Problem.Kind, node(f, "n3").Qualified, f.Agent.Value.Vice = levels.ProblemPromoteFailed, false, ""
-		}, []string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but no node could take over → n2 can hold no role after a failed promote: cssc explain n2; n3 is locked"}},
+		}, []string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but no node could take over → n2 cannot hold a role after a failed promote: cssc explain n2; n3 is locked"}},
 		{"one eligible", func(f *Facts) {
 			f.Config.Value.Nodes[1].Eligible, f.Config.Value.Nodes[2].Eligible = false, false
 		}, []string{"voters warn only one node is eligible"}},
@@ -274,14 +274,14 @@ func faultCases() []faultCase {
 		}, []string{"quorum warn if n1, the master, is lost: no node takes over automatically → when you are sure", "quorum warn if n2 is lost: n1 continues alone"}},
 		{"calendar", func(f *Facts) { f.Others[0].Clock.Value.Ahead = -time.Hour }, []string{"clock warn the system clock of n1 is 1h0m0s behind this node's"}},
 		{"lease clock", func(f *Facts) { f.Others[0].Clock.Value.Rate = -15 }, []string{"clock fail the lease clock of n1 differs by -15.0 permille"}},
-		{"slow answers", func(f *Facts) { f.Others[0].Clock.Value.RateError = 20 }, []string{"clock skip the lease clock of n1 not checked: its answers were too slow"}},
+		{"slow answers", func(f *Facts) { f.Others[0].Clock.Value.RateError = 20 }, []string{"clock skip the lease clock of n1 not checked: its responses were too slow"}},
 		{"old agent's clock", func(f *Facts) { f.Others[0].Clock = Fact[Clock]{Why: "its agent is older"} }, []string{"clock skip the clocks of n1 not checked"}},
 		{"unsynchronized", func(f *Facts) { f.Host.Synchronized.Value = false }, []string{"clock warn the system clock is not synchronized"}},
-		{"short window", func(f *Facts) { f.Host.Window.Value = 5 * time.Second }, []string{"logind fail logind ends a plain reboot too early: logind waits 5s"}},
+		{"short window", func(f *Facts) { f.Host.Window.Value = 5 * time.Second }, []string{"logind fail logind would cut a plain reboot short: logind waits 5s"}},
 		{"short window, of which the agent complains, too", func(f *Facts) {
 			f.Host.Window.Value = 5 * time.Second
 			f.Agent.Value.Attention = problems(levels.ProblemLogindDelayShort, "in other words")
-		}, []string{"logind fail logind ends a plain reboot too early: logind waits 5s"}},
+		}, []string{"logind fail logind would cut a plain reboot short: logind waits 5s"}},
 		{"short stop", func(f *Facts) { f.Host.StopTimeout.Value = time.Second }, []string{"limits fail TimeoutStopSec: cssc-leave.service is given 1s"}},
 		{"slow member", func(f *Facts) {
 			m := &f.Members.Value[0]
@@ -296,13 +296,13 @@ func faultCases() []faultCase {
 			},
 			[]string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but n2 would not take over now: the master has changed too often"},
 		},
-		{"many members", func(f *Facts) { f.MembersUnread = 7 }, []string{"limits skip the limits of 7 further members not checked: there are too many to read"}},
+		{"many members", func(f *Facts) { f.MembersUnread = 7 }, []string{"limits skip the limits of 7 more members not checked: there are too many to read"}},
 		{"double enablement", func(f *Facts) { f.Units = []string{"db.service: also enabled in multi-user.target"} }, []string{"units warn db.service: also enabled in multi-user.target"}},
 		{"no guard", func(f *Facts) { f.Host.GuardActive.Value = "failed" }, []string{"guard fail cssc-guard.service is failed"}},
 		{"guard's watchdog", func(f *Facts) { f.Host.GuardWatchdog.Value = 0 }, []string{"guard warn the guard's watchdog (0s) does not match the lease of 2s"}},
 		{
 			"no watchdogs", func(f *Facts) { f.Host.AgentWatchdog.Value, f.Host.HardwareWatchdog.Value = 0, 0 },
-			[]string{"watchdog warn systemd does not detect a hanging agent", "watchdog warn no hardware watchdog is set"},
+			[]string{"watchdog warn systemd does not detect a hung agent", "watchdog warn no hardware watchdog is set"},
 		},
 		{"no policy", func(f *Facts) { f.Host.BusPolicy.Value = false }, []string{"bus fail the bus policy org.cssc.Agent1.conf is not installed"}},
 		{"no actions", func(f *Facts) { f.Host.PolkitActions.Value = false }, []string{"bus warn polkit does not know the actions"}},

@@ -20,11 +20,12 @@ func logind(f Facts) []Result {
 		if problem.Key == "InhibitDelayMaxSec" {
 			const do = "find the setting: grep -r InhibitDelayMaxSec /etc/systemd /run/systemd /usr/lib/systemd"
 
-			return []Result{fail("logind ends a plain reboot too early: "+problem.Text, do).withKind(levels.ProblemLogindDelayShort)}
+			return []Result{fail("logind would cut a plain reboot short: "+problem.Text, do).withKind(levels.ProblemLogindDelayShort)}
 		}
 	}
 
-	return []Result{pass("logind allows %v for a shutdown, which may take %v", f.Host.Window.Value, f.Config.Value.Shutdown.Timeout+f.Config.Value.Shutdown.Margin)}
+	return []Result{pass("logind allows %v for a shutdown, which may take %v",
+		f.Host.Window.Value, f.Config.Value.Shutdown.Timeout+f.Config.Value.Shutdown.Margin)}
 }
 
 // unitGraph reports the findings of cssc verify about the unit dependencies.
@@ -58,7 +59,8 @@ func guard(f Facts) []Result {
 	case !f.Host.GuardActive.ok():
 		return []Result{skip("the guard", f.Host.GuardActive.Why)}
 	case f.Host.GuardActive.Value != "active":
-		return []Result{fail(fmt.Sprintf("%s is %s: if the agent hangs, the master's services are not stopped when the lease ends", guardUnit, f.Host.GuardActive.Value),
+		return []Result{fail(fmt.Sprintf("%s is %s: if the agent hangs, the master's services are not stopped when the lease ends",
+			guardUnit, f.Host.GuardActive.Value),
 			"systemctl daemon-reload; systemctl start "+guardUnit, "details: systemctl status "+guardUnit)}
 	}
 	results := []Result{pass("%s is running", guardUnit)}
@@ -66,8 +68,9 @@ func guard(f Facts) []Result {
 	case !watchdog.ok():
 		results = append(results, skip("the guard's own watchdog", watchdog.Why))
 	case watchdog.Value == 0 || watchdog.Value > f.Config.Value.Mastership.Lease:
-		results = append(results, warn(fmt.Sprintf("the guard's watchdog (%v) does not match the lease of %v", watchdog.Value, f.Config.Value.Mastership.Lease),
-			"generate it again: systemctl daemon-reload; systemctl restart "+guardUnit))
+		results = append(results, warn(fmt.Sprintf("the guard's watchdog (%v) does not match the lease of %v",
+			watchdog.Value, f.Config.Value.Mastership.Lease),
+			"regenerate it: systemctl daemon-reload; systemctl restart "+guardUnit))
 	}
 	if f.Config.Value.Mastership.SelfFence != "reboot" {
 		results = append(results, pass("self_fence is off: services that survive SIGKILL are reported, and the node stays up"))
@@ -85,7 +88,8 @@ func watchdog(f Facts) []Result {
 	case !agent.ok():
 		results = append(results, skip("the agent's watchdog", agent.Why))
 	case agent.Value == 0:
-		results = append(results, warn("systemd does not detect a hanging agent (WatchdogSec= of "+agentUnit+" is off)", "systemctl revert "+agentUnit))
+		results = append(results, warn("systemd does not detect a hung agent (WatchdogSec= of "+agentUnit+" is off)",
+			"systemctl revert "+agentUnit))
 	default:
 		results = append(results, pass("systemd monitors the agent (%v)", agent.Value))
 	}
@@ -111,7 +115,8 @@ func bus(f Facts) []Result {
 	case !policy.ok():
 		results = append(results, skip("the bus policy", policy.Why))
 	case !policy.Value:
-		results = append(results, fail("the bus policy org.cssc.Agent1.conf is not installed: the agent cannot own its bus name, or any user could",
+		results = append(results, fail("the bus policy org.cssc.Agent1.conf is not installed: "+
+			"the agent cannot own its bus name, or any user could",
 			"reinstall the package, then run: systemctl reload dbus"))
 	default:
 		results = append(results, pass("the bus policy is installed"))
@@ -142,7 +147,8 @@ const (
 func state(f Facts) []Result {
 	var results []Result
 	for _, file := range f.Host.Damaged {
-		results = append(results, warn("a damaged state file was set aside: "+file, "check the disk, then remove the file; if this node does not vote: cssc voter reset"))
+		results = append(results, warn("a damaged state file was set aside: "+file,
+			"check the disk, then remove the file; if this node does not vote: cssc voter reset"))
 	}
 	for _, place := range []struct {
 		path  string
@@ -154,9 +160,10 @@ func state(f Facts) []Result {
 			results = append(results, skip("the free space of "+place.path, place.space.Why))
 		case space.FreeBytes < minFreeBytes || (space.Inodes && space.FreeInodes < fewInodes):
 			results = append(results, fail(fmt.Sprintf("%s is full: %d MiB and %d inodes are left; the agent cannot save new state",
-				place.path, space.FreeBytes/mib, space.FreeInodes), "free space on that file system: df -h "+place.path))
+				place.path, space.FreeBytes/mib, space.FreeInodes), "free up space on that file system: df -h "+place.path))
 		case space.FreeBytes < lowFreeBytes:
-			results = append(results, warn(fmt.Sprintf("%s is nearly full: %d MiB are left", place.path, space.FreeBytes/mib), "free space on that file system: df -h "+place.path))
+			results = append(results, warn(fmt.Sprintf("%s is nearly full: %d MiB are left", place.path, space.FreeBytes/mib),
+				"free up space on that file system: df -h "+place.path))
 		}
 	}
 	if len(results) == 0 {
@@ -172,7 +179,7 @@ func journal(f Facts) []Result {
 	case !kept.ok():
 		return []Result{skip("the journal", kept.Why)}
 	case !kept.Value:
-		return []Result{warn("the journal is not persistent: after a reboot, the messages before it are lost",
+		return []Result{warn("the journal is not persistent: its messages are lost at every reboot",
 			"mkdir -p /var/log/journal; systemctl restart systemd-journald")}
 	default:
 		return []Result{pass("the journal is persistent")}
@@ -234,8 +241,10 @@ func clockOf(f Facts, other Other) []Result {
 	rate := max(c.Rate, -c.Rate)
 	var results []Result
 	if allowed := f.Config.Value.Mastership.ClockErrorPermille; f.Config.ok() && rate-c.RateError > float64(allowed) {
-		results = append(results, fail(fmt.Sprintf("the lease clock of %s differs by %.1f permille from this node's, more than clock_error_permille (%d): leases are not safe",
-			other.Node, c.Rate, allowed), "repair the clock source of one of the two: cat /sys/devices/system/clocksource/clocksource0/current_clocksource",
+		results = append(results, fail(
+			fmt.Sprintf("the lease clock of %s differs by %.1f permille from this node's, more than clock_error_permille (%d): "+
+				"leases are not safe", other.Node, c.Rate, allowed),
+			"fix the clock source on one of the two nodes: cat /sys/devices/system/clocksource/clocksource0/current_clocksource",
 			"until then, lock one of them: cssc lock "+string(other.Node)))
 	}
 	if c.Ahead.Abs()-c.Error > maxClockOffset {
@@ -243,11 +252,13 @@ func clockOf(f Facts, other Other) []Result {
 		if c.Ahead < 0 {
 			word = "behind"
 		}
-		results = append(results, warn(fmt.Sprintf("the system clock of %s is %v %s this node's", other.Node, c.Ahead.Abs().Round(time.Millisecond), word),
+		results = append(results, warn(
+			fmt.Sprintf("the system clock of %s is %v %s this node's", other.Node, c.Ahead.Abs().Round(time.Millisecond), word),
 			"on the node with the wrong time: timedatectl; leases are not affected"))
 	}
 	if f.Config.ok() && c.RateError > float64(f.Config.Value.Mastership.ClockErrorPermille) {
-		results = append(results, skip("the lease clock of "+string(other.Node), fmt.Sprintf("its answers were too slow to measure less than %.1f permille", c.RateError)))
+		results = append(results, skip("the lease clock of "+string(other.Node),
+			fmt.Sprintf("its responses were too slow to measure differences below %.1f permille", c.RateError)))
 	}
 	if len(results) == 0 {
 		results = append(results, pass("%s: system clock within %v, lease clock within %.1f permille", other.Node,

@@ -24,7 +24,8 @@ func keys(f Facts) []Result {
 	case !f.Keyring.ok() && !f.Root:
 		results = append(results, skip("the keyring file", "only root may read it"))
 	case !f.Keyring.ok():
-		results = append(results, fail("the agent cannot start again: "+f.Keyring.Why, "fix the file: it must be equal on every node and have mode 0600"))
+		results = append(results, fail("the agent cannot start again: "+f.Keyring.Why,
+			"fix the file: it must be identical on every node and have mode 0600"))
 	default:
 		results = append(results, pass("only the agent can read %s", c.Security.Keyring))
 	}
@@ -49,7 +50,8 @@ func sharedKeys(all []levels.KeyView) []Result {
 	}
 	switch {
 	case len(primaries) > 1:
-		results = append(results, warn("the nodes encrypt with different keys: "+strings.Join(primaries, ", ")+"; a key rotation is not complete", "complete it: cssc keys rotate"))
+		results = append(results, warn("the nodes encrypt with different keys: "+strings.Join(primaries, ", ")+"; a key rotation is not complete",
+			"complete it: cssc keys rotate"))
 	case len(old) > 0:
 		do := []string{"complete it: cssc keys rotate; or:"}
 		for _, key := range old {
@@ -78,7 +80,8 @@ func without(all []levels.KeyView, key levels.KeyView) []Result {
 	var results []Result
 	if len(lacking) > 0 {
 		results = append(results, fail(fmt.Sprintf("key %s is in use, but missing on: %s", key.Key, joined(lacking)),
-			"complete the rotation: cssc keys rotate", "on a node that was away during the rotation: copy the keyring file of another node, then run: systemctl restart cssc-agent"))
+			"complete the rotation: cssc keys rotate",
+			"on a node that was absent during the rotation: copy the keyring file of another node, then run: systemctl restart cssc-agent"))
 	}
 	if len(mute) > 0 {
 		results = append(results, skip("the keys of "+joined(mute), "no answer"))

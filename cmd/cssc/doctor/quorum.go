@@ -23,10 +23,11 @@ func quorum(f Facts) []Result {
 	need := all/2 + 1
 	if master, followers := masterOfOthers(f); a.Master == "" && master != "" {
 		return []Result{failNetwork(f, fmt.Sprintf("this node does not hear the master %s, which %s: the election uses UDP", master, followers),
-			"check that the cluster port is open for UDP both ways, first in the firewall of this node", "details: cssc explain")}
+			"check that the cluster port is open for UDP in both directions, starting with this node's firewall", "details: cssc explain")}
 	}
 	if !a.Quorate && reachable >= need {
-		return []Result{failNetwork(f, fmt.Sprintf("no quorum, although %d of %d votes are reachable over TCP: the election uses UDP", reachable, all),
+		return []Result{failNetwork(f,
+			fmt.Sprintf("no quorum, although %d of %d votes are reachable over TCP: the election uses UDP", reachable, all),
 			"check that the cluster port is open for UDP between all nodes", "details: cssc explain")}
 	}
 	if !a.Quorate {
@@ -37,17 +38,17 @@ func quorum(f Facts) []Result {
 	if a.Master == "" {
 		results[0] = fail("no master, although a majority is reachable", "details: cssc explain")
 	}
-	thought := 0
+	checked := 0
 	for _, node := range a.Nodes {
 		if !node.Alive || (!node.Vote && node.Node != a.Master && node.Node != a.Vice) {
 			continue
 		}
-		if thought++; thought <= maxNodes {
+		if checked++; checked <= maxNodes {
 			results = append(results, checkLoss(f, node))
 		}
 	}
-	if thought > maxNodes {
-		results = append(results, skip(fmt.Sprintf("the loss of %d further nodes", thought-maxNodes), "they are too many to list"))
+	if checked > maxNodes {
+		results = append(results, skip(fmt.Sprintf("the loss of %d more nodes", checked-maxNodes), "there are too many to list"))
 	}
 
 	return results
@@ -80,12 +81,14 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 	}
 	switch {
 	case a.Voters == 2 && node.Node != a.Master && node.Vote:
-		return warn(words+fmt.Sprintf("%s continues alone, and no node can take over from it", a.Master), "add a witness: a third node with eligible = false, on any small machine")
+		return warn(words+fmt.Sprintf("%s continues alone, and no node can take over from it", a.Master),
+			"add a witness: a third node with eligible = false, on any small machine")
 	case !enough && a.Voters == 2:
 		return warn(words+"no node takes over automatically", "when you are sure that it is off: cssc failover --fenced "+name,
 			"add a witness: a third node with eligible = false, on any small machine")
 	case !enough:
-		return warn(words+fmt.Sprintf("no quorum, %d of %d: no master; only services without a role keep running", left, all), "start the missing voters, or add voters")
+		return warn(words+fmt.Sprintf("no quorum, %d of %d: no master; only services without a role keep running", left, all),
+			"start the missing voters, or add voters")
 	case node.Node != a.Master:
 		return pass("%squorum %d of %d, %s stays master", words, left, all, cmp.Or(a.Master, "no node"))
 	}
@@ -102,9 +105,10 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 	case successor == a.Vice:
 		return pass("%sthe vice %s takes over", words, successor)
 	case a.Vice == "":
-		return warn(words+fmt.Sprintf("%s could take over, but no vice is ready", successor), "why there is no vice: cssc explain "+string(successor))
+		return warn(words+fmt.Sprintf("%s could take over, but no vice is ready", successor),
+			"find out why there is no vice: cssc explain "+string(successor))
 	case len(able) > 1:
-		return pass("%s%s takes over or %s", words, successor, joined(able[1:]))
+		return pass("%sone of %s takes over", words, joined(able))
 	default:
 		return pass("%s%s takes over", words, successor)
 	}
@@ -151,9 +155,9 @@ func successorHints(a Agent, lost levels.NodeID) []string {
 		case !node.Qualified:
 			do = append(do, name+" is locked: cssc unlock "+name)
 		case !node.InStep:
-			do = append(do, name+" has a different configuration: make the files equal")
+			do = append(do, name+" has a different configuration: make the files identical")
 		case diagnose.InBackoff(node):
-			do = append(do, name+" can hold no role after a failed promote: cssc explain "+name)
+			do = append(do, name+" cannot hold a role after a failed promote: cssc explain "+name)
 		default:
 			do = append(do, fmt.Sprintf("%s is %s: cssc explain %s", name, node.State, name))
 		}

@@ -122,7 +122,7 @@ func (a *app) apply(ctx context.Context, agent *connection, path string, data []
 	return a.printJSON(applyDocument{Action: "apply", Plan: append(plan, warnings...), Generation: after.Generation})
 }
 
-// applyError replaces the path of the installed file in the agent's error by the path of the
+// applyError replaces the path of the installed file in the agent's error with the path of the
 // applied file.
 func applyError(path string, err error) error {
 	code, hints := classify(err)

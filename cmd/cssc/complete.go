@@ -19,7 +19,7 @@ const completionTimeout = time.Second
 // completion is one offered word with its description.
 type completion struct{ text, about string }
 
-// completeFrom offers the words that begin with begun, in their order, and no files.
+// completeFrom offers the words that have the prefix begun, in their order, and no files.
 func completeFrom(list []completion, begun string) ([]string, cobra.ShellCompDirective) {
 	var words []string
 	for _, one := range list {

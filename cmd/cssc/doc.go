@@ -28,7 +28,7 @@
 //
 // A command that changes something and cannot determine the result says so and fails. Every wait is
 // limited by --timeout or by the default of the command. The exit status shows the kind of failure,
-// see exit.go. Control characters in texts of the agent never reach the terminal.
+// see exit.go. Control characters in texts from the agent never reach the terminal.
 //
 // # What is not guaranteed
 //

@@ -26,7 +26,7 @@ const (
 	maxMembers = 500 // the number of members whose limits are read
 )
 
-// isStandaloneBoot reports whether this boot is without the cluster on request, and no agent was started since.
+// isStandaloneBoot reports whether this boot was requested as stand-alone, and no agent has been started since.
 func isStandaloneBoot(runDir string) bool {
 	return exists(filepath.Join(runDir, "standalone")) && !exists(filepath.Join(runDir, "config.json"))
 }

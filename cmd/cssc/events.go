@@ -68,11 +68,12 @@ func (a *app) followEvents(ctx context.Context, agent *connection, limit int) er
 			return err
 		}
 	}
-	if ctx.Err() != nil {
+	select {
+	case <-ctx.Done():
 		return nil // a planned end
+	default:
+		return fmt.Errorf("follow events: %w", dbusapi.ErrNoBus)
 	}
-
-	return fmt.Errorf("follow events: %w", dbusapi.ErrNoBus)
 }
 
 func (a *app) printEvents(events []event) error {

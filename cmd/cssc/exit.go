@@ -137,7 +137,7 @@ func isAny(err error, targets ...error) bool {
 	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 }
 
-// printable replaces control characters by spaces, including line breaks and those that change the
+// printable replaces control characters with spaces, including line breaks and those that change the
 // text direction. Text from other processes could otherwise control the terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {

@@ -64,7 +64,7 @@ const (
 	maxImmediateReads = 6
 	// remotePollInterval is the minimum interval between status requests to another node.
 	remotePollInterval = 500 * time.Millisecond
-	// agentTimeout is the maximum time without an answer of the agent.
+	// agentTimeout is the maximum time without an answer from the agent.
 	agentTimeout = 30 * time.Second
 	// drainTimeout limits the wait for events that were sent before the operation or the connection
 	// ended.
@@ -110,8 +110,8 @@ func (f *follower) watch(ctx context.Context, events <-chan event) error {
 			}
 			f.printEvent(happened)
 			// One status read covers the events that follow closely. This keeps the load on the agent low during a switchover.
-			if !f.removed && !f.hurries(happened) {
-				f.printEvents(ctx, events, eventBatchTime, f.hurries)
+			if !f.removed && !f.needsImmediateRead(happened) {
+				f.printEvents(ctx, events, eventBatchTime, f.needsImmediateRead)
 			}
 		case <-ticker.C:
 			f.immediateReads = 0
@@ -121,9 +121,9 @@ func (f *follower) watch(ctx context.Context, events <-chan event) error {
 	}
 }
 
-// hurries reports whether to read the status immediately. When a level begins, its participants may
+// needsImmediateRead reports whether to read the status immediately. When a level begins, its participants may
 // finish before the batch ends, and only the status names them.
-func (f *follower) hurries(happened event) bool {
+func (f *follower) needsImmediateRead(happened event) bool {
 	if (happened.Name != "SequenceStarted" && happened.Name != "LevelReached") || f.immediateReads == maxImmediateReads {
 		return false
 	}

@@ -100,7 +100,7 @@ func (a *app) report(ctx context.Context, options reportOptions, path string) er
 		return fmt.Errorf("report: %w", err)
 	}
 	b := bundle.New(file, bundle.Options{
-		Folder: name, Limits: bundle.Limits{Part: reportPart, Total: reportTotal}, Secrets: reportSecrets(), Now: a.now,
+		Directory: name, Limits: bundle.Limits{Part: reportPart, Total: reportTotal}, Secrets: reportSecrets(), Now: a.now,
 	})
 	for _, part := range a.reportParts(ctx, status, options) {
 		b.Add(ctx, part)
@@ -197,11 +197,11 @@ func (a *app) reportParts(ctx context.Context, status *levels.Status, options re
 
 // nodeParts lists the parts that another node reports about itself.
 func (a *app) nodeParts(name string) []bundle.Part {
-	folder := "nodes/" + strings.ReplaceAll(name, "/", "_") + "/"
+	prefix := "nodes/" + strings.ReplaceAll(name, "/", "_") + "/"
 
 	return []bundle.Part{
-		a.commandPart(folder+"status.txt", "status", name), a.commandPart(folder+"status.json", "status", name, "--json"),
-		a.commandPart(folder+"explain.txt", "explain", name), a.commandPart(folder+"history.json", "history", name, "-n", "0", "--json"),
+		a.commandPart(prefix+"status.txt", "status", name), a.commandPart(prefix+"status.json", "status", name, "--json"),
+		a.commandPart(prefix+"explain.txt", "explain", name), a.commandPart(prefix+"history.json", "history", name, "-n", "0", "--json"),
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 	"github.com/cssc-ha/cssc/units"
 )
 
-// maxStateFiles limits the number of state files per folder.
+// maxStateFiles limits the number of state files per directory.
 const maxStateFiles = 64
 
 // secretKeys returns all keys in the keyring files of this node, even if the agent would reject the
@@ -99,23 +99,23 @@ func interfaceLines() ([]byte, error) {
 	return lines.Bytes(), nil
 }
 
-// stateParts lists the agent's state files without keys, and a listing of its folders.
+// stateParts lists the agent's state files without keys, and a listing of its directories.
 func stateParts() []bundle.Part {
 	parts := []bundle.Part{{
 		Name: "files.txt", Source: "the names, sizes and modes in " + strings.Join([]string{configDir, stateDir, runDir}, ", "),
 		Limit:   reportPartTimeout,
-		Collect: func(context.Context) ([]byte, error) { return folderLines(configDir, stateDir, runDir), nil },
+		Collect: func(context.Context) ([]byte, error) { return directoryLines(configDir, stateDir, runDir), nil },
 	}}
 	secret := map[string]bool{keyringPath(): true}
 	for _, r := range configuredResources() {
 		secret[filepath.Clean(r.SecretsFile)] = true
 	}
-	for folder, dir := range map[string]string{"state/": stateDir, "run/": runDir} {
+	for prefix, dir := range map[string]string{"state/": stateDir, "run/": runDir} {
 		entries, _ := os.ReadDir(dir) // files.txt contains the error
 		for i, entry := range entries {
 			path := filepath.Join(dir, entry.Name())
 			if i < maxStateFiles && entry.Type().IsRegular() && !secret[path] && !strings.Contains(entry.Name(), "key") {
-				parts = append(parts, statePart(folder+entry.Name(), path))
+				parts = append(parts, statePart(prefix+entry.Name(), path))
 			}
 		}
 	}
@@ -124,8 +124,8 @@ func stateParts() []bundle.Part {
 	return parts
 }
 
-// folderLines lists the files in the folders, one per line.
-func folderLines(dirs ...string) []byte {
+// directoryLines lists the files in the directories, one per line.
+func directoryLines(dirs ...string) []byte {
 	var lines bytes.Buffer
 	for _, dir := range dirs {
 		count := 0

@@ -217,7 +217,7 @@ func TestDurationText(t *testing.T) {
 	}
 }
 
-// TestVerifyFileRemovesTemporaryFiles checks the folder of temporary files.
+// TestVerifyFileRemovesTemporaryFiles checks the directory of temporary files.
 func TestVerifyFileRemovesTemporaryFiles(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
@@ -307,8 +307,8 @@ func TestExplainedUnits(t *testing.T) {
 	member := levels.MemberView{Unit: "db.service", Target: levels.RoleTarget(levels.RoleMaster, 3), Outcome: levels.OutcomeWaiting}
 	for want, change := range map[string]func(*levels.Status, *levels.MemberView){
 		"n1 is vice: db.service runs only on a node that is master": func(s *levels.Status, _ *levels.MemberView) { s.Role = levels.RoleVice },
-		"cssc-master-3.target was stopped outside the agent":             func(s *levels.Status, m *levels.MemberView) { s.LostTargets = []levels.Target{m.Target} },
-		"it will not be restarted automatically":                         func(_ *levels.Status, m *levels.MemberView) { m.Outcome = levels.OutcomeFailed },
+		"cssc-master-3.target was stopped outside the agent":        func(s *levels.Status, m *levels.MemberView) { s.LostTargets = []levels.Target{m.Target} },
+		"it will not be restarted automatically":                    func(_ *levels.Status, m *levels.MemberView) { m.Outcome = levels.OutcomeFailed },
 		"n1 is not in the cluster":                                  func(s *levels.Status, _ *levels.MemberView) { s.State = levels.StateDown },
 		"its level is reached, but it has not been started":         func(*levels.Status, *levels.MemberView) {},
 		"init is held at level 3: web.service failed: exit status 1": func(s *levels.Status, _ *levels.MemberView) {

@@ -134,7 +134,7 @@ func (a *app) syncCommand() *cobra.Command {
 func (c *connection) syncWhenIdle(ctx context.Context) error {
 	err := c.Sync(ctx)
 	for errors.Is(err, levels.ErrBusy) && sleep(ctx, busyInterval) {
-		if again := c.Sync(ctx); again == nil || ctx.Err() == nil { // if the time ends during a request, busy stays the cause
+		if again := c.Sync(ctx); again == nil || ctx.Err() == nil { // a timeout during the request keeps ErrBusy as the cause
 			err = again
 		}
 	}

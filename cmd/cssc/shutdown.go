@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+// request describes an operation that the agent should start.
 type request = dbusapi.OperationRequest
 
 // operationFlags holds the common flags of the commands that request an operation.
@@ -73,7 +74,8 @@ func (a *app) shutdownCommand() *cobra.Command {
 	set.BoolVar(&endings[levels.ModeHalt], "halt", false, "then halt and leave the power on")
 	set.BoolVar(&endings[levels.ModeNoboot], "noboot", false, "then stay up without the cluster; rejoin with cssc start")
 	set.BoolVar(&endings[levels.ModeStandalone], "standalone", false, "then reboot for one boot without the cluster")
-	set.BoolVar(&endings[levels.ModeSoftReboot], "soft-reboot", false, "then restart userspace without rebooting the kernel; needs systemd 254")
+	set.BoolVar(&endings[levels.ModeSoftReboot], "soft-reboot", false,
+		"then restart userspace without rebooting the kernel; needs systemd 254")
 
 	return cmd
 }

@@ -20,7 +20,7 @@ const configDir = "/etc/cssc"
 
 // finding is one result of cssc verify.
 type finding struct {
-	// Severity is "error" if the agent would reject the configuration, else "warning".
+	// Severity is "error" if the agent would reject the configuration, otherwise "warning".
 	Severity string `json:"severity"`
 	// Check is "configuration", "keyring", "time limits" or "unit graph".
 	Check  string `json:"check"`
@@ -67,7 +67,7 @@ func (a *app) verifyCommand() *cobra.Command {
 	}
 }
 
-// completeConfiguration offers TOML files and folders.
+// completeConfiguration offers TOML files and directories.
 func completeConfiguration() cobra.CompletionFunc {
 	return completeFirst(cobra.FixedCompletions([]string{"toml"}, cobra.ShellCompDirectiveFilterFileExt))
 }
@@ -126,7 +126,7 @@ func addressFindings(loaded config.Config) []finding {
 	return problemFindings("warning", "configuration", config.VerifyAddresses(loaded, all))
 }
 
-// resourceFindings compares the resources with what their agents on this node say about themselves. With own, the agents also
+// resourceFindings compares the resources with the metadata of their agents on this node. With own, the agents also
 // check what they need on this node, and the check for shared disks includes mount units.
 func resourceFindings(ctx context.Context, loaded config.Config, own bool) []finding {
 	problems, warnings := resource.Verify(ctx, resource.Root, loaded)
@@ -188,7 +188,7 @@ func loadConfig(ctx context.Context, path string) (config.Config, error) {
 	return loadFile(ctx, path)
 }
 
-// loadFile loads a single file through a temporary folder that contains only a link to it.
+// loadFile loads a single file through a temporary directory that contains only a link to it.
 func loadFile(ctx context.Context, path string) (config.Config, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {

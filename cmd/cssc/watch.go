@@ -115,7 +115,7 @@ func (w *watcher) printChanges(facts []string) error {
 	return w.app.write(out.String())
 }
 
-// hideElectionRounds replaces the states of a running election by a constant one, because they
+// hideElectionRounds replaces the states of a running election with a constant one, because they
 // change twice a second.
 func hideElectionRounds(fact string) string {
 	return strings.NewReplacer(" election=pre-voting ", " election=following ", " election=campaigning ", " election=following ").Replace(fact)

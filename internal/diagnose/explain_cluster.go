@@ -26,7 +26,7 @@ func masterReason(status *levels.Status) Reason {
 	}
 }
 
-// startOrderReason names the nodes that must start first after a shutdown of all nodes. Nodes that have left in order may
+// startOrderReason names the nodes that must start first after a shutdown of all nodes. Nodes that have left gracefully may
 // have no vote.
 func startOrderReason(status *levels.Status, node levels.NodeView) []Reason {
 	left := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.VotePending && HasLeft(n) })

@@ -21,7 +21,7 @@ const (
 // its quorum.
 func HasSeveralVoters(status *levels.Status) bool { return status.Voters > 1 || len(status.Nodes) > 1 }
 
-// votesText tells how many votes are reachable and needed, such as "1 of 3 voters are reachable, 2 are needed".
+// votesText describes how many votes are reachable and needed, such as "1 of 3 voters are reachable, 2 are needed".
 func votesText(status *levels.Status) (text string, enough bool) {
 	reachable, known := levels.CountVotes(status.Nodes)
 	all, unit := max(known, status.Votes), "voters"
@@ -36,7 +36,7 @@ func votesText(status *levels.Status) (text string, enough bool) {
 	return text, 2*reachable > all
 }
 
-// HasLeft reports whether the node has left the cluster in order.
+// HasLeft reports whether the node has left the cluster gracefully.
 func HasLeft(node levels.NodeView) bool {
 	return !node.Alive && node.State.HasLeft() && node.Heard != 0
 }
@@ -75,7 +75,7 @@ func FindNode(nodes []levels.NodeView, name levels.NodeID) levels.NodeView {
 	return levels.NodeView{}
 }
 
-// masterDrift returns the master if its configuration differs from this node's, else nil. This node
+// masterDrift returns the master if its configuration differs from this node's, or nil. This node
 // must then change, not the others.
 func masterDrift(status *levels.Status) *levels.NodeView {
 	if master := FindNode(status.Nodes, status.Master); master.Node != "" && !master.Self && !master.InStep {

@@ -19,10 +19,10 @@ type Limits struct{ Part, Total int }
 
 // Options configures a bundle.
 type Options struct {
-	// Folder is the folder of all parts within the archive.
-	Folder  string
-	Limits  Limits
-	Secrets Secrets
+	// Directory is the directory of all parts within the archive.
+	Directory string
+	Limits    Limits
+	Secrets   Secrets
 	// Now returns the current time.
 	Now func() time.Time
 }
@@ -132,20 +132,20 @@ func (b *Bundle) collect(ctx context.Context, part Part) ([]byte, error) {
 	}
 }
 
-// cut shortens data to the limit most, and to whole lines if possible.
-func cut(data []byte, most int, newest bool) (retained []byte, shorter bool) {
-	if len(data) <= most {
+// cut truncates data to limit bytes, and to whole lines if possible.
+func cut(data []byte, limit int, newest bool) (retained []byte, shorter bool) {
+	if len(data) <= limit {
 		return data, false
 	}
 	if newest {
-		retained = data[len(data)-most:]
+		retained = data[len(data)-limit:]
 		if end := bytes.IndexByte(retained, '\n'); end >= 0 {
 			retained = retained[end+1:]
 		}
 
 		return retained, true
 	}
-	retained = data[:most]
+	retained = data[:limit]
 	if end := bytes.LastIndexByte(retained, '\n'); end >= 0 {
 		retained = retained[:end+1]
 	}
@@ -158,7 +158,7 @@ func (b *Bundle) write(name string, data []byte, at time.Time) {
 		return
 	}
 	b.writeError = b.archive.WriteHeader(&tar.Header{
-		Typeflag: tar.TypeReg, Name: path.Join(b.options.Folder, path.Clean("/"+name)),
+		Typeflag: tar.TypeReg, Name: path.Join(b.options.Directory, path.Clean("/"+name)),
 		Mode: 0o600, Size: int64(len(data)), ModTime: at.Truncate(time.Second),
 	})
 	if b.writeError == nil {

@@ -62,7 +62,7 @@ func TestBundleSurvivesFailedParts(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		b := New(&out, Options{Folder: "report", Limits: Limits{Part: 20, Total: 90}, Secrets: NewSecrets(), Now: time.Now})
+		b := New(&out, Options{Directory: "report", Limits: Limits{Part: 20, Total: 90}, Secrets: NewSecrets(), Now: time.Now})
 		ctx, cancel := context.WithCancel(t.Context())
 		release := make(chan struct{})
 		add := func(name string, newest bool, collect func(context.Context) ([]byte, error)) {
@@ -124,7 +124,7 @@ func TestKeysAreRedactedInEveryEncoding(t *testing.T) {
 		hex.EncodeToString(key), strings.ToUpper(hex.EncodeToString(key)), fmt.Sprintf("%d", key),
 	}
 	var out bytes.Buffer
-	b := New(&out, Options{Folder: "report", Limits: Limits{1 << 20, 1 << 20}, Secrets: NewSecrets(key), Now: time.Now})
+	b := New(&out, Options{Directory: "report", Limits: Limits{1 << 20, 1 << 20}, Secrets: NewSecrets(key), Now: time.Now})
 	for i, form := range forms {
 		b.Add(t.Context(), Part{Name: fmt.Sprint(i), Source: form, Limit: time.Minute, Collect: said("before "+form+" after\n", errors.New("cannot read "+form))})
 	}

@@ -121,7 +121,7 @@ func groupByVersion(names map[string][]string) string {
 	return strings.Join(parts, "; ")
 }
 
-// silentNodes reports the nodes that this node does not hear, and which end of the connection to look at first.
+// silentNodes reports the nodes that this node cannot reach, and which end of the connection to check first.
 func silentNodes(f Facts) []Result {
 	var results []Result
 	var silent, present []levels.NodeID
@@ -215,7 +215,8 @@ func nodes(f Facts) []Result {
 					"and that the port is open for TCP in both directions", nodeOf(f, other.Node).Address)))
 		case other.Master == "" && f.Agent.Value.Master != "" && nodeOf(f, other.Node).State == levels.StateUp:
 			results = append(results, fail(
-				fmt.Sprintf("%s does not hear the master %s, although it is reachable over TCP: the election uses UDP", other.Node, f.Agent.Value.Master),
+				fmt.Sprintf("%s does not hear the master %s, although it is reachable over TCP: the election uses UDP",
+					other.Node, f.Agent.Value.Master),
 				fmt.Sprintf("check that %s is open for UDP in both directions, starting with the firewall of %s",
 					nodeOf(f, other.Node).Address, other.Node)))
 		default:

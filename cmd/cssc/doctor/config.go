@@ -88,7 +88,7 @@ func configDrift(f Facts) []Result {
 }
 
 // configGroups returns the nodes with the configuration of this node, itself included, and the largest group of others
-// that agree. What this node does not know, the other nodes tell.
+// that agree. Hashes that this node does not know come from the other nodes' views.
 func configGroups(f Facts) (equal, agreed []levels.NodeID) {
 	hashes, own := map[levels.NodeID]string{}, ""
 	views := [][]levels.NodeView{f.Agent.Value.Nodes}
@@ -219,7 +219,7 @@ func sequencesOf(target levels.Target) (up, down levels.Sequence) {
 	}
 }
 
-// limitOf returns the effective time limit of a member: its own, else that of its level, else that
+// limitOf returns the effective time limit of a member: its own, or that of its level, or that
 // of the sequence.
 func limitOf(c levels.Config, sequence levels.Sequence, member Member) time.Duration {
 	own := c.Components[member.Name].Timeout

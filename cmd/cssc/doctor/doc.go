@@ -18,7 +18,7 @@
 //
 // # What is not guaranteed
 //
-// A pass is no proof: facts may be outdated, and not everything is checked. Other nodes are checked only
+// A pass is not proof: facts may be outdated, and not everything is checked. Other nodes are checked only
 // through what their agents report, so doctor should run on every node.
 //
 // # Concurrency, errors

@@ -33,7 +33,7 @@ func checks() []check {
 	}
 }
 
-// needsAgent skips a check of what if the agent does not answer.
+// needsAgent skips a check if the agent does not answer. what names the subject of the check.
 func needsAgent(what string, run func(Facts) []Result) func(Facts) []Result {
 	return func(f Facts) []Result {
 		if !f.Agent.ok() {
@@ -44,7 +44,7 @@ func needsAgent(what string, run func(Facts) []Result) func(Facts) []Result {
 	}
 }
 
-// needsConfig skips a check of what if the configuration is not available.
+// needsConfig skips a check if the configuration is not available.
 func needsConfig(what string, run func(Facts) []Result) func(Facts) []Result {
 	return func(f Facts) []Result {
 		if !f.Config.ok() {

@@ -136,7 +136,7 @@ func bus(f Facts) []Result {
 
 const (
 	mib = 1 << 20
-	// Below minFreeBytes or minimum inodes, the next vote record or snapshot may not fit.
+	// Below minFreeBytes or fewInodes, the next vote record or snapshot may not fit.
 	minFreeBytes = 4 * mib
 	// Below lowFreeBytes, the check warns.
 	lowFreeBytes = 64 * mib

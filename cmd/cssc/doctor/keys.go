@@ -43,7 +43,7 @@ func sharedKeys(all []levels.KeyView) []Result {
 	for _, key := range all {
 		if key.Primary {
 			primaries = append(primaries, key.Key)
-			results = append(results, without(all, key)...)
+			results = append(results, missingKey(all, key)...)
 		} else {
 			old = append(old, key.Key)
 		}
@@ -66,15 +66,15 @@ func sharedKeys(all []levels.KeyView) []Result {
 	return []Result{pass("every node has the same key and no other")}
 }
 
-// without reports the nodes that lack the key in use. A node that has no key at all has not answered and is skipped;
+// missingKey reports the nodes that lack the key in use. A node that has no key at all has not answered and is skipped;
 // the check "nodes" reports it.
-func without(all []levels.KeyView, key levels.KeyView) []Result {
-	var lacking, mute []levels.NodeID
+func missingKey(all []levels.KeyView, key levels.KeyView) []Result {
+	var lacking, silent []levels.NodeID
 	for _, node := range key.Missing {
 		if slices.ContainsFunc(all, func(other levels.KeyView) bool { return slices.Contains(other.Nodes, node) }) {
 			lacking = append(lacking, node)
 		} else {
-			mute = append(mute, node)
+			silent = append(silent, node)
 		}
 	}
 	var results []Result
@@ -83,8 +83,8 @@ func without(all []levels.KeyView, key levels.KeyView) []Result {
 			"complete the rotation: cssc keys rotate",
 			"on a node that was absent during the rotation: copy the keyring file of another node, then run: systemctl restart cssc-agent"))
 	}
-	if len(mute) > 0 {
-		results = append(results, skip("the keys of "+joined(mute), "no answer"))
+	if len(silent) > 0 {
+		results = append(results, skip("the keys of "+joined(silent), "no answer"))
 	}
 
 	return results

@@ -54,7 +54,7 @@ func quorum(f Facts) []Result {
 	return results
 }
 
-// masterOfOthers returns the master that other nodes report, and which of them.
+// masterOfOthers returns the master that other nodes report, and a phrase that names those nodes.
 func masterOfOthers(f Facts) (master levels.NodeID, followers string) {
 	var names []levels.NodeID
 	for _, other := range f.Others {

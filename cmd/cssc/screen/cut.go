@@ -7,7 +7,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 )
 
-// Cut cuts a line to a width and ends it with "…". It omits a number or a time that does not fit, because a
+// Cut truncates a line to a width and ends it with "…". It omits a number or a time that does not fit, because a
 // part of it is another number: "18m" for "18ms".
 func Cut(line string, width int) string {
 	if ansi.StringWidth(line) <= width {

@@ -27,7 +27,7 @@ LONG       := ^Test($(subst $() ,|,$(strip $(LONG_TESTS))))$$
 # Without this option, every process that a test starts waits for a second before it exits.
 RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -skip '$(LONG)'
 
-# sudo drops this folder, into which Go's own archive is unpacked.
+# sudo drops this directory, into which Go's own archive is unpacked.
 export PATH := $(PATH):/usr/local/go/bin
 # A checkout owned by somebody else must build too; the version comes from git describe.
 export GOFLAGS += -buildvcs=false
@@ -80,7 +80,7 @@ DOCDIR ?= $(PREFIX)/share/doc/cssc
 ZSHDIR ?= $(PREFIX)/share/zsh/vendor-completions
 LICENSEDIR ?= $(PREFIX)/share/licenses/cssc
 
-# The page of Cockpit, without its tests and the configuration of its linters.
+# The Cockpit page, without its tests and the configuration of its linters.
 COCKPIT := $(filter-out %.config.js %.test.js,$(wildcard $(addprefix contrib/cockpit/,manifest.json *.html *.css *.js)))
 
 .PHONY: install
@@ -119,7 +119,7 @@ install: $(BUILD)/bin/cssc-agent ## install what "make build" (and "make docs", 
 	  if test "$(PREFIX)" != /usr; then echo "The bus reads no policy in $(PREFIX): cp $(PREFIX)/share/dbus-1/system.d/org.cssc.Agent1.conf /etc/dbus-1/system.d/"; fi; \
 	  echo "systemd, the bus and logind read the new files after:"; \
 	  echo "  systemctl daemon-reload && systemctl reload dbus && systemctl kill -s HUP systemd-logind"; \
-	  echo "What is missing then, says: cssc doctor"; fi
+	  echo "Then check the installation with: cssc doctor"; fi
 
 PYTHONDIR ?= $(PREFIX)/lib/python3/dist-packages
 
@@ -260,7 +260,7 @@ python-check: ## types of the Python package, its tests and its example (needs m
 	@cd contrib/python && mypy
 
 .PHONY: cockpit-check
-cockpit-check: ## linter and unit tests of the page of Cockpit (needs node 18 with npx)
+cockpit-check: ## linter and unit tests of the Cockpit page (needs node 18 with npx)
 	@cd contrib/cockpit && npx --yes @biomejs/biome@2.6.11 check . ../../integration/browser && node --test test/
 
 # ---- with root: real systemd ---------------------------------------------------------

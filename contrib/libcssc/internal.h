@@ -17,7 +17,7 @@
  *   loop.c       the descriptor: sd-event, prepared by context_leave()
  *   link.c       the connection, the agent's owner name, connection_maintain()
  *   call.c       calls and their errors
- *   health.c     components that are not well
+ *   health.c     components that are unhealthy
  *   register.c   registrations; sync.c registers them with a new agent
  *   invoke.c     received invocations; done.c answers them
  *   deliver.c    queued calls of the program's functions
@@ -67,7 +67,7 @@ struct registration {
     bool expected;     /* acknowledged before the list was requested, so the list must have it */
     char path[PATH_SIZE];
     sd_bus_slot *slot; /* the open call that registers it with a new agent */
-    char *failure;     /* why the component is not well; kept at one of its registrations */
+    char *failure;     /* why the component is unhealthy; kept at one of its registrations */
 };
 
 enum invocation_state {

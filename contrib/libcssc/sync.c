@@ -186,7 +186,7 @@ static int on_health(sd_bus_message *m, void *userdata, sd_bus_error *error)
     return 0;
 }
 
-/* Repeats the reports about components that are not well. The agent handles them after the registrations. */
+/* Repeats the reports about components that are unhealthy. The agent handles them after the registrations. */
 static void report_unwell(struct cssc *c)
 {
     struct registration *r;

@@ -129,7 +129,7 @@ class Client:
         _loop.wait(left, wait, f"unregister {component} at {sequence} {level}")
 
     def report_health(self, component: str, failure: str | None, *, wait: float = DEFAULT_WAIT) -> None:
-        """Report that a component is not well and why, or with None that it is well again.
+        """Report that a component is unhealthy and why, or with None that it is healthy again.
 
         The client must have registered the component. One that is registered for promote or demote counts like a
         failed unit of the node's role, so a master hands over. The client repeats the report after restarts of agent

@@ -10,7 +10,7 @@ _STANDARD = "org.freedesktop.DBus.Error."
 class Error(Exception):
     """Base class of all errors of this package.
 
-    ``name`` is the D-Bus name of the error, also if this version has no class for it.
+    ``name`` is the D-Bus name of the error, even if this version has no class for it.
     """
 
     name = _STANDARD + "Failed"

@@ -63,7 +63,7 @@ class HealthReport:
     """The last report about a component."""
 
     component: str
-    # Why it is not well; None if it is well.
+    # Why it is unhealthy; None if it is healthy.
     failure: str | None
     # The connection and the owner of the agent's name that have received it last.
     received_by: tuple[Link, str] | None = None

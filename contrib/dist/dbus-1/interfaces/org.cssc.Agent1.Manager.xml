@@ -29,7 +29,7 @@
       <arg name="status" type="i" direction="in"/>
       <arg name="message" type="s" direction="in"/>
     </method>
-    <!-- Reports that a component is not well, with the reason (at most 1024 bytes), or well again. The
+    <!-- Reports that a component is unhealthy, with the reason (at most 1024 bytes), or healthy again. The
          calling connection must have registered it, else NoSuchRegistration. A component that is
          registered for promote or demote counts like a failed unit of the node's role, so a master
          hands over; any other one makes the node not ready. The report ends with the registrations
@@ -183,7 +183,7 @@
     <method name="Sync">
       <arg name="flags" type="t" direction="in"/>
     </method>
-    <!-- Reads the configuration again. A bad one leaves the present one in force and is told as
+    <!-- Reads the configuration again. An invalid one leaves the current one active and is reported as
          InvalidArgs. No flags are defined. Action: reload. -->
     <method name="Reload">
       <arg name="flags" type="t" direction="in"/>
@@ -328,7 +328,7 @@
     <!-- A participant has failed; told once. Info: kind (s: callback or member), policy (s), run
          (t), target (s, members only). A unit that fails after its start, while no run waits for it,
          has after_start (b) instead of policy and run; the level is the one that starts it. A
-         component that is not well has it, too; the level is that of its registration. -->
+         component that is unhealthy has it, too; the level is that of its registration. -->
     <signal name="ComponentFailed">
       <arg name="component" type="s"/>
       <arg name="sequence" type="s"/>
@@ -450,7 +450,7 @@
     <property name="ConfigHash" type="s" access="read">
       <annotation name="org.freedesktop.DBus.Property.EmitsChangedSignal" value="true"/>
     </property>
-    <!-- Whether the configuration on disk is newer than the one in force. -->
+    <!-- Whether the configuration on disk is newer than the active one. -->
     <property name="NeedReload" type="b" access="read">
       <annotation name="org.freedesktop.DBus.Property.EmitsChangedSignal" value="true"/>
     </property>

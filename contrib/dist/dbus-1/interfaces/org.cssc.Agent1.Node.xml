@@ -59,11 +59,11 @@
     <property name="ConfigHash" type="s" access="read">
       <annotation name="org.freedesktop.DBus.Property.EmitsChangedSignal" value="true"/>
     </property>
-    <!-- Whether that is this node's, or unknown. A node that is not in step gets a role only after all others. -->
+    <!-- Whether that is this node's, or unknown. A node that is not in sync gets a role only after all others. -->
     <property name="InStep" type="b" access="read">
       <annotation name="org.freedesktop.DBus.Property.EmitsChangedSignal" value="true"/>
     </property>
-    <!-- Settings that differ when it is not in step, such as mastership.lease. -->
+    <!-- Settings that differ when it is not in sync, such as mastership.lease. -->
     <property name="Differs" type="as" access="read">
       <annotation name="org.freedesktop.DBus.Property.EmitsChangedSignal" value="true"/>
     </property>

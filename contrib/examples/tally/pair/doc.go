@@ -1,6 +1,6 @@
 // Package pair is a log of numbers with a primary and a secondary, in place of a real service. It needs two facts from
 // cssc: the term, which distinguishes the present primary from former ones, and the [NodeStatus] of its node. The
-// program in the parent folder provides them.
+// program in the parent directory provides them.
 //
 // # Model
 //

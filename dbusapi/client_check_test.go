@@ -1,11 +1,22 @@
 package dbusapi
 
 import (
+	"errors"
 	"testing"
+
+	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// TestUnidentifiedCallerOfRelease decodes the reply of version 0.1, so that the marker cannot be reworded.
+func TestUnidentifiedCallerOfRelease(t *testing.T) {
+	err := decodeError(dbus.Error{Name: "org.freedesktop.DBus.Error.AccessDenied", Body: []any{"identify the caller: access denied: EOF"}})
+	if !errors.Is(err, errUnidentified) || !errors.Is(err, ErrAccessDenied) {
+		t.Errorf("got %#v, want errUnidentified, which is an ErrAccessDenied", err)
+	}
+}
 
 // TestCheckOperations checks that a refusal or denial is not a failure, and that missing credentials are one.
 func TestCheckOperations(t *testing.T) {

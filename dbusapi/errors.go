@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/godbus/dbus/v5"
 
@@ -34,6 +35,13 @@ var (
 	// ErrUnknownCall: the object, interface, method or property does not exist.
 	ErrUnknownCall = errors.New("unknown call")
 )
+
+// unidentifiedMarker is part of the protocol and must not be reworded. All releases send errUnidentified under the same D-Bus
+// name as a denial by polkit, with this prefix.
+const unidentifiedMarker = "identify the caller: "
+
+// errUnidentified is the ErrAccessDenied for a caller whose credentials the agent cannot read.
+var errUnidentified = fmt.Errorf("%s%w", unidentifiedMarker, ErrAccessDenied)
 
 // errorName maps a sentinel error to a D-Bus error name.
 type errorName struct {
@@ -123,6 +131,9 @@ func decodeError(err error) error {
 		return fmt.Errorf("%w: %w", ErrNoBus, err)
 	}
 	text := remote.Error()
+	if remote.Name == standardErrors+"AccessDenied" && strings.HasPrefix(text, unidentifiedMarker) {
+		return &remoteError{name: remote.Name, text: text, sentinel: errUnidentified}
+	}
 	for _, row := range errorNames() {
 		if row.name != remote.Name {
 			continue

@@ -296,7 +296,7 @@ func (s *session) identify(ctx context.Context, p *callerQueue) error {
 	defer cancel()
 	uid, pid, err := s.authority.credentials(callCtx, p.name)
 	if err != nil {
-		return fmt.Errorf("%s: %w: %v", unidentified, ErrAccessDenied, err) //nolint:errorlint // the caller must not match the cause
+		return fmt.Errorf("%w: %v", errUnidentified, err) //nolint:errorlint // the caller must not match the cause
 	}
 	p.identity.known, p.identity.uid, p.identity.pid, p.identity.unitTries = true, uid, pid, maxUnitTries
 

@@ -56,8 +56,6 @@ func textSearches() map[string]string {
 		"agent asApplyError":            "only avoids a repeated prefix",
 		"cmd/cssc prefixed":             "only avoids a repeated prefix",
 		"cmd/cssc finish":               "only replaces a text of the bus",
-		"dbusapi CheckOperations":       "all releases send this marker, which is one constant for both sides",
-		"levels/timeline shutdown":      "stored histories have the name of an operation as the first word of a reason",
 	}
 }
 

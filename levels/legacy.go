@@ -85,6 +85,22 @@ func legacyObstacles(text string) []Problem {
 	return []Problem{obstacle}
 }
 
+// ClusterReason returns the reason with which a cluster-wide operation requests an operation of one node. Its first word is
+// part of the protocol: the name of the kind. Earlier releases reject a request with a field for it.
+func ClusterReason(kind OperationKind, reason string) string {
+	return strings.TrimSpace(kind.String() + " " + reason)
+}
+
+// ClusterOperation returns the cluster-wide operation that has caused the run, or OperationUnknown. It inverts ClusterReason.
+func (r *RunRecord) ClusterOperation() OperationKind {
+	name, _, _ := strings.Cut(r.OperationReason, " ")
+	if kind, _ := ParseOperationKind(name); kind.OfCluster() {
+		return kind
+	}
+
+	return OperationUnknown
+}
+
 // IsWaiting returns Waiting, which earlier releases express only by the text of the step.
 func (o *OperationView) IsWaiting() bool {
 	return o.Waiting || strings.HasPrefix(o.Step, "waiting for ")

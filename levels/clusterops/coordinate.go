@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -242,7 +241,7 @@ func (m *Machine) unmetPrecondition(item *PlanItem, node Node) string {
 func (m *Machine) startItem(item *PlanItem, node Node) {
 	r := levels.OperationRequested{
 		Kind: levels.OperationShutdown, Mode: m.plan.Mode, KeepVoting: item.KeepVoting,
-		By: m.plan.By, Reason: strings.TrimSpace(m.plan.Kind.String() + " " + m.plan.Reason),
+		By: m.plan.By, Reason: levels.ClusterReason(m.plan.Kind, m.plan.Reason),
 	}
 	switch item.Action {
 	case ItemShutdown:

@@ -1,7 +1,7 @@
 package timeline
 
 import (
-	"strings"
+	"cmp"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -71,18 +71,13 @@ func (r Run) cause() string {
 	return r.Cause + ": " + r.OperationReason
 }
 
-// shutdown returns whether the run belongs to the shutdown of one node or to a cluster-wide operation. The
-// reason of a cluster-wide operation begins with its kind.
+// shutdown returns whether the run belongs to the shutdown of one node or to a cluster-wide operation.
 func (r Run) shutdown() levels.OperationKind {
 	if r.OperationKind != levels.OperationShutdown {
 		return levels.OperationUnknown
 	}
-	word, _, _ := strings.Cut(r.OperationReason, " ")
-	if kind, err := levels.ParseOperationKind(word); err == nil && kind.OfCluster() {
-		return kind
-	}
 
-	return levels.OperationShutdown
+	return cmp.Or(r.ClusterOperation(), levels.OperationShutdown)
 }
 
 // gap returns the time between two runs, or 0 if they overlap.

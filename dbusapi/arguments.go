@@ -37,24 +37,7 @@ func decodeOptions(given map[string]dbus.Variant, allowed []option) (map[string]
 }
 
 func optionList(allowed []option) string {
-	if len(allowed) == 0 {
-		return "none"
-	}
-	texts := make([]string, len(allowed))
-	for index, o := range allowed {
-		texts[index] = o.key + " (" + o.signature + ")"
-	}
-
-	return strings.Join(texts, ", ")
-}
-
-// checkFlags returns an error if an undefined flag is set.
-func checkFlags(flags, defined uint64) error {
-	if unknown := flags &^ defined; unknown != 0 {
-		return fmt.Errorf("%w: unknown flag %#x, defined: %#x", levels.ErrInvalid, unknown, defined)
-	}
-
-	return nil
+	return strings.Join(convert(allowed, func(o option) string { return o.key + " (" + o.signature + ")" }), ", ")
 }
 
 func checkComponent(name string) error {
@@ -75,6 +58,16 @@ func checkText(what, text string, limit int) error {
 	}
 
 	return nil
+}
+
+// parseReason reads options that may have only a reason.
+func parseReason(options any) (string, error) {
+	values, err := decodeOptions(options.(map[string]dbus.Variant), []option{{"reason", "s"}})
+	if err != nil {
+		return "", err
+	}
+
+	return checkReason(values)
 }
 
 // checkReason returns the option reason on one line, or "" if it is missing.
@@ -137,15 +130,7 @@ func checkPosition(sequence string, level int32) (levels.Position, error) {
 }
 
 func checkSequence(text string, parse func(string) (levels.Sequence, error)) (levels.Sequence, error) {
-	if len(text) > MaxNodeName {
-		text = text[:MaxNodeName]
-	}
-
-	return parse(text)
-}
-
-func registerOptions() []option {
-	return []option{{"cookie", "t"}, {"timeout-usec", "t"}, {"on-failure", "s"}}
+	return parse(text[:min(len(text), MaxNodeName)]) // the error quotes it
 }
 
 // parseRegistration reads the arguments of RegisterCallback. method.check has checked their types.
@@ -159,7 +144,7 @@ func parseRegistration(body []any) (levels.Registration, error) {
 	if err = checkComponent(component); err != nil {
 		return registration, err
 	}
-	values, err := decodeOptions(given, registerOptions())
+	values, err := decodeOptions(given, []option{{"cookie", "t"}, {"timeout-usec", "t"}, {"on-failure", "s"}})
 	if err != nil {
 		return registration, err
 	}
@@ -197,10 +182,6 @@ func parseHealth(body []any) (levels.ComponentHealth, error) {
 	return health, checkComponent(health.Component)
 }
 
-func operationOptions() []option {
-	return []option{{"mode", "s"}, {"to", "s"}, {"force", "b"}, {"reason", "s"}, {"callbacks-only", "b"}}
-}
-
 // parseOperation reads the arguments of RequestOperation and PlanOperation, except the node.
 // method.check has checked their types.
 func parseOperation(body []any) (levels.OperationRequested, error) {
@@ -210,10 +191,7 @@ func parseOperation(body []any) (levels.OperationRequested, error) {
 	if err != nil {
 		return request, fmt.Errorf("operation %s: %w", quote(text), err)
 	}
-	if err = checkFlags(flags, FlagNoboot); err != nil {
-		return request, err
-	}
-	values, err := decodeOptions(given, operationOptions())
+	values, err := decodeOptions(given, []option{{"mode", "s"}, {"to", "s"}, {"force", "b"}, {"reason", "s"}, {"callbacks-only", "b"}})
 	if err != nil {
 		return request, err
 	}
@@ -261,21 +239,18 @@ func parseTo(kind levels.OperationKind, values map[string]any) (levels.NodeID, e
 func parseMode(kind levels.OperationKind, flags uint64, values map[string]any) (levels.Mode, error) {
 	text, found := values["mode"].(string)
 	noboot := flags&FlagNoboot != 0
-	if kind == levels.OperationRollingReboot && text == levels.ModeSoftReboot.String() {
+	hasMode := kind == levels.OperationShutdown || kind == levels.OperationClusterShutdown
+	switch {
+	case kind == levels.OperationRollingReboot && text == levels.ModeSoftReboot.String():
 		return levels.ModeSoftReboot, nil
-	}
-	if kind != levels.OperationShutdown && kind != levels.OperationClusterShutdown {
-		if found || noboot {
-			return levels.ModeNone, fmt.Errorf("%w: option mode and flag noboot belong to shutdown and cluster-shutdown, not to %s", levels.ErrInvalid, kind)
-		}
-
+	case !hasMode && (found || noboot):
+		return levels.ModeNone, fmt.Errorf("%w: option mode and flag noboot belong to shutdown and cluster-shutdown, not to %s",
+			levels.ErrInvalid, kind)
+	case !hasMode:
 		return levels.ModeNone, nil
-	}
-	if !found {
-		if noboot {
-			return levels.ModeNoboot, nil
-		}
-
+	case !found && noboot:
+		return levels.ModeNoboot, nil
+	case !found:
 		return levels.ModeReboot, nil
 	}
 	mode, err := levels.ParseMode(text)

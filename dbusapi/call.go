@@ -3,6 +3,7 @@ package dbusapi
 import (
 	"context"
 	"fmt"
+	"math"
 
 	"github.com/godbus/dbus/v5"
 
@@ -111,14 +112,40 @@ type preparedCall struct {
 type method struct {
 	iface, name string
 	in, out     string
-	prepare     func(c *call) (preparedCall, error)
+	prepare     preparer
 }
 
-// check compares the types of the arguments with the method's signature.
+// preparer checks the values of the arguments, after method.check has checked their types and the flags.
+type preparer func(c *call) (preparedCall, error)
+
+// check compares the types of the arguments with the method's signature, and rejects undefined flags.
 func (m *method) check(c *call) error {
-	if c.signature == m.in {
-		return nil
+	if c.signature != m.in {
+		return fmt.Errorf("call %s: %w: arguments have types %q, want %q", m.name, levels.ErrInvalid, c.signature, m.in)
+	}
+	defined := m.definedFlags()
+	for _, argument := range c.body {
+		if flags, _ := argument.(uint64); flags&^defined != 0 {
+			return fmt.Errorf("call %s: %w: unknown flag %#x, defined: %#x", m.name, levels.ErrInvalid, flags&^defined, defined)
+		}
 	}
 
-	return fmt.Errorf("call %s: %w: arguments have types %q, want %q", m.name, levels.ErrInvalid, c.signature, m.in)
+	return nil
 }
+
+// definedFlags returns the bits that may be set in the method's argument of type t.
+func (m *method) definedFlags() uint64 {
+	switch m.name {
+	case "RequestOperation", "PlanOperation", "ListObstacles":
+		return FlagNoboot
+	case "Apply", "Join":
+		return FlagDryRun
+	case "Done": // a tag, not flags
+		return math.MaxUint64
+	default:
+		return 0
+	}
+}
+
+// result converts the results of the backend to those of a call.
+func result[T any](value T, err error) ([]any, error) { return []any{value}, err }

@@ -1,10 +1,12 @@
 package dbusapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -73,13 +75,9 @@ type clientLink struct {
 // Connect connects to the bus, or returns ErrNoBus. It does not wait for the agent: without an
 // agent, Register and Done wait, and other calls return ErrNoAgent. ctx bounds only the connecting.
 func Connect(ctx context.Context, options ClientOptions) (*Client, error) {
-	log := options.Logger
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c := &Client{
-		address: options.Address, log: log, interactive: options.Interactive,
+		address: options.Address, log: cmp.Or(options.Logger, slog.New(slog.DiscardHandler)), interactive: options.Interactive,
 		stop: stop, registrationLock: make(chan struct{}, 1), handlerQueue: newHandlerQueue(), changed: make(chan struct{}),
 		registrations: map[registrationKey]*desiredRegistration{}, unwell: map[string]string{}, openInvocations: map[levels.Tag]*openInvocation{},
 		closedTags: newClosedTags(), subscriptions: map[*subscription]bool{},
@@ -127,7 +125,8 @@ func (c *Client) connect(ctx context.Context) (*clientLink, error) {
 	connectCtx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	link := &clientLink{client: c}
-	conn, _, err := connectBus(connectCtx, c.address, maxBusMessage, link.takeCallback, dbus.WithSignalHandler(link), dbus.WithHandler(noObjects{}))
+	conn, _, err := connectBus(connectCtx, c.address, maxBusMessage, link.takeCallback,
+		dbus.WithSignalHandler(link), dbus.WithHandler(noObjects{}))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoBus, err)
 	}
@@ -212,13 +211,10 @@ func (c *Client) reconnect(ctx context.Context, lost *clientLink) *clientLink {
 	c.mu.Unlock()
 	c.log.DebugContext(ctx, "message bus lost, reconnecting")
 	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
-		timer := time.NewTimer(delay)
 		select {
 		case <-ctx.Done():
-			timer.Stop()
-
 			return nil
-		case <-timer.C:
+		case <-time.After(delay):
 		}
 		if link, err := c.connect(ctx); err == nil {
 			if ctx.Err() != nil {
@@ -349,15 +345,27 @@ func (l *clientLink) manager(ctx context.Context, method string, arguments []any
 	}
 }
 
+// retry repeats an attempt until it succeeds, fails permanently, or ctx ends.
+func (c *Client) retry(ctx context.Context, attempt func() error) error {
+	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
+		changed := c.changeSignal()
+		err := attempt()
+		if !isTransient(err) {
+			return err
+		}
+		if wait := c.waitChange(ctx, changed, delay); wait != nil {
+			return fmt.Errorf("%w (%w)", err, wait)
+		}
+	}
+}
+
 // waitChange waits until link or owner changes, at most for the delay.
 func (c *Client) waitChange(ctx context.Context, changed <-chan struct{}, delay time.Duration) error {
-	timer := time.NewTimer(delay)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	case <-changed:
-	case <-timer.C:
+	case <-time.After(delay):
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -378,11 +386,6 @@ func (c *Client) changeSignal() <-chan struct{} {
 
 // isTransient reports whether repeating the call may succeed later.
 func isTransient(err error) bool {
-	for _, sentinel := range []error{ErrNoAgent, ErrNoBus, ErrTimeout, levels.ErrBusy, levels.ErrTryAgain} {
-		if errors.Is(err, sentinel) {
-			return true
-		}
-	}
-
-	return false
+	return slices.ContainsFunc([]error{ErrNoAgent, ErrNoBus, ErrTimeout, levels.ErrBusy, levels.ErrTryAgain},
+		func(sentinel error) bool { return errors.Is(err, sentinel) })
 }

@@ -15,21 +15,11 @@ func (c *Client) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.
 	if err := c.manager(ctx, "Keys", []any{request.Verb.String(), request.Key, uint64(0)}, &rows); err != nil {
 		return nil, err
 	}
-	views := make([]levels.KeyView, len(rows))
-	for index, row := range rows {
-		views[index] = levels.KeyView{Key: row.Key, Primary: row.Primary, Nodes: nodeIDs(row.Nodes), Missing: nodeIDs(row.Missing)}
-	}
-
-	return views, nil
-}
-
-func nodeIDs(names []string) []levels.NodeID {
-	nodes := make([]levels.NodeID, len(names))
-	for index, name := range names {
-		nodes[index] = levels.NodeID(name)
-	}
-
-	return nodes
+	return convert(rows, func(row keyRow) levels.KeyView {
+		return levels.KeyView{
+			Key: row.Key, Primary: row.Primary, Nodes: convertNames[levels.NodeID](row.Nodes), Missing: convertNames[levels.NodeID](row.Missing),
+		}
+	}), nil
 }
 
 // ResetVoter founds the cluster without the unreachable nodes, if no reachable node has a record of the voters.
@@ -41,10 +31,14 @@ func (c *Client) ResetVoter(ctx context.Context) error {
 // Failover passes on an operator's statement that a node is off. The field By of the request is not
 // sent.
 func (c *Client) Failover(ctx context.Context, request levels.FailoverRequest) error {
-	options := map[string]dbus.Variant{}
-	if request.Reason != "" {
-		options["reason"] = dbus.MakeVariant(request.Reason)
+	return c.manager(ctx, "Failover", []any{string(request.Fenced), uint64(0), reasonOption(request.Reason)})
+}
+
+// reasonOption returns the options of a request, with the reason if there is one.
+func reasonOption(reason string) map[string]dbus.Variant {
+	if reason == "" {
+		return map[string]dbus.Variant{}
 	}
 
-	return c.manager(ctx, "Failover", []any{string(request.Fenced), uint64(0), options})
+	return map[string]dbus.Variant{"reason": dbus.MakeVariant(reason)}
 }

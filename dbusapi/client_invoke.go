@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/godbus/dbus/v5"
@@ -235,7 +236,7 @@ func (c *Client) Done(ctx context.Context, tag levels.Tag, failure error) error 
 	c.mu.Unlock()
 	err := c.answer(ctx, call, []any{uint64(tag), status, message})
 	c.mu.Lock()
-	if err == nil || !isTransient(err) {
+	if !isTransient(err) {
 		if call != nil {
 			call.cancel()
 		}
@@ -255,8 +256,8 @@ func (c *Client) Done(ctx context.Context, tag levels.Tag, failure error) error 
 // answer repeats Done until the agent has received it.
 func (c *Client) answer(ctx context.Context, call *openInvocation, arguments []any) error {
 	lost := false
-	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
-		changed := c.changeSignal()
+
+	return c.retry(ctx, func() error {
 		link, err := c.current()
 		if err == nil {
 			if call != nil && c.replaced(call, link) {
@@ -264,17 +265,13 @@ func (c *Client) answer(ctx context.Context, call *openInvocation, arguments []a
 			}
 			err = link.manager(ctx, "Done", arguments)
 		}
-		switch {
-		case err == nil, lost && errors.Is(err, levels.ErrNoSuchInvocation):
-			return nil
-		case !isTransient(err):
-			return err
+		if lost && errors.Is(err, levels.ErrNoSuchInvocation) {
+			return nil // an earlier attempt succeeded, but its reply was lost
 		}
 		lost = lost || errors.Is(err, ErrTimeout) || errors.Is(err, ErrNoBus)
-		if wait := c.waitChange(ctx, changed, delay); wait != nil {
-			return fmt.Errorf("%w (%w)", err, wait)
-		}
-	}
+
+		return err
+	})
 }
 
 // replaced reports whether an invocation arrived on another connection.
@@ -285,18 +282,10 @@ func (c *Client) replaced(call *openInvocation, link *clientLink) bool {
 	return call.link != link
 }
 
-// shorten cuts a text to at most limit bytes, without splitting a character.
+// shorten cuts valid UTF-8 to at most limit bytes, without splitting a character.
 func shorten(text string, limit int) string {
 	if len(text) <= limit {
 		return text
 	}
-	end := 0
-	for index, r := range text {
-		if index+len(string(r)) > limit-len("…") {
-			break
-		}
-		end = index + len(string(r))
-	}
-
-	return text[:end] + "…"
+	return strings.ToValidUTF8(text[:limit-len("…")], "") + "…"
 }

@@ -28,7 +28,7 @@ type OperationRequest struct {
 }
 
 func (r *OperationRequest) arguments() []any {
-	options := map[string]dbus.Variant{}
+	options := reasonOption(r.Reason)
 	if r.Mode != levels.ModeNone {
 		options["mode"] = dbus.MakeVariant(r.Mode.String())
 	}
@@ -40,9 +40,6 @@ func (r *OperationRequest) arguments() []any {
 	}
 	if r.CallbacksOnly {
 		options["callbacks-only"] = dbus.MakeVariant(true)
-	}
-	if r.Reason != "" {
-		options["reason"] = dbus.MakeVariant(r.Reason)
 	}
 
 	return []any{r.Kind.String(), string(r.Node), flagsOf(r.Mode == levels.ModeNoboot, false), options}
@@ -143,7 +140,7 @@ func (c *Client) StatusText(ctx context.Context) (string, error) {
 // stored records.
 func (c *Client) History(ctx context.Context, limit int) ([]string, error) {
 	var records []string
-	err := c.manager(ctx, "History", []any{uint32(max(0, min(limit, 1<<20))), uint64(0)}, &records)
+	err := c.manager(ctx, "History", []any{uint32(max(0, min(limit, maxHistoryLimit))), uint64(0)}, &records)
 
 	return records, err
 }
@@ -161,7 +158,7 @@ func (c *Client) NodeStatusText(ctx context.Context, node levels.NodeID) (string
 // NodeStatusText.
 func (c *Client) NodeHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
 	var records []string
-	err := c.manager(ctx, "NodeHistory", []any{string(node), uint32(max(0, min(limit, 1<<20))), uint64(0)}, &records)
+	err := c.manager(ctx, "NodeHistory", []any{string(node), uint32(max(0, min(limit, maxHistoryLimit))), uint64(0)}, &records)
 
 	return records, err
 }

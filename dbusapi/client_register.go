@@ -212,18 +212,9 @@ func (c *Client) SubscribeCancellation(ctx context.Context) error {
 	return nil
 }
 
-// retryUntilDone repeats an attempt until it succeeds, fails permanently, or ctx ends.
+// retryUntilDone is retry for an attempt that needs the registration lock.
 func (c *Client) retryUntilDone(ctx context.Context, attempt func(link *clientLink) error) error {
-	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
-		changed := c.changeSignal()
-		err := c.withRegistrationLock(ctx, attempt)
-		if err == nil || !isTransient(err) {
-			return err
-		}
-		if wait := c.waitChange(ctx, changed, delay); wait != nil {
-			return fmt.Errorf("%w (%w)", err, wait)
-		}
-	}
+	return c.retry(ctx, func() error { return c.withRegistrationLock(ctx, attempt) })
 }
 
 func (c *Client) withRegistrationLock(ctx context.Context, attempt func(link *clientLink) error) error {
@@ -321,10 +312,7 @@ func (l *clientLink) listed(ctx context.Context) (map[registrationKey]dbus.Objec
 // invocations and closes those that the agent does not know.
 func (c *Client) resync(ctx context.Context, link *clientLink, owner string) error {
 	c.mu.Lock()
-	wanted := make([]*desiredRegistration, 0, len(c.registrations))
-	for _, r := range c.registrations {
-		wanted = append(wanted, r)
-	}
+	wanted := slices.Collect(maps.Values(c.registrations))
 	isUnused := len(wanted) == 0 && !c.subscribed
 	c.mu.Unlock()
 	if isUnused {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -32,15 +30,9 @@ func (s *Server) prepareKeys(c *call) (preparedCall, error) {
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
 			keys, err := s.backend.Keys(ctx, request)
-			if err != nil {
-				return nil, err
-			}
-			rows := make([]keyRow, len(keys))
-			for index, key := range keys {
-				rows[index] = keyRow{key.Key, key.Primary, nodeNames(key.Nodes), nodeNames(key.Missing)}
-			}
-
-			return []any{rows}, nil
+			return result(convert(keys, func(key levels.KeyView) keyRow {
+				return keyRow{key.Key, key.Primary, convertNames[string](key.Nodes), convertNames[string](key.Missing)}
+			}), err)
 		},
 	}, nil
 }
@@ -48,62 +40,39 @@ func (s *Server) prepareKeys(c *call) (preparedCall, error) {
 // parseKeys reads the arguments of Keys. method.check has checked their types.
 func parseKeys(body []any) (levels.KeyRequest, error) {
 	var request levels.KeyRequest
-	name, key, flags := body[0].(string), body[1].(string), body[2].(uint64)
+	name, key := body[0].(string), body[1].(string)
 	verb, err := levels.ParseKeyVerb(name)
 	switch {
 	case err != nil:
 		return request, fmt.Errorf("verb %s: %w", quote(name), err)
 	case verb == levels.KeysRemove && !isKeyName(key):
-		return request, fmt.Errorf("remove: %w: %s is not the name of a key, want %d hexadecimal digits", levels.ErrInvalid, quote(key), keyNameLength)
+		return request, fmt.Errorf("remove: %w: %s is not the name of a key, want %d hexadecimal digits",
+			levels.ErrInvalid, quote(key), keyNameLength)
 	case verb != levels.KeysRemove && key != "":
 		return request, fmt.Errorf("%s: %w: key %s, only remove takes one", verb, levels.ErrInvalid, quote(key))
 	}
 
-	return levels.KeyRequest{Verb: verb, Key: key}, checkFlags(flags, 0)
+	return levels.KeyRequest{Verb: verb, Key: key}, nil
 }
 
 func isKeyName(text string) bool {
-	for index := range len(text) {
-		if c := text[index]; (c < '0' || c > '9') && (c < 'a' || c > 'f') {
-			return false
-		}
-	}
-
-	return len(text) == keyNameLength
+	return len(text) == keyNameLength && strings.Trim(text, "0123456789abcdef") == ""
 }
 
-func nodeNames(nodes []levels.NodeID) []string {
-	names := make([]string, len(nodes))
-	for index, node := range nodes {
-		names[index] = string(node)
-	}
-
-	return names
+// convertNames converts between strings and node names.
+func convertNames[To, From ~string](names []From) []To {
+	return convert(names, func(name From) To { return To(name) })
 }
 
-func (s *Server) prepareResetVoter(c *call) (preparedCall, error) {
-	if err := checkFlags(c.body[0].(uint64), 0); err != nil {
-		return preparedCall{}, fmt.Errorf("reset voter: %w", err)
-	}
-
-	return preparedCall{
-		action:  actionVoter,
-		details: map[string]string{"operation": "reset"},
-		run:     func(ctx context.Context) ([]any, error) { return nil, s.backend.ResetVoter(ctx, callerText(ctx)) },
-	}, nil
+// prepareVoter returns the preparation of ResetVoter or ForgetCluster.
+func prepareVoter(operation string, do func(ctx context.Context, by string) error) preparer {
+	return prepareSimple(actionVoter, operation, func(ctx context.Context) error { return do(ctx, callerText(ctx)) })
 }
 
 func (s *Server) prepareFailover(c *call) (preparedCall, error) {
-	fenced, flags, given := c.body[0].(string), c.body[1].(uint64), c.body[2].(map[string]dbus.Variant)
-	values, err := decodeOptions(given, []option{{"reason", "s"}})
-	if err == nil {
-		err = checkFlags(flags, 0)
-	}
+	fenced := c.body[0].(string)
+	reason, err := parseReason(c.body[2])
 	if err != nil {
-		return preparedCall{}, fmt.Errorf("failover: %w", err)
-	}
-	request := levels.FailoverRequest{Fenced: levels.NodeID(fenced)}
-	if request.Reason, err = checkReason(values); err != nil {
 		return preparedCall{}, fmt.Errorf("failover: %w", err)
 	}
 	now, err := s.status()
@@ -120,9 +89,7 @@ func (s *Server) prepareFailover(c *call) (preparedCall, error) {
 		action:  actionFailover,
 		details: map[string]string{"operation": "failover", "node": fenced},
 		run: func(ctx context.Context) ([]any, error) {
-			request.By = callerText(ctx)
-
-			return nil, s.backend.Failover(ctx, request)
+			return nil, s.backend.Failover(ctx, levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason, By: callerText(ctx)})
 		},
 	}, nil
 }

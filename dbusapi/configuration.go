@@ -25,17 +25,10 @@ const (
 // prepareApply accepts the file as plain text or compressed with gzip, because a call has at most
 // MaxCall bytes.
 func (s *Server) prepareApply(c *call) (preparedCall, error) {
-	data, flags, given := c.body[0].([]byte), c.body[1].(uint64), c.body[2].(map[string]dbus.Variant)
-	values, err := decodeOptions(given, []option{{"reason", "s"}})
+	reason, err := parseReason(c.body[2])
+	request := levels.ApplyRequest{Reason: reason, DryRun: c.body[1].(uint64)&FlagDryRun != 0}
 	if err == nil {
-		err = checkFlags(flags, FlagDryRun)
-	}
-	request := levels.ApplyRequest{DryRun: flags&FlagDryRun != 0}
-	if err == nil {
-		request.Reason, err = checkReason(values)
-	}
-	if err == nil {
-		request.File, err = unpackFile(data)
+		request.File, err = unpackFile(c.body[0].([]byte))
 	}
 	if err != nil {
 		return preparedCall{}, fmt.Errorf("apply: %w", err)
@@ -45,9 +38,7 @@ func (s *Server) prepareApply(c *call) (preparedCall, error) {
 		action: actionApply, details: map[string]string{"operation": "apply"},
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
-			steps, err := s.backend.Apply(ctx, request)
-
-			return []any{append([]string{}, steps...)}, err
+			return result(s.backend.Apply(ctx, request))
 		},
 	}, nil
 }
@@ -56,11 +47,11 @@ func unpackFile(data []byte) ([]byte, error) {
 	if !bytes.HasPrefix(data, []byte{0x1f, 0x8b}) {
 		return data, nil
 	}
+	var text []byte
 	reader, err := gzip.NewReader(bytes.NewReader(data))
-	if err != nil {
-		return nil, fmt.Errorf("%w: the compressed file is damaged: %s", levels.ErrInvalid, err.Error())
+	if err == nil {
+		text, err = io.ReadAll(io.LimitReader(reader, MaxFile+1))
 	}
-	text, err := io.ReadAll(io.LimitReader(reader, MaxFile+1))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: the compressed file is damaged: %s", levels.ErrInvalid, err.Error())
@@ -74,9 +65,6 @@ func unpackFile(data []byte) ([]byte, error) {
 func (s *Server) prepareJoin(c *call) (preparedCall, error) {
 	address, flags, given := c.body[0].(string), c.body[1].(uint64), c.body[2].(map[string]dbus.Variant)
 	values, err := decodeOptions(given, []option{{"keyring", "s"}})
-	if err == nil {
-		err = checkFlags(flags, FlagDryRun)
-	}
 	if err == nil {
 		err = checkText("address", address, MaxMessage)
 	}
@@ -99,42 +87,24 @@ func (s *Server) prepareJoin(c *call) (preparedCall, error) {
 		action: actionApply, details: map[string]string{"operation": "join", "node": address},
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
-			steps, err := s.backend.Join(ctx, request)
-
-			return []any{append([]string{}, steps...)}, err
+			return result(s.backend.Join(ctx, request))
 		},
-	}, nil
-}
-
-func (s *Server) prepareForget(c *call) (preparedCall, error) {
-	if err := checkFlags(c.body[0].(uint64), 0); err != nil {
-		return preparedCall{}, fmt.Errorf("forget cluster: %w", err)
-	}
-
-	return preparedCall{
-		action:  actionVoter,
-		details: map[string]string{"operation": "forget"},
-		run:     func(ctx context.Context) ([]any, error) { return nil, s.backend.ForgetCluster(ctx, callerText(ctx)) },
 	}, nil
 }
 
 // Apply replaces the configuration of every node, or with DryRun only returns the changes. The
 // field By of the request is not sent.
 func (c *Client) Apply(ctx context.Context, request levels.ApplyRequest) ([]string, error) {
-	options := map[string]dbus.Variant{}
-	if request.Reason != "" {
-		options["reason"] = dbus.MakeVariant(request.Reason)
-	}
 	var packed bytes.Buffer
 	writer := gzip.NewWriter(&packed)
 	_, _ = writer.Write(request.File) // a buffer returns no errors
 	_ = writer.Close()
 	if size := packed.Len(); size > MaxCall-1024 {
-		return nil, fmt.Errorf("apply: %w: the file has %d bytes when compressed, limit %d; put settings of single services into conf.d on each node",
-			ErrLimit, size, MaxCall-1024)
+		return nil, fmt.Errorf("apply: %w: the file has %d bytes when compressed, limit %d; "+
+			"move the settings of individual services to conf.d on each node", ErrLimit, size, MaxCall-1024)
 	}
 	var steps []string
-	err := c.manager(ctx, "Apply", []any{packed.Bytes(), dryRunFlag(request.DryRun), options}, &steps)
+	err := c.manager(ctx, "Apply", []any{packed.Bytes(), dryRunFlag(request.DryRun), reasonOption(request.Reason)}, &steps)
 
 	return steps, err
 }

@@ -3,6 +3,7 @@ package dbusapi
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -28,7 +29,9 @@ const systemBusAddress = "unix:path=/run/dbus/system_bus_socket"
 //
 // dbus-broker closes such a connection if a reply or a matching broadcast has a descriptor. So call no method
 // that may return one, and name a sender in every match rule.
-func connectBus(ctx context.Context, address string, maxReply uint64, take func([]byte) bool, options ...dbus.ConnOption) (*dbus.Conn, *framedConn, error) {
+func connectBus(
+	ctx context.Context, address string, maxReply uint64, take func([]byte) bool, options ...dbus.ConnOption,
+) (*dbus.Conn, *framedConn, error) {
 	stream, err := dialBus(ctx, address)
 	if err != nil {
 		return nil, nil, err
@@ -44,15 +47,13 @@ func connectBus(ctx context.Context, address string, maxReply uint64, take func(
 	if err = conn.Auth(nil); err == nil {
 		err = conn.Hello()
 	}
+	if err == nil && !stop() {
+		err = context.Cause(ctx)
+	}
 	if err != nil {
 		_ = conn.Close()
 
 		return nil, nil, fmt.Errorf("log in to bus %s: %w", address, err)
-	}
-	if !stop() {
-		_ = conn.Close()
-
-		return nil, nil, fmt.Errorf("log in to bus %s: %w", address, context.Cause(ctx))
 	}
 
 	return conn, transport, nil
@@ -61,12 +62,7 @@ func connectBus(ctx context.Context, address string, maxReply uint64, take func(
 // dialBus connects to the first address in the list that answers. An empty address means the system
 // bus.
 func dialBus(ctx context.Context, address string) (net.Conn, error) {
-	if address == "" {
-		address = os.Getenv("DBUS_SYSTEM_BUS_ADDRESS")
-	}
-	if address == "" {
-		address = systemBusAddress
-	}
+	address = cmp.Or(address, os.Getenv("DBUS_SYSTEM_BUS_ADDRESS"), systemBusAddress)
 	var dialer net.Dialer
 	err := fmt.Errorf("bus address %q: want unix:path=… or unix:abstract=…", address)
 	for part := range strings.SplitSeq(address, ";") {

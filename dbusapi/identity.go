@@ -133,7 +133,8 @@ func (a *busAuthority) allowed(ctx context.Context, request authorizationRequest
 
 		return fmt.Errorf("%s: %w: polkit did not answer in time", request.action, ErrAccessDenied)
 	case err != nil:
-		return fmt.Errorf("%s: %w: polkit cannot be asked (%v), only root may", request.action, ErrAccessDenied, err) //nolint:errorlint // the caller must not match the cause
+		//nolint:errorlint // the caller must not match the cause
+		return fmt.Errorf("%s: %w: polkit cannot be asked (%v), only root may", request.action, ErrAccessDenied, err)
 	case reply.Authorized:
 		return nil
 	case reply.Challenge && !request.interactive:

@@ -22,10 +22,13 @@ const standardXML = ` <interface name="org.freedesktop.DBus.Peer">
   <method name="Introspect"><arg name="xml_data" type="s" direction="out"/></method>
  </interface>
  <interface name="org.freedesktop.DBus.Properties">
-  <method name="Get"><arg name="interface_name" type="s" direction="in"/><arg name="property_name" type="s" direction="in"/><arg name="value" type="v" direction="out"/></method>
+  <method name="Get"><arg name="interface_name" type="s" direction="in"/>
+   <arg name="property_name" type="s" direction="in"/><arg name="value" type="v" direction="out"/></method>
   <method name="GetAll"><arg name="interface_name" type="s" direction="in"/><arg name="properties" type="a{sv}" direction="out"/></method>
-  <method name="Set"><arg name="interface_name" type="s" direction="in"/><arg name="property_name" type="s" direction="in"/><arg name="value" type="v" direction="in"/></method>
-  <signal name="PropertiesChanged"><arg name="interface_name" type="s"/><arg name="changed_properties" type="a{sv}"/><arg name="invalidated_properties" type="as"/></signal>
+  <method name="Set"><arg name="interface_name" type="s" direction="in"/>
+   <arg name="property_name" type="s" direction="in"/><arg name="value" type="v" direction="in"/></method>
+  <signal name="PropertiesChanged"><arg name="interface_name" type="s"/>
+   <arg name="changed_properties" type="a{sv}"/><arg name="invalidated_properties" type="as"/></signal>
  </interface>
 `
 
@@ -85,63 +88,28 @@ func nodeText(own string, children []string) string {
 	return out.String()
 }
 
-// description is the content of an interface file.
-type description struct {
-	Name    string `xml:"name,attr"`
-	Methods []struct {
-		Name string     `xml:"name,attr"`
-		Args []argument `xml:"arg"`
-	} `xml:"method"`
-	Signals []struct {
-		Name string     `xml:"name,attr"`
-		Args []argument `xml:"arg"`
-	} `xml:"signal"`
-	Properties []struct {
-		Name        string `xml:"name,attr"`
-		Type        string `xml:"type,attr"`
-		Access      string `xml:"access,attr"`
-		Annotations []struct {
-			Name  string `xml:"name,attr"`
-			Value string `xml:"value,attr"`
-		} `xml:"annotation"`
-	} `xml:"property"`
-}
-
-type argument struct {
-	Name      string `xml:"name,attr"`
-	Type      string `xml:"type,attr"`
-	Direction string `xml:"direction,attr"`
-}
-
-// describe parses an interface file.
-func describe(name string) (*description, error) {
-	data, err := fs.ReadFile(interfaces.Files(), name+".xml")
-	if err != nil {
-		return nil, fmt.Errorf("description of %s: %w", name, err)
-	}
-	var file struct {
-		Interface description `xml:"interface"`
-	}
-	if err = xml.Unmarshal(data, &file); err != nil {
-		return nil, fmt.Errorf("description of %s: %w", name, err)
-	}
-
-	return &file.Interface, nil
-}
-
-// signalArguments returns the argument names of each signal.
+// signalArguments returns the argument names of each signal of an interface.
 func signalArguments(name string) (map[string][]string, error) {
-	described, err := describe(name)
-	if err != nil {
-		return nil, err
+	var file struct {
+		Signals []struct {
+			Name string `xml:"name,attr"`
+			Args []struct {
+				Name string `xml:"name,attr"`
+			} `xml:"arg"`
+		} `xml:"interface>signal"`
 	}
-	names := make(map[string][]string, len(described.Signals))
-	for _, signal := range described.Signals {
-		list := make([]string, len(signal.Args))
-		for index := range signal.Args {
-			list[index] = signal.Args[index].Name
+	data, err := fs.ReadFile(interfaces.Files(), name+".xml")
+	if err == nil {
+		err = xml.Unmarshal(data, &file)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("description of %s: %w", name, err)
+	}
+	names := make(map[string][]string, len(file.Signals))
+	for _, signal := range file.Signals {
+		for _, argument := range signal.Args {
+			names[signal.Name] = append(names[signal.Name], argument.Name)
 		}
-		names[signal.Name] = list
 	}
 
 	return names, nil

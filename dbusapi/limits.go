@@ -56,6 +56,8 @@ const (
 	// maxClosedTags bounds the closed tags that a client remembers.
 	maxClosedTags = 4096
 
+	// maxHistoryLimit bounds the limit of History and NodeHistory, so that it fits an int and a uint32.
+	maxHistoryLimit = 1 << 20
 	// writeAtOnce is the number of bytes after which combined messages are written.
 	writeAtOnce = 32 << 10
 

@@ -42,85 +42,74 @@ type (
 	}
 )
 
-func (s *Server) prepareListNodes(c *call) (preparedCall, error) {
-	now, err := s.withoutFlags(c, c.body[0].(uint64))
-	if err != nil {
-		return preparedCall{}, err
+// reading returns the preparation of a method that only reads the published status.
+func (s *Server) reading(read func(now *snapshot, c *call) any) preparer {
+	return func(c *call) (preparedCall, error) {
+		now, err := s.status()
+		if err != nil {
+			return preparedCall{}, err
+		}
+
+		return immediateCall([]any{read(now, c)}), nil
 	}
-	rows := make([]nodeRow, len(now.Nodes))
-	for index, n := range now.Nodes {
-		rows[index] = nodeRow{
+}
+
+// convert applies a function to each element of a list. The result is never nil.
+func convert[From, To any](list []From, each func(From) To) []To {
+	converted := make([]To, len(list))
+	for index := range list {
+		converted[index] = each(list[index])
+	}
+
+	return converted
+}
+
+func nodeRows(now *snapshot, _ *call) any {
+	return convert(now.Nodes, func(n levels.NodeView) nodeRow {
+		return nodeRow{
 			string(n.Node), n.State.String(), n.Role.String(), uint64(n.Term), n.Eligible, n.Qualified, n.Alive,
 			n.Why, n.Address, NodePath(n.Node),
 		}
-	}
-
-	return immediateCall([]any{rows}), nil
+	})
 }
 
-func (s *Server) prepareListRegistrations(c *call) (preparedCall, error) {
-	now, err := s.withoutFlags(c, c.body[0].(uint64))
-	if err != nil {
-		return preparedCall{}, err
-	}
-	rows := make([]registrationRow, len(now.Registrations))
-	for index, r := range now.Registrations {
-		rows[index] = registrationRow{
+func registrationRows(now *snapshot, _ *call) any {
+	return convert(now.Registrations, func(r levels.Registration) registrationRow {
+		return registrationRow{
 			uint64(r.ID), r.Component, r.Position.Sequence.String(), int32(r.Position.Level), string(r.Client), r.Unit,
 			uint64(r.Timeout.Microseconds()), r.OnFailure.String(), RegistrationPath(r.ID),
 		}
-	}
-
-	return immediateCall([]any{rows}), nil
+	})
 }
 
-func (s *Server) prepareListOperations(c *call) (preparedCall, error) {
-	now, err := s.withoutFlags(c, c.body[0].(uint64))
-	if err != nil {
-		return preparedCall{}, err
-	}
-	rows := make([]operationRow, len(now.Operations))
-	for index, o := range now.Operations {
-		rows[index] = operationRow{
+func operationRows(now *snapshot, _ *call) any {
+	return convert(now.Operations, func(o levels.OperationView) operationRow {
+		return operationRow{
 			uint64(o.ID), o.Kind.String(), string(o.Node), o.By, o.Step, o.Result.String(), micros(o.Started), OperationPath(o.ID),
 		}
-	}
-
-	return immediateCall([]any{rows}), nil
+	})
 }
 
-func (s *Server) prepareListMembers(c *call) (preparedCall, error) {
-	now, err := s.withoutFlags(c, c.body[0].(uint64))
-	if err != nil {
-		return preparedCall{}, err
-	}
-	rows := make([]memberRow, len(now.Members))
-	for index, m := range now.Members {
-		rows[index] = memberRow{m.Unit, m.Target.String(), m.Outcome.String(), m.Reason}
-	}
-
-	return immediateCall([]any{rows}), nil
+func memberRows(now *snapshot, _ *call) any {
+	return convert(now.Members, func(m levels.MemberView) memberRow {
+		return memberRow{m.Unit, m.Target.String(), m.Outcome.String(), m.Reason}
+	})
 }
 
-func (s *Server) preparePending(c *call) (preparedCall, error) {
-	now, err := s.status()
-	if err != nil {
-		return preparedCall{}, err
-	}
-	rows := []invocationRow{}
+// pendingRows returns the open invocations of the caller.
+func pendingRows(now *snapshot, c *call) any {
+	var rows []invocationRow
 	for index := range now.Pending {
-		open := &now.Pending[index]
-		if open.Registration.Client != c.client() {
-			continue
+		if open := &now.Pending[index]; open.Registration.Client == c.client() {
+			rows = append(rows, invocationRow{
+				uint64(open.Tag), open.Registration.Component, RegistrationPath(open.Registration.ID),
+				open.Position.Sequence.String(), int32(open.Position.Level), flagsOf(open.Noboot, open.Failover),
+				infoOf(open.Info, open.Registration.Cookie, true),
+			})
 		}
-		rows = append(rows, invocationRow{
-			uint64(open.Tag), open.Registration.Component, RegistrationPath(open.Registration.ID),
-			open.Position.Sequence.String(), int32(open.Position.Level), flagsOf(open.Noboot, open.Failover),
-			infoOf(open.Info, open.Registration.Cookie, true),
-		})
 	}
 
-	return immediateCall([]any{rows}), nil
+	return rows
 }
 
 func flagsOf(noboot, failover bool) uint64 {

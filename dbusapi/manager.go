@@ -33,7 +33,7 @@ func (s *Server) managerMethods() []method {
 		{m, "UnregisterCallback", "o", "", s.prepareUnregister},
 		{m, "Done", "tis", "", s.prepareDone},
 		{m, "ReportHealth", "sbs", "", s.prepareHealth},
-		{m, "GetPendingCallbacks", "", "a(tsosita{sv})", s.preparePending},
+		{m, "GetPendingCallbacks", "", "a(tsosita{sv})", s.reading(pendingRows)},
 		{m, "SubscribeCancellation", "t", "", s.prepareSubscribe},
 		{m, "RequestOperation", "ssta{sv}", "o", s.prepareRequest},
 		{m, "PlanOperation", "ssta{sv}", "as", s.preparePlan},
@@ -41,22 +41,22 @@ func (s *Server) managerMethods() []method {
 		{m, "MasterReady", "", "st", s.prepareMasterReady},
 		{m, "GetConfig", "s", "v", s.prepareConfig},
 		{m, "GetStatus", "t", "s", s.prepareStatus},
-		{m, "ListNodes", "t", "a(ssstbbbsso)", s.prepareListNodes},
-		{m, "ListRegistrations", "t", "a(tssisstso)", s.prepareListRegistrations},
-		{m, "ListOperations", "t", "a(tsssssto)", s.prepareListOperations},
-		{m, "ListMembers", "t", "a(ssss)", s.prepareListMembers},
+		{m, "ListNodes", "t", "a(ssstbbbsso)", s.reading(nodeRows)},
+		{m, "ListRegistrations", "t", "a(tssisstso)", s.reading(registrationRows)},
+		{m, "ListOperations", "t", "a(tsssssto)", s.reading(operationRows)},
+		{m, "ListMembers", "t", "a(ssss)", s.reading(memberRows)},
 		{m, "History", "ut", "as", s.prepareHistory},
 		{m, "NodeStatus", "st", "s", s.prepareNodeStatus},
 		{m, "NodeHistory", "sut", "as", s.prepareNodeHistory},
-		{m, "Retry", "st", "", s.prepareHeld(s.backend.Retry)},
-		{m, "Skip", "st", "", s.prepareHeld(s.backend.Skip)},
-		{m, "Abort", "st", "", s.prepareHeld(s.backend.Abort)},
-		{m, "Sync", "t", "", s.prepareSimple(actionSequence, s.backend.Sync)},
-		{m, "Reload", "t", "", s.prepareSimple(actionReload, s.backend.Reload)},
+		{m, "Retry", "st", "", prepareHeld(s.backend.Retry)},
+		{m, "Skip", "st", "", prepareHeld(s.backend.Skip)},
+		{m, "Abort", "st", "", prepareHeld(s.backend.Abort)},
+		{m, "Sync", "t", "", prepareSimple(actionSequence, "sync", s.backend.Sync)},
+		{m, "Reload", "t", "", prepareSimple(actionReload, "reload", s.backend.Reload)},
 		{m, "Keys", "sst", "a(sbasas)", s.prepareKeys},
-		{m, "ResetVoter", "t", "", s.prepareResetVoter},
+		{m, "ResetVoter", "t", "", prepareVoter("reset", s.backend.ResetVoter)},
 		{m, "Failover", "sta{sv}", "", s.prepareFailover},
-		{m, "ForgetCluster", "t", "", s.prepareForget},
+		{m, "ForgetCluster", "t", "", prepareVoter("forget", s.backend.ForgetCluster)},
 		{m, "Apply", "ayta{sv}", "as", s.prepareApply},
 		{m, "Join", "sta{sv}", "as", s.prepareJoin},
 	}
@@ -65,6 +65,11 @@ func (s *Server) managerMethods() []method {
 // immediateCall returns a call that needs no authorization and whose results are known.
 func immediateCall(values []any) preparedCall {
 	return preparedCall{run: func(context.Context) ([]any, error) { return values, nil }}
+}
+
+// slowCall returns a call that needs no authorization and may take long.
+func slowCall[T any](read func(context.Context) (T, error)) preparedCall {
+	return preparedCall{isSlow: true, run: func(ctx context.Context) ([]any, error) { return result(read(ctx)) }}
 }
 
 func (s *Server) prepareRegister(c *call) (preparedCall, error) {
@@ -80,11 +85,8 @@ func (s *Server) prepareRegister(c *call) (preparedCall, error) {
 		run: func(ctx context.Context) ([]any, error) {
 			registration.Unit = callerUnit(ctx)
 			id, err := s.backend.Register(ctx, registration)
-			if err != nil {
-				return nil, err
-			}
 
-			return []any{RegistrationPath(id)}, nil
+			return result(RegistrationPath(id), err)
 		},
 	}, nil
 }
@@ -126,80 +128,49 @@ func (s *Server) prepareHealth(c *call) (preparedCall, error) {
 }
 
 func (s *Server) prepareSubscribe(c *call) (preparedCall, error) {
-	if err := checkFlags(c.body[0].(uint64), 0); err != nil {
-		return preparedCall{}, fmt.Errorf("subscribe cancellation: %w", err)
-	}
-
 	return preparedCall{action: actionRegister, run: func(ctx context.Context) ([]any, error) {
 		return nil, s.backend.SubscribeCancellation(ctx, c.client())
 	}}, nil
 }
 
-// requested is a request for an operation on a node.
-type requested struct {
-	levels.OperationRequested
-
-	node levels.NodeID // if empty, the agent selects the node
-}
-
-// requested reads the arguments of an operation and prepares its authorization.
-func (s *Server) requested(c *call, dryRun bool) (requested, preparedCall, error) {
+// prepareOperation reads the arguments of an operation. Its result is the path of the operation, or the steps of a dry run.
+func (s *Server) prepareOperation(c *call, verb string, dryRun bool) (preparedCall, error) {
 	now, err := s.status()
 	if err != nil {
-		return requested{}, preparedCall{}, err
+		return preparedCall{}, fmt.Errorf("%s operation: %w", verb, err)
 	}
 	request, err := parseOperation(c.body)
 	if err != nil {
-		return requested{}, preparedCall{}, err
+		return preparedCall{}, fmt.Errorf("%s operation: %w", verb, err)
 	}
-	request.DryRun = dryRun
 	node, err := parseNode(c.body[1].(string))
 	if err != nil {
-		return requested{}, preparedCall{}, fmt.Errorf("operation %s: %w", request.Kind, err)
+		return preparedCall{}, fmt.Errorf("%s operation %s: %w", verb, request.Kind, err)
 	}
 
-	return requested{request, node}, preparedCall{
+	return preparedCall{
 		action: request.Kind.String(),
 		details: map[string]string{
 			"operation": request.Kind.String(), "node": string(cmp.Or(node, now.Node)), "mode": request.Mode.String(), "to": string(request.To),
+		},
+		run: func(ctx context.Context) ([]any, error) {
+			request.By, request.DryRun = callerText(ctx), dryRun
+			id, steps, err := s.backend.OperationOn(ctx, node, request)
+			if dryRun {
+				return result(steps, err)
+			}
+
+			return result(OperationPath(id), err)
 		},
 	}, nil
 }
 
 func (s *Server) prepareRequest(c *call) (preparedCall, error) {
-	request, prepared, err := s.requested(c, false)
-	if err != nil {
-		return preparedCall{}, fmt.Errorf("request operation: %w", err)
-	}
-	prepared.run = func(ctx context.Context) ([]any, error) {
-		request.By = callerText(ctx)
-		id, _, err := s.backend.OperationOn(ctx, request.node, request.OperationRequested)
-		if err != nil {
-			return nil, err
-		}
-
-		return []any{OperationPath(id)}, nil
-	}
-
-	return prepared, nil
+	return s.prepareOperation(c, "request", false)
 }
 
 func (s *Server) preparePlan(c *call) (preparedCall, error) {
-	request, prepared, err := s.requested(c, true)
-	if err != nil {
-		return preparedCall{}, fmt.Errorf("plan operation: %w", err)
-	}
-	prepared.run = func(ctx context.Context) ([]any, error) {
-		request.By = callerText(ctx)
-		_, steps, err := s.backend.OperationOn(ctx, request.node, request.OperationRequested)
-		if err != nil {
-			return nil, err
-		}
-
-		return []any{append([]string{}, steps...)}, nil
-	}
-
-	return prepared, nil
+	return s.prepareOperation(c, "plan", true)
 }
 
 func (s *Server) prepareMasterReady(*call) (preparedCall, error) {
@@ -254,17 +225,8 @@ func configVariant(found any) dbus.Variant {
 	}
 }
 
-// withoutFlags checks that no flag is set and returns the published status.
-func (s *Server) withoutFlags(c *call, flags uint64) (*snapshot, error) {
-	if err := checkFlags(flags, 0); err != nil {
-		return nil, fmt.Errorf("%s: %w", strings.ToLower(c.member), err)
-	}
-
-	return s.status()
-}
-
-func (s *Server) prepareStatus(c *call) (preparedCall, error) {
-	now, err := s.withoutFlags(c, c.body[0].(uint64))
+func (s *Server) prepareStatus(*call) (preparedCall, error) {
+	now, err := s.status()
 	if err != nil {
 		return preparedCall{}, err
 	}
@@ -274,67 +236,34 @@ func (s *Server) prepareStatus(c *call) (preparedCall, error) {
 }
 
 func (s *Server) prepareHistory(c *call) (preparedCall, error) {
-	limit := c.body[0].(uint32)
-	if err := checkFlags(c.body[1].(uint64), 0); err != nil {
-		return preparedCall{}, fmt.Errorf("history: %w", err)
-	}
+	limit := int(min(c.body[0].(uint32), maxHistoryLimit))
 
-	return preparedCall{isSlow: true, run: func(ctx context.Context) ([]any, error) {
-		records, err := s.backend.History(ctx, int(min(limit, 1<<20)))
-		if err != nil {
-			return nil, err
-		}
-
-		return []any{append([]string{}, records...)}, nil
-	}}, nil
+	return slowCall(func(ctx context.Context) ([]string, error) { return s.backend.History(ctx, limit) }), nil
 }
 
 func (s *Server) prepareNodeStatus(c *call) (preparedCall, error) {
 	node, err := parseNode(c.body[0].(string))
-	if err == nil {
-		err = checkFlags(c.body[1].(uint64), 0)
-	}
 	if err != nil {
 		return preparedCall{}, fmt.Errorf("status of a node: %w", err)
 	}
 
-	return preparedCall{isSlow: true, run: func(ctx context.Context) ([]any, error) {
-		text, err := s.backend.NodeStatus(ctx, node)
-		if err != nil {
-			return nil, err
-		}
-
-		return []any{text}, nil
-	}}, nil
+	return slowCall(func(ctx context.Context) (string, error) { return s.backend.NodeStatus(ctx, node) }), nil
 }
 
 func (s *Server) prepareNodeHistory(c *call) (preparedCall, error) {
 	node, err := parseNode(c.body[0].(string))
-	if err == nil {
-		err = checkFlags(c.body[2].(uint64), 0)
-	}
 	if err != nil {
 		return preparedCall{}, fmt.Errorf("history of a node: %w", err)
 	}
-	limit := c.body[1].(uint32)
+	limit := int(min(c.body[1].(uint32), maxHistoryLimit))
 
-	return preparedCall{isSlow: true, run: func(ctx context.Context) ([]any, error) {
-		records, err := s.backend.NodeHistory(ctx, node, int(min(limit, 1<<20)))
-		if err != nil {
-			return nil, err
-		}
-
-		return []any{append([]string{}, records...)}, nil
-	}}, nil
+	return slowCall(func(ctx context.Context) ([]string, error) { return s.backend.NodeHistory(ctx, node, limit) }), nil
 }
 
 // prepareHeld returns the preparation of Retry, Skip or Abort.
-func (s *Server) prepareHeld(decide func(context.Context, levels.Sequence) error) func(*call) (preparedCall, error) {
+func prepareHeld(decide func(context.Context, levels.Sequence) error) preparer {
 	return func(c *call) (preparedCall, error) {
 		sequence, err := checkSequence(c.body[0].(string), levels.ParseSequence)
-		if err == nil {
-			err = checkFlags(c.body[1].(uint64), 0)
-		}
 		if err != nil {
 			return preparedCall{}, fmt.Errorf("%s: %w", strings.ToLower(c.member), err)
 		}
@@ -347,16 +276,12 @@ func (s *Server) prepareHeld(decide func(context.Context, levels.Sequence) error
 	}
 }
 
-// prepareSimple returns the preparation of a method whose only argument are flags.
-func (s *Server) prepareSimple(action string, do func(context.Context) error) func(*call) (preparedCall, error) {
-	return func(c *call) (preparedCall, error) {
-		if err := checkFlags(c.body[0].(uint64), 0); err != nil {
-			return preparedCall{}, fmt.Errorf("%s: %w", strings.ToLower(c.member), err)
-		}
-
+// prepareSimple returns the preparation of a method that takes only flags.
+func prepareSimple(action, operation string, do func(context.Context) error) preparer {
+	return func(*call) (preparedCall, error) {
 		return preparedCall{
 			action:  action,
-			details: map[string]string{"operation": strings.ToLower(c.member)},
+			details: map[string]string{"operation": operation},
 			run:     func(ctx context.Context) ([]any, error) { return nil, do(ctx) },
 		}, nil
 	}

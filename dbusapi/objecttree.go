@@ -29,11 +29,8 @@ func newObjectTree(server *Server) (*objectTree, error) {
 		}
 		s.texts[name] = text
 	}
-	for _, table := range [][]method{server.managerMethods(), s.standardMethods()} {
-		for index := range table {
-			m := &table[index]
-			s.methods[m.iface+"."+m.name] = m
-		}
+	for _, m := range append(server.managerMethods(), s.standardMethods()...) {
+		s.methods[m.iface+"."+m.name] = &m
 	}
 
 	return s, nil
@@ -91,7 +88,7 @@ type object struct {
 	iface    string
 	children func() []string
 	// properties reads the current properties. It is nil for a container.
-	properties func() []value
+	properties func() map[string]dbus.Variant
 }
 
 func (o object) has(iface string) bool {
@@ -109,7 +106,7 @@ func (o *objectTree) object(path dbus.ObjectPath) (object, bool) {
 		return object{
 			iface:      ManagerInterface,
 			children:   func() []string { return []string{"node", "operation", "registration"} },
-			properties: func() []value { return readProperties(managerProperties(), now.Status) },
+			properties: func() map[string]dbus.Variant { return readProperties(managerProperties(), now.Status) },
 		}, true
 	case now == nil:
 		return object{}, false
@@ -160,7 +157,7 @@ func (o *objectTree) prepareIntrospect(c *call) (preparedCall, error) {
 }
 
 // propertiesOf reads the properties for a call of the Properties interface.
-func (o *objectTree) propertiesOf(c *call) ([]value, error) {
+func (o *objectTree) propertiesOf(c *call) (map[string]dbus.Variant, error) {
 	found, _ := o.object(c.path)
 	iface := c.body[0].(string)
 	switch {
@@ -183,45 +180,28 @@ func (o *objectTree) prepareGet(c *call) (preparedCall, error) {
 	if err != nil {
 		return preparedCall{}, err
 	}
-	for _, v := range values {
-		if v.name == c.body[1].(string) {
-			return immediateCall([]any{dbus.MakeVariant(v.value)}), nil
-		}
+	name := c.body[1].(string)
+	value, exists := values[name]
+	if !exists {
+		return preparedCall{}, standardError("UnknownProperty", "object %s has no property %s", quote(string(c.path)), quote(name))
 	}
 
-	return preparedCall{}, unknownProperty(c)
+	return immediateCall([]any{value}), nil
 }
 
 func (o *objectTree) prepareGetAll(c *call) (preparedCall, error) {
 	values, err := o.propertiesOf(c)
-	if err != nil {
-		return preparedCall{}, err
-	}
-	all := make(map[string]dbus.Variant, len(values))
-	for _, v := range values {
-		all[v.name] = dbus.MakeVariant(v.value)
-	}
 
-	return immediateCall([]any{all}), nil
+	return immediateCall([]any{values}), err
 }
 
 // prepareSet always fails, because every property is read-only.
 func (o *objectTree) prepareSet(c *call) (preparedCall, error) {
-	values, err := o.propertiesOf(c)
-	if err != nil {
+	if _, err := o.prepareGet(c); err != nil {
 		return preparedCall{}, err
 	}
-	for _, v := range values {
-		if v.name == c.body[1].(string) {
-			return preparedCall{}, standardError("PropertyReadOnly", "property %s cannot be set", v.name)
-		}
-	}
 
-	return preparedCall{}, unknownProperty(c)
-}
-
-func unknownProperty(c *call) error {
-	return standardError("UnknownProperty", "object %s has no property %s", quote(string(c.path)), quote(c.body[1].(string)))
+	return preparedCall{}, standardError("PropertyReadOnly", "property %s cannot be set", c.body[1])
 }
 
 // status returns the published status, or ErrTryAgain before the first Publish.

@@ -1,7 +1,9 @@
 package dbusapi
 
 import (
+	"encoding/xml"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -10,6 +12,7 @@ import (
 	"github.com/godbus/dbus/v5"
 	"github.com/godbus/dbus/v5/introspect"
 
+	"github.com/cssc-ha/cssc/contrib/dist/dbus-1/interfaces"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -274,4 +277,48 @@ func TestPathsAreEscapedAndRead(t *testing.T) {
 			t.Errorf("unescape(%q) = %q, want an error", text, plain)
 		}
 	}
+}
+
+// description is the content of an interface file.
+type description struct {
+	Name    string `xml:"name,attr"`
+	Methods []struct {
+		Name string     `xml:"name,attr"`
+		Args []argument `xml:"arg"`
+	} `xml:"method"`
+	Signals []struct {
+		Name string     `xml:"name,attr"`
+		Args []argument `xml:"arg"`
+	} `xml:"signal"`
+	Properties []struct {
+		Name        string `xml:"name,attr"`
+		Type        string `xml:"type,attr"`
+		Access      string `xml:"access,attr"`
+		Annotations []struct {
+			Name  string `xml:"name,attr"`
+			Value string `xml:"value,attr"`
+		} `xml:"annotation"`
+	} `xml:"property"`
+}
+
+type argument struct {
+	Name      string `xml:"name,attr"`
+	Type      string `xml:"type,attr"`
+	Direction string `xml:"direction,attr"`
+}
+
+// describe parses an interface file.
+func describe(name string) (*description, error) {
+	data, err := fs.ReadFile(interfaces.Files(), name+".xml")
+	if err != nil {
+		return nil, fmt.Errorf("description of %s: %w", name, err)
+	}
+	var file struct {
+		Interface description `xml:"interface"`
+	}
+	if err = xml.Unmarshal(data, &file); err != nil {
+		return nil, fmt.Errorf("description of %s: %w", name, err)
+	}
+
+	return &file.Interface, nil
 }

@@ -18,18 +18,12 @@ type problemRow struct {
 }
 
 func problemRows(problems []levels.Problem) []problemRow {
-	rows := make([]problemRow, len(problems))
-	for index, p := range problems {
-		rows[index] = problemRow{
+	return convert(problems, func(p levels.Problem) problemRow {
+		return problemRow{
 			Kind: printable(string(p.Kind)), Severity: printable(string(p.Severity)), Node: printable(string(p.Node)),
-			Unit: printable(p.Unit), Text: printable(p.Text), Commands: []string{}, Forceable: p.Forceable,
+			Unit: printable(p.Unit), Text: printable(p.Text), Commands: convert(p.Commands, printable), Forceable: p.Forceable,
 		}
-		for _, command := range p.Commands {
-			rows[index].Commands = append(rows[index].Commands, printable(command))
-		}
-	}
-
-	return rows
+	})
 }
 
 // prepareObstacles plans an operation and returns a refusal as data. The error reply of PlanOperation cannot carry it, because

@@ -2,6 +2,7 @@ package dbusapi
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/godbus/dbus/v5"
 
@@ -26,16 +27,9 @@ func (s *Server) Publish(status *Status, notices []levels.Action) {
 	if current == nil {
 		return
 	}
-	for _, message := range propertySignals(before.Status, status) {
-		current.send(message)
-	}
-	for _, message := range membershipSignals(before.Status, status) {
-		current.send(message)
-	}
-	for _, message := range remoteEvents(before.Status, status) {
-		current.send(message)
-	}
-	for _, message := range qualified {
+	for _, message := range slices.Concat(
+		propertySignals(before.Status, status), membershipSignals(before.Status, status), remoteEvents(before.Status, status), qualified,
+	) {
 		current.send(message)
 	}
 	for _, notice := range notices {
@@ -194,14 +188,8 @@ func noticeSignal(notice levels.Action, status *Status) *dbus.Message {
 		return operationSignal("OperationNew", &n.Operation)
 	case levels.ReportOperationFinished:
 		return operationSignal("OperationRemoved", &n.Operation)
-	case levels.ReportHeld, levels.ReportWaiting, levels.ReportTargetLost, levels.ReportDropped, levels.ReportNoSuccessor,
-		levels.ReportQualified:
-		return nil // reported by properties or qualifiedSignals, or only in the journal
-	case levels.Invoke, levels.NotifyCanceled, levels.StartUnits, levels.StopUnits,
-		levels.PersistQualified, levels.ReleaseRole, levels.LeaveCluster:
-		return nil // no notices, or sent by Invoke and NotifyCanceled
 	default:
-		return nil
+		return nil // properties, qualifiedSignals or only the journal report it
 	}
 }
 

@@ -113,11 +113,9 @@ func (s *sendQueue) flush() {
 	if !s.put(nil) {
 		return
 	}
-	timer := time.NewTimer(flushTimeout)
-	defer timer.Stop()
 	select {
 	case <-s.flushed:
-	case <-timer.C:
+	case <-time.After(flushTimeout):
 	}
 }
 

@@ -1,6 +1,7 @@
 package dbusapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,13 +58,9 @@ type Server struct {
 // New returns a server that does nothing before Run. It panics if the embedded interface files are
 // not valid; a test prevents that.
 func New(options Options) *Server {
-	log := options.Logger
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
 	s := &Server{
 		backend:        options.Backend,
-		log:            log,
+		log:            cmp.Or(options.Logger, slog.New(slog.DiscardHandler)),
 		address:        options.Address,
 		privileged:     privileged,
 		ready:          make(chan struct{}),
@@ -101,13 +98,10 @@ func (s *Server) Run(ctx context.Context) error {
 		default:
 			s.log.DebugContext(ctx, "message bus not reachable", "error", err, "pause", delay)
 		}
-		timer := time.NewTimer(delay)
 		select {
 		case <-ctx.Done():
-			timer.Stop()
-
 			return nil
-		case <-timer.C:
+		case <-time.After(delay):
 		}
 		delay = min(2*delay, maxRetryDelay)
 	}

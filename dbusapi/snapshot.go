@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
-	"strconv"
 	"sync"
 
 	"github.com/godbus/dbus/v5"
@@ -31,63 +30,38 @@ func newSnapshot(status *Status) *snapshot {
 }
 
 func (s *snapshot) nodeNames() []string {
-	names := make([]string, len(s.Nodes))
-	for index := range s.Nodes {
-		names[index] = escape(string(s.Nodes[index].Node))
-	}
-
-	return names
+	return convert(s.Nodes, func(n levels.NodeView) string { return escape(string(n.Node)) })
 }
 
 func (s *snapshot) operationNames() []string {
-	names := make([]string, len(s.Operations))
-	for index := range s.Operations {
-		names[index] = strconv.FormatUint(uint64(s.Operations[index].ID), 10)
-	}
-
-	return names
+	return convert(s.Operations, func(o levels.OperationView) string { return fmt.Sprint(o.ID) })
 }
 
 func (s *snapshot) registrationNames() []string {
-	names := make([]string, len(s.Registrations))
-	for index := range s.Registrations {
-		names[index] = strconv.FormatUint(uint64(s.Registrations[index].ID), 10)
-	}
-
-	return names
+	return convert(s.Registrations, func(r levels.Registration) string { return fmt.Sprint(r.ID) })
 }
 
 // dynamicObject returns the object of a node, an operation or a registration.
 func (s *snapshot) dynamicObject(path dbus.ObjectPath) (object, bool) {
-	for index := range s.Nodes {
-		if node := &s.Nodes[index]; NodePath(node.Node) == path {
-			return leafObject(NodeInterface, nodeProperties(), node), true
-		}
-	}
 	if id, valid := parseNumberedPath(path, operationPrefix); valid {
-		for index := range s.Operations {
-			if operation := &s.Operations[index]; uint64(operation.ID) == id {
-				return leafObject(OperationInterface, operationProperties(), operation), true
-			}
-		}
+		return leafObject(OperationInterface, operationProperties(),
+			find(s.Operations, func(o *levels.OperationView) bool { return uint64(o.ID) == id }))
 	}
 	if id, valid := parseNumberedPath(path, registrationPrefix); valid {
-		for index := range s.Registrations {
-			if registration := &s.Registrations[index]; uint64(registration.ID) == id {
-				return leafObject(RegistrationInterface, registrationProperties(), registration), true
-			}
-		}
+		return leafObject(RegistrationInterface, registrationProperties(),
+			find(s.Registrations, func(r *levels.Registration) bool { return uint64(r.ID) == id }))
 	}
 
-	return object{}, false
+	return leafObject(NodeInterface, nodeProperties(), find(s.Nodes, func(n *levels.NodeView) bool { return NodePath(n.Node) == path }))
 }
 
-func leafObject[T any](iface string, table []property[T], of *T) object {
+// leafObject returns an object without children, and whether it exists.
+func leafObject[T any](iface string, table []property[T], of *T) (object, bool) {
 	return object{
 		iface:      iface,
 		children:   func() []string { return nil },
-		properties: func() []value { return readProperties(table, of) },
-	}
+		properties: func() map[string]dbus.Variant { return readProperties(table, of) },
+	}, of != nil
 }
 
 // property describes one property of an interface.
@@ -98,16 +72,10 @@ type property[T any] struct {
 	get   func(of *T) any
 }
 
-// value is the name and value of a property.
-type value struct {
-	name  string
-	value any
-}
-
-func readProperties[T any](table []property[T], of *T) []value {
-	values := make([]value, len(table))
-	for index := range table {
-		values[index] = value{name: table[index].name, value: table[index].get(of)}
+func readProperties[T any](table []property[T], of *T) map[string]dbus.Variant {
+	values := make(map[string]dbus.Variant, len(table))
+	for _, row := range table {
+		values[row.name] = dbus.MakeVariant(row.get(of))
 	}
 
 	return values
@@ -152,8 +120,8 @@ func managerProperties() []property[Status] {
 		{"Phase", "s", "true", func(s *Status) any { return ofRun(s, "", func(r *levels.RunView) string { return r.Phase.String() }) }},
 		{"Reason", "s", "true", func(s *Status) any { return ofRun(s, "", func(r *levels.RunView) string { return r.Reason }) }},
 		{"Run", "t", "true", func(s *Status) any { return ofRun(s, 0, func(r *levels.RunView) uint64 { return uint64(r.Run) }) }},
-		{"ReachedLevel", "s", "true", reachedLevel},
-		{"LostTargets", "as", "true", func(s *Status) any { return texts(s.LostTargets) }},
+		{"ReachedLevel", "s", "true", func(s *Status) any { return levelText(s.Reached, s.ReachedAny) }},
+		{"LostTargets", "as", "true", func(s *Status) any { return convert(s.LostTargets, levels.Target.String) }},
 		{"Problems", "as", "true", func(s *Status) any { return append([]string{}, s.Problems...) }},
 		{"Diagnosis", problemsSignature, "true", func(s *Status) any { return problemRows(s.Diagnosis) }},
 		{"ConfigHash", "s", "true", func(s *Status) any { return s.ConfigHash }},
@@ -174,23 +142,12 @@ func ofRun[T any](s *Status, none T, get func(*levels.RunView) T) T {
 	return get(s.Run)
 }
 
-func reachedLevel(s *Status) any { return levelText(s.Reached, s.ReachedAny) }
-
 func levelText(level levels.Level, counts bool) string {
 	if !counts {
 		return ""
 	}
 
 	return level.String()
-}
-
-func texts[T fmt.Stringer](values []T) []string {
-	list := make([]string, len(values))
-	for index := range values {
-		list[index] = values[index].String()
-	}
-
-	return list
 }
 
 func nodeProperties() []property[levels.NodeView] {

@@ -148,7 +148,8 @@ func encodeEmptyReply(c *call) encodedMessage {
 	return w.data
 }
 
-// messageReader reads the body of a whole message, little endian. After a value that does not fit, it returns zero values, and isBad is set.
+// messageReader reads the body of a whole message, little endian. After a value that does not fit, it returns zero values,
+// and isBad is set.
 type messageReader struct {
 	data  []byte
 	at    int

@@ -1,11 +1,8 @@
 package store
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -44,39 +41,23 @@ func (s *Store) appliedPath() string { return filepath.Join(s.stateDir, "configu
 // LoadApplied returns the saved state. It is empty if there is no file, and with a *DamagedError.
 func (s *Store) LoadApplied() (AppliedState, error) {
 	var record appliedRecord
-	body, err := readRecordFile(s.appliedPath())
-	if errors.Is(err, fs.ErrNotExist) {
+	switch err := loadRecordFile(s.appliedPath(), fileFormat, &record); {
+	case errors.Is(err, fs.ErrNotExist):
 		return AppliedState{}, nil
-	}
-	if err == nil {
-		err = checkFormat(s.appliedPath(), body, fileFormat)
-	}
-	if err == nil && json.Unmarshal(body, &record) != nil {
-		err = &damage{cause: "it does not hold what it should"}
-	}
-	if d, ok := errors.AsType[*damage](err); ok {
-		return AppliedState{}, &DamagedError{File: s.appliedPath(), Aside: quarantineFile(s.appliedPath()), Cause: d.cause}
+	case err != nil:
+		return AppliedState{}, quarantineIfDamaged(s.appliedPath(), err)
 	}
 
 	return AppliedState{
 		Generation: record.Generation, Cluster: election.ClusterID(record.Cluster), Pending: record.Pending, Staged: record.Staged,
-	}, err
+	}, nil
 }
 
 // SaveApplied replaces the saved state, synced to disk.
 func (s *Store) SaveApplied(state AppliedState) error {
-	body, err := json.Marshal(appliedRecord{
+	record := appliedRecord{
 		Format: fileFormat, Generation: state.Generation, Cluster: HexID(state.Cluster), Pending: state.Pending, Staged: state.Staged,
-	})
-	if err == nil {
-		err = os.MkdirAll(s.stateDir, 0o755)
-	}
-	if err == nil {
-		err = replaceFile(s.appliedPath(), appendRecord(nil, body), true)
-	}
-	if err != nil {
-		return fmt.Errorf("write the generation of the configuration: %w", err)
 	}
 
-	return nil
+	return wrap("write the generation of the configuration", writeRecordFile(s.appliedPath(), record, true))
 }

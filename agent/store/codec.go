@@ -72,15 +72,14 @@ func (c *Codec) Normal(event levels.Event) (levels.Event, error) {
 		return event, nil // the most frequent event; JSON does not change it
 	}
 	body, err := json.Marshal(event)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %s", levels.ErrInvalid, err.Error())
+	if err == nil {
+		event, err = c.decodeBody(c.names[reflect.TypeOf(event)], body)
 	}
-	same, err := c.decodeBody(c.names[reflect.TypeOf(event)], body)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s", levels.ErrInvalid, err.Error())
 	}
 
-	return same, nil
+	return event, nil
 }
 
 func (c *Codec) encode(event LoggedEvent) ([]byte, error) {
@@ -108,10 +107,5 @@ func (c *Codec) decodeBody(kind string, body []byte) (levels.Event, error) {
 	if err := json.Unmarshal(body, value.Interface()); err != nil {
 		return nil, err
 	}
-	event, ok := reflect.TypeAssert[levels.Event](value.Elem())
-	if !ok {
-		return nil, fmt.Errorf("event kind %q is no event", kind)
-	}
-
-	return event, nil
+	return value.Elem().Interface().(levels.Event), nil // all types come from eventNames
 }

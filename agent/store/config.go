@@ -1,7 +1,6 @@
 package store
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -38,18 +37,9 @@ func (s *Store) SavePreviousConfig(c *config.Config) error {
 }
 
 func (s *Store) saveConfig(path string, c config.Config) error {
-	body, err := json.Marshal(configRecord{Format: bootFormat, Incarnation: s.incarnation, Config: c})
-	if err != nil {
-		return fmt.Errorf("keep the configuration: %w", err)
-	}
-	if err := os.MkdirAll(s.runDir, 0o755); err != nil {
-		return fmt.Errorf("keep the configuration: %w", err)
-	}
-	if err := replaceFile(path, appendRecord(nil, body), false); err != nil {
-		return fmt.Errorf("keep the configuration: %w", err)
-	}
+	record := configRecord{Format: bootFormat, Incarnation: s.incarnation, Config: c}
 
-	return nil
+	return wrap("keep the configuration", writeRecordFile(path, record, false))
 }
 
 // LoadConfig returns the configuration that was saved last in this boot. A store without an incarnation also accepts one
@@ -63,13 +53,7 @@ func (s *Store) LoadPreviousConfig() (config.Config, error) {
 
 func (s *Store) loadConfig(path string) (config.Config, error) {
 	var record configRecord
-	body, err := readRecordFile(path)
-	if err == nil {
-		err = checkFormat(path, body, bootFormat)
-	}
-	if err == nil {
-		err = json.Unmarshal(body, &record)
-	}
+	err := loadRecordFile(path, bootFormat, &record)
 	if err == nil && s.incarnation != "" && record.Incarnation != s.incarnation {
 		err = fmt.Errorf("read %s: it is of another boot", path)
 	}

@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -51,8 +52,7 @@ func (s *Store) addHistory(body []byte) error {
 	if err := os.MkdirAll(s.stateDir, 0o755); err != nil {
 		return err
 	}
-	full := s.historySize.lines >= 2*s.historyRuns || s.historySize.size > maxHistorySize
-	if s.historySize.known && !full {
+	if s.historySize.known && !s.isHistoryFull() {
 		s.historySize.lines, s.historySize.size = s.historySize.lines+1, s.historySize.size+len(body)
 		err := appendFile(s.historyPath(), appendRecord(nil, body))
 		if err == nil {
@@ -66,11 +66,15 @@ func (s *Store) addHistory(body []byte) error {
 		return err
 	}
 	s.historySize = keptOf(lines)
-	if s.historySize.lines >= 2*s.historyRuns || s.historySize.size > maxHistorySize {
+	if s.isHistoryFull() {
 		return s.rewriteHistory(append(lines, body))
 	}
 
 	return s.addHistory(body)
+}
+
+func (s *Store) isHistoryFull() bool {
+	return s.historySize.lines >= 2*s.historyRuns || s.historySize.size > maxHistorySize
 }
 
 func keptOf(lines [][]byte) historySize {
@@ -131,11 +135,7 @@ func appendFile(path string, text []byte) error {
 			_ = file.Truncate(size)
 		}
 	}
-	if closeErr := file.Close(); err == nil {
-		err = closeErr
-	}
-
-	return err
+	return cmp.Or(err, file.Close())
 }
 
 // validSize returns the size up to the last line end, so that a torn line is overwritten.
@@ -169,28 +169,13 @@ func (s *Store) historyLines() ([][]byte, error) {
 		return nil, err
 	}
 	var lines [][]byte
-	for len(text) > 0 {
-		body, rest, err := nextRecord(text)
-		if errors.Is(err, errTorn) {
-			break
-		}
-		if err == nil {
+	for line := range bytes.Lines(text) {
+		if body, _, err := nextRecord(line); err == nil {
 			lines = append(lines, body)
-		} else {
-			_, rest = cutLine(text)
 		}
-		text = rest
 	}
 
 	return lines, nil
-}
-
-func cutLine(text []byte) (line, rest []byte) {
-	if end := slices.Index(text, '\n'); end >= 0 {
-		return text[:end], text[end+1:]
-	}
-
-	return text, nil
 }
 
 // limitRuns returns how many runs a reader gets. A limit of 0 means all.

@@ -2,6 +2,8 @@ package store
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -62,6 +64,39 @@ func readRecordFile(path string) ([]byte, error) {
 	return onlyRecord(text)
 }
 
+// loadRecordFile decodes a file with exactly one record, whose format is at most known.
+func loadRecordFile(path string, known int, into any) error {
+	body, err := readRecordFile(path)
+	if err == nil {
+		err = checkFormat(path, body, known)
+	}
+	if err == nil && json.Unmarshal(body, into) != nil {
+		err = &damage{cause: unexpectedContent}
+	}
+
+	return err
+}
+
+const unexpectedContent = "it does not hold what it should"
+
+// quarantineIfDamaged renames the file and returns a *DamagedError if err is a *damage. Otherwise it returns err.
+func quarantineIfDamaged(path string, err error) error {
+	if d, ok := errors.AsType[*damage](err); ok {
+		return &DamagedError{File: path, Aside: quarantineFile(path), Cause: d.cause}
+	}
+
+	return err
+}
+
+// wrap adds the failed operation to an error, and returns nil for nil.
+func wrap(operation string, err error) error {
+	if err == nil {
+		return nil
+	}
+
+	return fmt.Errorf("%s: %w", operation, err)
+}
+
 func onlyRecord(text []byte) ([]byte, error) {
 	body, rest, err := nextRecord(text)
 	if err != nil {
@@ -80,8 +115,21 @@ type damage struct{ cause string }
 // Error returns the cause.
 func (d *damage) Error() string { return d.cause }
 
-// replaceFile replaces a file atomically. With sync the new text survives a power cut.
-func replaceFile(path string, text []byte, sync bool) (err error) {
+// writeRecordFile replaces a file by one record with the value as JSON.
+func writeRecordFile(path string, value any, sync bool) error {
+	body, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+
+	return replaceFile(path, appendRecord(nil, body), sync)
+}
+
+// replaceFile replaces a file atomically, and creates its directory. With sync the new text survives a power cut.
+func replaceFile(path string, text []byte, sync bool) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
 	temporary := path + ".new"
 	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
@@ -91,10 +139,7 @@ func replaceFile(path string, text []byte, sync bool) (err error) {
 	if err == nil && sync {
 		err = file.Sync()
 	}
-	if closeErr := file.Close(); err == nil {
-		err = closeErr
-	}
-	if err == nil {
+	if err = cmp.Or(err, file.Close()); err == nil {
 		err = os.Rename(temporary, path)
 	}
 	if err != nil {
@@ -114,12 +159,7 @@ func syncDirectory(path string) error {
 	if err != nil {
 		return err
 	}
-	err = dir.Sync()
-	if closeErr := dir.Close(); err == nil {
-		err = closeErr
-	}
-
-	return err
+	return cmp.Or(dir.Sync(), dir.Close())
 }
 
 // quarantineFile renames a damaged file to NAME.damaged-N and returns the new name. The ninth is replaced.

@@ -210,16 +210,8 @@ func (s *Store) Append(events []LoggedEvent) error {
 
 // Snapshot replaces the saved machine and starts a new log.
 func (s *Store) Snapshot(state *BootState) error {
-	body, err := json.Marshal(snapshotRecord{
-		Format: bootFormat, Incarnation: s.incarnation, Serial: state.Serial, Machine: state.Machine,
-	})
-	if err != nil {
-		return fmt.Errorf("write the boot snapshot: %w", err)
-	}
-	if err := os.MkdirAll(s.runDir, 0o755); err != nil {
-		return fmt.Errorf("write the boot snapshot: %w", err)
-	}
-	if err := replaceFile(s.snapshotPath(), appendRecord(nil, body), false); err != nil {
+	record := snapshotRecord{Format: bootFormat, Incarnation: s.incarnation, Serial: state.Serial, Machine: state.Machine}
+	if err := writeRecordFile(s.snapshotPath(), record, false); err != nil {
 		return fmt.Errorf("write the boot snapshot: %w", err)
 	}
 	// parseLog ignores the old records if the agent is killed here.
@@ -227,9 +219,7 @@ func (s *Store) Snapshot(state *BootState) error {
 	if err != nil {
 		return fmt.Errorf("begin a new boot log: %w", err)
 	}
-	if s.log != nil {
-		_ = s.log.Close()
-	}
+	_ = s.Close()
 	s.log, s.size = log, 0
 
 	return nil
@@ -257,23 +247,12 @@ type durableRecord struct {
 func (s *Store) LoadDurable() (*DurableState, error) {
 	fresh := &DurableState{Qualified: true}
 	record := durableRecord{DurableState: *fresh}
-	body, err := readRecordFile(s.durablePath())
-	if errors.Is(err, fs.ErrNotExist) {
-		return fresh, nil
-	}
-	if err == nil {
-		err = checkFormat(s.durablePath(), body, durableFormat)
-	}
-	if err == nil && json.Unmarshal(body, &record) != nil {
-		err = &damage{cause: "it does not hold what it should"}
-	}
-	if d, ok := errors.AsType[*damage](err); ok {
+	err := loadRecordFile(s.durablePath(), durableFormat, &record)
+	if _, isDamaged := errors.AsType[*damage](err); isDamaged {
 		s.lowerBounds(fresh)
-
-		return fresh, &DamagedError{File: s.durablePath(), Aside: quarantineFile(s.durablePath()), Cause: d.cause}
 	}
-	if err != nil {
-		return fresh, err
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fresh, quarantineIfDamaged(s.durablePath(), err)
 	}
 
 	return &record.DurableState, nil
@@ -292,28 +271,12 @@ func (s *Store) lowerBounds(state *DurableState) {
 
 // SaveDurable replaces the saved state, synced to disk.
 func (s *Store) SaveDurable(state *DurableState) error {
-	body, err := json.Marshal(durableRecord{Format: durableFormat, DurableState: *state})
-	if err != nil {
-		return fmt.Errorf("write the durable state: %w", err)
-	}
-	if err := os.MkdirAll(s.stateDir, 0o755); err != nil {
-		return fmt.Errorf("write the durable state: %w", err)
-	}
-	if err := replaceFile(s.durablePath(), appendRecord(nil, body), true); err != nil {
-		return fmt.Errorf("write the durable state: %w", err)
-	}
-
-	return nil
+	return wrap("write the durable state", writeRecordFile(s.durablePath(), durableRecord{Format: durableFormat, DurableState: *state}, true))
 }
 
 // SetStandalone creates the marker that keeps the next boot out of the cluster.
 func (s *Store) SetStandalone() error {
-	if err := os.MkdirAll(s.stateDir, 0o755); err != nil {
-		return fmt.Errorf("mark the next boot as standalone: %w", err)
-	}
-	if err := replaceFile(filepath.Join(s.stateDir, "standalone"), []byte("the next boot is without the cluster\n"), true); err != nil {
-		return fmt.Errorf("mark the next boot as standalone: %w", err)
-	}
+	text := []byte("the next boot is without the cluster\n")
 
-	return nil
+	return wrap("mark the next boot as standalone", replaceFile(filepath.Join(s.stateDir, "standalone"), text, true))
 }

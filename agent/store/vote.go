@@ -1,11 +1,9 @@
 package store
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strconv"
 	"time"
 
@@ -64,27 +62,20 @@ func (id *HexID) UnmarshalText(text []byte) error {
 	return err
 }
 
+const otherMachine = "another machine has written it, so that this one has not given its promises"
+
 // LoadVote returns the saved vote state, or nil without a file. A file of another machine counts as damaged.
 func (s *Store) LoadVote() (*election.State, error) {
 	var record voteRecord
-	body, err := readRecordFile(s.votePath())
-	if errors.Is(err, fs.ErrNotExist) {
+	switch err := loadRecordFile(s.votePath(), voteFormat, &record); {
+	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil //nolint:nilnil // no file is no state and no error
-	}
-	if err == nil {
-		err = checkFormat(s.votePath(), body, voteFormat)
-	}
-	if err == nil && (json.Unmarshal(body, &record) != nil || record.Format == voteFormat && record.Record == nil) {
-		err = &damage{cause: "it does not hold what it should"}
-	}
-	if err == nil && record.Machine != "" && s.machine != "" && record.Machine != s.machine {
-		err = &damage{cause: "another machine has written it, so that this one has not given its promises"}
-	}
-	if d, ok := errors.AsType[*damage](err); ok {
-		return nil, &DamagedError{File: s.votePath(), Aside: quarantineFile(s.votePath()), Cause: d.cause}
-	}
-	if err != nil {
-		return nil, err
+	case err != nil:
+		return nil, quarantineIfDamaged(s.votePath(), err)
+	case record.Format == voteFormat && record.Record == nil:
+		return nil, quarantineIfDamaged(s.votePath(), &damage{cause: unexpectedContent})
+	case record.Machine != "" && s.machine != "" && record.Machine != s.machine:
+		return nil, quarantineIfDamaged(s.votePath(), &damage{cause: otherMachine})
 	}
 
 	return record.state(), nil
@@ -92,18 +83,7 @@ func (s *Store) LoadVote() (*election.State, error) {
 
 // SaveVote replaces the saved vote state, synced to disk.
 func (s *Store) SaveVote(state *election.State) error {
-	body, err := json.Marshal(recordOf(state, s.machine))
-	if err != nil {
-		return fmt.Errorf("write the voter's state: %w", err)
-	}
-	if err := os.MkdirAll(s.stateDir, 0o755); err != nil {
-		return fmt.Errorf("write the voter's state: %w", err)
-	}
-	if err := replaceFile(s.votePath(), appendRecord(nil, body), true); err != nil {
-		return fmt.Errorf("write the voter's state: %w", err)
-	}
-
-	return nil
+	return wrap("write the voter's state", writeRecordFile(s.votePath(), recordOf(state, s.machine), true))
 }
 
 func recordOf(state *election.State, machine string) voteRecord {

@@ -23,7 +23,8 @@ func (r *reader) check() {
 	core := &r.config.Levels
 	if core.MaxRegistrationsPerClient > core.MaxRegistrations {
 		if place, set := r.places["limits.registrations_per_client"]; set {
-			r.relation(place, "limits.registrations_per_client", "%d for one client is more than the %d of the node; lower it or raise limits.registrations",
+			r.relation(place, "limits.registrations_per_client",
+				"%d for one client is more than the %d of the node; lower it or raise limits.registrations",
 				core.MaxRegistrationsPerClient, core.MaxRegistrations)
 		}
 		core.MaxRegistrationsPerClient = core.MaxRegistrations
@@ -99,8 +100,8 @@ func (r *reader) limit(key string, timeout time.Duration) {
 		place, set = r.places["shutdown.timeout"]
 	}
 	if set {
-		r.relation(place, key, "%s for one participant is longer than shutdown.timeout = %s for the whole shutdown; lower the first or raise the second",
-			durationText(timeout), durationText(r.config.Shutdown.Timeout))
+		r.relation(place, key, "%s for one participant is longer than shutdown.timeout = %s for the whole shutdown; "+
+			"lower the first or raise the second", durationText(timeout), durationText(r.config.Shutdown.Timeout))
 	}
 }
 

@@ -22,7 +22,7 @@ func (r *reader) endpoints(t *table) {
 			t.problem("listen", "%q is not an address to listen on: %v; want ip:port, like %q", text, err, "127.0.0.1:7947")
 		} else {
 			r.config.Endpoints.Listen = listen
-			r.recordPlace(t, "listen")
+			t.recordPlace("listen")
 		}
 	}
 	t.flag("exposed", &r.config.Endpoints.Exposed)

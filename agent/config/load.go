@@ -185,7 +185,7 @@ func (r *reader) file(name, text string) {
 	}
 	flatten(r.config.Settings, "", tables)
 	source := &source{name: name, text: text, places: locate(text)}
-	r.root(&table{source: source, values: tables, report: r.report})
+	r.root(&table{source: source, values: tables, reader: r})
 }
 
 // syntaxProblem converts an error of the TOML parser. It computes line and column from the offset,

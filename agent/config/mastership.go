@@ -28,30 +28,20 @@ func (r *reader) mastership(t *table) {
 	t.choice("profile", []string{"default", "fast", "floor", "wide"}, &profile)
 	if profile != m.Profile {
 		m.Profile, m.Lease = profile, profileLease(profile)
-		r.recordPlace(t, "profile")
+		t.recordPlace("profile")
 	}
-	given := func(key string, lowest, highest time.Duration, into *time.Duration) bool {
-		set := t.duration(key, lowest, highest, into)
-		if set {
-			r.recordPlace(t, key)
-		}
-
-		return set
-	}
-	if given("lease", minLease, maxLease, &m.Lease) {
+	if t.duration("lease", minLease, maxLease, &m.Lease) {
 		m.Profile = "custom"
 	}
-	if t.integer("clock_error_permille", 0, maxClockError, &m.ClockErrorPermille) {
-		r.recordPlace(t, "clock_error_permille")
-	}
-	given("renew_every", time.Millisecond, maxLease, &m.RenewEvery)
-	given("cease_after", time.Millisecond, maxLease, &m.CeaseAfter)
-	given("kill_margin", time.Millisecond, maxLease, &m.KillMargin)
-	given("stagger", time.Millisecond, maxLease, &m.Stagger)
-	given("restart_grace", 0, maxLease, &m.RestartGrace)
-	given("formation_timeout", time.Second, maxDuration, &m.FormationTimeout)
+	t.integer("clock_error_permille", 0, maxClockError, &m.ClockErrorPermille)
+	t.duration("renew_every", time.Millisecond, maxLease, &m.RenewEvery)
+	t.duration("cease_after", time.Millisecond, maxLease, &m.CeaseAfter)
+	t.duration("kill_margin", time.Millisecond, maxLease, &m.KillMargin)
+	t.duration("stagger", time.Millisecond, maxLease, &m.Stagger)
+	t.duration("restart_grace", 0, maxLease, &m.RestartGrace)
+	t.duration("formation_timeout", time.Second, maxDuration, &m.FormationTimeout)
 	t.integer("flap_limit", 0, election.MaxChanges, &m.FlapLimit)
-	given("flap_window", time.Second, maxDuration, &m.FlapWindow)
+	t.duration("flap_window", time.Second, maxDuration, &m.FlapWindow)
 	t.choice("two_node", []string{"hold"}, &m.TwoNode)
 	t.choice("self_fence", []string{"off", "reboot"}, &m.SelfFence)
 	t.choice("stray", []string{"stop", "report"}, &m.Stray)
@@ -70,20 +60,13 @@ func (r *reader) role(t *table, role levels.Role, actions []string) {
 	r.config.Levels.OnMemberFailure[role] = levels.FailureAction(slices.Index(actions, action))
 }
 
-// isSet reports whether a key of [mastership] is in a file.
-func (r *reader) isSet(key string) bool {
-	_, set := r.places["mastership."+key]
-
-	return set
-}
-
 // checkMastership fills in the values that follow from the lease and checks the relations that the
 // election needs. A problem is reported at the first of its keys that is set.
 func (r *reader) checkMastership() {
 	m := &r.config.Mastership
 	derived := election.Config{Lease: m.Lease}.DefaultTimes()
 	fill := func(key string, into *time.Duration, value time.Duration) {
-		if !r.isSet(key) {
+		if _, isSet := r.places["mastership."+key]; !isSet {
 			*into = value
 		}
 	}
@@ -108,11 +91,13 @@ func (r *reader) checkMastership() {
 	}
 	if room := m.Lease - (withClockError(m.Lease, m.ClockErrorPermille) - m.Lease) - m.KillMargin; m.CeaseAfter >= room {
 		r.reportMastership([]string{"cease_after", "kill_margin", "clock_error_permille", "lease", "profile"},
-			"the lease of %s, shortened by a clock error of %d permille and a kill_margin of %s, ends %s after a renewal; want cease_after = %s below that",
+			"the lease of %s, shortened by a clock error of %d permille and a kill_margin of %s, ends %s after a renewal; "+
+				"want cease_after = %s below that",
 			durationText(m.Lease), m.ClockErrorPermille, durationText(m.KillMargin), durationText(max(0, room)), durationText(m.CeaseAfter))
 	}
 	if m.Stagger > m.Lease {
-		r.reportMastership([]string{"stagger", "lease", "profile"}, "%s is longer than the lease of %s; want at most the lease", durationText(m.Stagger), durationText(m.Lease))
+		r.reportMastership([]string{"stagger", "lease", "profile"}, "%s is longer than the lease of %s; want at most the lease",
+			durationText(m.Stagger), durationText(m.Lease))
 	}
 }
 
@@ -140,9 +125,9 @@ func (c Config) Election() election.Config {
 	result := election.Config{
 		Self: election.NodeID(c.Levels.Node), Hash: c.Hash,
 		Lease: m.Lease, DriftPermille: m.ClockErrorPermille,
-		RenewEvery: m.RenewEvery, AnsweredEvery: election.AnsweredInterval(m.RenewEvery, m.CeaseAfter), CeaseAfter: m.CeaseAfter, KillMargin: m.KillMargin, Stagger: m.Stagger,
-		RestartGrace: m.RestartGrace,
-		TwoNodeHold:  m.TwoNode == "hold", FlapLimit: m.FlapLimit, FlapWindow: m.FlapWindow,
+		RenewEvery: m.RenewEvery, AnsweredEvery: election.AnsweredInterval(m.RenewEvery, m.CeaseAfter),
+		CeaseAfter: m.CeaseAfter, KillMargin: m.KillMargin, Stagger: m.Stagger, RestartGrace: m.RestartGrace,
+		TwoNodeHold: m.TwoNode == "hold", FlapLimit: m.FlapLimit, FlapWindow: m.FlapWindow,
 	}
 	for _, node := range c.Nodes {
 		result.Nodes = append(result.Nodes, election.Node{ID: election.NodeID(node.Name), Vote: node.Vote, Eligible: node.Eligible})

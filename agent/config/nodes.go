@@ -149,12 +149,7 @@ func (r *reader) checkCluster(nodes []Node) {
 
 // checkVoters warns about numbers of voters that tolerate fewer failures than expected.
 func (r *reader) checkVoters(nodes []Node) {
-	var voters []Node
-	for _, node := range nodes {
-		if node.Vote {
-			voters = append(voters, node)
-		}
-	}
+	voters := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return !n.Vote })
 	count := len(voters)
 	switch {
 	case count == 0:
@@ -162,8 +157,9 @@ func (r *reader) checkVoters(nodes []Node) {
 		r.warn(r.nodes[voters[0].Name],
 			"only node %q has a vote: without it no other node can become master; remove vote = false from at least two more", voters[0].Name)
 	case count == 2:
-		r.warn(r.nodes[voters[1].Name], "two voters cannot distinguish a failed node from a broken link: the master continues alone when the other is lost, "+
-			"and no node takes over from a lost master (two_node = \"hold\"); add a third with eligible = false as witness")
+		r.warn(r.nodes[voters[1].Name], "two voters cannot distinguish a failed node from a broken link: "+
+			"the master continues alone when the other is lost, and no node takes over from a lost master (two_node = \"hold\"); "+
+			"add a third with eligible = false as witness")
 	case count > election.MaxVoters:
 		r.warn(r.nodes[voters[election.MaxVoters].Name],
 			"%d nodes have vote = true, but at most %d can vote; set vote = false for the others", count, election.MaxVoters)

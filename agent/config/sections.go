@@ -47,12 +47,6 @@ func (r *reader) report(problem Problem) {
 	}
 }
 
-// recordPlace stores the position of a key for the checks after all files are read.
-func (r *reader) recordPlace(t *table, key string) {
-	path := keyPath(t.path, key)
-	r.places[path] = t.source.at(path, "")
-}
-
 // root reads one file.
 func (r *reader) root(t *table) {
 	t.sub("cluster", r.cluster)
@@ -113,12 +107,9 @@ func (r *reader) sequence(t *table, sequence levels.Sequence) {
 	top := int(settings.LevelRange.Top)
 	if t.integer("levels", 0, int(levels.MaxLevel), &top) {
 		settings.LevelRange.Top = levels.Level(top)
-		r.recordPlace(t, "levels")
 	}
-	if t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout) {
-		r.recordPlace(t, "timeout")
-	}
-	t.enum("on_failure", policies(), &settings.OnFailure)
+	t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout)
+	t.policy("on_failure", &settings.OnFailure)
 	t.sub("level", func(t *table) {
 		unknown := 0
 		for _, key := range sortedKeys(t.values) {
@@ -139,18 +130,14 @@ func (r *reader) sequence(t *table, sequence levels.Sequence) {
 func (r *reader) level(t *table, position levels.Position) {
 	sequence := &r.config.Levels.Sequences[position.Sequence]
 	settings := sequence.Levels[position.Level]
-	if t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout) {
-		r.recordPlace(t, "timeout")
-	}
-	t.enum("on_failure", policies(), &settings.OnFailure)
+	t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout)
+	t.policy("on_failure", &settings.OnFailure)
 	if sequence.Levels == nil {
 		sequence.Levels = map[levels.Level]levels.LevelConfig{}
 	}
 	sequence.Levels[position.Level] = settings
 	r.levels[position] = t.source.at(t.path, "")
 }
-
-func policies() []string { return []string{"hold", "abort", "continue", "fence"} }
 
 func (r *reader) component(t *table) {
 	name := ""
@@ -160,18 +147,19 @@ func (r *reader) component(t *table) {
 	named := t.text("name", &name)
 	var settings levels.ComponentConfig
 	t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout)
-	t.enum("on_failure", policies(), &settings.OnFailure)
+	t.policy("on_failure", &settings.OnFailure)
 	t.text("unit", &settings.Unit)
 	if settings.Unit != "" && !validUnit(settings.Unit) {
 		t.problem("unit", "%q is not a unit name; want one with its suffix, like %q", settings.Unit, "naming.service")
 	}
 	t.texts("required", func(text string) error {
-		position, err := parsePosition(text)
-		if err == nil {
-			settings.Required = append(settings.Required, position)
+		position, err := levels.ParsePosition(text)
+		if err != nil {
+			return fmt.Errorf(`%q is not a position; want sequence:level, like "init:0" or "shut:last"`, text)
 		}
+		settings.Required = append(settings.Required, position)
 
-		return err
+		return nil
 	})
 	if !named {
 		return
@@ -199,17 +187,6 @@ func validUnit(name string) bool {
 	suffixes := []string{"service", "socket", "target", "mount", "automount", "swap", "timer", "path", "slice", "scope", "device"}
 
 	return slices.Contains(suffixes, name[dot+1:])
-}
-
-func parsePosition(text string) (levels.Position, error) {
-	sequenceName, number, found := strings.Cut(text, ":")
-	sequence, err := levels.ParseSequence(sequenceName)
-	level, levelErr := levels.ParseLevel(number)
-	if !found || err != nil || levelErr != nil {
-		return levels.Position{}, fmt.Errorf(`%q is not a position; want sequence:level, like "init:0" or "shut:last"`, text)
-	}
-
-	return levels.Position{Sequence: sequence, Level: level}, nil
 }
 
 func (r *reader) security(t *table) {
@@ -254,29 +231,21 @@ func (r *reader) local(t *table) {
 	name := ""
 	if r.name(t, "node", &name) {
 		r.config.Local.Node = levels.NodeID(name)
-		r.recordPlace(t, "node")
+		t.recordPlace("node")
 	}
 	t.choice("log_level", []string{"debug", "info", "warn", "error"}, &r.config.Local.LogLevel)
 }
 
 func (r *reader) shutdown(t *table) {
-	if t.duration("timeout", time.Second, maxDuration, &r.config.Shutdown.Timeout) {
-		r.recordPlace(t, "timeout")
-	}
-	if t.duration("margin", 100*time.Millisecond, time.Hour, &r.config.Shutdown.Margin) {
-		r.recordPlace(t, "margin")
-	}
-	if t.duration("emergency", time.Second, time.Hour, &r.config.Shutdown.Emergency) {
-		r.recordPlace(t, "emergency")
-	}
+	t.duration("timeout", time.Second, maxDuration, &r.config.Shutdown.Timeout)
+	t.duration("margin", 100*time.Millisecond, time.Hour, &r.config.Shutdown.Margin)
+	t.duration("emergency", time.Second, time.Hour, &r.config.Shutdown.Emergency)
 }
 
 func (r *reader) limits(t *table) {
 	core := &r.config.Levels
 	t.integer("registrations", 1, 65536, &core.MaxRegistrations)
-	if t.integer("registrations_per_client", 1, 65536, &core.MaxRegistrationsPerClient) {
-		r.recordPlace(t, "registrations_per_client")
-	}
+	t.integer("registrations_per_client", 1, 65536, &core.MaxRegistrationsPerClient)
 	t.integer("history_runs", 1, 10000, &r.config.Limits.HistoryRuns)
 }
 

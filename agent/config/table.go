@@ -1,13 +1,14 @@
 package config
 
 import (
-	"encoding"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // source is one file with the positions of its keys.
@@ -72,8 +73,16 @@ type table struct {
 	path   string
 	values map[string]any
 	known  []string
-	report func(Problem)
+	reader *reader
 }
+
+// recordPlace stores the position of a key for the checks after all files are read.
+func (t *table) recordPlace(key string) {
+	path := keyPath(t.path, key)
+	t.reader.places[path] = t.source.at(path, "")
+}
+
+func (t *table) report(problem Problem) { t.reader.report(problem) }
 
 func (t *table) problem(key, format string, args ...any) {
 	t.report(t.source.at(keyPath(t.path, key), fmt.Sprintf(format, args...)))
@@ -105,36 +114,33 @@ func (t *table) reportUnknownKeys() {
 	}
 }
 
-func (t *table) text(key string, into *string) bool {
+// typedValue returns the value of a key. A value of another type is reported, with want as the description of T.
+func typedValue[T any](t *table, key, want string) (T, bool) {
 	value, present := t.lookup(key)
-	if !present {
-		return false
+	typed, ok := value.(T)
+	if present && !ok {
+		t.problem(key, "want %s, got %s", want, describe(value))
 	}
-	text, ok := value.(string)
-	if !ok {
-		t.problem(key, "want a string, got %s", describe(value))
 
-		return false
+	return typed, ok
+}
+
+func (t *table) text(key string, into *string) bool {
+	text, ok := typedValue[string](t, key, "a string")
+	if ok {
+		*into = text
 	}
-	*into = text
 
-	return true
+	return ok
 }
 
 func (t *table) flag(key string, into *bool) {
-	value, present := t.lookup(key)
-	if !present {
-		return
+	if flag, ok := typedValue[bool](t, key, "true or false"); ok {
+		*into = flag
 	}
-	flag, ok := value.(bool)
-	if !ok {
-		t.problem(key, "want true or false, got %s", describe(value))
-
-		return
-	}
-	*into = flag
 }
 
+// integer reads a number and records its position.
 func (t *table) integer(key string, lowest, highest int, into *int) bool {
 	value, present := t.lookup(key)
 	if !present {
@@ -147,10 +153,12 @@ func (t *table) integer(key string, lowest, highest int, into *int) bool {
 		return false
 	}
 	*into = int(number)
+	t.recordPlace(key)
 
 	return true
 }
 
+// duration reads a duration and records its position.
 func (t *table) duration(key string, lowest, highest time.Duration, into *time.Duration) bool {
 	value, present := t.lookup(key)
 	if !present {
@@ -165,6 +173,7 @@ func (t *table) duration(key string, lowest, highest time.Duration, into *time.D
 		t.problem(key, "want a time from %s to %s, got %s", durationText(lowest), durationText(highest), durationText(parsed))
 	default:
 		*into = parsed
+		t.recordPlace(key)
 
 		return true
 	}
@@ -172,43 +181,29 @@ func (t *table) duration(key string, lowest, highest time.Duration, into *time.D
 	return false
 }
 
-// enum reads one of the allowed names into an enumeration.
-func (t *table) enum(key string, allowed []string, into encoding.TextUnmarshaler) {
-	var text string
-	if !t.text(key, &text) {
-		return
-	}
-	if !slices.Contains(allowed, text) || into.UnmarshalText([]byte(text)) != nil {
-		t.problem(key, "unknown value %q; %s", text, didYouMean(text, allowed))
+// policy reads the name of a failure policy.
+func (t *table) policy(key string, into *levels.Policy) {
+	name := ""
+	t.choice(key, []string{"hold", "abort", "continue", "fence"}, &name)
+	if name != "" {
+		*into, _ = levels.ParsePolicy(name) // choice has checked it
 	}
 }
 
 // choice reads one of the allowed names into a string.
 func (t *table) choice(key string, allowed []string, into *string) {
-	text := *into
-	if !t.text(key, &text) {
-		return
-	}
-	if !slices.Contains(allowed, text) {
+	switch text, ok := typedValue[string](t, key, "a string"); {
+	case !ok:
+	case slices.Contains(allowed, text):
+		*into = text
+	default:
 		t.problem(key, "unknown value %q; %s", text, didYouMean(text, allowed))
-
-		return
 	}
-	*into = text
 }
 
 // texts reads a list of strings and passes each to add. Errors of add are reported.
 func (t *table) texts(key string, add func(string) error) bool {
-	value, present := t.lookup(key)
-	if !present {
-		return false
-	}
-	list, ok := value.([]any)
-	if !ok {
-		t.problem(key, "want a list of strings, got %s", describe(value))
-
-		return false
-	}
+	list, isList := typedValue[[]any](t, key, "a list of strings")
 	for _, entry := range list {
 		text, ok := entry.(string)
 		if !ok {
@@ -221,43 +216,30 @@ func (t *table) texts(key string, add func(string) error) bool {
 		}
 	}
 
-	return true
+	return isList
 }
 
 // sub reads a table within this one.
 func (t *table) sub(key string, read func(*table)) {
-	value, present := t.lookup(key)
-	if !present {
-		return
+	path := keyPath(t.path, key)
+	if values, ok := typedValue[map[string]any](t, key, "a table ["+path+"]"); ok {
+		t.readChild(path, values, read)
 	}
-	values, ok := value.(map[string]any)
-	if !ok {
-		t.problem(key, "want a table [%s], got %s", keyPath(t.path, key), describe(value))
-
-		return
-	}
-	child := &table{source: t.source, path: keyPath(t.path, key), values: values, report: t.report}
-	read(child)
-	child.reportUnknownKeys()
 }
 
 // forEachEntry reads every entry of an array of tables.
 func (t *table) forEachEntry(key string, read func(*table)) {
-	value, present := t.lookup(key)
-	if !present {
-		return
-	}
-	entries, ok := value.([]map[string]any)
-	if !ok {
-		t.problem(key, "want entries that begin with [[%s]], got %s", keyPath(t.path, key), describe(value))
-
-		return
-	}
+	path := keyPath(t.path, key)
+	entries, _ := typedValue[[]map[string]any](t, key, "entries that begin with [["+path+"]]")
 	for i, values := range entries {
-		child := &table{source: t.source, path: entryPath(keyPath(t.path, key), i), values: values, report: t.report}
-		read(child)
-		child.reportUnknownKeys()
+		t.readChild(entryPath(path, i), values, read)
 	}
+}
+
+func (t *table) readChild(path string, values map[string]any, read func(*table)) {
+	child := &table{source: t.source, path: path, values: values, reader: t.reader}
+	read(child)
+	child.reportUnknownKeys()
 }
 
 // describe returns the type of a value, and the value itself if it is short.
@@ -265,9 +247,7 @@ func describe(value any) string {
 	switch value := value.(type) {
 	case string:
 		return fmt.Sprintf("the string %.40q", value)
-	case int64:
-		return fmt.Sprintf("the number %d", value)
-	case float64:
+	case int64, float64:
 		return fmt.Sprintf("the number %v", value)
 	case bool:
 		return fmt.Sprintf("%v", value)

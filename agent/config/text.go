@@ -2,10 +2,10 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"unicode/utf16"
@@ -43,7 +43,8 @@ func Decode(data []byte) (string, error) {
 	for offset := 0; offset < len(data); {
 		r, size := utf8.DecodeRune(data[offset:])
 		if r == utf8.RuneError && size == 1 {
-			return "", fmt.Errorf("line %d is not UTF-8 (byte %#x): save the file as UTF-8", 1+bytes.Count(data[:offset], []byte("\n")), data[offset])
+			return "", fmt.Errorf("line %d is not UTF-8 (byte %#x): save the file as UTF-8",
+				1+bytes.Count(data[:offset], []byte("\n")), data[offset])
 		}
 		offset += size
 	}
@@ -181,12 +182,9 @@ func flatten(into map[string]string, path string, values map[string]any) {
 // resource parameters, which may be passwords.
 func Changes(from, to Config) []string {
 	lines := nodeChanges(from.Nodes, to.Nodes)
-	keys := maps.Clone(from.Settings)
-	if keys == nil {
-		keys = map[string]string{}
-	}
-	maps.Copy(keys, to.Settings)
-	for _, key := range slices.Sorted(maps.Keys(keys)) {
+	keys := slices.Concat(sortedKeys(from.Settings), sortedKeys(to.Settings))
+	slices.Sort(keys)
+	for _, key := range slices.Compact(keys) {
 		if from.Settings[key] != to.Settings[key] {
 			lines = append(lines, fmt.Sprintf("%s: %s → %s", key, shownValue(from.Settings, key), shownValue(to.Settings, key)))
 		}
@@ -239,13 +237,7 @@ func nodeChanges(from, to []Node) []string {
 	return lines
 }
 
-func orNone(address string) string {
-	if address == "" {
-		return "no address"
-	}
-
-	return address
-}
+func orNone(address string) string { return cmp.Or(address, "no address") }
 
 // duties describes whether a node votes and may hold a role.
 func duties(node Node) string {

@@ -22,33 +22,39 @@ func Verify(c Config, inhibitDelay, stopTimeout time.Duration) []Problem {
 		problems = append(problems, Problem{Key: key, Text: fmt.Sprintf(format, args...)})
 	}
 	shutdownLimit := c.Shutdown.Timeout
-	for _, sequence := range endingSequences() {
-		if timeout := c.Levels.Sequences[sequence].Timeout; timeout > shutdownLimit {
-			add("sequence."+sequence.String()+".timeout", "%s is longer than shutdown.timeout = %s; lower it", durationText(timeout), durationText(shutdownLimit))
+	checkTimeout := func(key string, timeout time.Duration) {
+		if timeout > shutdownLimit {
+			add(key, "%s is longer than shutdown.timeout = %s; lower it", durationText(timeout), durationText(shutdownLimit))
 		}
+	}
+	var worst time.Duration
+	for _, sequence := range endingSequences() {
+		checkTimeout("sequence."+sequence.String()+".timeout", c.Levels.Sequences[sequence].Timeout)
+		worst += c.Levels.WorstCaseDuration(sequence)
 	}
 	for _, name := range sortedKeys(c.Levels.Components) {
-		if timeout := c.Levels.Components[name].Timeout; timeout > shutdownLimit {
-			add("component "+name+" timeout", "%s is longer than shutdown.timeout = %s; lower it", durationText(timeout), durationText(shutdownLimit))
-		}
+		checkTimeout("component "+name+" timeout", c.Levels.Components[name].Timeout)
 	}
-	if worst := worstCase(c); len(problems) == 0 && worst > shutdownLimit {
+	if len(problems) == 0 && worst > shutdownLimit {
 		add("shutdown.timeout", "%s is shorter than the %s that a shutdown takes when every level runs into its time limit; "+
-			"raise it, or lower the timeouts or the number of levels of shut, demote and disqualify", durationText(shutdownLimit), durationText(worst))
+			"raise it, or lower the timeouts or the number of levels of shut, demote and disqualify",
+			durationText(shutdownLimit), durationText(worst))
 	}
 	need := shutdownLimit + c.Shutdown.Margin
 	if inhibitDelay > 0 && need > inhibitDelay {
 		add("InhibitDelayMaxSec", "logind waits %s, a shutdown may take %s (shutdown.timeout %s + shutdown.margin %s); "+
-			"set InhibitDelayMaxSec=%d in /etc/systemd/logind.conf.d/zz-cssc.conf and run \"systemctl kill -s HUP systemd-logind\", or lower shutdown.timeout",
-			durationText(inhibitDelay), durationText(need), durationText(shutdownLimit), durationText(c.Shutdown.Margin), int((need+time.Second-1)/time.Second))
+			"set InhibitDelayMaxSec=%d in /etc/systemd/logind.conf.d/zz-cssc.conf and run \"systemctl kill -s HUP systemd-logind\", "+
+			"or lower shutdown.timeout", durationText(inhibitDelay), durationText(need), durationText(shutdownLimit),
+			durationText(c.Shutdown.Margin), int((need+time.Second-1)/time.Second))
 	}
 	if stopTimeout > 0 && stopTimeout <= c.Shutdown.Emergency {
-		add("TimeoutStopSec", "cssc-leave.service is given %s, shutdown.emergency is %s; raise the first with \"systemctl edit cssc-leave.service\" or lower the second",
+		add("TimeoutStopSec", "cssc-leave.service is given %s, shutdown.emergency is %s; "+
+			"raise the first with \"systemctl edit cssc-leave.service\" or lower the second",
 			durationText(stopTimeout), durationText(c.Shutdown.Emergency))
 	}
 	if inhibitDelay > 0 && stopTimeout > inhibitDelay {
-		add("TimeoutStopSec", "cssc-leave.service is given %s, which is longer than the %s that logind waits; lower it or raise InhibitDelayMaxSec",
-			durationText(stopTimeout), durationText(inhibitDelay))
+		add("TimeoutStopSec", "cssc-leave.service is given %s, which is longer than the %s that logind waits; "+
+			"lower it or raise InhibitDelayMaxSec", durationText(stopTimeout), durationText(inhibitDelay))
 	}
 
 	return problems
@@ -66,14 +72,4 @@ func VerifyComponents(c Config) []Problem {
 	}
 
 	return problems
-}
-
-// worstCase returns the maximum duration of all sequences of a shutdown.
-func worstCase(c Config) time.Duration {
-	var total time.Duration
-	for _, sequence := range endingSequences() {
-		total += c.Levels.WorstCaseDuration(sequence)
-	}
-
-	return total
 }

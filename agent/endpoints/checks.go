@@ -31,15 +31,15 @@ func check(path string, s *levels.Status, leased bool) checkResult {
 // checkMaster requires the lease, the role and ready services. During promote and demote the
 // master's services are not ready.
 func checkMaster(s *levels.Status, leased bool) checkResult {
-	switch {
+	switch failed := failedMember(s, levels.RoleMaster.String()); {
 	case s.Role != levels.RoleMaster:
 		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.Role, masterText(s))}
 	case !leased:
 		return checkResult{why: fmt.Sprintf("%s was master of term %d, and its lease has expired", s.Node, s.Term)}
 	case !s.MasterReady:
 		return checkResult{why: fmt.Sprintf("%s is master of term %d and not ready for service: %s", s.Node, s.Term, runningText(s))}
-	case failedMember(s, levels.RoleMaster.String()) != "":
-		return checkResult{why: fmt.Sprintf("%s is master of term %d and not ready for service: %s", s.Node, s.Term, failedMember(s, levels.RoleMaster.String()))}
+	case failed != "":
+		return checkResult{why: fmt.Sprintf("%s is master of term %d and not ready for service: %s", s.Node, s.Term, failed)}
 	default:
 		return checkResult{good: true, why: fmt.Sprintf("%s is master of term %d", s.Node, s.Term)}
 	}
@@ -47,15 +47,15 @@ func checkMaster(s *levels.Status, leased bool) checkResult {
 
 // checkVice requires the role, a known master and ready services.
 func checkVice(s *levels.Status) checkResult {
-	switch {
+	switch failed := failedMember(s, levels.RoleVice.String()); {
 	case s.Role != levels.RoleVice:
 		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.Role, masterText(s))}
 	case s.Master == "":
 		return checkResult{why: fmt.Sprintf("%s is vice: %s", s.Node, masterText(s))}
 	case !s.Ready || s.State != levels.StateUp || isChangingRole(s):
 		return checkResult{why: fmt.Sprintf("%s is vice and not ready for service: %s", s.Node, runningText(s))}
-	case failedMember(s, levels.RoleVice.String()) != "":
-		return checkResult{why: fmt.Sprintf("%s is vice and not ready for service: %s", s.Node, failedMember(s, levels.RoleVice.String()))}
+	case failed != "":
+		return checkResult{why: fmt.Sprintf("%s is vice and not ready for service: %s", s.Node, failed)}
 	default:
 		return checkResult{good: true, why: fmt.Sprintf("%s is vice: %s", s.Node, masterText(s))}
 	}

@@ -71,10 +71,8 @@ func (l *connLimiter) wait() {
 
 		return
 	}
-	timer := time.NewTimer(rateWindow - now.Sub(l.window))
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(rateWindow - now.Sub(l.window)):
 	case <-l.closed:
 	}
 	l.window, l.taken = time.Now(), 1

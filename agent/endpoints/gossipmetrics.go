@@ -7,6 +7,7 @@ import (
 
 	metrics "github.com/hashicorp/go-metrics"
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
 // gossipSink receives the metrics of Serf and memberlist. It uses only the keys of cssc-metrics(7),
@@ -17,7 +18,7 @@ type gossipSink struct {
 	counters map[string]prometheus.Counter
 	gauges   map[string]prometheus.Gauge
 	probes   prometheus.Histogram
-	all      []prometheus.Collector
+	factory  promauto.Factory
 	// pauses returns the time in which probes were paused. subtracted is what it returned at the last probe.
 	pauses     func() time.Duration
 	subtracted atomic.Int64
@@ -25,15 +26,12 @@ type gossipSink struct {
 
 const probeKey = "memberlist.probeNode"
 
-func newGossipSink(pauses func() time.Duration) *gossipSink {
+func newGossipSink(registry prometheus.Registerer, pauses func() time.Duration) *gossipSink {
+	factory := promauto.With(registry)
 	s := &gossipSink{
-		pauses:   pauses,
-		counters: map[string]prometheus.Counter{}, gauges: map[string]prometheus.Gauge{},
-		probes: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "cssc_gossip_probe_seconds", Help: "Time of gossip probes of other nodes.", Buckets: durations(),
-		}),
+		factory: factory, pauses: pauses, counters: map[string]prometheus.Counter{}, gauges: map[string]prometheus.Gauge{},
+		probes: factory.NewHistogram(timeOpts("cssc_gossip_probe_seconds", "Time of gossip probes of other nodes.")),
 	}
-	s.all = append(s.all, s.probes)
 	s.addCounter("cssc_gossip_member_events_total", "Changes of other nodes that gossip reported.", "event", map[string]string{
 		"serf.member.join": "join", "serf.member.left": "left", "serf.member.failed": "failed",
 		"serf.member.update": "update", "serf.member.flap": "flap",
@@ -53,39 +51,22 @@ func newGossipSink(pauses func() time.Duration) *gossipSink {
 	s.addCounter("cssc_gossip_sent_bytes_total", "Bytes that gossip sent.", "protocol", map[string]string{
 		"memberlist.udp.sent": "udp", "memberlist.tcp.sent": "tcp",
 	})
-	s.addGauge("cssc_gossip_queue", "Gossip messages that waited to be sent at the last check.", "queue", map[string]string{
-		"serf.queue.Intent": "intent", "serf.queue.Event": "event", "serf.queue.Query": "query",
-	})
-	s.addGauge("cssc_gossip_health_score", "Health of this node as gossip rates it: 0 is healthy, higher is slower.", "", map[string]string{
-		"memberlist.health.score": "",
-	})
+	queues := factory.NewGaugeVec(gaugeOpts("cssc_gossip_queue", "Gossip messages that waited to be sent at the last check."),
+		[]string{"queue"})
+	for key, queue := range map[string]string{"serf.queue.Intent": "intent", "serf.queue.Event": "event", "serf.queue.Query": "query"} {
+		s.gauges[key] = queues.WithLabelValues(queue)
+	}
+	s.gauges["memberlist.health.score"] = factory.NewGauge(
+		gaugeOpts("cssc_gossip_health_score", "Health of this node as gossip rates it: 0 is healthy, higher is slower."))
 
 	return s
 }
 
 // addCounter adds a counter. keys maps each key of Serf to a value of the label.
 func (g *gossipSink) addCounter(name, help, label string, keys map[string]string) {
-	family := prometheus.NewCounterVec(counterOpts(name, help), []string{label})
-	g.all = append(g.all, family)
+	family := g.factory.NewCounterVec(counterOpts(name, help), []string{label})
 	for key, value := range keys {
 		g.counters[key] = family.WithLabelValues(value)
-	}
-}
-
-// addGauge adds a gauge. Without a label there is only one key.
-func (g *gossipSink) addGauge(name, help, label string, keys map[string]string) {
-	var labels []string
-	if label != "" {
-		labels = []string{label}
-	}
-	family := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
-	g.all = append(g.all, family)
-	for key, value := range keys {
-		if label == "" {
-			g.gauges[key] = family.WithLabelValues()
-		} else {
-			g.gauges[key] = family.WithLabelValues(value)
-		}
 	}
 }
 

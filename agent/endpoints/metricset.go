@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -48,6 +49,10 @@ func counterOpts(name, help string) prometheus.CounterOpts {
 	return prometheus.CounterOpts{Name: name, Help: help}
 }
 
+func gaugeOpts(name, help string) prometheus.GaugeOpts {
+	return prometheus.GaugeOpts{Name: name, Help: help}
+}
+
 func timeOpts(name, help string) prometheus.HistogramOpts {
 	return prometheus.HistogramOpts{Name: name, Help: help, Buckets: durations()}
 }
@@ -55,33 +60,38 @@ func timeOpts(name, help string) prometheus.HistogramOpts {
 // newMetricSet creates the metrics. It is called when the server first listens, so that they cost
 // nothing otherwise.
 func newMetricSet(source Source) *metricSet {
-	m := &metricSet{
-		registry: prometheus.NewRegistry(),
-		requests: prometheus.NewCounterVec(counterOpts("cssc_endpoint_requests_total", "HTTP responses."), []string{"endpoint", "code"}),
-		rejected: prometheus.NewCounter(counterOpts("cssc_endpoint_shed_total", "Requests and connections refused because there were too many.")),
-		heartbeat: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "cssc_loop_answer_seconds", Help: "Response time of the agent's event loop to the last request for /live.",
-		}),
-		sequences:    prometheus.NewCounterVec(counterOpts("cssc_sequences_total", "Runs that ended on this node."), []string{"sequence", "outcome"}),
-		sequenceTime: prometheus.NewHistogramVec(timeOpts("cssc_sequence_duration_seconds", "Time of runs that completed."), []string{"sequence"}),
-		levelTime:    prometheus.NewHistogramVec(timeOpts("cssc_level_duration_seconds", "Time of levels that were reached and did something."), []string{"sequence"}),
-		participants: prometheus.NewCounterVec(counterOpts("cssc_participants_total", "Callbacks and members that took part in a level."), []string{"kind", "sequence", "outcome"}),
-		partTime:     prometheus.NewHistogramVec(timeOpts("cssc_participant_duration_seconds", "Time that callbacks and members took."), []string{"kind", "sequence"}),
-		held:         prometheus.NewCounterVec(counterOpts("cssc_sequence_holds_total", "Runs held after a failure."), []string{"sequence"}),
-		roles:        prometheus.NewCounterVec(counterOpts("cssc_role_changes_total", "Roles that this node has received."), []string{"role"}),
-		operations:   prometheus.NewCounterVec(counterOpts("cssc_operations_total", "Operations that ended."), []string{"operation", "result"}),
-		lostTargets:  prometheus.NewCounter(counterOpts("cssc_targets_lost_total", "Level targets that others than the agent have stopped.")),
-		transitions:  prometheus.NewCounter(counterOpts("cssc_transitions_total", "Changes of the master that this node has observed.")),
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(statusCollector(source), trafficCollector(source),
+		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	factory := promauto.With(registry)
+	counter := func(name, help string) prometheus.Counter { return factory.NewCounter(counterOpts(name, help)) }
+	counters := func(name, help string, labels ...string) *prometheus.CounterVec {
+		return factory.NewCounterVec(counterOpts(name, help), labels)
 	}
-	m.registry.MustRegister(
-		m.requests, m.rejected, m.heartbeat, m.sequences, m.sequenceTime, m.levelTime, m.participants, m.partTime, m.held, m.roles,
-		m.operations, m.lostTargets, m.transitions, newState(source), newTraffic(source),
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-	)
-	serf := newGossipSink(func() time.Duration { return source.Traffic().PingPauses })
-	m.registry.MustRegister(serf.all...)
-	m.listen = serf.listen
-	m.http = promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{DisableCompression: true})
+	times := func(name, help string, labels ...string) *prometheus.HistogramVec {
+		return factory.NewHistogramVec(timeOpts(name, help), labels)
+	}
+	m := &metricSet{
+		registry: registry,
+		http:     promhttp.HandlerFor(registry, promhttp.HandlerOpts{DisableCompression: true}),
+		listen:   newGossipSink(registry, func() time.Duration { return source.Traffic().PingPauses }).listen,
+
+		requests: counters("cssc_endpoint_requests_total", "HTTP responses.", "endpoint", "code"),
+		rejected: counter("cssc_endpoint_shed_total", "Requests and connections refused because there were too many."),
+		heartbeat: factory.NewGauge(
+			gaugeOpts("cssc_loop_answer_seconds", "Response time of the agent's event loop to the last request for /live.")),
+
+		sequences:    counters("cssc_sequences_total", "Runs that ended on this node.", "sequence", "outcome"),
+		sequenceTime: times("cssc_sequence_duration_seconds", "Time of runs that completed.", "sequence"),
+		levelTime:    times("cssc_level_duration_seconds", "Time of levels that were reached and did something.", "sequence"),
+		participants: counters("cssc_participants_total", "Callbacks and members that took part in a level.", "kind", "sequence", "outcome"),
+		partTime:     times("cssc_participant_duration_seconds", "Time that callbacks and members took.", "kind", "sequence"),
+		held:         counters("cssc_sequence_holds_total", "Runs held after a failure.", "sequence"),
+		roles:        counters("cssc_role_changes_total", "Roles that this node has received.", "role"),
+		operations:   counters("cssc_operations_total", "Operations that ended.", "operation", "result"),
+		lostTargets:  counter("cssc_targets_lost_total", "Level targets that others than the agent have stopped."),
+		transitions:  counter("cssc_transitions_total", "Changes of the master that this node has observed."),
+	}
 	m.zero()
 
 	return m

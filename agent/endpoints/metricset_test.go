@@ -108,9 +108,8 @@ func TestMetricsShowEvents(t *testing.T) {
 func TestGossipSinkKeys(t *testing.T) {
 	t.Parallel()
 	pauses := time.Duration(0)
-	s := newGossipSink(func() time.Duration { return pauses })
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(s.all...)
+	s := newGossipSink(registry, func() time.Duration { return pauses })
 	before := series(t, registry)
 	var sink metrics.MetricSink = s
 	sink.IncrCounterWithLabels([]string{"serf", "member", "failed"}, 1, nil)

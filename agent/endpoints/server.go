@@ -111,7 +111,8 @@ func (s *Server) Run(ctx context.Context) error {
 func (s *Server) logState(ctx context.Context, wanted string, current *endpointServer, err error) {
 	text := ""
 	if err != nil {
-		text = fmt.Sprintf("load balancers and monitoring get no answer: %v; free the address, or choose another one as [endpoints] listen and \"cssc reload\"", err)
+		text = fmt.Sprintf("load balancers and monitoring get no answer: %v; "+
+			"free the address, or choose another one as [endpoints] listen and \"cssc reload\"", err)
 	}
 	switch {
 	case err == nil && wanted != "":

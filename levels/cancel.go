@@ -63,10 +63,8 @@ func (m *Machine) stopStarting(starting []int) {
 		m.reassign(i, id)
 	}
 	slices.Sort(units)
-	for i := range run.Tasks {
-		if run.Tasks[i].ID == id {
-			run.Tasks[i].Units = units
-		}
+	if task := m.findTask(id); task != nil {
+		task.Units = units
 	}
 	m.setTaskDeadline(id, 3*secondAttemptLimit)
 	m.dropUnusedTasks()

@@ -49,17 +49,20 @@ func (m *Machine) validateRegistration(registration Registration) error {
 	default:
 		levelRange := m.state.Config.Sequences[position.Sequence].LevelRange
 		if _, ok := levelRange.Index(position.Level); !ok {
-			return fmt.Errorf("%w: there is no level %d; %v has the levels 0 to %v and last", ErrInvalid, int(position.Level), position.Sequence, levelRange.Top)
+			return fmt.Errorf("%w: there is no level %d; %v has the levels 0 to %v and last",
+				ErrInvalid, int(position.Level), position.Sequence, levelRange.Top)
 		}
 	}
 	if id, taken := m.registrationByKey[registrationKey{registration.Component, position}]; taken {
 		return fmt.Errorf("%w: it is registration %d; unregister that first, or use another component name", ErrAlreadyRegistered, id)
 	}
 	if limit := m.state.Config.MaxRegistrations; len(m.state.Registrations) >= limit {
-		return fmt.Errorf("%w: the node has reached its limit of %d registrations; unregister some, or raise limits.registrations", ErrBusy, limit)
+		return fmt.Errorf("%w: the node has reached its limit of %d registrations; unregister some, or raise limits.registrations",
+			ErrBusy, limit)
 	}
 	if limit := m.state.Config.MaxRegistrationsPerClient; m.perClient[registration.Client] >= limit {
-		return fmt.Errorf("%w: the client has reached its limit of %d registrations; unregister some, or raise limits.registrations_per_client", ErrBusy, limit)
+		return fmt.Errorf("%w: the client has reached its limit of %d registrations; "+
+			"unregister some, or raise limits.registrations_per_client", ErrBusy, limit)
 	}
 
 	return nil
@@ -139,7 +142,8 @@ func (m *Machine) callbackDone(ev CallbackDone) error {
 	}
 	i, open := m.byTag[ev.Tag]
 	if !open {
-		return fmt.Errorf("answer invocation %d: %w: it was answered or canceled, or never existed; no action is needed", ev.Tag, ErrNoSuchInvocation)
+		return fmt.Errorf("answer invocation %d: %w: it was answered or canceled, or never existed; no action is needed",
+			ev.Tag, ErrNoSuchInvocation)
 	}
 	participant := &m.state.Run.Participants[i]
 	if participant.Registration.Client != ev.Client {

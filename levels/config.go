@@ -85,8 +85,7 @@ func defaultPolicy(sequence Sequence) Policy {
 	case Shut:
 		return PolicyContinue
 	case SequenceUnknown, MasterChange, Init, Disqualify, Qualify:
-		return PolicyHold
-	default:
-		return PolicyHold
 	}
+
+	return PolicyHold
 }

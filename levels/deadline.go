@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,7 +28,9 @@ func (m *Machine) tick() {
 	var failed []int
 	for i := range run.Participants {
 		if participant := &run.Participants[i]; participant.Busy && participant.Deadline != 0 && m.now >= participant.Deadline {
-			failed = append(failed, m.handleTimeout(i)...)
+			if m.handleTimeout(i) {
+				failed = append(failed, i)
+			}
 		}
 	}
 	for _, i := range failed {
@@ -40,19 +43,18 @@ func (m *Machine) tick() {
 	m.updateWake()
 }
 
-// handleTimeout handles the deadline of one participant. It returns the participant if that made it
-// fail.
-func (m *Machine) handleTimeout(i int) []int {
+// handleTimeout handles the deadline of one participant. It reports whether that made it fail.
+func (m *Machine) handleTimeout(i int) bool {
 	participant := &m.state.Run.Participants[i]
 	if participant.StopAttempts > 0 {
 		m.escalate(i)
 
-		return nil
+		return false
 	}
 	if participant.Outcome != OutcomeRunning {
 		m.markIdle(i) // canceled while it was stopping
 
-		return nil
+		return false
 	}
 	limit := participant.Deadline.Sub(participant.Started)
 	switch {
@@ -64,14 +66,14 @@ func (m *Machine) handleTimeout(i int) []int {
 		participant.Outcome, participant.Reason, participant.Ended, participant.StopAttempts = OutcomePassed, reasonCanceled, m.now, 1
 		m.escalate(i)
 
-		return nil
+		return false
 	case participant.Stop:
 		m.reportFailure(i, fmt.Sprintf("stop timed out after %v", limit))
 	default:
 		m.reportFailure(i, fmt.Sprintf("start timed out after %v", limit))
 	}
 
-	return []int{i}
+	return true
 }
 
 // stopTimedOutMember stops a member that has just timed out. If it was already stopping, or if its
@@ -123,11 +125,7 @@ func (m *Machine) requestUnitStop(i int, kill bool) {
 
 // retryLimit returns the time limit of a stop after a timeout or a cancellation.
 func (m *Machine) retryLimit(participant *ParticipantState) time.Duration {
-	if limit := m.effectiveTimeout(participant); limit > 0 {
-		return min(limit, secondAttemptLimit)
-	}
-
-	return secondAttemptLimit
+	return min(cmp.Or(m.effectiveTimeout(participant), secondAttemptLimit), secondAttemptLimit)
 }
 
 // dropExpiredTasks removes tasks that never finished and that no participant waits for.
@@ -142,32 +140,27 @@ func (m *Machine) dropExpiredTasks() {
 
 // text describes the task in a message.
 func (t *Task) text() string {
-	verb, object := "start", t.Target.String()
+	return t.verb() + " of " + cmp.Or(strings.Join(t.Units, ", "), t.Target.String())
+}
+
+func (t *Task) verb() string {
 	if t.Stop {
-		verb = "stop"
-	}
-	if len(t.Units) > 0 {
-		object = strings.Join(t.Units, ", ")
+		return "stop"
 	}
 
-	return verb + " of " + object
+	return "start"
 }
 
 // updateWake computes the next deadline of the run.
 func (m *Machine) updateWake() {
 	run := m.state.Run
 	run.Wake = 0
-	consider := func(at Instant) {
-		if at != 0 && (run.Wake == 0 || at < run.Wake) {
-			run.Wake = at
-		}
-	}
 	for i := range run.Participants {
 		if participant := &run.Participants[i]; participant.Busy {
-			consider(participant.Deadline)
+			run.Wake = run.Wake.Earlier(participant.Deadline)
 		}
 	}
 	for _, task := range run.Tasks {
-		consider(task.Deadline)
+		run.Wake = run.Wake.Earlier(task.Deadline)
 	}
 }

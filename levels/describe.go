@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -95,12 +96,8 @@ func (m *Machine) describeRun(text *strings.Builder, run *RunView) {
 		text.WriteString("\n")
 	}
 	if m.state.Run != nil {
-		for _, task := range slices.SortedFunc(slices.Values(m.state.Run.Tasks), func(a, b Task) int { return int(a.ID) - int(b.ID) }) {
-			verb := "start"
-			if task.Stop {
-				verb = "stop"
-			}
-			fmt.Fprintf(text, "    task %d: %s\n", task.ID, verb)
+		for _, task := range slices.SortedFunc(slices.Values(m.state.Run.Tasks), func(a, b Task) int { return cmp.Compare(a.ID, b.ID) }) {
+			fmt.Fprintf(text, "    task %d: %s\n", task.ID, task.verb())
 		}
 	}
 }

@@ -48,8 +48,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 	var ended []MemberView
 	for _, target := range slices.SortedFunc(maps.Keys(m.activeTargets), compareTargets) {
 		for _, member := range ev.Members {
-			_, wanted := slices.BinarySearch(m.members[target], member.Unit)
-			if !wanted || !m.isObserved(target, member.Unit) {
+			if !m.wants(target, member.Unit) || !m.isObserved(target, member.Unit) {
 				continue
 			}
 			now := MemberView{Unit: member.Unit, Target: target, Outcome: member.Outcome, Reason: member.Reason, Ended: true}
@@ -71,7 +70,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 func (m *Machine) IsFinishedScript(member Member) bool {
 	config := &m.state.Config
 	for target := range m.activeTargets {
-		if member.ScriptTime == 0 || !slices.Contains(m.members[target], member.Unit) {
+		if member.ScriptTime == 0 || !m.wants(target, member.Unit) {
 			continue
 		}
 		position := startPosition(target)

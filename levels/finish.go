@@ -35,9 +35,7 @@ func (m *Machine) applyCompletedRun(run *RunState) {
 		m.setStateAndRole(StateUp, m.state.Role)
 		m.clearBackoff()
 		m.reportReady()
-		if started := m.state.Operation; started != nil && started.Kind == OperationStart {
-			m.finishOperation(ResultDone, "")
-		}
+		m.finishStart(ResultDone, "")
 	case Promote:
 		m.clearBackoff()
 		m.reportReady()
@@ -64,6 +62,13 @@ func (m *Machine) applyCompletedRun(run *RunState) {
 	}
 }
 
+// finishStart ends a start operation, which lasts until the end of init.
+func (m *Machine) finishStart(result OperationResult, reason string) {
+	if op := m.state.Operation; op != nil && op.Kind == OperationStart {
+		m.finishOperation(result, reason)
+	}
+}
+
 func (m *Machine) reportReady() {
 	if m.state.Role == RoleMaster {
 		m.emit(ReportMasterReady{Node: m.state.Config.Node, Term: m.state.Term})
@@ -79,9 +84,7 @@ func (m *Machine) applyFailedRun(run *RunState, reason string) {
 	op := m.operationOf(run)
 	switch run.Sequence {
 	case Init:
-		if started := m.state.Operation; started != nil && started.Kind == OperationStart {
-			m.finishOperation(ResultFailed, reason)
-		}
+		m.finishStart(ResultFailed, reason)
 	case Promote:
 		m.state.MustReleaseRole, m.state.PromoteAgain = true, false
 		m.recordPromoteFailure(run.To, reason)

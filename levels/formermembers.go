@@ -17,7 +17,7 @@ func (m *Machine) rememberFormer(target Target, unit string) {
 // stopsAsMember reports whether an active target of the same role wants the unit.
 func (m *Machine) stopsAsMember(former MemberView) bool {
 	for target := range m.activeTargets {
-		if _, wanted := slices.BinarySearch(m.members[target], former.Unit); wanted && target.Group == former.Target.Group {
+		if m.wants(target, former.Unit) && target.Group == former.Target.Group {
 			return true
 		}
 	}

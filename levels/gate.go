@@ -86,7 +86,8 @@ func (m *Machine) gateReason() string {
 		return ""
 	}
 	progress, below := m.state.MasterProgress, run.LevelRange.At(run.Index-1)
-	if progress.Master == m.state.Master && (progress.Complete || progress.Started && reachedAtLeast(run.LevelRange, progress.Reached, run.Index-1)) {
+	hasReached := progress.Complete || progress.Started && reachedAtLeast(run.LevelRange, progress.Reached, run.Index-1)
+	if progress.Master == m.state.Master && hasReached {
 		return ""
 	}
 

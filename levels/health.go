@@ -20,7 +20,8 @@ type UnwellComponent struct {
 func (m *Machine) reportHealth(ev ComponentHealth) error {
 	registration := m.decidingRegistration(ev.Client, ev.Component)
 	if registration.ID == 0 {
-		return fmt.Errorf("report the health of %q: %w: only a client that has registered the component can report it", ev.Component, ErrNoSuchRegistration)
+		return fmt.Errorf("report the health of %q: %w: only a client that has registered the component can report it",
+			ev.Component, ErrNoSuchRegistration)
 	}
 	i := m.unwellIndex(ev.Client, ev.Component)
 	switch {

@@ -32,5 +32,14 @@ func (i Instant) Add(d time.Duration) Instant { return i + Instant(d) }
 // Sub returns the duration i-other.
 func (i Instant) Sub(other Instant) time.Duration { return time.Duration(i - other) }
 
+// Earlier returns the earlier one of two deadlines. A deadline of 0 is not set.
+func (i Instant) Earlier(other Instant) Instant {
+	if i == 0 || other != 0 && other < i {
+		return other
+	}
+
+	return i
+}
+
 // Before reports whether i is earlier than other.
 func (i Instant) Before(other Instant) bool { return i < other }

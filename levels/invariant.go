@@ -71,7 +71,8 @@ func (m *Machine) checkOperation(test func(string, bool)) {
 	shutting := op != nil && op.Kind == OperationShutdown
 	test("operation-state", shutting == (m.state.State == StateShuttingDown))
 	test("operation-valid", op == nil || op.ID < m.state.NextOperation)
-	test("successor-wait", op == nil || op.SuccessorWait == nil || op.Released && m.state.Release == nil && op.SuccessorWait.Until != 0 && op.SuccessorWait.Role.Leads())
+	test("successor-wait", op == nil || op.SuccessorWait == nil ||
+		op.Released && m.state.Release == nil && op.SuccessorWait.Until != 0 && op.SuccessorWait.Role.Leads())
 	backoff := m.state.Backoff
 	test("backoff-ends", backoff == nil || backoff.Failures > 0 && (backoff.Active || backoff.Until == 0))
 }
@@ -147,10 +148,9 @@ func runAllowed(sequence Sequence, state NodeState) bool {
 	case Shut:
 		return state == StateShuttingDown
 	case SequenceUnknown, MasterChange:
-		return false
-	default:
-		return false
 	}
+
+	return false
 }
 
 func (m *Machine) checkParticipants(test func(string, bool)) {
@@ -165,8 +165,9 @@ func (m *Machine) checkParticipants(test func(string, bool)) {
 			fresh = fresh && !tags[participant.Tag] && participant.Tag >= m.state.FirstTag && participant.Tag < m.state.NextTag
 			tags[participant.Tag] = true
 		}
+		isStopping := participant.StopAttempts > 0 || run.Phase == PhaseCancelling
 		awaits = awaits && (!participant.Busy || participant.Tag != 0 || participant.Task != 0 || participant.Deadline != 0) &&
-			participant.Busy == (participant.Outcome == OutcomeRunning || participant.Busy && participant.StopAttempts > 0 || participant.Busy && run.Phase == PhaseCancelling)
+			participant.Busy == (participant.Outcome == OutcomeRunning || participant.Busy && isStopping)
 		known = known && (participant.Task == 0 || tasks[participant.Task])
 		failed = failed || participant.Outcome == OutcomeFailed
 	}
@@ -193,7 +194,7 @@ func (m *Machine) checkTasks(test func(string, bool)) map[TaskID]bool {
 func (m *Machine) checkIndex(test func(string, bool)) {
 	fresh := &Machine{state: m.Save()}
 	fresh.index()
-	test("index-current", fresh.busyCount == m.busyCount && len(fresh.byTag) == len(m.byTag) && len(fresh.registrationByKey) == len(m.registrationByKey) &&
+	test("index-current", fresh.busyCount == m.busyCount &&
 		len(fresh.perClient) == len(m.perClient) && len(fresh.byComponent) == len(m.byComponent) &&
 		maps.Equal(fresh.byTag, m.byTag) && maps.Equal(fresh.byTask, m.byTask) && maps.Equal(fresh.registrationByKey, m.registrationByKey))
 }

@@ -135,30 +135,31 @@ func Restore(config Config, snapshot Snapshot) (*Machine, error) {
 // index builds the derived maps. It moves the lists of the snapshot that have a map into it.
 func (m *Machine) index() {
 	m.members, m.outcomes = map[Target][]string{}, map[memberKey]MemberView{}
-	m.activeTargets, m.startedTargets, m.lostTargets = map[Target]bool{}, map[Target]bool{}, map[Target]bool{}
+	m.activeTargets, m.startedTargets, m.lostTargets = setOf(m.state.ActiveTargets), setOf(m.state.Started), setOf(m.state.Lost)
 	for _, entry := range m.state.Members {
 		m.members[entry.Target] = slices.Clone(entry.Units)
 	}
 	for _, outcome := range m.state.Outcomes {
 		m.outcomes[memberKey{outcome.Target, outcome.Unit}] = outcome
 	}
-	for _, target := range m.state.ActiveTargets {
-		m.activeTargets[target] = true
-	}
-	for _, target := range m.state.Started {
-		m.startedTargets[target] = true
-	}
-	for _, target := range m.state.Lost {
-		m.lostTargets[target] = true
-	}
 	m.state.Members, m.state.Outcomes, m.state.ActiveTargets, m.state.Started, m.state.Lost = nil, nil, nil, nil, nil
 	m.countUnits()
 	m.indexConfig()
-	m.registrationByKey, m.registrationsAt, m.perClient = map[registrationKey]RegistrationID{}, map[Position][]RegistrationID{}, map[ClientID]int{}
+	m.registrationByKey, m.registrationsAt = map[registrationKey]RegistrationID{}, map[Position][]RegistrationID{}
+	m.perClient = map[ClientID]int{}
 	for _, registration := range m.state.Registrations {
 		m.indexRegistration(registration)
 	}
 	m.indexParticipants()
+}
+
+func setOf(targets []Target) map[Target]bool {
+	set := make(map[Target]bool, len(targets))
+	for _, target := range targets {
+		set[target] = true
+	}
+
+	return set
 }
 
 func (m *Machine) indexConfig() {
@@ -188,9 +189,6 @@ func (m *Machine) indexParticipants() {
 	}
 	for i := range m.state.Run.Participants {
 		m.indexParticipant(i)
-		if m.state.Run.Participants[i].Busy {
-			m.busyCount++
-		}
 	}
 }
 
@@ -206,6 +204,9 @@ func (m *Machine) indexParticipant(i int) {
 	}
 	if participant.Task != 0 {
 		m.byTask[taskUnit{participant.Task, participant.Name}] = i
+	}
+	if participant.Busy {
+		m.busyCount++
 	}
 }
 
@@ -311,35 +312,28 @@ func (m *Machine) applyObservation(ev Event) {
 
 // wake returns the earliest deadline, or 0.
 func (m *Machine) wake() Instant {
-	var earliest Instant
-	consider := func(at Instant) {
-		if at != 0 && (earliest == 0 || at < earliest) {
-			earliest = at
-		}
-	}
-	if m.state.Run != nil {
-		consider(m.state.Run.Wake)
-		consider(m.state.Run.WaitUntil)
+	at := m.state.RegisterUntil
+	if run := m.state.Run; run != nil {
+		at = at.Earlier(run.Wake).Earlier(run.WaitUntil)
 	}
 	if m.state.Release != nil {
-		consider(m.state.Release.Deadline)
+		at = at.Earlier(m.state.Release.Deadline)
 	}
 	if op := m.state.Operation; op != nil && op.SuccessorWait != nil {
-		consider(op.SuccessorWait.deadline())
+		at = at.Earlier(op.SuccessorWait.deadline())
 	}
 	if m.state.Backoff != nil {
-		consider(m.state.Backoff.Until)
+		at = at.Earlier(m.state.Backoff.Until)
 	}
-	consider(m.state.RegisterUntil)
 	for i := range m.state.MasterCalls {
-		consider(m.state.MasterCalls[i].Deadline)
+		at = at.Earlier(m.state.MasterCalls[i].Deadline)
 	}
 	if m.state.Sync != nil {
-		consider(m.state.Sync.Task.Deadline)
+		at = at.Earlier(m.state.Sync.Task.Deadline)
 	}
 	if failure := m.state.MemberFailure; failure != nil && failure.Next > m.now && len(m.failedRoleMembers()) > 0 {
-		consider(failure.Next)
+		at = at.Earlier(failure.Next)
 	}
 
-	return earliest
+	return at
 }

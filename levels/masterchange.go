@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -62,13 +63,9 @@ func (c *MasterCall) invoke() Invoke {
 
 // masterCallLimit returns the time limit of a component, of the registration or of init.
 func (m *Machine) masterCallLimit(registration Registration) time.Duration {
-	for _, limit := range []time.Duration{m.state.Config.Components[registration.Component].Timeout, registration.Timeout} {
-		if limit > 0 {
-			return limit
-		}
-	}
+	config := &m.state.Config
 
-	return m.state.Config.Sequences[Init].Timeout
+	return cmp.Or(config.Components[registration.Component].Timeout, registration.Timeout, config.Sequences[Init].Timeout)
 }
 
 // endMasterCalls ends the calls for which the function returns true. A reason reports them as failed.

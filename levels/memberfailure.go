@@ -67,12 +67,14 @@ func (m *Machine) handleFailedMembers() bool {
 	if action == FailureRestart { // a component that runs is not started
 		failed = slices.DeleteFunc(failed, func(member MemberView) bool { return member.Component != "" })
 	}
-	if len(failed) == 0 || action == FailureReport || action == FailureSwitchover && !m.hasOtherVice() || m.now < before.Next || m.hasGivenUp(before) {
+	canAct := action != FailureReport && (action != FailureSwitchover || m.hasOtherVice())
+	if len(failed) == 0 || !canAct || m.now < before.Next || m.hasGivenUp(before) {
 		return false
 	}
 	m.state.MemberFailure = &MemberFailure{
 		Attempts: before.Attempts + 1, Next: m.now.Add(attemptDelay(before.Attempts)),
-		Requested: action == FailureSwitchover, Term: m.state.Term, Unit: failed[0].Unit, Reason: failed[0].Reason, Component: failed[0].Component,
+		Requested: action == FailureSwitchover, Term: m.state.Term,
+		Unit: failed[0].Unit, Reason: failed[0].Reason, Component: failed[0].Component,
 	}
 	if action == FailureSwitchover {
 		m.emit(RequestSwitchover{Reason: failed[0].FailureText()})

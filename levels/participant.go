@@ -54,12 +54,7 @@ func ParseOutcome(text string) (Outcome, error) {
 func (o Outcome) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (o *Outcome) UnmarshalText(text []byte) error {
-	value, err := ParseOutcome(string(text))
-	*o = value
-
-	return err
-}
+func (o *Outcome) UnmarshalText(text []byte) error { return unmarshalEnum(o, text, ParseOutcome) }
 
 // Reasons of participants that passed without a failure. Saved records contain them.
 const (

@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -11,10 +12,6 @@ func (m *Machine) addParticipant(participant ParticipantState) int {
 	m.state.Run.Participants = append(m.state.Run.Participants, participant)
 	i := len(m.state.Run.Participants) - 1
 	m.indexParticipant(i)
-	if participant.Busy {
-		m.busyCount++
-	}
-
 	return i
 }
 
@@ -36,11 +33,8 @@ func (m *Machine) setDeadline(i int, limit time.Duration) {
 	if run.Participants[i].Kind == KindMember && !run.LostLease {
 		limit += m.reloadTime()
 	}
-	deadline := m.now.Add(limit)
-	run.Participants[i].Deadline = deadline
-	if run.Wake == 0 || deadline < run.Wake {
-		run.Wake = deadline
-	}
+	run.Participants[i].Deadline = m.now.Add(limit)
+	run.Wake = run.Wake.Earlier(run.Participants[i].Deadline)
 }
 
 func (m *Machine) setBusy(i int, busy bool) {
@@ -189,36 +183,24 @@ func (m *Machine) effectivePolicy(participant *ParticipantState) Policy {
 // sequence, in this order. The result explicit is false if it is that of the sequence.
 func (m *Machine) configuredPolicy(participant *ParticipantState) (policy Policy, explicit bool) {
 	sequence := m.state.Config.Sequences[participant.Position.Sequence]
-	for _, policy := range []Policy{
+	policy = cmp.Or(
 		m.state.Config.Components[participant.Name].OnFailure,
 		sequence.Levels[participant.Position.Level].OnFailure,
 		participant.Registration.OnFailure,
-	} {
-		if policy != PolicyInherit {
-			return policy, true
-		}
-	}
-	if sequence.OnFailure == PolicyInherit {
-		return defaultPolicy(participant.Position.Sequence), false
-	}
+	)
 
-	return sequence.OnFailure, false
+	return cmp.Or(policy, sequence.OnFailure, defaultPolicy(participant.Position.Sequence)), policy != PolicyInherit
 }
 
 // effectiveTimeout returns the time limit of the participant, in the same order of precedence.
 func (m *Machine) effectiveTimeout(participant *ParticipantState) time.Duration {
 	sequence := m.state.Config.Sequences[m.state.Run.Sequence]
-	for _, limit := range []time.Duration{
+	return cmp.Or(
 		m.state.Config.Components[participant.Name].Timeout,
 		sequence.Levels[m.state.Run.level()].Timeout,
 		participant.Registration.Timeout,
-	} {
-		if limit > 0 {
-			return limit
-		}
-	}
-
-	return sequence.Timeout
+		sequence.Timeout,
+	)
 }
 
 // isForced reports whether the run belongs to a forced shutdown.

@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -335,12 +336,7 @@ func (m *Machine) describeRelease(op *OperationState, ev OperationRequested, to 
 // describeSuccessorWait describes the wait for a successor.
 func (m *Machine) describeSuccessorWait(op *OperationState, role Role) string {
 	limit := m.namingLimit(role) + m.readyLimit(role)
-	successor := "another node"
-	if op.To != "" {
-		successor = string(op.To)
-	}
-
-	return fmt.Sprintf("wait until %s is %v and ready (at most %v)", successor, role, limit)
+	return fmt.Sprintf("wait until %s is %v and ready (at most %v)", cmp.Or(op.To, "another node"), role, limit)
 }
 
 func persistLine(qualified bool) string {
@@ -360,10 +356,9 @@ func endingLine(mode Mode) string {
 	case ModeSoftReboot:
 		return "restart all services of the operating system, without the kernel (soft-reboot)"
 	case ModeNone, ModeReboot, ModePoweroff, ModeHalt:
-		return mode.String()
-	default:
-		return mode.String()
 	}
+
+	return mode.String()
 }
 
 func (m *Machine) describePlannedRun(run *RunState, stopped map[Target]bool) []string {
@@ -416,8 +411,7 @@ func (m *Machine) describeStage(position Position, stage Stage) []string {
 	case StageStopUnits:
 		return []string{"stop " + strings.Join(stage.Units, ", ")}
 	case StageWait:
-		return nil
-	default:
-		return nil
 	}
+
+	return nil
 }

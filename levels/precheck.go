@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -103,32 +104,18 @@ func (m *Machine) validateArguments(ev OperationRequested) error {
 // unmetPreconditions lists what keeps the operation from starting, and what to do about it. Only the
 // obstacles of a successor have a node.
 func (m *Machine) unmetPreconditions(ev OperationRequested) []Problem {
-	switch ev.Kind {
-	case OperationShutdown:
-		switch m.state.State {
-		case StateDown:
-			return obstacle(ProblemNoChange, "the node is already down")
-		case StateLeaving:
-			if isCanceledShutdown(ev) {
-				return nil
-			}
-
-			return obstacle(ProblemNoChange, "the node is already leaving")
-		case StateJoining, StateInitializing, StateUp, StateShuttingDown:
-		}
-
+	switch state := m.state.State; {
+	case ev.Kind != OperationShutdown && ev.Kind != OperationStart:
+		return m.unmetRolePreconditions(ev)
+	case ev.Kind == OperationStart && state != StateDown:
+		return obstacle(ProblemWrongState, fmt.Sprintf("the node is %v; only a node that is down can be started", state))
+	case ev.Kind == OperationShutdown && state == StateDown:
+		return obstacle(ProblemNoChange, "the node is already down")
+	case ev.Kind == OperationShutdown && state == StateLeaving && !isCanceledShutdown(ev):
+		return obstacle(ProblemNoChange, "the node is already leaving")
+	default:
 		return nil
-	case OperationStart:
-		if m.state.State != StateDown {
-			return obstacle(ProblemWrongState, fmt.Sprintf("the node is %v; only a node that is down can be started", m.state.State))
-		}
-
-		return nil
-	case OperationDisqualify, OperationQualify, OperationSwitchover, OperationUnknown,
-		OperationClusterShutdown, OperationRollingReboot:
 	}
-
-	return m.unmetRolePreconditions(ev)
 }
 
 // unmetRolePreconditions does the same for lock, unlock and switchover.
@@ -211,22 +198,16 @@ func (m *Machine) switchReasons(ev OperationRequested) []Problem {
 		return obstacle(ProblemNoChange, fmt.Sprintf("%s is already master", ev.To))
 	}
 	var reasons []Problem
-	to := ev.To
-	if to == "" {
-		to = m.takeoverTarget(ev)
-	}
+	to := cmp.Or(ev.To, m.takeoverTarget(ev))
 	if summary := ev.ClusterSummary; to == "" && summary != nil && len(summary.Candidates) == 1 {
 		to = summary.Candidates[0].Node // its obstacles come with the commands that help
 	}
 	switch candidate, known := ev.ClusterSummary.other(to); {
-	case to == "":
-		reasons = append(reasons, NewProblem(ProblemNoSuccessor, "no other node can take over"+m.noTakeoverReason(ev)+"; unlock, repair or add a node"))
-	case ev.ClusterSummary == nil && ev.To != "" && !m.hasOtherVice():
-		reasons = append(reasons, NewProblem(ProblemNoSuccessor, "no other node can take over; unlock, repair or add a node"))
+	case to == "", ev.ClusterSummary == nil && ev.To != "" && !m.hasOtherVice():
+		reasons = obstacle(ProblemNoSuccessor, "no other node can take over"+m.noTakeoverReason(ev)+"; unlock, repair or add a node")
 	case ev.ClusterSummary == nil:
 	case !known:
-		reasons = append(reasons, NewProblem(ProblemUnknownNode, fmt.Sprintf("%s is not in the node table; to list the nodes, run: cssc nodes", to),
-			"cssc nodes"))
+		reasons = obstacle(ProblemUnknownNode, fmt.Sprintf("%s is not in the node table; to list the nodes, run: cssc nodes", to), "cssc nodes")
 	default:
 		reasons = candidate.obstacles()
 	}
@@ -244,15 +225,13 @@ func quorumReason(summary *ClusterSummary) []Problem {
 }
 
 func (c *ClusterSummary) other(node NodeID) (TakeoverCandidate, bool) {
-	if c == nil {
-		return TakeoverCandidate{}, false
-	}
-	i := slices.IndexFunc(c.Candidates, func(o TakeoverCandidate) bool { return o.Node == node })
-	if i < 0 {
-		return TakeoverCandidate{}, false
+	if c != nil {
+		if i := slices.IndexFunc(c.Candidates, func(o TakeoverCandidate) bool { return o.Node == node }); i >= 0 {
+			return c.Candidates[i], true
+		}
 	}
 
-	return c.Candidates[i], true
+	return TakeoverCandidate{}, false
 }
 
 // takeoverTarget returns the vice if it can take over, or else the first node that can.

@@ -41,7 +41,8 @@ func (r *RunRecord) Unstopped() []string {
 	for _, level := range r.Levels {
 		for _, participant := range level.Participants {
 			before, known := newest[participant.Name]
-			if participant.Kind == KindMember && participant.Stop && (!known || participant.Ended > before.Ended || !succeeded(participant.Outcome)) {
+			replaces := !known || participant.Ended > before.Ended || !succeeded(participant.Outcome)
+			if participant.Kind == KindMember && participant.Stop && replaces {
 				newest[participant.Name] = participant
 			}
 		}
@@ -138,14 +139,19 @@ func (m *Machine) recordLevel(reached Instant) {
 	if len(run.Participants) == 0 && len(run.Waits) == 0 {
 		return
 	}
-	record := LevelRecord{
-		Level: run.level(), Entered: run.Entered, Reached: reached, Waits: run.Waits,
-		Participants: make([]Participant, 0, len(run.Participants)),
+	run.Levels = append(run.Levels, LevelRecord{
+		Level: run.level(), Entered: run.Entered, Reached: reached, Waits: run.Waits, Participants: run.visibleParticipants(),
+	})
+}
+
+// visibleParticipants returns the participants of the current level without their internal state.
+func (r *RunState) visibleParticipants() []Participant {
+	list := make([]Participant, len(r.Participants))
+	for i := range r.Participants {
+		list[i] = r.Participants[i].Participant
 	}
-	for i := range run.Participants {
-		record.Participants = append(record.Participants, run.Participants[i].Participant)
-	}
-	run.Levels = append(run.Levels, record)
+
+	return list
 }
 
 // runRecord returns the record of a run that ends now.

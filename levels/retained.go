@@ -29,9 +29,7 @@ func (m *Machine) retainSharedUnits(target Target, role Role) {
 
 // wantedBy reports whether a target of the role wants the unit.
 func (m *Machine) wantedBy(role Role, unit string) bool {
-	return slices.ContainsFunc(m.roleTargets(role), func(target Target) bool {
-		return slices.Contains(m.members[target], unit)
-	})
+	return slices.ContainsFunc(m.roleTargets(role), func(target Target) bool { return m.wants(target, unit) })
 }
 
 // retainedStopStages stops the retained units at the start of a run to a role that does not want
@@ -48,7 +46,7 @@ func (m *Machine) retainedStopStages(run *RunState) []Stage {
 // then, this node may still become vice. The machine does not wait for the result, because these
 // units may run under both roles.
 func (m *Machine) stopRetainedUnits() bool {
-	other := m.state.MasterKnown && m.state.ElectionRole.Term > m.state.RetainedTerm && m.state.Vice != "" && m.state.Vice != m.state.Config.Node
+	other := m.state.MasterKnown && m.state.ElectionRole.Term > m.state.RetainedTerm && m.hasOtherVice()
 	if len(m.state.RetainedUnits) == 0 || m.state.Role.Leads() || !other {
 		return false
 	}

@@ -69,12 +69,7 @@ func ParseNodeState(text string) (NodeState, error) {
 func (s NodeState) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (s *NodeState) UnmarshalText(text []byte) error {
-	value, err := ParseNodeState(string(text))
-	*s = value
-
-	return err
-}
+func (s *NodeState) UnmarshalText(text []byte) error { return unmarshalEnum(s, text, ParseNodeState) }
 
 // Policy says how the failure of a participant affects its run. The zero value inherits the setting
 // of the component, the level, the registration or the sequence, in this order.

@@ -209,16 +209,14 @@ func (m *Machine) startRun(st planStep) {
 	run.Started = m.now
 	m.state.Sync = nil
 	m.state.Failed = nil
-	state := m.state.State
 	switch st.sequence {
 	case Init:
-		state = StateInitializing
 		m.state.Ready, m.state.ReachedAny, m.state.Reached = false, false, 0
 		m.state.StoppedUnits, m.state.RegisterUntil = nil, 0
-		m.setStateAndRole(state, st.to)
+		m.setStateAndRole(StateInitializing, st.to)
 	case Promote:
 		m.state.PromoteAgain = false
-		m.setStateAndRole(state, st.to)
+		m.setStateAndRole(m.state.State, st.to)
 	case Shut:
 		m.state.Ready, m.state.StoppedUnits = false, nil
 	case Demote, Disqualify, Qualify, SequenceUnknown, MasterChange:

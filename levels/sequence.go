@@ -1,5 +1,7 @@
 package levels
 
+import "slices"
+
 // Sequence is one of the six series of levels that a node runs. The zero value is unknown, and no
 // function accepts it.
 type Sequence uint8
@@ -54,22 +56,5 @@ func Sequences() []Sequence {
 func (s Sequence) Outranks(other Sequence) bool { return s.rank() > other.rank() }
 
 func (s Sequence) rank() int {
-	switch s {
-	case Shut:
-		return 6
-	case Demote:
-		return 5
-	case Disqualify:
-		return 4
-	case Qualify:
-		return 3
-	case Promote:
-		return 2
-	case Init:
-		return 1
-	case SequenceUnknown, MasterChange:
-		return 0
-	default:
-		return 0
-	}
+	return slices.Index([]Sequence{Init, Promote, Qualify, Disqualify, Demote, Shut}, s)
 }

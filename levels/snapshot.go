@@ -24,10 +24,7 @@ func (m *Machine) View() *View {
 	}
 	view.Pending = m.openInvocations()
 	if run := m.state.Run; run != nil {
-		view.Run.Participants = make([]Participant, 0, len(run.Participants))
-		for i := range run.Participants {
-			view.Run.Participants = append(view.Run.Participants, run.Participants[i].Participant)
-		}
+		view.Run.Participants = run.visibleParticipants()
 	}
 
 	return view
@@ -96,14 +93,7 @@ func (m *Machine) MayRunUnitsOf(role Role) bool {
 	case role == RoleVice && len(m.state.RetainedUnits) > 0: // they wait for this role
 		return true
 	}
-	group := role.String()
-	for target := range m.activeTargets {
-		if target.Group == group {
-			return true
-		}
-	}
-
-	return false
+	return len(m.targetsOfRole(role)) > 0
 }
 
 // masterReady reports whether the services of the master can be used.

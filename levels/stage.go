@@ -189,47 +189,21 @@ func (m *Machine) remainingTargets(group string, levelRange LevelRange, mirror i
 // targetsAbove returns the active targets of a group that are above the mirror level or outside the
 // range, in descending order. They exist if the range has changed since they were started.
 func (m *Machine) targetsAbove(group string, levelRange LevelRange, mirror int) []Target {
-	var targets []Target
-	for target := range m.activeTargets {
+	targets := slices.DeleteFunc(targetsOfGroup(m.activeTargets, group), func(target Target) bool {
 		index, inside := levelRange.Index(target.Level)
-		if target.Group == group && !target.Plain && (!inside || index > mirror) {
-			targets = append(targets, target)
-		}
-	}
-	slices.SortFunc(targets, func(a, b Target) int { return compareTargets(b, a) })
 
-	return targets
-}
-
-// targetsOfRole returns the active targets of a role: the plain one, then the others in descending
-// order.
-func (m *Machine) targetsOfRole(role Role) []Target {
-	var targets []Target
-	for target := range m.activeTargets {
-		if target.Group == role.String() {
-			targets = append(targets, target)
-		}
-	}
-	slices.SortFunc(targets, func(a, b Target) int {
-		if a.Plain != b.Plain {
-			return compareTargets(a, b)
-		}
-
-		return compareTargets(b, a)
+		return target.Plain || inside && index <= mirror
 	})
+	slices.Reverse(targets)
 
 	return targets
 }
 
-// roleTargets returns the non-empty targets of a role. Units that they want stay active while the
-// targets of another role are stopped.
-func (m *Machine) roleTargets(role Role) []Target {
-	if role == RoleUnknown {
-		return nil
-	}
+// targetsOfGroup returns the keys that belong to a group: the plain target, then the levels in ascending order.
+func targetsOfGroup[V any](all map[Target]V, group string) []Target {
 	var targets []Target
-	for target := range m.members {
-		if target.Group == role.String() {
+	for target := range all {
+		if target.Group == group {
 			targets = append(targets, target)
 		}
 	}
@@ -237,6 +211,23 @@ func (m *Machine) roleTargets(role Role) []Target {
 
 	return targets
 }
+
+// targetsOfRole returns the active targets of a role: the plain one, then the others in descending
+// order.
+func (m *Machine) targetsOfRole(role Role) []Target {
+	targets := targetsOfGroup(m.activeTargets, role.String())
+	if len(targets) > 0 && targets[0].Plain {
+		slices.Reverse(targets[1:])
+	} else {
+		slices.Reverse(targets)
+	}
+
+	return targets
+}
+
+// roleTargets returns the non-empty targets of a role. Units that they want stay active while the
+// targets of another role are stopped.
+func (m *Machine) roleTargets(role Role) []Target { return targetsOfGroup(m.members, role.String()) }
 
 // unitStops returns the shut level after which each component's unit is stopped. A unit with
 // several components is stopped after the last of their levels.

@@ -1,7 +1,9 @@
 package levels
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -38,16 +40,10 @@ func (c *Config) WorstCaseDuration(sequence Sequence) time.Duration {
 	var total time.Duration
 	settings := c.Sequences[sequence]
 	for level := range settings.LevelRange.All() {
-		limit := settings.Timeout
-		if own := settings.Levels[level].Timeout; own > 0 {
-			limit = own
-		}
-		position := Position{Sequence: sequence, Level: level}
+		limit := cmp.Or(settings.Levels[level].Timeout, settings.Timeout)
 		for _, component := range c.Components {
-			for _, required := range component.Required {
-				if required == position {
-					limit = max(limit, component.Timeout)
-				}
+			if slices.Contains(component.Required, Position{Sequence: sequence, Level: level}) {
+				limit = max(limit, component.Timeout)
 			}
 		}
 		total += limit
@@ -130,8 +126,10 @@ func (m *Machine) updateSuccessorWait() bool {
 	}
 	m.trackSuccessor(op.SuccessorWait)
 	switch {
+	case m.successorReady(op.SuccessorWait) && op.Kind == OperationSwitchover:
+		m.finishOperation(ResultDone, "")
 	case m.successorReady(op.SuccessorWait):
-		m.endSuccessorWait(op)
+		op.SuccessorWait = nil
 	case m.now >= op.SuccessorWait.deadline() && op.Kind == OperationSwitchover:
 		m.finishOperation(ResultFailed, m.successorTimeoutReason(op))
 	case m.now >= op.SuccessorWait.deadline():
@@ -142,15 +140,6 @@ func (m *Machine) updateSuccessorWait() bool {
 	}
 
 	return true
-}
-
-func (m *Machine) endSuccessorWait(op *OperationState) {
-	if op.Kind == OperationSwitchover {
-		m.finishOperation(ResultDone, "")
-
-		return
-	}
-	op.SuccessorWait = nil
 }
 
 // successor returns the node that has the role now, and its term. The node is empty if there is
@@ -183,13 +172,7 @@ func (m *Machine) trackSuccessor(w *SuccessorWait) {
 }
 
 // deadline returns the earlier one of the two limits.
-func (w *SuccessorWait) deadline() Instant {
-	if w.VacantUntil != 0 {
-		return min(w.Until, w.VacantUntil)
-	}
-
-	return w.Until
-}
+func (w *SuccessorWait) deadline() Instant { return w.Until.Earlier(w.VacantUntil) }
 
 // successorReady reports whether the successor has finished promote.
 func (m *Machine) successorReady(w *SuccessorWait) bool {
@@ -219,13 +202,17 @@ func (m *Machine) failOnWrongSuccessor(op *OperationState) bool {
 	case node == m.state.Config.Node && w.Successor == "":
 		reason = fmt.Sprintf("%s did not take over, and this node is master again", op.To)
 	case w.Successor == op.To && node == m.state.Config.Node:
-		reason = fmt.Sprintf("%s took over in term %d but lost the role before it was ready, and this node is master again", op.To, w.SuccessorTerm)
+		reason = w.lostRoleText() + ", and this node is master again"
 	case w.Successor == op.To:
-		reason = fmt.Sprintf("%s took over in term %d but lost the role before it was ready, and %s became master instead", op.To, w.SuccessorTerm, node)
+		reason = fmt.Sprintf("%s, and %s became master instead", w.lostRoleText(), node)
 	}
 	m.finishOperation(ResultFailed, fmt.Sprintf("%s, in term %d; for the reason, run: cssc explain %s", reason, term, op.To))
 
 	return true
+}
+
+func (w *SuccessorWait) lostRoleText() string {
+	return fmt.Sprintf("%s took over in term %d but lost the role before it was ready", w.Successor, w.SuccessorTerm)
 }
 
 // successorTimeoutReason says why the wait has ended without a successor.
@@ -234,14 +221,15 @@ func (m *Machine) successorTimeoutReason(op *OperationState) string {
 	node, term := m.successor(w)
 	switch {
 	case node != "" && w.Role == RoleVice:
-		return fmt.Sprintf("%s is the new vice but was not ready within %v%s; run: cssc status %s", node, m.readyLimit(w.Role), m.successorProgress(node), node)
+		return fmt.Sprintf("%s is the new vice but was not ready within %v%s; run: cssc status %s",
+			node, m.readyLimit(w.Role), m.successorProgress(node), node)
 	case node != "":
 		return fmt.Sprintf("%s is master in term %d but was not ready within %v%s; it may still become ready; run: cssc status %s",
 			node, term, m.readyLimit(w.Role), m.successorProgress(node), node)
 	case w.Role == RoleVice:
 		return fmt.Sprintf("no other node became vice within %v", m.namingLimit(w.Role))
 	case w.Successor != "":
-		return fmt.Sprintf("%s took over in term %d but lost the role before it was ready, and there is no master since; for the reason, run: cssc explain", w.Successor, w.SuccessorTerm)
+		return w.lostRoleText() + ", and there is no master since; for the reason, run: cssc explain"
 	default:
 		return fmt.Sprintf("no node became master within %v; for the reason, run: cssc explain", m.takeoverLimit())
 	}

@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -53,11 +54,7 @@ func compareSync(a, b Target) int {
 			return 2
 		}
 	}
-	if rank(a) != rank(b) {
-		return rank(a) - rank(b)
-	}
-
-	return compareTargets(a, b)
+	return cmp.Or(cmp.Compare(rank(a), rank(b)), compareTargets(a, b))
 }
 
 // syncNext starts the next target with missing units.
@@ -99,11 +96,7 @@ func (m *Machine) syncNext() {
 
 // syncLimit returns the time limit of the unit in init.
 func (m *Machine) syncLimit(unit string) time.Duration {
-	if limit := m.state.Config.Components[unit].Timeout; limit > 0 {
-		return limit
-	}
-
-	return m.state.Config.Sequences[Init].Timeout
+	return cmp.Or(m.state.Config.Components[unit].Timeout, m.state.Config.Sequences[Init].Timeout)
 }
 
 // missingMembers returns the members of a target that are not known to be active. The result all is
@@ -158,9 +151,10 @@ func (m *Machine) syncFinished(ev TaskFinished) {
 func (m *Machine) finishSync(target Target, member Member) {
 	m.setMemberOutcome(target, member)
 	m.forgetEnded(func(old MemberView) bool { return old.Target == target && old.Unit == member.Unit && !old.Ended })
-	if _, wanted := slices.BinarySearch(m.members[target], member.Unit); !wanted || member.Outcome != OutcomeFailed || m.endedIndex(target, member.Unit) >= 0 {
+	if !m.wants(target, member.Unit) || member.Outcome != OutcomeFailed || m.endedIndex(target, member.Unit) >= 0 {
 		return
 	}
-	m.state.Ended = append(slices.Clone(m.state.Ended), MemberView{Unit: member.Unit, Target: target, Outcome: OutcomeFailed, Reason: member.Reason})
+	failed := MemberView{Unit: member.Unit, Target: target, Outcome: OutcomeFailed, Reason: member.Reason}
+	m.state.Ended = append(slices.Clone(m.state.Ended), failed)
 	slices.SortStableFunc(m.state.Ended, func(a, b MemberView) int { return compareTargets(a.Target, b.Target) })
 }

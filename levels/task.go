@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -69,13 +70,11 @@ func (m *Machine) assignUnits(units []string, id TaskID, target Target, stop boo
 }
 
 func (m *Machine) setTaskDeadline(id TaskID, limit time.Duration) {
-	for i := range m.state.Run.Tasks {
-		if task := &m.state.Run.Tasks[i]; task.ID == id {
-			task.Deadline = m.now.Add(limit)
-			if !m.state.Run.LostLease {
-				task.Deadline = task.Deadline.Add(m.reloadTime())
-			}
-		}
+	if !m.state.Run.LostLease {
+		limit += m.reloadTime()
+	}
+	if task := m.findTask(id); task != nil {
+		task.Deadline = m.now.Add(limit)
 	}
 }
 
@@ -89,7 +88,7 @@ func (m *Machine) reassign(i int, id TaskID) {
 	if id != 0 {
 		m.byTask[taskUnit{id, participant.Name}] = i
 	}
-	if old != 0 && !slices.ContainsFunc(m.state.Run.Participants, func(p ParticipantState) bool { return p.Task == old && p.Busy }) {
+	if old != 0 && !m.taskInUse(old) {
 		m.closeTask(old)
 	}
 }
@@ -160,7 +159,7 @@ func (m *Machine) recordOutcome(i int) {
 }
 
 func (m *Machine) setMemberOutcome(target Target, member Member) {
-	if _, wanted := slices.BinarySearch(m.members[target], member.Unit); wanted {
+	if m.wants(target, member.Unit) {
 		m.outcomes[memberKey{target, member.Unit}] = MemberView{
 			Unit: member.Unit, Target: target, Outcome: member.Outcome, Reason: member.Reason,
 		}
@@ -180,10 +179,11 @@ func (m *Machine) finishTask(ev TaskFinished) {
 
 		return
 	}
-	task, found := m.task(ev.Task)
-	if !found {
+	open := m.findTask(ev.Task)
+	if open == nil {
 		return // the machine no longer waits for this task
 	}
+	task := *open // the list of tasks changes below
 	var failed []int
 	finish := func(member Member) {
 		if i, failedNow := m.finishMember(ev.Task, member); failedNow {
@@ -199,10 +199,7 @@ func (m *Machine) finishTask(ev TaskFinished) {
 	if task.Stop && len(task.Units) == 0 && ev.Err == "" {
 		m.stopUnreported(task)
 	}
-	reason := strings.TrimSpace(ev.Err)
-	if reason == "" {
-		reason = "systemd reported no result"
-	}
+	reason := cmp.Or(strings.TrimSpace(ev.Err), "systemd reported no result")
 	for i := range m.state.Run.Participants {
 		if participant := &m.state.Run.Participants[i]; participant.Task == ev.Task && participant.Busy {
 			finish(Member{Unit: participant.Name, Outcome: OutcomeFailed, Reason: reason})
@@ -237,16 +234,22 @@ func (m *Machine) addLateMember(task Task, member Member) {
 	}, Task: task.ID, Busy: true})
 }
 
-func (m *Machine) task(id TaskID) (Task, bool) {
-	if m.state.Run == nil {
-		return Task{}, false
-	}
-	i := slices.IndexFunc(m.state.Run.Tasks, func(w Task) bool { return w.ID == id })
-	if i < 0 {
-		return Task{}, false
+// findTask returns an open task of the run, or nil.
+func (m *Machine) findTask(id TaskID) *Task {
+	if run := m.state.Run; run != nil {
+		if i := slices.IndexFunc(run.Tasks, func(task Task) bool { return task.ID == id }); i >= 0 {
+			return &run.Tasks[i]
+		}
 	}
 
-	return m.state.Run.Tasks[i], true
+	return nil
+}
+
+// wants reports whether the unit is a member of the target.
+func (m *Machine) wants(target Target, unit string) bool {
+	_, found := slices.BinarySearch(m.members[target], unit)
+
+	return found
 }
 
 // observeMembers replaces the members of all targets.
@@ -259,10 +262,8 @@ func (m *Machine) observeMembers(ev MembersObserved) {
 		}
 	}
 	m.updateFormer(previous)
-	maps.DeleteFunc(m.outcomes, func(key memberKey, _ MemberView) bool {
-		return !slices.Contains(m.members[key.target], key.unit)
-	})
-	m.forgetEnded(func(ended MemberView) bool { return !slices.Contains(m.members[ended.Target], ended.Unit) })
+	maps.DeleteFunc(m.outcomes, func(key memberKey, _ MemberView) bool { return !m.wants(key.target, key.unit) })
+	m.forgetEnded(func(ended MemberView) bool { return !m.wants(ended.Target, ended.Unit) })
 	m.countUnits()
 }
 

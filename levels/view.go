@@ -143,10 +143,7 @@ func (r OperationResult) MarshalText() ([]byte, error) { return []byte(r.String(
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (r *OperationResult) UnmarshalText(text []byte) error {
-	value, err := ParseOperationResult(string(text))
-	*r = value
-
-	return err
+	return unmarshalEnum(r, text, ParseOperationResult)
 }
 
 // OperationView describes an operation in progress or a finished one.

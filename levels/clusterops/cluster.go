@@ -2,7 +2,6 @@ package clusterops
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -119,12 +118,4 @@ func join(nodes []levels.NodeID) string {
 	}
 
 	return strings.Join(names, ", ")
-}
-
-// clone returns a copy that shares no memory with c.
-func (c *Cluster) clone() Cluster {
-	copied := *c
-	copied.Nodes = slices.Clone(c.Nodes)
-
-	return copied
 }

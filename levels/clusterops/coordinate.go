@@ -208,33 +208,21 @@ func presence(node Node) string {
 
 // unmetPrecondition returns the precondition for which the item must wait, or "".
 func (m *Machine) unmetPrecondition(item *PlanItem, node Node) string {
-	switch item.Action {
-	case ItemShutdown:
-		if item.Node != m.config.Self && !node.Alive {
-			return "no messages arrive from it"
-		}
-
+	isSelf := item.Node == m.config.Self
+	switch {
+	case item.Action == ItemSwitchover && m.cluster.vice() == "":
+		return "no vice is ready to take over"
+	case !node.Alive && (item.Action == ItemReboot || item.Action == ItemShutdown && !isSelf):
+		return "no messages arrive from it"
+	case item.Action != ItemReboot:
 		return ""
-	case ItemSwitchover:
-		if m.cluster.vice() == "" {
-			return "no vice is ready to take over"
-		}
-
-		return ""
-	case ItemReboot:
-		switch {
-		case !node.Alive:
-			return "no messages arrive from it"
-		case node.State != levels.StateUp:
-			return fmt.Sprintf("it is %v", node.State)
-		case item.Node == m.config.Self && (m.cluster.Master == "" || !m.cluster.Ready):
-			return "the new master is not ready"
-		default:
-			return m.cluster.quorumLossReason(m.config.Hold, item.Node)
-		}
+	case node.State != levels.StateUp:
+		return fmt.Sprintf("it is %v", node.State)
+	case isSelf && (m.cluster.Master == "" || !m.cluster.Ready):
+		return "the new master is not ready"
+	default:
+		return m.cluster.quorumLossReason(m.config.Hold, item.Node)
 	}
-
-	return ""
 }
 
 // startItem sends the StartItem of an item.
@@ -247,9 +235,7 @@ func (m *Machine) startItem(item *PlanItem, node Node) {
 	case ItemShutdown:
 		r.Force = m.plan.Force
 	case ItemReboot:
-		if r.Mode == levels.ModeNone {
-			r.Mode = levels.ModeReboot
-		}
+		r.Mode = cmp.Or(r.Mode, levels.ModeReboot)
 	case ItemSwitchover:
 		// Without a target, the vice takes over, or another node if the vice reports an obstacle.
 		r.Kind, r.Mode, r.Force = levels.OperationSwitchover, levels.ModeNone, m.plan.Force

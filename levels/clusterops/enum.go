@@ -1,6 +1,9 @@
 package clusterops
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 func actionNames() []string { return []string{"shutdown", "reboot", "switchover"} }
 
@@ -9,34 +12,24 @@ func stateNames() []string {
 }
 
 // String returns the name.
-func (i ItemAction) String() string { return enumText(uint8(i), actionNames()) }
+func (i ItemAction) String() string { return enumText(i, actionNames()) }
 
 // MarshalText returns the name.
 func (i ItemAction) MarshalText() ([]byte, error) { return []byte(i.String()), nil }
 
 // UnmarshalText parses a name and rejects an unknown one.
-func (i *ItemAction) UnmarshalText(text []byte) error {
-	value, err := parseEnum(string(text), actionNames())
-	*i = ItemAction(value)
-
-	return err
-}
+func (i *ItemAction) UnmarshalText(text []byte) error { return parseEnum(i, text, actionNames()) }
 
 // String returns the name.
-func (i ItemState) String() string { return enumText(uint8(i), stateNames()) }
+func (i ItemState) String() string { return enumText(i, stateNames()) }
 
 // MarshalText returns the name.
 func (i ItemState) MarshalText() ([]byte, error) { return []byte(i.String()), nil }
 
 // UnmarshalText parses a name and rejects an unknown one.
-func (i *ItemState) UnmarshalText(text []byte) error {
-	value, err := parseEnum(string(text), stateNames())
-	*i = ItemState(value)
+func (i *ItemState) UnmarshalText(text []byte) error { return parseEnum(i, text, stateNames()) }
 
-	return err
-}
-
-func enumText(value uint8, names []string) string {
+func enumText[T ~uint8](value T, names []string) string {
 	if int(value) >= len(names) {
 		return "unknown"
 	}
@@ -44,12 +37,12 @@ func enumText(value uint8, names []string) string {
 	return names[value]
 }
 
-func parseEnum(text string, names []string) (uint8, error) {
-	for value, name := range names {
-		if name == text {
-			return uint8(value), nil
-		}
+// parseEnum is the inverse of enumText. An unknown text gives the zero value and an error.
+func parseEnum[T ~uint8](into *T, text []byte, names []string) error {
+	value := slices.Index(names, string(text))
+	if *into = T(max(value, 0)); value < 0 {
+		return fmt.Errorf("%q, want one of %q", text, names)
 	}
 
-	return 0, fmt.Errorf("%q, want one of %q", text, names)
+	return nil
 }

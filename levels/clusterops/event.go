@@ -169,12 +169,7 @@ func (o PermitStatus) MarshalText() ([]byte, error) { return []byte(o.String()),
 // UnmarshalText parses a name. An unknown one becomes PermitUnreachable, so that the node tries
 // again.
 func (o *PermitStatus) UnmarshalText(text []byte) error {
-	*o = PermitUnreachable
-	for value, candidate := range outcomeNames() {
-		if candidate == string(text) {
-			*o = PermitStatus(value)
-		}
-	}
+	_ = parseEnum(o, text, outcomeNames())
 
 	return nil
 }

@@ -15,9 +15,15 @@ func (m *Machine) Check() error {
 	}{
 		{"permit-of-master: only a master grants a permit", m.permit == nil || m.cluster.IsMaster},
 		{"plan-has-permit: a cluster-wide operation holds the permit", m.permit == nil || m.permit.forPlan == (m.plan != nil)},
-		{"bounded: no list grows beyond its limit", len(m.ownRequests) <= maxOwnRequests && len(m.peerRequests) <= maxPeerRequests && len(m.ended) <= maxFinishedOperations},
+		{
+			"bounded: no list grows beyond its limit",
+			len(m.ownRequests) <= maxOwnRequests && len(m.peerRequests) <= maxPeerRequests && len(m.ended) <= maxFinishedOperations,
+		},
 		{"order: a group begins when the previous ones have finished", m.plan == nil || m.plan.inOrder()},
-		{"one-down: a rolling reboot restarts one node at a time", m.plan == nil || m.plan.Kind != levels.OperationRollingReboot || m.plan.begun() <= 1},
+		{
+			"one-down: a rolling reboot restarts one node at a time",
+			m.plan == nil || m.plan.Kind != levels.OperationRollingReboot || m.plan.begun() <= 1,
+		},
 		{"master-last: the coordinator is the last item", m.plan == nil || m.plan.Items[len(m.plan.Items)-1].Node == m.config.Self},
 	} {
 		if !invariant.holds {
@@ -42,9 +48,5 @@ func (p *Plan) begun() int {
 
 func (p *Plan) inOrder() bool {
 	_, to := p.group()
-	if to == 0 {
-		return true
-	}
-
-	return !slices.ContainsFunc(p.Items[to:], func(i PlanItem) bool { return i.State != StateWaiting })
+	return to == 0 || !slices.ContainsFunc(p.Items[to:], func(i PlanItem) bool { return i.State != StateWaiting })
 }

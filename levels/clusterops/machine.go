@@ -37,7 +37,8 @@ type Limits struct {
 // leave.
 func DefaultLimits(leave time.Duration) Limits {
 	return Limits{
-		RequestTimeout: 5 * time.Second, RetryInterval: 500 * time.Millisecond, IdleCheckTimeout: time.Second, IdleQueryInterval: 100 * time.Millisecond,
+		RequestTimeout: 5 * time.Second, RetryInterval: 500 * time.Millisecond,
+		IdleCheckTimeout: time.Second, IdleQueryInterval: 100 * time.Millisecond,
 		MaxUnusedPermitAge: 10 * time.Second, MaxPermitAge: leave + 5*time.Minute,
 		ShutdownTimeout: leave, RebootTimeout: 20 * time.Minute, PreconditionTimeout: 2 * time.Minute, NodeTimeout: 5 * time.Second,
 	}
@@ -169,7 +170,7 @@ func (m *Machine) applyEvent(event Event) {
 	case OperationBegun:
 		m.operationBegun(event)
 	case OperationRejected:
-		m.operationDropped(event)
+		m.releasePermits(func(h heldPermit) bool { return h.requestID == event.RequestID }, 0)
 	case OperationEnded:
 		m.operationEnded(event)
 	case PermitRequested:
@@ -200,7 +201,8 @@ func (m *Machine) log(format string, args ...any) { m.emit(Log{Text: fmt.Sprintf
 // updateCluster replaces the snapshot of the cluster and applies a change of master.
 func (m *Machine) updateCluster(next Cluster) {
 	before, was := m.cluster, m.clusterKnown
-	m.cluster, m.clusterKnown = next.clone(), true
+	next.Nodes = slices.Clone(next.Nodes)
+	m.cluster, m.clusterKnown = next, true
 	m.trackOperations()
 	switch {
 	case next.IsMaster && (!was || !before.IsMaster || before.Term != next.Term):
@@ -233,30 +235,25 @@ func (m *Machine) trackOperations() {
 
 // wake returns the earliest time at which a time limit changes the state.
 func (m *Machine) wake() levels.Instant {
-	var earliest levels.Instant
-	consider := func(at levels.Instant) {
-		if at != 0 && (earliest == 0 || at < earliest) {
-			earliest = at
-		}
-	}
+	var at levels.Instant
 	if m.needsIdleCheck() {
-		consider(m.idleCheckEnd())
+		at = m.idleCheckEnd()
 		if len(m.unqueriedNodes()) > 0 {
-			consider(m.nextQuery)
+			at = at.Earlier(m.nextQuery)
 		}
 	}
 	for i := range m.ownRequests {
-		consider(m.ownRequests[i].until)
+		at = at.Earlier(m.ownRequests[i].until)
 		if m.ownRequests[i].retryAt > m.now {
-			consider(m.ownRequests[i].retryAt)
+			at = at.Earlier(m.ownRequests[i].retryAt)
 		}
 	}
 	if m.permit != nil && !m.permit.forPlan {
-		consider(m.permit.expiry(m.config.Limits))
+		at = at.Earlier(m.permit.expiry(m.config.Limits))
 	}
 	if m.plan != nil {
-		consider(m.planWake())
+		at = at.Earlier(m.planWake())
 	}
 
-	return earliest
+	return at
 }

@@ -1,6 +1,7 @@
 package clusterops
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -31,7 +32,7 @@ func (m *Machine) handleOperationRequest(ev OperationRequested) {
 	exemption := permitExemption(r)
 	switch {
 	case exemption != "":
-		if others := m.otherOperations(); others != "" {
+		if others := m.conflictText(m.config.Self); others != "" {
 			exemption += "; in progress: " + others
 		}
 		m.emit(BeginOperation{RequestID: ev.RequestID, Why: exemption})
@@ -39,7 +40,7 @@ func (m *Machine) handleOperationRequest(ev OperationRequested) {
 		m.emit(BeginOperation{RequestID: ev.RequestID})
 	case ev.Coordinator != "" && ev.Coordinator != m.config.Self && ev.Coordinator != m.cluster.Master:
 		m.reject(ev.RequestID, fmt.Errorf("%v: %w: %s is not the master, which is %s; only the master may coordinate it",
-			r.Kind, levels.ErrRefused, ev.Coordinator, dash(m.cluster.Master)))
+			r.Kind, levels.ErrRefused, ev.Coordinator, m.masterName()))
 	case ev.Coordinator != "" && (ev.Coordinator != m.config.Self || m.cluster.IsMaster):
 		m.emit(BeginOperation{RequestID: ev.RequestID})
 	case ev.Coordinator == "" && m.plan != nil:
@@ -67,26 +68,12 @@ func permitExemption(r levels.OperationRequested) string {
 	}
 }
 
-// otherOperations describes an operation of another node, or is empty.
-func (m *Machine) otherOperations() string {
-	if m.plan != nil || m.permit != nil || m.clusterKnown {
-		return m.conflictText(m.config.Self)
-	}
-
-	return ""
-}
-
 func errInProgress(kind levels.OperationKind, what string) error {
 	return fmt.Errorf("%v: %w: %s; wait for its end", kind, levels.ErrOperationInProgress, what)
 }
 
-func dash(node levels.NodeID) string {
-	if node == "" {
-		return "unknown"
-	}
-
-	return string(node)
-}
+// masterName returns the master for a message.
+func (m *Machine) masterName() levels.NodeID { return cmp.Or(m.cluster.Master, "unknown") }
 
 func (m *Machine) reject(id RequestID, err error) { m.emit(RejectOperation{RequestID: id, Err: err}) }
 
@@ -173,10 +160,6 @@ func (m *Machine) operationBegun(ev OperationBegun) {
 			m.ownPermits[i].number = ev.Number
 		}
 	}
-}
-
-func (m *Machine) operationDropped(ev OperationRejected) {
-	m.releasePermits(func(h heldPermit) bool { return h.requestID == ev.RequestID }, 0)
 }
 
 // operationEnded reports every end to the master, also that of an operation without a permit,

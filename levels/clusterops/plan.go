@@ -1,6 +1,7 @@
 package clusterops
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -139,12 +140,13 @@ func (m *Machine) newPlan(r levels.OperationRequested) (*Plan, error) {
 	switch {
 	case !r.Kind.OfCluster():
 		return nil, fmt.Errorf("%w: it is not a cluster-wide operation", levels.ErrInvalid)
-	case r.Mode > levels.ModeSoftReboot, r.Mode != levels.ModeNone && r.Mode != levels.ModeSoftReboot && r.Kind == levels.OperationRollingReboot:
+	case r.Mode > levels.ModeSoftReboot,
+		r.Mode != levels.ModeNone && r.Mode != levels.ModeSoftReboot && r.Kind == levels.OperationRollingReboot:
 		return nil, fmt.Errorf("%w: mode %v", levels.ErrInvalid, r.Mode)
 	case m.plan != nil:
 		return nil, fmt.Errorf("%w: %s; wait for its end", levels.ErrOperationInProgress, m.planText())
 	case !m.cluster.IsMaster:
-		return nil, fmt.Errorf("%w: only the master runs it; the master is %s", levels.ErrRefused, dash(m.cluster.Master))
+		return nil, fmt.Errorf("%w: only the master runs it; the master is %s", levels.ErrRefused, m.masterName())
 	case !m.othersIdle(""):
 		return nil, fmt.Errorf("%w: %s has just become master; try again in a second", levels.ErrTryAgain, m.config.Self)
 	}
@@ -153,9 +155,7 @@ func (m *Machine) newPlan(r levels.OperationRequested) (*Plan, error) {
 	}
 	plan := &Plan{Kind: r.Kind, Mode: r.Mode, Force: r.Force, By: r.By, Reason: r.Reason}
 	if r.Kind == levels.OperationClusterShutdown {
-		if plan.Mode == levels.ModeNone {
-			plan.Mode = levels.ModeReboot
-		}
+		plan.Mode = cmp.Or(plan.Mode, levels.ModeReboot)
 		m.draftShutdown(plan)
 
 		return plan, nil

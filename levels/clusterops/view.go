@@ -23,7 +23,7 @@ func (m *Machine) Operations() []levels.OperationView {
 // Describe returns the state as text for logs and golden files.
 func (m *Machine) Describe() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s: master %s", m.config.Self, dash(m.cluster.Master))
+	fmt.Fprintf(&text, "%s: master %s", m.config.Self, m.masterName())
 	if m.cluster.IsMaster {
 		text.WriteString(", with a valid lease")
 	}
@@ -52,7 +52,8 @@ func (m *Machine) Describe() string {
 		}
 	}
 	for _, view := range m.ended {
-		fmt.Fprintf(&text, "  operation %d: %v %v after %v", view.ID, view.Kind, view.Result, view.Ended.Sub(view.Started).Round(time.Millisecond))
+		fmt.Fprintf(&text, "  operation %d: %v %v after %v",
+			view.ID, view.Kind, view.Result, view.Ended.Sub(view.Started).Round(time.Millisecond))
 		if view.Error != "" {
 			text.WriteString(": " + view.Error)
 		}

@@ -53,9 +53,12 @@ text { fill: #e6edf3 }
 `
 
 const patterns = `<defs>
-<pattern id="cssc-waiting" patternUnits="userSpaceOnUse" width="6" height="6" patternTransform="rotate(45)"><line class="line-waiting" x1="0" y1="0" x2="0" y2="6"/></pattern>
-<pattern id="cssc-held" patternUnits="userSpaceOnUse" width="5" height="5" patternTransform="rotate(-45)"><line class="line-held" x1="0" y1="0" x2="0" y2="5"/></pattern>
-<pattern id="cssc-canceled" patternUnits="userSpaceOnUse" width="5" height="5" patternTransform="rotate(-45)"><line class="line-canceled" x1="0" y1="0" x2="0" y2="5"/></pattern>
+<pattern id="cssc-waiting" patternUnits="userSpaceOnUse" width="6" height="6" patternTransform="rotate(45)">` +
+	`<line class="line-waiting" x1="0" y1="0" x2="0" y2="6"/></pattern>
+<pattern id="cssc-held" patternUnits="userSpaceOnUse" width="5" height="5" patternTransform="rotate(-45)">` +
+	`<line class="line-held" x1="0" y1="0" x2="0" y2="5"/></pattern>
+<pattern id="cssc-canceled" patternUnits="userSpaceOnUse" width="5" height="5" patternTransform="rotate(-45)">` +
+	`<line class="line-canceled" x1="0" y1="0" x2="0" y2="5"/></pattern>
 </defs>
 `
 

@@ -3,6 +3,7 @@ package timeline
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -15,14 +16,7 @@ func (t Transition) Begin() time.Time { return t.Runs[0].Begin }
 
 // End returns the end of the last run.
 func (t Transition) End() time.Time {
-	end := t.Runs[0].end()
-	for _, run := range t.Runs {
-		if run.end().After(end) {
-			end = run.end()
-		}
-	}
-
-	return end
+	return slices.MaxFunc(t.Runs, func(a, b Run) int { return a.end().Compare(b.end()) }).end()
 }
 
 // Duration returns the time from Begin to End.
@@ -66,15 +60,9 @@ func (t Transition) Nodes() []levels.NodeID {
 			rank[run.Node] = current
 		}
 	}
-	nodes := make([]levels.NodeID, 0, len(rank))
-	for node := range rank {
-		nodes = append(nodes, node)
-	}
-	slices.SortFunc(nodes, func(a, b levels.NodeID) int {
+	return slices.SortedFunc(maps.Keys(rank), func(a, b levels.NodeID) int {
 		return cmp.Or(cmp.Compare(rank[a], rank[b]), compareNames(string(a), string(b)))
 	})
-
-	return nodes
 }
 
 // Title describes the transition in a few words.
@@ -144,11 +132,11 @@ func (t Transition) all(sequence levels.Sequence) bool {
 
 // names lists up to seven nodes. Of a longer list it names six and counts the others.
 func names(nodes []levels.NodeID) string {
-	const shcurrent = 6
-	list := make([]string, 0, shcurrent+1)
+	const shown = 6
+	list := make([]string, 0, shown+1)
 	for i, node := range nodes {
-		if i == shcurrent && len(nodes) > shcurrent+1 {
-			list = append(list, fmt.Sprintf("%d more", len(nodes)-shcurrent))
+		if i == shown && len(nodes) > shown+1 {
+			list = append(list, fmt.Sprintf("%d more", len(nodes)-shown))
 
 			break
 		}

@@ -89,10 +89,12 @@ func (c Config) Validate() error {
 	}
 	want(c.Lease > 0 && c.Lease <= longestLease, "lease: %v, want more than 0 and at most %v", c.Lease, longestLease)
 	want(c.DriftPermille >= 0 && c.DriftPermille <= maxDriftPermille, "drift: %d permille, want 0 to %d", c.DriftPermille, maxDriftPermille)
-	want(c.RenewEvery > 0 && 2*c.RenewEvery <= c.CeaseAfter, "renewals every %v, want at least two before ceasing after %v", c.RenewEvery, c.CeaseAfter)
+	want(c.RenewEvery > 0 && 2*c.RenewEvery <= c.CeaseAfter,
+		"renewals every %v, want at least two before ceasing after %v", c.RenewEvery, c.CeaseAfter)
 	want(c.AnsweredEvery >= c.RenewEvery && c.AnsweredEvery <= 2*c.RenewEvery,
 		"answered renewals every %v, want at least the interval of %v and at most twice that", c.AnsweredEvery, c.RenewEvery)
-	want(c.CeaseAfter < c.masterLease(c.Lease)-c.KillMargin, "ceasing after %v, want it before the kill margin of %v in the lease of %v", c.CeaseAfter, c.KillMargin, c.Lease)
+	want(c.CeaseAfter < c.masterLease(c.Lease)-c.KillMargin,
+		"ceasing after %v, want it before the kill margin of %v in the lease of %v", c.CeaseAfter, c.KillMargin, c.Lease)
 	want(c.KillMargin > 0, "kill margin: %v, want more than 0", c.KillMargin)
 	want(c.Stagger > 0, "stagger: %v, want more than 0", c.Stagger)
 	want(c.RestartGrace == 0 || c.RestartGrace >= c.Lease && c.RestartGrace <= longestLease,
@@ -104,7 +106,8 @@ func (c Config) Validate() error {
 	want(slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Vote }), "no node has a vote")
 	seen := map[NodeID]bool{}
 	for _, node := range c.Nodes {
-		want(node.ID != "" && len(node.ID) <= MaxName && !seen[node.ID], "node %q: want a name that occurs once, of at most %d bytes", node.ID, MaxName)
+		want(node.ID != "" && len(node.ID) <= MaxName && !seen[node.ID],
+			"node %q: want a name that occurs once, of at most %d bytes", node.ID, MaxName)
 		seen[node.ID] = true
 	}
 

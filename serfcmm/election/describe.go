@@ -10,7 +10,8 @@ import (
 func (m *Machine) Describe() string {
 	var text strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&text, format+"\n", args...) }
-	line("%s %v term=%d vote=%s master=%s@%d", m.config.Self, m.phase(), m.state.Term, orNone(m.state.Vote.Node), orNone(m.state.Master.Node), m.state.Record.Term)
+	line("%s %v term=%d vote=%s master=%s@%d",
+		m.config.Self, m.phase(), m.state.Term, orNone(m.state.Vote.Node), orNone(m.state.Master.Node), m.state.Record.Term)
 	line("  voters %v: %v", m.state.Record.RecordNumber, m.state.Record)
 	if m.promise.to.Node != "" {
 		line("  promise to %s@%d until %s", m.promise.to.Node, m.promise.term, m.relative(m.promise.until))

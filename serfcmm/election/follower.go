@@ -236,7 +236,8 @@ func (m *Machine) followMaster(message Message, isNew bool) {
 	}
 	m.unplanned = m.unplanned && !isNew || len(m.masterChanges) > 0 && m.masterChanges[0] > newestChange
 	if drift := message.Hash; drift != m.config.Hash && drift != m.loggedHash {
-		m.note(TopicDrift, "the master %s has another configuration (%s, here %s): this node gets a role only after all others", message.From, drift, m.config.Hash)
+		m.note(TopicDrift, "the master %s has another configuration (%s, here %s): this node gets a role only after all others",
+			message.From, drift, m.config.Hash)
 	}
 	m.loggedHash = message.Hash
 }

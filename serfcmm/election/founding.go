@@ -77,7 +77,8 @@ func (m *Machine) foundAnew(operation string, off []NodeID, by leap) error {
 	case m.knowsMaster():
 		return requestError(operation, ErrNotNeeded, "%s is the master", m.masterID)
 	case m.away || m.serving || !m.self().Vote || !m.self().Eligible || !m.readiness.Qualified:
-		return requestError(operation, ErrNotNeeded, "this node cannot be the master: it must be an eligible voter, qualified, and have no services of an old mastership")
+		return requestError(operation, ErrNotNeeded,
+			"this node cannot be the master: it must be an eligible voter, qualified, and have no services of an old mastership")
 	case m.isLastMasterStopping():
 		return requestError(operation, ErrServing, "%s; stop them, or switch that node off", m.stoppingText())
 	case len(unnamed) > 0:
@@ -150,7 +151,8 @@ func (m *Machine) confirmFencing(off []NodeID, by leap) error {
 		case m.peers[id] == nil:
 			return requestError(operation, ErrUnknownNode, "%q is not another node of the table", id)
 		case m.isPresent(id):
-			return requestError(operation, ErrNotNeeded, "the last message of %s came %v ago, so it is not off", id, m.now.Sub(m.peers[id].lastMessageAt))
+			return requestError(operation, ErrNotNeeded, "the last message of %s came %v ago, so it is not off",
+				id, m.now.Sub(m.peers[id].lastMessageAt))
 		}
 	}
 	if m.isMaster() || m.knowsMaster() || !m.isElectorate(m.isPresent) || m.inquiryEnd() != 0 {

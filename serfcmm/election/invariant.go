@@ -39,7 +39,8 @@ func (m *Machine) Check() error {
 	m.checkPromise(test)
 	b := m.ballot
 	test("term-order", m.state.Term >= m.state.Record.Term || m.isMaster())
-	test("lease-led", m.isMaster() == (m.masterID == m.config.Self) && (!m.isMaster() || m.lease.Term == m.state.Record.Term && m.state.Master.is(m.me())))
+	test("lease-led", m.isMaster() == (m.masterID == m.config.Self) &&
+		(!m.isMaster() || m.lease.Term == m.state.Record.Term && m.state.Master.is(m.me())))
 	test("lease-order", !m.isMaster() || m.lease.Until > m.lease.From)
 	test("free-ballot", b == nil || m.phase() == PhasePreVoting || m.phase() == PhaseCampaigning)
 	test("vote-self", b == nil || b.isPreVote || m.state.Term == b.term && m.state.Vote.is(m.me()))
@@ -60,6 +61,7 @@ func (m *Machine) checkRecord(test func(name string, holds bool)) {
 func (m *Machine) checkPromise(test func(string, bool)) {
 	running := m.promise.to.Node != "" && m.promise.until > m.now
 	test("promise-disk", !running || m.state.Promised == m.promise.to && m.state.PromisedTerm == m.promise.term)
-	test("hold-disk", !running || m.state.PromiseLength == Endless || m.promise.until != Forever && m.promise.until.Sub(m.now) <= m.state.PromiseLength)
+	test("hold-disk", !running || m.state.PromiseLength == Endless ||
+		m.promise.until != Forever && m.promise.until.Sub(m.now) <= m.state.PromiseLength)
 	test("free-candidate", m.ballot == nil || m.isUnpromised())
 }

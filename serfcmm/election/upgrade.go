@@ -69,7 +69,8 @@ func (m *Machine) askForUpgrade() {
 // It does not wait for removed nodes or silent ones without a vote. A voter that has lost its state gets an
 // unused ID, so that the next changes replace it.
 func (m *Machine) replaceTable() {
-	if m.upgrade.round == 0 || m.upgrade.askAt.Sub(m.now) < m.config.Lease/2 || len(m.oldNodes()) > 0 || len(m.state.Record.Voters) > MaxVoters {
+	if m.upgrade.round == 0 || m.upgrade.askAt.Sub(m.now) < m.config.Lease/2 || len(m.oldNodes()) > 0 ||
+		len(m.state.Record.Voters) > MaxVoters {
 		return
 	}
 	voters := make([]Voter, len(m.state.Record.Voters))

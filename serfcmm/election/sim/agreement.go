@@ -74,13 +74,15 @@ func (w *simulation) helpCluster() {
 		w.joinOthers(w.nodes[leader].mem.Cluster)
 	}
 	record := w.newestRecord(w.largestCluster(), true)
-	if leader >= 0 || record == nil || w.sinceHeal() < 2*w.plan.Lease || w.t < w.lastWord+2*int64(w.plan.Lease) || w.truth.words > maxWords || w.canElect(record) {
+	if leader >= 0 || record == nil || w.sinceHeal() < 2*w.plan.Lease || w.t < w.lastWord+2*int64(w.plan.Lease) ||
+		w.truth.words > maxWords || w.canElect(record) {
 		return
 	}
 	for _, knows := range []bool{true, false} { // prefer a node with the record, which keeps the identity of the cluster
 		for i := range w.nodes {
 			n := &w.nodes[i]
-			if w.table>>i&1 == 1 && n.machine != nil && n.table.Eligible && n.table.Vote && !n.told && (n.mem.Record.RecordNumber == record.RecordNumber) == knows && w.beginAnew(n) {
+			if w.table>>i&1 == 1 && n.machine != nil && n.table.Eligible && n.table.Vote && !n.told &&
+				(n.mem.Record.RecordNumber == record.RecordNumber) == knows && w.beginAnew(n) {
 				return
 			}
 		}
@@ -138,7 +140,8 @@ func (w *simulation) newestRecord(cluster election.ClusterID, running bool) *ele
 	for i := range w.nodes {
 		n := &w.nodes[i]
 		state := n.state()
-		if state == nil || running && n.machine == nil || len(state.Record.Voters) == 0 || cluster != 0 && state.Cluster != 0 && state.Cluster != cluster {
+		if state == nil || running && n.machine == nil || len(state.Record.Voters) == 0 ||
+			cluster != 0 && state.Cluster != 0 && state.Cluster != cluster {
 			continue
 		}
 		if newest == nil || state.Record.Compare(newest.RecordNumber) > 0 {

@@ -126,7 +126,8 @@ func (w *simulation) checkLeaseCovered(n *node) {
 		return id == int(n.voter) || p.until >= over && p.term == lease.Term || v.founding != n.leads && w.truth.foundings[v.founding].careless
 	})
 	if 2*sum <= all && !w.spoiled {
-		w.fail("I6", "%s holds term %d until true time %v, with promises for that of %d of %d votes", n.id, lease.Term, time.Duration(over), sum, all)
+		w.fail("I6", "%s holds term %d until true time %v, with promises for that of %d of %d votes",
+			n.id, lease.Term, time.Duration(over), sum, all)
 	}
 }
 
@@ -234,7 +235,8 @@ func (w *simulation) checkStep(n *node, before, after *election.Record) {
 	sum, all := w.votesIn(before, n.index, func(id int) bool {
 		v := &w.truth.voters[id]
 
-		return v.founding == n.founding && v.stored.Compare(before.RecordNumber) >= 0 || v.founding != n.founding && w.truth.foundings[v.founding].careless
+		return v.founding == n.founding && v.stored.Compare(before.RecordNumber) >= 0 ||
+			v.founding != n.founding && w.truth.foundings[v.founding].careless
 	})
 	if 2*sum <= all {
 		w.fail("R4", "%s changes record %v, which %d of %d votes have stored", n.id, before.RecordNumber, sum, all)
@@ -286,7 +288,8 @@ func (w *simulation) checkAnswer(n *node, to int, message *election.Message, at 
 		lease = question.message.Lease
 	}
 	if question != nil && question.message.Wire >= election.Wire2 && question.message.Record.Compare(n.saved.Record.RecordNumber) < 0 {
-		w.fail("R1", "%s answers %s, which has record %v, and has %v itself", n.id, message.To, question.message.Record, n.saved.Record.RecordNumber)
+		w.fail("R1", "%s answers %s, which has record %v, and has %v itself",
+			n.id, message.To, question.message.Record, n.saved.Record.RecordNumber)
 	}
 	w.checkBound(n, to, message, at)
 	w.checkSaved(n, message, lease)
@@ -344,8 +347,10 @@ func (w *simulation) checkSaved(n *node, message *election.Message, lease time.D
 			n.id, message.To, message.Term, lease, d.Promised.Node, d.PromisedTerm, d.PromiseLength)
 	case message.Kind == election.KindVoteReply && (d.Term != message.Term || d.Vote.Node != message.To):
 		w.fail("I8", "%s votes for %s in term %d, on disk is a vote for %q in term %d", n.id, message.To, message.Term, d.Vote.Node, d.Term)
-	case message.Kind == election.KindPromise && (d.Record.Term != message.Term || d.Term < message.Term || d.Record.RecordNumber != message.Record):
-		w.fail("I8", "%s promises %s in term %d with record %v, on disk is record %v", n.id, message.To, message.Term, message.Record, d.Record.RecordNumber)
+	case message.Kind == election.KindPromise &&
+		(d.Record.Term != message.Term || d.Term < message.Term || d.Record.RecordNumber != message.Record):
+		w.fail("I8", "%s promises %s in term %d with record %v, on disk is record %v",
+			n.id, message.To, message.Term, message.Record, d.Record.RecordNumber)
 	}
 }
 
@@ -439,7 +444,8 @@ func (w *simulation) hasBetterVice(n *node, named int, hash string) bool {
 	}
 	for i := range w.nodes {
 		h := &n.heard[i]
-		if i != n.index && i != named && n.listed>>i&1 == 1 && w.nodes[i].table.Eligible && h.standing == (election.Readiness{Qualified: true, Up: true}) &&
+		if i != n.index && i != named && n.listed>>i&1 == 1 && w.nodes[i].table.Eligible &&
+			h.standing == (election.Readiness{Qualified: true, Up: true}) &&
 			h.hash == hash && !h.fresh && w.t-h.true < int64(n.loaded.Lease)/2 && w.t-n.startedAt > 4*int64(n.loaded.Lease) {
 			return true
 		}

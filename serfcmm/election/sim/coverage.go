@@ -83,8 +83,8 @@ func rareNames() [rares]string {
 	return [rares]string{
 		"vote after the end of a lease", "two candidates at once", "split vote", "late vote for a failed candidate",
 		"renewal of a lower term answered", "restarted voter renews its promise", "restarted voter makes a candidate wait",
-		"release known only from the candidate", "ceasing master continues", "answer after the start of the demote", "stall longer than the lease",
-		"master isolated one way", "fenced", "promise for a restart", "role kept by that promise",
+		"release known only from the candidate", "ceasing master continues", "answer after the start of the demote",
+		"stall longer than the lease", "master isolated one way", "fenced", "promise for a restart", "role kept by that promise",
 		"within 1 % of the bound", "role kept over a restart", "lease over at the restart", "old term released at the restart",
 		"voter without a record refuses", "founded by an operator",
 		"drifted candidate refused", "candidate refused for a promise", "candidate refused for a vote",
@@ -92,7 +92,12 @@ func rareNames() [rares]string {
 		"killed in time", "killed by the guard", "vice elected", "another than the vice elected", "change of master delayed",
 		"old message replayed", "message of an earlier process", "interrupted within a step", "master without a vote",
 		"master with another configuration", "mastership shorter than a lease", "answer after a long pause",
-		"older record refused", "cluster founded", "lost disk is a new voter", "disk lost under the agent", "majority of the disks lost", "no quorum left", "two masters after a wrong statement", "two masters of the same term number", "cluster forgotten", "boot state lost with the lease record", "long promise not needed", "left in order", "node table longer", "node table shorter", "voter added", "voter removed", "voter removed by an operator", "second vote of a master", "record changed by a master without a vote", "release 1 upgraded", "node table replaced by a record", "lease of the vice moved", "lease of the vice kept under a new master",
+		"older record refused", "cluster founded", "lost disk is a new voter", "disk lost under the agent", "majority of the disks lost",
+		"no quorum left", "two masters after a wrong statement", "two masters of the same term number", "cluster forgotten",
+		"boot state lost with the lease record", "long promise not needed", "left in order", "node table longer",
+		"node table shorter", "voter added", "voter removed", "voter removed by an operator", "second vote of a master",
+		"record changed by a master without a vote", "release 1 upgraded", "node table replaced by a record",
+		"lease of the vice moved", "lease of the vice kept under a new master",
 	}
 }
 

@@ -25,12 +25,18 @@ func faultProfiles() []faultProfile {
 		{kinds: []Kind{KindStall, KindFreeze, KindKill, KindKill, KindRestart, KindCrash, KindClock}, faults: 8},
 		{kinds: []Kind{KindCrash, KindCrash, KindUnsaved, KindReset, KindKill, KindHandover, KindCut}, faults: 7},
 		{kinds: []Kind{KindHandover, KindLock, KindLeave, KindDrift, KindDown, KindRestart, KindFence, KindCrash, KindCut}, faults: 7},
-		{kinds: []Kind{KindTable, KindTable, KindTable, KindRemove, KindCrash, KindCut, KindKill, KindHandover, KindWipe}, faults: 7, tables: true},
+		{
+			kinds:  []Kind{KindTable, KindTable, KindTable, KindRemove, KindCrash, KindCut, KindKill, KindHandover, KindWipe},
+			faults: 7, tables: true,
+		},
 		{kinds: []Kind{KindTable, KindCut, KindCrash, KindWreck}, faults: 4, tables: true, atLimits: true},
 		{kinds: []Kind{KindWreck, KindWipe, KindCrash, KindKill, KindCut, KindFence, KindReset, KindRestart}, faults: 7},
 		{kinds: []Kind{KindLeave, KindLeave, KindLeave, KindKill, KindCut, KindHandover, KindCrash}, faults: 7},
 		{kinds: []Kind{KindCut, KindCut, KindCrash, KindReset, KindFence, KindFence, KindHandover}, faults: 6},
-		{kinds: []Kind{KindUpgrade, KindCut, KindKill, KindCrash, KindHandover, KindStall, KindRestart, KindLeave, KindDrift}, faults: 6, upgrade: true},
+		{
+			kinds:  []Kind{KindUpgrade, KindCut, KindKill, KindCrash, KindHandover, KindStall, KindRestart, KindLeave, KindDrift},
+			faults: 6, upgrade: true,
+		},
 		{kinds: []Kind{
 			KindCut, KindNetwork, KindReplay, KindStall, KindFreeze, KindKill, KindCrash, KindClock, KindDrift, KindLock, KindDown,
 			KindHandover, KindRestart, KindLeave, KindUnsaved, KindReset, KindFence, KindTable, KindWipe, KindWreck, KindRemove,
@@ -141,7 +147,9 @@ func (g *generator) table() uint8 {
 func (g *generator) upgradeAll(end time.Duration) {
 	for _, i := range g.Perm(g.plan.Nodes) {
 		if g.plan.Old>>i&1 == 1 && g.chance(850) {
-			g.plan.Faults = append(g.plan.Faults, Fault{Kind: KindUpgrade, At: time.Duration(g.Float64() * float64(end)), For: g.leases(0.01, 1.5), Node: i, Other: NodeNone})
+			g.plan.Faults = append(g.plan.Faults, Fault{
+				Kind: KindUpgrade, At: time.Duration(g.Float64() * float64(end)), For: g.leases(0.01, 1.5), Node: i, Other: NodeNone,
+			})
 		}
 	}
 }

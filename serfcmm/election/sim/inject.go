@@ -356,7 +356,9 @@ func (w *simulation) heal() {
 	w.printf("all faults have ended")
 	w.healed = true
 	w.net.cut = [MaxNodes][MaxNodes]int8{}
-	w.net.air = NetworkConditions{MinDelay: min(w.plan.Network.MinDelay, w.plan.Lease/200), MaxDelay: min(w.plan.Network.MaxDelay, w.plan.Lease/100)}
+	w.net.air = NetworkConditions{
+		MinDelay: min(w.plan.Network.MinDelay, w.plan.Lease/200), MaxDelay: min(w.plan.Network.MaxDelay, w.plan.Lease/100),
+	}
 	cluster := w.largestCluster()
 	if record := w.newestRecord(cluster, false); record != nil {
 		for i := range w.nodes {

@@ -65,18 +65,18 @@ func (w *simulation) sendPacket(from, to int, message election.Message) {
 	l := packet{message: message, from: int8(from), to: int8(to), sent: w.t, founding: w.nodes[from].founding}
 	n.old[n.sent%maxReplays] = l
 	n.sent++
-	draw, networkConditions := &n.link[from][to], &n.air
+	draw, worst := &n.link[from][to], &n.air
 	chance, delay := draw.Uint64(), draw.Uint64()
-	if n.cut[from][to] > 0 || int(chance%1000) < networkConditions.Loss {
+	if n.cut[from][to] > 0 || int(chance%1000) < worst.Loss {
 		return
 	}
-	took := networkConditions.MinDelay + time.Duration(delay>>16%uint64(networkConditions.MaxDelay-networkConditions.MinDelay+1))
-	if int(chance>>10%1000) < networkConditions.Delayed {
-		took += randomUpTo(draw, networkConditions.MaxExtraDelay)
+	took := worst.MinDelay + time.Duration(delay>>16%uint64(worst.MaxDelay-worst.MinDelay+1))
+	if int(chance>>10%1000) < worst.Delayed {
+		took += randomUpTo(draw, worst.MaxExtraDelay)
 	}
 	w.schedulePacket(l, took)
-	if int(chance>>20%1000) < networkConditions.Duplicate {
-		w.schedulePacket(l, took+randomUpTo(draw, networkConditions.MaxDelay+networkConditions.MaxExtraDelay))
+	if int(chance>>20%1000) < worst.Duplicate {
+		w.schedulePacket(l, took+randomUpTo(draw, worst.MaxDelay+worst.MaxExtraDelay))
 	}
 }
 
@@ -113,11 +113,12 @@ func (w *simulation) deliver(i int32) {
 
 // updateNetwork applies the worst active network fault.
 func (w *simulation) updateNetwork() {
-	networkConditions := w.plan.Network
+	worst := w.plan.Network
 	for _, i := range w.networkFaults {
 		bad := w.plan.Faults[i].Network
-		networkConditions.Loss, networkConditions.Duplicate, networkConditions.Delayed = max(networkConditions.Loss, bad.Loss), max(networkConditions.Duplicate, bad.Duplicate), max(networkConditions.Delayed, bad.Delayed)
-		networkConditions.MaxDelay, networkConditions.MaxExtraDelay = max(networkConditions.MaxDelay, bad.MaxDelay), max(networkConditions.MaxExtraDelay, bad.MaxExtraDelay)
+		worst.Loss, worst.Duplicate = max(worst.Loss, bad.Loss), max(worst.Duplicate, bad.Duplicate)
+		worst.Delayed = max(worst.Delayed, bad.Delayed)
+		worst.MaxDelay, worst.MaxExtraDelay = max(worst.MaxDelay, bad.MaxDelay), max(worst.MaxExtraDelay, bad.MaxExtraDelay)
 	}
-	w.net.air = networkConditions
+	w.net.air = worst
 }

@@ -205,11 +205,13 @@ func (w *simulation) start(n *node) {
 	n.told = n.told || n.record.Term != 0 // the last process ended before it could start its members
 	w.writeConfig(n)
 	options := election.Options{
-		Config: n.config, Lease: n.record, DemoteStarted: n.acted && n.record.Term != 0, Vice: n.namedVice, ViceLease: n.viceRecord, Serving: n.told, Readiness: n.standing,
+		Config: n.config, Lease: n.record, DemoteStarted: n.acted && n.record.Term != 0,
+		Vice: n.namedVice, ViceLease: n.viceRecord, Serving: n.told, Readiness: n.standing,
 		Left: n.left, Now: now, FirstRound: election.Round(now), FirstSerial: uint64(w.t) + 1, NewCluster: w.truth.newCluster(),
 	}
 	w.restoreState(n, &options)
-	w.printf("%s starts at its %v: state %+v, lease %v, serving %v, disk %v", n.id, now, options.State, options.Lease, options.Serving, n.disk != nil)
+	w.printf("%s starts at its %v: state %+v, lease %v, serving %v, disk %v",
+		n.id, now, options.State, options.Lease, options.Serving, n.disk != nil)
 	n.machine, n.loaded = election.New(options), n.config
 	if n.machine.Lease().Term > n.mem.Record.Term { // it continues a mastership that could not be saved
 		n.founding = n.leads

@@ -16,8 +16,10 @@ import (
 // String returns the text that ParsePlan reads.
 func (p *Plan) String() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "seed=%d nodes=%d voters=%d eligible=%d listed=%d fresh=%t table=%t old=%d lease=%v drift=%d renew=%v grace=%v hold=%t flaps=%d window=%v wrong=%s boot=%s heal=%v settle=%v",
-		p.Seed, p.Nodes, p.Voters, p.Eligible, p.Listed, p.Fresh, p.Table, p.Old, p.Lease, p.Drift, p.Renew, p.Grace, p.Hold, p.FlapLimit, p.Window,
+	fmt.Fprintf(&text, "seed=%d nodes=%d voters=%d eligible=%d listed=%d fresh=%t table=%t old=%d "+
+		"lease=%v drift=%d renew=%v grace=%v hold=%t flaps=%d window=%v wrong=%s boot=%s heal=%v settle=%v",
+		p.Seed, p.Nodes, p.Voters, p.Eligible, p.Listed, p.Fresh, p.Table, p.Old,
+		p.Lease, p.Drift, p.Renew, p.Grace, p.Hold, p.FlapLimit, p.Window,
 		list(p.ClockErrors, func(v int64) string { return strconv.FormatInt(v, 10) }), list(p.Boot, time.Duration.String), p.Heal, p.Settle)
 	text.WriteString(" " + strings.Join(p.Network.words(), " ") + "\n")
 	for i := range p.Faults {

@@ -224,7 +224,8 @@ func (n *Node) checkSender(from levels.NodeID, origin wire.Origin) bool {
 	case from == n.options.Self && origin != n.options.Origin,
 		from != n.options.Self && !n.nameOwners.claim(from, origin, time.Now()):
 		n.counters.impostor.Add(1)
-		n.problems.setTransient("impostor "+string(from), fmt.Sprintf("two machines use the node name %s; messages from the second are ignored", from))
+		n.problems.setTransient("impostor "+string(from),
+			fmt.Sprintf("two machines use the node name %s; messages from the second are ignored", from))
 
 		return false
 	case from == n.options.Self:

@@ -202,7 +202,8 @@ func (n *Node) reportUndecryptable(from string) {
 	if host == "" { // another message about the same packet names the sender
 		return
 	}
-	n.problems.setTransient("key "+host, fmt.Sprintf("%s and this node have different keys; to compare them, run on both: cssc keys list", n.table.Load().nameAt(host)))
+	n.problems.setTransient("key "+host,
+		fmt.Sprintf("%s and this node have different keys; to compare them, run on both: cssc keys list", n.table.Load().nameAt(host)))
 }
 
 // saveAddresses stores the addresses of all nodes for a start without a name service.
@@ -228,10 +229,7 @@ func (n *Node) saveAddresses() {
 // loadAddresses reads the file of saveAddresses. It ignores a damaged file.
 func (n *Node) loadAddresses() map[levels.NodeID]netip.AddrPort {
 	last := map[levels.NodeID]netip.AddrPort{}
-	if n.options.StateFile == "" {
-		return last
-	}
-	info, err := os.Stat(n.options.StateFile)
+	info, err := os.Stat(n.options.StateFile) // fails without a name
 	if err != nil || info.Size() > largestState {
 		return last
 	}

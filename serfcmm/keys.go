@@ -145,13 +145,11 @@ func (n *Node) rotate(ctx context.Context, s *session) (KeyReport, error) {
 	old := map[string]bool{}
 	for _, node := range report.Nodes {
 		for _, fingerprint := range node.Keys {
-			old[fingerprint] = fingerprint != key.String()
+			old[fingerprint] = true
 		}
 	}
-	for fingerprint, is := range old {
-		if !is {
-			continue
-		}
+	delete(old, key.String())
+	for fingerprint := range old {
 		if report, err = n.sendKeyCommand(ctx, s, keyCommand{Verb: KeysRemove, Key: fingerprint}); err != nil {
 			break
 		}
@@ -178,7 +176,7 @@ func (n *Node) sendKeyCommand(ctx context.Context, s *session, command keyComman
 		}
 		param := &serf.QueryParam{FilterNodes: missing, Timeout: queryTimeout}
 		response, err := s.serf.Query(keysName, n.wrapEvent(payload), param)
-		if errors.Is(err, context.Canceled) || err != nil {
+		if err != nil {
 			return KeyReport{}, fmt.Errorf("send key command: %w", err)
 		}
 		s.notifyNews()
@@ -264,7 +262,8 @@ func (n *Node) rotationProblem(verb string, report KeyReport) {
 	case report.Complete:
 		n.problems.setStanding("rotation", "")
 	default:
-		n.problems.setStanding("rotation", fmt.Sprintf("keys %s is incomplete: %s; the old key stays in use; when all nodes are up, repeat the command", verb, report.unconfirmedText()))
+		n.problems.setStanding("rotation", fmt.Sprintf("keys %s is incomplete: %s; the old key stays in use; "+
+			"when all nodes are up, repeat the command", verb, report.unconfirmedText()))
 	}
 }
 

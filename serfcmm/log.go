@@ -87,7 +87,9 @@ func serfLevel(text string) (slog.Level, string) {
 	if !found || !strings.HasPrefix(text, "[") {
 		return slog.LevelWarn, text
 	}
-	routine := []string{"Refuting", "Shutdown without a Leave", "ignoring alive message", "Got ping for unexpected node", "Was able to connect"}
+	routine := []string{
+		"Refuting", "Shutdown without a Leave", "ignoring alive message", "Got ping for unexpected node", "Was able to connect",
+	}
 	for _, part := range routine {
 		if strings.Contains(rest, part) {
 			return slog.LevelDebug, rest

@@ -68,16 +68,10 @@ type Node struct {
 	commands chan nodeCommand
 }
 
-type nodeVerb uint8
-
-const (
-	nodeJoin nodeVerb = iota
-	nodeLeave
-)
-
+// nodeCommand is a call of Join or Leave.
 type nodeCommand struct {
-	verb nodeVerb
-	done chan struct{} // closed by Run after the command
+	wantsMember bool
+	done        chan struct{} // closed by Run after the command
 }
 
 // OriginOf returns the identity of a machine in messages, a digest of its machine ID.
@@ -146,7 +140,7 @@ func (n *Node) Run(ctx context.Context) error {
 func (n *Node) wait(ctx context.Context, wantsMember bool) bool {
 	select {
 	case command := <-n.commands:
-		wantsMember = command.verb == nodeJoin
+		wantsMember = command.wantsMember
 		close(command.done)
 	case <-n.tableChanged:
 		n.refreshTable(ctx)
@@ -195,25 +189,21 @@ func (n *Node) runSession(ctx context.Context) bool {
 
 // pause waits before the next attempt to open the network.
 func (n *Node) pause(ctx context.Context) bool {
-	timer := time.NewTimer(min(minRetryDelay<<min(n.attempts, 10), maxRetryDelay))
+	delay := min(minRetryDelay<<min(n.attempts, 10), maxRetryDelay)
 	n.attempts++
-	defer timer.Stop()
 	select {
-	case <-timer.C:
-		n.refreshTable(ctx)
-
-		return true
+	case <-time.After(delay):
 	case <-n.tableChanged:
-		n.refreshTable(ctx)
-
-		return true
 	case command := <-n.commands:
 		close(command.done)
 
-		return command.verb == nodeJoin
+		return command.wantsMember
 	case <-ctx.Done():
 		return true
 	}
+	n.refreshTable(ctx)
+
+	return true
 }
 
 // serve handles commands and changes of the table during a session. If left is not nil, the caller must
@@ -236,7 +226,7 @@ func (n *Node) serve(ctx context.Context, s *session) (wantsMember bool, left ch
 				s.notifyMembersChanged()
 			}
 		case command := <-n.commands:
-			if command.verb == nodeLeave {
+			if !command.wantsMember {
 				return false, command.done
 			}
 			close(command.done)
@@ -270,12 +260,10 @@ func (n *Node) refreshTable(ctx context.Context) {
 }
 
 // notifyChanged signals the channel of Changed.
-func (n *Node) notifyChanged() {
-	notify(n.changed)
-}
+func (n *Node) notifyChanged() { notify(n.changed) }
 
-func (n *Node) command(ctx context.Context, command nodeCommand) error {
-	command.done = make(chan struct{})
+func (n *Node) setMembership(ctx context.Context, wantsMember bool) error {
+	command := nodeCommand{wantsMember: wantsMember, done: make(chan struct{})}
 	select {
 	case n.commands <- command:
 	case <-ctx.Done():
@@ -291,11 +279,11 @@ func (n *Node) command(ctx context.Context, command nodeCommand) error {
 
 // Join returns to the cluster after Leave; otherwise it has no effect. It returns when Run has accepted the
 // command, or with the cause of ctx.
-func (n *Node) Join(ctx context.Context) error { return n.command(ctx, nodeCommand{verb: nodeJoin}) }
+func (n *Node) Join(ctx context.Context) error { return n.setMembership(ctx, true) }
 
 // Leave leaves the cluster in order and closes the network until Join. It takes one or two seconds. If ctx ends
 // before, the node may still leave.
-func (n *Node) Leave(ctx context.Context) error { return n.command(ctx, nodeCommand{verb: nodeLeave}) }
+func (n *Node) Leave(ctx context.Context) error { return n.setMembership(ctx, false) }
 
 // Reconfigure replaces the node table without blocking. Later messages of removed nodes are dropped,
 // and new host names are looked up in the background. If it returns ErrNodeTable or ErrNoKey, nothing

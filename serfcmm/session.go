@@ -1,6 +1,7 @@
 package serfcmm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -141,9 +142,11 @@ func (n *Node) open(ctx context.Context) (*session, error) {
 	}
 	transport, err := n.options.Listen(ctx, address)
 	if err != nil {
-		return nil, fmt.Errorf("cannot listen on %s: %w; check that this machine is %s and that no other program uses the port", address, err, n.options.Self)
+		return nil, fmt.Errorf("cannot listen on %s: %w; check that this machine is %s and that no other program uses the port",
+			address, err, n.options.Self)
 	}
-	s.transport = newTransportFilter(transport, func(packet []byte, from netip.AddrPort) { n.receivePacket(s, packet, from) }, &n.counters.gossipLost)
+	receive := func(packet []byte, from netip.AddrPort) { n.receivePacket(s, packet, from) }
+	s.transport = newTransportFilter(transport, receive, &n.counters.gossipLost)
 	s.transport.limiter.outside = func(conn net.Conn) { n.receiveOutside(s, conn) }
 	if s.serf, err = serf.Create(n.serfConfig(s)); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot start gossip: %w", err), s.transport.Shutdown())
@@ -195,9 +198,10 @@ func (n *Node) serfConfig(s *session) *serf.Config {
 	list.AdvertiseAddr, list.AdvertisePort = list.BindAddr, list.BindPort
 	list.Keyring = s.ring
 	list.EnableCompression = false // it would cost 0.1 ms for each message and save nothing
-	timing := timingFor(len(n.table.Load().peers))
+	nodes := len(n.table.Load().peers)
+	timing := timingFor(nodes)
 	list.GossipInterval, list.ProbeInterval, list.ProbeTimeout = timing.gossip, timing.probe, timing.probeTimeout
-	list.TCPTimeout, list.PushPullInterval, list.RetransmitMult = streamTimeout, timing.exchange, timing.retransmitMult(len(n.table.Load().peers))
+	list.TCPTimeout, list.PushPullInterval, list.RetransmitMult = streamTimeout, timing.exchange, timing.retransmitMult(nodes)
 	if timing.push {
 		s.pushed = timing.copies
 		list.Ping = &pingPauses{node: n, stop: s.transport.stop}
@@ -261,9 +265,7 @@ func (a *admission) NotifyMerge(members []*memberlist.Node) error {
 		if err == nil {
 			return nil
 		}
-		if first == nil {
-			first = err
-		}
+		first = cmp.Or(first, err)
 	}
 
 	return first

@@ -50,7 +50,9 @@ func sourceAddress(ctx context.Context, to netip.AddrPort) (netip.Addr, error) {
 }
 
 func emptyTable(peers []Peer) *table {
-	t := &table{peers: peers, index: map[levels.NodeID]int{}, addresses: map[levels.NodeID]netip.AddrPort{}, addressTexts: map[levels.NodeID]string{}}
+	t := &table{
+		peers: peers, index: map[levels.NodeID]int{}, addresses: map[levels.NodeID]netip.AddrPort{}, addressTexts: map[levels.NodeID]string{},
+	}
 	for i := range peers {
 		t.index[peers[i].Name] = i
 	}
@@ -109,7 +111,8 @@ func (o *Options) replaceLoopback(ctx context.Context, t *table, last map[levels
 		delete(t.addresses, name)
 		delete(t.addressTexts, name)
 		if name != o.Self {
-			problems = append(problems, fmt.Sprintf("address %s of node %s is %s here, which is this machine; correct that line of /etc/hosts", host, name, found.Addr()))
+			problems = append(problems, fmt.Sprintf("address %s of node %s is %s here, which is this machine; "+
+				"correct that line of /etc/hosts", host, name, found.Addr()))
 
 			continue
 		}
@@ -276,13 +279,11 @@ const maxTextLength = 64
 
 // printable replaces non-ASCII and control characters of a received text and limits its length.
 func printable(text string) string {
-	text = strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f || r > 0x7e {
+	return strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' {
 			return '?'
 		}
 
 		return r
 	}, text[:min(len(text), maxTextLength)])
-
-	return text
 }

@@ -40,12 +40,13 @@ const (
 // tagsOf encodes a gossip state as tags. It returns ErrTooLarge if a text is too long.
 func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, error) {
 	if max(len(state.ConfigHash), len(state.Version), len(state.Incarnation), len(state.Fingerprint), len(state.Problem)) > maxTagLength {
-		return nil, errors.Join(ErrTooLarge, errors.New("hash, fingerprint, version, incarnation and problem of a gossip state are limited to 64 bytes each"))
+		return nil, errors.Join(ErrTooLarge,
+			errors.New("hash, fingerprint, version, incarnation and problem of a gossip state are limited to 64 bytes each"))
 	}
 	tags := map[string]string{
 		tagState: state.State.String(), tagRole: state.Role.String(), tagTerm: strconv.FormatUint(uint64(state.Term), 10),
-		tagOrigin: hex.EncodeToString(origin[:]), tagHash: state.ConfigHash, tagFingerprint: state.Fingerprint, tagVersion: state.Version, tagIncarnation: state.Incarnation,
-		tagWire: strconv.Itoa(int(wire.Version)),
+		tagOrigin: hex.EncodeToString(origin[:]), tagHash: state.ConfigHash, tagFingerprint: state.Fingerprint,
+		tagVersion: state.Version, tagIncarnation: state.Incarnation, tagWire: strconv.Itoa(int(wire.Version)),
 	}
 	if state.InitStarted {
 		tags[tagLevel] = state.Reached.String()
@@ -94,13 +95,9 @@ func stateOf(member *serf.Member) levels.GossipState {
 	if tags[tagOperation] != "" {
 		readOperation(&gossipState, text(tagOperation))
 	}
-	if state, err := levels.ParseNodeState(tags[tagState]); err == nil {
-		gossipState.State = state
-	}
+	gossipState.State, _ = levels.ParseNodeState(tags[tagState])
+	gossipState.Role, _ = levels.ParseRole(tags[tagRole])
 	gossipState.Alive, gossipState.Left = memberPresence(member.Status, gossipState.State)
-	if role, err := levels.ParseRole(tags[tagRole]); err == nil {
-		gossipState.Role = role
-	}
 	if term, err := strconv.ParseUint(tags[tagTerm], 10, 64); err == nil {
 		gossipState.Term = levels.Term(term)
 	}
@@ -151,9 +148,8 @@ func readOperation(state *levels.GossipState, text string) {
 
 // originOf returns the member's machine, or zero if its tags lack one.
 func originOf(member *serf.Member) wire.Origin {
-	var origin wire.Origin
 	raw, err := hex.DecodeString(member.Tags[tagOrigin])
-	if err != nil || len(raw) != len(origin) {
+	if err != nil || len(raw) != len(wire.Origin{}) {
 		return wire.Origin{}
 	}
 

@@ -166,10 +166,7 @@ func (r *reader) fixed() uint64 {
 	if len(text) < 8 {
 		return 0
 	}
-	number := uint64(0)
-	for i := range 8 {
-		number = number<<8 | uint64(text[i])
-	}
+	number := binary.BigEndian.Uint64([]byte(text))
 	if number == 0 {
 		r.fail("a zero ID")
 	}

@@ -3,7 +3,6 @@ package wire
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -69,13 +68,11 @@ func Check(m *election.Message) error {
 		return rangeError("level", m.Progress.Reached)
 	case len(m.MasterChanges) > election.MaxChanges:
 		return rangeError("number of master changes", len(m.MasterChanges))
+	case len(m.MasterChanges) > 0 && slices.Min(m.MasterChanges) < 0:
+		return rangeError("age of a master change", slices.Min(m.MasterChanges))
 	}
 
-	if err := checkVotes(m); err != nil {
-		return err
-	}
-
-	return checkChanges(m.MasterChanges)
+	return checkVotes(m)
 }
 
 func checkVotes(m *election.Message) error {
@@ -86,18 +83,9 @@ func checkVotes(m *election.Message) error {
 		return rangeError("number of voters", len(m.Votes))
 	}
 	for i, vote := range m.Votes {
-		if vote.ID == 0 || vote.Votes < 1 || vote.Votes > 2 || slices.ContainsFunc(m.Votes[:i], func(v election.VoteShare) bool { return v.ID == vote.ID }) {
+		isRepeated := slices.ContainsFunc(m.Votes[:i], func(v election.VoteShare) bool { return v.ID == vote.ID })
+		if vote.ID == 0 || vote.Votes < 1 || vote.Votes > 2 || isRepeated {
 			return rangeError("voter", vote)
-		}
-	}
-
-	return nil
-}
-
-func checkChanges(changes []time.Duration) error {
-	for _, age := range changes {
-		if age < 0 {
-			return rangeError("age of a master change", age)
 		}
 	}
 

@@ -157,7 +157,8 @@ func (b *builder) describe(node *levels.NodeView) {
 func (b *builder) isBack(id levels.NodeID, peer election.PeerView) bool {
 	left, known := b.LeftAt[id]
 
-	return known && peer.Alive && (peer.Readiness.Up || peer.Readiness.Qualified) && peer.LastMessageAt.Sub(left) > b.Config.Mastership.RenewEvery
+	return known && peer.Alive && (peer.Readiness.Up || peer.Readiness.Qualified) &&
+		peer.LastMessageAt.Sub(left) > b.Config.Mastership.RenewEvery
 }
 
 // leftState is the state of a node that has left in order, even if its last gossip state was lost.

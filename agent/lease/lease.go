@@ -27,26 +27,18 @@ type Writer struct {
 // If the file is damaged, both records are dropped, because the damaged one may have ended the
 // lease of the other.
 func Open(path string) (*Writer, error) {
-	w := &Writer{path: path, pid: os.Getpid()}
-	if err := w.open(); err != nil {
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|unix.O_NOFOLLOW, 0o600)
+	if err != nil {
+		return nil, fmt.Errorf("open lease record: %w", err)
+	}
+	w := &Writer{path: path, file: file, pid: os.Getpid()}
+	if err := w.lockAndMap(path); err != nil {
+		_ = file.Close()
+
 		return nil, err
 	}
 
 	return w, nil
-}
-
-func (w *Writer) open() (err error) {
-	w.file, err = os.OpenFile(w.path, os.O_RDWR|os.O_CREATE|unix.O_NOFOLLOW, 0o600)
-	if err != nil {
-		return fmt.Errorf("open lease record: %w", err)
-	}
-	if err := w.lockAndMap(w.path); err != nil {
-		_ = w.file.Close()
-
-		return err
-	}
-
-	return nil
 }
 
 func (w *Writer) lockAndMap(path string) error {

@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"encoding/xml"
 	"fmt"
@@ -124,14 +125,9 @@ type Limits struct{ Start, Stop, Monitor, Interval time.Duration }
 // Limits returns the times that the agent recommends, replaced by those of the configuration.
 func (m Metadata) Limits(r config.Resource) Limits {
 	pick := func(own time.Duration, text string, otherwise time.Duration) time.Duration {
-		if own > 0 {
-			return own
-		}
-		if limit, err := parseTime(text); err == nil && limit > 0 {
-			return limit
-		}
+		recommended, _ := parseTime(text) // 0 if it is not a time
 
-		return otherwise
+		return cmp.Or(own, max(recommended, 0), otherwise)
 	}
 	start, _ := m.action("start", 0)
 	stop, _ := m.action("stop", 0)

@@ -17,10 +17,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 )
 
-const (
-	// killDelay is the time that an agent has after SIGTERM.
-	killDelay = 2 * time.Second
-)
+// killDelay is the time that an agent has after SIGTERM.
+const killDelay = 2 * time.Second
 
 // Exit statuses other than 0 that mean that the resource runs.
 const (
@@ -108,8 +106,6 @@ func (r *Runner) Run(ctx context.Context, call Call) Result {
 		failure = command.Wait()
 		finish()
 	}()
-	limit := time.NewTimer(call.Limit)
-	defer limit.Stop()
 	select {
 	case <-ended:
 		result := answer(object, call.Action, failure, said.reason())
@@ -119,7 +115,7 @@ func (r *Runner) Run(ctx context.Context, call Call) Result {
 		}
 
 		return result
-	case <-limit.C:
+	case <-time.After(call.Limit):
 		r.end(command.Process.Pid, ended)
 		err := fmt.Errorf("%s did not answer within %s and was ended%s", object, call.Limit, colon(said.reason()))
 
@@ -166,12 +162,10 @@ func (r *Runner) end(group int, ended <-chan struct{}) {
 }
 
 func waitFor(ended <-chan struct{}) bool {
-	timer := time.NewTimer(killDelay)
-	defer timer.Stop()
 	select {
 	case <-ended:
 		return true
-	case <-timer.C:
+	case <-time.After(killDelay):
 		return false
 	}
 }

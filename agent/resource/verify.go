@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,8 +99,8 @@ func (d *description) warnings(r config.Resource, c config.Config) []config.Prob
 		limit    time.Duration
 	}{{levels.Promote, "start", limits.Start}, {levels.Demote, "stop", limits.Stop}} {
 		if level := unitTimeout(c, one.sequence, r); one.limit > level {
-			out = append(out, problem(r, one.action+"_timeout", "the agent may take %s, but %s gives a unit %s; add a [[component]] with name = %q and timeout = %q",
-				one.limit, one.sequence, level, r.Unit(), one.limit.String()))
+			out = append(out, problem(r, one.action+"_timeout", "the agent may take %s, but %s gives a unit %s; "+
+				"add a [[component]] with name = %q and timeout = %q", one.limit, one.sequence, level, r.Unit(), one.limit.String()))
 		}
 	}
 
@@ -109,14 +110,7 @@ func (d *description) warnings(r config.Resource, c config.Config) []config.Prob
 // unitTimeout returns the time that a sequence gives to the unit of the resource.
 func unitTimeout(c config.Config, sequence levels.Sequence, r config.Resource) time.Duration {
 	settings := c.Levels.Sequences[sequence]
-	if own := c.Levels.Components[r.Unit()].Timeout; own > 0 {
-		return own
-	}
-	if level := settings.Levels[r.Target.Level].Timeout; level > 0 {
-		return level
-	}
-
-	return settings.Timeout
+	return cmp.Or(c.Levels.Components[r.Unit()].Timeout, settings.Levels[r.Target.Level].Timeout, settings.Timeout)
 }
 
 // agentKind returns the last part of the agent's name, such as "Filesystem".

@@ -43,11 +43,10 @@ func (f configFiles) Check(ctx context.Context, text string) (config.Config, err
 		return c, err
 	}
 	if c.Security.Keyring != "" {
-		if _, err := keyring.Load(c.Security.Keyring); err != nil {
-			if errors.Is(err, fs.ErrNotExist) {
-				err = fmt.Errorf("%w; copy the keyring file of the cluster to this node, or create one for a new cluster: cssc keys generate", err)
-			}
-
+		switch _, err := keyring.Load(c.Security.Keyring); {
+		case errors.Is(err, fs.ErrNotExist):
+			return c, fmt.Errorf("%w; copy the keyring file of the cluster to this node, or create one for a new cluster: cssc keys generate", err)
+		case err != nil:
 			return c, err
 		}
 	}
@@ -124,7 +123,8 @@ func ownAddress(ctx context.Context, address string) error {
 	var listen net.ListenConfig
 	listener, err := listen.Listen(ctx, "tcp", net.JoinHostPort(found[0].Unmap().String(), "0"))
 	if err != nil {
-		return fmt.Errorf("this machine does not have the address %s: %w; correct the address in the file, or assign it to this machine", host, err)
+		return fmt.Errorf("this machine does not have the address %s: %w; "+
+			"correct the address in the file, or assign it to this machine", host, err)
 	}
 
 	return listener.Close()

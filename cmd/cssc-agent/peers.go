@@ -28,7 +28,7 @@ func machineName() string {
 	if err != nil {
 		return ""
 	}
-	origin := serfcmm.OriginOf(strings.TrimSpace(string(id)))
+	origin := serfcmm.OriginOf(string(id))
 
 	return hex.EncodeToString(origin[:])
 }
@@ -41,7 +41,7 @@ func (n *node) newPeers(s settings) func(c config.Config) (agent.Peers, error) {
 			return nil, fmt.Errorf("read the machine ID: %w", err)
 		}
 		made, err := serfcmm.New(serfcmm.Options{
-			Self: c.Levels.Node, Peers: peerTable(c), Origin: serfcmm.OriginOf(strings.TrimSpace(string(id))),
+			Self: c.Levels.Node, Peers: peerTable(c), Origin: serfcmm.OriginOf(string(id)),
 			KeyringFile: c.Security.Keyring, Insecure: c.Security.Insecure,
 			StateFile: filepath.Join(s.stateDir, "peers.json"), Log: n.log,
 		})
@@ -137,15 +137,14 @@ func keyViews(report serfcmm.KeyReport) []levels.KeyView {
 		views = append(views, *view)
 	}
 	slices.SortFunc(views, func(a, b levels.KeyView) int {
-		if a.Primary != b.Primary {
-			if a.Primary {
-				return -1
-			}
-
+		switch {
+		case a.Primary == b.Primary:
+			return strings.Compare(a.Key, b.Key)
+		case a.Primary:
+			return -1
+		default:
 			return 1
 		}
-
-		return strings.Compare(a.Key, b.Key)
 	})
 
 	return views

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -23,14 +24,14 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	flags.StringVar(&s.runDir, "run-dir", "/run/cssc", "folder of the state of this boot")
 	flags.StringVar(&s.bus, "bus", "", "address of the message bus (default: the system bus)")
 	flags.BoolVar(&s.version, "version", false, "print the version and exit")
-	flags.Usage = func() {
+	err := flags.Parse(args)
+	if errors.Is(err, flag.ErrHelp) {
 		_, _ = fmt.Fprint(usage, "Usage: cssc-agent [flags]        run the sequences of this node\n"+
 			"       cssc-agent [flags] leave  call the shutdown callbacks while systemd stops the node\n\nFlags:\n")
 		flags.SetOutput(usage)
 		flags.PrintDefaults()
-		flags.SetOutput(io.Discard)
 	}
-	if err := parseQuietly(flags, args); err != nil {
+	if err != nil {
 		return s, err
 	}
 	switch rest := flags.Args(); {
@@ -42,16 +43,4 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	}
 
 	return s, nil
-}
-
-// parseQuietly prints the usage for --help only, and not for every error.
-func parseQuietly(flags *flag.FlagSet, args []string) error {
-	full := flags.Usage
-	flags.Usage = func() {}
-	err := flags.Parse(args)
-	if err == flag.ErrHelp { //nolint:errorlint // documented to be returned as it is
-		full()
-	}
-
-	return err
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -139,10 +138,6 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	if err != nil {
 		n.log.WarnContext(ctx, "watchdog not usable", "error", err)
 	}
-	tag, err := firstTag()
-	if err != nil {
-		return nil, err
-	}
 	masterLease, err := n.openLease(s, lease.Path)
 	viceLease, viceErr := n.openLease(s, lease.VicePath)
 	// A cluster of one has no lease that expires, so it also starts with a full or read-only /run.
@@ -153,22 +148,20 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	if err != nil {
 		return nil, err
 	}
-	bus, backend := &busAdapter{}, &backend{}
+	backend := &backend{}
 	n.server = dbusapi.New(dbusapi.Options{Backend: backend, Logger: n.log, Address: s.bus})
-	bus.Server = n.server
-	n.endpointServer = endpoints.New(endpoints.Options{Source: endpointSource{n}, Log: n.log})
-	bus.endpointServer = n.endpointServer
+	n.endpointServer = endpoints.New(endpoints.Options{Source: endpointSource{backend, n.peerNode.Load}, Log: n.log})
 	n.agent = agent.New(agent.Options{
 		Ports: agent.Ports{
 			Units: n.driver, RoleFiles: units.RoleFiles{RunDir: s.runDir}, System: n.system, NewPeers: n.newPeers(s),
-			Lease: masterLease, ViceLease: viceLease, Bus: bus, Store: state, Endpoints: n.endpointServer,
+			Lease: masterLease, ViceLease: viceLease, Bus: &busAdapter{n.server, n.endpointServer}, Store: state, Endpoints: n.endpointServer,
 			Notify: notifier{sdnotify.New(os.Getenv("NOTIFY_SOCKET"))},
 			Files:  validatingFiles{configFiles{s.configDir, n.peerNode.Load}, n.system}, AskAt: askAt,
 			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer,
 		},
 		Journal: handler, Version: version, Incarnation: incarnation,
 		Load: load, Digest: func() string { return config.Digest(s.configDir) },
-		FirstTag: tag, BusReady: n.server.Ready(), WatchdogInterval: watchdog,
+		FirstTag: firstTag(), BusReady: n.server.Ready(), WatchdogInterval: watchdog,
 	})
 	backend.Agent = n.agent
 
@@ -200,13 +193,11 @@ func (e *partError) Error() string { return e.part + ": " + e.cause.Error() }
 func (e *partError) Unwrap() error { return e.cause }
 
 // firstTag returns a random tag, so that a client cannot guess the tags of other invocations.
-func firstTag() (levels.Tag, error) {
+func firstTag() levels.Tag {
 	var bytes [8]byte
-	if _, err := rand.Read(bytes[:]); err != nil {
-		return 0, fmt.Errorf("make a random tag: %w", err)
-	}
+	_, _ = rand.Read(bytes[:]) // never fails
 
-	return levels.Tag(binary.LittleEndian.Uint64(bytes[:])>>(64-tagBits)) | 1, nil
+	return levels.Tag(binary.LittleEndian.Uint64(bytes[:])>>(64-tagBits)) | 1
 }
 
 // notifier sends service states to systemd, if NOTIFY_SOCKET is set.
@@ -235,7 +226,7 @@ func (b *busAdapter) Publish(status *levels.Status, notices []levels.Action) {
 	b.endpointServer.Observe(&status.View, notices)
 }
 
-// backend implements dbusapi.Backend with the agent.
+// backend passes the agent to its servers, which must exist before it.
 type backend struct{ *agent.Agent }
 
 var _ agent.TypedUnits = (*units.Driver)(nil)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -42,10 +43,7 @@ func (g groups) kill(group string) error {
 		return fmt.Errorf("kill control group: %w", err)
 	}
 	_, err = file.WriteString("1")
-	if closeErr := file.Close(); err == nil {
-		err = closeErr
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // the group may be removed meanwhile
+	if err = cmp.Or(err, file.Close()); err != nil && !errors.Is(err, fs.ErrNotExist) { // the group may be removed meanwhile
 		return fmt.Errorf("kill control group: %w", err)
 	}
 

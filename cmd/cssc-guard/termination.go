@@ -202,7 +202,8 @@ func (g *guard) killNewMembers(list memberList, now int64) []*memberState {
 	}
 	err := g.kill(added, now)
 	if isFirst {
-		fields := []field{{"term", number(t.term)}, {"members", number(uint64(len(all)))}, {"late_us", signed((now - g.lastRecord.KillAt) / 1000)}}
+		lateness := (now - g.lastRecord.KillAt) / 1000
+		fields := []field{{"term", number(t.term)}, {"members", number(uint64(len(all)))}, {"late_us", signed(lateness)}}
 		if err != nil {
 			fields = append(fields, field{"error", err.Error()})
 		}

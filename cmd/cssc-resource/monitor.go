@@ -18,8 +18,9 @@ const maxUnanswered = 2
 
 // monitor reports to systemd that the resource runs, and returns an error when it has failed.
 func (c *control) monitor(ctx context.Context) error {
-	stop := keepAlive()
+	watchdog, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
+	go keepAlive(watchdog)
 	started, err := c.load()
 	if err == nil && started == nil {
 		err = errors.New("it is not started; run: cssc sync")
@@ -130,26 +131,15 @@ func describe(result resource.Result, interval time.Duration) string {
 	return fmt.Sprintf("%s every %s", config.HealthyMonitorStatus, interval)
 }
 
-// keepAlive answers the watchdog of systemd until the returned function is called.
-func keepAlive() (stop func()) {
-	interval, err := daemon.SdWatchdogEnabled(false)
-	if err != nil || interval == 0 {
-		return func() {}
-	}
-	ticker, done := time.NewTicker(interval/3), make(chan struct{})
-	go func() {
-		for {
-			select {
-			case <-ticker.C:
-				notify(daemon.SdNotifyWatchdog)
-			case <-done:
-				return
-			}
+// keepAlive pings the watchdog of systemd until ctx ends.
+func keepAlive(ctx context.Context) {
+	interval, _ := daemon.SdWatchdogEnabled(false)
+	for ticks := time.Tick(interval / 3); ; { // without a watchdog there are no ticks
+		select {
+		case <-ticks:
+			notify(daemon.SdNotifyWatchdog)
+		case <-ctx.Done():
+			return
 		}
-	}()
-
-	return func() {
-		ticker.Stop()
-		close(done)
 	}
 }

@@ -102,7 +102,7 @@ type preparedCall struct {
 	action string
 	// details are variables for polkit rules.
 	details map[string]string
-	// isSlow is set if the call may take long, for other reasons than the event loop. Every user may make such calls, so
+	// isSlow is set if the call may take long, for reasons other than the event loop. Every user may make such calls, so
 	// they have a limit that leaves workers for root and for callbacks.
 	isSlow bool
 	run    func(ctx context.Context) ([]any, error)

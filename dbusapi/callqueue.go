@@ -93,7 +93,7 @@ func (q *callQueue) queueDisconnect(name string) {
 	}
 	p.isDisconnected = true
 	close(p.disconnected)
-	if len(p.jobs) > 0 && p.jobs[0].speed != quick { // nobody waits for the reply to the slow call
+	if len(p.jobs) > 0 && p.jobs[0].speed != quick { // the caller of the slow call is gone
 		p.jobs = p.jobs[1:]
 		q.queued--
 	}

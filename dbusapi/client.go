@@ -229,7 +229,7 @@ func (c *Client) reconnect(ctx context.Context, lost *clientLink) *clientLink {
 }
 
 // DeliverSignal implements dbus.SignalHandler. It runs on the reading goroutine in the order of the
-// messages and never blocks. Signals from other senders than the bus and the owner of the agent's
+// messages and never blocks. Signals from senders other than the bus and the owner of the agent's
 // name are ignored as forged.
 func (l *clientLink) DeliverSignal(iface, name string, signal *dbus.Signal) {
 	l.client.mu.Lock()

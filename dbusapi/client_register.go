@@ -132,7 +132,7 @@ func (c *Client) Unregister(ctx context.Context, component string, position leve
 	return err
 }
 
-// ReportHealth reports that a component is not well, or with nil that it is well again. A component that is registered
+// ReportHealth reports that a component is unhealthy, or with nil that it is healthy again. A component that is registered
 // for promote or demote counts like a failed unit of the node's role, so a master hands over.
 //
 // It returns when the agent has accepted the report, which the client then keeps over restarts of the agent and of the
@@ -177,7 +177,7 @@ func (c *Client) hasRegistered(component string) bool {
 	return false
 }
 
-// repeatHealth reports the components that are not well to a new agent.
+// repeatHealth reports the unhealthy components to a new agent.
 func (c *Client) repeatHealth(ctx context.Context, link *clientLink) error {
 	c.mu.Lock()
 	unwell := maps.Clone(c.unwell)

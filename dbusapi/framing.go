@@ -118,7 +118,7 @@ type framedConn struct {
 	// writing is held during one Write, so that messages do not interleave.
 	writing sync.Mutex
 	// serial numbers the messages of encode from firstSerial, because godbus numbers its calls from
-	// 1. dbus-daemon may reply to a signal with an error. That must not be taken for the reply to a
+	// 1. dbus-daemon may reply to a signal with an error. That must not be mistaken for the reply to a
 	// call.
 	serial uint32
 	out    bytes.Buffer

@@ -123,7 +123,7 @@ func TestLibcsscRegistersAgainAfterAgentRestart(t *testing.T) {
 }
 
 // TestLibcsscReportsHealthAgain restarts the agent without its registrations, and the bus. The library must repeat its
-// last report, and only while the component is not well.
+// last report, and only while the component is unhealthy.
 func TestLibcsscReportsHealthAgain(t *testing.T) {
 	bus, server := start(t)
 	p := bus.startProgram(t)

@@ -78,6 +78,6 @@ const (
 	maxRetryDelay = 2 * time.Second
 	// workers is the number of calls that run at the same time, each of another connection.
 	workers = 6
-	// maxSlowCalls bounds the slow calls among them: so many of root, and so many of all other users.
+	// maxSlowCalls bounds the slow calls among them: this many for root, and this many for all other users.
 	maxSlowCalls = 2
 )

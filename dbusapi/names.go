@@ -10,7 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// These names identify the interface. They contain the version, so that version 2 can run beside
+// These names identify the interface. They contain the version, so that version 2 can run alongside
 // version 1.
 const (
 	BusName               = "org.cssc.Agent1"

@@ -132,7 +132,7 @@ func TestClientRegistersAgainAfterAgentRestart(t *testing.T) {
 }
 
 // TestHealthIsReportedAgain restarts an agent that forgets its registrations. The client must repeat its last report,
-// and only while the component is not well.
+// and only while the component is unhealthy.
 func TestHealthIsReportedAgain(t *testing.T) {
 	bus, server := start(t)
 	client := bus.client(t)

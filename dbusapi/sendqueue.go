@@ -40,7 +40,7 @@ func (s *sendQueue) put(message any) bool {
 	}
 }
 
-// reply queues a reply and waits for room until the sender ends. A dropped reply could block its caller for ever: dbus-broker
+// reply queues a reply and waits for room until the sender ends. A dropped reply could block its caller forever: dbus-broker
 // limits neither the open calls of a connection nor their duration.
 func (s *sendQueue) reply(message any) {
 	select {

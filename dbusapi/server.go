@@ -91,7 +91,7 @@ func (s *Server) Run(ctx context.Context) error {
 		case errors.Is(err, ErrNameTaken):
 			return err
 		case ctx.Err() != nil:
-			return nil //nolint:nilerr // the end of ctx is no failure
+			return nil //nolint:nilerr // the end of ctx is not a failure
 		case served:
 			delay = minRetryDelay
 			s.log.WarnContext(ctx, "message bus lost, reconnecting", "error", err)

@@ -150,7 +150,7 @@ func (s *session) runJobs(ctx context.Context) {
 		}
 		s.runJob(ctx, p, next)
 		s.callQueue.done(p, next)
-		runtime.Gosched() // the agent has one processor, and its event loop goes first
+		runtime.Gosched() // the agent runs on one CPU, and its event loop goes first
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // encodedMessage is a whole message without its serial number. Server and client encode and decode the messages of a
-// callback themselves, because godbus does it by reflection, which took a third of their processor time.
+// callback themselves, because godbus does it by reflection, which took a third of their CPU time.
 type encodedMessage []byte
 
 const callbackSignature = "tossita{sv}"

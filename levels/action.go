@@ -117,7 +117,7 @@ type (
 	// ReportSequenceFinished reports the end of a run.
 	ReportSequenceFinished struct{ Record RunRecord }
 	// ReportFailed reports the failure of a participant, once. Run is 0 and Policy is unset for a
-	// member that has failed after its start, and for a callback whose component is not well.
+	// member that has failed after its start, and for a callback whose component is unhealthy.
 	ReportFailed struct {
 		Run         RunNumber
 		Participant Participant

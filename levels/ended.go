@@ -7,7 +7,7 @@ import (
 )
 
 // A started member stays observed. If its unit ends and systemd does not start it again, the member
-// has ended: it has failed if nobody asked for the end. A new member that a sync could not start is
+// has ended: it has failed unless the stop was requested. A new member that a sync could not start is
 // listed with them, but the node served without it before, so it stays fit for service.
 
 // ObservedUnits returns the units that should be active, sorted. It returns nil while a run or a
@@ -113,7 +113,7 @@ func (m *Machine) forgetEnded(forget func(MemberView) bool) {
 	}
 }
 
-// endedMembers returns the ended members for the view, then the components that are not well.
+// endedMembers returns the ended members for the view, then the unhealthy components.
 func (m *Machine) endedMembers() []MemberView {
 	ended := slices.Clone(m.state.Ended)
 	for i := range ended {

@@ -73,7 +73,7 @@ type (
 		// Message is the client's reason if OK is false.
 		Message string
 	}
-	// ComponentHealth reports that a component of the client is not well, or well again if OK is set. The client must
+	// ComponentHealth reports that a component of the client is unhealthy, or healthy again if OK is set. The client must
 	// have registered the component.
 	ComponentHealth struct {
 		Client    ClientID

@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// UnwellComponent is a component whose client has reported that it is not well. It counts like a member that
+// UnwellComponent is a component whose client has reported that it is unhealthy. It counts like a member that
 // has failed after its start.
 type UnwellComponent struct {
-	// Registration is the one of the component and its client that says what the component serves: one for promote
+	// Registration says what the component serves. Among the registrations of its client, it is one for promote
 	// or demote if there is one.
 	Registration Registration `json:"registration"`
 	Reason       string       `json:"reason"`
@@ -83,7 +83,7 @@ func (m *Machine) updateUnwell() {
 	m.state.Unwell = remaining
 }
 
-// unwellMembers returns the unwell components for the view. A component that serves a role counts for the role of
+// unwellMembers returns the unhealthy components for the view. A component that serves a role counts for the role of
 // this node, any other one for init.
 func (m *Machine) unwellMembers() []MemberView {
 	members := make([]MemberView, 0, len(m.state.Unwell))

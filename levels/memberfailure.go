@@ -14,7 +14,7 @@ type FailureAction uint8
 const (
 	FailureReport     FailureAction = iota
 	FailureRestart                  // start the member again
-	FailureSwitchover               // hand the master role over to a node that is better
+	FailureSwitchover               // hand the master role over to a healthy node
 )
 
 // ByFailedMember is the requester of a switchover that RequestSwitchover has caused.
@@ -28,7 +28,7 @@ type MemberFailure struct {
 	Next     Instant `json:"next"`
 	// Requested means that a switchover was requested, in the mastership of Term. A node that has lost that
 	// mastership requests no other one until an operator acts. Otherwise members that fail on every node would move
-	// the role for ever.
+	// the role forever.
 	Requested bool `json:"requested,omitempty"`
 	Term      Term `json:"term"`
 	// Unit is the member that failed, for Reason.

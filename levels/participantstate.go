@@ -95,8 +95,8 @@ func (m *Machine) applyPolicy(i int) {
 	}
 }
 
-// failureText describes a failed participant to an operator. The agent looks for " failed at " in
-// this text in order to shorten it.
+// failureText describes a failed participant to an operator. clusterview.ShortReason looks for " failed at " in
+// this text to shorten it.
 func failureText(participant *ParticipantState) string {
 	return fmt.Sprintf("%v %s failed at %v: %s", participant.Kind, participant.Name, participant.Position, participant.Reason)
 }

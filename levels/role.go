@@ -52,7 +52,7 @@ func stateNames() []string {
 // String returns the name that D-Bus and logs use.
 func (s NodeState) String() string { return enumText(s, stateNames()) }
 
-// HasLeft reports whether a node in this state has stopped its services and is no member of the cluster. It is also
+// HasLeft reports whether a node in this state has stopped its services and left the cluster. It is also
 // true of the zero value, so callers check first that the state is known.
 func (s NodeState) HasLeft() bool { return s == StateLeaving || s == StateDown }
 

@@ -15,7 +15,7 @@ const (
 	Demote                   // the node gives up the master or vice role
 	Disqualify               // the node is locked: it may hold no role
 	Qualify                  // the node is unlocked: it may hold a role again
-	MasterChange             // no sequence: a registration for each new master, see masterchange.go
+	MasterChange             // not a sequence: a registration for each new master, see masterchange.go
 )
 
 func sequenceNames() []string {

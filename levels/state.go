@@ -75,7 +75,7 @@ type Snapshot struct {
 	// Ended are the members of active targets that have ended after their start or that a sync could not start, sorted
 	// by target.
 	Ended []MemberView `json:"ended,omitempty"`
-	// Unwell are the components that are not well, in the order of their reports.
+	// Unwell are the unhealthy components, in the order of their reports.
 	Unwell []UnwellComponent `json:"unwell,omitempty"`
 	// MemberFailure is nil if this node has done nothing about a failed member.
 	MemberFailure *MemberFailure `json:"member_failure,omitempty"`

@@ -16,7 +16,7 @@ func (m *Machine) recordStoppedUnits() {
 	}
 }
 
-// startStoppedUnits starts them again. A failed start is the concern of systemd, as at a boot.
+// startStoppedUnits starts them again. A failed start is left to systemd, as at boot.
 func (m *Machine) startStoppedUnits() {
 	if len(m.state.StoppedUnits) == 0 {
 		return

@@ -24,7 +24,7 @@ type SuccessorWait struct {
 }
 
 const (
-	// minTakeoverLimit is the least time for which the machine waits for a new master. With a long
+	// minTakeoverLimit is the minimum time for which the machine waits for a new master. With a long
 	// lease it waits longer, see Config.TakeoverLimit.
 	minTakeoverLimit = 30 * time.Second
 	// viceNamingLimit bounds the wait for a new vice. The master chooses one with its next
@@ -98,7 +98,7 @@ func (m *Machine) beginSuccessorWait(op *OperationState, role Role) {
 		return
 	}
 	term := op.Term
-	if m.state.ElectionRole.Role == RoleMaster { // elected once more in the middle of it
+	if m.state.ElectionRole.Role == RoleMaster { // elected again during the operation
 		term = m.state.ElectionRole.Term
 	}
 	op.SuccessorWait = &SuccessorWait{Role: role, Term: term, Until: m.now.Add(m.namingLimit(role))}
@@ -189,7 +189,7 @@ func (m *Machine) successorReady(w *SuccessorWait) bool {
 	}
 }
 
-// failOnWrongSuccessor ends a switchover as failed if another node than the requested one has
+// failOnWrongSuccessor ends a switchover as failed if a node other than the requested one has
 // become master.
 func (m *Machine) failOnWrongSuccessor(op *OperationState) bool {
 	w := op.SuccessorWait

@@ -37,7 +37,7 @@ type View struct {
 	FailedPromote *PromoteBackoff `json:"-"`
 	// LostTargets are lasting targets that went down although the agent did not stop them.
 	LostTargets []Target `json:"lost_targets,omitempty"`
-	// EndedMembers are the Members that have ended after their start, and the components that are not well.
+	// EndedMembers are the Members that have ended after their start, and the unhealthy components.
 	EndedMembers []MemberView `json:"-"`
 }
 
@@ -95,7 +95,7 @@ type MemberView struct {
 	// Ended means that the unit has ended after its start and that systemd does not start it again.
 	// The outcome is failed, or done if it was stopped on request.
 	Ended bool `json:"ended,omitempty"`
-	// Component is set for a component that is not well. Unit is then the unit of its client, if that is known.
+	// Component is set for an unhealthy component. Unit is then the unit of its client, if that is known.
 	Component string `json:"-"`
 	// Optional means that the failure of the member does not make the node unfit for service.
 	Optional bool `json:"-"`
@@ -180,12 +180,12 @@ type NodeView struct {
 	Vote bool `json:"vote"`
 	// SecondVote means that it has two votes, as the master of an even number of voters has.
 	SecondVote bool `json:"second_vote,omitempty"`
-	// VotePending: a file lists it as a voter, and it has no vote yet. Unlisted: it has a vote, and no file lists it.
+	// VotePending means that it is configured as a voter but has no vote yet, Unlisted that it has a vote but is not configured.
 	VotePending bool `json:"vote_pending,omitempty"`
 	Unlisted    bool `json:"unlisted,omitempty"`
-	// OtherCluster: it belongs to another cluster, so that no node answers it here.
+	// OtherCluster means that it belongs to another cluster, so no node of this one answers it.
 	OtherCluster bool `json:"other_cluster,omitempty"`
-	// Alive: it was heard within a lease, or is this node.
+	// Alive means that a message has arrived from it within a lease, or that it is this node.
 	Alive bool `json:"alive"`
 	// Heard is the time of the last message from the node; 0 = none, or this node.
 	Heard Instant `json:"heard,omitempty"`
@@ -195,7 +195,7 @@ type NodeView struct {
 	// Version is that of the agent; empty if unknown.
 	Version string `json:"version,omitempty"`
 	// ConfigHash identifies the configuration; empty if unknown. InStep means that it equals that
-	// of this node or is unknown. Otherwise Differs names the settings, as far as they are known.
+	// of this node or is unknown. Otherwise Differs names the settings, if they are known.
 	ConfigHash string   `json:"config_hash,omitempty"`
 	InStep     bool     `json:"in_step"`
 	Differs    []string `json:"differs,omitempty"`

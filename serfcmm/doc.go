@@ -53,7 +53,7 @@
 // # Errors
 //
 // Methods return the sentinel errors of config.go, keyring.ErrKeyring, [ErrIncomplete], or the cause of the
-// context. What keeps the node off the network is no error: [Node.Problems] reports it, and the node tries
+// context. What keeps the node off the network is not an error: [Node.Problems] reports it, and the node tries
 // again.
 //
 // # Testing

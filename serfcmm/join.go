@@ -86,7 +86,7 @@ func (n *Node) join(ctx context.Context, s *session) {
 }
 
 // joinSome joins through the nodes until one join has succeeded. That node's view lacks others which have just started, so while
-// only a few are missing, it goes on with them.
+// only a few are missing, it continues with them.
 func (n *Node) joinSome(ctx context.Context, s *session, nodes []levels.NodeID) {
 	joined := false
 	for _, one := range nodes {

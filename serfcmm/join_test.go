@@ -50,7 +50,7 @@ func (s slowStreams) DialAddressTimeout(to memberlist.Address, timeout time.Dura
 }
 
 // Goal: nodes that start at almost the same time see each other at once. Until then, the first node cannot become master.
-// Method: n3 starts first and finds nobody. Then n1 and n2 start together and join at the same time, often through each other.
+// Method: n3 starts first and finds no other node. Then n1 and n2 start together and join at the same time, often through each other.
 func TestNodesThatStartTogetherFindEachOther(t *testing.T) {
 	t.Parallel()
 	bubble(t, 3, func(t *testing.T, c *cluster) {

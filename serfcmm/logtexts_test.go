@@ -62,7 +62,7 @@ func startLoggingMember(t *testing.T, transport *memberlist.MockTransport, name 
 	}
 	t.Cleanup(func() {
 		_ = m.Shutdown()
-		time.Sleep(time.Minute) // until its goroutines have ended; a packet for a stopped member would block for ever
+		time.Sleep(time.Minute) // until its goroutines have ended; a packet for a stopped member would block forever
 	})
 
 	return m

@@ -281,7 +281,7 @@ func (n *Node) setMembership(ctx context.Context, wantsMember bool) error {
 // command, or with the cause of ctx.
 func (n *Node) Join(ctx context.Context) error { return n.setMembership(ctx, true) }
 
-// Leave leaves the cluster in order and closes the network until Join. It takes one or two seconds. If ctx ends
+// Leave leaves the cluster gracefully and closes the network until Join. It takes one or two seconds. If ctx ends
 // before, the node may still leave.
 func (n *Node) Leave(ctx context.Context) error { return n.setMembership(ctx, false) }
 

@@ -228,7 +228,7 @@ func TestLeaveJoinCrash(t *testing.T) {
 }
 
 // Goal: the node table can change at run time. A new node can join, and messages of a removed one are ignored.
-// A node that moves is no problem. Method: three of four nodes are listed, then all, n4 moves, then all but n1.
+// A node that moves is not a problem. Method: three of four nodes are listed, then all, n4 moves, then all but n1.
 func TestNodeTableChangesAtRunTime(t *testing.T) {
 	t.Parallel()
 	bubble(t, 4, func(t *testing.T, c *cluster) {

@@ -38,7 +38,7 @@ var ErrNoAnswer = errors.New("no response")
 
 // AskAt sends a request to the node at an address. The sender need not be in the node table. AskAt returns
 // ErrUnreached if nothing listens there, and ErrNoAnswer if the other side closes the stream, because it
-// has other keys or is no cluster node.
+// has other keys or is not a cluster node.
 func AskAt(ctx context.Context, address string, ring keyring.Ring, from levels.NodeID, request []byte) ([]byte, error) {
 	host, port, err := splitAddress(address)
 	if err != nil {

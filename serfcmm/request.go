@@ -28,7 +28,7 @@ const (
 	// and again if this node's clock was set back.
 	requestTries = 4
 	// maxRefusals limits the rejections that are sent at the same time. Further ones are dropped, and their
-	// senders wait in vain. The first requests of another node are all rejected once, since it has no session yet.
+	// senders time out. The first requests of another node are all rejected once, since it has no session yet.
 	maxRefusals = 4 * maxOutgoingRequests
 )
 

@@ -159,7 +159,7 @@ func TestTooManyRequests(t *testing.T) {
 	})
 }
 
-// Goal: after a restart of either side, a request needs only one more round trip, also if the clock was set
+// Goal: after a restart of either side, a request needs only one more round trip, even if the clock was set
 // back.
 // Method: the receiver restarts, then the sender does so several times.
 func TestRequestsAcrossRestarts(t *testing.T) {

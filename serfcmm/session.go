@@ -72,7 +72,7 @@ func timingFor(nodes int) gossipTiming {
 		p.probe = 500*time.Millisecond + p.stateInterval
 		p.probeTimeout = p.probe / 2
 	}
-	// memberlist's default of 4 to 8 copies delayed a few per cent of the changes until the next exchange.
+	// memberlist's default of 4 to 8 copies delayed a few percent of the changes until the next exchange.
 	switch {
 	case nodes <= few:
 		p.copies = max(8, 2*(nodes-1)) // two for each node; the table may grow

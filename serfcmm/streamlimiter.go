@@ -8,9 +8,9 @@ import (
 
 const (
 	// maxActiveStreams limits the streams that memberlist reads at a time. Each may carry the state of all
-	// nodes, which takes milliseconds of processor time that the election needs, too.
+	// nodes, which takes milliseconds of CPU time that the election needs, too.
 	maxActiveStreams = 4
-	// streamSlotTime frees the slot of a slow stream, which waits for its network and not for a processor.
+	// streamSlotTime frees the slot of a slow stream, which waits for its network and not for a CPU.
 	streamSlotTime = 250 * time.Millisecond
 )
 

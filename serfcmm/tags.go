@@ -112,7 +112,7 @@ func stateOf(member *serf.Member) levels.GossipState {
 
 // memberPresence returns whether a node is alive or has left. Serf may deliver the leave of an earlier
 // session, so a leave only counts together with the gossip state leaving or down. It may also ignore a leave
-// soon after a return, and then takes a node that is leaving for a failed one.
+// soon after a return, and then mistakes a node that is leaving for a failed one.
 func memberPresence(status serf.MemberStatus, state levels.NodeState) (alive, left bool) {
 	switch status {
 	case serf.StatusAlive:

@@ -49,7 +49,7 @@ func (b *builder) describeSelf(node *levels.NodeView) {
 }
 
 // describeUnknown describes another node while this one has left the cluster and receives nothing. The other one is
-// assumed to be as a cluster needs it, so that it is not reported as down or locked.
+// assumed to be healthy, so that it is not reported as down or locked.
 func (b *builder) describeUnknown(node *levels.NodeView) {
 	node.State, node.Qualified, node.InStep = levels.StateUp, true, true
 	node.Alive = b.peer(node.Node).Alive
@@ -161,7 +161,7 @@ func (b *builder) isBack(id levels.NodeID, peer election.PeerView) bool {
 		peer.LastMessageAt.Sub(left) > b.Config.Mastership.RenewEvery
 }
 
-// leftState is the state of a node that has left in order, even if its last gossip state was lost.
+// leftState is the state of a node that has left gracefully, even if its last gossip state was lost.
 func leftState(reported levels.NodeState) levels.NodeState {
 	if reported == levels.StateDown {
 		return reported
@@ -239,7 +239,7 @@ func (b *builder) explain(nodes []levels.NodeView) {
 	}
 }
 
-// settings names the settings that differ, as far as they are known.
+// settings names the settings that differ, if they are known.
 func settings(node *levels.NodeView) string {
 	return cmp.Or(strings.Join(node.Differs, ", "), "settings unknown")
 }

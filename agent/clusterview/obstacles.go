@@ -11,7 +11,7 @@ import (
 )
 
 // TakeoverObstacles explains why a node cannot take over a role now; nil if it can. The master receives messages from every
-// node, which are newer than gossip. Another node only decides whether to wait, so it takes an initializing node for up.
+// node, which are newer than gossip. Another node only decides whether to wait, so it treats an initializing node as up.
 func TakeoverObstacles(node *levels.NodeView, seen *election.View) []levels.Problem {
 	i := slices.IndexFunc(seen.Peers, func(p election.PeerView) bool { return p.Node == election.NodeID(node.Node) })
 	early := node.State == levels.StateDown || node.State == levels.StateJoining || node.State == levels.StateInitializing

@@ -53,7 +53,7 @@ type View struct {
 type builder struct {
 	Input
 
-	// clockOffset is what the clock of the levels is ahead of the lease clock.
+	// clockOffset is how far the clock of the levels is ahead of the lease clock.
 	clockOffset               time.Duration
 	nextGossipState, nextPeer int
 }

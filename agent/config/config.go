@@ -88,7 +88,7 @@ type Mastership struct {
 	// ClockErrorPermille bounds the error of the clock rate of every node, in thousandths. The
 	// default is 10. A larger actual error can lead to two masters.
 	ClockErrorPermille int
-	// RenewEvery is the interval between renewals of the lease while every second one is lost, see
+	// RenewEvery is the base interval for lease renewals, see
 	// [election.Config]. The default is an eighth of the lease.
 	RenewEvery time.Duration
 	// CeaseAfter is the time without an answer from a majority after which the master begins to
@@ -107,7 +107,7 @@ type Mastership struct {
 	// hash.
 	FormationTimeout time.Duration
 	// FlapLimit is the number of unplanned changes of the master that are allowed within
-	// FlapWindow. The next one is held. The default is 3; 0 means no limit.
+	// FlapWindow. The next one is delayed. The default is 3; 0 means no limit.
 	FlapLimit int
 	// FlapWindow is the period for FlapLimit. The default is 10 min.
 	FlapWindow time.Duration

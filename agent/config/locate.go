@@ -49,7 +49,7 @@ func scan(text string) *locator {
 	return l
 }
 
-// maxDepth bounds the tables and lists within each other. The deepest settings need five.
+// maxDepth bounds the nesting of tables and lists. The deepest settings need five.
 const maxDepth = 8
 
 // findDeepKey returns the offset of the first key or value that is deeper than maxDepth. The memory of
@@ -87,7 +87,7 @@ func findDeepKey(text string) (offset int, deep bool) {
 	return 0, false
 }
 
-// inner returns the depth behind the last open bracket.
+// inner returns the depth after the last open bracket.
 func inner(outer []int) int {
 	if len(outer) == 0 {
 		return 0

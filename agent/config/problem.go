@@ -34,8 +34,7 @@ func (p Problem) String() string {
 	return text.String()
 }
 
-// InvalidError says that the configuration cannot be used. The previous configuration stays in
-// force.
+// InvalidError says that the configuration cannot be used. The previous configuration stays active.
 type InvalidError struct{ Problems []Problem }
 
 // Error returns one line for each problem.

@@ -35,7 +35,7 @@ type reader struct {
 	early bool
 }
 
-// maxProblems bounds the reported problems; the last one says that there are more.
+// maxProblems bounds the reported problems; the last one notes that there are more.
 const maxProblems = 200
 
 func (r *reader) report(problem Problem) {

@@ -16,9 +16,9 @@ type source struct {
 	name   string
 	text   string
 	places map[string]int
-	// lines are -1 and the offsets of all line ends, once a position was asked for.
+	// lines are -1 and the offsets of all line ends, computed on first use.
 	lines []int
-	// literals are the values as the file spells them, once one was asked for.
+	// literals are the values as the file spells them, computed on first use.
 	literals map[string]string
 }
 

@@ -74,7 +74,7 @@ func checkReady(s *levels.Status) checkResult {
 	return checkResult{good: true, why: fmt.Sprintf("%s is up, %s: %s", s.Node, s.Role, masterText(s))}
 }
 
-// failedMember names a member of the group's targets that failed after its start, or a component that is not well. It
+// failedMember names a member of the group's targets that failed after its start, or an unhealthy component. It
 // ignores those whose failed start would not stop the run either.
 func failedMember(s *levels.Status, group string) string {
 	for _, member := range s.EndedMembers {

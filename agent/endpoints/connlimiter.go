@@ -13,7 +13,7 @@ const (
 	// maxConnections bounds the open connections. Further ones are closed without a response.
 	maxConnections = 128
 	// connectionsPerWindow is the number of connections that are accepted in each rateWindow. The
-	// others wait in the kernel. So a flood takes only a small part of the agent's processor time.
+	// others wait in the kernel. So a flood takes only a small part of the agent's CPU time.
 	connectionsPerWindow = 5
 	rateWindow           = 10 * time.Millisecond
 )

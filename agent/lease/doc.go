@@ -9,7 +9,7 @@
 //
 // The page has two slots, and every Write replaces the older record. A slot has no stamp while it is
 // written, so readers use the other one. If the writer is killed during a Write, the slot never gets a
-// stamp, and the previous record stays in force. A checksum detects any other damage.
+// stamp, and the previous record stays active. A checksum detects any other damage.
 //
 // Mutual exclusion depends on three rules for the writer:
 //

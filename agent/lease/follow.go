@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Follower reads the record at a path, whichever file is there. One goroutine must own it.
+// Follower reads the record at a path, even if the file is replaced. One goroutine must own it.
 type Follower struct {
 	path   string
 	reader *Reader // nil before the file first exists
@@ -19,7 +19,7 @@ type Follower struct {
 // NewFollower returns a follower. It opens the file at the first reading.
 func NewFollower(path string) *Follower { return &Follower{path: path} }
 
-// Inspect returns the record in force. It opens the record when it first exists, and the next one when
+// Inspect returns the current record. It opens the record when it first exists, and the next one when
 // the file was replaced. A file that was only removed stays in use, because the agent may still write
 // it. The errors are those of [OpenReader] and [Reader.Inspect].
 func (f *Follower) Inspect() (Record, error) {

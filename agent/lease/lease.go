@@ -21,7 +21,7 @@ type Writer struct {
 }
 
 // Open opens the file for writing. It creates a missing file with mode 0600. Last then returns the
-// record in force, which stays in force until the first Write. Open returns ErrInUse if another
+// current record, which stays active until the first Write. Open returns ErrInUse if another
 // process writes the file.
 //
 // If the file is damaged, both records are dropped, because the damaged one may have ended the
@@ -73,12 +73,12 @@ func (w *Writer) lockAndMap(path string) error {
 	return nil
 }
 
-// Last returns the last written record, or the one that was in force when the file was opened. The
+// Last returns the last written record, or the one that was current when the file was opened. The
 // error is ErrNone if there was none and ErrDamaged if it was lost. The caller must compare Boot
 // before it uses the record.
 func (w *Writer) Last() (Record, error) { return w.last, w.err }
 
-// Write replaces the record in force. It sets Seq and PID. It cannot fail. If the file was removed, replaced or
+// Write replaces the current record. It sets Seq and PID. It cannot fail. If the file was removed, replaced or
 // truncated, Write repairs that first. Any change but a renewal is reported to [Watch].
 func (w *Writer) Write(r Record) {
 	switch removed, truncated := inspect(w.file); {
@@ -107,7 +107,7 @@ func (w *Writer) replaceFile() {
 	w.file, w.page = next.file, next.page
 }
 
-// Close releases the file. The record stays in force. The Writer must not be used again.
+// Close releases the file. The record stays active. The Writer must not be used again.
 func (w *Writer) Close() error { return errors.Join(w.page.unmap(), w.file.Close()) }
 
 // Reader reads the record. One goroutine must own it.
@@ -117,7 +117,7 @@ type Reader struct {
 }
 
 // OpenReader opens the file for reading. It returns fs.ErrNotExist if no writer has created the
-// file yet, and ErrDamaged if the file has another size than a record.
+// file yet, and ErrDamaged if the file does not have the size of a record.
 func OpenReader(path string) (*Reader, error) {
 	file, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW, 0)
 	if err != nil {
@@ -156,14 +156,14 @@ func (r *Reader) IsRemoved() bool {
 	return removed
 }
 
-// Read returns the record in force and whether there is one. It makes no system call.
+// Read returns the current record and whether there is one. It makes no system call.
 func (r *Reader) Read() (Record, bool) {
 	record, err := r.Inspect()
 
 	return record, err == nil
 }
 
-// Inspect returns the record in force, or ErrNone or ErrDamaged. A file that was truncated is damaged.
+// Inspect returns the current record, or ErrNone or ErrDamaged. A file that was truncated is damaged.
 func (r *Reader) Inspect() (record Record, err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

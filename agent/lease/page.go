@@ -123,7 +123,7 @@ func (p *page) readSlot(parity uint64) (Record, error) {
 	return parseRecord(&words)
 }
 
-// newest returns the record in force.
+// newest returns the current record.
 func (p *page) newest() (Record, error) {
 	switch p.words[wordMagic].Load() {
 	case magic:

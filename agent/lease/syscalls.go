@@ -34,7 +34,7 @@ func hasExpired(timer uintptr) bool {
 	return !errors.Is(err, unix.EAGAIN)
 }
 
-// inspect reports whether an open file was removed from its directory, or has another size than a record.
+// inspect reports whether an open file was removed from its directory, or does not have the size of a record.
 func inspect(file *os.File) (removed, truncated bool) {
 	var status unix.Stat_t
 	if err := unix.Fstat(int(file.Fd()), &status); err != nil {

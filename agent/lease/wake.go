@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// isRenewalOf reports whether r keeps or extends what last has granted, so that a reader need not hurry to see it.
+// isRenewalOf reports whether r keeps or extends what last has granted, so that readers need no notification.
 func (r Record) isRenewalOf(last Record) bool {
 	return r.Held == last.Held && r.Until >= last.Until && r.KillAt >= last.KillAt
 }
@@ -19,7 +19,7 @@ func (w *Writer) announce() {
 	_ = w.file.Chmod(0o600) // readers also poll
 }
 
-// Watch calls changed when the lease at the path begins, is shortened or is released, and sometimes without a reason. Renewals
+// Watch calls changed when the lease at the path begins, is shortened or is released, and sometimes spuriously. Renewals
 // are not reported. Watch calls changed once when it is ready, and returns nil when ctx ends.
 func Watch(ctx context.Context, path string, changed func()) error {
 	fd, err := unix.InotifyInit1(unix.IN_NONBLOCK | unix.IN_CLOEXEC)

@@ -14,7 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 )
 
-// Root is the folder of OCF on all distributions.
+// Root is the directory of OCF on all distributions.
 const Root = "/usr/lib/ocf"
 
 // Agent is an installed resource agent.

@@ -1,9 +1,9 @@
-// Package resource runs resource agents of the Open Cluster Framework (OCF), which Pacemaker uses, too. cssc-resource
+// Package resource runs resource agents of the Open Cluster Framework (OCF), as Pacemaker does. cssc-resource
 // starts, monitors and stops a resource with it; "cssc verify" and "cssc apply" check the parameters of a resource.
 //
 // # Model
 //
-// An agent is a program of another project in /usr/lib/ocf/resource.d. It gets an action as its argument and the parameters
+// An agent is a third-party program in /usr/lib/ocf/resource.d. It gets an action as its argument and the parameters
 // as environment variables, and answers with its exit status:
 //
 //	meta-data ──▶ Metadata (parameters, actions, time limits) ──▶ Verify

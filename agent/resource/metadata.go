@@ -22,7 +22,7 @@ const (
 	defaultInterval = 10 * time.Second
 )
 
-// Metadata is what an agent says about itself.
+// Metadata is an agent's description of itself.
 type Metadata struct {
 	Parameters []Parameter `xml:"parameters>parameter"`
 	Actions    []Action    `xml:"actions>action"`

@@ -38,7 +38,7 @@ func CopyOutput(log io.Writer, input io.Reader, r config.Resource) error {
 	return newOutput(log, r).copyFrom(input)
 }
 
-// output logs the lines of an agent without secrets, and keeps what they say about a failure. It is safe for concurrent use,
+// output logs the lines of an agent without secrets, and keeps those that explain a failure. It is safe for concurrent use,
 // because processes of a call may write after its end.
 type output struct {
 	log      io.Writer // may be nil

@@ -87,7 +87,7 @@ func (p Parameter) isRequired() bool {
 	return (p.Required == "1" || p.Required == "true") && p.Content.Default == ""
 }
 
-// accepts reports whether the value has the type of the parameter. Some agents accept more, as Filesystem force_unmount
+// accepts reports whether the value has the type of the parameter. Some agents accept more, such as Filesystem force_unmount
 // = "safe"; their description then has the value in quotes. A default that does not have the type shows that the agent
 // names a wrong one.
 func (p Parameter) accepts(value string) bool {

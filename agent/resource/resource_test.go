@@ -14,7 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// install returns a folder of OCF with agents of the provider test, by their names.
+// install returns a directory of OCF with agents of the provider test, by their names.
 func install(t *testing.T, agents map[string]string) string {
 	t.Helper()
 	root := t.TempDir()

@@ -78,7 +78,7 @@ type Runner struct {
 	stuck <-chan struct{}
 }
 
-// NewRunner returns a runner that passes what the agent says to log.
+// NewRunner returns a runner that writes the output of the agent to log.
 func NewRunner(a Agent, log io.Writer) *Runner { return &Runner{agent: a, log: log} }
 
 // Run calls the agent and waits for its answer, at most for the time limit or until ctx ends.
@@ -134,7 +134,7 @@ func (r *Runner) start(call Call) (*exec.Cmd, *os.File, error) {
 		return nil, nil, err
 	}
 	defer func() { _ = write.Close() }()
-	command := exec.Command(r.agent.path(), call.Action) //nolint:noctx // end ends the whole group
+	command := exec.Command(r.agent.path(), call.Action) //nolint:noctx // Runner.end kills the whole group
 	command.Env = r.environment(call)
 	command.Stdout, command.Stderr = r.stdout, write
 	if r.stdout == nil && r.log != nil {
@@ -170,7 +170,7 @@ func waitFor(ended <-chan struct{}) bool {
 	}
 }
 
-// environment returns all variables of the agent. Those of this process, as NOTIFY_SOCKET and GOMAXPROCS, would reach
+// environment returns all variables of the agent. Those of this process, such as NOTIFY_SOCKET and GOMAXPROCS, would reach
 // the services that the agent starts.
 func (r *Runner) environment(call Call) []string {
 	host, _ := os.Hostname()
@@ -204,7 +204,7 @@ func answer(object, action string, failure error, said string) Result {
 		return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w", object, failure)}
 	case !exit.Exited():
 		return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w%s", object, exit, colon(said))}
-	case action == "monitor" && exit.ExitCode() == runningPromoted: // as redis without replicas
+	case action == "monitor" && exit.ExitCode() == runningPromoted: // such as redis without replicas
 		return Result{}
 	case exit.ExitCode() == degraded, exit.ExitCode() == degradedPromoted:
 		text := fmt.Sprintf("%s returned %d, the resource is active but degraded%s", object, exit.ExitCode(), colon(said))

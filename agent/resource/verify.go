@@ -48,7 +48,7 @@ func Verify(ctx context.Context, root string, c config.Config) (problems, warnin
 	return problems, warnings
 }
 
-// description is what an agent says about itself, or why it does not.
+// description is the metadata of an agent, or the error from reading it.
 type description struct {
 	Metadata
 	script string

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// maxHistorySize bounds the file. Above it, only the newest runs of together half of it keep their levels.
+	// maxHistorySize bounds the file. Above it, only the newest runs that fit into half of it keep their levels.
 	maxHistorySize = 8 << 20
 	// maxHistoryEntry bounds a run with its levels.
 	maxHistoryEntry = 1 << 20
@@ -88,7 +88,7 @@ func keptOf(lines [][]byte) historySize {
 
 // withoutLevels returns the record of a run without its levels. Parsing a large one would delay the event loop.
 func withoutLevels(body []byte) []byte {
-	head, rest, found := bytes.Cut(body, []byte(`,"levels":[`)) // in a text the quotes would be escaped
+	head, rest, found := bytes.Cut(body, []byte(`,"levels":[`)) // inside a string the quotes would be escaped
 	end := bytes.LastIndex(rest, []byte(`,"incarnation":`))
 	if !found || end < 0 {
 		return body
@@ -203,7 +203,7 @@ func (s *Store) History(limit int) ([]HistoryEntry, error) {
 		if json.Unmarshal(line, &entry) == nil {
 			entries = append(entries, entry)
 		}
-		runtime.Gosched() // the agent has one processor, and its event loop goes first
+		runtime.Gosched() // the agent runs on one CPU, and its event loop goes first
 	}
 
 	return entries, nil

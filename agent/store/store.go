@@ -2,7 +2,7 @@
 //
 // /run/cssc holds the state of this boot: a snapshot of the machine and the events since. /var/lib/cssc holds
 // what must survive a boot; those files are synced before Save returns. A damaged file is renamed, and the loader
-// returns *DamagedError beside an empty state. A file of a newer format is left alone and gives *NewerError.
+// returns *DamagedError with an empty state. A file of a newer format is left alone and gives *NewerError.
 package store
 
 import (

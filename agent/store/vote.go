@@ -69,7 +69,7 @@ func (s *Store) LoadVote() (*election.State, error) {
 	var record voteRecord
 	switch err := loadRecordFile(s.votePath(), voteFormat, &record); {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, nil //nolint:nilnil // no file is no state and no error
+		return nil, nil //nolint:nilnil // a missing file is not an error
 	case err != nil:
 		return nil, quarantineIfDamaged(s.votePath(), err)
 	case record.Format == voteFormat && record.Record == nil:

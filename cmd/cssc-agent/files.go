@@ -18,7 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
-// configFiles implements agent.ConfigFiles for the files in the configuration folder.
+// configFiles implements agent.ConfigFiles for the files in the configuration directory.
 type configFiles struct {
 	dir string
 	// peerNode returns the connection to the other nodes; nil in a cluster of one.

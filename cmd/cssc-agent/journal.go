@@ -96,7 +96,7 @@ func (q *journalQueue) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case next := <-q.entries:
-			runtime.Gosched() // the agent has one processor: callbacks leave before the messages about them
+			runtime.Gosched() // the agent runs on one CPU: callbacks leave before the messages about them
 			if next.done != nil {
 				close(next.done)
 

@@ -21,7 +21,7 @@ const (
 )
 
 // leave requests a shutdown while systemd stops the node and logind has not announced it, so that
-// the callbacks of shut are called. A missing agent is no error, because systemd stops the units
+// the callbacks of shut are called. A missing agent is not an error, because systemd stops the units
 // anyway.
 func leave(ctx context.Context, s settings, out io.Writer) error {
 	asking, cancel := context.WithTimeout(ctx, askTimeout)

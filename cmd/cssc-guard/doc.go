@@ -4,7 +4,7 @@
 // members. If a member survives, self_fence = "reboot" makes the guard reboot the node.
 // docs/internals/systemd.md has the reasons and the measurements.
 //
-//	cssc-guard [--record FILE] [--groups FOLDER]   run until SIGTERM
+//	cssc-guard [--record FILE] [--groups DIRECTORY]   run until SIGTERM
 //
 // guard.go watches the lease on one goroutine that never waits for another program. termination.go
 // is the forced termination, and survivors.go decides whether it has failed.

@@ -16,8 +16,8 @@ type groups struct{ root, processes string }
 
 // findGroups returns the unified hierarchy. On systems that also mount the version 1 controllers it
 // is at another path.
-func findGroups(folder string) groups {
-	for _, root := range []string{folder, "/sys/fs/cgroup", "/sys/fs/cgroup/unified"} {
+func findGroups(dir string) groups {
+	for _, root := range []string{dir, "/sys/fs/cgroup", "/sys/fs/cgroup/unified"} {
 		if _, err := os.Stat(filepath.Join(root, "cgroup.procs")); root != "" && err == nil {
 			return groups{root, "/proc"}
 		}
@@ -27,7 +27,7 @@ func findGroups(folder string) groups {
 }
 
 // kill sends SIGKILL to every process of the group and its subgroups. The kernel does that
-// atomically, so no fork escapes. A missing group is no error. Kernels before 5.14 do not support
+// atomically, so no fork escapes. A missing group is not an error. Kernels before 5.14 do not support
 // it.
 func (g groups) kill(group string) error {
 	if filepath.Clean("/"+group) == "/" {

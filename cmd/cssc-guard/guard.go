@@ -19,7 +19,7 @@ const (
 	listRefreshInterval = 5 * time.Minute
 	// leaseNotHeld is the value of refreshAt on a node without a lease.
 	leaseNotHeld = lease.Forever
-	// logInterval is the least time between two messages about the same problem.
+	// logInterval is the minimum time between two messages about the same problem.
 	logInterval = 10 * time.Second
 	// restFactor is how many times longer than its last pass a polling loop sleeps. The guard has real-time priority, and would
 	// otherwise take a slow CPU away from PID 1 and from the processes that must exit.
@@ -49,7 +49,7 @@ type host interface {
 	kill(names []string)
 	// lastError returns the last error or refusal of PID 1, or "".
 	lastError() string
-	// isSystemdResponsive reports whether PID 1 owes no list, or has sent anything since the last call.
+	// isSystemdResponsive reports whether no list is outstanding from PID 1, or has sent anything since the last call.
 	isSystemdResponsive() bool
 	// removeAddresses removes the addresses that these units have added, and does not wait for that.
 	removeAddresses(names []string)
@@ -94,14 +94,13 @@ type guard struct {
 	// leaseLength is the length of a regular lease, or 0 if it is unknown.
 	leaseLength time.Duration
 
-	// lastRecord is the newest valid record. It stays in force if the file cannot be read later.
+	// lastRecord is the newest valid record. It stays active if the file cannot be read later.
 	lastRecord lease.Record
 	// termination is the forced termination in progress, or nil.
 	termination *termination
 	// refreshAt is the time of the next listing of the members.
 	refreshAt int64
-	// readError is the last reported error of the record. nextErrorLog is when it may be reported
-	// again.
+	// readError is the last reported error of the record. nextErrorLog is when it may be reported again.
 	readError    string
 	nextErrorLog int64
 }
@@ -204,7 +203,7 @@ func (g *guard) endTermination() {
 	}
 }
 
-// readLease reads the record. If that fails, the last record stays in force.
+// readLease reads the record. If that fails, the last record stays active.
 func (g *guard) readLease() {
 	record, err := g.host.read()
 	switch {

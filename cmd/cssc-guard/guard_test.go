@@ -401,7 +401,7 @@ func TestSurvivorsAreCheckedAfterKill(t *testing.T) {
 	}
 }
 
-// TestUnreadableRecordChangesNothing checks that the last deadline stays in force and the error is
+// TestUnreadableRecordChangesNothing checks that the last deadline stays active and the error is
 // logged once.
 func TestUnreadableRecordChangesNothing(t *testing.T) {
 	t.Parallel()
@@ -427,8 +427,8 @@ func TestUnreadableRecordChangesNothing(t *testing.T) {
 
 // TestGuardRemovesAddresses
 //
-// Goal: the addresses of the master end with the lease, also if systemd does not answer.
-// Method: PID 1 is silent since the list of members. The node has the address of one member, and one that is no member's.
+// Goal: the addresses of the master end with the lease, even if systemd does not answer.
+// Method: PID 1 is silent since the list of members. The node has the address of one member, and one that belongs to no member.
 func TestGuardRemovesAddresses(t *testing.T) {
 	t.Parallel()
 	w := newFakeHost(service("cssc-address@192.0.2.100"))

@@ -60,7 +60,7 @@ func newSystemHost(ctx context.Context, s settings) (*systemHost, error) {
 	return w, nil
 }
 
-// start starts the goroutines beside the guard and reports to systemd that the guard is ready.
+// start starts the guard's helper goroutines and reports to systemd that the guard is ready.
 func (w *systemHost) start() {
 	status := raisePriority()
 	w.active.Go(func() { w.systemd.run(w.ctx, w.systemd.listQueue) })

@@ -15,7 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/units"
 )
 
-// TestGroupsAreKilledByTheKernel checks that cgroup.kill is written. A missing group is no error,
+// TestGroupsAreKilledByTheKernel checks that cgroup.kill is written. A missing group is not an error,
 // and the root group is refused. Method: plain files instead of control groups.
 func TestGroupsAreKilledByTheKernel(t *testing.T) {
 	t.Parallel()

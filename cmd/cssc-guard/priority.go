@@ -16,7 +16,7 @@ const (
 )
 
 // raisePriority locks the process's memory and gives it real-time priority. Without the permission
-// the process continues without. The result describes what was achieved.
+// the process continues unchanged. The result describes what was achieved.
 func raisePriority() string {
 	memory, scheduling := "pageable", "normal"
 	// MCL_ONFAULT locks only used pages, because the Go runtime reserves far more.

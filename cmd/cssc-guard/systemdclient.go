@@ -244,7 +244,7 @@ func (s *systemdClient) list(ctx context.Context) error {
 	return nil
 }
 
-// isResponsive reports whether PID 1 owes no list, or has sent anything since the last call. One goroutine must own it.
+// isResponsive reports whether no list is outstanding from PID 1, or has sent anything since the last call. One goroutine must own it.
 func (s *systemdClient) isResponsive() bool {
 	before := s.received
 	s.received = s.listQueue.conn.Received() + s.commandQueue.conn.Received()

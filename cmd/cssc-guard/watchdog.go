@@ -10,7 +10,7 @@ const (
 	// watchdogParts and minWatchdogTimeout give the timeout that cssc-generator writes for a lease.
 	watchdogParts      = 3
 	minWatchdogTimeout = 250 * time.Millisecond
-	// leastSpare is the least time that remains of the watchdog's timeout at a ping, in case the guard wakes up late.
+	// leastSpare is the minimum time that remains of the watchdog's timeout at a ping, in case the guard wakes up late.
 	leastSpare = 25 * time.Millisecond
 )
 

@@ -21,7 +21,7 @@ const (
 	// firstRetry and lastRetry are the delays after failed stops. They double from one to the other.
 	firstRetry = time.Second
 	lastRetry  = 10 * time.Second
-	// systemctlLimit bounds a question to systemd.
+	// systemctlLimit bounds a request to systemd.
 	systemctlLimit = 10 * time.Second
 )
 
@@ -105,7 +105,7 @@ func (c *control) start(ctx context.Context) error {
 	}
 	defer unlock()
 	if err := c.save(i.record); err != nil {
-		return err // nobody could stop it
+		return err // without the record it could not be stopped
 	}
 	if err := cmp.Or(c.stopUnmanaged(ctx, i), context.Cause(ctx)); err != nil {
 		return err
@@ -135,7 +135,7 @@ func (c *control) restart(ctx context.Context) error {
 	return c.start(ctx)
 }
 
-// stop stops the resource. If somebody has removed the record, it uses the configuration.
+// stop stops the resource. If the record was removed, it uses the configuration.
 func (c *control) stop(ctx context.Context) error {
 	started, err := c.load()
 	if err != nil || started != nil {
@@ -164,7 +164,7 @@ func (c *control) cleanUp(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if ctx.Err() != nil || c.isSystemStopping(ctx) { // the end of the system stops everything
+		if ctx.Err() != nil || c.isSystemStopping(ctx) { // the system shutdown stops everything
 			return err
 		}
 		text := fmt.Sprintf("it is not stopped, and tries again in %s: %v", delay, err)
@@ -212,7 +212,7 @@ func isStopped(refused int, stopped, probed resource.Result) bool {
 		refused != 0 && probed.Err != nil && (stopped.Status == refused || probed.Status == refused)
 }
 
-// systemctl runs systemctl. The program speaks no D-Bus itself.
+// systemctl runs systemctl. The program does not use D-Bus itself.
 func systemctl(ctx context.Context, args ...string) (string, error) {
 	command := exec.CommandContext(ctx, "systemctl", args...)
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}

@@ -92,7 +92,7 @@ func TestStopEndsOnlyWhenTheResourceIsStopped(t *testing.T) {
 	n.check("start", n.start(ctx), "", "monitor start")
 	n.write("cssc.toml", "", 0o600)
 	n.answer("stop", "1")
-	n.systemctl = func(context.Context, ...string) (string, error) { // the first question after a failed stop
+	n.systemctl = func(context.Context, ...string) (string, error) { // the first request after a failed stop
 		n.answer("stop", "0")
 
 		return "running\n", nil

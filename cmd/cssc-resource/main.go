@@ -73,4 +73,4 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	return 0
 }
 
-func notify(state string) { _, _ = daemon.SdNotify(false, state) } // without systemd there is nobody to notify
+func notify(state string) { _, _ = daemon.SdNotify(false, state) } // without systemd this does nothing

@@ -27,7 +27,7 @@ const (
 	absent  finding = "absent"
 	active  finding = "active"
 	unknown finding = "unknown"
-	// unprobed means that the agent could not be asked, or has rejected the question.
+	// unprobed means that the agent could not be asked, or has rejected the probe.
 	unprobed finding = "unprobed"
 )
 

@@ -19,7 +19,7 @@ import (
 type record struct {
 	Resource config.Resource
 	Limits   resource.Limits
-	// Refused is the exit status with which the agent has refused the start, or 0.
+	// Refused is the exit status with which the agent refused the start, or 0.
 	Refused int `json:",omitempty"`
 	// Warning is that of the start.
 	Warning string `json:",omitempty"`
@@ -74,7 +74,7 @@ func writePrivate(path string, text []byte) error {
 	return os.Rename(path+".new", path)
 }
 
-// lock keeps a start and an eviction of the resource apart.
+// lock serializes the start and the eviction of the resource.
 func (c *control) lock(ctx context.Context) (unlock func(), err error) {
 	_ = os.MkdirAll(c.path(""), 0o700) // the next call reports a failure
 	file, err := os.OpenFile(c.path(c.name+".lock"), os.O_RDWR|os.O_CREATE, 0o600)

@@ -13,13 +13,13 @@ type Node struct {
 	Node levels.NodeID
 	// Vote and Eligible come from the configuration.
 	Vote, Eligible bool
-	// Alive reports that messages arrive from the node. Left reports that it left the cluster in
-	// order.
+	// Alive reports that messages arrive from the node. Left reports that it left the cluster
+	// gracefully.
 	Alive, Left bool
 	State       levels.NodeState
 	Role        levels.Role
 	Qualified   bool
-	// InStep reports that the node's configuration is this node's, as far as known.
+	// InStep reports that the node's configuration equals this node's, as far as is known.
 	InStep bool
 	// Incarnation identifies the node's boot. It is empty if unknown.
 	Incarnation string
@@ -32,7 +32,7 @@ type Node struct {
 	Step      string
 }
 
-// hasLeft reports whether the node has left the cluster in order, not by a failure.
+// hasLeft reports whether the node has left the cluster gracefully, not by a failure.
 func (n Node) hasLeft() bool {
 	return n.Left || !n.Alive && (n.State == levels.StateLeaving || n.State == levels.StateDown && n.Incarnation != "")
 }

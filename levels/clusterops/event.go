@@ -117,7 +117,7 @@ type ItemReply uint8
 
 // Results of a StartItem.
 const (
-	// ItemAccepted means that the operation is in progress, also if it was before the request.
+	// ItemAccepted means that the operation is in progress, even if it was before the request.
 	ItemAccepted ItemReply = iota
 	// ItemRejected means that the operation did not begin.
 	ItemRejected

@@ -54,7 +54,7 @@ type row struct {
 	title      string // the tooltip, one fact on each line
 }
 
-// BarStyle selects the colour and pattern of a bar.
+// BarStyle selects the color and pattern of a bar.
 type BarStyle uint8
 
 // Styles of bars.

@@ -13,7 +13,7 @@ const (
 	maxLabelColumns = 48
 )
 
-// Text draws the chart with one line for each bar, in at least 60 columns. paint colours a part of a line
+// Text draws the chart with one line for each bar, in at least 60 columns. paint colors a part of a line
 // and must not change its width. It may be nil.
 func (c Chart) Text(columns int, paint func(style BarStyle, text string) string) string {
 	if paint == nil {

@@ -54,7 +54,7 @@
 //
 //   - There is no master without a quorum. After the last fault there is one within three leases.
 //   - Of two nodes, the one with one vote never becomes master by itself. An operator must decide.
-//   - There may be no master while one is down that failed within the milliseconds of a change of the record.
+//   - There may be no master while a master that crashed during a change of the record is still down.
 //   - A clock that stops while its machine is paused, or whose error exceeds ρ, can make two masters. Storage must check the
 //     term as a fencing token.
 //   - A state file that is replaced by an older copy, or cloned, can make two masters, because the voter has forgotten its
@@ -69,7 +69,7 @@
 //
 // # Errors
 //
-// [Result.Err] rejects a request with one of the errors in errors.go. Invalid messages are no error. They
+// [Result.Err] rejects a request with one of the errors in errors.go. Invalid messages are not errors. They
 // are counted ([View.Dropped]) and sometimes logged.
 //
 // # Testing

@@ -14,7 +14,7 @@ type (
 	// Ticked only advances the time. The owner sends it at Result.Wake.
 	Ticked struct{}
 	// ReadinessChanged reports the state of this node. Yielding means that it is about to release its role
-	// and is no candidate; a vice keeps its role until it is not qualified. Leaving means that it is about
+	// and is not a candidate; a vice keeps its role until it is not qualified. Leaving means that it is about
 	// to leave the cluster and waits for View.MayLeave.
 	ReadinessChanged struct {
 		Readiness         Readiness
@@ -64,7 +64,7 @@ type (
 	}
 	// RemovalRequested is an operator's statement to the master that the nodes are no longer members.
 	RemovalRequested struct{ Nodes []NodeID }
-	// NodesLeft reports the nodes that have left in order, according to gossip.
+	// NodesLeft reports the nodes that have left gracefully, according to gossip.
 	NodesLeft struct{ Nodes []NodeID }
 )
 

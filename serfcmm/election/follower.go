@@ -24,7 +24,7 @@ type follower struct {
 	lastVice, lastMaster NodeID
 	// formerVice is the newest vice that a master has named, which may be this node.
 	formerVice NodeID
-	// stoppingUntil is until when services of the mastership of stoppingTerm count as running, by the word of its master.
+	// stoppingUntil is the time until which services of the mastership of stoppingTerm count as running, according to its master.
 	stoppingUntil Instant
 	stoppingTerm  Term
 	// noMasterReason explains why no master is known.
@@ -303,7 +303,7 @@ func (m *Machine) hasUnnamedVoter() bool {
 
 func (m *Machine) probeEvery() time.Duration { return max(m.config.Lease/2, 100*time.Millisecond) }
 
-// alive reports whether a message of the node has arrived within the given time.
+// alive reports whether a message from the node has arrived within the given time.
 func (m *Machine) alive(id NodeID, within time.Duration) bool {
 	if id == m.config.Self {
 		return true

@@ -96,7 +96,7 @@ func (m *Machine) foundAnew(operation string, off []NodeID, by leap) error {
 }
 
 // resetVoter lets a node without a record found a cluster while other nodes are silent. A node with a record founds
-// it again if all nodes are there, but too many votes are lost with their state files.
+// it again if all nodes are reachable, but too many votes are lost with their state files.
 func (m *Machine) resetVoter(by leap) error {
 	const operation = "reset the voter"
 	if m.hasRecord() {
@@ -124,7 +124,7 @@ func (m *Machine) resetVoter(by leap) error {
 	return m.foundAnew(operation, silent, by)
 }
 
-// replaceLostVotes founds the cluster again if all nodes are there, but cannot elect a master.
+// replaceLostVotes founds the cluster again if all nodes are reachable, but cannot elect a master.
 func (m *Machine) replaceLostVotes(operation string, by leap) error {
 	isSilent := func(node Node) bool { return m.votesOrEligible(node) && !m.isPresent(node.ID) }
 	if m.isMaster() || m.knowsMaster() || m.isElectorate(m.isPresent) || slices.ContainsFunc(m.config.Nodes, isSilent) {

@@ -20,7 +20,7 @@ func (m *Machine) noteStopping(message Message, sender *peer) {
 	}
 }
 
-// stoppingEnd returns until when the last master's services count as running, or 0.
+// stoppingEnd returns the time until which the last master's services count as running, or 0.
 func (m *Machine) stoppingEnd() Instant {
 	if m.stoppingTerm != m.state.Record.Term {
 		return 0

@@ -16,7 +16,7 @@ const (
 	leapEra = Term(1) << 30
 )
 
-// leap is what an operator's statement brings along to choose the next term.
+// leap holds the values of an operator's statement that choose the next term.
 type leap struct {
 	at     time.Time
 	random Term

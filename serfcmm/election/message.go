@@ -120,7 +120,7 @@ type Message struct {
 	Progress Progress
 	// Votes are the voters of Record, in a renewal and in a rejection of an older record.
 	Votes []VoteShare
-	// Received, in a renewal to the vice, is the serial of the newest message that the master has received of it. It extends the
+	// Received, in a renewal to the vice, is the serial of the newest message that the master has received from it. It extends the
 	// vice's lease; 0 does not. HasViceLease, in an answer, reports that the sender has that lease.
 	Received     uint64
 	HasViceLease bool
@@ -129,7 +129,7 @@ type Message struct {
 	// Echo, in a promise, is a number that the master returns in its next renewals, or 0. Such a renewal cannot be a late one
 	// from before the start of the voter's process.
 	Echo uint64
-	// Leaving reports that the sender is about to leave in order. MayLeave, in a renewal, allows the
+	// Leaving reports that the sender is about to leave gracefully. MayLeave, in a renewal, allows the
 	// receiver to leave.
 	Leaving, MayLeave bool
 	// MasterChanges, in a renewal, are the ages of the unplanned changes of master, the newest first.

@@ -18,16 +18,16 @@ type observers struct {
 	// renewedObservers counts the observers that have received a renewal in the cycle that ends at cycleEnd.
 	cycleEnd         Instant
 	renewedObservers int
-	// newsPending reports a change that not all observers have been sent. newsAt is when it may be sent.
-	newsPending bool
-	newsAt      Instant
-	// newsSentAt is when all observers were sent a change in this cycle, or 0.
-	newsSentAt Instant
+	// updatePending reports a change that not all observers have been sent. updateAt is when it may be sent.
+	updatePending bool
+	updateAt      Instant
+	// updateSentAt is when all observers were sent a change in this cycle, or 0.
+	updateSentAt Instant
 }
 
-// sendNews sends the next renewal with this step to all nodes, because something has changed.
-func (m *Machine) sendNews() {
-	m.newsPending = true
+// sendUpdate sends the next renewal with this step to all nodes, because something has changed.
+func (m *Machine) sendUpdate() {
+	m.updatePending = true
 	m.renewNow()
 }
 
@@ -51,22 +51,22 @@ func (m *Machine) countObservers() (count int) {
 func (m *Machine) selectObservers() func(Node) bool {
 	all := m.countObservers()
 	if all == 0 {
-		m.newsPending = false
+		m.updatePending = false
 
 		return noNode
 	}
 	cycle := m.config.Lease / observerRounds
-	tells := m.newsPending && m.now >= m.newsAt
+	tells := m.updatePending && m.now >= m.updateAt
 	if tells || m.now >= m.cycleEnd {
-		m.cycleEnd, m.renewedObservers, m.newsSentAt = m.now.Add(cycle), 0, 0
+		m.cycleEnd, m.renewedObservers, m.updateSentAt = m.now.Add(cycle), 0, 0
 	}
 	passed := min(m.now.Sub(m.cycleEnd-Instant(cycle))+m.config.AnsweredEvery, cycle)
 	upTo := min(all, max(m.renewedObservers+maxObserversPerRenewal, int(int64(all)*int64(passed)/int64(cycle))))
 	if tells {
-		upTo, m.newsPending = all, false
+		upTo, m.updatePending = all, false
 	}
 	if tells {
-		m.newsSentAt, m.newsAt = m.now, m.now.Add(min(time.Duration(all)*observerInterval, m.config.RenewEvery))
+		m.updateSentAt, m.updateAt = m.now, m.now.Add(min(time.Duration(all)*observerInterval, m.config.RenewEvery))
 	}
 	from, at := m.renewedObservers, -1
 	m.renewedObservers = upTo
@@ -77,11 +77,11 @@ func (m *Machine) selectObservers() func(Node) bool {
 		}
 		at++
 
-		return at >= from && at < upTo || m.missedNews(node.ID)
+		return at >= from && at < upTo || m.missedUpdate(node.ID)
 	}
 }
 
-// missedNews reports whether an alive observer has not answered the last message to all.
-func (m *Machine) missedNews(id NodeID) bool {
-	return m.newsSentAt != 0 && m.now > m.newsSentAt && m.peers[id].lastMessageAt < m.newsSentAt && m.alive(id, 3*m.config.Lease)
+// missedUpdate reports whether an alive observer has not answered the last message to all.
+func (m *Machine) missedUpdate(id NodeID) bool {
+	return m.updateSentAt != 0 && m.now > m.updateSentAt && m.peers[id].lastMessageAt < m.updateSentAt && m.alive(id, 3*m.config.Lease)
 }

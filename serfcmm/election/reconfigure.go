@@ -51,7 +51,7 @@ func (m *Machine) isAnswering(id NodeID) bool {
 		answer.until.Sub(answer.from) >= m.config.masterLease(m.config.Lease)
 }
 
-// wish is a voter with whether the master wants it and whether it answers.
+// wish says whether the master wants a voter and whether that voter answers.
 type wish struct {
 	Voter
 

@@ -48,7 +48,7 @@ func (n RecordNumber) String() string { return fmt.Sprintf("%d.%d", n.Term, n.Ve
 type Voter struct {
 	// ID is 0 in a record of version 0.
 	ID VoterID
-	// Node is empty until this node has received a message of the voter.
+	// Node is empty until this node has received a message from the voter.
 	Node NodeID
 	// Votes is 1 or 2. Only a master has 2.
 	Votes int

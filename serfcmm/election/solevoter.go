@@ -32,7 +32,7 @@ func (m *Machine) isAwaited(node Node) bool {
 	return node.ID != m.config.Self && m.votesOrEligible(node) && !m.peers[node.ID].hasNoNewerRecord
 }
 
-// inquiryEnd returns until when this node waits for reports, or 0 if it does not.
+// inquiryEnd returns the time until which this node waits for reports, or 0 if it does not.
 func (m *Machine) inquiryEnd() Instant {
 	if m.now >= m.inquiryUntil || m.hasOtherVoters() || !slices.ContainsFunc(m.config.Nodes, m.isAwaited) {
 		return 0

@@ -63,7 +63,7 @@ func (m *Machine) changeTiming(next Config) {
 	if m.isMaster() {
 		m.transition = transition{before: m.schedule(), changedAt: m.now}
 		m.viceGrant.boundUntil = m.viceGrant.freeAt
-		m.sendNews()
+		m.sendUpdate()
 	}
 }
 

@@ -65,7 +65,7 @@ func (m *Machine) askForUpgrade() {
 }
 
 // replaceTable writes the first record when all nodes have answered, unless the table has too many voters.
-// The answers must be young: of two voters that hold, the master has a lease without an end until then.
+// The answers must be recent: with two voters and TwoNodeHold, the master has a lease without an end until then.
 // It does not wait for removed nodes or silent ones without a vote. A voter that has lost its state gets an
 // unused ID, so that the next changes replace it.
 func (m *Machine) replaceTable() {

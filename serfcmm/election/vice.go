@@ -11,7 +11,7 @@ const minViceLeases = 3
 
 // selectVice returns the first node of the table that can take over at once, or else the first whose init
 // still runs. So the nodes of a starting cluster soon have a vice. Nodes with another configuration come
-// last. A vice that can take over stays, because a second one would run its services beside those of the first.
+// last. A vice that can take over stays, because a second one would run its services alongside those of the first.
 // The master first waits for preferred nodes, since a node that is vice only for a moment would start its init or
 // services without need.
 func (m *Machine) selectVice() NodeID {
@@ -115,7 +115,7 @@ func (m *Machine) updateVice() {
 	}
 	if vice := m.selectVice(); vice != m.vice {
 		m.vice, m.formerVice, m.viceSince = vice, vice, m.now
-		m.sendNews()
+		m.sendUpdate()
 	}
 }
 
@@ -163,5 +163,5 @@ func (m *Machine) setProgress(progress Progress) {
 		m.initCompletedAt = m.now
 	}
 	m.progress = progress
-	m.sendNews()
+	m.sendUpdate()
 }

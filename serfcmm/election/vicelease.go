@@ -29,13 +29,13 @@ type viceLease struct {
 	answeredAt Instant
 }
 
-// viceGrant is whose lease as vice the master has extended last. Until freeAt it extends that of no other node.
+// viceGrant is the node whose vice lease the master extended last. Until freeAt it extends that of no other node.
 type viceGrant struct {
 	holder NodeID // empty if unknown
 	freeAt Instant
 	// isOwn reports that this node had the lease when it was elected, so no other node has one.
 	isOwn bool
-	// boundSince is since when renewals carry a bound that covers the configured lease. Until boundUntil it is not lowered.
+	// boundSince is when renewals began to carry a bound that covers the configured lease. Until boundUntil it is not lowered.
 	boundSince, boundUntil Instant
 }
 

@@ -53,7 +53,7 @@ func (m *Machine) phase() Phase {
 	}
 }
 
-// Cause says why there is no master or why this node is no candidate.
+// Cause says why there is no master or why this node is not a candidate.
 type Cause uint8
 
 // The causes.
@@ -90,7 +90,7 @@ type View struct {
 	MayLeave bool
 	// OldNodes are the nodes for which a master waits before it writes the first record.
 	OldNodes []NodeID
-	// Why explains why there is no master or why this node is no candidate. It is empty without a problem.
+	// Why explains why there is no master or why this node is not a candidate. It is empty without a problem.
 	Why string
 	// Cause classifies Why.
 	Cause Cause

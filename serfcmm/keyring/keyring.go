@@ -174,11 +174,11 @@ func (r Ring) Fingerprints() []string {
 	return all
 }
 
-// ReplaceFile replaces a file atomically: it writes and syncs a temporary file in the same folder, then
+// ReplaceFile replaces a file atomically: it writes and syncs a temporary file in the same directory, then
 // renames it.
 func ReplaceFile(path string, data []byte, mode os.FileMode) error {
-	folder := filepath.Dir(path)
-	temporary, err := os.CreateTemp(folder, "."+filepath.Base(path)+".*")
+	dir := filepath.Dir(path)
+	temporary, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*")
 	if err != nil {
 		return err
 	}
@@ -191,7 +191,7 @@ func ReplaceFile(path string, data []byte, mode os.FileMode) error {
 	if err := os.Rename(temporary.Name(), path); err != nil {
 		return err
 	}
-	root, err := os.Open(folder)
+	root, err := os.Open(dir)
 	if err != nil {
 		return err
 	}

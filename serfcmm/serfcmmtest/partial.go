@@ -11,7 +11,7 @@ import (
 
 // NewPartial returns a node of a large cluster that knows only itself and the given nodes by gossip, so that its cost
 // does not grow with the cluster. Those nodes receive as many pings and exchanges from it as from a node that knows all
-// of options.Peers, and each piece of its news once.
+// of options.Peers, and each of its updates once.
 func NewPartial(options serfcmm.Options, known []serfcmm.Peer) (node *serfcmm.Node, err error) {
 	share := float64(len(options.Peers)-1) / float64(len(known))
 	options.Tune = func(list *memberlist.Config) {

@@ -171,7 +171,7 @@ func (w *simulation) checkState(n *node, state *election.State) {
 	if len(state.Record.Voters) == 0 || state.Record.RecordNumber == before.Record.RecordNumber && len(before.Record.Voters) > 0 {
 		return
 	}
-	writes := w.truth.of(n.founding, state.Record.Term).holder == n.index // also if its mastership has ended meanwhile
+	writes := w.truth.of(n.founding, state.Record.Term).holder == n.index // even if its mastership has ended meanwhile
 	if writes && before.Record.Term == state.Record.Term {
 		w.checkStep(n, &before.Record, &state.Record)
 	}

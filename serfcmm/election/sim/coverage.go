@@ -44,7 +44,7 @@ const (
 	RareKilled                                 // members are killed before the end of the lease
 	RareGuard                                  // the guard kills members
 	RareViceElected                            // the vice is elected after the loss of the master
-	RareOtherElected                           // another node than the vice is elected
+	RareOtherElected                           // a node other than the vice is elected
 	RareFlapHeld                               // the flap limit delays a candidate
 	RareReplay                                 // an old message is replayed
 	RareReplayEarlierProcess                   // a message from before the restart of its sender arrives

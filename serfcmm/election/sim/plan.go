@@ -73,7 +73,7 @@ const (
 	KindDown          // the node's init is not complete
 	KindHandover      // the master demotes, then releases its term to Other
 	KindRestart       // a planned restart of the agent; with Record it does not happen
-	KindLeave         // the node leaves in order, and joins after For
+	KindLeave         // the node leaves gracefully, and joins after For
 	KindUnsaved       // the state file cannot be written
 	KindReset         // an operator lets a node without a record found the cluster
 	KindFence         // an operator confirms that the silent nodes are off

@@ -123,7 +123,7 @@ func (w *simulation) shareTable(founder *node, i int) bool {
 func (w *simulation) found(n *node, word bool) {
 	careless := word && !w.careful
 	for i := range w.nodes {
-		other, serves := w.nodes[i].state(), w.nodes[i].serving || w.isMaster(&w.nodes[i]) // also if the agent has lost its state
+		other, serves := w.nodes[i].state(), w.nodes[i].serving || w.isMaster(&w.nodes[i]) // even if the agent has lost its state
 		remembers := other != nil && (other.Term > 0 || len(other.Record.Voters) > 0)
 		if word || i == n.index || !remembers && !serves {
 			continue
@@ -181,7 +181,7 @@ func (w *simulation) setNode(n *node, f *Fault, begin bool) {
 	}
 }
 
-// leaveOrJoin begins to leave in order, or joins again.
+// leaveOrJoin begins to leave gracefully, or joins again.
 func (w *simulation) leaveOrJoin(n *node, begin bool) election.Event {
 	if !begin {
 		n.leaving = false

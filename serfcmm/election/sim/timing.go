@@ -19,7 +19,7 @@ func (g *generator) changeTimings() {
 	}
 }
 
-// timing returns a configuration in which every timing setting is drawn anew, except for the number 0. The bound of the clock
+// timing returns a configuration in which every timing setting is drawn again, except for the number 0. The bound of the clock
 // error stays true.
 func (p *Plan) timing(self, number int) election.Config {
 	c := p.config(self)

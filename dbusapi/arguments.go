@@ -202,7 +202,7 @@ func parseOperation(body []any) (levels.OperationRequested, error) {
 	}
 	request.CallbacksOnly, _ = values["callbacks-only"].(bool)
 	if request.CallbacksOnly && kind != levels.OperationShutdown {
-		return request, fmt.Errorf("%w: option callbacks-only belongs to shutdown, not to %s", levels.ErrInvalid, kind)
+		return request, fmt.Errorf("%w: option callbacks-only applies to shutdown, not to %s", levels.ErrInvalid, kind)
 	}
 	if request.To, err = parseTo(kind, values); err != nil {
 		return request, err
@@ -228,7 +228,7 @@ func parseTo(kind levels.OperationKind, values map[string]any) (levels.NodeID, e
 	case !found:
 		return "", nil
 	case kind != levels.OperationSwitchover:
-		return "", fmt.Errorf("%w: option to belongs to switchover, not to %s", levels.ErrInvalid, kind)
+		return "", fmt.Errorf("%w: option to applies to switchover, not to %s", levels.ErrInvalid, kind)
 	case to == "" || len(to) > MaxNodeName:
 		return "", fmt.Errorf("%w: option to is %s, want the name of a node", levels.ErrInvalid, quote(to))
 	default:
@@ -244,7 +244,7 @@ func parseMode(kind levels.OperationKind, flags uint64, values map[string]any) (
 	case kind == levels.OperationRollingReboot && text == levels.ModeSoftReboot.String():
 		return levels.ModeSoftReboot, nil
 	case !hasMode && (found || noboot):
-		return levels.ModeNone, fmt.Errorf("%w: option mode and flag noboot belong to shutdown and cluster-shutdown, not to %s",
+		return levels.ModeNone, fmt.Errorf("%w: option mode and flag noboot apply to shutdown and cluster-shutdown, not to %s",
 			levels.ErrInvalid, kind)
 	case !hasMode:
 		return levels.ModeNone, nil

@@ -72,7 +72,7 @@ func (q *callQueue) put(c *call) error {
 	case q.closed:
 		return ErrClosed
 	case q.queued >= MaxQueued && len(p.jobs) >= MinQueuedPerClient:
-		return fmt.Errorf("call %s: %w: %d calls are waiting, try later", c.member, levels.ErrBusy, q.queued)
+		return fmt.Errorf("call %s: %w: %d calls are waiting, try again later", c.member, levels.ErrBusy, q.queued)
 	case len(p.jobs) >= MaxQueuedPerClient:
 		return fmt.Errorf("call %s: %w: %d calls of this connection are waiting, wait for replies",
 			c.member, levels.ErrBusy, len(p.jobs))
@@ -127,7 +127,7 @@ func (q *callQueue) beginAuthorizing(p *callerQueue) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if p.authorizing >= MaxAuthorizing || q.authorizing >= MaxAuthorizingAll {
-		return fmt.Errorf("request authorization: %w: %d are in progress, try later", levels.ErrBusy, q.authorizing)
+		return fmt.Errorf("request authorization: %w: %d are in progress, try again later", levels.ErrBusy, q.authorizing)
 	}
 	p.authorizing++
 	q.authorizing++

@@ -53,7 +53,7 @@ func connectBus(
 	if err != nil {
 		_ = conn.Close()
 
-		return nil, nil, fmt.Errorf("log in to bus %s: %w", address, err)
+		return nil, nil, fmt.Errorf("authenticate with bus %s: %w", address, err)
 	}
 
 	return conn, transport, nil
@@ -219,7 +219,7 @@ func (f *framedConn) next() error {
 	size := fixedHeader + fields + body
 	switch {
 	case size > maxBusMessage:
-		return errors.New("bus sent a message beyond 128 MiB")
+		return errors.New("bus sent a message larger than 128 MiB")
 	case isCall && size <= MaxCall, !isCall && size <= f.maxReply:
 		f.frame, err = f.read(int(size))
 		if err == nil && (f.take != nil && f.take(f.frame) || isUndecodable(f.frame)) {

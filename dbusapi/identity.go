@@ -134,7 +134,7 @@ func (a *busAuthority) allowed(ctx context.Context, request authorizationRequest
 		return fmt.Errorf("%s: %w: polkit did not answer in time", request.action, ErrAccessDenied)
 	case err != nil:
 		//nolint:errorlint // the caller must not match the cause
-		return fmt.Errorf("%s: %w: polkit cannot be asked (%v), only root may", request.action, ErrAccessDenied, err)
+		return fmt.Errorf("%s: %w: polkit is not available (%v), so only root is authorized", request.action, ErrAccessDenied, err)
 	case reply.Authorized:
 		return nil
 	case reply.Challenge && !request.interactive:

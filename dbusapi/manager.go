@@ -95,7 +95,7 @@ func (s *Server) prepareUnregister(c *call) (preparedCall, error) {
 	path := c.body[0].(dbus.ObjectPath)
 	id, valid := parseNumberedPath(path, registrationPrefix)
 	if !valid {
-		return preparedCall{}, fmt.Errorf("unregister callback: %w: %s is no registration", levels.ErrNoSuchRegistration, quote(string(path)))
+		return preparedCall{}, fmt.Errorf("unregister callback: %w: %s is not a registration", levels.ErrNoSuchRegistration, quote(string(path)))
 	}
 
 	return preparedCall{action: actionRegister, run: func(ctx context.Context) ([]any, error) {

@@ -141,7 +141,7 @@ func TestWithoutPolkitOnlyRootMay(t *testing.T) {
 	})
 	for _, row := range changing() {
 		_, name, text := ask(t, conn, RootPath, ManagerInterface+"."+row.member, row.arguments...)
-		if name != standardErrors+"AccessDenied" || !strings.Contains(text, "only root may") {
+		if name != standardErrors+"AccessDenied" || !strings.Contains(text, "only root is authorized") {
 			t.Errorf("%s gave %s: %s", row.member, name, text)
 		}
 	}

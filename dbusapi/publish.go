@@ -42,7 +42,7 @@ func (s *Server) Publish(status *Status, notices []levels.Action) {
 // send queues a signal, or drops it if the queue is full.
 func (s *session) send(message *dbus.Message) {
 	if !s.sendQueue.put(message) {
-		s.server.log.Debug("signal dropped, the bus accepts no data", "member", message.Headers[dbus.FieldMember].String())
+		s.server.log.Debug("signal dropped, the bus is not accepting data", "member", message.Headers[dbus.FieldMember].String())
 	}
 }
 
@@ -59,7 +59,7 @@ func (s *Server) Invoke(invoke levels.Invoke) error {
 		return fmt.Errorf("invoke %s at %s: %w", r.Component, invoke.Position, err)
 	}
 	if !current.sendQueue.put(message) {
-		return fmt.Errorf("invoke %s at %s: %w: the bus accepts no data", r.Component, invoke.Position, levels.ErrBusy)
+		return fmt.Errorf("invoke %s at %s: %w: the bus is not accepting data", r.Component, invoke.Position, levels.ErrBusy)
 	}
 
 	return nil

@@ -65,7 +65,7 @@ func (s *sendQueue) run(ctx context.Context, to *framedConn, log *slog.Logger) {
 		case message := <-s.messages:
 			last := s.encodeBatch(ctx, to, message, log)
 			if err := to.flush(); err != nil {
-				log.DebugContext(ctx, "message bus accepts no data", "error", err)
+				log.DebugContext(ctx, "message bus is not accepting data", "error", err)
 
 				return
 			}

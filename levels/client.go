@@ -42,7 +42,8 @@ func (m *Machine) validateRegistration(registration Registration) error {
 	case position.Sequence == MasterChange && position.Level != 0:
 		return fmt.Errorf("%w: %v has no levels; use 0", ErrInvalid, position.Sequence)
 	case position.Sequence == MasterChange && registration.OnFailure != PolicyInherit && registration.OnFailure != PolicyContinue:
-		return fmt.Errorf("%w: a failure at %v stops nothing, so its policy cannot be %v", ErrInvalid, position.Sequence, registration.OnFailure)
+		return fmt.Errorf("%w: a failure at %v does not stop a run, so its policy cannot be %v",
+			ErrInvalid, position.Sequence, registration.OnFailure)
 	case position.Sequence == MasterChange:
 	case !slices.Contains(Sequences(), position.Sequence):
 		return fmt.Errorf("%w: unknown sequence, want one of %q", ErrInvalid, sequenceNames()[1:])

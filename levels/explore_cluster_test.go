@@ -165,7 +165,7 @@ func countClusterStates(counts map[string]*int, before stateSummary, next move, 
 	count("switchover done while this node promotes to vice", switched && ended.Result == ResultDone && before.runs && before.run.Sequence == Promote)
 	count("switchover to the wrong node", failed("n3 became master instead of n2"))
 	count("switchover after which this node is master again", failed("this node is master again"))
-	count("switchover whose target was lost after the takeover", failed("before it was ready, and there is no master"))
+	count("switchover whose target was lost after the takeover", failed("before it was ready, and there has been no master"))
 	count("switchover without a successor", failed("no node became master within"))
 	count("switchover whose target was never ready", failed("was not ready within"))
 

@@ -39,7 +39,7 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 	switch kind := n.ReportedProblem().Kind; kind { //nolint:exhaustive // any other kind is an obstacle, even that of a later release
 	case "", ProblemMemberFailed, ProblemStrayUnits:
 	case ProblemLeftoverUnits:
-		add(true, kind, "it "+n.Trouble+", although it is no longer master; end what keeps that from stopping, or reboot it")
+		add(true, kind, "it "+n.Trouble+", although it is no longer master; find out what blocks the stop, or reboot it")
 	case ProblemGuardStopped, ProblemUnitsOutdated:
 		add(true, kind, "it "+n.Trouble+"; run there: cssc doctor", "cssc doctor")
 	default:

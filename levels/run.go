@@ -25,7 +25,7 @@ func (m *Machine) advance() {
 			return
 		}
 	}
-	panic("levels: a step does not come to an end: " + m.Describe())
+	panic("levels: a step does not terminate: " + m.Describe())
 }
 
 func (m *Machine) advanceOnce() bool {

@@ -229,7 +229,7 @@ func (m *Machine) successorTimeoutReason(op *OperationState) string {
 	case w.Role == RoleVice:
 		return fmt.Sprintf("no other node became vice within %v", m.namingLimit(w.Role))
 	case w.Successor != "":
-		return w.lostRoleText() + ", and there is no master since; for the reason, run: cssc explain"
+		return w.lostRoleText() + ", and there has been no master since; for the reason, run: cssc explain"
 	default:
 		return fmt.Sprintf("no node became master within %v; for the reason, run: cssc explain", m.takeoverLimit())
 	}

@@ -221,7 +221,7 @@ func (n *Node) saveAddresses() {
 		err = keyring.ReplaceFile(n.options.StateFile, text, stateMode)
 	}
 	if err != nil {
-		n.log.to.Warn("the addresses of the other nodes were not saved", "cause", err)
+		n.log.to.Warn("cannot save the addresses of the other nodes", "cause", err)
 	}
 	n.last = maps.Clone(known)
 }

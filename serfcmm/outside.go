@@ -74,7 +74,7 @@ func AskAt(ctx context.Context, address string, ring keyring.Ring, from levels.N
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("ask %s: %w", address, context.Cause(ctx))
 	case err != nil || len(text) <= outsideNonce || text[0] != outsideResponse || !bytes.Equal(text[1:1+outsideNonce], nonce):
-		return nil, fmt.Errorf("ask %s: %w: it has other keys, or does not belong to a cluster of several nodes", address, ErrNoAnswer)
+		return nil, fmt.Errorf("ask %s: %w: it has different keys, or is not part of a multi-node cluster", address, ErrNoAnswer)
 	}
 
 	return text[1+outsideNonce:], nil

@@ -23,8 +23,8 @@ func TestManyProblemsAreBounded(t *testing.T) {
 		problems int
 		last     string
 	}{
-		keys.String():       {21, "x:21:1: key-00020: unknown key, like 49979 others in this table"},
-		components.String(): {201, "x:402:1: component[201].name: want a string, got the number 1; further problems are left out"},
+		keys.String():       {21, "x:21:1: key-00020: unknown key, as are 49979 more in this table"},
+		components.String(): {201, "x:402:1: component[201].name: want a string, got the number 1; further problems are omitted"},
 	} {
 		_, err := parse([]string{"x"}, []string{text}, nil, "n1")
 		invalid, _ := errors.AsType[*InvalidError](err)

@@ -113,11 +113,11 @@ func TestInvalidMastershipSettings(t *testing.T) {
 		},
 		{
 			"renewals", "renew_every = \"601ms\"",
-			`3:1: mastership.renew_every: a renewal every 601ms leaves no room for two of them before cease_after = 1.2s; want renew_every of at most 600ms`,
+			`3:1: mastership.renew_every: a renewal every 601ms leaves no room for two renewals before cease_after = 1.2s; want renew_every of at most 600ms`,
 		},
 		{
 			"renewals against another key", "cease_after = \"400ms\"",
-			`3:1: mastership.cease_after: a renewal every 250ms leaves no room for two of them before cease_after = 400ms; want renew_every of at most 200ms`,
+			`3:1: mastership.cease_after: a renewal every 250ms leaves no room for two renewals before cease_after = 400ms; want renew_every of at most 200ms`,
 		},
 		{
 			"ceasing", "cease_after = \"1780ms\"",
@@ -137,7 +137,7 @@ func TestInvalidMastershipSettings(t *testing.T) {
 		},
 		{
 			"two node", "two_node = \"promote\"",
-			`3:1: mastership.two_node: unknown value "promote"; allowed are hold`,
+			`3:1: mastership.two_node: unknown value "promote"; valid choices: hold`,
 		},
 	}
 	for _, c := range cases {
@@ -184,7 +184,7 @@ func TestNodeTables(t *testing.T) {
 		{"good", three, ""},
 		{
 			"one address twice", strings.Replace(three, "192.0.2.3", "192.0.2.1:7946", 1),
-			`12:1: node.address: node "n3" has the address 192.0.2.1:7946, and so has node "n1" at DIR/cssc.toml:6; each needs its own`,
+			`12:1: node.address: node "n3" has the same address 192.0.2.1:7946 as node "n1" at DIR/cssc.toml:6; each needs its own`,
 		},
 		{
 			"bad address", strings.Replace(three, "192.0.2.3", "192.0.2.3:http", 1),
@@ -192,7 +192,7 @@ func TestNodeTables(t *testing.T) {
 		},
 		{
 			"four voters", three + "[[node]]\nname = \"n4\"\naddress = \"n4\"\n",
-			`14:1: node: 4 voters, an even number: to replace a lost master, 3 of the other 3 must answer, so no more may be lost than with 3 voters; ` +
+			`14:1: node: 4 voters, an even number: to replace a lost master, 3 of the other 3 must answer, so this tolerates no more failures than 3 voters; ` +
 				`set vote = false for one, or add one`,
 		},
 		{

@@ -57,6 +57,6 @@ func (r *reader) checkEndpoints() {
 	if err != nil || e.Exposed || address.Addr().Unmap().IsLoopback() {
 		return
 	}
-	r.relation(r.places[listenKey], listenKey, "other machines reach %s, without a password and unencrypted; "+
+	r.relation(r.places[listenKey], listenKey, "other machines can reach %s without authentication or encryption; "+
 		"use a loopback address, or set endpoints.exposed = true", e.Listen)
 }

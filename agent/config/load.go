@@ -172,7 +172,7 @@ func causeText(err error) string {
 func (r *reader) file(name, text string) {
 	var tables map[string]any
 	if offset, deep := findDeepKey(text); deep {
-		problem := Problem{File: name, Text: fmt.Sprintf("more than %d tables or lists within each other; no setting needs that", maxDepth)}
+		problem := Problem{File: name, Text: fmt.Sprintf("tables or lists are nested more than %d deep; no setting needs that", maxDepth)}
 		problem.Line, problem.Column = (&source{text: text}).place(offset)
 		r.report(problem)
 

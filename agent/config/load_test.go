@@ -176,7 +176,7 @@ func TestDeepFilesNeedLittleMemory(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		_, err := load(write(t, "cssc.toml", text), "n1")
 		runtime.ReadMemStats(&after)
-		if used := after.TotalAlloc - before.TotalAlloc; err == nil || !strings.Contains(err.Error(), "more than 8 tables or lists within each other") || used > 1<<20 {
+		if used := after.TotalAlloc - before.TotalAlloc; err == nil || !strings.Contains(err.Error(), "tables or lists are nested more than 8 deep") || used > 1<<20 {
 			t.Errorf("%s: %v, %d bytes", name, err, used)
 		}
 		if names := NodeNames(text); names != nil {
@@ -223,27 +223,27 @@ func TestInvalidSettings(t *testing.T) {
 		},
 		{
 			"unknown key", "[sequence.init]\n# a comment\n\tlevles = 3\n",
-			`DIR/cssc.toml:3:2: sequence.init.levles: unknown key; did you mean "levels"? allowed are level, levels, on_failure, timeout`,
+			`DIR/cssc.toml:3:2: sequence.init.levles: unknown key; did you mean "levels"? valid choices: level, levels, on_failure, timeout`,
 		},
 		{
 			"unknown key in an array", "[[component]]\nname = \"a\"\n[[component]]\nname = \"b\"\nunits = \"b.service\"\n",
-			`DIR/cssc.toml:5:1: component[2].units: unknown key; did you mean "unit"? allowed are name, on_failure, required, timeout, unit`,
+			`DIR/cssc.toml:5:1: component[2].units: unknown key; did you mean "unit"? valid choices: name, on_failure, required, timeout, unit`,
 		},
 		{
 			"unknown table", "[clustre]\nname = \"x\"\n",
-			`DIR/cssc.toml:1:1: clustre: unknown key; did you mean "cluster"? allowed are address, cluster, component, endpoints, limits, local, mastership, node, resource, role, security, sequence, shutdown`,
+			`DIR/cssc.toml:1:1: clustre: unknown key; did you mean "cluster"? valid choices: address, cluster, component, endpoints, limits, local, mastership, node, resource, role, security, sequence, shutdown`,
 		},
 		{
 			"unknown quoted key", "[cluster]\n\"na me\" = 1\n",
-			`DIR/cssc.toml:2:1: cluster."na me": unknown key; did you mean "name"? allowed are gate_vice, name, registration_timeout`,
+			`DIR/cssc.toml:2:1: cluster."na me": unknown key; did you mean "name"? valid choices: gate_vice, name, registration_timeout`,
 		},
 		{
 			"unknown sequence", "[sequence.inti]\nlevels = 2\n",
-			`DIR/cssc.toml:1:1: sequence.inti: unknown key; did you mean "init"? allowed are demote, disqualify, init, promote, qualify, shut`,
+			`DIR/cssc.toml:1:1: sequence.inti: unknown key; did you mean "init"? valid choices: demote, disqualify, init, promote, qualify, shut`,
 		},
 		{
 			"unknown key in an inline table", "sequence = { init = { levels = 3, levelz = 1 } }\n",
-			`DIR/cssc.toml:1:35: sequence.init.levelz: unknown key; did you mean "levels"? allowed are level, levels, on_failure, timeout`,
+			`DIR/cssc.toml:1:35: sequence.init.levelz: unknown key; did you mean "levels"? valid choices: level, levels, on_failure, timeout`,
 		},
 		{
 			"wrong type", "[sequence.init]\nlevels = \"three\"\n",
@@ -259,7 +259,7 @@ func TestInvalidSettings(t *testing.T) {
 		},
 		{
 			"unknown policy", "[sequence.init]\non_failure = \"cotinue\"\n",
-			`DIR/cssc.toml:2:1: sequence.init.on_failure: unknown value "cotinue"; did you mean "continue"? allowed are abort, continue, fence, hold`,
+			`DIR/cssc.toml:2:1: sequence.init.on_failure: unknown value "cotinue"; did you mean "continue"? valid choices: abort, continue, fence, hold`,
 		},
 		{
 			"table where a value belongs", "[cluster.name]\n",
@@ -303,7 +303,7 @@ func TestInvalidSettings(t *testing.T) {
 		},
 		{
 			"node not listed", "[[node]]\nname = \"n9\"\n",
-			`DIR/cssc.toml:2:1: local.node: this node is "n1", which no [[node]] names; add it there, or set [local] node to the name it has there`,
+			`DIR/cssc.toml:2:1: local.node: this node is "n1", but no [[node]] has that name; add one, or set [local] node to this node's name in the table`,
 		},
 		{
 			"two nodes without key", "[[node]]\nname = \"n1\"\naddress = \"a\"\n[[node]]\nname = \"n2\"\naddress = \"b\"\n",
@@ -327,7 +327,7 @@ func TestInvalidSettings(t *testing.T) {
 		},
 		{
 			"remote operation", "[security]\nremote_operations = [\"shutdwon\"]\n",
-			`DIR/cssc.toml:2:1: security.remote_operations: unknown operation "shutdwon"; did you mean "shutdown"? allowed are apply, cluster-shutdown, disqualify, qualify, rolling-reboot, shutdown, start, switchover`,
+			`DIR/cssc.toml:2:1: security.remote_operations: unknown operation "shutdwon"; did you mean "shutdown"? valid choices: apply, cluster-shutdown, disqualify, qualify, rolling-reboot, shutdown, start, switchover`,
 		},
 		{
 			"name", "[cluster]\nname = \"my cluster\"\n",
@@ -351,11 +351,11 @@ func TestInvalidSettings(t *testing.T) {
 		},
 		{
 			"endpoints on all addresses", "[endpoints]\nlisten = \"0.0.0.0:7947\"\n",
-			`DIR/cssc.toml:2:1: endpoints.listen: other machines reach 0.0.0.0:7947, without a password and unencrypted; use a loopback address, or set endpoints.exposed = true`,
+			`DIR/cssc.toml:2:1: endpoints.listen: other machines can reach 0.0.0.0:7947 without authentication or encryption; use a loopback address, or set endpoints.exposed = true`,
 		},
 		{
 			"endpoints' key", "[endpoints]\nport = 7947\n",
-			`DIR/cssc.toml:2:1: endpoints.port: unknown key; allowed are exposed, listen`,
+			`DIR/cssc.toml:2:1: endpoints.port: unknown key; valid choices: exposed, listen`,
 		},
 		{
 			"limits", "[limits]\nregistrations = 5\nregistrations_per_client = 6\n",

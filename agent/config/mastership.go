@@ -86,7 +86,7 @@ func (r *reader) checkMastership() {
 	}
 	if 2*m.RenewEvery > m.CeaseAfter {
 		r.reportMastership([]string{"renew_every", "cease_after", "lease", "profile"},
-			"a renewal every %s leaves no room for two of them before cease_after = %s; want renew_every of at most %s",
+			"a renewal every %s leaves no room for two renewals before cease_after = %s; want renew_every of at most %s",
 			durationText(m.RenewEvery), durationText(m.CeaseAfter), durationText(m.CeaseAfter/2))
 	}
 	if room := m.Lease - (withClockError(m.Lease, m.ClockErrorPermille) - m.Lease) - m.KillMargin; m.CeaseAfter >= room {

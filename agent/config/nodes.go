@@ -50,7 +50,7 @@ func hostPort(text string) (string, error) {
 	host, port := strings.TrimSuffix(strings.TrimPrefix(text, "["), "]"), strconv.Itoa(DefaultPort)
 	if _, err := netip.ParseAddr(host); err != nil && strings.Contains(text, ":") {
 		if host, port, err = net.SplitHostPort(text); err != nil {
-			return "", errors.New("it has a colon and is neither host:port nor an IPv6 address")
+			return "", errors.New("it contains a colon but is neither host:port nor an IPv6 address")
 		}
 	}
 	number, err := strconv.ParseUint(port, 10, 16)
@@ -99,7 +99,7 @@ func (r *reader) checkNodes() {
 		r.config.Levels.Eligible = nodes[index].Eligible
 	case named || !r.early:
 		r.relation(r.localPlace(), "local.node",
-			"this node is %q, which no [[node]] names; add it there, or set [local] node to the name it has there", r.config.Local.Node)
+			"this node is %q, but no [[node]] has that name; add one, or set [local] node to this node's name in the table", r.config.Local.Node)
 	}
 	if len(nodes) > election.MaxNodes {
 		r.relation(r.nodes[nodes[election.MaxNodes].Name], "node", "%d nodes are listed, at most %d are allowed", len(nodes), election.MaxNodes)
@@ -135,7 +135,7 @@ func (r *reader) checkCluster(nodes []Node) {
 			r.relation(r.nodes[node.Name], "node.address", "node %q has no address; a cluster of more than one node needs one for each", node.Name)
 		case twice:
 			place := r.addresses[other]
-			r.relation(r.addresses[node.Name], "node.address", "node %q has the address %s, and so has node %q at %s:%d; each needs its own",
+			r.relation(r.addresses[node.Name], "node.address", "node %q has the same address %s as node %q at %s:%d; each needs its own",
 				node.Name, node.Address, other, place.File, place.Line)
 		default:
 			first[node.Address] = node.Name
@@ -165,8 +165,8 @@ func (r *reader) checkVoters(nodes []Node) {
 			"%d nodes have vote = true, but at most %d can vote; set vote = false for the others", count, election.MaxVoters)
 	case count%2 == 0:
 		r.warn(r.nodes[voters[count-1].Name],
-			"%d voters, an even number: to replace a lost master, %d of the other %d must answer, so no more may be lost than with %d voters; "+
-				"set vote = false for one, or add one", count, count/2+1, count-1, count-1)
+			"%d voters, an even number: to replace a lost master, %d of the other %d must answer, "+
+				"so this tolerates no more failures than %d voters; set vote = false for one, or add one", count, count/2+1, count-1, count-1)
 	}
 }
 

@@ -184,9 +184,9 @@ func isWorldReadable(path string) bool {
 func checkParameter(name, value string) error {
 	switch {
 	case name == "" || strings.ContainsFunc(name, func(c rune) bool { return !isBare(c) }):
-		return errors.New("a parameter has letters, digits, '_' and '-' only")
+		return errors.New("a parameter name may contain only letters, digits, '_' and '-'")
 	case strings.ContainsRune(value, 0):
-		return errors.New("the value has a zero character, which no program can receive")
+		return errors.New("the value contains a NUL character, which cannot be passed to a program")
 	case len(value) > maxParameterSize:
 		return fmt.Errorf("the value has %d bytes, limit %d", len(value), maxParameterSize)
 	default:

@@ -64,8 +64,8 @@ func TestInvalidResources(t *testing.T) {
 		{valid + "monitor_interval = \"1ms\"", "want a time from 1s to 24h"},
 		{valid + "[[resource]]\n" + valid, `resource "a" is listed twice, first at DIR/cssc.toml:13; rename one`},
 		{valid + "parameters = { x = [1] }", "want a string, a number, true or false, got a list"},
-		{valid + "parameters = { \"x=y\" = 1 }", "a parameter has letters, digits, '_' and '-' only"},
-		{valid + "parameters = { x = \"a\\u0000b\" }", "the value has a zero character"},
+		{valid + "parameters = { \"x=y\" = 1 }", "a parameter name may contain only letters, digits, '_' and '-'"},
+		{valid + "parameters = { x = \"a\\u0000b\" }", "the value contains a NUL character"},
 		{valid + "parameters = { x = \"" + strings.Repeat("a", 16385) + "\" }", "the value has 16385 bytes, limit 16384"},
 	} {
 		dir := write(t, "cssc.toml", threeNodes+"[[resource]]\n"+c.text+"\n")

@@ -40,7 +40,7 @@ const maxProblems = 200
 
 func (r *reader) report(problem Problem) {
 	if len(r.problems) == maxProblems {
-		problem.Text += "; further problems are left out"
+		problem.Text += "; further problems are omitted"
 	}
 	if len(r.problems) <= maxProblems {
 		r.problems = append(r.problems, problem)
@@ -165,7 +165,7 @@ func (r *reader) component(t *table) {
 		return
 	}
 	if name == "" || len(name) > 255 || strings.ContainsFunc(name, func(c rune) bool { return c <= ' ' || c == 0x7f }) {
-		t.problem("name", "%q is not a component name; want 1 to 255 bytes without blanks", name)
+		t.problem("name", "%q is not a component name; want 1 to 255 bytes without spaces", name)
 
 		return
 	}

@@ -19,7 +19,7 @@ func Closest(name string, candidates []string) string {
 
 // didYouMean returns the allowed names and, if one is similar, a suggestion.
 func didYouMean(name string, candidates []string) string {
-	allowed := "allowed are " + strings.Join(slices.Sorted(slices.Values(candidates)), ", ")
+	allowed := "valid choices: " + strings.Join(slices.Sorted(slices.Values(candidates)), ", ")
 	if near := Closest(name, candidates); near != "" {
 		return `did you mean "` + near + `"? ` + allowed
 	}

@@ -110,7 +110,7 @@ func (t *table) reportUnknownKeys() {
 		t.problem(key, "unknown key; %s", didYouMean(key, t.known))
 	}
 	if more := len(unknown) - maxUnknownKeys; more > 0 {
-		t.problem(unknown[maxUnknownKeys], "unknown key, like %d others in this table", more-1)
+		t.problem(unknown[maxUnknownKeys], "unknown key, as are %d more in this table", more-1)
 	}
 }
 

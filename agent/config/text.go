@@ -38,7 +38,7 @@ func Decode(data []byte) (string, error) {
 		return decodeUTF16(data[len(bomBE):], binary.BigEndian)
 	}
 	if bytes.IndexByte(data, 0) >= 0 {
-		return "", errors.New("it is not UTF-8 text: it has zero bytes, as UTF-16 without a byte-order mark does; save it as UTF-8")
+		return "", errors.New("it is not UTF-8 text: it contains NUL bytes, like UTF-16 without a byte-order mark; save it as UTF-8")
 	}
 	for offset := 0; offset < len(data); {
 		r, size := utf8.DecodeRune(data[offset:])
@@ -83,7 +83,7 @@ func Normalize(data []byte) (string, error) {
 		text += "\n"
 	}
 	if len(text) > MaxSize {
-		return "", fmt.Errorf("it has %d bytes, limit %d; put settings of single services into conf.d on each node", len(text), MaxSize)
+		return "", fmt.Errorf("it has %d bytes, limit %d; move the settings of individual services to conf.d on each node", len(text), MaxSize)
 	}
 
 	return text, nil

@@ -36,7 +36,7 @@ func Verify(c Config, inhibitDelay, stopTimeout time.Duration) []Problem {
 		checkTimeout("component "+name+" timeout", c.Levels.Components[name].Timeout)
 	}
 	if len(problems) == 0 && worst > shutdownLimit {
-		add("shutdown.timeout", "%s is shorter than the %s that a shutdown takes when every level runs into its time limit; "+
+		add("shutdown.timeout", "%s is shorter than the %s that a shutdown takes if every level reaches its time limit; "+
 			"raise it, or lower the timeouts or the number of levels of shut, demote and disqualify",
 			durationText(shutdownLimit), durationText(worst))
 	}

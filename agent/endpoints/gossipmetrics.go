@@ -30,7 +30,7 @@ func newGossipSink(registry prometheus.Registerer, pauses func() time.Duration) 
 	factory := promauto.With(registry)
 	s := &gossipSink{
 		factory: factory, pauses: pauses, counters: map[string]prometheus.Counter{}, gauges: map[string]prometheus.Gauge{},
-		probes: factory.NewHistogram(timeOpts("cssc_gossip_probe_seconds", "Time of gossip probes of other nodes.")),
+		probes: factory.NewHistogram(timeOpts("cssc_gossip_probe_seconds", "Duration of gossip probes of other nodes.")),
 	}
 	s.addCounter("cssc_gossip_member_events_total", "Changes of other nodes that gossip reported.", "event", map[string]string{
 		"serf.member.join": "join", "serf.member.left": "left", "serf.member.failed": "failed",

@@ -82,14 +82,14 @@ func newMetricSet(source Source) *metricSet {
 			gaugeOpts("cssc_loop_answer_seconds", "Response time of the agent's event loop to the last request for /live.")),
 
 		sequences:    counters("cssc_sequences_total", "Runs that ended on this node.", "sequence", "outcome"),
-		sequenceTime: times("cssc_sequence_duration_seconds", "Time of runs that completed.", "sequence"),
-		levelTime:    times("cssc_level_duration_seconds", "Time of levels that were reached and did something.", "sequence"),
+		sequenceTime: times("cssc_sequence_duration_seconds", "Duration of completed runs.", "sequence"),
+		levelTime:    times("cssc_level_duration_seconds", "Duration of non-empty levels that were reached.", "sequence"),
 		participants: counters("cssc_participants_total", "Callbacks and members that took part in a level.", "kind", "sequence", "outcome"),
-		partTime:     times("cssc_participant_duration_seconds", "Time that callbacks and members took.", "kind", "sequence"),
+		partTime:     times("cssc_participant_duration_seconds", "Duration of callbacks and members.", "kind", "sequence"),
 		held:         counters("cssc_sequence_holds_total", "Runs held after a failure.", "sequence"),
 		roles:        counters("cssc_role_changes_total", "Roles that this node has received.", "role"),
 		operations:   counters("cssc_operations_total", "Operations that ended.", "operation", "result"),
-		lostTargets:  counter("cssc_targets_lost_total", "Level targets that others than the agent have stopped."),
+		lostTargets:  counter("cssc_targets_lost_total", "Level targets that were stopped, but not by the agent."),
 		transitions:  counter("cssc_transitions_total", "Changes of the master that this node has observed."),
 	}
 	m.zero()

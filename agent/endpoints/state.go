@@ -80,8 +80,8 @@ func exportNode(to exporter, s *levels.Status) {
 	const gauge = prometheus.GaugeValue
 	to.family(gauge, "cssc_build_info", "The agent's version; always 1.", "version", "goversion")(1, s.Version, runtime.Version())
 	to.family(gauge, "cssc_node_info", "The node's and its cluster's name; always 1.", "node", "cluster")(1, string(s.Node), s.Cluster)
-	exportEnum(to.family(gauge, "cssc_role", "The role that the node has: 1 for that one.", "role"), roles(), s.Role)
-	exportEnum(to.family(gauge, "cssc_state", "The state of the node: 1 for that one.", "state"), states(), s.State)
+	exportEnum(to.family(gauge, "cssc_role", "1 for the current role of the node, 0 for the others.", "role"), roles(), s.Role)
+	exportEnum(to.family(gauge, "cssc_state", "1 for the current state of the node, 0 for the others.", "state"), states(), s.State)
 	to.gauge("cssc_term", "The term of the mastership that the node knows.", float64(s.Term))
 	to.flag("cssc_quorate", "Whether a majority of the voters is reachable.", s.Quorate)
 	to.gauge("cssc_voters", "Nodes whose vote counts for the quorum.", float64(s.Voters))
@@ -111,13 +111,13 @@ func exportNode(to exporter, s *levels.Status) {
 // exportActivity exports the gauges of runs, participants and operations.
 func exportActivity(to exporter, s *levels.Status) {
 	run := cmp.Or(s.Run, &levels.RunView{})
-	exportEnum(to.family(prometheus.GaugeValue, "cssc_sequence_running", "The sequence that runs: 1 for that one.", "sequence"),
+	exportEnum(to.family(prometheus.GaugeValue, "cssc_sequence_running", "1 for the running sequence, 0 for the others.", "sequence"),
 		levels.Sequences(), run.Sequence)
 	to.flag("cssc_sequence_held", "Whether the run waits for an operator or for the component that failed.", run.Phase == levels.PhaseHeld)
 	to.gauge("cssc_registrations", "Registered callbacks.", float64(len(s.Registrations)))
 	to.gauge("cssc_callbacks_pending", "Open invocations.", float64(len(s.Pending)))
 	to.gauge("cssc_members", "Units that take part in a level.", float64(len(s.Members)))
-	to.gauge("cssc_members_failed", "Units that failed when a level wanted them last.",
+	to.gauge("cssc_members_failed", "Units that failed the last time a level started or stopped them.",
 		counted(s.Members, func(m *levels.MemberView) bool { return m.Outcome == levels.OutcomeFailed }))
 	to.gauge("cssc_operations_running", "Operations in progress on this node.",
 		counted(s.Operations, func(o *levels.OperationView) bool { return o.Result == levels.ResultRunning }))

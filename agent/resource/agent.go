@@ -40,7 +40,7 @@ func Find(root, name string) (Agent, error) {
 	case err != nil:
 		return a, fmt.Errorf("agent %s: %w", name, err)
 	case !info.Mode().IsRegular() || info.Mode()&0o111 == 0:
-		return a, fmt.Errorf("agent %s: %s is not a program; install its package again", name, a.path())
+		return a, fmt.Errorf("agent %s: %s is not executable; reinstall its package", name, a.path())
 	}
 
 	return a, nil

@@ -23,7 +23,7 @@ const (
 
 	sharedDiskText = "if its disk is shared, two nodes can write to it after a lost lease and destroy the data; %s; " +
 		"if each node has its own disk, or only one can write to it, %s; see cssc-safety(7)"
-	storageAdvice = "let the storage admit one node at a time"
+	storageAdvice = "restrict the storage to one node at a time"
 )
 
 // Mount is a file system that a unit of a role mounts.
@@ -36,7 +36,7 @@ func SharedDisks(ctx context.Context, c config.Config, mounts []Mount) []config.
 	if !c.Levels.Eligible || len(eligible) < 2 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, diskTimeout, errors.New("the disk does not answer"))
+	ctx, cancel := context.WithTimeoutCause(ctx, diskTimeout, errors.New("the disk is not responding"))
 	defer cancel()
 	var warnings []config.Problem
 	for _, r := range c.Resources {

@@ -60,7 +60,7 @@ func (a Agent) ReadMetadata(ctx context.Context) (Metadata, error) {
 	}
 	m, err := parseMetadata(out.text)
 	if err != nil {
-		return m, fmt.Errorf("%s meta-data: %w; install its package again, or report it to the authors of the agent", a.Name, err)
+		return m, fmt.Errorf("%s meta-data: %w; reinstall its package, or report this to the agent's authors", a.Name, err)
 	}
 
 	return m, nil

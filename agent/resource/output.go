@@ -96,7 +96,7 @@ func (o *output) Write(text []byte) (int, error) {
 			break
 		}
 		if o.isOverlong {
-			o.partial = []byte("[an overlong line is left out]")
+			o.partial = []byte("[overlong line omitted]")
 		}
 		o.handleLine(string(o.partial))
 		o.partial, o.isOverlong = o.partial[:0], false

@@ -15,7 +15,7 @@ func TestOutputIsPrintableAndHasNoSecret(t *testing.T) {
 	for _, c := range []struct{ input, want, tool string }{
 		{"login -pHunter2", "login -p[left out]\n", ""},
 		{"Ger\xe4t\x00größer\uffff\n", "Gerät größer\n", ""},
-		{strings.Repeat("x", maxLine-3) + "Hunter2\nnext\n", "[an overlong line is left out]\nnext\n", ""},
+		{strings.Repeat("x", maxLine-3) + "Hunter2\nnext\n", "[overlong line omitted]\nnext\n", ""},
 		{"sh: crm_node: command not found\n", "sh: crm_node: command not found\n", "crm_node"},
 	} {
 		var log strings.Builder

@@ -31,7 +31,7 @@ func (d *description) unknownParameters(r config.Resource) []config.Problem {
 		if slices.Contains(names, name) || strings.HasPrefix(name, "trace_") { // all agents of resource-agents know those
 			continue
 		}
-		advice := "allowed are " + strings.Join(slices.Sorted(slices.Values(names)), ", ")
+		advice := "valid choices: " + strings.Join(slices.Sorted(slices.Values(names)), ", ")
 		if near := config.Closest(name, names); near != "" {
 			advice = fmt.Sprintf("did you mean %q? %s", near, advice)
 		}
@@ -58,7 +58,7 @@ func (d *description) checkValues(r config.Resource) (problems, warnings []confi
 		case p.accepts(value):
 		case p.Content.Default == "" || p.Content.Type == "integer" && strings.IndexAny(value, "0123456789") == 0:
 			warnings = append(warnings, problem(r, "parameters",
-				"%s is not %s, which the description of %s asks for; check the agent's manual", p.Name, p.wanted(), r.Agent))
+				"%s is not %s, which the metadata of %s requires; check the agent's manual", p.Name, p.wanted(), r.Agent))
 		default:
 			problems = append(problems, problem(r, "parameters", "%s is not valid; %s wants %s", p.Name, r.Agent, p.wanted()))
 		}

@@ -70,7 +70,7 @@ func TestVerifyNamesWhatCannotStart(t *testing.T) {
 		{"test:Web", nil, "do is missing; ocf:test:Web needs it"},
 		{"test:Web", with("port", "http"), `port is not valid; ocf:test:Web wants a whole number`},
 		{"test:Web", with("force", "perhaps"), `force is not valid; ocf:test:Web wants true or false`},
-		{"test:Web", with("prot", "1"), `ocf:test:Web has no parameter prot; did you mean "port"? allowed are do, force, port, suffix`},
+		{"test:Web", with("prot", "1"), `ocf:test:Web has no parameter prot; did you mean "port"? valid choices: do, force, port, suffix`},
 		{"test:Wbe", nil, `did you mean "ocf:test:Web"?`},
 		{"heartbeat:web", nil, `did you mean "ocf:test:Web"?`},
 		{"heartbeat:Filesystem", nil, "install the package resource-agents on every node that can have the role"},
@@ -182,7 +182,7 @@ func TestAnswersOfAnAgent(t *testing.T) {
 		{"start", "exit 8", Failed, "OCF_RUNNING_MASTER"},
 		{"start", "echo ocf-exit-reason:no disk >&2; echo bye >&2; exit 5", Failed, "returned 5 (OCF_ERR_INSTALLED), something that it needs is missing on this node: no disk"},
 		{"start", "echo first >&2; printf last >&2; exit 1", Failed, ": last"},
-		{"monitor", "exit 42", Unanswered, "returned 42, which is no status of OCF"},
+		{"monitor", "exit 42", Unanswered, "returned 42, which is not an OCF exit status"},
 		{"monitor", "kill -SEGV $$", Unanswered, "signal: segmentation fault"},
 	} {
 		a, err := Find(root, "ocf:test:Web")
@@ -227,7 +227,7 @@ func TestHangingAgentIsEndedWithItsChildren(t *testing.T) {
 		}
 		got := NewRunner(a, nil).Run(ctx, Call{Action: "monitor", Limit: limit, Resource: config.Resource{Name: "web", Parameters: map[string]string{"do": do}}})
 		stop()
-		if got.Outcome != Unanswered || limit < time.Hour && !strings.Contains(got.Err.Error(), "did not answer within 1s and was ended") {
+		if got.Outcome != Unanswered || limit < time.Hour && !strings.Contains(got.Err.Error(), "timed out after 1s and was killed") {
 			t.Errorf("got %v %v", got.Outcome, got.Err)
 		}
 		file, err := os.OpenFile(pipe, os.O_RDONLY|syscall.O_NONBLOCK, 0)

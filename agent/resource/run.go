@@ -89,7 +89,7 @@ func (r *Runner) Run(ctx context.Context, call Call) Result {
 		case <-r.stuck:
 			r.stuck = nil
 		case <-time.After(call.Limit):
-			return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: an earlier call still waits in the kernel, after SIGKILL", object)}
+			return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: an earlier call is still blocked in the kernel after SIGKILL", object)}
 		case <-ctx.Done():
 			return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w", object, context.Cause(ctx))}
 		}
@@ -117,7 +117,7 @@ func (r *Runner) Run(ctx context.Context, call Call) Result {
 		return result
 	case <-time.After(call.Limit):
 		r.end(command.Process.Pid, ended)
-		err := fmt.Errorf("%s did not answer within %s and was ended%s", object, call.Limit, colon(said.reason()))
+		err := fmt.Errorf("%s timed out after %s and was killed%s", object, call.Limit, colon(said.reason()))
 
 		return Result{Outcome: Unanswered, Err: err}
 	case <-ctx.Done():
@@ -216,7 +216,9 @@ func answer(object, action string, failure error, said string) Result {
 	}
 	name, meaning, defined := explainStatus(exit.ExitCode())
 	if !defined {
-		return Result{Outcome: Unanswered, Err: fmt.Errorf("%s returned %d, which is no status of OCF%s", object, exit.ExitCode(), colon(said))}
+		err := fmt.Errorf("%s returned %d, which is not an OCF exit status%s", object, exit.ExitCode(), colon(said))
+
+		return Result{Outcome: Unanswered, Err: err}
 	}
 
 	return Result{
@@ -230,12 +232,12 @@ func explainStatus(code int) (name, meaning string, defined bool) {
 	table := [][2]string{
 		1: {"OCF_ERR_GENERIC", "it has failed"},
 		2: {"OCF_ERR_ARGS", "a parameter is not usable on this node"},
-		3: {"OCF_ERR_UNIMPLEMENTED", "it does not know this action"},
+		3: {"OCF_ERR_UNIMPLEMENTED", "it does not implement this action"},
 		4: {"OCF_ERR_PERM", "it lacks a permission"},
 		5: {"OCF_ERR_INSTALLED", "something that it needs is missing on this node"},
 		6: {"OCF_ERR_CONFIGURED", "a parameter is wrong"},
 		7: {"OCF_NOT_RUNNING", "it does not run"},
-		8: {"OCF_RUNNING_MASTER", "it runs promoted"},
+		8: {"OCF_RUNNING_MASTER", "it is running promoted"},
 		9: {"OCF_FAILED_MASTER", "it has failed while it was promoted"},
 	}
 	if code <= 0 || code >= len(table) {

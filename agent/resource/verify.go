@@ -85,7 +85,7 @@ func (d *description) warnings(r config.Resource, c config.Config) []config.Prob
 		out = append(out, problem(r, "agent", "%s reserves a disk only when it is promoted, which cssc never does, so it protects nothing; "+
 			"see cssc-safety(7)", r.Agent))
 	} else if _, promotable := d.action("promote", 0); promotable {
-		out = append(out, problem(r, "agent", "%s can also promote one of several instances, with the tools of Pacemaker; "+
+		out = append(out, problem(r, "agent", "%s can also promote one of several instances, with Pacemaker's tools; "+
 			"cssc runs one instance and never promotes it", r.Agent))
 	}
 	if tools := d.pacemakerTools(); len(tools) > 0 {

@@ -39,7 +39,7 @@ func (s *Store) SavePreviousConfig(c *config.Config) error {
 func (s *Store) saveConfig(path string, c config.Config) error {
 	record := configRecord{Format: bootFormat, Incarnation: s.incarnation, Config: c}
 
-	return wrap("keep the configuration", writeRecordFile(path, record, false))
+	return wrap("save the configuration", writeRecordFile(path, record, false))
 }
 
 // LoadConfig returns the configuration that was saved last in this boot. A store without an incarnation also accepts one
@@ -55,7 +55,7 @@ func (s *Store) loadConfig(path string) (config.Config, error) {
 	var record configRecord
 	err := loadRecordFile(path, bootFormat, &record)
 	if err == nil && s.incarnation != "" && record.Incarnation != s.incarnation {
-		err = fmt.Errorf("read %s: it is of another boot", path)
+		err = fmt.Errorf("read %s: it belongs to another boot", path)
 	}
 
 	return record.Config, err

@@ -25,7 +25,7 @@ func appendRecord(buffer, body []byte) []byte {
 }
 
 // errTorn means that the file ends within the record. Its write did not complete, so no client got a response.
-var errTorn = errors.New("the last record is cut short")
+var errTorn = errors.New("the last record is truncated")
 
 // nextRecord returns the first record and the rest. It returns errTorn if the text ends within the record, and another
 // error if the record is damaged.
@@ -44,11 +44,11 @@ func nextRecord(text []byte) (body, rest []byte, err error) {
 		return nil, nil, errors.New("a record has no checksum")
 	}
 	if n, err := strconv.Atoi(string(length)); err != nil || n != len(body) {
-		return nil, nil, fmt.Errorf("a record of %d bytes says it has %.20q", len(body), length)
+		return nil, nil, fmt.Errorf("a record of %d bytes declares the length %.20q", len(body), length)
 	}
 	want := fmt.Sprintf("%08x", crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
 	if want != string(sum) {
-		return nil, nil, fmt.Errorf("a record has checksum %s, its text gives %s", sum, want)
+		return nil, nil, fmt.Errorf("a record has checksum %s, but its content has %s", sum, want)
 	}
 
 	return body, rest, nil
@@ -77,7 +77,7 @@ func loadRecordFile(path string, known int, into any) error {
 	return err
 }
 
-const unexpectedContent = "it does not hold what it should"
+const unexpectedContent = "its content is not valid"
 
 // quarantineIfDamaged renames the file and returns a *DamagedError if err is a *damage. Otherwise it returns err.
 func quarantineIfDamaged(path string, err error) error {
@@ -103,7 +103,7 @@ func onlyRecord(text []byte) ([]byte, error) {
 		return nil, &damage{cause: err.Error()}
 	}
 	if len(rest) > 0 {
-		return nil, &damage{cause: "there is text behind the record"}
+		return nil, &damage{cause: "unexpected data after the record"}
 	}
 
 	return body, nil

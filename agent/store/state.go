@@ -79,6 +79,6 @@ type NewerError struct {
 
 // Error returns the file and what to do.
 func (e *NewerError) Error() string {
-	return fmt.Sprintf("read %s: format %d was written by a newer cssc-agent, this one knows up to %d; "+
-		"install the newer version again, or remove the file to begin without it", e.File, e.Format, e.Known)
+	return fmt.Sprintf("read %s: format %d was written by a newer cssc-agent, this one supports up to %d; "+
+		"install the newer version again, or remove the file to start without it", e.File, e.Format, e.Known)
 }

@@ -114,7 +114,7 @@ func parseSnapshot(path string, text []byte, record *snapshotRecord) error {
 		return &damage{cause: err.Error()}
 	}
 	if record.Machine == nil {
-		return &damage{cause: "it holds no state"}
+		return &damage{cause: "it contains no state"}
 	}
 
 	return nil
@@ -217,7 +217,7 @@ func (s *Store) Snapshot(state *BootState) error {
 	// parseLog ignores the old records if the agent is killed here.
 	log, err := os.OpenFile(s.logPath(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
-		return fmt.Errorf("begin a new boot log: %w", err)
+		return fmt.Errorf("start a new boot log: %w", err)
 	}
 	_ = s.Close()
 	s.log, s.size = log, 0

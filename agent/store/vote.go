@@ -62,7 +62,7 @@ func (id *HexID) UnmarshalText(text []byte) error {
 	return err
 }
 
-const otherMachine = "another machine has written it, so that this one has not given its promises"
+const otherMachine = "it was written by another machine, so its promises are not this node's"
 
 // LoadVote returns the saved vote state, or nil without a file. A file of another machine counts as damaged.
 func (s *Store) LoadVote() (*election.State, error) {

@@ -80,7 +80,7 @@ func (n *node) softReboots(ctx context.Context, path string) (uint32, error) {
 		err = json.Unmarshal(text, &before)
 	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		n.log.WarnContext(ctx, "the number of soft reboots is not readable", "file", path, "error", err)
+		n.log.WarnContext(ctx, "cannot read the number of soft reboots", "file", path, "error", err)
 	}
 	now := before.next(started)
 	if now == before {
@@ -90,7 +90,7 @@ func (n *node) softReboots(ctx context.Context, path string) (uint32, error) {
 		err = os.WriteFile(path, text, 0o600)
 	}
 	if err != nil {
-		n.log.WarnContext(ctx, "the number of soft reboots is not saved", "file", path, "error", err)
+		n.log.WarnContext(ctx, "cannot save the number of soft reboots", "file", path, "error", err)
 	}
 
 	return now.SoftReboots, nil

@@ -85,7 +85,7 @@ func (q *journalQueue) put(priority int, message string, fields map[string]strin
 	default:
 		q.dropped.Add(1)
 
-		return fmt.Errorf("the journal takes no messages, %d are lost", q.dropped.Load())
+		return fmt.Errorf("the journal is not accepting messages, %d were dropped", q.dropped.Load())
 	}
 }
 

@@ -27,7 +27,7 @@ func leave(ctx context.Context, s settings, out io.Writer) error {
 	asking, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	if !isSystemStopping(asking, s) {
-		_, _ = fmt.Fprintln(out, "cssc-agent leave: the system is not going down, nothing to do")
+		_, _ = fmt.Fprintln(out, "cssc-agent leave: the system is not shutting down, nothing to do")
 
 		return nil
 	}
@@ -39,7 +39,7 @@ func leave(ctx context.Context, s settings, out io.Writer) error {
 	}
 	defer func() { _ = client.Close() }()
 	id, err := client.RequestOperation(asking, dbusapi.OperationRequest{
-		Kind: levels.OperationShutdown, Mode: levels.ModeReboot, Reason: "the system goes down without logind",
+		Kind: levels.OperationShutdown, Mode: levels.ModeReboot, Reason: "the system is shutting down without logind",
 	})
 	switch {
 	case errors.Is(err, levels.ErrRefused), errors.Is(err, dbusapi.ErrNoAgent):

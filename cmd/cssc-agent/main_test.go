@@ -103,10 +103,10 @@ func TestCommandLine(t *testing.T) {
 		out, errs string
 	}{
 		{[]string{"--version"}, 0, "cssc-agent " + version, ""},
-		{[]string{"--help"}, 0, "", "folder of cssc.toml"},
+		{[]string{"--help"}, 0, "", "directory with cssc.toml"},
 		{[]string{"--colour"}, 2, "", "cssc-agent: flag provided but not defined: -colour; see \"cssc-agent --help\"\n"},
 		{[]string{"--bus"}, 2, "", "flag needs an argument"},
-		{[]string{"stop"}, 2, "", "unknown argument \"stop\", allowed is \"leave\""},
+		{[]string{"stop"}, 2, "", "unknown argument \"stop\", the only command is \"leave\""},
 		{[]string{"leave", "now"}, 2, "", "unknown argument \"now\""},
 	}
 	for _, c := range cases {
@@ -196,7 +196,7 @@ func TestStalledJournalDoesNotBlock(t *testing.T) {
 			failed = err
 		}
 	}
-	if failed == nil || !strings.Contains(failed.Error(), "5 are lost") {
+	if failed == nil || !strings.Contains(failed.Error(), "5 were dropped") {
 		t.Errorf("put into a full queue = %v, want how many are lost", failed)
 	}
 	begin := time.Now()

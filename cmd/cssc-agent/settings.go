@@ -19,9 +19,9 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	var s settings
 	flags := flag.NewFlagSet("cssc-agent", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
-	flags.StringVar(&s.configDir, "config-dir", "/etc/cssc", "folder of cssc.toml and conf.d")
-	flags.StringVar(&s.stateDir, "state-dir", "/var/lib/cssc", "folder of the persistent state")
-	flags.StringVar(&s.runDir, "run-dir", "/run/cssc", "folder of the state of this boot")
+	flags.StringVar(&s.configDir, "config-dir", "/etc/cssc", "directory with cssc.toml and conf.d")
+	flags.StringVar(&s.stateDir, "state-dir", "/var/lib/cssc", "directory for persistent state")
+	flags.StringVar(&s.runDir, "run-dir", "/run/cssc", "directory for runtime state")
 	flags.StringVar(&s.bus, "bus", "", "address of the message bus (default: the system bus)")
 	flags.BoolVar(&s.version, "version", false, "print the version and exit")
 	err := flags.Parse(args)
@@ -39,7 +39,7 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	case len(rest) == 1 && rest[0] == "leave":
 		s.leave = true
 	default:
-		return s, fmt.Errorf("unknown argument %q, allowed is \"leave\"", rest[len(rest)-1])
+		return s, fmt.Errorf("unknown argument %q, the only command is \"leave\"", rest[len(rest)-1])
 	}
 
 	return s, nil

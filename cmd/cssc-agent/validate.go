@@ -45,7 +45,7 @@ func (f validatingFiles) ValidateResources(ctx context.Context, c config.Config,
 		err = json.NewDecoder(conn).Decode(&warnings)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s gave no result: %w", unit, err)
+		return nil, fmt.Errorf("%s returned no result: %w", unit, err)
 	}
 
 	return warnings, nil

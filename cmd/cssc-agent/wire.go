@@ -171,7 +171,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 // run returns when the agent has stopped or a required component has failed.
 func (n *node) run() error {
 	n.start("serve the bus", n.server.Run)
-	n.start("answer over HTTP", n.endpointServer.Run)
+	n.start("serve the HTTP endpoints", n.endpointServer.Run)
 	err := n.agent.Run(n.ctx)
 	if failed, ok := errors.AsType[*partError](context.Cause(n.ctx)); ok && err == nil {
 		err = failed

@@ -31,7 +31,7 @@ func findGroups(dir string) groups {
 // it.
 func (g groups) kill(group string) error {
 	if filepath.Clean("/"+group) == "/" {
-		return errors.New("refuse to kill the root control group")
+		return errors.New("refusing to kill the root control group")
 	}
 	file, err := os.OpenFile(g.root+group+"/cgroup.kill", os.O_WRONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -42,7 +42,7 @@ func (t *termination) whySurvives(m *memberState, list memberList, now int64) st
 		m.phase == phaseServing && m.killError != nil:
 		return "it survives SIGKILL"
 	case m.phase == phaseServing && m.restarts > maxMemberRestarts && now >= t.deadline+t.systemdTime:
-		return "it is started again and again"
+		return "it keeps being restarted"
 	case m.phase == phaseStopping && isLate && hasLasted(m.runningSince, t.systemdTime),
 		m.phase == phaseWaiting && isLate && m.needsStop() && (list.since >= t.systemdDeadline() || t.isSystemdHung(0, now)):
 		return "PID 1 does not stop it"

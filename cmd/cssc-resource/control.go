@@ -146,7 +146,7 @@ func (c *control) stop(ctx context.Context) error {
 		r, err = r.WithSecrets()
 	}
 	if err != nil {
-		return fmt.Errorf("nothing says how to stop it: %w", err)
+		return fmt.Errorf("cannot stop it without a record or a configuration: %w", err)
 	}
 	if err := c.save(&record{Resource: r, Limits: resource.Metadata{}.Limits(r)}); err != nil {
 		return err
@@ -167,7 +167,7 @@ func (c *control) cleanUp(ctx context.Context) error {
 		if ctx.Err() != nil || c.isSystemStopping(ctx) { // the system shutdown stops everything
 			return err
 		}
-		text := fmt.Sprintf("it is not stopped, and tries again in %s: %v", delay, err)
+		text := fmt.Sprintf("stop failed, retrying in %s: %v", delay, err)
 		_, _ = fmt.Fprintf(c.log, "<3>%s: %s\n", c.name, text)
 		c.notify("STATUS=" + text)
 		select {
@@ -199,7 +199,7 @@ func (c *control) tryStop(ctx context.Context) error {
 		if !isStopped(started.Refused, stopped, i.probe(ctx)) {
 			return stopped.Err
 		}
-		_, _ = fmt.Fprintf(c.log, "<4>%s: it does not run, so the failed stop is ignored: %v\n", c.name, stopped.Err)
+		_, _ = fmt.Fprintf(c.log, "<4>%s: it is not running, so the failed stop is ignored: %v\n", c.name, stopped.Err)
 	}
 
 	return c.forget()

@@ -98,11 +98,11 @@ func TestStopEndsOnlyWhenTheResourceIsStopped(t *testing.T) {
 		return "running\n", nil
 	}
 	n.check("stop", n.stop(ctx), "", "stop monitor stop")
-	if len(n.notified) != 1 || !strings.Contains(n.notified[0], "it is not stopped, and tries again in 1s: ocf:test:Web stop returned 1") {
+	if len(n.notified) != 1 || !strings.Contains(n.notified[0], "stop failed, retrying in 1s: ocf:test:Web stop returned 1") {
 		n.t.Errorf("reported %q", n.notified)
 	}
 	n.check("clean-up after the stop", n.cleanUp(ctx), "", "")
-	n.check("stop without record and configuration", n.stop(ctx), "nothing says how to stop it", "")
+	n.check("stop without record and configuration", n.stop(ctx), "cannot stop it without a record", "")
 	n.check("start without configuration", n.start(ctx), "has no [[resource]] with this name", "")
 }
 

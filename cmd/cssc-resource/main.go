@@ -35,9 +35,9 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	c := &control{log: errOut, systemctl: systemctl, notify: notify}
 	flags := flag.NewFlagSet("cssc-resource", flag.ContinueOnError)
 	flags.SetOutput(errOut)
-	flags.StringVar(&c.configDir, "config-dir", "/etc/cssc", "folder of cssc.toml and conf.d")
-	flags.StringVar(&c.runDir, "run-dir", "/run/cssc", "folder of the state of this boot")
-	flags.StringVar(&c.root, "ocf-root", resource.Root, "folder of the resource agents")
+	flags.StringVar(&c.configDir, "config-dir", "/etc/cssc", "directory with cssc.toml and conf.d")
+	flags.StringVar(&c.runDir, "run-dir", "/run/cssc", "directory for runtime state")
+	flags.StringVar(&c.root, "ocf-root", resource.Root, "root directory of the OCF resource agents")
 	show := flags.Bool("version", false, "print the version and exit")
 	err := flags.Parse(args)
 	switch {

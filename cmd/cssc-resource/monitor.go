@@ -26,9 +26,9 @@ func (c *control) monitor(ctx context.Context) error {
 		err = errors.New("it is not started; run: cssc sync")
 	}
 	if err == nil && started.Failed {
-		c.notify("STATUS=starts the resource again")
+		c.notify("STATUS=restarting the resource")
 		if _, err = c.systemctl(ctx, "reload", started.Resource.Unit()); err != nil {
-			return fmt.Errorf("it has failed and cannot be started again: %w", err)
+			return fmt.Errorf("it has failed and cannot be restarted: %w", err)
 		}
 		started, err = c.load()
 	}
@@ -123,7 +123,7 @@ func (m *monitoring) judge(result resource.Result) (repeat bool, err error) {
 func describe(result resource.Result, interval time.Duration) string {
 	switch {
 	case result.Err != nil:
-		return "the last monitor has no result: " + result.Err.Error()
+		return "the last monitor returned no result: " + result.Err.Error()
 	case result.Warning != "":
 		return result.Warning
 	}

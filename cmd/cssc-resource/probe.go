@@ -67,7 +67,7 @@ func (i *instance) evict(ctx context.Context) (finding, error) {
 	stopped := i.stop(ctx)
 	switch probed := i.probe(ctx); {
 	case probed.Err == nil && stopped.Err == nil:
-		return active, errors.New("it still runs after its agent has stopped it; disable whatever else starts it")
+		return active, errors.New("it is still running after its agent stopped it; disable whatever else starts it")
 	case probed.Err == nil:
 		return active, stopped.Err
 	case stopped.Err == nil, probed.Status == statusNotRunning:
@@ -154,7 +154,7 @@ func (c *control) stopUnmanaged(ctx context.Context, i *instance) error {
 	}
 	_, _ = fmt.Fprintf(c.log, "<4>%s: its state before the start is %s; stopping it, so that it runs in its unit\n", c.name, found)
 	if stopped := i.stop(ctx); stopped.Err != nil {
-		return fmt.Errorf("it may run outside its unit, and cannot be stopped: %w", stopped.Err)
+		return fmt.Errorf("it may be running outside its unit and cannot be stopped: %w", stopped.Err)
 	}
 
 	return nil

@@ -44,7 +44,7 @@ func loadRecord(path string) (*record, error) {
 		err = json.Unmarshal(text, r)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read what was started: %w", err)
+		return nil, fmt.Errorf("read the record of the start: %w", err)
 	}
 
 	return r, nil

@@ -19,7 +19,8 @@ func validate(ctx context.Context, root string, in io.Reader, out, errOut io.Wri
 		err = json.NewEncoder(out).Encode(append(request.Run(ctx, root), disks...))
 	}
 	if err != nil {
-		_, _ = fmt.Fprintf(errOut, "cssc-resource: validate: %v; this command serves cssc-agent; to check this node, run: cssc verify\n", err)
+		_, _ = fmt.Fprintf(errOut, "cssc-resource: validate: %v; this command is internal to cssc-agent; "+
+			"to check this node, run: cssc verify\n", err)
 
 		return 1
 	}

@@ -35,7 +35,7 @@ func (m *Machine) applyRequested(event ApplyRequested) {
 	case !m.cluster.IsMaster:
 		m.result.Err = fmt.Errorf("apply: %w: this node is not the master", levels.ErrTryAgain)
 	case text != "":
-		m.result.Err = fmt.Errorf("apply: %w: %s; wait for its end", levels.ErrOperationInProgress, text)
+		m.result.Err = fmt.Errorf("apply: %w: %s; wait until it ends", levels.ErrOperationInProgress, text)
 	default:
 		m.apply = applying{by: event.By, since: m.now}
 	}

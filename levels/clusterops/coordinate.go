@@ -178,7 +178,7 @@ func (m *Machine) timeoutReason(item *PlanItem, node Node) string {
 	case item.EndError != "":
 		return item.EndError
 	case item.Action == ItemShutdown && item.LostAt != 0 && m.now >= item.LostAt.Add(limits.NodeTimeout):
-		return "was lost before it left in order"
+		return "was lost before it had left gracefully"
 	case item.Stopping && node.Alive && node.State == levels.StateUp && !item.rebooted(node):
 		return "is up again without a shutdown; for the reason, run there: cssc history"
 	case item.LeftAt == 0 && m.now >= item.Since.Add(limits.ShutdownTimeout):
@@ -213,7 +213,7 @@ func (m *Machine) unmetPrecondition(item *PlanItem, node Node) string {
 	case item.Action == ItemSwitchover && m.cluster.vice() == "":
 		return "no vice is ready to take over"
 	case !node.Alive && (item.Action == ItemReboot || item.Action == ItemShutdown && !isSelf):
-		return "no messages arrive from it"
+		return "it is unreachable"
 	case item.Action != ItemReboot:
 		return ""
 	case node.State != levels.StateUp:

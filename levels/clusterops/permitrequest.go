@@ -46,7 +46,7 @@ func (m *Machine) handleOperationRequest(ev OperationRequested) {
 	case ev.Coordinator == "" && m.plan != nil:
 		m.reject(ev.RequestID, errInProgress(r.Kind, m.planText()))
 	case len(m.ownRequests) >= maxOwnRequests:
-		m.reject(ev.RequestID, fmt.Errorf("%v: %w: %d operations already wait for a permit", r.Kind, levels.ErrBusy, maxOwnRequests))
+		m.reject(ev.RequestID, fmt.Errorf("%v: %w: %d operations are already waiting for a permit", r.Kind, levels.ErrBusy, maxOwnRequests))
 	default:
 		m.ownRequests = append(m.ownRequests, permitRequest{id: ev.RequestID, request: r, until: m.now.Add(m.config.Limits.RequestTimeout)})
 	}
@@ -69,7 +69,7 @@ func permitExemption(r levels.OperationRequested) string {
 }
 
 func errInProgress(kind levels.OperationKind, what string) error {
-	return fmt.Errorf("%v: %w: %s; wait for its end", kind, levels.ErrOperationInProgress, what)
+	return fmt.Errorf("%v: %w: %s; wait until it ends", kind, levels.ErrOperationInProgress, what)
 }
 
 // masterName returns the master for a message.

@@ -144,14 +144,14 @@ func (m *Machine) newPlan(r levels.OperationRequested) (*Plan, error) {
 		r.Mode != levels.ModeNone && r.Mode != levels.ModeSoftReboot && r.Kind == levels.OperationRollingReboot:
 		return nil, fmt.Errorf("%w: mode %v", levels.ErrInvalid, r.Mode)
 	case m.plan != nil:
-		return nil, fmt.Errorf("%w: %s; wait for its end", levels.ErrOperationInProgress, m.planText())
+		return nil, fmt.Errorf("%w: %s; wait until it ends", levels.ErrOperationInProgress, m.planText())
 	case !m.cluster.IsMaster:
 		return nil, fmt.Errorf("%w: only the master runs it; the master is %s", levels.ErrRefused, m.masterName())
 	case !m.othersIdle(""):
 		return nil, fmt.Errorf("%w: %s has just become master; try again in a second", levels.ErrTryAgain, m.config.Self)
 	}
 	if others := m.conflictText(""); others != "" && !r.Force {
-		return nil, fmt.Errorf("%w: %s; wait for its end", levels.ErrOperationInProgress, others)
+		return nil, fmt.Errorf("%w: %s; wait until it ends", levels.ErrOperationInProgress, others)
 	}
 	plan := &Plan{Kind: r.Kind, Mode: r.Mode, Force: r.Force, By: r.By, Reason: r.Reason}
 	if r.Kind == levels.OperationClusterShutdown {
@@ -284,7 +284,7 @@ func (m *Machine) outlineGroup(plan *Plan, items []PlanItem) string {
 	line := strings.Join(names, ", ")
 	switch items[0].Action {
 	case ItemSwitchover:
-		return line + ": switchover to the vice of that time"
+		return line + ": switchover to the vice, whichever node that is by then"
 	case ItemReboot:
 		return line + ": reboot, and wait until it is up"
 	case ItemShutdown:

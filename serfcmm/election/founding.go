@@ -109,7 +109,7 @@ func (m *Machine) resetVoter(by leap) error {
 			silent = append(silent, node.ID)
 		case node.ID != m.config.Self && m.peers[node.ID].hasRecord && (!node.Eligible || !node.Vote):
 			return requestError(operation, ErrNotNeeded, "%s has a record of the voters, but cannot be the master itself; "+
-				"if all nodes that can have lost theirs, run there: cssc voter forget", node.ID)
+				"if all eligible nodes have lost theirs, run there: cssc voter forget", node.ID)
 		case node.ID != m.config.Self && m.peers[node.ID].hasRecord:
 			return requestError(operation, ErrNotNeeded, "%s has a record of the voters and can give this node a vote as master; "+
 				"if it has no quorum, run there: cssc failover --fenced", node.ID)
@@ -151,7 +151,7 @@ func (m *Machine) confirmFencing(off []NodeID, by leap) error {
 		case m.peers[id] == nil:
 			return requestError(operation, ErrUnknownNode, "%q is not another node of the table", id)
 		case m.isPresent(id):
-			return requestError(operation, ErrNotNeeded, "the last message of %s came %v ago, so it is not off",
+			return requestError(operation, ErrNotNeeded, "the last message of %s arrived %v ago, so it is not off",
 				id, m.now.Sub(m.peers[id].lastMessageAt))
 		}
 	}

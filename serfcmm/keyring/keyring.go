@@ -97,7 +97,7 @@ func Parse(text string) (Ring, error) {
 		ring = append(ring, key)
 	}
 	if len(ring) == 0 {
-		return nil, fmt.Errorf("%w: no key in it", ErrKeyring)
+		return nil, fmt.Errorf("%w: it contains no key", ErrKeyring)
 	}
 
 	return ring, nil

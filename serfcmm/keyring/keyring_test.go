@@ -25,8 +25,8 @@ func TestInvalidKeyringsAreRejected(t *testing.T) {
 		mode os.FileMode
 		want string
 	}{
-		"empty":           {"", 0o600, "ring: keyring: no key in it"},
-		"only comments":   {"# nothing\n\n", 0o600, "ring: keyring: no key in it"},
+		"empty":           {"", 0o600, "ring: keyring: it contains no key"},
+		"only comments":   {"# nothing\n\n", 0o600, "ring: keyring: it contains no key"},
 		"not base64":      {good + "\n!!\n", 0o600, "ring: line 2: keyring: not base64"},
 		"byte-order mark": {"\uFEFF" + good, 0o600, "ring: keyring: it begins with a byte-order mark; save"},
 		"UTF-16":          {"\xFF\xFE" + strings.Join(strings.Split(good, ""), "\x00") + "\x00", 0o600, "ring: keyring: it is UTF-16 or binary; save"},

@@ -174,7 +174,7 @@ func configurationKeys(t *testing.T, header, prefix string) (keys []string) {
 
 		return ""
 	}
-	_, allowed, found := strings.Cut(problem("unknown"), "allowed are ")
+	_, allowed, found := strings.Cut(problem("unknown"), "valid choices: ")
 	switch {
 	case strings.HasSuffix(prefix, ".level."):
 		allowed = "0"

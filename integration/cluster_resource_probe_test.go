@@ -62,7 +62,7 @@ func TestResourcesRunInOnePlace(t *testing.T) {
 	r.awaitWriters(first.master, second.master, third)
 	r.awaitShell(second.master, "! pgrep -x writer && ! findmnt /srv/data")
 	r.awaitWriters(first.master, second.master, third)
-	r.awaitShell(second.vice, "journalctl -t cssc-resource | grep 'it does not run, so the failed stop is ignored'")
+	r.awaitShell(second.vice, "journalctl -t cssc-resource | grep 'it is not running, so the failed stop is ignored'")
 	for _, node := range r.Members() {
 		node.Run(t, "sh", "-c", "! journalctl | grep 'Probe of the resource'") // they repeat forever
 	}

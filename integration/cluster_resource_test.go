@@ -107,8 +107,8 @@ func TestResourcesOfTheField(t *testing.T) {
 	roles.master.Run(t, "test", "-e", "/srv/data/content")
 
 	for text, want := range map[string]string{
-		"exit 42":   "Odd monitor returned 42, which is no status of OCF",
-		"sleep 600": "Odd monitor did not answer within 1s and was ended",
+		"exit 42":   "Odd monitor returned 42, which is not an OCF exit status",
+		"sleep 600": "Odd monitor timed out after 1s and was killed",
 	} {
 		failed := roles
 		r.answer(failed.master, "monitor", text)

@@ -168,7 +168,7 @@ func TestManualNamesEveryConfigurationKey(t *testing.T) {
 	}
 	for _, problem := range invalid.Problems {
 		table := strings.TrimSuffix(strings.TrimSuffix(problem.Key, "x"), ".")
-		_, list, _ := strings.Cut(problem.Text, "allowed are ")
+		_, list, _ := strings.Cut(problem.Text, "valid choices: ")
 		allowed := strings.Split(list, ", ")
 		if table == "" {
 			for _, name := range allowed {

@@ -185,7 +185,7 @@ func TestIntrospectionLeadsToEveryObject(t *testing.T) {
 		t.Fatal(err)
 	}
 	server.agent.update(func(s *Status) { s.Nodes[0].Node = "9-ü" })
-	interfaces := map[string]int{}
+	counts := map[string]int{}
 	var walk func(path string)
 	walk = func(path string) {
 		node, err := introspect.Call(conn.Object(BusName, dbus.ObjectPath(path)))
@@ -193,7 +193,7 @@ func TestIntrospectionLeadsToEveryObject(t *testing.T) {
 			t.Fatalf("introspect %s: %v", path, err)
 		}
 		for _, i := range node.Interfaces {
-			interfaces[i.Name]++
+			counts[i.Name]++
 			if i.Name == ManagerInterface && (len(i.Methods) != 30 || len(i.Signals) != 15 || len(i.Properties) != 30) {
 				t.Errorf("Manager has %d methods, %d signals, %d properties", len(i.Methods), len(i.Signals), len(i.Properties))
 			}
@@ -204,8 +204,8 @@ func TestIntrospectionLeadsToEveryObject(t *testing.T) {
 	}
 	walk("/")
 	for _, name := range []string{ManagerInterface, NodeInterface, OperationInterface, RegistrationInterface} {
-		if interfaces[name] != 1 {
-			t.Errorf("%s was found %d times", name, interfaces[name])
+		if counts[name] != 1 {
+			t.Errorf("%s was found %d times", name, counts[name])
 		}
 	}
 	body, name, text := ask(t, conn, NodePath("9-ü"), propertiesInterface+".Get", NodeInterface, "Name")

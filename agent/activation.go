@@ -3,10 +3,11 @@ package agent
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -20,6 +21,8 @@ const (
 // activationPart holds the prerequisites of a role: systemd's units match the active configuration, and the guard runs. The
 // agent repairs both by itself.
 type activationPart struct {
+	*common
+
 	units, guard prerequisite
 	// isStaged reports that a reload has given the next configuration to systemd, and not yet to the loop.
 	isStaged bool
@@ -105,20 +108,14 @@ func (a *activationPart) obstacle() levels.Problem {
 	}
 }
 
-func (a *activationPart) report(p problems) {
-	p.clear("guard")
-	p.clear("generator")
-	if a.guard.isMissing {
-		p.set("guard", levels.ProblemGuardStopped,
-			guardService+" does not run: this node takes no role, because nothing would stop its services if the agent failed; "+
-				"to find the cause: systemctl status "+guardService+"; then run: systemctl start "+guardService,
-			"systemctl status "+guardService, "systemctl start "+guardService)
-	}
-	if a.units.isOverdue {
-		p.set("generator", levels.ProblemUnitsOutdated,
-			"the units of systemd do not match the active configuration, even after a daemon-reload: this node takes no role; "+
-				"to find the cause: journalctl -b -t cssc-generator", "journalctl -b -t cssc-generator")
-	}
+func (a *activationPart) report() {
+	a.problems.SetIf(a.guard.isMissing, "guard", levels.ProblemGuardStopped,
+		guardService+" does not run: this node takes no role, because nothing would stop its services if the agent failed; "+
+			"to find the cause: systemctl status "+guardService+"; then run: systemctl start "+guardService,
+		"systemctl status "+guardService, "systemctl start "+guardService)
+	a.problems.SetIf(a.units.isOverdue, "generator", levels.ProblemUnitsOutdated,
+		"the units of systemd do not match the active configuration, even after a daemon-reload: this node takes no role; "+
+			"to find the cause: journalctl -b -t cssc-generator", "journalctl -b -t cssc-generator")
 }
 
 // mayTakeRole reports whether the election may give this node a role, or leave it the one that it has.
@@ -149,11 +146,11 @@ func (l *loop) applyPrerequisites(found *resyncResult) {
 		return
 	}
 	declined := l.declinesMaster()
-	if !a.isStaged && !l.tasks.calls[callGenerate] && a.units.observe(now, found.hasMarker && a.previous == nil) {
+	if !a.isStaged && !l.tasks.IsRunning(callGenerate) && a.units.observe(now, found.hasMarker && a.previous == nil) {
 		l.generateUnits()
 	}
 	if a.units.isMet {
-		l.problems.clear(callGenerate)
+		l.problems.Clear(callGenerate)
 	}
 	l.resync.at = min(l.resync.at, now.Add(a.units.interval()))
 	if activeconfig.NeedsGuard(c) {
@@ -164,19 +161,22 @@ func (l *loop) applyPrerequisites(found *resyncResult) {
 	} else {
 		a.guard = prerequisite{}
 	}
-	a.report(l.problems)
+	a.report()
 	l.role.unsent = l.role.unsent || declined != l.declinesMaster()
 }
 
 // generateUnits makes systemd follow the active configuration.
 func (l *loop) generateUnits() {
-	agent, previous := l.tasks.agent, l.activation.previous
-	l.tasks.call(callGenerate, l.reloadTimeout(), func(ctx context.Context) error {
-		if err := agent.regenerate(ctx, previous); err != nil {
-			return fmt.Errorf("generate the units of the active configuration: %w", err)
+	previous := l.activation.previous
+	call := tasks.Call{Name: callGenerate, Kind: levels.ProblemUnitsOutdated, Timeout: l.reloadTimeout(), Then: func(err error) {
+		l.resync.now = true
+		if err == nil {
+			l.activation.previous = nil
+			l.activation.savePrevious(l.ports.Store, nil)
 		}
-
-		return nil
+	}}
+	l.tasks.Call(call, func(ctx context.Context) error {
+		return problems.Wrap(l.agent.regenerate(ctx, previous), "generate the units of the active configuration")
 	})
 }
 
@@ -185,7 +185,7 @@ func (l *loop) startGuard() {
 	units := l.ports.Units
 	// Units are started for a target. This one stays inactive.
 	target := levels.SequenceTarget(levels.Position{Sequence: levels.Qualify, Level: levels.Last})
-	l.tasks.run(queryTimeout, func(ctx context.Context) taskResult {
+	l.tasks.Run(queryTimeout, func(ctx context.Context) tasks.Result {
 		_, _ = units.Start(ctx, levels.StartUnits{Target: target, Units: []string{guardService}}, func(levels.Member) {})
 
 		return nil

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
@@ -72,11 +74,13 @@ type Options struct {
 // Agent runs the sequences of one node. All methods but Run are safe for concurrent use. They respond while Run runs.
 type Agent struct {
 	options Options
-	journal journal
+	journal journal.Writer
 	codec   *store.Codec
 
-	inputs
-
+	// inbox holds events for the loop. Its capacity limits the cost of a flood of requests. It is never closed.
+	inbox chan request
+	// calls holds functions that the loop runs between two batches. It is unbuffered, so that a caller can stop waiting.
+	calls chan loopCall
 	// done is closed when the loop has ended.
 	done chan struct{}
 
@@ -93,16 +97,8 @@ type Agent struct {
 	stale atomic.Bool
 }
 
-// inputs are the channels from the methods of Agent to the loop. They are never closed.
-type inputs struct {
-	// inbox holds events. Its capacity limits the cost of a flood of requests.
-	inbox chan request
-	// calls holds functions that the loop runs between two batches. It is unbuffered, so that a caller can stop waiting.
-	calls chan loopCall
-}
-
-// loopCall is a function that the event loop runs, with the context of Run.
-type loopCall func(ctx context.Context, l *loop)
+// loopCall is a function that the event loop runs.
+type loopCall func(l *loop)
 
 // request is an event and the data that belongs to it.
 type request struct {
@@ -139,11 +135,8 @@ func New(options Options) *Agent {
 	}
 
 	a := &Agent{
-		options: options, journal: journal{handler: options.Journal}, codec: store.NewCodec(), done: make(chan struct{}),
-		inputs: inputs{
-			inbox: make(chan request, queueSize),
-			calls: make(chan loopCall),
-		},
+		options: options, journal: journal.Writer{Handler: options.Journal}, codec: store.NewCodec(), done: make(chan struct{}),
+		inbox: make(chan request, queueSize), calls: make(chan loopCall),
 		applied: appliedFiles{applying: make(chan struct{}, 1)}, reloading: make(chan struct{}, 1),
 	}
 	a.stale.Store(true) // the first status is not published yet
@@ -156,17 +149,8 @@ func (a *Agent) Status() *levels.Status { return a.status.Load() }
 
 // WaitPublished returns when the published status includes the effects of all earlier responses, or when ctx ends.
 func (a *Agent) WaitPublished(ctx context.Context) {
-	if !a.stale.Load() {
-		return
-	}
-	shown := make(chan struct{})
-	if a.call(ctx, func(_ context.Context, l *loop) { l.publisher.waiters = append(l.publisher.waiters, shown) }) != nil {
-		return
-	}
-	select {
-	case <-shown:
-	case <-ctx.Done():
-	case <-a.done:
+	if a.stale.Load() {
+		_, _ = query(ctx, a, func(l *loop, shown chan<- struct{}) { l.publisher.waiters = append(l.publisher.waiters, shown) })
 	}
 }
 
@@ -187,20 +171,35 @@ func (a *Agent) call(ctx context.Context, do loopCall) error {
 
 // callAndWait passes a function to the loop and returns when it has ended.
 func (a *Agent) callAndWait(ctx context.Context, do loopCall) error {
-	done := make(chan struct{})
-	err := a.call(ctx, func(ctx context.Context, l *loop) {
-		do(ctx, l)
+	_, err := query(ctx, a, func(l *loop, done chan<- struct{}) {
+		do(l)
 		close(done)
 	})
-	if err != nil {
-		return err
+
+	return err
+}
+
+// query passes a function to the loop and waits for the reply. The loop sends at most one, at once or later.
+func query[T any](ctx context.Context, a *Agent, do func(l *loop, reply chan<- T)) (result T, err error) {
+	reply := make(chan T, 1)
+	if err := a.call(ctx, func(l *loop) { do(l, reply) }); err != nil {
+		return result, err
 	}
+
+	return await(ctx, a, reply)
+}
+
+// await waits for a reply of the loop.
+func await[T any](ctx context.Context, a *Agent, reply <-chan T) (result T, err error) {
 	select {
-	case <-done:
-		return nil
+	case result = <-reply:
 	case <-ctx.Done():
-		return fmt.Errorf("wait for the agent: %w", context.Cause(ctx))
+		err = fmt.Errorf("wait for the agent: %w", context.Cause(ctx))
+	case <-a.done:
+		err = errStopped
 	}
+
+	return result, err
 }
 
 // ask sends a request to the loop and waits for its response. It returns levels.ErrBusy at once if the inbox is full. If
@@ -218,14 +217,9 @@ func (a *Agent) ask(ctx context.Context, r request) (levels.Result, error) {
 	default:
 		return levels.Result{}, fmt.Errorf("%w: %d requests wait already; ask again", levels.ErrBusy, queueSize)
 	}
-	select {
-	case got := <-r.response:
-		return got.result, got.err
-	case <-ctx.Done():
-		return levels.Result{}, fmt.Errorf("wait for the agent: %w", context.Cause(ctx))
-	case <-a.done:
-		return levels.Result{}, errStopped
-	}
+	got, err := await(ctx, a, r.response)
+
+	return got.result, cmp.Or(err, got.err)
 }
 
 // observe sends an event that must not be lost. It waits while the inbox is full, so that the event stays behind

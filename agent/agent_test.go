@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -82,9 +83,9 @@ func TestFailedMemberHoldsUntilRetry(t *testing.T) {
 			t.Errorf("Retry(init) = %v", err)
 		}
 		w.waitUp()
-		for _, kind := range []messageKind{msgComponentFailed, msgSequenceHeld, msgSequenceCompleted, msgMasterReady} {
-			if !strings.Contains(strings.Join(w.journal, "\n"), kind.describe().id) {
-				t.Errorf("journal lacks %q:\n%s", kind.describe().text, strings.Join(w.journal, "\n"))
+		for _, kind := range []journal.Message{journal.ComponentFailed, journal.SequenceHeld, journal.SequenceCompleted, journal.MasterReady} {
+			if !strings.Contains(strings.Join(w.journal, "\n"), kind.ID) {
+				t.Errorf("journal lacks %q:\n%s", kind.ID, strings.Join(w.journal, "\n"))
 			}
 		}
 		r.end()
@@ -211,8 +212,8 @@ func TestInhibitorIsReleasedInTime(t *testing.T) {
 			t.Errorf("inhibitor given back after %s, want 15s (window 20s − margin 5s)", took)
 		}
 		synctest.Wait()
-		if journal := strings.Join(w.journal, "\n"); !strings.Contains(journal, "shut level 1") || !strings.Contains(journal, msgShutdownTruncated.describe().id) {
-			t.Errorf("journal does not say which level was cut:\n%s", journal)
+		if logged := strings.Join(w.journal, "\n"); !strings.Contains(logged, "shut level 1") || !strings.Contains(logged, journal.ShutdownTruncated.ID) {
+			t.Errorf("journal does not say which level was cut:\n%s", logged)
 		}
 		r.end()
 	})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
@@ -82,7 +83,7 @@ func (a *Agent) Apply(ctx context.Context, request levels.ApplyRequest) ([]strin
 	if err == nil && request.DryRun && len(plan) > 0 {
 		plan = append(plan, a.resourceWarnings(ctx, peerRequest.File)...)
 	}
-	_ = a.callAndWait(ctx, func(context.Context, *loop) { a.stale.Store(true) }) // the next status must show the installed file
+	_ = a.callAndWait(ctx, func(*loop) { a.stale.Store(true) }) // the next status must show the installed file
 
 	return plan, err
 }
@@ -151,7 +152,7 @@ func (a *Agent) handleStage(ctx context.Context, from levels.NodeID, request sta
 	}
 	var master levels.NodeID
 	var cluster election.ClusterID
-	if err := a.callAndWait(ctx, func(_ context.Context, l *loop) {
+	if err := a.callAndWait(ctx, func(l *loop) {
 		seen := l.election.machine.View()
 		master, cluster = levels.NodeID(seen.Master), seen.Cluster
 	}); err != nil {
@@ -264,14 +265,14 @@ func (a *Agent) coordinateApply(ctx context.Context, request applyRequest) ([]st
 // begin takes the operation permit, so that no operation runs during the apply.
 func (r *applyRun) begin(ctx context.Context) error {
 	var refused error
-	if err := r.callAndWait(ctx, func(ctx context.Context, l *loop) {
+	if err := r.callAndWait(ctx, func(l *loop) {
 		r.view = l.election.machine.View()
 		if l.clusterOps.machine == nil {
 			return
 		}
 		now := l.ports.Clock()
-		l.sendClusterState(ctx, now)
-		refused = l.stepClusterOps(ctx, now, clusterops.ApplyRequested{By: r.asked.By}).Err
+		l.sendClusterState(now)
+		refused = l.stepClusterOps(now, clusterops.ApplyRequested{By: r.asked.By}).Err
 	}); err != nil {
 		return err
 	}
@@ -282,7 +283,7 @@ func (r *applyRun) begin(ctx context.Context) error {
 func (r *applyRun) end(ctx context.Context) {
 	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), installTimeout)
 	defer cancel()
-	_ = r.callAndWait(ending, func(ctx context.Context, l *loop) { l.stepClusterOps(ctx, l.ports.Clock(), clusterops.ApplyEnded{}) })
+	_ = r.callAndWait(ending, func(l *loop) { l.stepClusterOps(l.ports.Clock(), clusterops.ApplyEnded{}) })
 }
 
 // awaitLeft waits until unlisted nodes that have just left are no longer alive in the status.
@@ -436,16 +437,16 @@ func forEachNode(nodes []levels.NodeID, with func(levels.NodeID)) {
 // decide installs the file on this node, and then on the others.
 func (r *applyRun) decide(ctx context.Context, generation uint64) error {
 	var refused error
-	if err := r.callAndWait(ctx, func(ctx context.Context, l *loop) {
+	if err := r.callAndWait(ctx, func(l *loop) {
 		if l.clusterOps.machine != nil && !l.isMaster() {
 			refused = fmt.Errorf("%w: %s is not the master any more", levels.ErrTryAgain, r.now.Levels.Node)
 
 			return
 		}
-		l.files.loadAt = l.ports.Clock().Add(installTimeout + time.Second)               // after the others, whose addresses may change
-		_ = l.stepElection(ctx, election.Configured{Config: l.config.Load().Election()}) // keeps the vice while hashes differ
+		l.files.loadAt = l.ports.Clock().Add(installTimeout + time.Second)          // after the others, whose addresses may change
+		_ = l.stepElection(election.Configured{Config: l.config.Load().Election()}) // keeps the vice while hashes differ
 		if removed := r.removedVoters(l.election.machine.View()); len(removed) > 0 {
-			refused = toLevelsError(l.stepElection(ctx, election.RemovalRequested{Nodes: removed}))
+			refused = toLevelsError(l.stepElection(election.RemovalRequested{Nodes: removed}))
 		}
 	}); err != nil {
 		return err
@@ -456,14 +457,14 @@ func (r *applyRun) decide(ctx context.Context, generation uint64) error {
 	if err := r.installFile(string(r.asked.File), generation, r.view.Cluster); err != nil {
 		return err
 	}
-	r.journal.log(ctx, msgConfigApplied, "generation", generation, "by", r.asked.By, "reason", r.asked.Reason,
+	r.journal.Log(journal.ConfigApplied, "generation", generation, "by", r.asked.By, "reason", r.asked.Reason,
 		"changes", strings.Join(config.Changes(r.now, r.next), "; "))
 	request := installRequest{Generation: generation, Cluster: store.HexID(r.view.Cluster)}
 	forEachNode(r.members, func(node levels.NodeID) { // a node that misses it requests the file later
 		_, _ = callNode[installResponse](ctx, r.Agent, outgoingCall{node, methodInstall, request, installTimeout})
 	})
 
-	return r.callAndWait(ctx, func(_ context.Context, l *loop) { l.files.loadAt = 0 })
+	return r.callAndWait(ctx, func(l *loop) { l.files.loadAt = 0 })
 }
 
 // removedVoters returns the removed nodes that have a vote.

@@ -363,7 +363,7 @@ func TestOneNodeBecomesThree(t *testing.T) {
 		c.restarted("n1")
 		c.waitRole("n1", levels.RoleMaster)
 		var cluster election.ClusterID
-		if err := c.nodes["n1"].agent.callAndWait(c.t.Context(), func(_ context.Context, l *loop) { cluster = l.election.machine.View().Cluster }); err != nil {
+		if err := c.nodes["n1"].agent.callAndWait(c.t.Context(), func(l *loop) { cluster = l.election.machine.View().Cluster }); err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range []levels.NodeID{"n2", "n3"} {
@@ -393,7 +393,7 @@ func TestOneNodeBecomesThree(t *testing.T) {
 		voters := func(want int) func(*levels.Status) bool {
 			return func(*levels.Status) bool {
 				count := 0
-				_ = c.nodes["n1"].agent.callAndWait(c.t.Context(), func(_ context.Context, l *loop) { count = len(l.election.machine.View().Record.Voters) })
+				_ = c.nodes["n1"].agent.callAndWait(c.t.Context(), func(l *loop) { count = len(l.election.machine.View().Record.Voters) })
 
 				return count == want
 			}
@@ -457,7 +457,7 @@ func TestMasterTakesNewerFile(t *testing.T) {
 		c.waitFormed()
 		time.Sleep(2 * time.Second)
 		var cluster election.ClusterID
-		err := c.nodes["n1"].agent.callAndWait(c.t.Context(), func(_ context.Context, l *loop) { cluster = l.election.machine.View().Cluster })
+		err := c.nodes["n1"].agent.callAndWait(c.t.Context(), func(l *loop) { cluster = l.election.machine.View().Cluster })
 		for _, id := range []levels.NodeID{"n2", "n3"} {
 			err = errors.Join(err, c.nodes[id].agent.installFile(tableOf("[limits]\nhistory_runs = 71\n", "n1", "n2", "n3"), 9999, cluster))
 		}

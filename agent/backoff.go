@@ -5,17 +5,14 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/levels"
 )
-
-// retryPromote is the command that ends a promote back-off.
-const retryPromote = "cssc sequence retry promote"
 
 // backoffText writes the texts about a promote back-off. It caches the end as a time of day, so that the text stays
 // the same.
 type backoffText struct {
-	problems problems
-	clock    Clock
+	*common
 
 	end  levels.Instant
 	text string
@@ -40,7 +37,7 @@ func (b *backoffText) endText(backoff *levels.PromoteBackoff) string {
 	}
 	if backoff.Until != b.end {
 		b.end = backoff.Until
-		b.text = "until " + time.Now().Add(backoff.Until.Sub(b.clock())).Format(time.TimeOnly)
+		b.text = "until " + time.Now().Add(backoff.Until.Sub(b.ports.Clock())).Format(time.TimeOnly)
 	}
 
 	return b.text
@@ -50,15 +47,15 @@ func (b *backoffText) endText(backoff *levels.PromoteBackoff) string {
 func (b *backoffText) reportBackoff(view *levels.View) {
 	backoff := view.Barred
 	if backoff == nil {
-		b.problems.clear("promote")
+		b.problems.Clear("promote")
 
 		return
 	}
-	b.problems.set("promote", levels.ProblemPromoteFailed,
+	b.problems.Set("promote", levels.ProblemPromoteFailed,
 		fmt.Sprintf("promote to %s failed %s: %s; the cluster gives this node no role %s; "+
 			"put it right, then \"cssc sequence retry promote\" or \"cssc unlock\"",
 			backoff.Role, timesText(backoff.Failures), clusterview.ShortReason(backoff.Reason), b.endText(backoff)),
-		"cssc unlock", retryPromote)
+		"cssc unlock", problems.RetryPromote)
 }
 
 func timesText(n int) string {

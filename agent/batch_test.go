@@ -54,7 +54,7 @@ func TestEmptyPlainTargetsKeepTheirOrder(t *testing.T) {
 				l.units.stopUnits(levels.StopUnits{Target: levels.ReadyTarget()})
 				synctest.Wait()
 				l.startUnits(levels.StartUnits{Target: levels.ReadyTarget()})
-				l.tasks.group.Wait()
+				l.tasks.Wait()
 				close(units.seen)
 				if got := drained(units.seen); !slices.Equal(got, c.want) {
 					t.Errorf("systemd saw %q, want %q", got, c.want)
@@ -94,7 +94,7 @@ func TestResyncWaitsForEmptyPlainTargets(t *testing.T) {
 		l.config.Store(&config.Config{})
 		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("spare")})
 		l.startResync()
-		l.tasks.group.Wait()
+		l.tasks.Wait()
 		close(units.seen)
 		if got, want := drained(units.seen), []string{"started", "looked"}; !slices.Equal(got, want) {
 			t.Errorf("systemd saw %q, want %q", got, want)
@@ -117,7 +117,7 @@ func TestEmptyPlainTargetIsDelayed(t *testing.T) {
 				l.units.stopUnits(levels.StopUnits{Target: levels.PlainTarget(role.String())})
 			}
 		}
-		l.tasks.group.Wait()
+		l.tasks.Wait()
 		if got := units.text(); got != "start vice" || time.Since(began) != emptyTargetDelay {
 			t.Errorf("systemd was asked to %q after %v, want \"start vice\" after %v", got, time.Since(began), emptyTargetDelay)
 		}
@@ -125,7 +125,7 @@ func TestEmptyPlainTargetIsDelayed(t *testing.T) {
 		l.units.stopUnits(levels.StopUnits{Target: levels.PlainTarget("vice")})
 		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("master")})
 		l.startUnits(levels.StartUnits{Target: levels.ReadyTarget()})
-		l.tasks.group.Wait()
+		l.tasks.Wait()
 		if got := units.text(); got != "start vice, stop vice, start master, start ready" || time.Since(began) != emptyTargetDelay {
 			t.Errorf("systemd was asked to %q after %v", got, time.Since(began))
 		}
@@ -133,7 +133,7 @@ func TestEmptyPlainTargetIsDelayed(t *testing.T) {
 		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("spare")})
 		l.units.members = map[levels.Target][]string{levels.PlainTarget("spare"): {"a.service"}}
 		l.units.stopUnits(levels.StopUnits{Target: levels.PlainTarget("spare")})
-		l.tasks.group.Wait()
+		l.tasks.Wait()
 		if got := units.text(); got != "start vice, stop vice, start master, start ready, stop spare" {
 			t.Errorf("systemd was asked to %q", got)
 		}
@@ -189,7 +189,7 @@ func TestBatchWithoutEventsIsPublishedSoon(t *testing.T) {
 	l := newLoop(t.Context(), New(Options{}))
 	l.config.Store(&config.Config{})
 	l.publisher.publishedAt = 1
-	l.publishWhenDue(t.Context(), 2, nil)
+	l.publishWhenDue(2, nil)
 	if !l.publisher.stale.Load() {
 		t.Error("the status counts as fresh although nothing was published")
 	}

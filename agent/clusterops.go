@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
 )
@@ -28,9 +30,8 @@ type clusterOpsPart struct {
 	// sentLocalState is the local part of the newest cluster state that the machine received, at sentAt.
 	sentLocalState localState
 	sentAt         levels.Instant
-	// startedItems are the ordered operations on other nodes, by their number on this node.
-	startedItems map[levels.OperationID]clusterops.ItemRequestID
-	lastID       levels.OperationID
+	// lastID is the newest result of nextNumber.
+	lastID levels.OperationID
 }
 
 // localState is the part of the cluster state that changes without gossip.
@@ -45,20 +46,6 @@ type localState struct {
 	gossip       uint64
 }
 
-type (
-	// clusterOpsResult is the result of a task for the machine of the cluster-wide operations.
-	clusterOpsResult struct{ event clusterops.Event }
-	// itemResult is the response to a StartItem on another node.
-	itemResult struct {
-		startItem clusterops.StartItem
-		answer    operationResponse
-		err       error
-	}
-)
-
-func (clusterOpsResult) message() {}
-func (itemResult) message()       {}
-
 // startClusterOps creates the machine, with the saved plan of an earlier process.
 func (l *loop) startClusterOps(c config.Config) {
 	if c.ClusterOfOne() {
@@ -66,8 +53,7 @@ func (l *loop) startClusterOps(c config.Config) {
 	}
 	l.clusterOps.machine = clusterops.New(clusterops.Options{Config: clusterOpsConfig(c), Incarnation: l.incarnation, Plan: l.disk.durable.Plan})
 	l.permits.waiting = map[clusterops.RequestID]queuedEvent{}
-	l.permits.peerReplies = map[clusterops.PeerRequestID]chan clusterops.PermitReply{}
-	l.clusterOps.startedItems = map[levels.OperationID]clusterops.ItemRequestID{}
+	l.permits.peerReplies = map[clusterops.PeerRequestID]chan<- clusterops.PermitReply{}
 }
 
 func clusterOpsConfig(c config.Config) clusterops.Config {
@@ -77,27 +63,27 @@ func clusterOpsConfig(c config.Config) clusterops.Config {
 }
 
 // withholdForPermit removes the operations that need a permit from a batch, and those of the whole cluster.
-func (l *loop) withholdForPermit(ctx context.Context, now levels.Instant, batch []queuedEvent) []queuedEvent {
+func (l *loop) withholdForPermit(now levels.Instant, batch []queuedEvent) []queuedEvent {
 	return slices.DeleteFunc(batch, func(next queuedEvent) bool {
 		request, ok := next.event.(levels.OperationRequested)
 		switch {
 		case !ok || next.permitRequestID != 0:
 			return false
 		case request.Kind.OfCluster():
-			l.startClusterOperation(ctx, now, next, request)
+			l.startClusterOperation(now, next, request)
 
 			return true
 		case l.clusterOps.machine == nil || request.DryRun:
 			return false
 		}
-		l.requestPermit(ctx, now, next, request)
+		l.requestPermit(now, next, request)
 
 		return true
 	})
 }
 
 // requestPermit requests a permit for an operation, unless this node would refuse the operation.
-func (l *loop) requestPermit(ctx context.Context, now levels.Instant, next queuedEvent, request levels.OperationRequested) {
+func (l *loop) requestPermit(now levels.Instant, next queuedEvent, request levels.OperationRequested) {
 	l.permits.lastRequest++
 	next.permitRequestID = l.permits.lastRequest
 	try := request
@@ -108,12 +94,12 @@ func (l *loop) requestPermit(ctx context.Context, now levels.Instant, next queue
 		return
 	}
 	l.permits.waiting[next.permitRequestID] = next
-	l.sendClusterState(ctx, now)
-	l.stepClusterOps(ctx, now, clusterops.OperationRequested{RequestID: next.permitRequestID, Request: request, Coordinator: next.coordinator})
+	l.sendClusterState(now)
+	l.stepClusterOps(now, clusterops.OperationRequested{RequestID: next.permitRequestID, Request: request, Coordinator: next.coordinator})
 }
 
 // startClusterOperation answers a request for an operation on the whole cluster.
-func (l *loop) startClusterOperation(ctx context.Context, now levels.Instant, next queuedEvent, request levels.OperationRequested) {
+func (l *loop) startClusterOperation(now levels.Instant, next queuedEvent, request levels.OperationRequested) {
 	var given response
 	if l.clusterOps.machine == nil {
 		given.err = fmt.Errorf("%s: %w; see \"cssc shutdown\"", request.Kind, errNoCluster())
@@ -121,8 +107,8 @@ func (l *loop) startClusterOperation(ctx context.Context, now levels.Instant, ne
 		given.err = fmt.Errorf("%s: %w", request.Kind, err)
 	} else {
 		number := l.clusterOps.nextNumber(now)
-		l.sendClusterState(ctx, now)
-		result := l.stepClusterOps(ctx, now, clusterops.ClusterOperationRequested{Request: request, Number: number})
+		l.sendClusterState(now)
+		result := l.stepClusterOps(now, clusterops.ClusterOperationRequested{Request: request, Number: number})
 		given = response{result: levels.Result{ID: uint64(number), Plan: result.Plan}, err: result.Err}
 	}
 	if !errors.Is(given.err, levels.ErrTryAgain) {
@@ -151,26 +137,26 @@ func (c *clusterOpsPart) nextNumber(now levels.Instant) levels.OperationID {
 }
 
 // stepClusterOps steps the machine and performs its actions.
-func (l *loop) stepClusterOps(ctx context.Context, now levels.Instant, event clusterops.Event) clusterops.Result {
+func (l *loop) stepClusterOps(now levels.Instant, event clusterops.Event) clusterops.Result {
 	if l.clusterOps.machine == nil {
 		return clusterops.Result{}
 	}
 	result := l.clusterOps.machine.Step(now, event)
 	l.clusterOps.wake = result.Wake
 	for _, action := range result.Actions {
-		l.performClusterOps(ctx, now, action)
+		l.performClusterOps(now, action)
 	}
 
 	return result
 }
 
-func (l *loop) performClusterOps(ctx context.Context, now levels.Instant, action clusterops.Action) {
+func (l *loop) performClusterOps(now levels.Instant, action clusterops.Action) {
 	switch action := action.(type) {
 	case clusterops.BeginOperation:
 		next := l.permits.waiting[action.RequestID]
 		delete(l.permits.waiting, action.RequestID)
 		if action.Why != "" {
-			l.journal.log(ctx, msgClusterOperation, "topic", "no turn", "text", action.Why)
+			l.journal.Log(journal.ClusterOperation, "topic", "no turn", "text", action.Why)
 		}
 		l.queue = append(l.queue, next)
 	case clusterops.RejectOperation:
@@ -189,16 +175,16 @@ func (l *loop) performClusterOps(ctx context.Context, now levels.Instant, action
 	case clusterops.QueryIdle:
 		l.permits.sendIdleRequest(action)
 	case clusterops.StartItem:
-		l.startItem(ctx, now, action)
+		l.startItem(action)
 	case clusterops.PersistPlan:
 		l.disk.durable.Plan = action.Plan
 		l.disk.saveDurable()
 	case clusterops.ReportStarted:
-		l.publisher.report(ctx, levels.ReportOperationStarted{Operation: action.Operation})
+		l.publisher.report(levels.ReportOperationStarted{Operation: action.Operation})
 	case clusterops.ReportFinished:
-		l.publisher.report(ctx, levels.ReportOperationFinished{Operation: action.Operation})
+		l.publisher.report(levels.ReportOperationFinished{Operation: action.Operation})
 	case clusterops.Log:
-		l.journal.log(ctx, msgClusterOperation, "topic", "turn", "text", action.Text)
+		l.journal.Log(journal.ClusterOperation, "topic", "turn", "text", action.Text)
 	}
 }
 
@@ -211,43 +197,32 @@ func (q queuedEvent) reply(given response) {
 	}
 }
 
-// startItem starts an operation on this node, or on another one by a peer request.
-func (l *loop) startItem(_ context.Context, _ levels.Instant, action clusterops.StartItem) {
-	c := l.config.Load()
-	if action.Node == c.Levels.Node {
-		l.tasks.runWithAgent(itemTimeout, func(ctx context.Context, a *Agent) taskResult {
-			id, _, err := a.operate(ctx, action.Request, request{coordinator: action.Node})
+// startItem starts an operation on this node, or on another one by a peer request, and then follows that one.
+func (l *loop) startItem(item clusterops.StartItem) {
+	isLocal, step := item.Node == l.config.Load().Levels.Node, l.permits.step
+	l.tasks.Run(itemTimeout, func(ctx context.Context) tasks.Result {
+		if isLocal {
+			id, _, err := l.agent.operate(ctx, item.Request, request{coordinator: item.Node})
 
-			return clusterOpsResult{itemReply(action.ID, id, err)}
-		})
+			return func() { step(itemReply(item.ID, operationResponse{ID: id}, err)) }
+		}
+		answer, err := l.agent.requestRemote(ctx, item.Node, item.Request, true)
 
-		return
-	}
-	l.tasks.runWithAgent(itemTimeout, func(ctx context.Context, a *Agent) taskResult {
-		answer, err := a.requestRemote(ctx, action.Node, action.Request, true)
-
-		return itemResult{startItem: action, answer: answer, err: err}
+		return func() {
+			if r := item.Request; err == nil {
+				view := levels.OperationView{Kind: r.Kind, Node: item.Node, Mode: r.Mode, By: r.By, Reason: r.Reason}
+				l.followRemote(view, answer, func(result levels.OperationResult, reason string) {
+					step(clusterops.ItemEnded{ID: item.ID, Result: result, Error: reason})
+				})
+			}
+			step(itemReply(item.ID, answer, err))
+		}
 	})
 }
 
-// handleItemResult follows an operation that was started on another node.
-func (l *loop) handleItemResult(ctx context.Context, result itemResult) {
-	now := l.ports.Clock()
-	if result.err == nil {
-		r := result.startItem.Request
-		id := l.followRemote(ctx, levels.OperationView{
-			Kind: r.Kind, Node: result.startItem.Node, Mode: r.Mode, By: r.By, Reason: r.Reason, Step: "about to begin",
-		}, result.answer)
-		l.clusterOps.startedItems[id] = result.startItem.ID
-	}
-	answered := itemReply(result.startItem.ID, result.answer.ID, result.err)
-	answered.Incarnation = result.answer.Incarnation
-	l.stepClusterOps(ctx, now, answered)
-}
-
 // itemReply translates the response to a StartItem. A node that is already shutting down has accepted it.
-func itemReply(id clusterops.ItemRequestID, number levels.OperationID, err error) clusterops.ItemReplied {
-	answered := clusterops.ItemReplied{ID: id, Number: number, Error: errorText(err)}
+func itemReply(id clusterops.ItemRequestID, answer operationResponse, err error) clusterops.ItemReplied {
+	answered := clusterops.ItemReplied{ID: id, Number: answer.ID, Incarnation: answer.Incarnation, Error: errorText(err)}
 	_, responded := errors.AsType[*nodeError](err)
 	switch {
 	case err == nil, errors.Is(err, levels.ErrOperationInProgress):
@@ -263,40 +238,30 @@ func itemReply(id clusterops.ItemRequestID, number levels.OperationID, err error
 	return answered
 }
 
-// reportItemEnd reports the end of an ordered operation.
-func (l *loop) reportItemEnd(ctx context.Context, view levels.OperationView) {
-	id, ordered := l.clusterOps.startedItems[view.ID]
-	if !ordered {
-		return
-	}
-	delete(l.clusterOps.startedItems, view.ID)
-	l.stepClusterOps(ctx, l.ports.Clock(), clusterops.ItemEnded{ID: id, Result: view.Result, Error: view.Error})
-}
-
 // reportOperationResult reports whether the machine of the levels has accepted an operation.
-func (l *loop) reportOperationResult(ctx context.Context, now levels.Instant, next queuedEvent, number uint64, err error) {
+func (l *loop) reportOperationResult(now levels.Instant, next queuedEvent, number uint64, err error) {
 	switch {
 	case next.permitRequestID == 0:
 	case err != nil:
-		l.stepClusterOps(ctx, now, clusterops.OperationRejected{RequestID: next.permitRequestID})
+		l.stepClusterOps(now, clusterops.OperationRejected{RequestID: next.permitRequestID})
 	default:
-		l.stepClusterOps(ctx, now, clusterops.OperationBegun{RequestID: next.permitRequestID, Number: levels.OperationID(number)})
+		l.stepClusterOps(now, clusterops.OperationBegun{RequestID: next.permitRequestID, Number: levels.OperationID(number)})
 	}
 }
 
 // updateClusterOps reports ended operations and changes of the cluster.
-func (l *loop) updateClusterOps(ctx context.Context, now levels.Instant, actions []levels.Action) {
+func (l *loop) updateClusterOps(now levels.Instant, actions []levels.Action) {
 	if l.clusterOps.machine == nil {
 		return
 	}
 	for _, action := range actions {
 		if ended, ok := action.(levels.ReportOperationFinished); ok {
-			l.sendClusterState(ctx, now)
-			l.stepClusterOps(ctx, now, clusterops.OperationEnded{Number: ended.Operation.ID, Result: ended.Operation.Result, Error: ended.Operation.Error})
+			l.sendClusterState(now)
+			l.stepClusterOps(now, clusterops.OperationEnded{Number: ended.Operation.ID, Result: ended.Operation.Result, Error: ended.Operation.Error})
 		}
 	}
 	if own := l.ownPart(); own != l.clusterOps.sentLocalState || l.clusterOps.wake != 0 && now >= l.clusterOps.sentAt.Add(clusterOpsInterval) {
-		l.sendClusterState(ctx, now)
+		l.sendClusterState(now)
 	}
 }
 
@@ -332,7 +297,7 @@ func (l *loop) isMaster() bool {
 }
 
 // sendClusterState sends the machine the state of the whole cluster.
-func (l *loop) sendClusterState(ctx context.Context, now levels.Instant) {
+func (l *loop) sendClusterState(now levels.Instant) {
 	l.clusterOps.sentLocalState, l.clusterOps.sentAt = l.ownPart(), now
 	gossip, seen := l.gossip.peers.GossipStates(), l.election.machine.View()
 	l.gossip.recordLeaves(gossip)
@@ -358,7 +323,7 @@ func (l *loop) sendClusterState(ctx context.Context, now levels.Instant) {
 		}
 		cluster.Nodes = append(cluster.Nodes, node)
 	}
-	l.stepClusterOps(ctx, now, clusterops.ClusterObserved{Cluster: cluster})
+	l.stepClusterOps(now, clusterops.ClusterObserved{Cluster: cluster})
 }
 
 // publishedOperation sets the operation that gossip shows of this node, preferably one of the whole cluster.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -147,7 +148,7 @@ func TestClusterShutdownEndsInOrder(t *testing.T) {
 			t.Errorf("down in the order %v", m.down)
 		}
 		serviceLog := c.nodes["n1"].serviceLog()
-		if !strings.Contains(serviceLog, "call data demote:0, stop lead.service") || c.journalHas("n1", msgMembersKilled.describe().id) {
+		if !strings.Contains(serviceLog, "call data demote:0, stop lead.service") || c.journalHas("n1", journal.MembersKilled.ID) {
 			t.Errorf("the master's services saw %s", serviceLog)
 		}
 		if !c.journalHas("n2", "stays a voter until n1 has stopped") {
@@ -353,7 +354,7 @@ func TestVoteRetentionSurvivesAgentRestart(t *testing.T) {
 		time.Sleep(200 * time.Millisecond)
 		c.lives["n2"] = c.nodes["n2"].startAgent()
 		m.run("all are off", func() bool { return len(m.down) == 3 })
-		if c.journalHas("n1", msgMembersKilled.describe().id) || c.journalHas("n1", "lost=true") {
+		if c.journalHas("n1", journal.MembersKilled.ID) || c.journalHas("n1", "lost=true") {
 			t.Error("the master lost its lease, and its members were killed")
 		}
 	})

@@ -1,12 +1,12 @@
 package agent
 
 import (
-	"context"
 	"fmt"
 	"sync/atomic"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -24,7 +24,7 @@ type diskPart struct {
 	store       Store
 	clock       Clock
 	config      *atomic.Pointer[config.Config]
-	problems    problems
+	problems    *problems.Registry
 	incarnation string
 	machine     *levels.Machine
 
@@ -46,7 +46,7 @@ type diskPart struct {
 
 // persist writes a batch to the boot log before its actions start. If that fails, requests are refused with the
 // returned error; observations are stepped anyway, since they have happened.
-func (d *diskPart) persist(ctx context.Context, now levels.Instant, batch []queuedEvent) error {
+func (d *diskPart) persist(now levels.Instant, batch []queuedEvent) error {
 	d.saveTerm(batch)
 	events := make([]store.LoggedEvent, 0, len(batch))
 	for i := range batch {
@@ -65,7 +65,7 @@ func (d *diskPart) persist(ctx context.Context, now levels.Instant, batch []queu
 	}
 	err := d.append(now, events)
 	if err != nil {
-		d.runProblem(ctx, err)
+		d.runProblem(err)
 
 		return fmt.Errorf("%w: nothing can be saved: %s; make room in /run, then ask again", levels.ErrTryAgain, err.Error())
 	}
@@ -126,26 +126,26 @@ func (d *diskPart) snapshot() error {
 	d.logIncomplete, d.err = err != nil, err
 	if err == nil {
 		d.eventsSinceSnapshot = 0
-		d.problems.clear("run")
+		d.problems.Clear("run")
 	}
 
 	return err
 }
 
 // compactLog writes a snapshot if the log is long, or not short and the node is idle.
-func (d *diskPart) compactLog(ctx context.Context, now levels.Instant, quiet bool) {
+func (d *diskPart) compactLog(now levels.Instant, quiet bool) {
 	if d.logIncomplete || d.eventsSinceSnapshot < snapshotIdle || d.eventsSinceSnapshot < snapshotEvery && !quiet {
 		return
 	}
 	if err := d.snapshot(); err != nil {
 		d.retryAt = now.Add(retryPause)
-		d.runProblem(ctx, err)
+		d.runProblem(err)
 	}
 }
 
 // runProblem reports that /run cannot be written.
-func (d *diskPart) runProblem(_ context.Context, err error) {
-	d.problems.set("run", levels.ProblemStateUnwritable,
+func (d *diskPart) runProblem(err error) {
+	d.problems.Set("run", levels.ProblemStateUnwritable,
 		fmt.Sprintf("%v; a restart of the agent would forget what happens now: make room in /run", err))
 }
 
@@ -155,24 +155,24 @@ func (d *diskPart) saveDurable() {
 	err := d.store.SaveDurable(&state)
 	d.unsaved = err != nil
 	if err != nil {
-		d.problems.set("var", levels.ProblemStateUnwritable,
+		d.problems.Set("var", levels.ProblemStateUnwritable,
 			fmt.Sprintf("%v; a reboot would forget term %d and qualified=%v: make /var/lib/cssc writable",
 				err, state.Term, state.Qualified))
 
 		return
 	}
-	d.problems.clear("var")
+	d.problems.Clear("var")
 }
 
 // retry repeats failed writes.
-func (d *diskPart) retry(ctx context.Context, now levels.Instant) {
+func (d *diskPart) retry(now levels.Instant) {
 	if !d.logIncomplete && !d.unsaved && d.unsavedVote == nil {
 		return
 	}
 	d.retryAt = now.Add(retryPause)
 	if d.logIncomplete {
 		if err := d.snapshot(); err != nil {
-			d.runProblem(ctx, err)
+			d.runProblem(err)
 		}
 	}
 	if d.unsaved {
@@ -196,12 +196,12 @@ func (d *diskPart) saveVote(state *election.State) bool {
 	}
 	d.unsavedVote = nil
 	if err != nil {
-		d.problems.set("vote", levels.ProblemStateUnwritable,
+		d.problems.Set("vote", levels.ProblemStateUnwritable,
 			fmt.Sprintf("%v; this node neither votes nor stands for election until it can: make /var/lib/cssc writable", err))
 
 		return false
 	}
-	d.problems.clear("vote")
+	d.problems.Clear("vote")
 	d.durable.Term = max(d.durable.Term, levels.Term(state.Term))
 
 	return true
@@ -214,7 +214,7 @@ func (d *diskPart) appendHistory(record levels.RunRecord) {
 		RunRecord: record, Incarnation: d.incarnation,
 		StartedAt: wall.Add(-now.Sub(record.Started)), EndedAt: wall.Add(-now.Sub(record.Ended)),
 	})
-	d.problems.check("history", levels.ProblemStateUnwritable, err)
+	d.problems.Check("history", levels.ProblemStateUnwritable, err)
 	if record.Run > d.durable.Run {
 		d.durable.Run, d.unsaved, d.runUnsaved = record.Run, true, true
 	}

@@ -8,10 +8,10 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -19,21 +19,14 @@ import (
 
 // electionPart steps the machine of the election and remembers what it was sent last.
 type electionPart struct {
-	config      *atomic.Pointer[config.Config]
-	incarnation string
-	// record is what the guard reads; nil in a cluster of one.
-	record LeaseRecord
-	// viceRecord is what cssc-address reads on a vice; nil in a cluster of one.
-	viceRecord LeaseRecord
-	leaseClock func() election.Instant
+	*common
+
 	// now is the newest reading of leaseClock.
 	now election.Instant
 
 	machine *election.Machine
 	// deadline is the time of the machine's next step.
 	deadline election.Instant
-	// leaseInForce is the lease that Agent.CheckLease reads.
-	leaseInForce *atomic.Pointer[election.Lease]
 	// The fields sent… hold the newest events of their kind.
 	sentReadiness election.ReadinessChanged
 	sentLeft      []levels.NodeID
@@ -44,7 +37,7 @@ type electionPart struct {
 
 // startElection creates the machine of the election, with the saved state of this boot, and connects to the other
 // nodes.
-func (l *loop) startElection(ctx context.Context, c config.Config, vote *election.State) error {
+func (l *loop) startElection(c config.Config, vote *election.State) error {
 	if vote != nil {
 		l.disk.durable.Term = max(l.disk.durable.Term, levels.Term(vote.Term))
 	}
@@ -55,16 +48,16 @@ func (l *loop) startElection(ctx context.Context, c config.Config, vote *electio
 			return fmt.Errorf("start the agent: %w", err)
 		}
 		l.gossip.peers = peers
-		l.gossip.shared.Store(&l.gossip.peers)
+		l.agent.sharedPeers.Store(&l.gossip.peers)
 	}
 	now := l.ports.LeaseClock()
 	own := l.startup.restored && l.view.Role == levels.RoleMaster
-	held := l.previousLease(ctx, c, vote)
+	held := l.previousLease(c, vote)
 	l.restoreLeftovers(vote, held, own)
 	options := election.Options{
 		Config: c.Election(), State: vote, MinTerm: election.Term(max(l.disk.durable.Term, l.view.Term)),
 		Serving: own || l.leftovers.remain() && (vote != nil || held.Term != 0), Now: now, FirstRound: election.Round(now), FirstSerial: uint64(max(0, time.Now().UnixNano())), Left: l.gossip.left,
-		ViceLease: l.savedLease(ctx, l.ports.ViceLease),
+		ViceLease: l.savedLease(l.ports.ViceLease),
 		Readiness: l.currentReadiness(), NewVoter: election.VoterID(rand.Uint64() | 1), NewCluster: election.ClusterID(rand.Uint64() | 1),
 	}
 	if held.Term != 0 && !l.gossip.left && (l.startup.restored || c.ClusterOfOne()) { // else the services start again, in a term of their own
@@ -75,9 +68,8 @@ func (l *loop) startElection(ctx context.Context, c config.Config, vote *electio
 	l.election.sentReadiness.Readiness, l.election.serving = options.Readiness, options.Serving || options.Lease.Term != 0
 	l.election.machine = election.New(options)
 	l.role.noMasterAt = l.ports.Clock().Add(c.Mastership.Lease * 3 / 2)
-	l.tasks.runPeers(l.gossip.peers)
-	l.tasks.servePeers(l.gossip.peers)
-	_ = l.stepElection(ctx, election.Ticked{})
+	l.gossip.serve()
+	_ = l.stepElection(election.Ticked{})
 
 	return nil
 }
@@ -100,7 +92,7 @@ func withVoters(c, before config.Config, vote *election.State) config.Config {
 }
 
 // previousLease is the lease of an earlier process of the agent in this boot.
-func (l *loop) previousLease(ctx context.Context, c config.Config, vote *election.State) election.Lease {
+func (l *loop) previousLease(c config.Config, vote *election.State) election.Lease {
 	alone := c.ClusterOfOne() && (vote == nil || len(vote.Record.Voters) < 2) // others may have elected a master since
 	switch {
 	case alone && l.startup.restored && l.view.Master == c.Levels.Node:
@@ -109,11 +101,11 @@ func (l *loop) previousLease(ctx context.Context, c config.Config, vote *electio
 		return election.Lease{}
 	}
 
-	return l.savedLease(ctx, l.ports.Lease)
+	return l.savedLease(l.ports.Lease)
 }
 
 // savedLease is the lease that a record of this boot contains, or zero.
-func (l *loop) savedLease(ctx context.Context, from LeaseRecord) election.Lease {
+func (l *loop) savedLease(from LeaseRecord) election.Lease {
 	if from == nil {
 		return election.Lease{}
 	}
@@ -121,7 +113,7 @@ func (l *loop) savedLease(ctx context.Context, from LeaseRecord) election.Lease 
 	switch {
 	case errors.Is(err, lease.ErrNone):
 	case err != nil:
-		l.journal.log(ctx, msgStateDamaged, "file", "the lease record", "error", err.Error())
+		l.journal.Log(journal.StateDamaged, "file", "the lease record", "error", err.Error())
 	case record.Held && record.Boot == lease.BootOf(l.incarnation):
 		return election.Lease{Term: election.Term(record.Term), From: election.Instant(record.From), Until: election.Instant(record.Until)}
 	}
@@ -131,7 +123,7 @@ func (l *loop) savedLease(ctx context.Context, from LeaseRecord) election.Lease 
 
 // readClock returns the present time of the election.
 func (e *electionPart) readClock() election.Instant {
-	e.now = e.leaseClock()
+	e.now = e.ports.LeaseClock()
 
 	return e.now
 }
@@ -142,7 +134,7 @@ func (e *electionPart) due(now levels.Instant) levels.Instant { return now.Add(e
 
 // stepElection steps the election and performs its actions: first the lease record and the kill, which must not wait for
 // the disk, then the disk, then the messages, so that every message is true when it is read.
-func (l *loop) stepElection(ctx context.Context, event election.Event) error {
+func (l *loop) stepElection(event election.Event) error {
 	result := l.election.machine.Step(l.election.readClock(), event)
 	l.election.deadline = result.Wake
 	l.eventful = l.eventful || result.Err != nil || result.Persist != nil
@@ -152,15 +144,15 @@ func (l *loop) stepElection(ctx context.Context, event election.Event) error {
 	for _, action := range result.Actions {
 		if kill, ok := action.(election.KillMembers); ok {
 			l.roleFiles.revoke(kill.Term)
-			l.units.killMembers(ctx, kill)
+			l.units.killMembers(kill)
 		}
 	}
 	saved := l.disk.saveVote(result.Persist)
 	for _, action := range result.Actions {
-		l.performElection(ctx, action, saved)
+		l.performElection(action, saved)
 	}
 	if !saved {
-		return errors.Join(result.Err, l.stepElection(ctx, election.PersistFailed{})) // which never persists
+		return errors.Join(result.Err, l.stepElection(election.PersistFailed{})) // which never persists
 	}
 
 	return result.Err
@@ -168,7 +160,7 @@ func (l *loop) stepElection(ctx context.Context, event election.Event) error {
 
 // recordLease writes the lease for the guard. A lost lease ends at once, and stays in the record until none of its units run.
 func (e *electionPart) recordLease() {
-	if e.record == nil {
+	if e.ports.Lease == nil {
 		return
 	}
 	held := e.machine.Lease()
@@ -182,19 +174,19 @@ func (e *electionPart) recordLease() {
 			next.KillAt = int64(held.Until) - int64(e.machine.KillMargin())/2
 		}
 	case e.serving:
-		if last, err := e.record.Last(); err == nil && last.Held && last.KillAt > int64(e.now) {
+		if last, err := e.ports.Lease.Last(); err == nil && last.Held && last.KillAt > int64(e.now) {
 			last.KillAt, last.Until = int64(e.now), int64(e.now)
-			e.record.Write(last)
+			e.ports.Lease.Write(last)
 		}
 
 		return
 	}
-	writeIfNew(e.record, next)
+	writeIfNew(e.ports.Lease, next)
 }
 
 // recordViceLease writes the lease of the vice.
 func (e *electionPart) recordViceLease() {
-	if e.viceRecord == nil {
+	if e.ports.ViceLease == nil {
 		return
 	}
 	next := lease.Record{Boot: lease.BootOf(e.incarnation)}
@@ -202,7 +194,7 @@ func (e *electionPart) recordViceLease() {
 		next.Held, next.Term = true, uint64(held.Term)
 		next.From, next.Until, next.KillAt = int64(held.From), int64(held.Until), int64(held.Until)
 	}
-	writeIfNew(e.viceRecord, next)
+	writeIfNew(e.ports.ViceLease, next)
 }
 
 func writeIfNew(record LeaseRecord, next lease.Record) {
@@ -216,13 +208,13 @@ func writeIfNew(record LeaseRecord, next lease.Record) {
 // recordLeaseInForce publishes the lease for CheckLease, before the disk and before any message that returns it.
 func (e *electionPart) recordLeaseInForce() {
 	held := e.machine.Lease()
-	if last := e.leaseInForce.Load(); last == nil || *last != held {
-		e.leaseInForce.Store(&held)
+	if last := e.agent.leaseInForce.Load(); last == nil || *last != held {
+		e.agent.leaseInForce.Store(&held)
 	}
 }
 
 // performElection performs one action of the election.
-func (l *loop) performElection(ctx context.Context, action election.Action, saved bool) {
+func (l *loop) performElection(action election.Action, saved bool) {
 	switch action := action.(type) {
 	case election.Send:
 		if saved {
@@ -231,7 +223,7 @@ func (l *loop) performElection(ctx context.Context, action election.Action, save
 
 		return
 	case election.RoleDecided:
-		l.applyRoleDecision(ctx, action)
+		l.applyRoleDecision(action)
 	case election.MasterProgressed:
 		l.role.masterProgress = levels.MasterProgress{
 			Master: levels.NodeID(action.Master), Term: levels.Term(action.Term), Started: action.Progress.Started,
@@ -245,58 +237,58 @@ func (l *loop) performElection(ctx context.Context, action election.Action, save
 	case election.RestartGranted:
 		l.restart.granted = true
 		if l.election.machine.Lease().Term != 0 { // else there is no role to keep
-			l.journal.log(ctx, msgRestartGranted, "until", untilText(action.Until))
+			l.journal.Log(journal.RestartGranted, "until", untilText(action.Until))
 		}
 	case election.Log:
-		l.journal.log(ctx, msgElection, "topic", action.Topic, "text", action.Text)
+		l.journal.Log(journal.Election, "topic", action.Topic, "text", action.Text)
 	}
 	l.eventful = true
 }
 
 // updateElection sends the election what has changed on this node.
-func (l *loop) updateElection(ctx context.Context) {
-	l.updateReadiness(ctx)
+func (l *loop) updateElection() {
+	l.updateReadiness()
 	if left := slices.Sorted(maps.Keys(l.gossip.leftAt)); !slices.Equal(left, l.election.sentLeft) {
 		l.election.sentLeft = left
 		event := election.NodesLeft{}
 		for _, node := range left {
 			event.Nodes = append(event.Nodes, election.NodeID(node))
 		}
-		_ = l.stepElection(ctx, event)
+		_ = l.stepElection(event)
 	}
 	view := l.view
 	if progress := progressOf(view); progress != l.election.sentProgress {
 		l.election.sentProgress = progress
-		_ = l.stepElection(ctx, election.ProgressChanged{Progress: progress})
+		_ = l.stepElection(election.ProgressChanged{Progress: progress})
 	}
 	// An event in the queue can still make this node master, by an older decision.
 	becomesMaster := len(l.queue) > 0 || !l.role.followsElection && l.role.decision.Role == levels.RoleMaster
 	serving := view.Role == levels.RoleMaster || l.role.decision.Role == levels.RoleMaster || l.leftovers.remain()
 	if !becomesMaster && (serving != l.election.serving || serving != l.election.machine.Serving()) {
-		l.updateServing(ctx, serving)
+		l.updateServing(serving)
 	}
 	if !serving {
-		l.problems.clear(callKill) // its units have stopped after all
+		l.problems.Clear(callKill) // its units have stopped after all
 	}
-	l.followStopRequest(ctx)
+	l.followStopRequest()
 	if vice := l.machine.MayRunUnitsOf(levels.RoleVice); vice != l.election.vice {
 		l.election.vice = vice
 		if !vice {
-			_ = l.stepElection(ctx, election.ViceStopped{})
+			_ = l.stepElection(election.ViceStopped{})
 		}
 	}
 	l.gossip.sendRoleHolders(view)
 	l.publishState(view)
 }
 
-func (l *loop) updateReadiness(ctx context.Context) {
+func (l *loop) updateReadiness() {
 	event := election.ReadinessChanged{
 		Readiness: l.currentReadiness(), Yielding: isGivingUpRole(l.view) || l.leftovers.elsewhere != "",
 		Leaving: l.leave.pending != nil && !l.leave.pending.KeepVoting,
 	}
 	if event != l.election.sentReadiness {
 		l.election.sentReadiness = event
-		_ = l.stepElection(ctx, event)
+		_ = l.stepElection(event)
 	}
 }
 
@@ -315,9 +307,9 @@ func progressOf(view *levels.View) election.Progress {
 	}
 }
 
-func (l *loop) updateServing(ctx context.Context, serving bool) {
+func (l *loop) updateServing(serving bool) {
 	l.election.serving = serving
-	_ = l.stepElection(ctx, election.ServingChanged{Serving: serving})
+	_ = l.stepElection(election.ServingChanged{Serving: serving})
 }
 
 // currentReadiness reports to the election whether this node can take a role.
@@ -333,7 +325,7 @@ func (l *loop) publishState(view *levels.View) {
 	c, problem := l.config.Load(), l.localProblem(view)
 	state := levels.GossipState{
 		Node: view.Node, State: view.State, Role: view.Role, Term: view.Term, Reached: view.Reached, InitStarted: view.ReachedAny,
-		Qualified: view.Qualified, ConfigHash: c.Hash, Fingerprint: c.Fingerprint, Version: l.options.Version, Incarnation: l.incarnation,
+		Qualified: view.Qualified, ConfigHash: c.Hash, Fingerprint: c.Fingerprint, Version: l.agent.options.Version, Incarnation: l.incarnation,
 		RunningLevel: runningLevel(view), Problem: problem.Text, ProblemKind: problem.Kind, InBackoff: view.Barred != nil,
 		StillServing: len(l.leftovers.running) > 0,
 	}
@@ -345,7 +337,7 @@ func (l *loop) publishState(view *levels.View) {
 }
 
 // releaseRole gives the role back after its last service has stopped.
-func (l *loop) releaseRole(ctx context.Context, to levels.NodeID) {
+func (l *loop) releaseRole(to levels.NodeID) {
 	if l.units.leftToSystemd && !l.config.Load().ClusterOfOne() && l.election.machine.Lease().Term != 0 {
 		l.awaitSystemd()
 
@@ -357,9 +349,9 @@ func (l *loop) releaseRole(ctx context.Context, to levels.NodeID) {
 		return
 	}
 	if l.view.Role != levels.RoleMaster {
-		l.updateServing(ctx, false)
+		l.updateServing(false)
 	}
-	err := l.stepElection(ctx, election.ReleaseRequested{To: election.NodeID(to)})
+	err := l.stepElection(election.ReleaseRequested{To: election.NodeID(to)})
 	l.push(levels.RoleReleased{Err: errorText(err)})
 }
 

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -152,9 +151,9 @@ func TestRebootWithAFailedStop(t *testing.T) {
 // TestNewerTermEndsTheRecordedLease lets a master with most of its lease left learn of a successor, as after a pause of its clock.
 func TestNewerTermEndsTheRecordedLease(t *testing.T) {
 	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
-		err := n1.agent.call(c.t.Context(), func(ctx context.Context, l *loop) {
+		err := n1.agent.call(c.t.Context(), func(l *loop) {
 			l.push(levels.Ticked{})
-			_ = l.stepElection(ctx, election.Received{Message: election.Message{
+			_ = l.stepElection(election.Received{Message: election.Message{
 				Kind: election.KindPromise, Wire: election.Wire2, From: "n2", To: "n1", Term: 1,
 				Refusal: election.RefusalTerm, MasterTerm: 2, Master: "n2",
 			}})
@@ -178,7 +177,7 @@ func TestStallInASwitchover(t *testing.T) {
 		n1.register(":1.9", &component{name: "web", takes: time.Second}, "demote:last", "promote:0")
 		c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
 		time.Sleep(time.Second / 2)
-		_ = n1.agent.call(c.t.Context(), func(context.Context, *loop) { time.Sleep(5 * time.Minute) })
+		_ = n1.agent.call(c.t.Context(), func(*loop) { time.Sleep(5 * time.Minute) })
 		c.requireSingleMaster(5 * testLease)
 		if s := c.waitRole("n1", levels.RoleSpare); s.FailedPromote != nil || strings.Contains(n1.serviceLog(), "call web promote") {
 			t.Errorf("failed promote %+v, services saw %q", s.FailedPromote, n1.serviceLog())

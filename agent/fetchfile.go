@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -43,7 +45,7 @@ type fileResponse struct {
 func (a *Agent) handleFile(ctx context.Context, from levels.NodeID, request fileRequest) (any, error) {
 	var c *config.Config
 	var answer fileResponse
-	if err := a.callAndWait(ctx, func(_ context.Context, l *loop) {
+	if err := a.callAndWait(ctx, func(l *loop) {
 		cluster := l.election.machine.View().Cluster
 		c, answer.Generation, answer.Cluster = l.config.Load(), l.files.generationInForce(cluster), store.HexID(cluster)
 	}); err != nil {
@@ -83,7 +85,7 @@ func (l *loop) requestFile(now levels.Instant) {
 		l.files.master, l.files.askAt, l.files.asked = master, now, 0
 	}
 	switch {
-	case l.tasks.calls[callFile] || now < l.files.askAt:
+	case l.tasks.IsRunning(callFile) || now < l.files.askAt:
 		return
 	case c.ClusterOfOne() || !l.startup.acceptsRequests || l.gossip.left || l.restart.requested || l.ports.Files == nil || !c.Security.RemoteApply:
 		l.files.askAt = now.Add(fileInterval)
@@ -100,14 +102,13 @@ func (l *loop) requestFile(now levels.Instant) {
 	if isUrgent {
 		l.files.askAt = now.Add(urgentFileInterval)
 	}
-	agent := l.tasks.agent
-	l.tasks.call(callFile, fileTimeout+requestTimeout, func(ctx context.Context) error {
-		answer, err := ask(ctx, agent)
+	l.tasks.Call(tasks.Call{Name: callFile, Timeout: fileTimeout + requestTimeout}, func(ctx context.Context) error {
+		answer, err := ask(ctx, l.agent)
 		if err != nil || len(answer.File) == 0 {
 			return nil //nolint:nilerr // an older release, or a node that is off
 		}
 
-		return agent.takeFile(ctx, answer)
+		return l.agent.takeFile(ctx, answer)
 	})
 }
 
@@ -175,7 +176,7 @@ func (a *Agent) Join(ctx context.Context, request levels.JoinRequest) ([]string,
 		return nil, fmt.Errorf("join: %w: the agent has just started", levels.ErrTryAgain)
 	}
 	var record election.Record
-	if err := a.callAndWait(ctx, func(_ context.Context, l *loop) { record = l.election.machine.View().Record }); err != nil {
+	if err := a.callAndWait(ctx, func(l *loop) { record = l.election.machine.View().Record }); err != nil {
 		return nil, err
 	}
 	switch {
@@ -229,9 +230,9 @@ func orDefault(name string) string {
 func (a *Agent) join(ctx context.Context, request levels.JoinRequest, answer fileResponse) error {
 	var refused error
 	forget := forgetRequest()
-	if err := a.callAndWait(ctx, func(ctx context.Context, l *loop) {
-		refused = l.stepElection(ctx, forget)
-		l.journal.log(ctx, msgElection, "topic", "join", "text", fmt.Sprintf("join the cluster of %s, requested by %s", request.Address, request.By), "error", errorText(refused))
+	if err := a.callAndWait(ctx, func(l *loop) {
+		refused = l.stepElection(forget)
+		l.journal.Log(journal.Election, "topic", "join", "text", fmt.Sprintf("join the cluster of %s, requested by %s", request.Address, request.By), "error", errorText(refused))
 	}); err != nil {
 		return err
 	}

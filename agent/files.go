@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -147,18 +149,17 @@ func (l *loop) loadInstalled(now levels.Instant) {
 	l.files.applied.mutex.Lock()
 	installed := l.files.applied.state
 	l.files.applied.mutex.Unlock()
-	if !installed.Pending || l.tasks.calls[callLoadFile] || now < l.files.loadAt || !l.startup.acceptsRequests || l.restart.requested {
+	if !installed.Pending || l.tasks.IsRunning(callLoadFile) || now < l.files.loadAt || !l.startup.acceptsRequests || l.restart.requested {
 		return
 	}
 	l.files.loadAt = now.Add(loadFilePause)
-	agent := l.tasks.agent
-	l.tasks.call(callLoadFile, l.reloadTimeout(), func(ctx context.Context) error {
-		restarts, err := agent.reload(ctx)
+	l.tasks.Call(tasks.Call{Name: callLoadFile, Timeout: l.reloadTimeout()}, func(ctx context.Context) error {
+		restarts, err := l.agent.reload(ctx)
 		if err != nil || restarts { // the next process loads it again
 			return err
 		}
 
-		return agent.changeApplied(func(s *store.AppliedState) {
+		return l.agent.changeApplied(func(s *store.AppliedState) {
 			// Another file that was installed meanwhile is still to be loaded.
 			s.Pending = s.Generation != installed.Generation || s.Cluster != installed.Cluster
 		})
@@ -176,7 +177,7 @@ func needsRestart(now, next *config.Config) bool {
 
 // restart schedules a restart of the agent. Its role and services stay.
 func (a *Agent) restart(ctx context.Context) error {
-	return a.callAndWait(ctx, func(_ context.Context, l *loop) {
+	return a.callAndWait(ctx, func(l *loop) {
 		if l.restart.at == 0 {
 			l.restart.at = l.ports.Clock().Add(restartDelay)
 		}
@@ -202,13 +203,13 @@ type filePart struct {
 func (f *filePart) askSoon(now levels.Instant) { f.askAt, f.sinceMaster = now, now }
 
 // followFiles loads, requests and removes what the applied files require.
-func (l *loop) followFiles(ctx context.Context, now levels.Instant) {
+func (l *loop) followFiles(now levels.Instant) {
 	l.loadInstalled(now)
 	l.requestFile(now)
-	l.dropUnlisted(ctx)
+	l.dropUnlisted()
 	if l.restart.at != 0 && now >= l.restart.at && !l.restart.requested {
-		l.journal.log(ctx, msgElection, "topic", "restart", "text", "the agent restarts to take up its configuration; services and roles stay")
-		l.requestRestartGrant(ctx)
+		l.journal.Log(journal.Election, "topic", "restart", "text", "the agent restarts to take up its configuration; services and roles stay")
+		l.requestRestartGrant()
 	}
 }
 
@@ -232,7 +233,7 @@ func (l *loop) filesDue() levels.Instant {
 	}
 	l.files.applied.mutex.Lock()
 	defer l.files.applied.mutex.Unlock()
-	if l.files.applied.state.Pending && !l.tasks.calls[callLoadFile] && l.startup.acceptsRequests {
+	if l.files.applied.state.Pending && !l.tasks.IsRunning(callLoadFile) && l.startup.acceptsRequests {
 		due = min(due, l.files.loadAt)
 	}
 
@@ -240,7 +241,7 @@ func (l *loop) filesDue() levels.Instant {
 }
 
 // dropUnlisted removes unlisted nodes that have no vote.
-func (l *loop) dropUnlisted(ctx context.Context) {
+func (l *loop) dropUnlisted() {
 	c := l.config.Load()
 	for _, node := range c.Nodes {
 		if node.Unlisted && !l.election.hasVote(node.Name) {
@@ -251,7 +252,7 @@ func (l *loop) dropUnlisted(ctx context.Context) {
 					next.Nodes = append(next.Nodes, other)
 				}
 			}
-			l.applyConfig(ctx, &next)
+			l.applyConfig(&next)
 
 			return
 		}

@@ -1,23 +1,19 @@
 package agent
 
 import (
-	"sync/atomic"
+	"context"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // gossipPart holds what this node has published by gossip and received from it.
 type gossipPart struct {
-	peers      Peers
-	problems   problems
-	leaseClock func() election.Instant
-	// push queues an event of the loop.
-	push func(levels.Event)
+	*common
 
-	// shared gives the peers to the methods of Agent.
-	shared    *atomic.Pointer[Peers]
+	peers     Peers
 	published levels.GossipState
 	// left reports that this node has left the gossip.
 	left bool
@@ -37,8 +33,22 @@ func (l *loop) clusterView(view *levels.View, gossip []levels.GossipState) clust
 	seen := l.election.machine.View()
 
 	return clusterview.New(clusterview.Input{
-		Config: l.config.Load(), Version: l.options.Version, Self: view, Election: &seen, GossipStates: gossip, LeftAt: l.gossip.leftAt,
+		Config: l.config.Load(), Version: l.agent.options.Version, Self: view, Election: &seen, GossipStates: gossip, LeftAt: l.gossip.leftAt,
 		Problem: l.localProblem(view), Now: l.ports.Clock(), LeaseNow: l.ports.LeaseClock(),
+	})
+}
+
+// serve keeps the connection to the other nodes open and answers their requests, until the loop ends.
+func (g *gossipPart) serve() {
+	g.tasks.Serve(func(ctx context.Context) tasks.Result {
+		err := g.peers.Run(ctx)
+
+		return func() { g.problems.Check("peers", levels.ProblemTaskFailed, err) }
+	})
+	g.tasks.Serve(func(ctx context.Context) tasks.Result {
+		g.agent.servePeers(ctx, g.peers)
+
+		return nil
 	})
 }
 
@@ -49,16 +59,16 @@ func (g *gossipPart) recordLeaves(gossip []levels.GossipState) {
 		if _, known := g.leftAt[state.Node]; !state.Left {
 			delete(g.leftAt, state.Node)
 		} else if !known {
-			g.leftAt[state.Node] = g.leaseClock()
+			g.leftAt[state.Node] = g.ports.LeaseClock()
 		}
 	}
 }
 
 // updatePeerProblems replaces the problems of the connections to other nodes.
 func (g *gossipPart) updatePeerProblems() {
-	g.problems.clearAll(peerTopic)
+	g.problems.ClearAll(peerTopic)
 	for _, problem := range peerProblems(g.peers) {
-		g.problems[peerTopic+problem.Text] = problem
+		g.problems.Put(peerTopic+problem.Text, problem)
 	}
 }
 

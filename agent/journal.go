@@ -5,10 +5,9 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-)
 
-// messageIDKey is the attribute for the journal field MESSAGE_ID.
-const messageIDKey = "message_id"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+)
 
 // The priorities of syslog that journald knows.
 const (
@@ -64,7 +63,7 @@ func (h *JournalHandler) Handle(_ context.Context, record slog.Record) error {
 	separator := ": "
 	add := func(attr slog.Attr, group string) {
 		value := attr.Value.Resolve().String()
-		if attr.Key == messageIDKey {
+		if attr.Key == journal.IDKey {
 			fields["MESSAGE_ID"] = value
 
 			return
@@ -88,13 +87,13 @@ func (h *JournalHandler) Handle(_ context.Context, record slog.Record) error {
 }
 
 // LogEnded logs why the process ends unexpectedly.
-func LogEnded(ctx context.Context, handler slog.Handler, cause error) {
-	journal{handler}.log(ctx, msgAgentEnded, "cause", cause.Error())
+func LogEnded(_ context.Context, handler slog.Handler, cause error) {
+	journal.Writer{Handler: handler}.Log(journal.AgentEnded, "cause", cause.Error())
 }
 
 // LogLost logs the number of messages that a handler could not send.
-func LogLost(ctx context.Context, handler slog.Handler, count int64) {
-	journal{handler}.log(ctx, msgJournalLost, "count", count)
+func LogLost(_ context.Context, handler slog.Handler, count int64) {
+	journal.Writer{Handler: handler}.Log(journal.JournalLost, "count", count)
 }
 
 func quoteWhenNeeded(value string) string {

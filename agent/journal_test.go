@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 )
 
 // TestJournalEntries checks the fields and the message of entries.
@@ -24,13 +26,13 @@ func TestJournalEntries(t *testing.T) {
 
 		return nil
 	})
-	journal{handler: handler}.log(t.Context(), msgSequenceHeld, "level", 3, "reason", "a failed: \"x\"\nsee its log", "empty", "")
+	journal.Writer{Handler: handler}.Log(journal.SequenceHeld, "level", 3, "reason", "a failed: \"x\"\nsee its log", "empty", "")
 	log := slog.New(handler)
 	log.DebugContext(t.Context(), "not wanted")
 	log.With("peer", "n2").WithGroup("bus").WarnContext(t.Context(), "lost", "tries", 4)
 	want := []sent{
 		{priorityError, `sequence is held: level=3 reason="a failed: 'x'; see its log"`, map[string]string{
-			"SYSLOG_IDENTIFIER": "cssc-agent", "MESSAGE_ID": msgSequenceHeld.describe().id,
+			"SYSLOG_IDENTIFIER": "cssc-agent", "MESSAGE_ID": journal.SequenceHeld.ID,
 			"CSSC_LEVEL": "3", "CSSC_REASON": "a failed: \"x\"\nsee its log", "CSSC_EMPTY": "",
 		}},
 		{priorityWarning, "lost: peer=n2 bus_tries=4", map[string]string{
@@ -57,17 +59,19 @@ func TestCatalogMatchesMessages(t *testing.T) {
 		id, rest, _ := strings.Cut(entry, "\n")
 		entries[id] = rest
 	}
-	seen := map[string]messageKind{}
-	for kind := msgUnknown + 1; kind < messageCount; kind++ {
-		fixed := kind.describe()
-		if len(fixed.id) != 32 || fixed.text == "" || seen[fixed.id] != 0 {
-			t.Errorf("kind %d: identifier %q and text %q, want both, and the identifier once", kind, fixed.id, fixed.text)
+	declared, err := os.ReadFile("internal/journal/messages.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, match := range regexp.MustCompile(`(\w+) += Message\{"(.*?)", \w+, "(.*)"\}`).FindAllStringSubmatch(string(declared), -1) {
+		name, id, fixed := match[1], match[2], match[3]
+		if len(id) != 32 || fixed == "" {
+			t.Errorf("%s: identifier %q and text %q, want both", name, id, fixed)
 		}
-		seen[fixed.id] = kind
-		if entry := entries[fixed.id]; !strings.Contains(entry, "Subject: ") || !strings.Contains(entry, "Defined-By: cssc\n") {
-			t.Errorf("%q has no entry in the catalogue", fixed.text)
+		if entry := entries[id]; !strings.Contains(entry, "Subject: ") || !strings.Contains(entry, "Defined-By: cssc\n") {
+			t.Errorf("%s has no entry of its own in the catalog", name)
 		}
-		delete(entries, fixed.id)
+		delete(entries, id)
 	}
 	for id := range entries {
 		t.Errorf("catalogue entry %s is no message", id)
@@ -77,7 +81,7 @@ func TestCatalogMatchesMessages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range files {
+	for _, file := range append(files, "internal/journal/journal.go") {
 		source, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -2,10 +2,8 @@ package agent
 
 import (
 	"context"
-	"sync/atomic"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -39,31 +37,5 @@ func (a *Agent) CheckLease(term levels.Term) (remains time.Duration, held bool) 
 
 // Heartbeat returns nil when the loop has responded, between two batches. It returns an error if ctx ends first.
 func (a *Agent) Heartbeat(ctx context.Context) error {
-	return a.call(ctx, func(context.Context, *loop) {})
-}
-
-// endpointPart configures the endpoints and reports their problem.
-type endpointPart struct {
-	endpoints Endpoints // nil in most tests
-	config    *atomic.Pointer[config.Config]
-	problems  problems
-}
-
-// configure sets the configured address.
-func (e *endpointPart) configure() {
-	if e.endpoints != nil {
-		e.endpoints.Listen(e.config.Load().Endpoints.Listen)
-	}
-}
-
-// updateProblem updates the problem of the endpoints.
-func (e *endpointPart) updateProblem() {
-	if e.endpoints == nil {
-		return
-	}
-	if text := e.endpoints.Problem(); text != "" {
-		e.problems.set("endpoints", levels.ProblemEndpointsFailed, text)
-	} else {
-		e.problems.clear("endpoints")
-	}
+	return a.call(ctx, func(*loop) {})
 }

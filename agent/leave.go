@@ -1,9 +1,9 @@
 package agent
 
 import (
-	"context"
 	"fmt"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -39,32 +39,32 @@ func (l *loop) hasLeft() bool {
 }
 
 // endShutdown ends a shutdown, at once or when the vote is no longer needed.
-func (l *loop) endShutdown(ctx context.Context, action levels.LeaveCluster) {
+func (l *loop) endShutdown(action levels.LeaveCluster) {
 	if l.clusterOps.machine == nil {
-		l.leaveElection(ctx, action)
+		l.leaveElection(action)
 
 		return
 	}
 	if l.leave.pending != nil && action.Mode == levels.ModeNoboot {
 		l.leave.pending.Mode, l.leave.pending.Reason = action.Mode, action.Reason // the shutdown was canceled
 	}
-	if l.leave.pending != nil || l.tasks.calls[callLeave] {
+	if l.leave.pending != nil || l.tasks.IsRunning(callLeave) {
 		return
 	}
 	l.leave.pending, l.leave.votesFor = &action, levels.NodeID(l.election.machine.View().Master)
 	l.leave.deadline = l.ports.Clock().Add(l.config.Load().Shutdown.Timeout)
 	if !action.KeepVoting {
 		l.leave.deadline = l.ports.Clock().Add(leaveLeases * l.config.Load().Mastership.Lease)
-		l.updateReadiness(ctx)
+		l.updateReadiness()
 	} else if l.isVoteNeeded() {
-		l.journal.log(ctx, msgClusterOperation, "topic", "linger", "text",
+		l.journal.Log(journal.ClusterOperation, "topic", "linger", "text",
 			fmt.Sprintf("all is stopped here; this node stays a voter until %s has stopped, too", l.leave.votesFor))
 	}
-	l.endShutdownWhenFree(ctx)
+	l.endShutdownWhenFree()
 }
 
 // endShutdownWhenFree ends a pending shutdown if the vote is no longer needed and another node may take over.
-func (l *loop) endShutdownWhenFree(ctx context.Context) {
+func (l *loop) endShutdownWhenFree() {
 	if l.leave.pending == nil {
 		return
 	}
@@ -75,22 +75,22 @@ func (l *loop) endShutdownWhenFree(ctx context.Context) {
 		return
 	}
 	if l.election.machine.Lease().Term != 0 && !l.leftovers.remain() { // the successor may need the vote of this node
-		l.updateServing(ctx, false)
-		_ = l.stepElection(ctx, election.ReleaseRequested{})
+		l.updateServing(false)
+		_ = l.stepElection(election.ReleaseRequested{})
 	}
 	if l.waitsForSystemd() || l.isVoteNeeded() {
 		return
 	}
 	action := *l.leave.pending
 	l.leave.pending = nil
-	l.leaveElection(ctx, action)
+	l.leaveElection(action)
 }
 
-func (l *loop) leaveElection(ctx context.Context, action levels.LeaveCluster) {
+func (l *loop) leaveElection(action levels.LeaveCluster) {
 	if l.view.Role != levels.RoleMaster && !l.leftovers.remain() && !l.leftovers.mounted {
-		l.updateServing(ctx, false)
+		l.updateServing(false)
 	}
-	_ = l.stepElection(ctx, election.LeaveRequested{})
+	_ = l.stepElection(election.LeaveRequested{})
 	l.leaveAndEnd(action)
 }
 

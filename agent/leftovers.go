@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -37,6 +39,8 @@ type leftoverPart struct {
 	elsewhere string
 	// retryAt is the time of the next attempt to stop them.
 	retryAt levels.Instant
+	// isStopping reports that the result of an attempt is outstanding.
+	isStopping bool
 	// cancel ends the attempt in progress. It is nil if there is none, or if its result is outdated.
 	cancel context.CancelFunc
 	// release is the successor in a request for a release that waits for their end; nil if none waits.
@@ -92,8 +96,6 @@ type leftoversDone struct {
 	units, running []string
 }
 
-func (leftoversDone) message() {}
-
 // leftoversAfter returns what a stop of the units has left.
 func leftoversAfter(units []string, members []levels.Member, err error) leftoversDone {
 	running := slices.Clone(units)
@@ -138,24 +140,24 @@ func (l *loop) endLeftovers(now levels.Instant) {
 	if isDemoting { // they are being killed already, so the task only waits
 		order.Keep, order.Kill, limit = nil, false, leftoverAlarmDelay
 	}
-	driver, journal, unknown := l.ports.Units, l.journal, part.unknown
-	attempt, cancel := context.WithTimeout(l.tasks.context, limit)
-	l.tasks.calls[callLeftovers], part.cancel = true, cancel
-	l.tasks.run(limit, func(ctx context.Context) taskResult {
+	driver, log, unknown := l.ports.Units, l.journal, part.unknown
+	attempt, cancel := context.WithTimeout(l.tasks.Context(), limit)
+	part.isStopping, part.cancel = true, cancel
+	l.tasks.Run(limit, func(ctx context.Context) tasks.Result {
 		if len(order.Units) == 0 {
-			return leftoversDone{}
+			return func() { l.handleLeftovers(leftoversDone{}) }
 		}
 		members, err := driver.Stop(attempt, order)
 		if unknown {
-			journal.logFoundRunning(ctx, members, order.Kill)
+			logFoundRunning(log, members, order.Kill)
 		}
 
-		return leftoversAfter(order.Units, members, err)
+		return func() { l.handleLeftovers(leftoversAfter(order.Units, members, err)) }
 	})
 }
 
 // logFoundRunning reports the master's units that a new agent has found running and has stopped.
-func (j journal) logFoundRunning(ctx context.Context, members []levels.Member, wereKilled bool) {
+func logFoundRunning(log journal.Writer, members []levels.Member, wereKilled bool) {
 	var units []string
 	for _, member := range members {
 		if member.Outcome == levels.OutcomeDone {
@@ -165,16 +167,16 @@ func (j journal) logFoundRunning(ctx context.Context, members []levels.Member, w
 	switch {
 	case len(units) == 0:
 	case wereKilled:
-		j.log(ctx, msgMembersKilled, "reason", "they are left from a mastership before this start of the agent", "units", fmt.Sprint(units))
+		log.Log(journal.MembersKilled, "reason", "they are left from a mastership before this start of the agent", "units", fmt.Sprint(units))
 	default:
-		j.log(ctx, msgStrayStopped, "reason", "they ran before the agent started; the master starts them again", "units", fmt.Sprint(units))
+		log.Log(journal.StrayStopped, "reason", "they ran before the agent started; the master starts them again", "units", fmt.Sprint(units))
 	}
 }
 
 // canEndLeftovers reports whether there are leftovers, and no attempt to stop them that has not ended. A master may still
 // stop its units in order.
 func (l *loop) canEndLeftovers() bool {
-	return l.leftovers.remain() && !l.tasks.calls[callLeftovers] && l.units.members != nil &&
+	return l.leftovers.remain() && !l.leftovers.isStopping && l.units.members != nil &&
 		(l.view.Role != levels.RoleMaster || l.isDemoteOverdue())
 }
 
@@ -185,9 +187,9 @@ func (l *loop) isDemoteOverdue() bool {
 }
 
 // handleLeftovers applies the result of an attempt, and answers a release that waits for it.
-func (l *loop) handleLeftovers(ctx context.Context, result leftoversDone) {
+func (l *loop) handleLeftovers(result leftoversDone) {
 	part := &l.leftovers
-	delete(l.tasks.calls, callLeftovers)
+	part.isStopping = false
 	if part.cancel == nil {
 		return
 	}
@@ -198,10 +200,10 @@ func (l *loop) handleLeftovers(ctx context.Context, result leftoversDone) {
 	if to == nil {
 		return
 	}
-	l.sendRole(ctx) // a decision that has waited for the result precedes the response
+	l.sendRole() // a decision that has waited for the result precedes the response
 	part.release = nil
 	if !part.remain() {
-		l.releaseRole(ctx, *to)
+		l.releaseRole(*to)
 
 		return
 	}
@@ -240,7 +242,7 @@ func (l *loop) blocksSuccessor() bool {
 }
 
 // reportLeftovers raises the alarm for what this node and others could not stop, on every node.
-func (l *loop) reportLeftovers(ctx context.Context, view *levels.View, gossip []levels.GossipState) {
+func (l *loop) reportLeftovers(view *levels.View, gossip []levels.GossipState) {
 	running := map[levels.NodeID]string{}
 	l.leftovers.elsewhere = ""
 	for i := range gossip {
@@ -255,12 +257,12 @@ func (l *loop) reportLeftovers(ctx context.Context, view *levels.View, gossip []
 	for _, node := range l.config.Load().Nodes {
 		topic, problem := "leftovers of "+string(node.Name), running[node.Name]
 		if problem == "" {
-			l.problems.clear(topic)
+			l.problems.Clear(topic)
 
 			continue
 		}
-		if _, known := l.problems[topic]; !known {
-			l.journal.log(ctx, msgStillServing, "node", node.Name, "problem", problem)
+		if !l.problems.Has(topic) {
+			l.journal.Log(journal.StillServing, "node", node.Name, "problem", problem)
 		}
 		effect := "its mastership has ended"
 		if view.Master == node.Name || view.Master == "" && node.Name != view.Node {
@@ -268,6 +270,6 @@ func (l *loop) reportLeftovers(ctx context.Context, view *levels.View, gossip []
 		}
 		text := fmt.Sprintf("%[1]s %[2]s, which only a master may run, and %[3]s; "+
 			"on %[1]s, end what keeps it from stopping, or reboot", node.Name, problem, effect)
-		l.problems[topic] = levels.NewProblem(levels.ProblemLeftoverUnits, text).WithNode(node.Name)
+		l.problems.Put(topic, levels.NewProblem(levels.ProblemLeftoverUnits, text).WithNode(node.Name))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -91,9 +92,9 @@ func TestPanicStopsAgentAndKeepsState(t *testing.T) {
 		if err := <-r.result; err == nil || !strings.Contains(err.Error(), "internal error: told to") {
 			w.t.Errorf("Run = %v, want the panic as an error", err)
 		}
-		journal := strings.Join(w.journal, "\n")
-		if !strings.Contains(journal, msgInternalError.describe().id) || !strings.Contains(journal, "up") {
-			w.t.Errorf("journal lacks the state:\n%s", journal)
+		logged := strings.Join(w.journal, "\n")
+		if !strings.Contains(logged, journal.InternalError.ID) || !strings.Contains(logged, "up") {
+			w.t.Errorf("journal lacks the state:\n%s", logged)
 		}
 		w.set(func() { w.panics = false })
 		r = w.startAgent()

@@ -79,8 +79,8 @@ func (l *loop) setTimer(now levels.Instant) {
 	if l.election.deadline != 0 {
 		next = min(next, l.election.due(now))
 	}
-	if l.options.WatchdogInterval > 0 {
-		next = min(next, l.watchdogAt.Add(l.options.WatchdogInterval/6)) // an iteration for a renewal usually comes before
+	if l.agent.options.WatchdogInterval > 0 {
+		next = min(next, l.watchdogAt.Add(l.agent.options.WatchdogInterval/6)) // an iteration for a renewal usually comes before
 	}
 	if l.publisher.stale.Load() {
 		next = min(next, l.publisher.wake())

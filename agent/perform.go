@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -13,7 +16,7 @@ import (
 const taskSlack = 10 * time.Minute
 
 // recordAction saves, logs or collects an action before any client sees its effects.
-func (l *loop) recordAction(ctx context.Context, action levels.Action) {
+func (l *loop) recordAction(action levels.Action) {
 	l.leftovers.follow(action, l.machine.Role())
 	switch action := action.(type) {
 	case levels.PersistQualified:
@@ -26,30 +29,18 @@ func (l *loop) recordAction(ctx context.Context, action levels.Action) {
 		// The started units are observed from then on. The delay keeps a handover from waiting for PID 1.
 		l.resync.at = min(l.resync.at, l.ports.Clock().Add(resyncBusy))
 		l.disk.appendHistory(action.Record)
-		l.journal.logFinished(ctx, action.Record)
+		l.journal.LogNotice(action)
 		l.publisher.notices = append(l.publisher.notices, action)
 	case levels.ReportDropped:
-		l.journal.log(ctx, msgDropped, "reason", action.Reason)
+		l.journal.Log(journal.Dropped, "reason", action.Reason)
 	default:
-		l.journal.logNotice(ctx, action)
+		l.journal.LogNotice(action)
 		l.publisher.notices = append(l.publisher.notices, action)
 	}
-}
-
-func operationFields(operation levels.OperationView) []any {
-	fields := []any{
-		"operation", operation.ID, "kind", operation.Kind, "node", operation.Node, "by", operation.By,
-		"reason", operation.Reason, "result", operation.Result, "error", operation.Error,
-	}
-	if operation.Mode != levels.ModeNone {
-		fields = append(fields, "mode", operation.Mode)
-	}
-
-	return fields
 }
 
 // startParticipants starts callbacks and units in the order of the actions. Their results return as events.
-func (l *loop) startParticipants(ctx context.Context, actions []levels.Action) {
+func (l *loop) startParticipants(actions []levels.Action) {
 	for _, action := range actions {
 		switch action := action.(type) {
 		case levels.Invoke:
@@ -65,7 +56,7 @@ func (l *loop) startParticipants(ctx context.Context, actions []levels.Action) {
 			l.units.stopUnits(action)
 		case levels.ReportSequenceStarted:
 			if action.Sequence == levels.Demote {
-				_ = l.stepElection(ctx, election.DemoteStarted{})
+				_ = l.stepElection(election.DemoteStarted{})
 			}
 		default:
 		}
@@ -73,15 +64,15 @@ func (l *loop) startParticipants(ctx context.Context, actions []levels.Action) {
 }
 
 // performNodeActions does what concerns the whole node, after the reason was published.
-func (l *loop) performNodeActions(ctx context.Context, actions []levels.Action) {
+func (l *loop) performNodeActions(actions []levels.Action) {
 	for _, action := range actions {
 		switch action := action.(type) {
 		case levels.ReleaseRole:
-			l.releaseRole(ctx, action.To)
+			l.releaseRole(action.To)
 		case levels.RequestSwitchover:
 			l.requestSwitchover(action.Reason)
 		case levels.LeaveCluster:
-			l.endShutdown(ctx, action)
+			l.endShutdown(action)
 		case levels.ReportOperationStarted:
 			if action.Operation.Kind == levels.OperationStart {
 				l.role.followsElection = false // the machine no longer has its role, and gets it again
@@ -93,17 +84,13 @@ func (l *loop) performNodeActions(ctx context.Context, actions []levels.Action) 
 }
 
 // requestSwitchover requests a switchover like an operator would, with the same checks.
-func (l *loop) requestSwitchover(reason string) {
-	agent := l.tasks.agent
-	l.tasks.call(callSwitchover, requestTimeout, func(ctx context.Context) error {
-		_, _, err := agent.Operation(ctx, levels.OperationRequested{
-			Kind: levels.OperationSwitchover, By: levels.ByFailedMember, Reason: reason,
-		})
-		if err != nil {
-			return fmt.Errorf("no other node takes over although %s: %w", reason, err)
-		}
+func (c *common) requestSwitchover(reason string) {
+	operation := levels.OperationRequested{Kind: levels.OperationSwitchover, By: levels.ByFailedMember, Reason: reason}
+	call := tasks.Call{Name: problems.Switchover, Kind: levels.ProblemNoSuccessor, Timeout: requestTimeout}
+	c.tasks.Call(call, func(ctx context.Context) error {
+		_, _, err := c.agent.Operation(ctx, operation)
 
-		return nil
+		return problems.Wrap(err, "no other node takes over although "+reason)
 	})
 }
 
@@ -151,10 +138,9 @@ func (l *loop) startUnits(order levels.StartUnits) {
 
 		return
 	}
-	units, results, rest := l.ports.Units, l.tasks.results, l.units.delayStart(order.Target)
-	waitForProbes := l.resourceGate(order)
+	delay, waitForProbes := l.units.delayStart(order.Target), l.resourceGate(order)
 	l.units.runUnitTask(order.Task, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
-		if !rest.waitDelay(ctx) {
+		if !delay.waitDelay(ctx) {
 			return nil, context.Cause(ctx)
 		}
 		waitClosed(ctx, strays)
@@ -162,11 +148,8 @@ func (l *loop) startUnits(order levels.StartUnits) {
 			return nil, err
 		}
 
-		return units.Start(ctx, order, func(member levels.Member) {
-			select {
-			case results <- eventResult{levels.MemberSettled{Task: order.Task, Member: member}}:
-			case <-ctx.Done():
-			}
+		return l.ports.Units.Start(ctx, order, func(member levels.Member) {
+			l.tasks.Send(ctx, func() { l.push(levels.MemberSettled{Task: order.Task, Member: member}) })
 		})
 	})
 }

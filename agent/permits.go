@@ -2,8 +2,10 @@ package agent
 
 import (
 	"context"
+	"fmt"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
 )
@@ -19,47 +21,37 @@ const (
 
 // permitPart holds the requests that wait for an operation permit.
 type permitPart struct {
-	tasks *taskRunner
+	*common
+
+	// step steps the machine of the cluster-wide operations.
+	step func(clusterops.Event)
 	// waiting are the requests of this node.
 	waiting     map[clusterops.RequestID]queuedEvent
 	lastRequest clusterops.RequestID
 	// peerReplies receive the answers to other nodes.
-	peerReplies     map[clusterops.PeerRequestID]chan clusterops.PermitReply
+	peerReplies     map[clusterops.PeerRequestID]chan<- clusterops.PermitReply
 	lastPeerRequest clusterops.PeerRequestID
-}
-
-// permitMessage is a request of another node about permits: for one, to return one, or the idle check of a new
-// master.
-type permitMessage struct {
-	asked clusterops.PermitRequested
-	over  *clusterops.PermitReleased
-	// answer has capacity 1. It is set only in a request for a permit.
-	answer chan clusterops.PermitReply
-	// idle has capacity 1. It is set only in an idle check, which the master of the term sends.
-	idle   chan idleResponse
-	master levels.NodeID
-	term   levels.Term
 }
 
 // sendPermitRequest requests a permit from the master.
 func (p *permitPart) sendPermitRequest(action clusterops.RequestPermit) {
-	question := permitRequest{Kind: action.Kind, By: action.By}
-	p.tasks.runWithAgent(permitTimeout, func(ctx context.Context, a *Agent) taskResult {
+	request := permitRequest{Kind: action.Kind, By: action.By}
+	p.tasks.Run(permitTimeout, func(ctx context.Context) tasks.Result {
 		answered := clusterops.PermitReplied{RequestID: action.RequestID, From: action.To}
-		answer, err := callNode[permitResponse](ctx, a, outgoingCall{action.To, methodPermit, question, permitTimeout})
+		answer, err := callNode[permitResponse](ctx, p.agent, outgoingCall{action.To, methodPermit, request, permitTimeout})
 		if err == nil {
 			answered.Answer = clusterops.PermitReply{Outcome: answer.Outcome, Permit: answer.Permit, Text: answer.Text}
 		}
 
-		return clusterOpsResult{answered}
+		return func() { p.step(answered) }
 	})
 }
 
 // sendPermitRelease reports to the master that a permit is no longer needed. The master sees it by gossip, too.
 func (p *permitPart) sendPermitRelease(action clusterops.ReportEnd) {
 	message := releaseRequest{Permit: action.Permit, Number: action.Number}
-	p.tasks.runWithAgent(releaseTimeout, func(ctx context.Context, a *Agent) taskResult {
-		_, _ = callNode[releaseResponse](ctx, a, outgoingCall{action.To, methodPermitRelease, message, releaseTimeout})
+	p.tasks.Run(releaseTimeout, func(ctx context.Context) tasks.Result {
+		_, _ = callNode[releaseResponse](ctx, p.agent, outgoingCall{action.To, methodPermitRelease, message, releaseTimeout})
 
 		return nil
 	})
@@ -67,35 +59,14 @@ func (p *permitPart) sendPermitRelease(action clusterops.ReportEnd) {
 
 // sendIdleRequest asks a node whether an operation is in progress there.
 func (p *permitPart) sendIdleRequest(action clusterops.QueryIdle) {
-	p.tasks.runWithAgent(idleTimeout, func(ctx context.Context, a *Agent) taskResult {
+	p.tasks.Run(idleTimeout, func(ctx context.Context) tasks.Result {
 		// After an error the node counts as not idle.
-		answer, _ := callNode[idleResponse](ctx, a, outgoingCall{action.To, methodIdle, idleRequest{Term: action.Term}, idleTimeout})
+		answer, _ := callNode[idleResponse](ctx, p.agent, outgoingCall{action.To, methodIdle, idleRequest{Term: action.Term}, idleTimeout})
 
-		return clusterOpsResult{clusterops.IdleReplied{From: action.To, Query: action.Query, Idle: answer.Idle, Number: answer.Number}}
+		return func() {
+			p.step(clusterops.IdleReplied{From: action.To, Query: action.Query, Idle: answer.Idle, Number: answer.Number})
+		}
 	})
-}
-
-// handlePermitMessage handles a permit message of another node.
-func (l *loop) handlePermitMessage(ctx context.Context, message permitMessage) {
-	now := l.ports.Clock()
-	switch {
-	case l.clusterOps.machine == nil && message.answer != nil:
-		message.answer <- clusterops.PermitReply{Outcome: clusterops.PermitNotMaster}
-	case l.clusterOps.machine == nil && message.idle != nil:
-		message.idle <- idleResponse{}
-	case message.idle != nil:
-		l.sendClusterState(ctx, now)
-		idle, number := l.clusterOps.machine.Idle(message.master, message.term)
-		message.idle <- idleResponse{Idle: idle, Number: number} // capacity 1, sent once
-	case message.over != nil:
-		l.stepClusterOps(ctx, now, *message.over)
-	default:
-		l.permits.lastPeerRequest++
-		message.asked.PeerRequestID = l.permits.lastPeerRequest
-		l.permits.peerReplies[l.permits.lastPeerRequest] = message.answer
-		l.sendClusterState(ctx, now)
-		l.stepClusterOps(ctx, now, message.asked)
-	}
 }
 
 // joinWaitingRequest attaches a repeated request to the first one, which waits for a permit.
@@ -110,4 +81,48 @@ func (p *permitPart) joinWaitingRequest(r request) bool {
 	}
 
 	return false
+}
+
+// handlePermitRequest requests an operation permit for another node. A new master first waits until it knows the
+// operations in progress.
+func (a *Agent) handlePermitRequest(ctx context.Context, from levels.NodeID, request permitRequest) (any, error) {
+	given, err := query(ctx, a, func(l *loop, reply chan<- clusterops.PermitReply) {
+		if l.clusterOps.machine == nil {
+			reply <- clusterops.PermitReply{Outcome: clusterops.PermitNotMaster}
+
+			return
+		}
+		now, id, by := l.ports.Clock(), l.permits.addPeerRequest(reply), fmt.Sprintf("%s on %s", request.By, from)
+		l.sendClusterState(now)
+		l.stepClusterOps(now, clusterops.PermitRequested{PeerRequestID: id, From: from, Kind: request.Kind, By: by})
+	})
+
+	return permitResponse{Outcome: given.Outcome, Permit: given.Permit, Text: given.Text}, err
+}
+
+// addPeerRequest records where the reply to another node goes.
+func (p *permitPart) addPeerRequest(reply chan<- clusterops.PermitReply) clusterops.PeerRequestID {
+	p.lastPeerRequest++
+	p.peerReplies[p.lastPeerRequest] = reply
+
+	return p.lastPeerRequest
+}
+
+// handlePermitRelease ends the permit of another node.
+func (a *Agent) handlePermitRelease(ctx context.Context, from levels.NodeID, request releaseRequest) (any, error) {
+	released := clusterops.PermitReleased{From: from, Permit: request.Permit, Number: request.Number}
+
+	return releaseResponse{}, a.call(ctx, func(l *loop) { l.stepClusterOps(l.ports.Clock(), released) })
+}
+
+// handleIdle reports to a new master whether an operation is in progress here.
+func (a *Agent) handleIdle(ctx context.Context, from levels.NodeID, request idleRequest) (any, error) {
+	return query(ctx, a, func(l *loop, reply chan<- idleResponse) {
+		var answer idleResponse
+		if l.clusterOps.machine != nil {
+			l.sendClusterState(l.ports.Clock())
+			answer.Idle, answer.Number = l.clusterOps.machine.Idle(from, request.Term)
+		}
+		reply <- answer
+	})
 }

@@ -48,7 +48,7 @@ type probeQuestion struct {
 
 func (a *Agent) handleProbe(ctx context.Context, from levels.NodeID, request probeRequest) (any, error) {
 	var answer probeResponse
-	if err := a.callAndWait(ctx, func(_ context.Context, l *loop) { answer = l.answerProbe(from, request) }); err != nil {
+	if err := a.callAndWait(ctx, func(l *loop) { answer = l.answerProbe(from, request) }); err != nil {
 		return nil, err
 	}
 	if prober, canProbe := a.options.Ports.Units.(resourceProber); canProbe {
@@ -94,7 +94,7 @@ func (l *loop) answerProbe(from levels.NodeID, request probeRequest) probeRespon
 // resourceGate returns a function for the task of the order. It waits until no reachable node runs one of the order's
 // resources. After an error, the units must not be started.
 func (l *loop) resourceGate(order levels.StartUnits) func(context.Context) error {
-	g := &startGate{agent: l.tasks.agent, target: order.Target, term: l.role.decision.Term}
+	g := &startGate{agent: l.agent, target: order.Target, term: l.role.decision.Term}
 	for _, r := range l.config.Load().Resources {
 		if r.Target == order.Target && (len(order.Units) == 0 || slices.Contains(order.Units, r.Unit())) {
 			g.names, g.units = append(g.names, r.Name), append(g.units, r.Unit())
@@ -154,13 +154,13 @@ func (g *startGate) waitForNode(ctx context.Context, node levels.NodeID, request
 	defer func() {
 		ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeCallTimeout)
 		defer cancel()
-		_ = g.agent.call(ending, func(_ context.Context, l *loop) { l.problems.clear(topic) })
+		_ = g.agent.call(ending, func(l *loop) { l.problems.Clear(topic) })
 	}()
 	var obstacle error
 	for interval := minProbeCallInterval; ; interval = min(interval+interval/8, maxProbeCallInterval) {
 		isHeard, timeout := false, silentCallTimeout
 		if err := g.inLoop(ctx, func(l *loop) {
-			l.problems.check(topic, levels.ProblemStartBlocked, obstacle)
+			l.problems.Check(topic, levels.ProblemStartBlocked, obstacle)
 			isHeard = l.hasHeard(node)
 		}); err != nil {
 			return errors.Join(obstacle, err)
@@ -193,7 +193,7 @@ func (g *startGate) waitForNode(ctx context.Context, node levels.NodeID, request
 func (g *startGate) inLoop(ctx context.Context, do func(*loop)) error {
 	role, _ := levels.ParseRole(g.target.Group)
 	var outdated error
-	if err := g.agent.callAndWait(ctx, func(_ context.Context, l *loop) {
+	if err := g.agent.callAndWait(ctx, func(l *loop) {
 		do(l)
 		run, isMaster := l.view.Run, role == levels.RoleMaster
 		isEnding := run != nil && (run.Sequence == levels.Shut || run.Sequence == levels.Demote && (isMaster || l.role.decision.Role != role))

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -73,7 +75,7 @@ func (l *loop) scheduleProbes() {
 	for name := range p.results {
 		if !hasResource(resources, name) {
 			delete(p.results, name)
-			l.problems.clear("probe " + name)
+			l.problems.Clear("probe " + name)
 		}
 	}
 	switch {
@@ -90,9 +92,9 @@ func (l *loop) scheduleProbes() {
 		return
 	}
 	p.begun++
-	l.tasks.runWithAgent(probeRoundTimeout, func(ctx context.Context, a *Agent) taskResult {
-		a.probeResources(ctx, prober, resources)
-		_ = a.call(l.tasks.context, func(_ context.Context, l *loop) { l.endProbeRound() })
+	l.tasks.Run(probeRoundTimeout, func(ctx context.Context) tasks.Result {
+		l.agent.probeResources(ctx, prober, resources)
+		_ = l.agent.call(l.tasks.Context(), func(l *loop) { l.endProbeRound() })
 
 		return nil
 	})
@@ -116,7 +118,7 @@ func (l *loop) endProbeRound() {
 func (a *Agent) probeResources(ctx context.Context, prober resourceProber, resources []config.Resource) {
 	probe := func(r config.Resource, evict bool) (isGone bool) {
 		mayRun, doubt, err := prober.Probe(ctx, r.Name, evict)
-		_ = a.call(ctx, func(_ context.Context, l *loop) {
+		_ = a.call(ctx, func(l *loop) {
 			l.applyProbe(r, probeResult{mayRun: mayRun, doubt: clean(doubt), err: err})
 		})
 
@@ -138,7 +140,7 @@ func (a *Agent) probeResources(ctx context.Context, prober resourceProber, resou
 			continue
 		}
 		evicts := false
-		if a.callAndWait(ctx, func(ctx context.Context, l *loop) { evicts = l.beginEviction(ctx, r) }) != nil {
+		if a.callAndWait(ctx, func(l *loop) { evicts = l.beginEviction(r) }) != nil {
 			return
 		}
 		isStuck[r.Target.Group] = evicts && !probe(r, true)
@@ -171,13 +173,13 @@ func (l *loop) mayEvict(r config.Resource) bool {
 }
 
 // beginEviction reports whether the resource must be stopped now, and logs the first attempt.
-func (l *loop) beginEviction(ctx context.Context, r config.Resource) bool {
+func (l *loop) beginEviction(r config.Resource) bool {
 	result := l.probes.results[r.Name]
 	if !result.mayRun || !l.mayEvict(r) {
 		return false
 	}
 	if !result.isStopLogged {
-		l.journal.log(ctx, msgStrayStopped, "units", fmt.Sprint([]string{r.Unit()}),
+		l.journal.Log(journal.StrayStopped, "units", fmt.Sprint([]string{r.Unit()}),
 			"role", l.view.Role, "master", l.view.Master, "vice", l.view.Vice)
 		result.isStopLogged = true
 		l.probes.results[r.Name] = result
@@ -200,15 +202,15 @@ func (l *loop) applyProbe(r config.Resource, result probeResult) {
 	l.probes.results[r.Name] = result
 	switch topic := "probe " + r.Name; {
 	case result.mayRun && l.mayEvict(r):
-		l.problems[topic] = levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; cssc-agent keeps trying to stop it").WithUnit(r.Unit())
+		l.problems.Put(topic, levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; cssc-agent keeps trying to stop it").WithUnit(r.Unit()))
 	case result.mayRun:
 		evict := "systemctl start cssc-evict@" + r.Name
-		l.problems[topic] = levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; to stop it: "+evict, evict).WithUnit(r.Unit())
+		l.problems.Put(topic, levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; to stop it: "+evict, evict).WithUnit(r.Unit()))
 	case result.err != nil:
 		text := fmt.Sprintf("resource %s cannot be probed, so it could run here unnoticed: %s", r.Name, clean(result.err.Error()))
-		l.problems[topic] = levels.NewProblem(levels.ProblemProbeFailed, text).WithUnit(r.Unit())
+		l.problems.Put(topic, levels.NewProblem(levels.ProblemProbeFailed, text).WithUnit(r.Unit()))
 	default:
-		l.problems.clear(topic)
+		l.problems.Clear(topic)
 	}
 }
 

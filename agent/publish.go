@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"context"
 	"fmt"
 	"reflect"
 	"slices"
@@ -9,6 +8,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -35,7 +36,7 @@ const (
 // publisher decides when the next status is published.
 type publisher struct {
 	config  *atomic.Pointer[config.Config]
-	journal journal
+	journal journal.Writer
 	// status is the newest published one; stale reports that the loop knows more. Only the loop writes them.
 	status *atomic.Pointer[levels.Status]
 	stale  *atomic.Bool
@@ -48,17 +49,17 @@ type publisher struct {
 	// now reports that the next batch publishes at once.
 	now bool
 	// waiters are closed after the next publication.
-	waiters []chan struct{}
+	waiters []chan<- struct{}
 }
 
 // publishWhenDue publishes if a client waits or the news is urgent, otherwise at most once in an interval.
-func (l *loop) publishWhenDue(ctx context.Context, now levels.Instant, actions []levels.Action) {
+func (l *loop) publishWhenDue(now levels.Instant, actions []levels.Action) {
 	if len(l.publisher.waiters) == 0 && now < l.publisher.deadline() && !l.publisher.now && !slices.ContainsFunc(actions, publishesAtOnce) {
 		l.publisher.stale.Store(true) // also without an event: a problem may have come or gone
 
 		return
 	}
-	l.publish(ctx, now)
+	l.publish(now)
 	l.publisher.publishedAt = now
 	l.publisher.stale.Store(false)
 	l.publisher.eventsUnpublished, l.publisher.gossipUnpublished, l.publisher.now = false, false, false
@@ -111,13 +112,13 @@ func publishesAtOnce(action levels.Action) bool {
 }
 
 // publish publishes the state after this batch if it has changed or there are notices.
-func (l *loop) publish(ctx context.Context, now levels.Instant) {
+func (l *loop) publish(now levels.Instant) {
 	view := l.machine.View()
 	next := l.makeStatus(view)
 	before := l.publisher.status.Load()
 	notices := l.publisher.notices
 	l.publisher.notices = nil
-	l.journal.logProblems(ctx, before, next)
+	l.journal.LogProblems(before, next)
 	if before != nil && len(notices) == 0 && len(l.publisher.waiters) == 0 && sameStatus(before, next) {
 		return
 	}
@@ -150,19 +151,23 @@ func (l *loop) makeStatus(view *levels.View) *levels.Status {
 	l.gossip.recordLeaves(gossip)
 	observed := l.clusterView(view, gossip)
 	l.gossip.updatePeerProblems()
-	l.reportLeftovers(l.tasks.context, view, gossip)
-	l.problems.applyPeerStrays(observed.Nodes)
+	l.reportLeftovers(view, gossip)
+	l.problems.ApplyPeerStrays(observed.Nodes)
 	c := l.config.Load()
-	l.problems.applyLock(view, l.role.allowed)
-	l.problems.applyEnded(view)
-	l.problems.applyCanceledShutdown(view)
+	l.problems.SetIf(view.State == levels.StateJoining && !view.Qualified && l.role.allowed, "joining", levels.ProblemLocked,
+		"this node is locked and there is no master: init waits; to unlock: cssc unlock", "cssc unlock")
+	l.problems.ApplyEnded(view)
+	l.problems.SetIf(isDownAfterCanceledShutdown(view), "canceled shutdown", levels.ProblemShutdownCanceled,
+		reasonShutdownCanceled+", but this node has left the cluster; to return and to start its services: cssc start", "cssc start")
 	l.backoff.reportBackoff(view)
-	l.endpoints.updateProblem()
-	_, changed := l.problems["reload"]
-	changed = changed || l.files.applied.isPending()
-	own := l.problems.list(view.Node)
+	if l.ports.Endpoints != nil {
+		text := l.ports.Endpoints.Problem()
+		l.problems.SetIf(text != "", "endpoints", levels.ProblemEndpointsFailed, text)
+	}
+	changed := l.problems.Has(problems.Reload) || l.files.applied.isPending()
+	own := l.problems.List(view.Node)
 	next := &levels.Status{
-		View: *view, Version: l.options.Version, Quorate: observed.Quorate, LeaseRemaining: uint64(observed.LeaseRemaining.Microseconds()),
+		View: *view, Version: l.agent.options.Version, Quorate: observed.Quorate, LeaseRemaining: uint64(observed.LeaseRemaining.Microseconds()),
 		Headless:   view.State == levels.StateUp && view.Master == "",
 		ConfigHash: c.Hash, NeedReload: changed, Problems: append([]string{}, levels.ProblemTexts(own)...), Diagnosis: own,
 		Nodes:    observed.Nodes,
@@ -195,8 +200,8 @@ func statusText(status *levels.Status) string {
 }
 
 // report writes a notice to the journal and publishes it with the next batch.
-func (p *publisher) report(ctx context.Context, notice levels.Action) {
-	p.journal.logNotice(ctx, notice)
+func (p *publisher) report(notice levels.Action) {
+	p.journal.LogNotice(notice)
 	p.notices = append(p.notices, notice)
 	p.now = true
 	p.stale.Store(true)

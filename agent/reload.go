@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -18,8 +20,8 @@ import (
 // problem, and nothing changes. The reload continues if ctx ends first, because the stop of a removed resource can take long.
 func (a *Agent) Reload(ctx context.Context) error {
 	result := make(chan error, 1)
-	err := a.call(ctx, func(_ context.Context, l *loop) {
-		l.tasks.run(l.reloadTimeout(), func(ctx context.Context) taskResult {
+	err := a.call(ctx, func(l *loop) {
+		l.tasks.Run(l.reloadTimeout(), func(ctx context.Context) tasks.Result {
 			_, err := a.reload(ctx)
 			result <- err
 
@@ -53,7 +55,7 @@ func (a *Agent) beginReload(ctx context.Context) error {
 }
 
 func (a *Agent) endReload(ctx context.Context) {
-	_ = a.call(context.WithoutCancel(ctx), func(_ context.Context, l *loop) {
+	_ = a.call(context.WithoutCancel(ctx), func(l *loop) {
 		l.withdrawStaged()
 		l.activation.savePrevious(l.ports.Store, nil)
 	})
@@ -68,7 +70,7 @@ func (l *loop) withdrawStaged() {
 	}
 	l.activation.isStaged, l.resync.now = false, true
 	if err := l.ports.Store.SaveConfig(*l.config.Load()); err != nil {
-		l.problems.set("config", levels.ProblemStateUnwritable, err.Error())
+		l.problems.Set("config", levels.ProblemStateUnwritable, err.Error())
 	}
 }
 
@@ -84,7 +86,7 @@ func (a *Agent) reload(ctx context.Context) (restarts bool, err error) {
 		newKeys, err = files.HasNewKeys(next.Security.Keyring)
 	}
 	if err != nil {
-		a.journal.log(ctx, msgConfigRefused, "error", err.Error())
+		a.journal.Log(journal.ConfigRefused, "error", err.Error())
 
 		return false, fmt.Errorf("reload: %w: the running configuration stays in force:\n%s", levels.ErrInvalid, err.Error())
 	}
@@ -121,7 +123,7 @@ func (a *Agent) regenerate(ctx context.Context, previous *config.Config) error {
 // stageUnits saves the configuration for cssc-generator, cssc-address and cssc-resource, and lets systemd generate its units.
 func (a *Agent) stageUnits(ctx context.Context, next *config.Config) error {
 	var saveErr error
-	err := a.callAndWait(ctx, func(_ context.Context, l *loop) {
+	err := a.callAndWait(ctx, func(l *loop) {
 		l.activation.isStaged = true
 		l.activation.savePrevious(l.ports.Store, l.config.Load())
 		saveErr = l.ports.Store.SaveConfig(l.keepVoters(*next))

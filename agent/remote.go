@@ -51,15 +51,15 @@ func (a *Agent) OperationOn(
 	if err != nil || operation.DryRun {
 		return 0, cleanPlan(answer.Plan), err
 	}
-	started := remoteStarted{view: levels.OperationView{
+	view := levels.OperationView{
 		Kind: operation.Kind, Node: node, Mode: operation.Mode, To: operation.To, By: operation.By, Reason: operation.Reason,
-		Step: "about to begin",
-	}, there: answer, answer: make(chan levels.OperationID, 1)}
-	if err := a.call(ctx, func(ctx context.Context, l *loop) { l.startRemote(ctx, started) }); err != nil {
+	}
+	id := make(chan levels.OperationID, 1)
+	if err := a.call(ctx, func(l *loop) { id <- l.followRemote(view, answer, nil) }); err != nil {
 		return 0, nil, fmt.Errorf("%s: %w", operation.Kind, err)
 	}
 
-	return <-started.answer, nil, nil
+	return <-id, nil, nil
 }
 
 func cleanPlan(lines []string) []string {

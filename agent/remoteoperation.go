@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -20,7 +21,7 @@ const (
 	// maxRemote bounds the operations that are followed at a time.
 	maxRemote = 64
 
-	// pollFirst after news, doubled up to pollLast without.
+	// pollFirst is the interval after a change. It doubles up to pollLast. pollLimit bounds one request.
 	pollFirst = 50 * time.Millisecond
 	pollLast  = 400 * time.Millisecond
 	pollLimit = 3 * time.Second
@@ -30,83 +31,53 @@ const (
 	followLimit = 24 * time.Hour
 )
 
-type (
-	// remoteStarted is an operation on another node that the loop must follow.
-	remoteStarted struct {
-		view   levels.OperationView
-		there  operationResponse
-		answer chan levels.OperationID // capacity 1
-	}
-	// remoteProgress is a change of such an operation. It has ended if result is set.
-	remoteProgress struct {
-		id     levels.OperationID
-		step   string
-		waits  bool
-		to     levels.NodeID
-		result levels.OperationResult
-		reason string
-	}
-)
-
-func (remoteProgress) message() {}
-
 // remotePart holds the operations on other nodes that were requested here. They are not in the boot log, so nobody
 // follows them after a restart of the agent.
 type remotePart struct {
 	list []levels.OperationView // in the order of their numbers
 }
 
-// startRemote follows an operation that was requested here.
-func (l *loop) startRemote(ctx context.Context, started remoteStarted) {
-	started.answer <- l.followRemote(ctx, started.view, started.there)
-}
-
-// followRemote gives an operation on another node a local number and follows it.
-func (l *loop) followRemote(ctx context.Context, view levels.OperationView, there operationResponse) levels.OperationID {
+// followRemote gives an operation on another node a local number and follows it. onEnd can be nil.
+func (l *loop) followRemote(view levels.OperationView, there operationResponse, onEnd func(levels.OperationResult, string)) levels.OperationID {
 	now := l.ports.Clock()
-	view.ID, view.Started = l.clusterOps.nextNumber(now), now
+	view.ID, view.Started, view.Step = l.clusterOps.nextNumber(now), now, "about to begin"
 	l.remotes.list = append(l.remotes.list, view)
-	l.publisher.report(ctx, levels.ReportOperationStarted{Operation: view})
-	l.tasks.runWithAgent(followLimit, func(ctx context.Context, a *Agent) taskResult {
-		follower := &remoteFollower{
-			agent: a, peers: l.gossip.peers, view: view, remote: stateRequest{ID: there.ID, Incarnation: there.Incarnation}, before: there.before,
+	l.publisher.report(levels.ReportOperationStarted{Operation: view})
+	follower := &remoteFollower{agent: l.agent, peers: l.gossip.peers, view: view, there: there}
+	l.tasks.Run(followLimit, func(ctx context.Context) tasks.Result {
+		result, reason := follower.follow(ctx, func(progress levels.OperationView) {
+			l.tasks.Send(ctx, func() { l.updateRemote(progress) })
+		})
+		if result == levels.ResultRunning {
+			return nil
 		}
 
-		return follower.follow(ctx, func(progress remoteProgress) {
-			select {
-			case l.tasks.results <- progress:
-			case <-ctx.Done():
+		return func() {
+			view := follower.view
+			view.Step, view.Waiting, view.Result, view.Error, view.Ended = "ended", false, result, reason, l.ports.Clock()
+			l.updateRemote(view)
+			if onEnd != nil {
+				onEnd(result, reason)
 			}
-		})
+		}
 	})
 
 	return view.ID
 }
 
-// updateRemote updates an operation that is followed.
-func (l *loop) updateRemote(ctx context.Context, progress remoteProgress) {
-	at := slices.IndexFunc(l.remotes.list, func(o levels.OperationView) bool { return o.ID == progress.id })
-	if at < 0 {
-		return
-	}
-	view := &l.remotes.list[at]
-	view.Step, view.To = progress.step, cmp.Or(progress.to, view.To)
-	view.Waiting = progress.waits && progress.result == levels.ResultRunning
+// updateRemote updates an operation that is followed, and drops the oldest finished one if there are too many.
+func (l *loop) updateRemote(view levels.OperationView) {
+	at := slices.IndexFunc(l.remotes.list, func(o levels.OperationView) bool { return o.ID == view.ID })
+	view.To = cmp.Or(view.To, l.remotes.list[at].To)
+	l.remotes.list[at] = view
 	l.publisher.eventsUnpublished = true
 	l.publisher.stale.Store(true)
-	if progress.result == levels.ResultRunning {
+	if isRunning(view) {
 		return
 	}
-	view.Step, view.Result, view.Error, view.Ended = "ended", progress.result, progress.reason, l.ports.Clock()
-	l.publisher.report(ctx, levels.ReportOperationFinished{Operation: *view})
-	l.reportItemEnd(ctx, *view)
-	ended := 0
-	for i := range l.remotes.list {
-		if l.remotes.list[i].Result != levels.ResultRunning {
-			ended++
-		}
-	}
-	if first := slices.IndexFunc(l.remotes.list, func(o levels.OperationView) bool { return o.Result != levels.ResultRunning }); ended > maxFinishedRemote {
+	l.publisher.report(levels.ReportOperationFinished{Operation: view})
+	if len(l.remotes.list)-openRemoteOperations(l.remotes.list) > maxFinishedRemote {
+		first := slices.IndexFunc(l.remotes.list, func(o levels.OperationView) bool { return !isRunning(o) })
 		l.remotes.list = slices.Delete(l.remotes.list, first, first+1)
 	}
 }
@@ -124,64 +95,48 @@ func (r *remotePart) allOperations(own, ofCluster []levels.OperationView) []leve
 
 // remoteFollower polls the state of an operation on another node. One goroutine owns it.
 type remoteFollower struct {
-	agent  *Agent
-	peers  Peers
-	view   levels.OperationView
-	remote stateRequest
-	// before is what gossip showed of the node before the operation.
-	before levels.GossipState
+	agent *Agent
+	peers Peers
+	view  levels.OperationView
+	// there is the response of the node that has accepted the operation.
+	there operationResponse
 	// silentSince is the time since which the node does not respond, or zero.
 	silentSince time.Time
 }
 
-// follow returns the result of the operation, or nil if ctx ends first.
-func (r *remoteFollower) follow(ctx context.Context, report func(remoteProgress)) taskResult {
-	pause := pollFirst
+// follow returns the result of the operation, or levels.ResultRunning if ctx ends first.
+func (r *remoteFollower) follow(ctx context.Context, report func(levels.OperationView)) (result levels.OperationResult, reason string) {
+	pause, request := pollFirst, stateRequest{ID: r.there.ID, Incarnation: r.there.Incarnation}
 	for {
 		if !sleep(ctx, pause) {
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return r.ended(levels.ResultFailed, fmt.Sprintf("it was not over after %v and is not followed any longer", followLimit))
+				return levels.ResultFailed, fmt.Sprintf("it was not over after %v and is not followed any longer", followLimit)
 			}
 
-			return nil
+			return levels.ResultRunning, ""
 		}
 		pause = min(2*pause, pollLast)
-		answer, err := callNode[stateResponse](ctx, r.agent, outgoingCall{r.view.Node, methodOperationState, r.remote, pollLimit})
+		answer, err := callNode[stateResponse](ctx, r.agent, outgoingCall{r.view.Node, methodOperationState, request, pollLimit})
 		switch {
 		case ctx.Err() != nil:
-		case err != nil:
-			if end := r.unanswered(err); end != nil {
-				return end
-			}
-		case !answer.Known && r.view.Kind.OfCluster():
-			if end := r.unanswered(errors.New("it does not know the operation")); end != nil {
-				return end
+		case err != nil, !answer.Known && r.view.Kind.OfCluster():
+			if result, reason := r.unanswered(cmp.Or(err, errors.New("it does not know the operation"))); result != levels.ResultRunning {
+				return result, reason
 			}
 		case !answer.Known:
-			return r.ended(levels.ResultFailed, r.lost("started again"))
+			return levels.ResultFailed, r.lost("started again")
 		case answer.Operation.Result != levels.ResultRunning:
 			r.view.To = levels.NodeID(clean(string(answer.Operation.To)))
 
-			return r.ended(answer.Operation.Result, clean(answer.Operation.Error))
+			return answer.Operation.Result, clean(answer.Operation.Error)
 		default:
 			r.silentSince = time.Time{}
-			if r.hasNews(&answer.Operation) {
-				pause = pollFirst
-				report(r.news())
+			if step, to := clean(answer.Operation.Step), levels.NodeID(clean(string(answer.Operation.To))); r.view.Step != step || r.view.To != to {
+				r.view.Step, r.view.To, r.view.Waiting, pause = step, to, answer.Operation.IsWaiting(), pollFirst
+				report(r.view)
 			}
 		}
 	}
-}
-
-// hasNews reports whether the operation has changed.
-func (r *remoteFollower) hasNews(operation *levels.OperationView) bool {
-	step, to := clean(operation.Step), levels.NodeID(clean(string(operation.To)))
-	if r.view.Step == step && r.view.To == to {
-		return false
-	}
-	r.view.Step, r.view.To, r.view.Waiting = step, to, operation.IsWaiting()
-
-	return true
 }
 
 // sleep returns false if ctx ends first.
@@ -196,23 +151,23 @@ func sleep(ctx context.Context, pause time.Duration) bool {
 	}
 }
 
-// unanswered returns the result if the node does not respond any more, or nil if it still may. The coordinator of a
+// unanswered returns the result if the node does not respond any more, or levels.ResultRunning if it still may. The coordinator of a
 // rolling reboot reboots last, after this node, so that no follower waits for it then.
-func (r *remoteFollower) unanswered(err error) taskResult {
+func (r *remoteFollower) unanswered(err error) (result levels.OperationResult, reason string) {
 	if r.silentSince.IsZero() {
 		r.silentSince = time.Now()
 	}
 	switch left := r.hasLeft(); {
 	case left && (r.view.Kind == levels.OperationShutdown || r.view.Kind == levels.OperationClusterShutdown):
-		return r.ended(levels.ResultDone, "")
+		return levels.ResultDone, ""
 	case left:
-		return r.ended(levels.ResultFailed, r.lost("left the cluster"))
+		return levels.ResultFailed, r.lost("left the cluster")
 	case time.Since(r.silentSince) < lostAfter:
-		return nil
+		return levels.ResultRunning, ""
 	case r.isOffline():
-		return r.ended(levels.ResultFailed, "this node is out of the cluster itself and follows it no more; it may go on there")
+		return levels.ResultFailed, "this node is out of the cluster itself and follows it no more; it may go on there"
 	default:
-		return r.ended(levels.ResultFailed, r.lost("was lost")+"; "+err.Error())
+		return levels.ResultFailed, r.lost("was lost") + "; " + err.Error()
 	}
 }
 
@@ -227,7 +182,7 @@ func (r *remoteFollower) isOffline() bool {
 // hasLeft reports whether the node has left the cluster in order. A state from before the operation does not count: this node may
 // not have learned that the other one had returned.
 func (r *remoteFollower) hasLeft() bool {
-	state, before := gossipState(r.peers, r.view.Node), r.before
+	state, before := gossipState(r.peers, r.view.Node), r.there.before
 	before.Alive, before.Left = state.Alive, state.Left
 
 	return (state.Left || !state.Alive && state.State.HasLeft()) && state != before
@@ -245,15 +200,4 @@ func gossipState(peers Peers, node levels.NodeID) levels.GossipState {
 
 func (r *remoteFollower) lost(how string) string {
 	return fmt.Sprintf("%s %s while it did this: %s; what it did so far stays", r.view.Node, how, r.view.Step)
-}
-
-func (r *remoteFollower) news() remoteProgress {
-	return remoteProgress{id: r.view.ID, step: r.view.Step, waits: r.view.Waiting, to: r.view.To}
-}
-
-func (r *remoteFollower) ended(result levels.OperationResult, reason string) taskResult {
-	progress := r.news()
-	progress.result, progress.reason = result, reason
-
-	return progress
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -30,7 +31,7 @@ const (
 
 // requestRestartGrant starts a planned stop by asking the voters for one long promise. It returns false if there is
 // nothing to wait for.
-func (l *loop) requestRestartGrant(ctx context.Context) bool {
+func (l *loop) requestRestartGrant() bool {
 	if l.election.machine == nil || l.restart.requested {
 		return false
 	}
@@ -39,7 +40,7 @@ func (l *loop) requestRestartGrant(ctx context.Context) bool {
 		limit := l.config.Load().Shutdown.Emergency
 		l.restart.isDelayed, l.restart.deadline = true, l.restart.deadline.Add(limit)
 		l.systemd.notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (limit + 2*restartGrantTimeout).Microseconds()))
-		l.tasks.call(callStopDelay, limit, func(ctx context.Context) error {
+		l.tasks.Call(tasks.Call{Name: callStopDelay, Timeout: limit}, func(ctx context.Context) error {
 			<-ctx.Done()
 
 			return nil
@@ -47,20 +48,20 @@ func (l *loop) requestRestartGrant(ctx context.Context) bool {
 
 		return true
 	}
-	_ = l.stepElection(ctx, election.RestartRequested{})
+	_ = l.stepElection(election.RestartRequested{})
 
 	return !l.restart.granted
 }
 
 // followStopRequest continues a delayed stop of the agent when the node has left, or when waiting no longer helps. The long
 // promise then covers the rest of the shutdown, in which systemd kills all processes and unmounts the file systems.
-func (l *loop) followStopRequest(ctx context.Context) {
+func (l *loop) followStopRequest() {
 	if !l.restart.isDelayed {
 		return
 	}
-	hasLeft := l.gossip.left && !l.tasks.calls[callLeave]
-	if hasLeft || !l.tasks.calls[callStopDelay] || l.leftovers.mounted && !l.leftovers.remain() {
+	hasLeft := l.gossip.left && !l.tasks.IsRunning(callLeave)
+	if hasLeft || !l.tasks.IsRunning(callStopDelay) || l.leftovers.mounted && !l.leftovers.remain() {
 		l.restart.isDelayed = false
-		_ = l.stepElection(ctx, election.RestartRequested{})
+		_ = l.stepElection(election.RestartRequested{})
 	}
 }

@@ -2,12 +2,13 @@ package agent
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -101,7 +102,7 @@ func (l *loop) startResync() {
 		expected = l.machine.StartedTargets()
 		found.observed = l.machine.ObservedUnits()
 	}
-	ports, digest := l.ports, l.options.Digest
+	ports, digest := l.ports, l.agent.options.Digest
 	c := l.config.Load()
 	found.marker = activeconfig.Marker(c)
 	if c.Levels.Eligible {
@@ -117,7 +118,7 @@ func (l *loop) startResync() {
 	// The task waits for the start of an empty target, which is not lost.
 	found.emptyTarget = l.units.lastEmptyTarget
 	known := l.units.members
-	l.tasks.run(resyncTimeout, func(ctx context.Context) taskResult {
+	l.tasks.Run(resyncTimeout, func(ctx context.Context) tasks.Result {
 		var logind sync.WaitGroup
 		logind.Go(func() { found.queryLogind(ctx, ports.System, inhibit) })
 		if found.first && len(found.clients) > 0 {
@@ -134,7 +135,7 @@ func (l *loop) startResync() {
 		}
 		logind.Wait()
 
-		return resyncDone{result: found}
+		return func() { l.applyResync(found) }
 	})
 }
 
@@ -194,7 +195,7 @@ func memberUnits(members map[levels.Target][]string) []string {
 }
 
 // applyResync compares the result with the known state.
-func (l *loop) applyResync(ctx context.Context, found resyncResult) {
+func (l *loop) applyResync(found resyncResult) {
 	l.resync.running = false
 	pause := resyncIdle
 	unobserved := len(found.observed) == 0 && l.view.State == levels.StateUp && len(l.machine.ObservedUnits()) > 0 // a run has ended since
@@ -202,36 +203,33 @@ func (l *loop) applyResync(ctx context.Context, found resyncResult) {
 		pause = resyncBusy
 	}
 	l.resync.at = l.ports.Clock().Add(pause)
-	c := l.config.Load()
-	l.shutdown.applyLogind(found, c)
-	l.cancelShutdown(ctx, found)
-	l.problems.applyDigest(found.digest, c)
+	l.shutdown.applyLogind(found)
+	l.cancelShutdown(found)
+	l.problems.ApplyDigest(found.digest, l.config.Load())
 	if found.first {
 		l.applyClients(found)
 		l.startup.acceptsRequests = true
 		l.files.askSoon(l.ports.Clock())
 	}
+	l.problems.Check("units", levels.ProblemSystemdFailed, problems.Wrap(found.unitsErr, "systemd cannot be asked"))
 	if found.unitsErr != nil { // without members nothing may begin
-		l.problems.set("units", levels.ProblemSystemdFailed, "systemd cannot be asked: "+found.unitsErr.Error())
-
 		return
 	}
-	l.problems.clear("units")
 	l.applyPrerequisites(&found)
-	l.problems.applyUnstartable(found.unstartable)
-	l.problems.applyReported(withoutHealthyMonitors(found.reported))
+	l.problems.ApplyUnstartable(found.unstartable)
+	l.problems.ApplyReported(withoutHealthyMonitors(found.reported))
 	l.applyMembers(found)
-	l.applyStrays(ctx, found)
+	l.applyStrays(found)
 	l.scheduleProbes()
 	l.applyEnded(found)
-	l.problems.check("generated members", levels.ProblemStateUnwritable, found.recordErr)
+	l.problems.Check("generated members", levels.ProblemStateUnwritable, found.recordErr)
 	l.roleFiles.mustReload = l.roleFiles.mustReload || found.mustReload
 	l.checkRoleFiles()
 	if l.startup.restored && !l.startup.resumed {
 		l.startup.resumed, l.resync.mayOweSync = true, true
 		l.push(levels.Resumed{})
 	}
-	l.sendFirstRole(ctx, found)
+	l.sendFirstRole(found)
 }
 
 // applyClients removes the registrations of clients that vanished while the agent did not run.
@@ -299,7 +297,7 @@ func sameMembers(a, b map[levels.Target][]string) bool {
 
 // sendFirstRole allows the first role, unless the operating system is shutting down: a node that is about to stop
 // must not start services.
-func (l *loop) sendFirstRole(ctx context.Context, found resyncResult) {
+func (l *loop) sendFirstRole(found resyncResult) {
 	switch {
 	case l.role.allowed:
 	case found.logindErr != nil && !l.startup.restored && l.resync.count == 1:
@@ -308,15 +306,15 @@ func (l *loop) sendFirstRole(ctx context.Context, found resyncResult) {
 		l.role.allowed = true
 		l.leaveUnitsToSystemd()
 	case found.stopping, found.preparing && !l.startup.restored:
-		l.problems.set("preparing", levels.ProblemSystemStopping, "the operating system is shutting down, init does not begin")
+		l.problems.Set("preparing", levels.ProblemSystemStopping, "the operating system is shutting down, init does not begin")
 	case found.preparing:
 		l.role.allowed = true
-		l.shutdown.handleAnnounced(ctx, levels.ModeReboot)
+		l.shutdown.handleAnnounced(levels.ModeReboot)
 	case !l.activation.units.isMet && !l.startup.restored:
 		// Init would miss levels and members.
 	default:
 		l.role.allowed = true
-		l.problems.clear("preparing")
+		l.problems.Clear("preparing")
 	}
 }
 
@@ -331,7 +329,9 @@ func (l *loop) syncNewMembers(now levels.Instant) {
 	}
 	if l.syncDue() && now >= r.syncAt {
 		r.wantSync = false
-		l.pushFrom(fromSync, levels.SyncRequested{NewOnly: true})
+		l.pushThen(levels.SyncRequested{NewOnly: true}, func(err error) {
+			r.wantSync, r.syncAt = err != nil, l.ports.Clock().Add(resyncBusy)
+		})
 	}
 }
 
@@ -376,73 +376,13 @@ func isGivingUpRole(view *levels.View) bool {
 
 // rejoinGossip returns to the gossip after a shutdown that left the node running. A leave in progress must end
 // first.
-func (l *loop) rejoinGossip(ctx context.Context) {
-	if !l.gossip.left || l.view.State != levels.StateJoining || l.tasks.calls[callJoin] || l.tasks.calls[callLeave] {
+func (l *loop) rejoinGossip() {
+	if !l.gossip.left || l.view.State != levels.StateJoining || l.tasks.IsRunning(callJoin) || l.tasks.IsRunning(callLeave) {
 		return
 	}
-	_ = l.stepElection(ctx, election.JoinRequested{})
-	peers := l.gossip.peers
-	l.tasks.call(callJoin, resyncTimeout, func(ctx context.Context) error {
-		if err := peers.Join(ctx); err != nil {
-			return fmt.Errorf("join the cluster: %w", err)
-		}
-
-		return nil
-	})
-}
-
-// The names of the calls, which are also the topics of their problems.
-const (
-	callJoin      = "join"
-	callLeave     = "leave"
-	callRelease   = "release"
-	callKill      = "kill"
-	callPeers     = "peers"
-	callLeftovers = "leftovers"
-	callFile      = "newer file"
-	callLoadFile  = "applied file"
-	callStray     = "stop of stray units"
-	// callConditions loads the conditions of the units on the files of the roles.
-	callConditions = "conditions"
-	callGenerate   = "generated units"
-	callSwitchover = "switchover"
-)
-
-// callProblemKind returns the kind of the problem that a failed call causes.
-func callProblemKind(name string) levels.ProblemKind {
-	switch name {
-	case callKill:
-		return levels.ProblemLeftoverUnits
-	case callStray:
-		return levels.ProblemStrayUnits
-	case callGenerate:
-		return levels.ProblemUnitsOutdated
-	case callSwitchover:
-		return levels.ProblemNoSuccessor
-	default:
-		return levels.ProblemTaskFailed
-	}
-}
-
-func (l *loop) handleCallDone(ctx context.Context, result callDone) {
-	delete(l.tasks.calls, result.what)
-	l.problems.check(result.what, callProblemKind(result.what), result.err)
-	switch result.what {
-	case callJoin:
-		l.gossip.left = result.err != nil
+	_ = l.stepElection(election.JoinRequested{})
+	l.tasks.Call(tasks.Call{Name: callJoin, Timeout: resyncTimeout, Then: func(err error) {
+		l.gossip.left = err != nil
 		l.files.askSoon(l.ports.Clock())
-	case callLeave:
-		l.shutdown.handleEnding(ctx, result.err)
-		l.restart.granted = l.restart.granted || l.units.leftToSystemd
-	case callStray:
-		l.resync.now = l.resync.now || result.err == nil
-	case callGenerate:
-		l.resync.now = true
-		if result.err == nil {
-			l.activation.previous = nil
-			l.activation.savePrevious(l.ports.Store, nil)
-		}
-	case callConditions:
-		l.roleFiles.mustReload = result.err != nil
-	}
+	}}, func(ctx context.Context) error { return problems.Wrap(l.gossip.peers.Join(ctx), "join the cluster") })
 }

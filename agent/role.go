@@ -1,9 +1,9 @@
 package agent
 
 import (
-	"context"
 	"slices"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -27,7 +27,7 @@ type rolePart struct {
 }
 
 // applyRoleDecision translates a decision of the election for the machine of the levels.
-func (l *loop) applyRoleDecision(ctx context.Context, decided election.RoleDecided) {
+func (l *loop) applyRoleDecision(decided election.RoleDecided) {
 	decision := levels.RoleChanged{
 		Term: levels.Term(decided.Term), Master: levels.NodeID(decided.Master), Vice: levels.NodeID(decided.Vice), Lost: decided.Lost,
 		Unplanned: decided.Unplanned,
@@ -54,10 +54,10 @@ func (l *loop) applyRoleDecision(ctx context.Context, decided election.RoleDecid
 		return
 	}
 	l.role.decision, l.role.decided, l.role.unsent = decision, true, true
-	l.journal.log(ctx, msgRoleDecided, "role", decided.Role, "term", decided.Term, "master", decided.Master,
+	l.journal.Log(journal.RoleDecided, "role", decided.Role, "term", decided.Term, "master", decided.Master,
 		"vice", decided.Vice, "lost", decided.Lost, "reason", decided.Reason)
 	if l.role.followsElection {
-		l.sendRole(ctx)
+		l.sendRole()
 		if hasEnded && !l.role.unsent {
 			l.prioritizeDecision()
 		}
@@ -77,13 +77,13 @@ func (l *loop) prioritizeDecision() {
 
 // sendRole sends the machine its role if it has changed or the machine has lost it. A machine before init waits for
 // a decision that is not provisional: as a spare it would start what it has to cancel as the vice.
-func (l *loop) sendRole(ctx context.Context) {
+func (l *loop) sendRole() {
 	awaitsLeftovers := l.leftovers.unknown && !l.role.decision.Lost
 	if !l.role.allowed || !l.role.decided || awaitsLeftovers || l.role.followsElection && !l.role.unsent {
 		return
 	}
 	if !l.role.followsElection {
-		l.updateReadiness(ctx)
+		l.updateReadiness()
 	}
 	if l.role.provisional && l.view.State == levels.StateJoining {
 		return

@@ -1,17 +1,17 @@
 package agent
 
 import (
-	"context"
 	"errors"
 
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // roleFilePart keeps a file for each role while its units may start here. systemd starts none of them without it.
 type roleFilePart struct {
-	files    RoleFiles
-	problems problems
+	*common
+
 	// exists holds what is known of the files; the others are written at the next update.
 	exists map[levels.Role]bool
 	// hadMaster reports that this agent has created the file of the master.
@@ -27,8 +27,8 @@ type roleFilePart struct {
 
 // open creates the folder of the files. restored reports that an agent ran before in this boot.
 func (r *roleFilePart) open(restored bool) {
-	isNew, err := r.files.Create()
-	r.problems.check("role files", levels.ProblemStateUnwritable, err)
+	isNew, err := r.ports.RoleFiles.Create()
+	r.problems.Check("role files", levels.ProblemStateUnwritable, err)
 	r.mustReload = isNew && restored
 }
 
@@ -38,7 +38,7 @@ func (r *roleFilePart) set(role levels.Role, exists bool) error {
 		return nil
 	}
 	delete(r.exists, role)
-	if err := r.files.Set(role, exists); err != nil {
+	if err := r.ports.RoleFiles.Set(role, exists); err != nil {
 		return err
 	}
 	r.exists[role] = exists
@@ -50,7 +50,7 @@ func (r *roleFilePart) set(role levels.Role, exists bool) error {
 // revoke removes the file of the master before its units are killed, so that nothing starts them again.
 func (r *roleFilePart) revoke(term election.Term) {
 	r.killedTerm = term
-	r.problems.check("role files", levels.ProblemStateUnwritable, r.set(levels.RoleMaster, false))
+	r.problems.Check("role files", levels.ProblemStateUnwritable, r.set(levels.RoleMaster, false))
 }
 
 // updateRoleFiles must be called before the first unit of a new role is started.
@@ -62,7 +62,7 @@ func (l *loop) updateRoleFiles() {
 		r.set(levels.RoleMaster, l.machine.MayRunUnitsOf(levels.RoleMaster) && mayLead && !l.units.leftToSystemd),
 		r.set(levels.RoleVice, l.machine.MayRunUnitsOf(levels.RoleVice) && !l.units.leftToSystemd),
 	)
-	r.problems.check("role files", levels.ProblemStateUnwritable, r.err)
+	r.problems.Check("role files", levels.ProblemStateUnwritable, r.err)
 }
 
 // checkRoleFiles writes the files again, in case someone has removed one, and loads the conditions if they are
@@ -70,9 +70,9 @@ func (l *loop) updateRoleFiles() {
 func (l *loop) checkRoleFiles() {
 	clear(l.roleFiles.exists)
 	l.updateRoleFiles()
-	if !l.roleFiles.mustReload || l.tasks.calls[callConditions] {
+	if !l.roleFiles.mustReload || l.tasks.IsRunning(callConditions) {
 		return
 	}
-	units := l.ports.Units
-	l.tasks.call(callConditions, resyncTimeout+levels.ReloadTimeout, func(ctx context.Context) error { return units.Reload(ctx) })
+	then := func(err error) { l.roleFiles.mustReload = err != nil }
+	l.tasks.Call(tasks.Call{Name: callConditions, Timeout: resyncTimeout + levels.ReloadTimeout, Then: then}, l.ports.Units.Reload)
 }

@@ -3,6 +3,7 @@ package agent
 import (
 	"slices"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,7 +20,7 @@ func (l *loop) withoutScripts(ended []levels.Member) []levels.Member {
 			l.units.scripts = map[string]levels.Member{}
 		}
 		l.units.scripts[member.Unit] = member
-		l.journal.log(l.tasks.context, msgProblem, "problem", member.Unit+" states no Type= and exited with status 0, so it counts as a "+
+		l.journal.Log(journal.Problem, "problem", member.Unit+" states no Type= and exited with status 0, so it counts as a "+
 			"finished script, but its level did not wait for it; set Type=oneshot, or Type=exec for a daemon: systemctl edit "+member.Unit)
 
 		return true

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"context"
 	"slices"
 	"testing"
 	"time"
@@ -13,7 +12,7 @@ func TestScriptMustFinishWithinItsTimeLimit(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		failed := levels.Member{Unit: "lead.service", Outcome: levels.OutcomeFailed}
-		err := c.nodes["n1"].agent.call(c.t.Context(), func(_ context.Context, l *loop) {
+		err := c.nodes["n1"].agent.call(c.t.Context(), func(l *loop) {
 			for took, want := range map[time.Duration][]levels.Member{0: {failed}, time.Second: nil, time.Hour: {failed}} {
 				ended := failed
 				ended.ScriptTime = took

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -22,12 +24,7 @@ const (
 
 // shutdownPart follows the shutdown of the operating system.
 type shutdownPart struct {
-	system   System
-	clock    Clock
-	config   *atomic.Pointer[config.Config]
-	journal  journal
-	problems problems
-	tasks    *taskRunner
+	*common
 
 	// announced reports that logind or systemd ends the node; the agent only has to finish before inhibitorDeadline.
 	announced         bool
@@ -42,7 +39,7 @@ type shutdownPart struct {
 }
 
 // handleAnnounced records that logind has announced a shutdown.
-func (s *shutdownPart) handleAnnounced(ctx context.Context, mode levels.Mode) {
+func (s *shutdownPart) handleAnnounced(mode levels.Mode) {
 	if s.announced {
 		return
 	}
@@ -52,8 +49,8 @@ func (s *shutdownPart) handleAnnounced(ctx context.Context, mode levels.Mode) {
 	}
 	margin := min(s.config.Load().Shutdown.Margin, window/2)
 	s.announced, s.mode = true, mode
-	s.inhibitorDeadline = s.clock().Add(window - margin)
-	s.journal.log(ctx, msgShutdownAnnounced, "mode", mode, "window", window)
+	s.inhibitorDeadline = s.ports.Clock().Add(window - margin)
+	s.journal.Log(journal.ShutdownAnnounced, "mode", mode, "window", window)
 }
 
 // reasonShutdownCanceled is the reason of the operation that keeps a node running after all.
@@ -61,15 +58,15 @@ const reasonShutdownCanceled = "the operating system has canceled its shutdown"
 
 // cancelShutdown keeps the node running if the operating system has canceled its shutdown, as "shutdown -c" and
 // "systemctl cancel" do. logind sends no signal for that. The services are stopped in order, and the node is then down.
-func (l *loop) cancelShutdown(ctx context.Context, found resyncResult) {
+func (l *loop) cancelShutdown(found resyncResult) {
 	isGoingDown := found.preparing || found.stopping || found.logindErr != nil || found.stoppingErr != nil
 	hadBegun := found.announced || found.first && l.startup.restored && l.hasShutdownBySystem()
 	if isGoingDown || !hadBegun {
 		return
 	}
-	l.journal.log(ctx, msgShutdownCanceled, "state", l.view.State)
+	l.journal.Log(journal.ShutdownCanceled, "state", l.view.State)
 	l.shutdown.announced, l.shutdown.released, l.shutdown.accepted, l.shutdown.waiting = false, false, false, false
-	l.units.manage(l.tasks.context)
+	l.units.manage()
 	l.leave.isSystemEnding = false
 	if l.leave.pending != nil {
 		l.leave.pending.Mode = levels.ModeNoboot
@@ -92,19 +89,15 @@ func (l *loop) hasShutdownBySystem() bool {
 	return saved.Operation != nil && saved.Operation.BySystem || saved.Leave != nil && saved.Leave.BySystem
 }
 
-// applyCanceledShutdown sets the problem of a node that runs on after a canceled shutdown, without its services.
-func (p problems) applyCanceledShutdown(view *levels.View) {
+// isDownAfterCanceledShutdown reports whether the node keeps running without its services.
+func isDownAfterCanceledShutdown(view *levels.View) bool {
 	last := len(view.Operations) - 1
-	if view.State == levels.StateDown && last >= 0 && view.Operations[last].Reason == reasonShutdownCanceled {
-		p.set("canceled shutdown", levels.ProblemShutdownCanceled,
-			reasonShutdownCanceled+", but this node has left the cluster; to return and to start its services: cssc start", "cssc start")
-	} else {
-		p.clear("canceled shutdown")
-	}
+
+	return view.State == levels.StateDown && last >= 0 && view.Operations[last].Reason == reasonShutdownCanceled
 }
 
 // followShutdown requests the announced shutdown, and repeats that after another operation has ended.
-func (l *loop) followShutdown(ctx context.Context) {
+func (l *loop) followShutdown() {
 	if !l.shutdown.announced || !l.startup.acceptsRequests || l.shutdown.accepted || l.shutdown.waiting || l.shutdown.released {
 		return
 	}
@@ -119,33 +112,27 @@ func (l *loop) followShutdown(ctx context.Context) {
 
 		return
 	case levels.StateDown: // all is stopped already
-		l.shutdown.releaseInhibitor(ctx)
+		l.shutdown.releaseInhibitor()
 
 		return
 	case levels.StateJoining, levels.StateInitializing, levels.StateUp:
 	}
 	l.shutdown.waiting = true
-	l.pushFrom(fromLogind, levels.OperationRequested{
+	l.pushThen(levels.OperationRequested{
 		Kind: levels.OperationShutdown, Mode: l.shutdown.mode, By: "logind", Reason: "the operating system announced its shutdown",
-	})
+	}, l.shutdown.handleReply)
 }
 
 // handleReply handles the result of the requested shutdown.
-func (s *shutdownPart) handleReply(ctx context.Context, event levels.OperationRequested, from eventSource, err error) {
-	if event.Kind != levels.OperationShutdown || event.DryRun {
-		return
-	}
-	if from != fromLogind {
-		return
-	}
+func (s *shutdownPart) handleReply(err error) {
 	s.waiting = false
 	switch {
 	case err == nil:
 		s.accepted = true
 	case errors.Is(err, levels.ErrOperationInProgress):
 	default:
-		s.journal.log(ctx, msgShutdownTruncated, "reason", err.Error())
-		s.releaseInhibitor(ctx)
+		s.journal.Log(journal.ShutdownTruncated, "reason", err.Error())
+		s.releaseInhibitor()
 	}
 }
 
@@ -171,7 +158,7 @@ func leftToSystemd(units []string) []levels.Member {
 
 // releaseInhibitorInTime releases the inhibitor before logind's time limit: an orderly stop by systemd is better
 // than one that is cut off.
-func (s *shutdownPart) releaseInhibitorInTime(ctx context.Context, now levels.Instant, view *levels.View) {
+func (s *shutdownPart) releaseInhibitorInTime(now levels.Instant, view *levels.View) {
 	if !s.announced || s.released || now < s.inhibitorDeadline {
 		return
 	}
@@ -179,39 +166,38 @@ func (s *shutdownPart) releaseInhibitorInTime(ctx context.Context, now levels.In
 	if run := view.Run; run != nil {
 		where = fmt.Sprintf("%s level %s (%s)", run.Sequence, run.Level, run.Phase)
 	}
-	s.journal.log(ctx, msgShutdownTruncated, "at", where, "window", s.window,
+	s.journal.Log(journal.ShutdownTruncated, "at", where, "window", s.window,
 		"reason", "the time that logind waits is over, systemd stops the rest in reverse order")
-	s.releaseInhibitor(ctx)
+	s.releaseInhibitor()
 }
 
 // releaseInhibitor lets logind continue.
-func (s *shutdownPart) releaseInhibitor(context.Context) {
+func (s *shutdownPart) releaseInhibitor() {
 	if s.released {
 		return
 	}
 	s.released = true
-	system := s.system
-	s.tasks.call(callRelease, resyncTimeout, func(context.Context) error {
-		if err := system.Release(); err != nil {
-			return fmt.Errorf("give the inhibitor back to logind: %w", err)
-		}
-
-		return nil
+	s.tasks.Call(tasks.Call{Name: callRelease, Timeout: resyncTimeout}, func(context.Context) error {
+		return problems.Wrap(s.ports.System.Release(), "give the inhibitor back to logind")
 	})
 }
 
 // leaveAndEnd ends a shutdown: it leaves the cluster and then ends the node, unless logind or systemd does that.
 func (l *loop) leaveAndEnd(action levels.LeaveCluster) {
-	if l.tasks.calls[callLeave] {
+	if l.tasks.IsRunning(callLeave) {
 		return
 	}
 	l.gossip.left, l.shutdown.mode = true, action.Mode
-	peers, journal, end := l.gossip.peers, l.journal, l.prepareEnding(action)
-	l.tasks.call(callLeave, endTimeout, func(ctx context.Context) error {
+	end := l.prepareEnding(action)
+	call := tasks.Call{Name: callLeave, Timeout: endTimeout, Then: func(err error) {
+		l.shutdown.handleEnding(err)
+		l.restart.granted = l.restart.granted || l.units.leftToSystemd
+	}}
+	l.tasks.Call(call, func(ctx context.Context) error {
 		leaving, cancel := context.WithTimeout(ctx, leaveTimeout)
 		defer cancel()
-		if err := peers.Leave(leaving); err != nil {
-			journal.log(ctx, msgEndingFailed, "step", "leave the cluster", "error", err.Error())
+		if err := l.gossip.peers.Leave(leaving); err != nil {
+			l.journal.Log(journal.EndingFailed, "step", "leave the cluster", "error", err.Error())
 		}
 		if end == nil {
 			return nil
@@ -228,7 +214,7 @@ const callEnd = "ending"
 func (l *loop) endWithoutLeaving(action levels.LeaveCluster) {
 	if end := l.prepareEnding(action); end != nil {
 		l.leave.isSystemEnding = true
-		l.tasks.call(callEnd, endTimeout, end)
+		l.tasks.Call(tasks.Call{Name: callEnd, Timeout: endTimeout}, end)
 	}
 }
 
@@ -238,24 +224,24 @@ func (l *loop) prepareEnding(action levels.LeaveCluster) func(context.Context) e
 		return nil
 	}
 	l.shutdown.released = true
-	system, store, journal, announced := l.ports.System, l.ports.Store, l.journal, l.shutdown.announced
+	announced := l.shutdown.announced
 
 	return func(ctx context.Context) error {
 		if action.Mode == levels.ModeStandalone {
-			if err := store.SetStandalone(); err != nil {
-				journal.log(ctx, msgEndingFailed, "step", "mark the next boot as standalone", "error", err.Error())
+			if err := l.ports.Store.SetStandalone(); err != nil {
+				l.journal.Log(journal.EndingFailed, "step", "mark the next boot as standalone", "error", err.Error())
 			}
 		}
-		if err := system.Release(); err != nil {
-			journal.log(ctx, msgEndingFailed, "step", "give the inhibitor back", "error", err.Error())
+		if err := l.ports.System.Release(); err != nil {
+			l.journal.Log(journal.EndingFailed, "step", "give the inhibitor back", "error", err.Error())
 		}
-		journal.log(ctx, msgEnding, "mode", action.Mode, "reason", action.Reason, "announced", announced)
+		l.journal.Log(journal.Ending, "mode", action.Mode, "reason", action.Reason, "announced", announced)
 		if announced {
 			return nil
 		}
-		err := system.End(ctx, endingOf(action.Mode), func(step string, err error) {
+		err := l.ports.System.End(ctx, endingOf(action.Mode), func(step string, err error) {
 			if err != nil {
-				journal.log(ctx, msgEndingFailed, "mode", action.Mode, "step", step, "error", err.Error())
+				l.journal.Log(journal.EndingFailed, "mode", action.Mode, "step", step, "error", err.Error())
 			}
 		})
 		if err != nil {
@@ -276,9 +262,9 @@ func endingOf(mode levels.Mode) levels.Mode {
 }
 
 // handleEnding handles the result of leaveAndEnd. After noboot the agent keeps running and waits for a start.
-func (s *shutdownPart) handleEnding(ctx context.Context, err error) {
+func (s *shutdownPart) handleEnding(err error) {
 	if err != nil {
-		s.journal.log(ctx, msgEndingFailed, "mode", s.mode, "error", err.Error())
+		s.journal.Log(journal.EndingFailed, "mode", s.mode, "error", err.Error())
 	}
 	if s.mode == levels.ModeNoboot {
 		s.accepted = false
@@ -286,25 +272,19 @@ func (s *shutdownPart) handleEnding(ctx context.Context, err error) {
 }
 
 // applyLogind updates the problems with logind and the time for which it waits.
-func (s *shutdownPart) applyLogind(found resyncResult, c *config.Config) {
+func (s *shutdownPart) applyLogind(found resyncResult) {
+	s.problems.Check("logind", levels.ProblemLogindFailed,
+		problems.Wrap(found.logindErr, "logind cannot be asked, a plain reboot would not wait for the sequences"))
 	if found.logindErr != nil {
-		s.problems.set("logind", levels.ProblemLogindFailed,
-			"logind cannot be asked, a plain reboot would not wait for the sequences: "+found.logindErr.Error())
-
 		return
 	}
-	s.problems.clear("logind")
-	if found.inhibit != nil && !s.announced {
-		s.problems.set("inhibitor", levels.ProblemLogindFailed,
-			"logind gave no delay inhibitor, a plain reboot would not wait for the sequences: "+found.inhibit.Error())
-	} else {
-		s.problems.clear("inhibitor")
-	}
+	s.problems.SetIf(found.inhibit != nil && !s.announced, "inhibitor", levels.ProblemLogindFailed,
+		"logind gave no delay inhibitor, a plain reboot would not wait for the sequences: "+errorText(found.inhibit))
 	s.window = found.window
-	s.problems.clear("window")
-	for _, problem := range config.Verify(*c, found.window, 0) {
+	s.problems.Clear("window")
+	for _, problem := range config.Verify(*s.config.Load(), found.window, 0) {
 		if problem.Key == "InhibitDelayMaxSec" {
-			s.problems.set("window", levels.ProblemLogindDelayShort, problem.String())
+			s.problems.Set("window", levels.ProblemLogindDelayShort, problem.String())
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -62,7 +63,7 @@ func TestCanceledShutdownKeepsTheNode(t *testing.T) {
 				w.waitStatus("down with a problem", func(s *levels.Status) bool {
 					return s.State == levels.StateDown && slices.ContainsFunc(s.Problems, func(p string) bool { return strings.Contains(p, "cssc start") })
 				})
-				if !strings.Contains(strings.Join(w.journal, "\n"), msgShutdownCanceled.describe().id) {
+				if !strings.Contains(strings.Join(w.journal, "\n"), journal.ShutdownCanceled.ID) {
 					t.Error("the journal does not say that the shutdown was canceled")
 				}
 				r.end() // a restart must not end the node

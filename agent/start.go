@@ -1,12 +1,12 @@
 package agent
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"reflect"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -23,44 +23,43 @@ type startupPart struct {
 }
 
 // start restores the saved state of this boot, or starts with a new one. It sends nothing and starts nothing.
-func (l *loop) start(ctx context.Context) error {
+func (l *loop) start() error {
 	durable, err := l.ports.Store.LoadDurable()
-	if err := l.tolerateDamage(ctx, "state", err); err != nil {
+	if err := l.tolerateDamage("state", err); err != nil {
 		return err
 	}
 	l.disk.durable = *durable
 	boot, err := l.ports.Store.LoadBoot()
-	if err := l.tolerateDamage(ctx, "boot", err); err != nil {
+	if err := l.tolerateDamage("boot", err); err != nil {
 		return err
 	}
 	vote, err := l.ports.Store.LoadVote()
-	if err := l.tolerateDamage(ctx, "vote", err); err != nil {
+	if err := l.tolerateDamage("vote", err); err != nil {
 		return err
 	}
-	if err := l.tolerateDamage(ctx, "configuration", l.files.applied.load(l.ports.Store)); err != nil {
+	if err := l.tolerateDamage("configuration", l.files.applied.load(l.ports.Store)); err != nil {
 		return err
 	}
-	c, configErr := l.options.Load()
+	c, configErr := l.agent.options.Load()
 	if configErr != nil {
-		l.journal.log(ctx, msgConfigRefused, "error", configErr.Error())
+		l.journal.Log(journal.ConfigRefused, "error", configErr.Error())
 		c, err = l.ports.Store.LoadConfig() // that with which the node came up
 		if err != nil || boot.Machine == nil {
 			return fmt.Errorf("start the agent: %w", configErr)
 		}
 		l.activation.succeed(l.ports.Store, c, c)
-		l.problems.set("config", levels.ProblemConfigRejected,
+		l.problems.Set("config", levels.ProblemConfigRejected,
 			"the configuration cannot be read, the node goes on with the one before: "+configErr.Error(), "cssc verify")
 	} else {
 		if before, err := l.ports.Store.LoadConfig(); err == nil {
 			c = withVoters(c, before, vote)
 			l.activation.succeed(l.ports.Store, before, c)
 		}
-		l.problems.check("config", levels.ProblemStateUnwritable, l.ports.Store.SaveConfig(c))
+		l.problems.Check("config", levels.ProblemStateUnwritable, l.ports.Store.SaveConfig(c))
 	}
-	l.config.Store(&c)
-	l.endpoints.configure()
-	l.restoreMachine(ctx, boot, c)
-	l.disk.machine, l.units.former = l.machine, l.machine.FormerMembers
+	l.setConfig(&c)
+	l.restoreMachine(boot, c)
+	l.disk.machine = l.machine
 	now := l.ports.Clock()
 	l.view = l.machine.View()
 	if l.startup.restored && configErr == nil && !reflect.DeepEqual(c.Levels, l.machine.Save().Config) {
@@ -68,10 +67,10 @@ func (l *loop) start(ctx context.Context) error {
 	}
 	if err := l.disk.snapshot(); err != nil {
 		l.disk.logIncomplete, l.disk.retryAt = true, now.Add(retryPause)
-		l.disk.runProblem(ctx, err)
+		l.disk.runProblem(err)
 	}
 	l.gossip.left = l.hasLeft()
-	if err := l.startElection(ctx, c, vote); err != nil {
+	if err := l.startElection(c, vote); err != nil {
 		return err
 	}
 	l.roleFiles.open(l.startup.restored)
@@ -89,14 +88,14 @@ func (l *loop) pushConfigured(c *config.Config) {
 }
 
 // tolerateDamage reports a damaged file as a problem and returns any other error.
-func (l *loop) tolerateDamage(ctx context.Context, topic string, err error) error {
+func (l *loop) tolerateDamage(topic string, err error) error {
 	damaged, ok := errors.AsType[*store.DamagedError](err)
 	if !ok && err != nil {
 		return fmt.Errorf("start the agent: %w", err)
 	}
 	if ok {
-		l.journal.log(ctx, msgStateDamaged, "file", damaged.File, "kept_as", damaged.Aside, "error", damaged.Error())
-		l.problems.set("damaged "+topic, levels.ProblemStateDamaged,
+		l.journal.Log(journal.StateDamaged, "file", damaged.File, "kept_as", damaged.Aside, "error", damaged.Error())
+		l.problems.Set("damaged "+topic, levels.ProblemStateDamaged,
 			damaged.Error()+"; see what happened to the disk, then remove the file; this notice goes with the next start of the agent")
 	}
 
@@ -104,26 +103,26 @@ func (l *loop) tolerateDamage(ctx context.Context, topic string, err error) erro
 }
 
 // restoreMachine creates the machine from the snapshot and the events after it, or a new one.
-func (l *loop) restoreMachine(ctx context.Context, boot *store.BootState, c config.Config) {
+func (l *loop) restoreMachine(boot *store.BootState, c config.Config) {
 	if boot.Machine != nil {
 		err := l.replay(boot, c)
 		if err == nil {
 			l.startup.restored = true
-			l.journal.log(ctx, msgAgentResumed, "version", l.options.Version, "events", len(boot.Events), "torn", boot.Torn)
+			l.journal.Log(journal.AgentResumed, "version", l.agent.options.Version, "events", len(boot.Events), "torn", boot.Torn)
 
 			return
 		}
-		l.journal.log(ctx, msgStateDamaged, "file", "the boot state", "error", err.Error())
-		l.problems.set("damaged boot", levels.ProblemStateDamaged,
+		l.journal.Log(journal.StateDamaged, "file", "the boot state", "error", err.Error())
+		l.problems.Set("damaged boot", levels.ProblemStateDamaged,
 			fmt.Sprintf("the saved state of this boot was not used: %v; the node begins its init again", err))
 	}
 	l.disk.serial = 0
 	l.machine = levels.New(levels.Options{
-		Config: c.Levels, FirstTag: l.options.FirstTag, FirstRun: l.disk.durable.Run + 1, Qualified: l.disk.durable.Qualified,
+		Config: c.Levels, FirstTag: l.agent.options.FirstTag, FirstRun: l.disk.durable.Run + 1, Qualified: l.disk.durable.Qualified,
 	})
 	l.disk.durable.Boots++
 	l.disk.unsaved = true // written after READY=1
-	l.journal.log(ctx, msgAgentStarted, "version", l.options.Version, "node", c.Levels.Node, "cluster", c.Levels.Cluster)
+	l.journal.Log(journal.AgentStarted, "version", l.agent.options.Version, "node", c.Levels.Node, "cluster", c.Levels.Cluster)
 }
 
 // replay steps the saved events again and ignores their actions. An event that breaks an invariant did so before;
@@ -168,7 +167,7 @@ func (l *loop) repair(finished []levels.RunRecord, qualified bool) {
 	if len(finished) > 0 {
 		l.disk.durable.Run = max(l.disk.durable.Run, finished[len(finished)-1].Run)
 		kept, err := l.ports.Store.History(1)
-		l.problems.check("history", levels.ProblemStateUnwritable, err)
+		l.problems.Check("history", levels.ProblemStateUnwritable, err)
 		for _, record := range finished {
 			if len(kept) == 0 || kept[0].Run < record.Run {
 				l.disk.appendHistory(record)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -59,7 +61,7 @@ func (l *loop) knowsItsRole() bool {
 
 // applyStrays reports the stray units that a resync has found. It stops those that systemd would not start again, if this
 // node is sure of its role.
-func (l *loop) applyStrays(ctx context.Context, result resyncResult) {
+func (l *loop) applyStrays(result resyncResult) {
 	soon := l.ports.Clock().Add(resyncBusy)
 	if len(l.queue) > 0 || result.tasks != l.units.begun { // the role or the members may have changed
 		l.resync.at = min(l.resync.at, soon)
@@ -74,32 +76,35 @@ func (l *loop) applyStrays(ctx context.Context, result resyncResult) {
 		stop = slices.DeleteFunc(slices.Clone(found), func(unit string) bool { return !result.active[unit] })
 	}
 	l.strays.found = found
-	l.problems.applyStrays(found, stop)
+	l.problems.ApplyStrays(found, stop)
 	if l.mayChangeRole() {
 		l.resync.at = min(l.resync.at, soon)
 	} else if len(found) > 0 {
 		l.resync.at = min(l.resync.at, l.ports.Clock().Add(resyncProblem))
 	}
-	if !l.tasks.calls[callStray] {
-		l.stopStrays(ctx, stop)
+	if !l.tasks.IsRunning(callStray) {
+		l.stopStrays(stop)
 	}
 }
 
 // stopStrays stops the units. The journal reports them once, also if they do not stop and the agent tries again.
-func (l *loop) stopStrays(ctx context.Context, stop []string) {
+func (l *loop) stopStrays(stop []string) {
 	isNew := !slices.Equal(stop, l.strays.stopping)
 	l.strays.stopping = stop
 	if len(stop) == 0 {
-		l.problems.clear(callStray)
+		l.problems.Clear(callStray)
 
 		return
 	}
 	if isNew {
-		l.journal.log(ctx, msgStrayStopped, "units", fmt.Sprint(stop), "role", l.view.Role, "master", l.view.Master, "vice", l.view.Vice)
+		l.journal.Log(journal.StrayStopped, "units", fmt.Sprint(stop), "role", l.view.Role, "master", l.view.Master, "vice", l.view.Vice)
 	}
 	driver, stopped := l.ports.Units, make(chan struct{})
 	l.strays.stopped = stopped
-	l.tasks.call(callStray, l.units.taskTimeout(), func(ctx context.Context) error {
+	call := tasks.Call{Name: callStray, Kind: levels.ProblemStrayUnits, Timeout: l.units.taskTimeout(), Then: func(err error) {
+		l.resync.now = l.resync.now || err == nil
+	}}
+	l.tasks.Call(call, func(ctx context.Context) error {
 		defer close(stopped)
 		members, err := driver.Stop(ctx, levels.StopUnits{Units: stop})
 		if err != nil {
@@ -113,28 +118,4 @@ func (l *loop) stopStrays(ctx context.Context, stop []string) {
 
 		return nil
 	})
-}
-
-// applyStrays sets the problem of the stray units of this node.
-func (p problems) applyStrays(found, stopping []string) {
-	names := strings.Join(found, " ")
-	switch len(found) {
-	case 0:
-		p.clear("stray")
-	case len(stopping):
-		p.set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; the agent stops them")
-	default:
-		p.set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; to stop them: systemctl stop "+names, "systemctl stop "+names)
-	}
-}
-
-// applyPeerStrays sets a problem for each other node on which units run without their role.
-func (p problems) applyPeerStrays(nodes []levels.NodeView) {
-	for i := range nodes {
-		if node := &nodes[i]; !node.Self && node.Alive && node.ReportedProblem().Kind == levels.ProblemStrayUnits {
-			p["stray "+string(node.Node)] = levels.NewProblem(levels.ProblemStrayUnits, string(node.Node)+": "+node.Trouble).WithNode(node.Node)
-		} else {
-			p.clear("stray " + string(node.Node))
-		}
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -33,11 +34,11 @@ func TestStrayUnitsAreStopped(t *testing.T) {
 		n3.runStray("lead.service")
 		n3.runStray("second.service")
 		time.Sleep(3 * resyncBusy)
-		if n3.isActive("lead.service") || n3.isActive("second.service") || !c.journalHas("n3", msgStrayStopped.describe().id) {
+		if n3.isActive("lead.service") || n3.isActive("second.service") || !c.journalHas("n3", journal.StrayStopped.ID) {
 			t.Errorf("the units run on, or the journal does not say that they were stopped: %s", n3.serviceLog())
 		}
 		for id, unit := range map[levels.NodeID]string{"n1": "lead.service", "n2": "second.service"} {
-			if !c.nodes[id].isActive(unit) || c.journalHas(id, msgStrayStopped.describe().id) {
+			if !c.nodes[id].isActive(unit) || c.journalHas(id, journal.StrayStopped.ID) {
 				t.Errorf("%s was stopped on %s, which has its role", unit, id)
 			}
 		}
@@ -115,7 +116,7 @@ func TestStrayThatDoesNotStop(t *testing.T) {
 		c.nodes["n1"].waitStatus("the problem of n3", reportsStray)
 		time.Sleep(3 * resyncProblem)
 		n := 0
-		n3.set(func() { n = strings.Count(strings.Join(n3.journal, "\n"), msgStrayStopped.describe().id) })
+		n3.set(func() { n = strings.Count(strings.Join(n3.journal, "\n"), journal.StrayStopped.ID) })
 		if n != 1 {
 			t.Errorf("the journal reports the stop %d times, want once", n)
 		}

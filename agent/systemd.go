@@ -1,11 +1,14 @@
 package agent
 
-import "github.com/cssc-ha/cssc/levels"
+import (
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/levels"
+)
 
 // systemdNotifier sends the state of the agent to systemd. The status line is what "systemctl status" shows.
 type systemdNotifier struct {
 	notifier Notifier
-	problems problems
+	problems *problems.Registry
 
 	sent, wanted string
 	sentAt       levels.Instant
@@ -13,15 +16,9 @@ type systemdNotifier struct {
 
 // notify sends a state to systemd.
 func (n *systemdNotifier) notify(state string) {
-	if n.notifier == nil {
-		return
+	if n.notifier != nil {
+		n.problems.Check("notify", levels.ProblemSystemdFailed, problems.Wrap(n.notifier.Notify(state), "systemd does not hear the agent"))
 	}
-	if err := n.notifier.Notify(state); err != nil {
-		n.problems.set("notify", levels.ProblemSystemdFailed, "systemd does not hear the agent: "+err.Error())
-
-		return
-	}
-	n.problems.clear("notify")
 }
 
 // sendStatusLine sends the status line if it has changed, at most once in statusLineInterval, since systemd reports

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -141,8 +142,8 @@ func (a *Agent) handleTakeover(ctx context.Context, _ levels.NodeID, request tak
 		}
 	}
 	if status := a.Status(); status != nil && status.FailedPromote != nil && status.Barred == nil && status.FailedPromote.Role == levels.RoleMaster {
-		text := fmt.Sprintf("the last promote to master failed there: %s; fix the cause, then run there: %s", status.FailedPromote.Reason, retryPromote)
-		list = append(list, levels.NewProblem(levels.ProblemPromoteFailed, text, retryPromote))
+		text := fmt.Sprintf("the last promote to master failed there: %s; fix the cause, then run there: %s", status.FailedPromote.Reason, problems.RetryPromote)
+		list = append(list, levels.NewProblem(levels.ProblemPromoteFailed, text, problems.RetryPromote))
 	}
 
 	return newTakeoverResponse(list), nil

@@ -7,7 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -19,16 +21,9 @@ const emptyTargetDelay = 50 * time.Millisecond
 // unitPart holds the members of the targets and the tasks on units. The starts and stops of empty plain targets run
 // one after the other, since nobody waits for them.
 type unitPart struct {
-	driver  Units
-	journal journal
-	tasks   *taskRunner
-	config  *atomic.Pointer[config.Config]
-	// push queues an event of the loop.
-	push func(levels.Event)
+	*common
 
 	members map[levels.Target][]string
-	// former returns the units that a role has started and that are no longer its members.
-	former func(levels.Role) []string
 	// scripts holds the last run of each unit that counts as a finished script.
 	scripts map[string]levels.Member
 	// begun counts the tasks on units.
@@ -55,9 +50,9 @@ type delayedStart struct {
 }
 
 // manage lets the agent start and stop units, until it leaves them to systemd.
-func (u *unitPart) manage(ctx context.Context) {
+func (u *unitPart) manage() {
 	if u.cancel == nil || u.leftToSystemd {
-		u.context, u.cancel = context.WithCancelCause(ctx)
+		u.context, u.cancel = context.WithCancelCause(u.tasks.Context())
 	}
 	u.leftToSystemd = false
 }
@@ -115,25 +110,22 @@ func (d *delayedStart) waitDelay(ctx context.Context) bool {
 }
 
 // killMembers kills all units of the mastership.
-func (u *unitPart) killMembers(ctx context.Context, action election.KillMembers) {
+func (u *unitPart) killMembers(action election.KillMembers) {
 	units := u.masterMembers()
-	u.journal.log(ctx, msgMembersKilled, "term", action.Term, "reason", action.Reason, "units", fmt.Sprint(units))
+	u.journal.Log(journal.MembersKilled, "term", action.Term, "reason", action.Reason, "units", fmt.Sprint(units))
 	if len(units) == 0 || u.leftToSystemd {
 		return
 	}
-	driver := u.driver
-	u.tasks.call(callKill, resyncTimeout, func(ctx context.Context) error {
-		if _, err := driver.Stop(ctx, levels.StopUnits{Units: units, Kill: true}); err != nil {
-			return fmt.Errorf("kill the members of the master's targets: %w", err)
-		}
+	u.tasks.Call(tasks.Call{Name: callKill, Kind: levels.ProblemLeftoverUnits, Timeout: resyncTimeout}, func(ctx context.Context) error {
+		_, err := u.ports.Units.Stop(ctx, levels.StopUnits{Units: units, Kill: true})
 
-		return nil
+		return problems.Wrap(err, "kill the members of the master's targets")
 	})
 }
 
 // masterMembers lists the units that only a master runs.
 func (u *unitPart) masterMembers() []string {
-	units := u.former(levels.RoleMaster)
+	units := u.machine.FormerMembers(levels.RoleMaster)
 	seen := map[string]bool{}
 	for target, members := range u.members {
 		if target.Group != levels.RoleMaster.String() {
@@ -167,7 +159,7 @@ func (u *unitPart) stopUnits(order levels.StopUnits) {
 	if u.cancelDelayedStart(order.Target) {
 		return
 	}
-	units := u.driver
+	units := u.ports.Units
 	var delay <-chan time.Time
 	if u.mayWait(order.Target) {
 		delay = time.After(emptyTargetDelay)
@@ -205,7 +197,7 @@ func (u *unitPart) runUnitTask(id levels.TaskID, target levels.Target, named []s
 		before, after = u.lastEmptyTarget, make(chan struct{})
 		u.lastEmptyTarget = after
 	}
-	u.tasks.run(u.taskTimeout(), func(ctx context.Context) taskResult {
+	u.tasks.Run(u.taskTimeout(), func(ctx context.Context) tasks.Result {
 		if after != nil {
 			defer close(after)
 			waitClosed(ctx, before)
@@ -219,7 +211,7 @@ func (u *unitPart) runUnitTask(id levels.TaskID, target levels.Target, named []s
 			members, err = leftToSystemd(named), nil
 		}
 
-		return eventResult{levels.TaskFinished{Task: id, Members: members, Err: errorText(err)}}
+		return func() { u.push(levels.TaskFinished{Task: id, Members: members, Err: errorText(err)}) }
 	})
 }
 

@@ -25,7 +25,12 @@ func rules() map[string]rule {
 		"agent": {imports: []string{
 			"levels", "levels/clusterops", "agent/config", "serfcmm/election", "agent/clusterview", "agent/lease", "agent/store",
 			"internal/activeconfig", "internal/diagnose", "x/sys",
+			"agent/internal/journal", "agent/internal/problems", "agent/internal/tasks",
 		}},
+
+		"agent/internal/journal":  {imports: []string{"levels"}},
+		"agent/internal/problems": {imports: []string{"levels", "agent/config"}},
+		"agent/internal/tasks":    {imports: []string{"levels", "agent/internal/problems"}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store"}},
 		"internal/diagnose":     {std: pure, imports: []string{"levels"}},
@@ -154,7 +159,8 @@ func TestRestrictedCalls(t *testing.T) {
 		ast.Inspect(s.file, func(node ast.Node) bool {
 			switch node := node.(type) {
 			case *ast.GoStmt:
-				if slices.Contains([]string{"levels", "levels/clusterops", "agent", "agent/config", "agent/store", "dbusapi"}, s.folder) {
+				if slices.Contains([]string{"levels", "levels/clusterops", "agent", "agent/config", "agent/store", "dbusapi"}, s.folder) ||
+					strings.HasPrefix(s.folder, "agent/internal/") {
 					t.Errorf("%s: a bare go statement; use WaitGroup.Go, so that its end is awaited", s.line(node))
 				}
 			case *ast.ChanType, *ast.SelectStmt:

@@ -1,0 +1,130 @@
+package problems
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// RetryPromote is the command that ends a promote back-off.
+	RetryPromote = "cssc sequence retry promote"
+	// Switchover is the topic of a switchover that a failed member has requested in vain.
+	Switchover = "switchover"
+	// Reload is the topic of configuration files that have changed.
+	Reload = "reload"
+
+	memberTopic = "member: "
+	// maxNamedUnits bounds the failed members that have their own problem, and the units that one problem names.
+	maxNamedUnits = 5
+)
+
+// ApplyEnded sets the problems of the members that have failed, and of unhealthy components.
+func (r *Registry) ApplyEnded(view *levels.View) {
+	r.ClearAll(memberTopic)
+	var names []string
+	for _, member := range view.EndedMembers {
+		if member.Outcome != levels.OutcomeFailed || slices.Contains(names, member.Name()) {
+			continue
+		}
+		names = append(names, member.Name())
+		switch {
+		case len(names) > maxNamedUnits:
+		case member.Component != "":
+			r.Put(memberTopic+member.Component, levels.NewProblem(levels.ProblemMemberFailed, member.FailureText()).WithUnit(member.Unit))
+		default:
+			what := "failed after its start"
+			if !member.Ended {
+				what = "did not start"
+			}
+			command := "journalctl -b -u " + member.Unit
+			text := fmt.Sprintf("%s of %s %s: %s; to find the cause: %s; to start it again: cssc sync",
+				member.Unit, member.Target, what, member.Reason, command)
+			r.Put(memberTopic+member.Unit, levels.NewProblem(levels.ProblemMemberFailed, text, command, "cssc sync").WithUnit(member.Unit))
+		}
+	}
+	if view.GaveUp != nil {
+		member := view.GaveUp.Member()
+		text := fmt.Sprintf("this node has given up the master role, because %s; fix the cause, then run: %s", member.FailureText(), RetryPromote)
+		r.Put(memberTopic, levels.NewProblem(levels.ProblemRoleGivenUp, text, RetryPromote).WithUnit(member.Unit))
+	}
+	if len(names) == 0 {
+		r.Clear(Switchover)
+	}
+	if more := len(names) - maxNamedUnits; more > 0 {
+		r.Set(memberTopic+"~", levels.ProblemMemberFailed,
+			fmt.Sprintf("%d more units or components have failed; to list the units: cssc members", more), "cssc members")
+	}
+}
+
+// ApplyDigest sets the problem of configuration files that differ from the active configuration.
+func (r *Registry) ApplyDigest(digest string, c *config.Config) {
+	switch {
+	case digest == "" || digest == c.Digest:
+		r.Clear(Reload)
+	case len(c.Nodes) > 1:
+		r.Set(Reload, levels.ProblemReloadNeeded,
+			"the configuration files have changed; to use cssc.toml on all nodes: cssc apply /etc/cssc/cssc.toml; "+
+				"if only [local] has changed: cssc reload",
+			"cssc apply /etc/cssc/cssc.toml", "cssc reload")
+	default:
+		r.Set(Reload, levels.ProblemReloadNeeded, "the configuration files have changed; to load them: cssc reload", "cssc reload")
+	}
+}
+
+// ApplyUnstartable reports the members that systemd cannot start. A masked unit is masked on purpose.
+func (r *Registry) ApplyUnstartable(found []levels.Problem) {
+	found = slices.DeleteFunc(found, func(one levels.Problem) bool { return one.Kind == levels.ProblemUnitMasked })
+	if len(found) == 0 {
+		r.Clear("unstartable")
+
+		return
+	}
+	slices.SortFunc(found, func(a, b levels.Problem) int { return cmp.Compare(a.Unit, b.Unit) })
+	var list []string
+	for _, one := range found[:min(len(found), maxNamedUnits)] {
+		list = append(list, one.Unit+": "+one.Text)
+	}
+	problem := levels.NewProblem(levels.ProblemUnitUnstartable, "units of the levels cannot be started: "+strings.Join(list, "; "))
+	if len(found) == 1 {
+		problem.Unit = found[0].Unit
+	}
+	r.Put("unstartable", problem)
+}
+
+// ApplyReported sets a problem for each address whose unit reports one.
+func (r *Registry) ApplyReported(texts map[string]string) {
+	const topic = "reported by "
+	r.ClearAll(topic)
+	for unit, text := range texts {
+		r.Put(topic+unit, levels.NewProblem(levels.ProblemUnitWarning, unit+" reports: "+text).WithUnit(unit))
+	}
+}
+
+// ApplyStrays sets the problem of the stray units of this node.
+func (r *Registry) ApplyStrays(found, stopping []string) {
+	names := strings.Join(found, " ")
+	switch len(found) {
+	case 0:
+		r.Clear("stray")
+	case len(stopping):
+		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; the agent stops them")
+	default:
+		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; to stop them: systemctl stop "+names, "systemctl stop "+names)
+	}
+}
+
+// ApplyPeerStrays sets a problem for each other node on which units run without their role.
+func (r *Registry) ApplyPeerStrays(nodes []levels.NodeView) {
+	for i := range nodes {
+		if node := &nodes[i]; !node.Self && node.Alive && node.ReportedProblem().Kind == levels.ProblemStrayUnits {
+			r.Put("stray "+string(node.Node), levels.NewProblem(levels.ProblemStrayUnits, string(node.Node)+": "+node.Trouble).WithNode(node.Node))
+		} else {
+			r.Clear("stray " + string(node.Node))
+		}
+	}
+}

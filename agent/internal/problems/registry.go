@@ -1,0 +1,70 @@
+// Package problems holds the standing warnings of a node, which its status shows until their causes are gone.
+package problems
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Registry holds at most one problem for each topic. The topics determine the order; clients never see them.
+type Registry struct{ byTopic map[string]levels.Problem }
+
+// New returns an empty registry.
+func New() *Registry { return &Registry{byTopic: map[string]levels.Problem{}} }
+
+// Put sets the problem of a topic.
+func (r *Registry) Put(topic string, problem levels.Problem) { r.byTopic[topic] = problem }
+
+// Set sets the problem of a topic from its kind, its text and the commands that help.
+func (r *Registry) Set(topic string, kind levels.ProblemKind, text string, commands ...string) {
+	r.Put(topic, levels.NewProblem(kind, text, commands...))
+}
+
+// SetIf sets the problem of a topic if it applies, and clears it otherwise.
+func (r *Registry) SetIf(applies bool, topic string, kind levels.ProblemKind, text string, commands ...string) {
+	if r.Clear(topic); applies {
+		r.Set(topic, kind, text, commands...)
+	}
+}
+
+// Check sets the problem of a topic to err, or clears it if err is nil.
+func (r *Registry) Check(topic string, kind levels.ProblemKind, err error) {
+	if r.Clear(topic); err != nil {
+		r.Set(topic, kind, err.Error())
+	}
+}
+
+// Clear clears the problem of a topic.
+func (r *Registry) Clear(topic string) { delete(r.byTopic, topic) }
+
+// ClearAll clears the topics with a prefix.
+func (r *Registry) ClearAll(prefix string) {
+	maps.DeleteFunc(r.byTopic, func(topic string, _ levels.Problem) bool { return strings.HasPrefix(topic, prefix) })
+}
+
+// Has reports whether the topic has a problem.
+func (r *Registry) Has(topic string) bool { return r.byTopic[topic].Text != "" }
+
+// List returns the problems in the order of their topics. Those that name no other node get this one.
+func (r *Registry) List(self levels.NodeID) []levels.Problem {
+	list := make([]levels.Problem, 0, len(r.byTopic))
+	for _, topic := range slices.Sorted(maps.Keys(r.byTopic)) {
+		list = append(list, r.byTopic[topic].WithNode(cmp.Or(r.byTopic[topic].Node, self)))
+	}
+
+	return list
+}
+
+// Wrap puts a prefix before the text of err. It returns nil if err is nil.
+func Wrap(err error, prefix string) error {
+	if err == nil {
+		return nil
+	}
+
+	return fmt.Errorf("%s: %w", prefix, err)
+}

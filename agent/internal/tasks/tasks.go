@@ -1,0 +1,99 @@
+// Package tasks runs the slow work of the event loop in goroutines, and returns the results to the loop.
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// resultsSize is the capacity for the results of tasks, so that those of one level need not wait.
+const resultsSize = 256
+
+// Result applies the outcome of a task. The loop calls it between two batches. A task without an outcome returns nil.
+type Result func()
+
+// Runner starts tasks. The loop owns it; a task may only use Context and Send.
+type Runner struct {
+	context  context.Context //nolint:containedctx // bounds every task
+	problems *problems.Registry
+	group    sync.WaitGroup
+	results  chan Result
+	// calls are the names of the calls in progress.
+	calls map[string]bool
+}
+
+// Call identifies a task whose only outcome is an error. That error is a problem until the same call succeeds.
+type Call struct {
+	// Name is also the topic of the problem.
+	Name string
+	// Kind is levels.ProblemTaskFailed if empty.
+	Kind levels.ProblemKind
+	// Timeout limits the task.
+	Timeout time.Duration
+	// Then runs in the loop after the call has ended. It can be nil.
+	Then func(error)
+}
+
+// New returns a runner whose tasks end with ctx.
+func New(ctx context.Context, registry *problems.Registry) *Runner {
+	return &Runner{context: ctx, problems: registry, results: make(chan Result, resultsSize), calls: map[string]bool{}}
+}
+
+// Context ends with the loop.
+func (r *Runner) Context() context.Context { return r.context }
+
+// Results receives the results that the loop must apply. It is never closed.
+func (r *Runner) Results() <-chan Result { return r.results }
+
+// Wait returns when all tasks have ended.
+func (r *Runner) Wait() { r.group.Wait() }
+
+// Send passes a result to the loop, unless it is nil or ctx ends first. A task uses it to report progress.
+func (r *Runner) Send(ctx context.Context, result Result) {
+	if result == nil {
+		return
+	}
+	select {
+	case r.results <- result:
+	case <-ctx.Done():
+	}
+}
+
+// Serve starts a task whose context ends with the loop.
+func (r *Runner) Serve(do func(context.Context) Result) {
+	r.group.Go(func() { r.Send(r.context, do(r.context)) })
+}
+
+// Run starts a task whose context also ends after a timeout.
+func (r *Runner) Run(timeout time.Duration, do func(context.Context) Result) {
+	r.Serve(func(ctx context.Context) Result {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+
+		return do(ctx)
+	})
+}
+
+// Call starts a named task.
+func (r *Runner) Call(call Call, do func(context.Context) error) {
+	r.calls[call.Name] = true
+	r.Run(call.Timeout, func(ctx context.Context) Result {
+		err := do(ctx)
+
+		return func() {
+			delete(r.calls, call.Name)
+			r.problems.Check(call.Name, cmp.Or(call.Kind, levels.ProblemTaskFailed), err)
+			if call.Then != nil {
+				call.Then(err)
+			}
+		}
+	})
+}
+
+// IsRunning reports whether the result of a call is outstanding.
+func (r *Runner) IsRunning(name string) bool { return r.calls[name] }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
@@ -22,6 +23,11 @@ const (
 // agent repairs both by itself.
 type activationPart struct {
 	*common
+
+	startup   *startupPart
+	role      *rolePart
+	unitTasks *unitPart
+	resync    *resync.Schedule
 
 	units, guard prerequisite
 	// isStaged reports that a reload has given the next configuration to systemd, and not yet to the loop.
@@ -56,11 +62,11 @@ func (p *prerequisite) observe(now levels.Instant, isMet bool) (mustRepair bool)
 func (p *prerequisite) interval() time.Duration {
 	switch {
 	case p.isMet:
-		return resyncIdle
+		return resync.IdleInterval
 	case p.isOverdue:
-		return resyncProblem
+		return resync.ProblemInterval
 	default:
-		return resyncBusy
+		return resync.BusyInterval
 	}
 }
 
@@ -72,22 +78,22 @@ type changeStore interface {
 
 // succeed records the configuration that the units of the previous agent process were started with, if next changes them.
 // saved is the last one that it has saved, possibly in the middle of a reload.
-func (a *activationPart) succeed(s Store, saved, next config.Config) {
+func (a *activationPart) succeed(saved, next config.Config) {
 	if changesRoleUnits(saved, next) {
 		a.previous = &saved
 	}
-	if changes, ok := s.(changeStore); ok {
+	if changes, ok := a.ports.Store.(changeStore); ok {
 		if replaced, err := changes.LoadPreviousConfig(); err == nil && changesRoleUnits(replaced, next) {
 			a.previous = &replaced
 		}
 	}
-	a.savePrevious(s, nil)
+	a.savePrevious(nil)
 }
 
 // savePrevious saves the oldest configuration whose units may still run. replaced is the active one during a reload, else nil.
 // If saving fails and the agent crashes, removed units run until the next demote.
-func (a *activationPart) savePrevious(s Store, replaced *config.Config) {
-	if changes, ok := s.(changeStore); ok {
+func (a *activationPart) savePrevious(replaced *config.Config) {
+	if changes, ok := a.ports.Store.(changeStore); ok {
 		_ = changes.SavePreviousConfig(cmp.Or(a.previous, replaced))
 	}
 }
@@ -119,75 +125,96 @@ func (a *activationPart) report() {
 }
 
 // mayTakeRole reports whether the election may give this node a role, or leave it the one that it has.
-func (l *loop) mayTakeRole() bool {
-	a := &l.activation
-	keepsRole := l.view.Role.Leads() && !a.units.isOverdue && !a.guard.isOverdue
+func (a *activationPart) mayTakeRole() bool {
+	keepsRole := a.view.Role.Leads() && !a.units.isOverdue && !a.guard.isOverdue
 
-	return (l.role.allowed || l.startup.restored) && (keepsRole || a.isComplete(l.config.Load()))
+	return (a.role.allowed || a.startup.restored) && (keepsRole || a.isComplete(a.config.Load()))
 }
 
 // declinesMaster reports whether this node must give back the master role. Outdated units only prevent a promote, because a
 // demote stops what was started.
-func (l *loop) declinesMaster() bool {
+func (a *activationPart) declinesMaster() bool {
 	switch {
-	case l.role.decision.Role != levels.RoleMaster:
+	case a.role.decision.Role != levels.RoleMaster:
 		return false
-	case l.view.Role == levels.RoleMaster:
-		return l.activation.guard.isOverdue
+	case a.view.Role == levels.RoleMaster:
+		return a.guard.isOverdue
 	default:
-		return !l.activation.isComplete(l.config.Load())
+		return !a.isComplete(a.config.Load())
 	}
 }
 
 // applyPrerequisites records what a resync has found, and repairs what is missing.
-func (l *loop) applyPrerequisites(found *resyncResult) {
-	a, c, now := &l.activation, l.config.Load(), l.ports.Clock()
+func (a *activationPart) applyPrerequisites(found *resyncResult) {
+	c, now := a.config.Load(), a.ports.Clock()
 	if found.stopping || found.marker != activeconfig.Marker(c) { // a new configuration causes another resync
 		return
 	}
-	declined := l.declinesMaster()
-	if !a.isStaged && !l.tasks.IsRunning(callGenerate) && a.units.observe(now, found.hasMarker && a.previous == nil) {
-		l.generateUnits()
+	declined := a.declinesMaster()
+	if !a.isStaged && !a.tasks.IsRunning(callGenerate) && a.units.observe(now, found.hasMarker && a.previous == nil) {
+		a.generateUnits()
 	}
 	if a.units.isMet {
-		l.problems.Clear(callGenerate)
+		a.problems.Clear(callGenerate)
 	}
-	l.resync.at = min(l.resync.at, now.Add(a.units.interval()))
+	a.resync.Within(a.units.interval())
 	if activeconfig.NeedsGuard(c) {
 		if found.guardErr == nil && a.guard.observe(now, found.guardRuns) {
-			l.startGuard()
+			a.startGuard()
 		}
-		l.resync.at = min(l.resync.at, now.Add(a.guard.interval()))
+		a.resync.Within(a.guard.interval())
 	} else {
 		a.guard = prerequisite{}
 	}
 	a.report()
-	l.role.unsent = l.role.unsent || declined != l.declinesMaster()
+	if declined != a.declinesMaster() {
+		a.role.resend()
+	}
 }
 
 // generateUnits makes systemd follow the active configuration.
-func (l *loop) generateUnits() {
-	previous := l.activation.previous
-	call := tasks.Call{Name: callGenerate, Kind: levels.ProblemUnitsOutdated, Timeout: l.reloadTimeout(), Then: func(err error) {
-		l.resync.now = true
+func (a *activationPart) generateUnits() {
+	previous := a.previous
+	call := tasks.Call{Name: callGenerate, Kind: levels.ProblemUnitsOutdated, Timeout: a.unitTasks.reloadTimeout(), Then: func(err error) {
+		a.resync.Request()
 		if err == nil {
-			l.activation.previous = nil
-			l.activation.savePrevious(l.ports.Store, nil)
+			a.previous = nil
+			a.savePrevious(nil)
 		}
 	}}
-	l.tasks.Call(call, func(ctx context.Context) error {
-		return problems.Wrap(l.agent.regenerate(ctx, previous), "generate the units of the active configuration")
+	a.tasks.Call(call, func(ctx context.Context) error {
+		return problems.Wrap(a.agent.regenerate(ctx, previous), "generate the units of the active configuration")
 	})
 }
 
 // startGuard asks systemd to start the guard. The next resync shows the result.
-func (l *loop) startGuard() {
-	units := l.ports.Units
+func (a *activationPart) startGuard() {
 	// Units are started for a target. This one stays inactive.
 	target := levels.SequenceTarget(levels.Position{Sequence: levels.Qualify, Level: levels.Last})
-	l.tasks.Run(queryTimeout, func(ctx context.Context) tasks.Result {
-		_, _ = units.Start(ctx, levels.StartUnits{Target: target, Units: []string{guardService}}, func(levels.Member) {})
+	a.tasks.Run(queryTimeout, func(ctx context.Context) tasks.Result {
+		_, _ = a.ports.Units.Start(ctx, levels.StartUnits{Target: target, Units: []string{guardService}}, func(levels.Member) {})
 
 		return nil
 	})
+}
+
+// stage saves the configuration of a reload for cssc-generator, cssc-address and cssc-resource.
+func (a *activationPart) stage(next config.Config) error {
+	a.isStaged = true
+	a.savePrevious(a.config.Load())
+
+	return a.ports.Store.SaveConfig(next)
+}
+
+// withdrawStaged withdraws a staged configuration that has not become active, unless the agent restarts to load it. The next
+// resync then restores the units.
+func (a *activationPart) withdrawStaged(restarts bool) {
+	if !a.isStaged || restarts {
+		return
+	}
+	a.isStaged = false
+	a.resync.Request()
+	if err := a.ports.Store.SaveConfig(*a.config.Load()); err != nil {
+		a.problems.Set("config", levels.ProblemStateUnwritable, err.Error())
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -141,7 +142,7 @@ func TestRestartReplacesAResource(t *testing.T) {
 			return nil
 		}
 		r = w.startAgent()
-		time.Sleep(resyncProblem)
+		time.Sleep(resync.ProblemInterval)
 		r.end()
 		if want := []string{"stop " + old.Unit(), "start " + next.Unit()}; !slices.Equal(w.log, want) {
 			w.t.Errorf("the units saw %q, want %q", w.log, want)
@@ -176,7 +177,7 @@ func TestDemoteStopsFormerMembers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			runClusterTest(t, func(c *cluster) {
 				c.waitFormed()
-				time.Sleep(resyncProblem)
+				time.Sleep(resync.ProblemInterval)
 				c.nodes["n1"].set(func() { delete(c.nodes["n1"].members, levels.RoleTarget(levels.RoleMaster, 0)) })
 				for _, step := range steps {
 					step(c)

@@ -91,8 +91,8 @@ type Agent struct {
 	config      atomic.Pointer[config.Config]
 	sharedPeers atomic.Pointer[Peers]
 	status      atomic.Pointer[levels.Status]
-	// leaseInForce is the lease of the election. Only the loop writes it.
-	leaseInForce atomic.Pointer[election.Lease]
+	// activeLease is the lease of the election. Only the loop writes it.
+	activeLease atomic.Pointer[election.Lease]
 	// stale reports that the published status is out of date. Only the loop writes it.
 	stale atomic.Bool
 }
@@ -150,7 +150,7 @@ func (a *Agent) Status() *levels.Status { return a.status.Load() }
 // WaitPublished returns when the published status includes the effects of all earlier responses, or when ctx ends.
 func (a *Agent) WaitPublished(ctx context.Context) {
 	if a.stale.Load() {
-		_, _ = query(ctx, a, func(l *loop, shown chan<- struct{}) { l.publisher.waiters = append(l.publisher.waiters, shown) })
+		_, _ = query(ctx, a, func(l *loop, shown chan<- struct{}) { l.publisher.Await(shown) })
 	}
 }
 

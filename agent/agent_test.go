@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -305,9 +306,9 @@ func TestSingleNodeBeginsAtOnce(t *testing.T) {
 		w.config.Mastership.Lease = 2 * time.Second
 		w.memberTime = 100 * time.Millisecond // the status is published meanwhile
 		r := w.startAgent()
-		time.Sleep(resyncBusy / 2)
+		time.Sleep(resync.BusyInterval / 2)
 		if log := w.serviceLog(); log != "start a.service" {
-			t.Errorf("%v after the start of the agent the log is %q, want the start of a.service", resyncBusy/2, log)
+			t.Errorf("%v after the start of the agent the log is %q, want the start of a.service", resync.BusyInterval/2, log)
 		}
 		r.end()
 	})
@@ -347,7 +348,7 @@ func TestChangesDuringARunShareAReading(t *testing.T) {
 		r := w.startAgent()
 		w.register(":1.5", &component{name: "slow", takes: time.Second}, "shut:1")
 		w.waitUp()
-		time.Sleep(2 * resyncBusy)
+		time.Sleep(2 * resync.BusyInterval)
 		if _, _, err := r.agent.Operation(w.t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "uid 0"}); err != nil {
 			t.Fatal(err)
 		}
@@ -366,7 +367,7 @@ func TestChangesDuringARunShareAReading(t *testing.T) {
 		if got := reads() - before; got > 1 {
 			t.Errorf("40 changes caused %d readings, want at most 1", got)
 		}
-		time.Sleep(2 * resyncBusy)
+		time.Sleep(2 * resync.BusyInterval)
 		if reads() == before {
 			t.Error("the changes caused no reading")
 		}
@@ -407,7 +408,7 @@ func TestFailedMemberIsReportedAndRestarted(t *testing.T) {
 		w.waitStatus("the failure", func(s *levels.Status) bool {
 			return len(s.EndedMembers) == 2 && len(s.Problems) == 1 && strings.HasPrefix(s.Problems[0], "db.service of master-1 failed after its start: killed by signal 9")
 		})
-		if took := w.now().Sub(since); took > 2*resyncBusy {
+		if took := w.now().Sub(since); took > 2*resync.BusyInterval {
 			t.Errorf("the failure was reported after %v, want soon after the run", took)
 		}
 		w.mu.Lock()

@@ -93,7 +93,7 @@ func TestResyncWaitsForEmptyPlainTargets(t *testing.T) {
 		l.startup.acceptsRequests, l.view = true, &levels.View{}
 		l.config.Store(&config.Config{})
 		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("spare")})
-		l.startResync()
+		l.startResync(0)
 		l.tasks.Wait()
 		close(units.seen)
 		if got, want := drained(units.seen), []string{"started", "looked"}; !slices.Equal(got, want) {
@@ -181,42 +181,4 @@ func drained(from <-chan string) (all []string) {
 	}
 
 	return all
-}
-
-// TestBatchWithoutEventsIsPublishedSoon checks that a change without an event, such as a new problem, is published
-// without waiting for the next event.
-func TestBatchWithoutEventsIsPublishedSoon(t *testing.T) {
-	l := newLoop(t.Context(), New(Options{}))
-	l.config.Store(&config.Config{})
-	l.publisher.publishedAt = 1
-	l.publishWhenDue(2, nil)
-	if !l.publisher.stale.Load() {
-		t.Error("the status counts as fresh although nothing was published")
-	}
-}
-
-// TestGossipPublishIntervalGrowsWithNodeTable checks the time of the next publication after an event, after gossip, and
-// without either.
-func TestGossipPublishIntervalGrowsWithNodeTable(t *testing.T) {
-	for nodes, want := range map[int]time.Duration{3: 28 * time.Millisecond, 303: 328 * time.Millisecond, 1000: gossipPublishInterval} {
-		l := newLoop(t.Context(), New(Options{}))
-		l.publisher.publishedAt, l.publisher.changedAt, l.publisher.gossipUnpublished = 1, 1, true
-		l.config.Store(&config.Config{Nodes: make([]config.Node, nodes)})
-		if got := l.publisher.deadline().Sub(1); got != want {
-			t.Errorf("%d nodes: due after %v, want %v", nodes, got, want)
-		}
-		l.publisher.gossipUnpublished = false
-		idle := max(restPublishInterval, time.Duration(nodes)*10*time.Millisecond)
-		if got := l.publisher.deadline().Sub(1); got != idle {
-			t.Errorf("%d nodes, nothing happened: due after %v, want %v", nodes, got, idle)
-		}
-		l.publisher.changedAt = l.publisher.publishedAt.Add(-calmAfter)
-		if got := l.publisher.deadline().Sub(1); got != min(5*idle, longestCalm) {
-			t.Errorf("%d nodes, nothing happened for long: due after %v, want %v", nodes, got, min(5*idle, longestCalm))
-		}
-		l.publisher.eventsUnpublished, l.publisher.gossipUnpublished = true, true
-		if got := l.publisher.deadline().Sub(1); got != publishInterval {
-			t.Errorf("%d nodes, an event: due after %v, want %v", nodes, got, publishInterval)
-		}
-	}
 }

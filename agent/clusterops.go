@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
 )
@@ -24,6 +25,8 @@ const (
 
 // clusterOpsPart steps the machine of the cluster-wide operations and starts the operations that it orders.
 type clusterOpsPart struct {
+	*common
+
 	// machine is nil in a cluster of one.
 	machine *clusterops.Machine
 	wake    levels.Instant
@@ -46,14 +49,32 @@ type localState struct {
 	gossip       uint64
 }
 
-// startClusterOps creates the machine, with the saved plan of an earlier process.
-func (l *loop) startClusterOps(c config.Config) {
-	if c.ClusterOfOne() {
-		return
+// start creates the machine, with the saved plan of an earlier process.
+func (c *clusterOpsPart) start(active config.Config, plan *clusterops.Plan) {
+	if !active.ClusterOfOne() {
+		c.machine = clusterops.New(clusterops.Options{Config: clusterOpsConfig(active), Incarnation: c.incarnation, Plan: plan})
 	}
-	l.clusterOps.machine = clusterops.New(clusterops.Options{Config: clusterOpsConfig(c), Incarnation: l.incarnation, Plan: l.disk.durable.Plan})
-	l.permits.waiting = map[clusterops.RequestID]queuedEvent{}
-	l.permits.peerReplies = map[clusterops.PeerRequestID]chan<- clusterops.PermitReply{}
+}
+
+// advance steps the machine, if there is one. Only stepClusterOps calls it.
+func (c *clusterOpsPart) advance(now levels.Instant, event clusterops.Event) (result clusterops.Result) {
+	if c.machine != nil {
+		result = c.machine.Step(now, event)
+		c.wake = result.Wake
+	}
+
+	return result
+}
+
+func (c *clusterOpsPart) deadline() levels.Instant { return timers.If(c.wake != 0, c.wake) }
+
+// refreshDeadline is the time at which the machine receives the state of the cluster even if nothing has changed.
+func (c *clusterOpsPart) refreshDeadline() levels.Instant {
+	return timers.If(c.wake != 0, c.sentAt.Add(clusterOpsInterval))
+}
+
+func (c *clusterOpsPart) noteSent(now levels.Instant, own localState) {
+	c.sentLocalState, c.sentAt = own, now
 }
 
 func clusterOpsConfig(c config.Config) clusterops.Config {
@@ -84,8 +105,7 @@ func (l *loop) withholdForPermit(now levels.Instant, batch []queuedEvent) []queu
 
 // requestPermit requests a permit for an operation, unless this node would refuse the operation.
 func (l *loop) requestPermit(now levels.Instant, next queuedEvent, request levels.OperationRequested) {
-	l.permits.lastRequest++
-	next.permitRequestID = l.permits.lastRequest
+	next.permitRequestID = l.permits.nextID()
 	try := request
 	try.DryRun, try.ClusterSummary = true, l.clusterSummary(request, next.obstacles)
 	if l.machine.Step(now, try).Err != nil {
@@ -93,7 +113,7 @@ func (l *loop) requestPermit(now levels.Instant, next queuedEvent, request level
 
 		return
 	}
-	l.permits.waiting[next.permitRequestID] = next
+	l.permits.add(next)
 	l.sendClusterState(now)
 	l.stepClusterOps(now, clusterops.OperationRequested{RequestID: next.permitRequestID, Request: request, Coordinator: next.coordinator})
 }
@@ -138,11 +158,7 @@ func (c *clusterOpsPart) nextNumber(now levels.Instant) levels.OperationID {
 
 // stepClusterOps steps the machine and performs its actions.
 func (l *loop) stepClusterOps(now levels.Instant, event clusterops.Event) clusterops.Result {
-	if l.clusterOps.machine == nil {
-		return clusterops.Result{}
-	}
-	result := l.clusterOps.machine.Step(now, event)
-	l.clusterOps.wake = result.Wake
+	result := l.clusterOps.advance(now, event)
 	for _, action := range result.Actions {
 		l.performClusterOps(now, action)
 	}
@@ -153,23 +169,18 @@ func (l *loop) stepClusterOps(now levels.Instant, event clusterops.Event) cluste
 func (l *loop) performClusterOps(now levels.Instant, action clusterops.Action) {
 	switch action := action.(type) {
 	case clusterops.BeginOperation:
-		next := l.permits.waiting[action.RequestID]
-		delete(l.permits.waiting, action.RequestID)
 		if action.Why != "" {
 			l.journal.Log(journal.ClusterOperation, "topic", "no turn", "text", action.Why)
 		}
-		l.queue = append(l.queue, next)
+		l.post(l.permits.take(action.RequestID))
 	case clusterops.RejectOperation:
-		next := l.permits.waiting[action.RequestID]
-		delete(l.permits.waiting, action.RequestID)
-		given := response{err: action.Err}
+		next, given := l.permits.take(action.RequestID), response{err: action.Err}
 		l.responses.add(next.idempotencyKey, given)
 		next.reply(given)
 	case clusterops.RequestPermit:
 		l.permits.sendPermitRequest(action)
 	case clusterops.ReplyPermit:
-		l.permits.peerReplies[action.PeerRequestID] <- action.Answer // capacity 1, sent once
-		delete(l.permits.peerReplies, action.PeerRequestID)
+		l.permits.replyToPeer(action)
 	case clusterops.ReportEnd:
 		l.permits.sendPermitRelease(action)
 	case clusterops.QueryIdle:
@@ -177,12 +188,11 @@ func (l *loop) performClusterOps(now levels.Instant, action clusterops.Action) {
 	case clusterops.StartItem:
 		l.startItem(action)
 	case clusterops.PersistPlan:
-		l.disk.durable.Plan = action.Plan
-		l.disk.saveDurable()
+		l.disk.ChangeDurable(func(s *store.DurableState) { s.Plan = action.Plan })
 	case clusterops.ReportStarted:
-		l.publisher.report(levels.ReportOperationStarted{Operation: action.Operation})
+		l.publisher.AddUrgent(levels.ReportOperationStarted{Operation: action.Operation})
 	case clusterops.ReportFinished:
-		l.publisher.report(levels.ReportOperationFinished{Operation: action.Operation})
+		l.publisher.AddUrgent(levels.ReportOperationFinished{Operation: action.Operation})
 	case clusterops.Log:
 		l.journal.Log(journal.ClusterOperation, "topic", "turn", "text", action.Text)
 	}
@@ -211,7 +221,7 @@ func (l *loop) startItem(item clusterops.StartItem) {
 		return func() {
 			if r := item.Request; err == nil {
 				view := levels.OperationView{Kind: r.Kind, Node: item.Node, Mode: r.Mode, By: r.By, Reason: r.Reason}
-				l.followRemote(view, answer, func(result levels.OperationResult, reason string) {
+				l.remotes.follow(view, answer, func(result levels.OperationResult, reason string) {
 					step(clusterops.ItemEnded{ID: item.ID, Result: result, Error: reason})
 				})
 			}
@@ -249,25 +259,22 @@ func (l *loop) reportOperationResult(now levels.Instant, next queuedEvent, numbe
 	}
 }
 
-// updateClusterOps reports ended operations and changes of the cluster.
-func (l *loop) updateClusterOps(now levels.Instant, actions []levels.Action) {
-	if l.clusterOps.machine == nil {
-		return
-	}
+// reportEndedOperations reports the operations that a batch has ended.
+func (l *loop) reportEndedOperations(now levels.Instant, actions []levels.Action) {
 	for _, action := range actions {
-		if ended, ok := action.(levels.ReportOperationFinished); ok {
+		if ended, ok := action.(levels.ReportOperationFinished); ok && l.clusterOps.machine != nil {
+			operation := &ended.Operation
 			l.sendClusterState(now)
-			l.stepClusterOps(now, clusterops.OperationEnded{Number: ended.Operation.ID, Result: ended.Operation.Result, Error: ended.Operation.Error})
+			l.stepClusterOps(now, clusterops.OperationEnded{Number: operation.ID, Result: operation.Result, Error: operation.Error})
 		}
-	}
-	if own := l.ownPart(); own != l.clusterOps.sentLocalState || l.clusterOps.wake != 0 && now >= l.clusterOps.sentAt.Add(clusterOpsInterval) {
-		l.sendClusterState(now)
 	}
 }
 
-// deadline is the time at which the part acts next without being asked.
-func (c *clusterOpsPart) deadline() levels.Instant {
-	return min(c.wake, max(c.sentAt.Add(clusterOpsInterval), 1))
+// refreshClusterState sends the state of the cluster if it has changed, and regularly during an operation.
+func (l *loop) refreshClusterState(now levels.Instant) {
+	if l.clusterOps.machine != nil && (l.ownPart() != l.clusterOps.sentLocalState || now >= l.clusterOps.refreshDeadline()) {
+		l.sendClusterState(now)
+	}
 }
 
 func (l *loop) ownPart() localState {
@@ -293,14 +300,14 @@ func inProgress(view *levels.View) levels.OperationView {
 
 // isMaster reports whether this node is the master and has a lease.
 func (l *loop) isMaster() bool {
-	return l.role.decision.Role == levels.RoleMaster && l.election.machine.Lease().Term != 0
+	return l.role.decision.Role == levels.RoleMaster && l.election.hasLease()
 }
 
 // sendClusterState sends the machine the state of the whole cluster.
 func (l *loop) sendClusterState(now levels.Instant) {
-	l.clusterOps.sentLocalState, l.clusterOps.sentAt = l.ownPart(), now
-	gossip, seen := l.gossip.peers.GossipStates(), l.election.machine.View()
-	l.gossip.recordLeaves(gossip)
+	l.clusterOps.noteSent(now, l.ownPart())
+	seen := l.election.machine.View()
+	observed, gossip := l.clusterView(l.view)
 	master := levels.NodeID(seen.Master)
 	cluster := clusterops.Cluster{
 		Master: master, Term: levels.Term(seen.Term), IsMaster: l.isMaster(), Ready: l.view.MasterReady && l.view.Master == master,
@@ -309,12 +316,13 @@ func (l *loop) sendClusterState(now levels.Instant) {
 	for _, state := range gossip {
 		states[state.Node] = state
 	}
-	for _, view := range l.clusterView(l.view, gossip).Nodes {
+	for _, view := range observed.Nodes {
 		state := states[view.Node]
 		node := clusterops.Node{
 			Node: view.Node, Vote: view.Vote, Eligible: view.Eligible, Alive: view.Alive, Left: state.Left && !view.Alive,
 			State: view.State, Role: view.Role, Qualified: view.Qualified, InStep: view.InStep,
-			Incarnation: state.Incarnation, Stale: view.Alive && !state.Alive, Operation: state.Operation, Number: state.OperationID, Step: state.Step,
+			Incarnation: state.Incarnation, Stale: view.Alive && !state.Alive,
+			Operation: state.Operation, Number: state.OperationID, Step: state.Step,
 		}
 		if view.Self {
 			operation := inProgress(l.view)
@@ -329,11 +337,9 @@ func (l *loop) sendClusterState(now levels.Instant) {
 // publishedOperation sets the operation that gossip shows of this node, preferably one of the whole cluster.
 func (c *clusterOpsPart) publishedOperation(state *levels.GossipState, view *levels.View) {
 	operation := inProgress(view)
-	if c.machine != nil {
-		for _, view := range c.machine.Operations() {
-			if view.Result == levels.ResultRunning {
-				operation = view
-			}
+	for _, view := range c.operations() {
+		if isRunning(view) {
+			operation = view
 		}
 	}
 	if operation.ID == 0 {
@@ -366,9 +372,4 @@ func (c *clusterOpsPart) operations() []levels.OperationView {
 	}
 
 	return c.machine.Operations()
-}
-
-// byStart orders operations by their start.
-func byStart(a, b levels.OperationView) int {
-	return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.ID, b.ID))
 }

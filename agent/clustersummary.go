@@ -5,23 +5,11 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// addClusterSummaries adds the state of the other nodes to each request for an operation. The machine uses nothing
-// else, and the log contains it.
-func (l *loop) addClusterSummaries(batch []queuedEvent) {
-	for i := range batch {
-		if request, ok := batch[i].event.(levels.OperationRequested); ok {
-			request.ClusterSummary = l.clusterSummary(request, batch[i].obstacles)
-			batch[i].event = request
-		}
-	}
-}
-
 // clusterSummary describes the nodes that could take over a role, and the requested successor. The given obstacles
 // are those that the nodes report themselves.
 func (l *loop) clusterSummary(request levels.OperationRequested, reported map[levels.NodeID][]levels.Problem) *levels.ClusterSummary {
-	gossip, seen := l.gossip.peers.GossipStates(), l.election.machine.View()
-	l.gossip.recordLeaves(gossip)
-	observed := l.clusterView(l.view, gossip)
+	seen := l.election.machine.View()
+	observed, _ := l.clusterView(l.view)
 	b := &levels.ClusterSummary{
 		Quorate: observed.Quorate, Voters: observed.Voters, VotersHeard: observed.VotersHeard, Candidates: []levels.TakeoverCandidate{},
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/disk"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -34,7 +34,7 @@ func TestFullRunRejectsRequestsAndRecovers(t *testing.T) {
 		if !strings.Contains(status.Problems[0], "no space left") {
 			t.Errorf("problems = %q", status.Problems)
 		}
-		for range 40 { // requests that come faster than retryPause
+		for range 40 { // requests that come faster than disk.RetryInterval
 			err = r.agent.SubscribeCancellation(t.Context(), ":1.7")
 			time.Sleep(25 * time.Millisecond)
 		}
@@ -43,7 +43,7 @@ func TestFullRunRejectsRequestsAndRecovers(t *testing.T) {
 		}
 		w.set(func() { w.fail.boot = false })
 		for begin := time.Now(); err != nil; time.Sleep(25 * time.Millisecond) {
-			if err = r.agent.SubscribeCancellation(t.Context(), ":1.7"); time.Since(begin) > 2*retryPause {
+			if err = r.agent.SubscribeCancellation(t.Context(), ":1.7"); time.Since(begin) > 2*disk.RetryInterval {
 				t.Fatalf("still refused %s after there was room: %v", time.Since(begin), err)
 			}
 		}
@@ -213,7 +213,7 @@ func FuzzReplay(f *testing.F) {
 			return
 		}
 		l := newLoop(t.Context(), New(Options{Ports: Ports{Clock: func() levels.Instant { return 0 }, Store: saved}}))
-		if err := l.replay(boot, config.Config{Levels: levels.DefaultConfig("n1")}); err != nil {
+		if _, err := l.disk.Replay(boot, levels.DefaultConfig("n1")); err != nil {
 			t.Log(err) // restoreMachine then starts with a new machine
 		}
 	})

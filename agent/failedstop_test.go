@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -189,7 +190,7 @@ func TestStallInASwitchover(t *testing.T) {
 func TestFailedStopOfAFormerMember(t *testing.T) {
 	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
 		n1.set(func() { delete(n1.members, levels.RoleTarget(levels.RoleMaster, 1)) })
-		time.Sleep(resyncIdle + time.Second)
+		time.Sleep(resync.IdleInterval + time.Second)
 		for range 2 {
 			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
 			c.requireSingleMaster(5 * testLease)

@@ -47,7 +47,7 @@ func (a *Agent) handleFile(ctx context.Context, from levels.NodeID, request file
 	var answer fileResponse
 	if err := a.callAndWait(ctx, func(l *loop) {
 		cluster := l.election.machine.View().Cluster
-		c, answer.Generation, answer.Cluster = l.config.Load(), l.files.generationInForce(cluster), store.HexID(cluster)
+		c, answer.Generation, answer.Cluster = l.config.Load(), l.files.activeGeneration(cluster), store.HexID(cluster)
 	}); err != nil {
 		return nil, err
 	}

@@ -153,7 +153,7 @@ func (l *loop) loadInstalled(now levels.Instant) {
 		return
 	}
 	l.files.loadAt = now.Add(loadFilePause)
-	l.tasks.Call(tasks.Call{Name: callLoadFile, Timeout: l.reloadTimeout()}, func(ctx context.Context) error {
+	l.tasks.Call(tasks.Call{Name: callLoadFile, Timeout: l.units.reloadTimeout()}, func(ctx context.Context) error {
 		restarts, err := l.agent.reload(ctx)
 		if err != nil || restarts { // the next process loads it again
 			return err
@@ -209,12 +209,12 @@ func (l *loop) followFiles(now levels.Instant) {
 	l.dropUnlisted()
 	if l.restart.at != 0 && now >= l.restart.at && !l.restart.requested {
 		l.journal.Log(journal.Election, "topic", "restart", "text", "the agent restarts to take up its configuration; services and roles stay")
-		l.requestRestartGrant()
+		l.restart.requestGrant()
 	}
 }
 
-// generationInForce is the generation of the loaded file. It ignores an installed file that is not loaded yet.
-func (f *filePart) generationInForce(cluster election.ClusterID) uint64 {
+// activeGeneration is the generation of the loaded file. It ignores an installed file that is not loaded yet.
+func (f *filePart) activeGeneration(cluster election.ClusterID) uint64 {
 	newest := f.applied.generation(cluster)
 	f.applied.mutex.Lock()
 	defer f.applied.mutex.Unlock()

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -13,11 +15,14 @@ import (
 type gossipPart struct {
 	*common
 
+	election *electionPart
+	files    *filePart
+
 	peers     Peers
 	published levels.GossipState
 	// left reports that this node has left the gossip.
 	left bool
-	// changed reports news that the machine of the levels has not received; version counts the news.
+	// changed reports updates that the machine of the levels has not received; version counts the updates.
 	changed bool
 	version uint64
 	// leftAt is the time at which gossip first reported a node as left.
@@ -27,15 +32,62 @@ type gossipPart struct {
 	roleHolderIDs [2]levels.NodeID
 }
 
-// clusterView is the cluster as this node sees it now. It changes nothing; call recordLeaves with the same gossip
-// states before.
-func (l *loop) clusterView(view *levels.View, gossip []levels.GossipState) clusterview.View {
-	seen := l.election.machine.View()
+// clusterView returns the cluster as this node sees it now, and the gossip states that it is made from.
+func (l *loop) clusterView(view *levels.View) (clusterview.View, []levels.GossipState) {
+	seen, gossip := l.election.machine.View(), l.gossip.states()
 
 	return clusterview.New(clusterview.Input{
 		Config: l.config.Load(), Version: l.agent.options.Version, Self: view, Election: &seen, GossipStates: gossip, LeftAt: l.gossip.leftAt,
 		Problem: l.localProblem(view), Now: l.ports.Clock(), LeaseNow: l.ports.LeaseClock(),
-	})
+	}), gossip
+}
+
+// connect creates the connection to the other nodes, unless the node is alone.
+func (g *gossipPart) connect(c config.Config) (err error) {
+	g.peers, g.leftAt = noPeers{}, map[levels.NodeID]election.Instant{}
+	if c.ClusterOfOne() {
+		return nil
+	}
+	if g.peers, err = g.ports.NewPeers(c); err == nil {
+		g.agent.sharedPeers.Store(&g.peers)
+	}
+
+	return err
+}
+
+// restore determines whether an earlier process of the agent has left the cluster.
+func (g *gossipPart) restore(mayHaveLeft bool) {
+	hasLeft := g.view.State == levels.StateDown
+	if g.view.State == levels.StateLeaving {
+		leaving := g.machine.Save().Leave
+		hasLeft = leaving == nil || !leaving.KeepVoting
+	}
+	g.left = hasLeft && mayHaveLeft
+}
+
+func (g *gossipPart) noteLeave() { g.left = true }
+
+func (g *gossipPart) noteChange() { g.changed, g.version = true, g.version+1 }
+
+// publish publishes the state of this node if it has changed.
+func (g *gossipPart) publish(state levels.GossipState) {
+	if state != g.published {
+		g.published = state
+		g.peers.PublishState(state)
+	}
+}
+
+// rejoin returns to the gossip after a shutdown that left the node running. A leave in progress must end
+// first.
+func (g *gossipPart) rejoin(levels.Instant) {
+	if !g.left || g.view.State != levels.StateJoining || g.tasks.IsRunning(callJoin) || g.tasks.IsRunning(callLeave) {
+		return
+	}
+	_ = g.election.step(election.JoinRequested{})
+	g.tasks.Call(tasks.Call{Name: callJoin, Timeout: resyncTimeout, Then: func(err error) {
+		g.left = err != nil
+		g.files.askSoon(g.ports.Clock())
+	}}, func(ctx context.Context) error { return problems.Wrap(g.peers.Join(ctx), "join the cluster") })
 }
 
 // serve keeps the connection to the other nodes open and answers their requests, until the loop ends.
@@ -52,8 +104,9 @@ func (g *gossipPart) serve() {
 	})
 }
 
-// recordLeaves updates the times at which gossip first reported nodes as left.
-func (g *gossipPart) recordLeaves(gossip []levels.GossipState) {
+// states returns the gossip states, and updates the times at which gossip first reported nodes as left.
+func (g *gossipPart) states() []levels.GossipState {
+	gossip := g.peers.GossipStates()
 	for i := range gossip {
 		state := &gossip[i]
 		if _, known := g.leftAt[state.Node]; !state.Left {
@@ -62,6 +115,8 @@ func (g *gossipPart) recordLeaves(gossip []levels.GossipState) {
 			g.leftAt[state.Node] = g.ports.LeaseClock()
 		}
 	}
+
+	return gossip
 }
 
 // updatePeerProblems replaces the problems of the connections to other nodes.
@@ -108,3 +163,34 @@ func runningLevel(view *levels.View) levels.Position {
 
 	return levels.Position{Sequence: run.Sequence, Level: run.Level}
 }
+
+// noPeers implements Peers in a cluster of one.
+type noPeers struct{}
+
+func (noPeers) Run(ctx context.Context) error {
+	<-ctx.Done()
+
+	return nil
+}
+func (noPeers) Send(election.Message)              {}
+func (noPeers) Received() <-chan election.Message  { return nil }
+func (noPeers) PublishState(levels.GossipState)    {}
+func (noPeers) GossipStates() []levels.GossipState { return nil }
+func (noPeers) Changed() <-chan struct{}           { return nil }
+func (noPeers) Problems() []string                 { return nil }
+func (noPeers) Call(context.Context, levels.NodeID, []byte) ([]byte, error) {
+	return nil, levels.ErrNoSuchNode
+}
+
+func (noPeers) Requests(ctx context.Context) (PeerRequest, error) {
+	<-ctx.Done()
+
+	return PeerRequest{}, context.Cause(ctx)
+}
+
+func (noPeers) Keys(context.Context, levels.KeyRequest) ([]levels.KeyView, error) {
+	return nil, errNoCluster()
+}
+func (noPeers) Reconfigure(config.Config) error { return nil }
+func (noPeers) Leave(context.Context) error     { return nil }
+func (noPeers) Join(context.Context) error      { return nil }

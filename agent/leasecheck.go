@@ -22,9 +22,9 @@ const Endless = election.Endless
 // CheckLease reports whether this node has the lease of a term, and for how long without a renewal. It does not wait for
 // the loop. Callers must check again before each action that only a master may perform.
 func (a *Agent) CheckLease(term levels.Term) (remains time.Duration, held bool) {
-	first := a.leaseInForce.Load()
+	first := a.activeLease.Load()
 	now := a.options.Ports.LeaseClock()
-	second := a.leaseInForce.Load()
+	second := a.activeLease.Load()
 	if first == nil || second == nil || !first.Valid(now) || levels.Term(first.Term) != term || second.Term != first.Term {
 		return 0, false
 	}

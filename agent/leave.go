@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -11,112 +12,133 @@ import (
 // leavePart holds a shutdown that is complete but for the vote of this node. Without that vote the master might lose
 // the majority, and the guard would kill its services before they could be stopped in order.
 type leavePart struct {
+	*common
+
+	election  *electionPart
+	role      *rolePart
+	gossip    *gossipPart
+	shutdown  *shutdownPart
+	leftovers *leftoverPart
+	restart   *restartPart
+	units     *unitPart
+
 	// pending is nil if no such shutdown waits.
 	pending *levels.LeaveCluster
-	// votesFor is the master that needs the vote; deadline is the time at which the node leaves anyway.
+	// votesFor is the master that needs the vote; leaveAt is the time at which the node leaves anyway.
 	votesFor levels.NodeID
-	deadline levels.Instant
-	// isSystemEnding reports that the operating system shuts down before the node has left, because units do not stop.
-	isSystemEnding bool
+	leaveAt  levels.Instant
 }
 
 // leaveLeases bounds, in leases, how long a leaving node waits until the master can do without its vote.
 const leaveLeases = 4
 
-// hasLeft reports whether an earlier process of the agent has left the cluster.
-func (l *loop) hasLeft() bool {
-	switch l.view.State {
-	case levels.StateDown:
-		return true
-	case levels.StateLeaving:
-		leaving := l.machine.Save().Leave
-
-		return leaving == nil || !leaving.KeepVoting
-	case levels.StateJoining, levels.StateInitializing, levels.StateUp, levels.StateShuttingDown:
-	}
-
-	return false
-}
-
 // endShutdown ends a shutdown, at once or when the vote is no longer needed.
 func (l *loop) endShutdown(action levels.LeaveCluster) {
 	if l.clusterOps.machine == nil {
-		l.leaveElection(action)
+		l.leave.leaveElection(action)
 
 		return
 	}
-	if l.leave.pending != nil && action.Mode == levels.ModeNoboot {
-		l.leave.pending.Mode, l.leave.pending.Reason = action.Mode, action.Reason // the shutdown was canceled
+	if l.leave.begin(action) {
+		if !action.KeepVoting {
+			l.updateReadiness()
+		}
+		l.leave.endWhenFree()
 	}
-	if l.leave.pending != nil || l.tasks.IsRunning(callLeave) {
-		return
+}
+
+// begin makes a shutdown pending. It returns false if one is pending already, or the node is leaving.
+func (p *leavePart) begin(action levels.LeaveCluster) bool {
+	if p.pending != nil && action.Mode == levels.ModeNoboot {
+		p.pending.Mode, p.pending.Reason = action.Mode, action.Reason // the shutdown was canceled
 	}
-	l.leave.pending, l.leave.votesFor = &action, levels.NodeID(l.election.machine.View().Master)
-	l.leave.deadline = l.ports.Clock().Add(l.config.Load().Shutdown.Timeout)
+	if p.pending != nil || p.tasks.IsRunning(callLeave) {
+		return false
+	}
+	p.pending, p.votesFor = &action, p.election.master()
+	p.leaveAt = p.ports.Clock().Add(p.config.Load().Shutdown.Timeout)
 	if !action.KeepVoting {
-		l.leave.deadline = l.ports.Clock().Add(leaveLeases * l.config.Load().Mastership.Lease)
-		l.updateReadiness()
-	} else if l.isVoteNeeded() {
-		l.journal.Log(journal.ClusterOperation, "topic", "linger", "text",
-			fmt.Sprintf("all is stopped here; this node stays a voter until %s has stopped, too", l.leave.votesFor))
+		p.leaveAt = p.ports.Clock().Add(leaveLeases * p.config.Load().Mastership.Lease)
+	} else if p.isVoteNeeded() {
+		p.journal.Log(journal.ClusterOperation, "topic", "linger", "text",
+			fmt.Sprintf("all is stopped here; this node stays a voter until %s has stopped, too", p.votesFor))
 	}
-	l.endShutdownWhenFree()
+
+	return true
 }
 
-// endShutdownWhenFree ends a pending shutdown if the vote is no longer needed and another node may take over.
-func (l *loop) endShutdownWhenFree() {
-	if l.leave.pending == nil {
-		return
-	}
-	if l.blocksSuccessor() {
-		l.leave.deadline = max(l.leave.deadline, l.ports.Clock().Add(leaveLeases*l.config.Load().Mastership.Lease))
-		l.endWithoutLeaving(*l.leave.pending)
+// cancel drops a pending shutdown, because the node starts again.
+func (p *leavePart) cancel() { p.pending = nil }
 
-		return
+// stayUp makes a pending shutdown leave the operating system running.
+func (p *leavePart) stayUp() {
+	if p.pending != nil {
+		p.pending.Mode = levels.ModeNoboot
 	}
-	if l.election.machine.Lease().Term != 0 && !l.leftovers.remain() { // the successor may need the vote of this node
-		l.updateServing(false)
-		_ = l.stepElection(election.ReleaseRequested{})
-	}
-	if l.waitsForSystemd() || l.isVoteNeeded() {
-		return
-	}
-	action := *l.leave.pending
-	l.leave.pending = nil
-	l.leaveElection(action)
 }
 
-func (l *loop) leaveElection(action levels.LeaveCluster) {
-	if l.view.Role != levels.RoleMaster && !l.leftovers.remain() && !l.leftovers.mounted {
-		l.updateServing(false)
+func (p *leavePart) deadline() levels.Instant {
+	return timers.If(p.pending != nil && !p.leftovers.waitsForSystemd(), p.leaveAt)
+}
+
+// endWhenFree ends a pending shutdown if the vote is no longer needed and another node may take over.
+func (p *leavePart) endWhenFree() {
+	if p.pending == nil {
+		return
 	}
-	_ = l.stepElection(election.LeaveRequested{})
-	l.leaveAndEnd(action)
+	if p.leftovers.blocksSuccessor() {
+		p.leaveAt = max(p.leaveAt, p.ports.Clock().Add(leaveLeases*p.config.Load().Mastership.Lease))
+		p.shutdown.endWithoutLeaving(*p.pending)
+
+		return
+	}
+	if p.election.hasLease() && !p.leftovers.remain() { // the successor may need the vote of this node
+		p.election.sendServing(false)
+		_ = p.election.step(election.ReleaseRequested{})
+	}
+	if p.leftovers.waitsForSystemd() || p.isVoteNeeded() {
+		return
+	}
+	action := *p.pending
+	p.pending = nil
+	p.leaveElection(action)
+}
+
+func (p *leavePart) leaveElection(action levels.LeaveCluster) {
+	if p.view.Role != levels.RoleMaster && !p.leftovers.remain() && !p.leftovers.mounted {
+		p.election.sendServing(false)
+	}
+	_ = p.election.step(election.LeaveRequested{})
+	if p.tasks.IsRunning(callLeave) {
+		return
+	}
+	p.gossip.noteLeave()
+	p.shutdown.leaveAndEnd(action, p.gossip.peers, func() {
+		if p.units.leftToSystemd {
+			p.restart.grant()
+		}
+	})
 }
 
 // isVoteNeeded reports whether the vote of this node still counts. A node that boots again waits until the master
 // has left, so that it gets no role for a moment.
-func (l *loop) isVoteNeeded() bool {
-	master := levels.NodeID(l.election.machine.View().Master)
+func (p *leavePart) isVoteNeeded() bool {
+	master := p.election.master()
 	switch {
-	case !l.leave.pending.KeepVoting:
-		return l.ports.Clock() < l.leave.deadline && !l.election.machine.View().MayLeave
-	case l.shutdown.announced, l.ports.Clock() >= l.leave.deadline:
+	case !p.pending.KeepVoting:
+		return p.ports.Clock() < p.leaveAt && !p.election.machine.View().MayLeave
+	case p.shutdown.announced, p.ports.Clock() >= p.leaveAt:
 		return false
-	case !l.role.decided: // the agent has just started, and will hear of a master if there is one
+	case !p.role.decided: // the agent has just started, and will hear of a master if there is one
 		return true
-	case master != "" && master != l.view.Node:
-		l.leave.votesFor = master
+	case master != "" && master != p.view.Node:
+		p.votesFor = master
 
 		return true
-	case !l.leave.pending.Mode.Returns():
+	case !p.pending.Mode.Returns():
 		return false
 	}
-	for _, state := range l.gossip.peers.GossipStates() {
-		if state.Node == l.leave.votesFor {
-			return state.Alive && !state.State.HasLeft()
-		}
-	}
+	state := gossipState(p.gossip.peers, p.votesFor)
 
-	return false
+	return state.Alive && !state.State.HasLeft()
 }

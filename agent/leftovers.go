@@ -9,8 +9,11 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // leftoverAlarmDelay is how long units may take to stop after the end of a lost lease before all nodes report them.
@@ -20,6 +23,15 @@ const leftoverAlarmDelay = 2 * time.Second
 // node counts as serving: it renews its lease, so that no other node starts. If the lease is lost, it keeps the record for the
 // guard, objects to candidates, and is no candidate itself.
 type leftoverPart struct {
+	*common
+
+	election  *electionPart
+	role      *rolePart
+	shutdown  *shutdownPart
+	unitTasks *unitPart
+	// continueRelease answers a release that has waited for an attempt.
+	continueRelease func(to levels.NodeID)
+
 	// unknown reports that this node was the master, and that no saved state says what runs. No role is taken before
 	// systemd has said it.
 	unknown bool
@@ -49,6 +61,17 @@ type leftoverPart struct {
 
 // remain reports whether something may still run.
 func (p *leftoverPart) remain() bool { return p.unknown || len(p.units) > 0 }
+
+// restore determines what a new agent must ask systemd about. held is the lease of the previous agent process.
+func (p *leftoverPart) restore(vote *election.State, held election.Lease, isRestored bool) {
+	c, wasMaster := p.config.Load(), isRestored && p.view.Role == levels.RoleMaster
+	mayHaveLed := vote == nil || vote.MayHaveLed(election.NodeID(c.Levels.Node))
+	p.unknown = !wasMaster && !c.ClusterOfOne() && (held.Term != 0 || !isRestored && mayHaveLed)
+	p.interrupted = wasMaster && !p.view.MasterReady
+	p.firstStart = p.unknown && vote == nil && held.Term == 0
+}
+
+func (p *leftoverPart) deadline() levels.Instant { return timers.If(p.canStop(), p.retryAt) }
 
 // follow records the units that a demote of the master has not stopped. They stay on record until the node serves as master
 // again, because a promote that fails early is undone only up to its level.
@@ -116,48 +139,47 @@ func leftoversAfter(units []string, members []levels.Member, err error) leftover
 	return leftoversDone{units: sortedUnion(units, running), running: running}
 }
 
-// endLeftovers stops the leftovers. It tries again until systemd reports that none of them runs.
-func (l *loop) endLeftovers(now levels.Instant) {
-	part := &l.leftovers
-	isDemoting := l.isDemoteOverdue()
-	if isDemoting && l.view.Run.Term != part.lostTerm && l.units.members != nil {
-		part.lostTerm = l.view.Run.Term
-		part.add(l.units.masterMembers())
+// stop stops the leftovers. It tries again until systemd reports that none of them runs.
+func (p *leftoverPart) stop(now levels.Instant) {
+	isDemoting := p.isDemoteOverdue()
+	if isDemoting && p.view.Run.Term != p.lostTerm && p.unitTasks.members != nil {
+		p.lostTerm = p.view.Run.Term
+		p.add(p.unitTasks.masterMembers())
 	}
-	if now < part.retryAt || !l.canEndLeftovers() {
+	if now < p.retryAt || !p.canStop() {
 		return
 	}
-	order, limit := levels.StopUnits{Units: part.units, Keep: l.units.targetsOf(l.view.Role), Kill: true}, resyncTimeout
-	if l.view.Role != levels.RoleVice && l.machine.MayRunUnitsOf(levels.RoleVice) { // a switchover retains them
-		order.Keep = append(order.Keep, l.units.targetsOf(levels.RoleVice)...)
+	order, limit := levels.StopUnits{Units: p.units, Keep: p.unitTasks.targetsOf(p.view.Role), Kill: true}, resyncTimeout
+	if p.view.Role != levels.RoleVice && p.machine.MayRunUnitsOf(levels.RoleVice) { // a switchover retains them
+		order.Keep = append(order.Keep, p.unitTasks.targetsOf(levels.RoleVice)...)
 	}
-	if part.unknown {
-		order.Units = sortedUnion(part.units, l.units.masterMembers())
+	if p.unknown {
+		order.Units = sortedUnion(p.units, p.unitTasks.masterMembers())
 	}
-	if part.firstStart || l.units.leftToSystemd { // the time limits of systemd apply
-		order.Kill, limit = false, l.units.taskTimeout()
+	if p.firstStart || p.unitTasks.leftToSystemd { // the time limits of systemd apply
+		order.Kill, limit = false, p.unitTasks.taskTimeout()
 	}
 	if isDemoting { // they are being killed already, so the task only waits
 		order.Keep, order.Kill, limit = nil, false, leftoverAlarmDelay
 	}
-	driver, log, unknown := l.ports.Units, l.journal, part.unknown
-	attempt, cancel := context.WithTimeout(l.tasks.Context(), limit)
-	part.isStopping, part.cancel = true, cancel
-	l.tasks.Run(limit, func(ctx context.Context) tasks.Result {
+	unknown := p.unknown
+	attempt, cancel := context.WithTimeout(p.tasks.Context(), limit)
+	p.isStopping, p.cancel = true, cancel
+	p.tasks.Run(limit, func(ctx context.Context) tasks.Result {
 		if len(order.Units) == 0 {
-			return func() { l.handleLeftovers(leftoversDone{}) }
+			return func() { p.handleResult(leftoversDone{}) }
 		}
-		members, err := driver.Stop(attempt, order)
+		members, err := p.ports.Units.Stop(attempt, order)
 		if unknown {
-			logFoundRunning(log, members, order.Kill)
+			p.logFoundRunning(members, order.Kill)
 		}
 
-		return func() { l.handleLeftovers(leftoversAfter(order.Units, members, err)) }
+		return func() { p.handleResult(leftoversAfter(order.Units, members, err)) }
 	})
 }
 
 // logFoundRunning reports the master's units that a new agent has found running and has stopped.
-func logFoundRunning(log journal.Writer, members []levels.Member, wereKilled bool) {
+func (p *leftoverPart) logFoundRunning(members []levels.Member, wereKilled bool) {
 	var units []string
 	for _, member := range members {
 		if member.Outcome == levels.OutcomeDone {
@@ -167,102 +189,109 @@ func logFoundRunning(log journal.Writer, members []levels.Member, wereKilled boo
 	switch {
 	case len(units) == 0:
 	case wereKilled:
-		log.Log(journal.MembersKilled, "reason", "they are left from a mastership before this start of the agent", "units", fmt.Sprint(units))
+		p.journal.Log(journal.MembersKilled, "reason", "they are left from a mastership before this start of the agent", "units", fmt.Sprint(units))
 	default:
-		log.Log(journal.StrayStopped, "reason", "they ran before the agent started; the master starts them again", "units", fmt.Sprint(units))
+		p.journal.Log(journal.StrayStopped, "reason", "they ran before the agent started; the master starts them again", "units", fmt.Sprint(units))
 	}
 }
 
-// canEndLeftovers reports whether there are leftovers, and no attempt to stop them that has not ended. A master may still
+// canStop reports whether there are leftovers, and no attempt to stop them that has not ended. A master may still
 // stop its units in order.
-func (l *loop) canEndLeftovers() bool {
-	return l.leftovers.remain() && !l.leftovers.isStopping && l.units.members != nil &&
-		(l.view.Role != levels.RoleMaster || l.isDemoteOverdue())
+func (p *leftoverPart) canStop() bool {
+	return p.remain() && !p.isStopping && p.unitTasks.members != nil &&
+		(p.view.Role != levels.RoleMaster || p.isDemoteOverdue())
 }
 
 // isDemoteOverdue reports whether the master still demotes after the end of its lease, so that another node may be master.
-func (l *loop) isDemoteOverdue() bool {
-	return l.view.Role == levels.RoleMaster && l.view.Run != nil && l.view.Run.Sequence == levels.Demote && l.role.decision.Lost &&
-		l.election.machine.Lease().Term == 0 && !l.units.leftToSystemd
+func (p *leftoverPart) isDemoteOverdue() bool {
+	return p.view.Role == levels.RoleMaster && p.view.Run != nil && p.view.Run.Sequence == levels.Demote && p.role.decision.Lost &&
+		!p.election.hasLease() && !p.unitTasks.leftToSystemd
 }
 
-// handleLeftovers applies the result of an attempt, and answers a release that waits for it.
-func (l *loop) handleLeftovers(result leftoversDone) {
-	part := &l.leftovers
-	part.isStopping = false
-	if part.cancel == nil {
+// handleResult applies the result of an attempt, and answers a release that waits for it.
+func (p *leftoverPart) handleResult(result leftoversDone) {
+	p.isStopping = false
+	if p.cancel == nil {
 		return
 	}
-	part.endAttempt()
-	part.retryAt = l.ports.Clock().Add(resyncBusy)
-	part.unknown, part.units, part.running = false, result.units, result.running
-	to := part.release
-	if to == nil {
-		return
+	p.endAttempt()
+	p.retryAt = p.ports.Clock().Add(resync.BusyInterval)
+	p.unknown, p.units, p.running = false, result.units, result.running
+	if to := p.release; to != nil {
+		p.release = nil
+		p.continueRelease(*to)
 	}
-	l.sendRole() // a decision that has waited for the result precedes the response
-	part.release = nil
-	if !part.remain() {
-		l.releaseRole(*to)
+}
 
-		return
-	}
-	isLastToLeave := l.config.Load().ClusterOfOne() && l.view.State == levels.StateShuttingDown
-	isBlocked := l.election.machine.Lease().Term != 0 && !isLastToLeave
+// deferRelease makes a release wait for the next attempt.
+func (p *leftoverPart) deferRelease(to levels.NodeID) { p.release = &to }
+
+// refuseRelease reports to the machine what still runs. A master that still has its lease keeps waiting.
+func (p *leftoverPart) refuseRelease(to levels.NodeID) {
+	isLastToLeave := p.config.Load().ClusterOfOne() && p.view.State == levels.StateShuttingDown
+	isBlocked := p.election.hasLease() && !isLastToLeave
 	if isBlocked {
-		part.release = to
+		p.release = &to
 	}
-	l.push(levels.RoleReleased{Err: strings.Join(part.running, ", ") + " still runs", Blocked: isBlocked})
+	p.push(levels.RoleReleased{Err: strings.Join(p.running, ", ") + " still runs", Blocked: isBlocked})
 }
 
 // awaitSystemd keeps the mastership while systemd stops its units, in a shutdown that bypassed the agent. The sequences
 // go on meanwhile, because systemd waits for them.
-func (l *loop) awaitSystemd() {
-	part, all := &l.leftovers, l.units.masterMembers()
+func (p *leftoverPart) awaitSystemd() {
+	all := p.unitTasks.masterMembers()
 	isMount := func(unit string) bool { return strings.HasSuffix(unit, ".mount") }
-	part.add(all)
-	part.unknown, part.mounted = false, slices.ContainsFunc(part.units, isMount)
-	part.units = slices.DeleteFunc(part.units, isMount)
-	l.push(levels.RoleReleased{Err: "systemd has not stopped its units yet"})
+	p.add(all)
+	p.unknown, p.mounted = false, slices.ContainsFunc(p.units, isMount)
+	p.units = slices.DeleteFunc(p.units, isMount)
+	p.push(levels.RoleReleased{Err: "systemd has not stopped its units yet"})
+}
+
+// takeBackMounts makes the agent unmount what awaitSystemd has left to a shutdown that was then canceled.
+func (p *leftoverPart) takeBackMounts() {
+	if p.mounted {
+		p.mounted = false
+		p.add(p.unitTasks.masterMembers())
+	}
 }
 
 // waitsForSystemd reports whether the agent must not stop yet, because systemd still stops the units of its mastership.
-func (l *loop) waitsForSystemd() bool {
-	return (l.units.leftToSystemd || l.leave.isSystemEnding) && l.leftovers.remain()
+func (p *leftoverPart) waitsForSystemd() bool {
+	return (p.unitTasks.leftToSystemd || p.shutdown.isSystemEnding) && p.remain()
 }
 
 // blocksSuccessor reports whether this node must stay in the election, because another node would start beside its leftovers.
-func (l *loop) blocksSuccessor() bool {
-	if !l.leftovers.remain() && !l.leftovers.mounted || l.config.Load().ClusterOfOne() {
+func (p *leftoverPart) blocksSuccessor() bool {
+	if !p.remain() && !p.mounted || p.config.Load().ClusterOfOne() {
 		return false
 	}
-	master := levels.NodeID(l.election.machine.View().Master)
+	master := p.election.master()
 
-	return master == "" || master == l.view.Node
+	return master == "" || master == p.view.Node
 }
 
-// reportLeftovers raises the alarm for what this node and others could not stop, on every node.
-func (l *loop) reportLeftovers(view *levels.View, gossip []levels.GossipState) {
+// report raises the alarm for what this node and others could not stop, on every node.
+func (p *leftoverPart) report(view *levels.View, gossip []levels.GossipState) {
 	running := map[levels.NodeID]string{}
-	l.leftovers.elsewhere = ""
+	p.elsewhere = ""
 	for i := range gossip {
 		if state := &gossip[i]; state.StillServing && state.Alive && state.Node != view.Node {
 			running[state.Node] = state.Problem
-			l.leftovers.elsewhere = string(state.Node) + " " + state.Problem
+			p.elsewhere = string(state.Node) + " " + state.Problem
 		}
 	}
-	if len(l.leftovers.running) > 0 {
-		running[view.Node] = clusterview.DescribeLeftovers(l.leftovers.running).Text
+	if len(p.running) > 0 {
+		running[view.Node] = clusterview.DescribeLeftovers(p.running).Text
 	}
-	for _, node := range l.config.Load().Nodes {
+	for _, node := range p.config.Load().Nodes {
 		topic, problem := "leftovers of "+string(node.Name), running[node.Name]
 		if problem == "" {
-			l.problems.Clear(topic)
+			p.problems.Clear(topic)
 
 			continue
 		}
-		if !l.problems.Has(topic) {
-			l.journal.Log(journal.StillServing, "node", node.Name, "problem", problem)
+		if !p.problems.Has(topic) {
+			p.journal.Log(journal.StillServing, "node", node.Name, "problem", problem)
 		}
 		effect := "its mastership has ended"
 		if view.Master == node.Name || view.Master == "" && node.Name != view.Node {
@@ -270,6 +299,6 @@ func (l *loop) reportLeftovers(view *levels.View, gossip []levels.GossipState) {
 		}
 		text := fmt.Sprintf("%[1]s %[2]s, which only a master may run, and %[3]s; "+
 			"on %[1]s, end what keeps it from stopping, or reboot", node.Name, problem, effect)
-		l.problems.Put(topic, levels.NewProblem(levels.ProblemLeftoverUnits, text).WithNode(node.Name))
+		p.problems.Put(topic, levels.NewProblem(levels.ProblemLeftoverUnits, text).WithNode(node.Name))
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -23,12 +23,6 @@ const (
 	// maxIterations bounds how many batches may follow each other without waiting.
 	maxIterations = 10_000
 
-	resyncBusy = time.Second
-	resyncIdle = 2 * time.Minute
-	// resyncProblem is the interval while a prerequisite of a role is missing or a unit runs without its role.
-	resyncProblem = 10 * time.Second
-	// retryPause is the interval at which a failed write is tried again.
-	retryPause = time.Second
 	// resyncTimeout bounds one resync with systemd, logind and the bus.
 	resyncTimeout = 15 * time.Second
 	// queryTimeout bounds one query of a resync.
@@ -45,79 +39,6 @@ type queuedEvent struct {
 	permitRequestID clusterops.RequestID
 }
 
-// loop is the event loop. It owns the machine of the levels and determines the order of effects. One goroutine owns the
-// loop and its parts, which docs/internals/architecture.md lists.
-type loop struct {
-	*common
-
-	// wake is the time of the machine's next step.
-	wake       levels.Instant
-	queue      []queuedEvent
-	timer      *loopTimer
-	watchdogAt levels.Instant
-	// eventful reports that the current iteration has more to do than to renew or extend a lease. nextWork is when the next
-	// one has, apart from the election, the watchdog and the publisher.
-	eventful bool
-	nextWork levels.Instant
-	// now is the start of the current iteration.
-	now levels.Instant
-
-	startup    startupPart
-	activation activationPart
-	disk       diskPart
-	election   electionPart
-	leftovers  leftoverPart
-	role       rolePart
-	gossip     gossipPart
-	backoff    backoffText
-	clusterOps clusterOpsPart
-	permits    permitPart
-	remotes    remotePart
-	responses  responseCache
-	units      unitPart
-	roleFiles  roleFilePart
-	strays     strayPart
-	probes     probePart
-	resync     resyncPart
-	files      filePart
-	restart    restartPart
-	shutdown   shutdownPart
-	leave      leavePart
-	publisher  publisher
-	systemd    systemdNotifier
-}
-
-// newLoop returns the loop of an agent; its tasks end with ctx.
-func newLoop(ctx context.Context, a *Agent) *loop {
-	ports, warnings := a.options.Ports, problems.New()
-	c := &common{
-		agent: a, ports: ports, incarnation: a.options.Incarnation, config: &a.config, journal: a.journal,
-		problems: warnings, tasks: tasks.New(ctx, warnings),
-	}
-	l := &loop{
-		common: c, timer: newLoopTimer(ports.Timer, ports.Clock),
-		disk: diskPart{
-			store: ports.Store, clock: ports.Clock, config: &a.config, problems: warnings, incarnation: a.options.Incarnation, codec: a.codec,
-		},
-		election:   electionPart{common: c},
-		activation: activationPart{common: c},
-		gossip:     gossipPart{common: c},
-		backoff:    backoffText{common: c},
-		permits:    permitPart{common: c},
-		files:      filePart{applied: &a.applied},
-		shutdown:   shutdownPart{common: c},
-		units:      unitPart{common: c},
-		roleFiles:  roleFilePart{common: c, exists: map[levels.Role]bool{}},
-		publisher:  publisher{config: &a.config, journal: a.journal, status: &a.status, stale: &a.stale},
-		systemd:    systemdNotifier{notifier: ports.Notify, problems: warnings},
-	}
-	l.post = func(next queuedEvent) { l.queue = append(l.queue, next) }
-	l.permits.step = func(event clusterops.Event) { l.stepClusterOps(ports.Clock(), event) }
-	l.units.manage()
-
-	return l
-}
-
 // Run runs the agent until ctx ends, and then returns nil. Services keep running, and the node keeps its role for the
 // next start of the agent. An error means that the agent could not start, or that an invariant of the machine is broken.
 func (a *Agent) Run(ctx context.Context) (err error) {
@@ -127,15 +48,13 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	defer l.tasks.Wait()
 	defer close(a.done) // before the wait, because tasks call the loop
 	defer cancel(errStopped)
-	defer l.timer.stop()
+	defer l.timers.Stop()
 	defer l.recoverPanic(&err)
 	if err := l.start(); err != nil {
 		return err
 	}
 	for l.wait(ctx) {
-		if err := l.processQueue(); err != nil {
-			return err
-		}
+		l.processQueue()
 	}
 	l.stop(ctx)
 
@@ -176,14 +95,15 @@ func (l *loop) wait(ctx context.Context) bool {
 	l.eventful = true
 	select {
 	case <-stop:
-		if !l.requestRestartGrant() {
+		if !l.restart.requestGrant() {
 			return false
 		}
 	case message := <-l.gossip.peers.Received():
 		l.eventful, l.now = false, l.ports.Clock()
 		_ = l.stepElection(election.Received{Message: message})
 	case <-ready:
-		l.startup.connected = true
+		l.startup.connect()
+		l.resync.Enable()
 	case r := <-queue:
 		l.enqueue(r)
 	case result := <-l.tasks.Results():
@@ -191,20 +111,17 @@ func (l *loop) wait(ctx context.Context) bool {
 	case do := <-l.agent.calls:
 		do(l)
 	case <-l.gossip.peers.Changed():
-		l.gossip.changed, l.publisher.gossipUnpublished = true, true
-		l.gossip.version++
+		l.gossip.noteChange()
+		l.publisher.NoteGossip()
 	case <-l.ports.Units.Changed():
-		l.resync.request(l.view.Run != nil, l.ports.Clock())
+		l.resync.NoteChange()
 	case active := <-l.ports.Units.Reloads():
-		if active != l.units.reloading {
-			l.units.reloading = active
-			l.push(levels.ReloadObserved{Active: active})
-		}
+		l.units.observeReload(active)
 	case mode := <-l.ports.System.ShutdownAnnounced():
 		l.shutdown.handleAnnounced(mode)
-	case <-l.timer.due:
-		l.eventful, l.now = false, l.ports.Clock()
-		l.election.readClock()
+	case <-l.timers.Expired:
+		l.eventful = false
+		l.readClocks()
 	}
 	l.drain(queue)
 
@@ -229,32 +146,35 @@ func (l *loop) drain(queue <-chan request) {
 	}
 }
 
-// processQueue processes batches until the queue is empty.
-func (l *loop) processQueue() error {
+// processQueue runs the timers that are due, and processes batches until the queue is empty. A pass that only renews a lease
+// needs no batch.
+func (l *loop) processQueue() {
 	for range maxIterations {
 		if l.eventful {
-			l.now = l.ports.Clock() // before the clock of the election: after a suspend in between, its deadline comes early
-			l.election.readClock()
+			l.readClocks()
 		}
-		now := l.now
-		if err := l.handleTimers(now); err != nil {
-			return err
-		}
-		if !l.eventful && !l.publisher.now && len(l.queue) == 0 && now < min(l.nextWork, l.publisher.deadline()) {
-			l.publisher.stale.Store(true) // the election knows more
-			l.setTimer(now)
+		if needsBatch := l.timers.RunDue(l.now); !needsBatch && !l.eventful && len(l.queue) == 0 {
+			l.publisher.NoteChange(false) // the election knows more
+			l.timers.Arm()
 
-			return nil
+			return
 		}
 		l.eventful = true
-		l.processBatch(now)
+		l.processBatch(l.now)
 		if len(l.queue) == 0 {
-			l.rearm(l.ports.Clock())
+			l.readClocks()
+			l.timers.ArmAfterBatch(l.now.Add(resync.IdleInterval))
 
-			return nil
+			return
 		}
 	}
 	panic("agent: events cause each other without end")
+}
+
+// readClocks reads the clock of the election last: after a suspend in between, its deadline comes early and not late.
+func (l *loop) readClocks() {
+	l.now = l.ports.Clock()
+	l.election.readClock()
 }
 
 // processBatch saves one batch of events, steps the machine with them, and performs the actions in the order that
@@ -264,8 +184,7 @@ func (l *loop) processBatch(now levels.Instant) {
 	batch := l.queue
 	l.queue = nil
 	batch = l.withholdForPermit(now, batch)
-	l.addClusterSummaries(batch)
-	saved := l.disk.persist(now, batch)
+	saved := l.disk.Append(now, l.completeEvents(batch))
 	var actions []levels.Action
 	responses := make([]response, len(batch))
 	for i, next := range batch {
@@ -276,7 +195,7 @@ func (l *loop) processBatch(now levels.Instant) {
 			continue
 		}
 		result := l.machine.Step(now, next.event)
-		if !l.startup.restored || l.startup.resumed { // else a deadline that passed without an agent would fail its participant
+		if !l.startup.mustResume() { // else a deadline that passed without an agent would fail its participant
 			l.wake = result.Wake
 		}
 		actions = append(actions, result.Actions...)
@@ -288,38 +207,42 @@ func (l *loop) processBatch(now levels.Instant) {
 	for _, action := range actions {
 		l.recordAction(action)
 	}
-	l.publisher.stale.Store(true) // before the responses, so that WaitPublished waits for them
-	l.publisher.eventsUnpublished = l.publisher.eventsUnpublished || len(batch) > 0
-	l.updateRoleFiles()
+	l.publisher.NoteChange(len(batch) > 0) // before the responses, so that WaitPublished waits for them
+	l.roleFiles.update()
 	l.startParticipants(actions)
 	l.view = l.machine.ViewSummary()
 	for i, next := range batch {
 		next.reply(responses[i])
 	}
 	runtime.Gosched() // the agent has one processor: callbacks, requests to systemd and replies leave before the rest of the work
-	l.publishWhenDue(now, actions)
+	l.publisher.Update(now, actions)
 	l.performNodeActions(actions)
-	l.disk.saveRun()
-	l.updateClusterOps(now, actions)
-	l.finishBatch(now)
+	l.disk.SaveRun()
+	l.reportEndedOperations(now, actions)
+	l.timers.RunAfterBatch(now)
 }
 
-// finishBatch updates everything outside of the machine after a batch.
-func (l *loop) finishBatch(now levels.Instant) {
-	if l.startup.connected && !l.startup.clientsResumed {
-		l.startup.clientsResumed = true
-		l.resumeClients()
+// completeEvents gives the events of a batch the form that a replay sees, and returns those that belong in the boot log. A
+// request for an operation gets the state of the other nodes, because the machine uses nothing else.
+func (l *loop) completeEvents(batch []queuedEvent) []levels.Event {
+	events := make([]levels.Event, 0, len(batch))
+	for i := range batch {
+		next := &batch[i]
+		if operation, ok := next.event.(levels.OperationRequested); ok {
+			operation.ClusterSummary = l.clusterSummary(operation, next.obstacles)
+			if next.event = operation; operation.DryRun {
+				continue
+			}
+		}
+		if next.response == nil { // ask has normalized the requests
+			if event, err := l.agent.codec.Normal(next.event); err == nil {
+				next.event = event
+			}
+		}
+		events = append(events, next.event)
 	}
-	quiet := l.view.Run == nil && len(l.queue) == 0
-	l.disk.compactLog(now, quiet)
-	l.endLeftovers(now)
-	l.updateElection()
-	l.sendRole() // which a single node gives itself just then
-	l.rejoinGossip()
-	l.endShutdownWhenFree()
-	l.followFiles(now)
-	l.followShutdown()
-	l.syncNewMembers(now)
+
+	return events
 }
 
 // handleStepResult updates the loop after the machine has accepted or rejected an event.
@@ -331,12 +254,14 @@ func (l *loop) handleStepResult(next queuedEvent, result levels.Result) {
 		}
 	case levels.OperationRequested:
 		if next.leavesUnits && (result.Err == nil || errors.Is(result.Err, levels.ErrOperationInProgress)) {
-			l.leaveUnitsToSystemd()
+			l.shutdown.leaveUnitsToSystemd()
 		}
 	case levels.MembersObserved:
-		l.units.members = event.Members
+		l.units.setMembers(event.Members)
 	case levels.TaskFinished:
-		l.resync.now = l.resync.now || l.view.Syncing // the started units are now observed
+		if l.view.Syncing { // the started units are now observed
+			l.resync.Request()
+		}
 	}
 	if next.then != nil {
 		next.then(result.Err)
@@ -345,10 +270,10 @@ func (l *loop) handleStepResult(next queuedEvent, result levels.Result) {
 
 // applyConfig activates a new configuration.
 func (l *loop) applyConfig(next *config.Config) {
-	*next = l.keepVoters(*next)
+	*next = l.election.keepVoters(*next)
 	l.setConfig(next)
 	l.problems.Check("config", levels.ProblemStateUnwritable, l.ports.Store.SaveConfig(*next))
-	l.resync.now = true
+	l.resync.Request()
 	l.problems.Check("peers", levels.ProblemConfigRejected, problems.Wrap(l.gossip.peers.Reconfigure(*next), "the new node table"))
 	_ = l.stepElection(election.Configured{Config: next.Election()})
 	l.stepClusterOps(l.ports.Clock(), clusterops.Configured{Config: clusterOpsConfig(*next)})
@@ -358,49 +283,12 @@ func (l *loop) applyConfig(next *config.Config) {
 	}
 }
 
-// handleTimers performs everything whose time has come. It returns an error if the machine breaks an invariant.
-func (l *loop) handleTimers(now levels.Instant) error {
-	if l.agent.options.WatchdogInterval > 0 && now >= l.watchdogAt {
-		if err := l.machine.Check(); err != nil {
-			l.journal.Log(journal.InternalError, "cause", err.Error(), "state", l.machine.Describe())
-
-			return fmt.Errorf("run the agent: internal error: %w", err)
-		}
-		l.systemd.notify("WATCHDOG=1")
-		l.watchdogAt = now.Add(l.agent.options.WatchdogInterval / 3)
-	}
-	if l.startup.connected && now >= l.resyncDue() {
-		l.resync.now = true
-	}
-	if l.resync.now && l.startup.connected && !l.resync.running {
-		l.startResync()
-	}
-	if now >= l.disk.retryAt {
-		l.disk.retry(now)
-	}
-	l.shutdown.releaseInhibitorInTime(now, l.view)
-	l.systemd.sendStatusLine(now)
-	if l.election.deadline != 0 && l.election.now >= l.election.deadline {
-		_ = l.stepElection(election.Ticked{})
-	}
-	l.reportNoMaster(now)
-	if l.clusterOps.wake != 0 && now >= l.clusterOps.wake {
-		l.stepClusterOps(now, clusterops.Ticked{})
-	}
-	l.restart.granted = l.restart.granted || l.restart.requested && now >= l.restart.deadline
-	if l.wake != 0 && now >= l.wake {
-		l.push(levels.Ticked{})
-	}
-
-	return nil
-}
-
 // stop saves the state at a planned stop. Services keep running.
 func (l *loop) stop(ctx context.Context) {
-	l.systemd.notify("STOPPING=1")
+	l.systemd.Notify("STOPPING=1")
 	l.journal.Log(journal.AgentStopping, "cause", fmt.Sprint(context.Cause(ctx)))
-	l.withdrawStaged()
-	if err := l.disk.snapshot(); err != nil {
+	l.activation.withdrawStaged(l.restart.at != 0)
+	if err := l.disk.Snapshot(); err != nil {
 		l.journal.Log(journal.Problem, "problem", err.Error())
 	}
 }

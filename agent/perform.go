@@ -2,40 +2,34 @@ package agent
 
 import (
 	"context"
-	"fmt"
-	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
-
-// taskSlack is added to the longest time limit of a participant.
-const taskSlack = 10 * time.Minute
 
 // recordAction saves, logs or collects an action before any client sees its effects.
 func (l *loop) recordAction(action levels.Action) {
 	l.leftovers.follow(action, l.machine.Role())
 	switch action := action.(type) {
 	case levels.PersistQualified:
-		l.disk.durable.Qualified = action.Qualified
-		l.disk.saveDurable()
+		l.disk.ChangeDurable(func(s *store.DurableState) { s.Qualified = action.Qualified })
 	case levels.Invoke, levels.NotifyCanceled, levels.StartUnits, levels.StopUnits, levels.ReleaseRole, levels.RequestSwitchover,
 		levels.LeaveCluster:
-		// perform starts them, after the publication.
+		// startParticipants and performNodeActions perform them.
 	case levels.ReportSequenceFinished:
 		// The started units are observed from then on. The delay keeps a handover from waiting for PID 1.
-		l.resync.at = min(l.resync.at, l.ports.Clock().Add(resyncBusy))
-		l.disk.appendHistory(action.Record)
-		l.journal.LogNotice(action)
-		l.publisher.notices = append(l.publisher.notices, action)
+		l.resync.Within(resync.BusyInterval)
+		l.disk.AppendHistory(action.Record)
+		l.publisher.Add(action)
 	case levels.ReportDropped:
 		l.journal.Log(journal.Dropped, "reason", action.Reason)
 	default:
-		l.journal.LogNotice(action)
-		l.publisher.notices = append(l.publisher.notices, action)
+		l.publisher.Add(action)
 	}
 }
 
@@ -75,8 +69,9 @@ func (l *loop) performNodeActions(actions []levels.Action) {
 			l.endShutdown(action)
 		case levels.ReportOperationStarted:
 			if action.Operation.Kind == levels.OperationStart {
-				l.role.followsElection = false // the machine no longer has its role, and gets it again
-				l.leave.pending, l.shutdown.accepted = nil, false
+				l.role.restart()
+				l.leave.cancel()
+				l.shutdown.rearm()
 			}
 		default:
 		}
@@ -105,7 +100,7 @@ func errorText(err error) string {
 // invoke sends a callback. If the bus refuses it, it has failed at once.
 func (l *loop) invoke(call levels.Invoke) {
 	up := call.Position.Sequence == levels.Promote || call.Position.Sequence == levels.Init
-	err := l.requireLease(up && call.Info.Role == levels.RoleMaster, "call a component")
+	err := l.election.requireLease(up && call.Info.Role == levels.RoleMaster, "call a component")
 	if err == nil {
 		err = l.ports.Bus.Invoke(call)
 	}
@@ -114,20 +109,10 @@ func (l *loop) invoke(call levels.Invoke) {
 	}
 }
 
-// requireLease checks the lease against the clock right before an action that only a master may do. The machine receives
-// the loss of the lease before the error, see prioritizeDecision.
-func (l *loop) requireLease(masterOnly bool, what string) error {
-	if masterOnly && !l.election.machine.MayAct(l.ports.LeaseClock()) {
-		return fmt.Errorf("%s: the lease has run out", what)
-	}
-
-	return nil
-}
-
 func (l *loop) startUnits(order levels.StartUnits) {
 	group := order.Target.Group
 	masterOnly := (group == levels.RoleMaster.String() || group == levels.Promote.String()) && l.machine.Role() == levels.RoleMaster
-	err := l.requireLease(masterOnly, "start "+order.Target.String())
+	err := l.election.requireLease(masterOnly, "start "+order.Target.String())
 	var strays chan struct{}
 	if role, _ := levels.ParseRole(group); err == nil && role.Leads() {
 		err = l.roleFiles.err     // without the file, systemd would skip the units
@@ -138,7 +123,7 @@ func (l *loop) startUnits(order levels.StartUnits) {
 
 		return
 	}
-	delay, waitForProbes := l.units.delayStart(order.Target), l.resourceGate(order)
+	delay, waitForProbes := l.units.delayStart(order.Target), l.probes.resourceGate(order)
 	l.units.runUnitTask(order.Task, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
 		if !delay.waitDelay(ctx) {
 			return nil, context.Cause(ctx)

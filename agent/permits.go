@@ -33,6 +33,25 @@ type permitPart struct {
 	lastPeerRequest clusterops.PeerRequestID
 }
 
+func (p *permitPart) nextID() clusterops.RequestID {
+	p.lastRequest++
+
+	return p.lastRequest
+}
+
+func (p *permitPart) add(next queuedEvent) { p.waiting[next.permitRequestID] = next }
+
+func (p *permitPart) take(id clusterops.RequestID) queuedEvent {
+	defer delete(p.waiting, id)
+
+	return p.waiting[id]
+}
+
+func (p *permitPart) replyToPeer(action clusterops.ReplyPermit) {
+	p.peerReplies[action.PeerRequestID] <- action.Answer // capacity 1, sent once
+	delete(p.peerReplies, action.PeerRequestID)
+}
+
 // sendPermitRequest requests a permit from the master.
 func (p *permitPart) sendPermitRequest(action clusterops.RequestPermit) {
 	request := permitRequest{Kind: action.Kind, By: action.By}

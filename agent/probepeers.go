@@ -11,18 +11,18 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 const (
-	// probeCallTimeout bounds a question to a node that was heard within the lease. silentCallTimeout is that for the others,
+	// probeCallTimeout bounds a request to a node that was heard within the lease. silentCallTimeout is that for the others,
 	// such as the master that has just failed.
 	probeCallTimeout  = time.Second
 	silentCallTimeout = 100 * time.Millisecond
 	// freshProbeTimeout bounds the wait for a new probe on another node. After it, that node's previous result counts.
 	freshProbeTimeout = 5 * time.Second
-	// minProbeCallInterval and maxProbeCallInterval bound the interval between two questions.
+	// minProbeCallInterval and maxProbeCallInterval bound the interval between two requests.
 	minProbeCallInterval = 20 * time.Millisecond
 	maxProbeCallInterval = 500 * time.Millisecond
 )
@@ -40,15 +40,15 @@ type probeResponse struct {
 	Pending bool `json:"pending,omitempty"`
 }
 
-// probeQuestion is the key of a request, and the first round that begins after its arrival.
-type probeQuestion struct {
+// peerProbe is the key of a request, and the first round that begins after its arrival.
+type peerProbe struct {
 	key   string
 	round int
 }
 
 func (a *Agent) handleProbe(ctx context.Context, from levels.NodeID, request probeRequest) (any, error) {
 	var answer probeResponse
-	if err := a.callAndWait(ctx, func(l *loop) { answer = l.answerProbe(from, request) }); err != nil {
+	if err := a.callAndWait(ctx, func(l *loop) { answer = l.probes.answerProbe(from, request) }); err != nil {
 		return nil, err
 	}
 	if prober, canProbe := a.options.Ports.Units.(resourceProber); canProbe {
@@ -65,23 +65,19 @@ func (a *Agent) handleProbe(ctx context.Context, from levels.NodeID, request pro
 	return answer, nil
 }
 
-func (l *loop) answerProbe(from levels.NodeID, request probeRequest) probeResponse {
-	p := &l.probes
-	if p.questions == nil {
-		p.questions = map[levels.NodeID]probeQuestion{}
-	}
-	if p.questions[from].key != request.Key {
+func (p *probePart) answerProbe(from levels.NodeID, request probeRequest) probeResponse {
+	if p.requests[from].key != request.Key {
 		p.wanted = p.begun + 1
-		p.questions[from] = probeQuestion{request.Key, p.wanted}
+		p.requests[from] = peerProbe{request.Key, p.wanted}
 	}
-	l.scheduleProbes()
-	answer := probeResponse{Pending: p.ended < p.questions[from].round}
+	p.schedule()
+	answer := probeResponse{Pending: p.ended < p.requests[from].round}
 	for _, name := range request.Resources {
 		switch result, isProbed := p.results[name]; {
-		case !hasResource(l.config.Load().Resources, name):
+		case !hasResource(p.config.Load().Resources, name):
 			answer.Pending = true
 		case result.mayRun:
-			p.at = min(p.at, l.ports.Clock().Add(resyncBusy)) // the service is down until the next attempt
+			p.at = min(p.at, p.ports.Clock().Add(resync.BusyInterval)) // the service is down until the next attempt
 			answer.Obstacles = append(answer.Obstacles, result.describe(name))
 		case !isProbed && p.begun > p.ended:
 			answer.Obstacles = append(answer.Obstacles, "the first probe of resource "+name+" has not ended")
@@ -93,18 +89,18 @@ func (l *loop) answerProbe(from levels.NodeID, request probeRequest) probeRespon
 
 // resourceGate returns a function for the task of the order. It waits until no reachable node runs one of the order's
 // resources. After an error, the units must not be started.
-func (l *loop) resourceGate(order levels.StartUnits) func(context.Context) error {
-	g := &startGate{agent: l.agent, target: order.Target, term: l.role.decision.Term}
-	for _, r := range l.config.Load().Resources {
+func (p *probePart) resourceGate(order levels.StartUnits) func(context.Context) error {
+	g := &startGate{agent: p.agent, target: order.Target, term: p.role.decision.Term}
+	for _, r := range p.config.Load().Resources {
 		if r.Target == order.Target && (len(order.Units) == 0 || slices.Contains(order.Units, r.Unit())) {
 			g.names, g.units = append(g.names, r.Name), append(g.units, r.Unit())
-			l.applyProbe(r, l.probes.results[r.Name]) // with the role, it is no stray any more
+			p.applyProbe(r, p.results[r.Name]) // with the role, it is no stray any more
 		}
 	}
-	if _, canProbe := l.ports.Units.(resourceProber); !canProbe || len(g.names) == 0 {
+	if _, canProbe := p.ports.Units.(resourceProber); !canProbe || len(g.names) == 0 {
 		return func(context.Context) error { return nil }
 	}
-	for _, peer := range l.election.machine.View().Peers {
+	for _, peer := range p.election.machine.View().Peers {
 		g.nodes = append(g.nodes, levels.NodeID(peer.Node))
 	}
 
@@ -161,7 +157,7 @@ func (g *startGate) waitForNode(ctx context.Context, node levels.NodeID, request
 		isHeard, timeout := false, silentCallTimeout
 		if err := g.inLoop(ctx, func(l *loop) {
 			l.problems.Check(topic, levels.ProblemStartBlocked, obstacle)
-			isHeard = l.hasHeard(node)
+			isHeard = l.election.hasHeard(node)
 		}); err != nil {
 			return errors.Join(obstacle, err)
 		}
@@ -197,7 +193,7 @@ func (g *startGate) inLoop(ctx context.Context, do func(*loop)) error {
 		do(l)
 		run, isMaster := l.view.Run, role == levels.RoleMaster
 		isEnding := run != nil && (run.Sequence == levels.Shut || run.Sequence == levels.Demote && (isMaster || l.role.decision.Role != role))
-		outdated = l.requireLease(isMaster, "start "+g.target.String())
+		outdated = l.election.requireLease(isMaster, "start "+g.target.String())
 		if isEnding || !l.machine.MayRunUnitsOf(role) || isMaster && l.role.decision.Term != g.term {
 			outdated = fmt.Errorf("start %s: this node is giving up the role", g.target)
 		}
@@ -211,12 +207,4 @@ func (g *startGate) inLoop(ctx context.Context, do func(*loop)) error {
 	}
 
 	return outdated
-}
-
-// hasHeard reports whether a message of the node has arrived within the last lease.
-func (l *loop) hasHeard(node levels.NodeID) bool {
-	return slices.ContainsFunc(l.election.machine.View().Peers, func(peer election.PeerView) bool {
-		return levels.NodeID(peer.Node) == node && peer.LastMessageAt != 0 &&
-			time.Duration(l.ports.LeaseClock()-peer.LastMessageAt) < l.config.Load().Mastership.Lease
-	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -32,6 +33,14 @@ type resourceProber interface {
 // probePart finds resources that run on this node outside their units, and stops them. A round probes all resources, and
 // one round runs at a time.
 type probePart struct {
+	*common
+
+	election  *electionPart
+	role      *rolePart
+	units     *unitPart
+	roleFiles *roleFilePart
+	resync    *resync.Schedule
+
 	// results are by the names of the resources.
 	results map[string]probeResult
 	// begun and ended count the rounds. wanted is the last one that another node waits for.
@@ -39,8 +48,8 @@ type probePart struct {
 	// at is the time of the next round. interval doubles while nothing is found.
 	at       levels.Instant
 	interval time.Duration
-	// questions holds the newest question of each node.
-	questions map[levels.NodeID]probeQuestion
+	// requests holds the newest request of each node.
+	requests map[levels.NodeID]peerProbe
 }
 
 type probeResult struct {
@@ -65,38 +74,37 @@ func (p *probePart) strays() []string {
 	return names
 }
 
-// scheduleProbes begins a round if one is due, or else makes sure that a resync calls it again in time.
-func (l *loop) scheduleProbes() {
-	p, resources := &l.probes, l.config.Load().Resources
-	prober, canProbe := l.ports.Units.(resourceProber)
+// schedule begins a round if one is due, or else makes sure that a resync calls it again in time.
+func (p *probePart) schedule() {
+	resources := p.config.Load().Resources
+	prober, canProbe := p.ports.Units.(resourceProber)
 	if !canProbe || p.begun > p.ended {
 		return
 	}
 	for name := range p.results {
 		if !hasResource(resources, name) {
 			delete(p.results, name)
-			l.problems.Clear("probe " + name)
+			p.problems.Clear("probe " + name)
 		}
 	}
 	switch {
-	case len(resources) == 0 || l.units.leftToSystemd:
+	case len(resources) == 0 || p.units.leftToSystemd:
 		p.begun = max(p.begun, p.wanted)
 		p.ended = p.begun
 
 		return
 	case len(resources) > len(p.results):
 		p.interval = 0
-	case p.wanted <= p.begun && l.ports.Clock() < p.at:
-		l.resync.at = min(l.resync.at, p.at)
+	case p.wanted <= p.begun && p.ports.Clock() < p.at:
+		p.resync.Within(p.at.Sub(p.ports.Clock()))
 
 		return
 	}
 	p.begun++
-	l.tasks.Run(probeRoundTimeout, func(ctx context.Context) tasks.Result {
-		l.agent.probeResources(ctx, prober, resources)
-		_ = l.agent.call(l.tasks.Context(), func(l *loop) { l.endProbeRound() })
+	p.tasks.Run(probeRoundTimeout, func(ctx context.Context) tasks.Result {
+		p.agent.probeResources(ctx, prober, resources)
 
-		return nil
+		return p.endRound
 	})
 }
 
@@ -104,14 +112,13 @@ func hasResource(resources []config.Resource, name string) bool {
 	return slices.ContainsFunc(resources, func(r config.Resource) bool { return r.Name == name })
 }
 
-func (l *loop) endProbeRound() {
-	p := &l.probes
-	p.ended, p.interval = p.begun, min(max(2*p.interval, resyncProblem), resyncIdle)
+func (p *probePart) endRound() {
+	p.ended, p.interval = p.begun, min(max(2*p.interval, resync.ProblemInterval), resync.IdleInterval)
 	if len(p.strays()) > 0 {
-		p.interval = resyncProblem
+		p.interval = resync.ProblemInterval
 	}
-	p.at = l.ports.Clock().Add(p.interval)
-	l.scheduleProbes()
+	p.at = p.ports.Clock().Add(p.interval)
+	p.schedule()
 }
 
 // probeResources is one round. It stops no resource below one that still runs: a disk stays reserved while it is mounted.
@@ -119,7 +126,7 @@ func (a *Agent) probeResources(ctx context.Context, prober resourceProber, resou
 	probe := func(r config.Resource, evict bool) (isGone bool) {
 		mayRun, doubt, err := prober.Probe(ctx, r.Name, evict)
 		_ = a.call(ctx, func(l *loop) {
-			l.applyProbe(r, probeResult{mayRun: mayRun, doubt: clean(doubt), err: err})
+			l.probes.applyProbe(r, probeResult{mayRun: mayRun, doubt: clean(doubt), err: err})
 		})
 
 		return err == nil && !mayRun
@@ -140,7 +147,7 @@ func (a *Agent) probeResources(ctx context.Context, prober resourceProber, resou
 			continue
 		}
 		evicts := false
-		if a.callAndWait(ctx, func(l *loop) { evicts = l.beginEviction(r) }) != nil {
+		if a.callAndWait(ctx, func(l *loop) { evicts = l.probes.beginEviction(r) }) != nil {
 			return
 		}
 		isStuck[r.Target.Group] = evicts && !probe(r, true)
@@ -160,57 +167,55 @@ func inStartOrder(resources []config.Resource) []config.Resource {
 }
 
 // hasRoleOf reports whether the resource belongs on this node. The start of its unit then takes it over.
-func (l *loop) hasRoleOf(r config.Resource) bool {
+func (p *probePart) hasRoleOf(r config.Resource) bool {
 	role, _ := levels.ParseRole(r.Target.Group)
 
-	return l.role.decision.Role == role || l.machine.Role() == role
+	return p.role.decision.Role == role || p.machine.Role() == role
 }
 
-func (l *loop) mayEvict(r config.Resource) bool {
-	knowsRole := l.role.decision.Master != "" || l.knowsItsRole()
+func (p *probePart) mayEvict(r config.Resource) bool {
+	knowsRole := p.role.decision.Master != "" || p.roleFiles.knowsItsRole()
 
-	return knowsRole && !l.hasRoleOf(r) && !l.units.leftToSystemd && l.config.Load().Mastership.Stray == "stop"
+	return knowsRole && !p.hasRoleOf(r) && !p.units.leftToSystemd && p.config.Load().Mastership.Stray == "stop"
 }
 
 // beginEviction reports whether the resource must be stopped now, and logs the first attempt.
-func (l *loop) beginEviction(r config.Resource) bool {
-	result := l.probes.results[r.Name]
-	if !result.mayRun || !l.mayEvict(r) {
+func (p *probePart) beginEviction(r config.Resource) bool {
+	result := p.results[r.Name]
+	if !result.mayRun || !p.mayEvict(r) {
 		return false
 	}
 	if !result.isStopLogged {
-		l.journal.Log(journal.StrayStopped, "units", fmt.Sprint([]string{r.Unit()}),
-			"role", l.view.Role, "master", l.view.Master, "vice", l.view.Vice)
+		p.journal.Log(journal.StrayStopped, "units", fmt.Sprint([]string{r.Unit()}),
+			"role", p.view.Role, "master", p.view.Master, "vice", p.view.Vice)
 		result.isStopLogged = true
-		l.probes.results[r.Name] = result
+		p.results[r.Name] = result
 	}
 
 	return true
 }
 
 // applyProbe records a result and sets its problem.
-func (l *loop) applyProbe(r config.Resource, result probeResult) {
-	if before := l.probes.results[r.Name]; before.mayRun && (result.mayRun || result.err != nil) {
+func (p *probePart) applyProbe(r config.Resource, result probeResult) {
+	if before := p.results[r.Name]; before.mayRun && (result.mayRun || result.err != nil) {
 		result.mayRun, result.doubt, result.isStopLogged = true, cmp.Or(result.doubt, before.doubt), before.isStopLogged
 	}
-	if l.hasRoleOf(r) {
+	if p.hasRoleOf(r) {
 		result = probeResult{}
 	}
-	if l.probes.results == nil {
-		l.probes.results = map[string]probeResult{}
-	}
-	l.probes.results[r.Name] = result
+	p.results[r.Name] = result
 	switch topic := "probe " + r.Name; {
-	case result.mayRun && l.mayEvict(r):
-		l.problems.Put(topic, levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; cssc-agent keeps trying to stop it").WithUnit(r.Unit()))
+	case result.mayRun && p.mayEvict(r):
+		text := result.describe(r.Name) + "; cssc-agent keeps trying to stop it"
+		p.problems.Put(topic, levels.NewProblem(levels.ProblemStrayUnits, text).WithUnit(r.Unit()))
 	case result.mayRun:
 		evict := "systemctl start cssc-evict@" + r.Name
-		l.problems.Put(topic, levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; to stop it: "+evict, evict).WithUnit(r.Unit()))
+		p.problems.Put(topic, levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; to stop it: "+evict, evict).WithUnit(r.Unit()))
 	case result.err != nil:
 		text := fmt.Sprintf("resource %s cannot be probed, so it could run here unnoticed: %s", r.Name, clean(result.err.Error()))
-		l.problems.Put(topic, levels.NewProblem(levels.ProblemProbeFailed, text).WithUnit(r.Unit()))
+		p.problems.Put(topic, levels.NewProblem(levels.ProblemProbeFailed, text).WithUnit(r.Unit()))
 	default:
-		l.problems.Clear(topic)
+		p.problems.Clear(topic)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -75,7 +76,7 @@ func TestStrayResourcesAreFoundLater(t *testing.T) {
 				}
 			})
 		}
-		time.Sleep(resyncIdle + time.Second)
+		time.Sleep(resync.IdleInterval + time.Second)
 		for id, want := range map[levels.NodeID][]string{"n1": nil, "n2": {"mount", "disk"}, "n3": nil} {
 			c.nodes[id].withStrays(func(s *strayResources) {
 				if !slices.Equal(s.evicted, want) {
@@ -106,7 +107,7 @@ func TestStartWaitsForAStrayResource(t *testing.T) {
 					c.t.Error("the disk was stopped below its mount")
 				}
 			})
-			time.Sleep(2 * resyncProblem)
+			time.Sleep(2 * resync.ProblemInterval)
 			if serving := c.servingNodes(); len(serving) != 1 {
 				c.t.Errorf("stuck for %s: %v serve, want one node; n1: %q", stuckFor, serving, c.lives["n1"].agent.Status().Problems)
 			}

@@ -7,13 +7,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // Reload loads the configuration files and the keyring. If they are not valid, it returns levels.ErrInvalid with every
@@ -21,7 +19,7 @@ import (
 func (a *Agent) Reload(ctx context.Context) error {
 	result := make(chan error, 1)
 	err := a.call(ctx, func(l *loop) {
-		l.tasks.Run(l.reloadTimeout(), func(ctx context.Context) tasks.Result {
+		l.tasks.Run(l.units.reloadTimeout(), func(ctx context.Context) tasks.Result {
 			_, err := a.reload(ctx)
 			result <- err
 
@@ -40,9 +38,6 @@ func (a *Agent) Reload(ctx context.Context) error {
 	}
 }
 
-// reloadTimeout bounds a reload with the stops that it needs.
-func (l *loop) reloadTimeout() time.Duration { return levels.ReloadTimeout + l.units.taskTimeout() }
-
 // beginReload waits for the end of other reloads: the files may change while systemd runs the generators, and the older
 // configuration must not become active last. The caller must call endReload.
 func (a *Agent) beginReload(ctx context.Context) error {
@@ -56,22 +51,10 @@ func (a *Agent) beginReload(ctx context.Context) error {
 
 func (a *Agent) endReload(ctx context.Context) {
 	_ = a.call(context.WithoutCancel(ctx), func(l *loop) {
-		l.withdrawStaged()
-		l.activation.savePrevious(l.ports.Store, nil)
+		l.activation.withdrawStaged(l.restart.at != 0)
+		l.activation.savePrevious(nil)
 	})
 	<-a.reloading
-}
-
-// withdrawStaged withdraws a staged configuration that has not become active, unless the agent restarts to load it. The next
-// resync then restores the units.
-func (l *loop) withdrawStaged() {
-	if !l.activation.isStaged || l.restart.at != 0 {
-		return
-	}
-	l.activation.isStaged, l.resync.now = false, true
-	if err := l.ports.Store.SaveConfig(*l.config.Load()); err != nil {
-		l.problems.Set("config", levels.ProblemStateUnwritable, err.Error())
-	}
 }
 
 // reload is Reload. It also reports whether the agent restarts to load the configuration.
@@ -123,11 +106,7 @@ func (a *Agent) regenerate(ctx context.Context, previous *config.Config) error {
 // stageUnits saves the configuration for cssc-generator, cssc-address and cssc-resource, and lets systemd generate its units.
 func (a *Agent) stageUnits(ctx context.Context, next *config.Config) error {
 	var saveErr error
-	err := a.callAndWait(ctx, func(l *loop) {
-		l.activation.isStaged = true
-		l.activation.savePrevious(l.ports.Store, l.config.Load())
-		saveErr = l.ports.Store.SaveConfig(l.keepVoters(*next))
-	})
+	err := a.callAndWait(ctx, func(l *loop) { saveErr = l.activation.stage(l.election.keepVoters(*next)) })
 	if err != nil {
 		return fmt.Errorf("reload: %w", err)
 	}
@@ -139,11 +118,6 @@ func (a *Agent) stageUnits(ctx context.Context, next *config.Config) error {
 	}
 
 	return nil
-}
-
-// keepVoters adds the nodes of the active configuration that still vote.
-func (l *loop) keepVoters(next config.Config) config.Config {
-	return withVoters(next, *l.config.Load(), &election.State{Record: l.election.machine.View().Record})
 }
 
 // changeRoleUnits stops the units of addresses and resources that the next configuration does not have, and restarts the addresses

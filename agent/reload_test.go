@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -165,7 +166,7 @@ func TestRemovalSurvivesACrash(t *testing.T) {
 			w.set(func() { w.dying, w.stuck = false, isStuck })
 			r = w.startAgent()
 		}
-		time.Sleep(resyncProblem)
+		time.Sleep(resync.ProblemInterval)
 		r.end()
 		if want := []string{"stop " + mount.Unit()}; !slices.Equal(w.log, want) {
 			w.t.Errorf("the units saw %q, want %q", w.log, want)
@@ -186,7 +187,7 @@ func TestMemberAddedWithARestartIsStarted(t *testing.T) {
 		r.end()
 		w.members[target], w.log = []string{"new.service", "old.service"}, nil
 		r = w.startAgent()
-		time.Sleep(resyncProblem)
+		time.Sleep(resync.ProblemInterval)
 		r.end()
 		if want := []string{"start new.service"}; !slices.Equal(w.log, want) {
 			w.t.Errorf("the units saw %q, want %q", w.log, want)

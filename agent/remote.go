@@ -55,7 +55,7 @@ func (a *Agent) OperationOn(
 		Kind: operation.Kind, Node: node, Mode: operation.Mode, To: operation.To, By: operation.By, Reason: operation.Reason,
 	}
 	id := make(chan levels.OperationID, 1)
-	if err := a.call(ctx, func(l *loop) { id <- l.followRemote(view, answer, nil) }); err != nil {
+	if err := a.call(ctx, func(l *loop) { id <- l.remotes.follow(view, answer, nil) }); err != nil {
 		return 0, nil, fmt.Errorf("%s: %w", operation.Kind, err)
 	}
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/publish"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -34,19 +35,25 @@ const (
 // remotePart holds the operations on other nodes that were requested here. They are not in the boot log, so nobody
 // follows them after a restart of the agent.
 type remotePart struct {
+	*common
+
+	gossip     *gossipPart
+	clusterOps *clusterOpsPart
+	publisher  *publish.Publisher
+
 	list []levels.OperationView // in the order of their numbers
 }
 
-// followRemote gives an operation on another node a local number and follows it. onEnd can be nil.
-func (l *loop) followRemote(view levels.OperationView, there operationResponse, onEnd func(levels.OperationResult, string)) levels.OperationID {
-	now := l.ports.Clock()
-	view.ID, view.Started, view.Step = l.clusterOps.nextNumber(now), now, "about to begin"
-	l.remotes.list = append(l.remotes.list, view)
-	l.publisher.report(levels.ReportOperationStarted{Operation: view})
-	follower := &remoteFollower{agent: l.agent, peers: l.gossip.peers, view: view, there: there}
-	l.tasks.Run(followLimit, func(ctx context.Context) tasks.Result {
+// follow gives an operation on another node a local number and follows it. onEnd can be nil.
+func (r *remotePart) follow(view levels.OperationView, there operationResponse, onEnd func(levels.OperationResult, string)) levels.OperationID {
+	now := r.ports.Clock()
+	view.ID, view.Started, view.Step = r.clusterOps.nextNumber(now), now, "about to begin"
+	r.list = append(r.list, view)
+	r.publisher.AddUrgent(levels.ReportOperationStarted{Operation: view})
+	follower := &remoteFollower{agent: r.agent, peers: r.gossip.peers, view: view, there: there}
+	r.tasks.Run(followLimit, func(ctx context.Context) tasks.Result {
 		result, reason := follower.follow(ctx, func(progress levels.OperationView) {
-			l.tasks.Send(ctx, func() { l.updateRemote(progress) })
+			r.tasks.Send(ctx, func() { r.update(progress) })
 		})
 		if result == levels.ResultRunning {
 			return nil
@@ -54,8 +61,8 @@ func (l *loop) followRemote(view levels.OperationView, there operationResponse, 
 
 		return func() {
 			view := follower.view
-			view.Step, view.Waiting, view.Result, view.Error, view.Ended = "ended", false, result, reason, l.ports.Clock()
-			l.updateRemote(view)
+			view.Step, view.Waiting, view.Result, view.Error, view.Ended = "ended", false, result, reason, r.ports.Clock()
+			r.update(view)
 			if onEnd != nil {
 				onEnd(result, reason)
 			}
@@ -65,20 +72,19 @@ func (l *loop) followRemote(view levels.OperationView, there operationResponse, 
 	return view.ID
 }
 
-// updateRemote updates an operation that is followed, and drops the oldest finished one if there are too many.
-func (l *loop) updateRemote(view levels.OperationView) {
-	at := slices.IndexFunc(l.remotes.list, func(o levels.OperationView) bool { return o.ID == view.ID })
-	view.To = cmp.Or(view.To, l.remotes.list[at].To)
-	l.remotes.list[at] = view
-	l.publisher.eventsUnpublished = true
-	l.publisher.stale.Store(true)
+// update updates an operation that is followed, and drops the oldest finished one if there are too many.
+func (r *remotePart) update(view levels.OperationView) {
+	at := slices.IndexFunc(r.list, func(o levels.OperationView) bool { return o.ID == view.ID })
+	view.To = cmp.Or(view.To, r.list[at].To)
+	r.list[at] = view
+	r.publisher.NoteChange(true)
 	if isRunning(view) {
 		return
 	}
-	l.publisher.report(levels.ReportOperationFinished{Operation: view})
-	if len(l.remotes.list)-openRemoteOperations(l.remotes.list) > maxFinishedRemote {
-		first := slices.IndexFunc(l.remotes.list, func(o levels.OperationView) bool { return !isRunning(o) })
-		l.remotes.list = slices.Delete(l.remotes.list, first, first+1)
+	r.publisher.AddUrgent(levels.ReportOperationFinished{Operation: view})
+	if len(r.list)-openRemoteOperations(r.list) > maxFinishedRemote {
+		first := slices.IndexFunc(r.list, func(o levels.OperationView) bool { return !isRunning(o) })
+		r.list = slices.Delete(r.list, first, first+1)
 	}
 }
 
@@ -200,4 +206,9 @@ func gossipState(peers Peers, node levels.NodeID) levels.GossipState {
 
 func (r *remoteFollower) lost(how string) string {
 	return fmt.Sprintf("%s %s while it did this: %s; what it did so far stays", r.view.Node, how, r.view.Step)
+}
+
+// byStart orders operations by their start.
+func byStart(a, b levels.OperationView) int {
+	return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.ID, b.ID))
 }

@@ -5,21 +5,30 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/publish"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // restartPart holds the planned restart of the agent.
 type restartPart struct {
+	*common
+
+	election  *electionPart
+	gossip    *gossipPart
+	leftovers *leftoverPart
+	systemd   *publish.Systemd
+
 	// at is the time at which the agent restarts itself to load its configuration; 0 = not planned.
 	at levels.Instant
 	// requested reports that the voters were asked for a long promise, granted that the agent may end.
 	requested, granted bool
 	// isDelayed reports that the request to the voters waits for systemd to stop the units of the mastership.
 	isDelayed bool
-	// deadline is the time at which the agent ends without that promise.
-	deadline levels.Instant
+	// endAt is the time at which the agent ends without that promise.
+	endAt levels.Instant
 }
 
 const (
@@ -29,18 +38,18 @@ const (
 	callStopDelay = "stop delay"
 )
 
-// requestRestartGrant starts a planned stop by asking the voters for one long promise. It returns false if there is
+// requestGrant starts a planned stop by asking the voters for one long promise. It returns false if there is
 // nothing to wait for.
-func (l *loop) requestRestartGrant() bool {
-	if l.election.machine == nil || l.restart.requested {
+func (r *restartPart) requestGrant() bool {
+	if r.election.machine == nil || r.requested {
 		return false
 	}
-	l.restart.requested, l.restart.deadline = true, l.ports.Clock().Add(restartGrantTimeout)
-	if l.waitsForSystemd() {
-		limit := l.config.Load().Shutdown.Emergency
-		l.restart.isDelayed, l.restart.deadline = true, l.restart.deadline.Add(limit)
-		l.systemd.notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (limit + 2*restartGrantTimeout).Microseconds()))
-		l.tasks.Call(tasks.Call{Name: callStopDelay, Timeout: limit}, func(ctx context.Context) error {
+	r.requested, r.endAt = true, r.ports.Clock().Add(restartGrantTimeout)
+	if r.leftovers.waitsForSystemd() {
+		limit := r.config.Load().Shutdown.Emergency
+		r.isDelayed, r.endAt = true, r.endAt.Add(limit)
+		r.systemd.Notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (limit + 2*restartGrantTimeout).Microseconds()))
+		r.tasks.Call(tasks.Call{Name: callStopDelay, Timeout: limit}, func(ctx context.Context) error {
 			<-ctx.Done()
 
 			return nil
@@ -48,20 +57,25 @@ func (l *loop) requestRestartGrant() bool {
 
 		return true
 	}
-	_ = l.stepElection(election.RestartRequested{})
+	_ = r.election.step(election.RestartRequested{})
 
-	return !l.restart.granted
+	return !r.granted
 }
 
 // followStopRequest continues a delayed stop of the agent when the node has left, or when waiting no longer helps. The long
 // promise then covers the rest of the shutdown, in which systemd kills all processes and unmounts the file systems.
-func (l *loop) followStopRequest() {
-	if !l.restart.isDelayed {
+func (r *restartPart) followStopRequest() {
+	if !r.isDelayed {
 		return
 	}
-	hasLeft := l.gossip.left && !l.tasks.IsRunning(callLeave)
-	if hasLeft || !l.tasks.IsRunning(callStopDelay) || l.leftovers.mounted && !l.leftovers.remain() {
-		l.restart.isDelayed = false
-		_ = l.stepElection(election.RestartRequested{})
+	hasLeft := r.gossip.left && !r.tasks.IsRunning(callLeave)
+	if hasLeft || !r.tasks.IsRunning(callStopDelay) || r.leftovers.mounted && !r.leftovers.remain() {
+		r.isDelayed = false
+		_ = r.election.step(election.RestartRequested{})
 	}
 }
+
+func (r *restartPart) deadline() levels.Instant { return timers.If(r.requested, r.endAt) }
+
+// grant lets the agent end, now or when it is asked to.
+func (r *restartPart) grant() { r.granted = true }

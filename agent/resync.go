@@ -8,23 +8,11 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
-
-// resyncPart plans when the state of systemd, logind and the clients is read again.
-type resyncPart struct {
-	running, now bool
-	at           levels.Instant
-	count        int
-	// wantSync reports that members were added, which a sync starts, not before syncAt.
-	wantSync bool
-	syncAt   levels.Instant
-	// mayOweSync reports that the previous agent process may have ended between a change of the members and its sync.
-	mayOweSync bool
-}
 
 // resyncResult is what one resync has found.
 type resyncResult struct {
@@ -69,31 +57,13 @@ type resyncResult struct {
 	guardErr  error
 }
 
-// request makes the next resync begin at once. During a run each started unit is a change, so they share one resync.
-func (r *resyncPart) request(isRunning bool, now levels.Instant) {
-	if isRunning {
-		r.at = min(r.at, now.Add(resyncBusy))
-	} else {
-		r.now = true
-	}
-}
-
-// resyncDue returns when the next resync begins. Its calls take PID 1 some milliseconds, so it waits for a run, but not
-// for a long one.
-func (l *loop) resyncDue() levels.Instant {
-	if l.view.Run != nil {
-		return l.resync.at.Add(resyncBusy)
-	}
-
-	return l.resync.at
-}
-
 // startResync reads the state of systemd, logind and the bus in a task, one at a time. The first resync also checks
 // which clients still exist.
-func (l *loop) startResync() {
-	l.resync.running, l.resync.now = true, false
+func (l *loop) startResync(levels.Instant) {
+	if !l.resync.Begin() {
+		return
+	}
 	found := resyncResult{first: !l.startup.acceptsRequests, tasks: l.units.begun, announced: l.shutdown.announced}
-	l.resync.count++
 	if found.first {
 		found.clients = l.machine.Clients()
 	}
@@ -113,7 +83,7 @@ func (l *loop) startResync() {
 			found.addresses = append(found.addresses, resource.Monitor())
 		}
 	}
-	strays := l.strayCandidates()
+	strays := l.strays.candidates()
 	inhibit := !l.shutdown.released && !l.shutdown.announced
 	// The task waits for the start of an empty target, which is not lost.
 	found.emptyTarget = l.units.lastEmptyTarget
@@ -196,66 +166,49 @@ func memberUnits(members map[levels.Target][]string) []string {
 
 // applyResync compares the result with the known state.
 func (l *loop) applyResync(found resyncResult) {
-	l.resync.running = false
-	pause := resyncIdle
+	pause := resync.IdleInterval
 	unobserved := len(found.observed) == 0 && l.view.State == levels.StateUp && len(l.machine.ObservedUnits()) > 0 // a run has ended since
 	if l.view.Run != nil || unobserved || found.unitsErr != nil || found.logindErr != nil || l.shutdown.announced {
-		pause = resyncBusy
+		pause = resync.BusyInterval
 	}
-	l.resync.at = l.ports.Clock().Add(pause)
+	l.resync.Reset(pause)
 	l.shutdown.applyLogind(found)
 	l.cancelShutdown(found)
 	l.problems.ApplyDigest(found.digest, l.config.Load())
 	if found.first {
-		l.applyClients(found)
-		l.startup.acceptsRequests = true
+		l.startup.acceptRequests(found)
 		l.files.askSoon(l.ports.Clock())
 	}
 	l.problems.Check("units", levels.ProblemSystemdFailed, problems.Wrap(found.unitsErr, "systemd cannot be asked"))
 	if found.unitsErr != nil { // without members nothing may begin
 		return
 	}
-	l.applyPrerequisites(&found)
+	l.activation.applyPrerequisites(&found)
 	l.problems.ApplyUnstartable(found.unstartable)
 	l.problems.ApplyReported(withoutHealthyMonitors(found.reported))
 	l.applyMembers(found)
-	l.applyStrays(found)
-	l.scheduleProbes()
+	l.strays.apply(found, len(l.queue) > 0)
+	l.probes.schedule()
 	l.applyEnded(found)
 	l.problems.Check("generated members", levels.ProblemStateUnwritable, found.recordErr)
-	l.roleFiles.mustReload = l.roleFiles.mustReload || found.mustReload
-	l.checkRoleFiles()
-	if l.startup.restored && !l.startup.resumed {
-		l.startup.resumed, l.resync.mayOweSync = true, true
-		l.push(levels.Resumed{})
+	l.roleFiles.check(found.mustReload)
+	if l.startup.mustResume() {
+		l.startup.resume()
+		l.memberSync.noteResume()
 	}
 	l.sendFirstRole(found)
-}
-
-// applyClients removes the registrations of clients that vanished while the agent did not run.
-func (l *loop) applyClients(found resyncResult) {
-	if found.aliveErr != nil {
-		l.push(levels.BusLost{})
-
-		return
-	}
-	for _, client := range found.clients {
-		if !found.alive[client] {
-			l.push(levels.ClientVanished{Client: client})
-		}
-	}
 }
 
 func (l *loop) applyMembers(found resyncResult) {
 	if l.units.members == nil || !sameMembers(found.members, l.units.members) {
 		l.push(levels.MembersObserved{Members: found.members})
-		l.resync.wantSync = l.units.members != nil
-		l.units.members = found.members
+		l.memberSync.noteMembers(l.units.members == nil)
+		l.units.setMembers(found.members)
 	}
 	for _, target := range found.lost {
-		isOutdated := l.startup.restored && !l.startup.resumed || found.emptyTarget != l.units.lastEmptyTarget // Resumed starts them
+		isOutdated := l.startup.mustResume() || found.emptyTarget != l.units.lastEmptyTarget // Resumed starts them
 		if isOutdated && l.units.isEmptyPlainTarget(target) {
-			l.resync.at = min(l.resync.at, l.ports.Clock().Add(resyncBusy))
+			l.resync.Within(resync.BusyInterval)
 		} else if !slices.Contains(l.view.LostTargets, target) {
 			l.push(levels.TargetLost{Target: target})
 		}
@@ -265,12 +218,12 @@ func (l *loop) applyMembers(found resyncResult) {
 // applyEnded passes on which members have ended, if that has changed. It queries again if a task on units has begun
 // since, because the result may be outdated.
 func (l *loop) applyEnded(found resyncResult) {
-	found.ended = l.withoutScripts(found.ended)
+	found.ended = l.units.withoutScripts(found.ended)
 	switch {
 	case len(found.observed) == 0:
 	case l.view.Role == levels.RoleMaster && l.role.decision.Lost: // the guard may have killed them
 	case found.tasks != l.units.begun:
-		l.resync.now = true
+		l.resync.Request()
 	case !sameEnded(found.ended, l.view.EndedMembers):
 		l.push(levels.MembersEnded{Members: found.ended})
 	}
@@ -280,7 +233,8 @@ func (l *loop) applyEnded(found resyncResult) {
 func sameEnded(ended []levels.Member, shown []levels.MemberView) bool {
 	var known []levels.Member
 	for _, member := range shown {
-		if now := (levels.Member{Unit: member.Unit, Outcome: member.Outcome, Reason: member.Reason}); member.Component == "" && !slices.Contains(known, now) {
+		now := levels.Member{Unit: member.Unit, Outcome: member.Outcome, Reason: member.Reason}
+		if member.Component == "" && !slices.Contains(known, now) {
 			known = append(known, now)
 		}
 	}
@@ -300,89 +254,20 @@ func sameMembers(a, b map[levels.Target][]string) bool {
 func (l *loop) sendFirstRole(found resyncResult) {
 	switch {
 	case l.role.allowed:
-	case found.logindErr != nil && !l.startup.restored && l.resync.count == 1:
-		// Perhaps there is no logind at all: the next look decides.
+	case found.logindErr != nil && !l.startup.restored && found.first:
+		// Perhaps there is no logind at all: the next resync decides.
 	case found.stopping && l.startup.restored:
-		l.role.allowed = true
-		l.leaveUnitsToSystemd()
+		l.role.allow()
+		l.shutdown.leaveUnitsToSystemd()
 	case found.stopping, found.preparing && !l.startup.restored:
 		l.problems.Set("preparing", levels.ProblemSystemStopping, "the operating system is shutting down, init does not begin")
 	case found.preparing:
-		l.role.allowed = true
+		l.role.allow()
 		l.shutdown.handleAnnounced(levels.ModeReboot)
 	case !l.activation.units.isMet && !l.startup.restored:
 		// Init would miss levels and members.
 	default:
-		l.role.allowed = true
+		l.role.allow()
 		l.problems.Clear("preparing")
 	}
-}
-
-// syncNewMembers starts the members that were added to levels that have been reached.
-func (l *loop) syncNewMembers(now levels.Instant) {
-	r := &l.resync
-	if len(l.queue) > 0 {
-		return
-	}
-	if r.mayOweSync && l.view.Run == nil && !l.view.Syncing {
-		r.mayOweSync, r.wantSync = false, r.wantSync || l.machine.HasNewMembers()
-	}
-	if l.syncDue() && now >= r.syncAt {
-		r.wantSync = false
-		l.pushThen(levels.SyncRequested{NewOnly: true}, func(err error) {
-			r.wantSync, r.syncAt = err != nil, l.ports.Clock().Add(resyncBusy)
-		})
-	}
-}
-
-// syncDue reports whether new members wait for a sync and nothing delays it.
-func (l *loop) syncDue() bool {
-	if l.activation.isStaged || l.activation.previous != nil { // a resource must stop before the one that replaces it starts
-		return false
-	}
-
-	return l.resync.wantSync && l.startup.acceptsRequests && l.view.Run == nil && l.view.State == levels.StateUp
-}
-
-// isElectable reports whether the cluster may give this node a role: it is qualified, its last promote succeeded, no
-// held run delays the next one, and it is not giving up its role.
-func isElectable(view *levels.View) bool {
-	if view.State.HasLeft() || isGivingUpRole(view) && view.Role != levels.RoleVice {
-		return false
-	}
-
-	return view.Qualified && view.Barred == nil && !hasHeldRun(view)
-}
-
-// hasHeldRun reports whether a held run delays a promote.
-func hasHeldRun(view *levels.View) bool {
-	run := view.Run
-
-	return run != nil && run.Phase == levels.PhaseHeld && run.Sequence != levels.Promote && run.Sequence.Outranks(levels.Promote)
-}
-
-// isGivingUpRole reports whether an operation is about to take the role away. A vice keeps its role until its demote
-// has ended, so that there is never a second one.
-func isGivingUpRole(view *levels.View) bool {
-	for _, operation := range view.Operations {
-		if operation.Result == levels.ResultRunning &&
-			(operation.Kind == levels.OperationShutdown || operation.Kind == levels.OperationDisqualify) {
-			return true
-		}
-	}
-
-	return false
-}
-
-// rejoinGossip returns to the gossip after a shutdown that left the node running. A leave in progress must end
-// first.
-func (l *loop) rejoinGossip() {
-	if !l.gossip.left || l.view.State != levels.StateJoining || l.tasks.IsRunning(callJoin) || l.tasks.IsRunning(callLeave) {
-		return
-	}
-	_ = l.stepElection(election.JoinRequested{})
-	l.tasks.Call(tasks.Call{Name: callJoin, Timeout: resyncTimeout, Then: func(err error) {
-		l.gossip.left = err != nil
-		l.files.askSoon(l.ports.Clock())
-	}}, func(ctx context.Context) error { return problems.Wrap(l.gossip.peers.Join(ctx), "join the cluster") })
 }

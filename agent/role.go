@@ -2,14 +2,20 @@ package agent
 
 import (
 	"slices"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // rolePart passes the decisions of the election on to the machine of the levels.
 type rolePart struct {
+	*common
+
+	election *electionPart
+
 	// allowed reports that the machine may receive a role: the first resync is done.
 	allowed bool
 	// decision is the newest decision; decided reports that there is one. Until noMasterAt only a master or a loss
@@ -26,8 +32,19 @@ type rolePart struct {
 	masterProgress  levels.MasterProgress
 }
 
-// applyRoleDecision translates a decision of the election for the machine of the levels.
+// applyRoleDecision passes a decision of the election on to the machine of the levels.
 func (l *loop) applyRoleDecision(decided election.RoleDecided) {
+	isNew, hasEnded := l.role.decide(decided, l.roleFiles.killedTerm)
+	if isNew && l.role.followsElection {
+		l.sendRole()
+		if hasEnded && !l.role.unsent {
+			l.prioritizeDecision()
+		}
+	}
+}
+
+// decide translates and records a decision. hasEnded reports that it ends a mastership of this node.
+func (r *rolePart) decide(decided election.RoleDecided, killedTerm election.Term) (isNew, hasEnded bool) {
 	decision := levels.RoleChanged{
 		Term: levels.Term(decided.Term), Master: levels.NodeID(decided.Master), Vice: levels.NodeID(decided.Vice), Lost: decided.Lost,
 		Unplanned: decided.Unplanned,
@@ -40,28 +57,23 @@ func (l *loop) applyRoleDecision(decided election.RoleDecided) {
 	case election.RoleFollower:
 		decision.Role = levels.RoleSpare
 	case election.RoleUnknown:
-		if !l.role.decided && !decision.Lost && l.ports.Clock() < l.role.noMasterAt {
-			return
+		if !r.decided && !decision.Lost && r.ports.Clock() < r.noMasterAt {
+			return false, false
 		}
 	}
-	hasEnded := l.role.decision.Role == levels.RoleMaster && decision.Role != levels.RoleMaster
-	if hasEnded && decision.Role == levels.RoleUnknown && levels.Term(l.roleFiles.killedTerm) == l.role.decision.Term {
+	hasEnded = r.decision.Role == levels.RoleMaster && decision.Role != levels.RoleMaster
+	if hasEnded && decision.Role == levels.RoleUnknown && levels.Term(killedTerm) == r.decision.Term {
 		decision.Lost = true // the election omits it if the services stop in the same step; the machine would keep its role
 	}
-	l.election.serving = l.election.serving || decision.Role == levels.RoleMaster
-	l.role.provisional = decided.Provisional
-	if l.role.decided && l.role.decision == decision {
-		return
+	r.provisional = decided.Provisional
+	if r.decided && r.decision == decision {
+		return false, false
 	}
-	l.role.decision, l.role.decided, l.role.unsent = decision, true, true
-	l.journal.Log(journal.RoleDecided, "role", decided.Role, "term", decided.Term, "master", decided.Master,
+	r.decision, r.decided, r.unsent = decision, true, true
+	r.journal.Log(journal.RoleDecided, "role", decided.Role, "term", decided.Term, "master", decided.Master,
 		"vice", decided.Vice, "lost", decided.Lost, "reason", decided.Reason)
-	if l.role.followsElection {
-		l.sendRole()
-		if hasEnded && !l.role.unsent {
-			l.prioritizeDecision()
-		}
-	}
+
+	return true, hasEnded
 }
 
 // prioritizeDecision moves the end of a mastership to the front of the queue, in place of older decisions. Results and timeouts
@@ -85,22 +97,44 @@ func (l *loop) sendRole() {
 	if !l.role.followsElection {
 		l.updateReadiness()
 	}
-	if l.role.provisional && l.view.State == levels.StateJoining {
-		return
+	if !l.role.provisional || l.view.State != levels.StateJoining {
+		l.role.send(l.activation.declinesMaster())
 	}
-	decision := l.role.decision
-	decision.Declined = l.declinesMaster()
-	l.push(decision)
-	if !l.role.followsElection && l.role.masterProgress.Master != "" {
-		l.push(l.role.masterProgress)
-	}
-	l.role.followsElection, l.role.unsent = true, false
 }
 
-// reportNoMaster decides that there is no master if none was found in time.
-func (l *loop) reportNoMaster(now levels.Instant) {
-	if l.role.decided || now < l.role.noMasterAt {
-		return
+func (r *rolePart) send(isDeclined bool) {
+	decision := r.decision
+	decision.Declined = isDeclined
+	r.push(decision)
+	if !r.followsElection && r.masterProgress.Master != "" {
+		r.push(r.masterProgress)
 	}
-	l.role.decision, l.role.decided, l.role.unsent = levels.RoleChanged{Term: levels.Term(l.election.machine.View().Term)}, true, true
+	r.followsElection, r.unsent = true, false
+}
+
+func (r *rolePart) allow() { r.allowed = true }
+
+// resend makes sendRole repeat the decision.
+func (r *rolePart) resend() { r.unsent = true }
+
+// restart begins again for a machine that no longer has its role.
+func (r *rolePart) restart() { r.followsElection = false }
+
+func (r *rolePart) noteProgress(action election.MasterProgressed) {
+	r.masterProgress = levels.MasterProgress{
+		Master: levels.NodeID(action.Master), Term: levels.Term(action.Term), Started: action.Progress.Started,
+		Reached: levels.Level(action.Progress.Reached), Complete: action.Progress.Complete, Ready: action.Progress.Ready,
+	}
+	if r.followsElection {
+		r.push(r.masterProgress)
+	}
+}
+
+func (r *rolePart) awaitMaster(timeout time.Duration) { r.noMasterAt = r.ports.Clock().Add(timeout) }
+
+func (r *rolePart) deadline() levels.Instant { return timers.If(!r.decided, r.noMasterAt) }
+
+// decideNoMaster decides that there is no master, because none was found in time.
+func (r *rolePart) decideNoMaster(levels.Instant) {
+	r.decision, r.decided, r.unsent = levels.RoleChanged{Term: levels.Term(r.election.machine.View().Term)}, true, true
 }

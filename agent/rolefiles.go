@@ -12,6 +12,9 @@ import (
 type roleFilePart struct {
 	*common
 
+	election *electionPart
+	units    *unitPart
+
 	// exists holds what is known of the files; the others are written at the next update.
 	exists map[levels.Role]bool
 	// hadMaster reports that this agent has created the file of the master.
@@ -25,7 +28,7 @@ type roleFilePart struct {
 	mustReload bool
 }
 
-// open creates the folder of the files. restored reports that an agent ran before in this boot.
+// open creates the directory of the files. restored reports that an agent ran before in this boot.
 func (r *roleFilePart) open(restored bool) {
 	isNew, err := r.ports.RoleFiles.Create()
 	r.problems.Check("role files", levels.ProblemStateUnwritable, err)
@@ -53,26 +56,32 @@ func (r *roleFilePart) revoke(term election.Term) {
 	r.problems.Check("role files", levels.ProblemStateUnwritable, r.set(levels.RoleMaster, false))
 }
 
-// updateRoleFiles must be called before the first unit of a new role is started.
-func (l *loop) updateRoleFiles() {
-	r := &l.roleFiles
-	lease := l.election.machine.Lease()
-	mayLead := lease.Valid(l.ports.LeaseClock()) && lease.Term != r.killedTerm
+// update must be called before the first unit of a new role is started.
+func (r *roleFilePart) update() {
+	held := r.election.machine.Lease()
+	mayLead := held.Valid(r.ports.LeaseClock()) && held.Term != r.killedTerm
 	r.err = errors.Join(
-		r.set(levels.RoleMaster, l.machine.MayRunUnitsOf(levels.RoleMaster) && mayLead && !l.units.leftToSystemd),
-		r.set(levels.RoleVice, l.machine.MayRunUnitsOf(levels.RoleVice) && !l.units.leftToSystemd),
+		r.set(levels.RoleMaster, r.machine.MayRunUnitsOf(levels.RoleMaster) && mayLead && !r.units.leftToSystemd),
+		r.set(levels.RoleVice, r.machine.MayRunUnitsOf(levels.RoleVice) && !r.units.leftToSystemd),
 	)
 	r.problems.Check("role files", levels.ProblemStateUnwritable, r.err)
 }
 
-// checkRoleFiles writes the files again, in case someone has removed one, and loads the conditions if they are
+// check writes the files again, in case someone has removed one, and loads the conditions if they are
 // missing.
-func (l *loop) checkRoleFiles() {
-	clear(l.roleFiles.exists)
-	l.updateRoleFiles()
-	if !l.roleFiles.mustReload || l.tasks.IsRunning(callConditions) {
+func (r *roleFilePart) check(mustReload bool) {
+	r.mustReload = r.mustReload || mustReload
+	clear(r.exists)
+	r.update()
+	if !r.mustReload || r.tasks.IsRunning(callConditions) {
 		return
 	}
-	then := func(err error) { l.roleFiles.mustReload = err != nil }
-	l.tasks.Call(tasks.Call{Name: callConditions, Timeout: resyncTimeout + levels.ReloadTimeout, Then: then}, l.ports.Units.Reload)
+	then := func(err error) { r.mustReload = err != nil }
+	r.tasks.Call(tasks.Call{Name: callConditions, Timeout: resyncTimeout + levels.ReloadTimeout, Then: then}, r.ports.Units.Reload)
+}
+
+// knowsItsRole reports whether this node is sure of its role: it knows the master, or was master and has given up that
+// role.
+func (r *roleFilePart) knowsItsRole() bool {
+	return r.err == nil && (r.view.Master != "" || r.hadMaster)
 }

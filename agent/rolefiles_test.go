@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -93,7 +94,7 @@ func TestMembersOfOtherGeneratorsAreOrdered(t *testing.T) {
 		w.addMember("init-1", "container.service")
 		r := w.startAgent()
 		w.waitUp()
-		time.Sleep(2 * resyncIdle)
+		time.Sleep(2 * resync.IdleInterval)
 		if w.reloads != 1 {
 			w.t.Errorf("%d reloads, want one", w.reloads)
 		}
@@ -120,7 +121,7 @@ func TestConditionsAreLoadedAfterUpgrade(t *testing.T) {
 			t.Errorf("after the upgrade %d reloads and the files %q, want one and the master's", w.reloads, w.heldRoles())
 		}
 		w.set(func() { clear(w.roleFiles) })
-		time.Sleep(2 * resyncIdle)
+		time.Sleep(2 * resync.IdleInterval)
 		if w.heldRoles() != "master" || w.reloads != 1 {
 			t.Errorf("later the files %q and %d reloads, want that of the master again and one", w.heldRoles(), w.reloads)
 		}

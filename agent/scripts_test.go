@@ -16,7 +16,7 @@ func TestScriptMustFinishWithinItsTimeLimit(t *testing.T) {
 			for took, want := range map[time.Duration][]levels.Member{0: {failed}, time.Second: nil, time.Hour: {failed}} {
 				ended := failed
 				ended.ScriptTime = took
-				if got := l.withoutScripts([]levels.Member{ended}); !slices.Equal(got, want) {
+				if got := l.units.withoutScripts([]levels.Member{ended}); !slices.Equal(got, want) {
 					t.Errorf("script time %v: got %+v, want %+v", took, got, want)
 				}
 			}

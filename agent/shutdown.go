@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -26,6 +27,9 @@ const (
 type shutdownPart struct {
 	*common
 
+	startup *startupPart
+	units   *unitPart
+
 	// announced reports that logind or systemd ends the node; the agent only has to finish before inhibitorDeadline.
 	announced         bool
 	mode              levels.Mode
@@ -36,6 +40,8 @@ type shutdownPart struct {
 	released bool
 	// accepted reports that a shutdown operation runs or is done, waiting that its request is in the queue.
 	accepted, waiting bool
+	// isSystemEnding reports that the operating system shuts down before the node has left, because units do not stop.
+	isSystemEnding bool
 }
 
 // handleAnnounced records that logind has announced a shutdown.
@@ -59,22 +65,12 @@ const reasonShutdownCanceled = "the operating system has canceled its shutdown"
 // cancelShutdown keeps the node running if the operating system has canceled its shutdown, as "shutdown -c" and
 // "systemctl cancel" do. logind sends no signal for that. The services are stopped in order, and the node is then down.
 func (l *loop) cancelShutdown(found resyncResult) {
-	isGoingDown := found.preparing || found.stopping || found.logindErr != nil || found.stoppingErr != nil
-	hadBegun := found.announced || found.first && l.startup.restored && l.hasShutdownBySystem()
-	if isGoingDown || !hadBegun {
+	if !l.shutdown.detectCancel(found) {
 		return
 	}
-	l.journal.Log(journal.ShutdownCanceled, "state", l.view.State)
-	l.shutdown.announced, l.shutdown.released, l.shutdown.accepted, l.shutdown.waiting = false, false, false, false
 	l.units.manage()
-	l.leave.isSystemEnding = false
-	if l.leave.pending != nil {
-		l.leave.pending.Mode = levels.ModeNoboot
-	}
-	if l.leftovers.mounted { // the agent must unmount them after all
-		l.leftovers.mounted = false
-		l.leftovers.add(l.units.masterMembers())
-	}
+	l.leave.stayUp()
+	l.leftovers.takeBackMounts()
 	if l.view.State == levels.StateShuttingDown || l.view.State == levels.StateLeaving {
 		l.push(levels.OperationRequested{
 			Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "logind", Reason: reasonShutdownCanceled,
@@ -82,9 +78,25 @@ func (l *loop) cancelShutdown(found resyncResult) {
 	}
 }
 
+// detectCancel reports whether a resync shows that a shutdown was canceled, and then forgets that shutdown.
+func (s *shutdownPart) detectCancel(found resyncResult) bool {
+	isGoingDown := found.preparing || found.stopping || found.logindErr != nil || found.stoppingErr != nil
+	hadBegun := found.announced || found.first && s.startup.restored && s.hasShutdownBySystem()
+	if isGoingDown || !hadBegun {
+		return false
+	}
+	s.journal.Log(journal.ShutdownCanceled, "state", s.view.State)
+	s.announced, s.released, s.accepted, s.waiting, s.isSystemEnding = false, false, false, false, false
+
+	return true
+}
+
+// rearm lets follow request another shutdown, because the node has started again.
+func (s *shutdownPart) rearm() { s.accepted = false }
+
 // hasShutdownBySystem reports whether the saved state is that of a shutdown that the operating system had begun.
-func (l *loop) hasShutdownBySystem() bool {
-	saved := l.machine.Save()
+func (s *shutdownPart) hasShutdownBySystem() bool {
+	saved := s.machine.Save()
 
 	return saved.Operation != nil && saved.Operation.BySystem || saved.Leave != nil && saved.Leave.BySystem
 }
@@ -96,31 +108,31 @@ func isDownAfterCanceledShutdown(view *levels.View) bool {
 	return view.State == levels.StateDown && last >= 0 && view.Operations[last].Reason == reasonShutdownCanceled
 }
 
-// followShutdown requests the announced shutdown, and repeats that after another operation has ended.
-func (l *loop) followShutdown() {
-	if !l.shutdown.announced || !l.startup.acceptsRequests || l.shutdown.accepted || l.shutdown.waiting || l.shutdown.released {
+// follow requests the announced shutdown, and repeats that after another operation has ended.
+func (s *shutdownPart) follow(levels.Instant) {
+	if !s.announced || !s.startup.acceptsRequests || s.accepted || s.waiting || s.released {
 		return
 	}
-	for _, operation := range l.view.Operations {
+	for _, operation := range s.view.Operations {
 		if operation.Result == levels.ResultRunning && operation.Kind != levels.OperationShutdown {
 			return // asked again when it has ended
 		}
 	}
-	switch l.view.State {
+	switch s.view.State {
 	case levels.StateShuttingDown, levels.StateLeaving:
-		l.shutdown.accepted = true
+		s.accepted = true
 
 		return
 	case levels.StateDown: // all is stopped already
-		l.shutdown.releaseInhibitor()
+		s.releaseInhibitor()
 
 		return
 	case levels.StateJoining, levels.StateInitializing, levels.StateUp:
 	}
-	l.shutdown.waiting = true
-	l.pushThen(levels.OperationRequested{
-		Kind: levels.OperationShutdown, Mode: l.shutdown.mode, By: "logind", Reason: "the operating system announced its shutdown",
-	}, l.shutdown.handleReply)
+	s.waiting = true
+	s.pushThen(levels.OperationRequested{
+		Kind: levels.OperationShutdown, Mode: s.mode, By: "logind", Reason: "the operating system announced its shutdown",
+	}, s.handleReply)
 }
 
 // handleReply handles the result of the requested shutdown.
@@ -136,34 +148,22 @@ func (s *shutdownPart) handleReply(err error) {
 	}
 }
 
-// errLeftToSystemd ends the tasks on units when systemd stops all units itself.
-var errLeftToSystemd = errors.New("left to systemd, which is stopping everything")
-
 // leaveUnitsToSystemd leaves all units to systemd from now on. Tasks on units end, and later ones count as done;
 // callbacks are still sent.
-func (l *loop) leaveUnitsToSystemd() {
-	l.units.leftToSystemd, l.shutdown.announced, l.shutdown.released, l.shutdown.accepted = true, true, true, true
-	l.units.cancel(errLeftToSystemd)
+func (s *shutdownPart) leaveUnitsToSystemd() {
+	s.announced, s.released, s.accepted = true, true, true
+	s.units.leaveToSystemd()
 }
 
-// leftToSystemd returns the results of units that were not touched.
-func leftToSystemd(units []string) []levels.Member {
-	members := make([]levels.Member, len(units))
-	for i, unit := range units {
-		members[i] = levels.Member{Unit: unit, Outcome: levels.OutcomeSkipped, Reason: errLeftToSystemd.Error()}
-	}
-
-	return members
+func (s *shutdownPart) deadline() levels.Instant {
+	return timers.If(s.announced && !s.released, s.inhibitorDeadline)
 }
 
 // releaseInhibitorInTime releases the inhibitor before logind's time limit: an orderly stop by systemd is better
 // than one that is cut off.
-func (s *shutdownPart) releaseInhibitorInTime(now levels.Instant, view *levels.View) {
-	if !s.announced || s.released || now < s.inhibitorDeadline {
-		return
-	}
-	where := view.State.String()
-	if run := view.Run; run != nil {
+func (s *shutdownPart) releaseInhibitorInTime(levels.Instant) {
+	where := s.view.State.String()
+	if run := s.view.Run; run != nil {
 		where = fmt.Sprintf("%s level %s (%s)", run.Sequence, run.Level, run.Phase)
 	}
 	s.journal.Log(journal.ShutdownTruncated, "at", where, "window", s.window,
@@ -182,22 +182,23 @@ func (s *shutdownPart) releaseInhibitor() {
 	})
 }
 
-// leaveAndEnd ends a shutdown: it leaves the cluster and then ends the node, unless logind or systemd does that.
-func (l *loop) leaveAndEnd(action levels.LeaveCluster) {
-	if l.tasks.IsRunning(callLeave) {
-		return
-	}
-	l.gossip.left, l.shutdown.mode = true, action.Mode
-	end := l.prepareEnding(action)
+// leaveAndEnd leaves the cluster and then ends the node, unless logind or systemd does that. After noboot the agent keeps
+// running and waits for a start.
+func (s *shutdownPart) leaveAndEnd(action levels.LeaveCluster, peers Peers, then func()) {
+	s.mode = action.Mode
+	end := s.prepareEnding(action)
 	call := tasks.Call{Name: callLeave, Timeout: endTimeout, Then: func(err error) {
-		l.shutdown.handleEnding(err)
-		l.restart.granted = l.restart.granted || l.units.leftToSystemd
+		if err != nil {
+			s.journal.Log(journal.EndingFailed, "mode", s.mode, "error", err.Error())
+		}
+		s.accepted = s.accepted && s.mode != levels.ModeNoboot
+		then()
 	}}
-	l.tasks.Call(call, func(ctx context.Context) error {
+	s.tasks.Call(call, func(ctx context.Context) error {
 		leaving, cancel := context.WithTimeout(ctx, leaveTimeout)
 		defer cancel()
-		if err := l.gossip.peers.Leave(leaving); err != nil {
-			l.journal.Log(journal.EndingFailed, "step", "leave the cluster", "error", err.Error())
+		if err := peers.Leave(leaving); err != nil {
+			s.journal.Log(journal.EndingFailed, "step", "leave the cluster", "error", err.Error())
 		}
 		if end == nil {
 			return nil
@@ -211,37 +212,37 @@ func (l *loop) leaveAndEnd(action levels.LeaveCluster) {
 const callEnd = "ending"
 
 // endWithoutLeaving ends a node whose units do not stop. The node keeps its lease while the operating system shuts down.
-func (l *loop) endWithoutLeaving(action levels.LeaveCluster) {
-	if end := l.prepareEnding(action); end != nil {
-		l.leave.isSystemEnding = true
-		l.tasks.Call(tasks.Call{Name: callEnd, Timeout: endTimeout}, end)
+func (s *shutdownPart) endWithoutLeaving(action levels.LeaveCluster) {
+	if end := s.prepareEnding(action); end != nil {
+		s.isSystemEnding = true
+		s.tasks.Call(tasks.Call{Name: callEnd, Timeout: endTimeout}, end)
 	}
 }
 
 // prepareEnding returns the task that ends the node, or nil if the node stays up or is already ending.
-func (l *loop) prepareEnding(action levels.LeaveCluster) func(context.Context) error {
-	if action.Mode == levels.ModeNoboot || l.leave.isSystemEnding {
+func (s *shutdownPart) prepareEnding(action levels.LeaveCluster) func(context.Context) error {
+	if action.Mode == levels.ModeNoboot || s.isSystemEnding {
 		return nil
 	}
-	l.shutdown.released = true
-	announced := l.shutdown.announced
+	s.released = true
+	announced := s.announced
 
 	return func(ctx context.Context) error {
 		if action.Mode == levels.ModeStandalone {
-			if err := l.ports.Store.SetStandalone(); err != nil {
-				l.journal.Log(journal.EndingFailed, "step", "mark the next boot as standalone", "error", err.Error())
+			if err := s.ports.Store.SetStandalone(); err != nil {
+				s.journal.Log(journal.EndingFailed, "step", "mark the next boot as standalone", "error", err.Error())
 			}
 		}
-		if err := l.ports.System.Release(); err != nil {
-			l.journal.Log(journal.EndingFailed, "step", "give the inhibitor back", "error", err.Error())
+		if err := s.ports.System.Release(); err != nil {
+			s.journal.Log(journal.EndingFailed, "step", "give the inhibitor back", "error", err.Error())
 		}
-		l.journal.Log(journal.Ending, "mode", action.Mode, "reason", action.Reason, "announced", announced)
+		s.journal.Log(journal.Ending, "mode", action.Mode, "reason", action.Reason, "announced", announced)
 		if announced {
 			return nil
 		}
-		err := l.ports.System.End(ctx, endingOf(action.Mode), func(step string, err error) {
+		err := s.ports.System.End(ctx, endingOf(action.Mode), func(step string, err error) {
 			if err != nil {
-				l.journal.Log(journal.EndingFailed, "mode", action.Mode, "step", step, "error", err.Error())
+				s.journal.Log(journal.EndingFailed, "mode", action.Mode, "step", step, "error", err.Error())
 			}
 		})
 		if err != nil {
@@ -259,16 +260,6 @@ func endingOf(mode levels.Mode) levels.Mode {
 	}
 
 	return mode
-}
-
-// handleEnding handles the result of leaveAndEnd. After noboot the agent keeps running and waits for a start.
-func (s *shutdownPart) handleEnding(err error) {
-	if err != nil {
-		s.journal.Log(journal.EndingFailed, "mode", s.mode, "error", err.Error())
-	}
-	if s.mode == levels.ModeNoboot {
-		s.accepted = false
-	}
 }
 
 // applyLogind updates the problems with logind and the time for which it waits.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -15,6 +16,14 @@ import (
 // strayPart handles units of a role that run on this node although it does not have the role. They were started before
 // systemd had their condition, or by something that systemd does not control, as mount(8).
 type strayPart struct {
+	*common
+
+	role      *rolePart
+	units     *unitPart
+	roleFiles *roleFilePart
+	leftovers *leftoverPart
+	resync    *resync.Schedule
+
 	// found are the stray units, and stopping those that the agent has stopped last. Both are sorted.
 	found, stopping []string
 	// stopped is closed when the newest stop has ended.
@@ -22,25 +31,25 @@ type strayPart struct {
 }
 
 // mayChangeRole reports whether the units of another role may be about to start or to stop.
-func (l *loop) mayChangeRole() bool {
-	view := l.view
+func (s *strayPart) mayChangeRole() bool {
+	view := s.view
 
-	return !l.role.followsElection || l.role.unsent || view.Run != nil && view.Run.Phase != levels.PhaseHeld || view.Syncing ||
-		l.leftovers.remain() || l.units.leftToSystemd || slices.ContainsFunc(view.Operations, isRunning)
+	return !s.role.followsElection || s.role.unsent || view.Run != nil && view.Run.Phase != levels.PhaseHeld || view.Syncing ||
+		s.leftovers.remain() || s.units.leftToSystemd || slices.ContainsFunc(view.Operations, isRunning)
 }
 
 func isRunning(operation levels.OperationView) bool { return operation.Result == levels.ResultRunning }
 
-// strayCandidates returns the units that may run only with a role, if this node has none that wants them.
-func (l *loop) strayCandidates() []string {
-	if l.mayChangeRole() {
+// candidates returns the units that may run only with a role, if this node has none that wants them.
+func (s *strayPart) candidates() []string {
+	if s.mayChangeRole() {
 		return nil
 	}
 	var out []string
 	allowed := map[string]bool{}
-	for target, members := range l.units.members {
+	for target, members := range s.units.members {
 		role, _ := levels.ParseRole(target.Group)
-		if role.Leads() && !l.machine.MayRunUnitsOf(role) && l.role.decision.Role != role {
+		if role.Leads() && !s.machine.MayRunUnitsOf(role) && s.role.decision.Role != role {
 			out = append(out, members...)
 
 			continue
@@ -53,60 +62,55 @@ func (l *loop) strayCandidates() []string {
 	return slices.DeleteFunc(out, func(unit string) bool { return allowed[unit] })
 }
 
-// knowsItsRole reports whether this node is sure of its role: it knows the master, or was master and has given up that
-// role.
-func (l *loop) knowsItsRole() bool {
-	return l.roleFiles.err == nil && (l.view.Master != "" || l.roleFiles.hadMaster)
-}
-
-// applyStrays reports the stray units that a resync has found. It stops those that systemd would not start again, if this
+// apply reports the stray units that a resync has found. It stops those that systemd would not start again, if this
 // node is sure of its role.
-func (l *loop) applyStrays(result resyncResult) {
-	soon := l.ports.Clock().Add(resyncBusy)
-	if len(l.queue) > 0 || result.tasks != l.units.begun { // the role or the members may have changed
-		l.resync.at = min(l.resync.at, soon)
+func (s *strayPart) apply(result resyncResult, hasQueuedEvents bool) {
+	if hasQueuedEvents || result.tasks != s.units.begun { // the role or the members may have changed
+		s.resync.Within(resync.BusyInterval)
 
 		return
 	}
 	var found, stop []string
-	if !l.mayChangeRole() {
+	if !s.mayChangeRole() {
 		found = slices.Sorted(maps.Keys(result.active))
 	}
-	if l.knowsItsRole() && l.config.Load().Mastership.Stray == "stop" {
+	if s.roleFiles.knowsItsRole() && s.config.Load().Mastership.Stray == "stop" {
 		stop = slices.DeleteFunc(slices.Clone(found), func(unit string) bool { return !result.active[unit] })
 	}
-	l.strays.found = found
-	l.problems.ApplyStrays(found, stop)
-	if l.mayChangeRole() {
-		l.resync.at = min(l.resync.at, soon)
+	s.found = found
+	s.problems.ApplyStrays(found, stop)
+	if s.mayChangeRole() {
+		s.resync.Within(resync.BusyInterval)
 	} else if len(found) > 0 {
-		l.resync.at = min(l.resync.at, l.ports.Clock().Add(resyncProblem))
+		s.resync.Within(resync.ProblemInterval)
 	}
-	if !l.tasks.IsRunning(callStray) {
-		l.stopStrays(stop)
+	if !s.tasks.IsRunning(callStray) {
+		s.stop(stop)
 	}
 }
 
-// stopStrays stops the units. The journal reports them once, also if they do not stop and the agent tries again.
-func (l *loop) stopStrays(stop []string) {
-	isNew := !slices.Equal(stop, l.strays.stopping)
-	l.strays.stopping = stop
+// stop stops the units. The journal reports them once, even if they do not stop and the agent tries again.
+func (s *strayPart) stop(stop []string) {
+	isNew := !slices.Equal(stop, s.stopping)
+	s.stopping = stop
 	if len(stop) == 0 {
-		l.problems.Clear(callStray)
+		s.problems.Clear(callStray)
 
 		return
 	}
 	if isNew {
-		l.journal.Log(journal.StrayStopped, "units", fmt.Sprint(stop), "role", l.view.Role, "master", l.view.Master, "vice", l.view.Vice)
+		s.journal.Log(journal.StrayStopped, "units", fmt.Sprint(stop), "role", s.view.Role, "master", s.view.Master, "vice", s.view.Vice)
 	}
-	driver, stopped := l.ports.Units, make(chan struct{})
-	l.strays.stopped = stopped
-	call := tasks.Call{Name: callStray, Kind: levels.ProblemStrayUnits, Timeout: l.units.taskTimeout(), Then: func(err error) {
-		l.resync.now = l.resync.now || err == nil
+	stopped := make(chan struct{})
+	s.stopped = stopped
+	call := tasks.Call{Name: callStray, Kind: levels.ProblemStrayUnits, Timeout: s.units.taskTimeout(), Then: func(err error) {
+		if err == nil {
+			s.resync.Request()
+		}
 	}}
-	l.tasks.Call(call, func(ctx context.Context) error {
+	s.tasks.Call(call, func(ctx context.Context) error {
 		defer close(stopped)
-		members, err := driver.Stop(ctx, levels.StopUnits{Units: stop})
+		members, err := s.ports.Units.Stop(ctx, levels.StopUnits{Units: stop})
 		if err != nil {
 			return fmt.Errorf("stop %s, which run without their role: %w", strings.Join(stop, " "), err)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -33,7 +34,7 @@ func TestStrayUnitsAreStopped(t *testing.T) {
 		n3 := c.nodes["n3"]
 		n3.runStray("lead.service")
 		n3.runStray("second.service")
-		time.Sleep(3 * resyncBusy)
+		time.Sleep(3 * resync.BusyInterval)
 		if n3.isActive("lead.service") || n3.isActive("second.service") || !c.journalHas("n3", journal.StrayStopped.ID) {
 			t.Errorf("the units run on, or the journal does not say that they were stopped: %s", n3.serviceLog())
 		}
@@ -61,7 +62,7 @@ func TestDoubtfulStraysKeepRunning(t *testing.T) {
 				for id, w := range c.nodes {
 					w.waitStatus(string(id)+" reports it", reportsStray)
 				}
-				time.Sleep(2 * resyncIdle)
+				time.Sleep(2 * resync.IdleInterval)
 				if !n3.isActive("lead.service") {
 					t.Error("the unit was stopped")
 				}
@@ -88,7 +89,7 @@ func TestStraysWithoutMaster(t *testing.T) {
 		}
 		w.waitStatus("locked", func(s *levels.Status) bool { return s.Role == levels.RoleOffline && s.Run == nil })
 		w.runStray("m.service")
-		time.Sleep(3 * resyncBusy)
+		time.Sleep(3 * resync.BusyInterval)
 		if w.isActive("m.service") {
 			w.t.Error("the unit runs on, although the node has given up its role")
 		}
@@ -96,7 +97,7 @@ func TestStraysWithoutMaster(t *testing.T) {
 		r = w.startAgent()
 		w.runStray("m.service")
 		w.waitStatus("the problem", reportsStray)
-		if time.Sleep(2 * resyncIdle); !w.isActive("m.service") {
+		if time.Sleep(2 * resync.IdleInterval); !w.isActive("m.service") {
 			w.t.Error("the unit was stopped, although no master is known")
 		}
 		r.end()
@@ -114,7 +115,7 @@ func TestStrayThatDoesNotStop(t *testing.T) {
 			return strings.Contains(strings.Join(s.Problems, "\n"), "lead.service runs without its role and does not stop")
 		})
 		c.nodes["n1"].waitStatus("the problem of n3", reportsStray)
-		time.Sleep(3 * resyncProblem)
+		time.Sleep(3 * resync.ProblemInterval)
 		n := 0
 		n3.set(func() { n = strings.Count(strings.Join(n3.journal, "\n"), journal.StrayStopped.ID) })
 		if n != 1 {
@@ -138,7 +139,7 @@ func TestAttachedUnitIsAStray(t *testing.T) {
 			n3.addMember("master-1", "old.service")
 		})
 		n3.changed <- struct{}{}
-		time.Sleep(4 * resyncBusy)
+		time.Sleep(4 * resync.BusyInterval)
 		if n3.isActive("old.service") {
 			t.Errorf("the unit runs on: %s", n3.serviceLog())
 		}

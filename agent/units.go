@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +18,9 @@ import (
 // emptyTargetDelay delays the start and the stop of an empty target, so that PID 1 first does what a switchover waits
 // for. The targets ready and master are not delayed.
 const emptyTargetDelay = 50 * time.Millisecond
+
+// errLeftToSystemd ends the tasks on units when systemd stops all units itself.
+var errLeftToSystemd = errors.New("left to systemd, which is stopping everything")
 
 // unitPart holds the members of the targets and the tasks on units. The starts and stops of empty plain targets run
 // one after the other, since nobody waits for them.
@@ -57,6 +61,22 @@ func (u *unitPart) manage() {
 	u.leftToSystemd = false
 }
 
+// leaveToSystemd ends the tasks on units. Later ones count as done.
+func (u *unitPart) leaveToSystemd() {
+	u.leftToSystemd = true
+	u.cancel(errLeftToSystemd)
+}
+
+func (u *unitPart) setMembers(members map[levels.Target][]string) { u.members = members }
+
+// observeReload tells the machine when a daemon-reload begins or ends.
+func (u *unitPart) observeReload(active bool) {
+	if active != u.reloading {
+		u.reloading = active
+		u.push(levels.ReloadObserved{Active: active})
+	}
+}
+
 // mayWait reports whether the start and the stop of the target are delayed.
 func (u *unitPart) mayWait(target levels.Target) bool {
 	return u.isEmptyPlainTarget(target) && target != levels.ReadyTarget() && target != levels.PlainTarget(levels.RoleMaster.String())
@@ -66,9 +86,6 @@ func (u *unitPart) mayWait(target levels.Target) bool {
 func (u *unitPart) delayStart(target levels.Target) *delayedStart {
 	if !u.mayWait(target) {
 		return nil
-	}
-	if u.delayedStarts == nil {
-		u.delayedStarts = map[levels.Target]*delayedStart{}
 	}
 	r := &delayedStart{timer: time.NewTimer(emptyTargetDelay), canceled: make(chan struct{})}
 	u.delayedStarts[target] = r
@@ -159,7 +176,6 @@ func (u *unitPart) stopUnits(order levels.StopUnits) {
 	if u.cancelDelayedStart(order.Target) {
 		return
 	}
-	units := u.ports.Units
 	var delay <-chan time.Time
 	if u.mayWait(order.Target) {
 		delay = time.After(emptyTargetDelay)
@@ -172,7 +188,7 @@ func (u *unitPart) stopUnits(order levels.StopUnits) {
 			}
 		}
 
-		return units.Stop(ctx, order)
+		return u.ports.Units.Stop(ctx, order)
 	})
 }
 
@@ -232,3 +248,41 @@ func (u *unitPart) taskTimeout() time.Duration {
 
 	return longest + taskSlack
 }
+
+// withoutScripts removes the finished scripts from the ended units. The journal gets one warning for each run of a script.
+func (u *unitPart) withoutScripts(ended []levels.Member) []levels.Member {
+	rest := slices.DeleteFunc(slices.Clone(ended), func(member levels.Member) bool {
+		if u.scripts[member.Unit] == member { // a new time limit does not change the result of an earlier run
+			return true
+		}
+		if !u.machine.IsFinishedScript(member) {
+			return false
+		}
+		u.scripts[member.Unit] = member
+		u.journal.Log(journal.Problem, "problem", member.Unit+" states no Type= and exited with status 0, so it counts as a "+
+			"finished script, but its level did not wait for it; set Type=oneshot, or Type=exec for a daemon: systemctl edit "+member.Unit)
+
+		return true
+	})
+	for i := range rest {
+		rest[i].ScriptTime = 0 // the view, with which they are compared, has none
+	}
+
+	return rest
+}
+
+// reloadTimeout bounds a reload with the stops that it needs.
+func (u *unitPart) reloadTimeout() time.Duration { return levels.ReloadTimeout + u.taskTimeout() }
+
+// leftToSystemd returns the results of units that were not touched.
+func leftToSystemd(units []string) []levels.Member {
+	members := make([]levels.Member, len(units))
+	for i, unit := range units {
+		members[i] = levels.Member{Unit: unit, Outcome: levels.OutcomeSkipped, Reason: errLeftToSystemd.Error()}
+	}
+
+	return members
+}
+
+// taskSlack is added to the longest time limit of a participant.
+const taskSlack = 10 * time.Minute

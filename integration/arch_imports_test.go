@@ -25,12 +25,17 @@ func rules() map[string]rule {
 		"agent": {imports: []string{
 			"levels", "levels/clusterops", "agent/config", "serfcmm/election", "agent/clusterview", "agent/lease", "agent/store",
 			"internal/activeconfig", "internal/diagnose", "x/sys",
-			"agent/internal/journal", "agent/internal/problems", "agent/internal/tasks",
+			"agent/internal/journal", "agent/internal/problems", "agent/internal/tasks", "agent/internal/timers",
+			"agent/internal/disk", "agent/internal/publish", "agent/internal/resync",
 		}},
 
 		"agent/internal/journal":  {imports: []string{"levels"}},
 		"agent/internal/problems": {imports: []string{"levels", "agent/config"}},
 		"agent/internal/tasks":    {imports: []string{"levels", "agent/internal/problems"}},
+		"agent/internal/timers":   {imports: []string{"levels", "agent/lease"}},
+		"agent/internal/resync":   {imports: []string{"levels", "agent/internal/timers"}},
+		"agent/internal/disk":     {imports: []string{"levels", "serfcmm/election", "agent/store", "agent/internal/problems", "agent/internal/timers"}},
+		"agent/internal/publish":  {imports: []string{"levels", "agent/config", "agent/internal/journal", "agent/internal/problems", "agent/internal/timers"}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store"}},
 		"internal/diagnose":     {std: pure, imports: []string{"levels"}},

@@ -1,0 +1,247 @@
+// Package disk saves the state of the agent: the boot log with its snapshot, the durable state, the vote and the history. A
+// failed write becomes a problem and is tried again.
+package disk
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+const (
+	// snapshotEvery bounds the events that a restart has to replay.
+	snapshotEvery = 4096
+	// snapshotIdle is the number of events after which an idle node writes a snapshot.
+	snapshotIdle = 256
+	// RetryInterval is the interval at which a failed write is tried again.
+	RetryInterval = time.Second
+)
+
+// Store writes the files. It is implemented by store.Store, which documents the methods.
+type Store interface {
+	Append(events []store.LoggedEvent) error
+	Snapshot(state *store.BootState) error
+	SaveDurable(state *store.DurableState) error
+	SaveVote(state *election.State) error
+	AppendHistory(entry store.HistoryEntry) error
+	History(limit int) ([]store.HistoryEntry, error)
+}
+
+// State holds what is saved, and what could not be saved yet. The loop owns it, and first calls Open, then Replay or NewMachine.
+type State struct {
+	store       Store
+	clock       func() levels.Instant
+	problems    *problems.Registry
+	incarnation string
+	machine     *levels.Machine
+
+	// durable is the state that survives a boot; unsaved reports that the disk holds an older one, runUnsaved that it
+	// lacks only the number of a run that ended in this batch.
+	durable             store.DurableState
+	unsaved, runUnsaved bool
+	// unsavedVote is set only in a cluster of one, which continues without saving its vote.
+	unsavedVote *election.State
+	// serial is the number of the newest event in the boot log.
+	serial              uint64
+	eventsSinceSnapshot int
+	// logIncomplete reports that the boot log lacks events, and err why.
+	logIncomplete bool
+	err           error
+	retryAt       levels.Instant
+}
+
+// New returns the state of a boot.
+func New(to Store, clock func() levels.Instant, registry *problems.Registry, incarnation string) *State {
+	return &State{store: to, clock: clock, problems: registry, incarnation: incarnation}
+}
+
+// Durable returns the state that survives a boot.
+func (d *State) Durable() store.DurableState { return d.durable }
+
+// ChangeDurable changes the durable state and saves it.
+func (d *State) ChangeDurable(change func(*store.DurableState)) {
+	change(&d.durable)
+	d.saveDurable()
+}
+
+// Append writes a batch to the boot log before its actions start. If that fails, requests are refused with the
+// returned error; observations are stepped anyway, since they have happened.
+func (d *State) Append(now levels.Instant, batch []levels.Event) error {
+	if len(batch) == 0 {
+		return nil
+	}
+	events := make([]store.LoggedEvent, len(batch))
+	for i, event := range batch {
+		// A term that cannot be saved is used anyway: the election has decided what is safe with such a disk.
+		if role, ok := event.(levels.RoleChanged); ok && role.Term > d.durable.Term {
+			d.durable.Term = role.Term
+			d.saveDurable()
+		}
+		events[i] = store.LoggedEvent{Serial: d.serial + uint64(i) + 1, Now: now, Event: event}
+	}
+	if err := d.append(now, events); err != nil {
+		d.runProblem(err)
+
+		return fmt.Errorf("%w: nothing can be saved: %s; make room in /run, then ask again", levels.ErrTryAgain, err.Error())
+	}
+
+	return nil
+}
+
+// append adds events to the log. After a failure the log lacks events, and only a snapshot repairs it.
+func (d *State) append(now levels.Instant, events []store.LoggedEvent) error {
+	err := d.replaceLog(now)
+	if err == nil {
+		err = d.store.Append(events)
+	}
+	if err != nil {
+		// Refused requests leave no trace; the rest is in memory and in the next snapshot.
+		// Only the first failure sets the pause: requests that come faster must not extend it.
+		if !d.logIncomplete {
+			d.logIncomplete, d.retryAt = true, now.Add(RetryInterval)
+		}
+		d.err = err
+
+		return err
+	}
+	d.serial += uint64(len(events))
+	d.eventsSinceSnapshot += len(events)
+
+	return nil
+}
+
+// replaceLog replaces an incomplete log, at most once in RetryInterval.
+func (d *State) replaceLog(now levels.Instant) error {
+	switch {
+	case !d.logIncomplete:
+		return nil
+	case now < d.retryAt:
+		return d.err
+	}
+	d.retryAt = now.Add(RetryInterval)
+
+	return d.Snapshot()
+}
+
+// Snapshot saves the machine and starts a new log.
+func (d *State) Snapshot() error {
+	saved := d.machine.Save()
+	err := d.store.Snapshot(&store.BootState{Incarnation: d.incarnation, Serial: d.serial, Machine: &saved})
+	d.logIncomplete, d.err = err != nil, err
+	if err == nil {
+		d.eventsSinceSnapshot = 0
+		d.problems.Clear("run")
+	}
+
+	return err
+}
+
+// Compact writes a snapshot if the log is long, or not short and the node is idle.
+func (d *State) Compact(now levels.Instant, isIdle bool) {
+	if !d.logIncomplete && (d.eventsSinceSnapshot >= snapshotEvery || isIdle && d.eventsSinceSnapshot >= snapshotIdle) {
+		d.SnapshotOrRetry(now)
+	}
+}
+
+// SnapshotOrRetry is Snapshot. A failure becomes a problem, and Retry tries again.
+func (d *State) SnapshotOrRetry(now levels.Instant) {
+	if err := d.Snapshot(); err != nil {
+		d.retryAt = now.Add(RetryInterval)
+		d.runProblem(err)
+	}
+}
+
+// runProblem reports that /run cannot be written.
+func (d *State) runProblem(err error) {
+	d.problems.Set("run", levels.ProblemStateUnwritable,
+		fmt.Sprintf("%v; a restart of the agent would forget what happens now: make room in /run", err))
+}
+
+// saveDurable writes the durable state. A failure becomes a problem, and Retry tries again.
+func (d *State) saveDurable() {
+	state := d.durable
+	err := d.store.SaveDurable(&state)
+	d.unsaved = err != nil
+	d.problems.SetIf(d.unsaved, "var", levels.ProblemStateUnwritable,
+		fmt.Sprintf("%v; a reboot would forget term %d and qualified=%v: make /var/lib/cssc writable", err, state.Term, state.Qualified))
+}
+
+// Flush writes the durable state if the disk holds an older one.
+func (d *State) Flush() {
+	if d.unsaved {
+		d.saveDurable()
+	}
+}
+
+// Deadline is the time of the next Retry.
+func (d *State) Deadline() levels.Instant {
+	return timers.If(d.logIncomplete || d.unsaved || d.unsavedVote != nil, d.retryAt)
+}
+
+// Retry repeats failed writes.
+func (d *State) Retry(now levels.Instant, isAlone bool) {
+	d.retryAt = now.Add(RetryInterval)
+	if d.logIncomplete {
+		d.SnapshotOrRetry(now)
+	}
+	d.Flush()
+	d.SaveVote(d.unsavedVote, isAlone)
+}
+
+// SaveVote saves the vote state before any message reveals it. A cluster of one continues if that fails.
+func (d *State) SaveVote(state *election.State, isAlone bool) bool {
+	if state == nil {
+		return true
+	}
+	err := d.store.SaveVote(state)
+	if err != nil && isAlone {
+		d.unsavedVote = state // the durable state shares the directory, and reports the problem
+
+		return true
+	}
+	d.unsavedVote = nil
+	if err != nil {
+		d.problems.Set("vote", levels.ProblemStateUnwritable,
+			fmt.Sprintf("%v; this node neither votes nor stands for election until it can: make /var/lib/cssc writable", err))
+
+		return false
+	}
+	d.problems.Clear("vote")
+	d.NoteVote(state)
+
+	return true
+}
+
+// NoteVote raises the durable term to that of a saved vote, which can be nil.
+func (d *State) NoteVote(vote *election.State) {
+	if vote != nil {
+		d.durable.Term = max(d.durable.Term, levels.Term(vote.Term))
+	}
+}
+
+// AppendHistory adds a finished run to the history, with the time of day.
+func (d *State) AppendHistory(record levels.RunRecord) {
+	now, wall := d.clock(), time.Now()
+	err := d.store.AppendHistory(store.HistoryEntry{
+		RunRecord: record, Incarnation: d.incarnation,
+		StartedAt: wall.Add(-now.Sub(record.Started)), EndedAt: wall.Add(-now.Sub(record.Ended)),
+	})
+	d.problems.Check("history", levels.ProblemStateUnwritable, err)
+	if record.Run > d.durable.Run {
+		d.durable.Run, d.unsaved, d.runUnsaved = record.Run, true, true
+	}
+}
+
+// SaveRun saves the number of a finished run, so that no later boot uses it again. It comes last in a batch, so that
+// a handover does not wait for the disk.
+func (d *State) SaveRun() {
+	if d.runUnsaved {
+		d.Flush()
+	}
+	d.runUnsaved = false
+}

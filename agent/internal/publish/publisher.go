@@ -1,0 +1,175 @@
+// Package publish reports the state of the agent to its clients and to systemd, and limits how often.
+package publish
+
+import (
+	"reflect"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// publishInterval is the minimum time between two publications, unless a client waits or an update is urgent.
+	publishInterval = 25 * time.Millisecond
+	// gossipPublishInterval is the longest interval after an update by gossip. Gossip reports hundreds of nodes at a time in
+	// a large cluster, so publishIntervalPerNode is added for each node.
+	gossipPublishInterval  = 500 * time.Millisecond
+	publishIntervalPerNode = time.Millisecond
+	// idleInterval is the interval without updates, when only time may have changed something. A status of 300 nodes
+	// takes 1 ms, so it is at least idleIntervalPerNode for each node.
+	idleInterval        = time.Second
+	idleIntervalPerNode = 10 * time.Millisecond
+	// Once nothing has changed for calmAfter, the interval is calmFactor times as long, but at most longestCalm.
+	calmAfter   = 10 * time.Second
+	calmFactor  = 5
+	longestCalm = 15 * time.Second
+)
+
+// Ports are the surroundings of a Publisher.
+type Ports struct {
+	Config  *atomic.Pointer[config.Config]
+	Journal journal.Writer
+	// Status receives each published status; Stale reports that the loop knows more. Other goroutines read them.
+	Status *atomic.Pointer[levels.Status]
+	Stale  *atomic.Bool
+	// Build returns the present status. Send passes it on, with the signals that follow it.
+	Build func() *levels.Status
+	Send  func(now levels.Instant, status *levels.Status, notices []levels.Action)
+}
+
+// Publisher decides when the next status is published. The loop owns it.
+type Publisher struct {
+	ports Ports
+	// notices are the signals that follow the next status.
+	notices []levels.Action
+	// publishedAt is the time of the last publication, changedAt that of the last one with a change.
+	publishedAt, changedAt levels.Instant
+	// eventsUnpublished and gossipUnpublished report what has happened since publishedAt.
+	eventsUnpublished, gossipUnpublished bool
+	// isUrgent reports that the next pass of the loop publishes.
+	isUrgent bool
+	// waiters are closed after the next publication.
+	waiters []chan<- struct{}
+}
+
+// New returns a publisher.
+func New(ports Ports) *Publisher { return &Publisher{ports: ports} }
+
+// NoteChange records that the published status is out of date. An event shortens the time until the next one.
+func (p *Publisher) NoteChange(isEvent bool) {
+	p.ports.Stale.Store(true)
+	p.eventsUnpublished = p.eventsUnpublished || isEvent
+}
+
+// NoteGossip records an update by gossip.
+func (p *Publisher) NoteGossip() { p.gossipUnpublished = true }
+
+// Add writes a notice to the journal, and sends its signal after the next status.
+func (p *Publisher) Add(notice levels.Action) {
+	p.ports.Journal.LogNotice(notice)
+	p.notices = append(p.notices, notice)
+}
+
+// AddUrgent is Add for a notice that does not wait for the end of an interval.
+func (p *Publisher) AddUrgent(notice levels.Action) {
+	p.Add(notice)
+	p.NoteChange(false)
+	p.isUrgent = true
+}
+
+// Await makes the next batch publish, and then closes the channel.
+func (p *Publisher) Await(published chan<- struct{}) { p.waiters = append(p.waiters, published) }
+
+// Update publishes if a client waits or one of the actions of the batch is urgent, otherwise at most once in an interval.
+func (p *Publisher) Update(now levels.Instant, actions []levels.Action) {
+	if len(p.waiters) == 0 && now < p.Deadline() && !slices.ContainsFunc(actions, publishesAtOnce) {
+		p.NoteChange(false) // even without an event, a problem may have come or gone
+
+		return
+	}
+	before, next := p.ports.Status.Load(), p.ports.Build()
+	p.ports.Journal.LogProblems(before, next)
+	if before == nil || len(p.notices) > 0 || len(p.waiters) > 0 || !sameStatus(before, next) {
+		p.changedAt = now
+		p.ports.Status.Store(next)
+		p.ports.Send(now, next, p.notices)
+	}
+	p.ports.Stale.Store(false)
+	for _, published := range p.waiters {
+		close(published)
+	}
+	*p = Publisher{ports: p.ports, publishedAt: now, changedAt: p.changedAt}
+}
+
+// Deadline is the time from which Update publishes without being asked.
+func (p *Publisher) Deadline() levels.Instant {
+	if p.isUrgent {
+		return 0
+	}
+
+	return p.planned()
+}
+
+// planned is the end of the present interval.
+func (p *Publisher) planned() levels.Instant {
+	nodes := len(p.ports.Config.Load().Nodes)
+	switch {
+	case p.eventsUnpublished:
+		return p.publishedAt.Add(publishInterval)
+	case p.gossipUnpublished:
+		return p.publishedAt.Add(min(publishInterval+time.Duration(nodes)*publishIntervalPerNode, gossipPublishInterval))
+	}
+	interval := max(idleInterval, time.Duration(nodes)*idleIntervalPerNode)
+	if p.publishedAt.Sub(p.changedAt) >= calmAfter {
+		interval = min(calmFactor*interval, longestCalm)
+	}
+
+	return p.publishedAt.Add(interval)
+}
+
+// Wake is the time at which the loop wakes up to publish. Without updates, the next renewal of an idle cluster does so first,
+// which saves a wake-up.
+func (p *Publisher) Wake() levels.Instant {
+	at := p.planned()
+	if !p.eventsUnpublished && !p.gossipUnpublished {
+		at = at.Add(gossipPublishInterval)
+	}
+
+	return timers.If(p.ports.Stale.Load(), at)
+}
+
+// publishesAtOnce reports whether an action is urgent. Reached levels and failed participants come in large
+// numbers and are not, but a member that fails after its start is.
+func publishesAtOnce(action levels.Action) bool {
+	switch action := action.(type) {
+	case levels.ReportFailed:
+		return action.Run == 0
+	case levels.ReportStateChanged, levels.ReportSequenceStarted, levels.ReportSequenceFinished, levels.ReportHeld,
+		levels.ReportMasterReady, levels.ReportQualified, levels.ReportOperationStarted, levels.ReportOperationFinished,
+		levels.ReportTargetLost, levels.LeaveCluster:
+		return true
+	default:
+		return false
+	}
+}
+
+// sameStatus ignores the remaining lease and the times of the newest messages, which change all the time.
+func sameStatus(a, b *levels.Status) bool {
+	return reflect.DeepEqual(withoutTimes(a), withoutTimes(b))
+}
+
+func withoutTimes(status *levels.Status) levels.Status {
+	bare := *status
+	bare.LeaseRemaining = 0
+	bare.Nodes = slices.Clone(status.Nodes)
+	for i := range bare.Nodes {
+		bare.Nodes[i].Heard = 0
+	}
+
+	return bare
+}

@@ -1,0 +1,81 @@
+// Package resync plans when the agent reads the state of systemd, logind and the clients again.
+package resync
+
+import (
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// BusyInterval is the interval during a run, and after an error.
+	BusyInterval = time.Second
+	// ProblemInterval is the interval while a prerequisite of a role is missing or a unit runs without its role.
+	ProblemInterval = 10 * time.Second
+	// IdleInterval is the interval on an idle node.
+	IdleInterval = 2 * time.Minute
+)
+
+// Schedule allows one resync at a time. The loop owns it.
+type Schedule struct {
+	clock func() levels.Instant
+	// hasRun reports whether a sequence runs.
+	hasRun                           func() bool
+	at                               levels.Instant
+	isEnabled, isRequested, isActive bool
+}
+
+// New returns a schedule that has no deadline before Enable.
+func New(clock func() levels.Instant, hasRun func() bool) *Schedule {
+	return &Schedule{clock: clock, hasRun: hasRun}
+}
+
+// Enable allows the first resync.
+func (s *Schedule) Enable() { s.isEnabled = true }
+
+// Request makes the next pass of the loop begin a resync, or the first pass after the one in progress.
+func (s *Schedule) Request() { s.isRequested = true }
+
+// Within brings the next resync forward.
+func (s *Schedule) Within(delay time.Duration) { s.at = min(s.at, s.clock().Add(delay)) }
+
+// NoteChange plans a resync for a change of units. During a run each started unit is a change, so they share one resync.
+func (s *Schedule) NoteChange() {
+	if s.hasRun() {
+		s.Within(BusyInterval)
+	} else {
+		s.Request()
+	}
+}
+
+// Begin reports whether the resync that is due may begin. If another one is in progress, it follows that one.
+func (s *Schedule) Begin() bool {
+	s.isRequested, s.isActive = s.isActive, true
+
+	return !s.isRequested
+}
+
+// Reset ends the resync in progress and plans the next one.
+func (s *Schedule) Reset(delay time.Duration) { s.isActive, s.at = false, s.clock().Add(delay) }
+
+// Deadline is the time from which a resync is due.
+func (s *Schedule) Deadline() levels.Instant {
+	if s.isEnabled && s.isRequested {
+		return 0
+	}
+
+	return timers.If(s.isEnabled, s.planned())
+}
+
+// Wake is the time at which the loop must wake up for a resync.
+func (s *Schedule) Wake() levels.Instant { return timers.If(s.isEnabled && !s.isActive, s.planned()) }
+
+// planned waits for a run, but not for a long one, because the calls of a resync take PID 1 some milliseconds.
+func (s *Schedule) planned() levels.Instant {
+	if s.hasRun() {
+		return s.at.Add(BusyInterval)
+	}
+
+	return s.at
+}

@@ -23,11 +23,9 @@ const (
 // agent repairs both by itself.
 type activationPart struct {
 	*common
-
 	startup   *startupPart
 	role      *rolePart
 	unitTasks *unitPart
-	resync    *resync.Schedule
 
 	units, guard prerequisite
 	// isStaged reports that a reload has given the next configuration to systemd, and not yet to the loop.

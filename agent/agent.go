@@ -119,7 +119,6 @@ type request struct {
 	leavesUnits bool
 }
 
-// response is the result of a request.
 type response struct {
 	result levels.Result
 	err    error
@@ -189,7 +188,6 @@ func query[T any](ctx context.Context, a *Agent, do func(l *loop, reply chan<- T
 	return await(ctx, a, reply)
 }
 
-// await waits for a reply of the loop.
 func await[T any](ctx context.Context, a *Agent, reply <-chan T) (result T, err error) {
 	select {
 	case result = <-reply:

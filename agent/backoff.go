@@ -18,18 +18,6 @@ type backoffText struct {
 	text string
 }
 
-// localProblem is the problem of this node that the others see.
-func (l *loop) localProblem(view *levels.View) levels.Problem {
-	if len(l.leftovers.running) > 0 {
-		return clusterview.DescribeLeftovers(l.leftovers.running)
-	}
-	if obstacle := l.activation.obstacle(); obstacle.Kind != "" && view.Barred == nil {
-		return obstacle
-	}
-
-	return clusterview.DescribeLocal(view, l.backoff.endText, append(l.probes.strays(), l.strays.found...))
-}
-
 // endText is the end of a back-off as a time of day.
 func (b *backoffText) endText(backoff *levels.PromoteBackoff) string {
 	if backoff.Until == 0 {
@@ -51,17 +39,13 @@ func (b *backoffText) reportBackoff(view *levels.View) {
 
 		return
 	}
+	times := "once"
+	if backoff.Failures != 1 {
+		times = fmt.Sprintf("%d times in a row", backoff.Failures)
+	}
 	b.problems.Set("promote", levels.ProblemPromoteFailed,
 		fmt.Sprintf("promote to %s failed %s: %s; the cluster gives this node no role %s; "+
 			"put it right, then \"cssc sequence retry promote\" or \"cssc unlock\"",
-			backoff.Role, timesText(backoff.Failures), clusterview.ShortReason(backoff.Reason), b.endText(backoff)),
+			backoff.Role, times, clusterview.ShortReason(backoff.Reason), b.endText(backoff)),
 		"cssc unlock", problems.RetryPromote)
-}
-
-func timesText(n int) string {
-	if n == 1 {
-		return "once"
-	}
-
-	return fmt.Sprintf("%d times in a row", n)
 }

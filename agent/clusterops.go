@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -156,7 +157,6 @@ func (c *clusterOpsPart) nextNumber(now levels.Instant) levels.OperationID {
 	return c.lastID
 }
 
-// stepClusterOps steps the machine and performs its actions.
 func (l *loop) stepClusterOps(now levels.Instant, event clusterops.Event) clusterops.Result {
 	result := l.clusterOps.advance(now, event)
 	for _, action := range result.Actions {
@@ -221,8 +221,8 @@ func (l *loop) startItem(item clusterops.StartItem) {
 		return func() {
 			if r := item.Request; err == nil {
 				view := levels.OperationView{Kind: r.Kind, Node: item.Node, Mode: r.Mode, By: r.By, Reason: r.Reason}
-				l.remotes.follow(view, answer, func(result levels.OperationResult, reason string) {
-					step(clusterops.ItemEnded{ID: item.ID, Result: result, Error: reason})
+				l.remotes.follow(view, answer, func(ended levels.OperationView) {
+					step(clusterops.ItemEnded{ID: item.ID, Result: ended.Result, Error: ended.Error})
 				})
 			}
 			step(itemReply(item.ID, answer, err))
@@ -259,7 +259,6 @@ func (l *loop) reportOperationResult(now levels.Instant, next queuedEvent, numbe
 	}
 }
 
-// reportEndedOperations reports the operations that a batch has ended.
 func (l *loop) reportEndedOperations(now levels.Instant, actions []levels.Action) {
 	for _, action := range actions {
 		if ended, ok := action.(levels.ReportOperationFinished); ok && l.clusterOps.machine != nil {
@@ -288,14 +287,12 @@ func (l *loop) ownPart() localState {
 }
 
 // inProgress is the operation in progress on this node; zero if there is none.
-func inProgress(view *levels.View) levels.OperationView {
-	for _, operation := range view.Operations {
-		if operation.Result == levels.ResultRunning {
-			return operation
-		}
+func inProgress(view *levels.View) (operation levels.OperationView) {
+	if at := slices.IndexFunc(view.Operations, isRunning); at >= 0 {
+		operation = view.Operations[at]
 	}
 
-	return levels.OperationView{}
+	return operation
 }
 
 // isMaster reports whether this node is the master and has a lease.
@@ -303,7 +300,6 @@ func (l *loop) isMaster() bool {
 	return l.role.decision.Role == levels.RoleMaster && l.election.hasLease()
 }
 
-// sendClusterState sends the machine the state of the whole cluster.
 func (l *loop) sendClusterState(now levels.Instant) {
 	l.clusterOps.noteSent(now, l.ownPart())
 	seen := l.election.machine.View()
@@ -342,27 +338,20 @@ func (c *clusterOpsPart) publishedOperation(state *levels.GossipState, view *lev
 			operation = view
 		}
 	}
-	if operation.ID == 0 {
-		return
-	}
-	state.Operation, state.OperationID = operation.Kind, operation.ID
-	state.Step = printableStep(operation.Step)
+	state.Operation, state.OperationID, state.Step = operation.Kind, operation.ID, printableStep(operation.Step)
 }
 
 // printableStep shortens a step to what gossip can carry.
 func printableStep(step string) string {
-	short := make([]byte, 0, levels.MaxGossipStep)
-	for _, r := range step {
-		if len(short) == levels.MaxGossipStep {
-			break
-		}
+	ascii := strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {
-			r = '?'
+			return '?'
 		}
-		short = append(short, byte(r))
-	}
 
-	return string(short)
+		return r
+	}, step)
+
+	return ascii[:min(len(ascii), levels.MaxGossipStep)]
 }
 
 // operations are those on the whole cluster.

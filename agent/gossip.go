@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 
-	"github.com/cssc-ha/cssc/agent/clusterview"
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -14,7 +13,6 @@ import (
 // gossipPart holds what this node has published by gossip and received from it.
 type gossipPart struct {
 	*common
-
 	election *electionPart
 	files    *filePart
 
@@ -30,16 +28,6 @@ type gossipPart struct {
 	// roleHolders is what the machine received last, roleHolderIDs the master and the vice at that time.
 	roleHolders   levels.RoleHoldersObserved
 	roleHolderIDs [2]levels.NodeID
-}
-
-// clusterView returns the cluster as this node sees it now, and the gossip states that it is made from.
-func (l *loop) clusterView(view *levels.View) (clusterview.View, []levels.GossipState) {
-	seen, gossip := l.election.machine.View(), l.gossip.states()
-
-	return clusterview.New(clusterview.Input{
-		Config: l.config.Load(), Version: l.agent.options.Version, Self: view, Election: &seen, GossipStates: gossip, LeftAt: l.gossip.leftAt,
-		Problem: l.localProblem(view), Now: l.ports.Clock(), LeaseNow: l.ports.LeaseClock(),
-	}), gossip
 }
 
 // connect creates the connection to the other nodes, unless the node is alone.
@@ -92,16 +80,14 @@ func (g *gossipPart) rejoin(levels.Instant) {
 
 // serve keeps the connection to the other nodes open and answers their requests, until the loop ends.
 func (g *gossipPart) serve() {
-	g.tasks.Serve(func(ctx context.Context) tasks.Result {
+	if g.agent.sharedPeers.Load() == nil {
+		return
+	}
+	g.tasks.Go(func(ctx context.Context) {
 		err := g.peers.Run(ctx)
-
-		return func() { g.problems.Check("peers", levels.ProblemTaskFailed, err) }
+		g.tasks.Send(ctx, func() { g.problems.Check("peers", levels.ProblemTaskFailed, err) })
 	})
-	g.tasks.Serve(func(ctx context.Context) tasks.Result {
-		g.agent.servePeers(ctx, g.peers)
-
-		return nil
-	})
+	g.tasks.Go(func(ctx context.Context) { g.agent.servePeers(ctx, g.peers) })
 }
 
 // states returns the gossip states, and updates the times at which gossip first reported nodes as left.
@@ -119,7 +105,6 @@ func (g *gossipPart) states() []levels.GossipState {
 	return gossip
 }
 
-// updatePeerProblems replaces the problems of the connections to other nodes.
 func (g *gossipPart) updatePeerProblems() {
 	g.problems.ClearAll(peerTopic)
 	for _, problem := range peerProblems(g.peers) {
@@ -138,7 +123,9 @@ func (g *gossipPart) sendRoleHolders(view *levels.View) {
 	g.changed, g.roleHolderIDs = false, about
 	next := levels.RoleHoldersObserved{}
 	for _, state := range g.peers.GossipStates() {
-		holder := levels.RoleHolder{Node: state.Node, State: state.State, Role: state.Role, RunningLevel: state.RunningLevel, Problem: state.Problem}
+		holder := levels.RoleHolder{
+			Node: state.Node, State: state.State, Role: state.Role, RunningLevel: state.RunningLevel, Problem: state.Problem,
+		}
 		switch {
 		case state.Node == view.Node || !state.Alive:
 		case state.Node == view.Master:
@@ -164,33 +151,15 @@ func runningLevel(view *levels.View) levels.Position {
 	return levels.Position{Sequence: run.Sequence, Level: run.Level}
 }
 
-// noPeers implements Peers in a cluster of one.
-type noPeers struct{}
+// noPeers implements what the loop uses of Peers in a cluster of one. Agent.sharedPeers is nil then, so nothing calls the rest.
+type noPeers struct{ Peers }
 
-func (noPeers) Run(ctx context.Context) error {
-	<-ctx.Done()
-
-	return nil
-}
 func (noPeers) Send(election.Message)              {}
 func (noPeers) Received() <-chan election.Message  { return nil }
 func (noPeers) PublishState(levels.GossipState)    {}
 func (noPeers) GossipStates() []levels.GossipState { return nil }
 func (noPeers) Changed() <-chan struct{}           { return nil }
 func (noPeers) Problems() []string                 { return nil }
-func (noPeers) Call(context.Context, levels.NodeID, []byte) ([]byte, error) {
-	return nil, levels.ErrNoSuchNode
-}
-
-func (noPeers) Requests(ctx context.Context) (PeerRequest, error) {
-	<-ctx.Done()
-
-	return PeerRequest{}, context.Cause(ctx)
-}
-
-func (noPeers) Keys(context.Context, levels.KeyRequest) ([]levels.KeyView, error) {
-	return nil, errNoCluster()
-}
-func (noPeers) Reconfigure(config.Config) error { return nil }
-func (noPeers) Leave(context.Context) error     { return nil }
-func (noPeers) Join(context.Context) error      { return nil }
+func (noPeers) Reconfigure(config.Config) error    { return nil }
+func (noPeers) Leave(context.Context) error        { return nil }
+func (noPeers) Join(context.Context) error         { return nil }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -13,14 +12,16 @@ import (
 type (
 	inhibitorsRequest  struct{}
 	inhibitorsResponse struct {
-		// Inhibitors name who forbids a shutdown of the node, and why.
+		// Inhibitors name the processes that block a shutdown of the node, and why.
 		Inhibitors []string `json:"inhibitors"`
 		// NoSoftReboot means that systemd has no soft reboots.
 		NoSoftReboot bool `json:"no_soft_reboot,omitempty"`
+		// node has responded. It is not sent.
+		node string
 	}
 )
 
-// checkInhibitors returns an error if somebody forbids the end of the operating system that the operation would lead to.
+// checkInhibitors returns an error if a process holds a shutdown inhibitor and the operation would end the operating system.
 // For an operation on the whole cluster it asks every node. A node that does not answer has no inhibitor.
 func (a *Agent) checkInhibitors(ctx context.Context, operation levels.OperationRequested) error {
 	if operation.Mode == levels.ModeSoftReboot {
@@ -37,7 +38,13 @@ func (a *Agent) checkInhibitors(ctx context.Context, operation levels.OperationR
 	defer cancel()
 	found, _ := a.options.Ports.System.Inhibitors(ctx) // without logind there are none
 	if operation.Kind.OfCluster() {
-		found = append(found, a.otherInhibitors(ctx)...)
+		own := len(found)
+		for _, answer := range a.askInhibitors(ctx) {
+			for _, text := range cleanPlan(answer.Inhibitors) {
+				found = append(found, text+" on "+answer.node)
+			}
+		}
+		slices.Sort(found[own:])
 	}
 	if len(found) == 0 {
 		return nil
@@ -62,11 +69,11 @@ func (a *Agent) checkSoftReboot(ctx context.Context, ofCluster bool) error {
 		without = append(without, "this node")
 	}
 	if ofCluster && a.Status() != nil {
-		a.askInhibitors(ctx, func(node levels.NodeID, answer inhibitorsResponse) {
+		for _, answer := range a.askInhibitors(ctx) {
 			if answer.NoSoftReboot {
-				without = append(without, string(node))
+				without = append(without, answer.node)
 			}
-		})
+		}
 	}
 	if len(without) == 0 {
 		return nil
@@ -77,35 +84,16 @@ func (a *Agent) checkSoftReboot(ctx context.Context, ofCluster bool) error {
 		"systemd before 254 has no soft-reboot, and runs on "+strings.Join(without, ", ")+"; reboot instead"))
 }
 
-// otherInhibitors asks the other nodes.
-func (a *Agent) otherInhibitors(ctx context.Context) []string {
-	var found []string
-	a.askInhibitors(ctx, func(node levels.NodeID, answer inhibitorsResponse) {
-		for _, text := range cleanPlan(answer.Inhibitors) {
-			found = append(found, text+" on "+string(node))
-		}
+// askInhibitors returns the responses of the other live nodes. That of a node that does not answer is empty.
+func (a *Agent) askInhibitors(ctx context.Context) []inhibitorsResponse {
+	nodes := slices.DeleteFunc(slices.Clone(a.Status().Nodes), func(node levels.NodeView) bool { return node.Self || !node.Alive })
+
+	return mapParallel(nodes, len(nodes), func(node levels.NodeView) inhibitorsResponse {
+		answer, _ := callNode[inhibitorsResponse](ctx, a, outgoingCall{node.Node, methodInhibitors, inhibitorsRequest{}, queryTimeout})
+		answer.node = string(node.Node)
+
+		return answer
 	})
-	slices.Sort(found)
-
-	return found
-}
-
-// askInhibitors passes on the answer of each other node, one at a time. That of a node that does not answer is empty.
-func (a *Agent) askInhibitors(ctx context.Context, take func(levels.NodeID, inhibitorsResponse)) {
-	var mu sync.Mutex
-	var questions sync.WaitGroup
-	for _, node := range a.Status().Nodes {
-		if node.Self || !node.Alive {
-			continue
-		}
-		questions.Go(func() {
-			answer, _ := callNode[inhibitorsResponse](ctx, a, outgoingCall{node.Node, methodInhibitors, inhibitorsRequest{}, queryTimeout})
-			mu.Lock()
-			defer mu.Unlock()
-			take(node.Node, answer)
-		})
-	}
-	questions.Wait()
 }
 
 func (a *Agent) handleInhibitors(ctx context.Context, _ levels.NodeID, _ inhibitorsRequest) (any, error) {

@@ -13,7 +13,6 @@ import (
 // the majority, and the guard would kill its services before they could be stopped in order.
 type leavePart struct {
 	*common
-
 	election  *electionPart
 	role      *rolePart
 	gossip    *gossipPart

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -24,7 +25,6 @@ const leftoverAlarmDelay = 2 * time.Second
 // guard, objects to candidates, and is no candidate itself.
 type leftoverPart struct {
 	*common
-
 	election  *electionPart
 	role      *rolePart
 	shutdown  *shutdownPart
@@ -102,8 +102,8 @@ func (p *leftoverPart) add(units []string) {
 	p.endAttempt()
 }
 
-func sortedUnion(a, b []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+func sortedUnion(lists ...[]string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }
 
 func (p *leftoverPart) endAttempt() {
@@ -113,15 +113,9 @@ func (p *leftoverPart) endAttempt() {
 	}
 }
 
-// leftoversDone is the result of one attempt to stop the leftovers.
-type leftoversDone struct {
-	// units need another attempt. running are those that are not known to have stopped.
-	units, running []string
-}
-
-// leftoversAfter returns what a stop of the units has left.
-func leftoversAfter(units []string, members []levels.Member, err error) leftoversDone {
-	running := slices.Clone(units)
+// leftoversAfter returns the units that need another attempt after a stop, and those that are not known to have stopped.
+func leftoversAfter(units []string, members []levels.Member, err error) (retry, running []string) {
+	running = slices.Clone(units)
 	for _, member := range members {
 		running = slices.DeleteFunc(running, func(unit string) bool { return unit == member.Unit })
 		if member.Outcome == levels.OutcomeFailed { // also what a member has started
@@ -130,13 +124,13 @@ func leftoversAfter(units []string, members []levels.Member, err error) leftover
 	}
 	slices.Sort(running)
 	if err == nil {
-		return leftoversDone{units: running, running: running}
+		return running, running
 	}
 	if len(running) == 0 { // a socket, for example, has stopped, and its service has not
 		running = units
 	}
 
-	return leftoversDone{units: sortedUnion(units, running), running: running}
+	return sortedUnion(units, running), running
 }
 
 // stop stops the leftovers. It tries again until systemd reports that none of them runs.
@@ -165,9 +159,9 @@ func (p *leftoverPart) stop(now levels.Instant) {
 	unknown := p.unknown
 	attempt, cancel := context.WithTimeout(p.tasks.Context(), limit)
 	p.isStopping, p.cancel = true, cancel
-	p.tasks.Run(limit, func(ctx context.Context) tasks.Result {
+	p.tasks.Run(limit, func(context.Context) tasks.Result {
 		if len(order.Units) == 0 {
-			return func() { p.handleResult(leftoversDone{}) }
+			return func() { p.handleResult(nil, nil) }
 		}
 		members, err := p.ports.Units.Stop(attempt, order)
 		if unknown {
@@ -186,12 +180,12 @@ func (p *leftoverPart) logFoundRunning(members []levels.Member, wereKilled bool)
 			units = append(units, member.Unit)
 		}
 	}
-	switch {
-	case len(units) == 0:
-	case wereKilled:
-		p.journal.Log(journal.MembersKilled, "reason", "they are left from a mastership before this start of the agent", "units", fmt.Sprint(units))
-	default:
-		p.journal.Log(journal.StrayStopped, "reason", "they ran before the agent started; the master starts them again", "units", fmt.Sprint(units))
+	message, reason := journal.StrayStopped, "they ran before the agent started; the master starts them again"
+	if wereKilled {
+		message, reason = journal.MembersKilled, "they are left from a mastership before this start of the agent"
+	}
+	if len(units) > 0 {
+		p.journal.Log(message, "reason", reason, "units", fmt.Sprint(units))
 	}
 }
 
@@ -209,14 +203,14 @@ func (p *leftoverPart) isDemoteOverdue() bool {
 }
 
 // handleResult applies the result of an attempt, and answers a release that waits for it.
-func (p *leftoverPart) handleResult(result leftoversDone) {
+func (p *leftoverPart) handleResult(retry, running []string) {
 	p.isStopping = false
 	if p.cancel == nil {
 		return
 	}
 	p.endAttempt()
 	p.retryAt = p.ports.Clock().Add(resync.BusyInterval)
-	p.unknown, p.units, p.running = false, result.units, result.running
+	p.unknown, p.units, p.running = false, retry, running
 	if to := p.release; to != nil {
 		p.release = nil
 		p.continueRelease(*to)
@@ -239,9 +233,8 @@ func (p *leftoverPart) refuseRelease(to levels.NodeID) {
 // awaitSystemd keeps the mastership while systemd stops its units, in a shutdown that bypassed the agent. The sequences
 // go on meanwhile, because systemd waits for them.
 func (p *leftoverPart) awaitSystemd() {
-	all := p.unitTasks.masterMembers()
 	isMount := func(unit string) bool { return strings.HasSuffix(unit, ".mount") }
-	p.add(all)
+	p.add(p.unitTasks.masterMembers())
 	p.unknown, p.mounted = false, slices.ContainsFunc(p.units, isMount)
 	p.units = slices.DeleteFunc(p.units, isMount)
 	p.push(levels.RoleReleased{Err: "systemd has not stopped its units yet"})
@@ -262,12 +255,7 @@ func (p *leftoverPart) waitsForSystemd() bool {
 
 // blocksSuccessor reports whether this node must stay in the election, because another node would start beside its leftovers.
 func (p *leftoverPart) blocksSuccessor() bool {
-	if !p.remain() && !p.mounted || p.config.Load().ClusterOfOne() {
-		return false
-	}
-	master := p.election.master()
-
-	return master == "" || master == p.view.Node
+	return (p.remain() || p.mounted) && !p.config.Load().ClusterOfOne() && cmp.Or(p.election.master(), p.view.Node) == p.view.Node
 }
 
 // report raises the alarm for what this node and others could not stop, on every node.

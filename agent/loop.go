@@ -29,7 +29,6 @@ const (
 	queryTimeout = 5 * time.Second
 )
 
-// queuedEvent is one event of the next batch.
 type queuedEvent struct {
 	request
 
@@ -77,18 +76,16 @@ func (l *loop) recoverPanic(err *error) {
 
 // wait blocks until there is something to do. It returns false if the agent must stop.
 func (l *loop) wait(ctx context.Context) bool {
-	queue := l.agent.inbox
+	queue, ready, stop := l.agent.inbox, l.agent.options.BusReady, ctx.Done()
 	if !l.startup.acceptsRequests {
 		queue = nil
 	}
-	ready := l.agent.options.BusReady
 	if l.startup.connected {
 		ready = nil
 	}
 	if l.restart.requested && l.restart.granted {
 		return false
 	}
-	stop := ctx.Done()
 	if l.restart.requested {
 		stop = nil
 	}
@@ -245,7 +242,6 @@ func (l *loop) completeEvents(batch []queuedEvent) []levels.Event {
 	return events
 }
 
-// handleStepResult updates the loop after the machine has accepted or rejected an event.
 func (l *loop) handleStepResult(next queuedEvent, result levels.Result) {
 	switch event := next.event.(type) {
 	case levels.Configured:
@@ -268,7 +264,6 @@ func (l *loop) handleStepResult(next queuedEvent, result levels.Result) {
 	}
 }
 
-// applyConfig activates a new configuration.
 func (l *loop) applyConfig(next *config.Config) {
 	*next = l.election.keepVoters(*next)
 	l.setConfig(next)

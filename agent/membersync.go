@@ -9,21 +9,18 @@ import (
 // memberSyncPart starts the members that were added to levels that have been reached.
 type memberSyncPart struct {
 	*common
-
 	startup    *startupPart
 	activation *activationPart
 
 	// isWanted reports that members were added, which a sync starts, not before at.
 	isWanted bool
 	at       levels.Instant
-	// mayBeOwed reports that the previous agent process may have ended between a change of the members and its sync.
-	mayBeOwed bool
+	// isCaughtUp reports that the agent has made up for a sync that its previous process may have missed.
+	isCaughtUp bool
 }
 
 // noteMembers records a change of the members. The first list of an agent process is not an addition.
 func (m *memberSyncPart) noteMembers(isFirst bool) { m.isWanted = !isFirst }
-
-func (m *memberSyncPart) noteResume() { m.mayBeOwed = true }
 
 func (m *memberSyncPart) deadline() levels.Instant {
 	if m.activation.isStaged || m.activation.previous != nil { // a resource must stop before the one that replaces it starts
@@ -38,8 +35,8 @@ func (m *memberSyncPart) request(now levels.Instant, hasQueuedEvents bool) {
 	if hasQueuedEvents {
 		return
 	}
-	if m.mayBeOwed && m.view.Run == nil && !m.view.Syncing {
-		m.mayBeOwed, m.isWanted = false, m.isWanted || m.machine.HasNewMembers()
+	if m.startup.resumed && !m.isCaughtUp && m.view.Run == nil && !m.view.Syncing {
+		m.isCaughtUp, m.isWanted = true, m.isWanted || m.machine.HasNewMembers()
 	}
 	if now >= m.deadline() {
 		m.isWanted = false

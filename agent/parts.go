@@ -2,8 +2,11 @@ package agent
 
 import (
 	"context"
+	"sync/atomic"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/disk"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/publish"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
@@ -28,10 +31,6 @@ type loop struct {
 	now levels.Instant
 
 	// Only its own methods assign the fields of a part. A part may use those above it.
-	disk       *disk.State
-	publisher  *publish.Publisher
-	systemd    *publish.Systemd
-	resync     *resync.Schedule
 	responses  responseCache
 	backoff    backoffText
 	files      filePart
@@ -57,54 +56,46 @@ type loop struct {
 // newLoop returns the loop of an agent; its tasks end with ctx.
 func newLoop(ctx context.Context, a *Agent) *loop {
 	ports, registry := a.options.Ports, problems.New()
-	c := &common{
-		agent: a, ports: ports, incarnation: a.options.Incarnation, config: &a.config, journal: a.journal,
-		problems: registry, tasks: tasks.New(ctx, registry),
-	}
-	l := &loop{common: c}
+	l := &loop{common: &common{
+		agent: a, ports: ports, incarnation: a.options.Incarnation, config: &a.config, journal: a.journal, problems: registry,
+		tasks:   tasks.New(ctx, registry),
+		disk:    disk.New(ports.Store, ports.Clock, registry, a.options.Incarnation),
+		systemd: publish.NewSystemd(ports.Notify, registry, a.options.WatchdogInterval),
+	}}
 	l.connectParts()
-	l.units.manage()
-	l.timers = timers.New(ports.Timer, ports.Clock, l.timerTable())
 
 	return l
 }
 
-// connectParts creates the parts.
 func (l *loop) connectParts() {
 	c, a := l.common, l.agent
-	c.post = func(next queuedEvent) { l.queue = append(l.queue, next) }
-	l.disk = disk.New(c.ports.Store, c.ports.Clock, c.problems, c.incarnation)
+	l.post = func(next queuedEvent) { l.queue = append(l.queue, next) }
 	l.publisher = publish.New(publish.Ports{
-		Config: c.config, Journal: c.journal, Status: &a.status, Stale: &a.stale, Build: l.makeStatus,
-		Send: func(now levels.Instant, status *levels.Status, notices []levels.Action) {
-			c.ports.Bus.Publish(status, notices)
-			l.systemd.Show(now, status)
-		},
+		Config: c.config, Journal: c.journal, Status: &a.status, Stale: &a.stale, Build: l.makeStatus, Bus: c.ports.Bus, Systemd: c.systemd,
 	})
-	l.systemd = publish.NewSystemd(c.ports.Notify, c.problems, a.options.WatchdogInterval)
 	l.resync = resync.New(c.ports.Clock, func() bool { return c.view.Run != nil })
 	l.backoff = backoffText{common: c}
 	l.files = filePart{applied: &a.applied}
-	l.startup = startupPart{common: c, disk: l.disk, systemd: l.systemd}
+	l.startup = startupPart{common: c}
 	l.units = unitPart{common: c, scripts: map[string]levels.Member{}, delayedStarts: map[levels.Target]*delayedStart{}}
 	l.election = electionPart{common: c, step: l.stepElection}
 	l.role = rolePart{common: c, election: &l.election}
 	l.roleFiles = roleFilePart{common: c, election: &l.election, units: &l.units, exists: map[levels.Role]bool{}}
 	l.gossip = gossipPart{common: c, election: &l.election, files: &l.files}
-	l.activation = activationPart{common: c, startup: &l.startup, role: &l.role, unitTasks: &l.units, resync: l.resync}
+	l.activation = activationPart{common: c, startup: &l.startup, role: &l.role, unitTasks: &l.units}
 	l.memberSync = memberSyncPart{common: c, startup: &l.startup, activation: &l.activation}
 	l.shutdown = shutdownPart{common: c, startup: &l.startup, units: &l.units}
 	l.leftovers = leftoverPart{
 		common: c, election: &l.election, role: &l.role, shutdown: &l.shutdown, unitTasks: &l.units, continueRelease: l.continueRelease,
 	}
-	l.restart = restartPart{common: c, election: &l.election, gossip: &l.gossip, leftovers: &l.leftovers, systemd: l.systemd}
+	l.restart = restartPart{common: c, election: &l.election, gossip: &l.gossip, leftovers: &l.leftovers}
 	l.leave = leavePart{
 		common: c, election: &l.election, role: &l.role, gossip: &l.gossip, shutdown: &l.shutdown, leftovers: &l.leftovers,
 		restart: &l.restart, units: &l.units,
 	}
-	l.strays = strayPart{common: c, role: &l.role, units: &l.units, roleFiles: &l.roleFiles, leftovers: &l.leftovers, resync: l.resync}
+	l.strays = strayPart{common: c, role: &l.role, units: &l.units, roleFiles: &l.roleFiles, leftovers: &l.leftovers}
 	l.probes = probePart{
-		common: c, election: &l.election, role: &l.role, units: &l.units, roleFiles: &l.roleFiles, resync: l.resync,
+		common: c, election: &l.election, role: &l.role, units: &l.units, roleFiles: &l.roleFiles,
 		results: map[string]probeResult{}, requests: map[levels.NodeID]peerProbe{},
 	}
 	l.clusterOps = clusterOpsPart{common: c}
@@ -112,5 +103,58 @@ func (l *loop) connectParts() {
 		common: c, step: func(event clusterops.Event) { l.stepClusterOps(c.ports.Clock(), event) },
 		waiting: map[clusterops.RequestID]queuedEvent{}, peerReplies: map[clusterops.PeerRequestID]chan<- clusterops.PermitReply{},
 	}
-	l.remotes = remotePart{common: c, gossip: &l.gossip, clusterOps: &l.clusterOps, publisher: l.publisher}
+	l.remotes = remotePart{common: c, gossip: &l.gossip, clusterOps: &l.clusterOps}
+	l.units.manage()
+	l.timers = timers.New(c.ports.Timer, c.ports.Clock, l.timerTable())
+}
+
+// common is what the loop and all of its parts use. Only the loop assigns its fields and steps the machine.
+type common struct {
+	// agent is for tasks alone: its methods wait for the loop.
+	agent       *Agent
+	ports       Ports
+	incarnation string
+	config      *atomic.Pointer[config.Config]
+	journal     journal.Writer
+	problems    *problems.Registry
+	tasks       *tasks.Runner
+	disk        *disk.State
+	publisher   *publish.Publisher
+	systemd     *publish.Systemd
+	resync      *resync.Schedule
+	machine     *levels.Machine
+	// view is the state of the machine after the last batch.
+	view *levels.View
+	// post appends to the queue of the loop.
+	post func(queuedEvent)
+}
+
+// The names of the calls, which are also the topics of their problems.
+const (
+	callJoin     = "join"
+	callLeave    = "leave"
+	callRelease  = "release"
+	callKill     = "kill"
+	callFile     = "newer file"
+	callLoadFile = "applied file"
+	callStray    = "stop of stray units"
+	// callConditions loads the conditions of the units on the files of the roles.
+	callConditions = "conditions"
+	callGenerate   = "generated units"
+)
+
+// push queues an event for which no client waits.
+func (c *common) push(event levels.Event) { c.pushThen(event, nil) }
+
+// pushThen is push with a function that receives the result of the step.
+func (c *common) pushThen(event levels.Event, then func(error)) {
+	c.post(queuedEvent{request: request{event: event}, then: then})
+}
+
+// setConfig makes the configuration visible, and moves the endpoints to its address.
+func (c *common) setConfig(next *config.Config) {
+	c.config.Store(next)
+	if c.ports.Endpoints != nil {
+		c.ports.Endpoints.Listen(next.Endpoints.Listen)
+	}
 }

@@ -19,7 +19,6 @@ const (
 	responseTimeout = 8 * time.Second
 )
 
-// handlers returns the handler of each method.
 func (a *Agent) handlers() map[string]handler {
 	return map[string]handler{
 		methodOperation:      typedHandler(a.handleOperation),
@@ -65,7 +64,6 @@ func (a *Agent) servePeers(ctx context.Context, peers Peers) {
 	}
 }
 
-// dispatchPeerRequest calls the handler of a request.
 func (a *Agent) dispatchPeerRequest(ctx context.Context, handlers map[string]handler, request PeerRequest) []byte {
 	var received requestEnvelope
 	if err := json.Unmarshal(request.Data, &received); err != nil {
@@ -97,23 +95,21 @@ func (a *Agent) handleOperation(ctx context.Context, from levels.NodeID, receive
 			return nil, fmt.Errorf("%w: a text of the request is longer than %d bytes or holds control characters", levels.ErrInvalid, textLimit)
 		}
 	}
-	key := received.Key
-	if key != "" {
-		key = string(from) + " " + key
+	var r request
+	if received.Key != "" {
+		r.idempotencyKey = string(from) + " " + received.Key
 	}
-	coordinator := levels.NodeID("")
 	if received.Part {
-		coordinator = from
+		r.coordinator = from
 	}
 	id, plan, err := a.operate(ctx, levels.OperationRequested{
 		Kind: received.Kind, Mode: received.Mode, To: received.To, Force: received.Force, Reason: received.Reason,
 		By: fmt.Sprintf("%s on %s", received.By, from), KeepVoting: received.KeepVoting, DryRun: received.DryRun,
-	}, request{idempotencyKey: key, coordinator: coordinator})
+	}, r)
 
 	return operationResponse{ID: id, Incarnation: a.options.Incarnation, Plan: plan}, err
 }
 
-// handleState returns the state of an operation.
 func (a *Agent) handleState(ctx context.Context, _ levels.NodeID, request stateRequest) (any, error) {
 	a.WaitPublished(ctx)
 	var answer stateResponse
@@ -142,7 +138,8 @@ func (a *Agent) handleStatus(ctx context.Context, _ levels.NodeID, _ statusReque
 	if document, err = json.Marshal(short); err == nil && len(document) > responseLimit {
 		short.Registrations, short.Members, short.Pending = nil, nil, nil
 		notice := levels.NewProblem(levels.ProblemStatusShortened,
-			"registrations, members and invocations are left out, because they are too long for a response; run on this node: cssc status", "cssc status")
+			"registrations, members and invocations are left out, because they are too long for a response; run on this node: cssc status",
+			"cssc status")
 		short.Problems = append(slices.Clone(short.Problems), notice.Text)
 		short.Diagnosis = append(short.Diagnosis, notice.WithNode(short.Node))
 		document, err = json.Marshal(short)
@@ -172,7 +169,6 @@ func (a *Agent) statusDocument(ctx context.Context) ([]byte, error) {
 	return json.Marshal(a.withClocks(status))
 }
 
-// withClocks returns a copy of the status with the current clocks.
 func (a *Agent) withClocks(status *levels.Status) *levels.Status {
 	timed := *status
 	timed.Clock = &levels.ClockView{CalendarUSec: time.Now().UnixMicro(), Lease: int64(a.options.Ports.LeaseClock())}

@@ -128,7 +128,7 @@ func (l *loop) startUnits(order levels.StartUnits) {
 		if !delay.waitDelay(ctx) {
 			return nil, context.Cause(ctx)
 		}
-		waitClosed(ctx, strays)
+		waitFor(ctx, strays)
 		if err := waitForProbes(ctx); err != nil {
 			return nil, err
 		}
@@ -137,15 +137,4 @@ func (l *loop) startUnits(order levels.StartUnits) {
 			l.tasks.Send(ctx, func() { l.push(levels.MemberSettled{Task: order.Task, Member: member}) })
 		})
 	})
-}
-
-// waitClosed waits until before is closed or ctx ends; nil counts as closed.
-func waitClosed(ctx context.Context, before <-chan struct{}) {
-	if before == nil {
-		return
-	}
-	select {
-	case <-before:
-	case <-ctx.Done():
-	}
 }

@@ -22,7 +22,6 @@ const (
 // permitPart holds the requests that wait for an operation permit.
 type permitPart struct {
 	*common
-
 	// step steps the machine of the cluster-wide operations.
 	step func(clusterops.Event)
 	// waiting are the requests of this node.
@@ -52,7 +51,6 @@ func (p *permitPart) replyToPeer(action clusterops.ReplyPermit) {
 	delete(p.peerReplies, action.PeerRequestID)
 }
 
-// sendPermitRequest requests a permit from the master.
 func (p *permitPart) sendPermitRequest(action clusterops.RequestPermit) {
 	request := permitRequest{Kind: action.Kind, By: action.By}
 	p.tasks.Run(permitTimeout, func(ctx context.Context) tasks.Result {
@@ -81,19 +79,18 @@ func (p *permitPart) sendIdleRequest(action clusterops.QueryIdle) {
 	p.tasks.Run(idleTimeout, func(ctx context.Context) tasks.Result {
 		// After an error the node counts as not idle.
 		answer, _ := callNode[idleResponse](ctx, p.agent, outgoingCall{action.To, methodIdle, idleRequest{Term: action.Term}, idleTimeout})
+		replied := clusterops.IdleReplied{From: action.To, Query: action.Query, Idle: answer.Idle, Number: answer.Number}
 
-		return func() {
-			p.step(clusterops.IdleReplied{From: action.To, Query: action.Query, Idle: answer.Idle, Number: answer.Number})
-		}
+		return func() { p.step(replied) }
 	})
 }
 
 // joinWaitingRequest attaches a repeated request to the first one, which waits for a permit.
 func (p *permitPart) joinWaitingRequest(r request) bool {
-	for ticket, first := range p.waiting {
+	for id, first := range p.waiting {
 		if first.idempotencyKey == r.idempotencyKey {
 			first.duplicates = append(first.duplicates, r.response)
-			p.waiting[ticket] = first
+			p.waiting[id] = first
 
 			return true
 		}
@@ -119,7 +116,6 @@ func (a *Agent) handlePermitRequest(ctx context.Context, from levels.NodeID, req
 	return permitResponse{Outcome: given.Outcome, Permit: given.Permit, Text: given.Text}, err
 }
 
-// addPeerRequest records where the reply to another node goes.
 func (p *permitPart) addPeerRequest(reply chan<- clusterops.PermitReply) clusterops.PeerRequestID {
 	p.lastPeerRequest++
 	p.peerReplies[p.lastPeerRequest] = reply

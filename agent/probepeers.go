@@ -1,13 +1,13 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -127,18 +127,9 @@ func (g *startGate) wait(ctx context.Context) error {
 	if len(request.Resources) == 0 || len(g.nodes) == 0 {
 		return nil
 	}
-	var waits sync.WaitGroup
-	errs, slots := make([]error, len(g.nodes)), make(chan struct{}, maxConcurrentStages)
-	for i, node := range g.nodes {
-		slots <- struct{}{}
-		waits.Go(func() {
-			errs[i] = g.waitForNode(ctx, node, request)
-			<-slots
-		})
-	}
-	waits.Wait()
-	if at := slices.IndexFunc(errs, func(err error) bool { return err != nil }); at >= 0 {
-		return errs[at]
+	errs := mapParallel(g.nodes, maxConcurrentStages, func(node levels.NodeID) error { return g.waitForNode(ctx, node, request) })
+	if err := cmp.Or(errs...); err != nil {
+		return err
 	}
 
 	return g.inLoop(ctx, func(*loop) {})
@@ -178,10 +169,7 @@ func (g *startGate) waitForNode(ctx context.Context, node levels.NodeID, request
 		if obstacle == nil && (!answer.Pending || time.Since(begin) > freshProbeTimeout) {
 			return nil
 		}
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
-		}
+		sleep(ctx, interval)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -34,12 +33,10 @@ type resourceProber interface {
 // one round runs at a time.
 type probePart struct {
 	*common
-
 	election  *electionPart
 	role      *rolePart
 	units     *unitPart
 	roleFiles *roleFilePart
-	resync    *resync.Schedule
 
 	// results are by the names of the resources.
 	results map[string]probeResult
@@ -131,16 +128,7 @@ func (a *Agent) probeResources(ctx context.Context, prober resourceProber, resou
 
 		return err == nil && !mayRun
 	}
-	var probes sync.WaitGroup
-	slots := make(chan struct{}, maxConcurrentProbes)
-	for _, r := range resources {
-		slots <- struct{}{}
-		probes.Go(func() {
-			probe(r, false)
-			<-slots
-		})
-	}
-	probes.Wait()
+	mapParallel(resources, maxConcurrentProbes, func(r config.Resource) bool { return probe(r, false) })
 	isStuck := map[string]bool{}
 	for _, r := range slices.Backward(inStartOrder(resources)) {
 		if isStuck[r.Target.Group] {
@@ -195,7 +183,6 @@ func (p *probePart) beginEviction(r config.Resource) bool {
 	return true
 }
 
-// applyProbe records a result and sets its problem.
 func (p *probePart) applyProbe(r config.Resource, result probeResult) {
 	if before := p.results[r.Name]; before.mayRun && (result.mayRun || result.err != nil) {
 		result.mayRun, result.doubt, result.isStopLogged = true, cmp.Or(result.doubt, before.doubt), before.isStopLogged
@@ -204,18 +191,18 @@ func (p *probePart) applyProbe(r config.Resource, result probeResult) {
 		result = probeResult{}
 	}
 	p.results[r.Name] = result
-	switch topic := "probe " + r.Name; {
+	var problem levels.Problem
+	switch evict := "systemctl start cssc-evict@" + r.Name; {
 	case result.mayRun && p.mayEvict(r):
-		text := result.describe(r.Name) + "; cssc-agent keeps trying to stop it"
-		p.problems.Put(topic, levels.NewProblem(levels.ProblemStrayUnits, text).WithUnit(r.Unit()))
+		problem = levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; cssc-agent keeps trying to stop it")
 	case result.mayRun:
-		evict := "systemctl start cssc-evict@" + r.Name
-		p.problems.Put(topic, levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; to stop it: "+evict, evict).WithUnit(r.Unit()))
+		problem = levels.NewProblem(levels.ProblemStrayUnits, result.describe(r.Name)+"; to stop it: "+evict, evict)
 	case result.err != nil:
-		text := fmt.Sprintf("resource %s cannot be probed, so it could run here unnoticed: %s", r.Name, clean(result.err.Error()))
-		p.problems.Put(topic, levels.NewProblem(levels.ProblemProbeFailed, text).WithUnit(r.Unit()))
-	default:
-		p.problems.Clear(topic)
+		problem = levels.NewProblem(levels.ProblemProbeFailed,
+			fmt.Sprintf("resource %s cannot be probed, so it could run here unnoticed: %s", r.Name, clean(result.err.Error())))
+	}
+	if p.problems.Clear("probe " + r.Name); problem.Text != "" {
+		p.problems.Put("probe "+r.Name, problem.WithUnit(r.Unit()))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
 )
@@ -204,7 +205,6 @@ func errorKinds() []errorKind {
 	}
 }
 
-// encodeError returns the JSON form of an error.
 func encodeError(err error) *errorEnvelope {
 	for _, row := range errorKinds() {
 		if errors.Is(err, row.sentinel) {
@@ -230,7 +230,6 @@ func (e *nodeError) Error() string { return fmt.Sprintf("%s: %s", e.node, e.text
 // Unwrap returns the sentinel error, or nil if there is none for it.
 func (e *nodeError) Unwrap() error { return e.sentinel }
 
-// decodeError is the inverse of encodeError.
 func decodeError(node levels.NodeID, r *errorEnvelope) error {
 	failure := &nodeError{node: node, text: clean(r.Text)}
 	for _, row := range errorKinds() {
@@ -247,7 +246,6 @@ func decodeError(node levels.NodeID, r *errorEnvelope) error {
 	return failure
 }
 
-// encodeRequest returns the JSON form of a request.
 func encodeRequest(method string, body any) ([]byte, error) {
 	inner, err := json.Marshal(body)
 	if err != nil {
@@ -261,17 +259,15 @@ func encodeRequest(method string, body any) ([]byte, error) {
 func decodeResponse[A any](node levels.NodeID, data []byte) (A, error) {
 	var outer responseEnvelope
 	var body A
-	if err := json.Unmarshal(data, &outer); err != nil {
-		return body, fmt.Errorf("read the answer of %s: %w", node, err)
-	}
-	if outer.Refusal != nil {
+	err := json.Unmarshal(data, &outer)
+	if err == nil && outer.Refusal != nil {
 		return body, decodeError(node, outer.Refusal)
 	}
-	if err := json.Unmarshal(outer.Body, &body); err != nil {
-		return body, fmt.Errorf("read the answer of %s: %w", node, err)
+	if err == nil {
+		err = json.Unmarshal(outer.Body, &body)
 	}
 
-	return body, nil
+	return body, problems.Wrap(err, "read the answer of "+string(node))
 }
 
 // encodeResponse returns the JSON form of a handler's result. A result that is too long becomes a refusal.
@@ -286,10 +282,7 @@ func encodeResponse(body any, err error) []byte {
 	if err != nil {
 		outer.Refusal, outer.Body = encodeError(err), nil
 	}
-	text, err := json.Marshal(outer)
-	if err != nil {
-		return nil // impossible: all fields are text
-	}
+	text, _ := json.Marshal(outer) // cannot fail: all fields are text
 
 	return text
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -113,11 +114,8 @@ func (a *Agent) stageUnits(ctx context.Context, next *config.Config) error {
 	if saveErr != nil {
 		return fmt.Errorf("reload: %w: %w; make room in /run, then repeat the command", levels.ErrTryAgain, saveErr)
 	}
-	if err := a.options.Ports.Units.Reload(ctx); err != nil {
-		return fmt.Errorf("reload: generate the targets: %w", err)
-	}
 
-	return nil
+	return problems.Wrap(a.options.Ports.Units.Reload(ctx), "reload: generate the targets")
 }
 
 // changeRoleUnits stops the units of addresses and resources that the next configuration does not have, and restarts the addresses
@@ -150,7 +148,8 @@ func (a *Agent) changeRoleUnits(ctx context.Context, now, next config.Config) er
 			continue
 		}
 		// A unit that fails is shown and handled like any other.
-		if _, err := units.Start(ctx, levels.StartUnits{Target: address.Target, Units: []string{address.Unit()}}, func(levels.Member) {}); err != nil {
+		order := levels.StartUnits{Target: address.Target, Units: []string{address.Unit()}}
+		if _, err := units.Start(ctx, order, func(levels.Member) {}); err != nil {
 			return fmt.Errorf("reload: start the changed address %s: %w", address.IP.Addr(), err)
 		}
 	}
@@ -163,9 +162,9 @@ func (a *Agent) stopRemoved(ctx context.Context, units []string) error {
 		return nil
 	}
 	members, err := a.options.Ports.Units.Stop(ctx, levels.StopUnits{Units: units})
-	if running := strings.Join(leftoversAfter(units, members, err).running, " "); running != "" {
+	if _, running := leftoversAfter(units, members, err); len(running) > 0 {
 		return fmt.Errorf("reload: %w: the new configuration removes %[2]s, which has not stopped; to find the cause: systemctl status %[2]s",
-			levels.ErrRefused, running)
+			levels.ErrRefused, strings.Join(running, " "))
 	}
 
 	return nil

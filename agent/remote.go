@@ -1,11 +1,11 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -145,7 +145,6 @@ func (a *Agent) requestRemote(
 	}
 }
 
-// outgoingCall is a request to another node with its timeout.
 type outgoingCall struct {
 	node   levels.NodeID
 	method string
@@ -154,10 +153,9 @@ type outgoingCall struct {
 }
 
 // callNode sends a request to another node and returns the response. Errors are those of Peers.Call and of the node.
-func callNode[A any](ctx context.Context, a *Agent, q outgoingCall) (A, error) {
+func callNode[A any](ctx context.Context, a *Agent, q outgoingCall) (none A, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, q.limit)
 	defer cancel()
-	var none A
 	peers := a.sharedPeers.Load()
 	if peers == nil {
 		return none, levels.ErrNoSuchNode
@@ -215,12 +213,10 @@ func (a *Agent) NodeHistory(ctx context.Context, node levels.NodeID, limit int) 
 }
 
 // callIfAlive sends a request that every user may cause, but not to a node that is not alive: that would only take time.
-func callIfAlive[A any](ctx context.Context, a *Agent, q outgoingCall) (A, error) {
-	var none A
-	if status := a.Status(); status != nil {
-		at := slices.IndexFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == q.node })
-		if at >= 0 && !status.Nodes[at].Alive {
-			return none, fmt.Errorf("%w: %s", levels.ErrUnreachable, status.Nodes[at].Why)
+func callIfAlive[A any](ctx context.Context, a *Agent, q outgoingCall) (none A, _ error) {
+	for _, node := range cmp.Or(a.Status(), &levels.Status{}).Nodes {
+		if node.Node == q.node && !node.Alive {
+			return none, fmt.Errorf("%w: %s", levels.ErrUnreachable, node.Why)
 		}
 	}
 

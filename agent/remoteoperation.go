@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/internal/publish"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -36,16 +35,14 @@ const (
 // follows them after a restart of the agent.
 type remotePart struct {
 	*common
-
 	gossip     *gossipPart
 	clusterOps *clusterOpsPart
-	publisher  *publish.Publisher
 
 	list []levels.OperationView // in the order of their numbers
 }
 
 // follow gives an operation on another node a local number and follows it. onEnd can be nil.
-func (r *remotePart) follow(view levels.OperationView, there operationResponse, onEnd func(levels.OperationResult, string)) levels.OperationID {
+func (r *remotePart) follow(view levels.OperationView, there operationResponse, onEnd func(levels.OperationView)) levels.OperationID {
 	now := r.ports.Clock()
 	view.ID, view.Started, view.Step = r.clusterOps.nextNumber(now), now, "about to begin"
 	r.list = append(r.list, view)
@@ -64,7 +61,7 @@ func (r *remotePart) follow(view levels.OperationView, there operationResponse, 
 			view.Step, view.Waiting, view.Result, view.Error, view.Ended = "ended", false, result, reason, r.ports.Clock()
 			r.update(view)
 			if onEnd != nil {
-				onEnd(result, reason)
+				onEnd(view)
 			}
 		}
 	})
@@ -94,7 +91,9 @@ func (r *remotePart) allOperations(own, ofCluster []levels.OperationView) []leve
 		return own
 	}
 	all := slices.Concat(own, r.list, ofCluster)
-	slices.SortStableFunc(all, byStart)
+	slices.SortStableFunc(all, func(a, b levels.OperationView) int {
+		return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.ID, b.ID))
+	})
 
 	return all
 }
@@ -145,23 +144,14 @@ func (r *remoteFollower) follow(ctx context.Context, report func(levels.Operatio
 	}
 }
 
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, pause time.Duration) bool {
-	timer := time.NewTimer(pause)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // unanswered returns the result if the node does not respond any more, or levels.ResultRunning if it still may. The coordinator of a
 // rolling reboot reboots last, after this node, so that no follower waits for it then.
 func (r *remoteFollower) unanswered(err error) (result levels.OperationResult, reason string) {
 	if r.silentSince.IsZero() {
 		r.silentSince = time.Now()
+	}
+	isOffline := func(state levels.GossipState) bool {
+		return state.Node == r.agent.config.Load().Levels.Node && !state.Alive
 	}
 	switch left := r.hasLeft(); {
 	case left && (r.view.Kind == levels.OperationShutdown || r.view.Kind == levels.OperationClusterShutdown):
@@ -170,22 +160,14 @@ func (r *remoteFollower) unanswered(err error) (result levels.OperationResult, r
 		return levels.ResultFailed, r.lost("left the cluster")
 	case time.Since(r.silentSince) < lostAfter:
 		return levels.ResultRunning, ""
-	case r.isOffline():
+	case slices.ContainsFunc(r.peers.GossipStates(), isOffline): // so this node knows nothing about others
 		return levels.ResultFailed, "this node is out of the cluster itself and follows it no more; it may go on there"
 	default:
 		return levels.ResultFailed, r.lost("was lost") + "; " + err.Error()
 	}
 }
 
-// isOffline reports whether this node itself has left the cluster, so that it knows nothing about others.
-func (r *remoteFollower) isOffline() bool {
-	self := r.agent.config.Load().Levels.Node
-	at := slices.IndexFunc(r.peers.GossipStates(), func(state levels.GossipState) bool { return state.Node == self && !state.Alive })
-
-	return at >= 0
-}
-
-// hasLeft reports whether the node has left the cluster in order. A state from before the operation does not count: this node may
+// hasLeft reports whether the node has left the cluster gracefully. A state from before the operation does not count: this node may
 // not have learned that the other one had returned.
 func (r *remoteFollower) hasLeft() bool {
 	state, before := gossipState(r.peers, r.view.Node), r.there.before
@@ -206,9 +188,4 @@ func gossipState(peers Peers, node levels.NodeID) levels.GossipState {
 
 func (r *remoteFollower) lost(how string) string {
 	return fmt.Sprintf("%s %s while it did this: %s; what it did so far stays", r.view.Node, how, r.view.Step)
-}
-
-// byStart orders operations by their start.
-func byStart(a, b levels.OperationView) int {
-	return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.ID, b.ID))
 }

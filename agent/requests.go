@@ -16,6 +16,13 @@ const (
 	idleCheckInterval = 250 * time.Millisecond
 )
 
+// send is ask for an event whose only result is an error.
+func (a *Agent) send(ctx context.Context, event levels.Event) error {
+	_, err := a.ask(ctx, request{event: event})
+
+	return err
+}
+
 // Register registers a callback.
 func (a *Agent) Register(ctx context.Context, registration levels.Registration) (levels.RegistrationID, error) {
 	result, err := a.ask(ctx, request{event: levels.Registered{Registration: registration}})
@@ -25,30 +32,22 @@ func (a *Agent) Register(ctx context.Context, registration levels.Registration) 
 
 // Unregister removes a registration.
 func (a *Agent) Unregister(ctx context.Context, client levels.ClientID, id levels.RegistrationID) error {
-	_, err := a.ask(ctx, request{event: levels.Unregistered{ID: id, Client: client}})
-
-	return err
+	return a.send(ctx, levels.Unregistered{ID: id, Client: client})
 }
 
 // Done reports the result of an invocation.
 func (a *Agent) Done(ctx context.Context, done levels.CallbackDone) error {
-	_, err := a.ask(ctx, request{event: done})
-
-	return err
+	return a.send(ctx, done)
 }
 
-// ReportHealth reports whether a component of a client is well.
+// ReportHealth reports whether a component of a client is healthy.
 func (a *Agent) ReportHealth(ctx context.Context, health levels.ComponentHealth) error {
-	_, err := a.ask(ctx, request{event: health})
-
-	return err
+	return a.send(ctx, health)
 }
 
 // SubscribeCancellation subscribes a client to SequenceCanceled.
 func (a *Agent) SubscribeCancellation(ctx context.Context, client levels.ClientID) error {
-	_, err := a.ask(ctx, request{event: levels.CancellationSubscribed{Client: client}})
-
-	return err
+	return a.send(ctx, levels.CancellationSubscribed{Client: client})
 }
 
 // Operation starts an operation, or with DryRun returns its steps. While PID 1 stops all units, a shutdown only invokes
@@ -61,9 +60,7 @@ func (a *Agent) Operation(ctx context.Context, operation levels.OperationRequest
 // operate is Operation with the additional data of a peer request.
 func (a *Agent) operate(ctx context.Context, operation levels.OperationRequested, r request) (levels.OperationID, []string, error) {
 	bypass := operation.Kind == levels.OperationShutdown && !operation.DryRun && a.stopping(ctx)
-	if bypass {
-		operation.CallbacksOnly = true
-	}
+	operation.CallbacksOnly = operation.CallbacksOnly || bypass
 	if err := a.checkInhibitors(ctx, operation); err != nil {
 		return 0, nil, err
 	}
@@ -90,23 +87,17 @@ func (a *Agent) stopping(ctx context.Context) bool {
 
 // Retry invokes the failed participants of a held run again.
 func (a *Agent) Retry(ctx context.Context, sequence levels.Sequence) error {
-	_, err := a.ask(ctx, request{event: levels.RetryRequested{Sequence: sequence}})
-
-	return err
+	return a.send(ctx, levels.RetryRequested{Sequence: sequence})
 }
 
 // Skip continues a held run without the failed participants.
 func (a *Agent) Skip(ctx context.Context, sequence levels.Sequence) error {
-	_, err := a.ask(ctx, request{event: levels.SkipRequested{Sequence: sequence}})
-
-	return err
+	return a.send(ctx, levels.SkipRequested{Sequence: sequence})
 }
 
 // Abort ends a held run as failed.
 func (a *Agent) Abort(ctx context.Context, sequence levels.Sequence) error {
-	_, err := a.ask(ctx, request{event: levels.AbortRequested{Sequence: sequence}})
-
-	return err
+	return a.send(ctx, levels.AbortRequested{Sequence: sequence})
 }
 
 // Sync starts the missing units of reached levels. It reads the members first, which includes units that were enabled
@@ -118,12 +109,11 @@ func (a *Agent) Sync(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: sync: systemd cannot be asked: %s", levels.ErrTryAgain, err.Error())
 	}
-	if _, err := a.ask(ctx, request{event: levels.MembersObserved{Members: members}}); err != nil {
+	if err := a.send(ctx, levels.MembersObserved{Members: members}); err != nil {
 		return err
 	}
-	_, err = a.ask(ctx, request{event: levels.SyncRequested{}})
 
-	return err
+	return a.send(ctx, levels.SyncRequested{})
 }
 
 // ClientVanished reports that a client has disconnected.

@@ -2,58 +2,39 @@ package agent
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// maxCachedResponses bounds the cached responses.
 const maxCachedResponses = 64
 
-// responseCache holds the responses to the newest requests of other nodes by idempotency key. A request that is
-// repeated because its response was lost does not run again. The cache ends with the agent.
-type responseCache struct {
-	keys  []string // oldest first
-	byKey map[string]response
+// responseCache holds the responses to the newest requests of other nodes, oldest first. A request that is repeated
+// because its response was lost does not run again. The cache ends with the agent.
+type responseCache struct{ entries []cachedResponse }
+
+type cachedResponse struct {
+	idempotencyKey string
+	response       response
+}
+
+func (c *responseCache) add(key string, given response) {
+	if key != "" {
+		c.entries = append(c.entries[max(0, len(c.entries)+1-maxCachedResponses):], cachedResponse{key, given})
+	}
 }
 
 // enqueue queues a request, or answers it from the cache.
 func (l *loop) enqueue(r request) {
-	known, answered := l.responses.byKey[r.idempotencyKey]
+	key := r.idempotencyKey
+	cached := slices.IndexFunc(l.responses.entries, func(c cachedResponse) bool { return c.idempotencyKey == key })
 	switch {
-	case r.idempotencyKey == "":
-		l.queue = append(l.queue, queuedEvent{request: r})
-	case answered:
-		r.response <- known
-	case l.permits.joinWaitingRequest(r):
-	case l.isQueued(r.idempotencyKey):
+	case cached >= 0:
+		r.response <- l.responses.entries[cached].response
+	case key != "" && l.permits.joinWaitingRequest(r):
+	case key != "" && slices.ContainsFunc(l.queue, func(next queuedEvent) bool { return next.idempotencyKey == key }):
 		r.response <- response{err: fmt.Errorf("%w: this was asked before and is not answered yet", levels.ErrTryAgain)}
 	default:
-		l.queue = append(l.queue, queuedEvent{request: r})
+		l.post(queuedEvent{request: r})
 	}
-}
-
-func (l *loop) isQueued(key string) bool {
-	for i := range l.queue {
-		if l.queue[i].idempotencyKey == key {
-			return true
-		}
-	}
-
-	return false
-}
-
-// add caches a response.
-func (c *responseCache) add(key string, given response) {
-	if key == "" {
-		return
-	}
-	if c.byKey == nil {
-		c.byKey = map[string]response{}
-	}
-	if len(c.keys) == maxCachedResponses {
-		delete(c.byKey, c.keys[0])
-		c.keys = c.keys[1:]
-	}
-	c.keys = append(c.keys, key)
-	c.byKey[key] = given
 }

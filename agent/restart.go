@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/internal/publish"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
@@ -15,11 +14,9 @@ import (
 // restartPart holds the planned restart of the agent.
 type restartPart struct {
 	*common
-
 	election  *electionPart
 	gossip    *gossipPart
 	leftovers *leftoverPart
-	systemd   *publish.Systemd
 
 	// at is the time at which the agent restarts itself to load its configuration; 0 = not planned.
 	at levels.Instant

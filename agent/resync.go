@@ -72,8 +72,7 @@ func (l *loop) startResync(levels.Instant) {
 		expected = l.machine.StartedTargets()
 		found.observed = l.machine.ObservedUnits()
 	}
-	ports, digest := l.ports, l.agent.options.Digest
-	c := l.config.Load()
+	ports, c := l.ports, l.config.Load()
 	found.marker = activeconfig.Marker(c)
 	if c.Levels.Eligible {
 		for _, address := range c.Addresses {
@@ -94,12 +93,12 @@ func (l *loop) startResync(levels.Instant) {
 		if found.first && len(found.clients) > 0 {
 			found.alive, found.aliveErr = ports.Bus.Alive(ctx, found.clients)
 		}
-		waitClosed(ctx, found.emptyTarget)
+		waitFor(ctx, found.emptyTarget)
 		found.queryUnits(ctx, ports.Units, expected, strays)
 		if found.unitsErr == nil && !sameMembers(found.members, known) {
 			found.mustReload, found.recordErr = ports.RoleFiles.RecordGenerated()
 		}
-		found.digest = digest()
+		found.digest = l.agent.options.Digest()
 		if activeconfig.NeedsGuard(c) {
 			found.queryGuard(ctx, ports.System)
 		}
@@ -155,13 +154,7 @@ func (r *resyncResult) queryUnits(ctx context.Context, units Units, expected []l
 
 // memberUnits returns the units of all targets, sorted.
 func memberUnits(members map[levels.Target][]string) []string {
-	var units []string
-	for _, of := range members {
-		units = append(units, of...)
-	}
-	slices.Sort(units)
-
-	return slices.Compact(units)
+	return sortedUnion(slices.Collect(maps.Values(members))...)
 }
 
 // applyResync compares the result with the known state.
@@ -192,10 +185,7 @@ func (l *loop) applyResync(found resyncResult) {
 	l.applyEnded(found)
 	l.problems.Check("generated members", levels.ProblemStateUnwritable, found.recordErr)
 	l.roleFiles.check(found.mustReload)
-	if l.startup.mustResume() {
-		l.startup.resume()
-		l.memberSync.noteResume()
-	}
+	l.startup.resume()
 	l.sendFirstRole(found)
 }
 

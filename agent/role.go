@@ -13,7 +13,6 @@ import (
 // rolePart passes the decisions of the election on to the machine of the levels.
 type rolePart struct {
 	*common
-
 	election *electionPart
 
 	// allowed reports that the machine may receive a role: the first resync is done.
@@ -32,7 +31,6 @@ type rolePart struct {
 	masterProgress  levels.MasterProgress
 }
 
-// applyRoleDecision passes a decision of the election on to the machine of the levels.
 func (l *loop) applyRoleDecision(decided election.RoleDecided) {
 	isNew, hasEnded := l.role.decide(decided, l.roleFiles.killedTerm)
 	if isNew && l.role.followsElection {

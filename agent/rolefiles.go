@@ -11,7 +11,6 @@ import (
 // roleFilePart keeps a file for each role while its units may start here. systemd starts none of them without it.
 type roleFilePart struct {
 	*common
-
 	election *electionPart
 	units    *unitPart
 

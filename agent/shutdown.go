@@ -1,9 +1,11 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -26,7 +28,6 @@ const (
 // shutdownPart follows the shutdown of the operating system.
 type shutdownPart struct {
 	*common
-
 	startup *startupPart
 	units   *unitPart
 
@@ -44,15 +45,11 @@ type shutdownPart struct {
 	isSystemEnding bool
 }
 
-// handleAnnounced records that logind has announced a shutdown.
 func (s *shutdownPart) handleAnnounced(mode levels.Mode) {
 	if s.announced {
 		return
 	}
-	window := s.window
-	if window <= 0 {
-		window = defaultWindow
-	}
+	window := cmp.Or(max(s.window, 0), defaultWindow)
 	margin := min(s.config.Load().Shutdown.Margin, window/2)
 	s.announced, s.mode = true, mode
 	s.inhibitorDeadline = s.ports.Clock().Add(window - margin)
@@ -113,29 +110,21 @@ func (s *shutdownPart) follow(levels.Instant) {
 	if !s.announced || !s.startup.acceptsRequests || s.accepted || s.waiting || s.released {
 		return
 	}
-	for _, operation := range s.view.Operations {
-		if operation.Result == levels.ResultRunning && operation.Kind != levels.OperationShutdown {
-			return // asked again when it has ended
-		}
-	}
-	switch s.view.State {
-	case levels.StateShuttingDown, levels.StateLeaving:
+	isOther := func(o levels.OperationView) bool { return isRunning(o) && o.Kind != levels.OperationShutdown }
+	switch state := s.view.State; {
+	case slices.ContainsFunc(s.view.Operations, isOther): // requested when that has ended
+	case state == levels.StateShuttingDown || state == levels.StateLeaving:
 		s.accepted = true
-
-		return
-	case levels.StateDown: // all is stopped already
+	case state == levels.StateDown: // all is stopped already
 		s.releaseInhibitor()
-
-		return
-	case levels.StateJoining, levels.StateInitializing, levels.StateUp:
+	default:
+		s.waiting = true
+		s.pushThen(levels.OperationRequested{
+			Kind: levels.OperationShutdown, Mode: s.mode, By: "logind", Reason: "the operating system announced its shutdown",
+		}, s.handleReply)
 	}
-	s.waiting = true
-	s.pushThen(levels.OperationRequested{
-		Kind: levels.OperationShutdown, Mode: s.mode, By: "logind", Reason: "the operating system announced its shutdown",
-	}, s.handleReply)
 }
 
-// handleReply handles the result of the requested shutdown.
 func (s *shutdownPart) handleReply(err error) {
 	s.waiting = false
 	switch {
@@ -197,9 +186,7 @@ func (s *shutdownPart) leaveAndEnd(action levels.LeaveCluster, peers Peers, then
 	s.tasks.Call(call, func(ctx context.Context) error {
 		leaving, cancel := context.WithTimeout(ctx, leaveTimeout)
 		defer cancel()
-		if err := peers.Leave(leaving); err != nil {
-			s.journal.Log(journal.EndingFailed, "step", "leave the cluster", "error", err.Error())
-		}
+		s.logFailedStep("leave the cluster", peers.Leave(leaving))
 		if end == nil {
 			return nil
 		}
@@ -228,19 +215,17 @@ func (s *shutdownPart) prepareEnding(action levels.LeaveCluster) func(context.Co
 	announced := s.announced
 
 	return func(ctx context.Context) error {
-		if action.Mode == levels.ModeStandalone {
-			if err := s.ports.Store.SetStandalone(); err != nil {
-				s.journal.Log(journal.EndingFailed, "step", "mark the next boot as standalone", "error", err.Error())
-			}
+		mode := action.Mode
+		if mode == levels.ModeStandalone {
+			mode = levels.ModeReboot
+			s.logFailedStep("mark the next boot as standalone", s.ports.Store.SetStandalone())
 		}
-		if err := s.ports.System.Release(); err != nil {
-			s.journal.Log(journal.EndingFailed, "step", "give the inhibitor back", "error", err.Error())
-		}
+		s.logFailedStep("give the inhibitor back", s.ports.System.Release())
 		s.journal.Log(journal.Ending, "mode", action.Mode, "reason", action.Reason, "announced", announced)
 		if announced {
 			return nil
 		}
-		err := s.ports.System.End(ctx, endingOf(action.Mode), func(step string, err error) {
+		err := s.ports.System.End(ctx, mode, func(step string, err error) {
 			if err != nil {
 				s.journal.Log(journal.EndingFailed, "mode", action.Mode, "step", step, "error", err.Error())
 			}
@@ -253,13 +238,10 @@ func (s *shutdownPart) prepareEnding(action levels.LeaveCluster) func(context.Co
 	}
 }
 
-// endingOf returns the mode that the operating system receives.
-func endingOf(mode levels.Mode) levels.Mode {
-	if mode == levels.ModeStandalone {
-		return levels.ModeReboot
+func (s *shutdownPart) logFailedStep(step string, err error) {
+	if err != nil {
+		s.journal.Log(journal.EndingFailed, "step", step, "error", err.Error())
 	}
-
-	return mode
 }
 
 // applyLogind updates the problems with logind and the time for which it waits.

@@ -6,9 +6,8 @@ import (
 	"reflect"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/disk"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
-	"github.com/cssc-ha/cssc/agent/internal/publish"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -16,9 +15,6 @@ import (
 // startupPart holds how far the agent has started.
 type startupPart struct {
 	*common
-
-	disk    *disk.State
-	systemd *publish.Systemd
 
 	// connected reports that the agent has its bus name, clientsResumed that systemd knows that it is ready.
 	connected, clientsResumed bool
@@ -50,7 +46,7 @@ func (l *loop) start() error {
 	c, configErr := l.agent.options.Load()
 	if configErr != nil {
 		l.journal.Log(journal.ConfigRefused, "error", configErr.Error())
-		c, err = l.ports.Store.LoadConfig() // that with which the node came up
+		c, err = l.ports.Store.LoadConfig() // the one that the node started with
 		if err != nil || boot.Machine == nil {
 			return fmt.Errorf("start the agent: %w", configErr)
 		}
@@ -86,26 +82,23 @@ func (l *loop) start() error {
 // tolerateDamage reports a damaged file as a problem and returns any other error.
 func (s *startupPart) tolerateDamage(topic string, err error) error {
 	damaged, ok := errors.AsType[*store.DamagedError](err)
-	if !ok && err != nil {
-		return fmt.Errorf("start the agent: %w", err)
+	if !ok {
+		return problems.Wrap(err, "start the agent")
 	}
-	if ok {
-		s.journal.Log(journal.StateDamaged, "file", damaged.File, "kept_as", damaged.Aside, "error", damaged.Error())
-		s.problems.Set("damaged "+topic, levels.ProblemStateDamaged,
-			damaged.Error()+"; see what happened to the disk, then remove the file; this notice goes with the next start of the agent")
-	}
+	s.journal.Log(journal.StateDamaged, "file", damaged.File, "kept_as", damaged.Aside, "error", damaged.Error())
+	s.problems.Set("damaged "+topic, levels.ProblemStateDamaged,
+		damaged.Error()+"; see what happened to the disk, then remove the file; this notice goes with the next start of the agent")
 
 	return nil
 }
 
 // restoreMachine creates the machine from the snapshot and the events after it, or a new one.
 func (s *startupPart) restoreMachine(boot *store.BootState, c config.Config) *levels.Machine {
-	options := s.agent.options
 	if boot.Machine != nil {
 		machine, err := s.disk.Replay(boot, c.Levels)
 		if err == nil {
 			s.restored = true
-			s.journal.Log(journal.AgentResumed, "version", options.Version, "events", len(boot.Events), "torn", boot.Torn)
+			s.journal.Log(journal.AgentResumed, "version", s.agent.options.Version, "events", len(boot.Events), "torn", boot.Torn)
 
 			return machine
 		}
@@ -113,9 +106,9 @@ func (s *startupPart) restoreMachine(boot *store.BootState, c config.Config) *le
 		s.problems.Set("damaged boot", levels.ProblemStateDamaged,
 			fmt.Sprintf("the saved state of this boot was not used: %v; the node begins its init again", err))
 	}
-	s.journal.Log(journal.AgentStarted, "version", options.Version, "node", c.Levels.Node, "cluster", c.Levels.Cluster)
+	s.journal.Log(journal.AgentStarted, "version", s.agent.options.Version, "node", c.Levels.Node, "cluster", c.Levels.Cluster)
 
-	return s.disk.NewMachine(c.Levels, options.FirstTag)
+	return s.disk.NewMachine(c.Levels, s.agent.options.FirstTag)
 }
 
 // resumeClients reports to systemd that clients can reach the agent. Their first request finds a published status.
@@ -149,6 +142,8 @@ func (s *startupPart) acceptRequests(found resyncResult) {
 func (s *startupPart) mustResume() bool { return s.restored && !s.resumed }
 
 func (s *startupPart) resume() {
-	s.resumed = true
-	s.push(levels.Resumed{})
+	if s.mustResume() {
+		s.resumed = true
+		s.push(levels.Resumed{})
+	}
 }

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"github.com/cssc-ha/cssc/agent/clusterview"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
@@ -40,4 +41,54 @@ func (l *loop) makeStatus() *levels.Status {
 	next.Diagnosis = diagnose.Attention(next)
 
 	return next
+}
+
+// clusterSummary describes the nodes that could take over a role, and the requested successor. The given obstacles
+// are those that the nodes report themselves.
+func (l *loop) clusterSummary(request levels.OperationRequested, reported map[levels.NodeID][]levels.Problem) *levels.ClusterSummary {
+	seen := l.election.machine.View()
+	observed, _ := l.clusterView(l.view)
+	b := &levels.ClusterSummary{
+		Quorate: observed.Quorate, Voters: observed.Voters, VotersHeard: observed.VotersHeard, Candidates: []levels.TakeoverCandidate{},
+	}
+	for i := range observed.Nodes {
+		if node := &observed.Nodes[i]; !node.Self && (node.Eligible || node.Node == request.To) {
+			obstacles := append(clusterview.TakeoverObstacles(node, &seen), reported[node.Node]...)
+			kind := node.ReportedProblem().Kind
+			if request.By == levels.ByFailedMember && kind == levels.ProblemMemberFailed {
+				obstacles = append(obstacles, levels.NewProblem(kind, "it is no better: "+node.Trouble))
+			}
+			if l.leftovers.elsewhere != "" && kind != levels.ProblemLeftoverUnits {
+				obstacles = append(obstacles, levels.NewProblem(levels.ProblemLeftoverUnits,
+					l.leftovers.elsewhere+"; end what keeps that from stopping, or reboot that node"))
+			}
+			b.Candidates = append(b.Candidates, levels.TakeoverCandidate{
+				Node: node.Node, Obstacles: levels.ProblemTexts(obstacles), Details: obstacles,
+			})
+		}
+	}
+
+	return b
+}
+
+// clusterView returns the cluster as this node sees it now, and the gossip states that it is made from.
+func (l *loop) clusterView(view *levels.View) (clusterview.View, []levels.GossipState) {
+	seen, gossip := l.election.machine.View(), l.gossip.states()
+
+	return clusterview.New(clusterview.Input{
+		Config: l.config.Load(), Version: l.agent.options.Version, Self: view, Election: &seen, GossipStates: gossip, LeftAt: l.gossip.leftAt,
+		Problem: l.localProblem(view), Now: l.ports.Clock(), LeaseNow: l.ports.LeaseClock(),
+	}), gossip
+}
+
+// localProblem is the problem of this node that the others see.
+func (l *loop) localProblem(view *levels.View) levels.Problem {
+	if len(l.leftovers.running) > 0 {
+		return clusterview.DescribeLeftovers(l.leftovers.running)
+	}
+	if obstacle := l.activation.obstacle(); obstacle.Kind != "" && view.Barred == nil {
+		return obstacle
+	}
+
+	return clusterview.DescribeLocal(view, l.backoff.endText, append(l.probes.strays(), l.strays.found...))
 }

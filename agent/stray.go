@@ -17,12 +17,10 @@ import (
 // systemd had their condition, or by something that systemd does not control, as mount(8).
 type strayPart struct {
 	*common
-
 	role      *rolePart
 	units     *unitPart
 	roleFiles *roleFilePart
 	leftovers *leftoverPart
-	resync    *resync.Schedule
 
 	// found are the stray units, and stopping those that the agent has stopped last. Both are sorted.
 	found, stopping []string
@@ -48,14 +46,12 @@ func (s *strayPart) candidates() []string {
 	var out []string
 	allowed := map[string]bool{}
 	for target, members := range s.units.members {
-		role, _ := levels.ParseRole(target.Group)
-		if role.Leads() && !s.machine.MayRunUnitsOf(role) && s.role.decision.Role != role {
+		if role, _ := levels.ParseRole(target.Group); role.Leads() && !s.machine.MayRunUnitsOf(role) && s.role.decision.Role != role {
 			out = append(out, members...)
-
-			continue
-		}
-		for _, unit := range members {
-			allowed[unit] = true
+		} else {
+			for _, unit := range members {
+				allowed[unit] = true
+			}
 		}
 	}
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -38,9 +37,10 @@ type takeoverResponse struct {
 // takeoverObstacles asks the nodes that could take over from this master what is in the way. A node that does not know
 // the question, or has just failed, reports nothing.
 func (a *Agent) takeoverObstacles(ctx context.Context, operation levels.OperationRequested) map[levels.NodeID][]levels.Problem {
-	moves := []levels.OperationKind{levels.OperationSwitchover, levels.OperationDisqualify, levels.OperationShutdown, levels.OperationRollingReboot}
-	status := a.Status()
-	if !slices.Contains(moves, operation.Kind) || operation.Force || operation.CallbacksOnly || operation.KeepVoting || status == nil || status.Role != levels.RoleMaster {
+	status, kind := a.Status(), operation.Kind
+	movesRole := kind == levels.OperationSwitchover || kind == levels.OperationDisqualify || kind == levels.OperationShutdown ||
+		kind == levels.OperationRollingReboot
+	if !movesRole || operation.Force || operation.CallbacksOnly || operation.KeepVoting || status == nil || status.Role != levels.RoleMaster {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, takeoverTimeout)
@@ -105,7 +105,8 @@ func masterUnits(status *levels.Status) map[string]levels.Target {
 	units := map[string]levels.Target{}
 	for _, member := range status.Members {
 		_, known := units[member.Unit]
-		if member.Target.Group == levels.RoleMaster.String() && !known && member.Outcome != levels.OutcomeFailed && member.Outcome != levels.OutcomeSkipped {
+		works := member.Outcome != levels.OutcomeFailed && member.Outcome != levels.OutcomeSkipped
+		if member.Target.Group == levels.RoleMaster.String() && !known && works {
 			units[member.Unit] = member.Target
 		}
 	}
@@ -119,30 +120,29 @@ func (a *Agent) handleTakeover(ctx context.Context, _ levels.NodeID, request tak
 	if err != nil {
 		return nil, err
 	}
-	here := map[string]bool{}
-	names := slices.Collect(maps.Keys(request.Units))
-	for _, units := range members {
-		for _, unit := range units {
-			here[unit] = true
-		}
-	}
-	slices.Sort(names)
+	here, names := memberUnits(members), slices.Sorted(maps.Keys(request.Units))
 	broken, err := a.options.Ports.Units.Unstartable(ctx, names)
 	if err != nil {
 		return nil, err
 	}
 	var list []levels.Problem
 	for _, unit := range names {
+		_, isMember := slices.BinarySearch(here, unit)
 		switch target := request.Units[unit]; {
 		case broken[unit] != "":
 			list = append(list, levels.NewProblem(levels.ProblemUnitUnstartable, unit+" cannot be started there: "+broken[unit]).WithUnit(unit))
-		case !here[unit]:
-			attach := "cssc attach " + unit + " " + strings.Join(attachFlags(target), " ")
-			list = append(list, levels.NewProblem(levels.ProblemUnitDetached, unit+" is at no level there; run there: "+attach, attach).WithUnit(unit))
+		case !isMember:
+			attach := "cssc attach " + unit + " --role " + target.Group
+			if !target.Plain {
+				attach += " --level " + target.Level.String()
+			}
+			text := unit + " is at no level there; run there: " + attach
+			list = append(list, levels.NewProblem(levels.ProblemUnitDetached, text, attach).WithUnit(unit))
 		}
 	}
-	if status := a.Status(); status != nil && status.FailedPromote != nil && status.Barred == nil && status.FailedPromote.Role == levels.RoleMaster {
-		text := fmt.Sprintf("the last promote to master failed there: %s; fix the cause, then run there: %s", status.FailedPromote.Reason, problems.RetryPromote)
+	if s := a.Status(); s != nil && s.FailedPromote != nil && s.Barred == nil && s.FailedPromote.Role == levels.RoleMaster {
+		text := fmt.Sprintf("the last promote to master failed there: %s; fix the cause, then run there: %s",
+			s.FailedPromote.Reason, problems.RetryPromote)
 		list = append(list, levels.NewProblem(levels.ProblemPromoteFailed, text, problems.RetryPromote))
 	}
 
@@ -157,14 +157,4 @@ func newTakeoverResponse(obstacles []levels.Problem) takeoverResponse {
 	}
 
 	return answer
-}
-
-// attachFlags returns the flags of cssc attach for a target of the master.
-func attachFlags(target levels.Target) []string {
-	flags := []string{"--role", target.Group}
-	if !target.Plain {
-		flags = append(flags, "--level", target.Level.String())
-	}
-
-	return flags
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -126,7 +127,6 @@ func (d *delayedStart) waitDelay(ctx context.Context) bool {
 	}
 }
 
-// killMembers kills all units of the mastership.
 func (u *unitPart) killMembers(action election.KillMembers) {
 	units := u.masterMembers()
 	u.journal.Log(journal.MembersKilled, "term", action.Term, "reason", action.Reason, "units", fmt.Sprint(units))
@@ -140,38 +140,21 @@ func (u *unitPart) killMembers(action election.KillMembers) {
 	})
 }
 
-// masterMembers lists the units that only a master runs.
+// masterMembers lists the units that only a master runs, sorted.
 func (u *unitPart) masterMembers() []string {
 	units := u.machine.FormerMembers(levels.RoleMaster)
-	seen := map[string]bool{}
-	for target, members := range u.members {
-		if target.Group != levels.RoleMaster.String() {
-			continue
-		}
-		for _, unit := range members {
-			if !seen[unit] {
-				seen[unit] = true
-				units = append(units, unit)
-			}
-		}
+	for _, target := range u.targetsOf(levels.RoleMaster) {
+		units = append(units, u.members[target]...)
 	}
 
-	return units
+	return sortedUnion(units)
 }
 
 // targetsOf lists the targets of a role that have members.
 func (u *unitPart) targetsOf(role levels.Role) []levels.Target {
-	var targets []levels.Target
-	for target := range u.members {
-		if target.Group == role.String() {
-			targets = append(targets, target)
-		}
-	}
-
-	return targets
+	return slices.DeleteFunc(slices.Collect(maps.Keys(u.members)), func(target levels.Target) bool { return target.Group != role.String() })
 }
 
-// stopUnits stops the units of an order.
 func (u *unitPart) stopUnits(order levels.StopUnits) {
 	if u.cancelDelayedStart(order.Target) {
 		return
@@ -181,12 +164,7 @@ func (u *unitPart) stopUnits(order levels.StopUnits) {
 		delay = time.After(emptyTargetDelay)
 	}
 	u.runUnitTask(order.Task, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
-		if delay != nil {
-			select {
-			case <-delay:
-			case <-ctx.Done():
-			}
-		}
+		waitFor(ctx, delay)
 
 		return u.ports.Units.Stop(ctx, order)
 	})
@@ -216,7 +194,7 @@ func (u *unitPart) runUnitTask(id levels.TaskID, target levels.Target, named []s
 	u.tasks.Run(u.taskTimeout(), func(ctx context.Context) tasks.Result {
 		if after != nil {
 			defer close(after)
-			waitClosed(ctx, before)
+			waitFor(ctx, before)
 		}
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)

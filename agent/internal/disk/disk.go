@@ -49,10 +49,9 @@ type State struct {
 	// serial is the number of the newest event in the boot log.
 	serial              uint64
 	eventsSinceSnapshot int
-	// logIncomplete reports that the boot log lacks events, and err why.
-	logIncomplete bool
-	err           error
-	retryAt       levels.Instant
+	// logErr is why the boot log lacks events, or nil.
+	logErr  error
+	retryAt levels.Instant
 }
 
 // New returns the state of a boot.
@@ -84,30 +83,20 @@ func (d *State) Append(now levels.Instant, batch []levels.Event) error {
 		}
 		events[i] = store.LoggedEvent{Serial: d.serial + uint64(i) + 1, Now: now, Event: event}
 	}
-	if err := d.append(now, events); err != nil {
-		d.runProblem(err)
-
-		return fmt.Errorf("%w: nothing can be saved: %s; make room in /run, then ask again", levels.ErrTryAgain, err.Error())
-	}
-
-	return nil
-}
-
-// append adds events to the log. After a failure the log lacks events, and only a snapshot repairs it.
-func (d *State) append(now levels.Instant, events []store.LoggedEvent) error {
 	err := d.replaceLog(now)
 	if err == nil {
 		err = d.store.Append(events)
 	}
 	if err != nil {
-		// Refused requests leave no trace; the rest is in memory and in the next snapshot.
+		// Refused requests leave no trace; the rest is in memory, and only a snapshot repairs the log.
 		// Only the first failure sets the pause: requests that come faster must not extend it.
-		if !d.logIncomplete {
-			d.logIncomplete, d.retryAt = true, now.Add(RetryInterval)
+		if d.logErr == nil {
+			d.retryAt = now.Add(RetryInterval)
 		}
-		d.err = err
+		d.logErr = err
+		d.runProblem(err)
 
-		return err
+		return fmt.Errorf("%w: nothing can be saved: %s; make room in /run, then ask again", levels.ErrTryAgain, err.Error())
 	}
 	d.serial += uint64(len(events))
 	d.eventsSinceSnapshot += len(events)
@@ -117,11 +106,8 @@ func (d *State) append(now levels.Instant, events []store.LoggedEvent) error {
 
 // replaceLog replaces an incomplete log, at most once in RetryInterval.
 func (d *State) replaceLog(now levels.Instant) error {
-	switch {
-	case !d.logIncomplete:
-		return nil
-	case now < d.retryAt:
-		return d.err
+	if d.logErr == nil || now < d.retryAt {
+		return d.logErr
 	}
 	d.retryAt = now.Add(RetryInterval)
 
@@ -131,19 +117,18 @@ func (d *State) replaceLog(now levels.Instant) error {
 // Snapshot saves the machine and starts a new log.
 func (d *State) Snapshot() error {
 	saved := d.machine.Save()
-	err := d.store.Snapshot(&store.BootState{Incarnation: d.incarnation, Serial: d.serial, Machine: &saved})
-	d.logIncomplete, d.err = err != nil, err
-	if err == nil {
+	d.logErr = d.store.Snapshot(&store.BootState{Incarnation: d.incarnation, Serial: d.serial, Machine: &saved})
+	if d.logErr == nil {
 		d.eventsSinceSnapshot = 0
 		d.problems.Clear("run")
 	}
 
-	return err
+	return d.logErr
 }
 
 // Compact writes a snapshot if the log is long, or not short and the node is idle.
 func (d *State) Compact(now levels.Instant, isIdle bool) {
-	if !d.logIncomplete && (d.eventsSinceSnapshot >= snapshotEvery || isIdle && d.eventsSinceSnapshot >= snapshotIdle) {
+	if d.logErr == nil && (d.eventsSinceSnapshot >= snapshotEvery || isIdle && d.eventsSinceSnapshot >= snapshotIdle) {
 		d.SnapshotOrRetry(now)
 	}
 }
@@ -180,13 +165,13 @@ func (d *State) Flush() {
 
 // Deadline is the time of the next Retry.
 func (d *State) Deadline() levels.Instant {
-	return timers.If(d.logIncomplete || d.unsaved || d.unsavedVote != nil, d.retryAt)
+	return timers.If(d.logErr != nil || d.unsaved || d.unsavedVote != nil, d.retryAt)
 }
 
 // Retry repeats failed writes.
 func (d *State) Retry(now levels.Instant, isAlone bool) {
 	d.retryAt = now.Add(RetryInterval)
-	if d.logIncomplete {
+	if d.logErr != nil {
 		d.SnapshotOrRetry(now)
 	}
 	d.Flush()
@@ -205,16 +190,13 @@ func (d *State) SaveVote(state *election.State, isAlone bool) bool {
 		return true
 	}
 	d.unsavedVote = nil
-	if err != nil {
-		d.problems.Set("vote", levels.ProblemStateUnwritable,
-			fmt.Sprintf("%v; this node neither votes nor stands for election until it can: make /var/lib/cssc writable", err))
-
-		return false
+	d.problems.SetIf(err != nil, "vote", levels.ProblemStateUnwritable,
+		fmt.Sprintf("%v; this node neither votes nor stands for election until it can: make /var/lib/cssc writable", err))
+	if err == nil {
+		d.NoteVote(state)
 	}
-	d.problems.Clear("vote")
-	d.NoteVote(state)
 
-	return true
+	return err == nil
 }
 
 // NoteVote raises the durable term to that of a saved vote, which can be nil.
@@ -244,4 +226,67 @@ func (d *State) SaveRun() {
 		d.Flush()
 	}
 	d.runUnsaved = false
+}
+
+// Open sets the durable state that was loaded.
+func (d *State) Open(durable store.DurableState) { d.durable = durable }
+
+// NewMachine returns the machine of a new boot. The next Flush saves the count of boots.
+func (d *State) NewMachine(c levels.Config, firstTag levels.Tag) *levels.Machine {
+	d.machine = levels.New(levels.Options{Config: c, FirstTag: firstTag, FirstRun: d.durable.Run + 1, Qualified: d.durable.Qualified})
+	d.serial, d.unsaved = 0, true
+	d.durable.Boots++
+
+	return d.machine
+}
+
+// Replay steps the saved events again and ignores their actions. An event that breaks an invariant did so before;
+// then the saved state is not used.
+func (d *State) Replay(boot *store.BootState, c levels.Config) (machine *levels.Machine, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("replay: internal error: %v", cause)
+		}
+	}()
+	machine, err = levels.Restore(c, *boot.Machine)
+	if err != nil {
+		return nil, err
+	}
+	var finished []levels.RunRecord
+	qualified := machine.View().Qualified
+	for _, event := range boot.Events {
+		for _, action := range machine.Step(event.Now, event.Event).Actions {
+			switch action := action.(type) {
+			case levels.ReportSequenceFinished:
+				finished = append(finished, action.Record)
+			case levels.PersistQualified:
+				qualified = action.Qualified
+			}
+		}
+	}
+	if err := machine.Check(); err != nil {
+		return nil, err
+	}
+	d.machine, d.serial = machine, boot.Serial+uint64(len(boot.Events))
+	d.repair(finished, qualified)
+
+	return machine, nil
+}
+
+// repair completes the durable state and the history, which a killed agent may not have written.
+func (d *State) repair(finished []levels.RunRecord, qualified bool) {
+	before := d.durable
+	d.durable.Qualified = qualified
+	d.durable.Term = max(d.durable.Term, d.machine.View().Term)
+	if len(finished) > 0 {
+		d.durable.Run = max(d.durable.Run, finished[len(finished)-1].Run)
+		kept, err := d.store.History(1)
+		d.problems.Check("history", levels.ProblemStateUnwritable, err)
+		for _, record := range finished {
+			if len(kept) == 0 || kept[0].Run < record.Run {
+				d.AppendHistory(record)
+			}
+		}
+	}
+	d.unsaved = d.unsaved || d.durable != before
 }

@@ -2,6 +2,7 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -88,10 +89,7 @@ func (w Writer) logFailure(a levels.ReportFailed) {
 
 // LogProblems writes each problem to the journal when it appears and when it is solved.
 func (w Writer) LogProblems(before, next *levels.Status) {
-	var old []string
-	if before != nil {
-		old = before.Problems
-	}
+	old := cmp.Or(before, &levels.Status{}).Problems
 	for _, problem := range next.Problems {
 		if !slices.Contains(old, problem) {
 			w.Log(Problem, "problem", problem)

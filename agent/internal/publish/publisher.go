@@ -37,9 +37,12 @@ type Ports struct {
 	// Status receives each published status; Stale reports that the loop knows more. Other goroutines read them.
 	Status *atomic.Pointer[levels.Status]
 	Stale  *atomic.Bool
-	// Build returns the present status. Send passes it on, with the signals that follow it.
+	// Build returns the present status, which Bus and Systemd receive.
 	Build func() *levels.Status
-	Send  func(now levels.Instant, status *levels.Status, notices []levels.Action)
+	Bus   interface {
+		Publish(status *levels.Status, notices []levels.Action)
+	}
+	Systemd *Systemd
 }
 
 // Publisher decides when the next status is published. The loop owns it.
@@ -94,10 +97,11 @@ func (p *Publisher) Update(now levels.Instant, actions []levels.Action) {
 	}
 	before, next := p.ports.Status.Load(), p.ports.Build()
 	p.ports.Journal.LogProblems(before, next)
-	if before == nil || len(p.notices) > 0 || len(p.waiters) > 0 || !sameStatus(before, next) {
+	if before == nil || len(p.notices) > 0 || len(p.waiters) > 0 || !reflect.DeepEqual(withoutTimes(before), withoutTimes(next)) {
 		p.changedAt = now
 		p.ports.Status.Store(next)
-		p.ports.Send(now, next, p.notices)
+		p.ports.Bus.Publish(next, p.notices)
+		p.ports.Systemd.show(now, next)
 	}
 	p.ports.Stale.Store(false)
 	for _, published := range p.waiters {
@@ -158,11 +162,7 @@ func publishesAtOnce(action levels.Action) bool {
 	}
 }
 
-// sameStatus ignores the remaining lease and the times of the newest messages, which change all the time.
-func sameStatus(a, b *levels.Status) bool {
-	return reflect.DeepEqual(withoutTimes(a), withoutTimes(b))
-}
-
+// withoutTimes omits the remaining lease and the times of the newest messages, which change all the time.
 func withoutTimes(status *levels.Status) levels.Status {
 	bare := *status
 	bare.LeaseRemaining = 0

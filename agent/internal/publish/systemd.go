@@ -53,8 +53,8 @@ func (s *Systemd) Ping(now levels.Instant) {
 	s.pingAt = now.Add(s.watchdog / 3)
 }
 
-// Show changes the status line, at once or at LineDeadline.
-func (s *Systemd) Show(now levels.Instant, status *levels.Status) {
+// show changes the status line, at once or at LineDeadline.
+func (s *Systemd) show(now levels.Instant, status *levels.Status) {
 	if s.wanted = statusText(status); now >= s.LineDeadline() {
 		s.SendLine(now)
 	}

@@ -32,8 +32,7 @@ type Call struct {
 	// Name is also the topic of the problem.
 	Name string
 	// Kind is levels.ProblemTaskFailed if empty.
-	Kind levels.ProblemKind
-	// Timeout limits the task.
+	Kind    levels.ProblemKind
 	Timeout time.Duration
 	// Then runs in the loop after the call has ended. It can be nil.
 	Then func(error)
@@ -64,18 +63,15 @@ func (r *Runner) Send(ctx context.Context, result Result) {
 	}
 }
 
-// Serve starts a task whose context ends with the loop.
-func (r *Runner) Serve(do func(context.Context) Result) {
-	r.group.Go(func() { r.Send(r.context, do(r.context)) })
-}
+// Go starts a task whose context ends with the loop.
+func (r *Runner) Go(do func(context.Context)) { r.group.Go(func() { do(r.context) }) }
 
 // Run starts a task whose context also ends after a timeout.
 func (r *Runner) Run(timeout time.Duration, do func(context.Context) Result) {
-	r.Serve(func(ctx context.Context) Result {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
+	r.group.Go(func() {
+		ctx, cancel := context.WithTimeout(r.context, timeout)
 		defer cancel()
-
-		return do(ctx)
+		r.Send(r.context, do(ctx))
 	})
 }
 

@@ -3,6 +3,8 @@ package timers
 
 import (
 	"math"
+	"sync"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/levels"
@@ -43,16 +45,46 @@ type Timer struct {
 
 // Table runs timers in the order of their rows, and wakes the loop for the earliest one. The loop owns it.
 type Table struct {
-	*alarm
+	// Expired receives at the time of WakeAt, and may receive too early. It has capacity 1 and is never closed.
+	Expired chan struct{}
+	WakeAt  func(at levels.Instant)
+	Stop    func()
 
 	timers []Timer
 	// nextBatch is the earliest wake-up that needs a batch. Only a batch changes it.
 	nextBatch levels.Instant
 }
 
-// New returns a table that uses a timer of the kernel, which it then owns. If that is nil, it uses one of Go with the clock.
+// New returns a table that wakes the loop by a timer of the kernel, which it then owns. That timer counts the time in
+// suspend, like the clock. If it is nil, the table uses a timer of Go.
 func New(kernel *lease.Timer, clock func() levels.Instant, timers []Timer) *Table {
-	return &Table{alarm: newAlarm(kernel, clock), timers: timers}
+	t := &Table{Expired: make(chan struct{}, 1), timers: timers}
+	notify := func() {
+		select {
+		case t.Expired <- struct{}{}:
+		default:
+		}
+	}
+	if kernel == nil {
+		after := time.AfterFunc(time.Hour, notify)
+		t.WakeAt, t.Stop = func(at levels.Instant) { after.Reset(max(0, at.Sub(clock()))) }, func() { after.Stop() }
+
+		return t
+	}
+	var waiting sync.WaitGroup
+	waiting.Go(func() {
+		for kernel.Expired() {
+			notify()
+		}
+	})
+	t.WakeAt = func(at levels.Instant) { kernel.Set(int64(at)) }
+	t.Stop = func() {
+		kernel.Interrupt()
+		waiting.Wait()
+		kernel.Close()
+	}
+
+	return t
 }
 
 // RunDue runs the timers whose deadline has passed, except those of kind AfterBatch. It reports whether a batch must follow.

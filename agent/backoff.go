@@ -45,7 +45,7 @@ func (b *backoffText) reportBackoff(view *levels.View) {
 	}
 	b.problems.Set("promote", levels.ProblemPromoteFailed,
 		fmt.Sprintf("promote to %s failed %s: %s; the cluster gives this node no role %s; "+
-			"put it right, then \"cssc sequence retry promote\" or \"cssc unlock\"",
+			"fix the cause, then \"cssc sequence retry promote\" or \"cssc unlock\"",
 			backoff.Role, times, clusterview.ShortReason(backoff.Reason), b.endText(backoff)),
 		"cssc unlock", problems.RetryPromote)
 }

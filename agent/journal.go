@@ -68,7 +68,7 @@ func (h *JournalHandler) Handle(_ context.Context, record slog.Record) error {
 
 			return
 		}
-		fields["CSSC_"+fieldName(group+attr.Key)] = value // also if empty, because the catalog refers to it
+		fields["CSSC_"+fieldName(group+attr.Key)] = value // even if empty, because the catalog refers to it
 		if value != "" {
 			text.WriteString(separator + group + attr.Key + "=" + quoteWhenNeeded(value))
 			separator = " "

@@ -10,7 +10,7 @@ import (
 )
 
 // leavePart holds a shutdown that is complete but for the vote of this node. Without that vote the master might lose
-// the majority, and the guard would kill its services before they could be stopped in order.
+// the majority, and the guard would kill its services before they could be stopped gracefully.
 type leavePart struct {
 	*common
 	election  *electionPart

@@ -22,7 +22,7 @@ const leftoverAlarmDelay = 2 * time.Second
 
 // leftoverPart holds what may still run of a mastership that this node has given up. Until systemd has stopped it, the
 // node counts as serving: it renews its lease, so that no other node starts. If the lease is lost, it keeps the record for the
-// guard, objects to candidates, and is no candidate itself.
+// guard, objects to candidates, and is not a candidate itself.
 type leftoverPart struct {
 	*common
 	election  *electionPart
@@ -47,7 +47,7 @@ type leftoverPart struct {
 	mounted bool
 	// lostTerm is the newest mastership whose demote has outlasted its lease.
 	lostTerm levels.Term
-	// elsewhere names another live node and its leftovers, by gossip. This node is no candidate and hands over to no node meanwhile.
+	// elsewhere names another live node and its leftovers, by gossip. This node is not a candidate and hands over to no node meanwhile.
 	elsewhere string
 	// retryAt is the time of the next attempt to stop them.
 	retryAt levels.Instant
@@ -190,7 +190,7 @@ func (p *leftoverPart) logFoundRunning(members []levels.Member, wereKilled bool)
 }
 
 // canStop reports whether there are leftovers, and no attempt to stop them that has not ended. A master may still
-// stop its units in order.
+// stop its units gracefully.
 func (p *leftoverPart) canStop() bool {
 	return p.remain() && !p.isStopping && p.unitTasks.members != nil &&
 		(p.view.Role != levels.RoleMaster || p.isDemoteOverdue())

@@ -140,7 +140,7 @@ func TestUnreadableSystemdDelaysStart(t *testing.T) {
 	})
 }
 
-// Goal: a cluster at rest allocates little memory, whatever the speed of the machine.
+// Goal: an idle cluster allocates little memory, whatever the speed of the machine.
 // Method: the allocations of the process in ten minutes of three agents in virtual time, with 12,000 renewals and their
 // answers. It is not parallel, so no other test allocates meanwhile.
 func TestAllocationsAtRest(t *testing.T) {

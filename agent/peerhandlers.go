@@ -67,10 +67,11 @@ func (a *Agent) servePeers(ctx context.Context, peers Peers) {
 func (a *Agent) dispatchPeerRequest(ctx context.Context, handlers map[string]handler, request PeerRequest) []byte {
 	var received requestEnvelope
 	if err := json.Unmarshal(request.Data, &received); err != nil {
-		return encodeResponse(nil, fmt.Errorf("%w: the question cannot be read: %s", levels.ErrInvalid, err.Error()))
+		return encodeResponse(nil, fmt.Errorf("%w: the request cannot be read: %s", levels.ErrInvalid, err.Error()))
 	}
 	handle := handlers[received.Ask]
 	if handle == nil || received.Version != protocolVersion {
+		// Released nodes recognize this text, see levels.LegacyProblem.
 		text := fmt.Sprintf("its cssc-agent is of version %s and does not know the question %.40q (%d)",
 			a.options.Version, received.Ask, received.Version)
 

@@ -42,7 +42,7 @@ type Units interface {
 
 // RoleFiles are the files without which systemd starts no unit of a role. It is implemented by units.RoleFiles.
 type RoleFiles interface {
-	// Create creates the folder of the files. isNew means that systemd may not check them yet, until its next reload.
+	// Create creates the directory of the files. isNew means that systemd may not check them yet, until its next reload.
 	Create() (isNew bool, err error)
 	// Set creates or removes the file of a role. It may be repeated.
 	Set(role levels.Role, exists bool) error
@@ -57,7 +57,7 @@ type System interface {
 	PreparingForShutdown(ctx context.Context) (bool, error)
 	// Stopping reports whether PID 1 is stopping all units.
 	Stopping(ctx context.Context) (bool, error)
-	// Inhibitors returns who forbids a shutdown now, and why.
+	// Inhibitors returns the processes that block a shutdown now, and their reasons.
 	Inhibitors(ctx context.Context) ([]string, error)
 	// CanSoftReboot reports whether systemd has soft reboots.
 	CanSoftReboot(ctx context.Context) (bool, error)

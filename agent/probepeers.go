@@ -94,7 +94,7 @@ func (p *probePart) resourceGate(order levels.StartUnits) func(context.Context) 
 	for _, r := range p.config.Load().Resources {
 		if r.Target == order.Target && (len(order.Units) == 0 || slices.Contains(order.Units, r.Unit())) {
 			g.names, g.units = append(g.names, r.Name), append(g.units, r.Unit())
-			p.applyProbe(r, p.results[r.Name]) // with the role, it is no stray any more
+			p.applyProbe(r, p.results[r.Name]) // with the role, it is no longer a stray
 		}
 	}
 	if _, canProbe := p.ports.Units.(resourceProber); !canProbe || len(g.names) == 0 {

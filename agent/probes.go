@@ -214,7 +214,7 @@ func (r probeResult) describe(name string) string {
 	return fmt.Sprintf("resource %s runs without its role", name)
 }
 
-// withoutHealthyMonitors removes the status texts of resource monitors that are no warnings.
+// withoutHealthyMonitors removes the status texts of resource monitors that are not warnings.
 func withoutHealthyMonitors(texts map[string]string) map[string]string {
 	maps.DeleteFunc(texts, func(unit, text string) bool {
 		return strings.HasPrefix(unit, "cssc-monitor@") && strings.HasPrefix(text, config.HealthyMonitorStatus)

@@ -249,7 +249,7 @@ func decodeError(node levels.NodeID, r *errorEnvelope) error {
 func encodeRequest(method string, body any) ([]byte, error) {
 	inner, err := json.Marshal(body)
 	if err != nil {
-		return nil, fmt.Errorf("write the question %s: %w", method, err)
+		return nil, fmt.Errorf("encode the request %s: %w", method, err)
 	}
 
 	return json.Marshal(requestEnvelope{Version: protocolVersion, Ask: method, Body: inner})
@@ -298,7 +298,7 @@ func typedHandler[Q any](answer func(ctx context.Context, from levels.NodeID, re
 		decoder := json.NewDecoder(bytes.NewReader(body))
 		decoder.DisallowUnknownFields()
 		if err := decoder.Decode(&request); err != nil {
-			return nil, fmt.Errorf("%w: the question is not understood: %s; do the nodes run different versions?", levels.ErrRefused, err.Error())
+			return nil, fmt.Errorf("%w: the request is not understood: %s; do the nodes run different versions?", levels.ErrRefused, err.Error())
 		}
 
 		return answer(ctx, from, request)

@@ -72,7 +72,7 @@ func (a *Agent) reload(ctx context.Context) (restarts bool, err error) {
 	if err != nil {
 		a.journal.Log(journal.ConfigRefused, "error", err.Error())
 
-		return false, fmt.Errorf("reload: %w: the running configuration stays in force:\n%s", levels.ErrInvalid, err.Error())
+		return false, fmt.Errorf("reload: %w: the running configuration stays active:\n%s", levels.ErrInvalid, err.Error())
 	}
 	if err := a.stageUnits(ctx, &next); err != nil {
 		return false, err

@@ -31,8 +31,8 @@ const (
 	followLimit = 24 * time.Hour
 )
 
-// remotePart holds the operations on other nodes that were requested here. They are not in the boot log, so nobody
-// follows them after a restart of the agent.
+// remotePart holds the operations on other nodes that were requested here. They are not in the boot log, so a
+// restarted agent does not follow them.
 type remotePart struct {
 	*common
 	gossip     *gossipPart

@@ -20,7 +20,7 @@ type resyncResult struct {
 	alive    map[levels.ClientID]bool
 	aliveErr error
 	clients  []levels.ClientID
-	// announced: the shutdown was announced before the query.
+	// announced reports that the shutdown was announced before the query.
 	announced   bool
 	preparing   bool
 	stopping    bool

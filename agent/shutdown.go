@@ -60,7 +60,7 @@ func (s *shutdownPart) handleAnnounced(mode levels.Mode) {
 const reasonShutdownCanceled = "the operating system has canceled its shutdown"
 
 // cancelShutdown keeps the node running if the operating system has canceled its shutdown, as "shutdown -c" and
-// "systemctl cancel" do. logind sends no signal for that. The services are stopped in order, and the node is then down.
+// "systemctl cancel" do. logind sends no signal for that. The services are stopped gracefully, and the node is then down.
 func (l *loop) cancelShutdown(found resyncResult) {
 	if !l.shutdown.detectCancel(found) {
 		return

@@ -14,7 +14,7 @@ import (
 )
 
 // strayPart handles units of a role that run on this node although it does not have the role. They were started before
-// systemd had their condition, or by something that systemd does not control, as mount(8).
+// systemd had their condition, or by something that systemd does not control, such as mount(8).
 type strayPart struct {
 	*common
 	role      *rolePart

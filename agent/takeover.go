@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// takeoverTimeout bounds the question to a possible successor. It is shorter than the time for which cssc waits.
+	// takeoverTimeout bounds the request to a possible successor. It is shorter than the time for which cssc waits.
 	takeoverTimeout = 5 * time.Second
 	// sparesTimeout is the same for the others once the vice has nothing in the way, because it takes over then.
 	sparesTimeout = 200 * time.Millisecond
@@ -35,7 +35,7 @@ type takeoverResponse struct {
 }
 
 // takeoverObstacles asks the nodes that could take over from this master what is in the way. A node that does not know
-// the question, or has just failed, reports nothing.
+// the request, or has just failed, reports nothing.
 func (a *Agent) takeoverObstacles(ctx context.Context, operation levels.OperationRequested) map[levels.NodeID][]levels.Problem {
 	status, kind := a.Status(), operation.Kind
 	movesRole := kind == levels.OperationSwitchover || kind == levels.OperationDisqualify || kind == levels.OperationShutdown ||
@@ -46,9 +46,9 @@ func (a *Agent) takeoverObstacles(ctx context.Context, operation levels.Operatio
 	ctx, cancel := context.WithTimeout(ctx, takeoverTimeout)
 	defer cancel()
 	units := masterUnits(status)
-	var questions sync.WaitGroup
+	var requests sync.WaitGroup
 	var broken map[string]string
-	questions.Go(func() { broken, _ = a.options.Ports.Units.Unstartable(ctx, slices.Sorted(maps.Keys(units))) })
+	requests.Go(func() { broken, _ = a.options.Ports.Units.Unstartable(ctx, slices.Sorted(maps.Keys(units))) })
 	type reply struct {
 		node      levels.NodeID
 		obstacles []levels.Problem
@@ -60,7 +60,7 @@ func (a *Agent) takeoverObstacles(ctx context.Context, operation levels.Operatio
 	for _, node := range status.Nodes {
 		if !node.Self && node.Alive && node.Eligible && (operation.To == "" || operation.To == node.Node) {
 			asked++
-			questions.Go(func() { replies <- reply{node.Node, a.askTakeover(asking, node.Node, units)} })
+			requests.Go(func() { replies <- reply{node.Node, a.askTakeover(asking, node.Node, units)} })
 		}
 	}
 	obstacles := map[levels.NodeID][]levels.Problem{}
@@ -71,7 +71,7 @@ func (a *Agent) takeoverObstacles(ctx context.Context, operation levels.Operatio
 			time.AfterFunc(sparesTimeout, stop)
 		}
 	}
-	questions.Wait()
+	requests.Wait()
 	for node, list := range obstacles {
 		obstacles[node] = slices.DeleteFunc(list, func(obstacle levels.Problem) bool {
 			return broken[obstacle.Unit] != "" // this master could not start it again either

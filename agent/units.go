@@ -24,7 +24,7 @@ const emptyTargetDelay = 50 * time.Millisecond
 var errLeftToSystemd = errors.New("left to systemd, which is stopping everything")
 
 // unitPart holds the members of the targets and the tasks on units. The starts and stops of empty plain targets run
-// one after the other, since nobody waits for them.
+// one after the other, since the machine does not wait for them.
 type unitPart struct {
 	*common
 

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"maps"
 	"slices"
 	"time"
@@ -239,6 +240,9 @@ func (f *fakeRoleFiles) Set(role levels.Role, exists bool) error {
 	defer f.mu.Unlock()
 	if exists && f.fail.roleFiles {
 		return errFull
+	}
+	if exists && f.roleFiles == nil {
+		return fs.ErrNotExist
 	}
 	if f.roleFiles[role] != exists {
 		f.roleFiles[role] = exists

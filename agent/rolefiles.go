@@ -27,11 +27,12 @@ type roleFilePart struct {
 	mustReload bool
 }
 
-// open creates the directory of the files. restored reports that an agent ran before in this boot.
-func (r *roleFilePart) open(restored bool) {
+// open creates the directory of the files. isLate reports that systemd may have generated units without it, and so without
+// their conditions.
+func (r *roleFilePart) open(isLate bool) {
 	isNew, err := r.ports.RoleFiles.Create()
 	r.problems.Check("role files", levels.ProblemStateUnwritable, err)
-	r.mustReload = isNew && restored
+	r.mustReload = r.mustReload || isNew && isLate
 }
 
 // set creates or removes the file of a role if that is not done.
@@ -66,10 +67,11 @@ func (r *roleFilePart) update() {
 	r.problems.Check("role files", levels.ProblemStateUnwritable, r.err)
 }
 
-// check writes the files again, in case someone has removed one, and loads the conditions if they are
+// check creates the directory and the files again, in case they were removed, and loads the conditions if they are
 // missing.
 func (r *roleFilePart) check(mustReload bool) {
 	r.mustReload = r.mustReload || mustReload
+	r.open(true)
 	clear(r.exists)
 	r.update()
 	if !r.mustReload || r.tasks.IsRunning(callConditions) {

@@ -135,3 +135,20 @@ func TestConditionsAreLoadedAfterUpgrade(t *testing.T) {
 		r.end()
 	})
 }
+
+// TestRemovedRoleDirectoryReturns removes the directory of the files under a running master. The agent must create both again,
+// and reload systemd once, because a generator that ran meanwhile has left out the conditions.
+func TestRemovedRoleDirectoryReturns(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		r := w.startAgent()
+		w.waitUp()
+		w.set(func() { w.roleFiles = nil })
+		time.Sleep(3 * resync.IdleInterval)
+		reloads := 0
+		w.set(func() { reloads = w.reloads })
+		if roles, found := w.heldRoles(), r.agent.Status().Problems; roles != "master" || reloads != 1 || len(found) > 0 {
+			w.t.Errorf("files %q, %d reloads, problems %q; want that of the master, one and none", roles, reloads, found)
+		}
+		r.end()
+	})
+}

@@ -7,8 +7,8 @@
 //
 //   - ports.go: what the agent needs from systemd, logind, the bus, the other nodes and the disk
 //   - agent.go, requests.go, remote.go: the methods that clients call; they wait for the loop
-//   - loop.go: the queue, the timer, and processBatch with the order of the effects
-//   - the file of the part that you want to change
+//   - loop.go, timers.go: the queue, processBatch with the order of the effects, and the table of timers
+//   - parts.go, then the file or the package under internal of the part that you want to change
 //
 // # Guarantees
 //
@@ -26,9 +26,9 @@
 // # Concurrency
 //
 //   - One goroutine owns the loop and its parts. Nothing in it blocks but its select and its own writes.
-//   - What may take long is a task: taskRunner runs it, and its result returns as an event.
+//   - What may take long is a task: package tasks runs it, and the loop applies its result.
 //   - Only a task may call methods of Agent, since they wait for the loop.
-//   - A part has only the fields that it uses. What concerns several parts is a method of the loop.
+//   - Only the methods of a part assign its fields.
 //
 // # Errors
 //

@@ -160,13 +160,13 @@ func (c *clusterOpsPart) nextNumber(now levels.Instant) levels.OperationID {
 func (l *loop) stepClusterOps(now levels.Instant, event clusterops.Event) clusterops.Result {
 	result := l.clusterOps.advance(now, event)
 	for _, action := range result.Actions {
-		l.performClusterOps(now, action)
+		l.performClusterOps(action)
 	}
 
 	return result
 }
 
-func (l *loop) performClusterOps(now levels.Instant, action clusterops.Action) {
+func (l *loop) performClusterOps(action clusterops.Action) {
 	switch action := action.(type) {
 	case clusterops.BeginOperation:
 		if action.Why != "" {

@@ -264,8 +264,8 @@ func (l *loop) handleStepResult(next queuedEvent, result levels.Result) {
 	}
 }
 
-func (l *loop) applyConfig(next *config.Config) {
-	*next = l.election.keepVoters(*next)
+func (l *loop) applyConfig(loaded *config.Config) {
+	next := new(l.election.keepVoters(*loaded)) // a copy: after a restart, tasks already read the loaded one
 	l.setConfig(next)
 	l.problems.Check("config", levels.ProblemStateUnwritable, l.ports.Store.SaveConfig(*next))
 	l.resync.Request()

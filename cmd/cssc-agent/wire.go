@@ -91,7 +91,7 @@ type node struct {
 func newNode(ctx context.Context, s settings, log *slog.Logger) *node {
 	n := &node{
 		log:    log,
-		driver: units.NewDriver(units.Options{Address: s.bus, Logger: log, AddressSocket: config.AddressSocket}),
+		driver: units.NewDriver(units.Options{Address: s.bus, Logger: log}),
 		system: units.NewSystem(units.Options{Address: s.bus, Logger: log}),
 	}
 	n.ctx, n.fail = context.WithCancelCause(ctx)

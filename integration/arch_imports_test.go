@@ -19,7 +19,7 @@ func rules() map[string]rule {
 
 	return map[string]rule{
 		"levels":  {std: pure},
-		"units":   {imports: []string{"levels", "godbus", "go-systemd", "x/sys"}},
+		"units":   {imports: []string{"levels", "internal/addressunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "godbus"}},
 		"agent": {imports: []string{
@@ -38,6 +38,7 @@ func rules() map[string]rule {
 		"agent/internal/publish":  {imports: []string{"levels", "agent/config", "agent/internal/journal", "agent/internal/problems", "agent/internal/timers"}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store"}},
+		"internal/addressunit":  {imports: []string{}},
 		"internal/diagnose":     {std: pure, imports: []string{"levels"}},
 
 		"serfcmm/election":     {std: pure},
@@ -52,12 +53,12 @@ func rules() map[string]rule {
 		"levels/clusterops": {std: pure, imports: []string{"levels"}},
 		"levels/timeline":   {std: pure, imports: []string{"levels"}},
 
-		"agent/config": {imports: []string{"levels", "serfcmm/election", "toml"}},
+		"agent/config": {imports: []string{"levels", "serfcmm/election", "internal/addressunit", "toml"}},
 		"agent/lease":  {imports: []string{"x/sys"}},
 
 		"agent/sdnotify": {imports: []string{"x/sys"}},
 
-		"agent/address":  {imports: []string{"netlink"}},
+		"agent/address":  {imports: []string{"internal/addressunit", "netlink"}},
 		"agent/resource": {imports: []string{"levels", "agent/config"}},
 
 		"agent/clusterview": {std: slices.Concat(pure, []string{"unicode/utf8"}), imports: []string{"levels", "agent/config", "serfcmm/election"}},

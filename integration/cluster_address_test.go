@@ -7,9 +7,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -23,6 +25,7 @@ const (
 	sharedIPv6    = "2001:db8::100"
 	nextAddress   = "192.0.2.101"
 	viceAddress   = "192.0.2.102"
+	holderUnit    = "cssc-address.service"
 	addressText   = "[[address]]\nip = \"" + sharedAddress + "/24\"\nlevel = 1\n[[address]]\nip = \"" + sharedIPv6 + "/128\"\ninterface = \"host0\"\n" +
 		"[[address]]\nip = \"" + viceAddress + "/24\"\nrole = \"vice\"\n"
 )
@@ -113,9 +116,9 @@ func (a *addressCluster) awaitViceAddress(when string) {
 // TestAddressStaysOnOneNode
 //
 // Goal: the addresses of the master and the vice are on one node at most, whatever fails, and always return to the node with the role.
-// Method: observers on the network ask every 10 ms who has the address. Meanwhile the addresses are deleted, the interface
-// goes down, the role is handed over, and the master loses its processes, its CPU time or its network. The nodes have both
-// versions of systemd.
+// Method: observers on the network ask every 10 ms who has the address. Meanwhile the holder restarts, the addresses are deleted,
+// the interface goes down, the role is handed over, and the master loses its processes, its CPU time or its network.
+// The nodes have both versions of systemd.
 func TestAddressStaysOnOneNode(t *testing.T) {
 	a := &addressCluster{newStoppedCluster(t, lab.ClusterConfig{Size: 3, More: addressText}, 2*time.Second)}
 	a.Boot(t)
@@ -125,10 +128,14 @@ func TestAddressStaysOnOneNode(t *testing.T) {
 	roles := a.waitRoles()
 	a.awaitAddresses("after the boot", roles.master)
 
+	changes := (&testNode{roles.master, t}).monitorAddress(sharedAddress)
+	for _, verb := range []string{"kill --signal=KILL", "restart", "stop"} {
+		roles.master.Run(t, "sh", "-c", "systemctl "+verb+" "+holderUnit+" || true") // the address units cancel a stop
+		changes.requireKept("after systemctl " + verb + " " + holderUnit)
+	}
 	for _, command := range []string{
 		"ip address del " + sharedAddress + "/32 dev host0; ip address del " + sharedIPv6 + "/128 dev host0",
 		"ip link set host0 down; ip link set host0 up",
-		"systemctl kill --signal=KILL 'cssc-address@*.service'",
 		"systemctl restart 'cssc-address@*.service'",
 		"systemctl kill --signal=KILL cssc-agent.service",
 	} {
@@ -142,11 +149,7 @@ func TestAddressStaysOnOneNode(t *testing.T) {
 		t.Errorf("cssc members does not show the units of the addresses:\n%s", members)
 	}
 
-	roles.master.Run(t, "cssc", "switchover", "--yes", "--reason", "test")
-	roles = a.waitRoles()
-	a.awaitAddresses("after the switchover", roles.master)
-	next := &testNode{roles.master, t}
-	next.awaitOutput(sharedAddress+": added", "journalctl", "-q", "-u", "cssc-address-early")
+	roles = a.switchToDelayedUnit(roles)
 
 	for _, fault := range []struct {
 		name       string
@@ -161,7 +164,7 @@ func TestAddressStaysOnOneNode(t *testing.T) {
 			n.Thaw(t)
 		}},
 		{"has a stopped agent, guard and address", func(n *lab.Node) {
-			n.Run(t, "sh", "-c", "systemctl kill --signal=STOP cssc-agent.service cssc-guard.service 'cssc-address@*.service'")
+			n.Run(t, "sh", "-c", "systemctl kill --signal=STOP cssc-agent.service cssc-guard.service "+holderUnit)
 		}, func(*lab.Node) {}},
 	} {
 		a.fault("the master %s", fault.name)
@@ -181,25 +184,137 @@ func TestAddressStaysOnOneNode(t *testing.T) {
 	}
 }
 
+// switchToDelayedUnit hands over to a node on which a drop-in delays the unit of the address. The address must come once, after the delay.
+func (a *addressCluster) switchToDelayedUnit(before clusterRoles) clusterRoles {
+	t, next := a.t, &testNode{before.vice, a.t}
+	t.Helper()
+	const dropIn = "/etc/systemd/system/cssc-address@" + sharedAddress + ".service.d/delay.conf"
+	next.WriteFile(t, dropIn, "[Service]\nExecStartPre=/bin/sleep 4\nExecStartPre=/bin/cp "+monitorFile+" /run/before-start\n")
+	next.Run(t, "systemctl", "daemon-reload")
+	changes := next.monitorAddress(viceAddress)
+	changes.address = sharedAddress
+	before.master.Run(t, "cssc", "switchover", "--yes", "--reason", "test")
+	after := a.waitRoles()
+	a.awaitAddresses("after the switchover", after.master)
+	changes.requireKept("after a delayed start")
+	if text := next.ReadFile(t, "/run/before-start"); strings.Contains(text, sharedAddress) {
+		t.Errorf("the address was added before its unit had started:\n%s", text)
+	}
+	next.Run(t, "sh", "-c", "rm "+dropIn+"; systemctl daemon-reload")
+
+	return after
+}
+
+// monitorFile receives the kernel's notifications about the addresses of a node.
+const monitorFile = "/run/address-changes"
+
+// addressMonitor follows the kernel's notifications about one address.
+type addressMonitor struct {
+	node    *testNode
+	address string
+}
+
+// monitorAddress starts to record the notifications, and returns after a renewal of the address.
+func (n *testNode) monitorAddress(address string) addressMonitor {
+	n.t.Helper()
+	n.Run(n.t, "systemd-run", "--quiet", "--property=Type=exec", "--property=StandardOutput=append:"+monitorFile, "ip", "-o", "monitor", "address")
+	n.awaitOutput(address+"/", "cat", monitorFile)
+
+	return addressMonitor{n, address}
+}
+
+// requireKept waits for the renewals of more than one lifetime, and fails if the kernel has ever removed the address.
+func (m addressMonitor) requireKept(when string) {
+	t := m.node.t
+	t.Helper()
+	count := func() int { return strings.Count(m.node.ReadFile(t, monitorFile), m.address+"/") }
+	want := count() + 5
+	lab.Eventually(t, settleLimit, "renewals of "+m.address+" "+when, func() error {
+		if got := count(); got < want {
+			return fmt.Errorf("got %d, want %d", got, want)
+		}
+
+		return nil
+	})
+	for line := range strings.Lines(m.node.ReadFile(t, monitorFile)) {
+		if strings.HasPrefix(line, "Deleted") && strings.Contains(line, m.address+"/") {
+			t.Fatalf("the address was removed %s: %s", when, line)
+		}
+	}
+}
+
+// requireUnitOwnsAddress stops and starts the unit of an address. The kernel must have followed when systemctl returns.
+func (n *testNode) requireUnitOwnsAddress(address string) {
+	n.t.Helper()
+	for _, verb := range []string{"stop", "start"} {
+		list := n.Run(n.t, "sh", "-ec", "systemctl "+verb+" cssc-address@"+address+".service; ip -br address")
+		if strings.Contains(list, address+"/") != (verb == "start") {
+			n.t.Errorf("after the %s of the unit of %s, the node has:\n%s", verb, address, list)
+		}
+	}
+}
+
+// checkBareInterface gives the node addresses on an interface that has none of its own. Clients reach them while their units run.
+// A masked unit adds no address, and a unit fails when its interface is removed.
+func (n *testNode) checkBareInterface(network *lab.Lab) {
+	t := n.t
+	t.Helper()
+	const first, second, ipv6, masked = "198.51.100.100", "198.51.100.101", "2001:db8:1::100", "198.51.100.102"
+	if output, err := network.Command(t.Context(), "ip", "address", "add", "2001:db8:1::1/64", "dev", lab.ClientBridge, "nodad").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, output)
+	}
+	n.Run(t, "ip", "-4", "address", "flush", "dev", lab.ClientInterface)
+	n.Run(t, "systemctl", "mask", "cssc-address@"+masked+".service")
+	text := ""
+	for _, ip := range []string{first + "/24", second + "/24", ipv6 + "/64", masked + "/24"} {
+		text += fmt.Sprintf("[[address]]\nip = %q\ninterface = %q\n", ip, lab.ClientInterface)
+	}
+	n.config(text)
+	n.Run(t, "cssc", "reload")
+	reach := func(ip string) {
+		lab.Eventually(t, settleLimit, "an answer from "+ip, func() error {
+			if _, err := network.DialTCP(net.JoinHostPort(ip, "9"), 200*time.Millisecond); !errors.Is(err, syscall.ECONNREFUSED) {
+				return fmt.Errorf("got %w, want a refusal by the node", err)
+			}
+
+			return nil
+		})
+	}
+	for _, ip := range []string{first, second, ipv6} {
+		reach(ip)
+		n.requireUnitOwnsAddress(ip)
+	}
+	list := n.Run(t, "sh", "-ec", "systemctl kill --signal=STOP "+holderUnit+"; systemctl stop cssc-address@"+first+".service cssc-address@"+ipv6+
+		".service; ip -br address; systemctl kill --signal=CONT "+holderUnit)
+	if strings.Contains(list, first) || strings.Contains(list, ipv6) || strings.Contains(list, masked) {
+		t.Errorf("a stopped or masked unit has its address while the holder is frozen:\n%s", list)
+	}
+	reach(second)
+	n.awaitOutput("no route", "sh", "-c", "ip route get 2001:db8:1::1 >/dev/null 2>&1 || echo no route")
+	n.Run(t, "ip", "link", "delete", lab.ClientInterface)
+	n.awaitOutput(second+": this node has no interface", "cssc", "status")
+	n.awaitOutput("failed", "systemctl", "is-active", "cssc-address@"+second+".service")
+}
+
 // TestAddressThatCannotBeTaken
 //
 // Goal: a cluster of one names why it cannot take an address, takes another one as soon as the configuration has it, and
 // keeps it beside systemd-networkd, and beside another machine, which it names.
 // Method: another machine on the network uses the first address, and later takes the last one. The second one is on no network of
-// the node.
+// the node. At last the addresses move to an interface without an address, which is then removed.
 func TestAddressThatCannotBeTaken(t *testing.T) {
 	for _, suite := range lab.Suites() {
 		t.Run(suite, func(t *testing.T) {
 			t.Parallel()
 			network := lab.New(t)
-			n := &testNode{network.Node(t, lab.NodeConfig{Suite: suite}), t}
+			n := &testNode{network.Node(t, lab.NodeConfig{Suite: suite, ClientNetwork: true}), t}
 			n.Install(t)
 			used := network.HostAddress(t)
 			n.config("[[address]]\nip = \"" + used + "/24\"\n")
 			n.Boot(t)
 			n.awaitOutput("is used by another machine", "cssc", "status")
-			n.config("[[address]]\nip = \"198.51.100.7/24\"\n")
-			n.awaitOutput("no interface of this node has an address in the network 198.51.100.0/24", "cssc", "verify")
+			n.config("[[address]]\nip = \"203.0.113.7/24\"\n")
+			n.awaitOutput("no interface of this node has an address in the network 203.0.113.0/24", "cssc", "verify")
 			n.config("[[address]]\nip = \"" + sharedAddress + "/24\"\n")
 			n.Run(t, "cssc", "reload")
 			n.Run(t, "cssc", "sequence", "skip")
@@ -227,7 +342,9 @@ func TestAddressThatCannotBeTaken(t *testing.T) {
 				t.Fatalf("%v: %s", err, output)
 			}
 			n.awaitOutput("another machine, 02:00:00:00:00:fe, uses it, too", "cssc", "status")
+			n.awaitOutput("uses it, too", "journalctl", "-q", "-u", "cssc-address@"+nextAddress)
 			n.awaitOutput(nextAddress+"/32", "ip", "-br", "address")
+			n.checkBareInterface(network)
 		})
 	}
 }

@@ -35,7 +35,11 @@ func newUpgradeCluster(t *testing.T, release string, size int) *upgradeCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := newStoppedCluster(t, lab.ClusterConfig{Size: size, DBusDaemon: true}, calmLease)
+	settings := lab.ClusterConfig{Size: size, DBusDaemon: true}
+	if release != lab.FirstRelease {
+		settings.More = "[[address]]\nip = \"" + sharedAddress + "/24\"\n"
+	}
+	f := newStoppedCluster(t, settings, calmLease)
 	u := &upgradeCluster{f, &pairCluster{f.Cluster, t}, released, current}
 	u.pair.install()
 	for _, node := range f.Members() {
@@ -186,12 +190,14 @@ func TestUpgradeFromRelease(t *testing.T) {
 	})
 }
 
-// TestUpgradeFromSecondRelease upgrades the nodes in random order, and downgrades them again. No role changes, and each
-// service keeps its process.
+// TestUpgradeFromSecondRelease upgrades the nodes in random order, and downgrades them again. No role changes, each
+// service keeps its process, and the master keeps its address. After the upgrade, a restart of its unit moves the address to the holder.
 func TestUpgradeFromSecondRelease(t *testing.T) {
 	t.Parallel()
 	u := newUpgradeCluster(t, lab.SecondRelease, 3)
 	before, recorders := u.waitStable(), u.recorderProcesses()
+	master := &testNode{before.master, t}
+	changes := master.monitorAddress(sharedAddress)
 	for _, step := range []struct{ name, tree string }{{"upgraded", u.current}, {"downgraded", u.released}} {
 		for _, node := range u.shuffled() {
 			u.fault("%s is %s", node.Name, step.name)
@@ -199,6 +205,11 @@ func TestUpgradeFromSecondRelease(t *testing.T) {
 			u.requireUnchanged(before, recorders)
 		}
 		u.pair.waitEntries("all nodes are " + step.name)
+		changes.requireKept("when all nodes were " + step.name)
+		if step.tree == u.current {
+			master.requireUnitOwnsAddress(sharedAddress)
+			master.Run(t, "truncate", "--size=0", monitorFile)
+		}
 	}
 }
 

@@ -195,7 +195,7 @@ func resultText(properties map[string]dbus.Variant, state *state) string {
 			return fmt.Sprintf("exit status %d", status) + ownReason(properties)
 		}
 
-		return "one of its commands exited with an error"
+		return "one of its commands exited with an error" + ownReason(properties)
 	case "signal", "core-dump":
 		if code == codeKilled || code == codeDumped {
 			return fmt.Sprintf("killed by signal %d", status)

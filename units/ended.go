@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -213,7 +214,7 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 		}
 
 		return levels.OutcomeFailed, firstNonEmpty(resultText(properties, s), "failed")
-	case unitType(unit) != "service" || stopped || exit == 0 || result != "success":
+	case unitType(unit) != "service" || addressunit.Is(unit) || stopped || exit == 0 || result != "success":
 		return levels.OutcomeDone, "stopped on request"
 	case value[string](properties, "Type") == "oneshot" || len(s.triggeredBy) > 0:
 		return levels.OutcomeWaiting, ""

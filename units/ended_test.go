@@ -38,6 +38,7 @@ func TestClassifyEnd(t *testing.T) {
 		{"runtime limit", "a.service", ended("failed"), "exec", "timeout", onRequest, 8, "failed stop timed out"},
 		{"stop timed out", "a.service", ended("failed"), "exec", "timeout", onRequest, 0, "done stopped on request: stop timed out"},
 		{"stopped with an error", "a.service", ended("failed"), "exec", "signal", onRequest, 0, "done stopped on request: killed by signal 9"},
+		{"stopped address", "cssc-address@192.0.2.100.service", ended("inactive"), "oneshot", "success", 2, 0, "done stopped on request"},
 		{"stopped", "a.service", ended("inactive"), "exec", "success", onRequest, 0, "done stopped on request"},
 		{"stopped during the delay of a restart", "a.service", ended("inactive"), "exec", "signal", byItself, 0, "done stopped on request"},
 		{"no main process", "a.service", ended("inactive"), "forking", "success", 0, 0, "done stopped on request"},

@@ -4,16 +4,11 @@ import (
 	"fmt"
 	"net/netip"
 
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const (
-	addressDropIn = "50-cssc-address.conf"
-	addressPrefix = unitPrefix + "address@"
-	// earlyUnit adds the addresses while systemd starts their units.
-	earlyUnit   = unitPrefix + "address-early.service"
-	earlyDropIn = "50-cssc-address-early.conf"
-)
+const addressDropIn = "50-cssc-address.conf"
 
 // Address is an address that only a node with the role of the target has.
 type Address struct {
@@ -32,20 +27,19 @@ func GenerateAddresses(addresses []Address) map[string]string {
 	const head = "# Made by cssc-generator from " + sourcePath + ".\n"
 	out, wanted := map[string]string{}, map[string]string{}
 	for _, a := range addresses {
-		out[a.Unit+".d/"+addressDropIn] = head + fmt.Sprintf("[Service]\nEnvironment=ADDRESS=%s INTERFACE=%s ROLE=%s\n", a.IP, a.Interface, a.Target.Group)
+		out[a.Unit+".d/"+addressDropIn] = head +
+			fmt.Sprintf("[Service]\nEnvironment=ADDRESS=%s INTERFACE=%s ROLE=%s\n", a.IP, a.Interface, a.Target.Group)
+		wanted[agentUnit] = "Wants=" + addressunit.Holder + "\n" // so that a takeover does not wait for its start
 		wanted[TargetUnit(a.Target)] += "Wants=" + a.Unit + "\n"
 	}
-	for target, lines := range wanted {
-		out[target+".d/"+addressDropIn] = head + "[Unit]\n" + lines
+	for unit, lines := range wanted {
+		out[unit+".d/"+addressDropIn] = head + "[Unit]\n" + lines
 	}
 
 	return out
 }
 
-// GenerateEarly renders what starts cssc-address-early.service with the agent, and with an address that is added to the
-// configuration later. The keys are paths as in [Generated].
-func GenerateEarly() map[string]string {
-	const text = "# Made by cssc-generator from " + sourcePath + ".\n[Unit]\nWants=" + earlyUnit + "\n"
-
-	return map[string]string{agentUnit + ".d/" + earlyDropIn: text, addressPrefix + ".service.d/" + earlyDropIn: text}
-}
+// GenerateEarly returns no files.
+//
+// Deprecated: [GenerateAddresses] renders all files of the addresses.
+func GenerateEarly() map[string]string { return map[string]string{} }

@@ -3,6 +3,7 @@ package units
 import (
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -49,5 +50,5 @@ func isResource(unit string) bool { return strings.HasPrefix(unit, resourcePrefi
 
 // isGeneratedMember reports whether cssc-generator itself has made the unit a member of a target.
 func isGeneratedMember(unit string) bool {
-	return strings.HasPrefix(unit, addressPrefix) || strings.HasPrefix(unit, resourcePrefix) || strings.HasPrefix(unit, monitorPrefix)
+	return addressunit.Is(unit) || strings.HasPrefix(unit, resourcePrefix) || strings.HasPrefix(unit, monitorPrefix)
 }

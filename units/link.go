@@ -36,8 +36,7 @@ type Options struct {
 	Address string
 	// Logger receives the loss and the return of the connection. Nil discards them.
 	Logger *slog.Logger
-	// AddressSocket is the path of a datagram socket that receives the unit of each [Address] right before its start. If it is
-	// empty, none is sent.
+	// Deprecated: AddressSocket is ignored.
 	AddressSocket string
 }
 

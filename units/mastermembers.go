@@ -9,6 +9,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -31,6 +32,7 @@ type MasterMember struct {
 	// process is then one of its stop commands.
 	IsStopping bool `json:"Ending"`
 	// IsIdle reports whether an active service has neither a main process nor a stop command, so that its stop releases nothing.
+	// That includes the unit of an address, because the guard and the end of the lease remove the address.
 	IsIdle bool `json:"Idle,omitempty"`
 }
 
@@ -181,7 +183,11 @@ func (s *session) groups(ctx context.Context, states map[string]*state) ([]Maste
 		}
 		ending := p.main == 0 && (st.activeState == "deactivating" || st.inactive())
 		out[i] = MasterMember{Unit: name, Group: p.group, IsActive: !st.inactive() && st.activeState != "deactivating", IsStopping: ending}
-		if out[i].IsActive && p.main == 0 && unitType(name) == "service" {
+		switch {
+		case !out[i].IsActive || p.main != 0 || unitType(name) != "service":
+		case addressunit.Is(name):
+			out[i].IsIdle = true
+		default:
 			withoutMain = append(withoutMain, &out[i])
 		}
 	}

@@ -26,8 +26,6 @@ type memberCache struct {
 	changes uint64
 	// members belong to version. They are nil if nothing is stored.
 	members map[levels.Target][]string
-	// after holds the After= of the members that add an address, but not of masked ones.
-	after   map[string][]string
 	version cacheVersion
 	until   time.Time
 }
@@ -110,22 +108,10 @@ func (m *memberCache) isOfMaster(unit string) bool {
 	return false
 }
 
-func (m *memberCache) store(v cacheVersion, members map[levels.Target][]string, after map[string][]string) {
+func (m *memberCache) store(v cacheVersion, members map[levels.Target][]string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.members, m.after, m.version, m.until = maps.Clone(members), after, v, time.Now().Add(memberCacheTime)
-}
-
-// waitsForNone reports whether systemd can start an address without waiting for one of the units. It returns false if that is
-// not known.
-func (m *memberCache) waitsForNone(s *session, address string, units []string) bool {
-	version := m.begin(s)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	after, known := m.after[address]
-
-	return known && version.changes == m.version.changes && version.conn == m.version.conn &&
-		!slices.ContainsFunc(units, func(unit string) bool { return slices.Contains(after, unit) })
+	m.members, m.version, m.until = maps.Clone(members), v, time.Now().Add(memberCacheTime)
 }
 
 // readTargets reads level targets with what they want. While the cache is valid, the result also has the summaries of
@@ -178,12 +164,8 @@ func (d *Driver) Members(ctx context.Context) (map[levels.Target][]string, error
 	if err != nil {
 		return nil, fmt.Errorf("list members: %w", err)
 	}
-	after, err := s.addressOrder(ctx, members)
-	if err != nil {
-		return nil, fmt.Errorf("read the order of addresses: %w", err)
-	}
 	if known {
-		d.memberCache.store(version, members, after)
+		d.memberCache.store(version, members)
 	}
 
 	return members, nil

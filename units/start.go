@@ -26,7 +26,7 @@ func (d *Driver) Start(ctx context.Context, action levels.StartUnits, report fun
 	if action.Resume {
 		w.since = monotonicOf(action.Since)
 	}
-	start := starting{task: w, readTargets: d.readTargets, cache: &d.memberCache, resume: action.Resume, lasting: !action.Target.Momentary(), addressSocket: d.link.options.AddressSocket}
+	start := starting{task: w, readTargets: d.readTargets, cache: &d.memberCache, resume: action.Resume, lasting: !action.Target.Momentary()}
 
 	return d.runAttempts(ctx, w, start.attempt)
 }
@@ -39,8 +39,6 @@ type starting struct {
 	// resume is set as soon as an earlier attempt may have requested a job.
 	resume  bool
 	lasting bool
-	// addressSocket is that of the options.
-	addressSocket string
 }
 
 func (w *starting) attempt(ctx context.Context, s *session) error {
@@ -69,7 +67,6 @@ func (w *starting) requestKnown(ctx context.Context, s *session) (requested bool
 	}
 	w.resume = true // the next attempt must not repeat a request
 	members := all[target]
-	w.addEarly(ctx, s, members)
 	s.resetStartLimits(members)
 	calls := s.callAll(ctx, []request{enqueueRequest(w.target, "start", "fail"), loadedRequest()})
 	jobs, err := s.enqueued(ctx, w.target, calls[0])
@@ -143,7 +140,6 @@ func (w *starting) wanted() []string {
 
 // request requests jobs for the given units.
 func (w *starting) request(ctx context.Context, s *session, units []string) error {
-	w.addEarly(ctx, s, w.openUnits())
 	if slices.Contains(units, w.target) {
 		s.resetStartLimits(w.openUnits())
 		w.addTarget(0)

@@ -3,9 +3,13 @@ package units
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
 )
 
 const serviceInterface = systemdName + ".Service"
@@ -43,13 +47,16 @@ func (w *statusWatch) set(path dbus.ObjectPath, text string, watch bool) bool {
 }
 
 // StatusTexts returns what those of the services that are active have reported by STATUS=, see sd_notify(3). From the first call
-// on, Changed also receives when one of them reports another text.
+// on, Changed also receives when one of them reports another text. The holder of the addresses reports for their units.
 func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string]string, error) {
 	s, err := d.link.session(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the status of services: %w", err)
 	}
 	texts := map[string]string{}
+	if slices.ContainsFunc(services, addressunit.Is) {
+		services = append(slices.DeleteFunc(slices.Clone(services), addressunit.Is), addressunit.Holder)
+	}
 	for _, service := range services {
 		path := dbus.ObjectPath(busPath(service))
 		if !d.statuses.isWatching(s.conn, path) {
@@ -75,6 +82,8 @@ func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string
 			texts[service] = reported
 		}
 	}
+	maps.Copy(texts, addressunit.Problems(texts[addressunit.Holder]))
+	delete(texts, addressunit.Holder)
 
 	return texts, nil
 }

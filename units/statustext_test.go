@@ -9,20 +9,24 @@ import (
 // TestStatusTexts
 //
 // Goal: what an active service reports is read, and a new text causes a notification.
-// Method: one active service reports a text, and then none; a stopped one has an old text.
+// Method: one active service reports a text, and then none; a stopped one has an old text. The holder reports for an address.
 func TestStatusTexts(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	service := func(activeState, text string) *fakeUnit {
 		return &fakeUnit{state: state{activeState: activeState}, typed: map[string]any{"StatusText": text}}
 	}
-	f.target("cssc-master.target", map[string]*fakeUnit{"a.service": service("active", "trouble"), "b.service": service("inactive", "old")})
+	f.target("cssc-master.target", map[string]*fakeUnit{
+		"a.service": service("active", "trouble"), "b.service": service("inactive", "old"),
+		"cssc-address.service": service("active", "192.0.2.100: conflict"),
+	})
 	d := newDriver(t, f)
 	<-d.Changed() // the connection
 	read := func(want string) {
 		t.Helper()
-		texts, err := d.StatusTexts(limited(t), []string{"a.service", "b.service"})
-		if err != nil || texts["a.service"] != want || texts["b.service"] != "" {
+		const address = "cssc-address@192.0.2.100.service"
+		texts, err := d.StatusTexts(limited(t), []string{"a.service", "b.service", address})
+		if err != nil || texts["a.service"] != want || texts["b.service"] != "" || texts[address] != "conflict" {
 			t.Errorf("got %q, %v; want %q of a.service", texts, err, want)
 		}
 	}

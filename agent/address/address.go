@@ -7,31 +7,18 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
-	"strings"
 	"syscall"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
 )
 
 // forever is the lifetime of an address that does not end.
 const forever = math.MaxUint32
 
-// unitPrefix and unitSuffix enclose the address in the name of its unit.
-const (
-	unitPrefix = "cssc-address@"
-	unitSuffix = ".service"
-)
-
 // OfUnit returns the address that a unit such as "cssc-address@192.0.2.100.service" adds.
-func OfUnit(unit string) (ip netip.Addr, ok bool) {
-	instance, isAddress := strings.CutPrefix(unit, unitPrefix)
-	if !isAddress {
-		return netip.Addr{}, false
-	}
-	ip, err := netip.ParseAddr(strings.TrimSuffix(instance, unitSuffix))
-
-	return ip, err == nil
-}
+func OfUnit(unit string) (ip netip.Addr, ok bool) { return addressunit.Parse(unit) }
 
 // Entry is an entry of an address on one interface.
 type Entry struct{ netlink.Addr }

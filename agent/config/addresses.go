@@ -8,13 +8,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // maxInterfaceName is the longest name of an interface.
 const maxInterfaceName = 15
 
-// AddressSocket is where cssc-address-early.service receives the units of addresses that the agent starts.
+// AddressSocket was the socket of cssc-address-early.service.
+//
+// Deprecated: Nothing listens there.
 const AddressSocket = "/run/cssc/address.socket"
 
 // Address is one [[address]] entry: an address that only the master or only the vice has.
@@ -29,7 +32,7 @@ type Address struct {
 }
 
 // Unit returns the unit that adds the address, such as "cssc-address@192.0.2.100.service".
-func (a Address) Unit() string { return "cssc-address@" + a.IP.Addr().String() + ".service" }
+func (a Address) Unit() string { return addressunit.Name(a.IP.Addr()) }
 
 // ChangedAddresses compares two configurations. removed are the units of the addresses that the next one does not have any more,
 // or for another role. moved are the addresses that may now belong to another interface.
@@ -202,7 +205,7 @@ func (a Address) InterfaceOf(all []Interface) (string, error) {
 			}
 			has = has || !ip.IsSingleIP() && ip.Contains(a.IP.Addr())
 		}
-		if has && (a.Interface == "" || a.Interface == one.Name) || a.IsHost() && a.Interface == one.Name {
+		if has && a.Interface == "" || a.Interface == one.Name {
 			matching = append(matching, one.Name)
 		}
 	}
@@ -210,11 +213,11 @@ func (a Address) InterfaceOf(all []Interface) (string, error) {
 	case len(matching) == 1:
 		return matching[0], nil
 	case len(matching) > 1:
-		return "", fmt.Errorf("the interfaces %s have the network %s; name one: interface = %q", strings.Join(matching, " and "), a.IP.Masked(), matching[0])
+		return "", fmt.Errorf("the interfaces %s have the network %s; name one: interface = %q",
+			strings.Join(matching, " and "), a.IP.Masked(), matching[0])
 	case a.Interface == "":
-		return "", fmt.Errorf("no interface of this node has an address in the network %s; correct the address, or give an interface one", a.IP.Masked())
-	case slices.Contains(names, a.Interface):
-		return "", fmt.Errorf("interface %s has no address in the network %s; give it one, or use the length %d", a.Interface, a.IP.Masked(), a.IP.Addr().BitLen())
+		return "", fmt.Errorf("no interface of this node has an address in the network %s; correct the address, or name the interface",
+			a.IP.Masked())
 	default:
 		return "", fmt.Errorf("this node has no interface %q, only %s", a.Interface, strings.Join(names, ", "))
 	}

@@ -109,8 +109,8 @@ func TestInterfaceOfAnAddress(t *testing.T) {
 		{"198.51.100.100/24", "eth2", "eth2"},
 		{"198.51.100.100/24", "", `the interfaces eth1 and eth2 have the network 198.51.100.0/24; name one: interface = "eth1"`},
 		{"192.0.2.1/24", "", "192.0.2.1 is an address of this node itself, on eth0; take a free one"},
-		{"203.0.113.1/24", "", "no interface of this node has an address in the network 203.0.113.0/24; correct the address, or give an interface one"},
-		{"203.0.113.1/24", "eth1", "interface eth1 has no address in the network 203.0.113.0/24; give it one, or use the length 32"},
+		{"203.0.113.1/24", "", "no interface of this node has an address in the network 203.0.113.0/24; correct the address, or name the interface"},
+		{"203.0.113.1/24", "eth1", "eth1"},
 		{"203.0.113.1/32", "eth7", `this node has no interface "eth7", only lo, eth0, eth1, eth2`},
 	} {
 		got, err := Address{IP: netip.MustParsePrefix(c.ip), Interface: c.name}.InterfaceOf(node)

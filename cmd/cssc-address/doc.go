@@ -1,15 +1,17 @@
-// Command cssc-address keeps one IP address on this node while the node holds the lease of the master.
+// Command cssc-address keeps IP addresses on this node while the node holds the lease of their role.
 //
-//	cssc-address [--interface NAME] IP/LENGTH   add the address, keep it until SIGTERM, remove it
-//	cssc-address --early                        add addresses while systemd starts the process above
+//	cssc-address --serve                       the holder, cssc-address.service: add and renew all requested addresses
+//	cssc-address --start [OPTIONS] IP/LENGTH   request an address from the holder, and wait until it is added
+//	cssc-address --stop IP                     withdraw the request and remove the address
+//	cssc-address [OPTIONS] IP/LENGTH           keep one address without the holder, until SIGTERM
 //
-// The address has a lifetime of one second in the kernel, which the program renews four times a second
-// while the lease lasts. If the program does not run, the kernel removes the address before the lease
-// ends. cssc-generator adds one cssc-address@IP.service to the master's targets for each [[address]]
-// of the configuration.
+// An address has a lifetime of one second in the kernel, which the holder renews four times a second
+// while the lease lasts. If the holder does not run, the kernel removes the address before the lease
+// ends. Each cssc-address@IP.service runs --start and --stop, and has no process in between.
 //
-// holder.go and conflict.go decide, on one goroutine, and early.go adds an address before its process runs. host.go is
-// the access to the node, neighbors.go that to the network, with the packets of arp.go and ndp.go.
+// holder.go and conflict.go decide for one address, on one goroutine. server.go runs one such goroutine for each request,
+// and request.go has the file and the commands by which a unit makes its request. host.go and kernel.go are the access to
+// the node, neighbors.go that to the network, with the packets of arp.go and ndp.go.
 //
-// Exit status: 0 after a stop, 1 if the address cannot be taken or kept, 2 for a wrong command line.
+// Exit status: 0 after success or a stop, 1 if the address cannot be taken or kept, 2 for a wrong command line.
 package main

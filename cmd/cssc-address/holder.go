@@ -84,6 +84,8 @@ type holder struct {
 	force bool
 	// absent reports that the address was removed at the end of a lease, or that there was none yet.
 	absent bool
+	// isRemoved reports that the address was removed and has not been set since.
+	isRemoved bool
 	// record is the newest valid record. It stays in force if the file cannot be read later.
 	record lease.Record
 	// pending is the number of announcements to make, and announceAt the time of the next one after them.
@@ -111,9 +113,15 @@ var errNoLease = errors.New("this node does not hold the lease of the")
 // noLease returns errNoLease with the role.
 func (h *holder) noLease() error { return fmt.Errorf("%w %s", errNoLease, h.role) }
 
+// errReplaced ends a holder whose successor continues to renew the address.
+var errReplaced = errors.New("the address was requested again")
+
 // run adds the address, keeps it until ctx ends, and removes it.
 func (h *holder) run(ctx context.Context) error {
 	defer func() {
+		if errors.Is(context.Cause(ctx), errReplaced) {
+			return
+		}
 		if err := h.host.remove(); err != nil {
 			h.host.log("remove the address", err)
 		}
@@ -201,6 +209,7 @@ func (h *holder) allows(margin time.Duration) bool {
 // renew sets the address and announces it if that is due. The process may have been paused in between, and the lease have
 // ended, so it removes an address that was renewed too late.
 func (h *holder) renew() error {
+	h.isRemoved = false
 	if err := h.host.set(lifetime); err != nil {
 		return err
 	}
@@ -239,8 +248,7 @@ func (h *holder) keep() error {
 	}
 	if !may {
 		if !h.record.Held || h.record.Due(now) {
-			_ = h.host.remove()
-			h.absent = true
+			h.absent, h.isRemoved = true, h.isRemoved || h.host.remove() == nil
 		}
 		h.inquiry, h.claimedSince = nil, 0
 		h.host.wait(next)

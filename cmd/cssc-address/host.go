@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,67 +11,91 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+	"github.com/coreos/go-systemd/v22/journal"
 	"github.com/vishvananda/netlink"
-	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/address"
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/addressunit"
 )
 
 // systemHost implements host on the real system.
 type systemHost struct {
+	unitPort
+
 	address config.Address
+	kernel  *kernel
 	record  *lease.Follower
 	timer   *lease.Timer
-	// link is the interface of the address, or 0 if it must be found again.
-	link int
-	// held reports that this process has added the address and not removed it.
-	held bool
+	// end ends the work on the address.
+	end context.CancelFunc
+	// wokeAt is the time at which the last wait was due.
+	wokeAt int64
+	// link is the interface of the address, or 0 if it must be found again. heldOn is the one to which the address was added, or 0.
+	link, heldOn int
+	// needsRoute reports that the interface has no address of its own in the network.
+	needsRoute bool
 	// near is the socket on the interface, or nil. It stays open, so that it receives the claims of other machines.
 	near *neighbors
 }
 
-func newSystemHost(ctx context.Context, s settings) (*systemHost, error) {
+// hold keeps an address until ctx ends or its request is withdrawn.
+func (k *kernel) hold(ctx context.Context, r request, unit unitPort) error {
 	timer, err := lease.NewTimer()
 	if err != nil {
-		return nil, err
+		return err
 	}
+	defer timer.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	context.AfterFunc(ctx, timer.Interrupt)
+	record := lease.NewFollower(cmp.Or(r.Record, recordOf(r.Role)))
+	defer record.Close()
+	s := &systemHost{
+		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, record: record, timer: timer, end: cancel,
+		wokeAt: k.clock.Now(),
+	}
+	defer s.leave()
+	s.lock()
 
-	return &systemHost{address: s.address, record: lease.NewFollower(s.record), timer: timer}, nil
+	return (&holder{host: s, role: r.Role, force: r.Force}).run(ctx)
 }
 
-func (s *systemHost) close() {
-	s.leave()
-	s.timer.Close()
-	s.record.Close()
+// recordOf returns the file with the lease record of a role.
+func recordOf(role string) string {
+	if role == "vice" {
+		return lease.VicePath
+	}
+
+	return lease.Path
 }
 
-func (s *systemHost) now() int64 { return s.timer.Now() }
+func (s *systemHost) now() int64 { return s.kernel.clock.Now() }
 
+// wait returns at the next multiple of renewInterval at the latest, so that all addresses are renewed together.
 func (s *systemHost) wait(until int64) {
-	notify(daemon.SdNotifyWatchdog)
+	if s.file.File != nil {
+		s.file.unlock()
+	}
+	const interval = int64(renewInterval)
+	until = min(until, ((s.now()+interval/16)/interval+1)*interval) // a wait that has ended early causes no second renewal
 	s.timer.Wait(until)
+	s.wokeAt = min(until, s.now())
+	s.lock()
+}
+
+// lock delays a stop of the unit until the next wait, or ends the work if the unit has stopped.
+func (s *systemHost) lock() {
+	if s.file.File != nil && !s.file.lock() {
+		s.end()
+	}
 }
 
 func (s *systemHost) read() (lease.Record, error) { return s.record.Inspect() }
 
-// entry returns the address as the kernel gets it. It has no network of its own: the interface has the network already,
-// and an address of the same network could become the one on which the others depend.
-func (s *systemHost) entry() *netlink.Addr {
-	ip := s.address.IP.Addr()
-	entry := &netlink.Addr{IPNet: &net.IPNet{IP: ip.AsSlice(), Mask: net.CIDRMask(ip.BitLen(), ip.BitLen())}, LinkIndex: s.link}
-	if ip.Is6() {
-		// user has looked for duplicates, which takes the kernel a second.
-		entry.Flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE
-	}
-
-	return entry
-}
-
 func (s *systemHost) inspect() (addressState, error) {
-	link, err := s.findLink()
+	link, all, err := s.findLink()
 	if err != nil {
 		return addressState{}, err
 	}
@@ -82,68 +107,74 @@ func (s *systemHost) inspect() (addressState, error) {
 	if err := s.follow(link.Attrs()); err != nil {
 		return addressState{}, err
 	}
-	state := addressState{connected: link.Attrs().Flags&net.FlagRunning != 0}
-	found, err := address.Find(s.address.IP.Addr())
-	for _, one := range found {
-		// Another program may have taken the lifetime away, as systemd-networkd 252 does when it configures the interface anew. The
-		// next renewal sets it again.
-		own := one.IsTemporary() || s.held && one.IsSingle()
-		if one.LinkIndex != s.link || !own {
-			return state, fmt.Errorf("something else has set it on this node as %s; remove it there, or take another address", one.IPNet)
+	state, ip := addressState{connected: link.Attrs().Flags&net.FlagRunning != 0}, s.address.IP.Addr()
+	s.needsRoute = !s.address.IsHost()
+	for _, one := range all {
+		switch {
+		case one.Addr() != ip:
+			s.needsRoute = s.needsRoute && (one.link != s.link || one.IsSingleIP() || !one.Contains(ip))
+		// systemd-networkd 252 clears the lifetime when it reconfigures the interface. The next renewal sets it again.
+		case one.link == s.link && one.IsSingleIP() && (one.hasLifetime || s.heldOn == s.link):
+			state.present = true
+		default:
+			return state, fmt.Errorf("something else has set it on this node as %s; remove it there, or take another address", one.Prefix)
 		}
-		state.present = true
 	}
 
-	return state, err
+	return state, nil
 }
 
-// findLink returns the interface of the address, and finds another one if it was removed.
-func (s *systemHost) findLink() (netlink.Link, error) {
+// findLink returns the interface of the address and all addresses of the node. It finds another interface if the last was removed.
+func (s *systemHost) findLink() (netlink.Link, []nodeAddress, error) {
 	if s.link != 0 {
-		link, err := netlink.LinkByIndex(s.link)
+		link, all, err := s.kernel.view(s.link, s.wokeAt)
 		if _, removed := errors.AsType[netlink.LinkNotFoundError](err); !removed {
-			return link, err
+			return link, all, err
 		}
 		s.link = 0
 	}
 	all, err := config.Interfaces()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	name, err := s.address.InterfaceOf(all)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	link, err := netlink.LinkByName(name)
+	link, err := net.InterfaceByName(name)
 	if err != nil {
-		return nil, fmt.Errorf("find interface %s: %w", name, err)
+		return nil, nil, fmt.Errorf("find interface %s: %w", name, err)
 	}
-	s.link = link.Attrs().Index
+	s.link = link.Index
 
-	return link, nil
+	return s.kernel.view(s.link, s.wokeAt)
 }
 
 func (s *systemHost) set(lifetime time.Duration) error {
-	entry := s.entry()
-	entry.ValidLft = int(lifetime / time.Second)
-	if s.address.IP.Addr().Is4() {
-		entry.PreferedLft = entry.ValidLft
-	} // else 0, so that this node's own connections do not begin at the address
-	if err := netlink.AddrReplace(nil, entry); err != nil {
+	if s.heldOn != s.link && s.file.File != nil {
+		if err := s.file.add(request{Link: s.link}); err != nil {
+			return fmt.Errorf("record the interface: %w", err)
+		}
+	}
+	if err := s.kernel.set(s.address.IP.Addr(), s.link, lifetime); err != nil {
 		return fmt.Errorf("add the address: %w", err)
 	}
-	s.held = true
+	s.heldOn = s.link
+	if !s.needsRoute {
+		return nil
+	}
 
-	return nil
+	return s.kernel.route(s.address.IP, s.link)
 }
 
 func (s *systemHost) remove() error {
-	if s.held {
-		s.held = false
-		_ = netlink.AddrDel(nil, s.entry()) // also without a lifetime, see inspect
+	link := s.heldOn
+	if link == 0 {
+		return address.Remove(s.address.IP.Addr()) // a killed process may have left it
 	}
+	s.heldOn = 0
 
-	return address.Remove(s.address.IP.Addr())
+	return s.kernel.remove(s.address.IP.Addr(), link)
 }
 
 // follow opens the socket on the interface, again if the interface has changed. Only Ethernet has neighbors.
@@ -194,20 +225,30 @@ func (s *systemHost) announce() error {
 	return s.near.send(s.near.protocol.announcement())
 }
 
-// leave closes the connection to the neighbors.
+// leave closes the packet socket in the background, because the kernel needs about 10 ms for that.
 func (s *systemHost) leave() {
-	if s.near != nil {
-		_ = s.near.conn.Close()
+	if near := s.near; near != nil {
 		s.near = nil
+		go func() {
+			s.kernel.closing.Lock()
+			defer s.kernel.closing.Unlock()
+			_ = near.conn.Close()
+		}()
 	}
 }
 
-func (s *systemHost) ready() { notify(daemon.SdNotifyReady) }
+func (s *systemHost) ready() { s.onReady() }
 
-func (s *systemHost) report(problem string) { notify("STATUS=" + problem) }
+func (s *systemHost) report(problem string) { s.onReport(problem) }
 
+// log writes to the journal of the address's unit, or to stderr if there is no unit.
 func (s *systemHost) log(text string, err error) {
-	_, _ = fmt.Fprintf(os.Stderr, "<4>%s: %s: %v\n", s.address.IP.Addr(), text, err)
+	ip := s.address.IP.Addr()
+	text = fmt.Sprintf("%s: %s: %v", ip, text, err)
+	fields := map[string]string{"OBJECT_SYSTEMD_UNIT": addressunit.Name(ip), "SYSLOG_IDENTIFIER": "cssc-address"}
+	if s.file.File == nil || journal.Send(text, journal.PriWarning, fields) != nil {
+		_, _ = fmt.Fprintln(os.Stderr, "<4>"+text)
+	}
 }
 
-func notify(state string) { _, _ = daemon.SdNotify(false, state) } // without systemd there is nobody to notify
+func notify(state string) { _, _ = daemon.SdNotify(false, state) } // without systemd there is no receiver

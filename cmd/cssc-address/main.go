@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -11,44 +10,42 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"strings"
 	"syscall"
 
-	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/coreos/go-systemd/v22/daemon"
+
 	"github.com/cssc-ha/cssc/agent/lease"
 )
 
 // version is overwritten by the linker.
 var version = "devel"
 
-// gcPercent keeps the process small, as in cssc-guard.
-const gcPercent = 20
+// gcPercent keeps the process small.
+const gcPercent = 50
 
-func main() {
-	debug.SetGCPercent(gcPercent)
-	lease.LockProgram()
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
-	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
-	stop()
-	os.Exit(code)
-}
+func main() { os.Exit(run(context.Background(), os.Args[1:], os.Stdout, os.Stderr)) }
 
-// settings are the values of the command line.
-type settings struct {
-	record, link, role string
-	address            config.Address
-	force              bool
+// command holds the values of the command line.
+type command struct {
+	request
+
+	serve, start, stop, early bool
 }
 
 // run executes one command line and returns the exit status.
 func run(ctx context.Context, args []string, out, errOut io.Writer) int {
-	var s settings
+	var c command
 	flags := flag.NewFlagSet("cssc-address", flag.ContinueOnError)
 	flags.SetOutput(errOut)
-	flags.StringVar(&s.role, "role", "master", "role that has the address: master or vice")
-	flags.StringVar(&s.record, "record", "", "file with the lease record (default: that of the role)")
-	flags.StringVar(&s.link, "interface", "", "interface of the address (default: the one with its network)")
-	flags.BoolVar(&s.force, "force", false, "add the address even if another machine seems to use it")
-	early := flags.Bool("early", false, "add addresses while systemd starts their units, see cssc-address-early.service")
+	flags.StringVar(&c.Role, "role", "master", "role that has the address: master or vice")
+	flags.StringVar(&c.Record, "record", "", "file with the lease record (default: that of the role)")
+	flags.StringVar(&c.Interface, "interface", "", "interface of the address (default: the one with its network)")
+	flags.BoolVar(&c.Force, "force", false, "add the address even if another machine seems to use it")
+	flags.BoolVar(&c.serve, "serve", false, "hold all requested addresses, see cssc-address.service")
+	flags.BoolVar(&c.start, "start", false, "request the address from cssc-address.service and wait until it is added")
+	flags.BoolVar(&c.stop, "stop", false, "withdraw the request and remove the address")
+	flags.BoolVar(&c.early, "early", false, "deprecated: wait for SIGTERM")
 	show := flags.Bool("version", false, "print the version and exit")
 	err := flags.Parse(args)
 	switch {
@@ -61,35 +58,17 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 
 		return 0
 	}
-	if *early {
-		conn, err := listenEarly(config.AddressSocket)
-		if err == nil {
-			err = serveEarly(ctx, conn, func(unit string) { addEarly(ctx, unit, out) })
-		}
-		if err != nil {
-			_, _ = fmt.Fprintf(errOut, "cssc-address: %v\n", err)
-
-			return 1
-		}
-
-		return 0
-	}
-	if s.role != "master" && s.role != "vice" {
-		_, _ = fmt.Fprintf(errOut, "cssc-address: want the role master or vice, got %q\n", s.role)
+	if err := c.check(flags.Args()); err != nil {
+		_, _ = fmt.Fprintf(errOut, "cssc-address: %v\n", err)
 
 		return 2
 	}
-	s.record = cmp.Or(s.record, recordOf(s.role))
-	s.address.Interface = s.link
-	if s.address.IP, err = netip.ParsePrefix(flags.Arg(0)); err != nil || flags.NArg() != 1 {
-		_, _ = fmt.Fprintf(errOut, "cssc-address: want one address with the length of its network, like 192.0.2.100/24, got %q; see \"cssc-address --help\"\n", flags.Args())
-
-		return 2
-	}
-	if err := serve(ctx, s); err != nil {
-		text := fmt.Sprintf("%s: %v", s.address.IP.Addr(), err)
-		_, _ = fmt.Fprintf(errOut, "cssc-address: %s\n", text)
-		notify(fmt.Sprintf("STATUS=%s\nERRNO=%d", text, syscall.EADDRNOTAVAIL)) // cssc status shows it
+	if err := c.execute(ctx); err != nil {
+		if c.IP.IsValid() {
+			err = fmt.Errorf("%s: %w", c.IP.Addr(), err)
+		}
+		_, _ = fmt.Fprintf(errOut, "cssc-address: %v\n", err)
+		notify(fmt.Sprintf("STATUS=%v\nERRNO=%d", err, syscall.EADDRNOTAVAIL)) // cssc status shows it
 
 		return 1
 	}
@@ -97,22 +76,56 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	return 0
 }
 
-// recordOf returns the file with the lease record of a role.
-func recordOf(role string) string {
-	if role == "vice" {
-		return lease.VicePath
+// check checks the options and reads the address.
+func (c *command) check(args []string) error {
+	switch {
+	case c.start && c.stop, c.serve && (c.start || c.stop || len(args) > 0):
+		return errors.New("want only one of --serve, --start and --stop, and no address with --serve")
+	case c.serve, c.early:
+		return nil
+	case c.Role != "master" && c.Role != "vice":
+		return fmt.Errorf("want the role master or vice, got %q", c.Role)
+	case c.stop: // only the name of the unit remains after the address has left the configuration
+		ip, err := netip.ParseAddr(strings.Join(args, " "))
+		if c.IP = netip.PrefixFrom(ip, ip.BitLen()); err != nil {
+			return fmt.Errorf("want one address, like 192.0.2.100, got %q", args)
+		}
+	case len(args) == 1:
+		c.IP, _ = netip.ParsePrefix(args[0])
+	}
+	if !c.IP.IsValid() {
+		return fmt.Errorf("want one address with the length of its network, like 192.0.2.100/24, got %q; see \"cssc-address --help\"", args)
 	}
 
-	return lease.Path
+	return nil
 }
 
-// serve keeps the address until ctx ends.
-func serve(ctx context.Context, s settings) error {
-	host, err := newSystemHost(ctx, s)
+func (c *command) execute(ctx context.Context) error {
+	if c.start {
+		return start(runDir, c.request)
+	}
+	k, err := openKernel()
 	if err != nil {
 		return err
 	}
-	defer host.close()
+	if c.stop {
+		return stop(runDir, c.IP.Addr(), k.remove)
+	}
+	debug.SetGCPercent(gcPercent)
+	lease.LockProgram()
+	if c.serve {
+		return serve(ctx, k)
+	}
+	ctx, cancel := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt)
+	defer cancel()
+	if c.early {
+		<-ctx.Done()
 
-	return (&holder{host: host, role: s.role, force: s.force}).run(ctx)
+		return nil
+	}
+	go keepAlive(k, func() string { return "" })
+
+	return k.hold(ctx, c.request, unitPort{
+		onReady: func() { notify(daemon.SdNotifyReady) }, onReport: func(problem string) { notify("STATUS=" + problem) },
+	})
 }

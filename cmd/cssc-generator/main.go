@@ -74,9 +74,6 @@ func run(args []string, root string, warn io.Writer) int {
 	maps.Copy(generated.Files, units.RoleConditions(root, installed))
 	maps.Copy(generated.Files, units.GenerateAddresses(addresses))
 	maps.Copy(generated.Files, units.GenerateResources(resources))
-	if len(addresses) > 0 && !loaded.ClusterOfOne() {
-		maps.Copy(generated.Files, units.GenerateEarly())
-	}
 	if activeconfig.NeedsGuard(&loaded) {
 		maps.Copy(generated.Files, units.GenerateGuard(ranges, installed, loaded.Mastership.Lease))
 	}

@@ -129,9 +129,7 @@ func TestAddressesAreMembers(t *testing.T) {
 			unit + ".d/zz-cssc-role.conf":                 "ConditionPathExists=/run/cssc/role/master\n",
 			"cssc-master-1.target":                        unit,
 			"cssc-guard-order.target":                     unit,
-
-			"cssc-agent.service.d/50-cssc-address-early.conf":    "Wants=cssc-address-early.service\n",
-			"cssc-address@.service.d/50-cssc-address-early.conf": "Wants=cssc-address-early.service\n",
+			"cssc-agent.service.d/50-cssc-address.conf":   "Wants=cssc-address.service\n",
 		} {
 			got, err := os.ReadFile(filepath.Join(out, name))
 			if has := err == nil && strings.Contains(string(got), line); has != want {

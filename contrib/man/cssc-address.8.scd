@@ -2,17 +2,19 @@ cssc-address(8)
 
 # NAME
 
-cssc-address, cssc-address@.service, cssc-address-early.service - an IP address that ends with the lease of the master or the vice
+cssc-address, cssc-address@.service, cssc-address.service - IP addresses that end with the lease of the master or the vice
 
 # SYNOPSIS
 
-*cssc-address* [*--force*] [*--role* _ROLE_] [*--record* _FILE_] [*--interface* _NAME_] _IP/LENGTH_
-
-*cssc-address* *--early*
-
 cssc-address@_IP_.service
 
-cssc-address-early.service
+cssc-address.service
+
+*cssc-address* *--serve*
+
+*cssc-address* [*--start*] [*--force*] [*--role* _ROLE_] [*--record* _FILE_] [*--interface* _NAME_] _IP/LENGTH_
+
+*cssc-address* *--stop* _IP_
 
 # DESCRIPTION
 
@@ -21,6 +23,12 @@ cssc-address@192.0.2.100.service. *cssc-generator*(8) makes the unit a member of
 and stops at its level and is shown like every other unit. With _role = "vice"_ it is a member of the vice's targets, and the
 master gives the vice a lease for it, of 2 s or more. On this page, "the lease" means that of the address's role. The
 unit's start waits up to 10 s for that lease; after that, the address is added as soon as the lease is granted.
+
+One process, cssc-address.service, holds the addresses of all active units. The unit of an address has no process while it is
+active. Its start completes when the address is on the interface, and its stop when the address is gone, even if the holder
+is dead or frozen. It can be masked, ordered and given drop-ins like any other unit. systemd restarts the holder while an address
+unit is active, and a holder that is back within 0.75 s loses no address. Do not mask it: units then fail to start, and active
+ones lose their addresses without failing.
 
 The program adds the address with a lifetime of one second, and renews it four times a second while the
 lease lasts. If the program, the agent and the guard are killed, stopped or starved of CPU time, the kernel itself
@@ -42,22 +50,21 @@ probes and announcements.
 It listens for other machines that claim the address, and probes every 10 s. In a conflict the address stays, because clients use it. The
 program announces it five more times, at most once in 10 s. *cssc status* and the journal name the other machine until it no longer answers.
 
-Clients would wait while *systemd*(1) starts the process of the unit, which takes 15 to 40 ms. So in a cluster of several
-nodes, cssc-address-early.service runs all the time, and adds the address when the agent requests the start of the unit. It reads the lease
-and probes in the same way. The unit's process then keeps the address; if that process does not start, the kernel removes the address
-within 1.25 s. If After= orders the unit after another one of its level, only the unit adds the address.
-
 The address is added again at once if it is deleted, if *networkctl reload* or NetworkManager removes it, and when
 the interface comes back up. If that fails for 5 s, for example because the interface was removed, the unit fails. By default the
 master then hands over to another node, see _on_member_failure_ in *cssc.toml*(5). Loss of carrier does not fail the unit.
 
-The address is added with prefix length 32 or 128, and uses the network that the interface already has. An IPv6 address is marked as
+The address is added with prefix length 32 or 128, and uses the network that the interface already has. If the interface has
+no address of its own in that network, the program also adds a route to the network, with metric 4096. The kernel removes that
+route with an IPv4 address, and 2 s after the last renewal of an IPv6 address. An IPv6 address is marked as
 deprecated, so that the node's outgoing connections use its own address.
 
 # OPTIONS
 
+Without *--serve*, *--start* or *--stop*, the program keeps one address itself until SIGTERM.
+
 *--early*
-	Add each address that the agent names, until SIGTERM. cssc-address-early.service runs this.
+	Deprecated. Do nothing until SIGTERM.
 
 *--force*
 	Add the address after 2 s even if another machine still answers for it. This is for networks that answer in place of a machine
@@ -73,13 +80,22 @@ deprecated, so that the node's outgoing connections use its own address.
 *--role* _ROLE_
 	The role that has the address, _master_ or _vice_. Default: _master_.
 
+*--serve*
+	Hold the addresses that are requested with *--start*. cssc-address.service runs this.
+
+*--start*
+	Request the address from the holder, and exit when it has been added. The unit of the address runs this.
+
+*--stop*
+	Withdraw the request and remove the address. If the holder has given the address up, report why and exit with status 1.
+
 *--version*
 	Print the version.
 
 # EXIT STATUS
 
 *0*
-	Stopped as requested. The address was removed.
+	The address was added with *--start*, or removed as requested.
 
 *1*
 	The address could not be added or kept.
@@ -90,19 +106,22 @@ deprecated, so that the node's outgoing connections use its own address.
 # ENVIRONMENT
 
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*
-	Set by systemd. The program reports readiness once the address is added, sends watchdog pings, and gives the reason for a failure.
+	Set by systemd. The program reports readiness, sends watchdog pings, and gives the reason for a failure.
 
 # FILES
 
 /run/cssc/lease, /run/cssc/vice-lease
 	The lease of the master and of the vice, written by *cssc-agent*(8), readable by root.
 
-/run/cssc/address.socket
-	The socket on which the agent tells cssc-address-early.service which address unit is starting.
+/run/cssc-address/socket
+	The socket on which *--start* waits for the holder.
+
+/run/cssc-address/_IP_/request
+	The request of an active unit. A restarted holder reads these files.
 
 # DIAGNOSTICS
 
-*cssc status* shows why an address could not be added. *journalctl -u 'cssc-address@\*'* also shows each repair.
+*cssc status* shows why an address could not be added. *journalctl -u 'cssc-address\*'* also shows each repair.
 
 # EXAMPLES
 
@@ -113,7 +132,15 @@ An address for the clients of a database, which is added when all services of th
 ip = "192.0.2.100/24"
 ```
 
-Show where it is:
+An address on an interface that has no address of its own:
+
+```
+[[address]]
+ip = "198.51.100.100/24"
+interface = "eth1"
+```
+
+Show where an address is:
 
 	$ *ip address show to 192.0.2.100*
 

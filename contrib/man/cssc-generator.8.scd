@@ -20,9 +20,9 @@ the active configuration and the unit files, and writes into the first of the th
 - for each unit that only a role's targets start, the condition that keeps it from starting on a node
   without the role;
 - on an eligible node, the dependencies that add the units of addresses (*cssc-address*(8)) and resources
-  (*cssc-resource*(8)) to the targets of their role;
+  (*cssc-resource*(8)) to the targets of their role, and the one that starts cssc-address.service with the agent;
 - on an eligible node of a larger cluster, the dependency that starts *cssc-guard*(8) with the agent, its
-  WatchdogSec=, and its order; with an address, also the one that starts cssc-address-early.service;
+  WatchdogSec=, and its order;
 - cssc-agent-order.target and cssc-guard-order.target, which make agent and guard stop after the levels at shutdown, but
   still let them restart while a member is stopping;
 - last, the empty unit cssc-config-_DIGEST_.target, whose name identifies the configuration.

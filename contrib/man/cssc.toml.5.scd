@@ -138,7 +138,8 @@ move those whose interface has changed. A changed level takes effect with the ne
 	already be configured on any node. Required.
 
 *interface*
-	The name of the interface. Default: the one that has another address in that network. Required for the prefix lengths 32 and 128.
+	The name of the interface. Default: the one that has another address in that network. Required if no interface has one, and for the
+	prefix lengths 32 and 128.
 
 *role*
 	_master_ or _vice_. Default: _master_.

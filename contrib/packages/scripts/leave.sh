@@ -17,6 +17,7 @@ leave_cluster() {
 		done
 	fi
 	systemctl --quiet stop cssc-agent.service cssc-guard.service || stays "cssc-agent.service does not stop"
+	systemctl --quiet stop cssc-address.service || true
 }
 
 stays() {

@@ -1,0 +1,154 @@
+package main
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net/netip"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/agent/lease"
+)
+
+// routeMetric lets the node's own routes to a network take precedence.
+const routeMetric = 4096
+
+// kernel is the netlink access that all addresses share. It is safe for concurrent use.
+type kernel struct {
+	clock lease.Clock
+	// closing lets one thread at a time wait for the kernel to close a packet socket.
+	closing sync.Mutex
+
+	mu sync.Mutex
+	// socket carries the changes. Package netlink would allocate 64 KiB for each reply.
+	socket int
+	// addresses and links are cached since readAt, so that one renewal of all addresses reads them once.
+	readAt    int64
+	addresses []nodeAddress
+	links     map[int]netlink.Link
+}
+
+// nodeAddress is an address of this node.
+type nodeAddress struct {
+	netip.Prefix
+
+	link        int
+	hasLifetime bool
+}
+
+func openKernel() (*kernel, error) {
+	socket, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)
+	if err != nil {
+		return nil, fmt.Errorf("open a netlink socket: %w", err)
+	}
+
+	return &kernel{socket: socket}, nil
+}
+
+// waitIdle waits for the request in progress.
+func (k *kernel) waitIdle() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+}
+
+// view returns an interface and all addresses of the node, read at the given time or later.
+func (k *kernel) view(index int, since int64) (link netlink.Link, addresses []nodeAddress, err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.readAt < since {
+		now := k.clock.Now()
+		all, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
+		if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) { // a missed address is only announced again
+			return nil, nil, fmt.Errorf("list the addresses of this node: %w", err)
+		}
+		k.readAt, k.addresses, k.links = now, make([]nodeAddress, len(all)), map[int]netlink.Link{}
+		for i, one := range all {
+			ip, _ := netip.AddrFromSlice(one.IP)
+			length, _ := one.Mask.Size()
+			k.addresses[i] = nodeAddress{netip.PrefixFrom(ip.Unmap(), length), one.LinkIndex, one.Flags&unix.IFA_F_PERMANENT == 0}
+		}
+	}
+	if k.links[index] == nil {
+		k.links[index], err = netlink.LinkByIndex(index)
+	}
+
+	return k.links[index], k.addresses, err
+}
+
+// set adds or renews an address. It has no network of its own, or other addresses of that network could come to depend on it.
+func (k *kernel) set(ip netip.Addr, link int, lifetime time.Duration) error {
+	message, times, flags := addressMessage(ip, link), nl.IfaCacheInfo{}, 0
+	times.Valid = uint32(lifetime / time.Second)
+	if ip.Is4() {
+		times.Prefered = times.Valid
+	} else { // it is not preferred, so that this node's own connections do not use it as their source
+		flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE // the kernel's check for duplicates takes a second
+	}
+
+	return k.change(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_REPLACE, message, nl.NewRtAttr(unix.IFA_LOCAL, ip.AsSlice()),
+		nl.NewRtAttr(unix.IFA_CACHEINFO, times.Serialize()), numberAttribute(unix.IFA_FLAGS, flags))
+}
+
+// remove removes an address if it is there, even if another program has cleared its lifetime.
+func (k *kernel) remove(ip netip.Addr, link int) error {
+	err := k.change(unix.RTM_DELADDR, 0, addressMessage(ip, link), nl.NewRtAttr(unix.IFA_LOCAL, ip.AsSlice()),
+		nl.NewRtAttr(unix.IFA_ADDRESS, ip.AsSlice())) // with it, the kernel also compares the prefix length
+	if err == nil || errors.Is(err, unix.EADDRNOTAVAIL) || errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ENXIO) {
+		return nil
+	}
+
+	return fmt.Errorf("remove the address: %w", err)
+}
+
+// route adds or renews the route to the network of an address. The kernel removes an IPv4 route with its source address, and an
+// IPv6 route when it expires.
+func (k *kernel) route(ip netip.Prefix, link int) error {
+	message, end := nl.NewRtMsg(), numberAttribute(unix.RTA_EXPIRES, int(2*lifetime/time.Second))
+	message.Family, message.Dst_len, message.Protocol = family(ip.Addr()), uint8(ip.Bits()), unix.RTPROT_KERNEL
+	if ip.Addr().Is4() {
+		message.Scope, end = unix.RT_SCOPE_LINK, nl.NewRtAttr(unix.RTA_PREFSRC, ip.Addr().AsSlice())
+	}
+	err := k.change(unix.RTM_NEWROUTE, unix.NLM_F_CREATE|unix.NLM_F_APPEND, message, nl.NewRtAttr(unix.RTA_DST, ip.Masked().Addr().AsSlice()),
+		numberAttribute(unix.RTA_OIF, link), numberAttribute(unix.RTA_PRIORITY, routeMetric), end)
+	if err == nil || errors.Is(err, unix.EEXIST) {
+		return nil
+	}
+
+	return fmt.Errorf("add the route to %s: %w", ip.Masked(), err)
+}
+
+// change sends one request and reads its acknowledgment.
+func (k *kernel) change(kind, flags int, parts ...nl.NetlinkRequestData) error {
+	message := nl.NewNetlinkRequest(kind, flags|unix.NLM_F_ACK)
+	message.Data = parts
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if _, err := unix.Write(k.socket, message.Serialize()); err != nil {
+		return err
+	}
+	var reply [unix.SizeofNlMsghdr + unix.SizeofNlMsgerr]byte
+	if _, err := unix.Read(k.socket, reply[:]); err != nil {
+		return err
+	}
+	if code := -int32(binary.NativeEndian.Uint32(reply[unix.SizeofNlMsghdr:])); code != 0 {
+		return syscall.Errno(code)
+	}
+
+	return nil
+}
+
+func addressMessage(ip netip.Addr, link int) *nl.IfAddrmsg {
+	return &nl.IfAddrmsg{IfAddrmsg: unix.IfAddrmsg{Family: family(ip), Prefixlen: uint8(ip.BitLen()), Index: uint32(link)}}
+}
+
+func numberAttribute(kind, value int) *nl.RtAttr {
+	return nl.NewRtAttr(kind, nl.Uint32Attr(uint32(value)))
+}
+
+func family(ip netip.Addr) uint8 { return uint8(nl.GetIPFamily(ip.AsSlice())) }

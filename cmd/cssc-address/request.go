@@ -1,0 +1,144 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// runDir contains the holder's socket, and the RuntimeDirectory= of each unit. systemd removes that directory however the
+	// unit ends, so no request outlasts its unit.
+	runDir      = "/run/cssc-address"
+	socketName  = "socket"
+	requestName = "request"
+	// holderTimeout bounds the wait for a holder that does not run.
+	holderTimeout = 5 * time.Second
+	// added is the holder's answer after success. Any other answer is the reason of a failure.
+	added = "added"
+)
+
+// request asks for one address. Its file is a series of JSON objects, so that the holder can add a field with one write.
+type request struct {
+	IP        netip.Prefix `json:",omitzero"`
+	Interface string       `json:",omitempty"`
+	Role      string       `json:",omitempty"`
+	Record    string       `json:",omitempty"`
+	Force     bool         `json:",omitempty"`
+
+	// Link is the index of the interface, recorded before the address is added to it.
+	Link int `json:",omitempty"`
+	// Failure says why the holder has given the address up.
+	Failure string `json:",omitempty"`
+}
+
+// requestFile is an open request. The holder changes or announces the address only while it has locked the file.
+type requestFile struct{ *os.File }
+
+func requestPath(dir string, ip netip.Addr) string {
+	return filepath.Join(dir, ip.String(), requestName)
+}
+
+func openRequest(dir string, ip netip.Addr) (requestFile, error) {
+	file, err := os.OpenFile(requestPath(dir, ip), os.O_RDWR|os.O_APPEND, 0)
+
+	return requestFile{file}, err
+}
+
+func (f requestFile) read() (r request, err error) {
+	for decoder := json.NewDecoder(f); err == nil && decoder.More(); {
+		err = decoder.Decode(&r)
+	}
+
+	return r, err
+}
+
+func (f requestFile) add(fields request) error { return json.NewEncoder(f).Encode(fields) }
+
+// lock locks the file and reports whether the request still stands.
+func (f requestFile) lock() bool {
+	var stat unix.Stat_t
+	fd := int(f.Fd())
+
+	return unix.Flock(fd, unix.LOCK_SH|unix.LOCK_NB) == nil && unix.Fstat(fd, &stat) == nil && stat.Nlink > 0
+}
+
+func (f requestFile) unlock() { _ = unix.Flock(int(f.Fd()), unix.LOCK_UN) }
+
+// start saves the request and waits until the holder has added the address. It asks again if the holder restarts.
+func start(dir string, r request) error {
+	path := requestPath(dir, r.IP.Addr())
+	text, err := json.Marshal(r)
+	if err == nil {
+		err = os.WriteFile(path+".new", text, 0o600)
+	}
+	if err == nil {
+		err = os.Rename(path+".new", path)
+	}
+	if err != nil {
+		return fmt.Errorf("save the request: %w", err)
+	}
+	for range holderTimeout / retryInterval {
+		var answer string
+		switch answer, err = askHolder(dir, r.IP.Addr()); {
+		case answer == added:
+			return nil
+		case answer != "":
+			return errors.New(answer)
+		}
+		time.Sleep(retryInterval)
+	}
+
+	return fmt.Errorf("cssc-address.service does not answer: %w; see: systemctl status cssc-address.service", err)
+}
+
+func askHolder(dir string, ip netip.Addr) (string, error) {
+	conn, err := net.Dial("unix", filepath.Join(dir, socketName))
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = conn.Close() }()
+	if _, err := fmt.Fprintln(conn, ip); err != nil {
+		return "", err
+	}
+	answer, err := io.ReadAll(conn)
+	if err == nil && len(answer) == 0 {
+		err = io.EOF
+	}
+
+	return string(answer), err
+}
+
+// stop withdraws the request and removes the address, even if the holder is dead or frozen. It waits only for a renewal in
+// progress. If the holder has given the address up, stop returns the reason, so that the unit fails.
+func stop(dir string, ip netip.Addr, remove func(ip netip.Addr, link int) error) error {
+	file, err := openRequest(dir, ip)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("withdraw the request: %w", err)
+	}
+	defer func() { _ = file.Close() }()
+	if err := errors.Join(os.Remove(file.Name()), unix.Flock(int(file.Fd()), unix.LOCK_EX)); err != nil {
+		return fmt.Errorf("withdraw the request: %w", err)
+	}
+	r, err := file.read()
+	if r.Link != 0 {
+		err = errors.Join(err, remove(ip, r.Link))
+	}
+	if r.Failure != "" {
+		err = errors.Join(errors.New(r.Failure), err)
+	}
+
+	return err
+}

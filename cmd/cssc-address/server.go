@@ -1,0 +1,184 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/coreos/go-systemd/v22/daemon"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/units"
+)
+
+// pingInterval is the interval of the pings for systemd's watchdog, each with the status.
+const pingInterval = 500 * time.Millisecond
+
+// server runs a task for each request. It removes no address when it exits, because the next process reads the requests again.
+type server struct {
+	dir string
+	// hold keeps the address of a request until ctx ends or the request is withdrawn.
+	hold func(ctx context.Context, r request, unit unitPort) error
+	// stopUnit asks systemd to stop a unit.
+	stopUnit func(ctx context.Context, unit string)
+
+	mu       sync.Mutex
+	tasks    map[netip.Addr]*task
+	problems map[netip.Addr]string
+}
+
+type task struct {
+	cancel context.CancelCauseFunc
+	done   chan struct{}
+}
+
+// unitPort connects the host of an address to its unit.
+type unitPort struct {
+	// file has no File if the process keeps one address without the holder.
+	file     requestFile
+	onReady  func()
+	onReport func(problem string)
+}
+
+// serve runs the holder. It returns only with an error.
+func serve(ctx context.Context, k *kernel) error {
+	s := &server{dir: runDir, hold: k.hold, stopUnit: stopUnit, tasks: map[netip.Addr]*task{}, problems: map[netip.Addr]string{}}
+	path := filepath.Join(s.dir, socketName)
+	_ = os.Remove(path) // that of the last process
+	listener, err := net.Listen("unix", path)
+	if err != nil {
+		return fmt.Errorf("open the socket: %w", err)
+	}
+	go keepAlive(k, func() string {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+
+		return "\nSTATUS=" + addressunit.Status(s.problems)
+	})
+	notify(daemon.SdNotifyReady)
+
+	return s.run(ctx, listener)
+}
+
+// keepAlive pings the watchdog as long as the kernel answers.
+func keepAlive(k *kernel, moreLines func() string) {
+	for range time.Tick(pingInterval) {
+		k.waitIdle()
+		notify(daemon.SdNotifyWatchdog + moreLines())
+	}
+}
+
+// run resumes the saved requests, and then accepts new ones.
+func (s *server) run(ctx context.Context, listener net.Listener) error {
+	entries, err := os.ReadDir(s.dir)
+	for _, entry := range entries {
+		if ip, err := netip.ParseAddr(entry.Name()); err == nil {
+			s.begin(ctx, ip, nil)
+		}
+	}
+	for err == nil {
+		var conn net.Conn
+		if conn, err = listener.Accept(); err == nil {
+			go s.accept(ctx, conn)
+		}
+	}
+
+	return fmt.Errorf("read the requests: %w", err)
+}
+
+func (s *server) accept(ctx context.Context, conn net.Conn) {
+	var text string
+	_ = conn.SetReadDeadline(time.Now().Add(holderTimeout))
+	_, _ = fmt.Fscanln(conn, &text)
+	if ip, err := netip.ParseAddr(text); err == nil {
+		s.begin(ctx, ip, conn)
+	} else {
+		_ = conn.Close()
+	}
+}
+
+// begin replaces the task of an address. client waits for the answer, or is nil.
+func (s *server) begin(ctx context.Context, ip netip.Addr, client io.WriteCloser) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	next := &task{cancel, make(chan struct{})}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	last := s.tasks[ip]
+	s.tasks[ip] = next
+	go func() {
+		defer close(next.done)
+		defer cancel(nil)
+		if last != nil {
+			last.cancel(errReplaced)
+			<-last.done
+		}
+		s.work(ctx, ip, client)
+	}()
+}
+
+// work serves one request. A failure goes to the client if it still waits, and otherwise stops the unit.
+func (s *server) work(ctx context.Context, ip netip.Addr, client io.WriteCloser) {
+	answer := func(text string) {
+		if client != nil {
+			_, _ = io.WriteString(client, text)
+			_ = client.Close()
+			client = nil
+		}
+	}
+	defer answer("")
+	file, err := openRequest(s.dir, ip)
+	if err != nil {
+		answer(err.Error())
+
+		return
+	}
+	defer func() { _ = file.Close() }()
+	r, err := file.read()
+	if err == nil && r.Failure == "" {
+		err = s.hold(ctx, r, unitPort{file, func() { answer(added) }, func(problem string) { s.report(ip, problem) }})
+		s.report(ip, "")
+	}
+	switch {
+	case errors.Is(context.Cause(ctx), errReplaced), err == nil && r.Failure == "":
+	case err != nil && client != nil:
+		answer(err.Error())
+	default:
+		if err != nil {
+			_ = file.add(request{Failure: err.Error()}) // else the unit stops without a reason
+		}
+		s.failUnit(ctx, ip, file)
+	}
+}
+
+// failUnit has systemd stop the unit, whose stop command reports the failure.
+func (s *server) failUnit(ctx context.Context, ip netip.Addr, file requestFile) {
+	for ctx.Err() == nil && file.lock() {
+		file.unlock()
+		s.stopUnit(ctx, addressunit.Name(ip))
+	}
+}
+
+// stopUnit requests the stop and waits for a second, because systemd drops a request if its connection closes at once.
+func stopUnit(ctx context.Context, unit string) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	systemd := units.NewPrivateConn(units.Options{})
+	defer systemd.Close()
+	_ = systemd.Stop(ctx, []string{unit}) // the caller tries again
+	<-ctx.Done()
+}
+
+func (s *server) report(ip netip.Addr, problem string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.problems[ip] = problem; problem == "" {
+		delete(s.problems, ip)
+	}
+}

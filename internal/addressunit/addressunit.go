@@ -1,0 +1,65 @@
+// Package addressunit names the units of addresses, and encodes the status of the process that holds them.
+package addressunit
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+const (
+	// Holder is the service that holds all addresses of a node.
+	Holder = "cssc-address.service"
+
+	prefix = "cssc-address@"
+	suffix = ".service"
+
+	separator = " | "
+	// maxProblems keeps a status within the 4096 bytes that systemd reads.
+	maxProblems = 30
+)
+
+// Name returns the unit of an address, such as "cssc-address@192.0.2.100.service".
+func Name(ip netip.Addr) string { return prefix + ip.String() + suffix }
+
+// Parse is the inverse of Name.
+func Parse(unit string) (ip netip.Addr, ok bool) {
+	instance, isAddress := strings.CutPrefix(unit, prefix)
+	if !isAddress {
+		return netip.Addr{}, false
+	}
+	ip, err := netip.ParseAddr(strings.TrimSuffix(instance, suffix))
+
+	return ip, err == nil
+}
+
+// Is reports whether the unit is that of an address.
+func Is(unit string) bool {
+	_, ok := Parse(unit)
+
+	return ok
+}
+
+// Status returns the status text of the holder for the problems of its addresses.
+func Status(problems map[netip.Addr]string) string {
+	var parts []string
+	for _, ip := range slices.SortedFunc(maps.Keys(problems), netip.Addr.Compare) {
+		parts = append(parts, ip.String()+": "+problems[ip])
+	}
+
+	return strings.Join(parts[:min(len(parts), maxProblems)], separator)
+}
+
+// Problems returns the problems in a status text of the holder, by unit.
+func Problems(status string) map[string]string {
+	problems := map[string]string{}
+	for part := range strings.SplitSeq(status, separator) {
+		address, problem, _ := strings.Cut(part, ": ")
+		if ip, err := netip.ParseAddr(address); err == nil {
+			problems[Name(ip)] = problem
+		}
+	}
+
+	return problems
+}

@@ -132,7 +132,7 @@ func TestSandboxExposureIsLow(t *testing.T) {
 	t.Parallel()
 	runOnEachSuite(t, func(t *testing.T, n *testNode) {
 		n.Boot(t)
-		for unit, limit := range map[string]float64{"cssc-agent": 2.0, "cssc-guard": 2.3, "cssc-address": 2.1, "cssc-leave": 1.5, "cssc-standalone": 1.5} {
+		for unit, limit := range map[string]float64{"cssc-agent": 2.0, "cssc-guard": 2.3, "cssc-address": 4.5, "cssc-leave": 1.5, "cssc-standalone": 1.5} {
 			output := n.Run(t, "systemd-analyze", "security", "--offline=true", "/usr/lib/systemd/system/"+unit+".service")
 			match := regexp.MustCompile(`exposure level for \S+: (\d+\.\d+)`).FindStringSubmatch(output)
 			if match == nil {

@@ -15,15 +15,16 @@ type arpProtocol struct {
 	ip   netip.Addr
 }
 
-// filter passes all replies, and the requests whose sender has the address.
-func (a arpProtocol) filter() []bpf.Instruction {
+// filter passes all replies, and the requests whose sender is in the range.
+func (arpProtocol) filter(low, high uint32) []bpf.Instruction {
 	const operationAt, senderIPAt = 6, 14
 
 	return []bpf.Instruction{
 		bpf.LoadAbsolute{Off: operationAt, Size: 2},
-		bpf.JumpIf{Val: uint32(arp.OperationReply), SkipTrue: 2},
+		bpf.JumpIf{Val: uint32(arp.OperationReply), SkipTrue: 3},
 		bpf.LoadAbsolute{Off: senderIPAt, Size: 4},
-		bpf.JumpIf{Val: lastWord(a.ip), SkipFalse: 1},
+		bpf.JumpIf{Cond: bpf.JumpLessThan, Val: low, SkipTrue: 2},
+		bpf.JumpIf{Cond: bpf.JumpGreaterThan, Val: high, SkipTrue: 1},
 		bpf.RetConstant{Val: maxPacket},
 		bpf.RetConstant{},
 	}

@@ -28,9 +28,10 @@ type systemHost struct {
 	kernel  *kernel
 	record  *lease.Follower
 	timer   *lease.Timer
-	// end ends the work on the address.
-	end context.CancelFunc
-	// wokeAt is the time at which the last wait was due.
+	// end ends the work on the address, and closes ended.
+	end   context.CancelFunc
+	ended <-chan struct{}
+	// wokeAt is the time at which the last wait was due. Addresses that begin together share their first view of the kernel, too.
 	wokeAt int64
 	// link is the interface of the address, or 0 if it must be found again. heldOn is the one to which the address was added, or 0.
 	link, heldOn int
@@ -53,8 +54,8 @@ func (k *kernel) hold(ctx context.Context, r request, unit unitPort) error {
 	record := lease.NewFollower(cmp.Or(r.Record, recordOf(r.Role)))
 	defer record.Close()
 	s := &systemHost{
-		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, record: record, timer: timer, end: cancel,
-		wokeAt: k.clock.Now(),
+		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, record: record, timer: timer,
+		end: cancel, ended: ctx.Done(), wokeAt: k.clock.Now() - int64(retryInterval),
 	}
 	defer s.leave()
 	s.lock()
@@ -80,7 +81,17 @@ func (s *systemHost) wait(until int64) {
 	}
 	const interval = int64(renewInterval)
 	until = min(until, ((s.now()+interval/16)/interval+1)*interval) // a wait that has ended early causes no second renewal
-	s.timer.Wait(until)
+	own := make(chan struct{})
+	if other, exists := s.kernel.alarms.LoadOrStore(until, own); exists {
+		select {
+		case <-other.(chan struct{}):
+		case <-s.ended:
+		}
+	} else {
+		s.timer.Wait(until)
+		s.kernel.alarms.Delete(until)
+		close(own)
+	}
 	s.wokeAt = min(until, s.now())
 	s.lock()
 }
@@ -133,7 +144,7 @@ func (s *systemHost) findLink() (netlink.Link, []nodeAddress, error) {
 		}
 		s.link = 0
 	}
-	all, err := config.Interfaces()
+	all, err := s.kernel.interfaces(s.wokeAt)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -186,7 +197,8 @@ func (s *systemHost) follow(link *netlink.LinkAttrs) (err error) {
 	}
 	s.leave()
 	if len(link.HardwareAddr) == hardwareLength && link.Flags&net.FlagLoopback == 0 {
-		s.near, err = openNeighbors(&net.Interface{Index: link.Index, Name: link.Name, HardwareAddr: link.HardwareAddr}, s.address.IP.Addr())
+		on := &net.Interface{Index: link.Index, Name: link.Name, HardwareAddr: link.HardwareAddr}
+		s.near, err = s.kernel.packets.join(on, s.address.IP.Addr())
 	}
 
 	return err
@@ -213,8 +225,9 @@ func (s *systemHost) heard() claim {
 	if s.near == nil {
 		return claim{}
 	}
+	heard, _ := s.near.heard()
 
-	return s.near.heard()
+	return heard
 }
 
 func (s *systemHost) announce() error {
@@ -225,15 +238,10 @@ func (s *systemHost) announce() error {
 	return s.near.send(s.near.protocol.announcement())
 }
 
-// leave closes the packet socket in the background, because the kernel needs about 10 ms for that.
 func (s *systemHost) leave() {
-	if near := s.near; near != nil {
+	if s.near != nil {
+		s.near.leave()
 		s.near = nil
-		go func() {
-			s.kernel.closing.Lock()
-			defer s.kernel.closing.Unlock()
-			_ = near.conn.Close()
-		}()
 	}
 }
 

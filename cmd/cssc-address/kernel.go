@@ -13,17 +13,19 @@ import (
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
 )
 
 // routeMetric lets the node's own routes to a network take precedence.
 const routeMetric = 4096
 
-// kernel is the netlink access that all addresses share. It is safe for concurrent use.
+// kernel is the access to the kernel that all addresses share. It is safe for concurrent use.
 type kernel struct {
-	clock lease.Clock
-	// closing lets one thread at a time wait for the kernel to close a packet socket.
-	closing sync.Mutex
+	clock   lease.Clock
+	packets socketTable
+	// alarms maps a time to a channel that is closed then. Only the first address that waits for that time sets its timer.
+	alarms sync.Map
 
 	mu sync.Mutex
 	// socket carries the changes. Package netlink would allocate 64 KiB for each reply.
@@ -32,6 +34,9 @@ type kernel struct {
 	readAt    int64
 	addresses []nodeAddress
 	links     map[int]netlink.Link
+	// listed is cached since listedAt.
+	listedAt int64
+	listed   []config.Interface
 }
 
 // nodeAddress is an address of this node.
@@ -48,7 +53,7 @@ func openKernel() (*kernel, error) {
 		return nil, fmt.Errorf("open a netlink socket: %w", err)
 	}
 
-	return &kernel{socket: socket}, nil
+	return &kernel{socket: socket, packets: socketTable{sockets: map[socketKey]*sharedSocket{}}}, nil
 }
 
 // waitIdle waits for the request in progress.
@@ -79,6 +84,22 @@ func (k *kernel) view(index int, since int64) (link netlink.Link, addresses []no
 	}
 
 	return k.links[index], k.addresses, err
+}
+
+// interfaces returns the interfaces of the node, read at the given time or later.
+func (k *kernel) interfaces(since int64) ([]config.Interface, error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.listedAt < since {
+		now := k.clock.Now()
+		all, err := config.Interfaces()
+		if err != nil {
+			return nil, err
+		}
+		k.listedAt, k.listed = now, all
+	}
+
+	return k.listed, nil
 }
 
 // set adds or renews an address. It has no network of its own, or other addresses of that network could come to depend on it.

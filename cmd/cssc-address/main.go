@@ -9,7 +9,6 @@ import (
 	"net/netip"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"strings"
 	"syscall"
 
@@ -20,9 +19,6 @@ import (
 
 // version is overwritten by the linker.
 var version = "devel"
-
-// gcPercent keeps the process small.
-const gcPercent = 50
 
 func main() { os.Exit(run(context.Background(), os.Args[1:], os.Stdout, os.Stderr)) }
 
@@ -111,7 +107,6 @@ func (c *command) execute(ctx context.Context) error {
 	if c.stop {
 		return stop(runDir, c.IP.Addr(), k.remove)
 	}
-	debug.SetGCPercent(gcPercent)
 	lease.LockProgram()
 	if c.serve {
 		return serve(ctx, k)

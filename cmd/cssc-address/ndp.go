@@ -29,15 +29,16 @@ type ndpProtocol struct {
 	ip   netip.Addr
 }
 
-// filter passes the neighbor advertisements whose target ends like the address.
-func (n ndpProtocol) filter() []bpf.Instruction {
+// filter passes the neighbor advertisements whose target is in the range.
+func (ndpProtocol) filter(low, high uint32) []bpf.Instruction {
 	return []bpf.Instruction{
 		bpf.LoadAbsolute{Off: nextHeaderAt, Size: 1},
-		bpf.JumpIf{Val: unix.IPPROTO_ICMPV6, SkipFalse: 5},
+		bpf.JumpIf{Val: unix.IPPROTO_ICMPV6, SkipFalse: 6},
 		bpf.LoadAbsolute{Off: ipv6.HeaderLen, Size: 1},
-		bpf.JumpIf{Val: uint32(ipv6.ICMPTypeNeighborAdvertisement), SkipFalse: 3},
+		bpf.JumpIf{Val: uint32(ipv6.ICMPTypeNeighborAdvertisement), SkipFalse: 4},
 		bpf.LoadAbsolute{Off: targetEndAt, Size: 4},
-		bpf.JumpIf{Val: lastWord(n.ip), SkipFalse: 1},
+		bpf.JumpIf{Cond: bpf.JumpLessThan, Val: low, SkipTrue: 2},
+		bpf.JumpIf{Cond: bpf.JumpGreaterThan, Val: high, SkipTrue: 1},
 		bpf.RetConstant{Val: maxPacket},
 		bpf.RetConstant{},
 	}

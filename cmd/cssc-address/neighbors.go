@@ -1,13 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/mdlayher/ethernet"
@@ -25,14 +25,13 @@ const (
 	// shortInterval is how long an answer may take after one of at most maxKnown known neighbors has answered.
 	shortInterval = 2 * time.Millisecond
 	maxKnown      = 3
-	// lateReads bounds the reads after one question, and lateInterval each one after the first.
-	lateReads    = 5
-	lateInterval = time.Millisecond
+	// pollInterval is the interval for reading the answers to a probe.
+	pollInterval = 500 * time.Microsecond
 	// sendLimit bounds one message.
 	sendLimit = 100 * time.Millisecond
-	// maxPacket bounds a received packet in bytes, and maxHeard the packets that are read between two renewals.
+	// maxPacket bounds a received packet in bytes, and maxHeard the packets that are read at once.
 	maxPacket = 256
-	maxHeard  = 256
+	maxHeard  = 1024
 	// hardwareLength is the length of an Ethernet address.
 	hardwareLength = 6
 )
@@ -53,8 +52,8 @@ type frame struct {
 
 // protocol encodes ARP or neighbor discovery for one IP address.
 type protocol interface {
-	// filter keeps unrelated packets from waking the process.
-	filter() []bpf.Instruction
+	// filter passes the claims to the addresses whose lastWord is in a range.
+	filter(low, high uint32) []bpf.Instruction
 	probe(to net.HardwareAddr) (frame, error)
 	announcement() (frame, error)
 	// parse returns the claim in a packet with its IP address, or zero values.
@@ -68,56 +67,100 @@ func lastWord(ip netip.Addr) uint32 {
 	return binary.BigEndian.Uint32(full[12:])
 }
 
-// neighbors is a packet socket for the claims to one IP address on an Ethernet interface.
+// socketKey identifies an interface in its current form, and a protocol.
+type socketKey struct {
+	index          int
+	name, hardware string
+	is6            bool
+}
+
+// socketTable holds the packet sockets. All addresses of an interface and a protocol share one, because the kernel needs about 10 ms to
+// close each: with one for each address, the addresses would expire before a killed holder has exited. It is safe for concurrent use.
+type socketTable struct {
+	mu      sync.Mutex
+	sockets map[socketKey]*sharedSocket
+}
+
+type sharedSocket struct {
+	conn  *packet.Conn
+	users map[netip.Addr]*neighbors
+	// low and high are the range of the filter.
+	low, high uint32
+}
+
+// neighbors sends and receives the claims to one IP address on an Ethernet interface.
 type neighbors struct {
-	conn     *packet.Conn
+	table    *socketTable
+	key      socketKey
+	socket   *sharedSocket
 	protocol protocol
 	link     *net.Interface
 	ip       netip.Addr
+
+	// The table's mutex guards the other fields. received is the claim since the last call of heard.
+	received claim
 	// known are neighbors that are asked for their own addresses, each with the address of this node in its network. The first answer
 	// shows how long answers take, and sets answered.
 	known    map[netip.Addr]netip.Addr
 	answered bool
-	buffer   [maxPacket]byte
 }
 
-// openNeighbors opens the socket for the protocol of the address.
-func openNeighbors(link *net.Interface, ip netip.Addr) (*neighbors, error) {
-	n, kind := &neighbors{protocol: arpProtocol{link, ip}, link: link, ip: ip}, ethernet.EtherTypeARP
+// join opens or shares the socket for an address.
+func (t *socketTable) join(link *net.Interface, ip netip.Addr) (*neighbors, error) {
+	key, word := socketKey{link.Index, link.Name, link.HardwareAddr.String(), ip.Is6()}, lastWord(ip)
+	n, kind := &neighbors{table: t, key: key, protocol: arpProtocol{link, ip}, link: link, ip: ip}, ethernet.EtherTypeARP
 	if ip.Is6() {
 		n.protocol, kind = ndpProtocol{link, ip}, ethernet.EtherTypeIPv6
 	}
-	filter, err := bpf.Assemble(n.protocol.filter())
-	if err == nil {
-		n.conn, err = packet.Listen(link, packet.Datagram, int(kind), &packet.Config{Filter: filter})
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := cmp.Or(t.sockets[key], &sharedSocket{users: map[netip.Addr]*neighbors{}, low: word, high: word})
+	s.low, s.high = min(s.low, word), max(s.high, word)
+	filter, err := bpf.Assemble(n.protocol.filter(s.low, s.high))
+	switch {
+	case err != nil:
+	case s.conn == nil:
+		s.conn, err = packet.Listen(link, packet.Datagram, int(kind), &packet.Config{Filter: filter})
+	default:
+		err = s.conn.SetBPF(filter)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open a packet socket on %s: %w", link.Name, err)
 	}
+	t.sockets[key], s.users[ip], n.socket = s, n, s
 
 	return n, nil
 }
 
-// probe sends a question and reads answers until one names a user. It repeats the question. interval returns how long the next
-// answer may take.
-func probe(ask func() error, interval func() time.Duration, setDeadline func(time.Time) error, read func() (user string, err error)) (string, error) {
+// leave closes the socket after its last user, in the background.
+func (n *neighbors) leave() {
+	n.table.mu.Lock()
+	defer n.table.mu.Unlock()
+	delete(n.socket.users, n.ip)
+	if len(n.socket.users) == 0 {
+		delete(n.table.sockets, n.key)
+		go func() { _ = n.socket.conn.Close() }()
+	}
+}
+
+// probe asks twice, and returns the first machine that claims the address. poll also reports whether a known neighbor has answered.
+func probe(ask func() error, poll func() (user string, answered bool)) (string, error) {
+	interval := probeInterval
 	for range probes {
-		if err := errors.Join(setDeadline(time.Now().Add(sendLimit)), ask()); err != nil {
+		if err := ask(); err != nil {
 			return "", err
 		}
-		// The time of an answer begins after the question, which a busy machine may delay. It may also let this process
-		// wait until the time is over. Then an answer can be there already, so it reads again.
-		for wait, reads := interval(), 0; wait > 0 && reads < lateReads; reads++ {
-			deadline := time.Now().Add(wait)
-			if err := setDeadline(deadline); err != nil {
-				return "", err
-			}
-			user, err := readUser(read)
-			if !errors.Is(err, os.ErrDeadlineExceeded) {
-				return user, err
-			}
-			if wait = lateInterval; time.Since(deadline) < lateInterval {
-				wait = 0
+		// The time of an answer begins after the question, which a busy machine may delay. The last poll follows the deadline.
+		for deadline, isOver := time.Now().Add(interval), false; !isOver; {
+			isOver = !time.Now().Before(deadline)
+			user, answered := poll()
+			switch {
+			case user != "":
+				return user, nil
+			case answered && interval == probeInterval:
+				interval, isOver = shortInterval, true
+			case !isOver:
+				time.Sleep(pollInterval)
 			}
 		}
 	}
@@ -132,62 +175,37 @@ func isOwn(hardware string) bool {
 	return slices.ContainsFunc(all, func(one net.Interface) bool { return one.HardwareAddr.String() == hardware })
 }
 
-// readUser reads answers until one names a user.
-func readUser(read func() (user string, err error)) (string, error) {
-	for {
-		if user, err := read(); err != nil || user != "" {
-			return user, err
-		}
+// findKnown returns neighbors with which the kernel has spoken, such as other nodes of the cluster.
+func (n *neighbors) findKnown() map[netip.Addr]netip.Addr {
+	if n.ip.Is6() {
+		return nil
 	}
-}
-
-// findKnown selects neighbors with which the kernel has spoken, such as other nodes of the cluster.
-func (n *neighbors) findKnown() {
-	n.known, n.answered = map[netip.Addr]netip.Addr{}, false
+	known := map[netip.Addr]netip.Addr{}
 	all, _ := netlink.NeighList(n.link.Index, netlink.FAMILY_V4) // without any, answers get more time
 	addresses, _ := n.link.Addrs()
 	const spoken = netlink.NUD_REACHABLE | netlink.NUD_STALE | netlink.NUD_DELAY | netlink.NUD_PROBE
 	for _, one := range all {
 		ip, ok := netip.AddrFromSlice(one.IP)
-		if ip = ip.Unmap(); !ok || ip == n.ip || one.State&spoken == 0 || len(n.known) == maxKnown {
+		if ip = ip.Unmap(); !ok || ip == n.ip || one.State&spoken == 0 || len(known) == maxKnown {
 			continue
 		}
 		for _, address := range addresses {
 			if own, err := netip.ParsePrefix(address.String()); err == nil && own.Addr() != n.ip && own.Contains(ip) {
-				n.known[ip] = own.Addr()
+				known[ip] = own.Addr()
 			}
 		}
 	}
-}
 
-// askAll probes for the address, and asks the known neighbors for theirs.
-func (n *neighbors) askAll() error {
-	err := n.send(n.protocol.probe(ethernet.Broadcast))
-	for ip, own := range n.known {
-		if err == nil && !n.answered {
-			err = n.send(arpProtocol{link: n.link}.request(ethernet.Broadcast, own, ip))
-		}
-	}
-
-	return err
-}
-
-// interval returns how long an answer may take.
-func (n *neighbors) interval() time.Duration {
-	if n.answered {
-		return shortInterval
-	}
-
-	return probeInterval
+	return known
 }
 
 // send sends a frame, unless encoding it has failed.
 func (n *neighbors) send(message frame, err error) error {
 	if err == nil {
-		err = n.conn.SetWriteDeadline(time.Now().Add(sendLimit))
+		err = n.socket.conn.SetWriteDeadline(time.Now().Add(sendLimit))
 	}
 	if err == nil {
-		_, err = n.conn.WriteTo(message.payload, &packet.Addr{HardwareAddr: message.peer})
+		_, err = n.socket.conn.WriteTo(message.payload, &packet.Addr{HardwareAddr: message.peer})
 	}
 
 	return err
@@ -195,52 +213,63 @@ func (n *neighbors) send(message frame, err error) error {
 
 // user probes for the address and returns the hardware address in the first claim, or "".
 func (n *neighbors) user() (string, error) {
+	known := n.findKnown()
 	n.heard() // earlier claims are out of date
-	if n.ip.Is4() {
-		n.findKnown()
-	}
-
-	return probe(n.askAll, n.interval, n.conn.SetReadDeadline, n.read)
-}
-
-// read waits for one packet and returns the other machine that claims the address in it, or "". The first answer of a known
-// neighbor ends the wait after the first probe.
-func (n *neighbors) read() (string, error) {
-	length, from, err := n.conn.ReadFrom(n.buffer[:])
-	if err != nil {
-		return "", err
-	}
-	ip, found := n.protocol.parse(frame{from.(*packet.Addr).HardwareAddr, n.buffer[:length]})
-	if _, known := n.known[ip]; known && found.isAnswer && !n.answered {
-		n.answered = true
-		_ = n.conn.SetReadDeadline(time.Now())
-	}
-	if ip != n.ip || isOwn(found.user) {
-		return "", nil
-	}
-
-	return found.user, nil
-}
-
-// heard reads the waiting packets without blocking. It returns a claim of another machine, an answer if there is one.
-func (n *neighbors) heard() (heard claim) {
-	raw, err := n.conn.SyscallConn()
-	if err != nil {
-		return claim{}
-	}
-	_ = raw.Control(func(fd uintptr) {
-		for range maxHeard {
-			length, from, err := unix.Recvfrom(int(fd), n.buffer[:], unix.MSG_DONTWAIT)
-			source, ok := from.(*unix.SockaddrLinklayer)
-			if err != nil || !ok {
-				return
-			}
-			ip, found := n.protocol.parse(frame{source.Addr[:hardwareLength], n.buffer[:length]})
-			if ip == n.ip && !heard.isAnswer && found != heard && !isOwn(found.user) {
-				heard = found
+	n.table.mu.Lock()
+	n.known, n.answered = known, false
+	n.table.mu.Unlock()
+	answered := false
+	ask := func() error {
+		err := n.send(n.protocol.probe(ethernet.Broadcast))
+		for ip, own := range known {
+			if err == nil && !answered {
+				err = n.send(arpProtocol{link: n.link}.request(ethernet.Broadcast, own, ip))
 			}
 		}
-	})
 
-	return heard
+		return err
+	}
+
+	return probe(ask, func() (string, bool) {
+		var heard claim
+		heard, answered = n.heard()
+
+		return heard.user, answered
+	})
+}
+
+// heard reads the waiting packets without blocking. It returns a claim of another machine since the last call, an answer if there is
+// one, and whether a known neighbor has answered.
+func (n *neighbors) heard() (heard claim, answered bool) {
+	n.table.mu.Lock()
+	defer n.table.mu.Unlock()
+	if raw, err := n.socket.conn.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) {
+			var buffer [maxPacket]byte
+			for range maxHeard {
+				length, from, err := unix.Recvfrom(int(fd), buffer[:], unix.MSG_DONTWAIT)
+				source, ok := from.(*unix.SockaddrLinklayer)
+				if err != nil || !ok {
+					return
+				}
+				n.socket.deliver(n.protocol.parse(frame{source.Addr[:hardwareLength], buffer[:length]}))
+			}
+		})
+	}
+	heard, n.received = n.received, claim{}
+
+	return heard, n.answered
+}
+
+// deliver passes a claim to the users that it concerns.
+func (s *sharedSocket) deliver(ip netip.Addr, found claim) {
+	if n := s.users[ip]; n != nil && !n.received.isAnswer && found != n.received && !isOwn(found.user) {
+		n.received = found
+	}
+	if !found.isAnswer {
+		return
+	}
+	for _, n := range s.users {
+		n.answered = n.answered || n.known[ip].IsValid()
+	}
 }

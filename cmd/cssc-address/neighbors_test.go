@@ -1,77 +1,91 @@
 package main
 
 import (
-	"os"
+	"net"
+	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"golang.org/x/net/bpf"
 )
 
 // TestQuestionsAreShort
 //
 // Goal: clients wait 10 ms at most for the questions who uses the address, less if a known neighbor answers, and a busy machine
 // misses no answer.
-// Method: nobody answers; then only a known neighbor, which ends the time for the first question; then a neighbor answers 4 ms after a question that was sent 50 ms late; then
-// this process reads the answer 50 ms late.
+// Method: nobody answers; then only a known neighbor, which ends the time for the first question; then a neighbor answers 4 ms after
+// a question that was sent 50 ms late; then the answer arrives while this process is paused for 50 ms.
 func TestQuestionsAreShort(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var deadline time.Time
-		setDeadline := func(at time.Time) error {
-			deadline = at
-
-			return nil
-		}
-		interval := func() time.Duration { return probeInterval }
-		begin := time.Now()
-		user, err := probe(func() error { return nil }, interval, setDeadline, func() (string, error) {
-			time.Sleep(time.Until(deadline))
-
-			return "", os.ErrDeadlineExceeded
-		})
-		if waited := time.Since(begin); waited > 10*time.Millisecond || user != "" || err != nil {
-			t.Errorf("without an answer: got %q, %v after %v", user, err, waited)
-		}
-		begin = time.Now()
-		near, asked := neighbors{}, 0
-		user, err = probe(func() error { asked++; return nil }, near.interval, setDeadline, func() (string, error) {
-			if near.answered {
-				time.Sleep(time.Until(deadline))
+		for answered, want := range map[bool]time.Duration{false: 10 * time.Millisecond, true: shortInterval} {
+			begin, asked := time.Now(), 0
+			user, err := probe(func() error { asked++; return nil }, func() (string, bool) { return "", answered })
+			if waited := time.Since(begin); waited != want || asked != probes || user != "" || err != nil {
+				t.Errorf("a known neighbor answers: %v: got %q, %v after %v and %d questions", answered, user, err, waited, asked)
 			}
-			near.answered = true
-
-			return "", os.ErrDeadlineExceeded
-		})
-		if waited := time.Since(begin); waited != shortInterval || asked != probes || user != "" || err != nil {
-			t.Errorf("with a known neighbor: got %q, %v after %v and %d questions", user, err, waited, asked)
 		}
-		send := func() error {
+		var sentAt time.Time
+		sendLate := func() error {
 			time.Sleep(50 * time.Millisecond)
+			sentAt = time.Now()
 
 			return nil
 		}
-		user, err = probe(send, interval, setDeadline, func() (string, error) {
-			if time.Until(deadline) < 4*time.Millisecond {
-				return "", os.ErrDeadlineExceeded
+		user, err := probe(sendLate, func() (string, bool) {
+			if time.Since(sentAt) < 4*time.Millisecond {
+				return "", false
 			}
 
-			return "02:00:00:00:00:07", nil
+			return lastHolder, false
 		})
 		if user == "" || err != nil {
 			t.Errorf("with a late question: got %q, %v", user, err)
 		}
-		reads := 0
-		user, err = probe(func() error { return nil }, interval, setDeadline, func() (string, error) {
-			if reads++; reads == 1 {
+		asked, wasPaused := 0, false
+		user, err = probe(func() error { asked++; return nil }, func() (string, bool) {
+			if wasPaused {
+				return lastHolder, false
+			}
+			if wasPaused = asked == probes; wasPaused {
 				time.Sleep(50 * time.Millisecond)
-
-				return "", os.ErrDeadlineExceeded
 			}
 
-			return "02:00:00:00:00:07", nil
+			return "", false
 		})
 		if user == "" || err != nil {
 			t.Errorf("with a late read: got %q, %v", user, err)
 		}
 	})
+}
+
+// TestSharedSocketSortsClaims passes announcements through the filter of a socket that two addresses share. Each claim reaches only
+// its address.
+func TestSharedSocketSortsClaims(t *testing.T) {
+	t.Parallel()
+	other := &net.Interface{HardwareAddr: net.HardwareAddr{2, 0, 0, 0, 0, 7}}
+	for network, protocolOf := range map[string]func(netip.Addr) protocol{
+		"192.0.2.":   func(ip netip.Addr) protocol { return arpProtocol{other, ip} },
+		"2001:db8::": func(ip netip.Addr) protocol { return ndpProtocol{other, ip} },
+	} {
+		low, high := netip.MustParseAddr(network+"4"), netip.MustParseAddr(network+"6")
+		filter, err := bpf.NewVM(protocolOf(low).filter(lastWord(low), lastWord(high)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for host, passes := range map[string]bool{"3": false, "4": true, "5": true, "6": true, "7": false} {
+			ip, s := netip.MustParseAddr(network+host), sharedSocket{users: map[netip.Addr]*neighbors{low: {}, high: {}}}
+			message, _ := protocolOf(ip).announcement()
+			if length, err := filter.Run(message.payload); (length > 0) != passes || err != nil {
+				t.Errorf("the filter passes %d bytes for %s: %v", length, ip, err)
+			}
+			s.deliver(protocolOf(low).parse(message))
+			for own, n := range s.users {
+				if (n.received.user == lastHolder) != (own == ip) {
+					t.Errorf("after a claim to %s, %s has received %+v", ip, own, n.received)
+				}
+			}
+		}
+	}
 }

@@ -38,6 +38,7 @@ func clusterBenches() []clusterBench {
 	return []clusterBench{
 		{"takeover", benchTakeover},
 		{"address", benchAddress},
+		{"addresses", benchAddresses},
 		{"together", benchTogether},
 		{"resources", benchResources},
 		{"members", benchMembers},

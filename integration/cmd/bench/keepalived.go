@@ -16,7 +16,11 @@ import (
 // go through a pipe, which keeps their order. Scripts for each state would run concurrently: with
 // advertisements every 0.1 s on a busy machine, a node that was master for a moment stopped the recorder
 // first and started it afterwards, and two ran permanently.
-type keepalived struct{ advert time.Duration }
+type keepalived struct {
+	advert time.Duration
+	// more are the addresses besides sharedAddress.
+	more []string
+}
 
 func (k keepalived) name() string { return "keepalived-" + k.advert.String() }
 
@@ -60,6 +64,8 @@ func (k keepalived) config(nodes []*lab.Node, self int) string {
 			peers = append(peers, node.Address)
 		}
 	}
+	addresses := strings.Join(append([]string{sharedAddress}, k.more...), "/24\n    ")
+
 	return fmt.Sprintf(`global_defs {
   router_id %s
   script_user root
@@ -83,7 +89,7 @@ vrrp_instance bench {
     %s/24
   }
 }
-`, nodes[self].Name, 250-10*self, k.advert.Seconds(), nodes[self].Address, strings.Join(peers, "\n    "), sharedAddress)
+`, nodes[self].Name, 250-10*self, k.advert.Seconds(), nodes[self].Address, strings.Join(peers, "\n    "), addresses)
 }
 
 func (k keepalived) waitReady(_ context.Context, f *cluster) (*lab.Node, error) {

@@ -117,11 +117,13 @@ func attachable(ctx context.Context, s *session, name string, targets []levels.T
 	case "masked":
 		return fmt.Errorf("%w: it is masked; run systemctl unmask first", levels.ErrInvalid)
 	default:
-		return fmt.Errorf("%w: its unit file is not valid (%s); see systemd-analyze verify", levels.ErrInvalid, firstNonEmpty(st.loadError, st.loadState))
+		return fmt.Errorf("%w: its unit file is not valid (%s); see systemd-analyze verify",
+			levels.ErrInvalid, firstNonEmpty(st.loadError, st.loadState))
 	}
 	for _, target := range names[1:] {
 		if states[target].loadState != "loaded" {
-			return fmt.Errorf("%w: there is no %s; the numbers of levels are set in %s; after a change there, run: cssc reload", levels.ErrInvalid, target, sourcePath)
+			return fmt.Errorf("%w: there is no %s; the numbers of levels are set in %s; after a change there, run: cssc reload",
+				levels.ErrInvalid, target, sourcePath)
 		}
 	}
 
@@ -208,7 +210,8 @@ func (a Attacher) Detach(ctx context.Context, text string) error {
 func (a Attacher) links() []string {
 	var paths []string
 	for _, kind := range []string{"wants", "requires"} {
-		folders, _ := filepath.Glob(filepath.Join(a.Root, systemFolder, unitPrefix+"*"+targetSuffix+"."+kind)) // the only error is a malformed pattern
+		// The only error is a malformed pattern.
+		folders, _ := filepath.Glob(filepath.Join(a.Root, systemFolder, unitPrefix+"*"+targetSuffix+"."+kind))
 		for _, folder := range folders {
 			if _, own := ParseTargetUnit(strings.TrimSuffix(filepath.Base(folder), "."+kind)); !own {
 				continue

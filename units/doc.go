@@ -42,7 +42,7 @@
 // # Errors
 //
 // ErrNoBus means that the bus did not answer before the context ended, and *UnitError that PID 1
-// refused the request. A failed member is no error but an Outcome.
+// refused the request. A failed member is not an error but an Outcome.
 //
 // # Testing
 //

@@ -154,7 +154,8 @@ func (d *Driver) handleProperties(signal *dbus.Signal) {
 	if activeState != "" && (d.watch.unitChanged(signal.Path, activeState) || d.guardChanged(signal.Path, activeState)) {
 		d.notifyChanged()
 	}
-	if kind, _ := argument[string](signal, 0); kind == serviceInterface && d.statuses.set(signal.Path, value[string](changed, "StatusText"), false) {
+	if kind, _ := argument[string](signal, 0); kind == serviceInterface &&
+		d.statuses.set(signal.Path, value[string](changed, "StatusText"), false) {
 		d.notifyChanged()
 	}
 }

@@ -91,8 +91,8 @@ func (w *unitWatch) forget() {
 }
 
 // unitSignals matches the changes of all units.
-const unitSignals = "type='signal',sender='" + systemdName + "',path_namespace='" + systemdObject + "/unit',interface='" + propertiesInterface +
-	"',member='PropertiesChanged',arg0='" + unitInterface + "'"
+const unitSignals = "type='signal',sender='" + systemdName + "',path_namespace='" + systemdObject + "/unit'," +
+	"interface='" + propertiesInterface + "',member='PropertiesChanged',arg0='" + unitInterface + "'"
 
 // resume makes the connection receive the signals. The units must then be read again.
 func (w *unitWatch) resume(ctx context.Context, s *session) error {

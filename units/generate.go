@@ -209,7 +209,10 @@ func writeNames(text *strings.Builder, key string, names []string) {
 func (o *orderBuilder) findings() []Finding {
 	var out []Finding
 	if o.existingCycle != nil {
-		out = append(out, Finding{Kind: FindingCycle, Unit: o.existingCycle[0], Text: "these units form an ordering cycle, independent of cssc: " + strings.Join(o.existingCycle, " → ")})
+		out = append(out, Finding{
+			Kind: FindingCycle, Unit: o.existingCycle[0],
+			Text: "these units form an ordering cycle, independent of cssc: " + strings.Join(o.existingCycle, " → "),
+		})
 	}
 	reported := map[string]bool{}
 	for _, d := range o.droppedEdges {
@@ -238,14 +241,18 @@ func (o *orderBuilder) findings() []Finding {
 	}
 	if unread := o.installed.Unread; unread > 0 {
 		out = append(out, Finding{Kind: FindingLimit, Unit: agentUnit, Text: fmt.Sprintf(
-			"the order of %d units is not checked, only %d unit files are read: After= and Before= of the others may contradict the levels", unread, maxUnitFiles)})
+			"the order of %d units is not checked, only %d unit files are read: After= and Before= of the others may contradict the levels",
+			unread, maxUnitFiles)})
 	}
 	if count := o.countMasterUnits(); count > maxMasterMembers {
 		out = append(out, Finding{Kind: FindingLimit, Unit: "cssc-guard.service", Text: fmt.Sprintf(
-			"the master has %d units with its targets, and the guard ends at most %d when a lease is lost: put some into a slice of the master, see cssc-units(7)", count, maxMasterMembers)})
+			"the master has %d units with its targets, and the guard ends at most %d when a lease is lost: "+
+				"put some into a slice of the master, see cssc-units(7)", count, maxMasterMembers)})
 	}
 	for _, name := range o.installed.Missing {
-		out = append(out, Finding{Kind: FindingMissing, Unit: name, Text: "a level wants it, but it has no unit file; install it, or run: cssc detach " + name})
+		out = append(out, Finding{
+			Kind: FindingMissing, Unit: name, Text: "a level wants it, but it has no unit file; install it, or run: cssc detach " + name,
+		})
 	}
 
 	return out

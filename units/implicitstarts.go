@@ -53,7 +53,9 @@ func (t *tree) mountsFor(value, base string) []string {
 func (t *tree) udevWants() []startedUnit {
 	var out []startedUnit
 	known := map[string]bool{}
-	for _, dir := range []string{"/etc/udev/rules.d", "/run/udev/rules.d", "/usr/local/lib/udev/rules.d", "/usr/lib/udev/rules.d", "/lib/udev/rules.d"} {
+	for _, dir := range []string{
+		"/etc/udev/rules.d", "/run/udev/rules.d", "/usr/local/lib/udev/rules.d", "/usr/lib/udev/rules.d", "/lib/udev/rules.d",
+	} {
 		files, _ := filepath.Glob(filepath.Join(t.root, dir, "*.rules")) // the only error is a malformed pattern
 		for _, file := range files {
 			if known[filepath.Base(file)] {

@@ -86,7 +86,8 @@ func (s *System) EnabledState(ctx context.Context, name string) (string, error) 
 	}
 	var state string
 	err = session.call(ctx, managerObject(), systemdManager+".GetUnitFileState", name).Store(&state)
-	if remote, ok := errors.AsType[dbus.Error](err); ok && (remote.Name == busName+".Error.FileNotFound" || remote.Name == systemdName+".NoSuchUnit") {
+	if remote, ok := errors.AsType[dbus.Error](err); ok &&
+		(remote.Name == busName+".Error.FileNotFound" || remote.Name == systemdName+".NoSuchUnit") {
 		return "not-found", nil
 	}
 	if err != nil {

@@ -110,7 +110,9 @@ func roleTargets(levelRange levels.LevelRange) map[levels.Role][]levels.Target {
 
 // roleFrom returns the targets of a role from the given init level upwards. Their members stop
 // before those of the init level.
-func roleFrom(targetsByRole map[levels.Role][]levels.Target, role levels.Role, initRange levels.LevelRange, level levels.Level) []levels.Target {
+func roleFrom(
+	targetsByRole map[levels.Role][]levels.Target, role levels.Role, initRange levels.LevelRange, level levels.Level,
+) []levels.Target {
 	targets := targetsByRole[role]
 	from := len(targets) - 1
 	if index, ok := initRange.Index(level); ok && level != levels.Last {

@@ -23,7 +23,7 @@ const (
 // MasterMember is a unit that must not run on a node without a lease.
 type MasterMember struct {
 	Unit string
-	// Group is the path of the unit's control group below the root of the hierarchy, also while the
+	// Group is the path of the unit's control group below the root of the hierarchy, even while the
 	// unit is inactive. It is empty for units without processes, such as targets and timers.
 	Group string
 	// IsActive reports whether the unit is active, activating or waiting for a restart.

@@ -17,7 +17,7 @@ import (
 const memberCacheTime = 10 * time.Minute
 
 // memberCache stores the members of all level targets. Reading about a hundred targets takes 0.03 s
-// of processor time, and members change only when systemd loads unit files. So the cache is valid
+// of CPU time, and members change only when systemd loads unit files. So the cache is valid
 // until systemd reports a change, its load time stamp changes, or memberCacheTime ends. Safe for
 // concurrent use.
 type memberCache struct {

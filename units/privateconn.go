@@ -24,7 +24,7 @@ const (
 )
 
 // PrivateConn is a connection to the private socket of PID 1, which works without the system bus.
-// The guard uses it to find and stop the master's members. It connects on demand, also after an
+// The guard uses it to find and stop the master's members. It connects on demand, even after an
 // error.
 //
 // One goroutine must own it; only [PrivateConn.Changed], [PrivateConn.Received] and [PrivateConn.LastRefusal] are safe for

@@ -84,7 +84,8 @@ func RoleConditions(root string, installed *Installed) map[string]string {
 		if len(roles) > 1 {
 			condition = "ConditionPathExistsGlob=" + filepath.Join(runFolder, roleFolder, "*")
 		}
-		out[unit+".d/"+roleDropIn] = "# Made by cssc-generator: this unit starts only on a node with its role, see cssc-units(7).\n[Unit]\n" + condition + "\n"
+		out[unit+".d/"+roleDropIn] = "# Made by cssc-generator: this unit starts only on a node with its role, see cssc-units(7).\n" +
+			"[Unit]\n" + condition + "\n"
 	}
 
 	return out
@@ -97,7 +98,8 @@ func (i *Installed) maskedConditions() []Finding {
 		if path := i.tree.listing(unit + ".d")[roleDropIn]; i.tree.masks(path) {
 			out = append(out, Finding{
 				Kind: FindingMasked, Unit: unit,
-				Text: "it starts without its role, and the agent does not stop it; when it is stopped, run: rm " + i.tree.systemPath(path) + " && systemctl daemon-reload",
+				Text: "it starts without its role, and the agent does not stop it; when it is stopped, run: rm " +
+					i.tree.systemPath(path) + " && systemctl daemon-reload",
 			})
 		}
 	}

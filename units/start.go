@@ -15,7 +15,7 @@ import (
 // those are started; a lasting target then becomes active when none of them failed.
 //
 // If the bus is lost, Start continues on the next connection. The error says that systemd did not
-// answer before ctx ended or refused the request. A failed member is no error but an outcome.
+// answer before ctx ended or refused the request. A failed member is not an error but an outcome.
 func (d *Driver) Start(ctx context.Context, action levels.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
 	d.jobs.waitTargetStop(ctx, TargetUnit(action.Target))
 	w := d.newTask("start", TargetUnit(action.Target), action.Units)
@@ -100,8 +100,9 @@ func (w *starting) requestRead(ctx context.Context, s *session) error {
 	}
 	if target.loadState != "loaded" {
 		return &UnitError{
-			Unit:    w.target,
-			Message: "not loaded (" + target.loadState + "): check that cssc-generator is installed and the level is configured, then run systemctl daemon-reload",
+			Unit: w.target,
+			Message: "not loaded (" + target.loadState + "): check that cssc-generator is installed and the level is configured, " +
+				"then run systemctl daemon-reload",
 		}
 	}
 	w.dropTarget()

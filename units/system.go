@@ -50,7 +50,10 @@ type System struct {
 
 // NewSystem returns a System that is not connected yet.
 func NewSystem(options Options) *System {
-	s := &System{link: newLink(options, loginName), announced: make(chan levels.Mode, 1), taking: make(chan struct{}, 1), wanting: make(chan struct{}, 1)}
+	s := &System{
+		link: newLink(options, loginName), announced: make(chan levels.Mode, 1),
+		taking: make(chan struct{}, 1), wanting: make(chan struct{}, 1),
+	}
 	s.link.onSignal = s.handleSignal
 	s.link.ready = s.renew
 	for _, member := range []string{"PrepareForShutdown", "PrepareForShutdownWithMetadata"} {
@@ -183,7 +186,7 @@ func loginProperty[T any](ctx context.Context, s *session, name string) (T, erro
 	return property[T](ctx, s, loginObject(), loginManager, name)
 }
 
-// Inhibit takes the delay inhibitor and holds it until Release, also after a restart of logind or
+// Inhibit takes the delay inhibitor and holds it until Release, even after a restart of logind or
 // the bus. It is idempotent. After an error it is retried in the background.
 func (s *System) Inhibit(ctx context.Context) error {
 	s.mu.Lock()

@@ -104,7 +104,8 @@ func parseAddress(text string) (netip.Prefix, error) {
 	ip, err := netip.ParsePrefix(text)
 	if err != nil {
 		if single, err := netip.ParseAddr(text); err == nil {
-			return netip.Prefix{}, fmt.Errorf(`the length of its network is missing; want one like "%s/%d"`, single, map[bool]int{true: 24, false: 64}[single.Is4()])
+			return netip.Prefix{}, fmt.Errorf(`the length of its network is missing; want one like "%s/%d"`,
+				single, map[bool]int{true: 24, false: 64}[single.Is4()])
 		}
 
 		return netip.Prefix{}, errors.New(`want an IP address with the length of its network, like "192.0.2.100/24" or "2001:db8::100/64"`)
@@ -154,9 +155,11 @@ func (r *reader) checkAddresses() {
 		})
 		switch {
 		case node >= 0:
-			r.relation(place, place.Key, "%s is the address of node %q, which it keeps without the role; take a free one", a.IP.Addr(), c.Nodes[node].Name)
+			r.relation(place, place.Key, "%s is the address of node %q, which it keeps without the role; take a free one",
+				a.IP.Addr(), c.Nodes[node].Name)
 		case a.IsHost() && a.Interface == "":
-			r.relation(place, place.Key, "%s names no network by which the interface could be found; add interface = \"…\", or the length of the network", a.IP)
+			r.relation(place, place.Key,
+				"%s names no network by which the interface could be found; add interface = \"…\", or the length of the network", a.IP)
 		case !a.Target.Plain && a.Target.Level != levels.Last && a.Target.Level > top:
 			r.relation(place, place.Key, "level %s does not exist, the sequences init and promote have levels = %d", a.Target.Level, top)
 		}

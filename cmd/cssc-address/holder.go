@@ -86,7 +86,7 @@ type holder struct {
 	absent bool
 	// isRemoved reports that the address was removed and has not been set since.
 	isRemoved bool
-	// record is the newest valid record. It stays in force if the file cannot be read later.
+	// record is the newest valid record. It remains active if the file cannot be read later.
 	record lease.Record
 	// pending is the number of announcements to make, and announceAt the time of the next one after them.
 	pending    int
@@ -275,7 +275,7 @@ func (h *holder) keep() error {
 	return nil
 }
 
-// repair renews the address. If somebody has removed it, or the link was down, it announces it again. After a time without a
+// repair renews the address. If it was removed, or the link was down, it announces it again. After a time without a
 // lease it is taken as at the start.
 func (h *holder) repair() error {
 	if h.absent {

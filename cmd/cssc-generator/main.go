@@ -42,7 +42,7 @@ func (k kernelLogWriter) Write(text []byte) (int, error) {
 }
 
 // run writes the targets to the first of the three directories that systemd passes. An invalid
-// configuration is no failure: without the targets the boot could hang, so they get the default
+// configuration is not a failure: without the targets the boot could hang, so they get the default
 // levels.
 func run(args []string, root string, warn io.Writer) int {
 	if len(args) != 3 {
@@ -63,7 +63,8 @@ func run(args []string, root string, warn io.Writer) int {
 			members = append(members, units.GeneratedMember{Unit: a.Unit(), Target: a.Target})
 		}
 		for _, r := range loaded.Resources {
-			members = append(members, units.GeneratedMember{Unit: r.Unit(), Target: r.Target}, units.GeneratedMember{Unit: r.Monitor(), Target: r.Target})
+			members = append(members,
+				units.GeneratedMember{Unit: r.Unit(), Target: r.Target}, units.GeneratedMember{Unit: r.Monitor(), Target: r.Target})
 		}
 	}
 	ranges, installed := units.LevelRangesOf(loaded.Levels), units.Scan(root, members...)

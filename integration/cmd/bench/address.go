@@ -264,9 +264,11 @@ func printAddress(to io.Writer, all []addressTrials, choice options) {
 		})
 	}
 	_, _ = fmt.Fprintln(to, writer.Render())
-	_, _ = fmt.Fprintln(to, "A client connects every 5 ms. on two nodes: the longest time in which two nodes had the address; the goal is 0.\n"+
+	_, _ = fmt.Fprintln(to, "A client connects every 5 ms. on two nodes: the longest time in which two nodes had the address; "+
+		"the goal is 0.\n"+
 		"To repeat a line:")
 	for _, a := range all {
-		_, _ = fmt.Fprintf(to, "  %s--only address --fault %s --system %s --nodes %d --trials %d\n", repeat, a.fault, a.system, choice.nodes, len(a.silences))
+		_, _ = fmt.Fprintf(to, "  %s--only address --fault %s --system %s --nodes %d --trials %d\n",
+			repeat, a.fault, a.system, choice.nodes, len(a.silences))
 	}
 }

@@ -107,7 +107,8 @@ func measureAddresses(ctx context.Context, s system, count int, choice options) 
 		if err != nil {
 			return cost, fmt.Errorf("%s, from %s to %s: %w", s.name(), master.Name, next.Name, err)
 		}
-		fmt.Fprintf(os.Stderr, "%s, %d addresses, from %s to %s: one away for %v, all moved in %v\n", s.name(), count, master.Suite, next.Suite, gap, move)
+		fmt.Fprintf(os.Stderr, "%s, %d addresses, from %s to %s: one away for %v, all moved in %v\n",
+			s.name(), count, master.Suite, next.Suite, gap, move)
 		cost.moves[next.Suite], cost.gaps[next.Suite] = append(cost.moves[next.Suite], move), append(cost.gaps[next.Suite], gap)
 		master = next
 	}

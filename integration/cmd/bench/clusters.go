@@ -57,7 +57,7 @@ func clusterNames() (all []string) {
 	return all
 }
 
-// benchClusters runs the chosen measurements, also after one has failed.
+// benchClusters runs the chosen measurements, even after one has failed.
 func benchClusters(ctx context.Context, choice options) error {
 	var all error
 	for _, bench := range clusterBenches() {

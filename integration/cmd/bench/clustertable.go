@@ -148,15 +148,19 @@ func printTakeovers(to io.Writer, title string, all []takeovers) {
 	})
 	writer := table.NewWriter()
 	writer.SetTitle(title)
-	writer.AppendHeader(table.Row{"fault", "nodes", "system", "trials", "median", "p90", "p99", "max", "gap", "vacant", "overlap", "clashes", "busy", "goal", ""})
+	writer.AppendHeader(table.Row{
+		"fault", "nodes", "system", "trials", "median", "p90", "p99", "max", "gap", "vacant", "overlap", "clashes", "busy", "goal", "",
+	})
 	var commands []string
 	for _, s := range all {
 		taken := s.taken()
 		overlap, clashes := s.overlap()
 		writer.AppendRow(table.Row{
 			s.fault, s.size, s.system, len(s.trials),
-			milliseconds(quantile(taken, 50)), milliseconds(quantile(taken, 90)), milliseconds(quantile(taken, 99)), milliseconds(quantile(taken, 100)),
-			milliseconds(quantile(s.gaps(), 50)), s.vacantText(), milliseconds(overlap), clashes, fmt.Sprintf("%.0f %%", s.busy), s.goalText(), s.verdict(),
+			milliseconds(quantile(taken, 50)), milliseconds(quantile(taken, 90)),
+			milliseconds(quantile(taken, 99)), milliseconds(quantile(taken, 100)),
+			milliseconds(quantile(s.gaps(), 50)), s.vacantText(), milliseconds(overlap), clashes,
+			fmt.Sprintf("%.0f %%", s.busy), s.goalText(), s.verdict(),
 		})
 		if s.references.restart > 0 {
 			writer.AppendRow(table.Row{"", "", "restart by systemd", "", "", "", "", "", milliseconds(s.references.restart)})
@@ -165,7 +169,8 @@ func printTakeovers(to io.Writer, title string, all []takeovers) {
 		commands = append(commands, s.command())
 	}
 	_, _ = fmt.Fprintln(to, writer.Render())
-	_, _ = fmt.Fprintln(to, "gap: median of the time in which no recorder ran. vacant: median/longest time without a master, as the agents tell.\n"+
+	_, _ = fmt.Fprintln(to, "gap: median of the time in which no recorder ran. "+
+		"vacant: median/longest time without a master, as the agents tell.\n"+
 		"overlap: the longest time in which two recorders ran (they write every 10 ms). clashes: starts at which the kernel\n"+
 		"says that the old one still existed. busy: share of all processors at work meanwhile, our own work included.\n"+
 		"p99 should be <= 1.5 x the median. To repeat a line:")

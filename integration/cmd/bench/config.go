@@ -59,7 +59,8 @@ func allOurs() (all []string) {
 
 func oneshot(target string) string {
 	// Trials follow each other faster than systemd's start limit allows.
-	return "[Unit]\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/true\n[Install]\nWantedBy=" + target + "\n"
+	return "[Unit]\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/true\n" +
+		"[Install]\nWantedBy=" + target + "\n"
 }
 
 // aloneAll starts all levels of the reference.

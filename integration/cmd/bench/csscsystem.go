@@ -65,7 +65,8 @@ func (c csscSystem) restore(t lab.TB, node *lab.Node) { node.Run(t, "cssc", "unl
 
 // stopDaemon also stops the recorders, because the end of the agent stops no service.
 func (c csscSystem) stopDaemon(t lab.TB, node *lab.Node) {
-	node.Run(t, "sh", "-c", "systemctl stop "+agentUnit+"; systemctl stop "+guardUnit+"; systemctl stop 'cssc-*.target' "+leadUnit+"; rm -rf /run/cssc/*")
+	node.Run(t, "sh", "-c", "systemctl stop "+agentUnit+"; systemctl stop "+guardUnit+
+		"; systemctl stop 'cssc-*.target' "+leadUnit+"; rm -rf /run/cssc/*")
 }
 
 func (c csscSystem) clearState(t lab.TB, node *lab.Node) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// load is the processor time of the machine at the start of a measurement.
+// load is the CPU time of the machine at the start of a measurement.
 type load struct{ idle, total float64 }
 
 // startLoad reads the kernel's counters. The result is zero if there are none.
@@ -31,7 +31,7 @@ func startLoad() load {
 	return l
 }
 
-// busy returns the share of processor time that was used since then, in percent.
+// busy returns the share of CPU time that was used since then, in percent.
 func (l load) busy() float64 {
 	now := startLoad()
 	if now.total <= l.total {

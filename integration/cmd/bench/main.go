@@ -8,7 +8,8 @@
 // that the load of the machine affects both.
 //
 // Then it boots clusters of cssc and of other programs, one after the other, and applies faults to their
-// masters, which must never lead to two masters. Without options it measures only what matters most. The services on the nodes record when they run (package
+// masters, which must never lead to two masters. Without options it measures only what matters most.
+// The services on the nodes record when they run (package
 // history); all nodes share the kernel's clock.
 //
 // # What is not guaranteed
@@ -75,7 +76,8 @@ func parseOptions() options {
 	flag.StringVar(&choice.only, "only", "", "only this measurement: idle, empty, callback, callbacks, units, shutdown, generator, start; "+
 		"of clusters: "+strings.Join(clusterNames(), ", "))
 	flag.StringVar(&choice.system, "system", "", "clusters: only this one: "+strings.Join(systemNames(), ", "))
-	flag.StringVar(&choice.fault, "fault", "", "takeover, address: only this fault: power, kill (takeover), isolation, freeze (address), handover")
+	flag.StringVar(&choice.fault, "fault", "",
+		"takeover, address: only this fault: power, kill (takeover), isolation, freeze (address), handover")
 	flag.IntVar(&choice.nodes, "nodes", 0, "clusters: only of this size; default 3 and 5")
 	flag.IntVar(&choice.trials, "trials", 20, "clusters: how often each fault is tried")
 	flag.DurationVar(&choice.saturated, "saturated", 10*time.Minute, "clusters: how long all processors are kept busy")

@@ -27,7 +27,7 @@ const (
 )
 
 // runMembers is "bench members FOLDER COUNT KNOWN". It runs this number of members of the cluster whose configuration is
-// in the folder, each with its own gossip, election, sockets, keys and node table. KNOWN is knowAll or knowVoters. It
+// in the directory, each with its own gossip, election, sockets, keys and node table. KNOWN is knowAll or knowVoters. It
 // prints lines with the monotonic clock: "all" and a name when all members agree on a master; "gossip" when each of them
 // sees all nodes that it may know; "count" with the number of sent and received election messages, every second; and
 // "news", "role" and "seen" when a member receives the progress of the master's init, another role, or another node's
@@ -74,7 +74,8 @@ func runMembers(ctx context.Context, args []string) error {
 		rules := loaded.Election()
 		rules.Self = election.NodeID(name)
 		machine := election.New(election.Options{
-			Config: rules, State: &election.State{}, Readiness: election.Readiness{Up: true}, Now: instant(), FirstRound: election.Round(now()), FirstSerial: uint64(time.Now().UnixNano()),
+			Config: rules, State: &election.State{}, Readiness: election.Readiness{Up: true}, Now: instant(),
+			FirstRound: election.Round(now()), FirstSerial: uint64(time.Now().UnixNano()),
 		})
 		node.PublishState(levels.GossipState{State: levels.StateUp, Role: levels.RoleSpare, ConfigHash: loaded.Hash})
 		nodes = append(nodes, node)

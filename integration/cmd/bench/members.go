@@ -28,7 +28,7 @@ const (
 	gatherLimit = 3 * time.Minute
 )
 
-// benchMembers measures how the cost at rest grows with the number of nodes: three agents, and all others simulated in
+// benchMembers measures how the idle cost grows with the number of nodes: three agents, and all others simulated in
 // one process with the real gossip and the real election. The agents have priority over that process, because each real
 // member has its own machine.
 func benchMembers(ctx context.Context, choice options) error {
@@ -38,9 +38,12 @@ func benchMembers(ctx context.Context, choice options) error {
 	}
 	writer := table.NewWriter()
 	writer.SetTitle(fmt.Sprintf("agent and guard of %d nodes at rest, and simulated members in one process, profile default", agents))
-	failed := addColumns(writer, memberFigures(), "nodes", sizes, func(size int) ([]string, error) { return measureMembers(ctx, size, choice) })
+	failed := addColumns(writer, memberFigures(), "nodes", sizes, func(size int) ([]string, error) {
+		return measureMembers(ctx, size, choice)
+	})
 	_, _ = fmt.Fprintln(os.Stdout, writer.Render())
-	_, _ = fmt.Fprintf(os.Stdout, "The members' process has a nice value of %d and collects garbage at %d %%. To repeat a column:\n  %s--only members --nodes %d --idle %v\n",
+	_, _ = fmt.Fprintf(os.Stdout, "The members' process has a nice value of %d and collects garbage at %d %%. "+
+		"To repeat a column:\n  %s--only members --nodes %d --idle %v\n",
 		membersNice, membersGCPercent, repeat, sizes[0], choice.idleWindow)
 
 	return failed

@@ -131,7 +131,7 @@ const (
 	afterStart = 10 * time.Second
 )
 
-// benchIdle measures memory and processor time of an idle agent with the default configuration.
+// benchIdle measures memory and CPU time of an idle agent with the default configuration.
 func (w *worker) benchIdle(ctx context.Context) error {
 	back, err := putConfigAside()
 	if err != nil {

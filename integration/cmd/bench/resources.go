@@ -28,7 +28,7 @@ type usage struct {
 	judged                 bool
 }
 
-// benchResources measures processor time and memory of idle clusters, by default of five nodes.
+// benchResources measures CPU time and memory of idle clusters, by default of five nodes.
 func benchResources(ctx context.Context, choice options) error {
 	if choice.nodes == 0 {
 		choice.nodes = 5
@@ -143,8 +143,12 @@ func printUsages(all []usage, choice options) {
 				verdict = "MISSED"
 			}
 		}
-		writer.AppendRow(table.Row{one.system, one.unit, one.role, fmt.Sprintf("%.2f", one.share), fmt.Sprintf("%.0f", one.wakeUps), fmt.Sprintf("%.1f", one.memory), goal, verdict})
+		writer.AppendRow(table.Row{
+			one.system, one.unit, one.role,
+			fmt.Sprintf("%.2f", one.share), fmt.Sprintf("%.0f", one.wakeUps), fmt.Sprintf("%.1f", one.memory), goal, verdict,
+		})
 	}
 	_, _ = fmt.Fprintln(os.Stdout, writer.Render())
-	_, _ = fmt.Fprintf(os.Stdout, "To repeat a line:\n  %s--only resources --system SYSTEM --nodes %d --idle %v\n", repeat, choice.nodes, choice.idleWindow)
+	_, _ = fmt.Fprintf(os.Stdout, "To repeat a line:\n  %s--only resources --system SYSTEM --nodes %d --idle %v\n",
+		repeat, choice.nodes, choice.idleWindow)
 }

@@ -65,7 +65,9 @@ func (f *cluster) happenings(ctx context.Context, c *simulatedMembers, members i
 	if members > 1 {
 		all = append(all,
 			clusterEvent{event: "NodeLeft", node: memberName(members - 1), words: []string{"left"}, member: true, make: order("leave", members-1)},
-			clusterEvent{event: "NodeFailed", node: memberName(members - 2), words: []string{"failed", "left"}, member: true, make: order("kill", members-2)},
+			clusterEvent{
+				event: "NodeFailed", node: memberName(members - 2), words: []string{"failed", "left"}, member: true, make: order("kill", members-2),
+			},
 		)
 	}
 

@@ -18,7 +18,7 @@ const (
 	restWindow = 10 * time.Second
 )
 
-// reading is what a node has sent so far, and the processor time of its agent.
+// reading is what a node has sent so far, and the CPU time of its agent.
 type reading struct {
 	at             time.Duration
 	packets, bytes float64
@@ -92,7 +92,7 @@ type gateCost struct {
 	// packets and bytes are those of the master's node over all levels.
 	packets, bytes   float64
 	processor, taken time.Duration
-	// membersCPU is the processor time of all members while the agents started, elected and initialized.
+	// membersCPU is the CPU time of all members while the agents started, elected and initialized.
 	membersCPU time.Duration
 	// idlePackets and idleBytes are those of an idle cluster, for a second.
 	idlePackets, idleBytes float64
@@ -121,7 +121,7 @@ func (f *cluster) measureIdle(ctx context.Context, c *simulatedMembers, all *gat
 	return err
 }
 
-// processor returns the processor time of the members, or 0 without members.
+// processor returns the CPU time of the members, or 0 without members.
 func (s *simulatedMembers) processor() (time.Duration, error) {
 	if s.pid == 0 {
 		return 0, nil

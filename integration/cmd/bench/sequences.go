@@ -17,7 +17,7 @@ const (
 	// roundTrip is the time in ms that a level may take in addition to its units, for the report of the
 	// master's level. BenchmarkRoundTrip of package serfcmm measures it.
 	roundTrip = 0.5
-	// initPause is about the duration of an init. Requests during it would take processor time from it.
+	// initPause is about the duration of an init. Requests during it would take CPU time from it.
 	initPause = 2 * time.Second
 	// shareGoal is the goal for the agent's share of a transition, in ms.
 	shareGoal = 50
@@ -136,7 +136,9 @@ func benchTransition(ctx context.Context, choice options) (err error) {
 
 // transitions returns the median duration of the changes in ms, and the median of the agent's share, which is
 // the duration without that of systemd alone for the recorder on the new master.
-func (f *cluster) transitions(ctx context.Context, kind change, recorder map[string]time.Duration, callbacks bool, trials int) (took, alone float64, err error) {
+func (f *cluster) transitions(
+	ctx context.Context, kind change, recorder map[string]time.Duration, callbacks bool, trials int,
+) (took, alone float64, err error) {
 	var all, rests []float64
 	for range trials {
 		master, since := f.waitReady(ctx), time.Now()

@@ -226,7 +226,7 @@ func packetsOf(pid int) (uint64, error) {
 	return 0, fmt.Errorf("/proc/%d/net/snmp does not count UDP", pid)
 }
 
-// processorOf returns the processor time of one process of the host.
+// processorOf returns the CPU time of one process of the host.
 func processorOf(pid int) (time.Duration, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {

@@ -100,11 +100,29 @@ func (m measured) figures(other, fastest measured, goal goals) []figure {
 	against, name := other.system.name(), m.system.name()
 
 	return []figure{
-		{Name: name + " at rest, processor", Value: m.share, Reference: other.share, Against: against, Unit: "% of a core", Goal: goal.share, Absolute: true, Trials: 1},
-		{Name: name + " at rest, wake-ups", Value: m.wakeUps, Reference: other.wakeUps, Against: against, Unit: "/ s", Goal: goal.wakeUps, Absolute: true, Trials: 1},
-		{Name: name + ", power cut to next master", Value: m.takeover, Reference: other.takeover, Against: against, Unit: "ms", Goal: goal.takeover, Absolute: true, Trials: summaryTrials},
-		{Name: name + ", first start to first master", Value: m.start, Reference: fastest.start, Against: fastest.system.name(), Unit: "ms", Goal: 600, Absolute: true, Trials: summaryTrials},
-		{Name: name + ", switchover without the unit", Value: m.gap, Reference: m.restart, Against: "restart by systemd", Unit: "ms", Goal: 1.2, Trials: summaryTrials},
-		{Name: name + ", the same", Value: m.gap, Reference: m.handover, Against: "stop, one message, start", Unit: "ms", Goal: 1.2, Trials: summaryTrials},
+		{
+			Name: name + " at rest, processor", Value: m.share, Reference: other.share, Against: against,
+			Unit: "% of a core", Goal: goal.share, Absolute: true, Trials: 1,
+		},
+		{
+			Name: name + " at rest, wake-ups", Value: m.wakeUps, Reference: other.wakeUps, Against: against,
+			Unit: "/ s", Goal: goal.wakeUps, Absolute: true, Trials: 1,
+		},
+		{
+			Name: name + ", power cut to next master", Value: m.takeover, Reference: other.takeover, Against: against,
+			Unit: "ms", Goal: goal.takeover, Absolute: true, Trials: summaryTrials,
+		},
+		{
+			Name: name + ", first start to first master", Value: m.start, Reference: fastest.start, Against: fastest.system.name(),
+			Unit: "ms", Goal: 600, Absolute: true, Trials: summaryTrials,
+		},
+		{
+			Name: name + ", switchover without the unit", Value: m.gap, Reference: m.restart, Against: "restart by systemd",
+			Unit: "ms", Goal: 1.2, Trials: summaryTrials,
+		},
+		{
+			Name: name + ", the same", Value: m.gap, Reference: m.handover, Against: "stop, one message, start",
+			Unit: "ms", Goal: 1.2, Trials: summaryTrials,
+		},
 	}
 }

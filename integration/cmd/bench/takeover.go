@@ -25,7 +25,7 @@ const (
 // fault is a fault of a master; heal undoes it.
 type fault struct {
 	name string
-	// strike returns when the fault has started, also if it takes a while.
+	// strike returns when the fault has started, even if it takes a while.
 	strike, heal func(f *cluster, master *lab.Node)
 }
 

@@ -107,7 +107,7 @@ func (k *kernel) set(ip netip.Addr, link int, lifetime time.Duration) error {
 	message, times, flags := addressMessage(ip, link), nl.IfaCacheInfo{}, 0
 	times.Valid = uint32(lifetime / time.Second)
 	if ip.Is4() {
-		times.Prefered = times.Valid
+		times.Prefered = times.Valid //nolint:misspell // the kernel's spelling
 	} else { // it is not preferred, so that this node's own connections do not use it as their source
 		flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE // the kernel's check for duplicates takes a second
 	}

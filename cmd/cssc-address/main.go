@@ -98,7 +98,7 @@ func (c *command) check(args []string) error {
 
 func (c *command) execute(ctx context.Context) error {
 	if c.start {
-		return start(runDir, c.request)
+		return start(ctx, runDir, c.request)
 	}
 	k, err := openKernel()
 	if err != nil {

@@ -25,7 +25,8 @@ const (
 	// shortInterval is how long an answer may take after one of at most maxKnown known neighbors has answered.
 	shortInterval = 2 * time.Millisecond
 	maxKnown      = 3
-	// pollInterval is the interval for reading the answers to a probe.
+	// pollInterval is the interval for reading the answers to a probe. A blocking read would miss those that another address of the
+	// socket has read.
 	pollInterval = 500 * time.Microsecond
 	// sendLimit bounds one message.
 	sendLimit = 100 * time.Millisecond
@@ -145,7 +146,8 @@ func (n *neighbors) leave() {
 
 // probe asks twice, and returns the first machine that claims the address. poll also reports whether a known neighbor has answered.
 func probe(ask func() error, poll func() (user string, answered bool)) (string, error) {
-	interval := probeInterval
+	interval, polls := probeInterval, time.NewTicker(pollInterval)
+	defer polls.Stop()
 	for range probes {
 		if err := ask(); err != nil {
 			return "", err
@@ -160,7 +162,7 @@ func probe(ask func() error, poll func() (user string, answered bool)) (string, 
 			case answered && interval == probeInterval:
 				interval, isOver = shortInterval, true
 			case !isOver:
-				time.Sleep(pollInterval)
+				<-polls.C
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -75,7 +76,7 @@ func (f requestFile) lock() bool {
 func (f requestFile) unlock() { _ = unix.Flock(int(f.Fd()), unix.LOCK_UN) }
 
 // start saves the request and waits until the holder has added the address. It asks again if the holder restarts.
-func start(dir string, r request) error {
+func start(ctx context.Context, dir string, r request) error {
 	path := requestPath(dir, r.IP.Addr())
 	text, err := json.Marshal(r)
 	if err == nil {
@@ -87,22 +88,24 @@ func start(dir string, r request) error {
 	if err != nil {
 		return fmt.Errorf("save the request: %w", err)
 	}
+	retries := time.NewTicker(retryInterval)
+	defer retries.Stop()
 	for range holderTimeout / retryInterval {
 		var answer string
-		switch answer, err = askHolder(dir, r.IP.Addr()); {
+		switch answer, err = askHolder(ctx, dir, r.IP.Addr()); {
 		case answer == added:
 			return nil
 		case answer != "":
 			return errors.New(answer)
 		}
-		time.Sleep(retryInterval)
+		<-retries.C
 	}
 
 	return fmt.Errorf("cssc-address.service does not answer: %w; see: systemctl status cssc-address.service", err)
 }
 
-func askHolder(dir string, ip netip.Addr) (string, error) {
-	conn, err := net.Dial("unix", filepath.Join(dir, socketName))
+func askHolder(ctx context.Context, dir string, ip netip.Addr) (string, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "unix", filepath.Join(dir, socketName))
 	if err != nil {
 		return "", err
 	}

@@ -52,7 +52,7 @@ func serve(ctx context.Context, k *kernel) error {
 	s := &server{dir: runDir, hold: k.hold, stopUnit: stopUnit, tasks: map[netip.Addr]*task{}, problems: map[netip.Addr]string{}}
 	path := filepath.Join(s.dir, socketName)
 	_ = os.Remove(path) // that of the last process
-	listener, err := net.Listen("unix", path)
+	listener, err := new(net.ListenConfig).Listen(ctx, "unix", path)
 	if err != nil {
 		return fmt.Errorf("open the socket: %w", err)
 	}

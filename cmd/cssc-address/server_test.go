@@ -33,12 +33,9 @@ type testServer struct {
 
 func newTestServer(t *testing.T) *testServer {
 	t.Helper()
-	s := &testServer{t, t.TempDir(), request{IP: netip.MustParsePrefix("2001:db8::5/64"), Role: "vice", Force: true}, make(chan heldAddress), make(chan string)}
-	if err := os.Mkdir(filepath.Join(s.dir, s.ip().String()), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	r := request{IP: netip.MustParsePrefix("2001:db8::5/64"), Role: "vice", Force: true}
 
-	return s
+	return &testServer{t, t.TempDir(), r, make(chan heldAddress), make(chan string)}
 }
 
 func (s *testServer) ip() netip.Addr { return s.request.IP.Addr() }
@@ -46,7 +43,7 @@ func (s *testServer) ip() netip.Addr { return s.request.IP.Addr() }
 // run starts a holder. exit ends it.
 func (s *testServer) run() (exit func()) {
 	s.t.Helper()
-	listener, err := net.Listen("unix", filepath.Join(s.dir, socketName))
+	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "unix", filepath.Join(s.dir, socketName))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -80,7 +77,7 @@ func (s *testServer) run() (exit func()) {
 	}
 	s.t.Cleanup(exit)
 	// The answer also shows that the holder has read the saved requests.
-	if answer, err := askHolder(s.dir, netip.MustParseAddr("192.0.2.9")); err != nil || answer == added {
+	if answer, err := askHolder(s.t.Context(), s.dir, netip.MustParseAddr("192.0.2.9")); err != nil || answer == added {
 		s.t.Fatalf("an address without a request: got %q, %v", answer, err)
 	}
 
@@ -89,8 +86,12 @@ func (s *testServer) run() (exit func()) {
 
 // start runs the start command of the unit, and returns when the holder works on it.
 func (s *testServer) start() (heldAddress, <-chan error) {
+	s.t.Helper()
+	if err := os.MkdirAll(filepath.Join(s.dir, s.ip().String()), 0o700); err != nil {
+		s.t.Fatal(err)
+	}
 	result := make(chan error, 1)
-	go func() { result <- start(s.dir, s.request) }()
+	go func() { result <- start(s.t.Context(), s.dir, s.request) }()
 
 	return <-s.held, result
 }

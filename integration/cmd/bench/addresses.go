@@ -37,12 +37,14 @@ func benchAddresses(ctx context.Context, choice options) (failed error) {
 	writer.AppendHeader(table.Row{"addresses", "system", "resident MB", "% of a core", "next master", "one address away", "all moved", "busy"})
 	for _, count := range []int{1, 100} {
 		var more []string
-		tables := fmt.Sprintf("[[address]]\nip = \"%s/24\"\nlevel = 0\n", sharedAddress)
 		for i := range count - 1 {
 			more = append(more, fmt.Sprintf("192.0.2.%d", 100+i))
-			tables += fmt.Sprintf("[[address]]\nip = \"%s/24\"\nlevel = 0\n", more[i])
 		}
-		for _, s := range []system{csscSystem{profile: "default", tables: tables}, keepalived{advert: time.Second, more: more}} {
+		var tables strings.Builder
+		for _, ip := range append(more, sharedAddress) {
+			fmt.Fprintf(&tables, "[[address]]\nip = \"%s/24\"\nlevel = 0\n", ip)
+		}
+		for _, s := range []system{csscSystem{profile: "default", tables: tables.String()}, keepalived{advert: time.Second, more: more}} {
 			if choice.system != "" && choice.system != s.name() {
 				continue
 			}

@@ -28,9 +28,8 @@ type systemHost struct {
 	kernel  *kernel
 	record  *lease.Follower
 	timer   *lease.Timer
-	// end ends the work on the address, and closes ended.
-	end   context.CancelFunc
-	ended <-chan struct{}
+	// end ends the work on the address.
+	end context.CancelFunc
 	// wokeAt is the time at which the last wait was due. Addresses that begin together share their first view of the kernel, too.
 	wokeAt int64
 	// link is the interface of the address, or 0 if it must be found again. heldOn is the one to which the address was added, or 0.
@@ -55,7 +54,7 @@ func (k *kernel) hold(ctx context.Context, r request, unit unitPort) error {
 	defer record.Close()
 	s := &systemHost{
 		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, record: record, timer: timer,
-		end: cancel, ended: ctx.Done(), wokeAt: k.clock.Now() - int64(retryInterval),
+		end: cancel, wokeAt: k.clock.Now() - int64(retryInterval),
 	}
 	defer s.leave()
 	s.lock()
@@ -81,17 +80,7 @@ func (s *systemHost) wait(until int64) {
 	}
 	const interval = int64(renewInterval)
 	until = min(until, ((s.now()+interval/16)/interval+1)*interval) // a wait that has ended early causes no second renewal
-	own := make(chan struct{})
-	if other, exists := s.kernel.alarms.LoadOrStore(until, own); exists {
-		select {
-		case <-other.(chan struct{}):
-		case <-s.ended:
-		}
-	} else {
-		s.timer.Wait(until)
-		s.kernel.alarms.Delete(until)
-		close(own)
-	}
+	s.timer.Wait(until)
 	s.wokeAt = min(until, s.now())
 	s.lock()
 }

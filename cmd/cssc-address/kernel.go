@@ -24,8 +24,6 @@ const routeMetric = 4096
 type kernel struct {
 	clock   lease.Clock
 	packets socketTable
-	// alarms maps a time to a channel that is closed then. Only the first address that waits for that time sets its timer.
-	alarms sync.Map
 
 	mu sync.Mutex
 	// socket carries the changes. Package netlink would allocate 64 KiB for each reply.

@@ -70,7 +70,7 @@ func medianAndLongest(all []time.Duration) string {
 		return ""
 	}
 
-	return fmt.Sprintf("%s (%s)", milliseconds(quantile(all, 50)), milliseconds(quantile(all, 100)))
+	return fmt.Sprintf("%d (%d)", quantile(all, 50).Milliseconds(), quantile(all, 100).Milliseconds())
 }
 
 func measureAddresses(ctx context.Context, s system, count int, choice options) (cost addressCost, err error) {

@@ -101,7 +101,8 @@ func (a *Agent) applyOnMaster(ctx context.Context, peerRequest applyRequest) ([]
 
 		return plan, asApplyError(err)
 	case status.Master == "":
-		return nil, fmt.Errorf("apply: %w: no master is known, and only a master can replace the configuration; see: cssc explain", levels.ErrRefused)
+		return nil, fmt.Errorf("apply: %w: no master is known, and only a master can replace the configuration; see: cssc explain",
+			levels.ErrRefused)
 	}
 	answer, err := callNode[applyResponse](ctx, a, outgoingCall{status.Master, methodApply, peerRequest, applyTimeout})
 	if isUnknownRequest(err) {
@@ -121,14 +122,15 @@ func asApplyError(err error) error {
 
 // oldNode returns the error for a node whose release has no apply.
 func oldNode(node levels.NodeID) error {
-	return fmt.Errorf("%w: %s runs an older release, which cannot take a file from another node: upgrade it first, or copy the file to every node and run there: cssc reload",
-		levels.ErrRefused, node)
+	return fmt.Errorf("%w: %s runs an older release, which cannot take a file from another node: upgrade it first, "+
+		"or copy the file to every node and run there: cssc reload", levels.ErrRefused, node)
 }
 
 // mayApply returns an error if other nodes may not replace the configuration of this one.
 func (a *Agent) mayApply() error {
 	if c := a.config.Load(); !c.Security.RemoteApply {
-		return fmt.Errorf("%w: other nodes may not replace its configuration; add \"apply\" to security.remote_operations there", levels.ErrRefused)
+		return fmt.Errorf("%w: other nodes may not replace its configuration; add \"apply\" to security.remote_operations there",
+			levels.ErrRefused)
 	}
 
 	return nil
@@ -159,7 +161,8 @@ func (a *Agent) handleStage(ctx context.Context, from levels.NodeID, request sta
 		return nil, err
 	}
 	if master != from {
-		return nil, fmt.Errorf("%w: %s is not its master, %s is; does it belong to another cluster? see there: cssc explain", levels.ErrRefused, from, dashed(master))
+		return nil, fmt.Errorf("%w: %s is not its master, %s is; does it belong to another cluster? see there: cssc explain",
+			levels.ErrRefused, from, dashed(master))
 	}
 
 	return a.stage(ctx, cluster, request)
@@ -316,7 +319,8 @@ func isListed(c config.Config, name levels.NodeID) bool {
 // sortNodes finds out what the file changes for each node.
 func (r *applyRun) sortNodes() error {
 	if len(r.next.Nodes) == 0 && len(r.now.Nodes) > 1 {
-		return fmt.Errorf("%w: the file lists no node, and the cluster has %d; a cluster is left with: cssc shutdown --noboot", levels.ErrRefused, len(r.now.Nodes))
+		return fmt.Errorf("%w: the file lists no node, and the cluster has %d; to leave a cluster, run: cssc shutdown --noboot",
+			levels.ErrRefused, len(r.now.Nodes))
 	}
 	for _, view := range r.Status().Nodes {
 		switch {
@@ -324,7 +328,8 @@ func (r *applyRun) sortNodes() error {
 		case !isListed(r.next, view.Node) && view.Alive && r.asked.DryRun:
 			r.running = append(r.running, view.Node)
 		case !isListed(r.next, view.Node) && view.Alive:
-			return fmt.Errorf("%w: the file does not list %s, which runs: stop its services first: cssc shutdown %s --noboot", levels.ErrRefused, view.Node, view.Node)
+			return fmt.Errorf("%w: the file does not list %s, which runs: stop its services first: cssc shutdown %s --noboot",
+				levels.ErrRefused, view.Node, view.Node)
 		case !isListed(r.next, view.Node):
 			r.removed = append(r.removed, view.Node)
 		case view.Alive:
@@ -381,11 +386,13 @@ func (r *applyRun) stageMembers(ctx context.Context, request stageRequest) (newe
 		case isUnknownRequest(err):
 			problems = append(problems, oldNode(node))
 		case errors.Is(err, context.DeadlineExceeded), errors.Is(err, levels.ErrUnreachable):
-			problems = append(problems, fmt.Errorf("%w: %s does not answer; see: cssc explain %s; when it is off, wait until \"cssc nodes\" shows it as silent", levels.ErrTryAgain, node, node))
+			problems = append(problems, fmt.Errorf("%w: %s does not answer; see: cssc explain %s; "+
+				"if it is off, wait until \"cssc nodes\" shows it as silent", levels.ErrTryAgain, node, node))
 		case err != nil:
 			problems = append(problems, err)
 		case len(differing) > 0:
-			problems = append(problems, fmt.Errorf("%w: %s would have another %s: make /etc/cssc/conf.d the same there", levels.ErrRefused, node, strings.Join(differing, ", ")))
+			problems = append(problems, fmt.Errorf("%w: %s would have another %s: make /etc/cssc/conf.d the same there",
+				levels.ErrRefused, node, strings.Join(differing, ", ")))
 		default:
 			staged[node], newest = true, max(newest, answer.Newest)
 		}

@@ -13,7 +13,8 @@ import (
 func (r *applyRun) plan() []string {
 	plan := config.Changes(r.now, r.next)
 	isBehind := func(n levels.NodeView) bool { return n.Alive && !n.InStep }
-	if len(plan)+len(r.removed)+len(r.running) == 0 && sharedFile(&r.now) == string(r.asked.File) && !slices.ContainsFunc(r.Status().Nodes, isBehind) {
+	if len(plan)+len(r.removed)+len(r.running) == 0 && sharedFile(&r.now) == string(r.asked.File) &&
+		!slices.ContainsFunc(r.Status().Nodes, isBehind) {
 		return nil
 	}
 	if len(plan) == 0 {

@@ -60,8 +60,8 @@ func (a *Agent) handleFile(ctx context.Context, from levels.NodeID, request file
 			return nil, fmt.Errorf("%w: no node %q is in the node table; add it to the file, run \"cssc apply FILE\" on a member, then join again",
 				levels.ErrRefused, string(from))
 		case alive:
-			return nil, fmt.Errorf("%w: a machine that is called %s is a member already; this machine needs a name of its own: its host name, or [local] node",
-				levels.ErrRefused, from)
+			return nil, fmt.Errorf("%w: a machine that is called %s is a member already; "+
+				"this machine needs a name of its own: its host name, or [local] node", levels.ErrRefused, from)
 		}
 		answer.File, answer.Hash = []byte(sharedFile(c)), c.Hash
 
@@ -87,7 +87,8 @@ func (l *loop) requestFile(now levels.Instant) {
 	switch {
 	case l.tasks.IsRunning(callFile) || now < l.files.askAt:
 		return
-	case c.ClusterOfOne() || !l.startup.acceptsRequests || l.gossip.left || l.restart.requested || l.ports.Files == nil || !c.Security.RemoteApply:
+	case c.ClusterOfOne() || !l.startup.acceptsRequests || l.gossip.left || l.restart.requested,
+		l.ports.Files == nil || !c.Security.RemoteApply:
 		l.files.askAt = now.Add(fileInterval)
 
 		return
@@ -112,10 +113,12 @@ func (l *loop) requestFile(now levels.Instant) {
 	})
 }
 
+type fileSource func(context.Context, *Agent) (fileResponse, error)
+
 // nextSource returns the function that asks the next node for a newer file, and whether another one should be asked soon.
 // It is the master. The master itself asks one listed node after the other, since it may have been off when a file was
 // applied. Without a master it is the same, but by address, because other addresses may have changed meanwhile.
-func (f *filePart) nextSource(c *config.Config, request fileRequest) (ask func(context.Context, *Agent) (fileResponse, error), isUrgent bool) {
+func (f *filePart) nextSource(c *config.Config, request fileRequest) (ask fileSource, isUrgent bool) {
 	target := f.master
 	if f.master == "" || f.master == c.Levels.Node {
 		others := slices.DeleteFunc(slices.Clone(c.Nodes), func(n config.Node) bool { return n.Name == c.Levels.Node })
@@ -197,7 +200,8 @@ func (a *Agent) Join(ctx context.Context, request levels.JoinRequest) ([]string,
 	case next.ClusterOfOne():
 		return nil, fmt.Errorf("join: %w: that node is alone; list this one in its file and run \"cssc apply FILE\" there", levels.ErrRefused)
 	case next.Hash != answer.Hash:
-		return nil, fmt.Errorf("join: %w: the settings differ although the file is the same: make /etc/cssc/conf.d as it is there", levels.ErrRefused)
+		return nil, fmt.Errorf("join: %w: the settings differ although the file is the same: make /etc/cssc/conf.d as it is there",
+			levels.ErrRefused)
 	}
 	steps := []string{
 		fmt.Sprintf("take the configuration of cluster %s from %s", orDefault(next.Levels.Cluster), request.Address),
@@ -212,7 +216,8 @@ func (a *Agent) Join(ctx context.Context, request levels.JoinRequest) ([]string,
 	case request.DryRun:
 		return steps, nil
 	case c.ClusterOfOne() && !isDown:
-		return nil, fmt.Errorf("join: %w: its services run as those of a cluster of one; stop them first: cssc shutdown --noboot", levels.ErrRefused)
+		return nil, fmt.Errorf("join: %w: its services run as those of a cluster of one; stop them first: cssc shutdown --noboot",
+			levels.ErrRefused)
 	}
 
 	return steps, a.join(ctx, request, answer)
@@ -232,7 +237,8 @@ func (a *Agent) join(ctx context.Context, request levels.JoinRequest, answer fil
 	forget := forgetRequest()
 	if err := a.callAndWait(ctx, func(l *loop) {
 		refused = l.stepElection(forget)
-		l.journal.Log(journal.Election, "topic", "join", "text", fmt.Sprintf("join the cluster of %s, requested by %s", request.Address, request.By), "error", errorText(refused))
+		l.journal.Log(journal.Election, "topic", "join",
+			"text", fmt.Sprintf("join the cluster of %s, requested by %s", request.Address, request.By), "error", errorText(refused))
 	}); err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func (l *loop) clusterSummary(request levels.OperationRequested, reported map[le
 			}
 			if l.leftovers.elsewhere != "" && kind != levels.ProblemLeftoverUnits {
 				obstacles = append(obstacles, levels.NewProblem(levels.ProblemLeftoverUnits,
-					l.leftovers.elsewhere+"; end what keeps that from stopping, or reboot that node"))
+					l.leftovers.elsewhere+"; find out what blocks the stop, or reboot that node"))
 			}
 			b.Candidates = append(b.Candidates, levels.TakeoverCandidate{
 				Node: node.Node, Obstacles: levels.ProblemTexts(obstacles), Details: obstacles,

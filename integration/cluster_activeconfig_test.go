@@ -67,6 +67,7 @@ func (t *testCluster) switchTo(from, to *lab.Node, when string) {
 // broken or replaced before a daemon-reload or a boot. A unit leaves its target. The witness becomes eligible, and its guard is
 // stopped and masked.
 func TestNodesFollowTheActiveConfiguration(t *testing.T) {
+	t.Parallel()
 	c := newActiveCluster(t)
 	roles := c.waitStable()
 	first, second, witness := roles.master, roles.vice, c.Member(t, "n3")
@@ -116,6 +117,7 @@ func TestNodesFollowTheActiveConfiguration(t *testing.T) {
 // Goal: systemd restarts both although a stop job of a member is pending, so that the master keeps the others from starting.
 // Method: the stop of a resource fails in a switchover. Guard and agent are killed, and later restarted as by an upgrade.
 func TestGuardAndAgentRestartDuringAStop(t *testing.T) {
+	t.Parallel()
 	c := newActiveCluster(t)
 	master := c.waitStable().master
 	master.WriteFile(t, "/etc/odd/stop", "exit 1\n")

@@ -120,6 +120,7 @@ func (a *addressCluster) awaitViceAddress(when string) {
 // the interface goes down, the role is handed over, and the master loses its processes, its CPU time or its network.
 // The nodes have both versions of systemd.
 func TestAddressStaysOnOneNode(t *testing.T) {
+	t.Parallel()
 	a := &addressCluster{newStoppedCluster(t, lab.ClusterConfig{Size: 3, More: addressText}, 2*time.Second)}
 	a.Boot(t)
 	a.HostAddress(t)
@@ -303,6 +304,7 @@ func (n *testNode) checkBareInterface(network *lab.Lab) {
 // Method: another machine on the network uses the first address, and later takes the last one. The second one is on no network of
 // the node. At last the addresses move to an interface without an address, which is then removed.
 func TestAddressThatCannotBeTaken(t *testing.T) {
+	t.Parallel()
 	for _, suite := range lab.Suites() {
 		t.Run(suite, func(t *testing.T) {
 			t.Parallel()

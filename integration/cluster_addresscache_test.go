@@ -19,6 +19,7 @@ import (
 // Method: the nodes forward IPv6 and lose their link-local addresses. The bridge suppresses ARP and neighbor discovery on the
 // master's port, with entries that never expire, as in EVPN. The master is frozen. The third node plays the client.
 func TestAddressBehindCaches(t *testing.T) {
+	t.Parallel()
 	a := &addressCluster{newStoppedCluster(t, lab.ClusterConfig{Size: 3, More: addressText}, 2*time.Second)}
 	a.Boot(t)
 	a.HostAddress(t)

@@ -45,6 +45,7 @@ func TestAgentRestartWithinLeaseChangesNothing(t *testing.T) {
 // TestFailedAgentLosesRole removes the agent's program and kills the agent. The guard ends the master's
 // services at the end of the lease, and the vice takes over. With the program restored, the node rejoins.
 func TestFailedAgentLosesRole(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 3, 2*time.Second)
 	for range trials() {
 		before := f.waitStable()
@@ -66,6 +67,7 @@ func TestFailedAgentLosesRole(t *testing.T) {
 // though from half of it the master may begin to cease. After a longer one the guard has ended the master's
 // services in time, another node is master, and the resumed agent notices that before it acts.
 func TestStoppedAgentOfTheMaster(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 3, 2*time.Second)
 	for range trials() {
 		for _, leases := range stopsInLeases() {
@@ -99,6 +101,7 @@ func (t *testCluster) changedIfLong(leases float64, before clusterRoles, recorde
 // TestGuardRestartChangesNothing kills the guard. The agent continues, and the restarted guard ends the
 // services when the agent dies permanently.
 func TestGuardRestartChangesNothing(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 3, 2*time.Second)
 	before, recorders := f.waitStable(), f.recorderProcesses()
 	f.fault("guard of the master killed")

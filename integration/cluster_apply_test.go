@@ -19,6 +19,7 @@ import (
 // TestApplyMakesAndChangesACluster: a node that runs alone gets a file of three and keeps its services; two machines
 // join; a setting changes everywhere; one node is taken out. Nothing is copied but the keyring.
 func TestApplyMakesAndChangesACluster(t *testing.T) {
+	t.Parallel()
 	c := lab.NewCluster(t, lab.ClusterConfig{Size: 3, Mastership: "lease = \"4s\"\n"})
 	n1, n2, n3 := c.Members()[0], c.Members()[1], c.Members()[2]
 	whole := n1.ReadFile(t, "/etc/cssc/cssc.toml")
@@ -78,6 +79,7 @@ func TestApplyMakesAndChangesACluster(t *testing.T) {
 // machine of the master is replaced by one of the same name, and the running master is removed. There is one master at
 // all times, and no service stops but for the dead machine and the removed node.
 func TestNodesMoveAndAreReplaced(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 3, 2*time.Second)
 	before, lives := f.waitStable(), f.recorderProcesses()
 	for _, node := range []*lab.Node{f.spares(before)[0], before.vice, before.master} {

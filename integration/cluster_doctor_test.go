@@ -87,6 +87,7 @@ func sh(t *testing.T, node *lab.Node, line string) {
 // switchover is watched; faults of the cluster follow: drift, an incomplete key rotation, a stopped guard, a
 // lost node, a stopped agent.
 func TestDoctorWatchAndReportOnRealNodes(t *testing.T) {
+	t.Parallel()
 	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3}, 2*time.Second)
 	for _, node := range f.Members() {
 		(&testNode{node, t}).unit("web.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n[Install]\nWantedBy=cssc-init-3.target\n")

@@ -34,6 +34,7 @@ func (t *testCluster) waitElectionText(node *lab.Node, want string, argv ...stri
 // TestLeaseSurvivesItsChange lengthens and shortens the lease, and isolates the master within the longer one. Then a voter
 // restarts during a planned restart of the next master, which loses power afterwards. The history shows any overlap.
 func TestLeaseSurvivesItsChange(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 3, 2*time.Second)
 	before, recorders := f.waitStable(), f.recorderProcesses()
 	f.fault("a longer lease, whose kill margin exceeds the old lease, and a shorter one")
@@ -61,6 +62,7 @@ func TestLeaseSurvivesItsChange(t *testing.T) {
 // TestFencedSoleVoterWaits lets two nodes take over from each other in turn while their link is cut. Each term is higher than the
 // last, and a fenced node that boots as the only voter of its record starts nothing before the link is back.
 func TestFencedSoleVoterWaits(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 2, 2*time.Second)
 	roles := f.waitStable()
 	f.Isolate(t, roles.vice)

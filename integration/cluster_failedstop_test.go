@@ -28,6 +28,7 @@ func newMountCluster(t *testing.T, config lab.ClusterConfig) *testCluster {
 // Method: a switchover whose promote in place fails too, a restart of the agent, and a lost lease. The cluster begins with a
 // service that runs before the first start of an agent, and that must get SIGTERM.
 func TestFailedStopStartsNoOtherNode(t *testing.T) {
+	t.Parallel()
 	f := newMountCluster(t, lab.ClusterConfig{Size: 3})
 	f.bootBesideAService()
 	master := f.waitStable().master
@@ -51,6 +52,7 @@ func TestFailedStopStartsNoOtherNode(t *testing.T) {
 
 // TestFailedStopCommandFailsTheSwitchover mounts by the commands of a oneshot service, which leaves no process to judge by.
 func TestFailedStopCommandFailsTheSwitchover(t *testing.T) {
+	t.Parallel()
 	f := newStoppedCluster(t, lab.ClusterConfig{Size: 2}, 2*time.Second)
 	for _, node := range f.Members() {
 		(&testNode{node, t}).unit("data.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\n"+

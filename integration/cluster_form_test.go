@@ -14,6 +14,7 @@ import (
 // TestSingleNodeIsMaster kills the agent of a cluster of one, which changes nothing, and cuts its power,
 // after which the node is master in a higher term.
 func TestSingleNodeIsMaster(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 1, 2*time.Second)
 	before, recorders := f.waitStable(), f.recorderProcesses()
 	f.fault("the only agent is killed")
@@ -31,6 +32,7 @@ func TestSingleNodeIsMaster(t *testing.T) {
 // one vice and otherwise spares, and cssc status shows that on every node. Each node starts init once, in its
 // final role, also when all boot again.
 func TestNodesFormOneCluster(t *testing.T) {
+	t.Parallel()
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprintf("%d nodes", size), func(t *testing.T) {
 			f := newStoppedCluster(t, lab.ClusterConfig{Size: size}, 2*time.Second)
@@ -99,6 +101,7 @@ func (t *testCluster) requireNoProblems() {
 // table lists, and a second node with a listed name. The cluster continues, none of them gets a role, and an
 // agent reports each.
 func TestUnlistedNodesAreRejectedAndReported(t *testing.T) {
+	t.Parallel()
 	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3}, 2*time.Second)
 	wrongKey, unlisted, double := f.AddUnlistedNode(t, "s1"), f.AddUnlistedNode(t, "s2"), f.AddUnlistedNode(t, "s3")
 	entry := func(n *lab.Node) string {

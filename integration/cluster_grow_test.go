@@ -37,6 +37,7 @@ func readmeCluster(t *testing.T) string {
 // TestOneNodeBecomesThree types what the README says, while a service of the master runs on the first node. It
 // serves on as the same process. Then the nodes are shut down one after the other, and the last one serves on.
 func TestOneNodeBecomesThree(t *testing.T) {
+	t.Parallel()
 	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3}, 2*time.Second)
 	first, others := f.Members()[0], f.Members()[1:]
 	for _, node := range f.Members() {

@@ -108,6 +108,7 @@ func (h *haproxyCluster) getEndpoint(node *lab.Node, path string) (int, string) 
 // stopped. Only a master serves, and no node claims to be master after another became it, even an agent that
 // was stopped and then processes old requests.
 func TestHAProxyFollowsTheMaster(t *testing.T) {
+	t.Parallel()
 	b := newHAProxyCluster(t)
 	before := b.waitStable()
 	b.waitServedBy(before.master)

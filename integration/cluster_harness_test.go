@@ -38,7 +38,7 @@ const (
 )
 
 // testCluster is a cluster with recorder services in the master's and the vice's targets, and the history of
-// their records. Its tests are not parallel: they measure times, and a booting cluster uses both processors.
+// their records. "make test" runs two of its tests at a time. Those that compare times with the lease are not parallel.
 type testCluster struct {
 	*lab.Cluster
 

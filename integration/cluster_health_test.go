@@ -13,6 +13,7 @@ import (
 // over, although every unit runs, and the former master is fit again after the service has recovered and an operator
 // has said so.
 func TestUnwellComponentMovesTheMaster(t *testing.T) {
+	t.Parallel()
 	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3}, 2*time.Second)
 	for _, node := range f.Members() {
 		(&testNode{node, t}).installCallback("web", "promote:1")

@@ -13,6 +13,7 @@ import (
 // TestFailedMemberMovesTheMaster kills the service of the master on one node after the other. Each node gives up the
 // role once. When the service has failed on all nodes, the last one stays master until an operator acts.
 func TestFailedMemberMovesTheMaster(t *testing.T) {
+	t.Parallel()
 	const unit = "db.service"
 	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3}, 2*time.Second)
 	for _, node := range f.Members() {

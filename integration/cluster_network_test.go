@@ -15,6 +15,7 @@ import (
 // TestIsolatedMasterIsReplaced cuts both directions of the master's link, only the incoming one, or only the
 // outgoing one. The old master ends before the new one starts, and rejoins after the repair.
 func TestIsolatedMasterIsReplaced(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 5, 2*time.Second)
 	for range trials() {
 		for name, cut := range map[string]func(lab.TB, *lab.Node){
@@ -75,6 +76,7 @@ func (t *testCluster) requireSameMaster(before clusterRoles) {
 // TestToleratedFaultsKeepMaster isolates a minority, and breaks a link between two nodes. Neither the fault
 // nor its end changes the master.
 func TestToleratedFaultsKeepMaster(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 5, 2*time.Second)
 	for range trials() {
 		for name, cut := range map[string]func(clusterRoles){
@@ -98,6 +100,7 @@ func TestToleratedFaultsKeepMaster(t *testing.T) {
 // TestMajoritySideKeepsMaster splits five nodes into 2 and 3, with the master on either side. The minority
 // has no master, and its plain services continue.
 func TestMajoritySideKeepsMaster(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 5, 2*time.Second)
 	for range trials() {
 		before := f.waitRoles()
@@ -138,6 +141,7 @@ func (t *testCluster) waitHeadless(nodes ...*lab.Node) {
 // TestRingFlappingAndLoss applies overlapping partitions, a flapping link, and a loss of 30 % of all frames.
 // Any node may be master during a fault, but never two, and afterwards all form one cluster.
 func TestRingFlappingAndLoss(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 5, 2*time.Second)
 	for range trials() {
 		f.waitRoles()
@@ -169,6 +173,7 @@ func TestRingFlappingAndLoss(t *testing.T) {
 // incomplete rotation excludes no node, a repetition succeeds with all nodes, and restarts of all agents
 // prove that the files have the new key.
 func TestKeysRotateDuringAPartition(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 3, 2*time.Second)
 	before, recorders := f.waitStable(), f.recorderProcesses()
 	away, first := f.spares(before)[0], before.master.Run(t, "cssc", "keys", "list")

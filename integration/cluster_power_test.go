@@ -15,6 +15,7 @@ import (
 // and that a lost spare changes nothing. Each returns without a change of master. The nodes have IPv6 addresses, and
 // host names in the configuration.
 func TestPowerCutOfEachRole(t *testing.T) {
+	t.Parallel()
 	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3, IPv6: true}, 2*time.Second)
 	f.Boot(t)
 	f.waitStable()
@@ -48,6 +49,7 @@ func (t *testCluster) powerCut(role string, which func(clusterRoles) *lab.Node) 
 // TestAllNodesCutReturnOneByOne checks that the first node to return, a minority, does not become master.
 // With the second one there is a master in a higher term.
 func TestAllNodesCutReturnOneByOne(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 3, 2*time.Second)
 	for range trials() {
 		before := f.waitRoles()
@@ -85,6 +87,7 @@ func (t *testCluster) countMasterships() int {
 // clock continues. A short freeze changes nothing. After a longer one another node is master, and the
 // services of the old mastership end as soon as the node resumes.
 func TestFrozenMasterLosesRole(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 3, 2*time.Second)
 	for range trials() {
 		for _, leases := range stopsInLeases() {

@@ -67,6 +67,7 @@ var watchedAddresses = []string{sharedAddress, viceAddress, clientAddress, nextC
 // they run again, and each node has its vote. CSSC_TRIALS is the number of sequences; one stands for as many as fit into
 // randomTime.
 func TestRandomChanges(t *testing.T) {
+	t.Parallel()
 	r := newRandomChanges(t)
 	steps := []func(){
 		r.powerCut, r.powerCut, r.reboot, r.shutDown, r.cutLink, r.cutLink, r.bootAll, r.remove, r.add, r.replace,

@@ -47,6 +47,7 @@ func (t *testCluster) waitExitStatus(node *lab.Node, want int, args ...string) {
 // it to its end, and both nodes list it with its requester. The errors distinguish a lost node, one that
 // denies remote requests, and an unknown one.
 func TestOperationsRequestedOnSpare(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 3, 2*time.Second)
 	s := f.waitStable()
 	spare, master, vice := f.spares(s)[0], s.master, s.vice
@@ -101,6 +102,7 @@ func TestOperationsRequestedOnSpare(t *testing.T) {
 // The command fails with the last step of the master, and the vice takes over. An earlier restart of the
 // master's agent ends nothing.
 func TestTargetFailsDuringRemoteOperation(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 3, 2*time.Second)
 	before := f.waitStable()
 	spare, master := f.spares(before)[0], before.master

@@ -42,6 +42,7 @@ const leakyStart = `echo "agent has $OCF_RESKEY_word"
 // Goal: a resource runs on one node, inside its unit, whoever has started it and however. What does not run blocks no node.
 // Method: Filesystem, anything and Route of Debian. A daemon on each node writes to one file, which shows every overlap.
 func TestResourcesRunInOnePlace(t *testing.T) {
+	t.Parallel()
 	r := resourceCluster{newStoppedCluster(t, lab.ClusterConfig{Size: 3, Extra: lab.WithAgents}, 2*time.Second)}
 	odd := strings.Replace(oddAgent, "<parameters>", `<parameters><parameter name="word"/>`, 1)
 	for _, node := range r.Members() {

@@ -83,6 +83,7 @@ func (r resourceCluster) answer(node *lab.Node, action, text string) {
 // Method: Filesystem of the package resource-agents and an agent that fails on demand, on both versions of systemd. The role
 // is handed over, processes are killed, a monitor returns a wrong status or hangs, and a stop fails during a lost lease.
 func TestResourcesOfTheField(t *testing.T) {
+	t.Parallel()
 	r := resourceCluster{newStoppedCluster(t, lab.ClusterConfig{Size: 3, More: resourceText, Extra: lab.WithAgents}, 2*time.Second)}
 	for _, node := range r.Members() {
 		node.WriteScript(t, "/usr/lib/ocf/resource.d/cssc/Odd", oddAgent)

@@ -46,6 +46,7 @@ agent = "ocf:heartbeat:Stateful"
 // agent but neither the journal nor a report.
 // Method: files are applied to two nodes, of which one lacks a device. Every parameter value begins with "Hunter".
 func TestResourceChecksAndSecrets(t *testing.T) {
+	t.Parallel()
 	c := newStoppedCluster(t, lab.ClusterConfig{Size: 2, Extra: lab.WithAgents}, 2*time.Second)
 	for _, node := range c.Members() {
 		node.WriteScript(t, "/usr/lib/ocf/resource.d/cssc/Login", loginAgent)

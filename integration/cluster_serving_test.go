@@ -19,6 +19,7 @@ const busyMount = "srv-data.mount"
 // /run/cssc, with a mount that is in use, and while systemd stops its services. The recorders prove that no two nodes
 // serve, and that the guard ends no service of a rightful master.
 func TestNothingIsTakenForStopped(t *testing.T) {
+	t.Parallel()
 	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3}, 2*time.Second)
 	for _, node := range f.Members() {
 		(&testNode{node, t}).unit(busyMount, "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n[Install]\nWantedBy=cssc-master-0.target\n")

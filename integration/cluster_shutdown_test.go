@@ -24,6 +24,7 @@ import (
 // nodes switches them off in order, and a service of the master that takes three leases to stop ends by
 // itself. The times come from the journals, whose clock all nodes share.
 func TestEveryNodeInOrder(t *testing.T) {
+	t.Parallel()
 	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3}, 2*time.Second)
 	for _, node := range f.Members() {
 		(&testNode{node, t}).unit("slow.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/sleep 6\n"+

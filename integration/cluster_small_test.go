@@ -14,6 +14,7 @@ import (
 // TestWitnessVotesAndIsNeverMaster runs two nodes for services and a third that only votes. Either of the two
 // may be lost. The witness gets no role even when it is the last node.
 func TestWitnessVotesAndIsNeverMaster(t *testing.T) {
+	t.Parallel()
 	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3, Witnesses: []string{"n3"}}, 2*time.Second)
 	f.Boot(t)
 	witness := f.Member(t, "n3")
@@ -47,6 +48,7 @@ func TestWitnessVotesAndIsNeverMaster(t *testing.T) {
 // never promotes itself, whether it is isolated or the master dead. Only cssc failover can state that the
 // other node is off.
 func TestTwoNodesHold(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 2, 2*time.Second)
 	for range trials() {
 		before := f.waitStable()
@@ -82,6 +84,7 @@ func TestTwoNodesHold(t *testing.T) {
 // TestFailoverIsRejectedWhileOtherNodeIsAlive checks that cssc failover is rejected while the agent receives
 // messages of the other node.
 func TestFailoverIsRejectedWhileOtherNodeIsAlive(t *testing.T) {
+	t.Parallel()
 	f := newTestCluster(t, 2, 2*time.Second)
 	before, recorders := f.waitStable(), f.recorderProcesses()
 	f.fault("failover against a living master")

@@ -124,6 +124,7 @@ func (t *testCluster) decode(text string, into any) {
 // candidate fails, on every running node. All drawings are equal, have the runs of all nodes that took part,
 // and name the node that is off.
 func TestTransitionsAreDrawnByEveryNode(t *testing.T) {
+	t.Parallel()
 	f := newStoppedCluster(t, lab.ClusterConfig{
 		Size: 3, More: "\n[[component]]\nname = \"config\"\nrequired = [\"init:1\"]\n",
 	}, 2*time.Second)

@@ -69,7 +69,6 @@ func newUpgradeCluster(t *testing.T, release string, size int) *upgradeCluster {
 // onUpgradeCluster runs a test on a new cluster of the first release for each trial.
 func onUpgradeCluster(t *testing.T, size int, scenario func(t *testing.T, u *upgradeCluster)) {
 	t.Helper()
-	t.Parallel()
 	for trial := range trials() {
 		t.Run(fmt.Sprint(trial+1), func(t *testing.T) { scenario(t, newUpgradeCluster(t, lab.FirstRelease, size)) })
 	}
@@ -162,6 +161,7 @@ func (u *upgradeCluster) requireRefused(node *lab.Node) {
 // random order, with one downgrade in between. No role changes, each service keeps its process, and the last
 // upgrade creates the record of the voters.
 func TestUpgradeFromRelease(t *testing.T) {
+	t.Parallel()
 	onUpgradeCluster(t, 3, func(t *testing.T, u *upgradeCluster) {
 		before, recorders := u.waitStable(), u.recorderProcesses()
 		u.pair.waitEntries("boot")
@@ -216,6 +216,7 @@ func TestUpgradeFromSecondRelease(t *testing.T) {
 // TestPowerCutDuringUpgrade cuts the master's power after one or two nodes are upgraded. Both versions
 // together elect one master.
 func TestPowerCutDuringUpgrade(t *testing.T) {
+	t.Parallel()
 	onUpgradeCluster(t, 3, func(t *testing.T, u *upgradeCluster) {
 		order := u.shuffled()
 		before, cutAfter := u.waitStable(), u.random.IntN(2)
@@ -247,6 +248,7 @@ func TestPowerCutDuringUpgrade(t *testing.T) {
 // TestUpgradeOfTwoNodes isolates the other one of two nodes before and after the upgrade. The master
 // continues alone, and neither node takes over.
 func TestUpgradeOfTwoNodes(t *testing.T) {
+	t.Parallel()
 	onUpgradeCluster(t, 2, func(t *testing.T, u *upgradeCluster) {
 		before, recorders := u.waitStable(), u.recorderProcesses()
 		for i, node := range u.shuffled() {

@@ -25,7 +25,7 @@ func TestRunSucceedsWithInvalidConfiguration(t *testing.T) {
 		{"none", "", 102 + 1, ""},
 		{"good", "[sequence.init]\nlevels = 2\n", 102 - 8 + 1, ""},
 		{"syntax", "[sequence.init\n", 102, "cssc.toml:1"},
-		{"depth", strings.Repeat("a.", 8000) + "a = 1\n", 102, "cssc.toml:1:18: more than 8 tables"},
+		{"depth", strings.Repeat("a.", 8000) + "a = 1\n", 102, "cssc.toml:1:18: tables or lists are nested more than 8 deep"},
 		{"range", "[sequence.init]\nlevels = 1000\n", 102, "cssc.toml:2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

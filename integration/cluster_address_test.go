@@ -292,9 +292,32 @@ func (n *testNode) checkBareInterface(network *lab.Lab) {
 	}
 	reach(second)
 	n.awaitOutput("no route", "sh", "-c", "ip route get 2001:db8:1::1 >/dev/null 2>&1 || echo no route")
+	n.checkLostAddress(second)
 	n.Run(t, "ip", "link", "delete", lab.ClientInterface)
 	n.awaitOutput(second+": this node has no interface", "cssc", "status")
 	n.awaitOutput("failed", "systemctl", "is-active", "cssc-address@"+second+".service")
+}
+
+// checkLostAddress takes the address from its active unit in several ways. The status must fail exactly while it is gone.
+// At last the unit is masked while it is active, which must end the address.
+func (n *testNode) checkLostAddress(address string) {
+	n.t.Helper()
+	unit := "cssc-address@" + address + ".service"
+	state := fmt.Sprintf("ip -br address | grep -q %s/ && printf held || printf gone; cssc status | grep -q '%s.*%s' && echo , reported || echo , fine",
+		address, unit, `\(expired\|gone\)`)
+	for _, fault := range [][2]string{
+		{"systemctl mask --now " + holderUnit, "systemctl unmask " + holderUnit + "; systemctl start " + holderUnit},
+		{"rm -r /run/cssc-address/*", "systemctl restart " + unit},
+	} {
+		n.Run(n.t, "sh", "-c", fault[0])
+		n.awaitOutput("gone, reported", "sh", "-c", state)
+		n.Run(n.t, "sh", "-ec", fault[1])
+		n.awaitOutput("held, fine", "sh", "-c", state)
+	}
+	n.Run(n.t, "systemctl", "mask", "--now", unit)
+	n.awaitOutput("gone", "sh", "-c", state)
+	n.Run(n.t, "sh", "-ec", "systemctl unmask "+unit+"; systemctl start "+unit)
+	n.awaitOutput("held, fine", "sh", "-c", state)
 }
 
 // TestAddressThatCannotBeTaken

@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -40,6 +41,8 @@ type Driver struct {
 	pollInterval time.Duration
 	// guardActive holds a bool, from the first signal about the guard on.
 	guardActive atomic.Value
+	// isHolderOverdue reports that the holder of the addresses did not run at the last reading.
+	isHolderOverdue atomic.Bool
 	// changed has capacity 1, because several changes need one new reading. It is never closed.
 	changed chan struct{}
 	// reloads has capacity 1 and holds the newest state. It is never closed.
@@ -151,7 +154,8 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 func (d *Driver) handleProperties(signal *dbus.Signal) {
 	changed, _ := argument[map[string]dbus.Variant](signal, 1)
 	activeState := value[string](changed, "ActiveState")
-	if activeState != "" && (d.watch.unitChanged(signal.Path, activeState) || d.guardChanged(signal.Path, activeState)) {
+	isHolder := signal.Path == unitObject(addressunit.Holder).path
+	if activeState != "" && (d.watch.unitChanged(signal.Path, activeState) || d.guardChanged(signal.Path, activeState) || isHolder) {
 		d.notifyChanged()
 	}
 	if kind, _ := argument[string](signal, 0); kind == serviceInterface &&

@@ -138,7 +138,8 @@ func (w *unitWatch) wasRead() bool {
 
 // Ended returns those of the units that are not active and that systemd will not start again. The
 // outcome is failed, or done if the unit was stopped on request. A oneshot service that has finished
-// and a service that its socket starts again are left out.
+// and a service that its socket starts again are left out. The unit of an address has also failed if it is active
+// while nothing holds the address.
 //
 // From the first call on, Changed also receives when one of the units ends or becomes active.
 func (d *Driver) Ended(ctx context.Context, units []string) ([]levels.Member, error) {
@@ -149,18 +150,22 @@ func (d *Driver) Ended(ctx context.Context, units []string) ([]levels.Member, er
 	if err := d.watch.resume(ctx, s); err != nil {
 		return nil, err
 	}
-	if ended, known := d.watch.watch(s.conn, units); known {
-		return ended, nil
-	}
-	states, ended, err := s.readEnded(ctx, units)
-	if err != nil {
-		d.watch.forget()
+	ended, known := d.watch.watch(s.conn, units)
+	if !known {
+		var states map[string]*state
+		if states, ended, err = s.readEnded(ctx, units); err != nil {
+			d.watch.forget()
 
+			return nil, fmt.Errorf("read members: %w", err)
+		}
+		d.watch.store(states, ended)
+	}
+	lost, err := d.lostAddresses(ctx, s, units)
+	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)
 	}
-	d.watch.store(states, ended)
 
-	return ended, nil
+	return append(ended, lost...), nil
 }
 
 // readEnded reads all properties only of the inactive units.

@@ -24,6 +24,7 @@ import (
 type systemHost struct {
 	unitPort
 
+	request request
 	address config.Address
 	kernel  *kernel
 	record  *lease.Follower
@@ -54,7 +55,7 @@ func (k *kernel) hold(ctx context.Context, r request, unit unitPort) error {
 	defer record.Close()
 	s := &systemHost{
 		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, record: record, timer: timer,
-		end: cancel, wokeAt: k.clock.Now() - int64(retryInterval),
+		request: r, end: cancel, wokeAt: k.clock.Now() - int64(retryInterval), link: r.Link, heldOn: r.Link,
 	}
 	defer s.leave()
 	s.lock()
@@ -87,7 +88,7 @@ func (s *systemHost) wait(until int64) {
 
 // lock delays a stop of the unit until the next wait, or ends the work if the unit has stopped.
 func (s *systemHost) lock() {
-	if s.file.File != nil && !s.file.lock() {
+	if s.file.File != nil && (!s.file.lock() || s.request.hasOutlivedUnit()) {
 		s.end()
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/addressunit"
 )
 
 // version is overwritten by the linker.
@@ -98,14 +99,16 @@ func (c *command) check(args []string) error {
 
 func (c *command) execute(ctx context.Context) error {
 	if c.start {
-		return start(ctx, runDir, c.request)
+		c.InvocationLink = invocationPrefix + addressunit.Name(c.IP.Addr())
+
+		return start(ctx, addressunit.RunDir, c.request)
 	}
 	k, err := openKernel()
 	if err != nil {
 		return err
 	}
 	if c.stop {
-		return stop(runDir, c.IP.Addr(), k.remove)
+		return stop(addressunit.RunDir, c.IP.Addr(), k.remove)
 	}
 	lease.LockProgram()
 	if c.serve {

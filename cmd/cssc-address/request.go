@@ -14,14 +14,14 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
 )
 
 const (
-	// runDir contains the holder's socket, and the RuntimeDirectory= of each unit. systemd removes that directory however the
-	// unit ends, so no request outlasts its unit.
-	runDir      = "/run/cssc-address"
-	socketName  = "socket"
-	requestName = "request"
+	socketName = "socket"
+	// invocationPrefix and the name of a unit form a link to its invocation ID, which exists until the unit is inactive.
+	invocationPrefix = "/run/systemd/units/invocation:"
 	// holderTimeout bounds the wait for a holder that does not run.
 	holderTimeout = 5 * time.Second
 	// added is the holder's answer after success. Any other answer is the reason of a failure.
@@ -35,6 +35,9 @@ type request struct {
 	Role      string       `json:",omitempty"`
 	Record    string       `json:",omitempty"`
 	Force     bool         `json:",omitempty"`
+	// Invocation identifies the start of the unit, and InvocationLink is where systemd shows the current one. A unit that is
+	// masked while it is active loses its stop command and its RuntimeDirectory=, so its request stays behind.
+	Invocation, InvocationLink string `json:",omitempty"`
 
 	// Link is the index of the interface, recorded before the address is added to it.
 	Link int `json:",omitempty"`
@@ -42,15 +45,24 @@ type request struct {
 	Failure string `json:",omitempty"`
 }
 
+// currentInvocation returns "" if the unit is inactive. The link is not a stable interface, so without it a request stands
+// until its file is removed.
+func (r *request) currentInvocation() string {
+	id, _ := os.Readlink(r.InvocationLink)
+
+	return id
+}
+
+// hasOutlivedUnit reports whether the unit has stopped without withdrawing the request.
+func (r *request) hasOutlivedUnit() bool {
+	return r.Invocation != "" && r.Invocation != r.currentInvocation()
+}
+
 // requestFile is an open request. The holder changes or announces the address only while it has locked the file.
 type requestFile struct{ *os.File }
 
-func requestPath(dir string, ip netip.Addr) string {
-	return filepath.Join(dir, ip.String(), requestName)
-}
-
 func openRequest(dir string, ip netip.Addr) (requestFile, error) {
-	file, err := os.OpenFile(requestPath(dir, ip), os.O_RDWR|os.O_APPEND, 0)
+	file, err := os.OpenFile(addressunit.RequestPath(dir, ip), os.O_RDWR|os.O_APPEND, 0)
 
 	return requestFile{file}, err
 }
@@ -77,7 +89,8 @@ func (f requestFile) unlock() { _ = unix.Flock(int(f.Fd()), unix.LOCK_UN) }
 
 // start saves the request and waits until the holder has added the address. It asks again if the holder restarts.
 func start(ctx context.Context, dir string, r request) error {
-	path := requestPath(dir, r.IP.Addr())
+	path := addressunit.RequestPath(dir, r.IP.Addr())
+	r.Invocation = r.currentInvocation()
 	text, err := json.Marshal(r)
 	if err == nil {
 		err = os.WriteFile(path+".new", text, 0o600)

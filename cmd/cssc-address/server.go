@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"net/netip"
 	"os"
@@ -32,6 +33,8 @@ type server struct {
 	mu       sync.Mutex
 	tasks    map[netip.Addr]*task
 	problems map[netip.Addr]string
+	// working is the number of tasks that have not ended.
+	working int
 }
 
 type task struct {
@@ -49,7 +52,9 @@ type unitPort struct {
 
 // serve runs the holder. It returns only with an error.
 func serve(ctx context.Context, k *kernel) error {
-	s := &server{dir: runDir, hold: k.hold, stopUnit: stopUnit, tasks: map[netip.Addr]*task{}, problems: map[netip.Addr]string{}}
+	s := &server{
+		dir: addressunit.RunDir, hold: k.hold, stopUnit: stopUnit, tasks: map[netip.Addr]*task{}, problems: map[netip.Addr]string{},
+	}
 	path := filepath.Join(s.dir, socketName)
 	_ = os.Remove(path) // that of the last process
 	listener, err := new(net.ListenConfig).Listen(ctx, "unix", path)
@@ -57,10 +62,13 @@ func serve(ctx context.Context, k *kernel) error {
 		return fmt.Errorf("open the socket: %w", err)
 	}
 	go keepAlive(k, func() string {
+		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+			_ = listener.Close() // the next process creates the socket again
+		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 
-		return "\nSTATUS=" + addressunit.Status(s.problems)
+		return "\nSTATUS=" + addressunit.Status(s.working, s.problems)
 	})
 	notify(daemon.SdNotifyReady)
 
@@ -112,6 +120,7 @@ func (s *server) begin(ctx context.Context, ip netip.Addr, client io.WriteCloser
 	defer s.mu.Unlock()
 	last := s.tasks[ip]
 	s.tasks[ip] = next
+	s.working++
 	go func() {
 		defer close(next.done)
 		defer cancel(nil)
@@ -120,6 +129,9 @@ func (s *server) begin(ctx context.Context, ip netip.Addr, client io.WriteCloser
 			<-last.done
 		}
 		s.work(ctx, ip, client)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.working--
 	}()
 }
 
@@ -141,6 +153,9 @@ func (s *server) work(ctx context.Context, ip netip.Addr, client io.WriteCloser)
 	}
 	defer func() { _ = file.Close() }()
 	r, err := file.read()
+	if r.hasOutlivedUnit() {
+		return
+	}
 	if err == nil && r.Failure == "" {
 		err = s.hold(ctx, r, unitPort{file, func() { answer(added) }, func(problem string) { s.report(ip, problem) }})
 		s.report(ip, "")
@@ -153,15 +168,10 @@ func (s *server) work(ctx context.Context, ip netip.Addr, client io.WriteCloser)
 		if err != nil {
 			_ = file.add(request{Failure: err.Error()}) // else the unit stops without a reason
 		}
-		s.failUnit(ctx, ip, file)
-	}
-}
-
-// failUnit has systemd stop the unit, whose stop command reports the failure.
-func (s *server) failUnit(ctx context.Context, ip netip.Addr, file requestFile) {
-	for ctx.Err() == nil && file.lock() {
-		file.unlock()
-		s.stopUnit(ctx, addressunit.Name(ip))
+		for ctx.Err() == nil && !r.hasOutlivedUnit() && file.lock() {
+			file.unlock()
+			s.stopUnit(ctx, addressunit.Name(ip)) // its stop command reports the failure
+		}
 	}
 }
 

@@ -212,6 +212,29 @@ func TestFailureReachesTheUnit(t *testing.T) {
 	}
 }
 
+// TestRequestEndsWithItsUnit checks that the next holder ignores the request of a unit that has stopped without its stop command.
+func TestRequestEndsWithItsUnit(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t)
+	s.request.InvocationLink = filepath.Join(t.TempDir(), "invocation")
+	if err := os.Symlink("0123", s.request.InvocationLink); err != nil {
+		t.Fatal(err)
+	}
+	exit := s.run()
+	held := s.startAndAdd()
+	if held.request.hasOutlivedUnit() {
+		t.Error("the request of an active unit does not stand")
+	}
+	exit()
+	if err := os.Remove(s.request.InvocationLink); err != nil || !held.request.hasOutlivedUnit() {
+		t.Errorf("the request of an inactive unit stands (%v)", err)
+	}
+	s.run()
+	if answer, _ := askHolder(t.Context(), s.dir, s.ip()); answer != "" {
+		t.Errorf("the next holder answers %q", answer)
+	}
+}
+
 // TestWrongCommandLines checks exit status 2.
 func TestWrongCommandLines(t *testing.T) {
 	t.Parallel()

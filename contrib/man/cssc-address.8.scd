@@ -27,8 +27,9 @@ unit's start waits up to 10 s for that lease; after that, the address is added a
 One process, cssc-address.service, holds the addresses of all active units. The unit of an address has no process while it is
 active. Its start completes when the address is on the interface, and its stop when the address is gone, even if the holder
 is dead or frozen. It can be masked, ordered and given drop-ins like any other unit. systemd restarts the holder while an address
-unit is active, and a holder that is back within 0.75 s loses no address. Do not mask it: units then fail to start, and active
-ones lose their addresses without failing.
+unit is active, and a holder that is back within 0.75 s loses no address. If it is not back after 5 s, or if the request of an active
+unit is removed, the agent counts the unit as failed, although systemd still shows it as active. A unit that is masked while it is
+active loses its stop command, so the holder removes its address up to 0.25 s after the stop.
 
 The program adds the address with a lifetime of one second, and renews it four times a second while the
 lease lasts. If the program, the agent and the guard are killed, stopped or starved of CPU time, the kernel itself

@@ -4,13 +4,18 @@ package addressunit
 import (
 	"maps"
 	"net/netip"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 )
 
 const (
 	// Holder is the service that holds all addresses of a node.
 	Holder = "cssc-address.service"
+
+	// RunDir contains the holder's socket, and the RuntimeDirectory= of each unit with its request.
+	RunDir = "/run/cssc-address"
 
 	prefix = "cssc-address@"
 	suffix = ".service"
@@ -41,14 +46,17 @@ func Is(unit string) bool {
 	return ok
 }
 
-// Status returns the status text of the holder for the problems of its addresses.
-func Status(problems map[netip.Addr]string) string {
-	var parts []string
+// RequestPath returns the file below dir with which an active unit requests its address.
+func RequestPath(dir string, ip netip.Addr) string { return filepath.Join(dir, ip.String(), "request") }
+
+// Status returns the status text of the holder. A change of the number of requests makes the agent check the units.
+func Status(requests int, problems map[netip.Addr]string) string {
+	parts := []string{"addresses: " + strconv.Itoa(requests)}
 	for _, ip := range slices.SortedFunc(maps.Keys(problems), netip.Addr.Compare) {
 		parts = append(parts, ip.String()+": "+problems[ip])
 	}
 
-	return strings.Join(parts[:min(len(parts), maxProblems)], separator)
+	return strings.Join(parts[:min(len(parts), 1+maxProblems)], separator)
 }
 
 // Problems returns the problems in a status text of the holder, by unit.

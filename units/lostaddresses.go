@@ -1,0 +1,87 @@
+package units
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// holderTimeout is how long the holder of the addresses may take to come back.
+	holderTimeout      = 5 * time.Second
+	holderPollInterval = 100 * time.Millisecond
+)
+
+// lostAddresses returns the active units whose address nothing holds. They have no process, so systemd cannot notice that.
+func (d *Driver) lostAddresses(ctx context.Context, s *session, units []string) ([]levels.Member, error) {
+	units = slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return !addressunit.Is(unit) })
+	if len(units) == 0 {
+		return nil, nil
+	}
+	isHolding, err := d.awaitHolder(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	if isHolding {
+		units = slices.DeleteFunc(units, hasRequest)
+	}
+	states, err := s.readAll(ctx, units)
+	var lost []levels.Member
+	for _, unit := range sortedUnits(states) {
+		member := levels.Member{Unit: unit, Outcome: levels.OutcomeFailed}
+		switch st := states[unit]; {
+		case st.subState != "exited" || st.job != 0: // it starts or stops, or has a process of its own as in version 0.2
+			continue
+		case !isHolding:
+			member.Reason = addressunit.Holder + " is not running, so the address has expired; see: systemctl status " + addressunit.Holder
+		case hasRequest(unit): // it has restarted meanwhile
+			continue
+		default:
+			member.Reason = "its request was removed from " + addressunit.RunDir + ", so the address is gone; run: systemctl restart " + unit
+		}
+		lost = append(lost, member)
+	}
+
+	return lost, err
+}
+
+func hasRequest(unit string) bool {
+	ip, _ := addressunit.Parse(unit)
+	_, err := os.Stat(addressunit.RequestPath(addressunit.RunDir, ip))
+
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// awaitHolder reports whether the holder runs. If it ran at the last reading, it gets holderTimeout for a restart.
+func (d *Driver) awaitHolder(ctx context.Context, s *session) (bool, error) {
+	holder := unitObject(addressunit.Holder)
+	for waited := time.Duration(0); ; waited += holderPollInterval {
+		var active, freezer dbus.Variant
+		calls := s.callAll(ctx, []request{
+			{holder, propertiesGet, []any{unitInterface, "ActiveState"}}, {holder, propertiesGet, []any{unitInterface, "FreezerState"}},
+		})
+		if err := errors.Join(calls[0].Store(&active), calls[1].Store(&freezer)); err != nil {
+			return false, fmt.Errorf("read unit %s: %w", addressunit.Holder, err)
+		}
+		runs := active.Value() == "active" && freezer.Value() == "running"
+		if runs || waited >= holderTimeout || d.isHolderOverdue.Load() {
+			d.isHolderOverdue.Store(!runs)
+
+			return runs, nil
+		}
+		select {
+		case <-time.After(holderPollInterval):
+		case <-ctx.Done():
+			return false, fmt.Errorf("wait for %s: %w", addressunit.Holder, ctx.Err())
+		}
+	}
+}

@@ -12,8 +12,10 @@ import (
 
 // TestTrialManyAddresses
 //
-// Goal: a restarted holder renews 100 addresses before any of them expires, and their units remove all of them.
-// Method: the holder of a single node is killed and restarted while the kernel's notifications are recorded.
+// Goal: a restarted holder renews 100 addresses before any of them expires, and their units remove all of them. If all fail
+// at once, all units fail.
+// Method: the holder of a single node is killed and restarted while the kernel's notifications are recorded. At last the
+// interface goes down.
 func TestTrialManyAddresses(t *testing.T) {
 	const count = 100
 	runOnEachSuite(t, func(t *testing.T, n *testNode) {
@@ -41,5 +43,7 @@ func TestTrialManyAddresses(t *testing.T) {
 		if list := n.Run(t, "sh", "-ec", "systemctl stop 'cssc-address@*'; ip -br address"); strings.Contains(list, "/32") {
 			t.Errorf("addresses remain after the stop of their units:\n%s", list)
 		}
+		n.Run(t, "sh", "-ec", "systemctl start $(seq -f cssc-address@192.0.2.%g.service 100 199); ip link set host0 down")
+		n.awaitOutput(fmt.Sprint(count, " failed"), "sh", "-c", "echo $(systemctl list-units --failed --no-legend 'cssc-address@*' | wc -l) failed")
 	})
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
-	"github.com/cssc-ha/cssc/units"
 )
 
 // pingInterval is the interval of the pings for systemd's watchdog, each with the status.
@@ -27,7 +26,7 @@ type server struct {
 	dir string
 	// hold keeps the address of a request until ctx ends or the request is withdrawn.
 	hold func(ctx context.Context, r request, unit unitPort) error
-	// stopUnit asks systemd to stop a unit.
+	// stopUnit asks systemd to stop a unit, and returns when the request may be repeated.
 	stopUnit func(ctx context.Context, unit string)
 
 	mu       sync.Mutex
@@ -53,7 +52,8 @@ type unitPort struct {
 // serve runs the holder. It returns only with an error.
 func serve(ctx context.Context, k *kernel) error {
 	s := &server{
-		dir: addressunit.RunDir, hold: k.hold, stopUnit: stopUnit, tasks: map[netip.Addr]*task{}, problems: map[netip.Addr]string{},
+		dir: addressunit.RunDir, hold: k.hold, stopUnit: newStopper().stop,
+		tasks: map[netip.Addr]*task{}, problems: map[netip.Addr]string{},
 	}
 	path := filepath.Join(s.dir, socketName)
 	_ = os.Remove(path) // that of the last process
@@ -173,16 +173,6 @@ func (s *server) work(ctx context.Context, ip netip.Addr, client io.WriteCloser)
 			s.stopUnit(ctx, addressunit.Name(ip)) // its stop command reports the failure
 		}
 	}
-}
-
-// stopUnit requests the stop and waits for a second, because systemd drops a request if its connection closes at once.
-func stopUnit(ctx context.Context, unit string) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	systemd := units.NewPrivateConn(units.Options{})
-	defer systemd.Close()
-	_ = systemd.Stop(ctx, []string{unit}) // the caller tries again
-	<-ctx.Done()
 }
 
 func (s *server) report(ip netip.Addr, problem string) {

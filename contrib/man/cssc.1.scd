@@ -52,7 +52,8 @@ These options apply to every command.
 	*--check*
 		Exit with status 6 if something needs attention: a held run, a level that was stopped outside
 		the agent, no master, no quorum, an unreachable node, differing configurations, a
-		configuration change that is not loaded yet, or any other problem.
+		configuration change that is not loaded yet, or any other problem of this node. A unit that has
+		failed on another node fails the check only there.
 
 	*--wait*
 		Wait until the agent answers and no run is in progress, or one is held.

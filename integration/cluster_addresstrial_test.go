@@ -47,3 +47,48 @@ func TestTrialManyAddresses(t *testing.T) {
 		n.awaitOutput(fmt.Sprint(count, " failed"), "sh", "-c", "echo $(systemctl list-units --failed --no-legend 'cssc-address@*' | wc -l) failed")
 	})
 }
+
+// TestTrialHolderFaults
+//
+// Goal: an address outlasts a restart of systemd and of the holder, and returns by itself after the holder could not run.
+// Method: the holder of a single node is killed beside a second fault: a pending stop of another address, a cleared lifetime,
+// or a start that fails. At last it is frozen.
+func TestTrialHolderFaults(t *testing.T) {
+	runOnEachSuite(t, func(t *testing.T, n *testNode) {
+		const kill, other = "systemctl kill --signal=KILL " + holderUnit, "cssc-address@" + nextAddress + ".service"
+		n.config("[[address]]\nip = \"" + sharedAddress + "/24\"\n[[address]]\nip = \"" + nextAddress + "/24\"\n")
+		n.WriteFile(t, "/etc/systemd/system/"+holderUnit+".d/broken.conf", "[Service]\nExecStartPre=/bin/test ! -e /run/broken\n")
+		n.WriteFile(t, "/etc/systemd/system/slow.service", "[Unit]\nRequires="+other+"\nAfter="+other+
+			"\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/sleep 4\n")
+		n.Boot(t)
+		n.awaitOutput(sharedAddress+"/32", "ip", "-br", "address")
+		changes := n.monitorAddress(sharedAddress)
+		for _, fault := range []string{
+			"systemctl daemon-reexec",
+			"systemctl start slow; systemctl stop --no-block " + other + "; " + kill,
+			"systemctl kill --signal=STOP " + holderUnit + "; ip address replace " + sharedAddress + "/32 dev host0; " + kill,
+		} {
+			n.Run(t, "sh", "-ec", fault)
+			changes.requireKept("after " + fault)
+		}
+		outage := func(begin, end string) {
+			n.Run(t, "sh", "-ec", begin)
+			n.awaitOutput("the address has expired", "cssc", "status")
+			n.Run(t, "sh", "-ec", end)
+			n.awaitOutput(sharedAddress+"/32", "ip", "-br", "address")
+			n.awaitOutput("fine", "sh", "-c", "cssc status | grep -q expired || echo fine")
+		}
+		outage("touch /run/broken; "+kill, "rm /run/broken")
+		if !strings.HasPrefix(n.Run(t, "systemctl", "--version"), "systemd 252") {
+			outage("systemctl freeze "+holderUnit, "systemctl thaw "+holderUnit)
+
+			return
+		}
+		// The watchdog of this version replaces the frozen process. 32 renewals outlast the agent's wait for the holder.
+		n.Run(t, "sh", "-ec", "systemctl freeze "+holderUnit+"; : >"+monitorFile)
+		n.awaitOutput("renewed", "sh", "-c", "test $(grep -c "+sharedAddress+"/ "+monitorFile+") -gt 32 && echo renewed")
+		if status := n.Run(t, "cssc", "status"); strings.Contains(status, "expired") {
+			t.Errorf("the address is renewed, but the status is:\n%s", status)
+		}
+	})
+}

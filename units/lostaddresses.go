@@ -64,15 +64,22 @@ func hasRequest(unit string) bool {
 // awaitHolder reports whether the holder runs. If it ran at the last reading, it gets holderTimeout for a restart.
 func (d *Driver) awaitHolder(ctx context.Context, s *session) (bool, error) {
 	holder := unitObject(addressunit.Holder)
+	var firstPing any
 	for waited := time.Duration(0); ; waited += holderPollInterval {
-		var active, freezer dbus.Variant
+		var active, freezer, ping dbus.Variant
 		calls := s.callAll(ctx, []request{
-			{holder, propertiesGet, []any{unitInterface, "ActiveState"}}, {holder, propertiesGet, []any{unitInterface, "FreezerState"}},
+			{holder, propertiesGet, []any{unitInterface, "ActiveState"}},
+			{holder, propertiesGet, []any{unitInterface, "FreezerState"}},
+			{holder, propertiesGet, []any{serviceInterface, "WatchdogTimestampMonotonic"}},
 		})
-		if err := errors.Join(calls[0].Store(&active), calls[1].Store(&freezer)); err != nil {
+		if err := errors.Join(calls[0].Store(&active), calls[1].Store(&freezer), calls[2].Store(&ping)); err != nil {
 			return false, fmt.Errorf("read unit %s: %w", addressunit.Holder, err)
 		}
-		runs := active.Value() == "active" && freezer.Value() == "running"
+		if waited == 0 {
+			firstPing = ping.Value()
+		}
+		// systemd 252 still shows a unit as frozen after its watchdog has replaced the process.
+		runs := active.Value() == "active" && (freezer.Value() == "running" || ping.Value() != firstPing)
 		if runs || waited >= holderTimeout || d.isHolderOverdue.Load() {
 			d.isHolderOverdue.Store(!runs)
 

@@ -65,7 +65,7 @@ func (r *applyRun) voterSteps() []string {
 	return []string{fmt.Sprintf("the votes follow one by one, as the nodes answer: %s → %s", names(before), names(after))}
 }
 
-func names(nodes []levels.NodeID) string {
+func names[Node ~string](nodes []Node) string {
 	words := make([]string, len(nodes))
 	for i, node := range nodes {
 		words[i] = string(node)

@@ -135,7 +135,7 @@ func (l *loop) startClusterOperation(now levels.Instant, next queuedEvent, reque
 	if !errors.Is(given.err, levels.ErrTryAgain) {
 		l.responses.add(next.idempotencyKey, given)
 	}
-	next.reply(given)
+	l.disk.AfterSave(func(error) { next.reply(given) })
 }
 
 // checkLastSwitchover returns why the switchover at the end of a rolling reboot would be refused, as the other nodes
@@ -186,7 +186,7 @@ func (l *loop) performClusterOps(action clusterops.Action) {
 	case clusterops.QueryIdle:
 		l.permits.sendIdleRequest(action)
 	case clusterops.StartItem:
-		l.startItem(action)
+		l.disk.AfterSave(func(error) { l.startItem(action) }) // the plan must survive the reboot of this node
 	case clusterops.PersistPlan:
 		l.disk.ChangeDurable(func(s *store.DurableState) { s.Plan = action.Plan })
 	case clusterops.ReportStarted:

@@ -33,7 +33,7 @@ func (l *loop) startElection(c config.Config, vote *election.State) error {
 		Config: c.Election(), State: vote, MinTerm: election.Term(max(l.disk.Durable().Term, l.view.Term)),
 		Serving: own || l.leftovers.remain() && (vote != nil || held.Term != 0), Left: l.gossip.left,
 		Now: now, FirstRound: election.Round(now), FirstSerial: uint64(max(0, time.Now().UnixNano())),
-		ViceLease: l.election.savedLease(l.ports.ViceLease), Readiness: l.currentReadiness(),
+		ViceLease: l.election.savedLease(l.ports.ViceLease), Readiness: l.currentReadiness(), SavesInBackground: true,
 		NewVoter: election.VoterID(rand.Uint64() | 1), NewCluster: election.ClusterID(rand.Uint64() | 1),
 	}
 	if held.Term != 0 && !l.gossip.left && (l.startup.restored || c.ClusterOfOne()) { // else the services start again, in a term of their own
@@ -49,34 +49,37 @@ func (l *loop) startElection(c config.Config, vote *election.State) error {
 	return nil
 }
 
-// stepElection steps the election and performs its actions: first the lease record and the kill, which must not wait for
-// the disk, then the disk, then the messages, so that every message is true when it is read.
+// stepElection steps the election and performs its actions, the lease record and the kill first. The vote is saved in the background;
+// the machine keeps back the messages that depend on it.
 func (l *loop) stepElection(event election.Event) error {
 	result := l.election.advance(event)
-	l.eventful = l.eventful || result.Err != nil || result.Persist != nil
+	l.eventful = l.eventful || result.Err != nil || len(l.agreed.waiting) > 0
 	for _, action := range result.Actions {
 		if kill, ok := action.(election.KillMembers); ok {
 			l.roleFiles.revoke(kill.Term)
 			l.units.killMembers(kill)
 		}
 	}
-	saved := l.disk.SaveVote(result.Persist, l.config.Load().ClusterOfOne())
-	for _, action := range result.Actions {
-		l.performElection(action, saved)
+	if result.Persist != nil {
+		l.disk.SaveVote(result.Persist, l.config.Load().ClusterOfOne(), func(err error) {
+			if err != nil {
+				_ = l.stepElection(election.PersistFailed{})
+			} else {
+				_ = l.stepElection(election.Persisted{})
+			}
+		})
 	}
-	if !saved {
-		return errors.Join(result.Err, l.stepElection(election.PersistFailed{})) // which never persists
+	for _, action := range result.Actions {
+		l.performElection(action)
 	}
 
 	return result.Err
 }
 
-func (l *loop) performElection(action election.Action, saved bool) {
+func (l *loop) performElection(action election.Action) {
 	switch action := action.(type) {
 	case election.Send:
-		if saved {
-			l.gossip.peers.Send(action.Message)
-		}
+		l.gossip.peers.Send(action.Message)
 
 		return
 	case election.RoleDecided:
@@ -93,6 +96,10 @@ func (l *loop) performElection(action election.Action, saved bool) {
 			}
 			l.journal.Log(journal.RestartGranted, "until", until)
 		}
+	case election.FetchValue:
+		l.agreed.fetch(levels.NodeID(action.From))
+	case election.ValueCommitted:
+		l.agreed.commit()
 	case election.Log:
 		l.journal.Log(journal.Election, "topic", action.Topic, "text", action.Text)
 	}

@@ -286,4 +286,7 @@ func (l *loop) stop(ctx context.Context) {
 	if err := l.disk.Snapshot(); err != nil {
 		l.journal.Log(journal.Problem, "problem", err.Error())
 	}
+	if err := l.disk.Close(); err != nil {
+		l.journal.Log(journal.Problem, "problem", err.Error())
+	}
 }

@@ -37,6 +37,7 @@ type loop struct {
 	startup    startupPart
 	units      unitPart
 	election   electionPart
+	agreed     agreedPart
 	role       rolePart
 	roleFiles  roleFilePart
 	gossip     gossipPart
@@ -56,10 +57,11 @@ type loop struct {
 // newLoop returns the loop of an agent; its tasks end with ctx.
 func newLoop(ctx context.Context, a *Agent) *loop {
 	ports, registry := a.options.Ports, problems.New()
+	runner := tasks.New(ctx, registry)
 	l := &loop{common: &common{
 		agent: a, ports: ports, incarnation: a.options.Incarnation, config: &a.config, journal: a.journal, problems: registry,
-		tasks:   tasks.New(ctx, registry),
-		disk:    disk.New(ports.Store, ports.Clock, registry, a.options.Incarnation),
+		tasks:   runner,
+		disk:    disk.New(ports.Store, ports.Clock, registry, runner, a.options.Incarnation),
 		systemd: publish.NewSystemd(ports.Notify, registry, a.options.WatchdogInterval),
 	}}
 	l.connectParts()
@@ -79,6 +81,7 @@ func (l *loop) connectParts() {
 	l.startup = startupPart{common: c}
 	l.units = unitPart{common: c, scripts: map[string]levels.Member{}, delayedStarts: map[levels.Target]*delayedStart{}}
 	l.election = electionPart{common: c, step: l.stepElection}
+	l.agreed = agreedPart{common: c, election: &l.election}
 	l.role = rolePart{common: c, election: &l.election}
 	l.roleFiles = roleFilePart{common: c, election: &l.election, units: &l.units, exists: map[levels.Role]bool{}}
 	l.gossip = gossipPart{common: c, election: &l.election, files: &l.files}

@@ -35,6 +35,8 @@ func (a *Agent) handlers() map[string]handler {
 		methodValidate:       typedHandler(a.handleValidate),
 		methodTakeover:       typedHandler(a.handleTakeover),
 		methodInhibitors:     typedHandler(a.handleInhibitors),
+		methodValue:          typedHandler(a.handleValue),
+		methodExchange:       typedHandler(a.handleExchange),
 		methodProbe:          typedHandler(a.handleProbe),
 	}
 }

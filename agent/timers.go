@@ -15,7 +15,7 @@ func (l *loop) timerTable() []timers.Timer {
 	return []timers.Timer{
 		{Kind: timers.NoBatch, Deadline: l.systemd.PingDeadline, Wake: l.systemd.PingWake, Run: l.pingWatchdog},
 		{Deadline: l.resync.Deadline, Wake: l.resync.Wake, Run: l.startResync},
-		{Deadline: l.disk.Deadline, Run: func(now instant) { l.disk.Retry(now, l.config.Load().ClusterOfOne()) }},
+		{Deadline: l.disk.Deadline, Run: l.disk.Retry},
 		{Deadline: l.shutdown.deadline, Run: l.shutdown.releaseInhibitorInTime},
 		{Deadline: l.systemd.LineDeadline, Run: l.systemd.SendLine},
 		{
@@ -35,6 +35,8 @@ func (l *loop) timerTable() []timers.Timer {
 		{Kind: timers.AfterBatch, Deadline: l.leftovers.deadline, Run: l.leftovers.stop},
 		{Kind: timers.AfterBatch, Run: l.updateElection},
 		{Kind: timers.AfterBatch, Run: func(instant) { l.sendRole() }}, // which a single node gives itself just then
+		{Kind: timers.AfterBatch, Run: l.agreed.serve},
+		{Kind: timers.AfterBatch, Deadline: l.agreed.firstWriteDeadline, Run: l.agreed.writeFirst},
 		{Kind: timers.AfterBatch, Run: l.gossip.rejoin},
 		{Kind: timers.AfterBatch, Deadline: l.leave.deadline, Run: func(instant) { l.leave.endWhenFree() }},
 		{Kind: timers.AfterBatch, Deadline: l.filesDue, Run: l.followFiles},

@@ -24,7 +24,7 @@ func rules() map[string]rule {
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "godbus"}},
 		"agent": {imports: []string{
 			"levels", "levels/clusterops", "agent/config", "serfcmm/election", "agent/clusterview", "agent/lease", "agent/store",
-			"internal/activeconfig", "internal/diagnose", "x/sys",
+			"internal/activeconfig", "internal/agreed", "internal/diagnose", "x/sys",
 			"agent/internal/journal", "agent/internal/problems", "agent/internal/tasks", "agent/internal/timers",
 			"agent/internal/disk", "agent/internal/publish", "agent/internal/resync",
 		}},
@@ -34,14 +34,18 @@ func rules() map[string]rule {
 		"agent/internal/tasks":    {imports: []string{"levels", "agent/internal/problems"}},
 		"agent/internal/timers":   {imports: []string{"levels", "agent/lease"}},
 		"agent/internal/resync":   {imports: []string{"levels", "agent/internal/timers"}},
-		"agent/internal/disk":     {imports: []string{"levels", "serfcmm/election", "agent/store", "agent/internal/problems", "agent/internal/timers"}},
+		"agent/internal/disk":     {imports: []string{"levels", "serfcmm/election", "agent/store", "agent/internal/problems", "agent/internal/tasks", "agent/internal/timers"}},
 		"agent/internal/publish":  {imports: []string{"levels", "agent/config", "agent/internal/journal", "agent/internal/problems", "agent/internal/timers"}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store"}},
 		"internal/addressunit":  {imports: []string{}},
-		"internal/diagnose":     {std: pure, imports: []string{"levels"}},
+		"internal/agreed": {
+			std:     slices.Concat(pure, []string{"bytes", "compress/gzip", "encoding/json", "io", "reflect"}),
+			imports: []string{"levels", "serfcmm/election"},
+		},
+		"internal/diagnose": {std: pure, imports: []string{"levels"}},
 
-		"serfcmm/election":     {std: pure},
+		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"})},
 		"serfcmm/election/sim": {imports: []string{"serfcmm/election"}},
 		"serfcmm/serfcmmtest":  {imports: []string{"serfcmm", "memberlist"}},
 		"serfcmm/keyring":      {imports: []string{}},

@@ -20,7 +20,7 @@ import (
 const (
 	bootFormat    = 1
 	durableFormat = 1
-	voteFormat    = 2
+	voteFormat    = 3
 	maxLogSize    = 256 << 20
 )
 

@@ -33,6 +33,8 @@ type (
 		// Format 2.
 		Cluster HexID       `json:"cluster,omitempty"`
 		Record  *votersFile `json:"record,omitempty"`
+		// Format 3.
+		Value *valueFile `json:"state,omitempty"`
 		// Format 1.
 		MasterTerm election.Term     `json:"master_term,omitempty"`
 		Voters     []election.NodeID `json:"voters,omitempty"`
@@ -41,6 +43,11 @@ type (
 		Term    election.Term `json:"term"`
 		Version uint32        `json:"version"`
 		Voters  []voterFile   `json:"voters"`
+	}
+	valueFile struct {
+		Term   election.Term `json:"term"`
+		Serial uint64        `json:"serial"`
+		Data   []byte        `json:"data"`
 	}
 	voterFile struct {
 		ID    HexID           `json:"id"`
@@ -72,7 +79,7 @@ func (s *Store) LoadVote() (*election.State, error) {
 		return nil, nil //nolint:nilnil // a missing file is not an error
 	case err != nil:
 		return nil, quarantineIfDamaged(s.votePath(), err)
-	case record.Format == voteFormat && record.Record == nil:
+	case record.Format > 1 && record.Record == nil:
 		return nil, quarantineIfDamaged(s.votePath(), &damage{cause: unexpectedContent})
 	case record.Machine != "" && s.machine != "" && record.Machine != s.machine:
 		return nil, quarantineIfDamaged(s.votePath(), &damage{cause: otherMachine})
@@ -88,7 +95,7 @@ func (s *Store) SaveVote(state *election.State) error {
 
 func recordOf(state *election.State, machine string) voteRecord {
 	record := voteRecord{
-		Format: voteFormat, Voter: HexID(state.Voter), Machine: machine, Term: state.Term,
+		Format: 2, Voter: HexID(state.Voter), Machine: machine, Term: state.Term,
 		Vote: state.Vote.Node, VoteID: HexID(state.Vote.Voter), Master: state.Master.Node, MasterID: HexID(state.Master.Voter),
 		Promised: state.Promised.Node, PromisedID: HexID(state.Promised.Voter), PromisedTerm: state.PromisedTerm, Hold: state.PromiseLength,
 		ViceBound: state.ViceBound,
@@ -100,6 +107,9 @@ func recordOf(state *election.State, machine string) voteRecord {
 		}
 
 		return record
+	}
+	if v := state.Value; v.Serial != 0 {
+		record.Format, record.Value = voteFormat, &valueFile{Term: v.Term, Serial: v.Serial, Data: []byte(v.Data)}
 	}
 	record.Cluster = HexID(state.Cluster)
 	record.Record = &votersFile{Term: state.Record.Term, Version: state.Record.Version}
@@ -118,6 +128,10 @@ func (r *voteRecord) state() *election.State {
 		Voter: election.VoterID(r.Voter), Cluster: election.ClusterID(r.Cluster), Term: r.Term, Vote: identity(r.Vote, r.VoteID),
 		Master: identity(r.Master, r.MasterID), Promised: identity(r.Promised, r.PromisedID), PromisedTerm: r.PromisedTerm, PromiseLength: r.Hold,
 		ViceBound: r.ViceBound,
+	}
+	if v := r.Value; v != nil {
+		data := string(v.Data)
+		state.Value = election.Value{Stamp: election.Stamp{Term: v.Term, Serial: v.Serial, Digest: election.DigestOf(data)}, Data: data}
 	}
 	if r.Record == nil {
 		state.Record.Term = r.MasterTerm

@@ -79,6 +79,14 @@ type (
 	// RestartGranted answers RestartRequested. The agent may restart until the given time. Until is 0 if no
 	// quorum has promised in time, so that a restart could cost the mastership.
 	RestartGranted struct{ Until Instant }
+	// FetchValue asks the owner to get the value of another node, which is too large for a message. The result is
+	// ValueFetched; a failure needs no event.
+	FetchValue struct{ From NodeID }
+
+	// ValueCommitted reports that a quorum has saved the value. A node may skip values, and reports its
+	// newest one again after a restart.
+	ValueCommitted struct{ Value Value }
+
 	// Log writes a line to the journal.
 	Log struct {
 		Topic Topic
@@ -92,10 +100,12 @@ func (MasterProgressed) action() {}
 func (KillMembers) action()      {}
 func (RestartGranted) action()   {}
 func (Log) action()              {}
+func (FetchValue) action()       {}
+func (ValueCommitted) action()   {}
 
 // Result is the result of one step.
 type Result struct {
-	// Persist must be saved and synced before the actions. It is nil if nothing has changed.
+	// Persist must be saved and synced before the actions, but see Options.SavesInBackground. It is nil if nothing has changed.
 	Persist *State
 	Actions []Action
 	// Wake is the time of the next Ticked, or 0 if none is needed.

@@ -14,4 +14,20 @@ var (
 	ErrNotNeeded = errors.New("not needed")
 	// ErrSilent rejects an operator's statement that does not name every silent node.
 	ErrSilent = errors.New("other nodes are silent as well")
+	// ErrConflict rejects a proposal whose base is not the current value.
+	ErrConflict = errors.New("another change came first")
+	// ErrPending rejects a read or a proposal while a change is in progress. Try again after a later step.
+	ErrPending = errors.New("a quorum has not saved the last change yet")
+	// ErrUnsaved rejects a read or a proposal while this node cannot save its state.
+	ErrUnsaved = errors.New("the state file cannot be written")
+	// ErrTooLarge rejects a proposal of more than MaxValue bytes.
+	ErrTooLarge = errors.New("the cluster state is too large")
 )
+
+// OldNodesError rejects the first read or proposal while nodes of an earlier release may remain.
+type OldNodesError struct{ Nodes []NodeID }
+
+// Error names the nodes.
+func (e *OldNodesError) Error() string {
+	return "not known to be upgraded: " + joinNodes(e.Nodes, ", ")
+}

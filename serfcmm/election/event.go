@@ -40,9 +40,29 @@ type (
 	JoinRequested struct{}
 	// Configured replaces the configuration.
 	Configured struct{ Config Config }
-	// PersistFailed reports that Result.Persist could not be saved. The owner has dropped the actions of
-	// that result.
+	// PersistFailed reports that Result.Persist could not be saved. Without Options.SavesInBackground, the owner
+	// has dropped the messages of that result.
 	PersistFailed struct{}
+
+	// Persisted reports that Result.Persist is saved and synced. It belongs to Options.SavesInBackground.
+	Persisted struct{}
+
+	// Proposed replaces the value of the register if that is still the write of Base, see [Machine.Read]. Unless it is
+	// rejected, the write takes effect when ValueCommitted reports it, on any node, or never.
+	Proposed struct {
+		Base Stamp
+		Data string
+	}
+
+	// ValueFetched answers FetchValue with the cluster and the [Machine.Value] of another node.
+	ValueFetched struct {
+		Cluster ClusterID
+		Value   Value
+	}
+
+	// CaretakerNeeded reports whether a read or a write of the register waits on this node. If there is no master,
+	// this node then asks the voters for a term without the role.
+	CaretakerNeeded struct{ Needed bool }
 	// ResetRequested is an operator's statement that all silent nodes are off, so that a node without a
 	// record may found the cluster. Leap and Time are those of FencingConfirmed.
 	ResetRequested struct {
@@ -86,3 +106,7 @@ func (FencingConfirmed) event() {}
 func (ForgetRequested) event()  {}
 func (RemovalRequested) event() {}
 func (NodesLeft) event()        {}
+func (Persisted) event()        {}
+func (Proposed) event()         {}
+func (ValueFetched) event()     {}
+func (CaretakerNeeded) event()  {}

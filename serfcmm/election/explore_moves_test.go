@@ -245,7 +245,7 @@ func (m *Machine) fork() *Machine {
 	}
 	c.answers = maps.Clone(m.answers)
 	c.rounds, c.masterChanges, c.values = slices.Clone(m.rounds), slices.Clone(m.masterChanges), nil
-	c.wishList = nil
+	c.wishList, c.held = nil, slices.Clone(m.held)
 	if m.ballot != nil {
 		b := *m.ballot
 		b.answers = maps.Clone(m.ballot.answers)
@@ -274,8 +274,8 @@ func TestForkCopiesEveryReference(t *testing.T) {
 	}
 	walk("", reflect.TypeFor[Machine]())
 	known := []string{
-		"candidate.ballot", "follower.masterChanges", "master.answers", "master.rounds", "master.values", "master.wishList",
-		"peers", "state.Record.Voters",
+		"candidate.ballot", "follower.masterChanges", "master.answers", "master.removedUnlisted", "master.rounds", "master.values", "master.wishList",
+		"peers", "register.draft.voters", "saving.held", "saving.saved.Record.Voters", "saving.writing", "state.Record.Voters",
 	}
 	slices.Sort(found)
 	if !slices.Equal(found, known) {

@@ -90,6 +90,9 @@ func (m *Machine) receive(message Message) {
 		return
 	}
 	m.dispatch(message, sender)
+	if message.Kind != KindRenew { // whose answer must already have the stamp
+		m.noteStamp(message)
+	}
 }
 
 // updateSender applies what a message says about its sender, unless a newer one has already arrived. If none was newer for a
@@ -103,6 +106,9 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 		}
 		sender.serial, sender.readiness, sender.hash, sender.leaving = message.Serial, message.Readiness, message.Hash, message.Leaving
 		sender.newestAt = m.now
+		if message.Wire >= Wire2 {
+			sender.features, sender.stamp, sender.isCommitted = message.Features, message.Stamp, message.Committed
+		}
 		if replaced {
 			m.replaceVoter(sender, message.sender())
 		}
@@ -321,6 +327,7 @@ func (m *Machine) reportRole() {
 	next := RoleDecided{Term: m.state.Record.Term, Master: m.masterID, Vice: m.vice, Reason: m.reason}
 	self := m.config.Self
 	switch {
+	case m.isCaretaker:
 	case m.ceasing, m.restoring:
 		next.Lost, next.Master, next.Vice = true, "", ""
 	case m.isMaster():

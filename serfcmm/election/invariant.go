@@ -27,6 +27,8 @@ import (
 //	away-quiet      a node that has left is no master and knows none
 //	record-valid    a record has 1 to MaxVoters different voters with 1 or 2 votes each, and belongs to a cluster
 //	record-quorum   only a master that is a quorum by itself has a lease without an end
+//	value-term      the term of the value is not above that of the record
+//	caretaker-idle  a caretaker knows no master and names no vice
 //	vice-stays      the vice is stable: selecting it again gives the same node
 func (m *Machine) Check() error {
 	var broken []error
@@ -39,7 +41,7 @@ func (m *Machine) Check() error {
 	m.checkPromise(test)
 	b := m.ballot
 	test("term-order", m.state.Term >= m.state.Record.Term || m.isMaster())
-	test("lease-led", m.isMaster() == (m.masterID == m.config.Self) &&
+	test("lease-led", (m.isMaster() && !m.isCaretaker) == (m.masterID == m.config.Self) &&
 		(!m.isMaster() || m.lease.Term == m.state.Record.Term && m.state.Master.is(m.me())))
 	test("lease-order", !m.isMaster() || m.lease.Until > m.lease.From)
 	test("free-ballot", b == nil || m.phase() == PhasePreVoting || m.phase() == PhaseCampaigning)
@@ -47,7 +49,9 @@ func (m *Machine) Check() error {
 	test("restore-serves", !m.restoring || m.serving && !m.isMaster())
 	test("knows-term", !m.knowsMaster() || m.masterID == m.state.Master.Node)
 	test("away-quiet", !m.away || !m.isMaster() && !m.knowsMaster())
-	test("vice-stays", !m.isMaster() || m.demoteStarted || m.selectVice() == m.vice)
+	test("value-term", m.state.Value.Term <= m.state.Record.Term)
+	test("caretaker-idle", !m.isCaretaker || !m.knowsMaster() && m.vice == "" && !m.ceasing)
+	test("vice-stays", !m.isMaster() || m.isCaretaker || m.demoteStarted || m.selectVice() == m.vice)
 
 	return errors.Join(broken...)
 }

@@ -44,7 +44,7 @@ const (
 	RefusalServing           // services of the voter's own mastership, or of the last one, still run
 	RefusalAway              // the voter has left the cluster
 	RefusalUnsaved           // the voter cannot write its state file
-	RefusalRecord            // the sender's record is older than the voter's, which Votes contains
+	RefusalRecord            // the sender's record or value is older than the voter's; Votes contains the record
 )
 
 func refusalNames() []string {
@@ -77,7 +77,8 @@ type Message struct {
 	Kind     Kind
 	From, To NodeID
 	// Wire is the version of the message format. A reply has that of its request. Version 1 omits Voter,
-	// Cluster, Record, Votes, Received, HasViceLease, ViceBound, Echo, Leaving and MayLeave.
+	// Cluster, Record, Votes, Received, HasViceLease, ViceBound, Echo, Leaving, MayLeave, Features, Stamp,
+	// Committed and Caretaker.
 	Wire uint8
 	// Voter, Cluster and Record describe the sender.
 	Voter   VoterID
@@ -132,6 +133,14 @@ type Message struct {
 	// Leaving reports that the sender is about to leave gracefully. MayLeave, in a renewal, allows the
 	// receiver to leave.
 	Leaving, MayLeave bool
+	// Features is what the sender's release can do, or 0 for versions 0.1 and 0.2.
+	Features uint8
+	// Stamp is that of the sender's value. In a granted promise it is, like Record, what the sender has on disk.
+	// Committed reports that the value is committed.
+	Stamp     Stamp
+	Committed bool
+	// Caretaker, in a request, reports that the sender wants no role (caretaker.go).
+	Caretaker bool
 	// MasterChanges, in a renewal, are the ages of the unplanned changes of master, the newest first.
 	MasterChanges []time.Duration
 }

@@ -2,7 +2,7 @@ package election
 
 import "slices"
 
-// The master changes the record one vote at a time, and only after a quorum has saved the current record.
+// The master changes the record one vote at a time, and only after a quorum has saved the current record and value.
 // Safety depends only on that, not on the wanted votes. The master wants one vote for each voter, and a
 // second for itself while the sum is even. Then it can continue when half of the others are lost. It takes
 // its second vote first and gives it back last:
@@ -11,7 +11,8 @@ import "slices"
 
 // updateRecord makes the next change towards the wanted record.
 func (m *Machine) updateRecord() {
-	if m.ceasing || m.recordUnsaved || m.now < m.restartUntil || !m.isQuorum(m.sumVotes(m.hasStored)) {
+	if m.ceasing || !m.isRecordSaved() || m.draft.isSet() || m.isFailing || m.now < m.restartUntil ||
+		!m.isQuorum(m.sumVotes(m.hasStored)) || !m.isQuorum(m.sumVotes(m.hasValue)) {
 		return
 	}
 	if m.followsTable() {
@@ -26,16 +27,7 @@ func (m *Machine) updateRecord() {
 	if before := m.state.Record.Voters; len(before) != len(next) {
 		m.note(TopicVoters, "voters of record %d.%d: %v", m.state.Record.Term, m.state.Record.Version+1, Record{Voters: next})
 	}
-	m.writeRecord(next)
-}
-
-// writeRecord activates the next version of the record and computes the lease with it.
-func (m *Machine) writeRecord(voters []Voter) {
-	m.state.Record.Version++
-	m.state.Record.Voters = voters
-	m.dirty, m.recordUnsaved = true, true
-	m.lease = m.promisedLease()
-	m.renewNow()
+	m.write(draft{voters: next})
 }
 
 // hasStored reports whether the node has recently made a promise with the current record on its disk.
@@ -64,7 +56,8 @@ func (m *Machine) wishes() []wish {
 	for _, v := range m.state.Record.Voters {
 		node, listed := m.config.node(v.Node)
 		p := m.peers[v.Node]
-		w := wish{Voter: v, wanted: !listed && !m.isNobody(v) || node.Vote, answers: v.ID == m.state.Voter || m.isAnswering(v.Node)}
+		isUnlisted := !listed && !m.isNobody(v) && !slices.Contains(m.removedUnlisted, v.Node)
+		w := wish{Voter: v, wanted: isUnlisted || node.Vote, answers: v.ID == m.state.Voter || m.isAnswering(v.Node)}
 		if p != nil {
 			replaced := p.voter != 0 && p.voter != v.ID // the node has a new state file
 			w.wanted = w.wanted && !replaced && !p.removed && (!p.leaving || m.isElectorate(m.stays))
@@ -78,7 +71,8 @@ func (m *Machine) wishes() []wish {
 		case me && !m.isVoter(): // the master may need a vote to change those of the others
 			wishes = append(wishes, wish{Voter: Voter{ID: m.state.Voter, Node: node.ID}, wanted: node.Vote, answers: true})
 		case !node.Vote || len(wishes) >= MaxVoters:
-		case !me && p.voter != 0 && !p.leaving && !p.removed && m.isAnswering(node.ID) && m.state.Record.find(Identity{node.ID, p.voter}) < 0:
+		case me || p.leaving || p.removed || m.isOutdated(p):
+		case p.voter != 0 && m.isAnswering(node.ID) && m.state.Record.find(Identity{node.ID, p.voter}) < 0:
 			wishes = append(wishes, wish{Voter: Voter{ID: p.voter, Node: node.ID}, wanted: true, answers: true})
 		}
 	}
@@ -182,12 +176,17 @@ func (m *Machine) removeVoters(nodes []NodeID) error {
 		return requestError(operation, ErrNotMaster, "run the command on the master")
 	}
 	for _, id := range nodes {
-		if m.peers[id] == nil {
+		isVoter := slices.ContainsFunc(m.state.Record.Voters, func(v Voter) bool { return v.Node == id })
+		if m.peers[id] == nil && (!isVoter || id == m.config.Self || id == "") {
 			return requestError(operation, ErrUnknownNode, "%q is not another node of the cluster", id)
 		}
 	}
 	for _, id := range nodes {
-		m.peers[id].removed = true
+		if p := m.peers[id]; p != nil {
+			p.removed = true
+		} else if !slices.Contains(m.removedUnlisted, id) {
+			m.removedUnlisted = append(slices.Clip(m.removedUnlisted), id)
+		}
 	}
 
 	return nil

@@ -209,11 +209,18 @@ func (m *Machine) allVotes() int {
 func (m *Machine) isQuorum(votes int) bool { return 2*votes > m.allVotes() }
 
 // isElectorate reports whether the nodes that pass can elect a master. They must be a quorum. If there are
-// other voters, the votes of this node alone are not enough.
+// other voters, the votes of this node alone are not enough. A listed voter that has returned its vote can be the second one: it
+// has a record, so it would know of a takeover as well as they would.
 func (m *Machine) isElectorate(passes func(NodeID) bool) bool {
 	votes := m.sumVotes(passes)
 
-	return m.isQuorum(votes) && (votes > m.ownVotes() || !m.hasOtherVoters())
+	isWitness := func(node Node) bool {
+		p := m.peers[node.ID]
+
+		return p != nil && node.Vote && p.hasRecord && p.cluster == 0 && passes(node.ID)
+	}
+
+	return m.isQuorum(votes) && (votes > m.ownVotes() || !m.hasOtherVoters() || !m.followsTable() && slices.ContainsFunc(m.config.Nodes, isWitness))
 }
 
 // storeRecord replaces the record by a newer one and raises the term to that of the record.

@@ -2,7 +2,7 @@ package election
 
 import "time"
 
-// State must be on disk before the actions of the same Result. It contains the record, the term, the vote
+// State must be on disk before the actions of the same Result. It contains the record, the value, the term, the vote
 // and the newest promise.
 type State struct {
 	// Voter identifies this state. A node that starts without a state is a new voter.
@@ -12,6 +12,8 @@ type State struct {
 	// Record is the newest record that this node has received, or empty. Master is the master of its term.
 	Record Record
 	Master Identity
+	// Value is the newest value of the register that this node has, or zero.
+	Value Value
 	// Term is the highest term in which this node has voted or was a candidate. Vote is its vote in that term.
 	Term Term
 	Vote Identity

@@ -89,7 +89,7 @@ func (m *Machine) replaceTable() {
 		m.state.Cluster = m.newCluster
 	}
 	m.note(TopicVoters, "all nodes are upgraded and save a record of the voters: %v", m.state.Record)
-	m.writeRecord(voters)
+	m.write(draft{voters: voters})
 }
 
 // oldNodes returns the nodes that have not answered in version 2 or have another table.
@@ -120,7 +120,7 @@ func (m *Machine) dropOldWire(message Message, sender *peer) {
 // byTable adapts a message of version 1, whose sender counts votes by the node table.
 func (m Message) byTable() Message {
 	m.Voter, m.Cluster, m.Record, m.Votes = 0, 0, RecordNumber{}, nil
-	m.ViceBound, m.Echo = 0, 0
+	m.ViceBound, m.Echo, m.Features, m.Stamp, m.Committed, m.Caretaker = 0, 0, 0, Stamp{}, false, false
 	if m.Kind == KindRenew || m.Kind == KindPromise {
 		m.Record.Term = m.Term
 	}

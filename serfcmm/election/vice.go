@@ -142,7 +142,7 @@ func (m *Machine) isCurrentPeer(id NodeID) bool {
 	node, _ := m.config.node(id)
 
 	return p != nil && node.Eligible && p.lastMessageAt >= m.since && m.alive(id, 3*m.config.Lease) &&
-		p.hasRecord && p.readiness.Qualified
+		p.hasRecord && p.readiness.Qualified && !m.isOutdated(p)
 }
 
 // isJointInit reports whether this node's init runs or has just ended, so that other nodes are about to end

@@ -38,6 +38,8 @@ func (m *Machine) phase() Phase {
 		return PhaseAway
 	case m.ceasing:
 		return PhaseCeasing
+	case m.isCaretaker:
+		return PhaseFollowing
 	case m.isMaster():
 		return PhaseLeading
 	case m.restoring:
@@ -90,6 +92,9 @@ type View struct {
 	MayLeave bool
 	// OldNodes are the nodes for which a master waits before it writes the first record.
 	OldNodes []NodeID
+	// Stamp is that of this node's value. Until the first write, NotUpgraded are the nodes that may not be able to store one.
+	Stamp       Stamp
+	NotUpgraded []NodeID
 	// Why explains why there is no master or why this node is not a candidate. It is empty without a problem.
 	Why string
 	// Cause classifies Why.
@@ -111,6 +116,11 @@ type PeerView struct {
 	Alive bool
 	// IsVoter reports that it has a vote, OtherCluster that it belongs to another cluster and is not answered.
 	IsVoter, OtherCluster bool
+	// Stamp is that of its value, and Committed reports that it knows the value to be committed.
+	Stamp     Stamp
+	Committed bool
+	// Outdated reports that the cluster has a value and the node's release cannot store it. It cannot be elected.
+	Outdated bool
 }
 
 // View returns a copy of the state.
@@ -125,7 +135,10 @@ func (m *Machine) View() View {
 	if m.followsTable() && m.isMaster() {
 		v.OldNodes = m.oldNodes()
 	}
-	if m.isMaster() {
+	if v.Stamp = m.state.Value.Stamp; v.Stamp.Serial == 0 && v.Phase == PhaseLeading {
+		v.NotUpgraded = m.nodesWithoutRegister(true)
+	}
+	if v.Phase == PhaseLeading || v.Phase == PhaseCeasing {
 		v.Progress = m.progress
 	}
 	m.eachNode(anyNode, func(id NodeID) {
@@ -133,6 +146,7 @@ func (m *Machine) View() View {
 		v.Peers = append(v.Peers, PeerView{
 			Node: id, LastMessageAt: p.lastMessageAt, Readiness: p.readiness, Hash: p.hash, Alive: m.alive(id, 3*m.config.Lease),
 			IsVoter: m.state.Record.find(Identity{id, p.voter}) >= 0, OtherCluster: p.cluster != 0,
+			Stamp: p.stamp, Committed: p.isCommitted, Outdated: m.isOutdated(p),
 		})
 	})
 

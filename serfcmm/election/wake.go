@@ -2,36 +2,42 @@ package election
 
 // wake returns the earliest time at which something is due, or 0.
 func (m *Machine) wake() Instant {
-	if m.away {
-		return 0
-	}
 	earliest := Forever
 	consider := func(at Instant, counts bool) {
 		if counts {
 			earliest = min(earliest, at)
 		}
 	}
-	consider(m.knownUntil, m.hasOtherMaster())
-	consider(m.viceDeadline, m.lastRole.Provisional)
-	consider(m.probeAt, !m.knowsMaster())
-	consider(m.nextHandoverRepeat, m.handoverRepeatsLeft > 0)
-	if m.ballot != nil {
-		consider(m.ballot.until, true)
-		consider(m.now+1, m.ballot.unsaved)
-	} else {
-		consider(max(m.candidacyTime(), m.now+1), true)
-	}
-	if m.isMaster() {
-		consider(m.nextRenewal(), !m.demoteStarted && len(m.config.Nodes) > 1)
-		consider(m.viceChoiceDeadline(), m.viceChoiceDeadline() > m.now)
-		consider(m.graceUntil, m.graceUntil != 0)
-		consider(m.lease.Until, true)
-		consider(m.ceaseAt(), !m.ceasing)
-		consider(m.killAt(), m.ceasing && !m.killIssued)
+	consider(m.saveAt, m.dirty && m.isFailing && m.writing == nil)
+	consider(m.now+1, !m.inBackground && m.recordUnsaved && m.state.Value.Stamp != m.confirmed && m.isWriter() && !m.dirty)
+	if !m.away {
+		m.considerTimers(consider)
 	}
 	if earliest == Forever {
 		return 0
 	}
 
 	return max(earliest, m.now)
+}
+
+func (m *Machine) considerTimers(consider func(at Instant, counts bool)) {
+	consider(m.knownUntil, m.hasOtherMaster())
+	consider(m.viceDeadline, m.lastRole.Provisional)
+	consider(m.probeAt, !m.knowsMaster())
+	consider(m.nextHandoverRepeat, m.handoverRepeatsLeft > 0)
+	if m.ballot != nil {
+		consider(m.ballot.until, true)
+		consider(m.now+1, m.ballot.unsaved && !m.inBackground)
+	} else {
+		consider(max(min(m.candidacyTime(), m.caretakerTime()), m.now+1), true)
+	}
+	if m.isMaster() {
+		consider(m.nextRenewal(), !m.demoteStarted && len(m.config.Nodes) > 1)
+		consider(m.viceChoiceDeadline(), m.viceChoiceDeadline() > m.now)
+		consider(m.graceUntil, m.graceUntil != 0)
+		consider(m.lease.Until, true)
+		consider(m.caretakerEnd(), m.isCaretaker)
+		consider(m.ceaseAt(), !m.ceasing)
+		consider(m.killAt(), m.ceasing && !m.killIssued)
+	}
 }

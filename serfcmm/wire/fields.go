@@ -24,8 +24,12 @@ const (
 	tagViceLease = 8  // empty
 	tagViceBound = 9  // nanoseconds, as varint
 	tagEcho      = 10 // 8 bytes
+	tagFeatures  = 11 // a number from 1 to 255, as varint
+	tagStamp     = 12 // term and serial, as varints, and 8 bytes of the digest
+	tagCommitted = 13 // empty
+	tagCaretaker = 14 // empty
 
-	newestTag = tagEcho
+	newestTag = tagCaretaker
 	voteSize  = 9
 )
 
@@ -63,6 +67,26 @@ func appendFields(dst []byte, m *election.Message) []byte {
 	dst = appendNumberField(dst, tagViceBound, uint64(m.ViceBound))
 	if m.Echo != 0 {
 		dst = binary.BigEndian.AppendUint64(append(dst, tagEcho, 8), m.Echo)
+	}
+
+	return appendRegisterFields(dst, m)
+}
+
+func appendRegisterFields(dst []byte, m *election.Message) []byte {
+	dst = appendNumberField(dst, tagFeatures, uint64(m.Features))
+	if m.Stamp != (election.Stamp{}) {
+		dst = append(dst, tagStamp, 0)
+		begin := len(dst)
+		dst = binary.AppendUvarint(dst, uint64(m.Stamp.Term))
+		dst = binary.AppendUvarint(dst, m.Stamp.Serial)
+		dst = binary.BigEndian.AppendUint64(dst, m.Stamp.Digest)
+		dst[begin-1] = byte(len(dst) - begin)
+	}
+	if m.Committed {
+		dst = append(dst, tagCommitted, 0)
+	}
+	if m.Caretaker {
+		dst = append(dst, tagCaretaker, 0)
 	}
 
 	return dst
@@ -144,6 +168,31 @@ func readField(r *reader, tag byte, m *election.Message) {
 		}
 	case tagEcho:
 		m.Echo = r.fixed()
+	default:
+		readRegisterField(r, tag, m)
+	}
+}
+
+func readRegisterField(r *reader, tag byte, m *election.Message) {
+	switch tag {
+	case tagFeatures:
+		features := r.uvarint()
+		if features == 0 || features > 1<<8-1 {
+			r.fail("invalid features")
+		}
+		m.Features = uint8(features)
+	case tagStamp:
+		m.Stamp = election.Stamp{Term: election.Term(r.uvarint()), Serial: r.uvarint()}
+		if digest := r.bytes(8); len(digest) == 8 {
+			m.Stamp.Digest = binary.BigEndian.Uint64([]byte(digest))
+		}
+		if m.Stamp.Serial == 0 {
+			r.fail("a stamp without a serial")
+		}
+	case tagCommitted:
+		m.Committed = true
+	case tagCaretaker:
+		m.Caretaker = true
 	}
 }
 

@@ -79,6 +79,8 @@ func checkVotes(m *election.Message) error {
 	switch {
 	case m.Record.Term > MaxTerm:
 		return rangeError("record term", m.Record.Term)
+	case m.Stamp.Term > MaxTerm, m.Stamp.Serial > maxSerial, m.Stamp.Serial == 0 && m.Stamp != election.Stamp{}:
+		return rangeError("stamp", m.Stamp)
 	case len(m.Votes) > election.MaxVoters:
 		return rangeError("number of voters", len(m.Votes))
 	}

@@ -28,6 +28,7 @@ func full() Envelope {
 			Wire:          election.Wire2, Voter: 0x11, Cluster: 0x22, Record: election.RecordNumber{Term: 7, Version: 300},
 			Votes: []election.VoteShare{{ID: 0x11, Votes: 2}, {ID: 0x33, Votes: 1}}, Leaving: true, MayLeave: true,
 			Received: 300, HasViceLease: true, ViceBound: 10 * time.Second, Echo: 7,
+			Features: 1, Stamp: election.Stamp{Term: 7, Serial: 300, Digest: 0x44}, Committed: true, Caretaker: true,
 		},
 	}
 }
@@ -37,6 +38,7 @@ func release1(envelope Envelope) Envelope {
 	m := &envelope.Message
 	m.Wire, m.Voter, m.Cluster, m.Record, m.Votes, m.Leaving, m.MayLeave = election.Wire1, 0, 0, election.RecordNumber{}, nil, false, false
 	m.Received, m.HasViceLease, m.ViceBound, m.Echo = 0, false, 0, 0
+	m.Features, m.Stamp, m.Committed, m.Caretaker = 0, election.Stamp{}, false, false
 
 	return envelope
 }
@@ -204,6 +206,7 @@ func TestLargestMessageFits(t *testing.T) {
 	m.Term, m.MasterTerm, m.Released, m.Round = MaxTerm, MaxTerm, MaxTerm, maxRound
 	m.Serial, m.Received = maxSerial, maxSerial
 	m.ViceBound, m.Echo = election.Endless, 1<<64-1
+	m.Features, m.Committed, m.Caretaker, m.Stamp = 255, true, true, election.Stamp{Term: MaxTerm, Serial: maxSerial, Digest: 1<<64 - 1}
 	m.Lease, m.Remaining, m.Progress.Reached = election.Endless, election.Endless, MaxLevel
 	m.Voter, m.Cluster, m.Record = 1<<64-1, 1<<64-1, election.RecordNumber{Term: MaxTerm, Version: 1<<32 - 1}
 	m.Votes = nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
@@ -37,6 +38,7 @@ type State struct {
 	store       Store
 	clock       func() levels.Instant
 	problems    *problems.Registry
+	tasks       *tasks.Runner
 	incarnation string
 	machine     *levels.Machine
 
@@ -44,8 +46,12 @@ type State struct {
 	// lacks only the number of a run that ended in this batch.
 	durable             store.DurableState
 	unsaved, runUnsaved bool
-	// unsavedVote is set only in a cluster of one, which continues without saving its vote.
-	unsavedVote *election.State
+	// writing is closed when the save of the durable state in progress has ended. It is nil if there is none.
+	writing chan struct{}
+	// afterWriting wait for that save, afterNext for the one after it.
+	afterWriting, afterNext []func(error)
+	// isWanted reports that the next save must begin as soon as that one has ended.
+	isWanted bool
 	// serial is the number of the newest event in the boot log.
 	serial              uint64
 	eventsSinceSnapshot int
@@ -55,18 +61,12 @@ type State struct {
 }
 
 // New returns the state of a boot.
-func New(to Store, clock func() levels.Instant, registry *problems.Registry, incarnation string) *State {
-	return &State{store: to, clock: clock, problems: registry, incarnation: incarnation}
+func New(to Store, clock func() levels.Instant, registry *problems.Registry, runner *tasks.Runner, incarnation string) *State {
+	return &State{store: to, clock: clock, problems: registry, tasks: runner, incarnation: incarnation}
 }
 
 // Durable returns the state that survives a boot.
 func (d *State) Durable() store.DurableState { return d.durable }
-
-// ChangeDurable changes the durable state and saves it.
-func (d *State) ChangeDurable(change func(*store.DurableState)) {
-	change(&d.durable)
-	d.saveDurable()
-}
 
 // Append writes a batch to the boot log before its actions start. If that fails, requests are refused with the
 // returned error; observations are stepped anyway, since they have happened.
@@ -76,10 +76,9 @@ func (d *State) Append(now levels.Instant, batch []levels.Event) error {
 	}
 	events := make([]store.LoggedEvent, len(batch))
 	for i, event := range batch {
-		// A term that cannot be saved is used anyway: the election has decided what is safe with such a disk.
+		// The batch does not wait for the term: a master's own one is in its vote.
 		if role, ok := event.(levels.RoleChanged); ok && role.Term > d.durable.Term {
-			d.durable.Term = role.Term
-			d.saveDurable()
+			d.ChangeDurable(func(s *store.DurableState) { s.Term = role.Term })
 		}
 		events[i] = store.LoggedEvent{Serial: d.serial + uint64(i) + 1, Now: now, Event: event}
 	}
@@ -147,63 +146,18 @@ func (d *State) runProblem(err error) {
 		fmt.Sprintf("%v; a restart of the agent would forget what happens now: make room in /run", err))
 }
 
-// saveDurable writes the durable state. A failure becomes a problem, and Retry tries again.
-func (d *State) saveDurable() {
-	state := d.durable
-	err := d.store.SaveDurable(&state)
-	d.unsaved = err != nil
-	d.problems.SetIf(d.unsaved, "var", levels.ProblemStateUnwritable,
-		fmt.Sprintf("%v; a reboot would forget term %d and qualified=%v: make /var/lib/cssc writable", err, state.Term, state.Qualified))
-}
-
-// Flush writes the durable state if the disk holds an older one.
-func (d *State) Flush() {
-	if d.unsaved {
-		d.saveDurable()
-	}
-}
-
 // Deadline is the time of the next Retry.
 func (d *State) Deadline() levels.Instant {
-	return timers.If(d.logErr != nil || d.unsaved || d.unsavedVote != nil, d.retryAt)
+	return timers.If(d.logErr != nil || d.unsaved && d.writing == nil, d.retryAt)
 }
 
 // Retry repeats failed writes.
-func (d *State) Retry(now levels.Instant, isAlone bool) {
+func (d *State) Retry(now levels.Instant) {
 	d.retryAt = now.Add(RetryInterval)
 	if d.logErr != nil {
 		d.SnapshotOrRetry(now)
 	}
 	d.Flush()
-	d.SaveVote(d.unsavedVote, isAlone)
-}
-
-// SaveVote saves the vote state before any message reveals it. A cluster of one continues if that fails.
-func (d *State) SaveVote(state *election.State, isAlone bool) bool {
-	if state == nil {
-		return true
-	}
-	err := d.store.SaveVote(state)
-	if err != nil && isAlone {
-		d.unsavedVote = state // the durable state shares the directory, and reports the problem
-
-		return true
-	}
-	d.unsavedVote = nil
-	d.problems.SetIf(err != nil, "vote", levels.ProblemStateUnwritable,
-		fmt.Sprintf("%v; this node neither votes nor stands for election until it can: make /var/lib/cssc writable", err))
-	if err == nil {
-		d.NoteVote(state)
-	}
-
-	return err == nil
-}
-
-// NoteVote raises the durable term to that of a saved vote, which can be nil.
-func (d *State) NoteVote(vote *election.State) {
-	if vote != nil {
-		d.durable.Term = max(d.durable.Term, levels.Term(vote.Term))
-	}
 }
 
 // AppendHistory adds a finished run to the history, with the time of day.

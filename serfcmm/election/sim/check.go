@@ -149,7 +149,8 @@ func (w *simulation) checkElected(n *node, term election.Term) {
 	granted, record := t.granted[n.index], &n.mem.Record
 	others, _ := w.votesIn(record, n.index, func(id int) bool { return id != int(n.voter) && granted>>id&1 == 1 })
 	sum, all := w.votesIn(record, n.index, func(id int) bool { return id == int(n.voter) || granted>>id&1 == 1 })
-	if 2*sum <= all || others == 0 && (len(record.Voters) > 1 || sum == 0) {
+	isWitnessed := granted&^(1<<n.voter) != 0 // a listed voter that has returned its vote counts, too
+	if 2*sum <= all || !isWitnessed && (len(record.Voters) > 1 || sum == 0) {
 		w.fail("R3", "%s is elected in term %d by %d of %d votes, of which %d are those of others", n.id, term, sum, all, others)
 	}
 	w.noteElected(n, term)

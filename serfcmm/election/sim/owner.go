@@ -33,7 +33,7 @@ func (w *simulation) perform(n *node, result *election.Result, at int64, limit i
 			w.restartGranted(n, action)
 		case election.Log:
 			w.recordLog(action)
-		case election.MasterProgressed:
+		case election.MasterProgressed, election.FetchValue, election.ValueCommitted:
 		}
 	}
 	if !saved && n.machine != nil {

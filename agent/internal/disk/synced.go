@@ -1,0 +1,97 @@
+package disk
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// The vote and the durable state are synced, which may take seconds. So each is saved by a task, one save at a time.
+
+// SaveVote saves the vote state, and then calls then in the loop. The caller begins no other save before that.
+func (d *State) SaveVote(state *election.State, isAlone bool, then func(error)) {
+	d.tasks.Go(func(ctx context.Context) {
+		err := d.store.SaveVote(state)
+		d.tasks.Send(ctx, func() {
+			// A cluster of one continues. Its durable state shares the directory, and reports the problem.
+			d.problems.SetIf(err != nil && !isAlone, "vote", levels.ProblemStateUnwritable,
+				fmt.Sprintf("%v; this node neither votes nor stands for election until it can: make /var/lib/cssc writable", err))
+			if err == nil {
+				d.NoteVote(state)
+			}
+			then(err)
+		})
+	})
+}
+
+// NoteVote raises the durable term to that of a saved vote, which can be nil.
+func (d *State) NoteVote(vote *election.State) {
+	if vote != nil {
+		d.durable.Term = max(d.durable.Term, levels.Term(vote.Term))
+	}
+}
+
+// ChangeDurable changes the durable state and begins to save it.
+func (d *State) ChangeDurable(change func(*store.DurableState)) {
+	change(&d.durable)
+	d.unsaved = true
+	d.Flush()
+}
+
+// AfterSave calls then in the loop when the current durable state is on disk, or its save has failed. That may be at once.
+func (d *State) AfterSave(then func(error)) {
+	switch {
+	case d.unsaved:
+		d.afterNext = append(d.afterNext, then)
+		d.Flush()
+	case d.writing != nil:
+		d.afterWriting = append(d.afterWriting, then)
+	default:
+		then(nil)
+	}
+}
+
+// Flush begins to save the durable state if the disk holds an older one. A failure becomes a problem, and Retry tries again.
+func (d *State) Flush() {
+	if d.isWanted = d.unsaved; !d.unsaved || d.writing != nil {
+		return
+	}
+	state, written := d.durable, make(chan struct{})
+	d.writing, d.unsaved, d.isWanted, d.afterWriting, d.afterNext = written, false, false, d.afterNext, nil
+	d.tasks.Go(func(ctx context.Context) {
+		err := d.store.SaveDurable(&state)
+		close(written)
+		d.tasks.Send(ctx, func() { d.endSave(&state, err) })
+	})
+}
+
+func (d *State) endSave(state *store.DurableState, err error) {
+	waiting := d.afterWriting
+	d.writing, d.afterWriting = nil, nil
+	if err != nil {
+		d.unsaved, d.retryAt = true, d.clock().Add(RetryInterval)
+	}
+	d.problems.SetIf(err != nil, "var", levels.ProblemStateUnwritable,
+		fmt.Sprintf("%v; a reboot would forget term %d and qualified=%v: make /var/lib/cssc writable", err, state.Term, state.Qualified))
+	if d.isWanted {
+		d.Flush()
+	}
+	for _, then := range waiting {
+		then(err)
+	}
+}
+
+// Close waits until the durable state is on disk. The loop calls it last.
+func (d *State) Close() error {
+	if d.writing != nil {
+		<-d.writing
+	}
+	if !d.unsaved {
+		return nil
+	}
+
+	return d.store.SaveDurable(&d.durable)
+}

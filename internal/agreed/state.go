@@ -1,0 +1,34 @@
+package agreed
+
+import (
+	"encoding/json"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// State is the cluster state. Each field is a section of the encoding. The zero value is the state before the first write.
+type State struct {
+	// Version counts the writes. It is not part of the encoding.
+	Version uint64 `json:"-"`
+
+	// Configuration is the agreed cssc.toml. History holds the earlier ones, the newest first.
+	Configuration Configuration   `json:"configuration,omitzero"`
+	History       []Configuration `json:"history,omitempty"`
+	// Removed are the nodes that an applied configuration no longer lists, until they have lost their votes.
+	Removed []levels.NodeID `json:"removed,omitempty"`
+
+	// Locks has an entry for each node that was ever locked.
+	Locks map[levels.NodeID]Lock `json:"locks,omitempty"`
+	// Left are the nodes that have left gracefully and have not returned, sorted.
+	Left []levels.NodeID `json:"left,omitempty"`
+	// Operation is the operation that has the permit.
+	Operation Operation `json:"operation,omitzero"`
+
+	Keys Keys `json:"keys,omitzero"`
+
+	// Writes are the IDs of the newest writes, the newest first.
+	Writes []string `json:"writes,omitempty"`
+
+	// unknown holds the sections of a later release, which a write keeps.
+	unknown map[string]json.RawMessage
+}

@@ -1,0 +1,272 @@
+package election
+
+import (
+	"slices"
+	"time"
+)
+
+// The register is a replicated log of length one. Its rules are in docs/internals/state.md:
+//
+//   - Only the master writes, by compare-and-swap, one value at a time, and announces it only after it has saved it.
+//   - A value is committed when a quorum has saved it with the master's term in its stamp.
+//   - A voter refuses a candidate whose stamp is older than its own. The candidate then fetches the value.
+//   - A new master gives its value its own term, which buries every write that it has not inherited.
+//   - The record changes only after a quorum of it has saved the value, so the next record inherits what is committed.
+
+// register is the state of this node's copy, beside State.Value.
+type register struct {
+	// committed is the newest write that is known to be committed. reported is that of the last ValueCommitted.
+	committed, reported Stamp
+	// confirmed is the stamp that this node, as the writer, has seen on a quorum.
+	confirmed Stamp
+	draft     draft
+	// recordUnsaved reports, without saves in the background, that this step has changed the record or the value.
+	recordUnsaved bool
+	// fetchUntil ends the wait for a FetchValue. nextSource has announced nextStamp meanwhile.
+	fetchUntil Instant
+	nextSource NodeID
+	nextStamp  Stamp
+}
+
+// draft is a change of the record or of the value that the writer is saving. No other node learns of it before that, because a
+// restarted master could otherwise make a different change under the same number. At most one of the fields is set.
+type draft struct {
+	voters []Voter
+	value  Value
+}
+
+func (d draft) isSet() bool { return d.voters != nil || d.value.Serial != 0 }
+
+// withDraft returns a copy of the state after the draft.
+func (m *Machine) withDraft() State {
+	next := m.state.clone()
+	switch {
+	case m.draft.voters != nil:
+		next.Record.Version++
+		next.Record.Voters = slices.Clone(m.draft.voters)
+	case m.draft.value.Serial != 0:
+		next.Value = m.draft.value
+		next.Value.Term = next.Record.Term
+	}
+
+	return next
+}
+
+// write begins a change.
+func (m *Machine) write(change draft) {
+	m.draft, m.dirty = change, true
+	if !m.inBackground {
+		m.activateDraft()
+		m.recordUnsaved = true
+	}
+}
+
+// activateDraft makes the change visible. The lease then rests on the new record alone.
+func (m *Machine) activateDraft() {
+	before, lease, changesVoters := m.state, m.lease, m.draft.voters != nil
+	m.state, m.draft = m.withDraft(), draft{}
+	if changesVoters {
+		m.lease = m.promisedLease()
+	}
+	if changesVoters && m.inBackground && m.now >= m.ceaseAt() { // voters have failed during the save
+		m.state, m.lease, m.dirty = before, lease, true
+
+		return
+	}
+	if m.isMaster() {
+		m.renewNow()
+	}
+}
+
+// isDraftSaved reports whether the disk holds the draft, and no save in progress replaces it.
+func (m *Machine) isDraftSaved() bool {
+	next := m.withDraft()
+	has := func(s *State) bool {
+		return s.Value.Stamp == next.Value.Stamp && s.Record.RecordNumber == next.Record.RecordNumber &&
+			slices.Equal(s.Record.shares(), next.Record.shares())
+	}
+
+	return !m.isFailing && has(&m.saved) && (m.writing == nil || has(m.writing))
+}
+
+// dropDraft gives up a change that no other node knows.
+func (m *Machine) dropDraft() {
+	m.dirty = m.dirty || m.draft.isSet()
+	m.draft = draft{}
+}
+
+// isWriter reports whether this node may write. A node that is the whole cluster needs no election for that.
+func (m *Machine) isWriter() bool {
+	return m.isMaster() && !m.demoteStarted || m.isAlone() && m.hasRecord()
+}
+
+// maintainRegister activates a saved draft, commits, fetches and reports.
+func (m *Machine) maintainRegister() {
+	if !m.isWriter() {
+		m.dropDraft()
+	}
+	if m.draft.isSet() && m.isDraftSaved() {
+		m.activateDraft()
+	}
+	stamp := m.state.Value.Stamp
+	if stamp != m.confirmed && m.isWriter() && m.isRecordSaved() && m.isQuorum(m.sumVotes(m.hasValue)) {
+		m.confirmed = stamp
+		if !m.isCommitted() && m.isMaster() {
+			m.sendUpdate()
+		}
+		m.committed = stamp
+	}
+	if m.isCommitted() && !m.reported.IsSameWrite(stamp) {
+		m.reported = stamp
+		m.emit(ValueCommitted{Value: m.state.Value})
+	}
+}
+
+// hasValue reports whether the node has made a promise with the master's value on its disk.
+func (m *Machine) hasValue(id NodeID) bool { return m.answers[id].stamp == m.state.Value.Stamp }
+
+// isCommitted reports whether this node has a value, and knows that it is committed.
+func (m *Machine) isCommitted() bool {
+	return m.state.Value.Serial != 0 && m.committed.IsSameWrite(m.state.Value.Stamp)
+}
+
+// Value returns the newest value that this node has. It may be outdated, and it may never be committed.
+func (m *Machine) Value() Value { return m.state.Value }
+
+// IsCurrent reports whether this node's value is the newest one that it has heard of, and is committed or absent.
+func (m *Machine) IsCurrent() bool {
+	if p := m.peers[m.masterID]; p != nil && p.stamp.Compare(m.state.Value.Stamp) > 0 {
+		return false
+	}
+
+	return m.state.Value.Serial == 0 || m.isCommitted()
+}
+
+// Read returns the newest committed value, as of the last step. That is the zero value before the first write. Only the master or a
+// caretaker can tell; its errors are ErrNotMaster, ErrUnsaved, ErrPending and *OldNodesError.
+func (m *Machine) Read() (Value, error) {
+	const operation = "read the cluster state"
+	switch value := m.state.Value; {
+	case !m.isWriter():
+		return Value{}, requestError(operation, ErrNotMaster, "ask the master")
+	case value.Serial == 0:
+		if old := m.nodesWithoutRegister(false); len(old) > 0 {
+			return Value{}, &OldNodesError{Nodes: old}
+		}
+		if m.followsTable() {
+			return Value{}, requestError(operation, ErrPending, "the first record of the voters")
+		}
+	case value.Stamp != m.confirmed && m.isFailing:
+		return Value{}, requestError(operation, ErrUnsaved, "on %s", m.config.Self)
+	case value.Stamp != m.confirmed:
+		return Value{}, requestError(operation, ErrPending, "version %d", value.Serial)
+	}
+
+	return m.state.Value, nil
+}
+
+// propose replaces the value if it still is that of base.
+func (m *Machine) propose(base Stamp, data string) error {
+	const operation = "change the cluster state"
+	current, err := m.Read()
+	switch {
+	case err != nil:
+		return err
+	case len(data) > MaxValue:
+		return requestError(operation, ErrTooLarge, "%d bytes, limit %d", len(data), MaxValue)
+	case !current.IsSameWrite(base):
+		return requestError(operation, ErrConflict, "the change is for version %d, the cluster has version %d", base.Serial, current.Serial)
+	case m.isFailing:
+		return requestError(operation, ErrUnsaved, "on %s", m.config.Self)
+	case m.draft.isSet() || m.ceasing || !m.inBackground && m.recordUnsaved:
+		return requestError(operation, ErrPending, "version %d", current.Serial+1)
+	}
+	m.write(draft{value: Value{Stamp: Stamp{Serial: current.Serial + 1, Digest: DigestOf(data)}, Data: data}})
+
+	return nil
+}
+
+// nodesWithoutRegister returns the nodes that keep the master from writing the first value: voters that have not stated that they
+// store one, and other nodes that have stated that they do not. With all, it also returns the silent nodes that may get a vote or a role.
+func (m *Machine) nodesWithoutRegister(all bool) []NodeID {
+	var old []NodeID
+	m.eachNode(anyNode, func(id NodeID) {
+		p := m.peers[id]
+		node, _ := m.config.node(id)
+		isVoter := slices.ContainsFunc(m.state.Record.Voters, func(v Voter) bool { return v.Node == id })
+		if p.features == 0 && !p.removed && (isVoter || p.lastMessageAt != 0 || all && m.votesOrEligible(node)) {
+			old = append(old, id)
+		}
+	})
+
+	return old
+}
+
+// isOutdated reports whether the node runs a release that cannot store the value, so that it must get no vote and no role.
+func (m *Machine) isOutdated(p *peer) bool {
+	return m.state.Value.Serial != 0 && p.lastMessageAt != 0 && p.features == 0
+}
+
+// noteStamp applies what a message says about the value of its sender. Any node of the cluster may deliver a newer one.
+func (m *Machine) noteStamp(message Message) {
+	if message.Cluster != m.state.Cluster {
+		return
+	}
+	if message.Committed && message.Stamp.Compare(m.committed) > 0 {
+		m.committed = message.Stamp
+	}
+	switch {
+	case !m.mayAdopt(message.Stamp):
+	case message.Stamp.IsSameWrite(m.state.Value.Stamp):
+		m.state.Value.Stamp, m.dirty = message.Stamp, true
+	case m.now >= m.fetchUntil:
+		m.fetch(message.From)
+	case message.Stamp.Compare(m.nextStamp) > 0:
+		m.nextSource, m.nextStamp = message.From, message.Stamp
+	}
+}
+
+// mayAdopt reports whether a value with the stamp would replace that of this node. The record comes first, so that this node is
+// never elected in a term below that of its value.
+func (m *Machine) mayAdopt(stamp Stamp) bool {
+	return stamp.Serial != 0 && stamp.Compare(m.state.Value.Stamp) > 0 && stamp.Term <= m.state.Record.Term && m.state.Record.Version > 0 &&
+		!m.isMaster()
+}
+
+func (m *Machine) fetch(from NodeID) {
+	m.fetchUntil, m.nextSource, m.nextStamp = m.now.Add(m.fetchTimeout()), "", Stamp{}
+	m.emit(FetchValue{From: from})
+}
+
+// fetchTimeout is the time after which this node asks again, or another node.
+func (m *Machine) fetchTimeout() time.Duration { return m.config.Lease / 4 }
+
+// fetched stores a value of another node.
+func (m *Machine) fetched(ev ValueFetched) {
+	if m.away || ev.Cluster != m.state.Cluster || !ev.Value.isValid() {
+		return
+	}
+	m.fetchUntil = 0
+	if m.mayAdopt(ev.Value.Stamp) {
+		if b := m.ballot; b != nil && !b.isPreVote {
+			m.abandonBallot("another node has a newer cluster state") // a master must have its value on disk
+		}
+		m.state.Value, m.dirty = ev.Value, true
+		m.reportValue()
+	}
+	if m.mayAdopt(m.nextStamp) && m.peers[m.nextSource] != nil {
+		m.fetch(m.nextSource)
+	}
+}
+
+// reportValue answers the master's last renewal again, so that the commit does not wait for the next one.
+func (m *Machine) reportValue() {
+	if p := m.promise; p.round != 0 && p.term == m.state.Record.Term && p.to.Node == m.state.Master.Node && !p.to.is(m.me()) {
+		if m.openRenewal.from == "" {
+			m.openRenewal = request{from: p.to.Node, wire: Wire2, term: p.term, round: p.round}
+		}
+		if !m.inBackground {
+			m.answerRenewal()
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package election
+
+// setServing records whether services of the mastership run.
+func (m *Machine) setServing(serving bool) {
+	if serving {
+		m.serving = true
+
+		return
+	}
+	if m.serving && !m.hasRecord() {
+		m.probeAt = m.now // the founder can have its report now
+	}
+	m.serving = false
+	if m.restoring {
+		m.restoring, m.probeAt, m.freeSince = false, m.now, m.now // the others may have waited for this, and go first
+		m.reason = "the services of the old mastership have stopped"
+	}
+	if m.ceasing { // the demote has ended, or promote had not begun
+		m.releaseTerm("", "no majority answered") // the next master counts it as an unplanned change
+	}
+}
+
+// release releases the mastership as planned. On another node it has no effect.
+func (m *Machine) release(to NodeID) error {
+	switch {
+	case !m.isMaster() || m.isCaretaker:
+		return nil
+	case m.serving:
+		return requestError("release the mastership", ErrServing, "its demote must end first")
+	}
+	if to == "" {
+		if m.now.Sub(m.since) > m.config.FlapWindow {
+			m.failures = 0 // this mastership was stable
+		}
+		m.failures++
+		m.notBefore = m.now.Add(min(firstBackOff<<min(m.failures-1, 10), longestBackOff))
+		to = m.vice
+	}
+	m.releaseTerm(to, "released")
+
+	return nil
+}
+
+// releaseTerm ends a mastership whose services have stopped, and ends the promises of its voters.
+func (m *Machine) releaseTerm(to NodeID, why string) {
+	term := m.lease.Term
+	m.endMastership(TopicReleased, "has ended", why)
+	m.yieldTo(to)
+	m.handoverTarget = to
+	if to != "" {
+		m.waitUntil = m.now.Add(m.config.Lease) // the successor is elected first
+		m.handoverRepeatsLeft, m.nextHandoverRepeat = handoverRepeats, m.now.Add(m.config.RenewEvery)
+		m.delayProbes()
+	}
+	m.sendRelease(term, to, anyNode)
+}
+
+// handoverRepeats is how often the release is repeated while no new master is known.
+const handoverRepeats = 4
+
+// repeatHandover repeats the release, because one lost message must not prevent the handover.
+func (m *Machine) repeatHandover() {
+	if m.handoverRepeatsLeft == 0 || m.now < m.nextHandoverRepeat {
+		return
+	}
+	m.handoverRepeatsLeft, m.nextHandoverRepeat = m.handoverRepeatsLeft-1, m.now.Add(m.config.RenewEvery)
+	if m.state.Record.Term > m.released {
+		m.handoverRepeatsLeft = 0
+
+		return
+	}
+	m.sendReleases(m.votesOrEligible)
+}
+
+// loseMastership ends a mastership whose lease has ended.
+func (m *Machine) loseMastership(why string) {
+	if !m.killIssued && m.serving {
+		m.emit(KillMembers{Term: m.lease.Term, Reason: why})
+	}
+	m.endMastership(TopicLost, "is lost", why)
+	m.restoring = m.serving
+}
+
+// endMastership clears the state of a mastership, including the promise to itself.
+func (m *Machine) endMastership(topic Topic, how, why string) {
+	if m.graceUntil != 0 {
+		m.emit(RestartGranted{})
+	}
+	if m.isCaretaker {
+		why = m.noMasterReason
+		m.note(topic, "term %d of this node as caretaker %s", m.lease.Term, how)
+	} else {
+		m.note(topic, "the mastership of term %d %s: %s", m.lease.Term, how, why)
+	}
+	m.released = m.lease.Term
+	m.master = master{}
+	m.dropDraft()
+	m.endOwnPromise()
+	m.forgetMaster(why)
+}

@@ -1,0 +1,199 @@
+package election
+
+import "slices"
+
+// With Options.SavesInBackground the owner performs the actions of a step at once, and reports the end of each save later. The
+// machine then keeps back what the disk does not cover yet:
+//
+//	renewal          nothing: a change of the record or the value becomes active only after it is saved (draft)
+//	promise          until the promise is saved, which a vote or an earlier renewal has usually done; it reports what is on disk
+//	vote request     until term and own vote are saved; the lease counts from then
+//	granted vote     until term, vote and promise are saved
+//	other messages   until identity, term and vote are saved
+//
+// Without the option the owner saves before it acts, so nothing is kept back.
+
+// saving is the state of the saves in the background.
+type saving struct {
+	inBackground bool
+	// saved is on disk. writing is the state that the owner is saving, or nil.
+	saved   State
+	writing *State
+	// isFailing reports that the last save has failed. The next one begins at saveAt.
+	isFailing bool
+	saveAt    Instant
+	// held are the messages that wait for a save, the oldest first.
+	held []Message
+	// openRenewal is the newest granted renewal whose answer is missing, or did not report the newest record and value.
+	openRenewal request
+}
+
+// request holds what a reply needs of its request.
+type request struct {
+	from  NodeID
+	wire  uint8
+	term  Term
+	round Round
+	// echo is what the reply asks the master to return, or 0.
+	echo uint64
+}
+
+// maxHeld limits the messages that wait for a disk that hangs.
+const maxHeld = 2 * MaxNodes
+
+// onDisk returns the state that is on disk by the time at which the messages of this step leave.
+func (m *Machine) onDisk() *State {
+	if m.inBackground {
+		return &m.saved
+	}
+
+	return &m.state
+}
+
+// startSave returns the state to save with this step, or nil.
+func (m *Machine) startSave() *State {
+	if !m.dirty || m.writing != nil || m.now < m.saveAt {
+		return nil
+	}
+	m.dirty = false
+	next := m.withDraft()
+	if m.inBackground {
+		m.writing = new(next.clone())
+	}
+
+	return &next
+}
+
+// persisted sends what has waited for the save.
+func (m *Machine) persisted() {
+	if m.writing == nil {
+		return
+	}
+	m.saved, m.writing, m.isFailing = *m.writing, nil, false
+	m.held = slices.DeleteFunc(m.held, func(message Message) bool {
+		if message.grantsVote() && (m.state.Term != message.Term || m.state.Promised.Node != message.To) {
+			return true
+		}
+		isFree := m.maySend(message)
+		if isFree {
+			m.emit(Send{Message: message})
+		}
+
+		return isFree
+	})
+	if m.isVoteSaved() && m.isPromiseSaved() {
+		m.countOwnVote()
+	}
+	m.answerRenewal()
+}
+
+// persistFailed reverts what depends on the state that was not saved. A promise stays valid in memory,
+// which is safe.
+func (m *Machine) persistFailed() {
+	m.dirty = true
+	if m.writing != nil {
+		if !m.coversPromise(m.writing) { // the disk may have either state
+			m.saved.Promised = Identity{}
+		}
+		m.writing, m.held, m.isFailing, m.saveAt = nil, nil, true, m.now.Add(m.probeEvery())
+		m.draft = draft{}
+	}
+	if m.isAlone() { // a full disk must not stop the only node
+		m.countOwnVote()
+
+		return
+	}
+	if b := m.ballot; b != nil && b.unsaved {
+		b.isPreVote = true // no request was sent, and the term may be used again after a restart
+	}
+	m.abandonBallot("the state file cannot be written")
+	if !m.isMaster() {
+		m.endOwnPromise()
+	}
+	m.waitUntil = max(m.waitUntil, m.now.Add(m.config.Lease))
+}
+
+// isVoteSaved reports whether a restart would keep this node's identity, its term and its vote.
+func (m *Machine) isVoteSaved() bool {
+	d, s := m.onDisk(), &m.state
+
+	return d.Voter == s.Voter && d.Cluster == s.Cluster && d.Term == s.Term && d.Vote == s.Vote && (len(d.Record.Voters) > 0) == m.hasRecord()
+}
+
+// isPromiseSaved reports whether a restart would keep the newest promise.
+func (m *Machine) isPromiseSaved() bool {
+	return m.coversPromise(m.onDisk()) && (m.writing == nil || m.coversPromise(m.writing))
+}
+
+func (m *Machine) coversPromise(d *State) bool {
+	s := &m.state
+
+	return d.Voter == s.Voter && d.Cluster == s.Cluster && d.Promised == s.Promised && d.PromisedTerm == s.PromisedTerm &&
+		d.PromiseLength >= s.PromiseLength && d.ViceBound >= s.ViceBound
+}
+
+// isRecordSaved reports whether the active record and value are on disk.
+func (m *Machine) isRecordSaved() bool {
+	if !m.inBackground {
+		return !m.recordUnsaved
+	}
+
+	return m.saved.Record.RecordNumber == m.state.Record.RecordNumber && m.saved.Value.Stamp == m.state.Value.Stamp
+}
+
+func (m Message) grantsVote() bool { return m.Kind == KindVoteReply && m.Refusal == RefusalNone }
+
+// maySend reports whether the disk covers the message.
+func (m *Machine) maySend(message Message) bool {
+	switch {
+	case message.Kind == KindRenew, message.Kind == KindPromise && message.Refusal == RefusalNone:
+		return true
+	case message.Kind == KindRelease:
+		return message.Term <= m.onDisk().Term && m.onDisk().Voter == m.state.Voter
+	case message.Refusal == RefusalUnsaved:
+		return true
+	case message.grantsVote():
+		return m.isVoteSaved() && m.isPromiseSaved()
+	}
+
+	return m.isVoteSaved()
+}
+
+// post sends a complete message, now or after the next save.
+func (m *Machine) post(message Message) {
+	switch {
+	case !m.inBackground || m.maySend(message):
+		m.emit(Send{Message: message})
+	case len(m.held) < maxHeld:
+		m.held = append(m.held, message)
+	}
+}
+
+// grantRenewal answers a renewal to which this voter has given its promise.
+func (m *Machine) grantRenewal(renewal Message) {
+	m.openRenewal = request{from: renewal.From, wire: renewal.Wire, term: renewal.Term, round: renewal.Round}
+	if m.needsEcho(renewal) {
+		m.openRenewal.echo = m.echo
+	}
+	m.answerRenewal()
+}
+
+// answerRenewal answers the open renewal if the promise is saved. The answer is repeated when record and value are saved, too.
+func (m *Machine) answerRenewal() {
+	r := m.openRenewal
+	if r.from == "" || m.away || m.promise.to.Node != r.from || m.now >= m.promise.until || m.state.Record.Term != r.term {
+		m.openRenewal = request{}
+
+		return
+	}
+	if !m.isPromiseSaved() {
+		return
+	}
+	if !m.inBackground || m.isRecordSaved() {
+		m.openRenewal = request{}
+	}
+	m.send(Message{
+		Kind: KindPromise, Wire: r.wire, To: r.from, Term: r.term, Round: r.round, MasterTerm: m.state.Record.Term, Master: m.state.Master.Node,
+		HasViceLease: m.viceLease.Valid(m.now), Echo: r.echo,
+	})
+}

@@ -1,0 +1,56 @@
+package election
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+)
+
+// MaxValue limits Value.Data, in bytes, so that it fits one peer request.
+const MaxValue = 180 << 10
+
+// Features is what this release states in Message.Features. 1 means that the node stores a Value and honors it when it votes.
+const Features uint8 = 1
+
+// Stamp identifies and orders the values of the register. The zero value means that there is none.
+type Stamp struct {
+	// Term is that of the last master that has written or inherited the value.
+	Term Term
+	// Serial counts the writes, from 1.
+	Serial uint64
+	// Digest identifies the data.
+	Digest uint64
+}
+
+// Compare returns a negative number if s is older than other.
+func (s Stamp) Compare(other Stamp) int {
+	return cmp.Or(cmp.Compare(s.Term, other.Term), cmp.Compare(s.Serial, other.Serial))
+}
+
+// IsSameWrite reports whether both stamps belong to one write, which a later master may have inherited.
+func (s Stamp) IsSameWrite(other Stamp) bool {
+	return s.Serial == other.Serial && s.Digest == other.Digest
+}
+
+// String returns term and serial, such as "3.17".
+func (s Stamp) String() string { return fmt.Sprintf("%d.%d", s.Term, s.Serial) }
+
+// Value is the content of the register that the voters replicate beside their record. The election does not interpret Data.
+type Value struct {
+	Stamp
+
+	Data string
+}
+
+// DigestOf returns Stamp.Digest for the data.
+func DigestOf(data string) uint64 {
+	sum := fnv.New64a()
+	_, _ = sum.Write([]byte(data)) // it never fails
+
+	return sum.Sum64()
+}
+
+// isValid reports whether the data is that of the stamp.
+func (v Value) isValid() bool {
+	return v.Serial > 0 && len(v.Data) <= MaxValue && v.Digest == DigestOf(v.Data)
+}

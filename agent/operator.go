@@ -13,17 +13,6 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// Keys changes the keys of all nodes, if the request says so, and returns them.
-func (a *Agent) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.KeyView, error) {
-	peers := a.sharedPeers.Load()
-	if c := a.config.Load(); c == nil || c.ClusterOfOne() || peers == nil {
-		return nil, fmt.Errorf("keys %s: %w", request.Verb, errNoCluster())
-	}
-	a.journal.Log(journal.Election, "topic", "keys", "text", fmt.Sprintf("keys %s, asked by %s", request.Verb, request.By))
-
-	return (*peers).Keys(ctx, request)
-}
-
 // ResetVoter founds the cluster without the unreachable nodes, which the caller declares off.
 func (a *Agent) ResetVoter(ctx context.Context, by string) error {
 	return a.requestElection(ctx, election.ResetRequested{Leap: leap(), Time: time.Now()}, "reset voter", by)

@@ -38,6 +38,7 @@ type loop struct {
 	units      unitPart
 	election   electionPart
 	agreed     agreedPart
+	keys       keyPart
 	role       rolePart
 	roleFiles  roleFilePart
 	gossip     gossipPart
@@ -82,6 +83,7 @@ func (l *loop) connectParts() {
 	l.units = unitPart{common: c, scripts: map[string]levels.Member{}, delayedStarts: map[levels.Target]*delayedStart{}}
 	l.election = electionPart{common: c, step: l.stepElection}
 	l.agreed = agreedPart{common: c, election: &l.election}
+	l.keys = keyPart{common: c, election: &l.election, agreed: &l.agreed}
 	l.role = rolePart{common: c, election: &l.election}
 	l.roleFiles = roleFilePart{common: c, election: &l.election, units: &l.units, exists: map[levels.Role]bool{}}
 	l.gossip = gossipPart{common: c, election: &l.election, files: &l.files}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -20,7 +21,7 @@ const (
 )
 
 func (a *Agent) handlers() map[string]handler {
-	return map[string]handler{
+	all := map[string]handler{
 		methodOperation:      typedHandler(a.handleOperation),
 		methodOperationState: typedHandler(a.handleState),
 		methodPermit:         typedHandler(a.handlePermitRequest),
@@ -39,6 +40,9 @@ func (a *Agent) handlers() map[string]handler {
 		methodExchange:       typedHandler(a.handleExchange),
 		methodProbe:          typedHandler(a.handleProbe),
 	}
+	maps.Copy(all, a.keyHandlers())
+
+	return all
 }
 
 // servePeers handles the requests of other nodes until ctx ends.

@@ -14,6 +14,7 @@ func (l *loop) makeStatus() *levels.Status {
 	l.gossip.updatePeerProblems()
 	l.leftovers.report(view, gossip)
 	l.problems.ApplyPeerStrays(observed.Nodes)
+	l.problems.ApplyPeerDisks(observed.Nodes)
 	c := l.config.Load()
 	l.problems.SetIf(view.State == levels.StateJoining && !view.Qualified && l.role.allowed, "joining", levels.ProblemLocked,
 		"this node is locked and there is no master: init waits; to unlock: cssc unlock", "cssc unlock")
@@ -90,5 +91,9 @@ func (l *loop) localProblem(view *levels.View) levels.Problem {
 		return obstacle
 	}
 
-	return clusterview.DescribeLocal(view, l.backoff.endText, append(l.probes.strays(), l.strays.found...))
+	if problem := clusterview.DescribeLocal(view, l.backoff.endText, append(l.probes.strays(), l.strays.found...)); problem.Text != "" {
+		return problem
+	}
+
+	return l.disk.VoteProblem()
 }

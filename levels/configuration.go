@@ -1,5 +1,7 @@
 package levels
 
+import "time"
+
 // ApplyRequest replaces the configuration of the whole cluster.
 type ApplyRequest struct {
 	// File is the content of cssc.toml, in any supported encoding.
@@ -8,6 +10,58 @@ type ApplyRequest struct {
 	By, Reason string
 	// DryRun only checks the file and reports what it would change.
 	DryRun bool
+	// Base, unless nil, is the generation for which the plan was made. The request is refused if the cluster has another one.
+	Base *uint64
+}
+
+// ApplyResult is the answer to an ApplyRequest.
+type ApplyResult struct {
+	// Plan lists the changes, steps and warnings. It is empty if nothing changes.
+	Plan []string `json:"plan"`
+	// Base is the generation that the plan was made for. Generation is the one that a quorum has saved; it equals Base
+	// after a dry run or an empty plan.
+	Base       uint64 `json:"base"`
+	Generation uint64 `json:"generation"`
+}
+
+// ConfigHistory is the agreed configuration and the earlier ones that the cluster keeps.
+type ConfigHistory struct {
+	// Entries are the newest first. They are empty until a text is agreed.
+	Entries []ConfigEntry `json:"entries"`
+	// Confirmed is false if no quorum could be asked. The entries are then this node's copy, which may be outdated.
+	Confirmed bool `json:"confirmed"`
+}
+
+// ConfigEntry is one agreed text of cssc.toml, without [local].
+type ConfigEntry struct {
+	Generation uint64    `json:"generation"`
+	Text       string    `json:"text"`
+	By         string    `json:"by"`
+	Reason     string    `json:"reason,omitempty"`
+	At         time.Time `json:"at"`
+	// Changes describes how the settings differ from those of the entry before.
+	Changes []string `json:"changes,omitempty"`
+}
+
+// RolloutState says how far a node is with a generation of the configuration.
+type RolloutState string
+
+// The states of a rollout.
+const (
+	RolloutActive  RolloutState = "active"  // it has loaded that generation or a later one, and started what that adds
+	RolloutPending RolloutState = "pending" // it is reachable, and has not finished
+	RolloutAway    RolloutState = "away"    // it is not reachable, and installs the configuration when it returns
+	RolloutFailed  RolloutState = "failed"  // it could not install or load the file, or start what that adds
+)
+
+// NodeRollout is what a node reports about a generation of the configuration.
+type NodeRollout struct {
+	Node  NodeID       `json:"node"`
+	State RolloutState `json:"state"`
+	// Generation is the one that is active there, or 0 if that is unknown.
+	Generation uint64 `json:"generation"`
+	// Detail says what has failed and what to do, or what the node waits for.
+	Detail string `json:"detail,omitempty"`
 }
 
 // JoinRequest asks a node to take the configuration of a cluster and to join it.

@@ -37,25 +37,29 @@ const (
 
 // Problems of the units, the configuration and the host of a node.
 const (
-	ProblemRoleGivenUp      ProblemKind = "role-given-up"      // the node has given up the master role for a failed member
-	ProblemTargetStopped    ProblemKind = "target-stopped"     // a target was stopped, but not by the agent
-	ProblemUnitUnstartable  ProblemKind = "unit-unstartable"   // systemd cannot start a unit because of its file
-	ProblemUnitMasked       ProblemKind = "unit-masked"        // a unit is masked
-	ProblemUnitWarning      ProblemKind = "unit-warning"       // the unit of an address or a resource reports a warning
-	ProblemProbeFailed      ProblemKind = "probe-failed"       // a resource cannot be probed
-	ProblemStartBlocked     ProblemKind = "start-blocked"      // a start waits until a resource has stopped on another node
-	ProblemReloadNeeded     ProblemKind = "reload-needed"      // the configuration files differ from the active configuration
-	ProblemConfigRejected   ProblemKind = "config-rejected"    // the configuration files cannot be used
-	ProblemStateUnwritable  ProblemKind = "state-unwritable"   // a file in /run/cssc or /var/lib/cssc cannot be written
-	ProblemStateDamaged     ProblemKind = "state-damaged"      // a state file was damaged and is not used
-	ProblemSystemdFailed    ProblemKind = "systemd-failed"     // the agent cannot communicate with systemd
-	ProblemLogindFailed     ProblemKind = "logind-failed"      // logind does not answer or grants no inhibitor
-	ProblemLogindDelayShort ProblemKind = "logind-delay-short" // InhibitDelayMaxSec= is too short for a shutdown
-	ProblemSystemStopping   ProblemKind = "system-stopping"    // the operating system is shutting down
-	ProblemShutdownCanceled ProblemKind = "shutdown-canceled"  // the operating system canceled its shutdown after the node had left
-	ProblemEndpointsFailed  ProblemKind = "endpoints-failed"   // health checks and metrics cannot be served
-	ProblemTaskFailed       ProblemKind = "task-failed"        // another task of the agent has failed
-	ProblemStatusShortened  ProblemKind = "status-shortened"   // the status of another node was too long for a response
+	ProblemRoleGivenUp        ProblemKind = "role-given-up"        // the node has given up the master role for a failed member
+	ProblemTargetStopped      ProblemKind = "target-stopped"       // a target was stopped, but not by the agent
+	ProblemUnitUnstartable    ProblemKind = "unit-unstartable"     // systemd cannot start a unit because of its file
+	ProblemUnitMasked         ProblemKind = "unit-masked"          // a unit is masked
+	ProblemUnitWarning        ProblemKind = "unit-warning"         // the unit of an address or a resource reports a warning
+	ProblemProbeFailed        ProblemKind = "probe-failed"         // a resource cannot be probed
+	ProblemStartBlocked       ProblemKind = "start-blocked"        // a start waits until a resource has stopped on another node
+	ProblemReloadNeeded       ProblemKind = "reload-needed"        // the configuration files differ from the active configuration
+	ProblemConfigRejected     ProblemKind = "config-rejected"      // the configuration files cannot be used
+	ProblemConfigNotInstalled ProblemKind = "config-not-installed" // a node could not install the agreed configuration
+	ProblemConfigEditSaved    ProblemKind = "config-edit-saved"    // the agreed configuration has replaced an edited file, which is kept
+	ProblemCannotVote         ProblemKind = "cannot-vote"          // a voter cannot save a vote
+	ProblemDiskSlow           ProblemKind = "disk-slow"            // a voter takes too long to save a vote
+	ProblemStateUnwritable    ProblemKind = "state-unwritable"     // a file in /run/cssc or /var/lib/cssc cannot be written
+	ProblemStateDamaged       ProblemKind = "state-damaged"        // a state file was damaged and is not used
+	ProblemSystemdFailed      ProblemKind = "systemd-failed"       // the agent cannot communicate with systemd
+	ProblemLogindFailed       ProblemKind = "logind-failed"        // logind does not answer or grants no inhibitor
+	ProblemLogindDelayShort   ProblemKind = "logind-delay-short"   // InhibitDelayMaxSec= is too short for a shutdown
+	ProblemSystemStopping     ProblemKind = "system-stopping"      // the operating system is shutting down
+	ProblemShutdownCanceled   ProblemKind = "shutdown-canceled"    // the operating system canceled its shutdown after the node had left
+	ProblemEndpointsFailed    ProblemKind = "endpoints-failed"     // health checks and metrics cannot be served
+	ProblemTaskFailed         ProblemKind = "task-failed"          // another task of the agent has failed
+	ProblemStatusShortened    ProblemKind = "status-shortened"     // the status of another node was too long for a response
 )
 
 // Problems of the connection to the other nodes.
@@ -91,7 +95,7 @@ func (k ProblemKind) Severity() Severity {
 		ProblemNoMaster, ProblemNoQuorum, ProblemMastershipLost, ProblemOtherCluster, ProblemHeld, ProblemPromoteFailed,
 		ProblemMemberFailed, ProblemLeftoverUnits, ProblemStrayUnits, ProblemGuardStopped, ProblemUnitsOutdated, ProblemRoleGivenUp,
 		ProblemTargetStopped, ProblemUnitUnstartable, ProblemStartBlocked, ProblemStateUnwritable, ProblemSystemdFailed,
-		ProblemShutdownCanceled, ProblemNetworkFailed,
+		ProblemShutdownCanceled, ProblemNetworkFailed, ProblemConfigNotInstalled, ProblemCannotVote,
 	}, k) {
 		return SeverityError
 	}

@@ -469,8 +469,12 @@ forceable (b)
 ; kinds: written by go test ./integration -run ProblemKind -update-kinds
 ```
 address-unresolved  warning  the host name of a node cannot be resolved
+cannot-vote         error    a voter cannot save a vote
 config-differs      warning  the configurations of two nodes differ
+config-edit-saved   warning  the agreed configuration has replaced an edited file, which is kept
+config-not-installed error    a node could not install the agreed configuration
 config-rejected     warning  the configuration files cannot be used
+disk-slow           warning  a voter takes too long to save a vote
 endpoints-failed    warning  health checks and metrics cannot be served
 flapping            warning  the master has changed too often, so the next change is delayed
 guard-stopped       error    cssc-guard.service does not run

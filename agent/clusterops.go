@@ -40,14 +40,14 @@ type clusterOpsPart struct {
 
 // localState is the part of the cluster state that changes without gossip.
 type localState struct {
-	state        levels.NodeState
-	role         levels.Role
-	operation    levels.OperationID
-	master, vice levels.NodeID
-	term         levels.Term
-	leads, ready bool
-	qualified    bool
-	gossip       uint64
+	state          levels.NodeState
+	role           levels.Role
+	operation      levels.OperationID
+	master, vice   levels.NodeID
+	term           levels.Term
+	leads, ready   bool
+	qualified      bool
+	gossip, agreed uint64
 }
 
 // start creates the machine, with the saved plan of an earlier process.
@@ -92,10 +92,10 @@ func (l *loop) withholdForPermit(now levels.Instant, batch []queuedEvent) []queu
 		case !ok || next.permitRequestID != 0:
 			return false
 		case request.Kind.OfCluster():
-			l.startClusterOperation(now, next, request)
+			l.requestClusterOperation(now, next, request)
 
 			return true
-		case l.clusterOps.machine == nil || request.DryRun:
+		case request.DryRun, l.clusterOps.machine == nil && !changesLock(request.Kind):
 			return false
 		}
 		l.requestPermit(now, next, request)
@@ -115,8 +115,30 @@ func (l *loop) requestPermit(now levels.Instant, next queuedEvent, request level
 		return
 	}
 	l.permits.add(next)
+	if l.clusterOps.machine == nil {
+		l.beginWithoutRecord(next.permitRequestID, "")
+
+		return
+	}
 	l.sendClusterState(now)
 	l.stepClusterOps(now, clusterops.OperationRequested{RequestID: next.permitRequestID, Request: request, Coordinator: next.coordinator})
+}
+
+// requestClusterOperation gets the permit for an operation on the whole cluster, unless that would be refused or needs none.
+func (l *loop) requestClusterOperation(now levels.Instant, next queuedEvent, request levels.OperationRequested) {
+	if l.clusterOps.machine != nil && l.agreed.exists() && !request.DryRun && l.checkLastSwitchover(now, next) == nil {
+		try := request
+		try.DryRun = true
+		l.sendClusterState(now)
+		if l.stepClusterOps(now, clusterops.ClusterOperationRequested{Request: try}).Err == nil {
+			next.permitRequestID = l.permits.nextID()
+			l.permits.add(next)
+			l.acquirePermit(next.permitRequestID, request)
+
+			return
+		}
+	}
+	l.startClusterOperation(now, next, request)
 }
 
 // startClusterOperation answers a request for an operation on the whole cluster.
@@ -169,14 +191,11 @@ func (l *loop) stepClusterOps(now levels.Instant, event clusterops.Event) cluste
 func (l *loop) performClusterOps(action clusterops.Action) {
 	switch action := action.(type) {
 	case clusterops.BeginOperation:
-		if action.Why != "" {
-			l.journal.Log(journal.ClusterOperation, "topic", "no turn", "text", action.Why)
-		}
-		l.post(l.permits.take(action.RequestID))
+		l.beginWithoutRecord(action.RequestID, action.Why)
 	case clusterops.RejectOperation:
-		next, given := l.permits.take(action.RequestID), response{err: action.Err}
-		l.responses.add(next.idempotencyKey, given)
-		next.reply(given)
+		l.rejectRequest(action.RequestID, action.Err)
+	case clusterops.AcquirePermit:
+		l.acquirePermit(action.RequestID, action.Request)
 	case clusterops.RequestPermit:
 		l.permits.sendPermitRequest(action)
 	case clusterops.ReplyPermit:
@@ -282,7 +301,7 @@ func (l *loop) ownPart() localState {
 	return localState{
 		state: l.view.State, role: l.view.Role, operation: inProgress(l.view).ID, qualified: l.view.Qualified,
 		master: levels.NodeID(seen.Master), vice: levels.NodeID(seen.Vice), term: levels.Term(seen.Term),
-		leads: l.isMaster(), ready: l.view.MasterReady, gossip: l.gossip.version,
+		leads: l.isMaster(), ready: l.view.MasterReady, gossip: l.gossip.version, agreed: l.election.machine.Value().Serial,
 	}
 }
 
@@ -307,6 +326,7 @@ func (l *loop) sendClusterState(now levels.Instant) {
 	master := levels.NodeID(seen.Master)
 	cluster := clusterops.Cluster{
 		Master: master, Term: levels.Term(seen.Term), IsMaster: l.isMaster(), Ready: l.view.MasterReady && l.view.Master == master,
+		HasState: l.agreed.exists(),
 	}
 	states := map[levels.NodeID]levels.GossipState{}
 	for _, state := range gossip {
@@ -327,6 +347,7 @@ func (l *loop) sendClusterState(now levels.Instant) {
 		}
 		cluster.Nodes = append(cluster.Nodes, node)
 	}
+	l.presence.observe(cluster.Nodes)
 	l.stepClusterOps(now, clusterops.ClusterObserved{Cluster: cluster})
 }
 

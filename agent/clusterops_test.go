@@ -256,7 +256,7 @@ func TestSecondOperationIsRejected(t *testing.T) {
 		for _, where := range []levels.NodeID{"n1", "n2"} {
 			_, err := c.requestOn(where, where, levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot})
 			if !errors.Is(err, levels.ErrOperationInProgress) ||
-				!strings.Contains(err.Error(), "disqualify of n3 by uid 0 on n2 on n3, for 10s, at disqualify level 1") {
+				!strings.Contains(err.Error(), "disqualify of n3 by uid 0 on n2, for 10s, at disqualify level 1") {
 				t.Errorf("a shutdown of %s = %v", where, err)
 			}
 		}
@@ -269,7 +269,7 @@ func TestSecondOperationIsRejected(t *testing.T) {
 	})
 }
 
-// TestPermitSurvivesMasterFailure checks that a new master knows the operation in progress from gossip.
+// TestPermitSurvivesMasterFailure checks that a new master knows the operation in progress.
 func TestPermitSurvivesMasterFailure(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
@@ -311,7 +311,7 @@ func TestPermitEndsWithItsOwner(t *testing.T) {
 	})
 }
 
-// TestOperationsWithoutMaster checks that a planned shutdown and an unlock work without a master, and that a lock is
+// TestOperationsWithoutMaster checks that a planned shutdown and an unlock work without a quorum, and that a lock is
 // refused.
 func TestOperationsWithoutMaster(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
@@ -327,15 +327,15 @@ func TestOperationsWithoutMaster(t *testing.T) {
 		}
 		c.nodes["n3"].waitStatus("unlocked", func(s *levels.Status) bool { return s.Qualified && s.Run == nil })
 		if _, err := c.requestOn("n3", "n3", levels.OperationRequested{Kind: levels.OperationDisqualify}); !errors.Is(err, levels.ErrRefused) ||
-			!strings.Contains(err.Error(), "no master granted a permit within 5s") {
+			!strings.Contains(err.Error(), "no majority of the voters answers") {
 			t.Errorf("a lock = %v", err)
 		}
 		if _, err := c.requestOn("n3", "n3", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeHalt}); err != nil {
 			t.Errorf("a shutdown = %v", err)
 		}
 		m.run("n3 halts", func() bool { return slices.Contains(m.down, "n3 halt") })
-		if !c.journalHas("n3", "no master granted a permit within 5s") {
-			t.Error("the journal does not say that it went without a turn")
+		if !c.journalHas("n3", "it has no permit") {
+			t.Error("the journal does not say that it began without a permit")
 		}
 	})
 }

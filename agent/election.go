@@ -148,7 +148,7 @@ func progressOf(view *levels.View) election.Progress {
 // currentReadiness reports to the election whether this node can take a role.
 func (l *loop) currentReadiness() election.Readiness {
 	return election.Readiness{
-		Qualified: isElectable(l.view) && l.activation.mayTakeRole(),
+		Qualified: isElectable(l.view) && l.activation.mayTakeRole() && !l.locks.isForgotten(),
 		Up:        l.view.State == levels.StateUp || l.view.State == levels.StateShuttingDown, // the vice stays one until it is demoted
 	}
 }

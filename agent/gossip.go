@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -14,6 +15,7 @@ import (
 type gossipPart struct {
 	*common
 	election *electionPart
+	agreed   *agreedPart
 	files    *filePart
 
 	peers     Peers
@@ -95,6 +97,9 @@ func (g *gossipPart) states() []levels.GossipState {
 	gossip := g.peers.GossipStates()
 	for i := range gossip {
 		state := &gossip[i]
+		if state.Incarnation == "" && !state.Alive { // it has left before this agent started
+			state.Left = state.Left || slices.Contains(g.agreed.stored().Left, state.Node)
+		}
 		if _, known := g.leftAt[state.Node]; !state.Left {
 			delete(g.leftAt, state.Node)
 		} else if !known {

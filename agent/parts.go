@@ -39,6 +39,8 @@ type loop struct {
 	election   electionPart
 	agreed     agreedPart
 	keys       keyPart
+	locks      lockPart
+	presence   presencePart
 	role       rolePart
 	roleFiles  roleFilePart
 	gossip     gossipPart
@@ -84,9 +86,11 @@ func (l *loop) connectParts() {
 	l.election = electionPart{common: c, step: l.stepElection}
 	l.agreed = agreedPart{common: c, election: &l.election}
 	l.keys = keyPart{common: c, election: &l.election, agreed: &l.agreed}
+	l.locks = lockPart{common: c, election: &l.election, agreed: &l.agreed}
+	l.presence = presencePart{common: c, election: &l.election, agreed: &l.agreed}
 	l.role = rolePart{common: c, election: &l.election}
 	l.roleFiles = roleFilePart{common: c, election: &l.election, units: &l.units, exists: map[levels.Role]bool{}}
-	l.gossip = gossipPart{common: c, election: &l.election, files: &l.files}
+	l.gossip = gossipPart{common: c, election: &l.election, agreed: &l.agreed, files: &l.files}
 	l.activation = activationPart{common: c, startup: &l.startup, role: &l.role, unitTasks: &l.units}
 	l.memberSync = memberSyncPart{common: c, startup: &l.startup, activation: &l.activation}
 	l.shutdown = shutdownPart{common: c, startup: &l.startup, units: &l.units}

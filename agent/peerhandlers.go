@@ -38,6 +38,7 @@ func (a *Agent) handlers() map[string]handler {
 		methodInhibitors:     typedHandler(a.handleInhibitors),
 		methodValue:          typedHandler(a.handleValue),
 		methodExchange:       typedHandler(a.handleExchange),
+		methodBusy:           typedHandler(a.handleBusy),
 		methodProbe:          typedHandler(a.handleProbe),
 	}
 	maps.Copy(all, a.keyHandlers())

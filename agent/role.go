@@ -95,7 +95,7 @@ func (l *loop) sendRole() {
 	if !l.role.followsElection {
 		l.updateReadiness()
 	}
-	if !l.role.provisional || l.view.State != levels.StateJoining {
+	if !l.locks.delaysInit() && (!l.role.provisional || l.view.State != levels.StateJoining) {
 		l.role.send(l.activation.declinesMaster())
 	}
 }

@@ -38,6 +38,8 @@ func (l *loop) timerTable() []timers.Timer {
 		{Kind: timers.AfterBatch, Run: l.agreed.serve},
 		{Kind: timers.AfterBatch, Deadline: l.agreed.firstWriteDeadline, Run: l.agreed.writeFirst},
 		{Kind: timers.AfterBatch, Deadline: l.keys.deadline, Run: l.keys.follow},
+		{Kind: timers.AfterBatch, Deadline: l.locks.deadline, Run: l.reconcileLock},
+		{Kind: timers.AfterBatch, Deadline: l.presence.deadline, Run: l.recordPresence},
 		{Kind: timers.AfterBatch, Run: l.gossip.rejoin},
 		{Kind: timers.AfterBatch, Deadline: l.leave.deadline, Run: func(instant) { l.leave.endWhenFree() }},
 		{Kind: timers.AfterBatch, Deadline: l.filesDue, Run: l.followFiles},

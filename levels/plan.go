@@ -154,7 +154,7 @@ func (m *Machine) planOperation(op *OperationState) []planStep {
 		if !op.Disqualified {
 			steps = append(steps, planStep{kind: stepPersist})
 		}
-		if role != RoleOffline {
+		if role != RoleOffline && m.state.State != StateJoining {
 			run(Disqualify, RoleOffline)
 		}
 	case OperationQualify:

@@ -118,10 +118,15 @@ func (m *Machine) unmetPreconditions(ev OperationRequested) []Problem {
 	}
 }
 
+// ByClusterState is the requester of a lock or an unlock that the cluster has recorded and this node has missed. Such a lock may come
+// before init, and then runs no sequence.
+const ByClusterState = "cluster state"
+
 // unmetRolePreconditions does the same for lock, unlock and switchover.
 func (m *Machine) unmetRolePreconditions(ev OperationRequested) []Problem {
 	var reasons []Problem
-	early := ev.Kind == OperationQualify && (m.state.State == StateJoining || m.state.State == StateInitializing)
+	early := ev.Kind == OperationQualify && (m.state.State == StateJoining || m.state.State == StateInitializing) ||
+		ev.Kind == OperationDisqualify && ev.By == ByClusterState && m.state.State == StateJoining
 	switch {
 	case m.state.State == StateDown:
 		reasons = append(reasons, NewProblem(ProblemNodeLeft, "the node is down; run: cssc start", "cssc start"))

@@ -35,6 +35,8 @@ type DurableState struct {
 	Term levels.Term `json:"term"`
 	// Qualified is false while the node is locked.
 	Qualified bool `json:"qualified"`
+	// LockVersion is the version of this node's lock in the cluster state that Qualified accounts for.
+	LockVersion uint64 `json:"lock_version,omitempty"`
 	// Run is the number of the newest run.
 	Run levels.RunNumber `json:"run"`
 	// Boots counts the boots in which the agent ran.

@@ -19,6 +19,12 @@ type (
 		RequestID RequestID
 		Err       error
 	}
+	// AcquirePermit asks the owner to write the permit into the agreed state, and then to begin or reject the operation.
+	AcquirePermit struct {
+		RequestID RequestID
+		Request   levels.OperationRequested
+	}
+
 	// RequestPermit asks the master for a permit. PermitReplied must follow within
 	// Limits.RequestTimeout.
 	RequestPermit struct {
@@ -64,6 +70,7 @@ type (
 
 func (BeginOperation) action()  {}
 func (RejectOperation) action() {}
+func (AcquirePermit) action()   {}
 func (RequestPermit) action()   {}
 func (ReplyPermit) action()     {}
 func (ReportEnd) action()       {}

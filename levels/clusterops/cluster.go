@@ -52,6 +52,9 @@ type Cluster struct {
 	IsMaster bool
 	// Ready reports that the master's services are ready for use.
 	Ready bool
+	// HasState reports that the cluster has an agreed state, which then holds the permit. Until all nodes are upgraded, the
+	// master grants it from its memory.
+	HasState bool
 }
 
 func (c *Cluster) node(id levels.NodeID) Node {

@@ -85,6 +85,9 @@ func (m *Machine) conflictText(owner levels.NodeID) string {
 	if t := m.permit; t != nil && t.owner != owner {
 		return inProgressText(t.kind, t.owner, t.by, m.now.Sub(t.since), m.stepOf(t.owner, t.number))
 	}
+	if m.cluster.HasState && owner == "" { // the owner of the machine has asked the nodes that gossip shows as busy
+		return ""
+	}
 	for i := range m.cluster.Nodes {
 		node := &m.cluster.Nodes[i]
 		if node.Node == owner || !m.showsOpenOperation(*node) || m.now >= m.observed[node.Node].since.Add(m.config.Limits.MaxPermitAge) {

@@ -36,7 +36,7 @@ func (m *Machine) handleOperationRequest(ev OperationRequested) {
 			exemption += "; in progress: " + others
 		}
 		m.emit(BeginOperation{RequestID: ev.RequestID, Why: exemption})
-	case r.Kind == levels.OperationStart:
+	case r.Kind == levels.OperationStart, r.By == levels.ByClusterState:
 		m.emit(BeginOperation{RequestID: ev.RequestID})
 	case ev.Coordinator != "" && ev.Coordinator != m.config.Self && ev.Coordinator != m.cluster.Master:
 		m.reject(ev.RequestID, fmt.Errorf("%v: %w: %s is not the master, which is %s; only the master may coordinate it",
@@ -45,6 +45,8 @@ func (m *Machine) handleOperationRequest(ev OperationRequested) {
 		m.emit(BeginOperation{RequestID: ev.RequestID})
 	case ev.Coordinator == "" && m.plan != nil:
 		m.reject(ev.RequestID, errInProgress(r.Kind, m.planText()))
+	case m.cluster.HasState:
+		m.emit(AcquirePermit{RequestID: ev.RequestID, Request: r})
 	case len(m.ownRequests) >= maxOwnRequests:
 		m.reject(ev.RequestID, fmt.Errorf("%v: %w: %d operations are already waiting for a permit", r.Kind, levels.ErrBusy, maxOwnRequests))
 	default:
@@ -141,15 +143,18 @@ func (m *Machine) applyPermitReply(a *permitRequest, answer PermitReply) bool {
 	return true
 }
 
-// decideWithoutPermit decides if no master has replied in time. A shutdown and an unlock begin
-// anyway: the one may be needed to repair the cluster, the other to get a master.
+// MayBeginWithoutPermit reports whether an operation begins although no permit can be had. A shutdown may be needed to repair the
+// cluster, an unlock to get a master.
+func MayBeginWithoutPermit(kind levels.OperationKind) bool {
+	return kind == levels.OperationShutdown || kind == levels.OperationClusterShutdown || kind == levels.OperationQualify
+}
+
+// decideWithoutPermit decides if no master has replied in time.
 func (m *Machine) decideWithoutPermit(a *permitRequest) {
 	why := fmt.Sprintf("no master granted a permit within %v", m.config.Limits.RequestTimeout)
-	switch a.request.Kind {
-	case levels.OperationShutdown, levels.OperationQualify:
+	if MayBeginWithoutPermit(a.request.Kind) {
 		m.emit(BeginOperation{RequestID: a.id, Why: why})
-	case levels.OperationDisqualify, levels.OperationSwitchover, levels.OperationUnknown, levels.OperationStart,
-		levels.OperationClusterShutdown, levels.OperationRollingReboot:
+	} else {
 		m.reject(a.id, fmt.Errorf("%v: %w: %s; try again when \"cssc status\" shows a master", a.request.Kind, levels.ErrRefused, why))
 	}
 }
@@ -189,9 +194,9 @@ func (m *Machine) releasePermits(which func(heldPermit) bool, number levels.Oper
 }
 
 func (m *Machine) reportEnd(id PermitID, number levels.OperationID) {
-	switch m.cluster.Master {
-	case "":
-	case m.config.Self:
+	switch {
+	case m.cluster.Master == "", m.cluster.HasState && id == PermitID{}:
+	case m.cluster.Master == m.config.Self:
 		m.handlePermitRelease(PermitReleased{From: m.config.Self, Permit: id, Number: number})
 	default:
 		m.emit(ReportEnd{To: m.cluster.Master, Permit: id, Number: number})

@@ -36,7 +36,7 @@ func (m *Machine) idleCheckEnd() levels.Instant {
 // othersIdle reports whether the idle check allows a permit for owner. The owner's own operations
 // do not matter, since its state machine of levels decides about them.
 func (m *Machine) othersIdle(owner levels.NodeID) bool {
-	if m.now >= m.idleCheckEnd() {
+	if m.now >= m.idleCheckEnd() || m.cluster.HasState {
 		return true
 	}
 	if owner != m.config.Self && len(m.ownPermits) > 0 {

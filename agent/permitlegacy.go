@@ -19,7 +19,8 @@ const (
 	releaseTimeout = 2 * time.Second
 )
 
-// permitPart holds the requests that wait for an operation permit.
+// permitPart holds the requests that wait for an operation permit. The rest of this file lets the master grant permits from its memory,
+// which versions 0.1 and 0.2 need. Once the cluster has a state, permit.go replaces that.
 type permitPart struct {
 	*common
 	// step steps the machine of the cluster-wide operations.

@@ -42,6 +42,9 @@ func (l *loop) acquirePermit(id clusterops.RequestID, request levels.OperationRe
 			case err == nil:
 				l.locks.noteWritten(request.Kind, state)
 				l.beginPermitted(id)
+			case errors.Is(err, levels.ErrUnknownOutcome) && !changesLock(request.Kind) && !clusterops.MayBeginWithoutPermit(request.Kind):
+				l.rejectRequest(id, fmt.Errorf("%v: %w: no majority of the voters has saved its permit, so nothing has begun; see: cssc status",
+					request.Kind, levels.ErrRefused))
 			case errors.Is(err, levels.ErrOperationInProgress) || !clusterops.MayBeginWithoutPermit(request.Kind):
 				l.rejectRequest(id, fmt.Errorf("%v: %w", request.Kind, err))
 			default:

@@ -198,6 +198,7 @@ func errorKinds() []errorKind {
 		{"not-held", levels.ErrNotHeld},
 		{"no-such-node", levels.ErrNoSuchNode},
 		{"unreachable", levels.ErrUnreachable},
+		{"unknown-outcome", levels.ErrUnknownOutcome},
 		{"try-again", levels.ErrTryAgain},
 		{"busy", levels.ErrBusy},
 		{"try-again", context.DeadlineExceeded},

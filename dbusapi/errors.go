@@ -65,9 +65,10 @@ func errorNames() []errorName {
 		{levels.ErrUnreachable, errorPrefix + "Unreachable"},
 		{levels.ErrRefused, errorPrefix + "Refused"},
 		{levels.ErrNotHeld, errorPrefix + "NotHeld"},
+		{ErrTimeout, standardErrors + "Timeout"},
+		{levels.ErrUnknownOutcome, standardErrors + "Timeout"}, // before ErrTryAgain, which it also wraps
 		{levels.ErrTryAgain, errorPrefix + "TryAgain"},
 		{levels.ErrBusy, errorPrefix + "Busy"},
-		{ErrTimeout, standardErrors + "Timeout"},
 		{context.DeadlineExceeded, standardErrors + "Timeout"},
 		{ErrNoAgent, standardErrors + "ServiceUnknown"},
 		{ErrNoAgent, standardErrors + "NameHasNoOwner"},

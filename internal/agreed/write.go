@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -14,7 +15,7 @@ const maxWrites = 32
 var ErrUnchanged = errors.New("the cluster state needs no change")
 
 // ErrUnknownOutcome means that a write may or may not take effect.
-var ErrUnknownOutcome = errors.New("it is not known whether the change has taken effect")
+var ErrUnknownOutcome = levels.ErrUnknownOutcome
 
 // Write is one change of the state. Its owner reads the register, passes the value to Next, and proposes the result, until Next says
 // that it is done. After any failure it reads again. The change then takes effect at most once.

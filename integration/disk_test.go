@@ -13,12 +13,12 @@ import (
 // fill boots a node with a small file system at folder and fills it.
 func (n *testNode) fill(folder string) {
 	n.t.Helper()
-	n.WriteFile(n.t, "/etc/fstab", "tmpfs "+folder+" tmpfs size=256k,mode=0755,x-systemd.before=cssc-agent.service 0 0\n")
+	n.WriteFile(n.t, "/etc/fstab", "tmpfs "+folder+" tmpfs size=1m,mode=0755,x-systemd.before=cssc-agent.service 0 0\n")
 	n.installMember("a1", "cssc-init-1.target")
 	n.installMember("a2", "cssc-init-2.target")
 	n.bootUp()
 	n.clearServiceLog()
-	n.Run(n.t, "sh", "-c", "head -c 1M /dev/zero >"+folder+"/fill || :")
+	n.Run(n.t, "sh", "-c", "head -c 2M /dev/zero >"+folder+"/fill || :")
 }
 
 // waitRejection waits until the agent rejects requests with the reason and a remedy.

@@ -148,18 +148,19 @@ func replaceFile(path string, text []byte, sync bool) error {
 		return err
 	}
 	if sync {
-		return syncDirectory(filepath.Dir(path))
+		return syncPath(filepath.Dir(path))
 	}
 
 	return nil
 }
 
-func syncDirectory(path string) error {
-	dir, err := os.Open(path)
+func syncPath(path string) error {
+	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	return cmp.Or(dir.Sync(), dir.Close())
+
+	return cmp.Or(file.Sync(), file.Close())
 }
 
 // quarantineFile renames a damaged file to NAME.damaged-N and returns the new name. The ninth is replaced.

@@ -72,7 +72,7 @@ func TestVoteFileOfTheRelease(t *testing.T) {
 	if again, err := saved.LoadVote(); err != nil || !reflect.DeepEqual(again, state) {
 		t.Errorf("LoadVote = %+v, %v; want %+v", again, err, state)
 	}
-	saved.machine = "another"
+	saved.machine, saved.incarnation = "another", "its boot"
 	if again, err := saved.LoadVote(); again != nil || err == nil {
 		t.Errorf("on another machine LoadVote = %+v, %v; want nothing and why", again, err)
 	}

@@ -24,13 +24,14 @@ const (
 	maxLogSize    = 256 << 20
 )
 
-// Store keeps the state in two directories. One goroutine owns it. Others may call only History, LoadApplied and
-// SaveApplied.
+// Store keeps the state in two directories. One goroutine owns the boot log and appends to the history. The methods
+// for each other file may run on another goroutine.
 type Store struct {
 	runDir, stateDir string
 	historyRuns      int
 	incarnation      string
-	machine          string
+	machine, node    string
+	vote             voteFiles
 	codec            *Codec
 	log              *os.File // open for appending; nil before the first snapshot
 	size             int64    // of the valid part of the log
@@ -44,6 +45,8 @@ type Options struct {
 	RunDir, StateDir string
 	// Incarnation identifies the boot, and Machine the machine. An empty Machine is not compared.
 	Incarnation, Machine string
+	// Node is the name of this node. Its vote survives a change of Machine within a boot, unless Node changes too.
+	Node string
 	// HistoryRuns is the number of runs that the history keeps.
 	HistoryRuns int
 }
@@ -52,14 +55,14 @@ type Options struct {
 func New(options Options) *Store {
 	return &Store{
 		runDir: options.RunDir, stateDir: options.StateDir, incarnation: options.Incarnation, machine: options.Machine,
-		historyRuns: max(1, options.HistoryRuns), codec: NewCodec(),
+		historyRuns: max(1, options.HistoryRuns), codec: NewCodec(), node: options.Node, vote: voteFiles{dir: options.StateDir},
 	}
 }
 
 func (s *Store) snapshotPath() string { return filepath.Join(s.runDir, "snapshot.json") }
 func (s *Store) logPath() string      { return filepath.Join(s.runDir, "events.log") }
 func (s *Store) durablePath() string  { return filepath.Join(s.stateDir, "state.json") }
-func (s *Store) votePath() string     { return filepath.Join(s.stateDir, "vote.json") }
+func (s *Store) votePath() string     { return s.vote.path(voteName) }
 
 // snapshotRecord is the body of snapshot.json.
 type snapshotRecord struct {

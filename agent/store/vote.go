@@ -1,18 +1,24 @@
 package store
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// The body of vote.json. Readers ignore unknown fields, so that an optional field needs no new format. Format 1 is
-// written as long as the node table decides who votes, so that the released version can be installed again. It does not
-// start on format 2.
+// The saved vote state. Readers ignore unknown fields, so that an optional field needs no new format. A state is written in
+// the oldest format that holds it, so that an earlier release can be installed again:
+//
+//	1  the node table decides who votes   the body of vote.json
+//	2  with a record of the voters        the body of vote.json; 0.1 does not start on it
+//	3  with a cluster state               a line in a slot of vote.data, followed by the value; 0.2 does not start on it
 type (
 	voteRecord struct {
 		Format  int    `json:"format"`
@@ -47,7 +53,6 @@ type (
 	valueFile struct {
 		Term   election.Term `json:"term"`
 		Serial uint64        `json:"serial"`
-		Data   []byte        `json:"data"`
 	}
 	voterFile struct {
 		ID    HexID           `json:"id"`
@@ -71,27 +76,61 @@ func (id *HexID) UnmarshalText(text []byte) error {
 
 const otherMachine = "it was written by another machine, so its promises are not this node's"
 
-// LoadVote returns the saved vote state, or nil without a file. A file of another machine counts as damaged.
+// LoadVote returns the saved vote state, synced to disk, or nil without a file. A file of another machine counts as damaged.
 func (s *Store) LoadVote() (*election.State, error) {
-	var record voteRecord
-	switch err := loadRecordFile(s.votePath(), voteFormat, &record); {
-	case errors.Is(err, fs.ErrNotExist):
+	ownMachines := s.noteMachine()
+	record, value, err := s.readVote()
+	isMoved := err == nil && record.Machine != "" && s.machine != "" && record.Machine != s.machine
+	if isMoved && !slices.Contains(ownMachines, record.Machine) {
+		err = &damage{cause: otherMachine}
+	}
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // a missing file is not an error
-	case err != nil:
+	}
+	if err != nil {
+		s.vote.forget()
+
 		return nil, quarantineIfDamaged(s.votePath(), err)
-	case record.Format > 1 && record.Record == nil:
-		return nil, quarantineIfDamaged(s.votePath(), &damage{cause: unexpectedContent})
-	case record.Machine != "" && s.machine != "" && record.Machine != s.machine:
-		return nil, quarantineIfDamaged(s.votePath(), &damage{cause: otherMachine})
+	}
+	state := record.state(value)
+	if isMoved {
+		_ = s.SaveVote(state) // for the next boot; ProbeVote reports a disk that cannot be written
 	}
 
-	return record.state(), nil
+	return state, nil
+}
+
+func (s *Store) readVote() (record voteRecord, value string, err error) {
+	content, isSlot, err := s.vote.load()
+	if err != nil {
+		return record, "", err
+	}
+	body, rest, _ := bytes.Cut(content, []byte{'\n'})
+	if json.Unmarshal(body, &record) != nil || record.Format > 1 && record.Record == nil || isSlot != (record.Value != nil) {
+		return record, "", &damage{cause: unexpectedContent}
+	}
+
+	return record, string(rest), nil
 }
 
 // SaveVote replaces the saved vote state, synced to disk.
 func (s *Store) SaveVote(state *election.State) error {
-	return wrap("write the voter's state", writeRecordFile(s.votePath(), recordOf(state, s.machine), true))
+	record := recordOf(state, s.machine)
+	body, err := json.Marshal(record)
+	switch {
+	case err != nil:
+	case record.Value == nil:
+		err = s.vote.saveRecord(body)
+	default:
+		err = s.vote.saveSlot(append(append(body, '\n'), state.Value.Data...))
+	}
+
+	return wrap("write the voter's state", err)
 }
+
+// ProbeVote tests whether SaveVote would succeed, and takes as long. It also reserves the space for the vote, and restores
+// its files if they were removed or damaged since the last save.
+func (s *Store) ProbeVote() error { return wrap("test the disk for the voter's state", s.vote.probe()) }
 
 func recordOf(state *election.State, machine string) voteRecord {
 	record := voteRecord{
@@ -109,7 +148,7 @@ func recordOf(state *election.State, machine string) voteRecord {
 		return record
 	}
 	if v := state.Value; v.Serial != 0 {
-		record.Format, record.Value = voteFormat, &valueFile{Term: v.Term, Serial: v.Serial, Data: []byte(v.Data)}
+		record.Format, record.Value = voteFormat, &valueFile{Term: v.Term, Serial: v.Serial}
 	}
 	record.Cluster = HexID(state.Cluster)
 	record.Record = &votersFile{Term: state.Record.Term, Version: state.Record.Version}
@@ -120,7 +159,7 @@ func recordOf(state *election.State, machine string) voteRecord {
 	return record
 }
 
-func (r *voteRecord) state() *election.State {
+func (r *voteRecord) state(data string) *election.State {
 	identity := func(node election.NodeID, id HexID) election.Identity {
 		return election.Identity{Node: node, Voter: election.VoterID(id)}
 	}
@@ -130,7 +169,6 @@ func (r *voteRecord) state() *election.State {
 		ViceBound: r.ViceBound,
 	}
 	if v := r.Value; v != nil {
-		data := string(v.Data)
 		state.Value = election.Value{Stamp: election.Stamp{Term: v.Term, Serial: v.Serial, Digest: election.DigestOf(data)}, Data: data}
 	}
 	if r.Record == nil {

@@ -24,7 +24,7 @@ func (m *Machine) caretakerTime() Instant {
 }
 
 func (m *Machine) mayTakeCare() bool {
-	return m.needsCaretaker && !m.away && !m.isMaster() && !m.serving && m.state.Record.Version > 0 && !m.isAlone() && !m.isFailing
+	return m.needsCaretaker && !m.away && !m.isMaster() && !m.serving && m.state.Record.Version > 0 && !m.writesAlone() && !m.isFailing
 }
 
 // takeCare begins the term of a caretaker. What the nodes know of masters and vices stays as it is.

@@ -198,6 +198,9 @@ func (p *peer) update(message Message) {
 		p.hasRecord, p.term = false, 0
 	}
 	p.hasRecord = p.hasRecord || !message.Unproven
+	if message.Kind == KindReport || message.Kind == KindPreVoteReply || message.Kind == KindVoteReply {
+		p.cannotSave = message.Refusal == RefusalUnsaved
+	}
 	if message.Kind == KindProbe || message.Kind == KindReport {
 		p.term, p.viceBound = max(p.term, message.Term), max(p.viceBound, message.ViceBound)
 	}

@@ -178,7 +178,7 @@ func (m *Machine) forgetCluster(voter VoterID, cluster ClusterID) error {
 	}
 	m.abandonBallot("this node forgets its cluster")
 	m.state = State{Voter: voter}
-	m.promise, m.newCluster, m.released, m.register = promise{}, cluster, 0, register{}
+	m.promise, m.newCluster, m.released, m.register, m.held = promise{}, cluster, 0, register{}, nil
 	m.repeatReports()
 	m.dirty = true
 	m.forgetMaster("this node has forgotten its cluster")

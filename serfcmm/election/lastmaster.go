@@ -15,7 +15,7 @@ func (m *Machine) noteStopping(message Message, sender *peer) {
 	if message.Refusal == RefusalServing && m.released < m.state.Record.Term {
 		m.stoppingTerm, m.stoppingUntil = m.state.Record.Term, m.now.Add(2*m.probeEvery())
 		m.abandonBallot(m.stoppingText())
-	} else if message.Refusal == RefusalNone {
+	} else if message.Refusal == RefusalNone || message.Kind == KindReport && message.Refusal == RefusalUnsaved {
 		m.stoppingUntil = min(m.stoppingUntil, m.now)
 	}
 }

@@ -98,7 +98,7 @@ type Message struct {
 	Readiness Readiness
 
 	// Refusal is the reason of a rejection. Remaining is the time after which to try again, or Endless. A probe or
-	// report may state RefusalServing (lastmaster.go), and a report RefusalRecord (solevoter.go).
+	// report may state RefusalServing (lastmaster.go), and a report RefusalRecord (solevoter.go) or RefusalUnsaved.
 	Refusal   Refusal
 	Remaining time.Duration
 	// MasterTerm is the highest elected term that the sender knows, and Master its master. In a reply to a

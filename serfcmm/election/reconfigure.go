@@ -11,23 +11,28 @@ import "slices"
 
 // updateRecord makes the next change towards the wanted record.
 func (m *Machine) updateRecord() {
-	if m.ceasing || !m.isRecordSaved() || m.draft.isSet() || m.isFailing || m.now < m.restartUntil ||
-		!m.isQuorum(m.sumVotes(m.hasStored)) || !m.isQuorum(m.sumVotes(m.hasValue)) {
+	if m.ceasing || !m.isRecordSaved() || m.draft.isSet() || m.isFailing || m.now < m.restartUntil {
 		return
 	}
 	if m.followsTable() {
-		m.replaceTable()
+		if m.isStoredByQuorum() {
+			m.replaceTable()
+		}
 
 		return
 	}
 	next := nextVoters(m.state.Record.Voters, m.state.Voter, m.wishes())
-	if slices.Equal(next, m.state.Record.Voters) || len(next) > MaxVoters {
+	if slices.Equal(next, m.state.Record.Voters) || len(next) > MaxVoters || !m.isStoredByQuorum() {
 		return
 	}
 	if before := m.state.Record.Voters; len(before) != len(next) {
 		m.note(TopicVoters, "voters of record %d.%d: %v", m.state.Record.Term, m.state.Record.Version+1, Record{Voters: next})
 	}
 	m.write(draft{voters: next})
+}
+
+func (m *Machine) isStoredByQuorum() bool {
+	return m.isQuorum(m.sumVotes(m.hasStored)) && m.isQuorum(m.sumVotes(m.hasValue))
 }
 
 // hasStored reports whether the node has recently made a promise with the current record on its disk.
@@ -72,7 +77,7 @@ func (m *Machine) wishes() []wish {
 			wishes = append(wishes, wish{Voter: Voter{ID: m.state.Voter, Node: node.ID}, wanted: node.Vote, answers: true})
 		case !node.Vote || len(wishes) >= MaxVoters:
 		case me || p.leaving || p.removed || m.isOutdated(p):
-		case p.voter != 0 && m.isAnswering(node.ID) && m.state.Record.find(Identity{node.ID, p.voter}) < 0:
+		case p.voter != 0 && m.state.Record.find(Identity{node.ID, p.voter}) < 0 && m.isAnswering(node.ID):
 			wishes = append(wishes, wish{Voter: Voter{ID: p.voter, Node: node.ID}, wanted: true, answers: true})
 		}
 	}

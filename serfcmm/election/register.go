@@ -54,10 +54,9 @@ func (m *Machine) withDraft() State {
 
 // write begins a change.
 func (m *Machine) write(change draft) {
-	m.draft, m.dirty = change, true
-	if !m.inBackground {
+	m.draft, m.dirty, m.recordUnsaved = change, true, true
+	if !m.inBackground && change.voters != nil { // a value waits, because another node may fetch it although the save fails
 		m.activateDraft()
-		m.recordUnsaved = true
 	}
 }
 
@@ -80,6 +79,9 @@ func (m *Machine) activateDraft() {
 
 // isDraftSaved reports whether the disk holds the draft, and no save in progress replaces it.
 func (m *Machine) isDraftSaved() bool {
+	if !m.inBackground {
+		return !m.recordUnsaved
+	}
 	next := m.withDraft()
 	has := func(s *State) bool {
 		return s.Value.Stamp == next.Value.Stamp && s.Record.RecordNumber == next.Record.RecordNumber &&
@@ -95,9 +97,13 @@ func (m *Machine) dropDraft() {
 	m.draft = draft{}
 }
 
-// isWriter reports whether this node may write. A node that is the whole cluster needs no election for that.
-func (m *Machine) isWriter() bool {
-	return m.isMaster() && !m.demoteStarted || m.isAlone() && m.hasRecord()
+// isWriter reports whether this node may write.
+func (m *Machine) isWriter() bool { return m.isMaster() && !m.demoteStarted || m.writesAlone() }
+
+// writesAlone reports whether this node needs no election to write: it is the whole cluster, and no other node has written in the
+// term of its record.
+func (m *Machine) writesAlone() bool {
+	return m.isAlone() && m.hasRecord() && (m.state.Record.Term == 0 || m.state.Master.is(m.me()))
 }
 
 // maintainRegister activates a saved draft, commits, fetches and reports.
@@ -122,8 +128,11 @@ func (m *Machine) maintainRegister() {
 	}
 }
 
-// hasValue reports whether the node has made a promise with the master's value on its disk.
-func (m *Machine) hasValue(id NodeID) bool { return m.answers[id].stamp == m.state.Value.Stamp }
+// hasValue reports whether the node has made a promise with the master's value on its disk. A master without a value cannot
+// replace one that an earlier master has left uncommitted.
+func (m *Machine) hasValue(id NodeID) bool {
+	return m.state.Value.Serial == 0 || m.answers[id].stamp == m.state.Value.Stamp
+}
 
 // isCommitted reports whether this node has a value, and knows that it is committed.
 func (m *Machine) isCommitted() bool {

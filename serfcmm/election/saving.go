@@ -90,13 +90,12 @@ func (m *Machine) persisted() {
 // persistFailed reverts what depends on the state that was not saved. A promise stays valid in memory,
 // which is safe.
 func (m *Machine) persistFailed() {
-	m.dirty = true
+	m.dirty, m.draft = true, draft{}
 	if m.writing != nil {
 		if !m.coversPromise(m.writing) { // the disk may have either state
 			m.saved.Promised = Identity{}
 		}
 		m.writing, m.held, m.isFailing, m.saveAt = nil, nil, true, m.now.Add(m.probeEvery())
-		m.draft = draft{}
 	}
 	if m.isAlone() { // a full disk must not stop the only node
 		m.countOwnVote()

@@ -46,6 +46,8 @@ func (m *Machine) answerProbe(probe Message) {
 	report := Message{Kind: KindReport, Wire: probe.Wire, Round: probe.Round}
 	if probe.Record.Version > 0 && probe.Record.Term < m.state.Record.Term {
 		report.Refusal, report.Votes = RefusalRecord, m.state.Record.shares()
+	} else if m.isFailing && !m.isStopping() && m.saved.Voter == m.state.Voter && m.saved.Cluster == m.state.Cluster {
+		report.Refusal = RefusalUnsaved
 	}
 	m.sendState(report, probe.From)
 }

@@ -26,6 +26,9 @@ type State struct {
 	ViceBound time.Duration
 }
 
+// State returns the state in memory, which may be ahead of the disk. The caller must not change its voters.
+func (m *Machine) State() State { return m.state }
+
 // MayHaveLed reports whether the state shows that the node was master or a candidate. It is false for nil.
 func (s *State) MayHaveLed(self NodeID) bool {
 	return s != nil && (s.Promised.Node == self || s.Vote.Node == self || s.Master.Node == self)

@@ -202,7 +202,9 @@ func (m *Machine) why() (Cause, string) {
 	case m.isLastMasterStopping():
 		return CauseNoMaster, "no master: " + m.stoppingText() + "; run there: cssc status"
 	case !m.quorate():
-		return CauseNoQuorum, "no majority of voters can be reached"
+		return CauseNoQuorum, "no majority of voters can be reached: " + m.missingVotesText()
+	case !m.isElectorate(m.canVote) && m.hasOtherVoters() && m.self().Eligible:
+		return CauseNoMaster, "no master: " + m.missingVotesText()
 	case m.longPromiseText() != "":
 		return CauseNoMaster, "no master: " + m.longPromiseText()
 	case m.candidacyObstacle() != "":

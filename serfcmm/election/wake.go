@@ -9,7 +9,7 @@ func (m *Machine) wake() Instant {
 		}
 	}
 	consider(m.saveAt, m.dirty && m.isFailing && m.writing == nil)
-	consider(m.now+1, !m.inBackground && m.recordUnsaved && m.state.Value.Stamp != m.confirmed && m.isWriter() && !m.dirty)
+	consider(m.now+1, !m.inBackground && m.recordUnsaved && (m.draft.isSet() || m.state.Value.Stamp != m.confirmed) && m.isWriter() && !m.dirty)
 	if !m.away {
 		m.considerTimers(consider)
 	}

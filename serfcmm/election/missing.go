@@ -1,0 +1,71 @@
+package election
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// canVote reports whether another node answers and can save a vote.
+func (m *Machine) canVote(id NodeID) bool { return m.isPresent(id) && !m.peers[id].cannotSave }
+
+// missingVotesText names the voters for which an election waits, and says why it needs them.
+func (m *Machine) missingVotesText() string {
+	var missing []string
+	unnamed := 0
+	for _, v := range m.state.Record.Voters {
+		if v.Node == "" {
+			unnamed++
+		} else if text := m.missingVoterText(v); text != "" {
+			missing = append(missing, text)
+		}
+	}
+	if unnamed > 0 {
+		missing = append(missing, fmt.Sprintf("%d of the voters that this node has never heard", unnamed))
+	}
+	votes, all := m.sumVotes(m.canVote), m.allVotes()
+	need := fmt.Sprintf("an election needs %d of %d votes and has %d", all/2+1, all, votes)
+	if m.isQuorum(votes) {
+		need = "an election needs the vote of a second node"
+	}
+	text := "waiting for " + strings.Join(missing, ", ") + "; " + need
+	var without []NodeID
+	for _, node := range m.config.Nodes {
+		if p := m.peers[node.ID]; node.Vote && m.isPresent(node.ID) &&
+			(p == nil && !m.isVoter() || p != nil && m.state.Record.find(Identity{node.ID, p.voter}) < 0) {
+			without = append(without, node.ID)
+		}
+	}
+	if len(without) > 0 {
+		text += "; without a vote until a master gives one: " + joinNodes(without, ", ")
+	}
+
+	return text
+}
+
+// missingVoterText names a voter with the reason why its vote is missing, or is empty.
+func (m *Machine) missingVoterText(v Voter) string {
+	p := m.peers[v.Node]
+	var facts []string
+	switch {
+	case v.Node == m.config.Self && (v.ID == 0 || v.ID == m.state.Voter):
+		return ""
+	case v.Node == m.config.Self, p != nil && v.ID != 0 && p.voter != 0 && p.voter != v.ID:
+		facts = append(facts, "has lost its state file")
+	case p == nil:
+		facts = append(facts, "not in the node table")
+	case !m.isPresent(v.Node):
+	case p.cannotSave:
+		facts = append(facts, "cannot write its state file")
+	default:
+		return ""
+	}
+	if v.Votes > 1 {
+		facts = slices.Insert(facts, 0, "two votes")
+	}
+	if len(facts) == 0 {
+		return string(v.Node)
+	}
+
+	return string(v.Node) + " (" + strings.Join(facts, ", ") + ")"
+}

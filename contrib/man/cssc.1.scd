@@ -293,10 +293,10 @@ request, the operation may have started, and the exit status is 5. The operation
 
 # CLUSTER-WIDE OPERATIONS
 
-Only one operation that affects the cluster runs at a time; the master grants the permits. A second
+Only one operation that affects the cluster runs at a time; a majority of the voters saves its permit. A second
 one is refused with exit status 4, and the message describes the one in progress: its node, user, age
 and step. A shutdown with *--force* or from the operating system (*reboot*, *poweroff*) needs no permit.
-If no master answers for 5 seconds, a shutdown and an unlock continue without a permit; a lock and a
+If no majority can save it, a shutdown and an unlock continue without a permit; a lock and a
 switchover are refused.
 
 The master runs *cssc shutdown --all* and *cssc reboot --rolling*, no matter where they are requested.

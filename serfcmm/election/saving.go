@@ -1,6 +1,9 @@
 package election
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // With Options.SavesInBackground the owner performs the actions of a step at once, and reports the end of each save later. The
 // machine then keeps back what the disk does not cover yet:
@@ -92,9 +95,7 @@ func (m *Machine) persisted() {
 func (m *Machine) persistFailed() {
 	m.dirty, m.draft = true, draft{}
 	if m.writing != nil {
-		if !m.coversPromise(m.writing) { // the disk may have either state
-			m.saved.Promised = Identity{}
-		}
+		m.saved.keepCommonPromise(m.writing)
 		m.writing, m.held, m.isFailing, m.saveAt = nil, nil, true, m.now.Add(m.probeEvery())
 	}
 	if m.isAlone() { // a full disk must not stop the only node
@@ -110,6 +111,24 @@ func (m *Machine) persistFailed() {
 		m.endOwnPromise()
 	}
 	m.waitUntil = max(m.waitUntil, m.now.Add(m.config.Lease))
+}
+
+// keepCommonPromise reduces the promise to what both states cover, because a failed save may have left either on disk.
+func (s *State) keepCommonPromise(other *State) {
+	if s.Voter != other.Voter || s.Cluster != other.Cluster || s.Promised != other.Promised || s.PromisedTerm != other.PromisedTerm {
+		s.Promised = Identity{}
+	}
+	s.PromiseLength, s.ViceBound = min(s.PromiseLength, other.PromiseLength), min(s.ViceBound, other.ViceBound)
+}
+
+// savedViceBound returns the least State.ViceBound that a restart could find.
+func (m *Machine) savedViceBound() time.Duration {
+	bound := min(m.state.ViceBound, m.onDisk().ViceBound)
+	if m.writing != nil {
+		return min(bound, m.writing.ViceBound)
+	}
+
+	return bound
 }
 
 // isVoteSaved reports whether a restart would keep this node's identity, its term and its vote.

@@ -84,7 +84,7 @@ func (m *Machine) grantViceLease(message *Message) {
 	if message.To != m.vice || message.Wire < Wire2 || message.Lease != m.config.Lease || g.holder != m.vice && m.now < g.freeAt {
 		return
 	}
-	if m.config.Lease > minViceLease && (min(m.state.ViceBound, m.onDisk().ViceBound) < m.config.Lease || m.lease.From < g.boundSince) {
+	if m.config.Lease > minViceLease && (m.savedViceBound() < m.config.Lease || m.lease.From < g.boundSince) {
 		return
 	}
 	message.Received = m.peers[m.vice].serial

@@ -27,7 +27,7 @@ func (w *simulation) checkAgreement() {
 		w.printf("all nodes agree")
 	case w.agreed == 0 && w.t > w.due && w.truth.acting < 0:
 		w.fail("L1", "no master %v after healing: %s", w.sinceHeal(), why)
-	case w.agreed == 0 && w.t > w.due+int64(w.plan.Lease):
+	case w.agreed == 0 && w.t > w.due+int64(w.plan.Lease+w.changesLimit()):
 		w.fail("L3", "%v after healing: %s", w.sinceHeal(), why)
 	}
 	if w.end == math.MaxInt64 || w.plan.Settle > 0 {
@@ -42,11 +42,11 @@ const soleVoterWait = 39 * time.Second
 func (w *simulation) allowForSoleVoters() {
 	for i := range w.nodes {
 		n := &w.nodes[i]
-		if n.machine == nil || w.truth.acting >= 0 || len(n.mem.Record.Voters) != 1 || !n.mayVote(&n.mem.Record) {
+		if n.machine == nil || w.truth.acting >= 0 && !w.calm.isActive || len(n.mem.Record.Voters) != 1 || !n.mayVote(&n.mem.Record) {
 			continue
 		}
 		for j := range w.nodes {
-			if other := &w.nodes[j]; n.knows(int8(j)) && (other.machine == nil || other.mem.Cluster != 0 && other.mem.Cluster != n.mem.Cluster) {
+			if other := &w.nodes[j]; n.knows(int8(j)) && (!w.isPresent(other) || other.mem.Cluster != 0 && other.mem.Cluster != n.mem.Cluster) {
 				w.due = max(w.due, n.startedAt+int64(soleVoterWait+w.recoveryLimit()))
 			}
 		}
@@ -77,6 +77,9 @@ func (w *simulation) helpCluster() {
 	if leader >= 0 || record == nil || w.sinceHeal() < 2*w.plan.Lease || w.t < w.lastWord+2*int64(w.plan.Lease) ||
 		w.truth.words > maxWords || w.canElect(record) {
 		return
+	}
+	if _, isNamed := w.exception(record); !isNamed && w.leavesMajority(w.keptOff()) {
+		w.fail("L4", "only an operator can help, for none of the named reasons: voters %v; %s", record, w.reasons())
 	}
 	for _, knows := range []bool{true, false} { // prefer a node with the record, which keeps the identity of the cluster
 		for i := range w.nodes {
@@ -140,7 +143,7 @@ func (w *simulation) newestRecord(cluster election.ClusterID, running bool) *ele
 	for i := range w.nodes {
 		n := &w.nodes[i]
 		state := n.state()
-		if state == nil || running && n.machine == nil || len(state.Record.Voters) == 0 ||
+		if state == nil || running && !w.isPresent(n) || len(state.Record.Voters) == 0 ||
 			cluster != 0 && state.Cluster != 0 && state.Cluster != cluster {
 			continue
 		}
@@ -153,25 +156,40 @@ func (w *simulation) newestRecord(cluster election.ClusterID, running bool) *ele
 }
 
 // canElect reports whether the remaining voters can elect a master.
-func (w *simulation) canElect(record *election.Record) bool {
+func (w *simulation) canElect(record *election.Record) bool { return w.electable(record, true) != 0 }
+
+// hasSecondVoter reports whether another listed voter with a record is present, which confirms a candidate even without a vote.
+func (w *simulation) hasSecondVoter(n *node, record *election.Record) bool {
+	for i := range w.nodes {
+		if other := &w.nodes[i]; other != n && w.isPresent(other) && other.table.Vote && len(other.mem.Record.Voters) > 0 &&
+			other.mem.Cluster == n.mem.Cluster {
+			return record.Version > 0 && !n.isRelease2
+		}
+	}
+
+	return false
+}
+
+// electable returns the nodes that the present voters can elect: as master, or else as caretaker.
+func (w *simulation) electable(record *election.Record, asMaster bool) (nodes uint8) {
 	for i := range w.nodes {
 		n := &w.nodes[i]
-		if n.machine == nil || !n.table.Eligible || len(n.mem.Record.Voters) == 0 {
+		if !w.isPresent(n) || asMaster && !n.table.Eligible || len(n.mem.Record.Voters) == 0 {
 			continue
 		}
 		here := func(id int) bool {
 			v := &w.truth.voters[id]
 
-			return !v.lost && w.nodes[v.node].machine != nil && int(w.nodes[v.node].voter) == id && len(w.nodes[v.node].mem.Record.Voters) > 0
+			return !v.lost && w.isPresent(&w.nodes[v.node]) && int(w.nodes[v.node].voter) == id && len(w.nodes[v.node].mem.Record.Voters) > 0
 		}
 		sum, all := w.votesIn(record, i, here)
 		others, _ := w.votesIn(record, i, func(id int) bool { return here(id) && id != int(n.voter) })
-		if 2*sum > all && (others > 0 || len(record.Voters) == 1 && n.mayVote(record)) {
-			return true
+		if 2*sum > all && (others > 0 || w.hasSecondVoter(n, record) || len(record.Voters) == 1 && n.mayVote(record)) {
+			nodes |= 1 << i
 		}
 	}
 
-	return false
+	return nodes
 }
 
 // disagreement explains what L1 or L3 still lacks, or is empty.
@@ -182,10 +200,10 @@ func (w *simulation) disagreement() string {
 	}
 	master := &w.nodes[leader]
 	if !master.serving {
-		return "the master " + " does not run its services"
+		return "the master " + string(master.id) + " does not run its services"
 	}
 	want := master.machine.View()
-	if want.Lease.Until != election.Forever && want.Lease.From <= master.clock.read(int64(w.plan.Heal)) {
+	if want.Lease.Until != election.Forever && want.Lease.From <= master.clock.read(w.healedAt) {
 		return "no majority has answered the master " + string(master.id) + " since the end of the faults"
 	}
 	if want.Vice == "" && w.plan.Eligible&w.table&^(1<<leader) != 0 {
@@ -207,6 +225,9 @@ func (w *simulation) disagreement() string {
 			return fmt.Sprintf("%s knows master %q, vice %q, term %d, and %s itself %q, %q, %d",
 				n.id, view.Master, view.Vice, view.Term, master.id, want.Master, want.Vice, want.Term)
 		}
+		if why := w.divergence(master, n); why != "" {
+			return why
+		}
 	}
 
 	return ""
@@ -216,7 +237,7 @@ func (w *simulation) disagreement() string {
 func (w *simulation) leader() int {
 	for i := range w.nodes {
 		n := &w.nodes[i]
-		if n.machine != nil && n.leading && !n.lost && n.machine.MayAct(n.clock.read(w.t)) {
+		if w.isPresent(n) && n.leading && !n.lost && n.machine.MayAct(n.clock.read(w.t)) {
 			return i
 		}
 	}
@@ -237,7 +258,7 @@ func (w *simulation) reasons() string {
 	return strings.Join(all, "; ")
 }
 
-func (w *simulation) sinceHeal() time.Duration { return time.Duration(w.t) - w.plan.Heal }
+func (w *simulation) sinceHeal() time.Duration { return time.Duration(w.t - w.healedAt) }
 
 func text(term election.Term) string { return strconv.FormatUint(uint64(term), 10) }
 
@@ -267,5 +288,14 @@ func (w *simulation) recoveryLimit() time.Duration {
 		}
 	}
 
-	return 3*w.plan.Lease + extra
+	return 3*w.plan.Lease + extra + savesPerElection*w.longestSave()
+}
+
+// savesPerElection is the most saves that an election may wait for: one in progress, a newer record, a newer value and the own vote
+// on the candidate, and then one in progress and the vote on a voter.
+const savesPerElection = 6
+
+// changesLimit returns the time that the saves add to giving every listed voter its vote. Master and voters save each change in turn.
+func (w *simulation) changesLimit() time.Duration {
+	return time.Duration(2*(2*w.plan.Nodes+2)) * w.longestSave()
 }

@@ -25,6 +25,12 @@ import (
 //	R5     no node founds a cluster by itself if another node that it lists has known a master
 //	P1     a voter supports no other node during a promise, in true time
 //	P2     a node that runs services of a mastership, or has no record, gives no vote
+//	S1     a committed write is in the value of every later master and caretaker, and a read returns the newest one
+//	S2     the committed writes form one chain: a serial has one, and each replaces the one before
+//	S3     a write is reported as committed only after a quorum has saved it
+//	S4     no node gets a value before its writer has saved it, and no vote goes to an older value
+//	S5     a caretaker has no lease and no role, and no master acts beside it
+//	save   no save delays a renewal, or the answer to one whose promise is on disk
 //	fence  an operator's statement is rejected if it omits a silent node
 //	grace  a planned restart is granted for the requested time
 //	timing loading other timing settings neither shortens a lease nor makes its master cease
@@ -34,10 +40,12 @@ import (
 //	sits   a master does not replace a vice that it has just named
 //	busy   a machine does not request to be woken repeatedly without doing anything
 //	L1     there is a master within three leases after the end of the faults
-//	L3     all nodes agree on it, its term and its vice, and every listed voter has a vote
+//	L3     all nodes agree on it, its term and its vice, and every listed voter has a vote, and all have the same committed value
+//	L4     a healthy majority of the listed voters has a master while the others are absent, except in the cases of calm.go
+//	L5     such a majority commits a write, even if no node is qualified
 //
 // After a wrong statement of an operator there may be one master of the older and one of the newer record.
-// Therefore I1, I2 and I6 apply to the records of one founding.
+// Therefore I1, I2, I6 and S1 to S5 apply to the records of one founding.
 
 // checkOneMaster checks I1 after a step of the node, since only its own step can make it master.
 func (w *simulation) checkOneMaster(n *node) {
@@ -131,9 +139,10 @@ func (w *simulation) checkLeaseCovered(n *node) {
 	}
 }
 
-// checkElected checks the start of a mastership.
-func (w *simulation) checkElected(n *node, term election.Term) {
+// checkElected checks the start of a mastership, or of the term of a caretaker.
+func (w *simulation) checkElected(n *node, term election.Term, isCaretaker bool) {
 	n.leads = n.founding
+	w.checkInherited(n, term, isCaretaker)
 	t, newest := w.truth.of(n.founding, term), &w.truth.foundings[n.founding].newest
 	switch {
 	case t.holder == n.index && (t.unsaved || n.saved != nil && n.saved.Term < term): // it failed before its term was saved or known to others
@@ -141,7 +150,7 @@ func (w *simulation) checkElected(n *node, term election.Term) {
 		w.fail("I2", "%s is elected in term %d, in which %s was master", n.id, term, name(t.holder))
 	case term <= *newest:
 		w.fail("I2", "%s is elected in term %d after a mastership of term %d", n.id, term, *newest)
-	case !n.table.Eligible || !n.qualified:
+	case !isCaretaker && (!n.table.Eligible || !n.qualified):
 		w.fail("I7", "%s is elected: eligible %v, qualified %v", n.id, n.table.Eligible, n.qualified)
 	case n.told:
 		w.fail("I3", "%s is elected in term %d before the services of its old mastership have stopped", n.id, term)
@@ -156,8 +165,11 @@ func (w *simulation) checkElected(n *node, term election.Term) {
 	w.noteElected(n, term)
 	t = w.truth.of(n.founding, term)
 	t.holder = n.index
+	t.unsaved = n.inBackground && (n.saved == nil || n.saved.Term < term)
 	w.truth.foundings[n.founding].newest = term
-	w.truth.masterships++
+	if !isCaretaker {
+		w.truth.masterships++
+	}
 }
 
 // checkState checks I2, R1 and R4 for a saved state.
@@ -186,6 +198,7 @@ func (w *simulation) checkSame(n *node, record *election.Record, writes bool) {
 	sum := uint64(0)
 	for _, v := range record.Voters {
 		sum = sum*0x100000001b3 + uint64(v.ID)<<2 + uint64(v.Votes)
+		w.truth.foundings[n.founding].voters |= 1 << v.ID
 	}
 	for i := len(w.truth.records) - 1; i >= 0; i-- {
 		r := &w.truth.records[i]
@@ -252,140 +265,6 @@ func (w *simulation) checkNewer(n *node, before election.RecordNumber, wasMaster
 		n.listed>>n.question.from&1 == 1 && n.machine.Lease().Term != 0 {
 		w.fail("R2", "%s stays master although it has received record %v of %s", n.id, m.Record, m.From)
 	}
-}
-
-// checkSend checks a message that a node has sent in a step at the time at.
-func (w *simulation) checkSend(n *node, to int, message *election.Message, at int64) {
-	switch message.Kind {
-	case election.KindVoteReply, election.KindPromise:
-		if message.Refusal == election.RefusalNone {
-			w.checkAnswer(n, to, message, at)
-		}
-	case election.KindVote:
-		w.checkCandidate(n, message)
-	case election.KindRenew:
-		w.viceNamed(n, message.Vice) // a ceasing master reports no vice in its role
-		w.checkVice(n, message)
-	case election.KindRelease:
-		w.checkRelease(n, message)
-	case election.KindUnknown, election.KindPreVote, election.KindPreVoteReply, election.KindProbe, election.KindReport:
-	}
-	w.noteSent(n, message)
-}
-
-// checkAnswer checks P1, P2, I2, I7, I8 and R1 for a granted vote or a promise.
-func (w *simulation) checkAnswer(n *node, to int, message *election.Message, at int64) {
-	voting := message.Kind == election.KindVoteReply
-	switch {
-	case len(n.mem.Record.Voters) == 0:
-		w.fail("P2", "%s answers %s and has no record", n.id, message.To)
-	case voting && n.machine.MayAct(n.clock.read(at)):
-		w.fail("P2", "%s votes for %s while it is the master itself", n.id, message.To)
-	case n.told && voting:
-		w.fail("P2", "%s votes for %s while services of its own mastership run", n.id, message.To)
-	}
-	lease, question := w.plan.Lease, n.question
-	if question != nil && question.message.Lease > 0 {
-		lease = question.message.Lease
-	}
-	if question != nil && question.message.Wire >= election.Wire2 && question.message.Record.Compare(n.saved.Record.RecordNumber) < 0 {
-		w.fail("R1", "%s answers %s, which has record %v, and has %v itself",
-			n.id, message.To, question.message.Record, n.saved.Record.RecordNumber)
-	}
-	w.checkBound(n, to, message, at)
-	w.checkSaved(n, message, lease)
-	if voting {
-		w.checkVote(n, to, message)
-	}
-	me := &w.truth.voters[n.voter]
-	if !voting { // the election of this term ends the promises for all older ones
-		me.voidOlderPromises(to, message.Term)
-	}
-	p := &me.promises[to]
-	if p.term != message.Term && w.isVoid(p, to) {
-		*p = promised{}
-	}
-	next, before := end(at, int64(lease)), p.until
-	isNewest := message.Term > p.term || message.Term == p.term && message.Round > p.made
-	if question == nil || question.message.Kind != election.KindRenew || question.message.Released != question.message.Term || !isNewest {
-		next = max(next, before) // otherwise the master has shortened a longer promise
-	}
-	if isNewest {
-		p.made = message.Round
-	}
-	p.until, p.term = next, max(p.term, message.Term)
-	if next < before {
-		w.checkLeaseCovered(&w.nodes[to])
-	}
-}
-
-// checkBound checks P1.
-func (w *simulation) checkBound(n *node, to int, message *election.Message, at int64) {
-	promises := &w.truth.voters[n.voter].promises
-	for other := range w.nodes {
-		p := &promises[other]
-		if other == to || other == n.index || p.until <= at {
-			continue
-		}
-		if message.Kind == election.KindPromise && p.term <= message.Term {
-			continue // the election of that term ends the promises for all older ones
-		}
-		if !w.isVoid(p, other) && !w.spoiled {
-			w.fail("P1", "%s answers %s in term %d, and has promised %s in term %d until true time %v",
-				n.id, name(to), message.Term, name(other), p.term, time.Duration(p.until))
-		}
-	}
-}
-
-// checkSaved checks I8 for a reply.
-func (w *simulation) checkSaved(n *node, message *election.Message, lease time.Duration) {
-	d := n.saved
-	switch {
-	case d == nil:
-		w.fail("I8", "%s answers %s without a state file", n.id, message.To)
-	case d.Promised.Node != message.To || d.PromisedTerm < message.Term || d.PromiseLength < lease:
-		w.fail("I8", "%s answers %s in term %d for %v, on disk is a promise to %q in term %d for %v",
-			n.id, message.To, message.Term, lease, d.Promised.Node, d.PromisedTerm, d.PromiseLength)
-	case message.Kind == election.KindVoteReply && (d.Term != message.Term || d.Vote.Node != message.To):
-		w.fail("I8", "%s votes for %s in term %d, on disk is a vote for %q in term %d", n.id, message.To, message.Term, d.Vote.Node, d.Term)
-	case message.Kind == election.KindPromise &&
-		(d.Record.Term != message.Term || d.Term < message.Term || d.Record.RecordNumber != message.Record):
-		w.fail("I8", "%s promises %s in term %d with record %v, on disk is record %v",
-			n.id, message.To, message.Term, message.Record, d.Record.RecordNumber)
-	}
-}
-
-// checkVote checks I2 and I7 for a vote.
-func (w *simulation) checkVote(n *node, to int, message *election.Message) {
-	last := &w.truth.voters[n.voter].vote
-	if message.Term < last.term || message.Term == last.term && last.to != to {
-		w.fail("I2", "%s votes for %s in term %d after a vote for %s in term %d", n.id, message.To, message.Term, name(last.to), last.term)
-	}
-	last.term, last.to = message.Term, to
-	q := n.question
-	if q == nil {
-		return
-	}
-	w.truth.of(q.founding, message.Term).granted[to] |= 1 << n.voter
-	if w.plan.Eligible>>to&1 == 0 || !q.message.Readiness.Qualified {
-		w.fail("I7", "%s votes for %s: eligible %v, qualified %v", n.id, message.To, w.plan.Eligible>>to&1 == 1, q.message.Readiness.Qualified)
-	}
-}
-
-// checkCandidate checks I8 and P1 for a candidate, which votes for itself.
-func (w *simulation) checkCandidate(n *node, message *election.Message) {
-	if d := n.saved; d == nil || d.Term != message.Term || d.Vote.Node != n.id {
-		w.fail("I8", "%s is a candidate in term %d; on disk is %+v", n.id, message.Term, d)
-	}
-	if n.told {
-		w.fail("P2", "%s is a candidate while services of its old mastership run", n.id)
-	}
-	w.checkBound(n, n.index, message, w.t)
-	last := &w.truth.voters[n.voter].vote
-	if message.Term == last.term && last.to != n.index || message.Term < last.term {
-		w.fail("I2", "%s votes for itself in term %d after a vote for %s in term %d", n.id, message.Term, name(last.to), last.term)
-	}
-	last.term, last.to = message.Term, n.index
 }
 
 // checkVice requires that the named vice can take over, according to its last message.

@@ -76,6 +76,28 @@ const (
 	RareTableReplaced                          // the first record replaces the node table
 	RareViceLeaseMoved                         // another node gets the lease of the vice
 	RareViceLeaseKept                          // a vice keeps its lease under a new master
+	RareSaveLanded                             // a save that has failed or was interrupted is on disk
+	RareDraftWithdrawn                         // a saved change that no other node knows is replaced
+	RareDraftResumed                           // an agent restarts as master with such a change
+	RareAnswerHeld                             // a vote or promise waits for a save
+	RareCaretaker                              // a caretaker is elected
+	RareWritten                                // a client's write is committed
+	RareWriteInherited                         // a later master commits a write
+	RareWriteBuried                            // a write that a second node has saved is never committed
+	RareConflict                               // a proposal comes too late
+	RareOlderValue                             // a candidate is rejected for its value
+	RareOldNodes                               // the first write waits for an upgrade
+	RareCalmMaster                             // a majority has a master without the minority
+	RareCalmWrite                              // a majority without a qualified node writes
+	// The exceptions to L4 (calm.go).
+	RareExceptLeft
+	RareExceptLost
+	RareExceptChange
+	RareExceptNotAdded
+	RareExceptUnlisted
+	RareExceptNoCandidate
+	RareExceptNoCluster
+	RareExceptOldRelease
 	rares
 )
 
@@ -98,6 +120,13 @@ func rareNames() [rares]string {
 		"node table shorter", "voter added", "voter removed", "voter removed by an operator", "second vote of a master",
 		"record changed by a master without a vote", "release 1 upgraded", "node table replaced by a record",
 		"lease of the vice moved", "lease of the vice kept under a new master",
+		"failed or interrupted save on disk", "saved draft withdrawn", "saved draft resumed", "answer waits for a save", "caretaker elected",
+		"write committed", "write committed by a later master", "replicated write buried", "proposal too late", "older value refused",
+		"first write waits for an upgrade", "master without the minority", "write without a qualified node",
+		"no master: votes returned at a graceful leave", "no master: votes lost with their state files",
+		"no master: master lost during a change of the voters", "no master: listed voters not added yet",
+		"no master: votes of nodes that are no listed voters", "no master: no eligible node", "no master: cluster not founded",
+		"no master: upgrade not complete",
 	}
 }
 

@@ -76,8 +76,55 @@ func Generate(seed uint64) Plan {
 	if g.chance(300) {
 		g.changeTimings()
 	}
+	g.disks()
+	g.clients()
+	g.plan.Calm = pick(&g, CalmNone, CalmNone, CalmOff, CalmOff, CalmCut, CalmLocked)
 
 	return g.plan
+}
+
+// disks chooses how the nodes save, and which of them run version 0.2.
+func (g *generator) disks() {
+	p := &g.plan
+	all := 1<<p.Nodes - 1
+	p.Background = pick(g, 0, uint8(g.IntN(all+1)), uint8(all), uint8(all), uint8(all), uint8(all), uint8(all), uint8(all))
+	most := pick(g, 0.001, 0.02, 0.02, 0.25, 0.25, 0.7)
+	for range p.Nodes {
+		p.Saves = append(p.Saves, g.leases(0, pick(g, most, most, 0.01)))
+	}
+	for range pick(g, 0, 0, 1, 2) {
+		f := Fault{Kind: pick(g, KindSlow, KindSlow, KindUnsaved), At: g.nearFault(), For: g.leases(0.1, 3), Node: g.target(), Other: NodeNone}
+		if f.Kind == KindSlow {
+			f.Every = g.leases(0.2, 2.5)
+		}
+		p.Faults = append(p.Faults, f)
+	}
+	p.HasValue = !p.Fresh && !p.Table && g.chance(700)
+	if p.HasValue || !g.chance(250) {
+		return
+	}
+	p.Release2 = uint8(1 + g.IntN(all))
+	for i := range p.Nodes {
+		for n := pick(g, 0, 1, 1, 1, 2); n > 0 && p.Release2>>i&1 == 1; n-- {
+			p.Faults = append(p.Faults, Fault{
+				Kind: KindUpgrade, At: time.Duration(g.Int64N(int64(p.Heal))), For: g.leases(0.01, 1), Node: i, Other: NodeNone, Record: n == 2,
+			})
+		}
+	}
+}
+
+// clients adds writes, most of them around the start of a fault.
+func (g *generator) clients() {
+	for range pick(g, 0, 1, 2, 4) {
+		g.plan.Faults = append(g.plan.Faults, Fault{
+			Kind: KindWrite, At: g.nearFault(), For: g.leases(0.2, 4), Node: g.target(), Other: NodeNone, Count: 1 + g.IntN(3), Record: g.chance(200),
+		})
+	}
+}
+
+// nearFault returns a time around the start of a fault.
+func (g *generator) nearFault() time.Duration {
+	return max(0, pick(g, g.plan.Faults...).At+g.leases(-1, 0.5)/pick[time.Duration](g, 1, 4, 100))
 }
 
 func (g *generator) chance(permille int) bool { return g.IntN(1000) < permille }
@@ -243,7 +290,7 @@ func (g *generator) fault(end time.Duration) Fault {
 		f.Node, f.Careless = g.IntN(g.plan.Nodes), g.chance(400)
 	case KindRemove:
 		f.Node, f.Other = NodeMaster, g.IntN(g.plan.Nodes)
-	case KindUnknown, KindDrift, KindLock, KindDown, KindLeave, KindUnsaved, KindUpgrade, KindTiming:
+	case KindUnknown, KindDrift, KindLock, KindDown, KindLeave, KindUnsaved, KindUpgrade, KindTiming, KindSlow, KindWrite:
 	}
 	f.For = min(f.For, end-f.At)
 

@@ -16,6 +16,7 @@ type groundTruth struct {
 	// terms and records are in the order of their creation.
 	terms       []termFacts
 	records     []recordFacts
+	writes      []writeFacts
 	masterships int
 	clusters    int // number of assigned cluster identities
 	words       int // number of operator statements
@@ -54,6 +55,9 @@ type founding struct {
 	// careless reports that the operator's statement was wrong, so masters of older records may exist.
 	careless bool
 	newest   election.Term // the newest term with a master
+	// committed is the index of the newest write that a node has reported as committed, or -1.
+	committed int
+	voters    uint64 // all that were ever in one of its records
 }
 
 // termFacts is a term of the records that descend from one founding.
@@ -64,6 +68,7 @@ type termFacts struct {
 	unsaved    bool  // the holder could not save its term, which no other node knows
 	released   uint8 // the nodes that have released the term
 	candidates uint8
+	caretakers uint8            // the candidates that want no role
 	granted    [MaxNodes]uint64 // the voters that have voted for each node
 }
 
@@ -76,7 +81,8 @@ type recordFacts struct {
 
 func (g *groundTruth) reset() {
 	*g = groundTruth{
-		voters: append(g.voters[:0], voterFacts{}), foundings: append(g.foundings[:0], founding{}), terms: g.terms[:0], records: g.records[:0],
+		voters: append(g.voters[:0], voterFacts{}), foundings: append(g.foundings[:0], founding{committed: -1}),
+		terms: g.terms[:0], records: g.records[:0], writes: g.writes[:0],
 		acting: -1, previousMaster: -1,
 	}
 }

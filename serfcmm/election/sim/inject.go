@@ -56,12 +56,12 @@ func (w *simulation) inject(i int) {
 	case KindWipe, KindWreck:
 		w.loseDisks(f)
 	case KindUpgrade:
-		if n.old {
-			w.rare.met(RareUpgraded)
-			w.killOrCrash(n, &Fault{Kind: KindKill, For: f.For, Record: true}, i)
-			n.old = false
+		w.upgrade(n, f)
+	case KindWrite:
+		for j := range f.Count {
+			w.addClient(&w.nodes[(n.index+j)%w.plan.Nodes], f.For, !f.Record)
 		}
-	case KindDrift, KindLock, KindDown, KindLeave, KindUnsaved:
+	case KindDrift, KindLock, KindDown, KindLeave, KindUnsaved, KindSlow:
 		w.setNode(n, f, true)
 	case KindUnknown:
 	}
@@ -86,10 +86,10 @@ func (w *simulation) endFault(i int, hit uint32) {
 			}
 		}
 		w.updateNetwork()
-	case KindDrift, KindLock, KindDown, KindLeave, KindUnsaved:
+	case KindDrift, KindLock, KindDown, KindLeave, KindUnsaved, KindSlow:
 		w.setNode(n, f, false)
 	case KindUnknown, KindReplay, KindStall, KindFreeze, KindKill, KindCrash, KindClock, KindHandover, KindRestart, KindReset, KindFence,
-		KindTable, KindWipe, KindWreck, KindRemove, KindUpgrade, KindTiming:
+		KindTable, KindWipe, KindWreck, KindRemove, KindUpgrade, KindTiming, KindWrite:
 	}
 }
 
@@ -215,7 +215,7 @@ func (w *simulation) die(n *node, f *Fault) {
 	n.stopped = w.t
 	w.after(n, f.For, eventStart, n.startGen)
 	if f.Kind == KindKill {
-		n.stop()
+		w.stop(n)
 		if !f.Record {
 			n.record.Term = 0 // the guard has its own copy
 		}
@@ -226,7 +226,7 @@ func (w *simulation) die(n *node, f *Fault) {
 
 		return
 	}
-	n.powerOff()
+	w.powerOff(n)
 	if f.Disk == DiskLost && w.mayLose(n) {
 		n.disk, n.old = nil, false
 	}
@@ -273,7 +273,7 @@ func (w *simulation) loseDisks(f *Fault) {
 
 // changeTable installs a new node table on each node at a random time.
 func (w *simulation) changeTable(f *Fault) {
-	w.table = f.From
+	w.table, w.hasTableChanged = f.From, true
 	for i := range w.nodes {
 		if f.From>>i&1 == 1 {
 			w.push(timedEvent{at: w.t + int64(randomUpTo(&w.nodes[i].rand, f.For)), what: eventTable, node: int8(i), arg: int32(f.From)})
@@ -307,8 +307,12 @@ func (w *simulation) interruptStep(n *node, result election.Result) {
 	f := &w.plan.Faults[n.midway.fault]
 	n.midway = midStepFault{}
 	w.rare.met(RareMidStepFault)
+	if n.inBackground && result.Persist != nil && n.rand.Uint64()%4 != 0 {
+		w.beginSave(n, result.Persist)
+		result.Persist = nil
+	}
 	if f.Kind == KindStall {
-		if result.Persist != nil && n.rand.Uint64()%2 == 0 {
+		if !n.inBackground && result.Persist != nil && n.rand.Uint64()%2 == 0 {
 			if w.persist(n, result.Persist) {
 				result.Persist = nil
 			}
@@ -325,7 +329,7 @@ func (w *simulation) interruptStep(n *node, result election.Result) {
 	switch limit := int(n.rand.Uint64() % uint64(len(result.Actions)+4)); {
 	case limit <= len(result.Actions):
 		w.perform(n, &result, w.t, limit)
-	case limit == len(result.Actions)+1 && result.Persist != nil:
+	case limit == len(result.Actions)+1 && result.Persist != nil && !n.inBackground:
 		w.persist(n, result.Persist) // the process ends before the lease is saved
 	case limit == len(result.Actions)+2:
 		w.writeRecord(n) // the process ends before the state is saved
@@ -347,125 +351,5 @@ func (w *simulation) setClockError(n *node, wrong int64) {
 	n.wake++ // schedule the tick again
 	if n.machine != nil && !n.paused {
 		w.applyEvents(n, election.Ticked{})
-	}
-}
-
-// heal ends every fault. All members start with the same node table. An unlisted node without a vote is
-// switched off.
-func (w *simulation) heal() {
-	w.printf("all faults have ended")
-	w.healed = true
-	w.net.cut = [MaxNodes][MaxNodes]int8{}
-	w.net.air = NetworkConditions{
-		MinDelay: min(w.plan.Network.MinDelay, w.plan.Lease/200), MaxDelay: min(w.plan.Network.MaxDelay, w.plan.Lease/100),
-	}
-	cluster := w.largestCluster()
-	if record := w.newestRecord(cluster, false); record != nil {
-		for i := range w.nodes {
-			if n := &w.nodes[i]; n.mayVote(record) {
-				w.table |= 1 << i
-			}
-		}
-	}
-	for i := range w.nodes {
-		if state := w.nodes[i].state(); w.plan.Table && (state == nil || len(state.Record.Voters) == 0 || state.Record.Version > 0) {
-			w.upgradeRest()
-		}
-	}
-	for i := range w.nodes {
-		n := &w.nodes[i]
-		n.midway, n.unsaved = midStepFault{}, 0
-		switch {
-		case w.table>>i&1 == 0:
-			w.printf("%s is switched off permanently", n.id)
-			w.settle(n)
-			n.powerOff()
-			n.retired = true
-			n.startGen++
-		case n.keptOff:
-		default:
-			w.joinCluster(n, cluster)
-			w.restore(n)
-		}
-	}
-	w.due = w.t + int64(w.recoveryLimit())
-	w.push(timedEvent{at: w.t + int64(w.plan.Renew), what: eventProbe})
-}
-
-// upgradeRest upgrades all remaining agents of release 1. Otherwise a node with a lost disk could not vote.
-func (w *simulation) upgradeRest() {
-	for i := range w.nodes {
-		w.nodes[i].old = false
-	}
-}
-
-// largestCluster returns the cluster that an operator keeps if there are several.
-func (w *simulation) largestCluster() election.ClusterID {
-	best, most := election.ClusterID(0), 0
-	for i := range w.nodes {
-		state := w.nodes[i].state()
-		if state == nil || state.Cluster == 0 || len(state.Record.Voters) == 0 || w.table>>i&1 == 0 {
-			continue
-		}
-		count := 0
-		for j := range w.nodes {
-			if other := w.nodes[j].state(); other != nil && other.Cluster == state.Cluster {
-				count++
-			}
-		}
-		if count > most {
-			best, most = state.Cluster, count
-		}
-	}
-
-	return best
-}
-
-// joinCluster makes a node of another cluster a new voter, like an operator.
-func (w *simulation) joinCluster(n *node, cluster election.ClusterID) {
-	state := n.state()
-	if cluster == 0 || state == nil || state.Cluster == 0 || state.Cluster == cluster {
-		return
-	}
-	n.listed = w.table
-	if n.machine == nil || n.paused || n.told || n.leading {
-		w.settle(n)
-		n.powerOff()
-		n.standing.Qualified, n.left = false, false
-		n.startGen++
-		w.start(n)
-	}
-	w.writeConfig(n)
-	w.applyEvents(n, election.Configured{Config: n.config})
-	forget := election.ForgetRequested{Voter: w.truth.newVoter(n.index), Cluster: w.truth.newCluster()}
-	if w.applyEvents(n, forget); n.mem.Cluster == state.Cluster { // rejected, because it follows a master
-		w.settle(n)
-		n.powerOff()
-		n.standing.Qualified = false
-		n.startGen++
-		w.start(n)
-		w.applyEvents(n, forget)
-	}
-}
-
-func (w *simulation) restore(n *node) {
-	n.drifting, n.listed = false, w.table
-	n.config = w.plan.config(n.index)
-	w.writeConfig(n)
-	n.left, n.leaving, n.keptOff = false, false, false
-	n.standing = election.Readiness{Qualified: true, Up: true}
-	if n.machine == nil {
-		n.startGen++
-		w.start(n)
-	}
-	for _, event := range []election.Event{
-		election.Configured{Config: n.config}, election.ReadinessChanged{Readiness: n.standing}, election.JoinRequested{},
-	} {
-		if n.machine != nil {
-			w.applyEvents(n, event)
-		}
-	}
-	if n.paused {
-		w.resume(n)
 	}
 }

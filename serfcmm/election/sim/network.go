@@ -111,6 +111,25 @@ func (w *simulation) deliver(i int32) {
 	}
 }
 
+// stripRegister removes the fields that version 0.2 neither sends nor reads.
+func stripRegister(m *election.Message) {
+	m.Features, m.Stamp, m.Committed, m.Caretaker = 0, election.Stamp{}, false, false
+}
+
+// transfer returns how long a request of the peer protocol takes from one node to another, or false if it is lost.
+func (w *simulation) transfer(from, to *node) (time.Duration, bool) {
+	air, chance := &w.net.air, from.rand.Uint64()
+	if from == to {
+		return 1, true
+	}
+	took := 1 + air.MinDelay + randomUpTo(&from.rand, air.MaxDelay-air.MinDelay)
+	if int(chance>>10%1000) < air.Delayed {
+		took += randomUpTo(&from.rand, air.MaxExtraDelay)
+	}
+
+	return took, w.net.cut[from.index][to.index] == 0 && int(chance%1000) >= air.Loss
+}
+
 // updateNetwork applies the worst active network fault.
 func (w *simulation) updateNetwork() {
 	worst := w.plan.Network

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -29,6 +28,7 @@ type node struct {
 	// machine's state.
 	saved, mem *election.State
 	voter      election.VoterID
+	storage
 	// founding and diskFounding are the foundings of the records in mem and on disk, leads that of the
 	// newest mastership. founds reports that the current step has founded a cluster.
 	founding, diskFounding, leads int
@@ -39,7 +39,18 @@ type node struct {
 	// old reports that it runs release 1, keptOff that an operator has fenced it, retired that it is no
 	// longer a member.
 	old, keptOff, retired bool
-	releases              int // number of releases without a successor
+	// isRelease2 reports that its agent is version 0.2, wantsRelease2 that the next one is.
+	isRelease2, wantsRelease2 bool
+	// hasLeft reports that it has ever begun to leave, wasRemoved that an operator has removed it.
+	hasLeft, wasRemoved bool
+	// master is the master that it knows. waiting are the exchanges that it has not answered, commands its clients that may
+	// need a caretaker.
+	master   election.NodeID
+	waiting  []exchange
+	commands int
+	// reported is the newest write that this process has reported as committed.
+	reported election.Stamp
+	releases int // number of releases without a successor
 	// removed are the nodes that an operator has removed through this node as master.
 	removed uint8
 	// off reports that the node has no power until its next start.
@@ -124,7 +135,7 @@ func (w *simulation) newNode(index int) node {
 	n := node{
 		index: index, id: name(index), table: plan.table(index), config: plan.config(index), listed: plan.Listed,
 		rand: newRand(plan.Seed, uint64(1000+index)), standing: election.Readiness{Qualified: true, Up: true},
-		off: true, old: plan.Old>>index&1 == 1,
+		off: true, old: plan.Old>>index&1 == 1, wantsRelease2: plan.Release2>>index&1 == 1,
 	}
 	if !plan.Fresh && plan.Listed>>index&1 == 1 {
 		n.voter = w.truth.newVoter(index)
@@ -155,6 +166,9 @@ func (w *simulation) fillDisks() {
 			n.disk.Record, n.disk.Cluster = record, cluster
 			w.truth.voters[n.voter].stored = record.RecordNumber
 		}
+	}
+	if w.plan.HasValue && !w.plan.Table {
+		w.fillValues()
 	}
 }
 
@@ -210,6 +224,7 @@ func (w *simulation) start(n *node) {
 		Left: n.left, Now: now, FirstRound: election.Round(now), FirstSerial: uint64(w.t) + 1, NewCluster: w.truth.newCluster(),
 	}
 	w.restoreState(n, &options)
+	w.restoreStorage(n, &options)
 	w.printf("%s starts at its %v: state %+v, lease %v, serving %v, disk %v",
 		n.id, now, options.State, options.Lease, options.Serving, n.disk != nil)
 	n.machine, n.loaded = election.New(options), n.config
@@ -220,6 +235,7 @@ func (w *simulation) start(n *node) {
 	n.resumedAt, n.startedAt, n.openCampaign, n.qualified = w.t, w.t, 0, n.standing.Qualified
 	n.todo, n.inbox, n.paused, n.frozen, n.held, n.midway = n.todo[:0], n.inbox[:0], false, false, nil, midStepFault{}
 	w.noteStart(n, options)
+	w.checkRestored(n)
 	w.applyEvents(n, election.Ticked{})
 	w.after(n, 4*w.plan.Lease, eventGossip, 0)
 	switch {
@@ -266,7 +282,9 @@ func (w *simulation) wrong(n *node) int64 {
 }
 
 // stop ends the agent's process. Members and guard continue.
-func (n *node) stop() {
+func (w *simulation) stop(n *node) {
+	w.interruptSave(n)
+	w.dropClients(n)
 	n.machine, n.paused, n.frozen, n.held, n.midway = nil, false, false, nil, midStepFault{}
 	n.todo, n.inbox, n.wake = n.todo[:0], n.inbox[:0], 0
 	n.tickGen++
@@ -276,8 +294,8 @@ func (n *node) stop() {
 }
 
 // powerOff clears everything that is not on disk.
-func (n *node) powerOff() {
-	n.stop()
+func (w *simulation) powerOff(n *node) {
+	w.stop(n)
 	n.off, n.serving, n.told, n.record, n.armed = true, false, false, election.Lease{}, false
 	n.viceRecord, n.viceEnd = election.Lease{}, 0
 	n.leading, n.lost, n.acted, n.leftovers = false, false, false, false
@@ -354,99 +372,12 @@ func (w *simulation) rearm(n *node, wake election.Instant) {
 // receive passes a message to the machine.
 func (w *simulation) receive(n *node, l packet) {
 	n.received = l
+	if n.isRelease2 {
+		stripRegister(&n.received.message)
+	}
 	n.question = &n.received
 	w.noteReceived(n, n.question)
-	w.applyEvents(n, election.Received{Message: l.message})
+	w.noteRequest(n, n.question)
+	w.applyEvents(n, election.Received{Message: n.received.message})
 	n.question = nil
-}
-
-// applyEvents applies an event and those that its actions cause.
-func (w *simulation) applyEvents(n *node, event election.Event) {
-	if _, isConfig := event.(election.Configured); isConfig { // an agent that was paused loads only the newest file
-		n.todo = slices.DeleteFunc(n.todo, func(other election.Event) bool { _, isConfig := other.(election.Configured); return isConfig })
-	}
-	n.todo = append(n.todo, event)
-	w.drain(n)
-}
-
-// drain applies the waiting events.
-func (w *simulation) drain(n *node) {
-	for len(n.todo) > 0 && n.machine != nil && !n.paused && w.broken == nil {
-		next := n.todo[0]
-		n.todo = append(n.todo[:0], n.todo[1:]...)
-		w.step(n, next)
-	}
-}
-
-// step is one pass of the agent's event loop.
-func (w *simulation) step(n *node, event election.Event) {
-	w.settle(n)
-	now := n.clock.read(w.t)
-	before, record := n.machine.Lease(), n.mem.Record.RecordNumber
-	result := n.machine.Step(now, event)
-	w.steps++
-	if w.log != nil {
-		w.transcribe(n, now, event, &result)
-	}
-	if next, isConfig := event.(election.Configured); isConfig {
-		w.checkTiming(n, next.Config, before)
-		n.drifted, n.loaded = w.t, next.Config
-	}
-	isQualified := n.qualified
-	if ready, told := event.(election.ReadinessChanged); told {
-		isQualified = ready.Readiness.Qualified
-		n.qualified = n.qualified || isQualified // the node may count its own vote before the event
-	}
-	if err := n.machine.Check(); err != nil {
-		w.fail("check", "%s: %v", n.id, err)
-	}
-	if result.Err != nil {
-		w.refused(n, event)
-		event = election.Ticked{} // the request was rejected
-	}
-	if result.Persist != nil {
-		w.trackRecord(n, event, result.Persist)
-	}
-	if result.Err == nil {
-		w.accepted(n, event)
-	}
-	if term := before.Term; n.founds && term != 0 && term == n.machine.Lease().Term { // a single node continues without its state file
-		n.leads = n.founding
-		w.truth.of(n.founding, term).holder, w.truth.foundings[n.founding].newest = n.index, term
-	}
-	w.checkLease(n, before, n.machine.Lease())
-	if term := n.machine.Lease().Term; term != 0 && term != before.Term {
-		w.checkElected(n, term)
-	}
-	n.qualified = isQualified
-	if n.question != nil {
-		w.checkNewer(n, record, before.Term != 0)
-	}
-	w.rearm(n, result.Wake)
-	if n.midway.kind != KindUnknown && len(result.Actions) > 0 {
-		w.interruptStep(n, result)
-	} else {
-		w.perform(n, &result, w.t, len(result.Actions))
-	}
-	n.founds = false
-	w.checkOneMaster(n)
-}
-
-// trackRecord records from which founding the machine's record descends.
-func (w *simulation) trackRecord(n *node, event election.Event, state *election.State) {
-	before := n.mem
-	n.mem = state
-	if before.Record.RecordNumber == state.Record.RecordNumber && len(before.Record.Voters) > 0 || len(state.Record.Voters) == 0 {
-		return
-	}
-	_, fenced := event.(election.FencingConfirmed)
-	_, reset := event.(election.ResetRequested)
-	_, forgot := event.(election.ForgetRequested)
-	alone := len(state.Record.Voters) == 1 && state.Record.Voters[0].ID == state.Voter
-	switch {
-	case alone && (fenced || reset || forgot || len(before.Record.Voters) == 0):
-		w.found(n, fenced || reset)
-	case n.question != nil && n.machine.Lease().Term != state.Record.Term:
-		n.founding = n.question.founding
-	}
 }

@@ -100,6 +100,9 @@ func (w *simulation) noteSent(n *node, m *election.Message) {
 func (w *simulation) noteAnswer(n *node, m *election.Message) {
 	if row, known := refusalRow(m.Refusal); known {
 		w.rare.met(row)
+		if m.Refusal == election.RefusalRecord && m.Remaining > 0 && m.Remaining != election.Endless {
+			w.rare.met(RareOlderValue)
+		}
 		if m.Refusal == election.RefusalPromised && w.t-n.resumedAt < int64(w.plan.Lease) && n.promisedAt < n.resumedAt &&
 			n.saved != nil && n.saved.Promised.Node != n.id {
 			w.rare.met(RareRestartWaits)

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -11,7 +12,11 @@ import (
 // then performs at most limit actions.
 func (w *simulation) perform(n *node, result *election.Result, at int64, limit int) {
 	saved := true
-	if result.Persist != nil {
+	switch {
+	case result.Persist == nil:
+	case n.inBackground:
+		w.beginSave(n, result.Persist)
+	default:
 		saved = w.persist(n, result.Persist)
 	}
 	w.writeRecord(n)
@@ -33,7 +38,11 @@ func (w *simulation) perform(n *node, result *election.Result, at int64, limit i
 			w.restartGranted(n, action)
 		case election.Log:
 			w.recordLog(action)
-		case election.MasterProgressed, election.FetchValue, election.ValueCommitted:
+		case election.FetchValue:
+			w.fetch(n, action.From)
+		case election.ValueCommitted:
+			w.checkCommitted(n, action.Value)
+		case election.MasterProgressed:
 		}
 	}
 	if !saved && n.machine != nil {
@@ -49,17 +58,23 @@ func (w *simulation) persist(n *node, state *election.State) bool {
 
 		return false
 	}
-	if t := w.truth.of(n.founding, state.Term); t.holder == n.index && n.leading {
-		t.unsaved = false
-	}
 	w.checkState(n, state)
-	n.disk, n.saved, n.diskFounding = state, state, n.founding
-	me := &w.truth.voters[state.Voter]
-	if len(state.Record.Voters) > 0 {
-		me.stored, me.founding = state.Record.RecordNumber, n.founding
-	}
+	w.store(n, state, n.founding)
 
 	return true
+}
+
+// store puts a state on the disk.
+func (w *simulation) store(n *node, state *election.State, founding int) {
+	if t := w.truth.of(founding, state.Term); t.holder == n.index && n.leading {
+		t.unsaved = false
+	}
+	n.disk, n.saved, n.diskFounding = state, state, founding
+	me := &w.truth.voters[state.Voter]
+	if len(state.Record.Voters) > 0 {
+		me.stored, me.founding = state.Record.RecordNumber, founding
+	}
+	w.noteStored(state)
 }
 
 // notSaved records that a state file was not written.
@@ -113,6 +128,9 @@ func (w *simulation) send(n *node, message election.Message, at int64) {
 		return // release 1 has no such message
 	}
 	w.checkSend(n, to, &message, at)
+	if n.isRelease2 {
+		stripRegister(&message)
+	}
 	w.sendPacket(n.index, to, message)
 }
 
@@ -129,6 +147,7 @@ func (w *simulation) index(id election.NodeID) int {
 
 // roleDecided starts the members or their demote, as package levels does.
 func (w *simulation) roleDecided(n *node, d election.RoleDecided) {
+	n.master = d.Master
 	switch {
 	case d.Role == election.RoleMaster && !d.Lost:
 		if n.lost && n.term == d.Term {
@@ -280,11 +299,14 @@ func (w *simulation) restartGranted(n *node, granted election.RestartGranted) {
 	w.after(n, away, eventStart, n.startGen)
 	w.printf("%s stops for a planned restart of %v", n.id, away)
 	n.stopped = w.t
-	n.stop()
+	w.stop(n)
 }
 
 // refused simulates the operator's reaction to a rejected request.
-func (w *simulation) refused(n *node, event election.Event) {
+func (w *simulation) refused(n *node, event election.Event, err error) {
+	if errors.Is(err, election.ErrConflict) {
+		w.rare.met(RareConflict)
+	}
 	if _, release := event.(election.ReleaseRequested); release && n.leading && !n.lost && !n.told {
 		n.serving, n.told = true, true
 		n.todo = append(n.todo, election.ServingChanged{Serving: true})
@@ -318,13 +340,16 @@ func (w *simulation) accepted(n *node, event election.Event) {
 	case election.ForgetRequested:
 		w.rare.met(RareForgot)
 		w.truth.loseVoter(n.voter, w.t)
-		n.voter, n.saved = event.Voter, nil
+		n.voter, n.saved, n.reported = event.Voter, nil, election.Stamp{}
 		if !n.founds {
 			n.founding = 0
 		}
 	case election.RemovalRequested:
 		for _, id := range event.Nodes {
 			n.removed |= 1 << w.index(id)
+			w.nodes[w.index(id)].wasRemoved = true
 		}
+	case election.Proposed:
+		w.noteProposed(n, event)
 	}
 }

@@ -24,6 +24,12 @@ type Plan struct {
 	// that still run it.
 	Table bool
 	Old   uint8
+	// Release2 are the nodes that run version 0.2, which has no register. HasValue reports that the register has a value at the start.
+	Release2 uint8
+	HasValue bool
+	// Background are the nodes that save in the background. Saves holds the longest time of a save for each node, or is empty.
+	Background uint8
+	Saves      []time.Duration
 
 	Lease     time.Duration
 	Drift     int // ρ in thousandths
@@ -43,7 +49,25 @@ type Plan struct {
 	Faults []Fault
 	// Heal is the end of all faults. Settle is how long the run continues after all nodes agree.
 	Heal, Settle time.Duration
+	// Calm lets a minority stay absent after Heal, until the others have shown that they can do without it.
+	Calm Calm
 }
+
+// Calm is the time between the end of the faults and the return of the last nodes (calm.go).
+type Calm uint8
+
+// Kinds of that time.
+const (
+	CalmNone   Calm = iota
+	CalmOff         // a minority has no power
+	CalmCut         // a minority is disconnected
+	CalmLocked      // a minority has no power, and no node is qualified
+)
+
+func calmNames() []string { return []string{"none", "off", "cut", "locked"} }
+
+// String returns the name.
+func (c Calm) String() string { return word(int(c), calmNames()) }
 
 // NetworkConditions describes losses and delays of the network.
 type NetworkConditions struct {
@@ -81,14 +105,17 @@ const (
 	KindWipe          // the nodes From lose their state files while their agents run
 	KindWreck         // the nodes From lose power and their disks at the same time
 	KindRemove        // an operator removes the voter Other
-	KindUpgrade       // the agent of release 1 is upgraded
+	KindUpgrade       // an agent of an earlier release is upgraded; with Record one of Release2 goes back
 	KindTiming        // each node loads the timing settings with the number Count at a random time within For
+	KindSlow          // each save takes up to Every
+	KindWrite         // Count clients change the register, each for at most For; with Record they wait for a master
 )
 
 func kindNames() []string {
 	return []string{
 		"unknown", "cut", "air", "replay", "stall", "freeze", "kill", "crash", "clock", "drift", "lock", "down",
 		"handover", "restart", "leave", "unsaved", "reset", "fence", "table", "wipe", "wreck", "remove", "upgrade", "timing",
+		"slow", "write",
 	}
 }
 
@@ -131,7 +158,7 @@ type Fault struct {
 	// From and To are bit masks of nodes. Direction is used if both are 0.
 	From, To  uint8
 	Direction int
-	// Every is the time after which a cut ends or begins again, or 0 for a permanent one.
+	// Every is the time after which a cut ends or begins again, or 0 for a permanent one. See also KindSlow.
 	Every      time.Duration
 	Network    NetworkConditions
 	Count      int

@@ -30,6 +30,13 @@ const (
 	eventLeave                        // a leaving node checks whether it may leave
 	eventGossip                       // a node learns which others have left
 	eventViceStopped                  // the services of a former vice have stopped
+	eventSaved                        // a save in the background ends
+	eventFetch                        // a node is asked for its value
+	eventFetched                      // that value arrives
+	eventClient                       // a client begins its next exchange
+	eventExchange                     // its request arrives
+	eventAnswer                       // the answer arrives
+	eventCalm                         // check whether the majority works without the minority
 )
 
 func (a *timedEvent) before(b *timedEvent) bool { return a.at < b.at || a.at == b.at && a.seq < b.seq }

@@ -29,7 +29,7 @@ func (w *simulation) applyRequest(n *node, f *Fault) {
 			w.applyEvents(n, election.RemovalRequested{Nodes: []election.NodeID{w.nodes[other].id}})
 		}
 	case KindUnknown, KindCut, KindNetwork, KindReplay, KindStall, KindFreeze, KindKill, KindCrash, KindClock, KindDrift, KindLock, KindDown,
-		KindLeave, KindUnsaved, KindTable, KindWipe, KindWreck, KindUpgrade, KindTiming:
+		KindLeave, KindUnsaved, KindTable, KindWipe, KindWreck, KindUpgrade, KindTiming, KindSlow, KindWrite:
 	}
 }
 
@@ -140,7 +140,7 @@ func (w *simulation) found(n *node, word bool) {
 	if word && n.mem.Record.Term <= before {
 		w.fail("I2", "%s founds the cluster again in term %d after a mastership of term %d", n.id, n.mem.Record.Term, before)
 	}
-	w.truth.foundings = append(w.truth.foundings, founding{careless: careless, newest: before})
+	w.truth.foundings = append(w.truth.foundings, founding{careless: careless, newest: before, committed: -1})
 	n.founding, n.founds = len(w.truth.foundings)-1, true
 	if !word {
 		w.rare.met(RareFounded)
@@ -167,10 +167,14 @@ func (w *simulation) setNode(n *node, f *Fault, begin bool) {
 		}
 	case KindUnsaved:
 		n.unsaved += delta(begin)
+	case KindSlow:
+		if n.slowSave = 0; begin {
+			n.slowSave = f.Every
+		}
 	case KindLeave:
 		event = w.leaveOrJoin(n, begin)
 	case KindUnknown, KindCut, KindNetwork, KindReplay, KindStall, KindFreeze, KindKill, KindCrash, KindClock, KindHandover, KindRestart,
-		KindReset, KindFence, KindTable, KindWipe, KindWreck, KindRemove, KindUpgrade, KindTiming:
+		KindReset, KindFence, KindTable, KindWipe, KindWreck, KindRemove, KindUpgrade, KindTiming, KindWrite:
 	}
 	if event != nil && n.machine != nil {
 		if n.paused {
@@ -195,6 +199,7 @@ func (w *simulation) leaveOrJoin(n *node, begin bool) election.Event {
 	if n.machine == nil || n.left {
 		return nil
 	}
+	n.hasLeft = true
 	n.leaving, n.leaveBy = true, w.t+4*int64(w.plan.Lease)
 	w.after(n, w.plan.Renew, eventLeave, n.startGen)
 

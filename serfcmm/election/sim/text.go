@@ -21,6 +21,10 @@ func (p *Plan) String() string {
 		p.Seed, p.Nodes, p.Voters, p.Eligible, p.Listed, p.Fresh, p.Table, p.Old,
 		p.Lease, p.Drift, p.Renew, p.Grace, p.Hold, p.FlapLimit, p.Window,
 		list(p.ClockErrors, func(v int64) string { return strconv.FormatInt(v, 10) }), list(p.Boot, time.Duration.String), p.Heal, p.Settle)
+	fmt.Fprintf(&text, " release2=%d value=%t background=%d calm=%v", p.Release2, p.HasValue, p.Background, p.Calm)
+	if len(p.Saves) > 0 {
+		text.WriteString(" saves=" + list(p.Saves, time.Duration.String))
+	}
 	text.WriteString(" " + strings.Join(p.Network.words(), " ") + "\n")
 	for i := range p.Faults {
 		text.WriteString(p.Faults[i].text() + "\n")
@@ -144,6 +148,28 @@ func (p *Plan) set(key, value string) error {
 		p.ClockErrors, err = parseList(value, func(v string) (int64, error) { return strconv.ParseInt(v, 10, 64) })
 	case "boot":
 		p.Boot, err = parseList(value, time.ParseDuration)
+	default:
+		return p.setStorage(key, value)
+	}
+
+	return err
+}
+
+func (p *Plan) setStorage(key, value string) error {
+	var err error
+	switch key {
+	case "release2":
+		p.Release2, err = parseMask(value)
+	case "background":
+		p.Background, err = parseMask(value)
+	case "value":
+		p.HasValue, err = strconv.ParseBool(value)
+	case "saves":
+		p.Saves, err = parseList(value, time.ParseDuration)
+	case "calm":
+		var calm int
+		calm, err = parseWord(value, calmNames())
+		p.Calm = Calm(calm)
 	default:
 		return p.setDuration(key, value)
 	}

@@ -55,7 +55,7 @@ func (w *simulation) loadTiming(n *node, number int) {
 	}
 	n.config = w.plan.timing(n.index, number)
 	w.writeConfig(n)
-	w.longestLease = max(w.longestLease, n.config.Lease)
+	w.longestLease, w.longestInterval = max(w.longestLease, n.config.Lease), max(w.longestInterval, n.config.AnsweredEvery)
 	w.printf("%s receives the settings %+v", n.id, n.config)
 	if n.machine != nil {
 		w.applyEvents(n, election.Configured{Config: n.config})

@@ -18,8 +18,8 @@ func (w *simulation) transcribe(n *node, now election.Instant, event election.Ev
 		w.printf("   error: %v", result.Err)
 	}
 	if s := result.Persist; s != nil {
-		w.printf("   persist term %d vote %s, master %s, record %v (%v), promised %s@%d for %v",
-			s.Term, s.Vote.Node, s.Master.Node, s.Record.RecordNumber, s.Record, s.Promised.Node, s.PromisedTerm, s.PromiseLength)
+		w.printf("   persist term %d vote %s, master %s, record %v (%v), value %v, promised %s@%d for %v",
+			s.Term, s.Vote.Node, s.Master.Node, s.Record.RecordNumber, s.Record, s.Value.Stamp, s.Promised.Node, s.PromisedTerm, s.PromiseLength)
 	}
 	for _, action := range result.Actions {
 		w.printf("   %s", actionText(action))
@@ -59,6 +59,10 @@ func messageText(m *election.Message) string {
 	add(m.Vice != "", " vice %s", m.Vice)
 	add(m.MasterTerm != 0, " seen %s@%d", m.Master, m.MasterTerm)
 	add(m.Unproven, " unproven")
+	add(m.Record.Version != 0, " record %v", m.Record)
+	add(m.Stamp.Serial != 0, " value %v", m.Stamp)
+	add(m.Committed, " committed")
+	add(m.Caretaker, " caretaker")
 
 	return text
 }

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"time"
+
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // ViolationError is a violated invariant.
@@ -30,12 +32,17 @@ type Outcome struct {
 	// End is the true time of the last event. Agreed is the time from the end of the faults until all nodes
 	// agreed.
 	End, Agreed time.Duration
+	// Calls are the writes of the clients. Foundings counts how often a cluster was founded after the start.
+	Calls     []Call
+	Foundings int
 }
 
 // Runner runs plans one after the other and counts the rare states.
 type Runner struct {
 	// Rare counts the rare states of all runs.
 	Rare Tally
+	// NewWrite, if set, returns the write of the client with the given index in Outcome.Calls.
+	NewWrite func(index int) Write
 
 	w simulation
 }
@@ -52,7 +59,13 @@ type simulation struct {
 	rare  *Tally
 	log   io.Writer
 
-	healed bool // all faults have ended
+	newWrite func(index int) Write
+	clients  []client
+	fetches  []election.ValueFetched
+
+	healed   bool  // all faults have ended
+	healedAt int64 // when the last node returned
+	calm     calm
 	// due is when there must be a master. All nodes must agree soon after.
 	due           int64
 	agreed        int64 // when all nodes agreed, or 0
@@ -67,8 +80,11 @@ type simulation struct {
 	hashes        [128]string
 	// longestLease is the longest lease that a node has loaded.
 	longestLease time.Duration
-	steps        int
-	broken       *ViolationError
+	// longestInterval is the longest time between renewals that a node has loaded.
+	longestInterval time.Duration
+	hasTableChanged bool
+	steps           int
+	broken          *ViolationError
 }
 
 // Run runs a plan until its end or the first violation. The same plan always gives the same result.
@@ -79,15 +95,16 @@ func (r *Runner) Trace(plan Plan, transcript io.Writer) Outcome { return r.run(p
 
 func (r *Runner) run(plan Plan, log io.Writer) (outcome Outcome) {
 	w := &r.w
-	w.rare, w.log = &r.Rare, log
+	w.rare, w.log, w.newWrite = &r.Rare, log, r.NewWrite
 	w.begin(plan)
 	defer func() {
 		if panicked := recover(); panicked != nil {
 			w.fail("panic", "%v", panicked)
 		}
 		outcome = Outcome{Violation: w.broken, Steps: w.steps, Masters: w.truth.masterships, End: time.Duration(w.t)}
+		outcome.Calls, outcome.Foundings = w.calls(), len(w.truth.foundings)-1
 		if w.agreed != 0 {
-			outcome.Agreed = time.Duration(w.agreed) - plan.Heal
+			outcome.Agreed = time.Duration(w.agreed - w.healedAt)
 		}
 		if w.broken != nil {
 			w.printf("%s", w.broken.Error())
@@ -110,6 +127,8 @@ func (w *simulation) begin(plan Plan) {
 	w.plan, w.t, w.end, w.healed, w.due, w.agreed, w.agreedOn = plan, 0, math.MaxInt64, false, 0, 0, 0
 	w.networkFaults, w.vice, w.steps, w.broken = w.networkFaults[:0], -1, 0, nil
 	w.viceHolder, w.longestLease = -1, plan.Lease
+	w.longestInterval, w.hasTableChanged = plan.config(0).AnsweredEvery, false
+	w.clients, w.fetches, w.healedAt, w.calm = w.clients[:0], w.fetches[:0], 0, calm{}
 	w.table, w.careful, w.spoiled, w.lastWord = plan.Listed, false, false, 0
 	if w.hashes[0] == "" {
 		for i := range w.hashes {
@@ -161,6 +180,12 @@ func (w *simulation) handle(m timedEvent) {
 		w.heal()
 	case eventProbe:
 		w.checkAgreement()
+	case eventCalm:
+		w.checkCalm()
+	case eventClient, eventExchange, eventAnswer:
+		w.handleClient(m)
+	case eventFetch:
+		w.answerFetch(&w.nodes[m.arg], &w.nodes[m.node])
 	case eventStart:
 		if n := &w.nodes[m.node]; m.gen == n.startGen && n.machine == nil {
 			w.start(n)
@@ -169,7 +194,7 @@ func (w *simulation) handle(m timedEvent) {
 		w.loadTiming(&w.nodes[m.node], int(m.arg))
 	case eventTable:
 		w.installTable(&w.nodes[m.node], uint8(m.arg))
-	case eventTick, eventDemote, eventRested, eventRelease, eventResume, eventLeave, eventGossip, eventViceStopped:
+	case eventTick, eventDemote, eventRested, eventRelease, eventResume, eventLeave, eventGossip, eventViceStopped, eventSaved, eventFetched:
 		if n := &w.nodes[m.node]; n.machine != nil {
 			w.handleTimer(n, m)
 		}
@@ -181,6 +206,10 @@ func (w *simulation) handleTimer(n *node, m timedEvent) {
 	switch {
 	case m.what == eventTick && m.gen == n.tickGen:
 		w.tick(n)
+	case m.what == eventSaved && m.gen == n.saveGen:
+		w.endSave(n)
+	case m.what == eventFetched:
+		w.applyEvents(n, w.fetches[m.arg])
 	case m.what == eventDemote && m.gen == n.demoteGen:
 		w.startDemote(n)
 	case m.what == eventRested && m.gen == n.restGen:

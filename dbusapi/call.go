@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/godbus/dbus/v5"
 
@@ -123,28 +124,40 @@ func (m *method) check(c *call) error {
 	if c.signature != m.in {
 		return fmt.Errorf("call %s: %w: arguments have types %q, want %q", m.name, levels.ErrInvalid, c.signature, m.in)
 	}
-	defined := m.definedFlags()
+	var flags uint64
 	for _, argument := range c.body {
-		if flags, _ := argument.(uint64); flags&^defined != 0 {
-			return fmt.Errorf("call %s: %w: unknown flag %#x, defined: %#x", m.name, levels.ErrInvalid, flags&^defined, defined)
+		if number, ok := argument.(uint64); ok {
+			flags = number
 		}
+	}
+	if defined := m.definedFlags(); flags&^defined != 0 {
+		return fmt.Errorf("call %s: %w: unknown flag %#x, defined: %#x", m.name, levels.ErrInvalid, flags&^defined, defined)
 	}
 
 	return nil
 }
 
-// definedFlags returns the bits that may be set in the method's argument of type t.
+// definedFlags returns the bits that may be set in the method's last argument of type t.
 func (m *method) definedFlags() uint64 {
 	switch m.name {
 	case "RequestOperation", "PlanOperation", "ListObstacles":
 		return FlagNoboot
-	case "Apply", "Join":
+	case "Apply", "ApplyConfiguration", "Join":
 		return FlagDryRun
 	case "Done": // a tag, not flags
 		return math.MaxUint64
 	default:
 		return 0
 	}
+}
+
+// methodTimeout returns the time that the agent has for a call.
+func methodTimeout(name string) time.Duration {
+	if name == "ApplyConfiguration" {
+		return applyTimeout
+	}
+
+	return backendTimeout
 }
 
 // result converts the results of the backend to those of a call.

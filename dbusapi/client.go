@@ -311,7 +311,7 @@ func (c *Client) manager(ctx context.Context, method string, arguments []any, re
 }
 
 func (l *clientLink) manager(ctx context.Context, method string, arguments []any, results ...any) error {
-	timeout := backendTimeout + lookupTimeout
+	timeout := methodTimeout(method) + lookupTimeout
 	flags := dbus.FlagNoAutoStart
 	if l.client.interactive {
 		timeout += interactionTimeout

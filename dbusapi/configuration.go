@@ -16,29 +16,41 @@ import (
 const (
 	// MaxFile bounds the decompressed file of Apply, in bytes.
 	MaxFile = 400 << 10
-	// FlagDryRun makes Apply and Join only check the request and return the planned steps.
+	// FlagDryRun makes Apply, ApplyConfiguration and Join only check the request and return the planned steps.
 	FlagDryRun = uint64(1)
 	// DefaultKeyring is the file with the keys if Join names none.
 	DefaultKeyring = "/etc/cssc/keyring"
 )
 
-// prepareApply accepts the file as plain text or compressed with gzip, because a call has at most
-// MaxCall bytes.
 func (s *Server) prepareApply(c *call) (preparedCall, error) {
-	reason, err := parseReason(c.body[2])
-	request := levels.ApplyRequest{Reason: reason, DryRun: c.body[1].(uint64)&FlagDryRun != 0}
+	return prepareApplyWith(c, []option{{"reason", "s"}}, func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
+		return result(s.backend.Apply(ctx, request))
+	})
+}
+
+// prepareApplyWith accepts the file as plain text or compressed with gzip, because a call has at most
+// MaxCall bytes.
+func prepareApplyWith(c *call, allowed []option, apply func(context.Context, levels.ApplyRequest) ([]any, error)) (preparedCall, error) {
+	request := levels.ApplyRequest{DryRun: c.body[1].(uint64)&FlagDryRun != 0}
+	values, err := decodeOptions(c.body[2].(map[string]dbus.Variant), allowed)
+	if err == nil {
+		request.Reason, err = checkReason(values)
+	}
 	if err == nil {
 		request.File, err = unpackFile(c.body[0].([]byte))
 	}
 	if err != nil {
 		return preparedCall{}, fmt.Errorf("apply: %w", err)
 	}
+	if base, isSet := values["base"].(uint64); isSet {
+		request.Base = &base
+	}
 
 	return preparedCall{
 		action: actionApply, details: map[string]string{"operation": "apply"},
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
-			return result(s.backend.Apply(ctx, request))
+			return apply(ctx, request)
 		},
 	}, nil
 }
@@ -93,8 +105,18 @@ func (s *Server) prepareJoin(c *call) (preparedCall, error) {
 }
 
 // Apply replaces the configuration of every node, or with DryRun only returns the changes. The
-// field By of the request is not sent.
+// field By of the request is not sent, and a Base needs ApplyConfiguration.
 func (c *Client) Apply(ctx context.Context, request levels.ApplyRequest) ([]string, error) {
+	var steps []string
+	arguments, err := applyArguments(request)
+	if err == nil {
+		err = c.manager(ctx, "Apply", arguments, &steps)
+	}
+
+	return steps, err
+}
+
+func applyArguments(request levels.ApplyRequest) ([]any, error) {
 	var packed bytes.Buffer
 	writer := gzip.NewWriter(&packed)
 	_, _ = writer.Write(request.File) // a buffer returns no errors
@@ -103,10 +125,8 @@ func (c *Client) Apply(ctx context.Context, request levels.ApplyRequest) ([]stri
 		return nil, fmt.Errorf("apply: %w: the file has %d bytes when compressed, limit %d; "+
 			"move the settings of individual services to conf.d on each node", ErrLimit, size, MaxCall-1024)
 	}
-	var steps []string
-	err := c.manager(ctx, "Apply", []any{packed.Bytes(), dryRunFlag(request.DryRun), reasonOption(request.Reason)}, &steps)
 
-	return steps, err
+	return []any{packed.Bytes(), dryRunFlag(request.DryRun), applyOptions(request)}, nil
 }
 
 // Join takes over the configuration of the cluster of the given member and restarts the agent. The

@@ -58,6 +58,9 @@ func (s *Server) managerMethods() []method {
 		{m, "Failover", "sta{sv}", "", s.prepareFailover},
 		{m, "ForgetCluster", "t", "", prepareVoter("forget", s.backend.ForgetCluster)},
 		{m, "Apply", "ayta{sv}", "as", s.prepareApply},
+		{m, "ApplyConfiguration", "ayta{sv}", "astt", s.withConfigBackend(prepareApplyConfiguration)},
+		{m, "ConfigHistory", "t", "a(ttsssas)b", s.withConfigBackend(prepareConfigHistory)},
+		{m, "Rollout", "tt", "a(ssts)", s.withConfigBackend(prepareRollout)},
 		{m, "Join", "sta{sv}", "as", s.prepareJoin},
 	}
 }

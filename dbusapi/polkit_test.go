@@ -125,6 +125,8 @@ func changing() []struct {
 		{"Failover", []any{"n1", uint64(0), none}, "failover"},
 		{"ForgetCluster", []any{uint64(0)}, "voter"},
 		{"Apply", []any{[]byte("x"), uint64(0), none}, "apply"},
+		{"ApplyConfiguration", []any{[]byte("x"), uint64(0), none}, "apply"},
+		{"ConfigHistory", []any{uint64(0)}, "apply"},
 		{"Join", []any{"192.0.2.1", uint64(0), none}, "apply"},
 	}
 }

@@ -266,7 +266,7 @@ func (s *session) execute(ctx context.Context, p *callerQueue, c *call, prepared
 		p.identity.mayRegister = true
 		s.server.watchClients(c.client())
 	}
-	runCtx, cancel := context.WithTimeout(withCaller(ctx, s, p), backendTimeout)
+	runCtx, cancel := context.WithTimeout(withCaller(ctx, s, p), methodTimeout(c.member))
 	defer cancel()
 	values, err := prepared.run(runCtx)
 	s.answer(c, values, err)

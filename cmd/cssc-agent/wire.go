@@ -229,4 +229,7 @@ func (b *busAdapter) Publish(status *levels.Status, notices []levels.Action) {
 // backend passes the agent to its servers, which must exist before it.
 type backend struct{ *agent.Agent }
 
-var _ agent.TypedUnits = (*units.Driver)(nil)
+var (
+	_ agent.TypedUnits      = (*units.Driver)(nil)
+	_ dbusapi.ConfigBackend = (*backend)(nil)
+)

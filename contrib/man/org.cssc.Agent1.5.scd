@@ -136,10 +136,19 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Makes this node forget its cluster, votes and promises, so that it can join another cluster. Refused while the node is master or follows one. No flags are defined. Action: voter.
 
 *Apply(ay file, t flags, a{sv} options, out as plan)*
-	Replaces cssc.toml on every node. File is its text, plain or compressed with gzip. Every reachable node checks it first; if any node rejects it, nothing changes. Returns the changes and the steps as soon as the file is committed; the nodes then load it on their own. Flag 1 only checks, and appends the nodes' warnings about resources to the steps. Options: reason (s). Action: apply.
+	Replaces cssc.toml on every node. File is its text, plain or compressed with gzip. Every reachable node checks it first; if any node rejects it, nothing changes. Returns the changes and the steps as soon as a quorum has saved the text; the nodes then load it on their own. Flag 1 only checks, and appends the nodes' warnings about resources to the steps. Options: reason (s). Action: apply.
+
+*ApplyConfiguration(ay file, t flags, a{sv} options, out as plan, out t base, out t generation)*
+	Like Apply, and also returns the generation that the plan was made for and the one that a quorum has saved. They are equal after flag 1 or an empty plan. Options: reason (s); base (t), which refuses the call unless it is the agreed generation. Pass the base of a checked plan, so that a stale plan is refused. The call may take 60 s, which is longer than the default timeout of most D-Bus libraries. After the error Timeout the outcome is unknown; ConfigHistory tells it. Action: apply.
+
+*ConfigHistory(t flags, out a(ttsssas) entries, out b confirmed)*
+	The agreed cssc.toml and the earlier ones that the cluster keeps, the newest first: generation, time in microseconds since 1970, requester, reason, text without [local], and the changes against the entry before. Confirmed is false if no quorum answered; the entries are then this node's copy and may be outdated. The texts contain the parameters of resources, so the call needs authorization. No flags are defined. Action: apply.
+
+*Rollout(t generation, t flags, out a(ssts) nodes)*
+	How far each node is with a generation: name, state, the generation that is active there or 0, and details. The states are _active_ (it has loaded that generation or a later one, and started what that adds), _pending_, _away_ (it is unreachable) and _failed_. No flags are defined.
 
 *Join(s address, t flags, a{sv} options, out as plan)*
-	Fetches the cluster configuration from the node at the address, discards this node's votes, and restarts the agent. Refused if this node is already a member, or while its services are running. Flag 1 only checks. Options: keyring (s), the file with the cluster's keys, or empty for a cluster without encryption; the default is /etc/cssc/keyring. Action: apply.
+	Fetches the cluster configuration from the node at the address, and restarts the agent. A new node discards its votes, and is refused while its services are running. A member that has missed a change of ports or addresses catches up. Flag 1 only checks. Options: keyring (s), the file with the cluster's keys, or empty for a cluster without encryption; the default is /etc/cssc/keyring. Action: apply.
 
 ## Signals
 
@@ -573,7 +582,7 @@ Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _o
 	The call requires authentication; repeat it with the flag that allows interaction.
 
 *Timeout*
-	The agent did not answer in time; the request may have been carried out. *NoReply* from the bus means the same.
+	The agent, or a quorum for a change of the cluster state, did not answer in time; the request may have been carried out. *NoReply* from the bus means the same.
 
 *ServiceUnknown*, *NameHasNoOwner*
 	From the bus: the agent is not running. A call does not start it.
@@ -633,7 +642,7 @@ Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _o
 :  1024 calls
 |  queued calls in total
 :  4096 calls, but at least 8 for each connection
-|  concurrent calls of History, NodeStatus and NodeHistory
+|  concurrent calls of History, NodeStatus, NodeHistory and Rollout
 :  2 for root and 2 for all other users; further calls wait
 |  authorisations in progress
 :  4 authorisations per connection, 64 in total
@@ -648,7 +657,7 @@ File descriptors are not accepted. Calls on one connection are processed in orde
 
 # ACCESS
 
-Reading is open to every local user. Everything else is restricted to root and to users that polkit authorizes; without polkit, to root alone. The actions are _org.cssc.agent1.register_ (RegisterCallback, UnregisterCallback, Done, ReportHealth, SubscribeCancellation), _org.cssc.agent1.disqualify_, _.qualify_, _.shutdown_, _.switchover_, _.start_, _.cluster-shutdown_, _.rolling-reboot_ (RequestOperation and PlanOperation), _org.cssc.agent1.sequence_ (Retry, Skip, Abort, Sync), _org.cssc.agent1.reload_ (Reload), _org.cssc.agent1.keys_ (Keys), _org.cssc.agent1.voter_ (ResetVoter, ForgetCluster), _org.cssc.agent1.failover_ (Failover) and _org.cssc.agent1.apply_ (Apply, Join). Rules may look up the details operation, node, mode, to, component and sequence.
+Reading is open to every local user, except for the keys and the text of the configuration. Everything else is restricted to root and to users that polkit authorizes; without polkit, to root alone. The actions are _org.cssc.agent1.register_ (RegisterCallback, UnregisterCallback, Done, ReportHealth, SubscribeCancellation), _org.cssc.agent1.disqualify_, _.qualify_, _.shutdown_, _.switchover_, _.start_, _.cluster-shutdown_, _.rolling-reboot_ (RequestOperation and PlanOperation), _org.cssc.agent1.sequence_ (Retry, Skip, Abort, Sync), _org.cssc.agent1.reload_ (Reload), _org.cssc.agent1.keys_ (Keys), _org.cssc.agent1.voter_ (ResetVoter, ForgetCluster), _org.cssc.agent1.failover_ (Failover) and _org.cssc.agent1.apply_ (Apply, ApplyConfiguration, ConfigHistory, Join). Rules may look up the details operation, node, mode, to, component and sequence.
 
 # FILES
 

@@ -226,17 +226,46 @@
     </method>
     <!-- Replaces cssc.toml on every node. File is its text, plain or compressed with gzip. Every node
          that is there checks it first; when one refuses it, nothing changes. Returns the changes and
-         the steps as soon as the file is decided; the nodes then load it by themselves. Flag 1 only
-         checks. Options: reason (s). Action: apply. -->
+         the steps as soon as a quorum has saved the text; the nodes then load it by themselves. Flag 1
+         only checks. Options: reason (s). Action: apply. -->
     <method name="Apply">
       <arg name="file" type="ay" direction="in"/>
       <arg name="flags" type="t" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
       <arg name="plan" type="as" direction="out"/>
     </method>
-    <!-- Takes the configuration of the cluster that the node at the address belongs to, forgets the
-         votes of this node, and restarts the agent. Refused for a member, and while services of this
-         node run. Flag 1 only checks. Options: keyring (s), the file with the keys of the cluster,
+    <!-- Like Apply, and also returns the generation that the plan was made for and the one that a
+         quorum has saved; they are equal after flag 1 or an empty plan. Options: reason (s); base
+         (t), which refuses the call unless it is the agreed generation. The call may take 60 s.
+         After the error Timeout the outcome is unknown. Action: apply. -->
+    <method name="ApplyConfiguration">
+      <arg name="file" type="ay" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+      <arg name="options" type="a{sv}" direction="in"/>
+      <arg name="plan" type="as" direction="out"/>
+      <arg name="base" type="t" direction="out"/>
+      <arg name="generation" type="t" direction="out"/>
+    </method>
+    <!-- The agreed cssc.toml and the earlier ones, the newest first: generation, time in
+         microseconds since 1970, requester, reason, text without [local], and changes. Confirmed is
+         false if no quorum answered; the entries may then be outdated. No flags are defined. Action:
+         apply. -->
+    <method name="ConfigHistory">
+      <arg name="flags" type="t" direction="in"/>
+      <arg name="entries" type="a(ttsssas)" direction="out"/>
+      <arg name="confirmed" type="b" direction="out"/>
+    </method>
+    <!-- How far each node is with a generation: name, state (active, pending, away or failed), the
+         generation that is active there or 0, and details. No flags are defined. -->
+    <method name="Rollout">
+      <arg name="generation" type="t" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+      <arg name="nodes" type="a(ssts)" direction="out"/>
+    </method>
+    <!-- Takes the configuration of the cluster that the node at the address belongs to, and restarts
+         the agent. A new node forgets its votes, and is refused while its services run. A member that
+         has missed a change of ports or addresses catches up.
+         Flag 1 only checks. Options: keyring (s), the file with the keys of the cluster,
          empty for a cluster without; /etc/cssc/keyring when it is not given. Action: apply. -->
     <method name="Join">
       <arg name="address" type="s" direction="in"/>

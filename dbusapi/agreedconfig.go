@@ -1,0 +1,145 @@
+package dbusapi
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// ConfigBackend is the optional part of a Backend that keeps an agreed configuration. Without it, the methods of the same
+// names return ErrUnknownCall, as an agent of version 0.2 does.
+type ConfigBackend interface {
+	// ApplyConfiguration is Apply with the generations. It returns when a quorum has saved the text.
+	ApplyConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error)
+	// ConfigHistory returns the agreed text and the earlier ones.
+	ConfigHistory(ctx context.Context) (levels.ConfigHistory, error)
+	// Rollout returns how far each node is with a generation.
+	Rollout(ctx context.Context, generation uint64) ([]levels.NodeRollout, error)
+}
+
+// configRow is a levels.ConfigEntry on the bus.
+type configRow struct {
+	Generation, AtUSec uint64
+	By, Reason, Text   string
+	Changes            []string
+}
+
+// rolloutRow is a levels.NodeRollout on the bus.
+type rolloutRow struct {
+	Node, State string
+	Generation  uint64
+	Detail      string
+}
+
+// withConfigBackend returns the preparation of a method that needs a ConfigBackend.
+func (s *Server) withConfigBackend(prepare func(ConfigBackend, *call) (preparedCall, error)) preparer {
+	return func(c *call) (preparedCall, error) {
+		backend, ok := s.backend.(ConfigBackend)
+		if !ok {
+			return preparedCall{}, fmt.Errorf("call %s: %w: this agent keeps no agreed configuration", c.member, ErrUnknownCall)
+		}
+
+		return prepare(backend, c)
+	}
+}
+
+func prepareApplyConfiguration(backend ConfigBackend, c *call) (preparedCall, error) {
+	return prepareApplyWith(c, []option{{"reason", "s"}, {"base", "t"}}, func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
+		applied, err := backend.ApplyConfiguration(ctx, request)
+
+		return []any{convert(applied.Plan, printable), applied.Base, applied.Generation}, err
+	})
+}
+
+// prepareConfigHistory needs authorization, because the texts contain the parameters of resources.
+func prepareConfigHistory(backend ConfigBackend, _ *call) (preparedCall, error) {
+	return preparedCall{
+		action: actionApply, details: map[string]string{"operation": "config-history"},
+		run: func(ctx context.Context) ([]any, error) {
+			history, err := backend.ConfigHistory(ctx)
+
+			return []any{convert(history.Entries, newConfigRow), history.Confirmed}, err
+		},
+	}, nil
+}
+
+func newConfigRow(entry levels.ConfigEntry) configRow {
+	return configRow{
+		Generation: entry.Generation, AtUSec: uint64(max(entry.At.UnixMicro(), 0)), By: printable(entry.By), Reason: printable(entry.Reason),
+		// The text is input for another apply, so only what D-Bus forbids is replaced.
+		Text: strings.ReplaceAll(strings.ToValidUTF8(entry.Text, "?"), "\x00", "?"), Changes: convert(entry.Changes, printable),
+	}
+}
+
+func prepareRollout(backend ConfigBackend, c *call) (preparedCall, error) {
+	generation := c.body[0].(uint64)
+
+	return slowCall(func(ctx context.Context) ([]rolloutRow, error) {
+		nodes, err := backend.Rollout(ctx, generation)
+
+		return convert(nodes, func(n levels.NodeRollout) rolloutRow {
+			return rolloutRow{Node: printable(string(n.Node)), State: printable(string(n.State)), Generation: n.Generation, Detail: printable(n.Detail)}
+		}), err
+	}), nil
+}
+
+// ApplyConfiguration replaces the configuration of the cluster, or with DryRun only returns the plan. It returns when a
+// quorum has saved the text; Rollout tells when the nodes have loaded it. After ErrTimeout or ErrNoBus the outcome is
+// unknown. An agent of version 0.2 returns ErrUnknownCall and has only Apply. The field By of the request is not sent.
+func (c *Client) ApplyConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error) {
+	var applied levels.ApplyResult
+	arguments, err := applyArguments(request)
+	if err == nil {
+		err = c.manager(ctx, "ApplyConfiguration", arguments, &applied.Plan, &applied.Base, &applied.Generation)
+	}
+
+	return applied, err
+}
+
+// ConfigHistory returns the agreed configuration and the earlier ones, the newest first.
+func (c *Client) ConfigHistory(ctx context.Context) (levels.ConfigHistory, error) {
+	var (
+		rows    []configRow
+		history levels.ConfigHistory
+	)
+	if err := c.manager(ctx, "ConfigHistory", []any{uint64(0)}, &rows, &history.Confirmed); err != nil {
+		return levels.ConfigHistory{}, err
+	}
+	history.Entries = convert(rows, func(row configRow) levels.ConfigEntry {
+		entry := levels.ConfigEntry{Generation: row.Generation, Text: row.Text, By: row.By, Reason: row.Reason, Changes: row.Changes}
+		if row.AtUSec != 0 {
+			entry.At = time.UnixMicro(int64(row.AtUSec)).UTC() //nolint:gosec // the agent has converted an int64
+		}
+
+		return entry
+	})
+
+	return history, nil
+}
+
+// Rollout returns how far each node is with a generation of the configuration.
+func (c *Client) Rollout(ctx context.Context, generation uint64) ([]levels.NodeRollout, error) {
+	var rows []rolloutRow
+	if err := c.manager(ctx, "Rollout", []any{generation, uint64(0)}, &rows); err != nil {
+		return nil, err
+	}
+
+	return convert(rows, func(row rolloutRow) levels.NodeRollout {
+		return levels.NodeRollout{Node: levels.NodeID(row.Node), State: levels.RolloutState(row.State), Generation: row.Generation, Detail: row.Detail}
+	}), nil
+}
+
+// applyOptions returns the options of Apply and ApplyConfiguration. Apply rejects a base, so that it is never ignored.
+func applyOptions(request levels.ApplyRequest) map[string]dbus.Variant {
+	options := reasonOption(request.Reason)
+	if request.Base != nil {
+		options["base"] = dbus.MakeVariant(*request.Base)
+	}
+
+	return options
+}

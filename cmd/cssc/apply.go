@@ -21,33 +21,53 @@ import (
 // applyTimeout limits the wait until every reachable node has the file and its vote.
 const applyTimeout = 2*time.Minute + levels.ReloadTimeout
 
+const noChanges = "no changes: the cluster already has this configuration\n"
+
+// configChange is a text to apply.
+type configChange struct {
+	// action is "apply" or "rollback". source names the text in messages.
+	action, source string
+	text           []byte
+	// base, unless nil, is the generation that the text is derived from.
+	base *uint64
+}
+
 func (a *app) applyCommand() *cobra.Command {
-	var flags operationFlags
+	var (
+		flags operationFlags
+		base  uint64
+	)
 	cmd := &cobra.Command{
 		Use:   "apply FILE",
 		Short: "Replace the configuration on every node; this also adds, removes and changes nodes",
 		Long: "Check FILE, show what it changes, and install it as /etc/cssc/cssc.toml on every node. If any\n" +
-			"node rejects it, nothing changes. An absent node fetches it when it returns. Each node keeps\n" +
-			"its own [local] table and its files in /etc/cssc/conf.d. Votes change one at a time. Services\n" +
-			"keep running, except on a running node that FILE removes: that node is shut down first.",
+			"node rejects it, nothing changes. It needs a majority of the voters, but no master. An absent\n" +
+			"node fetches it when it returns. Each node keeps its own [local] table and its files in\n" +
+			"/etc/cssc/conf.d. The plan warns of changes that stop a service or move a role.",
 		Example: "  cssc apply --dry-run cssc.toml\n" +
 			"  cssc apply cssc.toml --reason 'n4 is new'",
 		Args: arguments(1, "FILE"),
 
 		ValidArgsFunction: completeConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := readApplied(a.in, args[0])
+			text, err := readApplied(a.in, args[0])
 			if err != nil {
 				return err
 			}
+			change := configChange{action: "apply", source: args[0], text: text}
+			if cmd.Flags().Changed("base") {
+				change.base = &base
+			}
 
 			return a.withAgent(cmd.Context(), operationTimeout, func(ctx context.Context, agent *connection) error {
-				return a.apply(ctx, agent, args[0], data, flags)
+				return a.apply(ctx, agent, change, flags)
 			})
 		},
 	}
 	flags.add(cmd, false)
 	addYesFlag(cmd, &flags.yes)
+	cmd.Flags().Uint64Var(&base, "base", 0, "refuse unless the agreed configuration is still this `GENERATION`")
+	setCompletion(cmd, "base", a.completeGeneration)
 
 	return cmd
 }
@@ -79,76 +99,123 @@ func readApplied(in io.Reader, path string) ([]byte, error) {
 	return []byte(text), nil
 }
 
-func (a *app) apply(ctx context.Context, agent *connection, path string, data []byte, flags operationFlags) error {
-	request := levels.ApplyRequest{File: data, Reason: flags.reason, DryRun: true}
+// apply shows the plan of a change, requests it for the generation of that plan, and follows it.
+func (a *app) apply(ctx context.Context, agent *connection, change configChange, flags operationFlags) error {
 	before, err := agent.Status(ctx)
 	if err != nil {
 		return err
 	}
-	plan, err := agent.Apply(ctx, request)
-	if err != nil {
-		return applyError(path, err)
+	request := levels.ApplyRequest{File: change.text, Reason: flags.reason, DryRun: true, Base: change.base}
+	planned, err := agent.ApplyConfiguration(ctx, request)
+	follower := rolloutFollower{app: a, action: change.action, before: before}
+	if errors.Is(err, dbusapi.ErrUnknownCall) && change.base == nil {
+		follower.isOldAgent, planned = true, levels.ApplyResult{Base: before.Generation}
+		planned.Plan, err = agent.Apply(ctx, request)
 	}
-	if flags.dryRun || len(plan) == 0 {
-		return a.showApplied(applyDocument{Action: "apply", Plan: plan, Generation: before.Generation})
+	if err != nil {
+		return change.refusal(err)
+	}
+	document := applyDocument{Action: change.action, Plan: planned.Plan, Base: planned.Base, Generation: planned.Base}
+	if flags.dryRun {
+		return a.showApplied(document)
+	}
+	if len(planned.Plan) == 0 {
+		return follower.reportUnchanged(ctx, document, flags.noWait)
 	}
 	if !a.asksFirst(flags.yes) && !a.asJSON {
-		a.printf("%s", planText("", plan))
+		a.printf("%s", planText("", planned.Plan))
 	}
-	if err := a.confirmPlan(ctx, flags.yes, "apply "+path, plan); err != nil {
+	if err := a.confirmPlan(ctx, flags.yes, change.action+" "+change.source, planned.Plan); err != nil {
 		return err
 	}
-	if err := a.stopRemoved(ctx, agent, before, data, flags.reason); err != nil {
-		return err
+	if !follower.isOldAgent {
+		request.Base = &planned.Base
 	}
-	warnings := slices.DeleteFunc(slices.Clone(plan), func(line string) bool { return !strings.HasPrefix(line, levels.PlanWarning) })
-	request.DryRun = false // only the dry run has warnings
-	if plan, err = agent.Apply(ctx, request); err != nil {
-		return applyError(path, err)
-	}
-	if !flags.noWait {
-		if err := a.followApplied(ctx, before.Generation); err != nil {
-			return err
-		}
-	}
-	if !a.asJSON {
-		return nil
-	}
-	after, err := a.status(ctx)
+	applied, err := a.commit(ctx, agent, change, request, before)
 	if err != nil {
-		after = before // the agent restarts
+		return err
 	}
+	document.Generation = cmp.Or(applied.Generation, document.Generation)
+	document.Plan = withWarnings(applied.Plan, planned.Plan)
 
-	return a.printJSON(applyDocument{Action: "apply", Plan: append(plan, warnings...), Generation: after.Generation})
+	return follower.report(ctx, document, flags.noWait)
 }
 
-// applyError replaces the path of the installed file in the agent's error with the path of the
-// applied file.
-func applyError(path string, err error) error {
-	code, hints := classify(err)
-	text := strings.ReplaceAll(err.Error(), configDir+"/cssc.toml:", path+":")
+// commit stops the nodes that the change removes, and sends the request. A request without a base is for an agent of version 0.2.
+func (a *app) commit(ctx context.Context, agent *connection, change configChange, request levels.ApplyRequest, before *levels.Status,
+) (applied levels.ApplyResult, err error) {
+	removed := removedNodes(before, request.File)
+	if len(removed) > 0 && request.Base != nil { // a plan that has become stale at the prompt must not stop a node
+		if _, err = agent.ApplyConfiguration(ctx, request); err != nil {
+			return applied, change.refusal(err)
+		}
+	}
+	if err = a.stopRemoved(ctx, agent, removed, request.Reason); err != nil {
+		return applied, err
+	}
+	if request.DryRun = false; request.Base == nil {
+		applied.Plan, err = agent.Apply(ctx, request)
+	} else {
+		applied, err = agent.ApplyConfiguration(ctx, request)
+	}
+	switch {
+	case err == nil:
+		return applied, nil
+	case isAny(err, dbusapi.ErrTimeout, dbusapi.ErrNoBus, context.DeadlineExceeded):
+		code, _ := classify(err)
 
-	return newFailure(code, errors.New(text), hints...)
+		return applied, newFailure(code, fmt.Errorf("%s %s: the outcome is unknown: %w", change.action, change.source, err),
+			"see whether the cluster has taken it: cssc config history")
+	case len(removed) > 0:
+		return applied, change.refusal(err, "this command has shut down "+joinNodes(mapSlice(removed, nodeName))+"; to undo that, run there: cssc start")
+	default:
+		return applied, change.refusal(err)
+	}
+}
+
+func nodeName(node levels.NodeView) levels.NodeID { return node.Node }
+
+// withWarnings adds the warnings that only the dry run has found to a plan.
+func withWarnings(plan, dryRun []string) []string {
+	for _, line := range dryRun {
+		if strings.HasPrefix(line, levels.PlanWarning) && !slices.Contains(plan, line) {
+			plan = append(plan, line)
+		}
+	}
+
+	return plan
+}
+
+// refusal replaces the path of the installed file in the agent's error with the name of the applied text.
+func (c configChange) refusal(err error, moreHints ...string) error {
+	code, hints := classify(err)
+	text := strings.ReplaceAll(err.Error(), configDir+"/cssc.toml:", c.source+":")
+
+	return newFailure(code, errors.New(text), append(hints, moreHints...)...)
 }
 
 func (a *app) showApplied(document applyDocument) error {
-	text := cmp.Or(planText("", document.Plan), "no changes: the cluster already has this configuration\n")
+	text := cmp.Or(planText("", document.Plan), noChanges)
 
 	return a.printResult(document, "%s", text)
 }
 
-// stopRemoved shuts down the running nodes that the file removes, so that their services stop in
-// order.
-func (a *app) stopRemoved(ctx context.Context, agent *connection, status *levels.Status, data []byte, reason string) error {
-	retained := config.NodeNames(string(data))
-	for _, node := range status.Nodes {
-		if !node.Alive || slices.Contains(retained, node.Node) {
-			continue
-		}
-		if node.Self {
-			return newFailure(exitRefused, fmt.Errorf("apply: the file does not list this node, %s", node.Node),
-				"run cssc apply on a node that the file lists")
-		}
+// removedNodes returns the running nodes that the text does not list.
+func removedNodes(status *levels.Status, text []byte) []levels.NodeView {
+	retained := config.NodeNames(string(text))
+
+	return slices.DeleteFunc(slices.Clone(status.Nodes), func(node levels.NodeView) bool {
+		return !node.Alive || slices.Contains(retained, node.Node)
+	})
+}
+
+// stopRemoved shuts down the nodes that the file removes, so that their services stop in order.
+func (a *app) stopRemoved(ctx context.Context, agent *connection, removed []levels.NodeView, reason string) error {
+	if self := slices.IndexFunc(removed, func(node levels.NodeView) bool { return node.Self }); self >= 0 {
+		return newFailure(exitRefused, fmt.Errorf("apply: the file does not list this node, %s", removed[self].Node),
+			"run cssc apply on a node that the file lists")
+	}
+	for _, node := range removed {
 		err := a.follow(ctx, agent, request{Kind: levels.OperationShutdown, Node: node.Node, Mode: levels.ModeNoboot, Reason: reason})
 		if err != nil {
 			return err
@@ -163,64 +230,4 @@ func (a *app) stopRemoved(ctx context.Context, agent *connection, status *levels
 	}
 
 	return nil
-}
-
-// followApplied prints the progress, and waits until all reachable nodes have the file and their
-// votes. The agent may restart during the wait.
-func (a *app) followApplied(ctx context.Context, before uint64) error {
-	ctx, cancel := a.limited(ctx, applyTimeout)
-	defer cancel()
-	printed := ""
-	isDone := func(status *levels.Status) bool {
-		if status.Generation <= before {
-			return false
-		}
-		progress, done := appliedProgress(status)
-		if progress != printed && !a.asJSON {
-			a.printf("%s\n", printable(progress))
-		}
-		printed = progress
-
-		return done
-	}
-	err := pollStatus(ctx, a.status, isDone)
-	for errors.Is(err, dbusapi.ErrNoBus) && sleep(ctx, pollInterval) {
-		err = pollStatus(ctx, a.status, isDone)
-	}
-	if err != nil && ctx.Err() != nil {
-		return newFailure(exitTimeout, errors.New("apply: the file was accepted, but not every node has loaded it yet: "+printed),
-			"watch the remaining nodes load it: cssc nodes", "see what a node is waiting for: cssc explain NODE")
-	}
-
-	return err
-}
-
-// appliedProgress describes which nodes have the file and which vote, and reports whether all are
-// done.
-func appliedProgress(status *levels.Status) (progress string, done bool) {
-	var have, wait, vote, pending []levels.NodeID
-	for _, node := range status.Nodes {
-		switch {
-		case node.Unlisted:
-			pending = append(pending, node.Node)
-		case !node.Alive:
-		case node.InStep && (!node.Self || !status.NeedReload):
-			have = append(have, node.Node)
-		default:
-			wait = append(wait, node.Node)
-		}
-		if node.Vote && !node.Unlisted {
-			vote = append(vote, node.Node)
-		}
-		if node.VotePending && node.Alive && !node.OtherCluster {
-			pending = append(pending, node.Node)
-		}
-	}
-	progress = fmt.Sprintf("configuration %d: active on %s", status.Generation, orDash(joinNodes(have)))
-	if len(wait) > 0 {
-		progress += "; pending on " + joinNodes(wait)
-	}
-	progress += "; voters: " + orDash(joinNodes(vote))
-
-	return progress, len(wait) == 0 && len(pending) == 0 && status.Master != ""
 }

@@ -70,12 +70,22 @@ type (
 		Outcome levels.Outcome `json:"outcome"`
 		Reason  string         `json:"reason,omitempty"`
 	}
-	// applyDocument is the output of apply and join: the changes and the number of the active
+	// applyDocument is the output of apply, config rollback and join: the changes and the number of the agreed
 	// configuration.
 	applyDocument struct {
 		Action     string   `json:"action"`
 		Plan       []string `json:"plan"`
 		Generation uint64   `json:"generation"`
+		Base       uint64   `json:"base"`
+		// Nodes is empty if the command has not asked them.
+		Nodes []levels.NodeRollout `json:"nodes"`
+	}
+	// configDocument is the output of cssc config show.
+	configDocument struct {
+		levels.ConfigEntry
+
+		Confirmed bool     `json:"confirmed"`
+		Warnings  []string `json:"warnings"`
 	}
 	// keyFileDocument names the written keyring file.
 	keyFileDocument struct {

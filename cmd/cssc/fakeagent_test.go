@@ -35,6 +35,8 @@ type fakeAgent struct {
 	keys    []levels.KeyView
 	// there has the runs of other nodes.
 	there map[levels.NodeID]*levels.RunView
+	// config is nil for an agent that keeps no agreed configuration.
+	config *fakeConfig
 	// refuse is the error of every request, or nil.
 	refuse error
 }

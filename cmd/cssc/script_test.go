@@ -61,6 +61,7 @@ func TestScripts(t *testing.T) {
 			"appears":    scriptAppears,
 			"subscribed": scriptSubscribed,
 			"ended":      scriptEnded,
+			"agreed":     scriptAgreed,
 			"mute":       scriptMute,
 		},
 	})

@@ -373,13 +373,53 @@ nodes[]                                        string
 missing[]                                      string
 ```
 
-## cssc apply, join
+## cssc apply, config rollback, join
+
+*generation* is the agreed generation after the command, and *base* the one that the plan was made for. *nodes* is empty
+after *--dry-run*, *--no-wait* and *cssc join*. The state of a node is _active_, _pending_, _away_ or _failed_. Once the change is
+accepted, the document is also printed if the exit status is not 0.
 
 ; schema: apply
 ```
 action                                         string
 plan[]                                         string
 generation                                     number
+base                                           number
+nodes[]                                        object
+nodes[].node                                   string
+nodes[].state                                  string
+nodes[].generation                             number
+nodes[].detail                                 string, optional
+```
+
+## cssc config show
+
+*confirmed* is false if no majority has answered; the text may then be outdated. *at* is in RFC 3339.
+
+; schema: config
+```
+generation                                     number
+text                                           string
+by                                             string
+reason                                         string, optional
+at                                             string
+changes[]                                      string, optional
+confirmed                                      boolean
+warnings[]                                     string
+```
+
+## cssc config history
+
+; schema: confighistory
+```
+entries[]                                      object
+entries[].generation                           number
+entries[].text                                 string
+entries[].by                                   string
+entries[].reason                               string, optional
+entries[].at                                   string
+entries[].changes[]                            string, optional
+confirmed                                      boolean
 ```
 
 ## cssc keys generate

@@ -338,37 +338,65 @@ result.
   there. Until then it is a cluster of one and starts the master's units, so enable those only afterwards.
 - To change an address, add the new one to the machine, change it in the file, run *cssc apply* _FILE_,
   and remove the old one from the machine.
-- To change a setting, edit the file and run *cssc apply* _FILE_.
+- To change a setting, edit the file and run *cssc apply* _FILE_. *cssc config show* prints the current file.
+- To undo a change, run *cssc config rollback*.
 
 *cssc apply* _FILE_
-	Replace /etc/cssc/cssc.toml on every node with _FILE_ ("-" for standard input) and load it. Every
-	reachable node first checks the file together with its own conf.d. If any node rejects it, nothing
-	changes, and the message names that node. Each node keeps its own _[local]_ table. An absent node
-	fetches the newest file when it returns, provided that it can reach a node at an address and port
-	in its old file. Otherwise, copy the new file to it.
+	Make _FILE_ ("-" for standard input) the agreed configuration, install it as /etc/cssc/cssc.toml on
+	every node, and load it. Every reachable node first checks the file together with its own conf.d. If
+	any node rejects it, nothing changes, and the message names that node. Each node keeps its own
+	_[local]_ table. The change is accepted when a majority of the voters has saved it; it needs no master.
+	Each accepted text has a number, its generation.
 
-	Most changes stop no service and change no role. A running node that _FILE_ removes is first shut down
-	as with *cssc shutdown* _NODE_ *--noboot*, and a node that gets _eligible = false_ gives up its role.
-	Changing the port can cost the master its lease. So can a new _keyring_ path if the files hold different
-	keys on different nodes; this is not checked.
+	Most changes stop no service and change no role; the plan warns of those that do. A running node that
+	_FILE_ removes is first shut down as with *cssc shutdown* _NODE_ *--noboot*. The plan ends with any
+	resource warnings from the eligible nodes. Warnings do not affect the exit status. The plan never shows
+	the values of resource parameters. On a single node, applying a file with several nodes creates the
+	cluster; the agent then restarts once.
 
-	Votes change one at a time. The command returns when every reachable node has the file and its
-	vote. On a single node, applying a file with several nodes creates the cluster; the agent then
-	restarts once.
+	The command waits until every reachable node has loaded the file and started what it adds. With a
+	master it also waits for the votes, which change one at a time. It prints the nodes on which the
+	change is active, and a line "_NODE_: _STATE_: _DETAILS_" for each other node. A node that is away
+	installs the file when it returns. If it can no longer reach any node, run *cssc join* there.
 
-	The plan ends with any resource warnings from the eligible nodes; these do not affect the exit
-	status. It never shows the values of resource parameters.
+	The exit status is 0 if the change is active on every reachable node, and 6 if it is accepted but a
+	node could not install or load the file, or start what it adds. It is 5 if a node is still pending at
+	the time limit, or if the outcome is unknown; *cssc config history* then tells it. If the command is
+	interrupted, run it again: it also reports the nodes if the cluster already has the file.
 
-	The command is refused while another apply or an operation is running, without a master or a
-	majority, while a node runs a release that lacks this command, and for files larger than 180 KiB. If
-	it is interrupted, run it again. *cssc-safety*(7) describes how a change can be lost even though the
-	command succeeds.
+	The command is refused, with status 4, if the configuration has changed since the plan was made,
+	without a majority, if a reachable node cannot write /etc/cssc, if _FILE_ names a keyring with other
+	keys, while nodes of an earlier release remain, and if the file is too large.
 
 	*--dry-run*
 		Have every node check the file, and print the changes and the steps without applying them.
 
-	*--yes*, *--reason* _WORDS_, *--no-wait*
+	*--base* _GENERATION_
+		Refuse unless this is still the agreed generation. A script that edits the output of
+		*cssc config show* passes the generation that it has read.
+
+	*--no-wait*
+		Return when a majority has saved the text, without asking the nodes.
+
+	*--yes*, *--reason* _WORDS_
 		As for operations.
+
+*cssc config show* [_GENERATION_]
+	Print the agreed text of cssc.toml, or an earlier one, as input for *cssc apply*. It contains neither
+	_[local]_ nor the files in conf.d. A warning on standard error says if no majority has confirmed the
+	text, or if it is not active on this node. The text may contain parameters of resources, so the
+	*cssc config* commands need the same authorization as *cssc apply*.
+
+*cssc config history*
+	List the generations that the cluster keeps, the newest first: time, requester, reason, and what
+	changed.
+
+*cssc config rollback* [_GENERATION_]
+	Apply the text of _GENERATION_ again, by default that of the previous one. Plan, output and exit status
+	are those of *cssc apply*. The text becomes a new generation, so a second rollback undoes the first.
+
+	*--dry-run*, *--no-wait*, *--yes*, *--reason* _WORDS_
+		As for *cssc apply*.
 
 *cssc join* _ADDRESS_
 	Add this machine to the cluster of the node at _ADDRESS_, which can be any member: fetch its
@@ -376,6 +404,8 @@ result.
 	host name or by _[local] node_. Services that this machine runs as a cluster of one are first stopped
 	in order. The command is refused if a node with this name is already running, or if this machine is
 	a member of another cluster; see *cssc voter forget*.
+
+	It also brings back a member that was off while the ports or addresses of all other nodes changed.
 
 	*--keyring* _FILE_
 		The keys of the cluster, copied from a member. Default: /etc/cssc/keyring. Pass an empty
@@ -600,11 +630,11 @@ result.
 	Nothing was changed.
 
 *5*
-	The time limit expired. The request may still be in progress.
+	The time limit expired, or the outcome of a change is unknown. The request may still be in progress.
 
 *6*
 	An operator must act: a run was held during the operation, *cssc status --check* found a problem,
-	or a check of *cssc doctor* failed.
+	a check of *cssc doctor* failed, or an accepted configuration has failed on a node.
 
 *130*
 	Interrupted. The agent continues to process the request.

@@ -25,6 +25,9 @@ configuration; on *cssc reload* it keeps the loaded one.
 
 *cssc apply* _FILE_ checks a file, installs it as cssc.toml on every node and loads it. To change
 the files of one node by hand, check them with *cssc verify* and load them with *cssc reload*.
+A cssc.toml that all reachable nodes have loaded becomes the agreed one, which *cssc config show*
+prints and which a returning node installs. If the agreed text replaces an edited file, that file is
+kept beside it, and *cssc status* names it. _[local]_ and conf.d are never replaced.
 
 Files are UTF-8. A byte-order mark, UTF-16 with one, and Windows line ends are accepted.
 

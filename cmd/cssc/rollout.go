@@ -1,0 +1,217 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// returnTimeout limits the wait for a node or a master that was present before an apply. Some changes restart the agents.
+const returnTimeout = 10 * time.Second
+
+// rolloutFollower reports how the nodes take up a configuration that a quorum has saved.
+type rolloutFollower struct {
+	*app
+
+	action string
+	// before is the status before the change.
+	before *levels.Status
+	// isOldAgent is set for an agent of version 0.2, which has no method Rollout.
+	isOldAgent bool
+	// isUnchanged is set if the cluster already had the text. A complete rollout then prints nothing.
+	isUnchanged bool
+}
+
+// rollout is one observation of all nodes.
+type rollout struct {
+	generation uint64
+	nodes      []levels.NodeRollout
+	status     *levels.Status
+}
+
+// reportUnchanged reports an empty plan. It also follows the rollout, which an earlier apply may have left incomplete.
+func (f *rolloutFollower) reportUnchanged(ctx context.Context, document applyDocument, noWait bool) error {
+	if noWait || f.isOldAgent || document.Generation == 0 {
+		return f.showApplied(document)
+	}
+	if f.isUnchanged = true; !f.asJSON {
+		f.printf("%s", noChanges)
+	}
+
+	return f.report(ctx, document, false)
+}
+
+// report prints the result of a change. It returns an error unless the change is active on every reachable node.
+func (f *rolloutFollower) report(ctx context.Context, document applyDocument, noWait bool) error {
+	switch {
+	case noWait && f.isOldAgent:
+		if status, err := f.status(ctx); err == nil { // the agent may restart
+			document.Generation = status.Generation
+		}
+
+		return f.printResult(document, "")
+	case noWait:
+		return f.printResult(document, "configuration %d: saved by a quorum; it is not known yet where it is active\n", document.Generation)
+	}
+	last, err := f.wait(ctx, document.Generation)
+	document.Generation, document.Nodes = last.generation, last.nodes
+	if printErr := f.printResult(document, "%s", planText("", last.notes())); printErr != nil {
+		return printErr
+	}
+	failed, saved := last.in(levels.RolloutFailed), fmt.Sprintf("%s: configuration %d was accepted", f.action, last.generation)
+	switch {
+	case len(failed) > 0:
+		return newFailure(exitAttention, fmt.Errorf("%s, but has failed on %s", saved, joinNodes(failed)),
+			"details: cssc explain "+string(failed[0]), "return to the previous configuration: cssc config rollback")
+	case errors.Is(err, context.DeadlineExceeded):
+		return newFailure(exitTimeout, fmt.Errorf("%s: the file was accepted, but not every node has loaded it yet: %s", f.action, last.summary()),
+			"watch the remaining nodes load it: cssc nodes", "see what a node is waiting for: cssc explain NODE")
+	case err != nil:
+		return fmt.Errorf("%s, but it is not known where it is active: %w", saved, err)
+	default:
+		return nil
+	}
+}
+
+// wait prints the progress until no node and no vote is pending, and returns the last observation. The agent may restart meanwhile.
+func (f *rolloutFollower) wait(ctx context.Context, generation uint64) (rollout, error) {
+	ctx, cancel := f.limited(ctx, applyTimeout)
+	defer cancel()
+	last, printed := rollout{generation: generation, status: f.before}, ""
+	var missingSince time.Time
+	for {
+		now, err := ask(ctx, f.app, callTimeout, func(ctx context.Context, agent *connection) (rollout, error) {
+			return f.observe(ctx, agent, generation)
+		})
+		if err != nil && ctx.Err() == nil && !isTransient(err) && !isAny(err, dbusapi.ErrNoBus, context.DeadlineExceeded) {
+			return last, err
+		}
+		if err == nil {
+			last = now
+			isSilent := f.asJSON || f.isUnchanged && printed == "" && len(now.in(levels.RolloutActive)) == len(now.nodes)
+			if summary := now.summary(); summary != printed && !isSilent {
+				f.printf("%s\n", printable(summary))
+				printed = summary
+			}
+			if missingSince.IsZero() && now.lacksAnyOf(f.before) {
+				missingSince = time.Now()
+			}
+			if f.isSettled(now) && (!now.lacksAnyOf(f.before) || time.Since(missingSince) > returnTimeout) {
+				return last, nil
+			}
+		}
+		if !sleep(ctx, pollInterval) {
+			return last, ctx.Err()
+		}
+	}
+}
+
+// isSettled reports whether no node is pending, and no vote that a master could change.
+func (f *rolloutFollower) isSettled(now rollout) bool {
+	awaitsVotes := now.hasPendingVotes() && now.status.Master != "" && !f.isUnchanged && len(now.in(levels.RolloutFailed)) == 0
+
+	return len(now.in(levels.RolloutPending)) == 0 && !awaitsVotes
+}
+
+// observe reads the status after the rollout, so that its votes are those of a loaded configuration.
+func (f *rolloutFollower) observe(ctx context.Context, agent *connection, generation uint64) (now rollout, err error) {
+	if now.generation = generation; !f.isOldAgent {
+		if now.nodes, err = agent.Rollout(ctx, generation); err != nil {
+			return now, err
+		}
+	}
+	if now.status, err = agent.Status(ctx); err != nil || !f.isOldAgent {
+		return now, err
+	}
+	if now.status.Generation <= f.before.Generation {
+		return now, levels.ErrTryAgain
+	}
+	now.generation, now.nodes = now.status.Generation, rolloutFromStatus(now.status)
+
+	return now, nil
+}
+
+// rolloutFromStatus derives the rollout from the hashes of the settings, which is all that an agent of version 0.2 knows.
+func rolloutFromStatus(status *levels.Status) (nodes []levels.NodeRollout) {
+	for _, node := range status.Nodes {
+		state := levels.RolloutPending
+		switch {
+		case node.Unlisted:
+			continue
+		case !node.Alive:
+			state = levels.RolloutAway
+		case node.InStep && (!node.Self || !status.NeedReload):
+			state = levels.RolloutActive
+		}
+		nodes = append(nodes, levels.NodeRollout{Node: node.Node, State: state})
+	}
+
+	return nodes
+}
+
+// in returns the nodes in a state. A state of a later release counts as pending.
+func (r rollout) in(wanted levels.RolloutState) (names []levels.NodeID) {
+	final := []levels.RolloutState{levels.RolloutActive, levels.RolloutAway, levels.RolloutFailed}
+	for _, node := range r.nodes {
+		if node.State == wanted || wanted == levels.RolloutPending && !slices.Contains(final, node.State) {
+			names = append(names, node.Node)
+		}
+	}
+
+	return names
+}
+
+func (r rollout) hasPendingVotes() bool {
+	return slices.ContainsFunc(r.status.Nodes, func(node levels.NodeView) bool {
+		return node.Unlisted || node.VotePending && node.Alive && !node.OtherCluster
+	})
+}
+
+// lacksAnyOf reports whether a node is away, or the cluster without a master, that was not so before.
+func (r rollout) lacksAnyOf(before *levels.Status) bool {
+	away := r.in(levels.RolloutAway)
+
+	return before.Master != "" && r.status.Master == "" ||
+		slices.ContainsFunc(before.Nodes, func(node levels.NodeView) bool { return node.Alive && slices.Contains(away, node.Node) })
+}
+
+// summary returns the line of progress, which scripts may read.
+func (r rollout) summary() string {
+	var voters []levels.NodeID
+	for _, node := range r.status.Nodes {
+		if node.Vote && !node.Unlisted {
+			voters = append(voters, node.Node)
+		}
+	}
+
+	return fmt.Sprintf("configuration %d: active on %s%s; voters: %s", r.generation, orDash(joinNodes(r.in(levels.RolloutActive))),
+		optional("; pending on ", joinNodes(r.in(levels.RolloutPending))), orDash(joinNodes(voters)))
+}
+
+// notes returns a line for each node on which the change is not active, and for what else remains.
+func (r rollout) notes() (lines []string) {
+	newest := r.generation
+	for _, node := range r.nodes {
+		newest = max(newest, node.Generation)
+		detail := node.Detail
+		if node.State == levels.RolloutAway && detail == "" {
+			detail = "it installs the configuration when it returns"
+		}
+		if node.State != levels.RolloutActive {
+			lines = append(lines, fmt.Sprintf("%s: %s%s", node.Node, node.State, optional(": ", detail)))
+		}
+	}
+	if newest > r.generation {
+		lines = append(lines, fmt.Sprintf("configuration %d has replaced it meanwhile; see: cssc config history", newest))
+	}
+	if len(r.nodes) > 0 && r.status.Master == "" && r.hasPendingVotes() {
+		lines = append(lines, "the votes change when the cluster has a master; see: cssc explain")
+	}
+
+	return lines
+}

@@ -4,15 +4,20 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/disk"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // TestFullRunRejectsRequestsAndRecovers checks that a full /run refuses requests but applies observations, and that
@@ -173,6 +178,178 @@ func TestBadConfigurationAtTheStart(t *testing.T) {
 			w.t.Errorf("term %d, problems %q; want the mistake named and term 1", status.Term, status.Problems)
 		}
 		r.end()
+	})
+}
+
+// testDisk is the store of a running agent on a disk that can become slow, read-only or frozen.
+type testDisk struct {
+	*faultyStore
+
+	// syncTime is in nanoseconds. Writes wait while isFrozen.
+	syncTime, probes     atomic.Int64
+	isReadOnly, isFrozen atomic.Bool
+}
+
+func (d *testDisk) write(syncs int64, save func() error) error {
+	for d.isFrozen.Load() {
+		time.Sleep(10 * time.Millisecond)
+	}
+	if d.isReadOnly.Load() {
+		return &fs.PathError{Op: "open", Path: "/var/lib/cssc", Err: syscall.EROFS}
+	}
+	time.Sleep(time.Duration(syncs * d.syncTime.Load()))
+
+	return save()
+}
+
+func (d *testDisk) SaveVote(state *election.State) error {
+	return d.write(1, func() error { return d.faultyStore.SaveVote(state) })
+}
+
+func (d *testDisk) SaveDurable(state *store.DurableState) error {
+	return d.write(2, func() error { return d.faultyStore.SaveDurable(state) })
+}
+
+func (d *testDisk) ProbeVote() error {
+	d.probes.Add(1)
+
+	return d.write(1, d.faultyStore.ProbeVote)
+}
+
+// runDiskTest runs a test on a cluster that has formed on test disks.
+func runDiskTest(t *testing.T, scenario func(c *cluster, disks map[levels.NodeID]*testDisk)) {
+	t.Helper()
+	disks := map[levels.NodeID]*testDisk{}
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		time.Sleep(10 * time.Second)
+		scenario(c, disks)
+	}, func(c *cluster) {
+		for id, w := range c.nodes {
+			disks[id] = &testDisk{}
+			w.wrapStore = func(s *faultyStore) Store {
+				disks[id].faultyStore = s
+
+				return disks[id]
+			}
+		}
+	})
+}
+
+// requireDiskProblem waits until all nodes report the disk of a node. It fails if that takes longer than a few probes.
+func (c *cluster) requireDiskProblem(node levels.NodeID, kind levels.ProblemKind, text string) {
+	c.t.Helper()
+	begin := time.Now()
+	for id, w := range c.nodes {
+		w.waitStatus(fmt.Sprintf("%s reports %s", id, kind), func(s *levels.Status) bool {
+			return slices.ContainsFunc(s.Diagnosis, func(p levels.Problem) bool {
+				return p.Kind == kind && p.Node == node && strings.Contains(p.Text, text)
+			})
+		})
+	}
+	if took := time.Since(begin); took > disk.ProbeInterval+15*time.Second {
+		c.t.Errorf("%s was reported after %v", kind, took)
+	}
+}
+
+func (c *cluster) waitNoDiagnosis() {
+	c.t.Helper()
+	for _, w := range c.nodes {
+		w.waitStatus("no problem", func(s *levels.Status) bool { return len(s.Diagnosis) == 0 })
+	}
+}
+
+// TestTakeoverWithSlowDisks requires a lasting master in the next term although each sync is slow.
+func TestTakeoverWithSlowDisks(t *testing.T) {
+	for _, takes := range []time.Duration{200 * time.Millisecond, 500 * time.Millisecond, 600 * time.Millisecond, time.Second} {
+		t.Run(takes.String(), func(t *testing.T) {
+			runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
+				for _, d := range disks {
+					d.syncTime.Store(int64(takes))
+				}
+				c.machines().cut("n1")
+				begin := time.Now()
+				c.waitRole("n2", levels.RoleMaster)
+				if took := time.Since(begin); took > testLease*11/10+2*takes {
+					c.t.Errorf("the takeover took %v, want a lease and two syncs", took)
+				}
+				for range 300 {
+					if time.Sleep(300 * time.Millisecond); len(c.servingNodes()) != 1 {
+						c.t.Fatalf("%v after the power cut no master serves", time.Since(begin))
+					}
+				}
+				if term := c.waitRole("n2", levels.RoleMaster).Term; term != 2 {
+					c.t.Errorf("term %d, want 2", term)
+				}
+			})
+		})
+	}
+}
+
+// TestVoterThatCannotSaveIsReported breaks the disk of the vice, then that of the master, while no vote is needed.
+func TestVoterThatCannotSaveIsReported(t *testing.T) {
+	for cause, fault := range map[string]func(*testDisk) *atomic.Bool{
+		"read-only file system": func(d *testDisk) *atomic.Bool { return &d.isReadOnly },
+		"does not return":       func(d *testDisk) *atomic.Bool { return &d.isFrozen },
+	} {
+		runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
+			for _, id := range []levels.NodeID{"n2", "n1"} {
+				fault(disks[id]).Store(true)
+				c.requireDiskProblem(id, levels.ProblemCannotVote, cause)
+				c.waitRole("n3", levels.RoleVice)
+				if id == "n2" {
+					request := levels.OperationRequested{Kind: levels.OperationSwitchover, To: id, By: "test"}
+					if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request); err == nil || !strings.Contains(err.Error(), cause) {
+						c.t.Errorf("switchover to n2 = %v, want it refused: %s", err, cause)
+					}
+				}
+				c.requireSingleMaster(5 * testLease)
+				fault(disks[id]).Store(false)
+				c.waitNoDiagnosis()
+			}
+			if term := c.waitRole("n1", levels.RoleMaster).Term; term != 1 {
+				c.t.Errorf("term %d, want 1", term)
+			}
+		})
+	}
+}
+
+// TestNoMasterNamesTheDisk loses the master while another voter cannot save. The election succeeds when the disk works again.
+func TestNoMasterNamesTheDisk(t *testing.T) {
+	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
+		disks["n3"].isReadOnly.Store(true)
+		c.machines().cut("n1")
+		time.Sleep(5 * testLease)
+		for range 100 {
+			time.Sleep(300 * time.Millisecond)
+			for _, id := range []levels.NodeID{"n2", "n3"} {
+				text := strings.Join(levels.ProblemTexts(c.nodes[id].agent.Status().Diagnosis), "\n")
+				if strings.Contains(text, "UDP") || !strings.Contains(text, "cannot save a vote") {
+					c.t.Fatalf("%s reports:\n%s", id, text)
+				}
+			}
+		}
+		disks["n3"].isReadOnly.Store(false)
+		c.nodes["n2"].waitStatus("a master", func(s *levels.Status) bool { return s.MasterReady })
+	})
+}
+
+// TestSlowDiskIsReported also checks that an idle node probes once a minute, and that a switchover to a slow node is allowed.
+func TestSlowDiskIsReported(t *testing.T) {
+	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
+		before := disks["n2"].probes.Load()
+		if time.Sleep(3 * disk.ProbeInterval); disks["n2"].probes.Load() != before+3 {
+			c.t.Errorf("%d probes in three minutes", disks["n2"].probes.Load()-before)
+		}
+		disks["n2"].syncTime.Store(int64(700 * time.Millisecond))
+		c.requireDiskProblem("n2", levels.ProblemDiskSlow, "needs 700ms to save a vote, the limit is 600ms")
+		request := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", By: "test"}
+		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request); err != nil {
+			c.t.Fatal(err)
+		}
+		c.nodes["n1"].waitStatus("another master", func(s *levels.Status) bool { return s.Term > 1 && s.MasterReady })
+		disks["n2"].syncTime.Store(0)
+		c.waitNoDiagnosis()
 	})
 }
 

@@ -61,7 +61,7 @@ func (l *loop) stepElection(event election.Event) error {
 		}
 	}
 	if result.Persist != nil {
-		l.disk.SaveVote(result.Persist, l.config.Load().ClusterOfOne(), func(err error) {
+		l.disk.SaveVote(result.Persist, func(err error) {
 			if err != nil {
 				_ = l.stepElection(election.PersistFailed{})
 			} else {
@@ -148,7 +148,7 @@ func progressOf(view *levels.View) election.Progress {
 // currentReadiness reports to the election whether this node can take a role.
 func (l *loop) currentReadiness() election.Readiness {
 	return election.Readiness{
-		Qualified: isElectable(l.view) && l.activation.mayTakeRole() && !l.locks.isForgotten(),
+		Qualified: isElectable(l.view) && l.activation.mayTakeRole() && !l.locks.isForgotten() && l.disk.CanSaveVote(),
 		Up:        l.view.State == levels.StateUp || l.view.State == levels.StateShuttingDown, // the vice stays one until it is demoted
 	}
 }

@@ -163,6 +163,7 @@ func (c *common) pushThen(event levels.Event, then func(error)) {
 // setConfig makes the configuration visible, and moves the endpoints to its address.
 func (c *common) setConfig(next *config.Config) {
 	c.config.Store(next)
+	c.disk.SetLease(next.Mastership.CeaseAfter, next.ClusterOfOne())
 	if c.ports.Endpoints != nil {
 		c.ports.Endpoints.Listen(next.Endpoints.Listen)
 	}

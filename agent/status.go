@@ -87,6 +87,9 @@ func (l *loop) localProblem(view *levels.View) levels.Problem {
 	if len(l.leftovers.running) > 0 {
 		return clusterview.DescribeLeftovers(l.leftovers.running)
 	}
+	if !l.disk.CanSaveVote() {
+		return l.disk.VoteProblem()
+	}
 	if obstacle := l.activation.obstacle(); obstacle.Kind != "" && view.Barred == nil {
 		return obstacle
 	}

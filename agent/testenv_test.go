@@ -75,6 +75,8 @@ type testEnv struct {
 	lease   LeaseRecord
 
 	endpoints Endpoints
+	// wrapStore, unless nil, returns the store that the agent gets.
+	wrapStore func(*faultyStore) Store
 	// etc is the directory of the configuration files. If it is empty, config is used.
 	etc string
 	// newKeys and badKeyring are the result of etcFiles.HasNewKeys.
@@ -276,9 +278,13 @@ func (t *testEnv) startAgent() *agentProcess {
 	ctx, stop := context.WithCancel(context.Background())
 	r := &agentProcess{w: t, stop: stop, result: make(chan error, 1), ready: make(chan struct{})}
 	disk := t.newStore()
+	saved := Store(disk)
+	if t.wrapStore != nil {
+		saved = t.wrapStore(disk)
+	}
 	r.agent = New(Options{
 		Ports: Ports{
-			Units: (*fakeUnits)(t), RoleFiles: (*fakeRoleFiles)(t), System: (*fakeSystem)(t), Bus: (*fakeBus)(t), Store: disk,
+			Units: (*fakeUnits)(t), RoleFiles: (*fakeRoleFiles)(t), System: (*fakeSystem)(t), Bus: (*fakeBus)(t), Store: saved,
 			NewPeers: t.newPeers, Lease: t.lease, Endpoints: t.endpoints, Files: t.files(), AskAt: t.askAt,
 			Notify: (*fakeNotify)(t), Clock: t.clock, LeaseClock: t.leaseClock,
 		},

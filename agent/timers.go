@@ -16,6 +16,7 @@ func (l *loop) timerTable() []timers.Timer {
 		{Kind: timers.NoBatch, Deadline: l.systemd.PingDeadline, Wake: l.systemd.PingWake, Run: l.pingWatchdog},
 		{Deadline: l.resync.Deadline, Wake: l.resync.Wake, Run: l.startResync},
 		{Deadline: l.disk.Deadline, Run: l.disk.Retry},
+		{Deadline: l.disk.ProbeDeadline, Run: l.disk.Probe},
 		{Deadline: l.shutdown.deadline, Run: l.shutdown.releaseInhibitorInTime},
 		{Deadline: l.systemd.LineDeadline, Run: l.systemd.SendLine},
 		{

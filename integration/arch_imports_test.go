@@ -67,7 +67,7 @@ func rules() map[string]rule {
 
 		"agent/clusterview": {std: slices.Concat(pure, []string{"unicode/utf8"}), imports: []string{"levels", "agent/config", "serfcmm/election"}},
 
-		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election"}},
+		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "x/sys"}},
 
 		"agent/releasetest": {imports: []string{}},
 

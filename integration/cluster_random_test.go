@@ -3,7 +3,6 @@
 package integration_test
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/history"
 	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 const (
@@ -375,19 +375,13 @@ func (t *testCluster) waitVotes(master *lab.Node) {
 }
 
 // votersRecord is the record of the voters in a state file.
-type votersRecord struct {
-	Term, Version uint64
-	Voters        []struct {
-		Name  string
-		Votes int
-	}
-}
+type votersRecord struct{ election.Record }
 
 // votes returns the votes as "n1:2 n2:1".
 func (r votersRecord) votes() string {
 	votes := make([]string, len(r.Voters))
 	for i, voter := range r.Voters {
-		votes[i] = fmt.Sprintf("%s:%d", voter.Name, voter.Votes)
+		votes[i] = fmt.Sprintf("%s:%d", voter.Node, voter.Votes)
 	}
 	slices.Sort(votes)
 
@@ -396,13 +390,10 @@ func (r votersRecord) votes() string {
 
 func readRecord(t *testing.T, node *lab.Node) (votersRecord, error) {
 	t.Helper()
-	var file struct{ Record votersRecord }
-	text := node.ReadFile(t, "/var/lib/cssc/vote.json")
-	begin := strings.Index(text, "{")
-	if begin < 0 {
-		return file.Record, errors.New("no vote.json")
+	vote, err := loadVote(t, node)
+	if err != nil {
+		return votersRecord{}, err
 	}
-	err := json.NewDecoder(strings.NewReader(text[begin:])).Decode(&file)
 
-	return file.Record, err
+	return votersRecord{vote.Record}, nil
 }

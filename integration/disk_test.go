@@ -4,11 +4,28 @@ package integration_test
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
+
+// loadVote reads a copy of the node's saved vote.
+func loadVote(t *testing.T, node *lab.Node) (*election.State, error) {
+	t.Helper()
+	dir := t.TempDir()
+	for _, name := range []string{"vote.json", "vote.data"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(node.ReadFile(t, "/var/lib/cssc/"+name)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	return store.New(store.Options{RunDir: dir, StateDir: dir}).LoadVote()
+}
 
 // fill boots a node with a small file system at folder and fills it.
 func (n *testNode) fill(folder string) {

@@ -37,7 +37,9 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 	add(n.Barred, ProblemPromoteFailed,
 		cmp.Or(n.Trouble, "promote failed there")+"; wait, or fix the cause and run there: "+retry+" promote", retry+" promote")
 	switch kind := n.ReportedProblem().Kind; kind { //nolint:exhaustive // any other kind is an obstacle, even that of a later release
-	case "", ProblemMemberFailed, ProblemStrayUnits:
+	case "", ProblemMemberFailed, ProblemStrayUnits, ProblemDiskSlow:
+	case ProblemCannotVote:
+		add(true, kind, "it "+n.Trouble+"; make /var/lib/cssc writable there")
 	case ProblemLeftoverUnits:
 		add(true, kind, "it "+n.Trouble+", although it is no longer master; find out what blocks the stop, or reboot it")
 	case ProblemGuardStopped, ProblemUnitsOutdated:

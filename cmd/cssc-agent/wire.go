@@ -133,6 +133,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	now, loadErr := load() // the agent reports the error
 	state := store.New(store.Options{
 		RunDir: s.runDir, StateDir: s.stateDir, Incarnation: incarnation, Machine: machineName(), HistoryRuns: now.Limits.HistoryRuns,
+		Node: string(now.Levels.Node),
 	})
 	watchdog, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {

@@ -67,7 +67,9 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 		return nil, false
 	}
 	text, enough := votesText(status)
-	if enough {
+	if disks := BadDisks(status.Nodes); enough && len(disks) > 0 {
+		text = "votes are not saved in time on " + JoinNodes(disks, ", ")
+	} else if enough {
 		text = fmt.Sprintf("%d of %d voters are alive but do not answer vote requests; check that UDP is open on the cluster port",
 			status.VotersHeard, status.Voters)
 	} else if missing := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Vote && !n.Alive }); len(missing) > 0 {
@@ -75,6 +77,15 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 	}
 
 	return []levels.Problem{levels.NewProblem(levels.ProblemNoQuorum, "no quorum: "+text, "cssc doctor")}, !enough
+}
+
+// BadDisks returns the live nodes that cannot save a vote, or are too slow to. They may be unable to answer in an election.
+func BadDisks(nodes []levels.NodeView) []levels.NodeID {
+	return NodeNames(nodes, func(n levels.NodeView) bool {
+		kind := n.ReportedProblem().Kind
+
+		return n.Alive && (kind == levels.ProblemCannotVote || kind == levels.ProblemDiskSlow)
+	})
 }
 
 // voterProblems lists the differences between the votes and the configuration.

@@ -58,6 +58,7 @@ type State struct {
 	// logErr is why the boot log lacks events, or nil.
 	logErr  error
 	retryAt levels.Instant
+	health  health
 }
 
 // New returns the state of a boot.

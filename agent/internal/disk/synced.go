@@ -12,18 +12,12 @@ import (
 // The vote and the durable state are synced, which may take seconds. So each is saved by a task, one save at a time.
 
 // SaveVote saves the vote state, and then calls then in the loop. The caller begins no other save before that.
-func (d *State) SaveVote(state *election.State, isAlone bool, then func(error)) {
-	d.tasks.Go(func(ctx context.Context) {
-		err := d.store.SaveVote(state)
-		d.tasks.Send(ctx, func() {
-			// A cluster of one continues. Its durable state shares the directory, and reports the problem.
-			d.problems.SetIf(err != nil && !isAlone, "vote", levels.ProblemStateUnwritable,
-				fmt.Sprintf("%v; this node neither votes nor stands for election until it can: make /var/lib/cssc writable", err))
-			if err == nil {
-				d.NoteVote(state)
-			}
-			then(err)
-		})
+func (d *State) SaveVote(state *election.State, then func(error)) {
+	d.runTest(&d.health.save, func() error { return d.store.SaveVote(state) }, func(err error) {
+		if err == nil {
+			d.NoteVote(state)
+		}
+		then(err)
 	})
 }
 
@@ -73,6 +67,9 @@ func (d *State) endSave(state *store.DurableState, err error) {
 	d.writing, d.afterWriting = nil, nil
 	if err != nil {
 		d.unsaved, d.retryAt = true, d.clock().Add(RetryInterval)
+	}
+	if err != nil && !d.problems.Has("var") {
+		d.probeSoon()
 	}
 	d.problems.SetIf(err != nil, "var", levels.ProblemStateUnwritable,
 		fmt.Sprintf("%v; a reboot would forget term %d and qualified=%v: make /var/lib/cssc writable", err, state.Term, state.Qualified))

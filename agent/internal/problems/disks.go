@@ -1,6 +1,27 @@
 package problems
 
-import "github.com/cssc-ha/cssc/levels"
+import (
+	"fmt"
+
+	"github.com/cssc-ha/cssc/levels"
+)
 
 // ApplyPeerDisks reports the other nodes that cannot save a vote, or are too slow to.
-func (*Registry) ApplyPeerDisks([]levels.NodeView) {}
+func (r *Registry) ApplyPeerDisks(nodes []levels.NodeView) {
+	const prefix = "vote of "
+	r.ClearAll(prefix)
+	for i := range nodes {
+		node := &nodes[i]
+		if node.Self || !node.Alive || !node.Vote && !node.Eligible {
+			continue
+		}
+		kind, remedy := node.ReportedProblem().Kind, "make /var/lib/cssc writable there"
+		if kind == levels.ProblemDiskSlow {
+			remedy = "move its /var/lib/cssc to a faster disk, or raise mastership.lease"
+		} else if kind != levels.ProblemCannotVote {
+			continue
+		}
+		text := fmt.Sprintf("%s %s; a takeover may fail: %s", node.Node, node.Trouble, remedy)
+		r.Put(prefix+string(node.Node), levels.NewProblem(kind, text).WithNode(node.Node))
+	}
+}

@@ -213,7 +213,8 @@ func nodes(f Facts) []Result {
 				fmt.Sprintf("on %s: cssc doctor", other.Node),
 				fmt.Sprintf("check that %s is its address, that its node table has the right address for this node, "+
 					"and that the port is open for TCP in both directions", nodeOf(f, other.Node).Address)))
-		case other.Master == "" && f.Agent.Value.Master != "" && nodeOf(f, other.Node).State == levels.StateUp:
+		case other.Master == "" && f.Agent.Value.Master != "" && nodeOf(f, other.Node).State == levels.StateUp &&
+			!cannotVote(nodeOf(f, other.Node)):
 			results = append(results, fail(
 				fmt.Sprintf("%s does not hear the master %s, although it is reachable over TCP: the election uses UDP",
 					other.Node, f.Agent.Value.Master),

@@ -21,6 +21,10 @@ func quorum(f Facts) []Result {
 	reachable, all := levels.CountVotes(a.Nodes)
 	all = max(all, a.Votes)
 	need := all/2 + 1
+	if disks := diagnose.BadDisks(a.Nodes); len(disks) > 0 && a.Master == "" && reachable >= need {
+		return []Result{fail("no master: votes are not saved in time on "+joined(disks),
+			"there, make /var/lib/cssc writable, or move it to a faster disk", "details: cssc status")}
+	}
 	if master, followers := masterOfOthers(f); a.Master == "" && master != "" {
 		return []Result{failNetwork(f, fmt.Sprintf("this node does not hear the master %s, which %s: the election uses UDP", master, followers),
 			"check that the cluster port is open for UDP in both directions, starting with this node's firewall", "details: cssc explain")}
@@ -73,6 +77,7 @@ func masterOfOthers(f Facts) (master levels.NodeID, followers string) {
 func checkLoss(f Facts, node levels.NodeView) Result {
 	a := f.Agent.Value
 	left, all := diagnose.VotesWithout(a.Nodes, a.Votes, node.Node)
+	unsaved := diagnose.NodeNames(a.Nodes, func(n levels.NodeView) bool { return n.Node != node.Node && n.Vote && cannotVote(n) })
 	enough := 2*left > all
 	name := string(node.Node)
 	words := "if " + name + " is lost: "
@@ -89,6 +94,8 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 	case !enough:
 		return warn(words+fmt.Sprintf("no quorum, %d of %d: no master; only services without a role keep running", left, all),
 			"start the missing voters, or add voters")
+	case node.Node == a.Master && len(unsaved) > 0:
+		return warn(words+"the election may fail, because votes cannot be saved on "+joined(unsaved), "there, make /var/lib/cssc writable")
 	case node.Node != a.Master:
 		return pass("%squorum %d of %d, %s stays master", words, left, all, cmp.Or(a.Master, "no node"))
 	}
@@ -139,7 +146,12 @@ func successors(a Agent, lost levels.NodeID) []levels.NodeID {
 }
 
 func canLead(node levels.NodeView) bool {
-	return node.Alive && node.Eligible && node.Qualified && node.InStep && node.State == levels.StateUp && !diagnose.InBackoff(node)
+	return node.Alive && node.Eligible && node.Qualified && node.InStep && node.State == levels.StateUp && !diagnose.InBackoff(node) &&
+		!cannotVote(node)
+}
+
+func cannotVote(node levels.NodeView) bool {
+	return node.Alive && node.ReportedProblem().Kind == levels.ProblemCannotVote
 }
 
 // successorHints lists for each eligible node why it cannot take over.

@@ -26,6 +26,7 @@ type activationPart struct {
 	startup   *startupPart
 	role      *rolePart
 	unitTasks *unitPart
+	files     *filePart
 
 	units, guard prerequisite
 	// isStaged reports that a reload has given the next configuration to systemd, and not yet to the loop.
@@ -126,6 +127,11 @@ func (a *activationPart) report() {
 func (a *activationPart) mayTakeRole() bool {
 	keepsRole := a.view.Role.Leads() && !a.units.isOverdue && !a.guard.isOverdue
 
+	isMaster := a.role.decision.Role == levels.RoleMaster && !a.role.isNewMaster()
+	if !isMaster && a.files.hasFailed() && a.files.holdsMaster() {
+		return false
+	}
+
 	return (a.role.allowed || a.startup.restored) && (keepsRole || a.isComplete(a.config.Load()))
 }
 
@@ -138,7 +144,7 @@ func (a *activationPart) declinesMaster() bool {
 	case a.view.Role == levels.RoleMaster:
 		return a.guard.isOverdue
 	default:
-		return !a.isComplete(a.config.Load())
+		return !a.isComplete(a.config.Load()) || a.role.isNewMaster() && a.files.holdsMaster()
 	}
 }
 

@@ -84,7 +84,8 @@ type Agent struct {
 	// done is closed when the loop has ended.
 	done chan struct{}
 
-	applied appliedFiles
+	// installing has capacity 1. It holds an entry while a task changes cssc.toml.
+	installing chan struct{}
 	// reloading has capacity 1. It holds an entry while the configuration is loaded.
 	reloading chan struct{}
 
@@ -136,7 +137,7 @@ func New(options Options) *Agent {
 	a := &Agent{
 		options: options, journal: journal.Writer{Handler: options.Journal}, codec: store.NewCodec(), done: make(chan struct{}),
 		inbox: make(chan request, queueSize), calls: make(chan loopCall),
-		applied: appliedFiles{applying: make(chan struct{}, 1)}, reloading: make(chan struct{}, 1),
+		installing: make(chan struct{}, 1), reloading: make(chan struct{}, 1),
 	}
 	a.stale.Store(true) // the first status is not published yet
 

@@ -1,83 +1,17 @@
 package agent
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
-
-// etcFiles are the configuration files of a node. They can end the agent before or after a replacement.
-type etcFiles struct{ w *testEnv }
-
-func (t *testEnv) files() ConfigFiles {
-	if t.etc == "" {
-		return nil
-	}
-
-	return etcFiles{t}
-}
-
-func (f etcFiles) Check(_ context.Context, text string) (config.Config, error) {
-	return config.Check(f.w.etc, text)
-}
-
-func (f etcFiles) HasNewKeys(string) (bool, error) {
-	f.w.mu.Lock()
-	defer f.w.mu.Unlock()
-
-	return f.w.newKeys, f.w.badKeyring
-}
-
-func (f etcFiles) Replace(text string) error {
-	f.w.mu.Lock()
-	before, after := f.w.dieBeforeReplace, f.w.dieAfterReplace
-	f.w.dying = f.w.dying || before || after
-	f.w.mu.Unlock()
-	if before {
-		runtime.Goexit()
-	}
-	err := os.WriteFile(filepath.Join(f.w.etc, "cssc.toml"), []byte(text), 0o600)
-	if after {
-		runtime.Goexit()
-	}
-
-	return err
-}
-
-// askAt sends a request to the node that has the address.
-func (t *testEnv) askAt(ctx context.Context, _, address string, from levels.NodeID, data []byte) ([]byte, error) {
-	node, _, _ := strings.Cut(address, ":")
-	t.network.mu.Lock()
-	box := t.network.asked[election.NodeID(node)]
-	cut := !t.streams && t.network.cut[[2]election.NodeID{election.NodeID(from), election.NodeID(node)}]
-	t.network.mu.Unlock()
-	if box == nil || cut {
-		return nil, levels.ErrUnreachable
-	}
-	answers := make(chan []byte, 1)
-	box <- PeerRequest{From: from, Outside: true, Data: data, Respond: func(answer []byte) error {
-		answers <- answer
-
-		return nil
-	}}
-	select {
-	case answer := <-answers:
-		return answer, nil
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
-}
 
 // TestReloadReadsTheKeyring checks that a bad keyring changes nothing, and that the agent restarts for new keys.
 func TestReloadReadsTheKeyring(t *testing.T) {
@@ -266,7 +200,9 @@ func TestApplyReachesWhoHearsNoMaster(t *testing.T) {
 		if _, err := c.apply("n1", tableOf("[limits]\nhistory_runs = 73\n", "n1", "n2", "n3")); err != nil {
 			t.Fatal(err)
 		}
-		c.nodes["n3"].set(func() { c.nodes["n3"].streams = true })
+		for _, w := range c.nodes {
+			w.set(func() { w.streams = true })
+		}
 		c.holds("n3", "the newest file", historyOf(73))
 		c.network.heal()
 	}, withFiles)
@@ -330,10 +266,6 @@ func TestApplyRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		refuses("a file that n3 refuses", good+"[[component]]\nname = \"a\"\n", `n3: `, levels.ErrInvalid)
-		w := c.nodes["n1"].agent
-		w.applied.applying <- struct{}{}
-		refuses("another apply", good, "another apply runs", levels.ErrOperationInProgress)
-		<-w.applied.applying
 		for id := range c.nodes {
 			if runs := c.nodes[id].agent.config.Load().Limits.HistoryRuns; runs == 71 {
 				t.Errorf("%s has the refused file", id)
@@ -362,16 +294,8 @@ func TestOneNodeBecomesThree(t *testing.T) {
 		t.Log(strings.Join(plan, "\n"))
 		c.restarted("n1")
 		c.waitRole("n1", levels.RoleMaster)
-		var cluster election.ClusterID
-		if err := c.nodes["n1"].agent.callAndWait(c.t.Context(), func(l *loop) { cluster = l.election.machine.View().Cluster }); err != nil {
-			t.Fatal(err)
-		}
 		for _, id := range []levels.NodeID{"n2", "n3"} {
 			w := c.nodes[id]
-			// It was a member before, and n1 has lost its state since.
-			if err := w.agent.changeApplied(func(s *store.AppliedState) { *s = store.AppliedState{Generation: 9999, Cluster: cluster} }); err != nil {
-				t.Fatal(err)
-			}
 			join := levels.JoinRequest{Address: "n1", By: "test"}
 			if _, err := w.agent.Join(c.t.Context(), join); !errors.Is(err, levels.ErrRefused) {
 				t.Fatalf("join of a node that serves: %v, want it refused", err)
@@ -419,53 +343,4 @@ func TestOneNodeBecomesThree(t *testing.T) {
 			w.write("")
 		}
 	})
-}
-
-// TestApplyAfterLostState checks that a file is the newest although only a node that is off remembers the ones before.
-func TestApplyAfterLostState(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitFormed()
-		time.Sleep(2 * time.Second)
-		for _, runs := range []int{71, 72} {
-			if _, err := c.apply("n1", tableOf(fmt.Sprintf("[limits]\nhistory_runs = %d\n", runs), "n1", "n2", "n3")); err != nil {
-				t.Fatal(err)
-			}
-		}
-		c.holds("n3", "the second file", historyOf(72))
-		c.killAgent("n3")
-		for _, id := range []levels.NodeID{"n1", "n2"} {
-			if err := c.nodes[id].agent.changeApplied(func(s *store.AppliedState) { *s = store.AppliedState{} }); err != nil {
-				t.Fatal(err)
-			}
-		}
-		c.killAgent("n1")
-		time.Sleep(10 * testLease)
-		c.lives["n1"] = c.nodes["n1"].startAgent()
-		c.nodes["n1"].waitStatus("a new master", func(s *levels.Status) bool { return s.Master != "" && s.Term > 1 })
-		if _, err := c.apply("n2", tableOf("[limits]\nhistory_runs = 73\n", "n1", "n2", "n3")); err != nil {
-			t.Fatal(err)
-		}
-		c.lives["n3"] = c.nodes["n3"].startAgent()
-		c.holds("n3", "the newest file", historyOf(73))
-	}, withFiles)
-}
-
-// TestMasterTakesNewerFile checks that a node which has missed a file gets it although it is the master now, and that an
-// older one that arrives late does not replace it.
-func TestMasterTakesNewerFile(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitFormed()
-		time.Sleep(2 * time.Second)
-		var cluster election.ClusterID
-		err := c.nodes["n1"].agent.callAndWait(c.t.Context(), func(l *loop) { cluster = l.election.machine.View().Cluster })
-		for _, id := range []levels.NodeID{"n2", "n3"} {
-			err = errors.Join(err, c.nodes[id].agent.installFile(tableOf("[limits]\nhistory_runs = 71\n", "n1", "n2", "n3"), 9999, cluster))
-		}
-		c.holds("n1", "the newer file", historyOf(71))
-		err = errors.Join(err, c.nodes["n1"].agent.installFile(tableOf("", "n1", "n2", "n3"), 9998, cluster))
-		if got := c.nodes["n1"].agent.applied.generation(cluster); err != nil || got != 9999 {
-			t.Errorf("after an older file: generation %d, %v; want 9999", got, err)
-		}
-		c.waitRole("n1", levels.RoleMaster)
-	}, withFiles)
 }

@@ -7,7 +7,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -53,16 +52,13 @@ func (a *Agent) resourceWarnings(ctx context.Context, file []byte) []string {
 	if next.ClusterOfOne() {
 		eligible = []levels.NodeID{next.Levels.Node}
 	}
-	var mutex sync.Mutex
 	nodesOf := map[string][]levels.NodeID{}
-	forEachNode(eligible, func(node levels.NodeID) {
-		warnings := a.validateOn(ctx, node, file)
-		mutex.Lock()
-		defer mutex.Unlock()
+	validate := func(node levels.NodeID) []string { return a.validateOn(ctx, node, file) }
+	for i, warnings := range mapParallel(eligible, maxConcurrentStages, validate) {
 		for _, text := range warnings {
-			nodesOf[text] = append(nodesOf[text], node)
+			nodesOf[text] = append(nodesOf[text], eligible[i])
 		}
-	})
+	}
 	var lines []string
 	for _, text := range slices.Sorted(maps.Keys(nodesOf)) {
 		slices.Sort(nodesOf[text])

@@ -9,12 +9,13 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// plan returns the changes and steps, or nil if nothing changes.
+// plan returns the changes, steps and warnings, or nil if nothing changes.
 func (r *applyRun) plan() []string {
 	plan := config.Changes(r.now, r.next)
-	isBehind := func(n levels.NodeView) bool { return n.Alive && !n.InStep }
-	if len(plan)+len(r.removed)+len(r.running) == 0 && sharedFile(&r.now) == string(r.asked.File) &&
-		!slices.ContainsFunc(r.Status().Nodes, isBehind) {
+	current := &r.state.Configuration
+	isAgreed := current.Generation == 0 || current.Digest == config.SharedDigest(r.text)
+	if isAgreed && len(plan)+len(r.removed)+len(r.running) == 0 &&
+		!slices.ContainsFunc(r.checks, func(answer checkResponse) bool { return !answer.IsActive }) {
 		return nil
 	}
 	if len(plan) == 0 {
@@ -23,14 +24,28 @@ func (r *applyRun) plan() []string {
 	if len(r.running) > 0 {
 		plan = append(plan, names(r.running)+": stops its services in order and leaves (shutdown --noboot)")
 	}
-	taking := names(append([]levels.NodeID{r.next.Levels.Node}, r.members...))
-	plan = append(plan, taking+": check the file, put it in force, and keep services and roles")
+	warnings := r.disruptions()
+	step, restart := ": check the file, put it in force, and keep services and roles", "the agent restarts once; no service stops"
+	if len(warnings) > 0 {
+		step, restart = ": check the file and put it in force", "the agent restarts once"
+	}
+	plan = append(plan, names(r.members)+step)
 	if len(r.away) > 0 {
 		plan = append(plan, names(r.away)+": away; gets the file when it returns")
 	}
 	if needsRestart(&r.now, &r.next) {
-		plan = append(plan, "the agent restarts once; no service stops")
+		plan = append(plan, restart)
 	}
+	plan = append(plan, r.memberSteps()...)
+	for _, warning := range append(warnings, r.notices()...) {
+		plan = append(plan, levels.PlanWarning+warning)
+	}
+
+	return cleanPlan(plan)
+}
+
+// memberSteps describes the nodes that leave or join.
+func (r *applyRun) memberSteps() (plan []string) {
 	if gone := append(slices.Clone(r.running), r.removed...); len(gone) > 0 {
 		plan = append(plan, names(gone)+": loses its vote and is no member any more")
 	}
@@ -63,6 +78,98 @@ func (r *applyRun) voterSteps() []string {
 	}
 
 	return []string{fmt.Sprintf("the votes follow one by one, as the nodes answer: %s → %s", names(before), names(after))}
+}
+
+// disruptions describes each change that stops a service or moves a role, or may do so.
+func (r *applyRun) disruptions() []string {
+	warnings := serviceWarnings(&r.now, &r.next)
+	for _, answer := range r.checks { // a node may have loaded an edit
+		for _, warning := range answer.Warnings {
+			if !slices.Contains(warnings, warning) {
+				warnings = append(warnings, warning)
+			}
+		}
+	}
+	for _, holder := range []struct {
+		role levels.Role
+		node levels.NodeID
+	}{{levels.RoleMaster, r.seen.Master}, {levels.RoleVice, r.seen.Vice}} {
+		mayStay := slices.ContainsFunc(r.next.Nodes, func(n config.Node) bool { return n.Name == holder.node && n.Eligible })
+		if holder.node != "" && len(r.next.Nodes) > 0 && !mayStay {
+			warnings = append(warnings, fmt.Sprintf("%s is the %s and may no longer be: it stops the services of that role, "+
+				"and the role moves to another node if there is one", holder.node, holder.role))
+		}
+	}
+	if moved := movedNodes(&r.now, &r.next); len(moved) > 0 {
+		warnings = append(warnings, fmt.Sprintf("the cluster address of %s changes: nodes lose touch until all have loaded the file; "+
+			"if that takes longer than %s, or a firewall blocks the new address, the master stops its services; the vice may change",
+			names(moved), max(r.now.Mastership.RestartGrace, r.now.Mastership.CeaseAfter)))
+	}
+	if now, next := r.now.Mastership, r.next.Mastership; !r.next.ClusterOfOne() && next.CeaseAfter < now.CeaseAfter {
+		warnings = append(warnings, fmt.Sprintf("the master stops its services after %s without an answer from a majority, instead of %s",
+			next.CeaseAfter, now.CeaseAfter))
+	}
+
+	return warnings
+}
+
+// notices describes what else an operator may not expect.
+func (r *applyRun) notices() []string {
+	var notices []string
+	for _, name := range changedResources(&r.now, &r.next) {
+		if slices.ContainsFunc(r.now.Resources, func(old config.Resource) bool { return old.Name == name }) {
+			notices = append(notices, "resource "+name+" changes: it keeps running as it is, and gets the change at its next start")
+		}
+	}
+	for i, answer := range r.checks {
+		if answer.HasEdit {
+			notices = append(notices, string(r.members[i])+": cssc.toml was edited there; the edit is replaced, and kept as cssc.toml.edited-*")
+		}
+	}
+
+	return notices
+}
+
+// serviceWarnings describes the services that stop when a node loads the next configuration.
+func serviceWarnings(now, next *config.Config) []string {
+	var warnings []string
+	removed, moved := config.ChangedAddresses(*now, *next)
+	for _, address := range now.Addresses {
+		if slices.Contains(removed, address.Unit()) {
+			warnings = append(warnings, fmt.Sprintf("address %s is removed from the %s: its connections end",
+				address.IP.Addr(), address.Target.Group))
+		}
+	}
+	for _, address := range moved {
+		warnings = append(warnings, fmt.Sprintf("address %s is removed and added again: its connections may end", address.IP.Addr()))
+	}
+	stopped := config.RemovedResources(*now, *next)
+	for _, resource := range now.Resources {
+		if slices.Contains(stopped, resource.Unit()) {
+			warnings = append(warnings, fmt.Sprintf("resource %s stops on the %s", resource.Name, resource.Target.Group))
+		}
+	}
+	for _, sequence := range levels.Sequences() {
+		if from, to := now.Levels.Sequences[sequence].LevelRange.Top, next.Levels.Sequences[sequence].LevelRange.Top; to < from {
+			warnings = append(warnings, fmt.Sprintf("%s ends at level %s instead of %s: services of the levels above are no longer run by it",
+				sequence, to, from))
+		}
+	}
+
+	return warnings
+}
+
+// movedNodes returns the nodes whose address changes.
+func movedNodes(now, next *config.Config) []levels.NodeID {
+	var moved []levels.NodeID
+	for _, node := range next.Nodes {
+		isMoved := func(old config.Node) bool { return old.Name == node.Name && old.Address != node.Address }
+		if !now.ClusterOfOne() && slices.ContainsFunc(now.Nodes, isMoved) {
+			moved = append(moved, node.Name)
+		}
+	}
+
+	return moved
 }
 
 func names[Node ~string](nodes []Node) string {

@@ -2,270 +2,312 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// ConfigFiles are the configuration files of this node.
-type ConfigFiles interface {
-	// Check returns the configuration that results from a new text of cssc.toml. It returns an error if the agent could
-	// not start with it.
-	Check(ctx context.Context, text string) (config.Config, error)
-	// Replace replaces cssc.toml atomically.
-	Replace(text string) error
-	// HasNewKeys reports whether a keyring file has other keys than the agent uses. It returns an error if the agent could
-	// not start with the file.
-	HasNewKeys(path string) (bool, error)
+const (
+	// minInstallDelay and maxInstallDelay bound the delay before another attempt to install. It doubles with each failure.
+	minInstallDelay = time.Second
+	maxInstallDelay = 16 * time.Second
+	// commitTimeout bounds the master's wait for the others to learn of a commit, commitInterval is the interval of its checks.
+	commitTimeout  = 2 * time.Second
+	commitInterval = 25 * time.Millisecond
+	// holdTimeout bounds the time for which an elected master waits for its configuration.
+	holdTimeout = 30 * time.Second
+
+	topicInstall = "agreed configuration"
+)
+
+// filePart makes the newest committed configuration the active one of this node.
+type filePart struct {
+	*common
+	startup  *startupPart
+	units    *unitPart
+	election *electionPart
+	agreed   *agreedPart
+	// isRestarting, extendLease and beforeInstall are methods of later parts.
+	isRestarting  func() bool
+	extendLease   func()
+	beforeInstall func()
+
+	// installed is the agreed configuration that this node has loaded last. A person may have loaded another text since.
+	installed store.AppliedState
+	// fetched is a committed configuration that has not come by the register, or nil.
+	fetched *installation
+	// ownDigest is that of the last text that an operator has applied on this node.
+	ownDigest string
+
+	// current is the installation that runs or has failed, since the time at which it was first due.
+	current store.AppliedState
+	since   levels.Instant
+	// err is the result of the last attempt. The next one begins at retryAt.
+	err        error
+	retryAt    levels.Instant
+	retryDelay time.Duration
+	isRunning  bool
+	// awaitsUnits reports that no resync has yet seen the units of the installed configuration.
+	awaitsUnits bool
+	// heldSince is the time since which this node is elected and waits for its configuration, or 0. isOverdue reports that it has
+	// waited for holdTimeout.
+	heldSince levels.Instant
+	isOverdue bool
+
+	// digest caches loadedDigest for digestOf, cluster the ID of the cluster as of the last batch.
+	digest   string
+	digestOf *config.Config
+	cluster  election.ClusterID
 }
 
-// appliedFiles is the state of applied files. Its methods are safe for concurrent use.
-type appliedFiles struct {
-	mutex sync.Mutex
-	state store.AppliedState
-	// applying has capacity 1. It holds an entry while this node coordinates an apply.
-	applying chan struct{}
-	// installing is held while cssc.toml is replaced.
-	installing sync.Mutex
+// restore sets the saved state. isLoaded reports that the agent has loaded the files at its start.
+func (f *filePart) restore(saved store.AppliedState, isLoaded bool) {
+	if isLoaded || !saved.Pending {
+		f.installed = store.AppliedState{Generation: saved.Generation, Cluster: saved.Cluster, Digest: saved.Digest}
+	}
 }
 
-// restartDelay delays a restart of the agent, so that the response to the request is sent first.
-const restartDelay = 200 * time.Millisecond
+// loadedDigest identifies the text of the active configuration. It is empty if the agent has no files.
+func (f *filePart) loadedDigest() string {
+	if c := f.config.Load(); c != f.digestOf && f.ports.Files != nil {
+		f.digest, f.digestOf = config.SharedDigest(c.Main), c
+	}
 
-// load reads the state from disk.
-func (f *appliedFiles) load(from Store) (err error) {
-	f.mutex.Lock()
-	defer f.mutex.Unlock()
-	f.state, err = from.LoadApplied()
-
-	return err
+	return f.digest
 }
 
-// isPending reports whether an installed file is not loaded yet.
-func (f *appliedFiles) isPending() bool {
-	f.mutex.Lock()
-	defer f.mutex.Unlock()
-
-	return f.state.Pending
-}
-
-// generation returns the number of the installed file, or 0 if none was applied in this cluster.
-func (f *appliedFiles) generation(cluster election.ClusterID) uint64 {
-	f.mutex.Lock()
-	defer f.mutex.Unlock()
-	if s := f.state; s.Cluster == 0 || cluster == 0 || s.Cluster == cluster {
-		return s.Generation
+// generation returns the number of the installed configuration, or 0 if that belongs to another cluster.
+func (f *filePart) generation() uint64 {
+	if f.installed.Cluster == 0 || f.cluster == 0 || f.installed.Cluster == f.cluster {
+		return f.installed.Generation
 	}
 
 	return 0
 }
 
-// newestGeneration returns the highest generation that this node has installed or staged.
-func (f *appliedFiles) newestGeneration(cluster election.ClusterID) uint64 {
-	newest := f.generation(cluster)
-	f.mutex.Lock()
-	defer f.mutex.Unlock()
-	if staged := f.state.Staged; staged != nil {
-		newest = max(newest, staged.Generation)
-	}
-
-	return newest
+// isBehind reports whether this node has yet to install a configuration.
+func (f *filePart) isBehind(c *agreed.Configuration) bool {
+	return f.ports.Files != nil && c.Generation != 0 && (c.Generation != f.generation() || c.Digest != f.installed.Digest)
 }
 
-// changeApplied changes the state on disk, and then in memory.
-func (a *Agent) changeApplied(change func(*store.AppliedState)) error {
-	a.applied.mutex.Lock()
-	defer a.applied.mutex.Unlock()
-	next := a.applied.state
-	change(&next)
-	if err := a.options.Ports.Store.SaveApplied(next); err != nil {
-		return err
-	}
-	a.applied.state = next
-
-	return nil
-}
-
-// sharedFile returns the text of the active cssc.toml without [local].
-func sharedFile(c *config.Config) string {
-	shared, _ := config.SplitLocal(c.Main)
-
-	return shared
-}
-
-// withOwnLocal adds this node's own [local].
-func withOwnLocal(c *config.Config, shared string) string {
-	_, local := config.SplitLocal(c.Main)
-
-	return config.JoinLocal(shared, local)
-}
-
-// checkFile checks the text of an applied file together with this node's own settings.
-func (a *Agent) checkFile(ctx context.Context, shared string) (config.Config, error) {
-	files, c := a.options.Ports.Files, a.config.Load()
-	if files == nil || c == nil {
-		return config.Config{}, fmt.Errorf("%w: this agent cannot replace its configuration", levels.ErrRefused)
-	}
-	next, err := files.Check(ctx, withOwnLocal(c, shared))
-	if err == nil {
-		if problems := append(config.Verify(next, 0, 0), config.VerifyComponents(next)...); len(problems) > 0 {
-			err = &config.InvalidError{Problems: problems}
+// target returns the committed configuration that this node must install, or nil.
+func (f *filePart) target() *agreed.Configuration {
+	var best *agreed.Configuration
+	if state := f.agreed.committed; state != nil && f.agreed.exists() && f.isBehind(&state.Configuration) {
+		// The generation falls only if an operator has founded the cluster again. Otherwise this copy of the register is outdated.
+		if c := &state.Configuration; c.Generation > f.generation() || f.election.machine.IsCurrent() && f.hasMaster() {
+			best = c
 		}
 	}
-	if err != nil {
-		return next, fmt.Errorf("%w: %s", levels.ErrInvalid, strings.ReplaceAll(err.Error(), "\n", "; "))
+	if c := f.fetched; c != nil && c.cluster == f.cluster && c.Generation > f.generation() && (best == nil || c.Generation > best.Generation) {
+		best = &c.Configuration
 	}
 
-	return next, nil
+	return best
 }
 
-// installFile replaces cssc.toml and returns when that is on disk; the loop then loads the file. After a crash before
-// that, this node requests the file again. If a newer file has come meanwhile, that one stays.
-func (a *Agent) installFile(shared string, generation uint64, cluster election.ClusterID) error {
-	a.applied.installing.Lock()
-	defer a.applied.installing.Unlock()
-	if generation < a.applied.generation(cluster) {
-		return nil
-	}
-	if err := a.options.Ports.Files.Replace(withOwnLocal(a.config.Load(), shared)); err != nil {
-		return fmt.Errorf("%w: the configuration file cannot be replaced: %s", levels.ErrRefused, err.Error())
-	}
+func (f *filePart) hasMaster() bool { return f.election.master() != "" }
 
-	return a.changeApplied(func(s *store.AppliedState) {
-		*s = store.AppliedState{Generation: generation, Cluster: cluster, Pending: true}
-	})
+// isOutstanding reports whether a committed configuration is not active yet.
+func (f *filePart) isOutstanding() bool { return f.target() != nil }
+
+func (f *filePart) isForbidden(c *agreed.Configuration) bool {
+	return !f.config.Load().Security.RemoteApply && c.Digest != f.ownDigest
 }
 
-// loadInstalled loads an installed file. It tries again until that succeeds.
-func (l *loop) loadInstalled(now levels.Instant) {
-	l.files.applied.mutex.Lock()
-	installed := l.files.applied.state
-	l.files.applied.mutex.Unlock()
-	if !installed.Pending || l.tasks.IsRunning(callLoadFile) || now < l.files.loadAt || !l.startup.acceptsRequests || l.restart.requested {
+// holdsMaster reports whether this node must not begin to serve, because it stores a configuration that it has not loaded.
+func (f *filePart) holdsMaster() bool {
+	c := &f.agreed.stored().Configuration
+	if f.isBehind(c) && !f.isForbidden(c) && (c.Digest != f.loadedDigest() || f.isRunning && f.current.Digest != c.Digest) {
+		return true
+	}
+
+	return f.awaitsUnits
+}
+
+// hasFailed reports whether the last attempt to install has failed, or has kept a master waiting for too long.
+func (f *filePart) hasFailed() bool { return f.err != nil || f.isOverdue }
+
+// newInstallation returns the work for a configuration of a cluster.
+func (f *filePart) newInstallation(c agreed.Configuration, cluster election.ClusterID) *installation {
+	after := f.generation()
+	if f.installed.Digest == "" {
+		after = 0
+	}
+	unedited := append(f.agreed.stored().DigestsAfter(after), f.installed.Digest, config.SharedDigest(""))
+
+	return &installation{Configuration: c, cluster: cluster, unedited: unedited}
+}
+
+func (f *filePart) deadline() levels.Instant {
+	held := timers.If(f.heldSince != 0 && !f.isOverdue, f.heldSince.Add(holdTimeout))
+
+	return min(held, timers.If(f.mayBegin() && f.isOutstanding(), f.retryAt))
+}
+
+func (f *filePart) mayBegin() bool {
+	return !f.isRunning && f.startup.acceptsRequests && !f.isRestarting()
+}
+
+func (l *loop) followFiles(now levels.Instant) { l.files.follow(now, l.awaitsConfiguration()) }
+
+// follow begins the installation that is due. isHeld reports that this node is elected and waits for it.
+func (f *filePart) follow(now levels.Instant, isHeld bool) {
+	if f.ports.Files == nil {
 		return
 	}
-	l.files.loadAt = now.Add(loadFilePause)
-	l.tasks.Call(tasks.Call{Name: callLoadFile, Timeout: l.units.reloadTimeout()}, func(ctx context.Context) error {
-		restarts, err := l.agent.reload(ctx)
-		if err != nil || restarts { // the next process loads it again
-			return err
+	f.cluster = f.election.machine.State().Cluster
+	if !isHeld {
+		f.heldSince = 0
+	} else if f.heldSince == 0 {
+		f.heldSince = now
+	}
+	f.isOverdue = f.isOverdue && f.holdsMaster() || isHeld && now >= f.heldSince.Add(holdTimeout)
+	c := f.target()
+	if c == nil {
+		f.err, f.fetched = nil, nil
+	}
+	if c == nil || !f.mayBegin() {
+		return
+	}
+	if next := (store.AppliedState{Generation: c.Generation, Cluster: f.cluster, Digest: c.Digest}); next != f.current {
+		f.current, f.since, f.err, f.retryAt, f.retryDelay = next, now, nil, now, minInstallDelay
+		if f.election.hasLease() && f.movesNodes(c) {
+			f.extendLease()
 		}
+	}
+	switch {
+	case now < f.retryAt:
+	case f.movesNodes(c) && now < f.since.Add(commitTimeout) && f.awaitsOthers():
+		f.retryAt = now.Add(commitInterval)
+	default:
+		work := f.newInstallation(*c, f.cluster)
+		work.isForbidden = f.isForbidden(c)
+		f.begin(work)
+	}
+}
 
-		return l.agent.changeApplied(func(s *store.AppliedState) {
-			// Another file that was installed meanwhile is still to be loaded.
-			s.Pending = s.Generation != installed.Generation || s.Cluster != installed.Cluster
-		})
+// movesNodes reports whether a configuration has another address for a node. The nodes then lose touch until all have loaded it.
+func (f *filePart) movesNodes(c *agreed.Configuration) bool {
+	active := f.config.Load()
+
+	return !active.ClusterOfOne() && slices.ContainsFunc(active.Nodes, func(node config.Node) bool {
+		return len(c.Addresses[node.Name]) > 0 && c.Addresses[node.Name][0] != node.Address
 	})
 }
 
-// loadFilePause is the delay before another attempt to load an installed file.
-const loadFilePause = 2 * time.Second
+// awaitsOthers reports whether a node may need this one to learn of the commit.
+func (f *filePart) awaitsOthers() bool {
+	seen := f.election.machine.View()
 
-// needsRestart reports whether the agent must restart to load the next configuration.
-func needsRestart(now, next *config.Config) bool {
-	return now.ClusterOfOne() && !next.ClusterOfOne() ||
-		!next.ClusterOfOne() && (now.Security.Keyring != next.Security.Keyring || now.Security.Insecure != next.Security.Insecure)
-}
-
-// restart schedules a restart of the agent. Its role and services stay.
-func (a *Agent) restart(ctx context.Context) error {
-	return a.callAndWait(ctx, func(l *loop) {
-		if l.restart.at == 0 {
-			l.restart.at = l.ports.Clock().Add(restartDelay)
-		}
+	return (seen.Master == "" || f.election.hasLease()) && slices.ContainsFunc(seen.Peers, func(peer election.PeerView) bool {
+		return peer.Alive && !peer.Outdated && (!peer.Committed || !peer.Stamp.IsSameWrite(seen.Stamp))
 	})
 }
 
-// filePart loads applied configuration files and asks other nodes for newer ones.
-type filePart struct {
-	applied *appliedFiles
-	loadAt  levels.Instant
-	// loadedGeneration is the newest generation that the agent has loaded.
-	loadedGeneration uint64
-	// askAt is the time of the next request to another node, and asked the number of nodes asked in turn since the last
-	// change of the master.
-	askAt levels.Instant
-	asked int
-	// master is the master that was known last, and sinceMaster the time.
-	master      levels.NodeID
-	sinceMaster levels.Instant
+func (f *filePart) begin(work *installation) {
+	f.isRunning = true
+	f.beforeInstall()
+	before := f.config.Load()
+	f.tasks.Run(f.units.reloadTimeout(), func(ctx context.Context) tasks.Result {
+		err := f.agent.install(ctx, work, func(l *loop) { l.files.noteInstalled(work, before) })
+
+		return func() { f.end(work, err) }
+	})
 }
 
-// askSoon makes a node that has started or returned ask at once, or if it finds no master, after masterlessDelay.
-func (f *filePart) askSoon(now levels.Instant) { f.askAt, f.sinceMaster = now, now }
+// noteInstalled records that a configuration is active. before was the active one when its installation began.
+func (f *filePart) noteInstalled(work *installation, before *config.Config) {
+	f.installed, f.err = work.record(), nil
+	if f.config.Load() != before {
+		f.awaitsUnits = true
+		f.resync.Request()
+	}
+	f.publisher.NoteChange(true)
+}
 
-// followFiles loads, requests and removes what the applied files require.
-func (l *loop) followFiles(now levels.Instant) {
-	l.loadInstalled(now)
-	l.requestFile(now)
-	l.dropUnlisted()
-	if l.restart.at != 0 && now >= l.restart.at && !l.restart.requested {
-		l.journal.Log(journal.Election, "topic", "restart", "text", "the agent restarts to take up its configuration; services and roles stay")
-		l.restart.requestGrant()
+func (f *filePart) end(work *installation, err error) {
+	f.isRunning = false
+	if f.installed == work.record() { // after an error, the next agent process repeats the installation
+		f.problems.Check("installed configuration", levels.ProblemStateUnwritable, err)
+	} else if !errors.Is(err, errRestarting) {
+		f.err, f.retryAt, f.retryDelay = err, f.ports.Clock().Add(f.retryDelay), min(2*f.retryDelay, maxInstallDelay)
 	}
 }
 
-// activeGeneration is the generation of the loaded file. It ignores an installed file that is not loaded yet.
-func (f *filePart) activeGeneration(cluster election.ClusterID) uint64 {
-	newest := f.applied.generation(cluster)
-	f.applied.mutex.Lock()
-	defer f.applied.mutex.Unlock()
-	if !f.applied.state.Pending {
-		f.loadedGeneration = newest
+// noteUnits records that a resync has read the members of the configuration with that marker.
+func (f *filePart) noteUnits(marker string) {
+	if f.awaitsUnits && marker == activeconfig.Marker(f.config.Load()) {
+		f.awaitsUnits = false
 	}
-
-	return f.loadedGeneration
 }
 
-// filesDue is the time at which followFiles acts next.
-func (l *loop) filesDue() levels.Instant {
-	due := l.files.askAt
-	if l.restart.at != 0 && !l.restart.requested {
-		due = min(due, l.restart.at)
+// noteFetched records a committed configuration of another node.
+func (f *filePart) noteFetched(answer fileResponse) {
+	if len(answer.File) > 0 && (f.fetched == nil || f.fetched.Generation < answer.Generation) {
+		f.fetched = &installation{Configuration: answer.configuration(), cluster: election.ClusterID(answer.Cluster)}
 	}
-	l.files.applied.mutex.Lock()
-	defer l.files.applied.mutex.Unlock()
-	if l.files.applied.state.Pending && !l.tasks.IsRunning(callLoadFile) && l.startup.acceptsRequests {
-		due = min(due, l.files.loadAt)
+}
+
+func (f *filePart) noteOwnApply(digest string) { f.ownDigest = digest }
+
+// installedText returns the text of the installed configuration, if this node still has it.
+func (f *filePart) installedText() (text string, isKnown bool) {
+	if f.generation() == 0 {
+		return "", false
+	}
+	for _, c := range f.agreed.stored().Configurations() {
+		if c.Digest == f.installed.Digest {
+			return c.Text, true
+		}
 	}
 
-	return due
+	return sharedFile(f.config.Load()), f.installed.Digest == "" || f.installed.Digest == f.loadedDigest()
+}
+
+// failure says why the last attempt has failed.
+func (f *filePart) failure() string {
+	return fmt.Sprintf("generation %d of the configuration cannot be installed: %s",
+		f.current.Generation, strings.ReplaceAll(f.err.Error(), "\n", " "))
+}
+
+// report sets the problem of a node whose active configuration is not the agreed one.
+func (f *filePart) report() {
+	const apply = "cssc apply /etc/cssc/cssc.toml"
+	switch f.problems.Clear(topicInstall); {
+	case f.err != nil:
+		f.problems.Set(topicInstall, levels.ProblemConfigNotInstalled, f.failure()+"; the agent tries again", "cssc config show")
+	case f.isRunning || f.isOutstanding() || f.config.Load().ClusterOfOne() || f.generation() == 0 || f.installed.Digest == "":
+	case f.installed.Digest != f.loadedDigest():
+		f.problems.Set(topicInstall, levels.ProblemConfigDiffers, fmt.Sprintf("this node has loaded an edited cssc.toml, not generation %d "+
+			"of the cluster; load the same text on the other nodes, or run: %s; to see the agreed text: cssc config show",
+			f.installed.Generation, apply), apply, "cssc config show")
+	}
 }
 
 // dropUnlisted removes unlisted nodes that have no vote.
 func (l *loop) dropUnlisted() {
 	c := l.config.Load()
-	for _, node := range c.Nodes {
-		if node.Unlisted && !l.election.hasVote(node.Name) {
-			next := *c
-			next.Nodes = nil
-			for _, other := range c.Nodes {
-				if !other.Unlisted {
-					next.Nodes = append(next.Nodes, other)
-				}
-			}
-			l.applyConfig(&next)
-
-			return
-		}
+	isGone := func(node config.Node) bool { return node.Unlisted && !l.election.hasVote(node.Name) }
+	if slices.ContainsFunc(c.Nodes, isGone) {
+		next := *c
+		next.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), isGone)
+		l.applyConfig(&next)
 	}
 }
 
 // hasVote reports whether the voter record lists the node.
 func (e *electionPart) hasVote(node levels.NodeID) bool {
-	for _, voter := range e.machine.View().Record.Voters {
-		if voter.Node == election.NodeID(node) {
-			return true
-		}
-	}
-
-	return false
+	return slices.ContainsFunc(e.machine.View().Record.Voters, func(v election.Voter) bool { return v.Node == election.NodeID(node) })
 }

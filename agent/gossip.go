@@ -61,7 +61,7 @@ func (g *gossipPart) noteChange() { g.changed, g.version = true, g.version+1 }
 
 // publish publishes the state of this node if it has changed.
 func (g *gossipPart) publish(state levels.GossipState) {
-	if state != g.published {
+	if state.FileDigest = g.files.loadedDigest(); state != g.published {
 		g.published = state
 		g.peers.PublishState(state)
 	}
@@ -74,10 +74,8 @@ func (g *gossipPart) rejoin(levels.Instant) {
 		return
 	}
 	_ = g.election.step(election.JoinRequested{})
-	g.tasks.Call(tasks.Call{Name: callJoin, Timeout: resyncTimeout, Then: func(err error) {
-		g.left = err != nil
-		g.files.askSoon(g.ports.Clock())
-	}}, func(ctx context.Context) error { return problems.Wrap(g.peers.Join(ctx), "join the cluster") })
+	g.tasks.Call(tasks.Call{Name: callJoin, Timeout: resyncTimeout, Then: func(err error) { g.left = err != nil }},
+		func(ctx context.Context) error { return problems.Wrap(g.peers.Join(ctx), "join the cluster") })
 }
 
 // serve keeps the connection to the other nodes open and answers their requests, until the loop ends.

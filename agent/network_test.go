@@ -27,6 +27,11 @@ type network struct {
 	news   map[election.NodeID]chan struct{} // of capacity 1, never closed
 	// stuck holds gossip states that replace the present ones.
 	stuck map[levels.NodeID]levels.GossipState
+	// tables are the addresses that each node has loaded. With checksTables, two nodes reach each other only if they agree on theirs.
+	tables       map[election.NodeID]map[election.NodeID]string
+	checksTables bool
+	// outside counts the requests to an address.
+	outside int
 
 	questions
 }
@@ -34,6 +39,7 @@ type network struct {
 func newNetwork() *network {
 	return &network{
 		boxes: map[election.NodeID]chan election.Message{}, cut: map[[2]election.NodeID]bool{},
+		tables:       map[election.NodeID]map[election.NodeID]string{},
 		gossipStates: map[levels.NodeID]levels.GossipState{}, newest: map[levels.NodeID]int{}, news: map[election.NodeID]chan struct{}{},
 	}
 }
@@ -57,8 +63,33 @@ func (t *testEnv) newPeers(c config.Config) (Peers, error) {
 		t.network.news[self] = make(chan struct{}, 1)
 	}
 	t.network.listen(self)
+	t.network.setTable(c)
 
 	return &fakePeers{network: t.network, self: self, box: t.network.boxes[self]}, nil
+}
+
+// setTable records the addresses of a node's configuration. The caller holds the lock.
+func (n *network) setTable(c config.Config) {
+	table := map[election.NodeID]string{}
+	for _, node := range c.Nodes {
+		table[election.NodeID(node.Name)] = node.Address
+	}
+	n.tables[election.NodeID(c.Levels.Node)] = table
+}
+
+// isCut reports whether nothing gets from one node to another. The caller holds the lock.
+func (n *network) isCut(from, to election.NodeID) bool {
+	a, b := n.tables[from], n.tables[to]
+
+	return n.cut[[2]election.NodeID{from, to}] || n.checksTables && (a[from] != b[from] || a[to] != b[to])
+}
+
+func (p *fakePeers) Reconfigure(c config.Config) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.setTable(c)
+
+	return nil
 }
 
 func (p *fakePeers) Run(ctx context.Context) error {
@@ -70,7 +101,7 @@ func (p *fakePeers) Run(ctx context.Context) error {
 func (p *fakePeers) Send(message election.Message) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.cut[[2]election.NodeID{p.self, message.To}] || p.boxes[message.To] == nil {
+	if p.isCut(p.self, message.To) || p.boxes[message.To] == nil {
 		return
 	}
 	select {
@@ -114,11 +145,14 @@ func (p *fakePeers) GossipStates() []levels.GossipState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var seen []levels.GossipState
-	for _, id := range []levels.NodeID{"n1", "n2", "n3"} {
+	for _, id := range []levels.NodeID{"n1", "n2", "n3", "n4"} {
+		if id == "n4" && p.tables[p.self]["n4"] == "" {
+			continue
+		}
 		state, known := p.gossipStates[id]
 		name := election.NodeID(id)
 		state.Node, state.Left = id, p.left[name]
-		state.Alive = known && p.boxes[name] != nil && !state.Left && !p.cut[[2]election.NodeID{name, p.self}]
+		state.Alive = known && p.boxes[name] != nil && !state.Left && !p.isCut(name, p.self)
 		if old, late := p.stuck[id]; late && name != p.self {
 			state = old
 		}
@@ -135,8 +169,7 @@ func (p *fakePeers) Changed() <-chan struct{} {
 	return p.news[p.self]
 }
 
-func (p *fakePeers) Problems() []string              { return nil }
-func (p *fakePeers) Reconfigure(config.Config) error { return nil }
+func (p *fakePeers) Problems() []string { return nil }
 func (p *fakePeers) Keys(context.Context, levels.KeyRequest) ([]levels.KeyView, error) {
 	return nil, nil
 }
@@ -184,7 +217,7 @@ func (p *fakePeers) Call(ctx context.Context, node levels.NodeID, data []byte) (
 	p.mu.Lock()
 	box := p.asked[target]
 	away := p.boxes[target] == nil || box == nil || p.left[target] || p.left[p.self]
-	cut := p.cut[[2]election.NodeID{p.self, target}] || p.cut[[2]election.NodeID{target, p.self}]
+	cut := p.isCut(p.self, target) || p.isCut(target, p.self)
 	unknown := p.released && strings.Contains(string(data), `"ask":"takeover"`)
 	if !away && !cut {
 		p.seen = append(p.seen, string(data))

@@ -33,11 +33,11 @@ type loop struct {
 	// Only its own methods assign the fields of a part. A part may use those above it.
 	responses  responseCache
 	backoff    backoffText
-	files      filePart
 	startup    startupPart
 	units      unitPart
 	election   electionPart
 	agreed     agreedPart
+	files      filePart
 	keys       keyPart
 	locks      lockPart
 	presence   presencePart
@@ -50,6 +50,9 @@ type loop struct {
 	leftovers  leftoverPart
 	restart    restartPart
 	leave      leavePart
+	adoption   adoptionPart
+	catchUp    catchUpPart
+	rollout    rolloutPart
 	strays     strayPart
 	probes     probePart
 	clusterOps clusterOpsPart
@@ -80,18 +83,21 @@ func (l *loop) connectParts() {
 	})
 	l.resync = resync.New(c.ports.Clock, func() bool { return c.view.Run != nil })
 	l.backoff = backoffText{common: c}
-	l.files = filePart{applied: &a.applied}
 	l.startup = startupPart{common: c}
 	l.units = unitPart{common: c, scripts: map[string]levels.Member{}, delayedStarts: map[levels.Target]*delayedStart{}}
 	l.election = electionPart{common: c, step: l.stepElection}
 	l.agreed = agreedPart{common: c, election: &l.election}
+	l.files = filePart{
+		common: c, startup: &l.startup, units: &l.units, election: &l.election, agreed: &l.agreed,
+		isRestarting: l.restart.isPlanned, extendLease: l.restart.extendLease, beforeInstall: l.rollout.begin,
+	}
 	l.keys = keyPart{common: c, election: &l.election, agreed: &l.agreed}
 	l.locks = lockPart{common: c, election: &l.election, agreed: &l.agreed}
 	l.presence = presencePart{common: c, election: &l.election, agreed: &l.agreed}
 	l.role = rolePart{common: c, election: &l.election}
 	l.roleFiles = roleFilePart{common: c, election: &l.election, units: &l.units, exists: map[levels.Role]bool{}}
 	l.gossip = gossipPart{common: c, election: &l.election, agreed: &l.agreed, files: &l.files}
-	l.activation = activationPart{common: c, startup: &l.startup, role: &l.role, unitTasks: &l.units}
+	l.activation = activationPart{common: c, startup: &l.startup, role: &l.role, unitTasks: &l.units, files: &l.files}
 	l.memberSync = memberSyncPart{common: c, startup: &l.startup, activation: &l.activation}
 	l.shutdown = shutdownPart{common: c, startup: &l.startup, units: &l.units}
 	l.leftovers = leftoverPart{
@@ -102,6 +108,9 @@ func (l *loop) connectParts() {
 		common: c, election: &l.election, role: &l.role, gossip: &l.gossip, shutdown: &l.shutdown, leftovers: &l.leftovers,
 		restart: &l.restart, units: &l.units,
 	}
+	l.adoption = adoptionPart{common: c, election: &l.election, agreed: &l.agreed, files: &l.files, gossip: &l.gossip}
+	l.catchUp = catchUpPart{common: c, election: &l.election, agreed: &l.agreed, files: &l.files, gossip: &l.gossip}
+	l.rollout = rolloutPart{common: c, units: &l.units, files: &l.files, memberSync: &l.memberSync}
 	l.strays = strayPart{common: c, role: &l.role, units: &l.units, roleFiles: &l.roleFiles, leftovers: &l.leftovers}
 	l.probes = probePart{
 		common: c, election: &l.election, role: &l.role, units: &l.units, roleFiles: &l.roleFiles,
@@ -140,13 +149,11 @@ type common struct {
 
 // The names of the calls, which are also the topics of their problems.
 const (
-	callJoin     = "join"
-	callLeave    = "leave"
-	callRelease  = "release"
-	callKill     = "kill"
-	callFile     = "newer file"
-	callLoadFile = "applied file"
-	callStray    = "stop of stray units"
+	callJoin    = "join"
+	callLeave   = "leave"
+	callRelease = "release"
+	callKill    = "kill"
+	callStray   = "stop of stray units"
 	// callConditions loads the conditions of the units on the files of the roles.
 	callConditions = "conditions"
 	callGenerate   = "generated units"

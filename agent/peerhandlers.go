@@ -29,9 +29,13 @@ func (a *Agent) handlers() map[string]handler {
 		methodIdle:           typedHandler(a.handleIdle),
 		methodStatus:         typedHandler(a.handleStatus),
 		methodHistory:        typedHandler(a.handleHistory),
-		methodApply:          typedHandler(a.handleApply),
-		methodStage:          typedHandler(a.handleStage),
-		methodInstall:        typedHandler(a.handleInstall),
+		methodApply:          a.refuseOldApply,
+		methodStage:          a.refuseOldApply,
+		methodInstall:        a.refuseOldApply,
+		methodCheck:          typedHandler(a.handleCheck),
+		methodRemove:         typedHandler(a.handleRemove),
+		methodRollout:        typedHandler(a.handleRollout),
+		methodAnnounce:       typedHandler(a.handleAnnounce),
 		methodFile:           typedHandler(a.handleFile),
 		methodValidate:       typedHandler(a.handleValidate),
 		methodTakeover:       typedHandler(a.handleTakeover),
@@ -85,7 +89,7 @@ func (a *Agent) dispatchPeerRequest(ctx context.Context, handlers map[string]han
 		return encodeResponse(nil, levels.Refuse(levels.NewProblem(levels.ProblemUnknownRequest, text)))
 	}
 
-	if request.Outside && received.Ask != methodFile {
+	if request.Outside && received.Ask != methodFile && received.Ask != methodAnnounce {
 		return encodeResponse(nil, fmt.Errorf("%w: only a member may ask that", levels.ErrRefused))
 	}
 

@@ -82,11 +82,17 @@ func (a *Agent) reload(ctx context.Context) (restarts bool, err error) {
 		return false, err
 	}
 	if newKeys || needsRestart(now, &next) {
-		return true, a.restart(ctx)
+		return true, a.callAndWait(ctx, func(l *loop) { l.restart.plan() })
 	}
 	_, err = a.ask(ctx, request{event: levels.Configured{Config: next.Levels}, config: &next})
 
 	return false, err
+}
+
+// needsRestart reports whether the agent must restart to load the next configuration.
+func needsRestart(now, next *config.Config) bool {
+	return now.ClusterOfOne() && !next.ClusterOfOne() ||
+		!next.ClusterOfOne() && (now.Security.Keyring != next.Security.Keyring || now.Security.Insecure != next.Security.Insecure)
 }
 
 // regenerate generates the units of the active configuration again. previous, unless nil, is the configuration that the

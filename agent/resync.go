@@ -53,6 +53,8 @@ type resyncResult struct {
 	// recordErr is the error of RoleFiles.RecordGenerated.
 	recordErr error
 	digest    string
+	// keptEdits are the copies of edited configuration files.
+	keptEdits []string
 	guardRuns bool
 	guardErr  error
 }
@@ -98,7 +100,7 @@ func (l *loop) startResync(levels.Instant) {
 		if found.unitsErr == nil && !sameMembers(found.members, known) {
 			found.mustReload, found.recordErr = ports.RoleFiles.RecordGenerated()
 		}
-		found.digest = l.agent.options.Digest()
+		found.digest, found.keptEdits = l.agent.options.Digest(), l.agent.editableFiles().KeptEdits()
 		if activeconfig.NeedsGuard(c) {
 			found.queryGuard(ctx, ports.System)
 		}
@@ -168,9 +170,9 @@ func (l *loop) applyResync(found resyncResult) {
 	l.shutdown.applyLogind(found)
 	l.cancelShutdown(found)
 	l.problems.ApplyDigest(found.digest, l.config.Load())
+	l.problems.ApplyKeptEdits(found.keptEdits)
 	if found.first {
 		l.startup.acceptRequests(found)
-		l.files.askSoon(l.ports.Clock())
 	}
 	l.problems.Check("units", levels.ProblemSystemdFailed, problems.Wrap(found.unitsErr, "systemd cannot be asked"))
 	if found.unitsErr != nil { // without members nothing may begin
@@ -180,6 +182,7 @@ func (l *loop) applyResync(found resyncResult) {
 	l.problems.ApplyUnstartable(found.unstartable)
 	l.problems.ApplyReported(withoutHealthyMonitors(found.reported))
 	l.applyMembers(found)
+	l.files.noteUnits(found.marker)
 	l.strays.apply(found, len(l.queue) > 0)
 	l.probes.schedule()
 	l.applyEnded(found)

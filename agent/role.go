@@ -28,7 +28,9 @@ type rolePart struct {
 	unsent bool
 	// followsElection reports that the machine receives each decision at once.
 	followsElection bool
-	masterProgress  levels.MasterProgress
+	// acceptedTerm is the term in which the machine was told to take the master role, or 0.
+	acceptedTerm   levels.Term
+	masterProgress levels.MasterProgress
 }
 
 func (l *loop) applyRoleDecision(decided election.RoleDecided) {
@@ -92,6 +94,9 @@ func (l *loop) sendRole() {
 	if !l.role.allowed || !l.role.decided || awaitsLeftovers || l.role.followsElection && !l.role.unsent {
 		return
 	}
+	if l.awaitsConfiguration() && !l.files.hasFailed() {
+		return
+	}
 	if !l.role.followsElection {
 		l.updateReadiness()
 	}
@@ -100,9 +105,22 @@ func (l *loop) sendRole() {
 	}
 }
 
+// awaitsConfiguration reports whether this node is elected, and must load the agreed configuration before it starts anything.
+func (l *loop) awaitsConfiguration() bool {
+	return l.role.isNewMaster() && l.files.holdsMaster()
+}
+
+// isNewMaster reports whether this node is elected, and the machine has not been told to take the role.
+func (r *rolePart) isNewMaster() bool {
+	return r.decision.Role == levels.RoleMaster && r.view.Role != levels.RoleMaster && r.acceptedTerm != r.decision.Term
+}
+
 func (r *rolePart) send(isDeclined bool) {
 	decision := r.decision
 	decision.Declined = isDeclined
+	if r.acceptedTerm = 0; decision.Role == levels.RoleMaster && !isDeclined {
+		r.acceptedTerm = decision.Term
+	}
 	r.push(decision)
 	if !r.followsElection && r.masterProgress.Master != "" {
 		r.push(r.masterProgress)
@@ -116,7 +134,7 @@ func (r *rolePart) allow() { r.allowed = true }
 func (r *rolePart) resend() { r.unsent = true }
 
 // restart begins again for a machine that no longer has its role.
-func (r *rolePart) restart() { r.followsElection = false }
+func (r *rolePart) restart() { r.followsElection, r.acceptedTerm = false, 0 }
 
 func (r *rolePart) noteProgress(action election.MasterProgressed) {
 	r.masterProgress = levels.MasterProgress{

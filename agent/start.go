@@ -40,7 +40,8 @@ func (l *loop) start() error {
 	if err := l.startup.tolerateDamage("vote", err); err != nil {
 		return err
 	}
-	if err := l.startup.tolerateDamage("configuration", l.files.applied.load(l.ports.Store)); err != nil {
+	installed, err := l.ports.Store.LoadApplied()
+	if err := l.startup.tolerateDamage("configuration", err); err != nil {
 		return err
 	}
 	c, configErr := l.agent.options.Load()
@@ -61,6 +62,7 @@ func (l *loop) start() error {
 		l.problems.Check("config", levels.ProblemStateUnwritable, l.ports.Store.SaveConfig(c))
 	}
 	l.setConfig(&c)
+	l.files.restore(installed, configErr == nil)
 	l.machine = l.startup.restoreMachine(boot, c)
 	l.view = l.machine.View()
 	if l.startup.restored && configErr == nil && !reflect.DeepEqual(c.Levels, l.machine.Save().Config) {

@@ -26,7 +26,8 @@ func (l *loop) makeStatus() *levels.Status {
 		text := l.ports.Endpoints.Problem()
 		l.problems.SetIf(text != "", "endpoints", levels.ProblemEndpointsFailed, text)
 	}
-	changed := l.problems.Has(problems.Reload) || l.files.applied.isPending()
+	l.files.report()
+	changed := l.problems.Has(problems.Reload) || l.files.isOutstanding()
 	own := l.problems.List(view.Node)
 	next := &levels.Status{
 		View: *view, Version: l.agent.options.Version, Quorate: observed.Quorate, LeaseRemaining: uint64(observed.LeaseRemaining.Microseconds()),
@@ -37,7 +38,7 @@ func (l *loop) makeStatus() *levels.Status {
 		Voters: observed.Voters, VotersHeard: observed.VotersHeard, Votes: observed.Votes,
 		MessageVersion: observed.MessageVersion, OldNodes: observed.OldNodes,
 	}
-	next.Generation = l.files.activeGeneration(l.election.machine.View().Cluster)
+	next.Generation = l.files.generation()
 	next.Operations = l.remotes.allOperations(view.Operations, l.clusterOps.operations())
 	next.Diagnosis = diagnose.Attention(next)
 
@@ -93,7 +94,9 @@ func (l *loop) localProblem(view *levels.View) levels.Problem {
 	if obstacle := l.activation.obstacle(); obstacle.Kind != "" && view.Barred == nil {
 		return obstacle
 	}
-
+	if l.files.hasFailed() && l.files.holdsMaster() {
+		return levels.NewProblem(levels.ProblemConfigNotInstalled, levels.TakesNoRole+"the agreed configuration is not installed")
+	}
 	if problem := clusterview.DescribeLocal(view, l.backoff.endText, append(l.probes.strays(), l.strays.found...)); problem.Text != "" {
 		return problem
 	}

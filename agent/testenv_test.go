@@ -84,6 +84,10 @@ type testEnv struct {
 	badKeyring error
 	// The agent dies before, or after, it replaces its configuration file.
 	dieBeforeReplace, dieAfterReplace bool
+	// onSaveVote, unless nil, is called after the vote was saved.
+	onSaveVote func(*election.State)
+	// readOnly means that the configuration file cannot be replaced.
+	readOnly bool
 	// streams means that requests to an address work although the node is isolated.
 	streams bool
 	// reloadTime is the duration of a daemon-reload.
@@ -263,7 +267,13 @@ func (s *faultyStore) SaveVote(state *election.State) error {
 		return errFull
 	}
 
-	return s.Store.SaveVote(state)
+	err := s.Store.SaveVote(state)
+	var after func(*election.State)
+	if s.w.set(func() { after = s.w.onSaveVote }); after != nil {
+		after(state)
+	}
+
+	return err
 }
 
 func (s *faultyStore) failing() diskFailure {

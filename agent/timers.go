@@ -34,6 +34,7 @@ func (l *loop) timerTable() []timers.Timer {
 		{Kind: timers.AfterBatch, Run: l.startup.resumeClients},
 		{Kind: timers.AfterBatch, Run: func(now instant) { l.disk.Compact(now, l.view.Run == nil && len(l.queue) == 0) }},
 		{Kind: timers.AfterBatch, Deadline: l.leftovers.deadline, Run: l.leftovers.stop},
+		{Kind: timers.AfterBatch, Deadline: l.files.deadline, Run: l.followFiles},
 		{Kind: timers.AfterBatch, Run: l.updateElection},
 		{Kind: timers.AfterBatch, Run: func(instant) { l.sendRole() }}, // which a single node gives itself just then
 		{Kind: timers.AfterBatch, Run: l.agreed.serve},
@@ -43,7 +44,11 @@ func (l *loop) timerTable() []timers.Timer {
 		{Kind: timers.AfterBatch, Deadline: l.presence.deadline, Run: l.recordPresence},
 		{Kind: timers.AfterBatch, Run: l.gossip.rejoin},
 		{Kind: timers.AfterBatch, Deadline: l.leave.deadline, Run: func(instant) { l.leave.endWhenFree() }},
-		{Kind: timers.AfterBatch, Deadline: l.filesDue, Run: l.followFiles},
+		{Kind: timers.AfterBatch, Run: func(instant) { l.dropUnlisted() }},
+		{Kind: timers.AfterBatch, Deadline: l.adoption.deadline, Run: l.adoption.follow},
+		{Kind: timers.AfterBatch, Deadline: l.catchUp.deadline, Run: l.catchUp.follow},
+		{Kind: timers.AfterBatch, Deadline: l.restart.plannedDeadline, Run: l.restart.beginPlanned},
+		{Kind: timers.AfterBatch, Run: l.rollout.noteFailures},
 		{Kind: timers.AfterBatch, Run: l.shutdown.follow},
 		{Kind: timers.AfterBatch, Deadline: l.memberSync.deadline, Run: func(now instant) { l.memberSync.request(now, len(l.queue) > 0) }},
 	}

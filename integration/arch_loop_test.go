@@ -109,15 +109,11 @@ func (c *loopCode) owner(expression ast.Expr) string {
 	}
 }
 
-// TestOnlyAPartAssignsItsFields checks that each part of the event loop owns its state. The files of cssc apply are exempt.
+// TestOnlyAPartAssignsItsFields checks that each part of the event loop owns its state.
 func TestOnlyAPartAssignsItsFields(t *testing.T) {
 	t.Parallel()
 	code := loadLoop(t)
 	for _, file := range code.files {
-		name := filepath.Base(code.set.Position(file.Pos()).Filename)
-		if strings.HasPrefix(name, "apply") || name == "files.go" || name == "fetchfile.go" {
-			continue
-		}
 		for _, declaration := range file.Decls {
 			receiver := ""
 			if function, ok := declaration.(*ast.FuncDecl); ok && function.Recv != nil {

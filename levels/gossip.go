@@ -35,6 +35,8 @@ type GossipState struct {
 	ConfigHash, Version, Incarnation string
 	// Fingerprint lets config.Differences name the settings in which two nodes differ.
 	Fingerprint string
+	// FileDigest is config.SharedDigest of the loaded cssc.toml. Earlier releases do not publish it.
+	FileDigest string
 	// Operation, OperationID and Step describe the operation in progress; Operation is unknown if
 	// there is none. Step has at most MaxGossipStep bytes.
 	Operation   OperationKind

@@ -24,6 +24,7 @@ const (
 	tagVersion     = "v"
 	tagIncarnation = "i"
 	tagFingerprint = "f" // of the configuration
+	tagFile        = "c" // digest of the loaded cssc.toml; missing in earlier releases
 	tagOperation   = "p" // kind, number and step; missing without an operation
 	tagOrigin      = "o" // the machine, in hexadecimal
 	tagDoing       = "a" // the running level; missing without a run
@@ -35,6 +36,8 @@ const (
 
 	// maxTagLength limits one value, so that all tags fit.
 	maxTagLength = 64
+	// maxDigestLength limits the value of tagFile.
+	maxDigestLength = 16
 )
 
 // tagsOf encodes a gossip state as tags. It returns ErrTooLarge if a text is too long.
@@ -47,6 +50,9 @@ func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, er
 		tagState: state.State.String(), tagRole: state.Role.String(), tagTerm: strconv.FormatUint(uint64(state.Term), 10),
 		tagOrigin: hex.EncodeToString(origin[:]), tagHash: state.ConfigHash, tagFingerprint: state.Fingerprint,
 		tagVersion: state.Version, tagIncarnation: state.Incarnation, tagWire: strconv.Itoa(int(wire.Version)),
+	}
+	if state.FileDigest != "" {
+		tags[tagFile] = state.FileDigest[:min(len(state.FileDigest), maxDigestLength)]
 	}
 	if state.InitStarted {
 		tags[tagLevel] = state.Reached.String()
@@ -85,7 +91,7 @@ func stateOf(member *serf.Member) levels.GossipState {
 		Node: levels.NodeID(member.Name), Qualified: tags[tagQualified] == "1",
 		ConfigHash: text(tagHash), Version: text(tagVersion), Incarnation: text(tagIncarnation),
 		Fingerprint: text(tagFingerprint), Problem: text(tagProblem), InBackoff: tags[tagBackoff] == "1", StillServing: tags[tagServing] == "1",
-		ProblemKind: levels.ProblemKind(text(tagProblemKind)),
+		ProblemKind: levels.ProblemKind(text(tagProblemKind)), FileDigest: text(tagFile),
 	}
 	if text := tags[tagDoing]; text != "" {
 		if position, err := levels.ParsePosition(text); err == nil {

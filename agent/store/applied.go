@@ -10,14 +10,16 @@ import (
 
 const fileFormat = 1
 
-// AppliedState is the saved state of applied configuration files.
+// AppliedState names the agreed configuration that this node has installed last.
 type AppliedState struct {
 	// Generation numbers the files of the cluster; 0 means that none was applied.
 	Generation uint64
 	Cluster    election.ClusterID
-	// Pending means that the file is installed, but the agent has not loaded it yet.
+	// Digest is config.SharedDigest of the text of that generation. Version 0.2 did not save it.
+	Digest string
+	// Pending means that the file is installed, but the agent has not loaded it yet. Only version 0.2 sets it.
 	Pending bool
-	// Staged is a file that this node has checked but not installed, or nil.
+	// Staged is a file that version 0.2 has checked but not installed, or nil. The agent ignores it.
 	Staged *StagedFile
 }
 
@@ -32,6 +34,7 @@ type appliedRecord struct {
 	Format     int         `json:"format"`
 	Generation uint64      `json:"generation"`
 	Cluster    HexID       `json:"cluster,omitempty"`
+	Digest     string      `json:"digest,omitempty"`
 	Pending    bool        `json:"pending,omitempty"`
 	Staged     *StagedFile `json:"staged,omitempty"`
 }
@@ -50,6 +53,7 @@ func (s *Store) LoadApplied() (AppliedState, error) {
 
 	return AppliedState{
 		Generation: record.Generation, Cluster: election.ClusterID(record.Cluster), Pending: record.Pending, Staged: record.Staged,
+		Digest: record.Digest,
 	}, nil
 }
 
@@ -57,6 +61,7 @@ func (s *Store) LoadApplied() (AppliedState, error) {
 func (s *Store) SaveApplied(state AppliedState) error {
 	record := appliedRecord{
 		Format: fileFormat, Generation: state.Generation, Cluster: HexID(state.Cluster), Pending: state.Pending, Staged: state.Staged,
+		Digest: state.Digest,
 	}
 
 	return wrap("write the generation of the configuration", writeRecordFile(s.appliedPath(), record, true))

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -25,7 +27,10 @@ type configFiles struct {
 	peerNode func() *serfcmm.Node
 }
 
-var _ agent.ConfigFiles = configFiles{}
+var (
+	_ agent.ConfigFiles   = configFiles{}
+	_ agent.EditableFiles = configFiles{}
+)
 
 func (f configFiles) main() string { return filepath.Join(f.dir, "cssc.toml") }
 
@@ -49,14 +54,6 @@ func (f configFiles) Check(ctx context.Context, text string) (config.Config, err
 		case err != nil:
 			return c, err
 		}
-	}
-	info, err := os.Lstat(f.main())
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-	case err != nil:
-		return c, err
-	case !info.Mode().IsRegular():
-		return c, fmt.Errorf("%s is not a regular file; cssc apply does not replace a link: change its target, then run: cssc reload", f.main())
 	}
 	for _, node := range c.Nodes {
 		if node.Name == c.Levels.Node {
@@ -132,12 +129,64 @@ func ownAddress(ctx context.Context, address string) error {
 
 // Replace keeps the permissions of the file.
 func (f configFiles) Replace(text string) error {
-	mode := os.FileMode(0o644)
+	return keyring.ReplaceFile(f.main(), []byte(text), f.mode())
+}
+
+func (f configFiles) mode() os.FileMode {
 	if info, err := os.Stat(f.main()); err == nil {
-		mode = info.Mode().Perm()
+		return info.Mode().Perm()
 	}
 
-	return keyring.ReplaceFile(f.main(), []byte(text), mode)
+	return 0o644
+}
+
+// Read returns the text of cssc.toml. A missing file is empty.
+func (f configFiles) Read() (string, error) {
+	data, err := os.ReadFile(f.main())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+	if text, err := config.Decode(data); err == nil {
+		return text, nil
+	}
+
+	return string(data), nil // an edit in another encoding
+}
+
+// CheckReplace writes the text to a temporary file beside cssc.toml, and removes it.
+func (f configFiles) CheckReplace(text string) error {
+	if info, err := os.Lstat(f.main()); err == nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("%s is not a regular file; cssc apply does not replace a link: change its target, then run: cssc reload", f.main())
+	}
+	probe, err := os.CreateTemp(f.dir, ".cssc.toml.*")
+	if err == nil {
+		_, err = probe.WriteString(text)
+		err = errors.Join(err, probe.Close(), os.Remove(probe.Name()))
+	}
+	if cause, ok := errors.AsType[*fs.PathError](err); ok {
+		return fmt.Errorf("%s cannot be replaced: %w; make %s writable, or edit the file on every node and run there: cssc reload",
+			f.main(), cause.Err, f.dir)
+	}
+
+	return err
+}
+
+// editSuffix and a digest of the text follow the name of cssc.toml in that of a copy.
+const editSuffix = ".edited-"
+
+// KeepEdit saves a text beside cssc.toml. The same text gets the same name, and no other text replaces it.
+func (f configFiles) KeepEdit(text string) (string, error) {
+	sum := sha256.Sum256([]byte(text))
+	path := f.main() + editSuffix + hex.EncodeToString(sum[:4])
+
+	return path, keyring.ReplaceFile(path, []byte(text), f.mode())
+}
+
+// KeptEdits returns the files of KeepEdit.
+func (f configFiles) KeptEdits() []string {
+	paths, _ := filepath.Glob(f.main() + editSuffix + "*") // it fails only for a malformed pattern
+
+	return paths
 }
 
 // askAt sends a request to the node at an address, encrypted with the keys of a file.

@@ -56,6 +56,7 @@ var (
 	ClusterOperation   = Message{"6b0d2f4a8c1e4739a5f7091b3d5c7e48", info, "cluster-wide operation"}
 	AgentEnded         = Message{"b107ac4bb05b44098c67d0eee5de5627", alarm, "the agent failed"}
 	ConfigApplied      = Message{"3f0c7a9e52d84b1f9c6e0d8b7a41f5e2", info, "configuration applied to the cluster"}
+	ConfigEditSaved    = Message{"8d41c6f2a97b4e0f93b5d20c7e6a1f48", warn, "an edited configuration file was replaced, a copy is kept"}
 	StillServing       = Message{"b2ea7d05928a422cbfa808e25fae142d", alarm, "a node still serves after the end of its mastership"}
 	StrayStopped       = Message{"be35acc5e53247d5a63148159c8728b3", warn, "units without their role are stopped"}
 	JournalLost        = Message{"cd7fe45fa6cd43dfbc33b2aed6a9ebe3", warn, "messages were lost, the journal did not accept them"}

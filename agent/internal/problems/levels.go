@@ -76,6 +76,17 @@ func (r *Registry) ApplyDigest(digest string, c *config.Config) {
 	}
 }
 
+// ApplyKeptEdits sets the problem of the edited files that an agreed configuration has replaced.
+func (r *Registry) ApplyKeptEdits(paths []string) {
+	if r.Clear("kept edits"); len(paths) == 0 {
+		return
+	}
+	all := strings.Join(paths[:min(len(paths), maxNamedUnits)], " ")
+	r.Set("kept edits", levels.ProblemConfigEditSaved,
+		fmt.Sprintf("the agreed configuration has replaced an edited cssc.toml, which is kept as %s; to use it on all nodes: cssc apply %s; "+
+			"to end this notice: rm %[1]s; cssc reload", all, paths[0]), "cssc apply "+paths[0], "rm "+all)
+}
+
 // ApplyUnstartable reports the members that systemd cannot start. A masked unit is masked on purpose.
 func (r *Registry) ApplyUnstartable(found []levels.Problem) {
 	found = slices.DeleteFunc(found, func(one levels.Problem) bool { return one.Kind == levels.ProblemUnitMasked })

@@ -1,0 +1,144 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// checkTimeout limits the check of a file on another node.
+	checkTimeout = 3 * time.Second
+	// maxConcurrentStages is the maximum number of open requests to nodes.
+	maxConcurrentStages = 32
+)
+
+// checkRequest asks a node whether it could install a text. It changes nothing.
+type checkRequest struct {
+	File []byte `json:"file"`
+}
+
+type checkResponse struct {
+	// Generation is the one that the node has installed.
+	Generation  uint64 `json:"generation"`
+	Fingerprint string `json:"fingerprint"`
+	// IsActive means that the node has the text in its file and has loaded it.
+	IsActive bool `json:"active,omitempty"`
+	// HasEdit means that the text would replace an edit.
+	HasEdit bool `json:"edit,omitempty"`
+	// Warnings describe the services that would stop, given what the node has loaded.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+var errApplyForbidden = fmt.Errorf(
+	"%w: other nodes may not replace its configuration; add \"apply\" to security.remote_operations there", levels.ErrRefused)
+
+// mayApply returns an error if other nodes may not replace the configuration of this one.
+func (a *Agent) mayApply() error {
+	if !a.config.Load().Security.RemoteApply {
+		return errApplyForbidden
+	}
+
+	return nil
+}
+
+func (a *Agent) handleCheck(ctx context.Context, _ levels.NodeID, request checkRequest) (any, error) {
+	if err := a.mayApply(); err != nil {
+		return nil, err
+	}
+
+	return a.checkInstall(ctx, string(request.File))
+}
+
+// checkInstall finds out what the installation of a text would do on this node.
+func (a *Agent) checkInstall(ctx context.Context, shared string) (answer checkResponse, _ error) {
+	c := agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared)}
+	var work *installation
+	if err := a.callAndWait(ctx, func(l *loop) {
+		work, answer.Generation = l.files.newInstallation(c, l.files.cluster), l.files.generation()
+		if l.files.installed.Digest == "" && l.agreed.stored().Configuration.Generation == 0 {
+			work.unedited = append(work.unedited, l.files.loadedDigest()) // it is about to become the first agreed text
+		}
+	}); err != nil {
+		return checkResponse{}, err
+	}
+	p, err := a.prepare(ctx, work)
+	if err != nil {
+		return checkResponse{}, err
+	}
+	answer.Fingerprint, answer.IsActive, answer.HasEdit = p.next.Fingerprint, p.isActive, p.step == agreed.FileKeepEdit
+	answer.Warnings = serviceWarnings(a.config.Load(), &p.next)
+
+	return answer, nil
+}
+
+// checkMembers lets every reachable node check the file.
+func (r *applyRun) checkMembers(ctx context.Context) error {
+	type result struct {
+		answer checkResponse
+		err    error
+	}
+	var problems []error
+	for _, got := range mapParallel(r.members, maxConcurrentStages, func(node levels.NodeID) (got result) {
+		got.answer, got.err = r.checkMember(ctx, node)
+
+		return got
+	}) {
+		if r.checks = append(r.checks, got.answer); got.err != nil {
+			problems = append(problems, got.err)
+		}
+	}
+
+	return firstOf(problems)
+}
+
+func (r *applyRun) checkMember(ctx context.Context, node levels.NodeID) (checkResponse, error) {
+	if node == r.self() {
+		answer, err := r.checkInstall(ctx, r.text)
+		if err != nil {
+			err = fmt.Errorf("%s: %w", node, err)
+		}
+
+		return answer, err
+	}
+	answer, err := callNode[checkResponse](ctx, r.Agent, outgoingCall{node, methodCheck, checkRequest{[]byte(r.text)}, checkTimeout})
+	switch differing := config.Differences(r.next.Fingerprint, answer.Fingerprint); {
+	case isUnknownRequest(err):
+		err = fmt.Errorf("%w: %s runs an older release, which cannot take the file: upgrade it first, "+
+			"or copy the file to every node and run there: cssc reload", levels.ErrRefused, node)
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, levels.ErrUnreachable):
+		err = fmt.Errorf("%w: %s does not answer; see: cssc explain %s; if it is off, wait until \"cssc nodes\" shows it as silent",
+			levels.ErrTryAgain, node, node)
+	case err == nil && len(differing) > 0:
+		err = fmt.Errorf("%w: %s would have another %s: make /etc/cssc/conf.d the same there",
+			levels.ErrRefused, node, strings.Join(differing, ", "))
+	}
+
+	return answer, err
+}
+
+// firstOf joins the texts of all errors, sorted. The result wraps the first of them.
+func firstOf(problems []error) error {
+	if len(problems) == 0 {
+		return nil
+	}
+	slices.SortFunc(problems, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	rest := ""
+	for _, problem := range problems[1:] {
+		rest += "; " + problem.Error()
+	}
+
+	return fmt.Errorf("%w%s", problems[0], rest)
+}
+
+// isUnknownRequest reports whether the node runs a release that does not know the request.
+func isUnknownRequest(err error) bool {
+	return slices.ContainsFunc(levels.ObstaclesOf(err), func(p levels.Problem) bool { return p.Kind == levels.ProblemUnknownRequest })
+}

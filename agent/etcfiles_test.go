@@ -1,0 +1,111 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// etcFiles are the configuration files of a node. They can end the agent before or after a replacement.
+type etcFiles struct{ w *testEnv }
+
+func (t *testEnv) files() ConfigFiles {
+	if t.etc == "" {
+		return nil
+	}
+
+	return etcFiles{t}
+}
+
+func (f etcFiles) Check(_ context.Context, text string) (config.Config, error) {
+	return config.Check(f.w.etc, text)
+}
+
+func (f etcFiles) HasNewKeys(string) (bool, error) {
+	f.w.mu.Lock()
+	defer f.w.mu.Unlock()
+
+	return f.w.newKeys, f.w.badKeyring
+}
+
+func (f etcFiles) Read() (string, error) {
+	text, err := os.ReadFile(filepath.Join(f.w.etc, "cssc.toml"))
+
+	return string(text), err
+}
+
+var errReadOnly = errors.New("read-only file system")
+
+func (f etcFiles) CheckReplace(string) (err error) {
+	f.w.set(func() {
+		if f.w.readOnly {
+			err = errReadOnly
+		}
+	})
+
+	return err
+}
+
+func (f etcFiles) KeepEdit(text string) (string, error) {
+	path := filepath.Join(f.w.etc, "cssc.toml.edited-"+config.SharedDigest(text))
+
+	return path, os.WriteFile(path, []byte(text), 0o600)
+}
+
+func (f etcFiles) KeptEdits() []string {
+	paths, _ := filepath.Glob(filepath.Join(f.w.etc, "cssc.toml.edited-*"))
+
+	return paths
+}
+
+func (f etcFiles) Replace(text string) error {
+	if err := f.CheckReplace(text); err != nil {
+		return err
+	}
+	f.w.mu.Lock()
+	before, after := f.w.dieBeforeReplace, f.w.dieAfterReplace
+	f.w.dying = f.w.dying || before || after
+	f.w.mu.Unlock()
+	if before {
+		runtime.Goexit()
+	}
+	err := os.WriteFile(filepath.Join(f.w.etc, "cssc.toml"), []byte(text), 0o600)
+	if after {
+		runtime.Goexit()
+	}
+
+	return err
+}
+
+// askAt sends a request to the node that has the address.
+func (t *testEnv) askAt(ctx context.Context, _, address string, from levels.NodeID, data []byte) ([]byte, error) {
+	node, _, _ := strings.Cut(address, ":")
+	t.network.mu.Lock()
+	box := t.network.asked[election.NodeID(node)]
+	cut := !t.streams && t.network.cut[[2]election.NodeID{election.NodeID(from), election.NodeID(node)}]
+	isElsewhere := t.network.checksTables && t.network.tables[election.NodeID(node)][election.NodeID(node)] != address
+	t.network.outside++
+	t.network.mu.Unlock()
+	if box == nil || cut || isElsewhere {
+		return nil, levels.ErrUnreachable
+	}
+	answers := make(chan []byte, 1)
+	box <- PeerRequest{From: from, Outside: true, Data: data, Respond: func(answer []byte) error {
+		answers <- answer
+
+		return nil
+	}}
+	select {
+	case answer := <-answers:
+		return answer, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}

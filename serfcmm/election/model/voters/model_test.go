@@ -1,4 +1,4 @@
-// Package voters is a model of the rules by which the voters change. It explores every state for a few
+// Package voters is a model of the rules by which the voters and the value of the register change. It explores every state for a few
 // disks, and must find the planted bugs. "make model" runs all of it.
 //
 // The model simplifies these things without losing a violation:
@@ -13,6 +13,9 @@
 //     after the end of that mastership.
 //   - Crashes. A node that is down or has lost its disk makes no move, which every node may do. A lost disk is replaced by a new
 //     one without state.
+//   - Saves. A change that is not on disk is not visible to another node, so it happens at the end of its save. A promise may be
+//     answered before the record of its renewal is saved.
+//   - Caretakers. A caretaker is a master that changes no vote.
 package voters
 
 import "math/bits"
@@ -42,6 +45,10 @@ type disk struct {
 	counts set  // the promises that a master or candidate counts on, its own included; empty for other nodes
 	forgot set  // the nodes that count on this disk although it is not bound to them
 	asks   bool // it is a candidate; only with ballots
+	// value is the stamp of its value, with the serial in place of the version. acked are the disks that have reported the
+	// value of this master in a promise.
+	value record
+	acked set
 }
 
 // votes has two bits for each disk.
@@ -75,6 +82,10 @@ type state struct {
 	told      set           // the nodes that have reported to a replaced disk that they know no term
 	lost      set           // the disks that are lost
 	blank     set           // the disks without a node table
+	// inherited is the value with which the master of each term was elected, decided the newest committed one.
+	inherited [terms]record
+	decided   record
+	stamps    uint32 // a bit for each value that a master has announced
 }
 
 // isUnheard reports whether the node does not know yet that an operator has founded the cluster again.
@@ -94,7 +105,7 @@ func (s *state) renamed(p []uint8) state {
 	t.lost, t.blank = moved(s.lost), moved(s.blank)
 	for now, old := range p {
 		d := s.disk[old]
-		d.counts, d.forgot = moved(d.counts), moved(d.forgot)
+		d.counts, d.forgot, d.acked = moved(d.counts), moved(d.forgot), moved(d.acked)
 		t.disk[now] = d
 	}
 	for r, v := range s.votes {
@@ -119,11 +130,12 @@ func (s *state) bytes(out []byte) []byte {
 		if d.asks {
 			asks = 1
 		}
-		out = append(out, d.term, byte(d.record), byte(d.counts), byte(d.forgot), asks)
+		out = append(out, d.term, byte(d.record), byte(d.counts), byte(d.forgot)|asks<<7, byte(d.value), byte(d.acked))
 	}
-	for _, r := range s.base {
-		out = append(out, byte(r))
+	for term, r := range s.base {
+		out = append(out, byte(r), byte(s.inherited[term]))
 	}
+	out = append(out, byte(s.decided), byte(s.stamps), byte(s.stamps>>8), byte(s.stamps>>16))
 
 	return append(out, byte(s.committed), s.top, byte(s.word), byte(s.told), byte(s.lost), byte(s.blank))
 }
@@ -135,7 +147,7 @@ func (s *state) weight(i int) uint64 {
 	if d.asks {
 		w |= 1 << 32
 	}
-	w |= uint64(s.lost>>i&1)<<33 | uint64(s.blank>>i&1)<<34
+	w |= uint64(s.lost>>i&1)<<33 | uint64(s.blank>>i&1)<<34 | uint64(d.value)<<35
 	for _, v := range s.votes {
 		if v != 0 {
 			w = w*5 + uint64(v.of(i))

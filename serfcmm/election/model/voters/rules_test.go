@@ -33,6 +33,12 @@ func plantedBugs() []bug {
 		{"first-record-differs", "upgrade", 4, "the first record already contains the master's second vote", false},
 		{"old-version-answered", "upgrade", 3, "a node with a record still votes for a node of the old version, which has none", false},
 		{"lost-file-votes-by-table", "lost", 4, "a node that has lost its file still votes by the node table", false},
+		{"vote-for-older-value", "value", 3, "a voter votes for a candidate with an older value", false},
+		{"step-before-value", "value", 3, "a change of the record does not wait until a quorum has saved the value", false},
+		{"keep-value-term", "value", 3, "a new master commits a value with the term of an earlier one", false},
+		{"commit-without-quorum", "value", 3, "a value is committed when its master has saved it", false},
+		{"older-value-counts", "value", 3, "an answer with an earlier value counts as one with the current value", false},
+		{"value-goes-back", "value", 3, "a node saves every value that it has fetched, also an older one", false},
 	}
 }
 
@@ -97,6 +103,9 @@ func (m *model) successors(s *state) {
 			m.elect(s, i)
 		}
 		m.delayed(s, i)
+		if m.maxSerial > 0 {
+			m.changeValue(s, i)
+		}
 		if s.disk[i].counts != 0 && !s.disk[i].asks {
 			m.step(*s, i)
 		}
@@ -198,7 +207,7 @@ func (m *model) votes(s *state, i, v, term int) bool {
 	if m.fromTable() && (d.record.version() == 0 || m.bug == "old-version-answered" && c.record.version() == 0) {
 		older = false // the old version has no records
 	}
-	if s.blank.has(v) {
+	if s.blank.has(v) || c.value < d.value && m.bug != "vote-for-older-value" {
 		return false
 	}
 
@@ -224,8 +233,8 @@ func (m *model) win(s state, i, term int, others set) {
 	if alone && s.isUnheard(i) {
 		return // the operator has excluded this
 	}
-	if !alone && now.sum(others) == 0 && m.bug != "alone-after-boot" {
-		return // a master needs the vote of another voter if there is one
+	if !alone && now.sum(others) == 0 && !m.isWitnessed(&s, i, others) && m.bug != "alone-after-boot" {
+		return // a master needs the vote of a second node if there is another voter
 	}
 	said := ""
 	if term <= int(s.top) && !s.isUnheard(i) {
@@ -233,6 +242,7 @@ func (m *model) win(s state, i, term int, others set) {
 	}
 	s.top = max(s.top, uint8(term))
 	s.base[term] = d.record
+	m.inherit(&s, i, term)
 	for v := range m.disks {
 		if others.has(v) && !m.ballots {
 			s.disk[v].term = uint8(term)
@@ -249,6 +259,17 @@ func (m *model) win(s state, i, term int, others set) {
 		s.votes[d.record] = now
 	}
 	m.reach(s, said)
+}
+
+// isWitnessed reports whether a node that has a record, but no vote in it, is among those that have voted.
+func (m *model) isWitnessed(s *state, i int, others set) bool {
+	for v, d := range s.disk {
+		if others.has(v) && d.record != 0 {
+			return !m.fromTable() || s.disk[i].record.version() > 0
+		}
+	}
+
+	return false
 }
 
 // renew lets a node answer the master, whose renewal may contain an older record of its term.
@@ -281,8 +302,12 @@ func (m *model) renew(s *state, i, v int) {
 		t.disk[i].counts |= 1 << v
 		t.disk[v].forgot = t.disk[v].forgot&^(1<<i) | dropped
 		if !older || m.bug == "record-goes-back" {
+			if s.disk[v].term >= c.term && r > s.disk[v].record && !s.blank.has(v) {
+				m.reach(t, "") // the promise was saved with a vote, and the record follows
+			}
 			m.store(&t, v, r)
 		}
+		m.acknowledge(&t, i, v)
 		m.reach(t, "")
 	}
 }
@@ -324,6 +349,9 @@ func (m *model) step(s state, i int) {
 	d := s.disk[i]
 	now := s.votes[d.record]
 	if d.record.version() >= m.maxVersion || !now.quorum(m.stored(&s, i)) && m.bug != "step-before-stored" {
+		return
+	}
+	if d.value != 0 && !now.quorum(d.acked|1<<i) && m.bug != "step-before-value" {
 		return
 	}
 	if m.fromTable() && d.record.version() == 0 { // the first record, which needs all nodes to be upgraded

@@ -2,6 +2,7 @@ package voters
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math/bits"
@@ -14,6 +15,7 @@ type model struct {
 	bug, start          string
 	disks               int
 	maxTerm, maxVersion int
+	maxSerial           int // 0 leaves out the register
 	limit               uint64
 	// ballots gives votes one by one. torn allows a lease that was counted by the previous record.
 	ballots, torn bool
@@ -55,6 +57,9 @@ func (m *model) reach(s state, said string) {
 	}
 	if masters > 1 {
 		said = "two masters at once"
+	}
+	if m.maxSerial > 0 {
+		said = cmp.Or(said, m.commit(&s))
 	}
 	s = m.normal(s)
 	known := !m.seen.add(m.print(&s))
@@ -255,6 +260,9 @@ func (s *state) String() string {
 	var b strings.Builder
 	for i, d := range s.disk {
 		fmt.Fprintf(&b, "%c term %d record %d.%d", 'A'+i, d.term, d.record.term(), d.record.version())
+		if d.value != 0 {
+			fmt.Fprintf(&b, " value %d.%d", d.value.term(), d.value.version())
+		}
 		if d.counts != 0 {
 			b.WriteString(map[bool]string{false: " MASTER by ", true: " asks, has "}[d.asks])
 			for v := range disks {

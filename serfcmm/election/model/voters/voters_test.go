@@ -11,6 +11,7 @@ import (
 type job struct {
 	bug, start          string
 	disks, terms, steps int
+	writes              int
 	ballots, torn       bool
 }
 
@@ -18,7 +19,8 @@ type job struct {
 func (j job) explore(t *testing.T) {
 	t.Helper()
 	m := &model{
-		bug: j.bug, start: j.start, disks: j.disks, maxTerm: j.terms, maxVersion: j.steps, limit: 400_000_000, ballots: j.ballots, torn: j.torn,
+		bug: j.bug, start: j.start, disks: j.disks, maxTerm: j.terms, maxVersion: j.steps, maxSerial: j.writes,
+		limit: 400_000_000, ballots: j.ballots, torn: j.torn,
 	}
 	begin := time.Now()
 	depth, done := m.run()
@@ -60,7 +62,7 @@ func (j job) name() string {
 	return strings.Join(words, " ")
 }
 
-// Goal: within small limits, no order of events makes two masters or forks the record.
+// Goal: within small limits, no order of events makes two masters, forks the record or loses a committed value.
 func TestRulesHold(t *testing.T) {
 	t.Parallel()
 	for _, j := range []job{
@@ -70,6 +72,8 @@ func TestRulesHold(t *testing.T) {
 		{disks: 3, terms: 3, steps: 1, start: "found"},
 		{disks: 3, terms: 2, steps: 2, start: "upgrade"},
 		{disks: 4, terms: 2, steps: 2, start: "lost"},
+		{disks: 3, terms: 2, writes: 2, start: "value"},
+		{disks: 2, terms: 2, steps: 2, writes: 1, start: "value"},
 	} {
 		t.Run(j.name(), func(t *testing.T) {
 			t.Parallel()
@@ -81,7 +85,10 @@ func TestRulesHold(t *testing.T) {
 // Goal: the exploration finds some of the planted bugs. "make model" checks all of them.
 func TestQuickBugs(t *testing.T) {
 	t.Parallel()
-	quick := []string{"step-before-stored", "two-votes-at-once", "vote-for-older", "record-goes-back", "answer-while-promised", "alone-after-boot", "lost-file-votes-by-table"}
+	quick := []string{
+		"step-before-stored", "two-votes-at-once", "vote-for-older", "record-goes-back", "answer-while-promised", "alone-after-boot", "lost-file-votes-by-table",
+		"vote-for-older-value", "step-before-value", "commit-without-quorum", "older-value-counts", "value-goes-back",
+	}
 	for _, b := range plantedBugs() {
 		if slices.Contains(quick, b.name) {
 			t.Run(b.name, func(t *testing.T) {
@@ -94,5 +101,12 @@ func TestQuickBugs(t *testing.T) {
 
 // job returns an exploration that is large enough to find the bug.
 func (b bug) job() job {
+	if b.name == "step-before-value" {
+		return job{bug: b.name, start: b.start, disks: 2, terms: 2, steps: 2, writes: 1}
+	}
+	if b.start == "value" {
+		return job{bug: b.name, start: b.start, disks: b.disks, terms: 4, writes: 2}
+	}
+
 	return job{bug: b.name, start: b.start, disks: b.disks, terms: 3, steps: 2, ballots: b.ballots}
 }

@@ -13,6 +13,9 @@ func (m *Machine) Describe() string {
 	line("%s %v term=%d vote=%s master=%s@%d",
 		m.config.Self, m.phase(), m.state.Term, orNone(m.state.Vote.Node), orNone(m.state.Master.Node), m.state.Record.Term)
 	line("  voters %v: %v", m.state.Record.RecordNumber, m.state.Record)
+	if m.state.Value.Serial != 0 {
+		line("  value %v committed=%t", m.state.Value.Stamp, m.isCommitted())
+	}
 	if m.promise.to.Node != "" {
 		line("  promise to %s@%d until %s", m.promise.to.Node, m.promise.term, m.relative(m.promise.until))
 	}
@@ -40,6 +43,7 @@ func (m *Machine) flags() []string {
 			flags = append(flags, name)
 		}
 	}
+	flag("caretaker", m.isCaretaker)
 	flag("leaving", m.leaving)
 	flag("serving", m.serving)
 	flag("acted", m.demoteStarted)

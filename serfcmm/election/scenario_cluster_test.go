@@ -38,6 +38,8 @@ type cluster struct {
 	holders map[election.Term]election.NodeID
 	leaps   election.Term
 	voters  election.VoterID // the last assigned identity
+	// saveTime is that of new nodes. With 0 they save before they act.
+	saveTime time.Duration
 }
 
 // member is a node: machine, disk, saved lease and services.
@@ -64,6 +66,13 @@ type member struct {
 	manual    bool // services stop only by a command
 	restAt    time.Duration
 	said      map[string]bool // rejections and pre-votes that were printed
+	// writing is the state of the save in the background that ends at savedAt.
+	writing           *election.State
+	saveTime, savedAt time.Duration
+	// fetchFrom is the node whose value arrives at fetchAt. isRelease2 strips the fields of the register.
+	fetchFrom  election.NodeID
+	fetchAt    time.Duration
+	isRelease2 bool
 }
 
 // sentMessage is a message in flight.
@@ -122,6 +131,7 @@ func (c *cluster) start(n *member, boot bool) {
 		state := *n.disk
 		options.State = &state
 	}
+	options.SavesInBackground, n.writing, n.fetchFrom = c.saveTime > 0, nil, ""
 	if n.dateWrong {
 		options.FirstSerial = 1
 	}
@@ -154,7 +164,9 @@ func (c *cluster) step(n *member, event election.Event) {
 		c.logNode(n, "error: %v", result.Err)
 	}
 	c.record(n)
-	if result.Persist != nil {
+	if result.Persist != nil && c.saveTime > 0 {
+		n.writing, n.savedAt = result.Persist, c.now+n.saveTime
+	} else if result.Persist != nil {
 		if n.failing > 0 {
 			n.failing--
 			c.logNode(n, "disk: cannot be written")
@@ -229,11 +241,18 @@ func (c *cluster) perform(n *member, action election.Action) {
 		}
 	case election.Log:
 		c.logNode(n, "note %v: %s", action.Topic, action.Text)
+	case election.FetchValue:
+		n.fetchFrom, n.fetchAt = action.From, c.now+2*c.delay
+	case election.ValueCommitted:
+		c.logNode(n, "committed %v %q", action.Value.Stamp, action.Value.Data)
 	}
 }
 
 func (c *cluster) send(n *member, m election.Message) {
 	c.saved(n, m)
+	if n.isRelease2 || c.nodes[m.To] != nil && c.nodes[m.To].isRelease2 {
+		m.Features, m.Stamp, m.Committed, m.Caretaker = 0, election.Stamp{}, false, false
+	}
 	if c.loud || worthTelling(m) && !n.repeats(m) {
 		if text := messageText(m); text != c.sent {
 			c.flush(n)
@@ -354,6 +373,12 @@ func (c *cluster) next() (time.Duration, func()) {
 		}
 		if n.wake != 0 && n.wake != election.Forever {
 			consider(max(n.when(n.wake), c.now+1), func() { c.step(n, election.Ticked{}) })
+		}
+		if n.writing != nil {
+			consider(n.savedAt, func() { c.endSave(n) })
+		}
+		if n.fetchFrom != "" {
+			consider(n.fetchAt, func() { c.endFetch(n) })
 		}
 		if n.restAt != 0 {
 			consider(n.restAt, func() { c.finishDemote(n) })

@@ -96,6 +96,8 @@ func (c *cluster) option(key, value string) {
 		c.seldom = true
 	case "table": // all nodes come from release 1
 		c.table = true
+	case "saves": // in the background, each for this time
+		c.saveTime = parseTime(c.t, value)
 	case "old": // these nodes still run release 1
 		for id := range strings.SplitSeq(value, ",") {
 			c.old[election.NodeID(id)] = true
@@ -116,7 +118,7 @@ func (c *cluster) add(id election.NodeID) {
 	if err := config.Validate(); err != nil {
 		c.t.Fatal(err)
 	}
-	c.nodes[id] = &member{id: id, config: config, stand: election.Readiness{Qualified: true, Up: true}}
+	c.nodes[id] = &member{id: id, config: config, stand: election.Readiness{Qualified: true, Up: true}, saveTime: c.saveTime}
 	c.order = append(c.order, id)
 }
 
@@ -333,7 +335,7 @@ func (c *cluster) eventLine(command string, n *member, named map[string]string) 
 	case "configure":
 		c.configure(n, named)
 	default:
-		c.t.Fatalf("unknown command %q", command)
+		c.registerLine(command, n, named)
 	}
 }
 

@@ -41,6 +41,7 @@ func messageText(m election.Message) string {
 	add(m.Released != 0, "released=%d", m.Released)
 	add(m.Target != "", "target=%s", m.Target)
 	add(m.Vice != "", "vice=%s", m.Vice)
+	add(m.Caretaker, "as caretaker")
 	add(m.Wire == election.Wire1, "(release 1)")
 
 	return text
@@ -67,6 +68,9 @@ func stateText(s, before *election.State) string {
 	}
 	if before == nil || s.Record.String() != before.Record.String() {
 		text += fmt.Sprintf(", voters %v: %v", s.Record.RecordNumber, s.Record)
+	}
+	if s.Value.Serial != 0 && (before == nil || s.Value != before.Value) {
+		text += fmt.Sprintf(", value %v %q", s.Value.Stamp, s.Value.Data)
 	}
 
 	return text

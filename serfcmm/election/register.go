@@ -187,6 +187,8 @@ func (m *Machine) propose(base Stamp, data string) error {
 		return requestError(operation, ErrConflict, "the change is for version %d, the cluster has version %d", base.Serial, current.Serial)
 	case m.isFailing:
 		return requestError(operation, ErrUnsaved, "on %s", m.config.Self)
+	case current.Serial == 0 && !m.isStoredByQuorum(): // else the node table of release 1, which carries no value, could count again
+		return requestError(operation, ErrPending, "the record of the voters")
 	case m.draft.isSet() || m.ceasing || !m.inBackground && m.recordUnsaved:
 		return requestError(operation, ErrPending, "version %d", current.Serial+1)
 	}

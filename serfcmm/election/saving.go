@@ -74,8 +74,9 @@ func (m *Machine) persisted() {
 	}
 	m.saved, m.writing, m.isFailing = *m.writing, nil, false
 	m.held = slices.DeleteFunc(m.held, func(message Message) bool {
-		if message.grantsVote() && (m.state.Term != message.Term || m.state.Promised.Node != message.To) {
-			return true
+		if message.grantsVote() &&
+			(m.state.Term != message.Term || m.state.Promised.Node != message.To || m.state.Record.Term >= message.Term) {
+			return true // the election is over
 		}
 		isFree := m.maySend(message)
 		if isFree {

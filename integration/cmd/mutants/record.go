@@ -34,19 +34,19 @@ func records() []mutant {
 			"a candidate continues with votes for an older record",
 		},
 		{
-			"elected-alone", file, " && (votes > m.ownVotes() || !m.hasOtherVoters())", "",
+			"elected-alone", file, "(votes > m.ownVotes() || ", "(true || ",
 			"an isolated node with two votes of three is elected",
 		},
 		{
-			"record-of-old-term", "master.go", "m.state.Record.Term, m.state.Record.Version = lease.Term, min(m.state.Record.Version, 1)\n", "",
+			"record-of-old-term", "master.go", "m.state.Record.Term, m.state.Record.Version = term, min(m.state.Record.Version, 1)\n", "",
 			"two successive masters each change one record, and the results share no voter",
 		},
 		{
-			"change-before-stored", "reconfigure.go", " || !m.isQuorum(m.sumVotes(m.hasStored))", "",
+			"change-before-stored", "reconfigure.go", "return m.isQuorum(m.sumVotes(m.hasStored)) && ", "return ",
 			"the record changes again before a quorum has stored the last change",
 		},
 		{
-			"change-before-saved", "reconfigure.go", "m.recordUnsaved || ", "",
+			"change-before-saved", "reconfigure.go", "!m.isRecordSaved() || ", "",
 			"the master changes a record that it could not write",
 		},
 		{
@@ -62,7 +62,7 @@ func records() []mutant {
 			"a master removes a vote and loses its quorum",
 		},
 		{
-			"lease-not-recounted", "reconfigure.go", "\tm.lease = m.promisedLease()\n\tm.renewNow()", "\tm.renewNow()",
+			"lease-not-recounted", "register.go", "m.lease = m.promisedLease()", "",
 			"a lease depends on promises of removed voters",
 		},
 		{

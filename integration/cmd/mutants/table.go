@@ -16,7 +16,7 @@ func mutants() []mutant {
 	var all []mutant
 	for _, group := range [][]mutant{
 		arithmetic(), votes(), promises(), releases(), restarts(), leases(), vices(), viceLeases(), candidates(), records(),
-		identities(), foundings(), upgrades(), timings(), takeovers(),
+		identities(), foundings(), upgrades(), timings(), takeovers(), saves(), values(), caretakers(),
 	} {
 		all = append(all, group...)
 	}
@@ -64,11 +64,11 @@ func votes() []mutant {
 			"terms fall",
 		},
 		{
-			"vote-without-record", file, "case !m.hasRecord():\n\t\treturn RefusalUnproven, Endless\n\tcase !message", "case !message",
+			"vote-without-record", file, "case !m.hasRecord():\n\t\treturn RefusalUnproven, Endless\n\tcase m.", "case m.",
 			"a voter without its saved vote state votes at once",
 		},
 		{
-			"vote-for-unqualified", file, "case !message.Readiness.Qualified:", "case false:",
+			"vote-for-unqualified", file, "case !message.Readiness.Qualified && !message.Caretaker:", "case false:",
 			"a locked node that is a candidate by mistake becomes master",
 		},
 		{
@@ -162,7 +162,7 @@ func releases() []mutant {
 			"a late renewal ends the long promise early at a voter that has restarted",
 		},
 		{
-			"elected-before-saved", "candidate.go", "b.unsaved = !b.isPreVote && !m.isAlone()", "b.unsaved = false",
+			"elected-before-saved", "candidate.go", "b, m.inBackground || !m.isAlone()", "b, m.inBackground",
 			"assumed votes elect a candidate in the step in which the state file cannot be written",
 		},
 		{
@@ -197,7 +197,7 @@ func restarts() []mutant {
 			"a restarted voter counts its promise from before the time at which it may have made it",
 		},
 		{
-			"saved-after-sending", file, "m.dirty && !failed {", "m.dirty && !failed && len(m.result.Actions) == 0 {",
+			"saved-after-sending", file, "if !failed {\n\t\tm.result.Persist", "if !failed && len(m.result.Actions) == 0 {\n\t\tm.result.Persist",
 			"messages leave one step before the state is saved",
 		},
 		{
@@ -268,7 +268,8 @@ func leases() []mutant {
 			"a ceasing master continues while its demote runs",
 		},
 		{
-			"released-while-serving", file, "case m.serving:\n\t\treturn requestError(\"release the mastership\", ErrServing, \"its demote must end first\")\n", "",
+			"released-while-serving", "release.go",
+			"case m.serving:\n\t\treturn requestError(\"release the mastership\", ErrServing, \"its demote must end first\")\n", "",
 			"a role is released while its members run",
 		},
 		{
@@ -377,7 +378,7 @@ func candidates() []mutant {
 			"a voter is a candidate while its promise to another node holds",
 		},
 		{
-			"successor-despite-promise", file, "if m.wasHandedTerm && m.isUnpromised() {\n\t\treturn m.now", "if m.wasHandedTerm {\n\t\treturn m.now",
+			"successor-despite-promise", file, "if m.wasHandedTerm && m.isUnpromised() {", "if m.wasHandedTerm {",
 			"the target of a handover is a candidate while its promise to another node holds",
 		},
 		{
@@ -389,7 +390,7 @@ func candidates() []mutant {
 			"a locked node is a candidate, and terms rise",
 		},
 		{
-			"campaign-not-saved", file, "m.state.Term, m.state.Vote = term, m.me()\n\tm.dirty = true\n", "m.state.Term, m.state.Vote = term, m.me()\n\tdefer func() { m.dirty = false }()\n",
+			"campaign-not-saved", file, "b.term, m.me()\n\tm.dirty = true\n", "b.term, m.me()\n\tdefer func() { m.dirty = false }()\n",
 			"a candidate requests votes before its term is on disk",
 		},
 		{

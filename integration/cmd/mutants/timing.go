@@ -37,7 +37,7 @@ func timings() []mutant {
 			"the vice gets a longer lease of which no quorum knows",
 		},
 		{
-			"timing-no-echo", "voter.go", "message.Echo = m.echo", "",
+			"timing-no-echo", "saving.go", "m.openRenewal.echo = m.echo", "",
 			"a restarted voter keeps the long promise of a planned restart",
 		},
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -162,7 +163,7 @@ func (w *simulation) isExcepted(record *election.Record) bool {
 // exception returns why the present nodes cannot elect a master by their newest record, although they are a majority of the listed
 // voters. Every reason that it accepts is in cssc-safety(7).
 func (w *simulation) exception(record *election.Record) (RareState, bool) {
-	var hasCandidate, isComplete = false, true
+	hasCandidate, isComplete := false, true
 	for i := range w.nodes {
 		n := &w.nodes[i]
 		hasCandidate = hasCandidate || w.isPresent(n) && n.table.Eligible
@@ -208,15 +209,21 @@ func (w *simulation) whyNoVote(n *node, record *election.Record) (RareState, boo
 	return 0, false
 }
 
-// everVoted returns the voters that have had a vote since the founding from which the record descends.
-func (w *simulation) everVoted(record *election.Record) uint64 {
-	for i := range w.nodes {
-		if n := &w.nodes[i]; n.machine != nil && &n.mem.Record == record {
-			return w.truth.foundings[n.founding].voters
+// holderOf returns the running node whose record this is.
+func (w *simulation) holderOf(record *election.Record) *node {
+	return &w.nodes[slices.IndexFunc(w.nodes, func(n node) bool { return n.machine != nil && &n.mem.Record == record })]
+}
+
+// everVoted returns the voters of the records that precede this one since its founding.
+func (w *simulation) everVoted(record *election.Record) (voters uint64) {
+	founding := w.holderOf(record).founding
+	for _, r := range w.truth.records {
+		if r.founding == founding && r.number.Compare(record.RecordNumber) < 0 {
+			voters |= r.voters
 		}
 	}
 
-	return 0
+	return voters
 }
 
 // whyOutvoted returns why the absent nodes have more votes than the node table gives them.
@@ -243,15 +250,13 @@ func (w *simulation) whyOutvoted(record *election.Record) (RareState, bool) {
 
 // beginWrite starts the client of L5 on a node that could be the caretaker. The first write needs every voter upgraded and present.
 func (w *simulation) beginWrite(record *election.Record) bool {
-	able, hasValue := w.electable(record, false), false
 	for i := range w.nodes {
-		n := &w.nodes[i]
-		if w.isPresent(n) && (n.old || n.isRelease2) {
+		if n := &w.nodes[i]; w.isPresent(n) && (n.old || n.isRelease2) {
 			return false
 		}
-		hasValue = hasValue || w.isPresent(n) && w.truth.foundings[n.founding].committed >= 0 && &n.mem.Record == record
 	}
-	if able == 0 || !hasValue {
+	able := w.electable(record, false)
+	if able == 0 || w.truth.foundings[w.holderOf(record).founding].committed < 0 {
 		return false
 	}
 	i := int(w.plan.Seed) % w.plan.Nodes

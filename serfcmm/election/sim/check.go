@@ -195,10 +195,10 @@ func (w *simulation) checkState(n *node, state *election.State) {
 
 // checkSame checks R1: a record has the same votes on all nodes. Its master or the founder saves it first.
 func (w *simulation) checkSame(n *node, record *election.Record, writes bool) {
-	sum := uint64(0)
+	sum, voters := uint64(0), uint64(0)
 	for _, v := range record.Voters {
 		sum = sum*0x100000001b3 + uint64(v.ID)<<2 + uint64(v.Votes)
-		w.truth.foundings[n.founding].voters |= 1 << v.ID
+		voters |= 1 << v.ID
 	}
 	for i := len(w.truth.records) - 1; i >= 0; i-- {
 		r := &w.truth.records[i]
@@ -213,7 +213,7 @@ func (w *simulation) checkSame(n *node, record *election.Record, writes bool) {
 	if alone := len(record.Voters) == 1 && record.Voters[0].ID == n.voter; !writes && !alone {
 		w.fail("R4", "%s stores record %v, which its master has not: %v", n.id, record.RecordNumber, record)
 	}
-	w.truth.records = append(w.truth.records, recordFacts{n.founding, record.RecordNumber, sum})
+	w.truth.records = append(w.truth.records, recordFacts{n.founding, record.RecordNumber, sum, voters})
 }
 
 // votesChanged returns how many votes differ between two records.
@@ -313,7 +313,12 @@ func viceSilence(lease time.Duration) int64 { return int64(lease) * 26 / 10 }
 func (w *simulation) couldBeVice(n *node, i int) bool {
 	h := &n.heard[i]
 
-	return h.standing.Qualified && h.hash == n.config.Hash && !h.fresh
+	return h.standing.Qualified && h.hash == n.config.Hash && !h.fresh && !n.isOutdated(h)
+}
+
+// isOutdated reports whether the sender cannot store the value that this node has.
+func (n *node) isOutdated(sender *lastMessage) bool {
+	return !sender.hasRegister && n.mem.Value.Serial != 0
 }
 
 // hasBetterVice reports whether another listed node with the same configuration has been up for a long time and the
@@ -326,7 +331,8 @@ func (w *simulation) hasBetterVice(n *node, named int, hash string) bool {
 		h := &n.heard[i]
 		if i != n.index && i != named && n.listed>>i&1 == 1 && w.nodes[i].table.Eligible &&
 			h.standing == (election.Readiness{Qualified: true, Up: true}) &&
-			h.hash == hash && !h.fresh && w.t-h.true < int64(n.loaded.Lease)/2 && w.t-n.startedAt > 4*int64(n.loaded.Lease) {
+			h.hash == hash && !h.fresh && !n.isOutdated(h) &&
+			w.t-h.true < int64(n.loaded.Lease)/2 && w.t-n.startedAt > 4*int64(n.loaded.Lease) {
 			return true
 		}
 	}

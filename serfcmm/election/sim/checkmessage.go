@@ -46,9 +46,10 @@ func (w *simulation) checkAnswer(n *node, to int, message *election.Message, at 
 	if question.hasOlderRecord {
 		w.fail("R1", "%s answers %s, which has an older record than %v", n.id, message.To, n.mem.Record.RecordNumber)
 	}
-	w.checkSaved(n, n.saved, message, question.lease)
+	remaining := question.lease - time.Duration(at-question.at)
+	w.checkSaved(n, n.saved, message, remaining)
 	if n.writing != nil {
-		w.checkSaved(n, n.writing, message, question.lease)
+		w.checkSaved(n, n.writing, message, remaining)
 	}
 	isFirst := !question.isAnswered
 	if question.isAnswered = true; !isFirst {

@@ -57,7 +57,6 @@ type founding struct {
 	newest   election.Term // the newest term with a master
 	// committed is the index of the newest write that a node has reported as committed, or -1.
 	committed int
-	voters    uint64 // all that were ever in one of its records
 }
 
 // termFacts is a term of the records that descend from one founding.
@@ -77,6 +76,7 @@ type recordFacts struct {
 	founding int
 	number   election.RecordNumber
 	sum      uint64
+	voters   uint64
 }
 
 func (g *groundTruth) reset() {

@@ -10,10 +10,12 @@ import (
 type lastMessage struct {
 	standing election.Readiness
 	fresh    bool
-	hash     string
-	serial   uint64
-	at       election.Instant
-	true     int64
+	// hasRegister reports that its release can store a value.
+	hasRegister bool
+	hash        string
+	serial      uint64
+	at          election.Instant
+	true        int64
 }
 
 func (w *simulation) noteStart(n *node, options election.Options) {
@@ -40,6 +42,7 @@ func (w *simulation) noteReceived(n *node, l *packet) {
 	now := n.clock.read(w.t)
 	if h := &n.heard[l.from]; m.Serial > h.serial || now.Sub(h.at) > n.loaded.Lease {
 		h.standing, h.hash, h.serial, h.at = m.Readiness, m.Hash, m.Serial, now
+		h.hasRegister = m.Features != 0
 	}
 	n.heard[l.from].fresh = m.Unproven || m.Cluster != 0 && n.mem.Cluster != 0 && m.Cluster != n.mem.Cluster
 	silent := w.t - n.heard[l.from].true

@@ -230,7 +230,9 @@ func (w *simulation) checkDelay(n *node, question *request, at int64) {
 
 // checkRenewing requires that a master sends its renewals during a save.
 func (w *simulation) checkRenewing(n *node, now election.Instant) {
-	if n.writing == nil || !n.leading || n.lost || n.acted || len(n.loaded.Nodes) < 2 || n.machine.Lease().Term != n.term {
+	getsEach := func(node election.Node) bool { return node.ID != n.id && (node.Vote || node.Eligible) }
+	if n.writing == nil || !n.leading || n.lost || n.acted || n.machine.Lease().Term != n.term ||
+		!slices.ContainsFunc(n.loaded.Nodes, getsEach) {
 		return
 	}
 	since := max(n.renewedAt, n.clock.read(max(n.resumedAt, n.drifted, n.clock.from)))

@@ -27,6 +27,8 @@ type network struct {
 	news   map[election.NodeID]chan struct{} // of capacity 1, never closed
 	// stuck holds gossip states that replace the present ones.
 	stuck map[levels.NodeID]levels.GossipState
+	// wrap adds optional extensions to the connection of a node. It can be nil.
+	wrap func(*fakePeers) Peers
 	// tables are the addresses that each node has loaded. With checksTables, two nodes reach each other only if they agree on theirs.
 	tables       map[election.NodeID]map[election.NodeID]string
 	checksTables bool
@@ -64,8 +66,12 @@ func (t *testEnv) newPeers(c config.Config) (Peers, error) {
 	}
 	t.network.listen(self)
 	t.network.setTable(c)
+	peers := &fakePeers{network: t.network, self: self, box: t.network.boxes[self]}
+	if t.network.wrap != nil {
+		return t.network.wrap(peers), nil
+	}
 
-	return &fakePeers{network: t.network, self: self, box: t.network.boxes[self]}, nil
+	return peers, nil
 }
 
 // setTable records the addresses of a node's configuration. The caller holds the lock.

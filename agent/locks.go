@@ -130,7 +130,7 @@ func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
 	entry, hasWriter := state.Locks[p.self()], p.election.master() != "" || p.config.Load().ClusterOfOne()
 	switch {
 	case state.Version < p.newest && p.view.Term == p.newestTerm: // the copy follows
-	case entry.Overrides(local) && p.mayChangeLock(entry), hasWriter && (entry.IsLocked != local.IsLocked || state.Operation.Owner == p.self()):
+	case entry.Overrides(local) && p.mayChangeLock(entry), hasWriter && entry.IsLocked != local.IsLocked, state.Operation.Owner == p.self():
 		p.writeEntries(state.Operation, local, !hasWriter)
 	case entry.Version != local.Seen && entry.IsLocked == local.IsLocked && hasWriter && p.election.machine.IsCurrent():
 		p.saveLocal(entry.Version)

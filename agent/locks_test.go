@@ -106,8 +106,8 @@ func TestLocksChangeWithoutMaster(t *testing.T) {
 		for _, id := range []levels.NodeID{"n3", "n2", "n1"} {
 			c.requireDoneOn(id, id, lockRequest)
 		}
-		if state := c.settledState("n3"); len(c.servingNodes()) > 0 || !state.Locks["n1"].IsLocked || !state.Locks["n2"].IsLocked {
-			t.Fatalf("%v serve, and the locks are %v", c.servingNodes(), state.Locks)
+		if state := c.settledState("n3"); len(c.servingNodes()) > 0 || !state.Locks["n1"].IsLocked || state.Operation.Owner != "" {
+			t.Fatalf("%v serve, the locks are %v, the operation is %v", c.servingNodes(), state.Locks, state.Operation)
 		}
 		c.requireDoneOn("n2", "n2", unlockRequest)
 		c.waitRole("n2", levels.RoleMaster)

@@ -36,7 +36,7 @@ ask for votes first. Two operator commands overrule the voters, see *COMMANDS TH
 . The master may act for one lease minus the clock error, counted from when it *sent* the latest request that a
   majority, itself included, has answered. It checks its clock before every action.
 . A vote is also a promise. A node becomes master with the votes of a majority. Each voter votes once per
-  term, and only for a node that is not locked and whose voter record is not older than its own. A candidate first asks
+  term, and only for a node that is not locked and whose voter record and cluster state are not older than its own. A candidate first asks
   whether it would win, so that a node behind a broken link does not disturb the others.
 
 ```
@@ -176,6 +176,21 @@ the only protection that also holds in the cases under *WHAT IS NOT GUARANTEED*.
 
 Store terms in 64 bits. *cssc failover --fenced* and *cssc voter reset* take the new term from the wall clock, so it rises even across
 nodes that have had no contact in between. This requires two such commands to be further apart than the difference of the clocks plus 2 s.
+
+# CHANGES OF THE CLUSTER
+
+The configuration, the locks, the fingerprints of the keys and the operation in progress form the *cluster state*. A command that
+changes it succeeds only when a majority of the votes has saved the change, and every later master has it before it starts anything. Of
+two concurrent changes, one sees the result of the other. No master is needed, only a majority.
+
+A command that loses contact with the majority may report that its outcome is unknown, with exit status 5. The change then takes effect on all
+nodes or on none. The next command that reaches a majority, such as *cssc config show* under a master, sees which.
+
+- Of two voters, the master alone is a majority. *cssc failover --fenced* continues with the newest state of the nodes that remain,
+  which lacks what was changed while they were away.
+- A change is refused while the master cannot write its state file, and while the last master reports services that have not stopped.
+- Until all nodes are upgraded from 0.1 or 0.2 there is no cluster state. *cssc apply* and changes of keys are then refused, and a lock is
+  saved on its node alone.
 
 # SIZE OF THE CLUSTER
 
@@ -391,23 +406,22 @@ runs *cssc failover --fenced*.
 
 ## No master although most nodes are up
 
-A majority usually has a master within three leases after the last fault. It has none in these cases:
+A healthy and connected majority of the listed voters has a master within three leases and six saves of the state file. A longer
+promise delays that, as after a planned restart or a shortened lease. So do _flap_limit_, and the 35 s for which a sole voter waits after its
+boot. The majority has no master in the cases below; *cssc status* names the voters that it waits for. _Do_, unless stated
+otherwise: start those, or make sure that they are off and run *cssc failover --fenced*.
 
-- _promote_ fails on every node, or the master has changed more often than _flap_limit_ within _flap_window_.
-- The votes are with nodes that are off. If n2 has failed, and the witness and then the master are shut down, these two elect no master
-  after their boot. _Do:_ start n2, or make sure that it is off and run *cssc failover --fenced n2*.
-- The master crashed during the few milliseconds of a voter change, and is still down.
-- The disk of /var/lib/cssc is slow. An election needs eight *fsync*(2) calls within _demote after_: by default 100 ms each works, and 150 ms
-  does not. Masters are then repeatedly elected and lost, and the hints blame the network. _Do:_ use a faster disk or a longer lease.
-- That disk is full on a voter that the election needs. *cssc status* notices it only at the next write. _Do:_ monitor the free space, or
-  run *cssc doctor* on every node.
-- The nodes share no key. *cssc apply* does not compare the keys of a new _keyring_ path, and *cssc keys rotate* must not run on two nodes
-  at once. _Do:_ copy one keyring file to all nodes and run *cssc reload* on each.
-- A node was off while the port or the other nodes changed: it contacts only the addresses of its old file. _Do:_ copy the new file to it
-  and restart its agent.
-
-A voter that was deleted from the files by hand keeps its vote. After a boot, *cssc status* may not show it, and *cssc apply* does not
-remove it. _Do:_ remove nodes only with *cssc apply*.
+- No node of the majority may be master: each is a witness or locked, or its _promote_ fails. *cssc apply* and *cssc unlock* still work.
+- Nodes gave their votes back when they were shut down, and the node that kept them is off. After n3, n2 and n1 were shut down in turn,
+  n2 and n3 wait for n1.
+- Votes were lost with their state files. Such a node votes again only after a master has added it. _Do:_ if all nodes are up, run
+  *cssc voter reset*.
+- Listed voters have no vote yet, because the master was lost before it could add them: after the founding, a failover or a new node table.
+- The master was lost during a change of the voters, while it had a second vote. A change takes two saves for each vote.
+- Nodes that are off still have votes, although a file that was edited by hand no longer lists them. _Do:_ remove nodes with *cssc apply*.
+- The cluster is not founded yet. That takes an answer of every listed node. _Do:_ start them, or run *cssc voter reset*.
+- An upgrade is not complete. A node of version 0.2 is not elected once the cluster has an agreed state. During an upgrade from 0.1, a node that
+  has missed the first record of the voters is not elected by those that have it. _Do:_ upgrade the node, or start the last master.
 
 ## Delays
 
@@ -421,20 +435,6 @@ In these cases *cssc status --check* exits with 0 and /master answers 200. _Do:_
 - The master loses the carrier or the route of a separate client network.
 - A service hangs. Only a _[[resource]]_ is probed; a plain unit needs WatchdogSec= or a check of your own.
 - A member was stopped with *systemctl stop*. Only *cssc members* shows that.
-
-## Changes that are acknowledged and lost
-
-The configuration and a node's lock are committed on a single disk, not by a majority.
-
-- *cssc apply* can report success although a node could not write the file.
-- If the master fails during an apply, the nodes may keep different files without reporting it. When it returns, its file can replace one
-  that was applied meanwhile.
-- A node that missed an apply can be elected, and starts services with its old file.
-- An apply right after one with *--no-wait* can report "no changes" and do nothing. One that waits at its prompt overwrites what another
-  operator applies meanwhile.
-- *cssc lock* succeeds on a full disk, and is forgotten at the next boot.
-
-_Do:_ make one change at a time, with all nodes up. Then compare /etc/cssc/cssc.toml on the nodes, and apply again if they differ.
 
 # WHAT A SERVICE MUST DO
 

@@ -4,22 +4,40 @@ package integration_test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/integration/lab"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
+// stateInMemory is an /etc/fstab with a small file system for the state. Unlike the lab's full disk, it allows overwrites.
+const stateInMemory = "tmpfs /var/lib/cssc tmpfs size=1m,mode=0755,x-systemd.before=cssc-agent.service 0 0\n"
+
+// readState returns a file of the state directory, or "" if it is missing.
+func readState(t *testing.T, node *lab.Node, name string) string {
+	t.Helper()
+	path := "/var/lib/cssc/" + name
+	if node.ReadFile(t, "/etc/fstab") != stateInMemory {
+		return node.ReadFile(t, path)
+	}
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/root%s", node.PID(), path))
+
+	return string(text)
+}
+
 // loadVote reads a copy of the node's saved vote.
 func loadVote(t *testing.T, node *lab.Node) (*election.State, error) {
 	t.Helper()
 	dir := t.TempDir()
 	for _, name := range []string{"vote.json", "vote.data"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(node.ReadFile(t, "/var/lib/cssc/"+name)), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(readState(t, node, name)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -151,4 +169,102 @@ func TestReadOnlyRunRejectsRequests(t *testing.T) {
 		n.Run(t, "systemctl", "restart", "cssc-agent.service")
 		n.waitAcceptance()
 	})
+}
+
+// TestTakeoverWithSlowSyncs cuts the master's power while each fsync takes 500 ms on every node. With the default lease, the
+// next master keeps its term.
+func TestTakeoverWithSlowSyncs(t *testing.T) {
+	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3, Witnesses: []string{"n3"}, StateDisk: true}, 2*time.Second)
+	f.Boot(t)
+	before := f.waitStable()
+	f.waitSameState()
+	for _, node := range f.Members() {
+		node.SlowDisk(t, 500*time.Millisecond)
+	}
+	f.fault("power cut of the master %s", before.master.Name)
+	before.master.PowerCut(t)
+	after, recorders := f.waitTakeover(before, f.without(before.master)), f.recorderProcesses()
+	f.sleepLeases(3)
+	f.requireUnchanged(after, recorders)
+}
+
+// waitSameState waits until all nodes have saved the same cluster state, and each is a voter in the saved record.
+func (t *testCluster) waitSameState() {
+	t.t.Helper()
+	lab.Eventually(t.t, settleLimit, "the same cluster state on all disks", func() error {
+		values := map[election.Value]bool{}
+		for _, node := range t.Members() {
+			vote, err := loadVote(t.t, node)
+			if err != nil {
+				return err
+			}
+			if vote.Value.Serial == 0 || !slices.ContainsFunc(vote.Record.Voters, func(v election.Voter) bool { return v.ID == vote.Voter }) {
+				return fmt.Errorf("%s has the state %v and the record %v", node.Name, vote.Value.Stamp, vote.Record)
+			}
+			values[vote.Value] = true
+		}
+		if len(values) > 1 {
+			return fmt.Errorf("%d different states", len(values))
+		}
+
+		return nil
+	})
+}
+
+// waitCheck waits until "cssc status --check" has the exit status on every node, and prints the text.
+func (t *testCluster) waitCheck(status int, text string) {
+	t.t.Helper()
+	for _, node := range t.Members() {
+		lab.Eventually(t.t, settleLimit, fmt.Sprintf("status %d and %q on %s", status, text, node.Name), func() error {
+			output, code, err := node.Exec("cssc", "status", "--check")
+			if err == nil && (code != status || !strings.Contains(strings.Join(strings.Fields(output), " "), text)) {
+				err = fmt.Errorf("status %d:\n%s", code, output)
+			}
+
+			return err
+		})
+	}
+}
+
+// TestVotersWithBadDisks has a takeover and a switchover while all state directories are full. Then that of the witness
+// becomes read-only, the witness gets a new machine ID, and its vote is damaged.
+func TestVotersWithBadDisks(t *testing.T) {
+	t.Parallel()
+	f := newStoppedCluster(t, lab.ClusterConfig{Size: 3, Witnesses: []string{"n3"}}, calmLease)
+	for _, node := range f.Members() {
+		node.WriteFile(t, "/etc/fstab", stateInMemory)
+	}
+	f.Boot(t)
+	before, witness := f.waitStable(), f.Members()[2]
+	f.waitSameState()
+	for _, node := range f.Members() {
+		sh(t, node, "! head -c 2M /dev/zero >/var/lib/cssc/fill")
+	}
+	f.fault("the master %s is isolated", before.master.Name)
+	f.Isolate(t, before.master)
+	f.waitTakeover(before, f.without(before.master))
+	f.heal()
+	before = f.waitStable()
+	f.fault("switchover")
+	before.master.Run(t, "cssc", "switchover", "--yes")
+	before = f.waitTakeover(before, f.Members())
+	for _, node := range f.Members() {
+		node.Run(t, "rm", "/var/lib/cssc/fill")
+	}
+	f.waitCheck(0, "")
+
+	sh(t, witness, "mount -o remount,ro /var/lib/cssc; systemctl restart cssc-agent")
+	f.waitCheck(6, "cannot save a vote")
+	old, err := loadVote(t, witness)
+	sh(t, witness, "mount -o remount,rw /var/lib/cssc; systemd-id128 new >/etc/machine-id; systemctl restart cssc-agent")
+	if now, nowErr := loadVote(t, witness); err != nil || nowErr != nil || now.Voter != old.Voter {
+		t.Errorf("with a new machine ID the vote is %+v (%v), want the voter of %+v (%v)", now, nowErr, old, err)
+	}
+	f.waitCheck(0, "")
+
+	for _, damage := range []string{"echo rubbish >vote.json", "rm vote.json"} {
+		sh(t, witness, "systemctl stop cssc-agent; cd /var/lib/cssc; "+damage+"; systemctl start cssc-agent")
+		f.waitSameState()
+	}
+	f.requireSameMaster(before)
 }

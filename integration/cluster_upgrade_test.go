@@ -4,6 +4,7 @@ package integration_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -109,19 +110,38 @@ func recordFormat(t *testing.T, node *lab.Node) string {
 	return format
 }
 
-// waitRecord waits until all nodes keep a record of the voters.
-func (u *upgradeCluster) waitRecord() {
-	t := u.t
-	t.Helper()
-	lab.Eventually(t, settleLimit, "a record of the voters on every node", func() error {
-		for _, node := range u.Members() {
-			if format := recordFormat(t, node); format != "2" {
-				return fmt.Errorf("%s: vote.json has format %s", node.Name, format)
-			}
+// requireReadableBy checks that a release could start on every node.
+func (t *testCluster) requireReadableBy(release string) {
+	t.t.Helper()
+	want := map[string]string{lab.FirstRelease: "1", lab.SecondRelease: "2"}[release]
+	for _, node := range t.Members() {
+		if format := recordFormat(t.t, node); format != want {
+			t.t.Errorf("%s: vote.json has format %s, want %s", node.Name, format, want)
 		}
+	}
+}
 
-		return nil
-	})
+// requireApplyRefused applies a changed file on an upgraded node. The refusal names the old nodes.
+func (t *testCluster) requireApplyRefused(node *lab.Node, old ...*lab.Node) {
+	t.t.Helper()
+	node.WriteFile(t.t, "/root/next.toml", node.ReadFile(t.t, "/etc/cssc/cssc.toml")+"\n[limits]\nhistory_runs = 71\n")
+	output, code, err := node.Exec("cssc", "apply", "--yes", "/root/next.toml")
+	if err != nil || code == 0 || slices.ContainsFunc(old, func(n *lab.Node) bool { return !strings.Contains(output, n.Name) }) {
+		t.t.Errorf("apply on %s: status %d (%v), want it refused for %s:\n%s", node.Name, code, err, names(old), output)
+	}
+}
+
+// requireLocked checks that the node reports itself as locked.
+func requireLocked(t *testing.T, node *lab.Node) {
+	t.Helper()
+	if qualified, err := (&testNode{node, t}).property("Qualified"); err != nil || qualified != "false" {
+		t.Errorf("%s: Qualified is %q (%v), want it still locked", node.Name, qualified, err)
+	}
+}
+
+// masterFirst returns the members in the order of a downgrade.
+func (t *testCluster) masterFirst(roles clusterRoles) []*lab.Node {
+	return append([]*lab.Node{roles.master}, t.without(roles.master)...)
 }
 
 // requireRefused installs the released version after the last upgrade. Its agent does not start and reports
@@ -154,12 +174,12 @@ func (u *upgradeCluster) requireRefused(node *lab.Node) {
 	u.fault("%s is upgraded again", node.Name)
 	u.change(node, u.current)
 	u.requireSameMaster(before)
-	u.waitRecord()
+	u.waitSameState()
 }
 
 // TestUpgradeFromRelease upgrades the nodes of a cluster of the released version one after the other in
 // random order, with one downgrade in between. No role changes, each service keeps its process, and the last
-// upgrade creates the record of the voters.
+// upgrade creates the record of the voters and the cluster state.
 func TestUpgradeFromRelease(t *testing.T) {
 	t.Parallel()
 	onUpgradeCluster(t, 3, func(t *testing.T, u *upgradeCluster) {
@@ -169,6 +189,7 @@ func TestUpgradeFromRelease(t *testing.T) {
 		t.Logf("master %s, vice %s; upgraded are %s", before.master.Name, before.vice.Name, names(order))
 		for i, node := range order {
 			if i == 2 {
+				u.requireReadableBy(lab.FirstRelease)
 				u.fault("%s is downgraded", order[1].Name)
 				u.change(order[1], u.released)
 				u.requireUnchanged(before, recorders)
@@ -178,7 +199,7 @@ func TestUpgradeFromRelease(t *testing.T) {
 			u.change(node, u.current)
 			u.requireUnchanged(before, recorders)
 		}
-		u.waitRecord()
+		u.waitSameState()
 		u.requireUnchanged(before, recorders)
 		u.pair.waitEntries("the last upgrade")
 		for _, node := range u.without(before.master) {
@@ -190,27 +211,40 @@ func TestUpgradeFromRelease(t *testing.T) {
 	})
 }
 
-// TestUpgradeFromSecondRelease upgrades the nodes in random order, and downgrades them again. No role changes, each
-// service keeps its process, and the master keeps its address. After the upgrade, a restart of its unit moves the address to the holder.
+// TestUpgradeFromSecondRelease upgrades the nodes in random order, and downgrades them as the manual says. No role changes, each
+// service keeps its process, the master keeps its address, and the spare its lock. After the upgrade, a restart of its unit moves
+// the address to the holder.
 func TestUpgradeFromSecondRelease(t *testing.T) {
 	t.Parallel()
 	u := newUpgradeCluster(t, lab.SecondRelease, 3)
 	before, recorders := u.waitStable(), u.recorderProcesses()
-	master := &testNode{before.master, t}
+	master, spare, order := &testNode{before.master, t}, u.spares(before)[0], u.shuffled()
 	changes := master.monitorAddress(sharedAddress)
-	for _, step := range []struct{ name, tree string }{{"upgraded", u.current}, {"downgraded", u.released}} {
-		for _, node := range u.shuffled() {
-			u.fault("%s is %s", node.Name, step.name)
-			u.change(node, step.tree)
-			u.requireUnchanged(before, recorders)
+	for i, node := range order {
+		if i == 2 {
+			spare.Run(t, "cssc", "lock", "--yes")
+			u.requireApplyRefused(order[0], node)
+			u.requireReadableBy(lab.SecondRelease)
 		}
-		u.pair.waitEntries("all nodes are " + step.name)
-		changes.requireKept("when all nodes were " + step.name)
-		if step.tree == u.current {
-			master.requireUnitOwnsAddress(sharedAddress)
-			master.Run(t, "truncate", "--size=0", monitorFile)
-		}
+		u.fault("%s is upgraded", node.Name)
+		u.change(node, u.current)
+		u.requireUnchanged(before, recorders)
 	}
+	u.waitSameState()
+	u.pair.waitEntries("all nodes are upgraded")
+	changes.requireKept("when all nodes were upgraded")
+	requireLocked(t, spare)
+	master.requireUnitOwnsAddress(sharedAddress)
+	master.Run(t, "truncate", "--size=0", monitorFile)
+	for _, node := range u.masterFirst(before) {
+		u.fault("%s is downgraded", node.Name)
+		node.Run(t, "cssc-agent", "downgrade")
+		u.change(node, u.released)
+		u.requireUnchanged(before, recorders)
+	}
+	u.pair.waitEntries("all nodes are downgraded")
+	changes.requireKept("when all nodes were downgraded")
+	requireLocked(t, spare)
 }
 
 // TestPowerCutDuringUpgrade cuts the master's power after one or two nodes are upgraded. Both versions
@@ -239,7 +273,7 @@ func TestPowerCutDuringUpgrade(t *testing.T) {
 			u.requireSameMaster(after)
 			before = after
 		}
-		u.waitRecord()
+		u.waitSameState()
 		u.requireSameMaster(before)
 		u.pair.waitEntries("the last upgrade")
 	})
@@ -256,7 +290,7 @@ func TestUpgradeOfTwoNodes(t *testing.T) {
 			u.change(node, u.current)
 			u.requireUnchanged(before, recorders)
 			if i == 1 {
-				u.waitRecord()
+				u.waitSameState()
 			}
 			u.fault("link of two nodes cut")
 			u.Isolate(t, before.vice)

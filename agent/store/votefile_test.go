@@ -180,3 +180,23 @@ func TestNewMachineID(t *testing.T) {
 		})
 	}
 }
+
+func TestDropClusterState(t *testing.T) {
+	options := voteOptions(t)
+	saved := New(options)
+	must(t, saved.DropClusterState())
+	must(t, saved.SaveVote(voteIn(6, "a")))
+	must(t, saved.SaveVote(voteIn(7, "a")))
+	must(t, saved.SaveDurable(&DurableState{Term: 7, LockVersion: 4}))
+	for range 2 {
+		must(t, New(Options{StateDir: options.StateDir}).DropClusterState())
+		var record voteRecord
+		if err := loadRecordFile(saved.votePath(), 2, &record); err != nil || record.Machine != options.Machine {
+			t.Errorf("version 0.2 reads %+v, %v", record, err)
+		}
+		requireVote(t, options, voteIn(7, ""))
+		if durable, err := saved.LoadDurable(); err != nil || *durable != (DurableState{Term: 7}) {
+			t.Errorf("LoadDurable = %+v, %v; want a locked node in term 7", durable, err)
+		}
+	}
+}

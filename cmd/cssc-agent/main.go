@@ -36,9 +36,12 @@ func run(ctx context.Context, args []string, out, complaints io.Writer) int {
 
 		return 0
 	}
-	act := serve
-	if settings.leave {
+	act := serveLocked
+	switch {
+	case settings.leave:
 		act = leave
+	case settings.downgrade:
+		act = downgrade
 	}
 	if err := act(ctx, settings, complaints); err != nil {
 		if _, logged := errors.AsType[*loggedError](err); logged {

@@ -11,7 +11,7 @@ import (
 type settings struct {
 	configDir, stateDir, runDir, bus string
 
-	version, leave bool
+	version, leave, downgrade bool
 }
 
 // parse reads the command line. For --help it also prints the usage; the caller prints errors.
@@ -26,8 +26,9 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	flags.BoolVar(&s.version, "version", false, "print the version and exit")
 	err := flags.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
-		_, _ = fmt.Fprint(usage, "Usage: cssc-agent [flags]        run the sequences of this node\n"+
-			"       cssc-agent [flags] leave  call the shutdown callbacks while systemd stops the node\n\nFlags:\n")
+		_, _ = fmt.Fprint(usage, "Usage: cssc-agent [flags]            run the sequences of this node\n"+
+			"       cssc-agent [flags] leave      call the shutdown callbacks while systemd stops the node\n"+
+			"       cssc-agent [flags] downgrade  prepare the state of this node for version 0.2\n\nFlags:\n")
 		flags.SetOutput(usage)
 		flags.PrintDefaults()
 	}
@@ -38,8 +39,10 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	case len(rest) == 0:
 	case len(rest) == 1 && rest[0] == "leave":
 		s.leave = true
+	case len(rest) == 1 && rest[0] == "downgrade":
+		s.downgrade = true
 	default:
-		return s, fmt.Errorf("unknown argument %q, the only command is \"leave\"", rest[len(rest)-1])
+		return s, fmt.Errorf("unknown argument %q, the commands are \"leave\" and \"downgrade\"", rest[len(rest)-1])
 	}
 
 	return s, nil

@@ -1,0 +1,3 @@
+#INCLUDE downgrade.sh
+
+reads_vote 3 || exit 1

@@ -1,0 +1,20 @@
+# vote_format prints the format of vote.json at the next start of the agent, or 0 without the file.
+vote_format() {
+	format=$(sed -n '1s/^[^{]*{"format":\([0-9][0-9]*\).*/\1/p' "${DPKG_ROOT:-}/var/lib/cssc/vote.json" 2>/dev/null || true)
+	if test "${format:-0}" -eq 3 && test -e "${DPKG_ROOT:-}/run/cssc/downgrade"; then format=2; fi
+	echo "${format:-0}"
+}
+
+# reads_vote fails with a message if a version that reads formats up to $1 would not start on this node.
+reads_vote() {
+	format=$(vote_format)
+	test "$format" -gt "$1" || return 0
+	echo "cssc: the agent of the older version cannot read /var/lib/cssc/vote.json (format $format) and would restart in a loop." >&2
+	if test "$1" -eq 1; then
+		echo "An upgraded cluster cannot go back to version 0.1." >&2
+	else
+		echo "To go back, run this with the newer version installed, on the master first: cssc-agent downgrade" >&2
+	fi
+	echo "See \"Downgrade\" in /usr/share/doc/cssc/docs/packages.md (package cssc-doc)." >&2
+	return 1
+}

@@ -22,6 +22,9 @@ type saving struct {
 	// saved is on disk. writing is the state that the owner is saving, or nil.
 	saved   State
 	writing *State
+	// writingSince is the start of the newest save, saveTime the duration of the last successful one.
+	writingSince Instant
+	saveTime     time.Duration
 	// isFailing reports that the last save has failed. The next one begins at saveAt.
 	isFailing bool
 	saveAt    Instant
@@ -61,7 +64,7 @@ func (m *Machine) startSave() *State {
 	m.dirty = false
 	next := m.withDraft()
 	if m.inBackground {
-		m.writing = new(next.clone())
+		m.writing, m.writingSince = new(next.clone()), m.now
 	}
 
 	return &next
@@ -72,7 +75,7 @@ func (m *Machine) persisted() {
 	if m.writing == nil {
 		return
 	}
-	m.saved, m.writing, m.isFailing = *m.writing, nil, false
+	m.saved, m.writing, m.isFailing, m.saveTime = *m.writing, nil, false, m.now.Sub(m.writingSince)
 	m.held = slices.DeleteFunc(m.held, func(message Message) bool {
 		if message.grantsVote() &&
 			(m.state.Term != message.Term || m.state.Promised.Node != message.To || m.state.Record.Term >= message.Term) {

@@ -38,6 +38,14 @@ func saves() []mutant {
 			"the master counts a record and a value that a voter has not saved",
 		},
 		{
+			"save-of-candidate-not-awaited", "voter.go", "m.awaitSaveOf(message.sender())", "",
+			"with slow disks, a candidate without a vote splits the votes again and again",
+		},
+		{
+			"save-assumed-by-old-wire", "master.go", "next.stored = before.stored", "",
+			"the first record is written before a quorum has saved the term",
+		},
+		{
 			"save-draft-announced-early", "register.go", "m.draft.isSet() && m.isDraftSaved()", "m.draft.isSet()",
 			"a restarted master makes another change under the same number",
 		},

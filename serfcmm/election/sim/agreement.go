@@ -206,6 +206,9 @@ func (w *simulation) disagreement() string {
 	if want.Lease.Until != election.Forever && want.Lease.From <= master.clock.read(w.healedAt) {
 		return "no majority has answered the master " + string(master.id) + " since the end of the faults"
 	}
+	if _, all := w.votesIn(&want.Record, leader, func(int) bool { return false }); all%2 == 0 && want.Record.Version > 0 {
+		return "the master " + string(master.id) + " has not ended a change of the voters: " + want.Record.String()
+	}
 	if want.Vice == "" && w.plan.Eligible&w.table&^(1<<leader) != 0 {
 		return "the master " + string(master.id) + " names no vice"
 	}

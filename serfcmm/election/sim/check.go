@@ -40,7 +40,8 @@ import (
 //	sits   a master does not replace a vice that it has just named
 //	busy   a machine does not request to be woken repeatedly without doing anything
 //	L1     there is a master within three leases after the end of the faults
-//	L3     all nodes agree on it, its term and its vice, and every listed voter has a vote, and all have the same committed value
+//	L3     all nodes agree on it, its term and its vice, and every listed voter has a vote, the sum of the votes is odd,
+//	       and all have the same committed value
 //	L4     a healthy majority of the listed voters has a master while the others are absent, except in the cases of calm.go
 //	L5     such a majority commits a write, even if no node is qualified
 //

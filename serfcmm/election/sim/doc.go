@@ -6,16 +6,18 @@
 // [Generate] creates a plan from a seed, and [Runner.Run] executes it. Each node has a clock with an error
 // of up to ρ.
 //
-// Around each machine, the simulation does the work of the agent: it performs Result.Persist before the
-// actions and saves the lease before the node acts. Members run from the election until the end of the
-// demote. A guard kills them at the end of the saved lease. At Plan.Heal all faults end, and the cluster
-// must agree on a master.
+// Around each machine, the simulation does the work of the agent: it performs Result.Persist in the background or
+// before the actions, and saves the lease before the node acts. Members run from the election until the end of the
+// demote. A guard kills them at the end of the saved lease. Clients read and write the register (client.go).
+//
+// At Plan.Heal all faults end. A minority may stay absent until the others have elected a master and committed a write
+// (calm.go). Then all nodes must agree on the master and the value.
 //
 // Faults also change node tables and timing settings, lose disks and restart agents. A cluster begins without state, with a
-// record, or with nodes of release 1.
+// record, or with nodes of versions 0.1 and 0.2.
 //
-// After every event the invariants of check.go are checked. If no quorum is left after the faults, a
-// simulated operator founds the cluster again (agreement.go).
+// After every event the invariants of check.go are checked. If no quorum is left after the faults, for one of the
+// reasons that calm.go names, a simulated operator founds the cluster again (agreement.go).
 //
 // # Guarantees
 //
@@ -27,7 +29,9 @@
 //   - No disk returns to an older state file, because package election does not tolerate that.
 //   - A statement of an operator may be wrong. Then two masters are tolerated until they learn of each other
 //     (groundtruth.go).
-//   - Release 1 is simulated by this machine without messages of version 2.
+//   - Release 1 is simulated by this machine without messages of version 2, and version 0.2 by this machine without
+//     the fields of the register.
+//   - What a process has read from its state file survives a power failure.
 //   - When a frozen node continues, its guard runs before its members.
 //   - Messages are lost, delayed, repeated and replayed, but not forged.
 //

@@ -60,7 +60,7 @@ func Generate(seed uint64) Plan {
 	g.cluster()
 	g.clocks()
 	g.chooseNetwork()
-	heal := g.leases(5, 20)
+	heal := g.leases(4, pick(&g, 8, 8, 10, 20.0)) // renewals between the faults cost most of the time
 	for range 1 + g.IntN(g.theme.faults) {
 		f := g.fault(heal)
 		g.plan.Faults = append(g.plan.Faults, f)

@@ -124,8 +124,8 @@ func (t *testCluster) requireReadableBy(release string) {
 // requireApplyRefused applies a changed file on an upgraded node. The refusal names the old nodes.
 func (t *testCluster) requireApplyRefused(node *lab.Node, old ...*lab.Node) {
 	t.t.Helper()
-	node.WriteFile(t.t, "/root/next.toml", node.ReadFile(t.t, "/etc/cssc/cssc.toml")+"\n[limits]\nhistory_runs = 71\n")
-	output, code, err := node.Exec("cssc", "apply", "--yes", "/root/next.toml")
+	node.WriteFile(t.t, "/var/tmp/next.toml", node.ReadFile(t.t, "/etc/cssc/cssc.toml")+"\n[limits]\nhistory_runs = 71\n")
+	output, code, err := node.Exec("cssc", "apply", "--yes", "/var/tmp/next.toml")
 	if err != nil || code == 0 || slices.ContainsFunc(old, func(n *lab.Node) bool { return !strings.Contains(output, n.Name) }) {
 		t.t.Errorf("apply on %s: status %d (%v), want it refused for %s:\n%s", node.Name, code, err, names(old), output)
 	}

@@ -11,6 +11,8 @@ the services of a cluster
 
 *cssc-agent* *leave*
 
+*cssc-agent* *downgrade*
+
 cssc-agent.service
 
 # DESCRIPTION
@@ -84,6 +86,23 @@ A node whose _promote_ fails releases the role, and the next node tries. The fai
 seconds, after a second failure for a minute, and after a third until *cssc sequence retry promote*, *cssc
 unlock* or a boot. *cssc status* shows this on every node. If promote fails on every node, there is no master.
 
+## The disk of a voter
+
+A vote takes one *fdatasync*(2) into reserved space, so it works on a full disk. Copy-on-write file systems such as Btrfs and
+ZFS need free space even for that. While nodes of version 0.1 or 0.2 remain, a vote takes two syncs.
+
+In a cluster of several nodes, the agent writes and syncs one block every minute. All nodes report the result in *cssc status*:
+
+*cannot-vote*
+	A save or this test has failed, or has not returned for ten seconds. The node gets no new role; a master keeps its role.
+
+*disk-slow*
+	Three writes in a row took longer than half of _cease_after_, which is 600 ms with the default lease. Elections may fail, and
+	above _cease_after_ they do. Use a faster disk or a longer lease.
+
+The vote belongs to the *machine-id*(5), so that a clone does not inherit it. To keep the vote with a new ID, restart the agent
+after the change and before the next boot, and keep the node's name. Otherwise the node becomes a new voter.
+
 ## Endpoints for load balancers and monitoring
 
 With *[endpoints] listen* in *cssc.toml*(5), the agent answers GET and HEAD over HTTP: 200 for yes, 503 for no. The
@@ -128,8 +147,8 @@ cluster at the following boot. The word _cssc.standalone_ on the kernel command 
 
 Installing the package _cssc-agent_ starts and enables nothing; run *systemctl enable --now cssc-agent*.
 
-An upgrade restarts the guard and the agent without affecting roles or services. Once all nodes are upgraded, you cannot go
-back to version 0.1. Removing the package takes the node out of the cluster like *cssc shutdown --noboot*; purging it also
+An upgrade restarts the guard and the agent without affecting roles or services. Once all nodes are upgraded, you can go
+back to version 0.2 only with *cssc-agent downgrade*, and not to version 0.1. Removing the package takes the node out of the cluster like *cssc shutdown --noboot*; purging it also
 deletes the keyring and the saved votes. The steps are in /usr/share/doc/cssc/docs/packages.md, in the package _cssc-doc_.
 
 # OPTIONS
@@ -151,6 +170,11 @@ deletes the keyring and the saved votes. The steps are in /usr/share/doc/cssc/do
 
 *leave*
 	The command that *cssc-leave.service* runs when it is stopped. Not for operators.
+
+*downgrade*
+	Prepare this node for version 0.2: drop its copy of the cluster state, and keep its vote, its promise and its lock. If the
+	agent runs, that happens when it next stops, such as at the restart by the package. Run it right before you install the older
+	version, on the master first.
 
 # EXIT STATUS
 
@@ -187,9 +211,9 @@ deletes the keyring and the saved votes. The steps are in /usr/share/doc/cssc/do
 	configuration. *cssc-guard*(8) reads the file _lease_.
 
 /var/lib/cssc
-	The persistent state: the term, the votes and promises (_vote.json_), the lock and cluster-wide operations
-	(_state.json_), the history, the addresses of the other nodes, and _standalone_, see above. Every file has a checksum and
-	is replaced atomically. A damaged file is renamed, reported and never used. Never restore this directory from a backup,
+	The persistent state: the term, the votes, the promises and the cluster state (_vote.json_, _vote.data_, _vote.spare_), the lock and
+	cluster-wide operations (_state.json_), the history, the addresses of the other nodes, and _standalone_, see above. The files have
+	checksums and change atomically. A damaged file is renamed, reported and never used. Never restore this directory from a backup,
 	see *cssc-safety*(7).
 
 /usr/lib/systemd/system-generators/cssc-generator

@@ -82,7 +82,8 @@ type keyQuery struct {
 
 // Keys runs a verb on all nodes and waits at most half a minute. The report is also valid with
 // ErrIncomplete. Other errors are ErrAway, keyring.ErrKeyring for an invalid key, and the cause of ctx.
-// Keys may be repeated.
+// Keys may be repeated. Two changes at the same time can leave nodes without a common key; see
+// [Node.ChangeKeyring] for callers that agree on the steps.
 func (n *Node) Keys(ctx context.Context, verb, key string) (KeyReport, error) {
 	s := n.session.Load()
 	switch {
@@ -294,17 +295,14 @@ func (n *Node) applyKeyCommand(s *session, data []byte) keyReply {
 	if s.ring == nil {
 		return keyReply{Problem: "runs without encryption"}
 	}
-	next, err := changed(s.file, command)
-	if err == nil && !slices.EqualFunc(next, s.file, func(a, b keyring.Key) bool { return slices.Equal(a, b) }) {
-		// Save first: a node that has confirmed a key must still have it after a crash.
-		if err = next.Save(n.options.KeyringFile); err == nil {
-			err = s.install(next)
+	keys, err := n.editKeyring(s, func(ring keyring.Ring) (keyring.Ring, error) {
+		if command.Verb != KeysList && n.refusesKeyCommands.Load() {
+			return nil, errors.New("follows the cluster state; upgrade the sender")
 		}
-		if err == nil {
-			n.log.to.Info("the keyring was changed", "verb", command.Verb, "keys", strings.Join(s.file.Fingerprints(), " "))
-		}
-	}
-	reply := keyReply{Keys: s.file.Fingerprints()}
+
+		return changed(ring, command)
+	})
+	reply := keyReply{Keys: keys}
 	if err != nil {
 		reply.Problem = err.Error()[:min(len(err.Error()), maxProblemText)]
 	}
@@ -355,48 +353,4 @@ func changed(r keyring.Ring, command keyCommand) (keyring.Ring, error) {
 	}
 
 	return nil, errors.New("does not know the command")
-}
-
-// HasKeys reports whether the node uses exactly these keys, and encrypts with the first one. A node that is away
-// reads its keyring when it joins.
-func (n *Node) HasKeys(file keyring.Ring) bool {
-	s := n.session.Load()
-	if s == nil || s.ring == nil {
-		return true
-	}
-	present := s.ring.GetKeys() // the encrypting key first
-
-	return len(present) == len(file) && file[0].String() == keyring.Key(present[0]).String() &&
-		!slices.ContainsFunc(present, func(key []byte) bool { return !file.Has(key) })
-}
-
-// install copies the keys of the file to memberlist's keyring. memberlist removes keys in place while
-// others may read the same slice. Only the removal of the last key moves no others, so install removes from
-// the end.
-func (s *session) install(next keyring.Ring) error {
-	for _, key := range next {
-		if err := s.ring.AddKey(key); err != nil {
-			return err
-		}
-	}
-	if err := s.ring.UseKey(next[0]); err != nil {
-		return err
-	}
-	present := s.ring.GetKeys()
-	gone := slices.IndexFunc(present, func(key []byte) bool { return !next.Has(key) })
-	if gone > 0 {
-		for i := len(present) - 1; i >= gone; i-- {
-			if err := s.ring.RemoveKey(present[i]); err != nil {
-				return err
-			}
-		}
-		for _, key := range next {
-			if err := s.ring.AddKey(key); err != nil { // no effect for keys that were not removed
-				return err
-			}
-		}
-	}
-	s.file = next
-
-	return s.updateSealer()
 }

@@ -46,6 +46,9 @@ type Node struct {
 	state        atomic.Pointer[levels.GossipState]
 	// readers are the nodes that read version 2 of the messages, according to gossip. drainEvents updates it.
 	readers atomic.Pointer[map[levels.NodeID]bool]
+	// keyringMutex orders the reads and writes of the keyring file.
+	keyringMutex       sync.Mutex
+	refusesKeyCommands atomic.Bool
 	// attempts counts the failed attempts to open the network. Run owns it.
 	attempts int
 	// last contains the addresses of the state file. Only Run and the session's join use it.

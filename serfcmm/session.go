@@ -105,7 +105,7 @@ type session struct {
 	opened []byte
 	// outside encrypts the streams of AskAt.
 	outside atomic.Pointer[sealer]
-	// ring is memberlist's keyring, file the one on disk. serveKeyCommands owns file.
+	// ring is memberlist's keyring, file the one on disk. Node.keyringMutex protects file.
 	ring *memberlist.Keyring
 	file keyring.Ring
 	// events receives Serf's events. It is never closed.
@@ -161,6 +161,8 @@ func (n *Node) loadKeyring(s *session) error {
 	if n.options.KeyringFile == "" {
 		return nil // New has rejected a missing keyring where one is required
 	}
+	n.keyringMutex.Lock() // a write of the last session may be in progress
+	defer n.keyringMutex.Unlock()
 	file, err := keyring.Load(n.options.KeyringFile)
 	if err != nil {
 		return err

@@ -15,12 +15,16 @@ import (
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
+	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
 // peers implements agent.Peers with a serfcmm.Node.
 type peers struct{ *serfcmm.Node }
 
-var _ agent.TypedPeers = peers{}
+var (
+	_ agent.TypedPeers   = peers{}
+	_ agent.KeyringPeers = peers{}
+)
 
 // machineName returns a digest of the machine ID for state files; it is empty without a machine ID.
 func machineName() string {
@@ -92,24 +96,38 @@ func (p peers) Requests(ctx context.Context) (agent.PeerRequest, error) {
 	}
 }
 
-// Keys executes a key command and returns the resulting keys. A list is returned even if some nodes
-// do not answer.
-func (p peers) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.KeyView, error) {
-	if request.Verb != levels.KeysList {
-		if _, err := p.Node.Keys(ctx, request.Verb.String(), request.Key); err != nil {
-			return nil, refusal(err)
+// NewKey returns a random key.
+func (peers) NewKey() (secret, fingerprint string) {
+	key := keyring.NewKey()
+
+	return key.Text(), key.String()
+}
+
+// ChangeKeyring changes the keys of this node.
+func (p peers) ChangeKeyring(secret string, plan func(keys []string, offered string) []string) (_ []string, err error) {
+	var offered keyring.Key
+	if secret != "" {
+		if offered, err = keyring.ParseKey(secret); err != nil {
+			return nil, err
 		}
 	}
+	keys, err := p.Node.ChangeKeyring(offered, plan)
+	if errors.Is(err, serfcmm.ErrAway) {
+		err = fmt.Errorf("%w: %s", levels.ErrUnreachable, err.Error())
+	}
+
+	return keys, err
+}
+
+// Keys lists the keys, even if some nodes do not answer. The agent changes them through ChangeKeyring.
+func (p peers) Keys(ctx context.Context, _ levels.KeyRequest) ([]levels.KeyView, error) {
 	report, err := p.Node.Keys(ctx, serfcmm.KeysList, "")
 	if err != nil && !errors.Is(err, serfcmm.ErrIncomplete) {
-		return nil, refusal(err)
+		return nil, fmt.Errorf("%w: %s", levels.ErrRefused, err.Error())
 	}
 
 	return keyViews(report), nil
 }
-
-// refusal converts an error of serfcmm, which names the nodes that did not confirm, to a refusal.
-func refusal(err error) error { return fmt.Errorf("%w: %s", levels.ErrRefused, err.Error()) }
 
 // keyViews converts the keys of each node to the nodes of each key.
 func keyViews(report serfcmm.KeyReport) []levels.KeyView {

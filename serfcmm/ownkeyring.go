@@ -1,0 +1,136 @@
+package serfcmm
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/serfcmm/keyring"
+)
+
+// RefuseKeyCommands sets whether this node refuses the changes that [Node.Keys] sends. It still lists its keys.
+func (n *Node) RefuseKeyCommands(refuses bool) { n.refusesKeyCommands.Store(refuses) }
+
+// ChangeKeyring changes the keys of this node alone, first on disk and then in use. plan gets their fingerprints, the encrypting key
+// first, and that of offered, which may be nil. It returns the fingerprints of the next keyring, and so does ChangeKeyring. Without
+// encryption there are none.
+//
+// It returns ErrAway without a network, and keyring.ErrKeyring if the file cannot be written, or was edited since it was loaded.
+func (n *Node) ChangeKeyring(offered keyring.Key, plan func(keys []string, offered string) []string) ([]string, error) {
+	s := n.session.Load()
+	switch {
+	case s == nil:
+		return nil, ErrAway
+	case s.ring == nil:
+		return nil, nil
+	}
+
+	return n.editKeyring(s, func(ring keyring.Ring) (keyring.Ring, error) {
+		known, name := ring, ""
+		if offered != nil {
+			known, name = append(slices.Clone(ring), offered), offered.String()
+		}
+		var next keyring.Ring
+		for _, fingerprint := range plan(ring.Fingerprints(), name) {
+			at := slices.Index(known.Fingerprints(), fingerprint)
+			if at < 0 || next.Has(known[at]) {
+				return nil, fmt.Errorf("%w: key %s is unknown or listed twice", keyring.ErrKeyring, printable(fingerprint))
+			}
+			next = append(next, known[at])
+		}
+		if len(next) == 0 || len(next) > keyring.MaxKeys {
+			return nil, fmt.Errorf("%w: %d keys, want 1 to %d", keyring.ErrKeyring, len(next), keyring.MaxKeys)
+		}
+
+		return next, n.checkKeyringFile(ring, next)
+	})
+}
+
+// checkKeyringFile returns an error if a person has changed the file: a write would overwrite the edit, and a restart would bring other
+// keys. The file has the next keys already if a write has failed after the rename.
+func (n *Node) checkKeyringFile(inUse, next keyring.Ring) error {
+	file, err := keyring.Load(n.options.KeyringFile)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case !isSameRing(file, inUse) && !isSameRing(file, next):
+		return fmt.Errorf("%w: %s was edited and is not loaded; run there: cssc reload", keyring.ErrKeyring, n.options.KeyringFile)
+	}
+
+	return nil
+}
+
+// isSameRing ignores the order of the keys that only decrypt, as HasKeys does.
+func isSameRing(a, b keyring.Ring) bool {
+	return len(a) == len(b) && slices.Equal(a[0], b[0]) && !slices.ContainsFunc(a, func(key keyring.Key) bool { return !b.Has(key) })
+}
+
+// editKeyring applies an edit, one at a time. It returns the fingerprints of the keys in use, also with an error.
+func (n *Node) editKeyring(s *session, edit func(keyring.Ring) (keyring.Ring, error)) ([]string, error) {
+	n.keyringMutex.Lock()
+	defer n.keyringMutex.Unlock()
+	if s != n.session.Load() { // the next session may have read the file already
+		return s.file.Fingerprints(), ErrAway
+	}
+	next, err := edit(s.file)
+	if err != nil || isSameRing(next, s.file) {
+		return s.file.Fingerprints(), err
+	}
+	// Save first: a node that has confirmed a key must still have it after a crash.
+	if err = next.Save(n.options.KeyringFile); err == nil {
+		err = s.install(next)
+	}
+	if err == nil {
+		n.log.to.Info("the keyring was changed", "keys", strings.Join(s.file.Fingerprints(), " "))
+	}
+
+	return s.file.Fingerprints(), err
+}
+
+// HasKeys reports whether the node uses exactly these keys, and encrypts with the first one. A node that is away
+// reads its keyring when it joins.
+func (n *Node) HasKeys(file keyring.Ring) bool {
+	s := n.session.Load()
+	if s == nil || s.ring == nil {
+		return true
+	}
+	present := s.ring.GetKeys() // the encrypting key first
+
+	return len(present) == len(file) && file[0].String() == keyring.Key(present[0]).String() &&
+		!slices.ContainsFunc(present, func(key []byte) bool { return !file.Has(key) })
+}
+
+// install copies the keys of the file to memberlist's keyring. memberlist removes keys in place while
+// others may read the same slice. Only the removal of the last key moves no others, so install removes from
+// the end.
+func (s *session) install(next keyring.Ring) error {
+	for _, key := range next {
+		if err := s.ring.AddKey(key); err != nil {
+			return err
+		}
+	}
+	if err := s.ring.UseKey(next[0]); err != nil {
+		return err
+	}
+	present := s.ring.GetKeys()
+	gone := slices.IndexFunc(present, func(key []byte) bool { return !next.Has(key) })
+	if gone > 0 {
+		for i := len(present) - 1; i >= gone; i-- {
+			if err := s.ring.RemoveKey(present[i]); err != nil {
+				return err
+			}
+		}
+		for _, key := range next {
+			if err := s.ring.AddKey(key); err != nil { // no effect for keys that were not removed
+				return err
+			}
+		}
+	}
+	s.file = next
+
+	return s.updateSealer()
+}

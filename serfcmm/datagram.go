@@ -16,9 +16,6 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/wire"
 )
 
-// ownerTimeout is the silence after which another machine may use a node name. It is longer than any promise.
-const ownerTimeout = 30 * time.Second
-
 // gossipBacklog limits the packets that wait for memberlist. Further ones are dropped and counted.
 const gossipBacklog = 1024
 
@@ -122,60 +119,6 @@ func (m *messageFilter) NotifyMsg(message []byte) {
 	m.Delegate.NotifyMsg(message)
 }
 
-// nameOwners records which machine uses which node name. It is safe for concurrent use.
-type nameOwners struct {
-	mutex sync.Mutex
-	all   map[levels.NodeID]nameOwner
-}
-
-type nameOwner struct {
-	origin   wire.Origin
-	lastSeen time.Time
-	// announced reports that gossip, which knows the address, has confirmed the machine.
-	announced bool
-}
-
-// claim reports whether the machine may use the name: no other machine has it, or that one has been silent
-// for ownerTimeout.
-func (n *nameOwners) claim(name levels.NodeID, origin wire.Origin, now time.Time) bool {
-	n.mutex.Lock()
-	defer n.mutex.Unlock()
-	before, known := n.all[name]
-	if known && before.origin != origin && now.Sub(before.lastSeen) < ownerTimeout {
-		return false
-	}
-	n.set(name, nameOwner{origin: origin, lastSeen: now, announced: before.announced && before.origin == origin})
-
-	return true
-}
-
-// confirm assigns the name to the machine at its address in the node table. A machine that has only sent
-// messages loses the name at once. One that was confirmed itself keeps it until it is silent.
-func (n *nameOwners) confirm(name levels.NodeID, origin wire.Origin, now time.Time) {
-	n.mutex.Lock()
-	defer n.mutex.Unlock()
-	before, known := n.all[name]
-	if known && before.announced && before.origin != origin && now.Sub(before.lastSeen) < ownerTimeout {
-		return
-	}
-	n.set(name, nameOwner{origin: origin, lastSeen: now, announced: true})
-}
-
-// lastSeen returns when a machine has last used the name, or zero.
-func (n *nameOwners) lastSeen(name levels.NodeID) time.Time {
-	n.mutex.Lock()
-	defer n.mutex.Unlock()
-
-	return n.all[name].lastSeen
-}
-
-func (n *nameOwners) set(name levels.NodeID, next nameOwner) {
-	if n.all == nil {
-		n.all = map[levels.NodeID]nameOwner{}
-	}
-	n.all[name] = next
-}
-
 // receivePacket decrypts an election packet.
 func (n *Node) receivePacket(s *session, packet []byte, from netip.AddrPort) {
 	datagram, opened := s.sealer.Load().open(s.opened[:0], packet)
@@ -184,12 +127,12 @@ func (n *Node) receivePacket(s *session, packet []byte, from netip.AddrPort) {
 
 		return
 	}
-	n.receiveDatagram(datagram)
+	n.receiveDatagram(datagram, from)
 }
 
 // receiveDatagram checks a datagram and queues its message. It never blocks: if the queue is full, the
 // oldest message is dropped.
-func (n *Node) receiveDatagram(datagram []byte) {
+func (n *Node) receiveDatagram(datagram []byte, source netip.AddrPort) {
 	envelope, err := wire.Decode(datagram)
 	if err != nil {
 		n.counters.malformed.Add(1)
@@ -198,7 +141,11 @@ func (n *Node) receiveDatagram(datagram []byte) {
 		return
 	}
 	message := envelope.Message
-	if !n.checkSender(levels.NodeID(message.From), envelope.Origin) {
+	from := levels.NodeID(message.From)
+	if address, known := n.table.Load().addresses[from]; known && address == netip.AddrPortFrom(source.Addr().Unmap(), source.Port()) {
+		n.nameOwners.locate(from, envelope.Origin)
+	}
+	if !n.checkSender(from, envelope.Origin) {
 		return
 	}
 	if message.To != election.NodeID(n.options.Self) {
@@ -221,20 +168,24 @@ func (n *Node) checkSender(from levels.NodeID, origin wire.Origin) bool {
 		}
 
 		return false
-	case from == n.options.Self && origin != n.options.Origin,
-		from != n.options.Self && !n.nameOwners.claim(from, origin, time.Now()):
-		n.counters.impostor.Add(1)
-		n.problems.setTransient("impostor "+string(from),
-			fmt.Sprintf("two machines use the node name %s; messages from the second are ignored", from))
-
-		return false
-	case from == n.options.Self:
+	case from == n.options.Self && origin == n.options.Origin:
 		n.counters.misdirected.Add(1) // a replay of an own message
 
 		return false
 	}
+	result := claimRejected
+	if from != n.options.Self {
+		result = n.nameOwners.claim(from, origin, time.Now())
+	}
+	if result != claimGranted {
+		n.counters.impostor.Add(1)
+	}
+	if result == claimRejected {
+		n.problems.setTransient("impostor "+string(from),
+			fmt.Sprintf("two machines use the node name %s; messages from the second are ignored", from))
+	}
 
-	return true
+	return result == claimGranted
 }
 
 // Send queues a message. It never blocks. The message may be lost; Stats.Unsent counts those that were

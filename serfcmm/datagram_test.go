@@ -3,6 +3,7 @@ package serfcmm
 import (
 	"bytes"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -55,19 +56,19 @@ func TestBadMessagesAreCountedAndDropped(t *testing.T) {
 			}
 			before := n.Stats()
 			datagram := datagramOf(t, "two", good)
-			n.receiveDatagram(datagram)
+			n.receiveDatagram(datagram, netip.AddrPort{})
 			for cut := range len(datagram) - 1 {
-				n.receiveDatagram(datagram[:cut+1])
+				n.receiveDatagram(datagram[:cut+1], netip.AddrPort{})
 			}
-			n.receiveDatagram(append(slices.Clone(datagram), make([]byte, wire.MaxSize)...))
+			n.receiveDatagram(append(slices.Clone(datagram), make([]byte, wire.MaxSize)...), netip.AddrPort{})
 			other := slices.Clone(datagram)
 			other[1] = wire.Version + 1
-			n.receiveDatagram(other)
-			n.receiveDatagram(datagramOf(t, "two", with(func(m *election.Message) { m.To = "n3" })))
-			n.receiveDatagram(datagramOf(t, "two", with(func(m *election.Message) { m.From = "n3" })))
-			n.receiveDatagram(datagramOf(t, "another", good))
-			n.receiveDatagram(datagramOf(t, "another", with(func(m *election.Message) { m.From = "n1" })))
-			n.receiveDatagram(datagramOf(t, "one", with(func(m *election.Message) { m.From = "n1" })))
+			n.receiveDatagram(other, netip.AddrPort{})
+			n.receiveDatagram(datagramOf(t, "two", with(func(m *election.Message) { m.To = "n3" })), netip.AddrPort{})
+			n.receiveDatagram(datagramOf(t, "two", with(func(m *election.Message) { m.From = "n3" })), netip.AddrPort{})
+			n.receiveDatagram(datagramOf(t, "another", good), netip.AddrPort{})
+			n.receiveDatagram(datagramOf(t, "another", with(func(m *election.Message) { m.From = "n1" })), netip.AddrPort{})
+			n.receiveDatagram(datagramOf(t, "one", with(func(m *election.Message) { m.From = "n1" })), netip.AddrPort{})
 			after := n.Stats()
 			want := before
 			want.Received++

@@ -130,7 +130,8 @@ func (n *Node) recordOwners(members []serf.Member) {
 		}
 		origin := originOf(member)
 		if member.Status == serf.StatusAlive && origin != (wire.Origin{}) && table.admits(name, member.Addr, member.Port) == nil {
-			n.nameOwners.confirm(name, origin, time.Now())
+			n.nameOwners.locate(name, origin)
+			n.nameOwners.claim(name, origin, time.Now())
 		}
 	}
 }

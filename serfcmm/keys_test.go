@@ -163,3 +163,57 @@ func TestUnlistedNodesCannotRotateKeys(t *testing.T) {
 		}
 	})
 }
+
+// Goal: ChangeKeyring changes the file and the keys in use of one node, and overwrites no edit.
+// Method: the three steps of a rotation on each node; then plans that are invalid, and a file that a person has replaced.
+func TestChangeKeyring(t *testing.T) {
+	t.Parallel()
+	bubble(t, 3, func(t *testing.T, c *cluster) {
+		t.Helper()
+		c.startFormed()
+		key, old := keyring.NewKey(), c.key.String()
+		change := func(name string, want ...string) error {
+			_, err := c.members[name].ChangeKeyring(key, func([]string, string) []string { return want })
+
+			return err
+		}
+		for _, want := range [][]string{{old, key.String()}, {key.String(), old}, {key.String()}} {
+			for _, name := range c.names() {
+				c.must(change(name, want...))
+				if got := c.ring(name); !slices.Equal(got, want) || !c.reaches("n1", "n3") || !c.reaches("n3", "n1") {
+					t.Fatalf("%s has %v on disk, want %v, and that n1 and n3 reach each other", name, got, want)
+				}
+			}
+		}
+		for _, bad := range [][]string{nil, {old}, {key.String(), key.String()}} {
+			if err := change("n1", bad...); !errors.Is(err, keyring.ErrKeyring) {
+				t.Errorf("the plan %v: %v, want ErrKeyring", bad, err)
+			}
+		}
+		edited := keyring.Ring{key, keyring.NewKey()}
+		c.must(edited.Save(c.members["n1"].ring))
+		if err := change("n1", key.String()); err == nil || !strings.Contains(err.Error(), "cssc reload") {
+			t.Errorf("with an edited file: %v, want the advice to reload", err)
+		}
+		if got := c.ring("n1"); !slices.Equal(got, edited.Fingerprints()) {
+			t.Errorf("the edited file has %v", got)
+		}
+	})
+}
+
+// Goal: a node that follows the cluster state lists its keys, but takes no change. Method: n1 rotates while n2 refuses.
+func TestKeyCommandsCanBeRefused(t *testing.T) {
+	t.Parallel()
+	bubble(t, 3, func(t *testing.T, c *cluster) {
+		t.Helper()
+		c.startFormed()
+		c.members["n2"].RefuseKeyCommands(true)
+		_, err := c.members["n1"].Keys(t.Context(), serfcmm.KeysRotate, "")
+		if !errors.Is(err, serfcmm.ErrIncomplete) || !strings.Contains(err.Error(), "n2 follows the cluster state") || len(c.ring("n2")) != 1 {
+			t.Errorf("rotate = %v, and n2 has %v; want it refused by n2", err, c.ring("n2"))
+		}
+		if list, err := c.members["n1"].Keys(t.Context(), serfcmm.KeysList, ""); err != nil || len(list.Nodes[1].Keys) != 1 {
+			t.Errorf("list = %+v, %v", list, err)
+		}
+	})
+}

@@ -128,10 +128,10 @@ func TestUnlistedNodesAreRejected(t *testing.T) {
 	})
 }
 
-// Goal: messages of a cloned machine with the name and address of a node are ignored. A replacement is
-// accepted when the old machine has been silent.
-// Method: packets of a second n3 are injected; then n3 restarts with another machine ID.
-func TestFirstOwnerKeepsNodeName(t *testing.T) {
+// Goal: a new machine at the address of a silent node gets its name within two seconds, and is no problem. It keeps the name
+// when the replaced machine returns.
+// Method: n3 restarts with another machine ID, then with the first one.
+func TestNewMachineTakesOverNodeName(t *testing.T) {
 	t.Parallel()
 	bubble(t, 3, func(t *testing.T, c *cluster) {
 		t.Helper()
@@ -140,14 +140,19 @@ func TestFirstOwnerKeepsNodeName(t *testing.T) {
 			t.Fatal("n3 does not reach n1")
 		}
 		c.members["n3"].stop()
-		again := func(o *serfcmm.Options) { o.Origin = serfcmm.OriginOf("a clone") }
-		c.start("n3", again)
-		c.formed(20*time.Second, c.names()...)
+		c.start("n3", func(o *serfcmm.Options) { o.Origin = serfcmm.OriginOf("reinstalled") })
+		c.eventually(2*time.Second, "the new n3 is not believed", func() bool { return c.reaches("n3", "n1") })
+		if problems := c.members["n1"].Problems(); len(problems) > 0 {
+			t.Errorf("n1 has the problems %q", problems)
+		}
+		c.members["n3"].stop()
+		c.start("n3")
+		time.Sleep(10 * time.Second)
 		if c.reaches("n3", "n1") {
-			t.Error("the clone is believed at once")
+			t.Error("the replaced machine is believed again at once")
 		}
 		c.wantProblem("n1", "two machines use the node name n3")
-		c.eventually(time.Minute, "the new n3 is never believed", func() bool { return c.reaches("n3", "n1") })
+		c.eventually(time.Minute, "the first n3 is never believed again", func() bool { return c.reaches("n3", "n1") })
 	})
 }
 

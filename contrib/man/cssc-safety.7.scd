@@ -384,7 +384,8 @@ voter. After restoring a machine, remove /var/lib/cssc/, so that the node become
 
 *A cloned machine.* Two machines that share the name, key, state file and machine ID of one voter
 act as one voter that can give two promises. The others ignore the second one as long as
-the first one is reachable. _Do:_ give a clone its own name and *machine-id*(5) before its first start.
+the first one is reachable. _Do:_ give a clone its own name and *machine-id*(5) before its first start. A new machine ID
+within a boot keeps the vote, unless the name changes too.
 
 *A machine that has not joined yet.* Without a configuration it is a cluster of one, and starts the units of the master. _Do:_ on a new
 or replaced machine, enable those units only after *cssc join*.
@@ -422,6 +423,15 @@ otherwise: start those, or make sure that they are off and run *cssc failover --
 - The cluster is not founded yet. That takes an answer of every listed node. _Do:_ start them, or run *cssc voter reset*.
 - An upgrade is not complete. A node of version 0.2 is not elected once the cluster has an agreed state. During an upgrade from 0.1, a node that
   has missed the first record of the voters is not elected by those that have it. _Do:_ upgrade the node, or start the last master.
+
+## Disks
+
+A voter saves its vote in /var/lib/cssc with one *fdatasync*(2) call, into reserved space, and may have to finish another save first. So
+a sync must take at most half of _demote after_: 600 ms with the default lease. A takeover then takes two syncs longer. Above _demote
+after_ no election succeeds. While nodes of version 0.1 or 0.2 remain, a save takes two syncs. Renewals never wait for a disk.
+
+A voter whose disk is read-only or hangs gives no vote. A full disk has that effect only on a copy-on-write file system such as Btrfs or
+ZFS. Each node tests its disk once a minute, and all nodes report one that fails or is too slow. _Do:_ monitor *cssc status --check*.
 
 ## Delays
 

@@ -49,7 +49,9 @@ func (s *Server) withConfigBackend(prepare func(ConfigBackend, *call) (preparedC
 }
 
 func prepareApplyConfiguration(backend ConfigBackend, c *call) (preparedCall, error) {
-	return prepareApplyWith(c, []option{{"reason", "s"}, {"base", "t"}}, func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
+	allowed := []option{{"reason", "s"}, {"base", "t"}}
+
+	return prepareApplyWith(c, allowed, func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
 		applied, err := backend.ApplyConfiguration(ctx, request)
 
 		return []any{convert(applied.Plan, printable), applied.Base, applied.Generation}, err
@@ -83,7 +85,7 @@ func prepareRollout(backend ConfigBackend, c *call) (preparedCall, error) {
 		nodes, err := backend.Rollout(ctx, generation)
 
 		return convert(nodes, func(n levels.NodeRollout) rolloutRow {
-			return rolloutRow{Node: printable(string(n.Node)), State: printable(string(n.State)), Generation: n.Generation, Detail: printable(n.Detail)}
+			return rolloutRow{printable(string(n.Node)), printable(string(n.State)), n.Generation, printable(n.Detail)}
 		}), err
 	}), nil
 }
@@ -130,7 +132,9 @@ func (c *Client) Rollout(ctx context.Context, generation uint64) ([]levels.NodeR
 	}
 
 	return convert(rows, func(row rolloutRow) levels.NodeRollout {
-		return levels.NodeRollout{Node: levels.NodeID(row.Node), State: levels.RolloutState(row.State), Generation: row.Generation, Detail: row.Detail}
+		return levels.NodeRollout{
+			Node: levels.NodeID(row.Node), State: levels.RolloutState(row.State), Generation: row.Generation, Detail: row.Detail,
+		}
 	}), nil
 }
 

@@ -167,13 +167,13 @@ func (a *app) commit(ctx context.Context, agent *connection, change configChange
 		return applied, newFailure(code, fmt.Errorf("%s %s: the outcome is unknown: %w", change.action, change.source, err),
 			"see whether the cluster has taken it: cssc config history")
 	case len(removed) > 0:
-		return applied, change.refusal(err, "this command has shut down "+joinNodes(mapSlice(removed, nodeName))+"; to undo that, run there: cssc start")
+		stopped := joinNodes(mapSlice(removed, func(node levels.NodeView) levels.NodeID { return node.Node }))
+
+		return applied, change.refusal(err, "this command has shut down "+stopped+"; to undo that, run there: cssc start")
 	default:
 		return applied, change.refusal(err)
 	}
 }
-
-func nodeName(node levels.NodeView) levels.NodeID { return node.Node }
 
 // withWarnings adds the warnings that only the dry run has found to a plan.
 func withWarnings(plan, dryRun []string) []string {

@@ -20,7 +20,7 @@ const configTimeout = 40 * time.Second
 
 const (
 	noAgreedText       = "the cluster has not agreed on a configuration yet"
-	unconfirmedWarning = "no majority of the voters has answered, so this node's copy is used, which may be outdated; see: cssc explain"
+	unconfirmedWarning = "the cluster has not confirmed this node's copy of the configuration, so it may be outdated; see: cssc status"
 )
 
 func (a *app) configCommand() *cobra.Command {
@@ -131,7 +131,8 @@ func findGeneration(history levels.ConfigHistory, generation uint64, defaultInde
 	if generation != 0 {
 		index = slices.IndexFunc(entries, func(entry levels.ConfigEntry) bool { return entry.Generation == generation })
 	}
-	cause, hint := "", "list the generations: cssc config history"
+	var cause string
+	hint := "list the generations: cssc config history"
 	switch {
 	case index >= 0 && index < len(entries):
 		return entries[index], nil
@@ -140,7 +141,8 @@ func findGeneration(history levels.ConfigHistory, generation uint64, defaultInde
 	case generation == 0:
 		cause = fmt.Sprintf("the cluster keeps no generation before %d", entries[0].Generation)
 	default:
-		cause = fmt.Sprintf("the cluster keeps no generation %d; it has %d to %d", generation, entries[len(entries)-1].Generation, entries[0].Generation)
+		oldest := entries[len(entries)-1].Generation
+		cause = fmt.Sprintf("the cluster keeps no generation %d; it has %d to %d", generation, oldest, entries[0].Generation)
 	}
 	if !history.Confirmed {
 		return levels.ConfigEntry{}, newFailure(exitRefused, errors.New(cause), hint, unconfirmedWarning)

@@ -11,8 +11,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// returnTimeout limits the wait for a node or a master that was present before an apply. Some changes restart the agents.
-const returnTimeout = 10 * time.Second
+// masterTimeout limits the wait for a master if the cluster had one before the apply. Some changes restart the agents or move the role.
+const masterTimeout = 10 * time.Second
 
 // rolloutFollower reports how the nodes take up a configuration that a quorum has saved.
 type rolloutFollower struct {
@@ -25,6 +25,10 @@ type rolloutFollower struct {
 	isOldAgent bool
 	// isUnchanged is set if the cluster already had the text. A complete rollout then prints nothing.
 	isUnchanged bool
+
+	// printed is the last line of progress. masterLostAt is when the master was first found missing.
+	printed      string
+	masterLostAt time.Time
 }
 
 // rollout is one observation of all nodes.
@@ -69,7 +73,8 @@ func (f *rolloutFollower) report(ctx context.Context, document applyDocument, no
 		return newFailure(exitAttention, fmt.Errorf("%s, but has failed on %s", saved, joinNodes(failed)),
 			"details: cssc explain "+string(failed[0]), "return to the previous configuration: cssc config rollback")
 	case errors.Is(err, context.DeadlineExceeded):
-		return newFailure(exitTimeout, fmt.Errorf("%s: the file was accepted, but not every node has loaded it yet: %s", f.action, last.summary()),
+		return newFailure(exitTimeout,
+			fmt.Errorf("%s: the file was accepted, but not every node has loaded it yet: %s", f.action, last.summary()),
 			"watch the remaining nodes load it: cssc nodes", "see what a node is waiting for: cssc explain NODE")
 	case err != nil:
 		return fmt.Errorf("%s, but it is not known where it is active: %w", saved, err)
@@ -82,8 +87,7 @@ func (f *rolloutFollower) report(ctx context.Context, document applyDocument, no
 func (f *rolloutFollower) wait(ctx context.Context, generation uint64) (rollout, error) {
 	ctx, cancel := f.limited(ctx, applyTimeout)
 	defer cancel()
-	last, printed := rollout{generation: generation, status: f.before}, ""
-	var missingSince time.Time
+	last := rollout{generation: generation, status: f.before}
 	for {
 		now, err := ask(ctx, f.app, callTimeout, func(ctx context.Context, agent *connection) (rollout, error) {
 			return f.observe(ctx, agent, generation)
@@ -93,15 +97,8 @@ func (f *rolloutFollower) wait(ctx context.Context, generation uint64) (rollout,
 		}
 		if err == nil {
 			last = now
-			isSilent := f.asJSON || f.isUnchanged && printed == "" && len(now.in(levels.RolloutActive)) == len(now.nodes)
-			if summary := now.summary(); summary != printed && !isSilent {
-				f.printf("%s\n", printable(summary))
-				printed = summary
-			}
-			if missingSince.IsZero() && now.lacksAnyOf(f.before) {
-				missingSince = time.Now()
-			}
-			if f.isSettled(now) && (!now.lacksAnyOf(f.before) || time.Since(missingSince) > returnTimeout) {
+			f.printProgress(now)
+			if f.isSettled(now) {
 				return last, nil
 			}
 		}
@@ -111,11 +108,28 @@ func (f *rolloutFollower) wait(ctx context.Context, generation uint64) (rollout,
 	}
 }
 
+func (f *rolloutFollower) printProgress(now rollout) {
+	isSilent := f.asJSON || f.isUnchanged && f.printed == "" && len(now.in(levels.RolloutActive)) == len(now.nodes)
+	if summary := now.summary(); summary != f.printed && !isSilent {
+		f.printf("%s\n", printable(summary))
+		f.printed = summary
+	}
+}
+
 // isSettled reports whether no node is pending, and no vote that a master could change.
 func (f *rolloutFollower) isSettled(now rollout) bool {
-	awaitsVotes := now.hasPendingVotes() && now.status.Master != "" && !f.isUnchanged && len(now.in(levels.RolloutFailed)) == 0
+	switch {
+	case len(now.in(levels.RolloutPending)) > 0:
+		return false
+	case f.isUnchanged, len(now.in(levels.RolloutFailed)) > 0:
+		return true
+	case now.status.Master != "":
+		return !now.hasPendingVotes()
+	case f.masterLostAt.IsZero():
+		f.masterLostAt = time.Now()
+	}
 
-	return len(now.in(levels.RolloutPending)) == 0 && !awaitsVotes
+	return f.before.Master == "" || time.Since(f.masterLostAt) > masterTimeout
 }
 
 // observe reads the status after the rollout, so that its votes are those of a loaded configuration.
@@ -170,14 +184,6 @@ func (r rollout) hasPendingVotes() bool {
 	return slices.ContainsFunc(r.status.Nodes, func(node levels.NodeView) bool {
 		return node.Unlisted || node.VotePending && node.Alive && !node.OtherCluster
 	})
-}
-
-// lacksAnyOf reports whether a node is away, or the cluster without a master, that was not so before.
-func (r rollout) lacksAnyOf(before *levels.Status) bool {
-	away := r.in(levels.RolloutAway)
-
-	return before.Master != "" && r.status.Master == "" ||
-		slices.ContainsFunc(before.Nodes, func(node levels.NodeView) bool { return node.Alive && slices.Contains(away, node.Node) })
 }
 
 // summary returns the line of progress, which scripts may read.

@@ -394,7 +394,7 @@ nodes[].detail                                 string, optional
 
 ## cssc config show
 
-*confirmed* is false if no majority has answered; the text may then be outdated. *at* is in RFC 3339.
+*confirmed* is false if the cluster has not confirmed the text, for example without a master; the text may then be outdated. *at* is in RFC 3339.
 
 ; schema: config
 ```

@@ -383,8 +383,11 @@ result.
 
 *cssc config show* [_GENERATION_]
 	Print the agreed text of cssc.toml, or an earlier one, as input for *cssc apply*. It contains neither
-	_[local]_ nor the files in conf.d. A warning on standard error says if no majority has confirmed the
-	text, or if it is not active on this node. The text may contain parameters of resources, so the
+	_[local]_ nor the files in conf.d. A warning on standard error says if the cluster has not confirmed the
+	text, for example without a master, or if it is not active on this node.
+	Before a text is agreed, it prints the one that this node has loaded.
+
+	The text may contain parameters of resources, so the
 	*cssc config* commands need the same authorization as *cssc apply*.
 
 *cssc config history*

@@ -248,8 +248,8 @@
     </method>
     <!-- The agreed cssc.toml and the earlier ones, the newest first: generation, time in
          microseconds since 1970, requester, reason, text without [local], and changes. Confirmed is
-         false if no quorum answered; the entries may then be outdated. No flags are defined. Action:
-         apply. -->
+         false if no master with a quorum answered; the entries may then be outdated. No flags are
+         defined. Action: apply. -->
     <method name="ConfigHistory">
       <arg name="flags" type="t" direction="in"/>
       <arg name="entries" type="a(ttsssas)" direction="out"/>

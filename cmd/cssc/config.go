@@ -174,7 +174,8 @@ func (a *app) showConfig(ctx context.Context, agent *connection, history levels.
 	}
 }
 
-// notLoadedWarning returns "" if the generation is known to be active on this node.
+// notLoadedWarning returns "" if the generation is known to be active on this node. An active node has a detail only if
+// it has loaded an edited file since.
 func notLoadedWarning(ctx context.Context, agent *connection, generation uint64) string {
 	status, err := agent.Status(ctx)
 	var nodes []levels.NodeRollout
@@ -188,7 +189,7 @@ func notLoadedWarning(ctx context.Context, agent *connection, generation uint64)
 	if index := slices.IndexFunc(nodes, func(node levels.NodeRollout) bool { return node.Node == status.Node }); index >= 0 {
 		own = nodes[index]
 	}
-	if own.State == levels.RolloutActive {
+	if own.State == levels.RolloutActive && own.Detail == "" {
 		return ""
 	}
 

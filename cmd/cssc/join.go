@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -24,7 +25,8 @@ func (a *app) joinCommand() *cobra.Command {
 		Short: "Add this machine to the cluster of the node at ADDRESS",
 		Long: "Fetch the cluster's configuration from the node at ADDRESS, and join the cluster. First add\n" +
 			"this machine to the configuration with cssc apply on a member, and copy the keyring file from\n" +
-			"there. Services that this machine runs as a cluster of one are stopped before it joins.",
+			"there. Services that this machine runs as a cluster of one are stopped before it joins.\n" +
+			"It also brings back a member that was off while all ports or addresses changed.",
 		Example: "  cssc join 192.0.2.1",
 		Args:    arguments(1, "ADDRESS"),
 
@@ -70,16 +72,21 @@ func (a *app) join(ctx context.Context, agent *connection, wanted levels.JoinReq
 	if err != nil {
 		return err
 	}
-	if !diagnose.HasSeveralVoters(status) && status.State != levels.StateDown {
+	wasAlone := !diagnose.HasSeveralVoters(status)
+	if wasAlone && status.State != levels.StateDown {
 		if err := a.follow(ctx, agent, request{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Reason: what}); err != nil {
 			return err
 		}
 	}
 	if _, err := agent.Join(ctx, wanted); err != nil {
+		if !wasAlone {
+			return prefixed(what, err)
+		}
+
 		return newFailure(exitRefused, prefixed(what, err),
 			"this node is not in any cluster now; run cssc join again, or return to its former cluster with: cssc start")
 	}
-	if status, err = a.joined(ctx); err != nil {
+	if status, err = a.joined(ctx, status); err != nil {
 		return err
 	}
 	if status.State == levels.StateDown {
@@ -95,14 +102,18 @@ func (a *app) join(ctx context.Context, agent *connection, wanted levels.JoinReq
 		"%s has joined the cluster %s; details: cssc nodes\n", printable(string(status.Node)), printable(orDash(status.Cluster)))
 }
 
-// joined waits until the agent runs with the configuration of the cluster.
-func (a *app) joined(ctx context.Context) (status *levels.Status, err error) {
+// joined waits until the agent runs with the configuration of the cluster. A node that had a configuration of several nodes
+// before must also have a newer one, or hear another node.
+func (a *app) joined(ctx context.Context, before *levels.Status) (status *levels.Status, err error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	err = pollStatus(ctx, a.status, func(latest *levels.Status) bool {
 		status = latest
 
-		return diagnose.HasSeveralVoters(status)
+		hearsAnother := slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return node.Alive && !node.Self })
+
+		return diagnose.HasSeveralVoters(status) &&
+			(!diagnose.HasSeveralVoters(before) || status.Generation > before.Generation || hearsAnother)
 	})
 	if err != nil && ctx.Err() != nil {
 		return nil, newFailure(exitTimeout, errors.New("join: the agent has the new configuration, but has not restarted in time"),

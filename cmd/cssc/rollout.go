@@ -208,7 +208,7 @@ func (r rollout) notes() (lines []string) {
 		if node.State == levels.RolloutAway && detail == "" {
 			detail = "it installs the configuration when it returns"
 		}
-		if node.State != levels.RolloutActive {
+		if node.State != levels.RolloutActive || detail != "" {
 			lines = append(lines, fmt.Sprintf("%s: %s%s", node.Node, node.State, optional(": ", detail)))
 		}
 	}

@@ -99,6 +99,9 @@ func (w *simulation) replay(count int) {
 func (w *simulation) deliver(i int32) {
 	l := w.net.take(i)
 	n := &w.nodes[l.to]
+	if w.calm.isActive && l.sent < w.calm.began && l.message.Lease > 0 { // a late request binds its receiver, also to an absent node
+		w.due = max(w.due, w.t+int64(w.recoveryLimit()))
+	}
 	switch {
 	case n.machine == nil:
 	case n.old && l.message.Wire != election.Wire1: // release 1 drops it

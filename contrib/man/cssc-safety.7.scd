@@ -383,8 +383,7 @@ snapshot has forgotten promises and cannot detect that. One such node can produc
 voter. After restoring a machine, remove /var/lib/cssc/, so that the node becomes a new voter. A disk that loses confirmed writes has the same effect.
 
 *A cloned machine.* Two machines that share the name, key, state file and machine ID of one voter
-act as one voter that can give two promises. The others ignore the second one as long as
-the first one is reachable. _Do:_ give a clone its own name and *machine-id*(5) before its first start. A new machine ID
+act as one voter that can give two promises. The others cannot tell them apart. _Do:_ give a clone its own name and *machine-id*(5) before its first start. A new machine ID
 within a boot keeps the vote, unless the name changes too.
 
 *A machine that has not joined yet.* Without a configuration it is a cluster of one, and starts the units of the master. _Do:_ on a new

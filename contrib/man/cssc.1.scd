@@ -435,12 +435,21 @@ result.
 
 *cssc keys rotate*
 	Create a new key, copy it to every node, encrypt with it, and remove the old keys. Every node
-	rewrites its keyring file. If a node does not answer, the old key stays in use: start that node, or
-	remove it from the configuration, and rotate again. Never rotate on two nodes at once: a node can be
-	left without a common key.
+	rewrites its keyring file. Each step needs the confirmation of every node, so the nodes always
+	share a key. If a node does not answer, the command names it: start that node, or remove it from
+	the configuration, and rotate again. A node that fails during the command completes the current
+	step when it returns, and the master then removes the keys that are left over.
+
+	Of several rotations at the same time, one succeeds; the others may be refused. The command is also
+	refused while a node runs release 0.1 or 0.2, and while a node has not loaded an edit of its
+	keyring file.
+
+	To replace the keys by hand, make three passes over the nodes, with *cssc reload* after each edit:
+	add the new key as the second line, move it to the first line, and delete the old key. The agent
+	keeps such a file, unless *cssc status* reports an incomplete change of the keys.
 
 *cssc keys remove* _KEY_
-	Remove a key that is not in use from every node, such as one left by an interrupted rotation.
+	Remove a key that is not in use from every node. It is refused in the same cases as a rotation.
 
 *cssc voter reset*
 	Form the cluster without the unreachable nodes. Use this for a new cluster, or for one in which every

@@ -31,8 +31,8 @@ type checkResponse struct {
 	Fingerprint string `json:"fingerprint"`
 	// IsActive means that the node has the text in its file and has loaded it.
 	IsActive bool `json:"active,omitempty"`
-	// HasEdit means that the text would replace an edit.
-	HasEdit bool `json:"edit,omitempty"`
+	// Edit is the digest of an edited file that the text would replace.
+	Edit string `json:"edit,omitempty"`
 	// Warnings describe the services that would stop, given what the node has loaded.
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -63,9 +63,6 @@ func (a *Agent) checkInstall(ctx context.Context, shared string) (answer checkRe
 	var work *installation
 	if err := a.callAndWait(ctx, func(l *loop) {
 		work, answer.Generation = l.files.newInstallation(c, l.files.cluster), l.files.generation()
-		if l.files.installed.Digest == "" && l.agreed.stored().Configuration.Generation == 0 {
-			work.unedited = append(work.unedited, l.files.loadedDigest()) // it is about to become the first agreed text
-		}
 	}); err != nil {
 		return checkResponse{}, err
 	}
@@ -73,7 +70,9 @@ func (a *Agent) checkInstall(ctx context.Context, shared string) (answer checkRe
 	if err != nil {
 		return checkResponse{}, err
 	}
-	answer.Fingerprint, answer.IsActive, answer.HasEdit = p.next.Fingerprint, p.isActive, p.step == agreed.FileKeepEdit
+	if answer.Fingerprint, answer.IsActive = p.next.Fingerprint, p.isActive; p.step == agreed.FileKeepEdit {
+		answer.Edit = config.SharedDigest(p.onDisk)
+	}
 	answer.Warnings = serviceWarnings(a.config.Load(), &p.next)
 
 	return answer, nil

@@ -105,10 +105,6 @@ func (r *applyRun) disruptions() []string {
 			"if that takes longer than %s, or a firewall blocks the new address, the master stops its services; the vice may change",
 			names(moved), max(r.now.Mastership.RestartGrace, r.now.Mastership.CeaseAfter)))
 	}
-	if now, next := r.now.Mastership, r.next.Mastership; !r.next.ClusterOfOne() && next.CeaseAfter < now.CeaseAfter {
-		warnings = append(warnings, fmt.Sprintf("the master stops its services after %s without an answer from a majority, instead of %s",
-			next.CeaseAfter, now.CeaseAfter))
-	}
 
 	return warnings
 }
@@ -122,7 +118,8 @@ func (r *applyRun) notices() []string {
 		}
 	}
 	for i, answer := range r.checks {
-		if answer.HasEdit {
+		becomesFirst := r.state.Configuration.Generation == 0 && answer.Edit == config.SharedDigest(r.now.Main) // the history keeps it
+		if answer.Edit != "" && !becomesFirst {
 			notices = append(notices, string(r.members[i])+": cssc.toml was edited there; the edit is replaced, and kept as cssc.toml.edited-*")
 		}
 	}

@@ -53,7 +53,8 @@ type filePart struct {
 	// current is the installation that runs or has failed, since the time at which it was first due.
 	current store.AppliedState
 	since   levels.Instant
-	// err is the result of the last attempt. The next one begins at retryAt.
+	// err is the result of the last attempt. The next one begins at retryAt, or when triedWith is no longer the active configuration.
+	triedWith  *config.Config
 	err        error
 	retryAt    levels.Instant
 	retryDelay time.Duration
@@ -183,18 +184,27 @@ func (f *filePart) follow(now levels.Instant, isHeld bool) {
 	}
 	if next := (store.AppliedState{Generation: c.Generation, Cluster: f.cluster, Digest: c.Digest}); next != f.current {
 		f.current, f.since, f.err, f.retryAt, f.retryDelay = next, now, nil, now, minInstallDelay
-		if f.election.hasLease() && f.movesNodes(c) {
-			f.extendLease()
-		}
+		f.protectRoles(c)
 	}
 	switch {
-	case now < f.retryAt:
+	case now < f.retryAt && (f.err == nil || f.triedWith == f.config.Load()):
 	case f.movesNodes(c) && now < f.since.Add(commitTimeout) && f.awaitsOthers():
 		f.retryAt = now.Add(commitInterval)
 	default:
 		work := f.newInstallation(*c, f.cluster)
 		work.isForbidden = f.isForbidden(c)
 		f.begin(work)
+	}
+}
+
+// protectRoles lets the master keep its role and its vice while the nodes load a configuration, each at its own time.
+func (f *filePart) protectRoles(c *agreed.Configuration) {
+	if !f.election.hasLease() {
+		return
+	}
+	_ = f.election.step(election.Configured{Config: f.config.Load().Election()}) // the vice may have another hash for a while
+	if f.movesNodes(c) {
+		f.extendLease()
 	}
 }
 
@@ -238,7 +248,7 @@ func (f *filePart) noteInstalled(work *installation, before *config.Config) {
 }
 
 func (f *filePart) end(work *installation, err error) {
-	f.isRunning = false
+	f.isRunning, f.triedWith = false, f.config.Load()
 	if f.installed == work.record() { // after an error, the next agent process repeats the installation
 		f.problems.Check("installed configuration", levels.ProblemStateUnwritable, err)
 	} else if !errors.Is(err, errRestarting) {

@@ -32,6 +32,8 @@ type network struct {
 	// tables are the addresses that each node has loaded. With checksTables, two nodes reach each other only if they agree on theirs.
 	tables       map[election.NodeID]map[election.NodeID]string
 	checksTables bool
+	// old are the nodes whose messages are those of version 0.2.
+	old map[election.NodeID]bool
 	// outside counts the requests to an address.
 	outside int
 
@@ -109,6 +111,9 @@ func (p *fakePeers) Send(message election.Message) {
 	defer p.mu.Unlock()
 	if p.isCut(p.self, message.To) || p.boxes[message.To] == nil {
 		return
+	}
+	if p.old[p.self] {
+		message.Features = 0
 	}
 	select {
 	case p.boxes[message.To] <- message:

@@ -144,7 +144,7 @@ func (a *activationPart) declinesMaster() bool {
 	case a.view.Role == levels.RoleMaster:
 		return a.guard.isOverdue
 	default:
-		return !a.isComplete(a.config.Load()) || a.role.isNewMaster() && a.files.holdsMaster()
+		return !a.isComplete(a.config.Load())
 	}
 }
 

@@ -63,6 +63,8 @@ type applyRun struct {
 	now, next config.Config
 	view      election.View
 	seen      *levels.Status
+	// busy are the reachable nodes that publish an operation.
+	busy []levels.NodeID
 	// members are the reachable nodes, this one first, and away those that install the file when they return. The new file adds
 	// the added nodes and no longer lists the removed ones.
 	members, away, added, removed []levels.NodeID
@@ -121,7 +123,14 @@ func (r *applyRun) observe(ctx context.Context) error {
 		return errJustStarted
 	}
 
-	return r.callAndWait(ctx, func(l *loop) { r.view = l.election.machine.View() })
+	return r.callAndWait(ctx, func(l *loop) {
+		r.view, r.busy = l.election.machine.View(), nil
+		for _, node := range l.gossip.peers.GossipStates() {
+			if node.Alive && node.Operation != levels.OperationUnknown {
+				r.busy = append(r.busy, node.Node)
+			}
+		}
+	})
 }
 
 // checkHere parses the file on this node.
@@ -167,12 +176,13 @@ func (r *applyRun) read(ctx context.Context) (old []levels.NodeID, err error) {
 	}
 }
 
-// checkIdle refuses while an operation is in progress. Only a master ends the operation of a node that has failed, so without
-// one that operation must not prevent a repair.
+// checkIdle refuses while an operation is in progress. Only a master deletes an operation from the state, so without one
+// the operation must not prevent a repair, unless its owner still shows it.
 func (r *applyRun) checkIdle(state *agreed.State) error {
 	operation := state.Operation
 	isAlive := slices.ContainsFunc(r.seen.Nodes, func(node levels.NodeView) bool { return node.Node == operation.Owner && node.Alive })
-	if operation.Owner == "" || !isAlive && (r.view.Master == "" || !isListed(r.next, operation.Owner)) {
+	isOver := r.view.Master == "" && !slices.Contains(r.busy, operation.Owner) || !isAlive && !isListed(r.next, operation.Owner)
+	if operation.Owner == "" || isOver {
 		return nil
 	}
 

@@ -59,6 +59,10 @@ type filePart struct {
 	retryAt    levels.Instant
 	retryDelay time.Duration
 	isRunning  bool
+	// isDeferred reports that the last attempt has left an edit in place, which is about to become the agreed text.
+	isDeferred bool
+	// protected is the generation for which protectRoles has acted.
+	protected uint64
 	// awaitsUnits reports that no resync has yet seen the units of the installed configuration.
 	awaitsUnits bool
 	// heldSince is the time since which this node is elected and waits for its configuration, or 0. isOverdue reports that it has
@@ -99,7 +103,17 @@ func (f *filePart) generation() uint64 {
 
 // isBehind reports whether this node has yet to install a configuration.
 func (f *filePart) isBehind(c *agreed.Configuration) bool {
-	return f.ports.Files != nil && c.Generation != 0 && (c.Generation != f.generation() || c.Digest != f.installed.Digest)
+	return f.ports.Files != nil && c.Generation != 0 && (c.Generation != f.generation() || c.Digest != f.installed.Digest) &&
+		!f.isAddedByHand(c)
+}
+
+// isAddedByHand reports whether this node is new to its cluster, and the agreed text does not list it yet. Its own file is then the
+// newer one.
+func (f *filePart) isAddedByHand(c *agreed.Configuration) bool {
+	active := f.config.Load()
+
+	return f.generation() == 0 && !active.ClusterOfOne() && len(c.Addresses[active.Levels.Node]) == 0 && c.Digest != f.loadedDigest() &&
+		!slices.Contains(f.agreed.stored().Removed, active.Levels.Node)
 }
 
 // target returns the committed configuration that this node must install, or nil.
@@ -161,7 +175,15 @@ func (f *filePart) mayBegin() bool {
 	return !f.isRunning && f.startup.acceptsRequests && !f.isRestarting()
 }
 
-func (l *loop) followFiles(now levels.Instant) { l.files.follow(now, l.awaitsConfiguration()) }
+// followFiles also gives back a master role for which the configuration cannot be installed. The machine has not received that role.
+func (l *loop) followFiles(now levels.Instant) {
+	l.files.follow(now, l.awaitsConfiguration())
+	if l.awaitsConfiguration() && l.files.hasFailed() && !l.leftovers.remain() && !l.leftovers.unknown {
+		l.updateReadiness()
+		l.election.sendServing(false)
+		_ = l.stepElection(election.ReleaseRequested{})
+	}
+}
 
 // follow begins the installation that is due. isHeld reports that this node is elected and waits for it.
 func (f *filePart) follow(now levels.Instant, isHeld bool) {
@@ -175,6 +197,7 @@ func (f *filePart) follow(now levels.Instant, isHeld bool) {
 		f.heldSince = now
 	}
 	f.isOverdue = f.isOverdue && f.holdsMaster() || isHeld && now >= f.heldSince.Add(holdTimeout)
+	f.protectRoles(&f.agreed.stored().Configuration)
 	c := f.target()
 	if c == nil {
 		f.err, f.fetched = nil, nil
@@ -183,25 +206,26 @@ func (f *filePart) follow(now levels.Instant, isHeld bool) {
 		return
 	}
 	if next := (store.AppliedState{Generation: c.Generation, Cluster: f.cluster, Digest: c.Digest}); next != f.current {
-		f.current, f.since, f.err, f.retryAt, f.retryDelay = next, now, nil, now, minInstallDelay
-		f.protectRoles(c)
+		f.current, f.since, f.err, f.retryAt, f.retryDelay, f.isDeferred = next, now, nil, now, minInstallDelay, false
 	}
 	switch {
-	case now < f.retryAt && (f.err == nil || f.triedWith == f.config.Load()):
+	case now < f.retryAt && (f.err == nil || f.triedWith == f.config.Load()) && (!f.isDeferred || !isHeld):
 	case f.movesNodes(c) && now < f.since.Add(commitTimeout) && f.awaitsOthers():
 		f.retryAt = now.Add(commitInterval)
 	default:
 		work := f.newInstallation(*c, f.cluster)
-		work.isForbidden = f.isForbidden(c)
+		work.isForbidden, work.master = f.isForbidden(c), f.election.master()
 		f.begin(work)
 	}
 }
 
-// protectRoles lets the master keep its role and its vice while the nodes load a configuration, each at its own time.
+// protectRoles lets the master keep its role and its vice while the nodes load a configuration, each at its own time. It acts before
+// the commit, because a node may move to another address right after that.
 func (f *filePart) protectRoles(c *agreed.Configuration) {
-	if !f.election.hasLease() {
+	if f.protected == c.Generation || !f.election.hasLease() || !f.isBehind(c) || c.Digest == f.loadedDigest() {
 		return
 	}
+	f.protected = c.Generation
 	_ = f.election.step(election.Configured{Config: f.config.Load().Election()}) // the vice may have another hash for a while
 	if f.movesNodes(c) {
 		f.extendLease()
@@ -248,11 +272,14 @@ func (f *filePart) noteInstalled(work *installation, before *config.Config) {
 }
 
 func (f *filePart) end(work *installation, err error) {
-	f.isRunning, f.triedWith = false, f.config.Load()
+	f.isRunning, f.triedWith, f.isDeferred = false, f.config.Load(), errors.Is(err, errDeferred)
 	if f.installed == work.record() { // after an error, the next agent process repeats the installation
 		f.problems.Check("installed configuration", levels.ProblemStateUnwritable, err)
 	} else if !errors.Is(err, errRestarting) {
 		f.err, f.retryAt, f.retryDelay = err, f.ports.Clock().Add(f.retryDelay), min(2*f.retryDelay, maxInstallDelay)
+	}
+	if f.isDeferred {
+		f.err = nil
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -131,6 +132,8 @@ type installation struct {
 	cluster election.ClusterID
 	// unedited are the digests of the texts that this node may have installed itself.
 	unedited []string
+	// master is the master that this node follows, or "".
+	master levels.NodeID
 	// isJoin means that an operator has requested it on this node, which is not in touch with that cluster.
 	isJoin bool
 	// isForbidden means that other nodes may not change the configuration of this one.
@@ -179,6 +182,9 @@ func (a *Agent) prepare(ctx context.Context, work *installation) (p preparedFile
 		return p, err
 	}
 	p.isActive = isLoaded && !p.replaces() && p.next.Hash == c.Hash && maps.Equal(p.next.Settings, c.Settings)
+	if len(p.next.Nodes) == 0 && !c.ClusterOfOne() {
+		return p, fmt.Errorf("%w: the file lists no node, so this node would run all services alone", levels.ErrRefused)
+	}
 	if !work.isJoin {
 		if err := a.checkKeys(c, &p.next); err != nil {
 			return p, err
@@ -196,6 +202,22 @@ func (a *Agent) prepare(ctx context.Context, work *installation) (p preparedFile
 // errRestarting means that the agent restarts to load the file. Its next process completes the installation.
 var errRestarting = errors.New("the agent restarts")
 
+// errDeferred means that the installation has not begun, and that a later attempt must follow.
+var errDeferred = errors.New("the master has loaded the same edit")
+
+// sharesEditWithMaster reports whether this node has loaded an edit that the master may have loaded on top of the agreed text. People
+// or their tools are then changing all files, and the edit is the newer text.
+func (a *Agent) sharesEditWithMaster(ctx context.Context, work *installation) bool {
+	c := a.config.Load()
+	loaded := config.SharedDigest(c.Main)
+	if work.master == "" || work.master == c.Levels.Node || loaded == work.Digest || slices.Contains(work.unedited, loaded) {
+		return false
+	}
+	answer, err := callNode[rolloutResponse](ctx, a, outgoingCall{work.master, methodRollout, rolloutRequest{}, rolloutTimeout})
+
+	return err != nil && !isUnknownRequest(err) || err == nil && answer.Digest == loaded && answer.Generation >= work.Generation
+}
+
 // install replaces cssc.toml, loads it, and then records the generation. An agent that has crashed in between loads the file at its
 // start, and repeats the steps that are left. onLoaded runs in the loop when the configuration is active.
 func (a *Agent) install(ctx context.Context, work *installation, onLoaded loopCall) error {
@@ -204,6 +226,9 @@ func (a *Agent) install(ctx context.Context, work *installation, onLoaded loopCa
 		defer func() { <-a.installing }()
 	case <-ctx.Done():
 		return fmt.Errorf("%w: another configuration is being installed", levels.ErrTryAgain)
+	}
+	if a.sharesEditWithMaster(ctx, work) {
+		return errDeferred
 	}
 	p, err := a.prepare(ctx, work)
 	if err == nil && p.replaces() {

@@ -94,7 +94,7 @@ func (l *loop) sendRole() {
 	if !l.role.allowed || !l.role.decided || awaitsLeftovers || l.role.followsElection && !l.role.unsent {
 		return
 	}
-	if l.awaitsConfiguration() && !l.files.hasFailed() {
+	if l.awaitsConfiguration() {
 		return
 	}
 	if !l.role.followsElection {

@@ -217,7 +217,7 @@ func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutR
 	p.noteFailures(now)
 	answer := rolloutResponse{
 		State: levels.RolloutPending, Generation: files.generation(), Digest: files.loadedDigest(),
-		IsInstalling: files.err == nil && files.isOutstanding(),
+		IsInstalling: files.err == nil && !files.isDeferred && files.isOutstanding(),
 	}
 	switch {
 	case answer.Generation < generation && files.err != nil && files.current.Generation >= generation:

@@ -151,8 +151,8 @@ func TestRolloutTellsTheTruth(t *testing.T) {
 	}, withFiles)
 }
 
-// TestMasterThatCannotInstallServesNot elects a node that has missed a file and cannot install it.
-func TestMasterThatCannotInstallServesNot(t *testing.T) {
+// TestMasterThatCannotInstallStartsNothing elects a node that has missed a file and cannot install it.
+func TestMasterThatCannotInstallStartsNothing(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		h, n2 := c.machines(), c.nodes["n2"]
@@ -166,7 +166,7 @@ func TestMasterThatCannotInstallServesNot(t *testing.T) {
 		h.cut("n2")
 		h.cut("n3")
 		h.boot("n2", "n3")
-		h.run("a master", func() bool { return len(c.servingNodes()) == 1 })
+		c.waitRole("n3", levels.RoleMaster)
 		n2.set(func() {
 			if n2.starts["lead.service"] != 0 {
 				t.Error("n2 has started the master's unit with the old file")
@@ -175,7 +175,7 @@ func TestMasterThatCannotInstallServesNot(t *testing.T) {
 	}, withFiles)
 }
 
-// TestApplyWithoutAMaster repairs a cluster in which every promote fails. Reading the history must not cause an election there.
+// TestApplyWithoutAMaster repairs a cluster in which no node can be master. Reading the history must not cause an election there.
 func TestApplyWithoutAMaster(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
@@ -252,6 +252,45 @@ func TestFilesManagedByHand(t *testing.T) {
 		if entry := c.configHistory("n2").Entries[0]; entry.By != byHand || entry.Text != fileWithRuns(71) || len(entry.Changes) != 1 {
 			t.Errorf("the agreed text: %+v", entry)
 		}
+	}, withFiles)
+}
+
+// TestNodeGrowsByHand lists three nodes in the file of a node that was alone, and starts the others with their own files, which have
+// other comments. They must not take the agreed text of the single node.
+func TestNodeGrowsByHand(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitRole("n1", levels.RoleMaster)
+		h := c.machines()
+		for _, id := range []levels.NodeID{"n2", "n3"} {
+			h.cut(id)
+			c.nodes[id].write(fileWithRuns(71) + "# " + string(id) + "\n")
+		}
+		time.Sleep(time.Second)
+		c.editAndReload("n1", fileWithRuns(71))
+		c.restarted("n1")
+		h.boot("n2", "n3")
+		c.waitFormed()
+		time.Sleep(time.Minute)
+		c.requireRuns(71, 71, 71)
+	}, withFiles, func(c *cluster) {
+		c.nodes["n1"].write("")
+	})
+}
+
+// TestReturningNodeKeepsTheMastersEdit has a node that missed an apply, and has the edit that the others are getting.
+func TestReturningNodeKeepsTheMastersEdit(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		h := c.machines()
+		h.powerOff("n3")
+		c.rolledOut("n1", c.applyAs("n1", fileWithRuns(71), levels.ApplyRequest{}).Generation)
+		c.editAndReload("n1", fileWithRuns(72))
+		c.nodes["n3"].write(fileWithRuns(72))
+		h.boot("n3")
+		time.Sleep(time.Minute)
+		c.requireRuns(72, 71, 72)
+		c.editAndReload("n2", fileWithRuns(72))
+		c.nodes["n3"].waitStatus("generation 3", func(s *levels.Status) bool { return s.Generation == 3 && len(s.Problems) == 0 })
 	}, withFiles)
 }
 

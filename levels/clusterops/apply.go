@@ -20,8 +20,12 @@ type applying struct {
 type (
 	// ApplyRequested asks for the permit to replace the configuration of every node. It is rejected
 	// while an operation or another apply is in progress.
+	//
+	// Deprecated: an apply is a change of the cluster state, and needs no permit.
 	ApplyRequested struct{ By string }
 	// ApplyEnded releases the permit.
+	//
+	// Deprecated: an apply is a change of the cluster state, and needs no permit.
 	ApplyEnded struct{}
 )
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -130,6 +131,9 @@ func startEcho(tb testing.TB) (bus *echoBus, register func(name string, level le
 	ctx, cancel := context.WithCancel(context.Background())
 	result := make(chan error, 1)
 	go func() { result <- bus.agent.Run(ctx) }()
+	if _, err := bus.agent.changeAgreed(ctx, func(*agreed.State) error { return nil }); err != nil { // the first write is no callback's cost
+		tb.Fatal(err)
+	}
 	register = func(name string, level levels.Level) {
 		if _, err := bus.agent.Register(ctx, levels.Registration{
 			Component: name, Client: ":1.1", Position: levels.Position{Sequence: levels.Init, Level: level},

@@ -124,11 +124,17 @@ func runTests(ctx context.Context, dir, overlay string) (name, by string, err er
 	return "", "", nil
 }
 
-// runSimulator runs histories, ten times as many each time, until one breaks.
+// runSimulator runs the saved plans, and then histories, ten times as many each time, until one breaks.
 func runSimulator(ctx context.Context, o options, dir, overlay string) (by string, histories uint64, err error) {
 	binary := filepath.Join(dir, "sim")
 	if out, err := command(ctx, "", "go", "build", "-overlay", overlay, "-o", binary, "./integration/cmd/sim"); err != nil {
 		return "", 0, fmt.Errorf("build the simulator: %w: %s", err, firstLine(out))
+	}
+	plans, _ := filepath.Glob(filepath.Join(election, "sim/testdata/*.plan")) // the pattern is valid
+	for _, plan := range plans {
+		if out, err := command(ctx, "", binary, "-whole", "-plan", plan); err != nil && strings.Contains(out, "\nplan, for ") {
+			return filepath.Base(plan), 0, nil
+		}
 	}
 	for first, count := uint64(1), uint64(300); first <= o.most; first, count = first+count, count*10 {
 		count = min(count, o.most-first+1)

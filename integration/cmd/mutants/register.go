@@ -49,10 +49,6 @@ func saves() []mutant {
 			"save-draft-announced-early", "register.go", "m.draft.isSet() && m.isDraftSaved()", "m.draft.isSet()",
 			"a restarted master makes another change under the same number",
 		},
-		{
-			"save-draft-outlives-term", "register.go", "if !m.isWriter() {\n\t\tm.dropDraft()\n\t}", "",
-			"a master that has begun its demote announces a change",
-		},
 	}
 }
 

@@ -192,13 +192,11 @@ func (w *simulation) exception(record *election.Record) (RareState, bool) {
 
 // whyNoVote returns why a present node is not in the record, or has none.
 func (w *simulation) whyNoVote(n *node, record *election.Record) (RareState, bool) {
-	for id := range w.truth.voters {
-		if v := &w.truth.voters[id]; v.node == n.index && v.lost {
-			return RareExceptLost, true
-		}
-	}
-	switch hadVote := w.everVoted(record)>>n.voter&1 == 1; {
-	case len(n.mem.Record.Voters) == 0, !hadVote:
+	isNew := len(n.mem.Record.Voters) == 0 || w.everVoted(record)>>n.voter&1 == 0
+	switch {
+	case isNew && slices.ContainsFunc(w.truth.voters, func(v voterFacts) bool { return v.node == n.index && v.lost }):
+		return RareExceptLost, true
+	case isNew:
 		return RareExceptNotAdded, true
 	case n.hasLeft:
 		return RareExceptLeft, true

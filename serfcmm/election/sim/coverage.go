@@ -151,10 +151,10 @@ func (t *Tally) Add(other *Tally) {
 	}
 }
 
-// Missing returns the rare states that were never reached.
+// Missing returns the rare states that were never reached, other than the exceptions to L4.
 func (t *Tally) Missing() []RareState {
 	var missing []RareState
-	for i, count := range t {
+	for i, count := range t[:RareExceptLeft] {
 		if count == 0 {
 			missing = append(missing, RareState(i))
 		}

@@ -150,6 +150,9 @@ func (g *generator) cluster() {
 		p.Voters &^= 1 << g.IntN(p.Nodes)
 		p.Voters &^= 1 << g.IntN(p.Nodes)
 	}
+	if able := p.Voters & p.Eligible; able != 0 && g.chance(30) {
+		p.Eligible = able & -able // all others are witnesses
+	}
 	p.Listed, p.Fresh = all, g.chance(400)
 	if g.theme.tables {
 		p.Listed = g.table()

@@ -51,7 +51,7 @@ func (c *cluster) isolateAtDecision() {
 	before := w.agent.Status().Generation
 	w.set(func() {
 		w.onSaveVote = func(state *election.State) {
-			if saved, _ := agreed.Decode(state.Value); saved.Configuration.Generation > before {
+			if saved, err := agreed.Decode(state.Value); err == nil && saved.Configuration.Generation > before {
 				w.set(func() { w.onSaveVote = nil })
 				c.network.isolate("n1")
 			}
@@ -182,7 +182,8 @@ func TestApplyRemovesUnlistedVoterAfterBoot(t *testing.T) {
 		}
 		h.boot("n1", "n2")
 		time.Sleep(10 * testLease)
-		c.mustApply("n1", tableOf("# without n3\n", "n1", "n2"))
+		c.nodes["n2"].waitStatus("a problem", showsProblem(levels.ProblemUnlistedVoter))
+		c.mustApply("n1", tableOf("", "n1", "n2"))
 		time.Sleep(time.Minute)
 		if record := c.recordOf("n1"); len(record.Voters) != 2 {
 			c.t.Errorf("the voters are %v, want n1 and n2; problems: %q", record, c.nodes["n1"].agent.Status().Problems)

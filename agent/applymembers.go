@@ -129,12 +129,12 @@ func firstOf(problems []error) error {
 		return nil
 	}
 	slices.SortFunc(problems, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
-	rest := ""
+	all := problems[0]
 	for _, problem := range problems[1:] {
-		rest += "; " + problem.Error()
+		all = fmt.Errorf("%w; %s", all, problem.Error())
 	}
 
-	return fmt.Errorf("%w%s", problems[0], rest)
+	return all
 }
 
 // isUnknownRequest reports whether the node runs a release that does not know the request.

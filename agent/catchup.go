@@ -101,7 +101,7 @@ func (p *catchUpPart) follow(now levels.Instant) {
 			if isUpgrade {
 				return p.agent.fetchFile(ctx, address, fileRequest{Cluster: own.Cluster, Generation: own.Generation})
 			}
-			_, err = askAddress[struct{}](ctx, p.agent, c.Security.Keyring, address, methodAnnounce, own)
+			_, err = askAddress[struct{}](ctx, p.agent, addressCall{c.Security.Keyring, address, methodAnnounce, own})
 
 			return err
 		})
@@ -182,7 +182,7 @@ func (a *Agent) handleAnnounce(ctx context.Context, _ levels.NodeID, request ann
 
 // fetchFile asks the node at an address for a newer configuration, and passes that on to the loop.
 func (a *Agent) fetchFile(ctx context.Context, address string, request fileRequest) error {
-	answer, err := askAddress[fileResponse](ctx, a, a.config.Load().Security.Keyring, address, methodFile, request)
+	answer, err := askAddress[fileResponse](ctx, a, addressCall{a.config.Load().Security.Keyring, address, methodFile, request})
 	if err != nil || answer.Cluster != request.Cluster {
 		return err
 	}
@@ -233,21 +233,27 @@ func checkJoiner(status *levels.Status, joiner levels.NodeID) error {
 	return nil
 }
 
+// addressCall is a request that is encrypted with the keys of a keyring file.
+type addressCall struct {
+	keyring, address, method string
+	body                     any
+}
+
 // askAddress sends a request to the node at an address, which need not list this one.
-func askAddress[A any](ctx context.Context, a *Agent, keyring, address, method string, body any) (none A, _ error) {
+func askAddress[A any](ctx context.Context, a *Agent, call addressCall) (none A, _ error) {
 	if a.options.Ports.AskAt == nil {
 		return none, fmt.Errorf("%w: this agent has no network", levels.ErrRefused)
 	}
 	ctx, cancel := context.WithTimeout(ctx, fileTimeout)
 	defer cancel()
-	request, err := encodeRequest(method, body)
+	request, err := encodeRequest(call.method, call.body)
 	if err != nil {
 		return none, err
 	}
-	data, err := a.options.Ports.AskAt(ctx, keyring, address, a.config.Load().Levels.Node, request)
+	data, err := a.options.Ports.AskAt(ctx, call.keyring, call.address, a.config.Load().Levels.Node, request)
 	if err != nil {
 		return none, err
 	}
 
-	return decodeResponse[A](levels.NodeID(address), data)
+	return decodeResponse[A](levels.NodeID(call.address), data)
 }

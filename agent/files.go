@@ -29,6 +29,7 @@ const (
 	holdTimeout = 30 * time.Second
 
 	topicInstall = "agreed configuration"
+	applyOwnFile = "cssc apply /etc/cssc/cssc.toml"
 )
 
 // filePart makes the newest committed configuration the active one of this node.
@@ -321,7 +322,6 @@ func (f *filePart) failure() string {
 
 // report sets the problem of a node whose active configuration is not the agreed one.
 func (f *filePart) report() {
-	const apply = "cssc apply /etc/cssc/cssc.toml"
 	switch f.problems.Clear(topicInstall); {
 	case f.err != nil:
 		f.problems.Set(topicInstall, levels.ProblemConfigNotInstalled, f.failure()+"; the agent tries again", "cssc config show")
@@ -329,7 +329,23 @@ func (f *filePart) report() {
 	case f.installed.Digest != f.loadedDigest():
 		f.problems.Set(topicInstall, levels.ProblemConfigDiffers, fmt.Sprintf("this node has loaded an edited cssc.toml, not generation %d "+
 			"of the cluster; load the same text on the other nodes, or run: %s; to see the agreed text: cssc config show",
-			f.installed.Generation, apply), apply, "cssc config show")
+			f.installed.Generation, applyOwnFile), applyOwnFile, "cssc config show")
+	}
+}
+
+// reportUnknownVoters sets the problem of voters that the node table lacks. After a boot, it has only the nodes of the files.
+func (f *filePart) reportUnknownVoters() {
+	c := f.config.Load()
+	var unknown []election.NodeID
+	for _, voter := range f.election.machine.State().Record.Voters {
+		isVoter := func(node config.Node) bool { return node.Name == levels.NodeID(voter.Node) }
+		if voter.Node != "" && !c.ClusterOfOne() && !slices.ContainsFunc(c.Nodes, isVoter) {
+			unknown = append(unknown, voter.Node)
+		}
+	}
+	if f.problems.Clear("unknown voters"); len(unknown) > 0 && !f.isOutstanding() {
+		f.problems.Set("unknown voters", levels.ProblemUnlistedVoter,
+			names(unknown)+": has a vote but is not in the configuration; to remove the vote: "+applyOwnFile, applyOwnFile)
 	}
 }
 

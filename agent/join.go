@@ -43,7 +43,7 @@ func (a *Agent) Join(ctx context.Context, request levels.JoinRequest) (steps []s
 // joinAgain takes the newer configuration of this node's own cluster.
 func (a *Agent) joinAgain(ctx context.Context, request levels.JoinRequest, seen *election.View, generation uint64) ([]string, error) {
 	own := fileRequest{Cluster: store.HexID(seen.Cluster), Generation: max(generation, 1) - 1}
-	answer, err := askAddress[fileResponse](ctx, a, request.Keyring, request.Address, methodFile, own)
+	answer, err := askAddress[fileResponse](ctx, a, addressCall{request.Keyring, request.Address, methodFile, own})
 	switch {
 	case err != nil:
 		return nil, err
@@ -71,7 +71,7 @@ func (a *Agent) joinAgain(ctx context.Context, request levels.JoinRequest, seen 
 
 // joinAsNew makes this node a member of another cluster. isServing reports that its services run as those of a cluster of one.
 func (a *Agent) joinAsNew(ctx context.Context, request levels.JoinRequest, isServing bool) ([]string, error) {
-	answer, err := askAddress[fileResponse](ctx, a, request.Keyring, request.Address, methodFile, fileRequest{Joining: true})
+	answer, err := askAddress[fileResponse](ctx, a, addressCall{request.Keyring, request.Address, methodFile, fileRequest{Joining: true}})
 	if err != nil {
 		return nil, err
 	}

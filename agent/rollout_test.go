@@ -11,10 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 func (c *cluster) applyAs(id levels.NodeID, text string, request levels.ApplyRequest) levels.ApplyResult {
@@ -68,15 +65,6 @@ func (c *cluster) requireRuns(want ...int) {
 	c.t.Helper()
 	if runs := c.runsInForce(); !slices.Equal(runs, want) {
 		c.t.Errorf("history_runs of the nodes: %v, want %v", runs, want)
-	}
-}
-
-// editAndReload changes the file of a node by hand.
-func (c *cluster) editAndReload(id levels.NodeID, text string) {
-	c.t.Helper()
-	c.nodes[id].write(text)
-	if err := c.nodes[id].agent.Reload(c.t.Context()); err != nil {
-		c.t.Fatal(err)
 	}
 }
 
@@ -228,95 +216,6 @@ func TestApplyOnANodeAlone(t *testing.T) {
 	})
 }
 
-// TestFilesManagedByHand edits one node after the other, with a read-only directory, as Ansible or Nix would.
-func TestFilesManagedByHand(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitPermits()
-		for _, w := range c.nodes {
-			w.set(func() { w.readOnly = true })
-		}
-		c.editAndReload("n1", fileWithRuns(71))
-		c.editAndReload("n2", fileWithRuns(71))
-		time.Sleep(time.Minute)
-		c.requireRuns(71, 71, 200)
-		if status := c.nodes["n1"].agent.Status(); !showsProblem(levels.ProblemConfigDiffers)(status) || status.Generation != 1 {
-			t.Errorf("n1 with an edit: generation %d, problems %q", status.Generation, status.Problems)
-		}
-		c.nodes["n1"].write(fileWithRuns(72)) // not loaded yet
-		c.editAndReload("n3", "\n"+fileWithRuns(71))
-		for _, id := range []levels.NodeID{"n2", "n3"} {
-			c.nodes[id].waitStatus("generation 2", func(s *levels.Status) bool { return s.Generation == 2 && len(s.Problems) == 0 })
-		}
-		c.nodes["n1"].waitStatus("generation 2", func(s *levels.Status) bool { return s.Generation == 2 })
-		c.requireRuns(71, 71, 71)
-		if entry := c.configHistory("n2").Entries[0]; entry.By != byHand || entry.Text != fileWithRuns(71) || len(entry.Changes) != 1 {
-			t.Errorf("the agreed text: %+v", entry)
-		}
-	}, withFiles)
-}
-
-// TestNodeGrowsByHand lists three nodes in the file of a node that was alone, and starts the others with their own files, which have
-// other comments. They must not take the agreed text of the single node.
-func TestNodeGrowsByHand(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitRole("n1", levels.RoleMaster)
-		h := c.machines()
-		for _, id := range []levels.NodeID{"n2", "n3"} {
-			h.cut(id)
-			c.nodes[id].write(fileWithRuns(71) + "# " + string(id) + "\n")
-		}
-		time.Sleep(time.Second)
-		c.editAndReload("n1", fileWithRuns(71))
-		c.restarted("n1")
-		h.boot("n2", "n3")
-		c.waitFormed()
-		time.Sleep(time.Minute)
-		c.requireRuns(71, 71, 71)
-	}, withFiles, func(c *cluster) {
-		c.nodes["n1"].write("")
-	})
-}
-
-// TestReturningNodeKeepsTheMastersEdit has a node that missed an apply, and has the edit that the others are getting.
-func TestReturningNodeKeepsTheMastersEdit(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitPermits()
-		h := c.machines()
-		h.powerOff("n3")
-		c.rolledOut("n1", c.applyAs("n1", fileWithRuns(71), levels.ApplyRequest{}).Generation)
-		c.editAndReload("n1", fileWithRuns(72))
-		c.nodes["n3"].write(fileWithRuns(72))
-		h.boot("n3")
-		time.Sleep(time.Minute)
-		c.requireRuns(72, 71, 72)
-		c.editAndReload("n2", fileWithRuns(72))
-		c.nodes["n3"].waitStatus("generation 3", func(s *levels.Status) bool { return s.Generation == 3 && len(s.Problems) == 0 })
-	}, withFiles)
-}
-
-// TestApplyKeepsEdits replaces a loaded edit, and one that is not loaded.
-func TestApplyKeepsEdits(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitPermits()
-		c.editAndReload("n2", fileWithRuns(72))
-		c.nodes["n3"].write(fileWithRuns(73))
-		result := c.applyAs("n1", fileWithRuns(71), levels.ApplyRequest{})
-		c.rolledOut("n1", result.Generation)
-		c.requireRuns(71, 71, 71)
-		for id, edit := range map[levels.NodeID]string{"n1": "", "n2": fileWithRuns(72), "n3": fileWithRuns(73)} {
-			w, kept := c.nodes[id], ""
-			for _, path := range (etcFiles{w}).KeptEdits() {
-				text, _ := os.ReadFile(path)
-				kept, _ = config.SplitLocal(string(text))
-			}
-			isPlanned := strings.Contains(strings.Join(result.Plan, "\n"), levels.PlanWarning+string(id)+": cssc.toml was edited")
-			if isShown := showsProblem(levels.ProblemConfigEditSaved)(w.agent.Status()); kept != edit || isPlanned != (edit != "") || isShown != isPlanned {
-				t.Errorf("%s: kept %q, want %q; in the plan: %v, in the status: %v", id, kept, edit, isPlanned, isShown)
-			}
-		}
-	}, withFiles)
-}
-
 // TestNodeThatForbidsAppliesKeepsItsFile checks security.remote_operations without "apply", on a node that is up and on one that returns.
 func TestNodeThatForbidsAppliesKeepsItsFile(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
@@ -388,50 +287,6 @@ func TestPlanWarnsOfWhatStops(t *testing.T) {
 	})
 }
 
-// withPort gives all nodes of a file a port.
-func withPort(text string, port int) string {
-	for _, node := range []string{"n1", "n2", "n3"} {
-		text = strings.Replace(text, fmt.Sprintf("address = %q", node), fmt.Sprintf("address = \"%s:%d\"", node, port), 1)
-	}
-
-	return text
-}
-
-// TestPortsChangeWhileANodeIsOff changes all ports twice. The master loads slowly and keeps its service, and n3 returns by itself.
-func TestPortsChangeWhileANodeIsOff(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitPermits()
-		h, n1 := c.machines(), c.nodes["n1"]
-		h.cut("n3")
-		time.Sleep(10 * testLease)
-		n1.set(func() { n1.reloadTime = 2 * testLease })
-		before := n1.serviceLog()
-		for _, port := range []int{7001, 7002} {
-			result := c.applyAs("n2", withPort(fileWithRuns(71), port), levels.ApplyRequest{})
-			if states, _ := c.rolledOut("n2", result.Generation); states != "n1:active n2:active n3:away" {
-				t.Errorf("rollout: %s", states)
-			}
-			time.Sleep(time.Minute)
-		}
-		if after := n1.serviceLog(); after != before {
-			t.Errorf("the units of the master saw %q after %q, want nothing new", after, before)
-		}
-		h.boot("n3")
-		c.waitRole("n3", levels.RoleSpare)
-		time.Sleep(10 * testLease)
-		requests := func() int {
-			c.network.mu.Lock()
-			defer c.network.mu.Unlock()
-
-			return c.network.outside + len(c.network.seen)
-		}
-		count := requests()
-		if time.Sleep(5 * time.Minute); requests() != count {
-			t.Errorf("%d requests in an idle cluster, want none", requests()-count)
-		}
-	}, withFiles, withTables)
-}
-
 // TestViceStaysWhileTheMasterLoads changes the hash of the settings. The vice has it first.
 func TestViceStaysWhileTheMasterLoads(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
@@ -447,67 +302,16 @@ func TestViceStaysWhileTheMasterLoads(t *testing.T) {
 	}, withFiles)
 }
 
-// TestMemberJoinsAgain has a node whose old address the others cannot reach.
-func TestMemberJoinsAgain(t *testing.T) {
+// TestApplyIsRefusedDuringAnOperation applies a file during a switchover, and right after it.
+func TestApplyIsRefusedDuringAnOperation(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
-		h, n3, voters := c.machines(), c.nodes["n3"], c.recordOf("n1").Voters
-		h.cut("n3")
-		time.Sleep(10 * testLease)
-		c.mustApply("n1", withPort(fileWithRuns(71), 7001))
-		time.Sleep(10 * testLease)
-		c.network.isolate("n3")
-		n3.set(func() { n3.streams = true })
-		h.boot("n3")
-		time.Sleep(time.Minute)
-		c.requireRuns(71, 71, 200)
-		if _, err := n3.agent.Join(c.t.Context(), levels.JoinRequest{Address: "n2:7001", By: "test"}); err != nil {
-			t.Fatal(err)
+		c.nodes["n1"].register(":1.5", &component{name: "data", takes: 5 * testLease}, "demote:0")
+		c.request("n1", levels.OperationRequested{Kind: levels.OperationSwitchover})
+		if _, err := c.apply("n3", fileWithRuns(71)); !errors.Is(err, levels.ErrOperationInProgress) {
+			t.Errorf("apply during a switchover: %v", err)
 		}
-		c.network.heal()
-		c.waitRole("n3", levels.RoleSpare)
-		if time.Sleep(10 * testLease); !slices.Equal(c.recordOf("n1").Voters, voters) {
-			t.Errorf("the voters are %v, want %v", c.recordOf("n1").Voters, voters)
-		}
-	}, withFiles, withTables)
-}
-
-// withOldNode lets n3 send the messages of version 0.2.
-func withOldNode(c *cluster) { c.network.old = map[election.NodeID]bool{"n3": true} }
-
-// TestApplyDuringAnUpgrade is refused with the name of the old node, unless it removes that node. Generations continue above those of 0.2.
-func TestApplyDuringAnUpgrade(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitPermits()
-		if _, err := c.apply("n2", fileWithRuns(71)); !errors.Is(err, errOldNodes) || !strings.Contains(err.Error(), "n3") {
-			t.Errorf("apply with an old node: %v", err)
-		}
-		for _, method := range []string{methodApply, methodStage, methodInstall} {
-			_, err := callNode[struct{}](c.t.Context(), c.nodes["n3"].agent, outgoingCall{"n1", method, map[string]int{"generation": 1}, time.Second})
-			if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "upgrade and start n3 first") {
-				t.Errorf("%s of an old node: %v", method, err)
-			}
-		}
-		c.holds("n2", "the file that it has missed", historyOf(70))
-		c.machines().cut("n3")
-		time.Sleep(10 * testLease)
-		result := c.applyAs("n2", tableOf("", "n1", "n2"), levels.ApplyRequest{Base: new(uint64(0))})
-		if states, _ := c.rolledOut("n2", result.Generation); states != "n1:active n2:active" || result.Generation <= 3001 {
-			t.Errorf("rollout of generation %d: %s", result.Generation, states)
-		}
-		c.nodes["n1"].waitStatus("two voters", func(*levels.Status) bool { return len(c.recordOf("n1").Voters) == 2 })
-		c.nodes["n1"].waitStatus("no removed node", func(*levels.Status) bool {
-			state, err := c.nodes["n1"].agent.readAgreed(c.t.Context())
-
-			return err == nil && len(state.Removed) == 0
-		})
-	}, withFiles, withOldNode, func(c *cluster) {
-		for _, id := range []levels.NodeID{"n1", "n3"} {
-			c.nodes[id].write(fileWithRuns(70))
-			disk := c.nodes[id].newStore()
-			if err := errors.Join(disk.SaveApplied(store.AppliedState{Generation: 3001, Pending: id == "n1"}), disk.Close()); err != nil {
-				t.Fatal(err)
-			}
-		}
-	})
+		c.waitRole("n2", levels.RoleMaster)
+		c.mustApply("n3", fileWithRuns(71))
+	}, withFiles)
 }

@@ -27,6 +27,7 @@ func (l *loop) makeStatus() *levels.Status {
 		l.problems.SetIf(text != "", "endpoints", levels.ProblemEndpointsFailed, text)
 	}
 	l.files.report()
+	l.files.reportUnknownVoters()
 	changed := l.problems.Has(problems.Reload) || l.files.isOutstanding()
 	own := l.problems.List(view.Node)
 	next := &levels.Status{

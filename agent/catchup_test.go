@@ -1,0 +1,123 @@
+package agent
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// withPort gives all nodes of a file a port.
+func withPort(text string, port int) string {
+	for _, node := range []string{"n1", "n2", "n3"} {
+		text = strings.Replace(text, fmt.Sprintf("address = %q", node), fmt.Sprintf("address = \"%s:%d\"", node, port), 1)
+	}
+
+	return text
+}
+
+// TestPortsChangeWhileANodeIsOff changes all ports twice. The master loads slowly and keeps its service, and n3 returns by itself.
+func TestPortsChangeWhileANodeIsOff(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		h, n1 := c.machines(), c.nodes["n1"]
+		h.cut("n3")
+		time.Sleep(10 * testLease)
+		n1.set(func() { n1.reloadTime = 2 * testLease })
+		before := n1.serviceLog()
+		for _, port := range []int{7001, 7002} {
+			result := c.applyAs("n2", withPort(fileWithRuns(71), port), levels.ApplyRequest{})
+			if states, _ := c.rolledOut("n2", result.Generation); states != "n1:active n2:active n3:away" {
+				t.Errorf("rollout: %s", states)
+			}
+			time.Sleep(time.Minute)
+		}
+		if after := n1.serviceLog(); after != before {
+			t.Errorf("the units of the master saw %q after %q, want nothing new", after, before)
+		}
+		h.boot("n3")
+		c.waitRole("n3", levels.RoleSpare)
+		time.Sleep(10 * testLease)
+		requests := func() int {
+			c.network.mu.Lock()
+			defer c.network.mu.Unlock()
+
+			return c.network.outside + len(c.network.seen)
+		}
+		count := requests()
+		if time.Sleep(5 * time.Minute); requests() != count {
+			t.Errorf("%d requests in an idle cluster, want none", requests()-count)
+		}
+	}, withFiles, withTables)
+}
+
+// TestMemberJoinsAgain has a node whose old address the others cannot reach.
+func TestMemberJoinsAgain(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		h, n3, voters := c.machines(), c.nodes["n3"], c.recordOf("n1").Voters
+		h.cut("n3")
+		time.Sleep(10 * testLease)
+		c.mustApply("n1", withPort(fileWithRuns(71), 7001))
+		time.Sleep(10 * testLease)
+		c.network.isolate("n3")
+		n3.set(func() { n3.streams = true })
+		h.boot("n3")
+		time.Sleep(time.Minute)
+		c.requireRuns(71, 71, 200)
+		if _, err := n3.agent.Join(c.t.Context(), levels.JoinRequest{Address: "n2:7001", By: "test"}); err != nil {
+			t.Fatal(err)
+		}
+		c.network.heal()
+		c.waitRole("n3", levels.RoleSpare)
+		if time.Sleep(10 * testLease); !slices.Equal(c.recordOf("n1").Voters, voters) {
+			t.Errorf("the voters are %v, want %v", c.recordOf("n1").Voters, voters)
+		}
+	}, withFiles, withTables)
+}
+
+// withOldNode lets n3 send the messages of version 0.2.
+func withOldNode(c *cluster) { c.network.old = map[election.NodeID]bool{"n3": true} }
+
+// TestApplyDuringAnUpgrade is refused with the name of the old node, unless it removes that node. Generations continue above those of 0.2.
+func TestApplyDuringAnUpgrade(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		if _, err := c.apply("n2", fileWithRuns(71)); !errors.Is(err, errOldNodes) || !strings.Contains(err.Error(), "n3") {
+			t.Errorf("apply with an old node: %v", err)
+		}
+		for _, method := range []string{methodApply, methodStage, methodInstall} {
+			_, err := callNode[struct{}](c.t.Context(), c.nodes["n3"].agent, outgoingCall{"n1", method, map[string]int{"generation": 1}, time.Second})
+			if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "upgrade and start n3 first") {
+				t.Errorf("%s of an old node: %v", method, err)
+			}
+		}
+		c.holds("n2", "the file that it has missed", historyOf(70))
+		c.machines().cut("n3")
+		time.Sleep(10 * testLease)
+		result := c.applyAs("n2", tableOf("", "n1", "n2"), levels.ApplyRequest{Base: new(uint64(0))})
+		if states, _ := c.rolledOut("n2", result.Generation); states != "n1:active n2:active" || result.Generation <= 3001 {
+			t.Errorf("rollout of generation %d: %s", result.Generation, states)
+		}
+		c.nodes["n1"].waitStatus("two voters", func(*levels.Status) bool { return len(c.recordOf("n1").Voters) == 2 })
+		c.nodes["n1"].waitStatus("no removed node", func(*levels.Status) bool {
+			state, err := c.nodes["n1"].agent.readAgreed(c.t.Context())
+
+			return err == nil && len(state.Removed) == 0
+		})
+	}, withFiles, withOldNode, func(c *cluster) {
+		for _, id := range []levels.NodeID{"n1", "n3"} {
+			c.nodes[id].write(fileWithRuns(70))
+			disk := c.nodes[id].newStore()
+			if err := errors.Join(disk.SaveApplied(store.AppliedState{Generation: 3001, Pending: id == "n1"}), disk.Close()); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}

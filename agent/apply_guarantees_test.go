@@ -34,7 +34,9 @@ func TestNodesAgreeAfterCrashInDecide(t *testing.T) {
 		w := c.nodes["n1"]
 		w.set(func() { w.dieAfterReplace = true })
 		c.mustApply("n3", fileWithRuns(71))
-		<-c.lives["n1"].result
+		if err := <-c.lives["n1"].result; err != nil {
+			c.t.Errorf("Run = %v, want it killed", err)
+		}
 		c.lives["n1"].stop()
 		w.set(func() { w.dying, w.dieAfterReplace = false, false })
 		c.lives["n1"] = w.startAgent()

@@ -109,7 +109,7 @@ func (a *Agent) checkKeys(now, next *config.Config) error {
 		return nil
 	case (now.Security.Keyring == "") != (path == ""):
 		return fmt.Errorf("%w: the file turns encryption on or off, which would split the cluster; "+
-			"run \"cssc cluster shutdown --noboot\", put the file on every node, and run there: cssc reload; cssc start", levels.ErrRefused)
+			"run \"cssc shutdown --all --noboot\", put the file on every node, and run there: cssc reload; cssc start", levels.ErrRefused)
 	case path == "":
 		return nil
 	}

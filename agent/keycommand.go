@@ -84,10 +84,14 @@ func (a *Agent) changeKeys(ctx context.Context, keyring KeyringPeers, request le
 	}
 	defer release()
 	err = a.runKeyCommand(ctx, &command, secret)
-	if _, ok := errors.AsType[*unconfirmedError](err); ok {
+	_, isUnconfirmed := errors.AsType[*unconfirmedError](err)
+	switch hasTakenEffect := command.IsEffective() || command.New != "" && command.Base.Active == command.New; {
+	case err == nil:
+	case hasTakenEffect: // a refusal would mean that nothing has changed
+		return fmt.Errorf("%w on every node: %s; %s", levels.ErrUnknownOutcome, err.Error(), keyAdvice(&command))
+	case isUnconfirmed:
 		return fmt.Errorf("%w: %s; %s", levels.ErrRefused, err.Error(), keyAdvice(&command))
-	}
-	if err != nil && command.Base.IsChanging() && !errors.Is(err, agreed.ErrKeysChanged) {
+	case command.Base.IsChanging() && !errors.Is(err, agreed.ErrKeysChanged):
 		return fmt.Errorf("the change of the keys is incomplete, and can be repeated; its next step has failed: %w", err)
 	}
 

@@ -114,9 +114,14 @@ func (c keyCluster) run(id levels.NodeID, verb levels.KeyVerb, key string) error
 // requireRefused runs a command that must be refused with all of the texts.
 func (c keyCluster) requireRefused(verb levels.KeyVerb, key string, texts ...string) {
 	c.t.Helper()
+	c.requireError(levels.ErrRefused, verb, key, texts...)
+}
+
+func (c keyCluster) requireError(kind error, verb levels.KeyVerb, key string, texts ...string) {
+	c.t.Helper()
 	err := c.run("n2", verb, key)
-	if !errors.Is(err, levels.ErrRefused) || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(err.Error(), text) }) {
-		c.t.Fatalf("keys %s = %v, want it refused with %q", verb, err, texts)
+	if !errors.Is(err, kind) || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(err.Error(), text) }) {
+		c.t.Fatalf("keys %s = %v, want %v with %q", verb, err, kind, texts)
 	}
 }
 
@@ -183,7 +188,11 @@ func TestInterruptedRotationEnds(t *testing.T) {
 					return node == "n3" && writes > step
 				}
 			})
-			c.requireRefused(levels.KeysRotate, "", "n3: ", "read-only file system", want.advice)
+			kind := levels.ErrUnknownOutcome // once the new key is active
+			if want.advice == "the old key stays in use" {
+				kind = levels.ErrRefused
+			}
+			c.requireError(kind, levels.KeysRotate, "", "n3: ", "read-only file system", want.advice)
 			for range 10 {
 				c.requireRefused(levels.KeysRotate, "", "n3: ")
 			}
@@ -212,7 +221,7 @@ func TestNodeThatWasOffFollowsTheKeys(t *testing.T) {
 		c.files.set(func() {
 			c.files.fails = func(node levels.NodeID, next []string) bool { return node == "n3" && next[0] != "a" }
 		})
-		c.requireRefused(levels.KeysRotate, "", "n3: ")
+		c.requireError(levels.ErrUnknownOutcome, levels.KeysRotate, "", "n3: ")
 		c.killAgent("n3")
 		c.files.set(func() { c.files.fails = nil })
 		c.requireRefused(levels.KeysRotate, "", "n3 did not reply")

@@ -232,6 +232,9 @@ func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutR
 		answer.Detail = "it starts the added units"
 	default:
 		answer.State = levels.RolloutActive
+		if answer.Digest != "" && answer.Generation == files.current.Generation && answer.Digest != files.current.Digest {
+			answer.Detail = "it has loaded an edited cssc.toml since; to make that the agreed one, run there: cssc apply /etc/cssc/cssc.toml"
+		}
 	}
 
 	return answer

@@ -165,8 +165,8 @@ func (r resourceCluster) changeConfiguration() {
 	}
 	r.answer(roles.master, "start", "exit 5")
 	third := resourceText + "[[resource]]\nname = \"late\"\nagent = \"ocf:cssc:Odd\"\nparameters = { place = \"/run/late\" }\n"
-	if output, code := apply(third); code != 0 {
-		r.t.Fatalf("cssc apply: exit %d, %s", code, output)
+	if output, code := apply(third); code != 6 || !strings.Contains(output, "cssc-resource@late.service did not start") {
+		r.t.Fatalf("cssc apply: exit %d, %s; want 6 and the resource", code, output)
 	}
 	r.waitStatusText(roles.master, "cssc-resource@late.service of master-0 did not start", "Odd start returned 5 (OCF_ERR_INSTALLED)")
 	if output, code := apply(""); code != 0 {

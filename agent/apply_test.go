@@ -45,9 +45,11 @@ func tableOf(more string, nodes ...string) string {
 	return text
 }
 
-// write gives a node its first configuration file.
+// write replaces the configuration file of a node.
 func (t *testEnv) write(text string) {
-	t.etc = filepath.Join(t.dir, "etc")
+	if t.etc == "" { // an agent may read it afterwards
+		t.etc = filepath.Join(t.dir, "etc")
+	}
 	if err := os.MkdirAll(t.etc, 0o755); err != nil {
 		t.t.Fatal(err)
 	}

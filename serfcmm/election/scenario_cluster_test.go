@@ -70,9 +70,9 @@ type member struct {
 	writing           *election.State
 	saveTime, savedAt time.Duration
 	// fetchFrom is the node whose value arrives at fetchAt. isRelease2 strips the fields of the register.
-	fetchFrom  election.NodeID
-	fetchAt    time.Duration
-	isRelease2 bool
+	fetchFrom                  election.NodeID
+	fetchAt                    time.Duration
+	isRelease2, losesTransfers bool
 }
 
 // sentMessage is a message in flight.

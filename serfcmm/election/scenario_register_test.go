@@ -31,6 +31,8 @@ func (c *cluster) registerLine(command string, n *member, named map[string]strin
 		n.saveTime = parseTime(c.t, named["saves"])
 	case "land": // the save in progress is on disk, and the agent does not learn of it
 		n.disk = n.writing
+	case "transfers":
+		n.losesTransfers = named["arrive"] == "no"
 	case "release2":
 		n.isRelease2 = named["runs"] != "no"
 	default:
@@ -58,7 +60,7 @@ func (c *cluster) endSave(n *member) {
 func (c *cluster) endFetch(n *member) {
 	source := c.nodes[n.fetchFrom]
 	n.fetchFrom = ""
-	if source.machine != nil && !c.cuts[[2]election.NodeID{source.id, n.id}] && !c.cuts[[2]election.NodeID{n.id, source.id}] {
+	if source.machine != nil && !n.losesTransfers && !c.cuts[[2]election.NodeID{source.id, n.id}] && !c.cuts[[2]election.NodeID{n.id, source.id}] {
 		c.step(n, election.ValueFetched{Cluster: source.machine.State().Cluster, Value: source.machine.Value()})
 	}
 }

@@ -97,6 +97,9 @@ func (g *generator) disks() {
 		if f.Kind == KindSlow {
 			f.Every = g.leases(0.2, 2.5)
 		}
+		if f.Kind == KindSlow && g.chance(300) {
+			f.Every, f.Record, f.At, f.For = 0, true, f.At/2, p.Heal
+		}
 		p.Faults = append(p.Faults, f)
 	}
 	p.HasValue = !p.Fresh && !p.Table && g.chance(700)

@@ -6,7 +6,7 @@ import "github.com/cssc-ha/cssc/serfcmm/election"
 // switched off.
 func (w *simulation) heal() {
 	w.printf("all faults have ended")
-	w.healed = true
+	w.healed, w.losesTransfers = true, false
 	w.net.cut = [MaxNodes][MaxNodes]int8{}
 	w.net.air = NetworkConditions{
 		MinDelay: min(w.plan.Network.MinDelay, w.plan.Lease/200), MaxDelay: min(w.plan.Network.MaxDelay, w.plan.Lease/100),

@@ -107,7 +107,7 @@ const (
 	KindRemove        // an operator removes the voter Other
 	KindUpgrade       // an agent of an earlier release is upgraded; with Record one of Release2 goes back
 	KindTiming        // each node loads the timing settings with the number Count at a random time within For
-	KindSlow          // each save takes up to Every
+	KindSlow          // each save takes up to Every; with Record no value is transferred between any nodes
 	KindWrite         // Count clients change the register, each for at most For; with Record they wait for a master
 )
 

@@ -179,7 +179,7 @@ func (w *simulation) fetch(n *node, from election.NodeID) {
 
 func (w *simulation) answerFetch(source, n *node) {
 	took, arrives := w.transfer(source, n)
-	if !arrives || source.machine == nil || source.paused {
+	if !arrives || w.losesTransfers || source.machine == nil || source.paused {
 		return
 	}
 	w.fetches = append(w.fetches, election.ValueFetched{Cluster: source.mem.Cluster, Value: source.machine.Value()})

@@ -171,6 +171,7 @@ func (w *simulation) setNode(n *node, f *Fault, begin bool) {
 		if n.slowSave = 0; begin {
 			n.slowSave = f.Every
 		}
+		w.losesTransfers = begin && f.Record
 	case KindLeave:
 		event = w.leaveOrJoin(n, begin)
 	case KindUnknown, KindCut, KindNetwork, KindReplay, KindStall, KindFreeze, KindKill, KindCrash, KindClock, KindHandover, KindRestart,

@@ -83,6 +83,7 @@ type simulation struct {
 	// longestInterval is the longest time between renewals that a node has loaded.
 	longestInterval time.Duration
 	hasTableChanged bool
+	losesTransfers  bool
 	steps           int
 	broken          *ViolationError
 }
@@ -127,7 +128,7 @@ func (w *simulation) begin(plan Plan) {
 	w.plan, w.t, w.end, w.healed, w.due, w.agreed, w.agreedOn = plan, 0, math.MaxInt64, false, 0, 0, 0
 	w.networkFaults, w.vice, w.steps, w.broken = w.networkFaults[:0], -1, 0, nil
 	w.viceHolder, w.longestLease = -1, plan.Lease
-	w.longestInterval, w.hasTableChanged = plan.config(0).AnsweredEvery, false
+	w.longestInterval, w.hasTableChanged, w.losesTransfers = plan.config(0).AnsweredEvery, false, false
 	w.clients, w.fetches, w.healedAt, w.calm = w.clients[:0], w.fetches[:0], 0, calm{}
 	w.table, w.careful, w.spoiled, w.lastWord = plan.Listed, false, false, 0
 	if w.hashes[0] == "" {

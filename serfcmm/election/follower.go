@@ -106,9 +106,7 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 		}
 		sender.serial, sender.readiness, sender.hash, sender.leaving = message.Serial, message.Readiness, message.Hash, message.Leaving
 		sender.newestAt = m.now
-		if message.Wire >= Wire2 {
-			sender.features, sender.stamp, sender.isCommitted = message.Features, message.Stamp, message.Committed
-		}
+		sender.updateRegister(message)
 		if replaced {
 			m.replaceVoter(sender, message.sender())
 		}
@@ -122,6 +120,12 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 	sender.lastMessageAt = m.now
 
 	return true
+}
+
+func (p *peer) updateRegister(message Message) {
+	if message.Wire >= Wire2 {
+		p.features, p.stamp, p.isCommitted = message.Features, message.Stamp, message.Committed
+	}
 }
 
 // replaceVoter records that the node has another state file. Answers of the previous one no longer count.

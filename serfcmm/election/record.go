@@ -213,14 +213,14 @@ func (m *Machine) isQuorum(votes int) bool { return 2*votes > m.allVotes() }
 // has a record, so it would know of a takeover as well as they would.
 func (m *Machine) isElectorate(passes func(NodeID) bool) bool {
 	votes := m.sumVotes(passes)
-
 	isWitness := func(node Node) bool {
 		p := m.peers[node.ID]
 
 		return p != nil && node.Vote && p.hasRecord && p.cluster == 0 && passes(node.ID)
 	}
 
-	return m.isQuorum(votes) && (votes > m.ownVotes() || !m.hasOtherVoters() || !m.followsTable() && slices.ContainsFunc(m.config.Nodes, isWitness))
+	return m.isQuorum(votes) &&
+		(votes > m.ownVotes() || !m.hasOtherVoters() || !m.followsTable() && slices.ContainsFunc(m.config.Nodes, isWitness))
 }
 
 // storeRecord replaces the record by a newer one and raises the term to that of the record.

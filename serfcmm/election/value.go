@@ -3,7 +3,6 @@ package election
 import (
 	"cmp"
 	"fmt"
-	"hash/fnv"
 )
 
 // MaxValue limits Value.Data, in bytes, so that it fits one peer request.
@@ -42,12 +41,14 @@ type Value struct {
 	Data string
 }
 
-// DigestOf returns Stamp.Digest for the data.
+// DigestOf returns Stamp.Digest for the data, which is its 64-bit FNV-1a hash.
 func DigestOf(data string) uint64 {
-	sum := fnv.New64a()
-	_, _ = sum.Write([]byte(data)) // it never fails
+	sum := uint64(0xcbf29ce484222325)
+	for i := range len(data) {
+		sum = (sum ^ uint64(data[i])) * 0x100000001b3
+	}
 
-	return sum.Sum64()
+	return sum
 }
 
 // isValid reports whether the data is that of the stamp.

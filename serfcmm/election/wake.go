@@ -9,7 +9,8 @@ func (m *Machine) wake() Instant {
 		}
 	}
 	consider(m.saveAt, m.dirty && m.isFailing && m.writing == nil)
-	consider(m.now+1, !m.inBackground && m.recordUnsaved && (m.draft.isSet() || m.state.Value.Stamp != m.confirmed) && m.isWriter() && !m.dirty)
+	hasWrite := m.draft.isSet() || m.state.Value.Stamp != m.confirmed
+	consider(m.now+1, !m.inBackground && m.recordUnsaved && hasWrite && m.isWriter() && !m.dirty)
 	if !m.away {
 		m.considerTimers(consider)
 	}

@@ -212,6 +212,12 @@ func (w *simulation) disagreement() string {
 	if want.Vice == "" && w.plan.Eligible&w.table&^(1<<leader) != 0 {
 		return "the master " + string(master.id) + " names no vice"
 	}
+
+	return w.dissent(master, &want)
+}
+
+// dissent names a node that does not agree with the master yet, or is empty.
+func (w *simulation) dissent(master *node, want *election.View) string {
 	for i := range w.nodes {
 		n := &w.nodes[i]
 		if n.retired {

@@ -89,7 +89,7 @@ const (
 	RareOldNodes                               // the first write waits for an upgrade
 	RareCalmMaster                             // a majority has a master without the minority
 	RareCalmWrite                              // a majority without a qualified node writes
-	// The exceptions to L4 (calm.go).
+	// RareExceptLeft and the following are the exceptions to L4 (calm.go).
 	RareExceptLeft
 	RareExceptLost
 	RareExceptChange

@@ -120,7 +120,8 @@ func (g *generator) disks() {
 func (g *generator) clients() {
 	for range pick(g, 0, 1, 2, 4) {
 		g.plan.Faults = append(g.plan.Faults, Fault{
-			Kind: KindWrite, At: g.nearFault(), For: g.leases(0.2, 4), Node: g.target(), Other: NodeNone, Count: 1 + g.IntN(3), Record: g.chance(200),
+			Kind: KindWrite, At: g.nearFault(), For: g.leases(0.2, 4), Node: g.target(), Other: NodeNone,
+			Count: 1 + g.IntN(3), Record: g.chance(200),
 		})
 	}
 }

@@ -247,7 +247,7 @@ func (f *voteFiles) prepare() (hasSlots bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
-	case f.id != 0 && !(f.hasFiles() && f.hasNewest()):
+	case f.id != 0 && (!f.hasFiles() || !f.hasNewest()):
 		return true, f.create(f.newest.content)
 	case f.id != 0:
 		return true, nil

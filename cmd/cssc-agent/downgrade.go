@@ -60,7 +60,8 @@ func downgrade(_ context.Context, s settings, out io.Writer) error {
 		if err := os.WriteFile(marker, nil, 0o600); err != nil {
 			return fmt.Errorf("%s: %w", failed, err)
 		}
-		_, _ = fmt.Fprintf(out, "The agent drops its copy of the cluster state when it next stops. Install version 0.2 now, or cancel: rm %s\n", marker)
+		_, _ = fmt.Fprintf(out, "The agent drops its copy of the cluster state when it next stops.\n"+
+			"Install version 0.2 now, or cancel: rm %s\n", marker)
 
 		return nil
 	case err != nil:

@@ -158,7 +158,8 @@ func (d *State) reportHealth() {
 	switch err := d.health.failure(); {
 	case err != nil:
 		d.problems.Set(topic, levels.ProblemCannotVote,
-			fmt.Sprintf("this node cannot save a vote: %v; it neither votes nor takes a role until it can: make /var/lib/cssc writable", err), doctor)
+			fmt.Sprintf("this node cannot save a vote: %v; until it can, it neither votes nor takes a role: make /var/lib/cssc writable", err),
+			doctor)
 	case d.health.isSlow():
 		d.problems.Set(topic, levels.ProblemDiskSlow,
 			"this node "+d.VoteProblem().Text+"; a takeover may fail: move /var/lib/cssc to a faster disk, or raise mastership.lease", doctor)

@@ -131,6 +131,7 @@ func TestMasterServesWithNewestFile(t *testing.T) {
 		c.mustApply("n1", fileWithRuns(71)+witness)
 		time.Sleep(time.Minute)
 		h.cut("n1")
+		c.nodes["n2"].reloadTime = 3 * testLease
 		h.boot("n2")
 		h.run("n2 serves", func() bool { return len(c.servingNodes()) == 1 })
 		if runs := c.runsInForce()[1]; runs != 71 {

@@ -27,7 +27,7 @@ func (w *simulation) checkAgreement() {
 		w.printf("all nodes agree")
 	case w.agreed == 0 && w.t > w.due && w.truth.acting < 0:
 		w.fail("L1", "no master %v after healing: %s", w.sinceHeal(), why)
-	case w.agreed == 0 && w.t > w.due+int64(w.plan.Lease+w.changesLimit()):
+	case w.agreed == 0 && w.t > max(w.due, w.restartEnd)+int64(w.plan.Lease+w.changesLimit()):
 		w.fail("L3", "%v after healing: %s", w.sinceHeal(), why)
 	}
 	if w.end == math.MaxInt64 || w.plan.Settle > 0 {

@@ -335,6 +335,8 @@ func (w *simulation) accepted(n *node, event election.Event) {
 			n.releases++
 			w.due = max(w.due, w.t+int64(w.recoveryLimit()))
 		}
+	case election.RestartRequested:
+		w.restartEnd = n.clock.when(n.clock.read(w.t).Add(max(n.loaded.RestartGrace, n.loaded.Lease)))
 	case election.LeaveRequested:
 		w.rare.met(RareLeft)
 	case election.ForgetRequested:

@@ -223,7 +223,10 @@ func (w *simulation) checkDelay(n *node, question *request, at int64) {
 		return
 	}
 	w.rare.met(RareAnswerHeld)
-	if question.isCovered {
+	isCopy := func(r request) bool {
+		return r.at > question.at && r.from == question.from && r.round == question.round
+	}
+	if question.isCovered && !slices.ContainsFunc(n.requests, isCopy) {
 		w.fail("save", "%s answers a renewal after %v, although the promise was on disk", n.id, time.Duration(at-question.at))
 	}
 }

@@ -82,6 +82,8 @@ type simulation struct {
 	longestLease time.Duration
 	// longestInterval is the longest time between renewals that a node has loaded.
 	longestInterval time.Duration
+	// restartEnd is the end of the last planned restart, until which its master changes no vote.
+	restartEnd      int64
 	hasTableChanged bool
 	losesTransfers  bool
 	steps           int
@@ -129,7 +131,7 @@ func (w *simulation) begin(plan Plan) {
 	w.networkFaults, w.vice, w.steps, w.broken = w.networkFaults[:0], -1, 0, nil
 	w.viceHolder, w.longestLease = -1, plan.Lease
 	w.longestInterval, w.hasTableChanged, w.losesTransfers = plan.config(0).AnsweredEvery, false, false
-	w.clients, w.fetches, w.healedAt, w.calm = w.clients[:0], w.fetches[:0], 0, calm{}
+	w.clients, w.fetches, w.healedAt, w.restartEnd, w.calm = w.clients[:0], w.fetches[:0], 0, 0, calm{}
 	w.table, w.careful, w.spoiled, w.lastWord = plan.Listed, false, false, 0
 	if w.hashes[0] == "" {
 		for i := range w.hashes {

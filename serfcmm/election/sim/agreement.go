@@ -283,7 +283,7 @@ func (w *simulation) recoveryLimit() time.Duration {
 			extra = max(extra, n.saved.PromiseLength*5/4-w.plan.Lease)
 		}
 	}
-	able := w.plan.Eligible & w.table
+	able := w.plan.Eligible & w.table &^ w.calm.absent
 	for i := range w.nodes {
 		if state := w.nodes[i].state(); state == nil || len(state.Record.Voters) == 0 {
 			able &^= 1 << i

@@ -20,7 +20,8 @@
 // Peer requests and their responses use a TCP stream each: [Node.Call] and [Node.Requests].
 //
 // Package keyring defines the keyring file, and [Node.Keys] changes the keys on all nodes. A step ends when
-// every node of the table has saved its keyring and confirmed.
+// every node of the table has saved its keyring and confirmed. [Node.ChangeKeyring] changes those of one node,
+// for a caller that orders concurrent changes, as the agent does.
 //
 // # Guarantees
 //
@@ -35,7 +36,7 @@
 //   - All queues are bounded. A full queue drops the oldest entry and counts it, but a request is rejected.
 //   - A request is delivered at most once. Its session and number make a recorded request invalid.
 //   - All addresses come from the node table. No program is run.
-//   - A key rotation excludes no node of the table, at whichever step it stops.
+//   - A single key rotation excludes no node of the table, at whichever step it stops.
 //
 // # What is not guaranteed
 //
@@ -47,7 +48,7 @@
 //
 // # Concurrency
 //
-// All methods are safe for concurrent use. Only Run, Join, Leave, Call, Request.Respond and Keys block.
+// All methods are safe for concurrent use. Only Run, Join, Leave, Call, Request.Respond, Keys and ChangeKeyring block.
 // Channels are never closed.
 //
 // # Errors

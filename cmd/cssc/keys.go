@@ -28,7 +28,7 @@ func (a *app) keysCommand() *cobra.Command {
 		Short: "Replace the keys on every node with a new one",
 		Long: "Create a new key, copy it to every node, encrypt with it, and remove the old keys. If a node\n" +
 			"does not answer, the old key stays in use: start that node, or remove it from the\n" +
-			"configuration, and rotate again.",
+			"configuration, and rotate again. Of several rotations at the same time, one succeeds.",
 		Example: "  cssc keys rotate",
 		Args:    arguments(0),
 		RunE:    a.runKeys(levels.KeysRotate),

@@ -121,7 +121,7 @@ func (p *adoptionPart) adoption(c *config.Config, state *agreed.State) func(cont
 // adopt writes the text of c, if the other nodes confirm that they have loaded it. Gossip may be outdated.
 func (a *Agent) adopt(ctx context.Context, c *config.Config, state *agreed.State, others []levels.NodeID, change agreed.Replacement) {
 	change.Next = adopted(c)
-	for _, answer := range mapParallel(others, maxConcurrentStages, func(node levels.NodeID) rolloutResponse {
+	for _, answer := range mapParallel(others, maxConcurrentCalls, func(node levels.NodeID) rolloutResponse {
 		answer, _ := callNode[rolloutResponse](ctx, a, outgoingCall{node, methodRollout, rolloutRequest{}, rolloutTimeout})
 
 		return answer

@@ -54,7 +54,7 @@ func (a *Agent) resourceWarnings(ctx context.Context, file []byte) []string {
 	}
 	nodesOf := map[string][]levels.NodeID{}
 	validate := func(node levels.NodeID) []string { return a.validateOn(ctx, node, file) }
-	for i, warnings := range mapParallel(eligible, maxConcurrentStages, validate) {
+	for i, warnings := range mapParallel(eligible, maxConcurrentCalls, validate) {
 		for _, text := range warnings {
 			nodesOf[text] = append(nodesOf[text], eligible[i])
 		}

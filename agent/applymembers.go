@@ -16,8 +16,8 @@ import (
 const (
 	// checkTimeout limits the check of a file on another node.
 	checkTimeout = 3 * time.Second
-	// maxConcurrentStages is the maximum number of open requests to nodes.
-	maxConcurrentStages = 32
+	// maxConcurrentCalls is the maximum number of open requests to nodes.
+	maxConcurrentCalls = 32
 )
 
 // checkRequest asks a node whether it could install a text. It changes nothing.
@@ -85,7 +85,7 @@ func (r *applyRun) checkMembers(ctx context.Context) error {
 		err    error
 	}
 	var problems []error
-	for _, got := range mapParallel(r.members, maxConcurrentStages, func(node levels.NodeID) (got result) {
+	for _, got := range mapParallel(r.members, maxConcurrentCalls, func(node levels.NodeID) (got result) {
 		got.answer, got.err = r.checkMember(ctx, node)
 
 		return got

@@ -94,10 +94,10 @@ func (p *catchUpPart) follow(now levels.Instant) {
 		return
 	}
 	p.delay = min(2*p.delay, maxCatchUpDelay)
-	p.at, p.askedMaster = now.Add(p.delay*time.Duration(1+len(nodes)/maxConcurrentStages)), seen.Master
+	p.at, p.askedMaster = now.Add(p.delay*time.Duration(1+len(nodes)/maxConcurrentCalls)), seen.Master
 	own, addresses := p.announcement(), p.addresses(nodes)
 	p.tasks.Call(tasks.Call{Name: callCatchUp, Timeout: time.Minute}, func(ctx context.Context) error {
-		mapParallel(addresses, maxConcurrentStages, func(address string) (err error) { // the next round repeats what fails
+		mapParallel(addresses, maxConcurrentCalls, func(address string) (err error) { // the next round repeats what fails
 			if isUpgrade {
 				return p.agent.fetchFile(ctx, address, fileRequest{Cluster: own.Cluster, Generation: own.Generation})
 			}

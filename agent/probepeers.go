@@ -127,7 +127,7 @@ func (g *startGate) wait(ctx context.Context) error {
 	if len(request.Resources) == 0 || len(g.nodes) == 0 {
 		return nil
 	}
-	errs := mapParallel(g.nodes, maxConcurrentStages, func(node levels.NodeID) error { return g.waitForNode(ctx, node, request) })
+	errs := mapParallel(g.nodes, maxConcurrentCalls, func(node levels.NodeID) error { return g.waitForNode(ctx, node, request) })
 	if err := cmp.Or(errs...); err != nil {
 		return err
 	}

@@ -94,7 +94,7 @@ func (a *Agent) Rollout(ctx context.Context, generation uint64) ([]levels.NodeRo
 		return nil, err
 	}
 
-	return mapParallel(listed, maxConcurrentStages, func(node levels.NodeID) levels.NodeRollout {
+	return mapParallel(listed, maxConcurrentCalls, func(node levels.NodeID) levels.NodeRollout {
 		answer := a.askRollout(ctx, status, node, rolloutRequest{generation})
 		if answer.State == levels.RolloutAway && slices.Contains(expected, node) {
 			answer.State, answer.Detail = levels.RolloutPending, "it does not answer yet"

@@ -70,11 +70,11 @@ func (n *testNode) checkFailedUpgrades() {
 // requireUncheckedRefused tries a package without a check of the vote's format, as those of versions 0.1 and 0.2.
 func (n *testNode) requireUncheckedRefused() {
 	n.t.Helper()
-	pid := n.agentPID()
 	output := n.upgradeTo("unchecked", "rm DEBIAN/preinst; sed -i 's/^Version: .*/Version: 0.2.0/' DEBIAN/control", "installed 1.")
-	if !strings.Contains(output, "cssc-agent downgrade") || n.agentPID() != pid {
-		n.t.Errorf("got\n%s\nwant the way back, and the agent untouched", output)
+	if !strings.Contains(output, "cssc-agent downgrade") {
+		n.t.Errorf("got\n%s\nwant the way back", output)
 	}
+	n.waitVersion(lab.NewerVersion)
 }
 
 // upgradeTo upgrades to a newer package that a script has changed, and returns dpkg's output. dpkg must fail
@@ -141,6 +141,7 @@ func TestUpgradeOfAClusterChangesNothing(t *testing.T) {
 	f.requireNoProblems()
 	f.waitSameState()
 	(&testNode{before.vice, t}).requireUncheckedRefused()
+	f.requireUnchanged(before, recorderProcesses)
 	t.Logf("what the agent of the master says:\n%s", before.master.Journal(t, "-u", agentUnit, "-o", "short-precise"))
 
 	f.fault("the package is removed from the master")

@@ -113,6 +113,17 @@ func (s *Store) readVote() (record voteRecord, value string, err error) {
 	return record, string(rest), nil
 }
 
+// DescribeVote returns the saved vote as JSON, without the cluster state, which may hold secrets. It changes no file, so another
+// process than the agent may call it.
+func (s *Store) DescribeVote() ([]byte, error) {
+	s.vote.mu.Lock()
+	defer s.vote.mu.Unlock()
+	content, err := s.vote.read()
+	body, _, _ := bytes.Cut(content, []byte{'\n'})
+
+	return body, wrap("read the voter's state", err)
+}
+
 // SaveVote replaces the saved vote state, synced to disk.
 func (s *Store) SaveVote(state *election.State) error {
 	record := recordOf(state, s.machine)

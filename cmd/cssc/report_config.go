@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"path/filepath"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
 )
 
@@ -47,8 +49,21 @@ func statePart(name, path string) bundle.Part {
 	if strings.Contains(name, "config") { // also NAME.damaged-N and temporary files
 		return redactedPart(name, path, redactRecord)
 	}
+	if strings.Contains(name, "vote.data") { // it holds texts of the configuration
+		return bundle.Part{Name: name, Source: path + ", without the cluster state", Limit: reportPartTimeout, Collect: collectVote(path)}
+	}
 
 	return filePart(name, path)
+}
+
+func collectVote(path string) func(context.Context) ([]byte, error) {
+	return func(context.Context) ([]byte, error) {
+		if filepath.Base(path) != "vote.data" {
+			return nil, errors.New("left out: resource parameters cannot be removed from it")
+		}
+
+		return store.New(store.Options{StateDir: filepath.Dir(path)}).DescribeVote()
+	}
 }
 
 // configuredResources returns the resources of this node's files, or nil if those are invalid.

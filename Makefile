@@ -18,7 +18,7 @@ LINT     := $(TOOL) golangci-lint
 INTEGRATION := ./integration/... ./units/...
 # Packages whose tests boot nodes, and packages whose tests only compute.
 LABS := ./integration ./integration/lab
-SEARCHES := ./levels/... ./serfcmm/election/...
+SEARCHES := ./levels/... ./serfcmm/election/... ./internal/agreed
 # Simulations of serfcmm with many nodes or hours of virtual time. Under the race detector they take ten times as long, and the
 # other tests of the package run the same code.
 LONG_TESTS := OneMasterOverRealSerf MembershipHoldsForHours ObserversDoNotDisturbElections ProgressReachesAllObservers \

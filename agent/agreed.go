@@ -54,7 +54,9 @@ type waitingExchange struct {
 
 type exchangeResult struct {
 	value election.Value
-	err   error
+	// cannotSave reports that the node's last write to its disk has failed.
+	cannotSave bool
+	err        error
 }
 
 // stored returns the newest state that this node has. It may be outdated, and it may never be committed. Readers must not change it.
@@ -135,6 +137,7 @@ func (p *agreedPart) serve(levels.Instant) {
 		if errors.Is(result.err, election.ErrPending) {
 			return false
 		}
+		result.cannotSave = !p.disk.CanSaveVote()
 		w.reply <- result
 
 		return true

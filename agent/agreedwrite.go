@@ -58,6 +58,9 @@ type exchangeRequest struct {
 // errOldNodes means that the cluster has no agreed state yet, because nodes of an earlier release remain.
 var errOldNodes = errors.New("the upgrade of the cluster is not complete")
 
+// errCannotSave means that the node that must save a change first cannot.
+var errCannotSave = errors.New("the master cannot write its state file")
+
 // errNoQuorum means that nothing was changed, because neither a master nor a quorum can be reached.
 var errNoQuorum = errors.New("no master is known, and no majority of the voters answers")
 
@@ -92,12 +95,16 @@ func (a *Agent) updateAgreed(ctx context.Context, edit func(*agreed.State) error
 	write, begin := agreed.Write{ID: rand.Text()[:12], Edit: edit}, time.Now()
 	var request exchangeRequest
 	for {
-		value, err := a.exchange(ctx, request)
+		answer, err := a.exchange(ctx, request)
 		request = exchangeRequest{}
 		if err == nil {
+			value, wasInDoubt := answer.value(), write.IsInDoubt()
 			data, state, err := write.Next(value)
-			if data == "" {
+			switch {
+			case data == "":
 				return state, writeError(err)
+			case answer.CannotSave != "":
+				return agreed.State{}, exchangeError(fmt.Errorf("%w: make /var/lib/cssc writable on %s", errCannotSave, answer.CannotSave), wasInDoubt)
 			}
 			request = exchangeRequest{Serial: value.Serial, Digest: store.HexID(value.Digest), Data: []byte(data)}
 
@@ -128,7 +135,7 @@ func exchangeError(last error, isInDoubt bool) error {
 	case isInDoubt:
 		return fmt.Errorf("%w: %w: %s; check the result with \"cssc status\" before you repeat the command",
 			levels.ErrTryAgain, agreed.ErrUnknownOutcome, last.Error())
-	case errors.Is(last, errOldNodes):
+	case errors.Is(last, errOldNodes), errors.Is(last, errCannotSave):
 		return fmt.Errorf("%w: %w", levels.ErrRefused, last)
 	case errors.Is(last, errNoQuorum):
 		return fmt.Errorf("%w: %w; see: cssc explain", levels.ErrRefused, last)
@@ -138,16 +145,16 @@ func exchangeError(last error, isInDoubt bool) error {
 }
 
 // exchange makes one attempt on the master, or on this node if it knows no other master.
-func (a *Agent) exchange(ctx context.Context, request exchangeRequest) (election.Value, error) {
+func (a *Agent) exchange(ctx context.Context, request exchangeRequest) (exchangeResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	seen, err := query(ctx, a, func(l *loop, reply chan<- election.View) { reply <- l.election.machine.View() })
 	if err != nil {
-		return election.Value{}, err
+		return exchangeResponse{}, err
 	}
 	master := levels.NodeID(seen.Master)
 	if master == "" || master == a.config.Load().Levels.Node {
-		value, err := a.exchangeHere(ctx, request)
+		answer, err := a.exchangeHere(ctx, request)
 		if errors.Is(err, election.ErrNotMaster) {
 			err = fmt.Errorf("no node can change the cluster state now: %s", seen.Why)
 			if !seen.Quorate {
@@ -155,7 +162,7 @@ func (a *Agent) exchange(ctx context.Context, request exchangeRequest) (election
 			}
 		}
 
-		return value, err
+		return answer, err
 	}
 	answer, err := callNode[exchangeResponse](ctx, a, outgoingCall{master, methodExchange, request, exchangeTimeout})
 	switch {
@@ -165,7 +172,9 @@ func (a *Agent) exchange(ctx context.Context, request exchangeRequest) (election
 		err = oldNodesError(clean(answer.OldNodes))
 	}
 
-	return answer.value(), err
+	answer.CannotSave = clean(answer.CannotSave)
+
+	return answer, err
 }
 
 type exchangeResponse struct {
@@ -173,6 +182,8 @@ type exchangeResponse struct {
 
 	// OldNodes, instead of a value, names the nodes whose upgrade is outstanding.
 	OldNodes string `json:"old_nodes,omitempty"`
+	// CannotSave names the master if a proposal would fail on its disk.
+	CannotSave string `json:"cannot_save,omitempty"`
 }
 
 // upgradeError is errOldNodes with the names.
@@ -189,30 +200,33 @@ func (e *upgradeError) Error() string {
 func (*upgradeError) Unwrap() error { return errOldNodes }
 
 // exchangeHere waits until the register of this node can answer.
-func (a *Agent) exchangeHere(ctx context.Context, request exchangeRequest) (election.Value, error) {
+func (a *Agent) exchangeHere(ctx context.Context, request exchangeRequest) (answer exchangeResponse, _ error) {
 	result, err := query(ctx, a, func(l *loop, reply chan<- exchangeResult) {
 		base := election.Stamp{Serial: request.Serial, Digest: uint64(request.Digest)}
 		l.agreed.add(waitingExchange{base: base, data: string(request.Data), canceled: ctx.Done(), reply: reply})
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		return election.Value{}, fmt.Errorf("%w: no majority of the voters has saved the cluster state in time", levels.ErrTryAgain)
+		return answer, fmt.Errorf("%w: no majority of the voters has saved the cluster state in time", levels.ErrTryAgain)
 	}
 	if old, ok := errors.AsType[*election.OldNodesError](result.err); ok {
-		return election.Value{}, oldNodesError(names(old.Nodes))
+		return answer, oldNodesError(names(old.Nodes))
+	}
+	if answer.valueResponse = newValueResponse(result.value); result.cannotSave {
+		answer.CannotSave = string(a.config.Load().Levels.Node)
 	}
 
-	return result.value, errors.Join(err, result.err)
+	return answer, errors.Join(err, result.err)
 }
 
 func (a *Agent) handleExchange(ctx context.Context, _ levels.NodeID, request exchangeRequest) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout-exchangeTimeout/8) // so that the reason reaches the other node
 	defer cancel()
-	value, err := a.exchangeHere(ctx, request)
+	answer, err := a.exchangeHere(ctx, request)
 	if old, ok := errors.AsType[*upgradeError](err); ok {
 		return exchangeResponse{OldNodes: old.nodes}, nil
 	}
 
-	return exchangeResponse{valueResponse: newValueResponse(value)}, err
+	return answer, err
 }
 
 func (a *Agent) handleValue(ctx context.Context, _ levels.NodeID, _ valueRequest) (any, error) {

@@ -29,6 +29,7 @@ const (
 	holdTimeout = 30 * time.Second
 
 	topicInstall = "agreed configuration"
+	applyAgreed  = "cssc config show | cssc apply -"
 	applyOwnFile = "cssc apply /etc/cssc/cssc.toml"
 )
 
@@ -326,11 +327,26 @@ func (f *filePart) report() {
 	case f.err != nil:
 		f.problems.Set(topicInstall, levels.ProblemConfigNotInstalled, f.failure()+"; the agent tries again", "cssc config show")
 	case f.isRunning || f.isOutstanding() || f.config.Load().ClusterOfOne() || f.generation() == 0 || f.installed.Digest == "":
+	case f.installed.Digest != f.loadedDigest() && f.loadedGeneration() != 0:
+		f.problems.Set(topicInstall, levels.ProblemConfigDiffers, fmt.Sprintf("this node has loaded the text of generation %d, which generation "+
+			"%d has replaced; to return to the agreed text: %s; to go back on all nodes: cssc config rollback %[1]d",
+			f.loadedGeneration(), f.installed.Generation, applyAgreed), applyAgreed)
 	case f.installed.Digest != f.loadedDigest():
 		f.problems.Set(topicInstall, levels.ProblemConfigDiffers, fmt.Sprintf("this node has loaded an edited cssc.toml, not generation %d "+
 			"of the cluster; load the same text on the other nodes, or run: %s; to see the agreed text: cssc config show",
 			f.installed.Generation, applyOwnFile), applyOwnFile, "cssc config show")
 	}
+}
+
+// loadedGeneration returns the earlier generation whose text this node has loaded, as after a restore of /etc, or 0.
+func (f *filePart) loadedGeneration() uint64 {
+	for _, c := range f.agreed.stored().History {
+		if c.Digest == f.loadedDigest() {
+			return c.Generation
+		}
+	}
+
+	return 0
 }
 
 // reportUnknownVoters sets the problem of voters that the node table lacks. After a boot, it has only the nodes of the files.

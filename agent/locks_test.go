@@ -177,6 +177,20 @@ func TestSwitchoverNeedsDisksOfAQuorum(t *testing.T) {
 	})
 }
 
+// TestMasterThatCannotSaveHandsOver requires that changes are refused, not left in doubt, and that a switchover ends that.
+func TestMasterThatCannotSaveHandsOver(t *testing.T) {
+	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
+		disks["n1"].isReadOnly.Store(true)
+		c.requireDiskProblem("n1", levels.ProblemCannotVote, "read-only")
+		if _, err := c.requestOn("n3", "n3", lockRequest); !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "writable on n1") {
+			c.t.Errorf("a lock = %v, want it refused", err)
+		}
+		c.requireDoneOn("n1", "n1", levels.OperationRequested{Kind: levels.OperationSwitchover})
+		c.waitRole("n2", levels.RoleMaster)
+		c.requireDoneOn("n3", "n3", lockRequest)
+	})
+}
+
 // TestLockOfOneNodeNeedsItsDisk checks a cluster of one, where no other node could remember the lock.
 func TestLockOfOneNodeNeedsItsDisk(t *testing.T) {
 	runTest(t, func(w *testEnv) {

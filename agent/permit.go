@@ -42,6 +42,8 @@ func (l *loop) acquirePermit(id clusterops.RequestID, request levels.OperationRe
 			case err == nil:
 				l.locks.noteWritten(request.Kind, state)
 				l.beginPermitted(id)
+			case errors.Is(err, errCannotSave) && request.Kind == levels.OperationSwitchover && l.othersCanElect():
+				l.beginWithoutRecord(id, "it has no permit: "+err.Error()) // it is the way to a master that can save
 			case errors.Is(err, levels.ErrUnknownOutcome) && !changesLock(request.Kind) && !clusterops.MayBeginWithoutPermit(request.Kind):
 				l.rejectRequest(id, fmt.Errorf("%v: %w: no majority of the voters has saved its permit, so nothing has begun; see: cssc status",
 					request.Kind, levels.ErrRefused))
@@ -52,6 +54,18 @@ func (l *loop) acquirePermit(id clusterops.RequestID, request levels.OperationRe
 			}
 		}
 	})
+}
+
+// othersCanElect reports whether the reachable voters that can save a vote are a majority.
+func (l *loop) othersCanElect() bool {
+	observed, _ := l.clusterView(l.view)
+	for i := range observed.Nodes {
+		node := &observed.Nodes[i]
+		node.Alive = node.Alive && node.ReportedProblem().Kind != levels.ProblemCannotVote
+	}
+	able, all := levels.CountVotes(observed.Nodes)
+
+	return 2*able > max(all, observed.Votes)
 }
 
 func (l *loop) beginPermitted(id clusterops.RequestID) {

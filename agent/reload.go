@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -65,6 +66,10 @@ func (a *Agent) reload(ctx context.Context) (restarts bool, err error) {
 	}
 	defer a.endReload(ctx)
 	next, err := a.options.Load()
+	if status := a.Status(); err == nil && len(next.Nodes) == 0 && !a.config.Load().ClusterOfOne() && status != nil && !status.State.HasLeft() {
+		err = errors.New("cssc.toml is missing or lists no node, and this node is a member of a cluster; restore the file, " +
+			"see: cssc config show; to leave the cluster, first run: cssc shutdown --noboot")
+	}
 	newKeys := false
 	if files := a.options.Ports.Files; err == nil && files != nil && !next.ClusterOfOne() && next.Security.Keyring != "" {
 		newKeys, err = files.HasNewKeys(next.Security.Keyring)

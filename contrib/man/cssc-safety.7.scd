@@ -188,7 +188,10 @@ nodes or on none. The next command that reaches a majority, such as *cssc config
 
 - Of two voters, the master alone is a majority. *cssc failover --fenced* continues with the newest state of the nodes that remain,
   which lacks what was changed while they were away.
-- A change is refused while the master cannot write its state file, and while the last master reports services that have not stopped.
+- A cssc.toml that a person has edited or restored, and that its node has loaded, stays active there until the next apply, even as
+  master. *cssc status* reports that.
+- A change is refused while the master is known to be unable to write its state file. _Do:_ *cssc switchover*, which still works. A change
+  is also refused while the last master reports services that have not stopped.
 - Until all nodes are upgraded from 0.1 or 0.2 there is no cluster state. *cssc apply* and changes of keys are then refused, and a lock is
   saved on its node alone.
 

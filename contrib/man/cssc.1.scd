@@ -366,7 +366,8 @@ result.
 
 	The command is refused, with status 4, if the configuration has changed since the plan was made,
 	without a majority, if a reachable node cannot write /etc/cssc, if _FILE_ names a keyring with other
-	keys, while nodes of an earlier release remain, and if the file is too large.
+	keys, while nodes of an earlier release remain, and if the file has more than 180 KiB, or more than 15 KiB after
+	compression by *gzip*(1). The latter also limits *cssc config rollback*, but not files that are loaded by hand.
 
 	*--dry-run*
 		Have every node check the file, and print the changes and the steps without applying them.

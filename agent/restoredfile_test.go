@@ -1,0 +1,53 @@
+package agent
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// TestReloadWithoutNodeTableIsRefused requires that the master keeps its role if its file has lost the table.
+func TestReloadWithoutNodeTableIsRefused(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		w := c.nodes["n1"]
+		w.write("")
+		if err := w.agent.Reload(c.t.Context()); !errors.Is(err, levels.ErrInvalid) || !strings.Contains(err.Error(), "lists no node") {
+			c.t.Errorf("Reload = %v, want it refused", err)
+		}
+		time.Sleep(5 * testLease)
+		if !slices.Equal(c.servingNodes(), []levels.NodeID{"n1"}) {
+			c.t.Errorf("%v serve, want n1", c.servingNodes())
+		}
+	}, withFiles)
+}
+
+// TestRestoredFileIsNamed boots a node with the file of an earlier generation, and follows the advice of its status.
+func TestRestoredFileIsNamed(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		w, h := c.nodes["n3"], c.machines()
+		path := filepath.Join(w.etc, "cssc.toml")
+		old, err := os.ReadFile(path)
+		c.mustApply("n1", fileWithRuns(71))
+		c.holds("n3", "the new file", historyOf(71))
+		time.Sleep(time.Second)
+		h.cut("n3")
+		if err := errors.Join(err, os.WriteFile(path, old, 0o600)); err != nil {
+			c.t.Fatal(err)
+		}
+		h.boot("n3")
+		w.waitStatus("the advice", func(s *levels.Status) bool {
+			return strings.Contains(strings.Join(s.Problems, "; "), "the text of generation 1, which generation 2 has replaced")
+		})
+		w.waitUp()
+		c.mustApply("n3", fileWithRuns(71))
+		c.holds("n3", "the agreed file", historyOf(71))
+	}, withFiles)
+}

@@ -3,11 +3,9 @@ package agent
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/agreed"
@@ -134,20 +132,13 @@ func (a *Agent) adopt(ctx context.Context, c *config.Config, state *agreed.State
 	if state.Configuration.Generation != 0 {
 		change.Next.Changes = config.Changes(a.agreedConfig(ctx, state), withoutUnlisted(*c))
 	}
-	next, err := a.updateAgreed(ctx, func(next *agreed.State) error {
+	_, _ = a.updateAgreed(ctx, func(next *agreed.State) error {
 		if next.Configuration.Generation != change.Base {
 			return levels.ErrTryAgain
 		}
 
 		return next.Replace(change)
 	})
-	if err == nil {
-		a.logApplied(&next.Configuration)
-	}
-}
-
-func (a *Agent) logApplied(c *agreed.Configuration) {
-	a.journal.Log(journal.ConfigApplied, "generation", c.Generation, "by", c.By, "reason", c.Reason, "changes", strings.Join(c.Changes, "; "))
 }
 
 // adopted describes an active configuration for the cluster state.

@@ -269,8 +269,6 @@ func (r *applyRun) write(ctx context.Context) (uint64, error) {
 	// The state may already hold a later configuration.
 	for _, c := range state.Configurations() {
 		if c.Digest == change.Next.Digest && c.At.Equal(change.Next.At) {
-			r.logApplied(&c)
-
 			return c.Generation, nil
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
@@ -162,7 +163,10 @@ func (f *filePart) newInstallation(c agreed.Configuration, cluster election.Clus
 	if f.installed.Digest == "" {
 		after = 0
 	}
-	unedited := append(f.agreed.stored().DigestsAfter(after), f.installed.Digest, config.SharedDigest(""))
+	unedited := append(f.agreed.stored().DigestsAfter(after), config.SharedDigest(""))
+	if !f.agreed.stored().HasLost(f.generation(), f.installed.Digest) { // else this node has the only copy
+		unedited = append(unedited, f.installed.Digest)
+	}
 
 	return &installation{Configuration: c, cluster: cluster, unedited: unedited}
 }
@@ -266,6 +270,8 @@ func (f *filePart) begin(work *installation) {
 // noteInstalled records that a configuration is active. before was the active one when its installation began.
 func (f *filePart) noteInstalled(work *installation, before *config.Config) {
 	f.installed, f.err = work.record(), nil
+	f.journal.Log(journal.ConfigApplied, "generation", work.Generation, "by", work.By, "reason", work.Reason,
+		"changes", strings.Join(work.Changes, "; "))
 	if f.config.Load() != before {
 		f.awaitsUnits = true
 		f.resync.Request()

@@ -61,7 +61,8 @@ func (p *presencePart) record(now levels.Instant) {
 			p.checkAt = now.Add(reconcileInterval)
 		}
 	}
-	if !p.election.hasLease() || p.view.Run != nil || p.nodes == nil || !p.agreed.exists() || now < p.retryAt || p.tasks.IsRunning(callPresence) {
+	mayWrite := p.election.hasLease() && p.view.Run == nil && p.agreed.exists()
+	if !mayWrite || p.nodes == nil || now < p.retryAt || p.tasks.IsRunning(callPresence) {
 		return
 	}
 	state, nodes, orphan := p.agreed.stored(), p.nodes, agreed.Operation{}

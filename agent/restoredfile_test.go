@@ -51,3 +51,29 @@ func TestRestoredFileIsNamed(t *testing.T) {
 		c.holds("n3", "the agreed file", historyOf(71))
 	}, withFiles)
 }
+
+// TestFencedNodeKeepsItsNewerFile requires a copy of the text that only the fenced master of two nodes had.
+func TestFencedNodeKeepsItsNewerFile(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		h := c.machines()
+		h.powerOff("n3")
+		c.mustApply("n1", tableOf("", "n1", "n2"))
+		time.Sleep(10 * testLease)
+		h.cut("n2")
+		time.Sleep(10 * testLease)
+		c.mustApply("n1", tableOf("[limits]\nhistory_runs = 71\n", "n1", "n2"))
+		c.holds("n1", "the new file", historyOf(71))
+		time.Sleep(time.Second)
+		h.cut("n1")
+		h.boot("n2")
+		time.Sleep(10 * testLease)
+		if err := c.nodes["n2"].agent.Failover(c.t.Context(), levels.FailoverRequest{Fenced: "n1", By: "test"}); err != nil {
+			c.t.Fatal(err)
+		}
+		h.boot("n1")
+		c.nodes["n1"].waitStatus("the copy", func(s *levels.Status) bool {
+			return slices.ContainsFunc(s.Diagnosis, func(p levels.Problem) bool { return p.Kind == levels.ProblemConfigEditSaved })
+		})
+	}, withFiles)
+}

@@ -187,7 +187,7 @@ A command that loses contact with the majority may report that its outcome is un
 nodes or on none. The next command that reaches a majority, such as *cssc config show* under a master, sees which.
 
 - Of two voters, the master alone is a majority. *cssc failover --fenced* continues with the newest state of the nodes that remain,
-  which lacks what was changed while they were away.
+  which lacks what was changed while they were away. A fenced node that returns keeps a copy of its newer cssc.toml.
 - A cssc.toml that a person has edited or restored, and that its node has loaded, stays active there until the next apply, even as
   master. *cssc status* reports that.
 - A change is refused while the master is known to be unable to write its state file. _Do:_ *cssc switchover*, which still works. A change

@@ -127,6 +127,14 @@ func (s *State) DigestsAfter(generation uint64) []string {
 	return digests
 }
 
+// HasLost reports whether the cluster went on without a configuration that was once committed, as after "cssc failover --fenced".
+func (s *State) HasLost(generation uint64, digest string) bool {
+	all := s.Configurations()
+	isKept := slices.ContainsFunc(all, func(c Configuration) bool { return c.Digest == digest })
+
+	return len(all) > 0 && generation >= all[len(all)-1].Generation && !isKept
+}
+
 // Loaded is what the master knows of the texts that the nodes have loaded.
 type Loaded struct {
 	// Own is the digest of the master's text, Others are those of all other reachable nodes; "" is unknown.

@@ -16,6 +16,8 @@ import (
 const (
 	// adoptionDelay is the delay before another attempt to write.
 	adoptionDelay = time.Second
+	// minSettleTime is the least time after the start of the agent in which a silent node may still be reachable.
+	minSettleTime = 10 * time.Second
 	// byHand is Configuration.By of an adopted text.
 	byHand = "loaded by hand on all reachable nodes"
 
@@ -34,23 +36,33 @@ type adoptionPart struct {
 	// isDue reports that the last batch has found something to write, not before at.
 	isDue bool
 	at    levels.Instant
+	// settledAt is the time from which this process knows which nodes are away. isUnsettled reports that an adoption waits for it.
+	settledAt   levels.Instant
+	isUnsettled bool
 }
 
 func (p *adoptionPart) deadline() levels.Instant {
+	return min(p.writeDeadline(), timers.If(p.isUnsettled, p.settledAt))
+}
+
+func (p *adoptionPart) writeDeadline() levels.Instant {
 	return timers.If(p.isDue && !p.tasks.IsRunning(callAdopt), p.at)
 }
 
 func (p *adoptionPart) follow(now levels.Instant) {
-	p.isDue = false
+	p.isDue, p.isUnsettled = false, false
 	c, state := p.config.Load(), p.agreed.committed
+	if p.settledAt == 0 {
+		p.settledAt = now.Add(max(minSettleTime, 3*c.Mastership.Lease))
+	}
 	if state == nil || !p.election.hasLease() && !c.ClusterOfOne() || p.files.isRestarting() {
 		return
 	}
 	write := p.removeVoters(state)
 	if write == nil && p.files.loadedDigest() != state.Configuration.Digest {
-		write = p.adoption(c, state)
+		write = p.adoption(now, c, state)
 	}
-	if p.isDue = write != nil; now < p.deadline() {
+	if p.isDue = write != nil; now < p.writeDeadline() {
 		return
 	}
 	p.at = now.Add(adoptionDelay)
@@ -100,15 +112,22 @@ func (e *electionPart) removeVoters(nodes []levels.NodeID) error {
 }
 
 // adoption returns the write that makes the active text the agreed one, or nil if gossip does not call for it.
-func (p *adoptionPart) adoption(c *config.Config, state *agreed.State) func(context.Context) {
+func (p *adoptionPart) adoption(now levels.Instant, c *config.Config, state *agreed.State) func(context.Context) {
 	loaded := agreed.Loaded{Own: p.files.loadedDigest(), IsBehind: p.files.isBehind(&state.Configuration), IsStuck: p.files.err != nil}
 	var others []levels.NodeID
 	for _, node := range p.gossip.peers.GossipStates() {
-		if node.Node != c.Levels.Node && (node.Alive || p.election.hasHeard(node.Node)) {
+		switch {
+		case node.Node == c.Levels.Node:
+		case node.Alive || p.election.hasHeard(node.Node):
 			others, loaded.Others = append(others, node.Node), append(loaded.Others, node.FileDigest)
+		case now < p.settledAt: // a restarted master of two has its lease before it has heard anybody
+			p.isUnsettled = true
+
+			return nil
 		}
 	}
-	if p.files.isRunning || len(c.Main) > config.MaxSize || !state.MayAdopt(loaded) {
+	hasLostTable := len(c.Nodes) == 0 && len(state.Configuration.Addresses) > 1 // its file is missing or empty
+	if hasLostTable || p.files.isRunning || len(c.Main) > config.MaxSize || !state.MayAdopt(loaded) {
 		return nil
 	}
 	change := agreed.Replacement{Base: state.Configuration.Generation, MinGeneration: p.files.generation()}

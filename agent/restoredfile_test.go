@@ -77,3 +77,24 @@ func TestFencedNodeKeepsItsNewerFile(t *testing.T) {
 		})
 	}, withFiles)
 }
+
+// TestRestartedMasterAdoptsNothingUnheard restarts the agent of a master of two with an edited file, before it hears its peer.
+func TestRestartedMasterAdoptsNothingUnheard(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.machines().powerOff("n3")
+		c.mustApply("n1", tableOf("", "n1", "n2"))
+		before := c.settledState("n1").Configuration
+		time.Sleep(time.Minute)
+		c.lives["n1"].end()
+		c.nodes["n1"].write(tableOf("[limits]\nhistory_runs = 71\n", "n1", "n2"))
+		c.network.isolate("n1")
+		c.lives["n1"] = c.nodes["n1"].startAgent()
+		time.Sleep(time.Second)
+		c.network.heal()
+		time.Sleep(time.Minute)
+		if after := c.settledState("n1").Configuration; after.Digest != before.Digest {
+			c.t.Errorf("the cluster has adopted a text that only n1 has loaded:\n%s", after.Text)
+		}
+	}, withFiles)
+}

@@ -460,7 +460,7 @@ result.
 	The command is refused if this node or a reachable one has a record of the voters, because a master
 	then gives the node a vote. The exception is when all nodes are reachable and too few votes are
 	left. If several nodes are reachable, run it on the first one in the node table that votes and is
-	eligible; the others refuse and name that node.
+	eligible, and that still has a record if any has; the others refuse and name that node.
 
 *cssc voter forget*
 	Make this node forget its cluster, votes and promises, so that it can join another cluster. Use it

@@ -69,6 +69,8 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 	text, enough := votesText(status)
 	if disks := BadDisks(status.Nodes); enough && len(disks) > 0 {
 		text = "votes are not saved in time on " + JoinNodes(disks, ", ")
+	} else if enough && status.WhyKind == levels.ProblemNoVote {
+		text = "this node has no vote; if most nodes have lost theirs, run on one that has not: cssc voter reset"
 	} else if enough {
 		text = fmt.Sprintf("%d of %d voters are alive but do not answer vote requests; check that UDP is open on the cluster port",
 			status.VotersHeard, status.Voters)

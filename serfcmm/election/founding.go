@@ -112,7 +112,7 @@ func (m *Machine) resetVoter(by leap) error {
 				"if all eligible nodes have lost theirs, run there: cssc voter forget", node.ID)
 		case node.ID != m.config.Self && m.peers[node.ID].hasRecord:
 			return requestError(operation, ErrNotNeeded, "%s has a record of the voters and can give this node a vote as master; "+
-				"if it has no quorum, run there: cssc failover --fenced", node.ID)
+				"if it has no quorum, run there: cssc voter reset; or, if nodes are off: cssc failover --fenced", node.ID)
 		}
 	}
 	there := m.config // two nodes with the same request must not found two clusters

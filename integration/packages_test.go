@@ -167,7 +167,9 @@ func content(t *testing.T, path string) string {
 
 // ofTheKind reports whether only this kind of package has the file.
 func ofTheKind(name string) bool {
-	return regexp.MustCompile(`^/usr/share/(doc/[^/]+/(copyright|changelog.*)|lintian/.*|licenses/.*)$`).MatchString(name)
+	isAptHook := name == "/etc/apt/apt.conf.d/50cssc" || name == "/usr/libexec/cssc/check-downgrade"
+
+	return isAptHook || regexp.MustCompile(`^/usr/share/(doc/[^/]+/(copyright|changelog.*)|lintian/.*|licenses/.*)$`).MatchString(name)
 }
 
 // run runs a tool on this machine.

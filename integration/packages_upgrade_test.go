@@ -70,7 +70,8 @@ func (n *testNode) checkFailedUpgrades() {
 // requireUncheckedRefused tries a package without a check of the vote's format, as those of versions 0.1 and 0.2.
 func (n *testNode) requireUncheckedRefused() {
 	n.t.Helper()
-	output := n.upgradeTo("unchecked", "rm DEBIAN/preinst; sed -i 's/^Version: .*/Version: 0.2.0/' DEBIAN/control", "installed 1.")
+	const script = "rm DEBIAN/preinst; sed -i 's/^Version: .*/Version: 0.2.0/' DEBIAN/control"
+	output := n.installChanged(n.Apt("install", "--allow-downgrades"), "unchecked", script, "installed 1.")
 	if !strings.Contains(output, "cssc-agent downgrade") {
 		n.t.Errorf("got\n%s\nwant the way back", output)
 	}
@@ -81,15 +82,21 @@ func (n *testNode) requireUncheckedRefused() {
 // unless the package is installed afterwards.
 func (n *testNode) upgradeTo(name, script, wantState string) string {
 	n.t.Helper()
+
+	return n.installChanged([]string{"dpkg", "-i", "--force-depends"}, name, script, wantState)
+}
+
+// installChanged is upgradeTo with the command that installs.
+func (n *testNode) installChanged(argv []string, name, script, wantState string) string {
+	n.t.Helper()
 	folder, err := lab.Packages(lab.Deb, lab.NewerVersion)
 	if err != nil {
 		n.t.Fatal(err)
 	}
 	tree := n.t.TempDir()
 	run(n.t, "sh", "-ec", `dpkg-deb -R "$1"/cssc-agent_*.deb "$2/tree"; (cd "$2/tree"; `+script+`)
-		dpkg-deb -Znone -b "$2/tree" "$2/agent.deb"; cp "$1"/cssc_*.deb "$2/cssc.deb"`, "-", folder, tree)
-	argv := []string{"dpkg", "-i", "--force-depends"}
-	for _, file := range []string{"cssc.deb", "agent.deb"} {
+		dpkg-deb -Znone -b "$2/tree" "$2/cssc-agent.deb"; cp "$1"/cssc_*.deb "$2/cssc.deb"`, "-", folder, tree)
+	for _, file := range []string{"cssc.deb", "cssc-agent.deb"} {
 		n.Copy(n.t, filepath.Join(tree, file), "/var/tmp/"+file)
 		argv = append(argv, "/var/tmp/"+file)
 	}

@@ -90,7 +90,7 @@ func TestRestartedMasterAdoptsNothingUnheard(t *testing.T) {
 		c.nodes["n1"].write(tableOf("[limits]\nhistory_runs = 71\n", "n1", "n2"))
 		c.network.isolate("n1")
 		c.lives["n1"] = c.nodes["n1"].startAgent()
-		time.Sleep(time.Second)
+		time.Sleep(2 * testLease)
 		c.network.heal()
 		time.Sleep(time.Minute)
 		if after := c.settledState("n1").Configuration; after.Digest != before.Digest {

@@ -78,6 +78,9 @@ func benchClusters(ctx context.Context, choice options) error {
 // chosen returns the systems and sizes of the command line.
 func (o options) chosen() (some []system, sizes []int) {
 	some = slices.DeleteFunc(systems(), func(s system) bool { return o.system != "" && o.system != s.name() })
+	if o.system == releasedName {
+		some = []system{csscSystem{profile: "default", dbusDaemon: true}, csscSystem{profile: "default", dbusDaemon: true, isReleased: true}}
+	}
 	sizes = []int{3, 5}
 	if o.nodes != 0 {
 		sizes = []int{o.nodes}

@@ -9,6 +9,9 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
+// releasedName is the system that compares the last release with cssc-default.
+const releasedName = "cssc-0.2"
+
 // csscSystem is cssc with one of its profiles.
 type csscSystem struct {
 	profile string
@@ -16,9 +19,17 @@ type csscSystem struct {
 	takeoverGoal time.Duration
 	// tables are added to the configuration.
 	tables string
+	// isReleased selects version 0.2, which needs dbusDaemon.
+	isReleased, dbusDaemon bool
 }
 
-func (c csscSystem) name() string { return "cssc-" + c.profile }
+func (c csscSystem) name() string {
+	if c.isReleased {
+		return releasedName
+	}
+
+	return "cssc-" + c.profile
+}
 
 func (c csscSystem) daemon() (unit, program string) { return agentUnit, "/usr/sbin/cssc-agent" }
 
@@ -26,9 +37,16 @@ func (c csscSystem) goal() time.Duration { return c.takeoverGoal }
 
 func (c csscSystem) build(t lab.TB, size int) *lab.Lab {
 	cluster := lab.NewCluster(t, lab.ClusterConfig{
-		Size: size, Mastership: fmt.Sprintf("profile = %q\nflap_limit = 0\n", c.profile), More: c.tables,
+		Size: size, Mastership: fmt.Sprintf("profile = %q\nflap_limit = 0\n", c.profile), More: c.tables, DBusDaemon: c.dbusDaemon,
 	})
 	for _, node := range cluster.Members() {
+		if c.isReleased {
+			tree, err := lab.CommitTree(lab.SecondRelease)
+			if err != nil {
+				t.Fatalf("build %s: %v", releasedName, err)
+			}
+			node.InstallFrom(t, tree)
+		}
 		equip(t, node, "", "cssc-master-0.target")
 	}
 

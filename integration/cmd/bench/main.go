@@ -75,7 +75,8 @@ func parseOptions() options {
 	flag.StringVar(&choice.suite, "suite", "", "only this suite (bookworm or trixie), and no clusters; default both")
 	flag.StringVar(&choice.only, "only", "", "only this measurement: idle, empty, callback, callbacks, units, shutdown, generator, start; "+
 		"of clusters: "+strings.Join(clusterNames(), ", "))
-	flag.StringVar(&choice.system, "system", "", "clusters: only this one: "+strings.Join(systemNames(), ", "))
+	flag.StringVar(&choice.system, "system", "", "clusters: only this one: "+strings.Join(systemNames(), ", ")+
+		"; "+releasedName+" also runs cssc-default")
 	flag.StringVar(&choice.fault, "fault", "",
 		"takeover, address: only this fault: power, kill (takeover), isolation, freeze (address), handover")
 	flag.IntVar(&choice.nodes, "nodes", 0, "clusters: only of this size; default 3 and 5")

@@ -141,7 +141,9 @@ func (t *testCluster) changePortsWithoutOne() {
 	text := regexp.MustCompile(`(?m)^(address = ".*)"$`).ReplaceAllString(t.withRuns(77), `$1:7950"`)
 	t.expectApply(before.master, 0, text, "", `^`+off.Name+`: away`)
 	t.Boot(t.t, off)
-	t.expect(off, 0, "cssc join "+before.master.Address+":7950 && grep 'history_runs = 77' "+configPath)
+	const hasCaughtUp = "is a member of the cluster|has no newer configuration" // the others also reach it at its old port
+	t.expect(off, 0, "said=$(cssc join "+before.master.Address+":7950 2>&1) || echo \"$said\" | grep -E '"+hasCaughtUp+"'")
+	awaitSuccess(t.t, off, "grep 'history_runs = 77' "+configPath)
 	t.waitVotes(t.waitStable().master)
 	t.requireFiles(text)
 }

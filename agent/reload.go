@@ -66,7 +66,9 @@ func (a *Agent) reload(ctx context.Context) (restarts bool, err error) {
 	}
 	defer a.endReload(ctx)
 	next, err := a.options.Load()
-	if status := a.Status(); err == nil && len(next.Nodes) == 0 && !a.config.Load().ClusterOfOne() && status != nil && !status.State.HasLeft() {
+	status := a.Status()
+	isMember := !a.config.Load().ClusterOfOne() && status != nil && !status.State.HasLeft()
+	if err == nil && len(next.Nodes) == 0 && isMember {
 		err = errors.New("cssc.toml is missing or lists no node, and this node is a member of a cluster; restore the file, " +
 			"see: cssc config show; to leave the cluster, first run: cssc shutdown --noboot")
 	}

@@ -44,6 +44,7 @@ func rules() map[string]rule {
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/serviceunit":  {imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},
+		"internal/textfile":     {imports: []string{}},
 		"internal/tomltext":     {imports: []string{"toml"}},
 		"internal/nodecheck":    {imports: []string{"agent/config", "internal/activeconfig", "agent/resource", "internal/fence", "units"}},
 		"internal/fence":        {imports: []string{"levels", "agent/config"}},
@@ -62,7 +63,7 @@ func rules() map[string]rule {
 		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"})},
 		"serfcmm/election/sim": {imports: []string{"internal/holder", "serfcmm/election"}},
 		"serfcmm/serfcmmtest":  {imports: []string{"serfcmm", "memberlist"}},
-		"serfcmm/keyring":      {imports: []string{}},
+		"serfcmm/keyring":      {imports: []string{"internal/textfile"}},
 		"serfcmm/wire": {
 			std:     slices.Concat(pure, []string{"encoding/binary"}),
 			imports: []string{"serfcmm/election"},
@@ -71,7 +72,7 @@ func rules() map[string]rule {
 		"levels/clusterops": {std: pure, imports: []string{"levels"}},
 		"levels/timeline":   {std: pure, imports: []string{"levels"}},
 
-		"agent/config": {imports: []string{"levels", "internal/alert", "serfcmm/election", "internal/addressunit", "internal/tomltext", "toml"}},
+		"agent/config": {imports: []string{"levels", "internal/alert", "serfcmm/election", "internal/addressunit", "internal/textfile", "internal/tomltext", "toml"}},
 		"agent/lease":  {imports: []string{"x/sys"}},
 
 		"agent/sdnotify": {imports: []string{"x/sys"}},

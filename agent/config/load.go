@@ -11,9 +11,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -152,15 +154,13 @@ func readFile(name string) (string, error) {
 		return "", err
 	}
 	defer func() { _ = file.Close() }()
-	text, err := io.ReadAll(io.LimitReader(file, maxFileSize+1))
-	if err == nil && len(text) > maxFileSize {
+	data, err := io.ReadAll(io.LimitReader(file, maxFileSize+1))
+	if err == nil && len(data) > maxFileSize {
 		err = fmt.Errorf("larger than %d bytes", maxFileSize)
 	}
-	if err != nil || !hasMark(text) {
-		return string(text), err
-	}
+	text, _ := textfile.Editable(data) // reader.file reports the encoding, and SalvageServices needs the text in spite of it
 
-	return Decode(text)
+	return text, err
 }
 
 // causeText returns the error without operation and path, which the problem already names.
@@ -172,7 +172,14 @@ func causeText(err error) string {
 	return err.Error()
 }
 
-func (r *reader) file(name, text string) {
+// file reads one file. Every text passes here, whether it comes from the disk, from a command or from another node.
+func (r *reader) file(name, saved string) {
+	text, err := textfile.Text([]byte(saved))
+	if err != nil {
+		r.report(encodingProblem(&source{name: name, text: text}, err))
+
+		return
+	}
 	var tables map[string]any
 	if offset, deep := tomltext.FindDeepKey(text); deep {
 		problem := Problem{File: name}
@@ -187,9 +194,22 @@ func (r *reader) file(name, text string) {
 
 		return
 	}
+	for key, value := range tables {
+		if entries, isArray := tomltext.Tables(value); isArray {
+			tables[key] = entries
+		}
+	}
 	flatten(r.config.Settings, "", tables)
 	source := &source{name: name, text: text, places: locate(text)}
 	r.root(&table{source: source, values: tables, reader: r})
+}
+
+// encodingProblem places an error of the encoding at the first byte that is no text.
+func encodingProblem(file *source, err error) Problem {
+	problem := Problem{File: file.name, Text: err.Error()}
+	problem.Line, problem.Column = file.place(strings.IndexFunc(file.text, func(r rune) bool { return r == 0 || r == utf8.RuneError }))
+
+	return problem
 }
 
 // syntaxProblem converts an error of the TOML parser. It computes line and column from the offset,

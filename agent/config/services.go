@@ -210,7 +210,10 @@ func (r *reader) checkServices() {
 	}
 }
 
-var tableHeaderPattern = regexp.MustCompile(`(?m)^[ \t]*\[`)
+var (
+	tableHeaderPattern    = regexp.MustCompile(`(?m)^[ \t]*\[`)
+	inlineServicesPattern = regexp.MustCompile(`(?m)^[ \t]*["']?service["']?[ \t]*=[ \t]*\[`)
+)
 
 // SalvageServices returns the units of the [[service]] entries in files that are not valid. It reads each entry by itself,
 // without the lines that are not TOML. A role or a level that is not valid has its default.
@@ -218,7 +221,8 @@ func SalvageServices(dir string) []Service {
 	names, texts, _ := readFiles(dir, nil)
 	r := newReader(nil, "")
 	for i, name := range names {
-		for _, table := range tableHeaderPattern.Split(texts[i], -1) {
+		text := strings.ToValidUTF8(texts[i], "?")
+		for _, table := range tableHeaderPattern.Split(inlineServices(text)+text, -1) {
 			header, _, _ := strings.Cut(table, "]")
 			if strings.Trim(header, "[ \t\"'") != "service" {
 				continue
@@ -230,6 +234,33 @@ func SalvageServices(dir string) []Service {
 	}
 
 	return r.config.Services
+}
+
+// inlineServices rewrites the entries of service = [{…}] as [[service]], as far as they can be read. A header ends the last one.
+func inlineServices(text string) string {
+	start := inlineServicesPattern.FindStringIndex(text)
+	if start == nil {
+		return ""
+	}
+	text = text[start[0]:]
+	if offset, deep := tomltext.FindDeepKey(text); deep {
+		text = text[:offset]
+	}
+	var tables strings.Builder
+	last := ""
+	for _, value := range tomltext.Scan(text).Values {
+		entry, key, _ := strings.Cut(value.Path, ".")
+		if !strings.HasPrefix(entry, "service[") {
+			break
+		}
+		if entry != last {
+			tables.WriteString("[[service]]\n")
+		}
+		last = entry
+		fmt.Fprintf(&tables, "%s = %s\n", key, text[value.Start:value.End])
+	}
+
+	return tables.String() + "[end]\n"
 }
 
 func isTOML(text string) bool {

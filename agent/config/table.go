@@ -255,6 +255,10 @@ func describe(value any) string {
 	case map[string]any:
 		return "a table"
 	case []map[string]any:
+		if len(value) == 0 {
+			return "a list"
+		}
+
 		return "an array of tables"
 	case []any:
 		return "a list"

@@ -1,19 +1,15 @@
 package config
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -21,65 +17,22 @@ import (
 // MaxSize bounds a configuration file that nodes send to each other, in bytes.
 const MaxSize = 180 << 10
 
-// The byte-order marks.
-const (
-	bomUTF8 = "\xEF\xBB\xBF"
-	bomLE   = "\xFF\xFE"
-	bomBE   = "\xFE\xFF"
-)
-
 // Decode returns the text of a file in UTF-8, or in UTF-16 with a byte-order mark. Other encodings
 // are refused, because a guess could change a name.
 func Decode(data []byte) (string, error) {
-	switch {
-	case bytes.HasPrefix(data, []byte(bomUTF8)):
-		data = data[len(bomUTF8):]
-	case bytes.HasPrefix(data, []byte(bomLE)):
-		return decodeUTF16(data[len(bomLE):], binary.LittleEndian)
-	case bytes.HasPrefix(data, []byte(bomBE)):
-		return decodeUTF16(data[len(bomBE):], binary.BigEndian)
-	}
-	if bytes.IndexByte(data, 0) >= 0 {
-		return "", errors.New("it is not UTF-8 text: it contains NUL bytes, like UTF-16 without a byte-order mark; save it as UTF-8")
-	}
-	for offset := 0; offset < len(data); {
-		r, size := utf8.DecodeRune(data[offset:])
-		if r == utf8.RuneError && size == 1 {
-			return "", fmt.Errorf("line %d is not UTF-8 (byte %#x): save the file as UTF-8",
-				1+bytes.Count(data[:offset], []byte("\n")), data[offset])
-		}
-		offset += size
+	text, err := textfile.Editable(data)
+	if err != nil {
+		return "", err
 	}
 
-	return string(data), nil
-}
-
-// hasMark reports whether a file begins with a byte-order mark.
-func hasMark(data []byte) bool {
-	return bytes.HasPrefix(data, []byte(bomUTF8)) || bytes.HasPrefix(data, []byte(bomLE)) || bytes.HasPrefix(data, []byte(bomBE))
-}
-
-func decodeUTF16(data []byte, order binary.ByteOrder) (string, error) {
-	if len(data)%2 != 0 {
-		return "", errors.New("it is UTF-16 with an incomplete last character; save it as UTF-8")
-	}
-	units := make([]uint16, len(data)/2)
-	for i := range units {
-		units[i] = order.Uint16(data[2*i:])
-	}
-
-	return string(utf16.Decode(units)), nil
+	return text, nil
 }
 
 // Normalize decodes a file that is written on every node, and converts its line ends to "\n".
 func Normalize(data []byte) (string, error) {
-	text, err := Decode(data)
+	text, err := textfile.Text(data)
 	if err != nil {
 		return "", err
-	}
-	text = strings.ReplaceAll(text, "\r\n", "\n")
-	if strings.Contains(text, "\r") && !strings.Contains(text, "\n") {
-		text = strings.ReplaceAll(text, "\r", "\n")
 	}
 	if text != "" && !strings.HasSuffix(text, "\n") {
 		text += "\n"

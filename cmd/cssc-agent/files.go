@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
+	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -80,11 +81,9 @@ func (f configFiles) Read() (string, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	if text, err := config.Decode(data); err == nil {
-		return text, nil
-	}
+	text, _ := textfile.Editable(data) // an edit may have any encoding
 
-	return string(data), nil // an edit in another encoding
+	return text, nil
 }
 
 // CheckReplace writes the text to a temporary file beside cssc.toml, and removes it.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +14,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/textfile"
 )
 
 const (
@@ -69,14 +69,19 @@ func loadConfig() (config, string, error) {
 	if err != nil {
 		return c, "", fmt.Errorf("%s: %w; see cssc-postgresql(8)", configPath, err)
 	}
-	password, err := os.ReadFile(passwordPath)
+	saved, err := os.ReadFile(passwordPath)
+	password, _ := textfile.Text(saved) // a password may have any bytes
 
-	return c, strings.TrimSpace(string(password)), err
+	return c, strings.TrimSpace(password), err
 }
 
-func parseConfig(text []byte) (config, error) {
+func parseConfig(data []byte) (config, error) {
 	c := config{shared: defaultShared()}
-	keys, err := toml.Decode(string(bytes.TrimPrefix(text, []byte("\ufeff"))), &c)
+	text, err := textfile.Text(data)
+	if err != nil {
+		return c, err
+	}
+	keys, err := toml.Decode(text, &c)
 	if err != nil {
 		return c, err
 	}

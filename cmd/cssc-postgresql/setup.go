@@ -6,9 +6,11 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +21,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -71,18 +74,36 @@ func joinCommand() *cobra.Command {
 	return command
 }
 
+const maxTokenInput = 8 << 10
+
+// tokenEndPattern matches a text whose last line has the checksum of a token.
+var tokenEndPattern = regexp.MustCompile(`\.(\s*\w){8}.*\n$`)
+
 // askToken returns "" after an error, which is then an invalid token.
 func askToken(command *cobra.Command) string {
 	if !term.IsTerminal(int(os.Stdin.Fd())) {
-		line, _ := bufio.NewReader(command.InOrStdin()).ReadString('\n')
-
-		return line
+		return readToken(command.InOrStdin())
 	}
 	command.PrintErr("Token: ")
 	line, _ := term.ReadPassword(int(os.Stdin.Fd()))
 	command.PrintErrln()
 
 	return string(line)
+}
+
+// readToken reads up to the end of a token, which a mail program may have wrapped. It does not wait for the end of the input.
+func readToken(in io.Reader) (text string) {
+	var data []byte
+	for bytes := bufio.NewReader(io.LimitReader(in, maxTokenInput)); !tokenEndPattern.MatchString(text); {
+		next, err := bytes.ReadByte()
+		if err != nil {
+			break
+		}
+		data = append(data, next)
+		text, _ = textfile.Text(data) // a character of UTF-16 may be incomplete
+	}
+
+	return text
 }
 
 // setup is one run of init or join. Both can be repeated after an interruption.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/internal/token"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -179,11 +180,9 @@ func readTokenText(in io.Reader) (string, error) {
 	if len(data) > maxTokenInput {
 		return "", fmt.Errorf("read the token: the input is larger than %d bytes", maxTokenInput)
 	}
-	if text, err := config.Decode(data); err == nil {
-		return text, nil
-	}
+	text, _ := textfile.Text(data) // a token is ASCII, whatever surrounds it
 
-	return string(data), nil // a token is ASCII, whatever surrounds it
+	return text, nil
 }
 
 // readSecret reads a line from the terminal without echo. It turns the echo on again if a signal ends ctx.

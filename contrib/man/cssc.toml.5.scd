@@ -29,7 +29,9 @@ A cssc.toml that all reachable nodes have loaded becomes the agreed one, which *
 prints and which a returning node installs. If the agreed text replaces an edited file, that file is
 kept beside it, and *cssc status* names it. _[local]_ and conf.d are never replaced.
 
-Files are UTF-8. A byte-order mark, UTF-16 with one, and Windows line ends are accepted.
+Files are UTF-8. A byte-order mark, UTF-16 with one, and Windows line ends are accepted, also in secrets
+files and the keyring. A line end inside a string is always "\\n". Any TOML spelling of the same data is
+accepted, such as _service = [{ unit = "web" }]_ for an entry _[[service]]_.
 
 # [cluster]
 

@@ -47,14 +47,28 @@ func (d *Document) String() string { return d.text }
 
 // Entries returns the entries of a top-level array. The caller must not change them.
 func (d *Document) Entries(array string) []Entry {
-	entries, _ := d.tables[array].([]Entry)
-	inline, _ := d.tables[array].([]any)
-	for _, value := range inline {
-		entry, _ := value.(Entry)
+	entries, _ := Tables(d.tables[array])
+
+	return entries
+}
+
+// Tables returns the entries of a decoded value that is an array of tables, written as [[name]] or as name = [{…}].
+func Tables(value any) (entries []Entry, isArray bool) {
+	inline, isInline := value.([]any)
+	if !isInline {
+		entries, isArray = value.([]Entry)
+
+		return entries, isArray
+	}
+	for _, item := range inline {
+		entry, isTable := item.(Entry)
+		if !isTable {
+			return nil, false
+		}
 		entries = append(entries, entry)
 	}
 
-	return entries
+	return entries, true
 }
 
 // Append adds an entry after the last one of the array, or else at the end of the text.
@@ -64,6 +78,17 @@ func (d *Document) Append(array string, fields ...Field) error {
 		if field.Value != nil {
 			entry[field.Key], lines = field.Value, append(lines, KeyPath("", field.Key)+" = "+literal(field.Value))
 		}
+	}
+	if inline, isInline := d.tables[array].([]any); isInline && len(inline) == 0 { // name = [] forbids [[name]]
+		rest, err := Parse(d.without(d.statements(KeyPath("", array)), false))
+		if err == nil {
+			err = rest.Append(array, fields...)
+		}
+		if err == nil {
+			*d = *rest
+		}
+
+		return err
 	}
 	at := 0
 	if content := strings.TrimRight(d.text, " \t\r\n"); content != "" {

@@ -25,6 +25,7 @@ func TestEditsChangeOnlyTheirLines(t *testing.T) {
 		{"add to nothing", "", add, "[[a]]\nk = \"v\"\n"},
 		{"add at the end", "[b]\nx = 1 # c\n\n\n", add, "[b]\nx = 1 # c\n\n[[a]]\nk = \"v\"\n\n\n"},
 		{"add with CRLF and no final newline", "[b]\r\nx = 1", add, "[b]\r\nx = 1\r\n\r\n[[a]]\r\nk = \"v\""},
+		{"add to an empty list", "a = [\n]\n[b]\n", add, "[b]\n\n[[a]]\nk = \"v\"\n"},
 		{"add after its kind", "[[a]]\n[a.sub]\n# x = 1\n\n[b]\n", add, "[[a]]\n[a.sub]\n# x = 1\n\n[[a]]\nk = \"v\"\n\n[b]\n"},
 		{"add before the comment of a table", "[[a]]\n# of b\n[b]\n", add, "[[a]]\n\n[[a]]\nk = \"v\"\n# of b\n[b]\n"},
 		{"add after a header in a string", "x = '''\n[[a]]\n'''\n", add, "x = '''\n[[a]]\n'''\n\n[[a]]\nk = \"v\"\n"},

@@ -245,6 +245,9 @@ func (l *locator) value(path string) {
 	case '[':
 		index := 0
 		l.listed(']', func() {
+			if l.peek() == '{' {
+				l.note(EntryPath(path, index), l.at)
+			}
 			l.value(EntryPath(path, index))
 			index++
 		})

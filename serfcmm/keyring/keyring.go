@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/textfile"
 )
 
 // Key is a secret key of 16, 24 or 32 bytes (AES-128, AES-192 or AES-256). String returns only its
@@ -71,11 +73,9 @@ func ParseKey(text string) (Key, error) {
 
 // Parse parses the text of a keyring file.
 func Parse(text string) (Ring, error) {
-	switch {
-	case strings.HasPrefix(text, "\xEF\xBB\xBF"):
-		return nil, fmt.Errorf("%w: it begins with a byte-order mark; save the file as UTF-8 without one", ErrKeyring)
-	case strings.HasPrefix(text, "\xFF\xFE"), strings.HasPrefix(text, "\xFE\xFF"), strings.Contains(text, "\x00"):
-		return nil, fmt.Errorf("%w: it is UTF-16 or binary; save the file as UTF-8 without a byte-order mark", ErrKeyring)
+	text, err := textfile.Text([]byte(text))
+	if err != nil && strings.Contains(text, "\x00") { // a comment may have any other encoding
+		return nil, fmt.Errorf("%w: %w", ErrKeyring, err)
 	}
 	var ring Ring
 	number := 0

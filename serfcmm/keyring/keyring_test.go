@@ -25,18 +25,16 @@ func TestInvalidKeyringsAreRejected(t *testing.T) {
 		mode os.FileMode
 		want string
 	}{
-		"empty":           {"", 0o600, "ring: keyring: it contains no key"},
-		"only comments":   {"# nothing\n\n", 0o600, "ring: keyring: it contains no key"},
-		"not base64":      {good + "\n!!\n", 0o600, "ring: line 2: keyring: not base64"},
-		"byte-order mark": {"\uFEFF" + good, 0o600, "ring: keyring: it begins with a byte-order mark; save"},
-		"UTF-16":          {"\xFF\xFE" + strings.Join(strings.Split(good, ""), "\x00") + "\x00", 0o600, "ring: keyring: it is UTF-16 or binary; save"},
-		"big-endian":      {"\x00" + strings.Join(strings.Split(good, ""), "\x00"), 0o600, "ring: keyring: it is UTF-16 or binary; save"},
-		"short":           {"c2hvcnQ=\n", 0o600, "ring: line 1: keyring: a key of 5 bytes, want 32"},
-		"twice":           {good + "\n\n" + good, 0o600, "ring: line 3: keyring: the same key twice"},
-		"too many":        {many.String(), 0o600, "keyring: more than 8 keys"},
-		"large":           {strings.Repeat("#", 5000), 0o600, "ring: keyring: 5000 bytes, want at most 4096"},
-		"world-readable":  {good, 0o604, "ring: keyring: others may read or change it (mode 0604); chmod 0600"},
-		"group-writable":  {good, 0o620, "mode 0620"},
+		"empty":          {"", 0o600, "ring: keyring: it contains no key"},
+		"only comments":  {"# nothing\n\n", 0o600, "ring: keyring: it contains no key"},
+		"not base64":     {good + "\n!!\n", 0o600, "ring: line 2: keyring: not base64"},
+		"big-endian":     {"\x00" + strings.Join(strings.Split(good, ""), "\x00"), 0o600, "like UTF-16 without a byte-order mark; save"},
+		"short":          {"c2hvcnQ=\n", 0o600, "ring: line 1: keyring: a key of 5 bytes, want 32"},
+		"twice":          {good + "\n\n" + good, 0o600, "ring: line 3: keyring: the same key twice"},
+		"too many":       {many.String(), 0o600, "keyring: more than 8 keys"},
+		"large":          {strings.Repeat("#", 5000), 0o600, "ring: keyring: 5000 bytes, want at most 4096"},
+		"world-readable": {good, 0o604, "ring: keyring: others may read or change it (mode 0604); chmod 0600"},
+		"group-writable": {good, 0o620, "mode 0620"},
 	}
 	for name, c := range cases {
 		path := filepath.Join(t.TempDir(), "ring")
@@ -109,4 +107,19 @@ func FuzzKeyring(f *testing.F) {
 			t.Errorf("Parse(%q) = %v, and then %v, %v", text, ring, again, err)
 		}
 	})
+}
+
+// TestParseReadsWhatEditorsSave gives the same keys in several encodings and with other line ends.
+func TestParseReadsWhatEditorsSave(t *testing.T) {
+	t.Parallel()
+	plain := keyring.Ring{make(keyring.Key, 32), keyring.Key(strings.Repeat("k", 32))}.Text()
+	windows := strings.ReplaceAll(plain, "\n", "\r\n")
+	for _, text := range []string{
+		"\uFEFF" + windows, strings.ReplaceAll(plain, "\n", "\r"), "# Schl\xFCssel\n" + plain,
+		"\xFF\xFE" + strings.Join(strings.Split(windows, ""), "\x00") + "\x00",
+	} {
+		if ring, err := keyring.Parse(text); err != nil || ring.Text() != plain {
+			t.Errorf("Parse(%q) = %q, %v; want both keys", text, ring.Text(), err)
+		}
+	}
 }

@@ -199,6 +199,17 @@ func TestNewMasterWaitsForTheWatchdogOfTheHolder(t *testing.T) {
 	}, requireStoppedEverywhere, withWatchdogs(&fakeWatchdog{extra: 5 * time.Second}, &fakeWatchdog{}, &fakeWatchdog{}))
 }
 
+// The time is part of the holder's entry, so a next master of version 0.3 waits as long.
+func TestNewMasterWaitsLongerForAWatchdogThatCountsTwice(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.waitHolder("n1")
+		c.machines().cut("n1")
+		c.nodes["n3"].waitStatus("the election", func(s *levels.Status) bool { return s.Master == "n2" })
+		c.requireWait("the wait for its watchdog takes 40s", "n2 waits for the stop")
+	}, requireStoppedEverywhere, withWatchdogs(&fakeWatchdog{driver: "iTCO_wdt"}, &fakeWatchdog{}, &fakeWatchdog{}))
+}
+
 func TestRequireStoppedIsNotInEffectWithAnOldNode(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()

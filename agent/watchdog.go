@@ -58,7 +58,7 @@ func (w *watchdogPart) request() watchdog.Request {
 	return watchdog.Request{Device: c.Mastership.Watchdog, Timeout: c.Mastership.WatchdogTimeout}
 }
 
-// arm arms the device for a term of this node, and calls then with the timeout that the driver has reported. It is 0 after an error,
+// arm arms the device for a term of this node, and calls then with the longest time from a feed to the reset. It is 0 after an error,
 // and without a device; only then does the call come at once.
 func (w *watchdogPart) arm(term levels.Term, then func(timeout time.Duration, err error)) {
 	request := w.request()
@@ -85,7 +85,7 @@ func (w *watchdogPart) send(request watchdog.Request, then func(timeout time.Dur
 			if err != nil {
 				state.Timeout = 0
 			}
-			then(state.Timeout, err)
+			then(state.ResetTime(), err)
 		}
 	})
 }

@@ -21,6 +21,7 @@ type fakeWatchdog struct {
 	term   uint64
 	budget watchdog.Budget
 	isNew  bool
+	driver string
 }
 
 func (f *fakeWatchdog) with(do func()) {
@@ -33,7 +34,7 @@ func (f *fakeWatchdog) Ask(_ context.Context, r watchdog.Request) (state watchdo
 	f.with(func() {
 		if err = f.err; err == nil {
 			f.term = max(f.term, r.Term)
-			state = watchdog.State{Device: r.Device, Requested: r.Timeout, Timeout: r.Timeout + f.extra, Term: r.Term}
+			state = watchdog.State{Device: r.Device, Identity: f.driver, Requested: r.Timeout, Timeout: r.Timeout + f.extra, Term: r.Term}
 		}
 	})
 

@@ -29,6 +29,7 @@ func newDescriptorStore() descriptorStore {
 type storedDevice struct {
 	watchdog.Driver
 
+	fd    int
 	store descriptorStore
 }
 
@@ -40,22 +41,22 @@ func (s descriptorStore) inherited() watchdog.Device {
 	}
 	unix.CloseOnExec(firstDescriptor + index)
 
-	return storedDevice{watchdog.Driver(firstDescriptor + index), s}
+	return storedDevice{watchdog.NewDriver(firstDescriptor + index), firstDescriptor + index, s}
 }
 
 // open opens and stores a device. If systemd does not take it, the guard's exit feeds it once, as a stop of the guard does.
 func (s descriptorStore) open(path string) (watchdog.Device, error) {
-	driver, err := watchdog.OpenDriver(path)
+	fd, err := watchdog.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	s.notify.SendDescriptor("FDSTORE=1\nFDPOLL=0\nFDNAME="+descriptorName, int(driver))
+	s.notify.SendDescriptor("FDSTORE=1\nFDPOLL=0\nFDNAME="+descriptorName, fd)
 
-	return storedDevice{driver, s}, nil
+	return storedDevice{watchdog.NewDriver(fd), fd, s}, nil
 }
 
 // Close implements [watchdog.Device].
 func (d storedDevice) Close() {
 	d.store.notify.Send("FDSTOREREMOVE=1\nFDNAME=" + descriptorName)
-	d.Driver.Close()
+	_ = unix.Close(d.fd)
 }

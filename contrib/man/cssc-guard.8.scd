@@ -89,6 +89,9 @@ The guard refuses a device that RuntimeWatchdogSec=, RebootWatchdogSec= or KExec
 use. RebootWatchdogSec= does so by default. A device that cannot be stopped is fed on every node until the guard stops; unless it
 is armed, its timeout is then raised to at most 10 minutes.
 
+The guard clears the driver's pretimeout, which would panic the kernel before the timeout. If the driver keeps it, the guard refuses
+the device unless two feeds fit before it. It also refuses ipmi_watchdog with action=none. That driver has only /dev/watchdog.
+
 *cssc-generator* gives the guard access to watchdog devices only if one is configured. A guard that was started earlier
 restarts itself.
 

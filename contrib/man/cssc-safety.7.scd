@@ -46,7 +46,7 @@ The rows can be combined. *cssc.toml*(5) describes the keys.
 :  The next master powers a silent one off, one lease after its election.
 |  the same, three voters and watchdogs
 :  also watchdog
-:  A stuck master is reset. The next one starts two timeouts after its election.
+:  A stuck master is reset. The next one starts two timeouts after its election, or four with iTCO_wdt and wdat_wdt.
 |  a second network
 :  more_addresses
 :  The loss of one network costs no lease. Safety does not depend on it.
@@ -363,7 +363,8 @@ for the same machine. The proof is the first of these:
 
 - The holder releases its term, votes in a later one, or answers that nothing of the role runs there, as after a reboot.
 - A fence device confirms that the holder is off. The new master begins that one lease after its election.
-- Twice the timeout of the holder's watchdog, plus the clock error, has passed since the election. The holder has recorded that timeout.
+- Twice the timeout of the holder's watchdog, plus the clock error, has passed since the election. The holder has recorded that timeout,
+  doubled for iTCO_wdt and wdat_wdt, whose timer may count twice.
 - An operator runs *cssc failover --fenced*.
 
 Without a recorded holder, every other eligible node needs a report or an operator's statement. A machine that has both rebooted and

@@ -11,7 +11,7 @@ type Entry struct {
 	Node election.NodeID `json:"node"`
 	Identity
 	Term election.Term `json:"term"`
-	// Watchdog is the timeout of the device that is armed for this term, or 0.
+	// Watchdog is the longest time from a feed to the reset by the device that is armed for this term, or 0.
 	Watchdog time.Duration `json:"watchdog_nsec,omitempty"`
 }
 

@@ -83,7 +83,7 @@ type mastership struct {
 	// powerOffAt is the time of the next attempt. poweredOff is the node that one has confirmed as off.
 	powerOffAt election.Instant
 	poweredOff election.NodeID
-	// armAt is the time of the next MustArm. isArming reports that the answer to the last one is outstanding.
+	// armAt is the time of the next MustArm, or 0 before the first answer. isArming reports that the answer to the last one is outstanding.
 	armAt    election.Instant
 	isArming bool
 	watchdog time.Duration
@@ -162,9 +162,10 @@ func (m *Machine) collectProofs(now election.Instant, s *Situation, plan *Plan) 
 const armRetryDelay = 10 * time.Second
 
 // arm asks for the watchdog until it runs. A timeout that is recorded stays for the term, unless the watchdog fails.
+// A restarted agent asks once more, because an earlier release may have recorded too short a time.
 func (m *Machine) arm(now election.Instant, s *Situation, plan *Plan) {
 	switch {
-	case !s.IsRequired || !s.HasWatchdog || m.isArming || m.watchdog != 0:
+	case !s.IsRequired || !s.HasWatchdog || m.isArming || m.watchdog != 0 && m.armAt != 0:
 	case now >= m.armAt:
 		m.isArming, plan.MustArm = true, true
 	case plan.Wake == 0 || m.armAt < plan.Wake:

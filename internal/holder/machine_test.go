@@ -101,6 +101,22 @@ func TestStartNeedsTheCommittedEntryWithTheWatchdog(t *testing.T) {
 	}
 }
 
+// Version 0.3 has recorded the timeout of a device that counts twice.
+func TestRestartedAgentCorrectsTheTimeOfTheWatchdog(t *testing.T) {
+	t.Parallel()
+	_, s := waiting(t)
+	s.Stored, s.HasWatchdog, s.IsServing = s.Self, true, true
+	s.Stored.Watchdog = 10 * time.Second
+	m := New()
+	if plan := m.Step(electedAt, s); !plan.MustArm || !plan.MayStart || plan.MustWrite {
+		t.Fatalf("first plan: %+v", plan)
+	}
+	m.NoteArmed(electedAt, 5, 20*time.Second)
+	if plan := m.Step(electedAt.Add(time.Hour), s); plan.MustArm || !plan.MustWrite || plan.Next.Watchdog != 20*time.Second {
+		t.Errorf("plan after the guard's answer: %+v", plan)
+	}
+}
+
 func TestFailedWatchdogDelaysNothingAndIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	m, s := waiting(t, func(s *Situation) { s.HasWatchdog = true })

@@ -7,26 +7,23 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
 
 const (
-	// firstDevice is the device that systemd uses by default. legacyDevice is a second name for it, with another number.
+	// firstDevice is the device that systemd uses by default. legacyDevice is a second name for it, with another number,
+	// or else the only name of a driver such as ipmi_watchdog. systemd falls back to it.
 	firstDevice  = "/dev/watchdog0"
 	legacyDevice = "/dev/watchdog"
 )
 
-// Driver is a watchdog of the kernel, by its descriptor. It implements all of [Device] but the part of systemd.
-type Driver int
-
-// OpenDriver opens a watchdog, which starts it.
-func OpenDriver(path string) (Driver, error) {
+// Open opens a watchdog, which starts it, and returns the descriptor.
+func Open(path string) (int, error) {
 	fd, err := unix.Open(path, unix.O_WRONLY|unix.O_CLOEXEC|unix.O_NOCTTY|unix.O_NONBLOCK, 0)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return 0, fmt.Errorf("%s does not exist; load the driver of the watchdog, or name another device; to list them: ls /dev/watchdog*", path)
+		return 0, missingError(path, legacyDevice)
 	case errors.Is(err, unix.EBUSY):
 		return 0, fmt.Errorf("another program holds %[1]s; stop it, or name another device; to find it: fuser -v %[1]s", path)
 	case errors.Is(err, fs.ErrPermission):
@@ -34,83 +31,66 @@ func OpenDriver(path string) (Driver, error) {
 	case err != nil:
 		return 0, fmt.Errorf("open %s: %w", path, err)
 	}
-	if _, err = unix.IoctlGetWatchdogInfo(fd); err != nil {
+	if _, _, err = descriptor(fd).support(); err != nil {
 		_ = unix.Close(fd)
 
 		return 0, fmt.Errorf("%s is not a watchdog; to list them: ls /dev/watchdog*", path)
 	}
 
-	return Driver(fd), nil
+	return fd, nil
 }
 
-// Identify implements [Device].
-func (d Driver) Identify() (string, error) {
+// missingError explains that a device does not exist. A driver outside the kernel's watchdog core has only the legacy device.
+func missingError(path, legacy string) error {
+	if _, err := os.Stat(legacy); err == nil && path == firstDevice {
+		return fmt.Errorf("%s does not exist, but %s does, as with ipmi_watchdog; set watchdog = %[2]q", path, legacy)
+	}
+
+	return fmt.Errorf("%s does not exist; load the driver of the watchdog, or name another device; to list them: ls /dev/watchdog*", path)
+}
+
+// descriptor implements deviceFile by system calls.
+type descriptor int
+
+func (d descriptor) support() (string, uint32, error) {
 	info, err := unix.IoctlGetWatchdogInfo(int(d))
 	if err != nil {
-		return "", err
-	}
-	name := unix.ByteSliceToString(info.Identity[:])
-	switch {
-	case info.Options&unix.WDIOF_ALARMONLY != 0:
-		return "", fmt.Errorf("the driver %q only raises an alarm and resets nothing; name another device", name)
-	case info.Options&unix.WDIOF_MAGICCLOSE == 0 && name != "IPMI": // ipmi_watchdog keeps running, but announces no option
-		return "", fmt.Errorf("the driver %q stops when its device is closed, so it would not survive the guard; name another device", name)
+		return "", 0, err
 	}
 
-	return name, nil
+	return unix.ByteSliceToString(info.Identity[:]), info.Options, nil
 }
 
-// SetTimeout implements [Device]. A driver with a fixed timeout keeps it.
-func (d Driver) SetTimeout(timeout time.Duration) (time.Duration, error) {
-	err := unix.IoctlSetPointerInt(int(d), unix.WDIOC_SETTIMEOUT, int(timeout/time.Second))
-	if err != nil && !errors.Is(err, unix.EOPNOTSUPP) {
-		return 0, fmt.Errorf("the driver refuses a timeout of %v%s: %w; change watchdog_timeout", timeout, d.limits(), err)
-	}
-	seconds, err := unix.IoctlGetUint32(int(d), unix.WDIOC_GETTIMEOUT)
-	if err != nil || seconds == 0 {
-		return 0, errors.New("the driver does not report its timeout; name another device")
-	}
+func (d descriptor) get(request uint) (int, error) {
+	value, err := unix.IoctlGetUint32(int(d), request)
 
-	return time.Duration(seconds) * time.Second, nil
+	return int(value), err
 }
 
-// limits describes the timeouts that the driver accepts, if sysfs has them.
-func (d Driver) limits() string {
-	var status unix.Stat_t
-	if unix.Fstat(int(d), &status) != nil {
-		return ""
-	}
-	least, most := attribute(&status, "min_timeout"), attribute(&status, "max_timeout")
-	if least == "" || most == "" || most == "0" {
-		return ""
-	}
-
-	return " (it accepts " + least + "s to " + most + "s)"
+func (d descriptor) set(request uint, value int) error {
+	return unix.IoctlSetPointerInt(int(d), request, value)
 }
 
-// Start implements [Device].
-func (d Driver) Start() error {
-	if err := unix.IoctlSetPointerInt(int(d), unix.WDIOC_SETOPTIONS, unix.WDIOS_ENABLECARD); err != nil {
-		return err
-	}
-
-	return d.Feed()
-}
-
-// Feed implements [Device]. Unlike WDIOC_KEEPALIVE, a write works with every driver.
-func (d Driver) Feed() error {
+func (d descriptor) write() error {
 	_, err := unix.Write(int(d), []byte{0})
 
 	return err
 }
 
-// Stop implements [Device]. The magic close would take effect only when systemd has closed its descriptor, too.
-func (d Driver) Stop() error {
-	return unix.IoctlSetPointerInt(int(d), unix.WDIOC_SETOPTIONS, unix.WDIOS_DISABLECARD)
+func (d descriptor) attribute(name string) string {
+	var status unix.Stat_t
+	if unix.Fstat(int(d), &status) != nil {
+		return ""
+	}
+
+	return attribute(&status, name)
 }
 
-// Close releases the descriptor.
-func (d Driver) Close() { _ = unix.Close(int(d)) }
+func (descriptor) parameter(module, name string) string {
+	text, _ := os.ReadFile(filepath.Join("/sys/module", module, "parameters", name))
+
+	return strings.TrimSpace(string(text))
+}
 
 // Attribute returns a value that sysfs has for a watchdog, such as "identity", or "". It does not open the device.
 func Attribute(path, name string) string {

@@ -10,7 +10,7 @@
 //
 // # Guarantees
 //
-//   - After a [Report] with a timeout T for a term, the device is fed only after an [Observation] of a valid lease, or of a role of
+//   - After a [Report] with a [State.ResetTime] T for a term, the device is fed only after an [Observation] of a valid lease, or of a role of
 //     which nothing runs. Opening the device and setting its timeout count as feeding. T stays the same until the term is released.
 //   - That holds if the guard is killed at any instruction, because the [State] is saved around each change of the device.
 //   - A device that cannot be stopped is always fed while it is not armed.
@@ -26,5 +26,6 @@
 //
 // # Testing
 //
-// keeper_test.go runs a Keeper against a model of the kernel's driver, and kills it at each effect.
+// keeper_test.go runs a Keeper against a model of the kernel's driver, and kills it at each effect. driver_test.go runs it
+// against models of the drivers that deviate.
 package watchdog

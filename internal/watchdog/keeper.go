@@ -11,6 +11,8 @@ const (
 	// feedsPerTimeout and maxFeedInterval determine the interval of the feeds.
 	feedsPerTimeout = 4
 	maxFeedInterval = time.Second
+	// minFeedsBeforePretimeout is the number of feed intervals that must fit before a pretimeout that cannot be cleared.
+	minFeedsBeforePretimeout = 2
 	// starveInterval is the interval for checking whether the device may be fed again.
 	starveInterval = 50 * time.Millisecond
 	// shutdownTimeout is the timeout for a device that cannot be stopped and will not be fed again.
@@ -21,7 +23,7 @@ const (
 type Device interface {
 	// Identify returns the name of the driver. It fails if the device cannot prove a stop.
 	Identify() (string, error)
-	// SetTimeout returns the timeout that the driver uses instead. It feeds the device.
+	// SetTimeout returns the timeout that the driver uses instead. It feeds the device, and fails if a pretimeout leaves no time for feeds.
 	SetTimeout(timeout time.Duration) (time.Duration, error)
 	Start() error
 	Feed() error
@@ -91,8 +93,12 @@ func (k *Keeper) Interval(action Action) time.Duration {
 	case action == Starve:
 		return starveInterval
 	default:
-		return min(max(k.state.Timeout, time.Second)/feedsPerTimeout, maxFeedInterval)
+		return feedInterval(k.state.Timeout)
 	}
+}
+
+func feedInterval(timeout time.Duration) time.Duration {
+	return min(max(timeout, time.Second)/feedsPerTimeout, maxFeedInterval)
 }
 
 // Handle sets the device up, and arms it if the request has a term. State has the result.

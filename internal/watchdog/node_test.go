@@ -86,7 +86,7 @@ func TestSystemdMustNotUseTheDevice(t *testing.T) {
 func TestOnlyWatchdogsAreOpened(t *testing.T) {
 	t.Parallel()
 	for path, want := range map[string]string{"/dev/null": "is not a watchdog", filepath.Join(t.TempDir(), "missing"): "does not exist"} {
-		if _, err := OpenDriver(path); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := Open(path); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("open %s: %v, want %q", path, err, want)
 		}
 	}

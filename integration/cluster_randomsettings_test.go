@@ -153,6 +153,7 @@ func checkValues() map[string]string {
 		"check.link":     `|"host0"|"client0"`,
 		"check.status":   `|200`,
 		"check.body":     `|"n"`,
+		"check.host":     `|"localhost"`,
 		"check.ca_file":  `|"` + tlsCertificate + `"`,
 		"check.insecure": `|true`,
 	}
@@ -163,6 +164,7 @@ func (s randomSettings) checks() string {
 	const https, insecure = "http = " + tlsURL + "\n", "insecure = true\n"
 	others := map[string]string{
 		"http": insecure, "tcp": "", "ping": "", "link": "", "status": https + insecure, "body": https + insecure, "ca_file": https, "insecure": https,
+		"host": https + insecure,
 	}
 	keys := slices.Sorted(maps.Keys(others))
 	var text strings.Builder

@@ -66,6 +66,8 @@ type HealthCheck struct {
 	// CAFile replaces the certificate authorities of the system. Insecure accepts any certificate.
 	CAFile   string `json:",omitempty"`
 	Insecure bool   `json:",omitempty"`
+	// Host replaces the host of the URL in the request, and as the name that the certificate must have.
+	Host string `json:",omitempty"`
 }
 
 // PublicTarget returns what is checked, without the parts that may be secret: the credentials and the query of a URL, and the
@@ -245,6 +247,14 @@ func validCheckPort(port string) bool {
 	return err == nil && number > 0
 }
 
+// validRequestHost reports whether the text is a host as a URL has it.
+func validRequestHost(text string) bool {
+	parsed, err := url.Parse("http://" + text)
+
+	return err == nil && parsed.Host == text && validCheckHost(parsed.Hostname()) &&
+		!strings.HasSuffix(text, ":") && (parsed.Port() == "" || validCheckPort(parsed.Port()))
+}
+
 func validateCheckURL(text string) error {
 	switch parsed, err := url.Parse(text); {
 	case len(text) > maxCheckText:
@@ -319,8 +329,11 @@ func (t *table) checkResponse(entry *HealthCheck) {
 	if entry.Insecure && entry.CAFile != "" {
 		t.problem("insecure", "it turns off the verification that ca_file is for; remove one of them")
 	}
+	if t.text("host", &entry.Host) && !validRequestHost(entry.Host) {
+		t.problem("host", `want a host name with an optional port, like "www.example.com", got %.80q`, entry.Host)
+	}
 	isHTTP := entry.Kind == CheckHTTP
-	t.requireFor(isHTTP, "a check with http", "status", "body")
+	t.requireFor(isHTTP, "a check with http", "status", "body", "host")
 	t.requireFor(isHTTP && strings.HasPrefix(strings.ToLower(entry.Target), "https:"), "an https:// URL", "ca_file", "insecure")
 }
 

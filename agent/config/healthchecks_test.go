@@ -39,6 +39,7 @@ wait = true
 status = 204
 body = "ok"
 ca_file = "/ca.pem"
+host = "shop.example.com:8443"
 [[check]]
 name = "script"
 command = "test -e /x"
@@ -50,6 +51,7 @@ link = "eth0"
 		{
 			Name: "web", Kind: "http", Target: "https://localhost/up", Unit: "nginx.service", Interval: 100 * time.Millisecond,
 			Timeout: 50 * time.Millisecond, Fall: 3, Rise: 4, StartPeriod: time.Minute, Wait: true, Status: 204, Body: "ok", CAFile: "/ca.pem",
+			Host: "shop.example.com:8443",
 		},
 		{
 			Name: "script", Kind: "command", Command: []string{"/bin/sh", "-c", "test -e /x"}, User: "nobody",
@@ -89,6 +91,10 @@ func TestInvalidChecks(t *testing.T) {
 		waitsForAddress:                        "is added after all levels",
 		tcp + "interval = '99ms'":              "from 100ms",
 		tcp + "fall = 0":                       "1…100",
+		"http = 'http://a/'\nhost = 'b/c'":     "want a host name",
+		"http = 'http://a/'\nhost = 'b:0'":     "want a host name",
+		"http = 'http://a/'\nhost = ''":        "want a host name",
+		"tcp = 'a:1'\nhost = 'b'":              "applies only to a check with http",
 		"http = 'http://a/'\ninsecure = true":  "applies only to an https:// URL",
 		tcp + "[[check]]\nname = 'c'\n" + tcp:  "listed twice",
 		tcp + "[[check]]\nname = 'a:'\n" + tcp: "is not a name",

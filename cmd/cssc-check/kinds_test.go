@@ -25,7 +25,7 @@ func requireResult(t *testing.T, check config.HealthCheck, want string) {
 	if check.Timeout == 0 {
 		check.Timeout = time.Minute
 	}
-	probe := prober{check: check}
+	probe := prober{check: check, authorities: &systemAuthorities{}}
 	defer probe.close()
 	if got := probe.run(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
 		t.Errorf("%+v: got %q, want %q and no password", check, got, want)

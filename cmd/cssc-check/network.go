@@ -2,10 +2,10 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// maxResponse bounds the bytes that are read of the header and of the body of an HTTP response, and of a CA file.
+	// maxResponse bounds the bytes that are read of the header and of the body of an HTTP response.
 	maxResponse = 1 << 20
 	// maxEchoReply is more than a reply with the longest IP header needs.
 	maxEchoReply = 256
@@ -57,15 +57,16 @@ func checkTCP(ctx context.Context, check config.HealthCheck) error {
 }
 
 // checkHTTP uses a new connection, as a new client would. It uses no proxy and follows no redirect.
-func checkHTTP(ctx context.Context, check config.HealthCheck) error {
-	trust, err := tlsSettings(check)
-	if err != nil {
-		return err
-	}
+func checkHTTP(ctx context.Context, check config.HealthCheck, system *systemAuthorities) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, check.Target, nil)
 	if err != nil {
 		return networkError(check, err)
 	}
+	trust, err := tlsSettings(check, request.URL, system)
+	if err != nil {
+		return err
+	}
+	request.Host = cmp.Or(check.Host, request.Host)
 	request.Header.Set("User-Agent", "cssc-check")
 	transport := &http.Transport{
 		TLSClientConfig: trust, DisableKeepAlives: true, MaxResponseHeaderBytes: maxResponse,
@@ -98,26 +99,21 @@ func checkHTTP(ctx context.Context, check config.HealthCheck) error {
 	return nil
 }
 
-// tlsSettings reads the CA file at each attempt, so that it can be replaced.
-func tlsSettings(check config.HealthCheck) (*tls.Config, error) {
-	settings := &tls.Config{InsecureSkipVerify: check.Insecure} //nolint:gosec // the operator's choice
-	if check.CAFile == "" {
-		return settings, nil
+// tlsSettings looks at the authorities at each attempt, so that they can be replaced.
+func tlsSettings(check config.HealthCheck, target *url.URL, system *systemAuthorities) (settings *tls.Config, err error) {
+	settings = &tls.Config{
+		InsecureSkipVerify: check.Insecure,                          //nolint:gosec // the operator's choice
+		ServerName:         (&url.URL{Host: check.Host}).Hostname(), // if it is empty, the transport takes that of the URL
 	}
-	file, err := os.OpenFile(check.CAFile, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO must not block
-	if err != nil {
-		return nil, fmt.Errorf("ca_file: %w", err)
-	}
-	defer func() { _ = file.Close() }()
-	var text []byte
-	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-		text, _ = io.ReadAll(io.LimitReader(file, maxResponse))
-	}
-	if settings.RootCAs = x509.NewCertPool(); !settings.RootCAs.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("ca_file %s contains no certificate in PEM format", check.CAFile)
+	switch {
+	case target.Scheme != "https" || check.Insecure:
+	case check.CAFile != "":
+		settings.RootCAs, err = fileAuthorities(check.CAFile)
+	default:
+		settings.RootCAs = system.current()
 	}
 
-	return settings, nil
+	return settings, err
 }
 
 // checkPing sends one echo request to the first address of the host.

@@ -30,12 +30,14 @@ type host struct {
 	// groups is nil if commands get no control groups.
 	groups *controlGroups
 	unit   func(ctx context.Context, name string) (units.Activity, error)
+
+	authorities systemAuthorities
 }
 
 // repeat runs a check until ctx ends, and reports the result after each attempt. Attempts never overlap.
 func (h *host) repeat(ctx context.Context, order checkwire.Order, report func(checkwire.Result)) {
 	v := verdict{check: order.Check, state: cmp.Or(order.State, levels.CheckUnknown), output: order.Output}
-	probe := &prober{check: order.Check, groups: h.groups}
+	probe := &prober{check: order.Check, groups: h.groups, authorities: &h.authorities}
 	defer probe.close()
 	for retryDelay := firstRetryDelay; ; {
 		next := h.attempt(ctx, order, probe, v.state)
@@ -109,6 +111,8 @@ type prober struct {
 	check  config.HealthCheck
 	groups *controlGroups
 	link   linkWatch
+	// authorities is shared with the other checks.
+	authorities *systemAuthorities
 	// exitStatus is that of the last attempt.
 	exitStatus int
 }
@@ -120,7 +124,7 @@ func (p *prober) run(ctx context.Context) string {
 	var err error
 	switch p.check.Kind {
 	case config.CheckHTTP:
-		err = checkHTTP(ctx, p.check)
+		err = checkHTTP(ctx, p.check, p.authorities)
 	case config.CheckTCP:
 		err = checkTCP(ctx, p.check)
 	case config.CheckPing:

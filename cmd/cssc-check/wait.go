@@ -32,7 +32,7 @@ func waitForCheck(ctx context.Context, checks []config.HealthCheck, name string,
 
 		return nil // the configuration was replaced during the start
 	}
-	probe := &prober{check: checks[i]}
+	probe := &prober{check: checks[i], authorities: &systemAuthorities{}}
 	defer probe.close()
 	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // the control group is the service's, so commands get none
 	service, _ := strconv.Atoi(os.Getenv("MAINPID"))

@@ -247,7 +247,7 @@ func (o *serviceOptions) putCheck(text *tomltext.Document) error {
 	}
 	obsolete := []string{config.CheckTCP}
 	if url, _ := o.check.Value.(string); o.check.Key == config.CheckTCP {
-		obsolete = []string{config.CheckHTTP, "status", "body", "ca_file", "insecure"}
+		obsolete = []string{config.CheckHTTP, "status", "body", "host", "ca_file", "insecure"}
 	} else if !strings.HasPrefix(strings.ToLower(url), "https:") {
 		obsolete = append(obsolete, "ca_file", "insecure")
 	}

@@ -312,8 +312,13 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 *body*
 	A text that the first MiB of the response must contain. Default: none.
 
+*host*
+	The name of the site, with an optional port, such as "www.example.com". It is sent as the Host header and by SNI, and the
+	certificate is verified against it. The connection still goes to the host of the URL. Default: the host of the URL.
+
 *ca_file*
-	The absolute path of a PEM file with the certificate authorities for https://. Default: those of the system.
+	The absolute path of a PEM file with the certificate authorities for https://. Default: those of the system. A change of
+	either applies to the next attempt.
 
 *insecure*
 	If true, any certificate is accepted. Default: false.

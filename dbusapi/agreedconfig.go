@@ -58,10 +58,9 @@ func prepareApplyConfiguration(backend ConfigBackend, c *call) (preparedCall, er
 	})
 }
 
-// prepareConfigHistory needs authorization, because the texts contain the parameters of resources.
 func prepareConfigHistory(backend ConfigBackend, _ *call) (preparedCall, error) {
 	return preparedCall{
-		action: actionApply, details: map[string]string{"operation": "config-history"},
+		details: map[string]string{"operation": "config-history"},
 		run: func(ctx context.Context) ([]any, error) {
 			history, err := backend.ConfigHistory(ctx)
 

@@ -99,14 +99,17 @@ func signalMessage(destination string, path dbus.ObjectPath, iface, member strin
 
 // preparedCall is a call with valid arguments: the required authorization and the function to run.
 type preparedCall struct {
-	// action is the last part of the polkit action. If it is empty, every user is allowed.
-	action string
+	// permission is set by objectTree.prepare.
+	permission
+
 	// details are variables for polkit rules.
 	details map[string]string
 	// isSlow is set if the call may take long, for reasons other than the event loop. Every user may make such calls, so
 	// they have a limit that leaves workers for root and for callbacks.
 	isSlow bool
 	run    func(ctx context.Context) ([]any, error)
+	// instead, if set, replaces the error of a call that polkit denies. It must not call the backend.
+	instead func(ctx context.Context) ([]any, error)
 }
 
 // method describes one method with the types of its arguments and results.

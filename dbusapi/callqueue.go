@@ -33,6 +33,7 @@ type callerQueue struct {
 	jobs        []job
 	working     bool
 	isReady     bool
+	isSuspended bool
 	authorizing int
 	// disconnected is closed when the connection has ended.
 	disconnected   chan struct{}
@@ -53,11 +54,13 @@ type callQueue struct {
 	running     [slowOfOthers + 1]int
 	queued      int
 	authorizing int
-	closed      bool
+	// authorizingOf counts the authorizations by user ID.
+	authorizingOf map[uint32]int
+	closed        bool
 }
 
 func newCallQueue() *callQueue {
-	q := &callQueue{callers: map[string]*callerQueue{}}
+	q := &callQueue{callers: map[string]*callerQueue{}, authorizingOf: map[uint32]int{}}
 	q.jobsReady = sync.NewCond(&q.mu)
 
 	return q
@@ -100,19 +103,6 @@ func (q *callQueue) queueDisconnect(name string) {
 	q.push(p, job{vanished: true})
 }
 
-// grant queues an authorized call again. It returns false if the connection has ended.
-func (q *callQueue) grant(p *callerQueue, c *call, granted *preparedCall) bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if p.isDisconnected || q.closed {
-		return false
-	}
-	q.queued++
-	q.push(p, job{call: c, granted: granted})
-
-	return true
-}
-
 // postpone returns the call of the current job to the head of its queue. It runs when fewer than maxSlowCalls of its
 // speed do.
 func (q *callQueue) postpone(p *callerQueue, c *call, prepared *preparedCall, speed callSpeed) {
@@ -122,24 +112,40 @@ func (q *callQueue) postpone(p *callerQueue, c *call, prepared *preparedCall, sp
 	p.jobs = slices.Insert(p.jobs, 0, job{call: c, granted: prepared, speed: speed})
 }
 
-// beginAuthorizing counts an authorization, or returns ErrBusy if there are too many.
-func (q *callQueue) beginAuthorizing(p *callerQueue) error {
+// beginAuthorizing counts an authorization, or returns ErrBusy if there are too many. With keepsOrder, no job of the connection runs
+// until endAuthorizing.
+func (q *callQueue) beginAuthorizing(p *callerQueue, keepsOrder bool) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if p.authorizing >= MaxAuthorizing || q.authorizing >= MaxAuthorizingAll {
+	if p.authorizing >= MaxAuthorizing || q.authorizingOf[p.identity.uid] >= maxAuthorizingPerUser || q.authorizing >= MaxAuthorizingAll {
 		return fmt.Errorf("request authorization: %w: %d are in progress, try again later", levels.ErrBusy, q.authorizing)
 	}
 	p.authorizing++
 	q.authorizing++
+	q.authorizingOf[p.identity.uid]++
+	p.isSuspended = keepsOrder
 
 	return nil
 }
 
-func (q *callQueue) endAuthorizing(p *callerQueue) {
+// endAuthorizing queues the job of an authorized call, unless that is nil or the connection has ended.
+func (q *callQueue) endAuthorizing(p *callerQueue, granted *job, keepsOrder bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	p.authorizing--
 	q.authorizing--
+	if q.authorizingOf[p.identity.uid]--; q.authorizingOf[p.identity.uid] == 0 {
+		delete(q.authorizingOf, p.identity.uid)
+	}
+	at := len(p.jobs)
+	if keepsOrder {
+		p.isSuspended, at = false, 0
+	}
+	if granted != nil && !p.isDisconnected {
+		q.queued++
+		p.jobs = slices.Insert(p.jobs, at, *granted)
+	}
+	q.requeue(p)
 }
 
 // next waits for a job. No other worker gets a job of the same connection until done. It returns
@@ -227,7 +233,7 @@ func (q *callQueue) push(p *callerQueue, next job) {
 
 // requeue adds a connection to the end of the ready queues if it has a job and no worker.
 func (q *callQueue) requeue(p *callerQueue) {
-	if p.working || p.isReady || len(p.jobs) == 0 {
+	if p.working || p.isReady || p.isSuspended || len(p.jobs) == 0 {
 		return
 	}
 	p.isReady = true

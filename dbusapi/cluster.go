@@ -25,7 +25,6 @@ func (s *Server) prepareKeys(c *call) (preparedCall, error) {
 	}
 
 	return preparedCall{
-		action:  actionKeys,
 		details: map[string]string{"operation": request.Verb.String(), "key": request.Key},
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
@@ -66,7 +65,7 @@ func convertNames[To, From ~string](names []From) []To {
 
 // prepareVoter returns the preparation of ResetVoter or ForgetCluster.
 func prepareVoter(operation string, do func(ctx context.Context, by string) error) preparer {
-	return prepareSimple(actionVoter, operation, func(ctx context.Context) error { return do(ctx, callerText(ctx)) })
+	return prepareSimple(operation, func(ctx context.Context) error { return do(ctx, callerText(ctx)) })
 }
 
 func (s *Server) prepareFailover(c *call) (preparedCall, error) {
@@ -88,7 +87,6 @@ func (s *Server) prepareFailover(c *call) (preparedCall, error) {
 	}
 
 	return preparedCall{
-		action:  actionFailover,
 		details: map[string]string{"operation": "failover", "node": fenced},
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)

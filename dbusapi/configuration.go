@@ -48,7 +48,7 @@ func prepareApplyWith(c *call, allowed []option, apply func(context.Context, lev
 	}
 
 	return preparedCall{
-		action: actionApply, details: map[string]string{"operation": "apply"},
+		details: map[string]string{"operation": "apply"},
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
 			return apply(ctx, request)
@@ -97,7 +97,7 @@ func (s *Server) prepareJoin(c *call) (preparedCall, error) {
 	}
 
 	return preparedCall{
-		action: actionApply, details: map[string]string{"operation": "join", "node": address},
+		details: map[string]string{"operation": "join", "node": address},
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
 			return result(s.backend.Join(ctx, request))

@@ -7,11 +7,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const (
-	actionFence = "fence"
-	// maxFenceMethod bounds the number of a method in a call.
-	maxFenceMethod = 1 << 16
-)
+// maxFenceMethod bounds the number of a method in a call.
+const maxFenceMethod = 1 << 16
 
 // FenceBackend is the optional part of a Backend that uses fence devices. Without it, its methods return ErrUnknownCall, as an
 // agent of version 0.2 does.
@@ -49,7 +46,7 @@ func prepareFence(backend FenceBackend, node levels.NodeID, c *call) (preparedCa
 	}
 
 	return preparedCall{
-		action: actionFence, details: map[string]string{"operation": string(request.Action), "node": string(node)}, isSlow: true,
+		details: map[string]string{"operation": string(request.Action), "node": string(node)}, isSlow: true,
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
 

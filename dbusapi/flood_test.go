@@ -204,7 +204,9 @@ func TestCallQueueLimitsAndFairness(t *testing.T) {
 	}
 	b.queueDisconnect(":9.9")
 	b.queueDisconnect(":9.9")
-	if b.grant(b.callers[":9.9"], &call{sender: ":9.9"}, &preparedCall{}) {
+	gone := b.callers[":9.9"]
+	_ = b.beginAuthorizing(gone, false)
+	if b.endAuthorizing(gone, &job{call: &call{sender: ":9.9"}, granted: &preparedCall{}}, false); len(gone.jobs) != 1 {
 		t.Error("a call of a disconnected client was granted")
 	}
 	b.close()

@@ -27,8 +27,10 @@ const (
 	polkitInteraction uint32 = 1
 )
 
+var errNoPolkit = errors.New("polkit is not available")
+
 // identity holds the credentials of a connection. They are read at the first call that needs them
-// and never change.
+// and never change. It also holds what the connection was allowed.
 type identity struct {
 	known bool
 	uid   uint32
@@ -36,8 +38,12 @@ type identity struct {
 	unit  string
 	// unitTries is the number of requests for the unit that may follow. It is 0 once the unit is known.
 	unitTries int
-	// mayRegister caches the authorization that every Done needs.
-	mayRegister bool
+	// grants are the allowed requests for the action register.
+	grants map[grant]bool
+	// hasRegistered reports that the connection was allowed to register a component.
+	hasRegistered bool
+	// awaitsSubscription reports that SubscribeCancellation takes effect with the first registration.
+	awaitsSubscription bool
 }
 
 // maxUnitTries limits the requests for the unit of a client, each of which may take lookupTimeout.
@@ -131,14 +137,17 @@ func (a *busAuthority) allowed(ctx context.Context, request authorizationRequest
 		// This closes the password dialog.
 		object.Go(polkitInterface+".CancelCheckAuthorization", dbus.FlagNoReplyExpected, nil, request.id)
 
-		return fmt.Errorf("%s: %w: polkit did not answer in time", request.action, ErrAccessDenied)
+		return fmt.Errorf("%s: %w: %w: it did not answer in time", request.action, ErrAccessDenied, errNoPolkit)
 	case err != nil:
 		//nolint:errorlint // the caller must not match the cause
-		return fmt.Errorf("%s: %w: polkit is not available (%v), so only root is authorized", request.action, ErrAccessDenied, err)
+		return fmt.Errorf("%s: %w: %w (%v), so only root is authorized", request.action, ErrAccessDenied, errNoPolkit, err)
 	case reply.Authorized:
 		return nil
 	case reply.Challenge && !request.interactive:
 		return fmt.Errorf("%s: %w: allow interaction and try again", request.action, ErrInteractionNeeded)
+	case request.details["component"] != "":
+		return fmt.Errorf("%s: %w by polkit action %s%s for the component %s",
+			request.action, ErrAccessDenied, polkitActions, request.action, request.details["component"])
 	default:
 		return fmt.Errorf("%s: %w by polkit action %s%s", request.action, ErrAccessDenied, polkitActions, request.action)
 	}

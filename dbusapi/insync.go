@@ -66,7 +66,7 @@ func prepareInSyncChange(verb levels.InSyncVerb) func(InSyncBackend, string, *ca
 		}
 
 		return preparedCall{
-			action: actionRegister, details: map[string]string{"component": component, "operation": "insync-" + string(verb)},
+			details: map[string]string{"component": component, "operation": "insync-" + string(verb)},
 			run: func(ctx context.Context) ([]any, error) {
 				change.By = callerText(ctx)
 				members, err := backend.ChangeInSync(ctx, change)
@@ -77,12 +77,11 @@ func prepareInSyncChange(verb levels.InSyncVerb) func(InSyncBackend, string, *ca
 	}
 }
 
-// prepareDeleteInSync needs the action of a failover, because any node can be promoted afterwards.
 func prepareDeleteInSync(backend InSyncBackend, component string, c *call) (preparedCall, error) {
 	change := levels.InSyncChange{Verb: levels.InSyncDelete, Component: component, Term: levels.Term(c.body[1].(uint64))}
 
 	return preparedCall{
-		action: actionFailover, details: map[string]string{"component": component, "operation": "insync-delete"},
+		details: map[string]string{"component": component, "operation": "insync-delete"},
 		run: func(ctx context.Context) ([]any, error) {
 			change.By = callerText(ctx)
 			_, err := backend.ChangeInSync(ctx, change)
@@ -99,8 +98,8 @@ func prepareReportReplicas(backend InSyncBackend, component string, c *call) (pr
 	}
 
 	return preparedCall{
-		action: actionRegister, details: map[string]string{"component": component},
-		run: func(ctx context.Context) ([]any, error) { return nil, backend.ReportReplicas(ctx, component, reports) },
+		details: map[string]string{"component": component},
+		run:     func(ctx context.Context) ([]any, error) { return nil, backend.ReportReplicas(ctx, component, reports) },
 	}, nil
 }
 

@@ -39,6 +39,8 @@ const (
 )
 
 const (
+	// maxAuthorizingPerUser keeps one user's open password dialogs from using up MaxAuthorizingAll.
+	maxAuthorizingPerUser = 32
 	// maxServerReply bounds replies and signals to the agent, in bytes. Larger ones are not read.
 	maxServerReply = 1 << 20
 	// maxBusMessage is the limit of D-Bus for a message, in bytes. A client reads replies and signals
@@ -80,6 +82,6 @@ const (
 	maxRetryDelay = 2 * time.Second
 	// workers is the number of calls that run at the same time, each of another connection.
 	workers = 6
-	// maxSlowCalls bounds the slow calls among them: this many for root, and this many for all other users.
+	// maxSlowCalls bounds the slow calls among them: this many for root and authorized calls, and this many for all others.
 	maxSlowCalls = 2
 )

@@ -3,24 +3,13 @@ package dbusapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/levels"
-)
-
-// These are the last parts of the polkit actions. For an operation it is the name of the operation,
-// such as "switchover".
-const (
-	actionRegister = "register"
-	actionSequence = "sequence"
-	actionReload   = "reload"
-	actionKeys     = "keys"
-	actionVoter    = "voter"
-	actionFailover = "failover"
-	actionApply    = "apply"
 )
 
 // managerMethods returns the methods of the Manager interface. A test compares them with the XML
@@ -60,8 +49,8 @@ func (s *Server) managerMethods() []method {
 		{m, "Retry", "st", "", prepareHeld(s.backend.Retry)},
 		{m, "Skip", "st", "", prepareHeld(s.backend.Skip)},
 		{m, "Abort", "st", "", prepareHeld(s.backend.Abort)},
-		{m, "Sync", "t", "", prepareSimple(actionSequence, "sync", s.backend.Sync)},
-		{m, "Reload", "t", "", prepareSimple(actionReload, "reload", s.backend.Reload)},
+		{m, "Sync", "t", "", prepareSimple("sync", s.backend.Sync)},
+		{m, "Reload", "t", "", prepareSimple("reload", s.backend.Reload)},
 		{m, "Keys", "sst", "a(sbasas)", s.prepareKeys},
 		{m, "ResetVoter", "t", "", prepareVoter("reset", s.backend.ResetVoter)},
 		{m, "Failover", "sta{sv}", "", s.prepareFailover},
@@ -79,12 +68,12 @@ func (s *Server) managerMethods() []method {
 	}
 }
 
-// immediateCall returns a call that needs no authorization and whose results are known.
+// immediateCall returns a call whose results are known.
 func immediateCall(values []any) preparedCall {
 	return preparedCall{run: func(context.Context) ([]any, error) { return values, nil }}
 }
 
-// slowCall returns a call that needs no authorization and may take long.
+// slowCall returns a call that may take long.
 func slowCall[T any](read func(context.Context) (T, error)) preparedCall {
 	return preparedCall{isSlow: true, run: func(ctx context.Context) ([]any, error) { return result(read(ctx)) }}
 }
@@ -97,9 +86,15 @@ func (s *Server) prepareRegister(c *call) (preparedCall, error) {
 	registration.Client = c.client()
 
 	return preparedCall{
-		action:  actionRegister,
 		details: map[string]string{"component": registration.Component, "sequence": registration.Position.Sequence.String()},
 		run: func(ctx context.Context) ([]any, error) {
+			client := callerIdentity(ctx)
+			if client.awaitsSubscription {
+				if err := s.backend.SubscribeCancellation(ctx, c.client()); err != nil && !errors.Is(err, levels.ErrAlreadyRegistered) {
+					return nil, err
+				}
+			}
+			client.hasRegistered, client.awaitsSubscription = true, false
 			registration.Unit = callerUnit(ctx)
 			id, err := s.backend.Register(ctx, registration)
 
@@ -115,7 +110,7 @@ func (s *Server) prepareUnregister(c *call) (preparedCall, error) {
 		return preparedCall{}, fmt.Errorf("unregister callback: %w: %s is not a registration", levels.ErrNoSuchRegistration, quote(string(path)))
 	}
 
-	return preparedCall{action: actionRegister, run: func(ctx context.Context) ([]any, error) {
+	return preparedCall{run: func(ctx context.Context) ([]any, error) {
 		return nil, s.backend.Unregister(ctx, c.client(), levels.RegistrationID(id))
 	}}, nil
 }
@@ -127,7 +122,7 @@ func (s *Server) prepareDone(c *call) (preparedCall, error) {
 	}
 	done.Client = c.client()
 
-	return preparedCall{action: actionRegister, run: func(ctx context.Context) ([]any, error) {
+	return preparedCall{run: func(ctx context.Context) ([]any, error) {
 		return nil, s.backend.Done(ctx, done)
 	}}, nil
 }
@@ -139,15 +134,22 @@ func (s *Server) prepareHealth(c *call) (preparedCall, error) {
 	}
 	health.Client = c.client()
 
-	return preparedCall{action: actionRegister, run: func(ctx context.Context) ([]any, error) {
+	return preparedCall{details: map[string]string{"component": health.Component}, run: func(ctx context.Context) ([]any, error) {
 		return nil, s.backend.ReportHealth(ctx, health)
 	}}, nil
 }
 
+// prepareSubscribe serves clients that subscribe before they register. A polkit rule for one component cannot allow that call,
+// which names none, so the subscription then begins with the first registration.
 func (s *Server) prepareSubscribe(c *call) (preparedCall, error) {
-	return preparedCall{action: actionRegister, run: func(ctx context.Context) ([]any, error) {
-		return nil, s.backend.SubscribeCancellation(ctx, c.client())
-	}}, nil
+	return preparedCall{
+		run: func(ctx context.Context) ([]any, error) { return nil, s.backend.SubscribeCancellation(ctx, c.client()) },
+		instead: func(ctx context.Context) ([]any, error) {
+			callerIdentity(ctx).awaitsSubscription = true
+
+			return nil, nil
+		},
+	}, nil
 }
 
 // prepareOperation reads the arguments of an operation. Its result is the path of the operation, or the steps of a dry run.
@@ -172,7 +174,6 @@ func (s *Server) prepareOperation(c *call, verb string, dryRun bool) (preparedCa
 // operationCall returns the call that starts or plans an operation. self is the name of this node.
 func (s *Server) operationCall(request levels.OperationRequested, node, self levels.NodeID) preparedCall {
 	return preparedCall{
-		action: request.Kind.String(),
 		details: map[string]string{
 			"operation": request.Kind.String(), "node": string(cmp.Or(node, self)), "mode": request.Mode.String(), "to": string(request.To),
 		},
@@ -292,7 +293,6 @@ func prepareHeld(decide func(context.Context, levels.Sequence) error) preparer {
 		}
 
 		return preparedCall{
-			action:  actionSequence,
 			details: map[string]string{"sequence": sequence.String(), "operation": strings.ToLower(c.member)},
 			run:     func(ctx context.Context) ([]any, error) { return nil, decide(ctx, sequence) },
 		}, nil
@@ -300,10 +300,9 @@ func prepareHeld(decide func(context.Context, levels.Sequence) error) preparer {
 }
 
 // prepareSimple returns the preparation of a method that takes only flags.
-func prepareSimple(action, operation string, do func(context.Context) error) preparer {
+func prepareSimple(operation string, do func(context.Context) error) preparer {
 	return func(*call) (preparedCall, error) {
 		return preparedCall{
-			action:  action,
 			details: map[string]string{"operation": operation},
 			run:     func(ctx context.Context) ([]any, error) { return nil, do(ctx) },
 		}, nil

@@ -27,7 +27,7 @@ func (s *Server) prepareMerge(c *call) (preparedCall, error) {
 	}
 
 	return preparedCall{
-		action: actionVoter, details: map[string]string{"operation": "merge", "node": node}, isSlow: true,
+		details: map[string]string{"operation": "merge", "node": node}, isSlow: true,
 		run: func(ctx context.Context) ([]any, error) {
 			return nil, backend.MergeNode(ctx, levels.MergeRequest{Node: levels.NodeID(node), DryRun: flags&FlagDryRun != 0, By: callerText(ctx)})
 		},

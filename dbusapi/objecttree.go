@@ -14,14 +14,15 @@ import (
 // objectTree holds all methods and finds the objects. It never changes after its creation. Objects
 // that come and go are looked up in the snapshot.
 type objectTree struct {
-	server  *Server
-	methods map[string]*method
+	server      *Server
+	methods     map[string]*method
+	permissions map[string]permission
 	// texts are the interface descriptions for Introspect.
 	texts map[string]string
 }
 
 func newObjectTree(server *Server) (*objectTree, error) {
-	s := &objectTree{server: server, methods: map[string]*method{}, texts: map[string]string{}}
+	s := &objectTree{server: server, methods: map[string]*method{}, permissions: permissions(), texts: map[string]string{}}
 	for _, name := range []string{ManagerInterface, NodeInterface, OperationInterface, RegistrationInterface} {
 		text, err := interfaceText(name)
 		if err != nil {
@@ -57,7 +58,10 @@ func (o *objectTree) prepare(c *call) (preparedCall, error) {
 		return preparedCall{}, err
 	}
 
-	return m.prepare(c)
+	prepared, err := m.prepare(c)
+	prepared.permission = o.permissions[m.iface+"."+m.name]
+
+	return prepared, err
 }
 
 // lookup finds a method. A call without an interface gets the first one with that name.

@@ -10,8 +10,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const actionPause = "pause"
-
 // PauseBackend is the optional part of a Backend that pauses the cluster. Without it, Pause and Resume return ErrUnknownCall, as an
 // agent of version 0.2 does.
 type PauseBackend interface {
@@ -47,7 +45,7 @@ func preparePause(backend PauseBackend, c *call) (preparedCall, error) {
 	}
 
 	return preparedCall{
-		action: actionPause, details: map[string]string{"operation": "pause"},
+		details: map[string]string{"operation": "pause"},
 		run: func(ctx context.Context) ([]any, error) {
 			request.By = callerText(ctx)
 			paused, err := backend.Pause(ctx, request)
@@ -59,8 +57,8 @@ func preparePause(backend PauseBackend, c *call) (preparedCall, error) {
 
 func prepareResume(backend PauseBackend, _ *call) (preparedCall, error) {
 	return preparedCall{
-		action: actionPause, details: map[string]string{"operation": "resume"},
-		run: func(ctx context.Context) ([]any, error) { return result(backend.Resume(ctx, callerText(ctx))) },
+		details: map[string]string{"operation": "resume"},
+		run:     func(ctx context.Context) ([]any, error) { return result(backend.Resume(ctx, callerText(ctx))) },
 	}, nil
 }
 

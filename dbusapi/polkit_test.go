@@ -19,6 +19,8 @@ type fakePolkit struct {
 	details   map[string]string
 	cancelled chan string
 	hang      chan struct{}
+	// component, if set, limits the answer yes to the requests with that detail.
+	component string
 }
 
 // hold delays all replies until release.
@@ -47,13 +49,14 @@ func (p *fakePolkit) CheckAuthorization(
 ) (polkitAnswer, *dbus.Error) {
 	p.mu.Lock()
 	p.details = details
-	answer, hang := p.answer, p.hang
+	answer, hang, component := p.answer, p.hang, p.component
 	p.mu.Unlock()
 	p.requests <- action + " " + subject.Kind + " " + subject.Details["name"].Value().(string) + " " + id
 	if hang != nil {
 		<-hang
 	}
 	yes, challenge := answer(action, flags)
+	yes = yes && (component == "" || details["component"] == component)
 
 	return polkitAnswer{yes, challenge, map[string]string{}}, nil
 }
@@ -88,92 +91,17 @@ func startPolkit(t *testing.T, bus *testBus, answer func(action string, flags ui
 	return p
 }
 
-// changing returns the calls that need an authorization, with their actions.
-func changing() []struct {
-	member    string
-	arguments []any
-	action    string
-} {
-	none := map[string]dbus.Variant{}
-
-	return []struct {
-		member    string
-		arguments []any
-		action    string
-	}{
-		{"RegisterCallback", []any{"naming", "init", int32(1), none}, "register"},
-		{"UnregisterCallback", []any{RegistrationPath(1)}, "register"},
-		{"Done", []any{uint64(1), int32(0), ""}, "register"},
-		{"ReportHealth", []any{"naming", true, ""}, "register"},
-		{"SubscribeCancellation", []any{uint64(0)}, "register"},
-		{"RequestOperation", []any{"disqualify", "", uint64(0), none}, "disqualify"},
-		{"RequestOperation", []any{"qualify", "", uint64(0), none}, "qualify"},
-		{"RequestOperation", []any{"shutdown", "", uint64(0), none}, "shutdown"},
-		{"RequestOperation", []any{"switchover", "", uint64(0), none}, "switchover"},
-		{"RequestOperation", []any{"start", "", uint64(0), none}, "start"},
-		{"PlanOperation", []any{"shutdown", "", uint64(0), none}, "shutdown"},
-		{"ListObstacles", []any{"shutdown", "", uint64(0), none}, "shutdown"},
-		{"Retry", []any{"init", uint64(0)}, "sequence"},
-		{"Skip", []any{"init", uint64(0)}, "sequence"},
-		{"Abort", []any{"init", uint64(0)}, "sequence"},
-		{"Sync", []any{uint64(0)}, "sequence"},
-		{"Reload", []any{uint64(0)}, "reload"},
-		{"Keys", []any{"list", "", uint64(0)}, "keys"},
-		{"Keys", []any{"rotate", "", uint64(0)}, "keys"},
-		{"Keys", []any{"remove", "0123456789ab", uint64(0)}, "keys"},
-		{"ResetVoter", []any{uint64(0)}, "voter"},
-		{"Failover", []any{"n1", uint64(0), none}, "failover"},
-		{"Pause", []any{uint64(1e6), uint64(0), none}, "pause"},
-		{"Resume", []any{uint64(0)}, "pause"},
-		{"ForgetCluster", []any{uint64(0)}, "voter"},
-		{"Apply", []any{[]byte("x"), uint64(0), none}, "apply"},
-		{"ApplyConfiguration", []any{[]byte("x"), uint64(0), none}, "apply"},
-		{"ConfigHistory", []any{uint64(0)}, "apply"},
-		{"Join", []any{"192.0.2.1", uint64(0), none}, "apply"},
-	}
-}
-
-// TestWithoutPolkitOnlyRootMay checks that an unprivileged caller can read everything and change
-// nothing.
-func TestWithoutPolkitOnlyRootMay(t *testing.T) {
-	bus, server := unprivileged(t)
-	conn := bus.Connect(t)
-	server.agent.setHook(func(call string, _ any) {
-		if call != "History" {
-			t.Errorf("the agent was called: %s", call)
-		}
-	})
-	for _, row := range changing() {
-		_, name, text := ask(t, conn, RootPath, ManagerInterface+"."+row.member, row.arguments...)
-		if name != standardErrors+"AccessDenied" || !strings.Contains(text, "only root is authorized") {
-			t.Errorf("%s gave %s: %s", row.member, name, text)
-		}
-	}
-	for _, member := range []string{"GetStatus", "ListNodes", "ListRegistrations", "ListOperations", "ListMembers"} {
-		if _, name, text := ask(t, conn, RootPath, ManagerInterface+"."+member, uint64(0)); name != "" {
-			t.Errorf("%s gave %s: %s", member, name, text)
-		}
-	}
-	if _, name, _ := ask(t, conn, RootPath, ManagerInterface+".History", uint32(0), uint64(0)); name != "" {
-		t.Errorf("History gave %s", name)
-	}
-}
-
 // TestPolkitAllows checks action and details of each request, and that the call is performed.
 func TestPolkitAllows(t *testing.T) {
 	bus, _ := unprivileged(t)
 	polkit := startPolkit(t, bus, func(string, uint32) (bool, bool) { return true, false })
 	conn := bus.Connect(t)
-	registered := false
 	for _, row := range changing() {
+		conn = bus.Connect(t) // a connection keeps its grants
 		_, name, text := ask(t, conn, RootPath, ManagerInterface+"."+row.member, row.arguments...)
 		if name == standardErrors+"AccessDenied" {
 			t.Errorf("%s gave %s: %s", row.member, name, text)
 		}
-		if row.action == "register" && registered {
-			continue // polkit is asked once for a connection
-		}
-		registered = true
 		want := "org.cssc.agent1." + row.action + " system-bus-name " + conn.Names()[0] + " "
 		if got := receive(t, "a request to polkit", polkit.requests); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: polkit got %q, want %q", row.member, got, want)

@@ -200,68 +200,14 @@ func (s *session) prepareAndRun(ctx context.Context, p *callerQueue, c *call) {
 
 		return
 	}
-	if prepared.isSlow {
-		speed := slowOfOthers
-		if s.identify(ctx, p) == nil && s.server.privileged(p.identity.uid) {
-			speed = slowOfRoot
-		}
-		s.callQueue.postpone(p, c, &prepared, speed)
-
-		return
-	}
-	if prepared.action == "" {
-		s.execute(ctx, p, c, &prepared)
-
-		return
-	}
-	if err = s.identify(ctx, p); err != nil {
-		s.answer(c, nil, err)
-
-		return
-	}
-	if s.server.privileged(p.identity.uid) || prepared.action == actionRegister && p.identity.mayRegister {
-		s.execute(ctx, p, c, &prepared)
-
-		return
-	}
-	if err = s.callQueue.beginAuthorizing(p); err != nil {
-		s.answer(c, nil, err)
-
-		return
-	}
-	s.group.Go(func() { s.authorize(ctx, p, c, &prepared) })
-}
-
-// authorize asks polkit, which may wait for the user's password. If the call is allowed and the
-// client still connected, it is queued again.
-func (s *session) authorize(ctx context.Context, p *callerQueue, c *call, prepared *preparedCall) {
-	defer s.callQueue.endAuthorizing(p)
-	callCtx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	s.cancelOnDisconnect(callCtx, p, cancel)
-	err := s.authority.allowed(callCtx, authorizationRequest{
-		name:        p.name,
-		action:      prepared.action,
-		details:     prepared.details,
-		interactive: c.interactive(),
-		id:          fmt.Sprintf("cssc%s-%d", p.name, c.serial),
-	})
-	if err != nil {
-		s.answer(c, nil, err)
-
-		return
-	}
-	s.callQueue.grant(p, c, prepared)
+	s.admit(ctx, p, c, &prepared)
 }
 
 // execute runs an authorized call and sends the reply.
 func (s *session) execute(ctx context.Context, p *callerQueue, c *call, prepared *preparedCall) {
-	if prepared.action == actionRegister && !p.identity.mayRegister {
-		p.identity.mayRegister = true
-		s.server.watchClients(c.client())
-	}
 	runCtx, cancel := context.WithTimeout(withCaller(ctx, s, p), methodTimeout(c.member))
 	defer cancel()
+	s.noteAllowed(runCtx, p, c, prepared)
 	if prepared.isSlow && c.wantsReply() { // a client that gives up on a lost node must not hold up the next slow call
 		s.cancelOnDisconnect(runCtx, p, cancel)
 	}
@@ -321,6 +267,15 @@ type callerKey struct{}
 
 func withCaller(ctx context.Context, s *session, p *callerQueue) context.Context {
 	return context.WithValue(ctx, callerKey{}, caller{session: s, queue: p})
+}
+
+// callerIdentity returns the identity of the connection whose call runs.
+func callerIdentity(ctx context.Context) *identity {
+	if current, found := ctx.Value(callerKey{}).(caller); found {
+		return &current.queue.identity
+	}
+
+	return &identity{}
 }
 
 // callerUnit returns the systemd unit of the caller, or "" if it is unknown.

@@ -262,6 +262,7 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 	result := value[string](properties, "Result")
 	exit := stamp(properties, "ExecMainExitTimestampMonotonic")
 	stopped := exit > s.activeExit && s.inactiveExit <= s.activeExit
+	isOneshot := value[string](properties, "Type") == "oneshot"
 	switch {
 	case s.activeState == "failed":
 		if stopped && isStopResult(result) && !s.reachedRuntimeLimit(properties) {
@@ -269,9 +270,9 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 		}
 
 		return levels.OutcomeFailed, firstNonEmpty(resultText(properties, s), "failed")
-	case unitType(unit) != "service" || addressunit.Is(unit) || stopped || exit == 0 || result != "success":
+	case unitType(unit) != "service" || addressunit.Is(unit) && isOneshot || stopped || exit == 0 || result != "success":
 		return levels.OutcomeDone, "stopped on request"
-	case value[string](properties, "Type") == "oneshot" || len(s.triggeredBy) > 0:
+	case isOneshot || len(s.triggeredBy) > 0:
 		return levels.OutcomeWaiting, ""
 	default:
 		how := "exited with status"

@@ -47,7 +47,9 @@ func GenerateAddresses(addresses []Address) map[string]string {
 	return out
 }
 
-// GenerateEarly returns no files.
-//
-// Deprecated: [GenerateAddresses] renders all files of the addresses.
-func GenerateEarly() map[string]string { return map[string]string{} }
+// GenerateEarly renders what makes cssc-address-early.service active with the agent. That unit does nothing, but others may name it.
+func GenerateEarly() map[string]string {
+	return map[string]string{
+		agentUnit + ".d/50-cssc-address-early.conf": "# Made by cssc-generator.\n[Unit]\nWants=" + unitPrefix + "address-early.service\n",
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -27,9 +28,11 @@ func (d *Driver) lostAddresses(ctx context.Context, s *session, units []string) 
 	if len(units) == 0 {
 		return nil, nil
 	}
-	isHolding, err := d.awaitHolder(ctx, s)
-	if err != nil {
-		return nil, err
+	isHolding, err := true, error(nil)
+	if slices.ContainsFunc(units, hasRequest) {
+		if isHolding, err = d.awaitHolder(ctx, s); err != nil {
+			return nil, err
+		}
 	}
 	if isHolding {
 		units = slices.DeleteFunc(units, hasRequest)
@@ -39,7 +42,7 @@ func (d *Driver) lostAddresses(ctx context.Context, s *session, units []string) 
 	for _, unit := range sortedUnits(states) {
 		member := levels.Member{Unit: unit, Outcome: levels.OutcomeFailed}
 		switch st := states[unit]; {
-		case st.subState != "exited" || st.job != 0: // it starts or stops, or has a process of its own as in version 0.2
+		case st.subState != "exited" || st.job != 0: // it starts or stops, or has a process of its own
 			continue
 		case !isHolding:
 			member.Reason = addressunit.Holder + " is not running, so the address has expired; see: systemctl status " + addressunit.Holder
@@ -59,6 +62,13 @@ func hasRequest(unit string) bool {
 	_, err := os.Stat(addressunit.RequestPath(addressunit.RunDir, ip))
 
 	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// hasOwnProcess reports whether the unit of an address is active, as its RuntimeDirectory= shows, and needs no holder.
+func hasOwnProcess(unit string) bool {
+	ip, _ := addressunit.Parse(unit)
+
+	return exists(filepath.Dir(addressunit.RequestPath(addressunit.RunDir, ip))) && !hasRequest(unit)
 }
 
 // awaitHolder reports whether the holder runs. If it ran at the last reading, it gets holderTimeout for a restart.

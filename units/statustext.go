@@ -47,7 +47,7 @@ func (w *statusWatch) set(path dbus.ObjectPath, text string, watch bool) bool {
 }
 
 // StatusTexts returns what those of the services that are active have reported by STATUS=, see sd_notify(3). From the first call
-// on, Changed also receives when one of them reports another text. The holder of the addresses reports for their units.
+// on, Changed also receives when one of them reports another text. The holder of the addresses reports for those without a process.
 func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string]string, error) {
 	s, err := d.link.session(ctx)
 	if err != nil {
@@ -55,7 +55,8 @@ func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string
 	}
 	texts := map[string]string{}
 	if slices.ContainsFunc(services, addressunit.Is) {
-		services = append(slices.DeleteFunc(slices.Clone(services), addressunit.Is), addressunit.Holder)
+		isHeld := func(unit string) bool { return addressunit.Is(unit) && !hasOwnProcess(unit) }
+		services = append(slices.DeleteFunc(slices.Clone(services), isHeld), addressunit.Holder)
 	}
 	for _, service := range services {
 		path := dbus.ObjectPath(busPath(service))

@@ -21,6 +21,9 @@ const resetTimeout = time.Second
 // release removes an address and resets its TCP connections. They could never continue, but a server that stops gracefully would
 // wait for them. The first pass still reaches the clients; the second one ends the connections that were opened meanwhile.
 func (k *kernel) release(ip netip.Addr, link int) error {
+	if !k.resetsConnections {
+		return k.remove(ip, link)
+	}
 	entries, _ := address.Find(ip)
 	if slices.ContainsFunc(entries, func(e address.Entry) bool { return e.LinkIndex != link || !e.IsSingle() }) {
 		return k.remove(ip, link) // the node keeps the address in another entry

@@ -4,10 +4,12 @@
 //	cssc-address --start [OPTIONS] IP/LENGTH   request an address from the holder, and wait until it is added
 //	cssc-address --stop IP                     withdraw the request and remove the address
 //	cssc-address [OPTIONS] IP/LENGTH           keep one address without the holder, until SIGTERM
+//	cssc-address --detach [IP]                 move all addresses, or that of the calling unit, from the holder to such a process
 //
 // An address has a lifetime of one second in the kernel, which the holder renews four times a second
 // while the lease lasts. If the holder does not run, the kernel removes the address before the lease
-// ends. Each cssc-address@IP.service runs --start and --stop, and has no process in between.
+// ends. Each cssc-address@IP.service runs --start and --stop, and has no process in between, unless
+// cssc-generator gives it one.
 //
 // holder.go and conflict.go decide for one address, on one goroutine. server.go runs one such goroutine for each request,
 // and request.go has the file and the commands by which a unit makes its request. host.go and kernel.go are the access to

@@ -29,8 +29,9 @@ type systemHost struct {
 	kernel  *kernel
 	record  *lease.Follower
 	timer   *lease.Timer
-	// end ends the work on the address.
-	end context.CancelFunc
+	// end ends the work on the address, and isEnding reports that it was ended.
+	end      context.CancelFunc
+	isEnding func() bool
 	// wokeAt is the time at which the last wait was due. Addresses that begin together share their first view of the kernel, too.
 	wokeAt int64
 	// link is the interface of the address, or 0 if it must be found again. heldOn is the one to which the address was added, or 0.
@@ -63,6 +64,7 @@ func (k *kernel) withHost(ctx context.Context, r request, unit unitPort, work fu
 	s := &systemHost{
 		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, record: record, timer: timer,
 		request: r, end: cancel, wokeAt: k.clock.Now() - int64(retryInterval), link: r.Link, heldOn: r.Link,
+		isEnding: func() bool { return ctx.Err() != nil },
 	}
 	defer s.leave()
 	s.lock()
@@ -191,6 +193,9 @@ func (s *systemHost) remove() error {
 		return address.Remove(s.address.IP.Addr()) // a killed process may have left it
 	}
 	s.heldOn = 0
+	if s.isEnding() {
+		return s.kernel.release(s.address.IP.Addr(), link)
+	}
 
 	return s.kernel.remove(s.address.IP.Addr(), link)
 }

@@ -24,6 +24,8 @@ const routeMetric = 4096
 type kernel struct {
 	clock   lease.Clock
 	packets socketTable
+	// resetsConnections makes release reset the TCP connections to an address.
+	resetsConnections bool
 
 	mu sync.Mutex
 	// socket carries the changes. Package netlink would allocate 64 KiB for each reply.

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -30,7 +31,8 @@ func main() { os.Exit(run(context.Background(), os.Args[1:], os.Stdout, os.Stder
 type command struct {
 	request
 
-	serve, start, stop, probe, early bool
+	serve, start, stop, probe, detach, early bool
+	readyFD                                  int
 }
 
 // run executes one command line and returns the exit status.
@@ -46,6 +48,8 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	flags.BoolVar(&c.start, "start", false, "request the address from cssc-address.service and wait until it is added")
 	flags.BoolVar(&c.stop, "stop", false, "withdraw the request and remove the address")
 	flags.BoolVar(&c.probe, "probe", false, "find out whether the address is in use, and change nothing")
+	flags.BoolVar(&c.detach, "detach", false, "give each address a process of its own, before a downgrade to version 0.2")
+	flags.IntVar(&c.readyFD, "ready-fd", 0, "file descriptor that receives a line when the address is added")
 	flags.BoolVar(&c.early, "early", false, "deprecated: wait for SIGTERM")
 	show := flags.Bool("version", false, "print the version and exit")
 	err := flags.Parse(args)
@@ -85,14 +89,15 @@ func (c *command) check(args []string) error {
 	if c.Role == fallbackRole {
 		c.Role, c.Fallback = "vice", true
 	}
+	modes := slices.DeleteFunc([]bool{c.serve, c.start, c.stop, c.probe, c.detach}, func(isSet bool) bool { return !isSet })
 	switch {
-	case c.start && c.stop, c.probe && (c.start || c.stop), c.serve && (c.start || c.stop || c.probe || len(args) > 0):
-		return errors.New("want only one of --serve, --start, --stop and --probe, and no address with --serve")
-	case c.serve, c.early:
+	case len(modes) > 1, c.serve && len(args) > 0:
+		return errors.New("want only one of --serve, --start, --stop, --probe and --detach, and no address with --serve")
+	case c.serve, c.early, c.detach && len(args) == 0:
 		return nil
 	case c.Role != "master" && c.Role != "vice":
 		return fmt.Errorf("want the role master or vice, got %q", c.Role)
-	case c.stop: // only the name of the unit remains after the address has left the configuration
+	case c.stop, c.detach: // only the name of the unit remains after the address has left the configuration
 		ip, err := netip.ParseAddr(strings.Join(args, " "))
 		if c.IP = netip.PrefixFrom(ip, ip.BitLen()); err != nil {
 			return fmt.Errorf("want one address, like 192.0.2.100, got %q", args)
@@ -108,15 +113,22 @@ func (c *command) check(args []string) error {
 }
 
 func (c *command) execute(ctx context.Context) error {
-	if c.start {
+	switch {
+	case c.start:
 		c.InvocationLink = invocationPrefix + addressunit.Name(c.IP.Addr())
 
 		return start(ctx, addressunit.RunDir, c.request)
+	case c.detach && c.IP.IsValid():
+		return detach(ctx, addressunit.RunDir, c.IP.Addr(), spawnMain)
+	case c.detach:
+		return detachAll(ctx)
 	}
 	k, err := openKernel()
 	if err != nil {
 		return err
 	}
+	connections := os.Getenv(addressunit.ConnectionsVariable)
+	k.resetsConnections = connections == "reset" || c.stop && connections != "keep"
 	if c.stop {
 		return stop(addressunit.RunDir, c.IP.Addr(), k.release)
 	}
@@ -136,7 +148,15 @@ func (c *command) execute(ctx context.Context) error {
 	}
 	go keepAlive(k, func() string { return "" })
 
-	return k.hold(ctx, c.request, unitPort{
-		onReady: func() { notify(daemon.SdNotifyReady) }, onReport: func(problem string) { notify("STATUS=" + problem) },
-	})
+	return k.hold(ctx, c.request, unitPort{onReady: c.reportReady, onReport: func(problem string) { notify("STATUS=" + problem) }})
+}
+
+func (c *command) reportReady() {
+	if c.readyFD == 0 {
+		notify(daemon.SdNotifyReady)
+
+		return
+	}
+	_, _ = syscall.Write(c.readyFD, []byte("\n"))
+	_ = syscall.Close(c.readyFD)
 }

@@ -43,6 +43,8 @@ type request struct {
 
 	// Link is the index of the interface, recorded before the address is added to it.
 	Link int `json:",omitempty"`
+	// IsDetached reports that a process of the unit keeps the address now.
+	IsDetached bool `json:",omitempty"`
 	// Failure says why the holder has given the address up.
 	Failure string `json:",omitempty"`
 }

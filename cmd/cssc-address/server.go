@@ -153,7 +153,7 @@ func (s *server) work(ctx context.Context, ip netip.Addr, client io.WriteCloser)
 	}
 	defer func() { _ = file.Close() }()
 	r, err := file.read()
-	if r.hasOutlivedUnit() {
+	if r.hasOutlivedUnit() || r.IsDetached {
 		return
 	}
 	if err == nil && r.Failure == "" {

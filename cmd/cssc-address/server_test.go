@@ -246,3 +246,23 @@ func TestWrongCommandLines(t *testing.T) {
 		}
 	}
 }
+
+// TestDetachLeavesTheAddress checks that the holder ends its work without a removal, and only after the new process has started.
+func TestDetachLeavesTheAddress(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t)
+	s.run()
+	held := s.startAndAdd()
+	if err := detach(t.Context(), s.dir, s.ip(), func(request) error { return io.EOF }); err == nil || !held.file.lock() {
+		t.Errorf("without a process: got %v, want an error and the request", err)
+	}
+	if err := detach(t.Context(), s.dir, s.ip(), func(request) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	if cause := <-held.ended; !errors.Is(cause, errReplaced) {
+		t.Errorf("the task has ended with %v", cause)
+	}
+	if link, err := s.stop(); link != 0 || err != nil {
+		t.Errorf("the stop command: interface %d, %v", link, err)
+	}
+}

@@ -88,15 +88,20 @@ func run(args []string, root string, warn io.Writer) int {
 	maps.Copy(generated.Files, services)
 	maps.Copy(generated.Files, units.RoleConditions(root, installed))
 	maps.Copy(generated.Files, units.GenerateAddresses(addresses))
+	processes, unneeded := installed.GenerateAddressProcesses(addresses)
+	maps.Copy(generated.Files, processes)
 	maps.Copy(generated.Files, units.GenerateResources(resources))
 	maps.Copy(generated.Files, units.GenerateWaits(awaitedChecks(loaded)))
+	if len(addresses) > 0 && !loaded.ClusterOfOne() {
+		maps.Copy(generated.Files, units.GenerateEarly())
+	}
 	if activeconfig.NeedsGuard(&loaded) {
 		maps.Copy(generated.Files, units.GenerateGuard(ranges, installed, loaded.Mastership.Lease))
 	}
 	if usesWatchdog(root, &loaded) {
 		generated.Files[units.GuardDeviceDropIn] = units.GenerateGuardDevice()
 	}
-	err := errors.Join(writeMasks(args[1], masks), writeFiles(args[0], generated.Files))
+	err := errors.Join(writeMasks(args[1], append(masks, unneeded...)), writeFiles(args[0], generated.Files))
 	if err == nil && valid { // last, because it vouches for the others
 		err = write(filepath.Join(args[0], activeconfig.Marker(&loaded)), markerText)
 	}

@@ -4,6 +4,7 @@ package addressunit
 import (
 	"maps"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -16,6 +17,10 @@ const (
 
 	// RunDir contains the holder's socket, and the RuntimeDirectory= of each unit with its request.
 	RunDir = "/run/cssc-address"
+	// DetachMarker makes cssc-generator give every address a process of its own. The agent removes it when it starts.
+	DetachMarker = RunDir + "/detached"
+	// ConnectionsVariable is "reset" or "keep": what the stop of a unit does to the TCP connections to its address.
+	ConnectionsVariable = "CSSC_CONNECTIONS"
 	// ExitInUse is the exit status of "cssc-address --probe" for an address that a machine has.
 	ExitInUse = 3
 
@@ -50,6 +55,21 @@ func Is(unit string) bool {
 
 // RequestPath returns the file below dir with which an active unit requests its address.
 func RequestPath(dir string, ip netip.Addr) string { return filepath.Join(dir, ip.String(), "request") }
+
+// Requested returns the addresses that have a request below dir.
+func Requested(dir string) []netip.Addr {
+	var all []netip.Addr
+	entries, _ := os.ReadDir(dir) // no directory, no request
+	for _, entry := range entries {
+		if ip, err := netip.ParseAddr(entry.Name()); err == nil {
+			if _, err := os.Stat(RequestPath(dir, ip)); err == nil {
+				all = append(all, ip)
+			}
+		}
+	}
+
+	return all
+}
 
 // Status returns the status text of the holder. A change of the number of requests makes the agent check the units.
 func Status(requests int, problems map[netip.Addr]string) string {

@@ -4,7 +4,6 @@
 
 if has_systemd; then
 	works
-	stop_obsolete
 	systemctl daemon-reload || true
 	tell_logind
 	# An upgrade restarts the guard first, so that one of the two always knows the lease.

@@ -1,0 +1,122 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
+)
+
+// detachAll gives each address of the node a process of its own and stops the holder, as version 0.2 needs it. No unit restarts,
+// because that would remove the address and restart the units that require it.
+func detachAll(ctx context.Context) error {
+	if _, err := os.Stat(addressunit.RunDir); errors.Is(err, os.ErrNotExist) {
+		return nil // no holder has run
+	}
+	if err := os.WriteFile(addressunit.DetachMarker, nil, 0o644); err != nil {
+		return err
+	}
+	err := systemctl(ctx, "daemon-reload")
+	for _, ip := range addressunit.Requested(addressunit.RunDir) { // one at a time, so that the holder keeps its CPU time
+		if err == nil {
+			err = reloadToDetach(ctx, ip)
+		}
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(addressunit.DetachMarker), systemctl(ctx, "daemon-reload"))
+	}
+	if err := systemctl(ctx, "daemon-reload"); err != nil { // without requests, the generator masks the holder
+		return err
+	}
+	_ = systemctl(ctx, "stop", addressunit.Holder) // it holds nothing
+	_ = systemctl(ctx, "reset-failed", addressunit.Holder)
+
+	return nil
+}
+
+// reloadToDetach lets the unit of an address run detach.
+func reloadToDetach(ctx context.Context, ip netip.Addr) error {
+	unit := addressunit.Name(ip)
+	err := systemctl(ctx, "reload", unit)
+	file, openErr := openRequest(addressunit.RunDir, ip)
+	if errors.Is(openErr, os.ErrNotExist) {
+		return nil
+	}
+	defer func() { _ = file.Close() }()
+	if r, _ := file.read(); r.hasOutlivedUnit() {
+		return os.Remove(file.Name())
+	}
+
+	return errors.Join(fmt.Errorf("%s did not get a process of its own; remove its drop-ins that need a oneshot service or reset "+
+		"ExecReload=, see: systemctl cat %[1]s", unit), err)
+}
+
+func systemctl(ctx context.Context, args ...string) error {
+	if output, err := exec.CommandContext(ctx, "systemctl", args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("systemctl %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(string(output)))
+	}
+
+	return nil
+}
+
+// detach moves an address from the holder to a new process, which spawn starts. Both renew the address for a moment.
+func detach(ctx context.Context, dir string, ip netip.Addr, spawn func(request) error) error {
+	file, err := openRequest(dir, ip)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil // the unit has a process already
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	r, err := file.read()
+	if err == nil {
+		err = spawn(r)
+	}
+	if err == nil {
+		err = file.add(request{IsDetached: true})
+	}
+	if err != nil {
+		return fmt.Errorf("move the address to a process of its own: %w", err)
+	}
+	// The holder removes the address of a withdrawn request, but not that of a repeated one. A holder that is down removes nothing.
+	_, _ = askHolder(ctx, dir, ip)
+
+	return os.Remove(file.Name())
+}
+
+// spawnMain starts a process that keeps the address, waits until it does, and makes it the main process of the unit.
+func spawnMain(r request) error {
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	ready, childEnd, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = ready.Close() }()
+	role := r.Role
+	if r.Fallback {
+		role = fallbackRole
+	}
+	child, err := os.StartProcess(program, []string{
+		program, "--ready-fd=3", "--force=" + strconv.FormatBool(r.Force), "--role=" + role, "--record=" + r.Record, "--interface=" + r.Interface,
+		r.IP.String(),
+	}, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr, childEnd}})
+	if err = errors.Join(err, childEnd.Close()); err != nil {
+		return err
+	}
+	if _, err := ready.Read(make([]byte, 1)); err != nil {
+		return errors.New("the process has exited")
+	}
+	notify("MAINPID=" + strconv.Itoa(child.Pid))
+
+	return nil
+}

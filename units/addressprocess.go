@@ -1,0 +1,139 @@
+package units
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/coreos/go-systemd/v22/unit"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
+)
+
+// processDropIn sorts before the drop-ins of administrators, so that theirs override it.
+const processDropIn = "0-cssc-address-process.conf"
+
+// processSettings turns the oneshot unit of an address into a service whose main process keeps the address.
+const processSettings = `# Made by cssc-generator: this address has a process of its own, see cssc-address(8).
+[Service]
+Type=notify
+RemainAfterExit=no
+ExecStart=
+ExecStart=/usr/sbin/cssc-address $OPTIONS --role=${ROLE} --interface=${INTERFACE} ${ADDRESS}
+Environment=` + addressunit.ConnectionsVariable + `=reset
+WatchdogSec=2s
+WatchdogSignal=SIGKILL
+MemorySwapMax=0
+LimitMEMLOCK=infinity
+CapabilityBoundingSet=CAP_NET_RAW
+RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK AF_PACKET
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+LockPersonality=yes
+MemoryDenyWriteExecute=yes
+SystemCallArchitectures=native
+SystemCallErrorNumber=EPERM
+SystemCallFilter=~@clock @cpu-emulation @debug @module @mount @obsolete @raw-io @reboot @swap
+`
+
+// detachSettings lets a reload give a process to a unit that is already active.
+const detachSettings = "ExecReload=/usr/sbin/cssc-address --detach %i\n"
+
+// processKey matches the settings that supervise, schedule or place a running process.
+var processKey = regexp.MustCompile(`^(Type|Restart|RemainAfterExit|Watchdog.*|RuntimeMaxSec|Nice|CPU.*|IO.*|NUMA.*|Allowed.*|` +
+	`Memory(Min|Low|High|Max|Limit|SwapMax)|OOM.*|Limit.*|Slice|TimerSlackNSec|NetworkNamespacePath)$`)
+
+// addressForm is what the administrator's files require of the unit of an address.
+type addressForm int
+
+const (
+	anyForm addressForm = iota
+	// processForm is a service with a main process.
+	processForm
+	// writtenForm must stay as it is written: the files need a oneshot service, or replace the whole unit.
+	writtenForm
+)
+
+// GenerateAddressProcesses renders the drop-ins that give addresses a process of their own: those whose drop-ins expect one, and
+// all after "cssc-address --detach". The keys are paths as in [Generated]. masks are the units that are not needed any more.
+func (i *Installed) GenerateAddressProcesses(addresses []Address) (files map[string]string, masks []string) {
+	files = map[string]string{}
+	isDetached := exists(filepath.Join(i.tree.root, addressunit.DetachMarker))
+	needsHolder := !isDetached || len(addressunit.Requested(filepath.Join(i.tree.root, addressunit.RunDir))) > 0
+	for _, a := range addresses {
+		switch form := i.tree.addressForm(a.Unit); {
+		case form == writtenForm:
+			needsHolder = true
+		case isDetached:
+			files[a.Unit+".d/"+processDropIn] = processSettings + detachSettings
+		case form == processForm:
+			files[a.Unit+".d/"+processDropIn] = processSettings
+		}
+	}
+	if !needsHolder { // a drop-in cannot remove Upholds=
+		masks = []string{addressunit.Holder}
+	}
+
+	return files, masks
+}
+
+func (t *tree) addressForm(name string) addressForm {
+	if path, ok := t.path(name); !ok || !strings.HasSuffix(filepath.Dir(path), "/lib/systemd/system") {
+		return writtenForm
+	}
+	form, commands := anyForm, []string{""} // that of the template
+	for _, path := range t.unitPaths(name)[1:] {
+		for _, option := range t.read(path) {
+			switch {
+			case option.Section != "Service":
+			case option.Name == "Type" && option.Value == "oneshot":
+				return writtenForm
+			case option.Name == "ExecStart" && option.Value == "":
+				commands = nil
+			case option.Name == "ExecStart":
+				form, commands = processForm, append(commands, option.Value)
+			case expectsProcess(option):
+				form = processForm
+			}
+		}
+	}
+	if len(commands) > 1 || slices.ContainsFunc(commands, t.requestsAddress) {
+		return writtenForm
+	}
+
+	return form
+}
+
+func expectsProcess(option *unit.UnitOption) bool {
+	return processKey.MatchString(option.Name) || strings.Contains(option.Value, "MAINPID")
+}
+
+// requestsAddress reports whether a command, or a script that it names, runs "cssc-address --start".
+func (t *tree) requestsAddress(command string) bool {
+	text := command
+	for word := range strings.FieldsSeq(command) {
+		if path := strings.Trim(word, `-@+!:"'`); filepath.IsAbs(path) {
+			text += "\n" + readScript(filepath.Join(t.root, path))
+		}
+	}
+
+	return startOption.MatchString(text)
+}
+
+var startOption = regexp.MustCompile(`\s--?start\b`)
+
+// readScript returns the text of a file, or "" if it is no text.
+func readScript(path string) string {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxUnitFileSize {
+		return ""
+	}
+	text, _ := os.ReadFile(path)
+	if slices.Contains(text, 0) {
+		return ""
+	}
+
+	return string(text)
+}

@@ -1,0 +1,83 @@
+package units
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
+)
+
+const testAddressUnit = "cssc-address@192.0.2.100.service"
+
+func addressRoot(t *testing.T) string {
+	t.Helper()
+	root := t.TempDir()
+	writeBelow(t, root, "usr/lib/systemd/system/cssc-address@.service", "[Service]\nType=oneshot\nExecStart=/usr/sbin/cssc-address --start\n")
+
+	return root
+}
+
+func generateProcess(root string) (text string, masks []string) {
+	files, masks := Scan(root).GenerateAddressProcesses([]Address{{Unit: testAddressUnit}})
+
+	return files[testAddressUnit+".d/"+processDropIn], masks
+}
+
+// TestDropInsChooseTheFormOfAnAddress has drop-ins for versions 0.2 and 0.3, of the template and of the instance.
+func TestDropInsChooseTheFormOfAnAddress(t *testing.T) {
+	t.Parallel()
+	for lines, wantsProcess := range map[string]bool{
+		"":                                 false,
+		"Environment=OPTIONS=--force":      false,
+		"ExecStartPre=/bin/true":           false,
+		"ExecStartPost=/usr/bin/move-ip":   false,
+		"ProtectHome=yes":                  false,
+		"Restart=always":                   true,
+		"WatchdogSec=5s":                   true,
+		"CPUSchedulingPolicy=fifo":         true,
+		"ExecStartPost=renice -5 $MAINPID": true,
+		"ExecStart=\nExecStart=/usr/sbin/cssc-address --interface=eth1 ${ADDRESS}":   true,
+		"ExecStart=\nExecStart=/opt/keeps":                                           true,
+		"ExecStart=\nExecStart=/bin/sh /opt/requests\nNice=-5":                       false,
+		"ExecStart=\nExecStart=/usr/sbin/cssc-address --start ${ADDRESS}\nNice=-5":   false,
+		"ExecStart=/usr/bin/logger added\nNice=-5":                                   false,
+		"ExecStart=\nExecStart=/bin/true\nExecStart=/opt/keeps\nRestart=on-abnormal": false,
+		"Nice=-5\nType=oneshot":                                                      false,
+	} {
+		for _, name := range []string{"cssc-address@.service", testAddressUnit} {
+			root := addressRoot(t)
+			writeBelow(t, root, "opt/keeps", "exec cssc-address $ADDRESS\n")
+			writeBelow(t, root, "opt/requests", "cssc-address --start $ADDRESS\n")
+			writeBelow(t, root, "etc/systemd/system/"+name+".d/override.conf", "[Service]\n"+lines+"\n")
+			if text, masks := generateProcess(root); (text != "") != wantsProcess || len(masks) > 0 {
+				t.Errorf("%q for %s: want a process: %v, got the masks %v and:\n%s", lines, name, wantsProcess, masks, text)
+			}
+		}
+	}
+}
+
+// TestCopyOfTheAddressUnitStays checks the result of "systemctl edit --full", whose start command a drop-in would replace.
+func TestCopyOfTheAddressUnitStays(t *testing.T) {
+	t.Parallel()
+	root := addressRoot(t)
+	writeBelow(t, root, "etc/systemd/system/cssc-address@.service", "[Service]\nType=notify\nExecStart=/usr/sbin/cssc-address ${ADDRESS}\n")
+	writeBelow(t, root, "etc/systemd/system/cssc-address@.service.d/a.conf", "[Service]\nRestart=always\n")
+	if text, _ := generateProcess(root); text != "" {
+		t.Errorf("got:\n%s", text)
+	}
+}
+
+// TestHolderIsMaskedAfterItsLastAddress checks both steps of "cssc-address --detach".
+func TestHolderIsMaskedAfterItsLastAddress(t *testing.T) {
+	t.Parallel()
+	root := addressRoot(t)
+	writeBelow(t, root, addressunit.DetachMarker, "")
+	if text, masks := generateProcess(root); !strings.Contains(text, "--detach") || !slices.Equal(masks, []string{addressunit.Holder}) {
+		t.Errorf("without a request: got the masks %v and:\n%s", masks, text)
+	}
+	writeBelow(t, root, addressunit.RunDir+"/192.0.2.100/request", "{}")
+	if text, masks := generateProcess(root); !strings.Contains(text, "--detach") || len(masks) > 0 {
+		t.Errorf("with a request: got the masks %v and:\n%s", masks, text)
+	}
+}

@@ -202,4 +202,7 @@ func (c *common) setConfig(next *config.Config) {
 	if c.ports.Endpoints != nil {
 		c.ports.Endpoints.Listen(next.Endpoints.Listen)
 	}
+	if units, ok := c.ports.Units.(interface{ SetCompat(keys levels.Compat) }); ok {
+		units.SetCompat(next.Levels.Compat)
+	}
 }

@@ -74,6 +74,9 @@ func (p *probePart) strays() []string {
 // schedule begins a round if one is due, or else makes sure that a resync calls it again in time.
 func (p *probePart) schedule() {
 	resources := p.config.Load().Resources
+	if p.config.Load().Levels.Compat.Has(levels.CompatSkipProbes) {
+		resources = nil
+	}
 	prober, canProbe := p.ports.Units.(resourceProber)
 	if !canProbe || p.begun > p.ended {
 		return

@@ -84,6 +84,7 @@ func settingValues() map[string]string {
 	maps.Copy(values, mastershipValues())
 	maps.Copy(values, checkValues())
 	maps.Copy(values, alertValues())
+	maps.Copy(values, compatValues())
 	for _, sequence := range levels.Sequences() {
 		table := "sequence." + sequence.String()
 		values[table+".levels"] = `|3|6`
@@ -113,6 +114,22 @@ func mastershipValues() map[string]string {
 		"mastership.cease_after":          `|"1s"|"1400ms"`,
 		"mastership.kill_margin":          `|"150ms"|"400ms"`,
 		"mastership.stagger":              `|"60ms"|"400ms"`,
+	}
+}
+
+// compatValues keeps the keys off that give up a promise of the test.
+func compatValues() map[string]string {
+	return map[string]string{
+		"compat.recover_roles_only":   `|true`,
+		"compat.ignore_restart_loops": `|true`,
+		"compat.fail_clean_exits":     `|true`,
+		"compat.ignore_links":         `|true`,
+		"compat.ignore_failed_stops":  `|false`,
+		"compat.leave_processes":      `|false`,
+		"compat.skip_probes":          `|false`,
+		"compat.local_endpoints":      `|true`,
+		"compat.lenient_status_check": `|true`,
+		"compat.refuse_repeated_join": `|true`,
 	}
 }
 

@@ -22,6 +22,8 @@ type Config struct {
 	// OnMemberFailure says what follows if a member fails after its start. The entry of the vice applies to every node but the master.
 	OnMemberFailure map[Role]FailureAction `json:",omitempty"`
 	Recovery        RecoveryConfig         `json:",omitzero"`
+	// Compat lists the behaviors of earlier releases that this node keeps.
+	Compat Compat `json:",omitempty"`
 	// RegistrationTimeout bounds the wait of a level for its required components.
 	RegistrationTimeout time.Duration
 	// MaxRegistrations applies to the node, MaxRegistrationsPerClient to each connection.

@@ -44,10 +44,30 @@ func (f *localFault) isOfMaster() bool { return f.target.Group == RoleMaster.Str
 func (m *Machine) faults() []Fault {
 	var faults []Fault
 	for _, fault := range m.localFaults() {
-		faults = append(faults, fault.Fault)
+		if m.isPublished(&fault) {
+			faults = append(faults, fault.Fault)
+		}
 	}
 
 	return faults
+}
+
+// isPublished reports whether other nodes learn of the fault. With recover_roles_only, a failed member of a standby is only a doubt:
+// it prevents a move for a fault, but no switchover by an operator, and the vice keeps its role.
+func (m *Machine) isPublished(fault *localFault) bool {
+	return !m.recoversRolesOnly(fault) || fault.isOfMaster()
+}
+
+// recoversRolesOnly reports whether the fault is one that version 0.2 knew, and is handled as it was there.
+func (m *Machine) recoversRolesOnly(fault *localFault) bool {
+	isOfMember := fault.Kind == FaultUnit || fault.Kind == FaultComponent || fault.Kind == FaultStopped
+
+	return isOfMember && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
+}
+
+// isOnlyReported reports whether recover_roles_only excludes the fault from the recovery.
+func (m *Machine) isOnlyReported(fault *localFault) bool {
+	return m.recoversRolesOnly(fault) && (!m.state.Role.Leads() || fault.target.Group != m.state.Role.String())
 }
 
 // localFaults decides whether this node is fit. A unit is one fault however many of its checks fail, so that nodes can compare
@@ -62,7 +82,7 @@ func (m *Machine) localFaults() []localFault {
 		}
 	}
 	for _, member := range m.endedMembers() {
-		if fault, isFault := faultOf(&member); isFault {
+		if fault, isFault := faultOf(&member); isFault && !m.isOnlyReported(&fault) {
 			add(fault)
 		}
 	}
@@ -98,8 +118,10 @@ func faultOf(member *MemberView) (fault localFault, isFault bool) {
 func (m *Machine) withUnstarted(faults []localFault) []localFault {
 	for _, member := range m.endedMembers() {
 		if !member.Ended && !member.Optional {
-			fault := Fault{Kind: FaultUnit, Name: member.Unit, Text: member.Reason}
-			faults = append(slices.Clip(faults), localFault{Fault: fault, unit: member.Unit, target: member.Target})
+			fault := localFault{Fault: Fault{Kind: FaultUnit, Name: member.Unit, Text: member.Reason}, unit: member.Unit, target: member.Target}
+			if !m.isOnlyReported(&fault) {
+				faults = append(slices.Clip(faults), fault)
+			}
 		}
 	}
 
@@ -146,11 +168,7 @@ func (m *Machine) countDoubts() uint8 {
 			subjects = append(subjects, cmp.Or(check.Unit, " "+check.Name))
 		}
 	}
-	for _, member := range m.state.Ended {
-		if isOfAllRoles(member.Target) && member.Outcome != OutcomeFailed && !m.isOptional(member.Target, member.Unit) {
-			subjects = append(subjects, member.Unit)
-		}
-	}
+	subjects = append(subjects, m.doubtfulMembers()...)
 	for _, restart := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
 		if !restart.IsShaky {
 			continue
@@ -163,9 +181,25 @@ func (m *Machine) countDoubts() uint8 {
 		return 0
 	}
 	for _, fault := range m.localFaults() {
-		subjects = slices.DeleteFunc(subjects, func(subject string) bool { return subject == fault.unit })
+		subjects = slices.DeleteFunc(subjects, func(subject string) bool { return subject == fault.unit && m.isPublished(&fault) })
 	}
 	slices.Sort(subjects)
 
 	return uint8(min(len(slices.Compact(subjects)), maxFaults))
+}
+
+// doubtfulMembers returns the ended members that count against the node although they are no published faults.
+func (m *Machine) doubtfulMembers() (names []string) {
+	for _, member := range m.endedMembers() {
+		hasFailed := member.Outcome == OutcomeFailed
+		isInDoubt := !hasFailed && isOfAllRoles(member.Target)
+		if m.state.Config.Compat.Has(CompatRecoverRolesOnly) {
+			isInDoubt = hasFailed && member.Target.Group != RoleMaster.String()
+		}
+		if isInDoubt && !member.Optional {
+			names = append(names, member.Name())
+		}
+	}
+
+	return names
 }

@@ -57,6 +57,9 @@ func (m *Machine) restartTime(fault *localFault) (at Instant, canRestart bool) {
 		role.Leads() && !m.state.MasterKnown || fault.Kind == FaultMissing {
 		return 0, false
 	}
+	if m.recoversRolesOnly(fault) && m.failureAction(fault) != FailureRestart {
+		return 0, false
+	}
 	switch restart := m.restartOf(fault.unit); {
 	case restart == nil:
 		return 0, true

@@ -45,6 +45,8 @@ type View struct {
 	Checks   []CheckView  `json:"checks,omitempty"`
 	Faults   []Fault      `json:"faults,omitempty"`
 	Recovery RecoveryView `json:"-"`
+	// Compat lists the behaviors of earlier releases that this node keeps.
+	Compat Compat `json:"compat,omitempty"`
 }
 
 // Phase says what a run is doing. The zero value is unknown.

@@ -47,6 +47,8 @@ type Driver struct {
 	guardActive atomic.Value
 	// isHolderOverdue reports that the holder of the addresses did not run at the last reading.
 	isHolderOverdue atomic.Bool
+	// compat is nil until SetCompat is called.
+	compat atomic.Pointer[levels.Compat]
 	// changed has capacity 1, because several changes need one new reading. It is never closed.
 	changed chan struct{}
 	// reloads has capacity 1 and holds the newest state. It is never closed.
@@ -74,6 +76,15 @@ func NewDriver(options Options) *Driver {
 	})
 
 	return d
+}
+
+// SetCompat sets the behaviors of earlier releases that Stop and Ended keep.
+func (d *Driver) SetCompat(keys levels.Compat) { d.compat.Store(&keys) }
+
+func (d *Driver) keeps(key levels.CompatKey) bool {
+	keys := d.compat.Load()
+
+	return keys != nil && keys.Has(key)
 }
 
 // Run keeps the driver connected until ctx ends. Then it returns nil.

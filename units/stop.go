@@ -36,7 +36,9 @@ func (d *Driver) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Me
 	w := d.newTask("stop", target, action.Units)
 	defer d.endTask(w)
 	w.kill, w.progress = action.Kill, d.progressOf(action.Task)
-	stop := stopping{task: w, readTargets: d.readTargets, retainedFor: action.Keep, notKept: action.NotKept, cache: &d.memberCache}
+	stop := stopping{
+		task: w, readTargets: d.readTargets, retainedFor: action.Keep, notKept: action.NotKept, cache: &d.memberCache, keeps: d.keeps,
+	}
 
 	members, err := d.runAttempts(ctx, w, stop.attempt)
 	for _, p := range w.parts {
@@ -89,6 +91,7 @@ type stopping struct {
 	retainedFor []levels.Target
 	notKept     []string
 	cache       *memberCache
+	keeps       func(levels.CompatKey) bool
 	// isTargetUp reports whether the target was active before all its members were stopped.
 	isTargetUp bool
 }
@@ -186,6 +189,9 @@ func (w *stopping) hasStopped(ctx context.Context, s *session, unit string, st *
 // KillMode= and SendSIGKILL= can leave processes there. Those of other levels, such as the sessions of sshd, may run on every node.
 func (w *stopping) countsProcesses(unit string, st *state) bool {
 	isOfMaster := isMasterTarget(w.target) || w.target == "" && w.cache.isOfMaster(unit)
+	if w.keeps(levels.CompatLeaveProcesses) && !slices.Contains(w.notKept, unit) { // restart_on_demote promises an empty control group
+		isOfMaster = false
+	}
 
 	return st.activeState == "failed" || st.inactive() && (w.kill || isOfMaster && unitType(unit) == "service" && !isGeneratedMember(unit))
 }
@@ -260,7 +266,8 @@ func (w *stopping) finish(ctx context.Context, s *session, p *part, st *state, r
 		return
 	}
 	outcome, reason := classifyStop(st, result, why)
-	if st.activeState == "failed" && !w.kill && isMasterTarget(w.target) && s.hasFailedToUndo(ctx, p.unit) {
+	mustUndo := !w.kill && isMasterTarget(w.target) && !w.keeps(levels.CompatIgnoreFailedStops)
+	if st.activeState == "failed" && mustUndo && s.hasFailedToUndo(ctx, p.unit) {
 		outcome, reason = levels.OutcomeFailed, "its stop command failed, so what it has set up may remain; see: journalctl -u "+p.unit
 	}
 	w.finishPart(p, outcome, reason)

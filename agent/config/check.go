@@ -18,6 +18,7 @@ func (r *reader) check() {
 	r.checkMastership()
 	r.checkFences()
 	r.checkRequireStopped()
+	r.checkCompat()
 	r.checkTimes()
 	r.checkEndpoints()
 	r.checkAddresses()

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
@@ -109,7 +111,7 @@ func publicURL(text string) string {
 // also has a check for the interface of each address, unless a [[check]] of the node names that interface.
 func (c Config) NodeChecks() []HealthCheck {
 	checks := slices.DeleteFunc(slices.Clone(c.Checks), func(check HealthCheck) bool { return check.Unit == "" && !c.Levels.Eligible })
-	if !c.Levels.Eligible {
+	if !c.Levels.Eligible || c.Levels.Compat.Has(levels.CompatIgnoreLinks) {
 		return checks
 	}
 	for _, address := range c.Addresses {

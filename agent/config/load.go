@@ -26,7 +26,7 @@ const (
 	maxFiles    = 256
 )
 
-// Load reads dir/cssc.toml and dir/conf.d/*.toml. A missing file counts as empty. The error is
+// Load reads dir/compat.toml, dir/cssc.toml and dir/conf.d/*.toml. A missing file counts as empty. The error is
 // always an *InvalidError; the Config must then not be used.
 func Load(dir string) (Config, error) { return load(dir, hostName()) }
 
@@ -77,7 +77,7 @@ func newReader(problems []Problem, host levels.NodeID) *reader {
 func (r *reader) parse(names, texts []string) (Config, error) {
 	for i, name := range names {
 		r.file(name, texts[i])
-		if filepath.Base(name) == mainFile && i == 0 {
+		if filepath.Base(name) == mainFile && filepath.Base(filepath.Dir(name)) != "conf.d" {
 			r.config.Main = texts[i]
 		}
 	}
@@ -113,7 +113,7 @@ func digest(names, texts []string) string {
 }
 
 // readFiles returns the existing files in the order of their precedence. Unless main is nil, it
-// replaces the text of the first file.
+// replaces the text of cssc.toml.
 func readFiles(dir string, main *string) (names, texts []string, problems []Problem) {
 	candidates := []string{filepath.Join(dir, mainFile)}
 	entries, err := os.ReadDir(filepath.Join(dir, "conf.d")) // sorted by name
@@ -129,8 +129,8 @@ func readFiles(dir string, main *string) (names, texts []string, problems []Prob
 		problems = append(problems, Problem{File: filepath.Join(dir, "conf.d"), Text: fmt.Sprintf("contains more than %d files", maxFiles)})
 		candidates = candidates[:1]
 	}
-	for i, name := range candidates {
-		if i == 0 && main != nil {
+	for _, name := range append([]string{filepath.Join(dir, CompatFile)}, candidates...) {
+		if name == candidates[0] && main != nil {
 			names, texts = append(names, name), append(texts, *main)
 
 			continue

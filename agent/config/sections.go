@@ -73,6 +73,7 @@ func (r *reader) root(t *table) {
 	t.sub("shutdown", r.shutdown)
 	t.sub("limits", r.limits)
 	t.sub("endpoints", r.endpoints)
+	t.sub("compat", r.compat)
 	t.reportUnknownKeys()
 }
 

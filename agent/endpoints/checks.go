@@ -2,6 +2,7 @@ package endpoints
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -24,16 +25,30 @@ func check(path string, s *levels.Status, leased bool) checkResult {
 	case path == pathVice:
 		return whileServing(s, checkVice(s))
 	case path == pathReady:
-		return whileServing(s, checkNode(s))
+		return whileServing(s, checkNode(s, judged(s, levels.Init.String())))
 	default:
-		return checkNode(s)
+		return checkNode(s, &s.View)
 	}
+}
+
+// judged returns the view whose members decide the check for a group of targets. With local_endpoints, only the failed members of
+// that group count.
+func judged(s *levels.Status, group string) *levels.View {
+	if !s.Compat.Has(levels.CompatLocalEndpoints) {
+		return &s.View
+	}
+	view := s.View
+	view.EndedMembers = slices.DeleteFunc(slices.Clone(s.EndedMembers), func(member levels.MemberView) bool {
+		return member.Target.Group != group || member.Outcome != levels.OutcomeFailed
+	})
+
+	return &view
 }
 
 // whileServing turns a good result into a bad one unless the services of the master can be used.
 func whileServing(s *levels.Status, result checkResult) checkResult {
 	switch {
-	case !result.good, s.IsServing():
+	case !result.good, s.IsServing(), s.Compat.Has(levels.CompatLocalEndpoints):
 		return result
 	case s.Outage != "":
 		return checkResult{why: fmt.Sprintf("%s is %s, and the service is down: %s", s.Node, s.Role, s.Outage)}
@@ -47,7 +62,7 @@ func whileServing(s *levels.Status, result checkResult) checkResult {
 // checkMaster requires the lease, the role and ready services. During promote and demote the
 // master's services are not ready.
 func checkMaster(s *levels.Status, leased bool) checkResult {
-	switch failed := s.Impairment(); {
+	switch failed := judged(s, levels.RoleMaster.String()).Impairment(); {
 	case s.Role != levels.RoleMaster:
 		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.Role, masterText(s))}
 	case !leased:
@@ -63,7 +78,7 @@ func checkMaster(s *levels.Status, leased bool) checkResult {
 
 // checkVice requires the role, a known master and ready services.
 func checkVice(s *levels.Status) checkResult {
-	switch failed := s.Impairment(); {
+	switch failed := judged(s, levels.RoleVice.String()).Impairment(); {
 	case s.Role != levels.RoleVice:
 		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.Role, masterText(s))}
 	case s.Master == "":
@@ -78,12 +93,12 @@ func checkVice(s *levels.Status) checkResult {
 }
 
 // checkNode requires a complete init whose members run, and no shutdown. The roles and their services do not matter.
-func checkNode(s *levels.Status) checkResult {
+func checkNode(s *levels.Status, members *levels.View) checkResult {
 	if !s.Ready || s.State != levels.StateUp {
 		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.State, runningText(s))}
 	}
 
-	if failed := s.ImpairmentOf(isOfEveryNode); failed != "" {
+	if failed := members.ImpairmentOf(isOfEveryNode); failed != "" {
 		return checkResult{why: fmt.Sprintf("%s is not ready for service: %s", s.Node, failed)}
 	}
 

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -136,6 +137,9 @@ func (a *app) join(ctx context.Context, agent *connection, status *levels.Status
 	plan, err := agent.Join(ctx, dry)
 	if err != nil {
 		return prefixed(what, err)
+	}
+	if len(plan) == 0 && status.Compat.Has(levels.CompatRefuseRepeatedJoin) {
+		return fmt.Errorf("%s: %w: this node is a member of the cluster %s", what, levels.ErrRefused, printable(status.Cluster))
 	}
 	if len(plan) == 0 {
 		return a.showJoin(joinDocument{Node: status.Node, Cluster: status.Cluster, Generation: status.Generation}, false)

@@ -45,7 +45,7 @@ func (a *app) statusCommand() *cobra.Command {
 			if unasked != nil {
 				return unasked
 			}
-			if check && !diagnose.IsHealthy(status) {
+			if check && !passesCheck(status) {
 				return statusError(exitAttention)
 			}
 
@@ -101,6 +101,14 @@ func (a *app) nodeStatus(ctx context.Context, here *levels.Status, name string) 
 	}
 
 	return there, nil
+}
+
+func passesCheck(status *levels.Status) bool {
+	if status.Compat.Has(levels.CompatLenientStatusCheck) {
+		return diagnose.PassesLenientCheck(status)
+	}
+
+	return diagnose.IsHealthy(status)
 }
 
 func (a *app) showStatus(status *levels.Status, overview diagnose.Overview) error {

@@ -141,6 +141,7 @@ faults[]                                       object, optional
 faults[].kind                                  string
 faults[].name                                  string
 faults[].text                                  string, optional
+compat[]                                       string, optional
 version                                        string
 quorate                                        boolean
 lease_remaining_usec                           number

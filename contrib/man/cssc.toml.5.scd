@@ -6,6 +6,7 @@ cssc.toml - configuration of the cluster's agents
 
 # SYNOPSIS
 
+/etc/cssc/compat.toml++
 /etc/cssc/cssc.toml++
 /etc/cssc/conf.d/\*.toml
 
@@ -14,7 +15,7 @@ cssc.toml - configuration of the cluster's agents
 The agent *cssc-agent*(8), the generator of the level targets and *cssc verify* read
 these files. Without any file, the node is a cluster of one, named after the host.
 
-The main file is read first, then the files in conf.d in alphabetical order. Tables
+The files are read in the order above, those in conf.d alphabetically. Tables
 are merged key by key, and a later file wins; entries such as _[[node]]_, _[[service]]_ and _[[address]]_
 accumulate. The files must be identical on every node, except for the table _[local]_.
 
@@ -600,6 +601,47 @@ change.
 *exposed*
 	Must be true if *listen* is not a loopback address. Every host that reaches it gets answers,
 	without a password and unencrypted. Default: false.
+
+# [compat]
+
+Each key keeps one behavior of an earlier release; the default is false. An upgrade sets those of the previous release in
+compat.toml, with the defaults of other tables that have changed since. To get the current behavior, delete keys or the file on
+every node and run *cssc reload*. A node that joins later has no such file: copy it, or move the keys to cssc.toml.
+
+*recover_roles_only*
+	*on_member_failure* concerns only the units and components of the node's role, and _switchover_ restarts nothing. A failed unit
+	of a standby prevents only an automatic handover to it. Set after 0.1 and 0.2.
+
+*ignore_restart_loops*
+	A unit that systemd keeps restarting has not failed. Set after 0.1 and 0.2.
+
+*fail_clean_exits*
+	A service without Type= that exits with status 0 has failed, however early. Set after 0.2.
+
+*ignore_links*
+	The interface of an address is not checked. Set after 0.1 and 0.2.
+
+*ignore_failed_stops*
+	A oneshot service of the master counts as stopped although its ExecStop= has failed. The next master may then mount a file system
+	that is still mounted. Ignored with *require_stopped*. Set after 0.1 and 0.2.
+
+*leave_processes*
+	A demote leaves the processes that remain in the control group of a stopped service. Ignored with *require_stopped* and
+	*restart_on_demote*. Set after 0.1 and 0.2.
+
+*skip_probes*
+	A resource that runs outside its unit is neither found nor stopped. Ignored with *require_stopped*. Set after 0.1 and 0.2.
+
+*local_endpoints*
+	/vice and /ready do not depend on the master. Of the units, only failed ones count: those of the role for /master and /vice, and
+	those of init for /ready. Set after 0.1 and 0.2.
+
+*lenient_status_check*
+	*cssc status --check* ignores handovers, units that were stopped by hand or have failed on another node, and the lack of a
+	successor. Set after 0.1 and 0.2.
+
+*refuse_repeated_join*
+	*cssc join* on a member exits with status 4. Set after 0.2.
 
 # [local]
 

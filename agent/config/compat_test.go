@@ -1,0 +1,103 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// upgraded returns a directory as the upgrade from a release leaves it.
+func upgraded(t *testing.T, release, main string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range map[string]string{CompatFile: CompatText(release), mainFile: main} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	return dir
+}
+
+func loadUpgraded(t *testing.T, release, main string) Config {
+	t.Helper()
+	c, err := load(upgraded(t, release, main), "n1")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return c
+}
+
+func TestUpgradeSetsTheKeysOfItsRelease(t *testing.T) {
+	t.Parallel()
+	const main = "[[address]]\nip = \"192.0.2.100/24\"\n"
+	fresh := loadUpgraded(t, "none", main)
+	for _, release := range []string{"0.1", "0.2", "0.3"} {
+		c := loadUpgraded(t, release, main)
+		for _, entry := range compatKeys() {
+			if got, want := c.Levels.Compat.Has(entry.key), slices.Contains(entry.releases, release); got != want {
+				t.Errorf("after %s, %s is %v, want %v", release, entry.key, got, want)
+			}
+		}
+		if c.Hash != fresh.Hash || c.Main != main {
+			t.Errorf("after %s, hash and text are %s and %q, want %s and %q", release, c.Hash, c.Main, fresh.Hash, main)
+		}
+	}
+	c := loadUpgraded(t, "0.2", main)
+	if len(c.NodeChecks()) != 0 || len(fresh.NodeChecks()) != 1 {
+		t.Errorf("got the checks %v after 0.2 and %v without an upgrade, want a link only in the second", c.NodeChecks(), fresh.NodeChecks())
+	}
+	if got := c.Levels.OnMemberFailure; got[levels.RoleVice] != levels.FailureReport || got[levels.RoleMaster] != levels.FailureSwitchover {
+		t.Errorf("on_member_failure is %v, want the defaults of 0.2", got)
+	}
+}
+
+func TestMainFileOverridesTheUpgrade(t *testing.T) {
+	t.Parallel()
+	const main = "[role.vice]\non_member_failure = \"restart\"\n[compat]\nlocal_endpoints = false\n"
+	applied, err := Check(upgraded(t, "0.2", ""), main)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []Config{loadUpgraded(t, "0.2", main), applied} {
+		if keys := c.Levels.Compat; keys.Has(levels.CompatLocalEndpoints) || !keys.Has(levels.CompatIgnoreLinks) ||
+			c.Levels.OnMemberFailure[levels.RoleVice] != levels.FailureRestart || c.Main != main {
+			t.Errorf("got %v, %v and the text %q", keys, c.Levels.OnMemberFailure, c.Main)
+		}
+	}
+}
+
+func TestRequireStoppedOverridesKeysThatAssumeAStop(t *testing.T) {
+	t.Parallel()
+	keys := loadUpgraded(t, "0.2", "[mastership]\nrequire_stopped = true\n").Levels.Compat
+	for _, key := range []levels.CompatKey{levels.CompatIgnoreFailedStops, levels.CompatLeaveProcesses, levels.CompatSkipProbes} {
+		if keys.Has(key) {
+			t.Errorf("%s is in effect", key)
+		}
+	}
+	if !keys.Has(levels.CompatLocalEndpoints) {
+		t.Errorf("got %v, want the other keys", keys)
+	}
+}
+
+func TestManualNamesTheReleasesOfEachCompatKey(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../contrib/man/cssc.toml.5.scd")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, entry := range compatKeys() {
+		_, text, _ := strings.Cut(string(page), "\n*"+string(entry.key)+"*\n")
+		text, _, _ = strings.Cut(text, "\n\n")
+		last := len(entry.releases) - 1
+		want := "Set after " + strings.TrimPrefix(strings.Join(entry.releases[:last], ", ")+" and "+entry.releases[last], " and ") + "."
+		if !strings.HasSuffix(strings.Join(strings.Fields(text), " "), want) {
+			t.Errorf("cssc.toml(5) says of %s: %q; want it to end with %q", entry.key, text, want)
+		}
+	}
+}

@@ -1,0 +1,26 @@
+package levels
+
+import "slices"
+
+// CompatKey is a key of the table [compat]. It keeps one behavior of an earlier release; cssc.toml(5) describes each.
+type CompatKey string
+
+// The keys. Later versions add more.
+const (
+	CompatRecoverRolesOnly   CompatKey = "recover_roles_only"
+	CompatIgnoreRestartLoops CompatKey = "ignore_restart_loops"
+	CompatFailCleanExits     CompatKey = "fail_clean_exits"
+	CompatIgnoreLinks        CompatKey = "ignore_links"
+	CompatIgnoreFailedStops  CompatKey = "ignore_failed_stops"
+	CompatLeaveProcesses     CompatKey = "leave_processes"
+	CompatSkipProbes         CompatKey = "skip_probes"
+	CompatLocalEndpoints     CompatKey = "local_endpoints"
+	CompatLenientStatusCheck CompatKey = "lenient_status_check"
+	CompatRefuseRepeatedJoin CompatKey = "refuse_repeated_join"
+)
+
+// Compat lists the keys that are in effect, sorted.
+type Compat []CompatKey
+
+// Has reports whether the key is in effect.
+func (c Compat) Has(key CompatKey) bool { return slices.Contains(c, key) }

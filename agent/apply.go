@@ -65,7 +65,7 @@ func (a *Agent) ApplyConfiguration(ctx context.Context, request levels.ApplyRequ
 		return levels.ApplyResult{}, fmt.Errorf("apply: %w", err)
 	}
 	if request.DryRun && len(result.Plan) > 0 {
-		result.Plan = append(result.Plan, a.resourceWarnings(ctx, []byte(run.text))...)
+		result.Plan = append(result.Plan, a.resourceWarnings(ctx, &run.next, []byte(run.text))...)
 	}
 
 	return result, nil
@@ -324,7 +324,7 @@ func (r *applyRun) removeOldNodes(ctx context.Context, old []levels.NodeID) (err
 	case "", r.self():
 		err = r.removeVoters(ctx, old)
 	default:
-		_, err = callNode[struct{}](ctx, r.Agent, outgoingCall{master, methodRemove, removeRequest{old}, checkTimeout})
+		_, err = callNode[struct{}](ctx, r.Agent, outgoingCall{master, methodRemove, removeRequest{old}, requestTimeout})
 	}
 
 	return err

@@ -62,7 +62,7 @@ func (r *applyRun) probeAddresses(ctx context.Context) ([]string, error) {
 	case r.self():
 		answer, err = r.runAddressProbes(ctx, request)
 	default:
-		answer, err = callNode[addressProbeResponse](ctx, r.Agent, outgoingCall{node, methodProbeAddresses, request, responseTimeout})
+		answer, err = runJob[addressProbeResponse](ctx, r.Agent, node, methodProbeAddresses, request)
 	}
 	if err != nil {
 		return []string{levels.PlanWarning + "it is not known whether the new addresses are in use: " + clean(err.Error())}, nil
@@ -103,7 +103,7 @@ func judgeAddressProbes(node levels.NodeID, answer addressProbeResponse, force b
 		return nil, fmt.Errorf("%w: %w; then run the command again", levels.ErrRefused, firstOf(refusals))
 	}
 
-	return cleanPlan(lines), nil
+	return cleanLines(lines), nil
 }
 
 // probeCause returns the output of a probe without its prefixes.
@@ -125,8 +125,7 @@ func (a *Agent) handleProbeAddresses(ctx context.Context, _ levels.NodeID, reque
 
 // runAddressProbes probes once for each address.
 func (a *Agent) runAddressProbes(ctx context.Context, asked addressProbeRequest) (answer addressProbeResponse, err error) {
-	ctx, cancel := context.WithTimeout(ctx, validateTimeout)
-	defer cancel()
+	timeout := trialStartTime + time.Duration(len(asked.Addresses))*orderStartTime // all run at once
 	var request checkwire.Request
 	for _, address := range asked.Addresses {
 		if hasAddress(a.config.Load(), address.IP.Addr()) {
@@ -135,7 +134,7 @@ func (a *Agent) runAddressProbes(ctx context.Context, asked addressProbeRequest)
 		request.Orders = append(request.Orders, checkwire.Order{ID: uint64(len(request.Orders)), Check: config.HealthCheck{
 			Name: address.IP.Addr().String(), Kind: config.CheckCommand, User: "root",
 			Command:  []string{"cssc-address", "--probe", "--interface=" + address.Interface, address.IP.String()},
-			Interval: time.Hour, Timeout: validateTimeout, Fall: 1, Rise: 1,
+			Interval: time.Hour, Timeout: timeout, Fall: 1, Rise: 1,
 		}})
 	}
 	answer.Results, err = a.runOrders(ctx, request, func(result checkwire.Result) {

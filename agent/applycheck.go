@@ -16,8 +16,8 @@ import (
 // methodValidate is the method of validateRequest.
 const methodValidate = "validate-configuration"
 
-// validateTimeout limits the checks on one node. It leaves time to send the warnings that are known by then.
-const validateTimeout = responseTimeout - time.Second/2
+// maxValidateTime bounds the checks of the resources on one node. The validator sets the limit that fits their number.
+const maxValidateTime = 5 * time.Minute
 
 // resourceValidator is an optional part of [ConfigFiles]. It lets the resource agents check this node. changed names the
 // resources that differ from the active configuration.
@@ -36,10 +36,7 @@ type validateResponse struct {
 
 // resourceWarnings checks the resources of a file on every eligible node, and returns lines for the plan. They do not
 // prevent the apply: an agent may miss something that a lower level provides.
-func (a *Agent) resourceWarnings(ctx context.Context, file []byte) []string {
-	ctx, cancel := context.WithTimeout(ctx, responseTimeout+time.Second)
-	defer cancel()
-	next, _ := a.checkFile(ctx, string(file)) // validateOn reports the error
+func (a *Agent) resourceWarnings(ctx context.Context, next *config.Config, file []byte) []string {
 	if len(next.Resources) == 0 {
 		return nil
 	}
@@ -65,7 +62,7 @@ func (a *Agent) resourceWarnings(ctx context.Context, file []byte) []string {
 		lines = append(lines, fmt.Sprintf("%s%s: %s", levels.PlanWarning, names(nodesOf[text]), text))
 	}
 
-	return cleanPlan(lines)
+	return cleanLines(lines)
 }
 
 // validateOn returns the warnings of one node. A check that did not run is a warning, too.
@@ -77,7 +74,7 @@ func (a *Agent) validateOn(ctx context.Context, node levels.NodeID, file []byte)
 	if !slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == node && n.Alive }) {
 		return []string{notValidated("the node is not reachable")}
 	}
-	answer, err := callNode[validateResponse](ctx, a, outgoingCall{node, methodValidate, validateRequest{file}, responseTimeout})
+	answer, err := runJob[validateResponse](ctx, a, node, methodValidate, validateRequest{file})
 	switch {
 	case isUnknownRequest(err):
 		return []string{notValidated("the node runs an older release")}
@@ -103,7 +100,7 @@ func (a *Agent) handleValidate(ctx context.Context, _ levels.NodeID, request val
 
 // validateFile returns the warnings about the resources of a file on this node.
 func (a *Agent) validateFile(ctx context.Context, file []byte) []string {
-	ctx, cancel := context.WithTimeout(ctx, validateTimeout)
+	ctx, cancel := context.WithTimeout(ctx, workTime(ctx, maxValidateTime))
 	defer cancel()
 	next, err := a.checkFile(ctx, string(file))
 	var found []config.Problem

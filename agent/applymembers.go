@@ -2,23 +2,17 @@ package agent
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const (
-	// checkTimeout limits the check of a file on another node.
-	checkTimeout = 3 * time.Second
-	// maxConcurrentCalls is the maximum number of open requests to nodes.
-	maxConcurrentCalls = 32
-)
+// maxConcurrentCalls is the maximum number of open requests to nodes.
+const maxConcurrentCalls = 32
 
 // checkRequest asks a node whether it could install a text. It changes nothing.
 type checkRequest struct {
@@ -123,14 +117,11 @@ func (r *applyRun) checkMember(ctx context.Context, node levels.NodeID) (checkRe
 
 		return answer, err
 	}
-	answer, err := callNode[checkResponse](ctx, r.Agent, outgoingCall{node, methodCheck, checkRequest{[]byte(r.text)}, checkTimeout})
+	answer, err := runJob[checkResponse](ctx, r.Agent, node, methodCheck, checkRequest{[]byte(r.text)})
 	switch differing := config.Differences(r.next.Fingerprint, answer.Fingerprint); {
 	case isUnknownRequest(err):
 		err = fmt.Errorf("%w: %s runs an older release, which cannot take the file: upgrade it first, "+
 			"or copy the file to every node and run there: cssc reload", levels.ErrRefused, node)
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, levels.ErrUnreachable):
-		err = fmt.Errorf("%w: %s does not answer; see: cssc explain %s; if it is off, wait until \"cssc nodes\" shows it as silent",
-			levels.ErrTryAgain, node, node)
 	case err == nil && len(differing) > 0:
 		err = fmt.Errorf("%w: %s would have another %s: make /etc/cssc/conf.d the same there",
 			levels.ErrRefused, node, strings.Join(differing, ", "))

@@ -43,7 +43,7 @@ func (r *applyRun) plan() []string {
 		plan = append(plan, levels.PlanWarning+warning)
 	}
 
-	return cleanPlan(plan)
+	return cleanLines(plan)
 }
 
 // memberSteps describes the nodes that leave or join.

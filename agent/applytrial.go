@@ -26,6 +26,25 @@ const (
 	maxTrialInterval = 200 * time.Millisecond
 )
 
+const (
+	// trialStartTime is the time for the start of the checker, and orderStartTime that for the start of each check on a busy node.
+	trialStartTime = 7 * time.Second
+	orderStartTime = 500 * time.Millisecond
+	// maxVerdictTime bounds the wait for a check with a long timeout.
+	maxVerdictTime = time.Minute
+)
+
+// trialTime returns the time within which each order has a verdict, even if all of its runs time out.
+func trialTime(orders []checkwire.Order) time.Duration {
+	var longest time.Duration
+	for _, order := range orders {
+		check := order.Check
+		longest = max(longest, time.Duration(check.Fall)*check.Timeout+time.Duration(check.Fall-1)*check.Interval)
+	}
+
+	return trialStartTime + time.Duration(len(orders))*orderStartTime + min(longest, maxVerdictTime)
+}
+
 // trialRequest asks a node to try the named checks of a file.
 type trialRequest struct {
 	File  []byte   `json:"file"`
@@ -62,7 +81,7 @@ func (r *applyRun) tryChecks(ctx context.Context) ([]string, error) {
 		if node == r.self() {
 			answer, err = r.runTrial(ctx, request)
 		} else {
-			answer, err = callNode[trialResponse](ctx, r.Agent, outgoingCall{node, methodTryChecks, request, responseTimeout})
+			answer, err = runJob[trialResponse](ctx, r.Agent, node, methodTryChecks, request)
 		}
 		for i := 0; err != nil && i < len(request.Names); i++ {
 			answer.Checks = append(answer.Checks, levels.CheckView{Name: request.Names[i], State: levels.CheckUnknown, Output: err.Error()})
@@ -72,7 +91,7 @@ func (r *applyRun) tryChecks(ctx context.Context) ([]string, error) {
 	})
 	lines, err := judgeTrial(request.Names, r.members, answers, r.asked.Force)
 
-	return cleanPlan(lines), err
+	return cleanLines(lines), err
 }
 
 // judgeTrial describes the answers of the nodes. Without force, a check that fails on a node without a fault is an error.
@@ -122,8 +141,6 @@ func (a *Agent) handleTryChecks(ctx context.Context, _ levels.NodeID, request tr
 
 // runTrial runs checks on this node until each has a verdict, on a connection of their own.
 func (a *Agent) runTrial(ctx context.Context, asked trialRequest) (answer trialResponse, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, validateTimeout)
-	defer cancel()
 	next, err := a.checkFile(ctx, string(asked.File))
 	if err != nil {
 		return answer, err
@@ -152,7 +169,8 @@ func (a *Agent) runOrders(ctx context.Context, request checkwire.Request, observ
 	if len(request.Orders) == 0 || a.options.Ports.DialChecker == nil {
 		return nil, nil
 	}
-	ctx, cancel := context.WithCancel(ctx)
+	limit := workTime(ctx, trialTime(request.Orders))
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	conn, err := a.connectChecker(ctx)
 	if err != nil {
@@ -160,7 +178,7 @@ func (a *Agent) runOrders(ctx context.Context, request checkwire.Request, observ
 	}
 	for _, order := range request.Orders {
 		checks = append(checks,
-			levels.CheckView{Name: order.Check.Name, State: levels.CheckUnknown, Output: fmt.Sprintf("no verdict within %s", validateTimeout)})
+			levels.CheckView{Name: order.Check.Name, State: levels.CheckUnknown, Output: fmt.Sprintf("no verdict within %s", limit.Round(time.Second))})
 	}
 	isOpen := func(check levels.CheckView) bool { return check.State == levels.CheckUnknown }
 	session := checkerSession{observe: func(results []checkwire.Result, _ error) {

@@ -89,6 +89,9 @@ func (a *Agent) checkText(ctx context.Context, text string) (config.Config, erro
 		return config.Config{}, fmt.Errorf("%w: this agent cannot replace its configuration", levels.ErrRefused)
 	}
 	next, err := files.Check(ctx, text)
+	if ctx.Err() != nil { // the result may lack findings, or blame the file
+		return next, fmt.Errorf("%w: the check of the file has not finished: %w", levels.ErrTryAgain, ctx.Err())
+	}
 	if err == nil {
 		if problems := append(config.Verify(next, 0, 0), config.VerifyComponents(next)...); len(problems) > 0 {
 			err = &config.InvalidError{Problems: problems}

@@ -25,6 +25,8 @@ const (
 
 	// resyncTimeout bounds one resync with systemd, logind and the bus.
 	resyncTimeout = 15 * time.Second
+	// resyncTimePerUnit is added to it for each member and each configured unit.
+	resyncTimePerUnit = 100 * time.Millisecond
 	// queryTimeout bounds one query of a resync.
 	queryTimeout = 5 * time.Second
 )

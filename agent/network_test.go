@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
+	"github.com/cssc-ha/cssc/serfcmm/wire"
 )
 
 // network connects the nodes of one test.
@@ -212,8 +213,10 @@ func (n *network) heal() {
 type questions struct {
 	// released makes the nodes refuse requests that the first release does not know.
 	released bool
-	asked    map[election.NodeID]chan PeerRequest
-	left     map[election.NodeID]bool
+	// withoutJobs names a node that ignores the job of a request, like version 0.3.
+	withoutJobs levels.NodeID
+	asked       map[election.NodeID]chan PeerRequest
+	left        map[election.NodeID]bool
 	// lose is the number of responses about operations that get lost.
 	lose int
 	// count is the number of requests by method.
@@ -237,11 +240,16 @@ func (p *fakePeers) Call(ctx context.Context, node levels.NodeID, data []byte) (
 	away := p.boxes[target] == nil || box == nil || p.left[target] || p.left[p.self]
 	cut := p.isCut(p.self, target) || p.isCut(target, p.self)
 	unknown := p.released && strings.Contains(string(data), `"ask":"takeover"`)
+	if node == p.withoutJobs {
+		data = []byte(strings.Replace(string(data), `"job":`, `"unknown":`, 1))
+	}
 	if !away && !cut {
 		p.seen = append(p.seen, string(data))
 	}
 	p.mu.Unlock()
 	switch {
+	case len(data) > wire.MaxRPCData:
+		return nil, fmt.Errorf("ask %s: the request has %d bytes", node, len(data))
 	case cut:
 		<-ctx.Done()
 

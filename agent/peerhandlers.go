@@ -16,7 +16,7 @@ import (
 const (
 	// maxConcurrentResponses is the maximum number of peer requests that are handled at a time.
 	maxConcurrentResponses = 16
-	// responseTimeout limits the handling of one request. The other node waits no longer.
+	// responseTimeout limits the handling of one request that is no job. The other node waits no longer.
 	responseTimeout = 8 * time.Second
 )
 
@@ -65,8 +65,12 @@ func (a *Agent) handlers() map[string]handler {
 func (a *Agent) servePeers(ctx context.Context, peers Peers) {
 	handlers := a.handlers()
 	slots := make(chan struct{}, maxConcurrentResponses)
+	jobs := peerJobs{jobs: map[string]*peerJob{}}
+	defer jobs.work.Wait()
 	var work sync.WaitGroup
 	defer work.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	for {
 		request, err := peers.Requests(ctx)
 		if err != nil {
@@ -79,9 +83,8 @@ func (a *Agent) servePeers(ctx context.Context, peers Peers) {
 		}
 		work.Go(func() {
 			defer func() { <-slots }()
-			bounded, cancel := context.WithTimeout(ctx, responseTimeout)
-			defer cancel()
-			_ = request.Respond(a.dispatchPeerRequest(bounded, handlers, request)) // after an error the other node times out
+			handle := func(ctx context.Context) []byte { return a.dispatchPeerRequest(ctx, handlers, request) }
+			_ = request.Respond(jobs.respond(ctx, request, handle)) // after an error the other node times out
 		})
 	}
 }

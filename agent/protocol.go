@@ -24,7 +24,7 @@ const (
 	responseLimit = 250 << 10
 	// textLimit is the maximum size of a text of another node in bytes. A refusal can list many reasons.
 	textLimit = 4 << 10
-	// planLimit is the maximum number of lines of a plan.
+	// planLimit is the maximum number of lines of a plan of another node.
 	planLimit = 512
 	// maxObstacles is the maximum number of obstacles that a refusal carries beside its text.
 	maxObstacles = 32
@@ -58,6 +58,8 @@ type requestEnvelope struct {
 	Version int             `json:"version"`
 	Ask     string          `json:"ask"`
 	Body    json.RawMessage `json:"body,omitempty"`
+	// Job names work that may outlast this request, see peerjobs.go.
+	Job string `json:"job,omitempty"`
 }
 
 // responseEnvelope is the JSON form of a response. It has a body or a refusal.
@@ -205,6 +207,7 @@ func errorKinds() []errorKind {
 		{"unknown-outcome", levels.ErrUnknownOutcome},
 		{"try-again", levels.ErrTryAgain},
 		{"busy", levels.ErrBusy},
+		{"pending", errPending},
 		{"try-again", context.DeadlineExceeded},
 		{"try-again", errStopped},
 	}
@@ -251,13 +254,15 @@ func decodeError(node levels.NodeID, r *errorEnvelope) error {
 	return failure
 }
 
-func encodeRequest(method string, body any) ([]byte, error) {
+func encodeRequest(method string, body any) ([]byte, error) { return encodeJob(method, "", body) }
+
+func encodeJob(method, job string, body any) ([]byte, error) {
 	inner, err := json.Marshal(body)
 	if err != nil {
 		return nil, fmt.Errorf("encode the request %s: %w", method, err)
 	}
 
-	return json.Marshal(requestEnvelope{Version: protocolVersion, Ask: method, Body: inner})
+	return json.Marshal(requestEnvelope{Version: protocolVersion, Ask: method, Body: inner, Job: job})
 }
 
 // decodeResponse returns the body of a response, or the error of the node.

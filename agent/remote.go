@@ -62,13 +62,15 @@ func (a *Agent) OperationOn(
 	return <-id, nil, nil
 }
 
-func cleanPlan(lines []string) []string {
-	plan := make([]string, 0, min(len(lines), planLimit))
-	for _, line := range lines[:min(len(lines), planLimit)] {
-		plan = append(plan, clean(line))
+func cleanPlan(lines []string) []string { return cleanLines(lines[:min(len(lines), planLimit)]) }
+
+func cleanLines(lines []string) []string {
+	cleaned := make([]string, len(lines))
+	for i, line := range lines {
+		cleaned[i] = clean(line)
 	}
 
-	return plan
+	return cleaned
 }
 
 // openRemoteOperations counts the operations on other nodes that have not ended.

@@ -92,14 +92,16 @@ func (l *loop) startResync(levels.Instant) {
 	// The task waits for the start of an empty target, which is not lost.
 	found.emptyTarget = l.units.lastEmptyTarget
 	known := l.units.members
-	l.tasks.Run(resyncTimeout, func(ctx context.Context) tasks.Result {
+	// Each call to systemd has its own limit, so one that hangs is still noticed early.
+	extra := time.Duration(len(memberUnits(known))+len(c.Services)+len(found.addresses)) * resyncTimePerUnit
+	l.tasks.Run(resyncTimeout+extra, func(ctx context.Context) tasks.Result {
 		var logind sync.WaitGroup
 		logind.Go(func() { found.queryLogind(ctx, ports.System, inhibit) })
 		if found.first && len(found.clients) > 0 {
 			found.alive, found.aliveErr = ports.Bus.Alive(ctx, found.clients)
 		}
 		waitFor(ctx, found.emptyTarget)
-		found.queryUnits(ctx, ports.Units, expected)
+		found.queryUnits(ctx, ports.Units, expected, resyncTimeout-queryTimeout+extra)
 		found.queryMissing(ctx, ports.Units, c)
 		if found.unitsErr == nil && !sameMembers(found.members, known) {
 			found.mustReload, found.recordErr = ports.RoleFiles.RecordGenerated()
@@ -134,8 +136,8 @@ func (r *resyncResult) queryGuard(ctx context.Context, system System) {
 	r.guardRuns, r.guardErr = system.Running(ctx, guardService)
 }
 
-func (r *resyncResult) queryUnits(ctx context.Context, units Units, expected []levels.Target) {
-	ctx, cancel := context.WithTimeout(ctx, resyncTimeout-queryTimeout) // a slow PID 1 needs seconds to list all targets
+func (r *resyncResult) queryUnits(ctx context.Context, units Units, expected []levels.Target, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit) // a slow PID 1 needs seconds to list all targets
 	defer cancel()
 	missing, err := units.Unstartable(ctx, []string{r.marker}) // first, so that the members are not older than the marker
 	if r.hasMarker, r.unitsErr = len(missing) == 0, err; err != nil {

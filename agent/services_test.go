@@ -18,7 +18,13 @@ const (
 )
 
 // InspectServices describes units that are all enabled, and not attached by hand.
-func (f *fakeUnits) InspectServices(_ context.Context, list serviceunit.List, names []string) (map[string]serviceunit.State, error) {
+func (f *fakeUnits) InspectServices(ctx context.Context, list serviceunit.List, names []string) (map[string]serviceunit.State, error) {
+	f.mu.Lock()
+	delay := time.Duration(len(names)) * f.inspectTime
+	f.mu.Unlock()
+	if delay > 0 && !sleep(ctx, delay) {
+		return nil, ctx.Err()
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	states := map[string]serviceunit.State{}

@@ -34,6 +34,8 @@ type testEnv struct {
 	agent   *Agent
 	members map[levels.Target][]string
 	active  map[string]levels.Instant // unit → when it became active
+	// inspectTime is the time that systemd needs to describe one service.
+	inspectTime time.Duration
 	// unstartable maps units without a usable file to the reason.
 	unstartable map[string]string
 	// roleFiles are the files of the roles; nil before an agent has created their folder.

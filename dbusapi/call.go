@@ -156,11 +156,14 @@ func (m *method) definedFlags() uint64 {
 
 // methodTimeout returns the time that the agent has for a call.
 func methodTimeout(name string) time.Duration {
-	if name == "ApplyConfiguration" {
+	switch name {
+	case "Apply", "ApplyConfiguration", "Join":
 		return applyTimeout
+	case "Reload":
+		return levels.ReloadTimeout
+	default:
+		return backendTimeout
 	}
-
-	return backendTimeout
 }
 
 // result converts the results of the backend to those of a call.

@@ -117,14 +117,17 @@ func (c *Client) Apply(ctx context.Context, request levels.ApplyRequest) ([]stri
 	return steps, err
 }
 
+// applyOverhead is room for the header of a call and for the options without the text of the reason.
+const applyOverhead = 512
+
 func applyArguments(request levels.ApplyRequest) ([]any, error) {
 	var packed bytes.Buffer
-	writer := gzip.NewWriter(&packed)
+	writer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid
 	_, _ = writer.Write(request.File) // a buffer returns no errors
 	_ = writer.Close()
-	if size := packed.Len(); size > MaxCall-1024 {
+	if size, limit := packed.Len(), MaxCall-applyOverhead-len(request.Reason); size > limit {
 		return nil, fmt.Errorf("apply: %w: the file has %d bytes when compressed, limit %d; "+
-			"move the settings of individual services to conf.d on each node", ErrLimit, size, MaxCall-1024)
+			"move the settings of individual services to conf.d on each node", ErrLimit, size, limit)
 	}
 
 	return []any{packed.Bytes(), dryRunFlag(request.DryRun), applyOptions(request)}, nil

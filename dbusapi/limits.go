@@ -69,8 +69,8 @@ const (
 	connectTimeout = 10 * time.Second
 	// backendTimeout bounds one request to the agent.
 	backendTimeout = 20 * time.Second
-	// applyTimeout replaces it for ApplyConfiguration, which waits for the checks of all nodes and then for a quorum.
-	applyTimeout = time.Minute
+	// applyTimeout replaces it for calls that wait for the checks of a configuration, which grow with its size.
+	applyTimeout = 10 * time.Minute
 	// lookupTimeout bounds a request to the bus, to systemd, or to polkit without interaction.
 	lookupTimeout = 3 * time.Second
 	// interactionTimeout bounds a polkit request for which the user enters a password.

@@ -202,9 +202,13 @@ func (s *session) readAll(ctx context.Context, names []string) (map[string]*stat
 		requests[i] = request{unitObject(name), propertiesGetAll, []any{unitInterface}}
 	}
 	states := make(map[string]*state, len(names))
-	for i, call := range s.callAll(ctx, requests) {
+	var calls []*dbus.Call
+	for i := range names {
+		if i == len(calls) { // batch by batch, so that a systemd that hangs costs one time limit
+			calls = append(calls, s.callBatch(ctx, requests[i:min(i+callsPerSlot, len(requests))])...)
+		}
 		var properties map[string]dbus.Variant
-		err := call.Store(&properties)
+		err := calls[i].Store(&properties)
 		switch {
 		case err == nil:
 			states[names[i]] = parseState(properties)

@@ -125,7 +125,7 @@ func readFiles(dir string, main *string) (names, texts []string, problems []Prob
 			candidates = append(candidates, filepath.Join(dir, "conf.d", entry.Name()))
 		}
 	}
-	if len(candidates) > maxFiles {
+	if len(candidates) > 1+maxFiles {
 		problems = append(problems, Problem{File: filepath.Join(dir, "conf.d"), Text: fmt.Sprintf("contains more than %d files", maxFiles)})
 		candidates = candidates[:1]
 	}

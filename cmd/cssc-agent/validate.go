@@ -14,8 +14,23 @@ import (
 	"github.com/cssc-ha/cssc/units"
 )
 
-// agentsTimeout is the time that the resource agents have for their checks. It must fit into a peer request.
-const agentsTimeout = 5 * time.Second
+const (
+	// agentsTimeout is the time that the resource agents have for their checks. Each changed resource after the first adds timePerResource.
+	agentsTimeout   = 5 * time.Second
+	timePerResource = 2 * time.Second
+	// unitTime is the time for the start and the end of the service.
+	unitTime = 2 * time.Second
+)
+
+// validationTime returns the time for the agents. It leaves time to report those that have not finished.
+func validationTime(ctx context.Context, changed int) time.Duration {
+	limit := agentsTimeout + time.Duration(max(0, changed-1))*timePerResource
+	if end, isLimited := ctx.Deadline(); isLimited {
+		return min(limit, time.Until(end)-unitTime)
+	}
+
+	return limit
+}
 
 // validatingFiles adds the checks of the resource agents to configFiles.
 type validatingFiles struct {
@@ -30,9 +45,9 @@ func (f validatingFiles) ValidateResources(ctx context.Context, c config.Config,
 	if err != nil {
 		return nil, err
 	}
-	unit := "cssc-validate-" + rand.Text()[:8] + ".service"
+	unit, limit := "cssc-validate-"+rand.Text()[:8]+".service", validationTime(ctx, len(changed))
 	conn, err := f.system.StartTransient(ctx, units.Transient{
-		Unit: unit, Description: "Resource check for cssc apply", Timeout: 3 * agentsTimeout,
+		Unit: unit, Description: "Resource check for cssc apply", Timeout: limit + 2*agentsTimeout,
 		Command: []string{filepath.Join(filepath.Dir(self), "cssc-resource"), "validate"},
 	})
 	if err != nil {
@@ -41,7 +56,7 @@ func (f validatingFiles) ValidateResources(ctx context.Context, c config.Config,
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
 	var warnings []config.Problem
-	if err = json.NewEncoder(conn).Encode(resource.Validation{Config: c, Changed: changed, Timeout: agentsTimeout}); err == nil {
+	if err = json.NewEncoder(conn).Encode(resource.Validation{Config: c, Changed: changed, Timeout: limit}); err == nil {
 		err = json.NewDecoder(conn).Decode(&warnings)
 	}
 	if err != nil {

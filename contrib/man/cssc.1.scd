@@ -534,7 +534,9 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	The command is refused, with status 4, if the configuration has changed since the plan was made,
 	without a majority, if a reachable node cannot write /etc/cssc, if _FILE_ names a keyring with other
 	keys, while nodes of an earlier release remain, and if the file has more than 180 KiB, or more than 15 KiB after
-	compression by *gzip*(1). The latter also limits *cssc config rollback*, but not files that are loaded by hand.
+	compression by *gzip*(1), together with the reason. The latter also limits *cssc config rollback*, but not files that are loaded by hand.
+
+	The nodes have up to 10 minutes for their checks, as long as they answer; a node of version 0.3 has 8 s.
 
 	*--dry-run*
 		Have every node check the file, and print the changes and the steps without applying them.
@@ -542,6 +544,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	*--force*
 		Apply a new or changed _[[check]]_ even if it fails. Each node first tries those that would run on
 		it now, also with *--dry-run*; without this option, a failure on a node without a fault is refused.
+		A check that has no verdict after about a minute is reported as not tried.
 		Also apply a new _[[address]]_ that is in use, for which the master first probes.
 
 	*--base* _GENERATION_

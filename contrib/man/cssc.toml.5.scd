@@ -202,7 +202,7 @@ example after *cssc switchover*.
 
 *cssc apply* checks the resources on every eligible node. It refuses a missing agent, an unusable secrets file, and parameters that
 contradict the agent's description. It then runs the agent's own check (validate-all at level 10) for each new or changed resource and
-for the first one of each role, for at most 5 s. Failures appear in the plan as warnings and do not stop the apply, because the agent may
+for the first one of each role, for at most 5 s, plus 2 s for each further changed one. Failures appear in the plan as warnings and do not stop the apply, because the agent may
 need something that only exists on the node with the role. Read them first with *cssc apply --dry-run*.
 
 *name*

@@ -159,7 +159,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Starts missing units of levels that are already reached, in level order; fails with Busy while a run is in progress. No flags are defined. Action: sequence.
 
 *Reload(t flags)*
-	Reloads the configuration. An invalid one is rejected with InvalidArgs, and the previous one stays active. No flags are defined. Action: reload.
+	Reloads the configuration. An invalid one is rejected with InvalidArgs, and the previous one stays active. After 3 minutes the call fails with TryAgain, and the reload continues. No flags are defined. Action: reload.
 
 *Keys(s verb, s key, t flags, out a(sbasas) keys)*
 	Performs verb, then asks every node for the keys that encrypt gossip and votes. The verb list changes nothing. The verb rotate creates a new key, distributes it to every node, switches to it, and then removes the other keys from every node. The verb remove removes the named key, which must not be in use, from every node; only remove uses the argument key.
@@ -194,7 +194,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Replaces cssc.toml on every node. File is its text, plain or compressed with gzip. Every reachable node checks it first; if any node rejects it, nothing changes. Returns the changes and the steps as soon as a quorum has saved the text; the nodes then load it on their own. Flag 1 only checks, and appends the nodes' warnings about resources to the steps. Options: reason (s). Action: apply.
 
 *ApplyConfiguration(ay file, t flags, a{sv} options, out as plan, out t base, out t generation)*
-	Like Apply, and also returns the generation that the plan was made for and the one that a quorum has saved. They are equal after flag 1 or an empty plan. Options: reason (s); base (t), which refuses the call unless it is the agreed generation; force (b), which accepts a new or changed check that fails. Pass the base of a checked plan, so that a stale plan is refused. The call may take 60 s, which is longer than the default timeout of most D-Bus libraries. After the error Timeout the outcome is unknown; ConfigHistory tells it. Action: apply.
+	Like Apply, and also returns the generation that the plan was made for and the one that a quorum has saved. They are equal after flag 1 or an empty plan. Options: reason (s); base (t), which refuses the call unless it is the agreed generation; force (b), which accepts a new or changed check that fails. Pass the base of a checked plan, so that a stale plan is refused. The call takes as long as the nodes need for their checks, at most 10 minutes, like Apply and Join. That is longer than the default timeout of most D-Bus libraries. After the error Timeout the outcome is unknown; ConfigHistory tells it. Action: apply.
 
 *ConfigHistory(t flags, out a(ttsssas) entries, out b confirmed)*
 	The agreed cssc.toml and the earlier ones that the cluster keeps, the newest first: generation, time in microseconds since 1970, requester, reason, text without [local], and the changes against the entry before. Confirmed is false if no master with a quorum answered; the entries are then this node's copy and may be outdated. The texts contain the parameters of resources, so the call needs authorization. No flags are defined. Action: apply.

@@ -82,14 +82,18 @@ func bindWarnings(c config.Config) []config.Problem {
 	return warnings
 }
 
-// fenceAgentsTimeout bounds the wait for the metadata of fence agents. The whole check must fit into a peer request.
-const fenceAgentsTimeout = 1500 * time.Millisecond
+// fenceShare divides the time of a caller with a deadline, to give that for the metadata of fence agents. A node of version 0.3
+// waits only 3 s for a request that has 8 s.
+const fenceShare = 5
 
 // checkResources refuses a resource that this node cannot start and a fence device that it cannot use, and adds the warnings to c.
 func checkResources(ctx context.Context, c *config.Config) error {
 	problems, warnings := resource.Verify(ctx, resource.Root, *c)
-	ctx, cancel := context.WithTimeoutCause(ctx, fenceAgentsTimeout, errors.New("it is slow; to check them: cssc verify"))
-	defer cancel()
+	if end, isLimited := ctx.Deadline(); isLimited {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, time.Until(end)/fenceShare, errors.New("it is slow; to check them: cssc verify"))
+		defer cancel()
+	}
 	fenceProblems, fenceWarnings := fence.Verify(ctx, *c, true)
 	problems, c.Warnings = append(problems, fenceProblems...), slices.Concat(c.Warnings, warnings, fenceWarnings)
 	if len(problems) > 0 {

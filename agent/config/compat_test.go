@@ -14,7 +14,11 @@ import (
 func upgraded(t *testing.T, release, main string) string {
 	t.Helper()
 	dir := t.TempDir()
-	for name, text := range map[string]string{CompatFile: CompatText(release), mainFile: main} {
+	kept, err := os.ReadFile("../../contrib/dist/compat/" + release + ".toml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range map[string]string{compatFile: string(kept), mainFile: main} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -33,18 +37,15 @@ func loadUpgraded(t *testing.T, release, main string) Config {
 	return c
 }
 
-func TestUpgradeSetsTheKeysOfItsRelease(t *testing.T) {
+func TestUpgradeKeepsHashAndDefaults(t *testing.T) {
 	t.Parallel()
 	const main = "[[address]]\nip = \"192.0.2.100/24\"\n"
-	fresh := loadUpgraded(t, "none", main)
+	fresh, err := Check(t.TempDir(), main)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, release := range []string{"0.1", "0.2", "0.3"} {
-		c := loadUpgraded(t, release, main)
-		for _, entry := range compatKeys() {
-			if got, want := c.Levels.Compat.Has(entry.key), slices.Contains(entry.releases, release); got != want {
-				t.Errorf("after %s, %s is %v, want %v", release, entry.key, got, want)
-			}
-		}
-		if c.Hash != fresh.Hash || c.Main != main {
+		if c := loadUpgraded(t, release, main); c.Hash != fresh.Hash || c.Main != main {
 			t.Errorf("after %s, hash and text are %s and %q, want %s and %q", release, c.Hash, c.Main, fresh.Hash, main)
 		}
 	}
@@ -91,13 +92,15 @@ func TestManualNamesTheReleasesOfEachCompatKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, entry := range compatKeys() {
-		_, text, _ := strings.Cut(string(page), "\n*"+string(entry.key)+"*\n")
+	for _, key := range compatKeys() {
+		releases := slices.DeleteFunc([]string{"0.1", "0.2", "0.3"}, func(release string) bool {
+			return !loadUpgraded(t, release, "").Levels.Compat.Has(key)
+		})
+		_, text, _ := strings.Cut(string(page), "\n*"+string(key)+"*\n")
 		text, _, _ = strings.Cut(text, "\n\n")
-		last := len(entry.releases) - 1
-		want := "Set after " + strings.TrimPrefix(strings.Join(entry.releases[:last], ", ")+" and "+entry.releases[last], " and ") + "."
-		if !strings.HasSuffix(strings.Join(strings.Fields(text), " "), want) {
-			t.Errorf("cssc.toml(5) says of %s: %q; want it to end with %q", entry.key, text, want)
+		_, named, _ := strings.Cut(strings.Join(strings.Fields(text), " "), "Set after ")
+		if len(releases) == 0 || strings.Replace(named, " and ", ", ", 1) != strings.Join(releases, ", ")+"." {
+			t.Errorf("contrib/dist/compat sets %s after %v, and cssc.toml(5) says: %q", key, releases, text)
 		}
 	}
 }

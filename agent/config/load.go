@@ -129,7 +129,7 @@ func readFiles(dir string, main *string) (names, texts []string, problems []Prob
 		problems = append(problems, Problem{File: filepath.Join(dir, "conf.d"), Text: fmt.Sprintf("contains more than %d files", maxFiles)})
 		candidates = candidates[:1]
 	}
-	for _, name := range append([]string{filepath.Join(dir, CompatFile)}, candidates...) {
+	for _, name := range append([]string{filepath.Join(dir, compatFile)}, candidates...) {
 		if name == candidates[0] && main != nil {
 			names, texts = append(names, name), append(texts, *main)
 

@@ -37,6 +37,9 @@ func TestOnlyConnectionsToTheAddressAreReset(t *testing.T) {
 		}
 		client, server := connect(t, listener, c.reset)
 		otherClient, otherServer := connect(t, listener, c.other)
+		if listed := len(listConnections(netip.MustParseAddr(c.reset))); listed == 0 || listed > 2 { // an IPv6 client has it, too
+			t.Errorf("%v: the kernel has listed %d sockets, want only those of the connection", c, listed)
+		}
 		resetConnections(netip.MustParseAddr(c.reset))
 		if _, err := server.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNABORTED) && !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("%v: the server got %v, want the end of the connection", c, err)
@@ -49,6 +52,7 @@ func TestOnlyConnectionsToTheAddressAreReset(t *testing.T) {
 			t.Errorf("%v: the connection to another address got %v", c, err)
 		}
 		connect(t, listener, c.reset)
+		resetConnections(netip.MustParseAddr(c.reset))
 		_ = listener.Close()
 	}
 }

@@ -38,6 +38,7 @@ func serveLocked(ctx context.Context, s settings, complaints io.Writer) error {
 		defer func() { _ = lock.Close() }()
 	}
 	_ = os.Remove(marker) // it was meant for an earlier process
+	cancelDetach(s)
 	if err := serve(ctx, s, complaints); err != nil {
 		return err
 	}
@@ -49,8 +50,11 @@ func serveLocked(ctx context.Context, s settings, complaints io.Writer) error {
 }
 
 // downgrade prepares the state directory for version 0.2: at once, or at the exit of the agent that runs.
-func downgrade(_ context.Context, s settings, out io.Writer) error {
+func downgrade(ctx context.Context, s settings, out io.Writer) error {
 	const failed = "prepare the downgrade"
+	if err := detachAddresses(ctx, s); err != nil {
+		return err
+	}
 	lock, err := lockState(s, syscall.LOCK_EX|syscall.LOCK_NB)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

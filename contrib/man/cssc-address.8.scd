@@ -16,6 +16,8 @@ cssc-address.service
 
 *cssc-address* *--stop* _IP_
 
+*cssc-address* *--detach* [_IP_]
+
 *cssc-address* *--probe* [*--interface* _NAME_] _IP/LENGTH_
 
 # DESCRIPTION
@@ -66,9 +68,26 @@ no address of its own in that network, the program also adds a route to the netw
 route with an IPv4 address, and 2 s after the last renewal of an IPv6 address. An IPv6 address is marked as
 deprecated, so that the node's outgoing connections use its own address.
 
+# DROP-INS
+
+*cssc-generator*(8) gives an address a process of its own, in a service with Type=notify, if a drop-in of the template or the instance
+
+- replaces ExecStart=, or uses $MAINPID;
+- sets Type=, Restart=, RemainAfterExit=, RuntimeMaxSec=, a watchdog, a slice or a network namespace;
+- or sets a priority, an affinity or a resource limit, such as Nice=, CPUWeight= or MemoryMax=.
+
+The unit stays a oneshot service if a drop-in sets Type=oneshot, adds a second ExecStart=, or runs *--start*, also by a script.
+A full copy of the unit file stays as it is.
+
+cssc-address-early.service is deprecated. It does nothing, and is active with the agent for the units that name it.
+
 # OPTIONS
 
-Without *--serve*, *--start*, *--stop* or *--probe*, the program keeps one address itself until SIGTERM.
+Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program keeps one address itself until SIGTERM.
+
+*--detach*
+	Give each address a process of its own, without removing it or restarting its unit, and stop the holder. Units keep that form
+	until the agent has restarted and systemd has reloaded. *cssc-agent downgrade* runs this. Each unit then runs it with its _IP_.
 
 *--early*
 	Deprecated. Do nothing until SIGTERM.
@@ -84,6 +103,9 @@ Without *--serve*, *--start*, *--stop* or *--probe*, the program keeps one addre
 *--probe*
 	Find out whether another machine, or another program on this node, has the address. Change nothing. *cssc apply* runs this on the
 	master for each new address.
+
+*--ready-fd* _NUMBER_
+	When the address is added, write a line to this file descriptor instead of notifying systemd.
 
 *--record* _FILE_
 	Read the lease from this file instead of that of the role.

@@ -1,0 +1,153 @@
+//go:build integration && trials
+
+package integration_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+const addressUnitFolder = "/etc/systemd/system/cssc-address"
+
+// addressUpgrade is a cluster with the addresses 192.0.2.100 and up, on which a release and this version are installed in turn.
+type addressUpgrade struct {
+	*testCluster
+
+	addresses []string
+}
+
+// TestTrialAddressesSurviveUpgradeAndDowngrade
+//
+// Goal: the drop-ins of each release work after the upgrade, and the way back interrupts no address.
+// Method: each address has another drop-in. The cluster is upgraded, and switches over twice, so that both versions of systemd
+// start the units. Then it goes back while the kernel's notifications are recorded, switches over, and its master is cut off.
+func TestTrialAddressesSurviveUpgradeAndDowngrade(t *testing.T) {
+	const hooks = "ExecStartPre=/bin/true\nExecStartPost=/bin/touch /run/hook-%i"
+	for release, dropIns := range map[string][]string{
+		lab.SecondRelease: {
+			"", hooks, "Restart=always", "ExecStart=\nExecStart=/usr/sbin/cssc-address --role=${ROLE} --interface=host0 ${ADDRESS}",
+			"Nice=-3\nWatchdogSec=3s\nExecStartPost=/bin/test -d /proc/${MAINPID}/task",
+		},
+		"31f96baa": {
+			"Environment=OPTIONS=--force", hooks, "ExecStart=/bin/true\nNice=-3", "RestrictAddressFamilies=AF_UNIX AF_NETLINK\nNice=-3",
+			"ExecStart=\nExecStart=/usr/sbin/cssc-address --start --interface=host0 ${ADDRESS}",
+		},
+	} {
+		t.Run(release, func(t *testing.T) { checkAddressUpgrade(t, release, dropIns) })
+	}
+}
+
+func checkAddressUpgrade(t *testing.T, release string, dropIns []string) {
+	t.Helper()
+	released, err := lab.CommitTree(release)
+	if err != nil {
+		t.Fatal(err)
+	}
+	current, err := lab.InstallTree()
+	if err != nil {
+		t.Fatal(err)
+	}
+	u, settings := &addressUpgrade{}, lab.ClusterConfig{Size: 3, DBusDaemon: true}
+	for i := range dropIns {
+		u.addresses = append(u.addresses, fmt.Sprint("192.0.2.", 100+i))
+		settings.More += fmt.Sprintf("[[address]]\nip = \"%s/24\"\n", u.addresses[i])
+	}
+	u.testCluster = newStoppedCluster(t, settings, calmLease)
+	for _, node := range u.Members() {
+		replaceTree(t, node, current, released)
+		for i, lines := range dropIns {
+			node.WriteFile(t, addressUnitFolder+"@"+u.addresses[i]+".service.d/override.conf", "[Service]\n"+lines+"\n")
+		}
+		node.WriteFile(t, addressUnitFolder+".service.d/override.conf", "[Service]\nNice=-12\n")
+		if release == lab.SecondRelease {
+			node.WriteFile(t, addressUnitFolder+"@.service.d/early.conf", "[Unit]\nRequires=cssc-address-early.service\n")
+		}
+	}
+	u.Boot(t)
+	u.installOnAll(released, current, nil)
+	for range 2 {
+		u.switchOver()
+	}
+	u.waitStable().master.Run(t, "test", "-e", "/run/hook-"+u.addresses[1])
+	u.installOnAll(current, released, func(node *lab.Node) {
+		if release == lab.SecondRelease {
+			node.Run(t, "cssc-agent", "downgrade")
+		}
+	})
+	u.switchOver()
+	before := u.waitStable()
+	u.Isolate(t, before.master)
+	u.awaitAddressesOn(u.waitTakeover(before, u.without(before.master)).master)
+	u.heal()
+}
+
+// replaceTree installs a tree, and removes the unit files that only the former one has.
+func replaceTree(t *testing.T, node *lab.Node, from, to string) {
+	t.Helper()
+	node.InstallFrom(t, to)
+	paths, _ := filepath.Glob(from + "/usr/lib/systemd/system/*")
+	for _, path := range paths {
+		name := strings.TrimPrefix(path, from)
+		if _, err := os.Stat(to + name); err != nil {
+			if err := os.Remove(node.Root() + name); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+// installOnAll changes the version as the packages do, the master first. Its addresses must stay, and no unit may fail.
+func (u *addressUpgrade) installOnAll(from, to string, prepare func(*lab.Node)) {
+	t := u.t
+	t.Helper()
+	before := u.waitStable()
+	u.awaitAddressesOn(before.master)
+	before.master.Run(t, "sh", "-c", ": >"+monitorFile)
+	changes := (&testNode{before.master, t}).monitorAddress(sharedAddress)
+	for _, node := range u.masterFirst(before) {
+		if prepare != nil {
+			prepare(node)
+		}
+		replaceTree(t, node, from, to)
+		node.Run(t, "sh", "-ec", "systemctl daemon-reload; if test -e /usr/lib/systemd/system/"+holderUnit+"; then systemctl try-restart "+
+			holderUnit+"; fi; systemctl try-restart "+guardUnit+"; systemctl restart "+agentUnit)
+	}
+	for _, changes.address = range u.addresses { // together these outlast the holder's watchdog
+		changes.requireKept("during the change of the version")
+	}
+	if after := u.waitStable(); after.term != before.term {
+		t.Errorf("the term has changed from %v to %v", before.term, after.term)
+	}
+	for _, node := range u.Members() {
+		if failed := node.Run(t, "systemctl", "list-units", "--failed", "--no-legend", "cssc-*"); failed != "" {
+			t.Errorf("%s has failed units:\n%s", node.Name, failed)
+		}
+	}
+}
+
+func (u *addressUpgrade) switchOver() {
+	u.t.Helper()
+	before := u.waitStable()
+	before.master.Run(u.t, "cssc", "switchover", "--yes", "--reason", "test")
+	u.awaitAddressesOn(before.vice)
+}
+
+// awaitAddressesOn waits until the node has all addresses, and no other node has any.
+func (u *addressUpgrade) awaitAddressesOn(master *lab.Node) {
+	u.t.Helper()
+	for _, node := range u.Members() {
+		lab.Eventually(u.t, settleLimit, "the addresses on "+master.Name, func() error {
+			list := node.Run(u.t, "ip", "-br", "address")
+			if count := strings.Count(list, "/32"); node == master && count != len(u.addresses) || node != master && count != 0 {
+				return fmt.Errorf("%s has %s", node.Name, list)
+			}
+
+			return nil
+		})
+	}
+}

@@ -58,6 +58,7 @@ func (a *Agent) ApplyConfiguration(ctx context.Context, request levels.ApplyRequ
 	if strings.Contains(string(request.File), "\r\n") && a.hasCRLFFile() {
 		text, _ = config.Decode(request.File) // an edit of the agreed text keeps its line endings
 	}
+	ctx = withRequester(ctx, request.By, "")
 	run := &applyRun{Agent: a, asked: request}
 	run.text, _ = config.SplitLocal(text)
 	result, err := run.perform(ctx)
@@ -185,6 +186,7 @@ func (r *applyRun) checkHere(ctx context.Context) (err error) {
 				levels.ErrRefused, r.self(), names(listed))
 		}
 	}
+	r.logCheck(ctx, r.text)
 	if r.next, err = r.checkFile(ctx, r.text); err != nil {
 		return fmt.Errorf("%s: %w", r.self(), err)
 	}
@@ -331,10 +333,6 @@ func (r *applyRun) removeOldNodes(ctx context.Context, old []levels.NodeID) (err
 }
 
 func (a *Agent) handleRemove(ctx context.Context, _ levels.NodeID, request removeRequest) (any, error) {
-	if err := a.mayApply(); err != nil {
-		return nil, err
-	}
-
 	return struct{}{}, a.removeVoters(ctx, request.Nodes)
 }
 

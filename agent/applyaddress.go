@@ -116,10 +116,6 @@ func probeCause(result levels.CheckView) string {
 }
 
 func (a *Agent) handleProbeAddresses(ctx context.Context, _ levels.NodeID, request addressProbeRequest) (any, error) {
-	if err := a.mayApply(); err != nil {
-		return nil, err
-	}
-
 	return a.runAddressProbes(ctx, request)
 }
 

@@ -91,10 +91,6 @@ func notValidated(why string) string {
 
 // handleValidate checks the resources of a file for another node.
 func (a *Agent) handleValidate(ctx context.Context, _ levels.NodeID, request validateRequest) (any, error) {
-	if err := a.mayApply(); err != nil {
-		return nil, err
-	}
-
 	return validateResponse{Warnings: cleanPlan(a.validateFile(ctx, request.File))}, nil
 }
 
@@ -102,6 +98,7 @@ func (a *Agent) handleValidate(ctx context.Context, _ levels.NodeID, request val
 func (a *Agent) validateFile(ctx context.Context, file []byte) []string {
 	ctx, cancel := context.WithTimeout(ctx, workTime(ctx, maxValidateTime))
 	defer cancel()
+	a.logRun(ctx, "validation of resources", "digest", config.SharedDigest(string(file)))
 	next, err := a.checkFile(ctx, string(file))
 	var found []config.Problem
 	if validator, ok := a.options.Ports.Files.(resourceValidator); ok && err == nil {

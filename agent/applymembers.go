@@ -36,21 +36,15 @@ type checkResponse struct {
 var errApplyForbidden = fmt.Errorf(
 	"%w: other nodes may not replace its configuration; add \"apply\" to security.remote_operations there", levels.ErrRefused)
 
-// mayApply returns an error if other nodes may not replace the configuration of this one.
-func (a *Agent) mayApply() error {
-	if !a.config.Load().Security.RemoteApply {
-		return errApplyForbidden
-	}
-
-	return nil
-}
-
 func (a *Agent) handleCheck(ctx context.Context, _ levels.NodeID, request checkRequest) (any, error) {
-	if err := a.mayApply(); err != nil {
-		return nil, err
-	}
+	a.logCheck(ctx, string(request.File))
 
 	return a.checkInstall(ctx, string(request.File))
+}
+
+// logCheck records the check of a text, which runs the resource and fence agents that it names for their metadata.
+func (a *Agent) logCheck(ctx context.Context, text string) {
+	a.logRun(ctx, "check of a configuration", "digest", config.SharedDigest(text))
 }
 
 // checkInstall finds out what the installation of a text would do on this node.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -132,15 +133,12 @@ func judgeTrial(checks []string, nodes []levels.NodeID, answers []trialResponse,
 }
 
 func (a *Agent) handleTryChecks(ctx context.Context, _ levels.NodeID, request trialRequest) (any, error) {
-	if err := a.mayApply(); err != nil {
-		return nil, err
-	}
-
 	return a.runTrial(ctx, request)
 }
 
 // runTrial runs checks on this node until each has a verdict, on a connection of their own.
 func (a *Agent) runTrial(ctx context.Context, asked trialRequest) (answer trialResponse, _ error) {
+	a.logCheck(ctx, string(asked.File))
 	next, err := a.checkFile(ctx, string(asked.File))
 	if err != nil {
 		return answer, err
@@ -168,6 +166,10 @@ func (a *Agent) runOrders(ctx context.Context, request checkwire.Request, observ
 ) (checks []levels.CheckView, _ error) {
 	if len(request.Orders) == 0 || a.options.Ports.DialChecker == nil {
 		return nil, nil
+	}
+	for _, order := range request.Orders {
+		a.logRun(ctx, "trial of check "+order.Check.Name, "kind", order.Check.Kind, "user", order.Check.User,
+			"command", strings.Join(order.Check.Command, " "))
 	}
 	limit := workTime(ctx, trialTime(request.Orders))
 	ctx, cancel := context.WithTimeout(ctx, limit)

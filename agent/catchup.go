@@ -246,7 +246,7 @@ func askAddress[A any](ctx context.Context, a *Agent, call addressCall) (none A,
 	}
 	ctx, cancel := context.WithTimeout(ctx, fileTimeout)
 	defer cancel()
-	request, err := encodeRequest(call.method, call.body)
+	request, err := encodeRequest(ctx, call.method, call.body)
 	if err != nil {
 		return none, err
 	}

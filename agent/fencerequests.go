@@ -96,7 +96,7 @@ func (a *Agent) Fence(ctx context.Context, request levels.FenceRequest) (uint64,
 			return 0, nil
 		}
 
-		return 0, a.checkFenceDevices(ctx)
+		return 0, a.checkFenceDevices(withRequester(ctx, request.By, ""))
 	}
 	var target levels.Status // gossip may not show a lock yet, or its end
 	if request.Action == levels.FenceActionTest && !isLocal {
@@ -142,6 +142,7 @@ func (a *Agent) checkFenceDevices(ctx context.Context) error {
 }
 
 func (a *Agent) handleFenceCheck(ctx context.Context, _ levels.NodeID, _ struct{}) (any, error) {
+	a.logRun(ctx, "check of the fence devices")
 	err := a.callAndWait(ctx, func(l *loop) { l.fence.checkNow() })
 	a.WaitPublished(ctx)
 

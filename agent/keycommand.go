@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -56,7 +57,7 @@ func (a *Agent) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.K
 	}
 	a.journal.Log(journal.Election, "topic", "keys", "text", fmt.Sprintf("keys %s, asked by %s", request.Verb, request.By))
 	if keyring := a.keyring(); keyring != nil && request.Verb != levels.KeysList {
-		if err := a.changeKeys(ctx, keyring, request); err != nil {
+		if err := a.changeKeys(withRequester(ctx, cmp.Or(request.By, "an unknown user"), ""), keyring, request); err != nil {
 			return nil, err
 		}
 		request = levels.KeyRequest{Verb: levels.KeysList, By: request.By}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/agreed"
@@ -115,7 +116,7 @@ func (p *keyPart) deadline() levels.Instant {
 
 func (p *keyPart) follow(now levels.Instant) {
 	if keyring := p.agent.keyring(); keyring != nil {
-		keyring.RefuseKeyCommands(p.agreed.exists())
+		keyring.RefuseKeyCommands(p.agreed.exists() || !p.config.Load().Security.Allows(config.RemoteKeys))
 	}
 	p.waiting = slices.DeleteFunc(p.waiting, func(w waitingConfirmation) bool {
 		select {

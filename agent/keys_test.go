@@ -86,7 +86,7 @@ type keyCluster struct {
 	files *fakeKeyrings
 }
 
-func runKeyTest(t *testing.T, first []string, scenario func(c keyCluster)) {
+func runKeyTest(t *testing.T, first []string, scenario func(c keyCluster), prepare ...func(*cluster)) {
 	t.Helper()
 	files := &fakeKeyrings{rings: map[levels.NodeID][]string{}, refuses: map[levels.NodeID]bool{}, random: rand.New(rand.NewPCG(1, 0))}
 	runClusterTest(t, func(c *cluster) {
@@ -98,6 +98,9 @@ func runKeyTest(t *testing.T, first []string, scenario func(c keyCluster)) {
 		c.network.wrap = func(peers *fakePeers) Peers { return keyringPeers{peers, files} }
 		for id := range c.nodes {
 			files.rings[id] = first
+		}
+		for _, change := range prepare {
+			change(c)
 		}
 	})
 }

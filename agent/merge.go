@@ -128,7 +128,6 @@ func (a *Agent) handleMerge(ctx context.Context, from levels.NodeID, request mer
 	if err := a.callAndWait(ctx, func(l *loop) { own, current = l.election.machine.State().Cluster, l.merge.target }); err != nil {
 		return nil, err
 	}
-	allowed := a.config.Load().Security.RemoteOperations
 	switch {
 	case target == 0:
 		return nil, fmt.Errorf("%w: the request names no cluster", levels.ErrInvalid)
@@ -136,9 +135,6 @@ func (a *Agent) handleMerge(ctx context.Context, from levels.NodeID, request mer
 		return struct{}{}, nil
 	case current != 0:
 		return nil, fmt.Errorf("%w: it is moving to another cluster already", levels.ErrOperationInProgress)
-	case !slices.Contains(allowed, levels.OperationShutdown) || !slices.Contains(allowed, levels.OperationStart):
-		return nil, fmt.Errorf("%w: its security.remote_operations lacks shutdown or start; run there: "+
-			"cssc shutdown --noboot && cssc voter forget && cssc start", levels.ErrRefused)
 	}
 	_, _, err := a.Operation(ctx, levels.OperationRequested{
 		Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: true, DryRun: request.DryRun, By: by,

@@ -20,6 +20,7 @@ const (
 	responseTimeout = 8 * time.Second
 )
 
+// handlers returns the methods of peer requests. Each also needs a row in peerRules.
 func (a *Agent) handlers() map[string]handler {
 	all := map[string]handler{
 		methodOperation:      typedHandler(a.handleOperation),
@@ -102,20 +103,15 @@ func (a *Agent) dispatchPeerRequest(ctx context.Context, handlers map[string]han
 
 		return encodeResponse(nil, levels.Refuse(levels.NewProblem(levels.ProblemUnknownRequest, text)))
 	}
-
-	if request.Outside && received.Ask != methodFile && received.Ask != methodAnnounce {
-		return encodeResponse(nil, fmt.Errorf("%w: only a member may ask that", levels.ErrRefused))
+	if err := peerRules()[received.Ask].check(received, request.Outside, a.config.Load().Security); err != nil {
+		return encodeResponse(nil, err)
 	}
 
-	return encodeResponse(handle(ctx, request.From, received.Body))
+	return encodeResponse(handle(withRequester(ctx, received.By, request.From), request.From, received.Body))
 }
 
-// handleOperation starts an operation for another node, if the configuration permits it.
+// handleOperation starts an operation for another node.
 func (a *Agent) handleOperation(ctx context.Context, from levels.NodeID, received operationRequest) (any, error) {
-	if c := a.config.Load(); !slices.Contains(c.Security.RemoteOperations, received.Kind) {
-		return nil, fmt.Errorf("%w: %s is not what other nodes may ask of this one; "+
-			"see security.remote_operations in its configuration", levels.ErrRefused, received.Kind)
-	}
 	for _, text := range []string{received.Reason, received.By, string(received.To), received.Key} {
 		if text != clean(text) {
 			return nil, fmt.Errorf("%w: a text of the request is longer than %d bytes or holds control characters", levels.ErrInvalid, textLimit)

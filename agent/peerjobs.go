@@ -102,7 +102,7 @@ func (p *peerJobs) start(ctx context.Context, key string, handle func(context.Co
 
 // runJob is callNode for work that grows with the configuration. It waits for as long as the node answers that it works.
 func runJob[A any](ctx context.Context, a *Agent, node levels.NodeID, method string, body any) (none A, _ error) {
-	request, err := encodeJob(method, rand.Text(), body)
+	request, err := encodeJob(ctx, method, rand.Text(), body)
 	if err != nil {
 		return none, err
 	}

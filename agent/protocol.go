@@ -60,6 +60,8 @@ type requestEnvelope struct {
 	Body    json.RawMessage `json:"body,omitempty"`
 	// Job names work that may outlast this request, see peerjobs.go.
 	Job string `json:"job,omitempty"`
+	// By is the user of the sender who has caused the request. Earlier releases neither send nor read it.
+	By string `json:"by,omitempty"`
 }
 
 // responseEnvelope is the JSON form of a response. It has a body or a refusal.
@@ -254,15 +256,21 @@ func decodeError(node levels.NodeID, r *errorEnvelope) error {
 	return failure
 }
 
-func encodeRequest(method string, body any) ([]byte, error) { return encodeJob(method, "", body) }
+func encodeRequest(ctx context.Context, method string, body any) ([]byte, error) {
+	return encodeJob(ctx, method, "", body)
+}
 
-func encodeJob(method, job string, body any) ([]byte, error) {
+func encodeJob(ctx context.Context, method, job string, body any) ([]byte, error) {
 	inner, err := json.Marshal(body)
 	if err != nil {
 		return nil, fmt.Errorf("encode the request %s: %w", method, err)
 	}
+	request := requestEnvelope{Version: protocolVersion, Ask: method, Body: inner, Job: job}
+	if who := requesterOf(ctx); who.node == "" {
+		request.By = who.user
+	}
 
-	return json.Marshal(requestEnvelope{Version: protocolVersion, Ask: method, Body: inner, Job: job})
+	return json.Marshal(request)
 }
 
 // decodeResponse returns the body of a response, or the error of the node.

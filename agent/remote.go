@@ -162,7 +162,7 @@ func callNode[A any](ctx context.Context, a *Agent, q outgoingCall) (none A, _ e
 	if peers == nil {
 		return none, levels.ErrNoSuchNode
 	}
-	request, err := encodeRequest(q.method, q.body)
+	request, err := encodeRequest(ctx, q.method, q.body)
 	if err != nil {
 		return none, err
 	}

@@ -151,6 +151,9 @@ type Security struct {
 	// RemoteApply allows other nodes to replace the configuration of this one. The default is true.
 	// If remote_operations is set, it must list "apply".
 	RemoteApply bool `json:",omitempty"`
+	// RemoteRequests says for pause, keys, fence and failover whether remote_operations lists it. If it is nil, as by default, only an
+	// empty list refuses them. Use Allows.
+	RemoteRequests map[string]bool `json:",omitempty"`
 }
 
 // Local is the [local] table. Only its keys may differ between nodes.

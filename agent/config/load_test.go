@@ -331,7 +331,7 @@ func TestInvalidSettings(t *testing.T) {
 		},
 		{
 			"remote operation", "[security]\nremote_operations = [\"shutdwon\"]\n",
-			`DIR/cssc.toml:2:1: security.remote_operations: unknown operation "shutdwon"; did you mean "shutdown"? valid choices: apply, cluster-shutdown, disqualify, qualify, rolling-reboot, shutdown, start, switchover`,
+			`DIR/cssc.toml:2:1: security.remote_operations: unknown operation "shutdwon"; did you mean "shutdown"? valid choices: apply, cluster-shutdown, disqualify, failover, fence, keys, pause, qualify, rolling-reboot, shutdown, start, switchover`,
 		},
 		{
 			"name", "[cluster]\nname = \"my cluster\"\n",

@@ -205,44 +205,6 @@ func validUnit(name string) bool {
 	return slices.Contains(suffixes, name[dot+1:])
 }
 
-func (r *reader) security(t *table) {
-	if t.text("keyring", &r.config.Security.Keyring) && !strings.HasPrefix(r.config.Security.Keyring, "/") {
-		t.problem("keyring", "%q is not an absolute path", r.config.Security.Keyring)
-	}
-	t.flag("insecure", &r.config.Security.Insecure)
-	var kinds []levels.OperationKind
-	mayApply := false
-	given := t.texts("remote_operations", func(text string) error {
-		if text == applyOperation {
-			mayApply = true
-
-			return nil
-		}
-		kind, err := levels.ParseOperationKind(text)
-		if err != nil {
-			return fmt.Errorf("unknown operation %q; %s", text, didYouMean(text, operationNames()))
-		}
-		kinds = append(kinds, kind)
-
-		return nil
-	})
-	if given {
-		r.config.Security.RemoteOperations, r.config.Security.RemoteApply = kinds, mayApply
-	}
-}
-
-// applyOperation allows "cssc apply" in remote_operations.
-const applyOperation = "apply"
-
-func operationNames() []string {
-	var names []string
-	for _, kind := range operations() {
-		names = append(names, kind.String())
-	}
-
-	return append(names, applyOperation)
-}
-
 func (r *reader) local(t *table) {
 	name := ""
 	if r.name(t, "node", &name) {

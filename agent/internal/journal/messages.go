@@ -69,5 +69,6 @@ var (
 	FenceStarted       = Message{"f59b3b74f8b045499def7dc956c22215", info, "fencing started"}
 	FenceFinished      = Message{"4c9910a39e5445ae83b147a87a9991cd", info, "fencing finished"}
 	FenceFailed        = Message{"a36bc8609c61494085594899b0f53745", alarm, "fencing failed"}
+	RunRequested       = Message{"71e4b9c0a5d24f3c8b6e02d7f19a4c58", info, "running on request"}
 	JournalLost        = Message{"cd7fe45fa6cd43dfbc33b2aed6a9ebe3", warn, "messages were lost, the journal did not accept them"}
 )

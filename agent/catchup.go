@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -49,6 +50,8 @@ type fileResponse struct {
 	// File is empty if the sender has it already.
 	File []byte `json:"file,omitempty"`
 	Hash string `json:"hash,omitempty"`
+	// Mode has the permissions of cssc.toml. Earlier releases do not send it.
+	Mode fs.FileMode `json:"mode,omitempty"`
 }
 
 func (r fileResponse) configuration() agreed.Configuration {
@@ -207,6 +210,9 @@ func (a *Agent) handleFile(ctx context.Context, from levels.NodeID, request file
 		}
 	}); err != nil {
 		return nil, err
+	}
+	if files, ok := a.options.Ports.Files.(privateFiles); ok {
+		answer.Mode = files.Mode()
 	}
 	if request.Joining {
 		if err := checkJoiner(a.Status(), from); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -139,8 +140,20 @@ func clusterName(c *config.Config) string {
 	return c.Levels.Cluster
 }
 
+// privateFiles is an optional part of [ConfigFiles], with which a join passes on the permissions of cssc.toml.
+type privateFiles interface {
+	Mode() fs.FileMode
+	// Restrict takes away the permissions that the file of a member lacks.
+	Restrict(member fs.FileMode) error
+}
+
 // installJoined installs the file of a join. The installation continues if ctx ends first.
 func (a *Agent) installJoined(ctx context.Context, answer fileResponse) error {
+	if files, ok := a.options.Ports.Files.(privateFiles); ok {
+		if err := files.Restrict(answer.Mode); err != nil {
+			return fmt.Errorf("%w: cssc.toml cannot get the mode of the member's file: %s", levels.ErrRefused, err.Error())
+		}
+	}
 	failure, err := query(ctx, a, func(l *loop, reply chan<- error) {
 		work, before := l.files.newInstallation(answer.configuration(), election.ClusterID(answer.Cluster)), l.config.Load()
 		work.isJoin = true

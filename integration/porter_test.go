@@ -31,9 +31,9 @@ type porters struct {
 	want map[string][]string
 }
 
-func newPorters(t *testing.T) *porters {
+func newPorters(t *testing.T, extra lab.Extra) *porters {
 	t.Helper()
-	p := &porters{lab.NewCluster(t, lab.ClusterConfig{Size: 2, Extra: lab.WithPython, Mastership: fmt.Sprintf("lease = %q\n", calmLease)}), t, map[string][]string{}}
+	p := &porters{lab.NewCluster(t, lab.ClusterConfig{Size: 2, Extra: extra, Mastership: fmt.Sprintf("lease = %q\n", calmLease)}), t, map[string][]string{}}
 	top, err := lab.Repository()
 	if err != nil {
 		t.Fatal(err)
@@ -142,7 +142,7 @@ func (p *porters) registered(node *lab.Node) {
 // and a shutdown. All write the same log.
 func TestPortersBehaveAlike(t *testing.T) {
 	t.Parallel()
-	p := newPorters(t)
+	p := newPorters(t, lab.WithPython)
 	n1, n2 := p.Members()[0], p.Members()[1]
 	p.keepClosed(n1, "the floor is wet")
 	p.Boot(t)

@@ -33,7 +33,7 @@ func lockState(s settings, how int) (*os.File, error) {
 // serveLocked is serve, followed by the conversion that downgrade has requested meanwhile.
 func serveLocked(ctx context.Context, s settings, complaints io.Writer) error {
 	marker := filepath.Join(s.runDir, downgradeMarker)
-	_ = os.MkdirAll(s.stateDir, 0o755) // the agent reports a directory that it cannot use
+	_ = os.MkdirAll(s.stateDir, 0o711) // the agent reports a directory that it cannot use
 	if lock, err := lockState(s, syscall.LOCK_SH); err == nil {
 		defer func() { _ = lock.Close() }()
 	}

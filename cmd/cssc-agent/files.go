@@ -64,10 +64,22 @@ func (f configFiles) HasNewKeys(path string) (bool, error) {
 
 // Replace keeps the permissions of the file.
 func (f configFiles) Replace(text string) error {
-	return keyring.ReplaceFile(f.main(), []byte(text), f.mode())
+	return keyring.ReplaceFile(f.main(), []byte(text), f.Mode())
 }
 
-func (f configFiles) mode() os.FileMode {
+// Restrict prepares the file for the text of a member. It creates a missing file, which is the same as an empty one.
+func (f configFiles) Restrict(member fs.FileMode) error {
+	mode := nodecheck.JoinedMode(f.main(), member)
+	file, err := os.OpenFile(f.main(), os.O_RDONLY|os.O_CREATE, mode)
+	if err != nil {
+		return err
+	}
+
+	return errors.Join(file.Chmod(mode), file.Close())
+}
+
+// Mode returns the permissions of cssc.toml.
+func (f configFiles) Mode() os.FileMode {
 	if info, err := os.Stat(f.main()); err == nil {
 		return info.Mode().Perm()
 	}
@@ -112,7 +124,7 @@ func (f configFiles) KeepEdit(text string) (string, error) {
 	sum := sha256.Sum256([]byte(text))
 	path := f.main() + editSuffix + hex.EncodeToString(sum[:4])
 
-	return path, keyring.ReplaceFile(path, []byte(text), f.mode())
+	return path, keyring.ReplaceFile(path, []byte(text), f.Mode())
 }
 
 // KeptEdits returns the files of KeepEdit.

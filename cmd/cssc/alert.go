@@ -3,13 +3,16 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
+	"github.com/coreos/go-systemd/v22/journal"
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/units"
 )
 
 func (a *app) alertCommand() *cobra.Command {
@@ -63,6 +66,16 @@ func (a *app) testAlert(ctx context.Context, name string) error {
 type alertDocument struct {
 	Alert string `json:"alert"`
 	Unit  string `json:"unit"`
+}
+
+// runTestAlert logs the requester, because the agent does not see the test.
+func runTestAlert(ctx context.Context, action alert.Action, environment []string) error {
+	host, _ := os.Hostname()
+	by := fmt.Sprintf("uid %d on %s", os.Getuid(), host)
+	_ = journal.Send(fmt.Sprintf("test of alert %s, requested by %s", action.Name, by), journal.PriInfo, // a test needs no journal
+		map[string]string{"SYSLOG_IDENTIFIER": "cssc", "UNIT": action.Service(), "CSSC_ALERT": action.Name, "CSSC_BY": by})
+
+	return units.AlertRunner{}.Run(ctx, action, environment)
 }
 
 func alertNames(alerts []config.Alert) []string {

@@ -227,7 +227,8 @@ func nodeRemoval(name levels.NodeID, force bool) configEdit {
 			return nil, err
 		}
 
-		return voterWarnings(status, text), nil
+		return append(voterWarnings(status, text),
+			string(name)+" keeps the key of the cluster, and with it root access to every node; afterwards run: cssc keys rotate"), nil
 	}
 	edit.amend = func(p *plannedChange, isEdited bool) {
 		// A node that was removed from the files by hand keeps its vote until an apply.

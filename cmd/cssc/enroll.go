@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -38,6 +39,8 @@ type enrollment struct {
 	// text is the next cssc.toml, or empty if the file stays. config is the result.
 	text   string
 	config config.Config
+	// mode is that of the member's file, or 0 if it runs an earlier release.
+	mode fs.FileMode
 	// needsKeys reports that the keyring file must be written.
 	needsKeys bool
 	// undo restores the replaced files.
@@ -112,7 +115,7 @@ func (e *enrollment) prepare(ctx context.Context, address string) error {
 	}
 	if len(answer.File) > 0 {
 		_, local := config.SplitLocal(e.before.text)
-		e.text = config.JoinLocal(string(answer.File), local)
+		e.text, e.mode = config.JoinLocal(string(answer.File), local), answer.Mode
 		if err := e.checkFile(ctx, answer.Hash); err != nil {
 			return err
 		}

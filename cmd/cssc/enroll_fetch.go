@@ -39,6 +39,7 @@ type (
 		Cluster    store.HexID `json:"cluster"`
 		File       []byte      `json:"file"`
 		Hash       string      `json:"hash"`
+		Mode       fs.FileMode `json:"mode"`
 	}
 )
 

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -115,11 +116,7 @@ func (e *enrollment) writeFiles() error {
 		err = e.replace(e.machine.configFile()+formerSuffix, e.before.text, 0o600)
 	}
 	if err == nil && e.text != "" {
-		mode := fs.FileMode(0o644)
-		if info, err := os.Stat(e.machine.configFile()); err == nil {
-			mode = info.Mode().Perm()
-		}
-		err = e.replace(e.machine.configFile(), e.text, mode)
+		err = e.replace(e.machine.configFile(), e.text, nodecheck.JoinedMode(e.machine.configFile(), e.mode))
 	}
 
 	return err

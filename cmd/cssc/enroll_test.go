@@ -2,9 +2,12 @@ package main
 
 import (
 	"context"
+	"io/fs"
 	"maps"
+	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/cssc-ha/cssc/internal/token"
@@ -107,5 +110,51 @@ func TestMemberKeepsItsVoteInAJoin(t *testing.T) {
 	m.expect(exitFailed, joinN1+"--token "+m.token(), `the agent has failed`)
 	if files := m.files(); files["var/vote.json"] != vote || files["etc/keyring"] != m.keys.Text() || slices.Contains(m.calls, "stop") {
 		t.Errorf("calls %v and files %v; want the same vote, the new keys and no stop", m.calls, files)
+	}
+}
+
+func TestJoinKeepsTheFilePrivate(t *testing.T) {
+	t.Parallel()
+	// A member of an earlier release tells no mode, and a new machine may have no file.
+	for _, c := range []struct{ member, own, want fs.FileMode }{
+		{0o600, 0, 0o600}, {0o600, 0o644, 0o600}, {0o640, 0o644, 0o640}, {0o644, 0, 0o644}, {0o644, 0o600, 0o600}, {0, 0o644, 0o600}, {0o777, 0, 0o644},
+	} {
+		m := newTestMachine(t)
+		if m.mode = c.member; c.own != 0 {
+			m.write("etc/cssc.toml", "")
+			if err := os.Chmod(m.path("etc/cssc.toml"), c.own); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var got fs.FileMode
+		m.atStart = func() {
+			if info, err := os.Stat(m.path("etc/cssc.toml")); err == nil {
+				got = info.Mode().Perm()
+			}
+		}
+		if m.expect(exitFailed, joinN1+"--token "+m.token(), `the agent has failed`); got != c.want {
+			t.Errorf("the member has %v and this machine %v: got %v, want %v", c.member, c.own, got, c.want)
+		}
+	}
+}
+
+// TestJoinIgnoresALockOnTheDirectory takes the lock that every user can take.
+func TestJoinIgnoresALockOnTheDirectory(t *testing.T) {
+	t.Parallel()
+	m := newTestMachine(t)
+	for _, c := range []struct {
+		path    string
+		code    int
+		pattern string
+	}{{m.path("etc"), exitOK, `write the key`}, {m.sys.machine.lockFile, exitRefused, `another cssc init or cssc join`}} {
+		file, err := os.Open(c.path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = file.Close() })
+		if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err != nil {
+			t.Fatal(err)
+		}
+		m.expectNoChange(c.code, joinN1+"--dry-run --token "+m.token(), c.pattern)
 	}
 }

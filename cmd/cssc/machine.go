@@ -45,15 +45,18 @@ type agentService interface {
 // machine is what init and join read and change without the help of an agent.
 type machine struct {
 	configDir, stateDir, runDir string
-	isRoot                      bool
-	service                     agentService
+	// lockFile keeps other runs of init and join out. Only root can open it.
+	lockFile string
+	isRoot   bool
+	service  agentService
 	// ask sends a request to the member at an address, see [serfcmm.AskAt].
 	ask func(ctx context.Context, address string, keys keyring.Ring, from levels.NodeID, request []byte) ([]byte, error)
 }
 
 func thisMachine() machine {
 	return machine{
-		configDir: configDir, stateDir: stateDir, runDir: runDir, isRoot: os.Geteuid() == 0, service: units.AgentService{}, ask: serfcmm.AskAt,
+		configDir: configDir, stateDir: stateDir, runDir: runDir, lockFile: runDir + "-setup.lock",
+		isRoot: os.Geteuid() == 0, service: units.AgentService{}, ask: serfcmm.AskAt,
 	}
 }
 
@@ -113,12 +116,15 @@ func (a *app) inspectMachine(ctx context.Context, what string) (s machineState, 
 		return s, nil, newFailure(exitRefused, fmt.Errorf("%s: systemd cannot load cssc-agent.service: %s", what, s.service.LoadState),
 			"install the package cssc-agent; after make install, run: systemctl daemon-reload")
 	}
-	dir, err := os.Open(m.configDir)
-	if err != nil {
+	if _, err := os.Stat(m.configDir); err != nil {
 		return s, nil, newFailure(exitRefused, prefixed(what, err), "create it: mkdir "+m.configDir)
 	}
-	unlock = func() { _ = dir.Close() }
-	if syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
+	lock, err := os.OpenFile(m.lockFile, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return s, nil, prefixed(what, err)
+	}
+	unlock = func() { _ = lock.Close() }
+	if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
 		err = newFailure(exitRefused, fmt.Errorf("%s: another cssc init or cssc join runs on this machine", what), "try again when it has ended")
 	} else if err = m.read(&s); err == nil && s.service.IsActive {
 		s.status, err = a.agentStatus(ctx)
@@ -236,7 +242,7 @@ func serviceSteps(state units.AgentServiceState) (steps []string) {
 
 // resetVote makes this machine a new voter that answers only the given cluster, or any if that is 0. No agent may run.
 func (m machine) resetVote(cluster election.ClusterID) error {
-	if err := os.MkdirAll(m.stateDir, 0o755); err != nil {
+	if err := os.MkdirAll(m.stateDir, 0o711); err != nil {
 		return err
 	}
 	files := m.store()

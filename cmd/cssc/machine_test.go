@@ -41,6 +41,8 @@ type testMachine struct {
 	keys          keyring.Ring
 	file, address string
 	asked         []string
+	// mode is that of the member's file.
+	mode fs.FileMode
 }
 
 func newTestMachine(t *testing.T) *testMachine {
@@ -48,6 +50,7 @@ func newTestMachine(t *testing.T) *testMachine {
 	m := &testMachine{t: t, root: t.TempDir(), keys: keyring.Ring{keyring.NewKey(), keyring.NewKey()}, atStart: func() {}}
 	m.state.LoadState, m.sys = "loaded", fakeSystem(nil, nil)
 	m.sys.machine = machine{configDir: m.path("etc"), stateDir: m.path("var"), runDir: m.path("run"), isRoot: true, service: m, ask: m.answer}
+	m.sys.machine.lockFile = filepath.Join(t.TempDir(), "lock")
 	m.write("etc/conf.d/name.toml", "[local]\nnode = \"n2\"\n")
 	listener := listenOnLoopback(t)
 	m.address = listener.Addr().String()
@@ -130,7 +133,7 @@ func (m *testMachine) answer(_ context.Context, address string, keys keyring.Rin
 	}
 	c, _ := config.Check(m.path("etc"), m.file) // a test may give it a file that this machine refuses
 
-	return json.Marshal(map[string]any{"body": fileResponse{Generation: 2, Cluster: 7, File: []byte(m.file), Hash: c.Hash}})
+	return json.Marshal(map[string]any{"body": fileResponse{Generation: 2, Cluster: 7, File: []byte(m.file), Hash: c.Hash, Mode: m.mode}})
 }
 
 // expect runs a command line, and compares the exit status and the output.

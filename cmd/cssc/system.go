@@ -81,7 +81,7 @@ func newSystem() system {
 		limits:      readLimits,
 		graph:       checkGraph,
 		alerts:      loadAlerts,
-		runAlert:    units.AlertRunner{}.Run,
+		runAlert:    runTestAlert,
 		host:        readHost,
 		machine:     thisMachine(),
 		readSecret:  readSecret,

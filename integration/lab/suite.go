@@ -54,6 +54,8 @@ const (
 	WithFenceAgents Extra = "with-fence-agents" // fence_ipmilan; only on Trixie, where it has a package of its own
 	WithNginx       Extra = "with-nginx"        // the web server of the README
 
+	WithPolkitPython Extra = "with-polkit-python" // for a Python client that is not root
+
 	WithNginxKeepalived Extra = "with-nginx-keepalived" // a cluster to migrate from
 	WithNginxPacemaker  Extra = "with-nginx-pacemaker"  // another one
 
@@ -71,6 +73,8 @@ func (e Extra) debianPackages() []string {
 		return []string{"keepalived"}
 	case WithPython:
 		return []string{"python3-dbus", "python3-gi"}
+	case WithPolkitPython:
+		return append(WithPolkit.debianPackages(), WithPython.debianPackages()...)
 	case WithPostgreSQL:
 		return []string{"postgresql"}
 	case WithPatroni:

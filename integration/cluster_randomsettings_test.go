@@ -120,16 +120,17 @@ func mastershipValues() map[string]string {
 // compatValues keeps the keys off that give up a promise of the test.
 func compatValues() map[string]string {
 	return map[string]string{
-		"compat.recover_roles_only":   `|true`,
-		"compat.ignore_restart_loops": `|true`,
-		"compat.fail_clean_exits":     `|true`,
-		"compat.ignore_links":         `|true`,
-		"compat.ignore_failed_stops":  `|false`,
-		"compat.leave_processes":      `|false`,
-		"compat.skip_probes":          `|false`,
-		"compat.local_endpoints":      `|true`,
-		"compat.lenient_status_check": `|true`,
-		"compat.refuse_repeated_join": `|true`,
+		"compat.recover_roles_only":      `|true`,
+		"compat.ignore_restart_loops":    `|true`,
+		"compat.fail_clean_exits":        `|true`,
+		"compat.ignore_links":            `|true`,
+		"compat.ignore_failed_stops":     `|false`,
+		"compat.leave_processes":         `|false`,
+		"compat.skip_probes":             `|false`,
+		"compat.local_endpoints":         `|true`,
+		"compat.lenient_status_check":    `|true`,
+		"compat.allow_unlisted_requests": `|true`,
+		"compat.refuse_repeated_join":    `|true`,
 	}
 }
 

@@ -17,6 +17,7 @@ const (
 	CompatLocalEndpoints     CompatKey = "local_endpoints"
 	CompatLenientStatusCheck CompatKey = "lenient_status_check"
 	CompatRefuseRepeatedJoin CompatKey = "refuse_repeated_join"
+	CompatUnlistedRequests   CompatKey = "allow_unlisted_requests"
 )
 
 // Compat lists the keys that are in effect, sorted.

@@ -19,6 +19,7 @@ func (r *reader) check() {
 	r.checkFences()
 	r.checkRequireStopped()
 	r.checkCompat()
+	r.keepUnlistedRequests()
 	r.checkTimes()
 	r.checkEndpoints()
 	r.checkAddresses()

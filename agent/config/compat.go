@@ -23,6 +23,7 @@ func compatKeys() levels.Compat {
 		levels.CompatLocalEndpoints,
 		levels.CompatLenientStatusCheck,
 		levels.CompatRefuseRepeatedJoin,
+		levels.CompatUnlistedRequests,
 	}
 }
 

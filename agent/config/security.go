@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -61,5 +62,13 @@ func (r *reader) security(t *table) {
 	security.RemoteOperations, security.RemoteApply, security.RemoteRequests = kinds, slices.Contains(listed, RemoteApply), map[string]bool{}
 	for _, name := range remoteRequests() {
 		security.RemoteRequests[name] = slices.Contains(listed, name)
+	}
+}
+
+// keepUnlistedRequests gives a list that an earlier release could have read its former meaning, unless it is empty.
+func (r *reader) keepUnlistedRequests() {
+	security := &r.config.Security
+	if r.config.Levels.Compat.Has(levels.CompatUnlistedRequests) && !slices.Contains(slices.Collect(maps.Values(security.RemoteRequests)), true) {
+		security.RemoteRequests = nil
 	}
 }

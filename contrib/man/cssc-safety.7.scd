@@ -472,7 +472,8 @@ same time, two clusters can form, each with a master. _Do:_ copy one file to all
 *cssc apply*.
 
 *An attacker with the key.* Votes are encrypted and authenticated; a host that has the key and reaches the port can
-forge them. With *insecure = true*, every host that reaches the port can. Likewise, root on a node can do anything to that node.
+forge them. With *insecure = true*, every host that reaches the port can. Such a host can also run commands as root on every
+node, and so can root on any node, a witness included. /usr/share/doc/cssc/docs/trust.md says who is trusted with what.
 
 *Agent and guard fail together.* A node takes no role without a running guard, and the agent starts a stopped one again. If it is not
 back within 5 s, a master gives up the role, even if no other node can take it. Until then only _demote_ and the agent stop services.

@@ -551,11 +551,16 @@ NAME is master or vice. Nodes may have different values.
 	of the nodes. Default: false.
 
 *remote_operations*
-	The operations that other nodes can request on this one: disqualify, qualify, shutdown,
-	switchover, start, cluster-shutdown, rolling-reboot. The last two go to the master,
-	which then requests shutdown on every node. The other node has authorized its user; this node decides whether
-	to accept that. Other operations are refused, and the error names this setting. With "apply", other
-	nodes can replace cssc.toml here, as *cssc apply* does. Default: all.
+	What the users of other nodes can request on this one. Other requests are refused, and the error names this setting.
+	It guards against mistakes, not against a machine that has the key, see *cssc-safety*(7). Elections, takeovers and reading
+	need no entry. Default: all.
+
+	- disqualify, qualify, shutdown, switchover, start: the operations. *cssc merge* needs shutdown and start.
+	- cluster-shutdown, rolling-reboot: asked of the master, which then requests shutdown on every node.
+	- apply: replace cssc.toml here, and try its checks and resources first.
+	- pause, failover: asked of the master, by *cssc pause* and *cssc resume*, and by *cssc failover --fenced* while it waits for a stop.
+	- keys: *cssc keys rotate* and *cssc keys remove*, which every other node must allow.
+	- fence: check the devices for *cssc fence status*. Otherwise that shows this node's last check.
 
 # [shutdown]
 
@@ -639,6 +644,9 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 *lenient_status_check*
 	*cssc status --check* ignores handovers, units that were stopped by hand or have failed on another node, and the lack of a
 	successor. Set after 0.1 and 0.2.
+
+*allow_unlisted_requests*
+	A *remote_operations* that is not empty, and names none of pause, keys, fence and failover, allows all four. Set after 0.1, 0.2 and 0.3.
 
 *refuse_repeated_join*
 	*cssc join* on a member exits with status 4. Set after 0.2.

@@ -87,7 +87,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Lists the open invocations of the calling connection: tag, component, registration, sequence, level, flags and info as in the Callback signal. Call it after the owner of the agent's name has changed: invocations that are not listed were canceled, and listed ones that the client does not know were missed.
 
 *SubscribeCancellation(t flags)*
-	Subscribes to the SequenceCanceled signal. A second call on the same connection fails with AlreadyRegistered. No flags are defined. Action: register.
+	Subscribes to the SequenceCanceled signal. A second call on the same connection fails with AlreadyRegistered. No flags are defined. Action: register. If polkit denies it, as a rule for one component does, the call succeeds and takes effect with the first registration of the connection.
 
 *RequestOperation(s operation, s node, t flags, a{sv} options, out o operation\_path)*
 	Starts an operation and returns immediately. Operation is disqualify, qualify, shutdown, switchover or start (rejoin after a shutdown with noboot); or, for the whole cluster, cluster-shutdown (all nodes in order, the master last) or rolling-reboot (one node at a time). An empty node means this node, or the master for a switchover or a cluster-wide operation. OperationRemoved and the properties of the operation's object report the result. Action: that of the operation.
@@ -726,7 +726,7 @@ Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _o
 |  concurrent calls of History, NodeStatus, NodeHistory and Rollout
 :  2 for root and 2 for all other users; further calls wait
 |  authorisations in progress
-:  4 authorisations per connection, 64 in total
+:  4 authorisations per connection, 32 per user, 64 in total
 |  authorisation without interaction
 :  3 s
 |  authorisation with interaction
@@ -738,7 +738,9 @@ File descriptors are not accepted. Calls on one connection are processed in orde
 
 # ACCESS
 
-Reading is open to every local user, except for the keys and the text of the configuration. Everything else is restricted to root and to users that polkit authorizes; without polkit, to root alone. The actions are _org.cssc.agent1.register_ (RegisterCallback, UnregisterCallback, Done, ReportHealth, AddInSync, RemoveInSync, ReportReplicas, SubscribeCancellation), _org.cssc.agent1.disqualify_, _.qualify_, _.shutdown_, _.switchover_, _.start_, _.cluster-shutdown_, _.rolling-reboot_ (RequestOperation, its short forms, and PlanOperation), _org.cssc.agent1.sequence_ (Retry, Skip, Abort, Sync), _org.cssc.agent1.reload_ (Reload), _org.cssc.agent1.keys_ (Keys), _org.cssc.agent1.voter_ (ResetVoter, ForgetCluster, MergeNode), _org.cssc.agent1.fence_ (Fence), _org.cssc.agent1.pause_ (Pause, Resume), _org.cssc.agent1.failover_ (DeleteInSync, Failover) and _org.cssc.agent1.apply_ (Apply, ApplyConfiguration, ConfigHistory, Join). Rules may look up the details operation, node, mode, to, component and sequence.
+Reading is open to every local user, except for the keys and the text of the configuration. Everything else is restricted to root and to users that polkit authorizes; without polkit, to root alone. The actions are _org.cssc.agent1.register_ (RegisterCallback, UnregisterCallback, Done, ReportHealth, AddInSync, RemoveInSync, ReportReplicas, SubscribeCancellation), _org.cssc.agent1.disqualify_, _.qualify_, _.shutdown_, _.switchover_, _.start_, _.cluster-shutdown_, _.rolling-reboot_ (RequestOperation, its short forms, and PlanOperation), _org.cssc.agent1.sequence_ (Retry, Skip, Abort, Sync), _org.cssc.agent1.reload_ (Reload), _org.cssc.agent1.keys_ (Keys), _org.cssc.agent1.voter_ (ResetVoter, ForgetCluster, MergeNode), _org.cssc.agent1.fence_ (Fence), _org.cssc.agent1.pause_ (Pause, Resume), _org.cssc.agent1.failover_ (DeleteInSync, Failover) and _org.cssc.agent1.apply_ (Apply, ApplyConfiguration, ConfigHistory, Join). Rules may look up the details operation, node, mode, to, component and sequence. The action apply amounts to root on every node.
+
+For the action register, a connection keeps each answer yes for the same details, and its later calls wait for polkit. A connection that has registered a component may call UnregisterCallback, Done, ReportHealth and SubscribeCancellation without polkit; the agent accepts them only for its own registrations.
 
 # FILES
 

@@ -94,7 +94,8 @@
       <arg name="invocations" type="a(tsosita{sv})" direction="out"/>
     </method>
     <!-- Asks for the SequenceCanceled signal; once per connection, else AlreadyRegistered. No flags
-         are defined. Action: register. -->
+         are defined. Action: register. If polkit denies it, the call takes effect with the first
+         registration of the connection. -->
     <method name="SubscribeCancellation">
       <arg name="flags" type="t" direction="in"/>
     </method>

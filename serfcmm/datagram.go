@@ -90,6 +90,24 @@ func (t *transportFilter) FinalAdvertiseAddr(ip string, port int) (net.IP, int, 
 	return t.Transport.FinalAdvertiseAddr(ip, port)
 }
 
+// WriteTo sends one packet.
+func (t *transportFilter) WriteTo(packet []byte, to string) (time.Time, error) {
+	return t.WriteToAddress(packet, memberlist.Address{Addr: to})
+}
+
+// WriteToAddress sends one packet, and reports each failure as the net package would. After any other error of a ping, memberlist
+// would neither try indirect pings nor suspect the receiver.
+func (t *transportFilter) WriteToAddress(packet []byte, to memberlist.Address) (time.Time, error) {
+	sentAt, err := t.Transport.WriteToAddress(packet, to)
+	if err != nil {
+		address, _ := netip.ParseAddrPort(to.Addr) // only for the text
+
+		return sentAt, &net.OpError{Op: "write", Net: "udp", Addr: net.UDPAddrFromAddrPort(address), Err: err}
+	}
+
+	return sentAt, nil
+}
+
 // DialAddressTimeout opens a stream and sets its deadline, because memberlist sets none for a message that
 // it sends.
 func (t *transportFilter) DialAddressTimeout(to memberlist.Address, timeout time.Duration) (net.Conn, error) {

@@ -247,7 +247,9 @@ func (f *follower) printEvent(happened event) {
 	case "SequenceStarted":
 		f.progress.printLines(p.strong(sequence) + " begins")
 	case "LevelReached":
-		f.progress.printLines(f.reachedLine(sequence + " level " + level))
+		if field(happened, "node") == "" { // a node that starts also learns of the levels of the others
+			f.progress.printLines(f.reachedLine(sequence + " level " + level))
+		}
 	case "ComponentFailed":
 		f.failed[sequence+" level "+level] = append(f.failed[sequence+" level "+level], field(happened, "component"))
 		f.progress.printLines(fmt.Sprintf("%s %s level %s: %s failed: %s", p.bad("✗"), sequence, level,

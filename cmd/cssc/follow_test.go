@@ -103,6 +103,18 @@ func TestLevelWithFailureIsNoSuccess(t *testing.T) {
 	}
 }
 
+func TestLevelsOfOtherNodesAreNotShownAsOwn(t *testing.T) {
+	t.Parallel()
+	port := &fakePort{answers: []func() (*levels.Status, error){running, noBus}, events: make(chan event, 3)}
+	port.events <- event{Name: "LevelReached", Fields: map[string]any{"node": "n3", "sequence": "init", "level": "last"}}
+	port.events <- event{Name: "SequenceStarted", Fields: map[string]any{"sequence": "init"}}
+	port.events <- event{Name: "LevelReached", Fields: map[string]any{"sequence": "init", "level": "1"}}
+	close(port.events)
+	if _, out, _ := followed(t, levels.ModeNoboot, port, nil); !strings.HasPrefix(out, "init begins\n✓ init level 1") {
+		t.Errorf("got:\n%s", out)
+	}
+}
+
 // TestFirstJoinIsNoReturn checks the lines of the shutdown and the start within a join or the removal of a node.
 func TestFirstJoinIsNoReturn(t *testing.T) {
 	t.Parallel()

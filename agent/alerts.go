@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -130,7 +131,7 @@ func (a *alertPart) finish(action alert.Action, event alert.Event, err error) {
 	if a.problems.Clear(alertTopic + action.Name); err == nil {
 		return
 	}
-	logs := "journalctl -b -u " + action.Service()
+	logs := "journalctl -b -u " + shell.Quote(action.Service())
 	a.journal.Log(journal.AlertFailed, "alert", action.Name, "event", event, "error", err.Error())
 	a.problems.Set(alertTopic+action.Name, levels.ProblemAlertFailed,
 		fmt.Sprintf("alert %s failed: %v; to find the cause: %s; to retry it now: cssc reload", action.Name, err, logs), logs, "cssc reload")

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -101,7 +102,8 @@ func (c *serviceChange) effect(status *levels.Status) serviceEffect {
 	if len(c.Listed) > 0 {
 		effect.Warnings = append(effect.Warnings, c.Starters...)
 	} else if len(c.Attached) > 0 {
-		effect.Warnings = append(effect.Warnings, fmt.Sprintf("it stays attached to %s; to end that, run: cssc detach %s", c.Attached[0], c.Unit))
+		effect.Warnings = append(effect.Warnings,
+			fmt.Sprintf("it stays attached to %s; to end that, run: cssc detach %s", c.Attached[0], shell.Quote(c.Unit)))
 	}
 
 	return effect
@@ -162,11 +164,11 @@ func (r *applyRun) serviceLines() (steps, warnings []string, isDisruptive bool) 
 		}
 		if len(p.atBoot) > 0 {
 			warnings = append(warnings, fmt.Sprintf("%s is enabled on %s, and starts there at the next boot whatever the role; "+
-				"to prevent that, run there: systemctl disable %[1]s", p.unit, sortedNames(p.atBoot)))
+				"to prevent that, run there: systemctl disable %s", p.unit, sortedNames(p.atBoot), shell.Quote(p.unit)))
 		}
 		if absent := sortedNames(r.away); absent != "" && isRemoved {
 			warnings = append(warnings, fmt.Sprintf("%s may be enabled on %s, which is away; "+
-				"to keep it from starting at boot, run there: systemctl disable %[1]s", p.unit, absent))
+				"to keep it from starting at boot, run there: systemctl disable %s", p.unit, absent, shell.Quote(p.unit)))
 		} else if absent != "" {
 			steps = append(steps, fmt.Sprintf("%s is not checked on %s, and may run there until that node has the file", p.unit, absent))
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -229,8 +230,9 @@ func checkJoiner(status *levels.Status, joiner levels.NodeID) error {
 	}
 	switch at := slices.IndexFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == joiner }); {
 	case at < 0:
-		return fmt.Errorf("%w: no node %q is in the node table; run on a member: cssc node add %s=ADDRESS; then join again",
-			levels.ErrRefused, string(joiner), joiner)
+		return levels.Refuse(levels.NewProblem(levels.ProblemNotListed, fmt.Sprintf(
+			"no node %q is in the node table; run on a member: cssc node add %s=ADDRESS; then join again",
+			string(joiner), shell.Quote(string(joiner)))))
 	case status.Nodes[at].Alive && !status.Nodes[at].OtherCluster:
 		return fmt.Errorf("%w: a machine that is called %s is a member already; "+
 			"this machine needs a name of its own: its host name, or [local] node", levels.ErrRefused, joiner)

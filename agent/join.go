@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -56,7 +57,7 @@ func (a *Agent) checkSameCluster(ctx context.Context, request levels.JoinRequest
 }
 
 func leaveHint(request levels.JoinRequest) string {
-	return "to stop its services and leave that cluster: cssc join " + request.Address + " --force"
+	return "to stop its services and leave that cluster: cssc join " + shell.Quote(request.Address) + " --force"
 }
 
 // joinAgain takes the newer configuration of this node's own cluster.

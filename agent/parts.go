@@ -61,6 +61,7 @@ type loop struct {
 	leave      leavePart
 	adoption   adoptionPart
 	catchUp    catchUpPart
+	admission  admissionPart
 	merge      mergePart
 	rollout    rolloutPart
 	strays     strayPart
@@ -133,6 +134,7 @@ func (l *loop) connectParts() {
 		restart: &l.restart, units: &l.units,
 	}
 	l.adoption = adoptionPart{common: c, election: &l.election, agreed: &l.agreed, files: &l.files, gossip: &l.gossip}
+	l.admission = admissionPart{common: c, election: &l.election, gossip: &l.gossip}
 	l.catchUp = catchUpPart{common: c, election: &l.election, agreed: &l.agreed, files: &l.files, gossip: &l.gossip}
 	l.merge = mergePart{common: c, election: &l.election}
 	l.rollout = rolloutPart{common: c, units: &l.units, files: &l.files, memberSync: &l.memberSync}

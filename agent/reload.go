@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -180,8 +181,8 @@ func (a *Agent) stopRemoved(ctx context.Context, units []string) error {
 	}
 	members, err := a.options.Ports.Units.Stop(ctx, levels.StopUnits{Units: units})
 	if _, running := leftoversAfter(units, members, err); len(running) > 0 {
-		return fmt.Errorf("reload: %w: %[2]s has not stopped, as the new configuration requires; to find the cause: systemctl status %[2]s",
-			levels.ErrRefused, strings.Join(running, " "))
+		return fmt.Errorf("reload: %w: %s has not stopped, as the new configuration requires; to find the cause: systemctl status %s",
+			levels.ErrRefused, strings.Join(running, " "), shell.Quote(running...))
 	}
 
 	return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -200,7 +201,8 @@ func (p *rolloutPart) noteFailures(now levels.Instant) {
 	var failures []string
 	for _, member := range p.view.EndedMembers {
 		isMoved := slices.ContainsFunc(moved, func(address config.Address) bool { return address.Unit() == member.Unit })
-		text := fmt.Sprintf("%s did not start: %s; to find the cause, run there: journalctl -b -u %[1]s", member.Unit, member.Reason)
+		text := fmt.Sprintf("%s did not start: %s; to find the cause, run there: journalctl -b -u %s",
+			member.Unit, member.Reason, shell.Quote(member.Unit))
 		if member.Outcome == levels.OutcomeFailed && member.Component == "" && (isMoved || !slices.Contains(p.members, member.Unit)) &&
 			!slices.Contains(failures, text) {
 			failures = append(failures, text)

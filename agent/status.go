@@ -50,6 +50,7 @@ func (l *loop) makeStatus() *levels.Status {
 	l.holder.complete(next)
 	l.health.complete(next)
 	l.health.reportWait(next, l.holder.outage())
+	l.admission.complete(next)
 	diagnose.DropSplitEffects(next)
 	next.Diagnosis = diagnose.Attention(next)
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -134,7 +135,7 @@ func (a *Agent) handleTakeover(ctx context.Context, _ levels.NodeID, request tak
 		case broken[unit] != "":
 			list = append(list, levels.NewProblem(levels.ProblemUnitUnstartable, unit+" cannot be started there: "+broken[unit]).WithUnit(unit))
 		case !isMember:
-			attach := "cssc attach " + unit + " --role " + target.Group
+			attach := "cssc attach " + shell.Quote(unit) + " --role " + target.Group
 			if !target.Plain {
 				attach += " --level " + target.Level.String()
 			}

@@ -52,6 +52,7 @@ func (l *loop) timerTable() []timers.Timer {
 		{Kind: timers.AfterBatch, Run: func(instant) { l.dropUnlisted() }},
 		{Kind: timers.AfterBatch, Deadline: l.adoption.deadline, Run: l.adoption.follow},
 		{Kind: timers.AfterBatch, Deadline: l.catchUp.deadline, Run: l.catchUp.follow},
+		{Kind: timers.AfterBatch, Deadline: l.admission.deadline, Run: l.admission.follow},
 		{Kind: timers.AfterBatch, Deadline: l.restart.plannedDeadline, Run: l.restart.beginPlanned},
 		{Kind: timers.AfterBatch, Run: l.rollout.noteFailures},
 		{Kind: timers.AfterBatch, Run: l.shutdown.follow},

@@ -58,6 +58,7 @@ func rules() map[string]rule {
 		"internal/alert":    {std: slices.Concat(pure, []string{"math", "unicode"}), imports: []string{"levels"}},
 		"internal/diagnose": {std: pure, imports: []string{"levels"}},
 		"internal/holder":   {std: pure, imports: []string{"serfcmm/election"}},
+		"internal/shell":    {std: pure},
 		"internal/release":  {imports: []string{}},
 
 		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"})},
@@ -156,6 +157,7 @@ func TestPackageImportsAreAllowed(t *testing.T) {
 				t.Errorf("%s: package %s has no rule; add it here", s, s.folder)
 			case ruled && standard && allowed.std != nil && !slices.Contains(allowed.std, name):
 				t.Errorf("%s imports %s; %s may import of the standard library only %v", s, name, s.folder, allowed.std)
+			case name == "internal/shell": // pure, and every package suggests commands
 			case ruled && !standard && !slices.Contains(allowed.imports, name):
 				t.Errorf("%s imports %s; %s may import %v", s, name, s.folder, allowed.imports)
 			}

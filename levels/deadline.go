@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/shell"
 )
 
 // tick handles all deadlines that have passed.
@@ -106,7 +108,7 @@ func (m *Machine) escalate(i int) {
 	}
 	if participant.StopAttempts == 2 {
 		m.emit(ReportDropped{Reason: fmt.Sprintf("unit %s still runs %v after its forced stop; see: systemctl status %s",
-			participant.Name, secondAttemptLimit, participant.Name)})
+			participant.Name, secondAttemptLimit, shell.Quote(participant.Name))})
 	}
 	m.markIdle(i)
 	m.reassign(i, 0)

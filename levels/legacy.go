@@ -32,6 +32,7 @@ func legacyPhrases() []legacyPhrase {
 		{kind: ProblemUnitDetached, part: " is at no level there"},
 		{kind: ProblemKeysDiffer, part: " and this node have different keys"},
 		{kind: ProblemLogindDelayShort, part: "InhibitDelayMaxSec: "},
+		{kind: ProblemNotListed, part: `" is in the node table; `},
 		{kind: ProblemUnknownRequest, part: "does not know the question"},
 	}
 }

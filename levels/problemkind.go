@@ -85,6 +85,7 @@ const (
 	ProblemKeysDiffer        ProblemKind = "keys-differ"        // another host uses different keys
 	ProblemKeysIncomplete    ProblemKind = "keys-incomplete"    // a change of keys has not reached all nodes
 	ProblemPeerRejected      ProblemKind = "peer-rejected"      // a host is not in the node table, or uses the name of another
+	ProblemNotListed         ProblemKind = "not-listed"         // the other nodes reject this one, because their node table lacks it
 	ProblemMessageInvalid    ProblemKind = "message-invalid"    // a message could not be encoded or decoded
 )
 
@@ -112,7 +113,7 @@ func (k ProblemKind) Severity() Severity {
 		ProblemMemberFailed, ProblemLeftoverUnits, ProblemStrayUnits, ProblemGuardStopped, ProblemUnitsOutdated, ProblemRoleGivenUp,
 		ProblemTargetStopped, ProblemUnitUnstartable, ProblemStartBlocked, ProblemStateUnwritable, ProblemSystemdFailed,
 		ProblemShutdownCanceled, ProblemNetworkFailed, ProblemConfigNotInstalled, ProblemCannotVote, ProblemServiceDown,
-		ProblemAwaitsStop,
+		ProblemAwaitsStop, ProblemNotListed,
 	}, k) {
 		return SeverityError
 	}

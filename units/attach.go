@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -125,9 +126,10 @@ func obstacleOf(st *state) string {
 	case st.loadState == "not-found":
 		return "there is no such unit; install it, or find its name: systemctl list-unit-files"
 	case st.loadState == "masked":
-		return "it is masked; run: systemctl unmask " + st.id
+		return "it is masked; run: systemctl unmask " + shell.Quote(st.id)
 	case st.loadState != "loaded":
-		return fmt.Sprintf("its unit file is not valid (%s); see: systemd-analyze verify %s", firstNonEmpty(st.loadError, st.loadState), st.id)
+		return fmt.Sprintf("its unit file is not valid (%s); see: systemd-analyze verify %s",
+			firstNonEmpty(st.loadError, st.loadState), shell.Quote(st.id))
 	case st.unitFileState == "generated" || st.unitFileState == "transient":
 		return fmt.Sprintf("its unit file is %s and cannot be enabled; write one to %s", st.unitFileState, systemFolder)
 	default:
@@ -202,7 +204,8 @@ func (a Attacher) Detach(ctx context.Context, text string) error {
 		return fmt.Errorf("detach %s: %w", name, err)
 	}
 	if t := activeListed(a.Root).open(a.Root, searchPath()); !removed && t.listedAt(t.canonical(name)) != nil {
-		return fmt.Errorf("detach %s: %w: a [[service]] attaches it on all nodes; run: cssc service remove %[1]s", name, levels.ErrInvalid)
+		return fmt.Errorf("detach %s: %w: a [[service]] attaches it on all nodes; run: cssc service remove %s",
+			name, levels.ErrInvalid, shell.Quote(name))
 	}
 	if !removed {
 		return fmt.Errorf("detach %s: %w: it is attached to no level", name, levels.ErrInvalid)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -56,8 +57,8 @@ func (a Attacher) attachment(name string) attachment {
 // write replaces the drop-in of a unit.
 func (a Attacher) write(name string, content attachment) error {
 	var text strings.Builder
-	text.WriteString("# Made by cssc attach. To remove it and restore what [" + attachSection + "] lists, run: cssc detach " + name + "\n" +
-		"[Install]\nWantedBy=\nRequiredBy=\n")
+	text.WriteString("# Made by cssc attach. To remove it and restore what [" + attachSection + "] lists, run: cssc detach " +
+		shell.Quote(name) + "\n[Install]\nWantedBy=\nRequiredBy=\n")
 	for _, target := range content.targets {
 		text.WriteString("WantedBy=" + target + "\n")
 	}
@@ -197,7 +198,7 @@ func (a Attacher) disabled() []Finding {
 				out = append(out, Finding{
 					Kind: FindingDisabled, Unit: name,
 					Text: "it was attached to " + text + ", but was disabled since, so the level does not start it; run: " +
-						attachCommand(name, []levels.Target{target}) + ", or: cssc detach " + name,
+						attachCommand(name, []levels.Target{target}) + ", or: cssc detach " + shell.Quote(name),
 				})
 			}
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -60,7 +61,7 @@ func classifyStart(e startResult) (levels.Outcome, string) {
 func classifyLoad(s *state) (levels.Outcome, string) {
 	switch s.loadState {
 	case "not-found":
-		return levels.OutcomeSkipped, "it has no unit file; install it, or run: cssc detach " + s.id
+		return levels.OutcomeSkipped, "it has no unit file; install it, or run: cssc detach " + shell.Quote(s.id)
 	case "masked":
 		return levels.OutcomeSkipped, "masked"
 	case "bad-setting", "error":

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -251,7 +252,8 @@ func (o *orderBuilder) findings() []Finding {
 	}
 	for _, name := range o.installed.Missing {
 		out = append(out, Finding{
-			Kind: FindingMissing, Unit: name, Text: "a level wants it, but it has no unit file; install it, or run: cssc detach " + name,
+			Kind: FindingMissing, Unit: name,
+			Text: "a level wants it, but it has no unit file; install it, or run: cssc detach " + shell.Quote(name),
 		})
 	}
 

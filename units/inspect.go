@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -180,7 +181,7 @@ func (d *Driver) TypedUnstartable(ctx context.Context, units []string) ([]levels
 	for unit, st := range states {
 		switch outcome, reason := classifyLoad(st); {
 		case st.loadState == "masked":
-			unmask := "systemctl unmask " + unit
+			unmask := "systemctl unmask " + shell.Quote(unit)
 			out = append(out, levels.NewProblem(levels.ProblemUnitMasked, "it is masked; run there: "+unmask, unmask).WithUnit(unit))
 		case outcome != levels.OutcomeWaiting:
 			out = append(out, levels.NewProblem(levels.ProblemUnitUnstartable, reason).WithUnit(unit))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -146,7 +147,7 @@ func (t *tree) otherRoles(unit string) []string {
 	var out []string
 	for _, target := range t.attachedAt(unit) {
 		if len(listed) > 0 && !slices.ContainsFunc(listed, func(own levels.Target) bool { return roleWord(own) == roleWord(target) }) {
-			out = append(out, "it is also attached to "+target.String()+", which its [[service]] does not name; run: cssc detach "+unit)
+			out = append(out, "it is also attached to "+target.String()+", which its [[service]] does not name; run: cssc detach "+shell.Quote(unit))
 		}
 	}
 
@@ -164,7 +165,7 @@ func roleWord(target levels.Target) string {
 
 // serviceCommand returns the command that lists a unit for a target.
 func serviceCommand(unit string, target levels.Target) string {
-	command := "cssc service add " + unit + " --role " + roleWord(target)
+	command := "cssc service add " + shell.Quote(unit) + " --role " + roleWord(target)
 	if !target.Plain && target.Level != levels.Last {
 		command += " --level " + target.Level.String()
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -49,7 +50,8 @@ func (d *Driver) lostAddresses(ctx context.Context, s *session, units []string) 
 		case hasRequest(unit): // it has restarted meanwhile
 			continue
 		default:
-			member.Reason = "its request was removed from " + addressunit.RunDir + ", so the address is gone; run: systemctl restart " + unit
+			member.Reason = "its request was removed from " + addressunit.RunDir + ", so the address is gone; run: systemctl restart " +
+				shell.Quote(unit)
 		}
 		lost = append(lost, member)
 	}

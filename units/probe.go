@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/shell"
 )
 
 // minProbePoll and maxProbePoll bound the interval at which the end of a probe is checked.
@@ -50,7 +52,7 @@ func (d *Driver) Probe(ctx context.Context, name string, evict bool) (mayRun boo
 	case "active", "unknown":
 		return true, reason, nil
 	default:
-		return false, "", errors.New(firstNonEmpty(reason, "no result; see: journalctl -u "+unit))
+		return false, "", errors.New(firstNonEmpty(reason, "no result; see: journalctl -u "+shell.Quote(unit)))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -99,7 +100,7 @@ func (i *Installed) maskedConditions() []Finding {
 			out = append(out, Finding{
 				Kind: FindingMasked, Unit: unit,
 				Text: "it starts without its role, and the agent does not stop it; when it is stopped, run: rm " +
-					i.tree.systemPath(path) + " && systemctl daemon-reload",
+					shell.Quote(i.tree.systemPath(path)) + " && systemctl daemon-reload",
 			})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -310,10 +311,10 @@ func (s *startSearch) texts(member string) []string {
 // editCommand returns the command that changes the file with the option of a starter.
 func (t *tree) editCommand(way starter) string {
 	if strings.HasSuffix(filepath.Dir(way.path), ".d") {
-		return "edit " + t.systemPath(way.path) + ", then run: systemctl daemon-reload"
+		return "edit " + shell.Quote(t.systemPath(way.path)) + ", then run: systemctl daemon-reload"
 	}
 
-	return "systemctl edit --full " + way.by
+	return "systemctl edit --full " + shell.Quote(way.by)
 }
 
 // attachCommand returns the command that attaches a unit to the targets.
@@ -329,7 +330,7 @@ func attachCommand(unit string, targets []levels.Target) string {
 		case !target.Plain:
 			flags += " " + target.Level.String()
 		}
-		commands[i] = "cssc attach " + unit + " " + flags
+		commands[i] = "cssc attach " + shell.Quote(unit) + " " + flags
 	}
 
 	return strings.Join(commands, " && ")

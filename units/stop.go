@@ -11,6 +11,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -268,7 +269,8 @@ func (w *stopping) finish(ctx context.Context, s *session, p *part, st *state, r
 	outcome, reason := classifyStop(st, result, why)
 	mustUndo := !w.kill && isMasterTarget(w.target) && !w.keeps(levels.CompatIgnoreFailedStops)
 	if st.activeState == "failed" && mustUndo && s.hasFailedToUndo(ctx, p.unit) {
-		outcome, reason = levels.OutcomeFailed, "its stop command failed, so what it has set up may remain; see: journalctl -u "+p.unit
+		outcome, reason = levels.OutcomeFailed, "its stop command failed, so what it has set up may remain; see: journalctl -u "+
+			shell.Quote(p.unit)
 	}
 	w.finishPart(p, outcome, reason)
 }

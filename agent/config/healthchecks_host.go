@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/shell"
 )
 
 // CheckPath is the search path for the commands of checks.
@@ -38,7 +40,7 @@ func checkProgram(path string) error {
 	case !info.Mode().IsRegular():
 		return fmt.Errorf("command %s is not a file", path)
 	case info.Mode().Perm()&0o111 == 0:
-		return fmt.Errorf("command %[1]s is not executable; run: chmod +x %[1]s", path)
+		return fmt.Errorf("command %s is not executable; run: chmod +x %s", path, shell.Quote(path))
 	default:
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 )
 
@@ -56,7 +57,8 @@ func readPrivateSecrets(path, where string) (map[string]string, error) {
 		return nil, fmt.Errorf("secrets file %s: %w", path, err)
 	}
 	if !isPrivate(info) {
-		return nil, fmt.Errorf("secrets file %[1]s: users other than root have access to it; run: chown root %[1]s; chmod 600 %[1]s", path)
+		return nil, fmt.Errorf("secrets file %s: users other than root have access to it; run: chown root %[2]s; chmod 600 %[2]s",
+			path, shell.Quote(path))
 	}
 
 	return secrets, nil

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/shell"
 )
 
 // downgradeMarker, in the run directory, makes the running agent convert its state when it exits. The package's restart
@@ -65,7 +66,7 @@ func downgrade(ctx context.Context, s settings, out io.Writer) error {
 			return fmt.Errorf("%s: %w", failed, err)
 		}
 		_, _ = fmt.Fprintf(out, "The agent drops its copy of the cluster state when it next stops.\n"+
-			"Install version 0.2 now, or cancel: rm %s\n", marker)
+			"Install version 0.2 now, or cancel: rm %s\n", shell.Quote(marker))
 
 		return nil
 	case err != nil:

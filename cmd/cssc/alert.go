@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -56,7 +57,7 @@ func (a *app) testAlert(ctx context.Context, name string) error {
 	defer cancel()
 	action := alerts[at].Action
 	if err := a.runAlert(ctx, action, alert.TestNotice(a.now(), status).Environment(name, status)); err != nil {
-		return newFailure(exitFailed, fmt.Errorf("test alert %s: %w", name, err), "its output: journalctl -b -u "+action.Service())
+		return newFailure(exitFailed, fmt.Errorf("test alert %s: %w", name, err), "its output: journalctl -b -u "+shell.Quote(action.Service()))
 	}
 
 	return a.printResult(alertDocument{Alert: name, Unit: action.Service()}, "alert %s succeeded\n", name)

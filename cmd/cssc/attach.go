@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -43,7 +44,7 @@ func (a *app) attachCommand() *cobra.Command {
 			}
 			if len(targets) == 0 {
 				return newFailure(exitUsage, fmt.Errorf("attach %s: a level is missing", args[0]),
-					"example: cssc attach "+args[0]+" --init 3")
+					"example: cssc attach "+shell.Quote(args[0])+" --init 3")
 			}
 
 			return a.attachUnit(cmd.Context(), args[0], targets)

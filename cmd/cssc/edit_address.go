@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -125,7 +126,7 @@ func (o *addressOptions) interfaceHints(address string) []string {
 
 	return []string{
 		"list the interfaces of a node: ip -brief address",
-		"if the address is right, name its interface: cssc address add " + address + " --interface NAME",
+		"if the address is right, name its interface: cssc address add " + shell.Quote(address) + " --interface NAME",
 	}
 }
 
@@ -218,7 +219,8 @@ func (o *addressOptions) localNetwork() (netip.Prefix, error) {
 	}
 	if bits < 0 {
 		return netip.Prefix{}, newFailure(exitRefused, errors.New("it is in no network of this node"), "list the networks: ip -brief address",
-			fmt.Sprintf("if the address is right, name its network and interface: cssc address add %s/LENGTH --interface NAME", o.ip))
+			fmt.Sprintf("if the address is right, name its network and interface: cssc address add %s/LENGTH --interface NAME",
+				shell.Quote(o.ip.String())))
 	}
 
 	return netip.PrefixFrom(o.ip, bits), nil

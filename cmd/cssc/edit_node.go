@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -107,7 +108,7 @@ func (a *app) addNode(ctx context.Context, options nodeOptions, flags editFlags)
 	edit.review = func(status *levels.Status, text *tomltext.Document) ([]string, error) {
 		if !slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return node.Address != "" }) {
 			return nil, newFailure(exitRefused, errors.New("this machine runs alone, and has founded no cluster"),
-				fmt.Sprintf("found one: cssc init CLUSTER %s=ADDRESS %s=%s", status.Node, options.name, options.address))
+				fmt.Sprintf("found one: cssc init CLUSTER %s=ADDRESS %s", status.Node, shell.Quote(options.name+"="+options.address)))
 		}
 
 		return voterWarnings(status, text), nil
@@ -247,7 +248,7 @@ func checkRemovable(status *levels.Status, name levels.NodeID) error {
 		hints = append(hints, "first hand over its role: cssc switchover")
 	}
 	if status.Node == name {
-		hints = append(hints, "on a node that stays, run: cssc node remove "+string(name))
+		hints = append(hints, "on a node that stays, run: cssc node remove "+shell.Quote(string(name)))
 	}
 	switch {
 	case len(hints) == 0:

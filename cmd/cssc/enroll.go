@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -108,7 +109,7 @@ func (e *enrollment) prepare(ctx context.Context, address string) error {
 	e.cluster = election.ClusterID(answer.Cluster)
 	if e.isOwnCluster = e.cluster != 0 && e.cluster == e.before.cluster; e.leavesCluster() && !e.flags.force {
 		return newFailure(exitRefused, errors.New(e.membership()+", and "+e.member+" is in another one"),
-			"to stop the services of this node and move it to that cluster, add --force: cssc join "+address+" --force …")
+			"to stop the services of this node and move it to that cluster, add --force: cssc join "+shell.Quote(address)+" --force …")
 	}
 	if answer, err = e.fetchFile(ctx, answer.Cluster); err != nil {
 		return err
@@ -265,7 +266,7 @@ func (e *enrollment) confirm(ctx context.Context, address string, plan []string)
 		return nil
 	default:
 		return newFailure(exitRefused, fmt.Errorf("%s is the master of a cluster of one, and the join would stop %s", e.before.name, stopped),
-			"to stop that and join, add --yes: cssc join "+address+" --yes …",
+			"to stop that and join, add --yes: cssc join "+shell.Quote(address)+" --yes …",
 			"to keep it running, found the cluster on this machine instead: "+initUsage)
 	}
 }

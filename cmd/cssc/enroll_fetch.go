@@ -15,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -135,7 +136,7 @@ func (e *enrollment) checkListed(text []byte) error {
 	nodes := listedNodes(text)
 	listed := mapSlice(nodes, func(node config.Node) levels.NodeID { return node.Name })
 	hints := []string{
-		fmt.Sprintf("add it, on a member: cssc node add %s=ADDRESS", name),
+		fmt.Sprintf("add it, on a member: cssc node add %s=ADDRESS", shell.Quote(string(name))),
 		"or give it the name of a listed node: hostnamectl set-hostname NODE",
 	}
 	if likely := likelyName(nodes); likely != "NODE" {

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -187,7 +188,7 @@ func (f *founding) explainInvalid(err error) error {
 	}
 
 	return newFailure(exitRefused, fmt.Errorf("the cluster does not fit the settings in %s: %w", f.machine.configFile(), err),
-		"remove [cluster] and [security] from that file, or add the nodes by hand and run: cssc apply "+f.machine.configFile())
+		"remove [cluster] and [security] from that file, or add the nodes by hand and run: cssc apply "+shell.Quote(f.machine.configFile()))
 }
 
 func checkFounderAddress(ctx context.Context, self config.Node) error {

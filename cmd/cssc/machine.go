@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -117,7 +118,7 @@ func (a *app) inspectMachine(ctx context.Context, what string) (s machineState, 
 			"install the package cssc-agent; after make install, run: systemctl daemon-reload")
 	}
 	if _, err := os.Stat(m.configDir); err != nil {
-		return s, nil, newFailure(exitRefused, prefixed(what, err), "create it: mkdir "+m.configDir)
+		return s, nil, newFailure(exitRefused, prefixed(what, err), "create it: mkdir "+shell.Quote(m.configDir))
 	}
 	lock, err := os.OpenFile(m.lockFile, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -152,7 +153,7 @@ func (a *app) showReport(path string, parts []bundle.Entry) error {
 	a.printf("\n")
 	if a.terminalOut {
 		a.printf("%s\n", p.dim("Keys, and text that looks like a password, are removed. "+
-			"Check the contents before you send it: tar -tzf "+printable(path)))
+			"Check the contents before you send it: tar -tzf "+shell.Quote(printable(path))))
 		if os.Geteuid() != 0 {
 			a.printf("%s\n", p.dim("Run as root to include more."))
 		}
@@ -212,7 +213,7 @@ func (a *app) nodeParts(name string) []bundle.Part {
 // commandPart is the output of a cssc command, which runs in this process.
 func (a *app) commandPart(name string, args ...string) bundle.Part {
 	return bundle.Part{
-		Name: name, Source: "cssc " + strings.Join(args, " "), Limit: 2 * reportPartTimeout,
+		Name: name, Source: "cssc " + shell.Quote(args...), Limit: 2 * reportPartTimeout,
 		Collect: func(ctx context.Context) ([]byte, error) {
 			var out, complaints bytes.Buffer
 			inner := &app{system: a.system}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -43,7 +44,7 @@ func journalPart(name string, options reportOptions, now time.Time, names ...str
 	}
 
 	return bundle.Part{
-		Name: name, Source: "journalctl " + strings.Join(args, " "), Limit: reportPartTimeout, Newest: true,
+		Name: name, Source: "journalctl " + shell.Quote(args...), Limit: reportPartTimeout, Newest: true,
 		Collect: func(ctx context.Context) ([]byte, error) {
 			command := exec.CommandContext(ctx, "journalctl", args...)
 			command.WaitDelay = time.Second

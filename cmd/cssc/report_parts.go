@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -178,12 +179,12 @@ func unitParts(ctx context.Context, names []string) []bundle.Part {
 	for _, name := range names {
 		file := strings.ReplaceAll(name, "/", "_")
 		parts = append(parts,
-			part("units/"+file+".properties.txt", "systemctl show "+name, func(ctx context.Context) ([]byte, error) {
+			part("units/"+file+".properties.txt", "systemctl show "+shell.Quote(name), func(ctx context.Context) ([]byte, error) {
 				properties, err := system.UnitProperties(ctx, name)
 
 				return propertyLines(properties), err
 			}),
-			part("units/"+file+".txt", "systemctl cat "+name, func(ctx context.Context) ([]byte, error) {
+			part("units/"+file+".txt", "systemctl cat "+shell.Quote(name), func(ctx context.Context) ([]byte, error) {
 				properties, err := system.UnitProperties(ctx, name)
 				if err != nil {
 					return nil, err

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -163,7 +164,7 @@ func (a *app) switchoverCommand() *cobra.Command {
 			}
 
 			return newFailure(exitUsage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[0]),
-				"did you mean: cssc switchover --to "+args[0])
+				"did you mean: cssc switchover --to "+shell.Quote(args[0]))
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.operate(cmd.Context(), flags, request{Kind: levels.OperationSwitchover, To: levels.NodeID(to)})

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/internal/token"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -81,10 +82,7 @@ func (m machine) invitation() (invitation, error) {
 	if port == config.DefaultPort {
 		invited.Address = host
 	}
-	invited.Command = "cssc join " + invited.Address
-	if strings.HasPrefix(invited.Address, "[") { // a pattern for the shell
-		invited.Command = "cssc join '" + invited.Address + "'"
-	}
+	invited.Command = "cssc join " + shell.Quote(invited.Address)
 	if c.Security.Keyring == "" {
 		invited.Command += " --keyring ''"
 

@@ -3,7 +3,7 @@
 
 import { EDITS } from "./edits.js";
 import { PAUSE } from "./pause.js";
-import { translate as _, format } from "./text.js";
+import { translate as _, format, quote } from "./text.js";
 
 const named = (status, fits) => status.nodes.filter(fits).map((node) => node.node);
 const lockable = (node) => node.eligible && node.qualified;
@@ -123,7 +123,7 @@ export const ACTIONS = {
 			{ name: "place", label: _("Runs"), options: Object.entries(PLACES) },
 			{ name: "level", label: _("Level") },
 		],
-		steps: (_action, values) => ["cssc", ...attachArguments(values)].join(" "),
+		steps: (_action, values) => quote("cssc", ...attachArguments(values)),
 	},
 	detach: {
 		label: _("Detach"),

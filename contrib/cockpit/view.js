@@ -80,7 +80,7 @@ function presence(status, node) {
 	if (hasLeft(status) && !node.self) return { text: _("unknown") };
 	if (node.other_cluster) return { text: _("other cluster"), tone: "bad" };
 	const kind = node.problem?.kind;
-	if (!node.alive && kind === "node-unseen") return { text: _("unknown"), tone: "bad" };
+	if (!node.alive && ["node-unseen", "not-listed"].includes(kind)) return { text: _("unknown"), tone: "bad" };
 	const left = kind ? kind === "node-left" : ["down", "leaving"].includes(node.state) && node.heard;
 	if (!node.alive && !node.self && !left) return { text: _("silent"), tone: "bad" };
 	return { text: node.state, tone: node.state === "up" ? "good" : "warn" };

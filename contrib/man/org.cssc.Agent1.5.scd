@@ -584,6 +584,7 @@ node-unseen         warning  the node has not been seen since the agent started
 not-eligible        warning  the configuration allows the node no role
 not-in-sync         warning  the node is outside an in-sync set, so it is not promoted
 not-joined          warning  the node is configured but has never joined
+not-listed          error    the other nodes reject this one, because their node table lacks it
 not-master          warning  only the master performs the operation
 not-ready           warning  the node takes no role now, for a reason that is not known yet
 old-release         warning  a node runs a release without the record of voters

@@ -131,4 +131,6 @@ func isAlive(status *levels.Status, id levels.NodeID) bool {
 }
 
 // isUnseen reports whether the node has sent nothing since the start of this agent.
-func isUnseen(node *levels.NodeView) bool { return node.Problem.Kind == levels.ProblemNodeUnseen }
+func isUnseen(node *levels.NodeView) bool {
+	return node.Problem.Kind == levels.ProblemNodeUnseen || node.Problem.Kind == levels.ProblemNotListed
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -26,6 +27,9 @@ func clusterProblems(status *levels.Status) []levels.Problem {
 	}
 	if split, exists := SplitOf(status); exists {
 		return splitProblems(status, split)
+	}
+	if reason, applies := NotListed(status); applies {
+		return notListedProblems(status, reason)
 	}
 	quorum, namesVoters := quorumProblems(status)
 
@@ -111,7 +115,7 @@ func voterProblems(status *levels.Status) []levels.Problem {
 				"belongs to another cluster, which may have its own master; to let it join this one, run on "+name, joinFromOther)
 		case hasNotJoined(node):
 			add(levels.ProblemNotJoined, "is configured but has not joined, or is off; if it is new, run on "+name,
-				"cssc join "+memberAddress(status))
+				"cssc join "+shell.Quote(memberAddress(status)))
 		}
 	}
 	if len(status.OldNodes) > 0 {

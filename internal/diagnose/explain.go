@@ -50,6 +50,9 @@ func (e Explainer) Node(status *levels.Status, node levels.NodeView) []Reason {
 		return []Reason{good("node", fmt.Sprintf("%s is %s", node.Node, node.Why),
 			"cssc start", "or run this command on "+string(node.Node))}
 	}
+	if reason, applies := NotListed(status); applies {
+		return []Reason{reason}
+	}
 	e = e.on(status)
 	if split, exists := SplitOf(status); exists && (node.OtherCluster || !IsKept(status)) {
 		return []Reason{splitReason(split)}

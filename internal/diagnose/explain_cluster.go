@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -107,7 +108,7 @@ func voteReason(status *levels.Status, node levels.NodeView) []Reason {
 			name+" has no vote: it belongs to another cluster", "on "+name+": "+joinFromOther)}
 	case hasNotJoined(node):
 		return []Reason{bad("voter", levels.ProblemNotJoined,
-			name+" has no vote: it has not joined", "on "+name+": cssc join "+memberAddress(status))}
+			name+" has no vote: it has not joined", "on "+name+": cssc join "+shell.Quote(memberAddress(status)))}
 	case node.VotePending && status.Master == "":
 		return []Reason{bad("voter", levels.ProblemNoVote, name+" has no vote yet: only a master can give it one")}
 	case node.VotePending:

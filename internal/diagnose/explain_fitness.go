@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -27,7 +28,7 @@ func (e Explainer) fitnessReasons(status *levels.Status, node levels.NodeView) [
 
 func investigateFault(fault levels.Fault) string {
 	if fault.Kind == levels.FaultUnit {
-		return "find the cause: journalctl -b -u " + fault.Name
+		return "find the cause: journalctl -b -u " + shell.Quote(fault.Name)
 	}
 
 	return ""

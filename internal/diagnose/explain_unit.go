@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -59,7 +60,7 @@ func resultReason(member levels.MemberView) Reason {
 		text += ": " + member.Reason
 	}
 	if member.Outcome == levels.OutcomeFailed {
-		return bad("result", levels.ProblemMemberFailed, text, "find the cause: journalctl -b -u "+member.Unit)
+		return bad("result", levels.ProblemMemberFailed, text, "find the cause: journalctl -b -u "+shell.Quote(member.Unit))
 	}
 
 	return good("result", text)

@@ -59,7 +59,9 @@ func HasLeft(node levels.NodeView) bool {
 
 // IsUnseen reports whether nothing is known of the node, so that its State means nothing.
 func IsUnseen(node levels.NodeView) bool {
-	return !node.Alive && (node.Problem.Kind == levels.ProblemNodeUnseen || node.Problem.Kind == levels.ProblemOtherCluster)
+	kind := node.Problem.Kind
+
+	return !node.Alive && (kind == levels.ProblemNodeUnseen || kind == levels.ProblemOtherCluster || kind == levels.ProblemNotListed)
 }
 
 // IsSilent reports whether the node is missing without having left.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -36,11 +37,11 @@ func HeldHints(sequence levels.Sequence) []string {
 // Investigate returns the command that shows why a participant failed.
 func Investigate(participant levels.Participant, registrations []levels.Registration) string {
 	if participant.Kind == levels.KindMember {
-		return "journalctl -b -u " + participant.Name
+		return "journalctl -b -u " + shell.Quote(participant.Name)
 	}
 	for _, registration := range registrations {
 		if registration.Component == participant.Name && registration.Unit != "" {
-			return "journalctl -b -u " + registration.Unit
+			return "journalctl -b -u " + shell.Quote(registration.Unit)
 		}
 	}
 

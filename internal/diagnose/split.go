@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -36,10 +37,7 @@ func SplitOf(status *levels.Status) (split Split, exists bool) {
 		}, true
 	}
 	address := cmp.Or(FindNode(status.Nodes, kept).Address, "ADDRESS")
-	if strings.HasPrefix(address, "[") { // a pattern for the shell
-		address = "'" + address + "'"
-	}
-	join := "cssc join " + address + " --force"
+	join := "cssc join " + shell.Quote(address) + " --force"
 
 	return Split{
 		Text: fmt.Sprintf("the nodes form %d separate clusters with different keys: %s", len(parts), strings.Join(parts, "; ")),

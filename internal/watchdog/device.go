@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/shell"
 )
 
 const (
@@ -25,7 +27,7 @@ func Open(path string) (int, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return 0, missingError(path, legacyDevice)
 	case errors.Is(err, unix.EBUSY):
-		return 0, fmt.Errorf("another program holds %[1]s; stop it, or name another device; to find it: fuser -v %[1]s", path)
+		return 0, fmt.Errorf("another program holds %s; stop it, or name another device; to find it: fuser -v %s", path, shell.Quote(path))
 	case errors.Is(err, fs.ErrPermission):
 		return 0, fmt.Errorf("open %s: %w; the guard may open only watchdogs; if this is one: systemctl restart cssc-guard", path, err)
 	case err != nil:

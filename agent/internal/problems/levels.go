@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -41,7 +42,7 @@ func (r *Registry) ApplyEnded(view *levels.View) {
 			if !member.Ended {
 				what = "did not start"
 			}
-			command := "journalctl -b -u " + member.Unit
+			command := "journalctl -b -u " + shell.Quote(member.Unit)
 			text := fmt.Sprintf("%s of %s %s: %s; to find the cause: %s; to start it again: cssc sync",
 				member.Unit, member.Target, what, member.Reason, command)
 			r.Put(memberTopic+member.Unit, levels.NewProblem(levels.ProblemMemberFailed, text, command, "cssc sync").WithUnit(member.Unit))
@@ -73,10 +74,10 @@ func (r *Registry) ApplyKeptEdits(paths []string) {
 	if r.Clear("kept edits"); len(paths) == 0 {
 		return
 	}
-	all := strings.Join(paths[:min(len(paths), maxNamedUnits)], " ")
+	quotedAll, quotedFirst := shell.Quote(paths[:min(len(paths), maxNamedUnits)]...), shell.Quote(paths[0])
 	r.Set("kept edits", levels.ProblemConfigEditSaved,
 		fmt.Sprintf("the agreed configuration has replaced an edited cssc.toml, which is kept as %s; to use it on all nodes: cssc apply %s; "+
-			"to end this notice: rm %[1]s; cssc reload", all, paths[0]), "cssc apply "+paths[0], "rm "+all)
+			"to end this notice: rm %[1]s; cssc reload", quotedAll, quotedFirst), "cssc apply "+quotedFirst, "rm "+quotedAll)
 }
 
 // ApplyUnstartable reports the members that systemd cannot start. A masked unit is masked on purpose.
@@ -117,7 +118,8 @@ func (r *Registry) ApplyStrays(found, stopping []string) {
 	case len(stopping):
 		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; the agent stops them")
 	default:
-		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; to stop them: systemctl stop "+names, "systemctl stop "+names)
+		stop := "systemctl stop " + shell.Quote(found...)
+		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; to stop them: "+stop, stop)
 	}
 }
 

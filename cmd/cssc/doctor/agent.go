@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -58,7 +59,7 @@ func boot(f Facts) []Result {
 			return []Result{fail(unit+" is not installed: the programs alone are not enough",
 				"install the package cssc-agent, or run in the source tree: sudo make install")}
 		case state.Value == "masked" || state.Value == "masked-runtime":
-			return []Result{fail(unit+" is masked", "systemctl unmask "+unit)}
+			return []Result{fail(unit+" is masked", "systemctl unmask "+shell.Quote(unit))}
 		case state.Value != "enabled":
 			missing = append(missing, fmt.Sprintf("%s (%s)", unit, state.Value))
 		}
@@ -207,6 +208,9 @@ func nodeOf(f Facts, name levels.NodeID) levels.NodeView {
 func nodes(f Facts) []Result {
 	if split, exists := diagnose.SplitOf(&f.Agent.Value.Status); exists {
 		return []Result{fail(split.Text, split.Advice).withKind(levels.ProblemOtherCluster)}
+	}
+	if reason, applies := diagnose.NotListed(&f.Agent.Value.Status); applies {
+		return []Result{fail(reason.Text, reason.Do...).withKind(reason.Kind)}
 	}
 	results := silentNodes(f)
 	for _, other := range f.Others {

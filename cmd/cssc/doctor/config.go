@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -178,7 +179,7 @@ func limits(f Facts) []Result {
 func memberLimits(c levels.Config, member Member) []Result {
 	up, down := sequencesOf(member.Target)
 	start, stop := limitOf(c, up, member), limitOf(c, down, member)
-	edit := fmt.Sprintf("lower the first limit: systemctl edit %s; or raise the second in cssc.toml: [sequence.", member.Name)
+	edit := fmt.Sprintf("lower the first limit: systemctl edit %s; or raise the second in cssc.toml: [sequence.", shell.Quote(member.Name))
 	var results []Result
 	if member.Start > start {
 		results = append(results, warn(fmt.Sprintf("%s may take %v to start (TimeoutStartSec=), but its %s fails after %v",

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -162,10 +163,10 @@ func state(f Facts) []Result {
 			results = append(results, skip("the free space of "+place.path, place.space.Why))
 		case space.FreeBytes < minFreeBytes || (space.Inodes && space.FreeInodes < fewInodes):
 			results = append(results, fail(fmt.Sprintf("%s is full: %d MiB and %d inodes are left; the agent cannot save new state",
-				place.path, space.FreeBytes/mib, space.FreeInodes), "free up space on that file system: df -h "+place.path))
+				place.path, space.FreeBytes/mib, space.FreeInodes), "free up space on that file system: df -h "+shell.Quote(place.path)))
 		case space.FreeBytes < lowFreeBytes:
 			results = append(results, warn(fmt.Sprintf("%s is nearly full: %d MiB are left", place.path, space.FreeBytes/mib),
-				"free up space on that file system: df -h "+place.path))
+				"free up space on that file system: df -h "+shell.Quote(place.path)))
 		}
 	}
 	if len(results) == 0 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -49,7 +50,7 @@ func checkLink(link Link, earlier []Link) Result {
 		return down(fmt.Sprintf("no interface has the address %s", link.IP),
 			"assign the address, which the agent then uses at once; or correct the node table")
 	case !link.IsUp:
-		return down(link.Interface+" is down", "ip link set "+link.Interface+" up")
+		return down(link.Interface+" is down", "ip link set "+shell.Quote(link.Interface)+" up")
 	case !link.HasCarrier:
 		return down(link.Interface+" has no carrier", "check the cable and the port of the switch")
 	case sameInterface >= 0:

@@ -18,6 +18,9 @@ func quorum(f Facts) []Result {
 	if len(a.Nodes) < 2 {
 		return []Result{pass("a cluster of one is its own majority")}
 	}
+	if a.WhyKind == levels.ProblemNotListed {
+		return []Result{fail("no quorum: "+a.Why, "details: cssc explain")}
+	}
 	reachable, all := levels.CountVotes(a.Nodes)
 	all = max(all, a.Votes)
 	need := all/2 + 1

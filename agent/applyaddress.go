@@ -122,6 +122,7 @@ func (a *Agent) handleProbeAddresses(ctx context.Context, _ levels.NodeID, reque
 // runAddressProbes probes once for each address.
 func (a *Agent) runAddressProbes(ctx context.Context, asked addressProbeRequest) (answer addressProbeResponse, err error) {
 	timeout := trialStartTime + time.Duration(len(asked.Addresses))*orderStartTime // all run at once
+	rate := fmt.Sprintf("--arp-rate=%d", a.config.Load().ARPRate())
 	var request checkwire.Request
 	for _, address := range asked.Addresses {
 		if hasAddress(a.config.Load(), address.IP.Addr()) {
@@ -129,7 +130,7 @@ func (a *Agent) runAddressProbes(ctx context.Context, asked addressProbeRequest)
 		}
 		request.Orders = append(request.Orders, checkwire.Order{ID: uint64(len(request.Orders)), Check: config.HealthCheck{
 			Name: address.IP.Addr().String(), Kind: config.CheckCommand, User: "root",
-			Command:  []string{"cssc-address", "--probe", "--interface=" + address.Interface, address.IP.String()},
+			Command:  []string{"cssc-address", "--probe", rate, "--interface=" + address.Interface, address.IP.String()},
 			Interval: time.Hour, Timeout: timeout, Fall: 1, Rise: 1,
 		}})
 	}

@@ -19,9 +19,9 @@ func (u *unitPart) updateNonlocalBind() {
 	if !ok {
 		return
 	}
-	role := u.machine.StartingRole()
+	role, c := u.machine.StartingRole(), u.config.Load()
 	for _, family := range []string{"ipv4", "ipv6"} {
-		isWanted := role.Leads() && slices.ContainsFunc(u.config.Load().Addresses, func(a config.Address) bool {
+		isWanted := role.Leads() && c.AllowsNonlocalBind() && slices.ContainsFunc(c.Addresses, func(a config.Address) bool {
 			_, isOfRole := a.TargetOf(role)
 
 			return isOfRole && a.Family() == family

@@ -74,6 +74,7 @@ func settingValues() map[string]string {
 		"shutdown.margin":                 `|"2s"`,
 		"limits.registrations":            `|2000`,
 		"limits.registrations_per_client": `|10`,
+		"limits.arp_rate":                 `|12|100`,
 		"limits.history_runs":             `|1|50`,
 		"endpoints.listen":                `|"127.0.0.1:7947"|"0.0.0.0:7948"`,
 		"endpoints.exposed":               `|true`,
@@ -131,6 +132,9 @@ func compatValues() map[string]string {
 		"compat.lenient_status_check":    `|true`,
 		"compat.allow_unlisted_requests": `|true`,
 		"compat.refuse_repeated_join":    `|true`,
+		"compat.keep_connections":        `|true`,
+		"compat.no_nonlocal_bind":        `|true`,
+		"compat.unlimited_arp":           `|true`,
 	}
 }
 

@@ -18,6 +18,9 @@ const (
 	CompatLenientStatusCheck CompatKey = "lenient_status_check"
 	CompatRefuseRepeatedJoin CompatKey = "refuse_repeated_join"
 	CompatUnlistedRequests   CompatKey = "allow_unlisted_requests"
+	CompatKeepConnections    CompatKey = "keep_connections"
+	CompatNoNonlocalBind     CompatKey = "no_nonlocal_bind"
+	CompatUnlimitedARP       CompatKey = "unlimited_arp"
 )
 
 // Compat lists the keys that are in effect, sorted.

@@ -87,7 +87,7 @@ func bindAdvice(root string, a Address, targets []levels.Target) string {
 		return fmt.Sprintf("but also starts on nodes that are not %s; attach it only to that role, or, %s", a.Target.Group, permanently)
 	case a.Fallback:
 		return "but cannot restart while the other role has that address; " + permanently
-	case slices.ContainsFunc(targets, startsTooEarly) && (err != nil || errors.Is(unix.Access(setting, unix.W_OK), unix.EROFS)):
+	case slices.ContainsFunc(targets, startsTooEarly) && (a.NoNonlocalBind || err != nil || errors.Is(unix.Access(setting, unix.W_OK), unix.EROFS)):
 		return fmt.Sprintf("but starts before that address is added, and net.%s.ip_nonlocal_bind cannot be changed on this node; "+
 			"set level = 0 in its [[address]], and attach the unit to a higher level", family)
 	default:

@@ -21,6 +21,8 @@ type Address struct {
 	Target    levels.Target
 	// Fallback makes the unit of an address of the vice a member of the master's target, too.
 	Fallback bool
+	// NoNonlocalBind reports that the agent does not let services bind the address before it is added.
+	NoNonlocalBind bool
 }
 
 // GenerateAddresses renders the settings of the units of the addresses, and what makes them members of
@@ -45,6 +47,25 @@ func GenerateAddresses(addresses []Address) map[string]string {
 	}
 
 	return out
+}
+
+// GenerateAddressSettings renders the variables of all addresses. They belong to the template, because the stop of an address that
+// has left the configuration needs them, too. arpRate is 0 for no limit.
+func GenerateAddressSettings(arpRate int, keepsConnections bool) map[string]string {
+	variables := ""
+	if arpRate != addressunit.DefaultARPRate {
+		variables += fmt.Sprintf("Environment=%s=%d\n", addressunit.RateVariable, arpRate)
+	}
+	if keepsConnections {
+		variables += "Environment=" + addressunit.ConnectionsVariable + "=keep\n"
+	}
+	if variables == "" {
+		return nil
+	}
+
+	return map[string]string{
+		unitPrefix + "address@.service.d/50-cssc-settings.conf": "# Made by cssc-generator from " + sourcePath + ".\n[Service]\n" + variables,
+	}
 }
 
 // GenerateEarly renders what makes cssc-address-early.service active with the agent. That unit does nothing, but others may name it.

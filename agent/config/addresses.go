@@ -79,6 +79,18 @@ func (c Config) HasFallbackAddress() bool {
 	return slices.ContainsFunc(c.Addresses, func(a Address) bool { return a.Fallback })
 }
 
+// ARPRate returns the number of ARP packets, and that of NDP packets, per second and interface, or 0 for no limit.
+func (c Config) ARPRate() int {
+	if c.Limits.ARPRate == 0 && !c.Levels.Compat.Has(levels.CompatUnlimitedARP) {
+		return addressunit.DefaultARPRate
+	}
+
+	return c.Limits.ARPRate
+}
+
+// AllowsNonlocalBind reports whether the agent may enable ip_nonlocal_bind while the units of a role start.
+func (c Config) AllowsNonlocalBind() bool { return !c.Levels.Compat.Has(levels.CompatNoNonlocalBind) }
+
 // allViceAddressesFallBack reports whether a vice can run without its lease. Any other address would fail there, and keep it unfit.
 func (c Config) allViceAddressesFallBack() bool {
 	return c.HasFallbackAddress() &&

@@ -24,6 +24,9 @@ func compatKeys() levels.Compat {
 		levels.CompatLenientStatusCheck,
 		levels.CompatRefuseRepeatedJoin,
 		levels.CompatUnlistedRequests,
+		levels.CompatKeepConnections,
+		levels.CompatNoNonlocalBind,
+		levels.CompatUnlimitedARP,
 	}
 }
 

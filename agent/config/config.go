@@ -183,6 +183,8 @@ type Shutdown struct {
 type Limits struct {
 	// HistoryRuns is the number of finished runs to store. The default is 200.
 	HistoryRuns int
+	// ARPRate is 0 unless a file sets it; see [Config.ARPRate].
+	ARPRate int `json:",omitempty"`
 }
 
 // Endpoints is the [endpoints] table.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -225,6 +226,7 @@ func (r *reader) limits(t *table) {
 	t.integer("registrations", 1, 65536, &core.MaxRegistrations)
 	t.integer("registrations_per_client", 1, 65536, &core.MaxRegistrationsPerClient)
 	t.integer("history_runs", 1, 10000, &r.config.Limits.HistoryRuns)
+	t.integer("arp_rate", addressunit.MinARPRate, addressunit.MaxARPRate, &r.config.Limits.ARPRate)
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

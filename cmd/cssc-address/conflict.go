@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"time"
 )
@@ -42,8 +43,8 @@ type inquiry struct {
 
 func newInquiry(claimant string) *inquiry { return &inquiry{claimant: claimant, target: claimant} }
 
-// step reads the answers and sends the next probe.
-func (q *inquiry) step(host host) (verdict, error) {
+// step reads the answers and sends the next probe, if the rate allows it.
+func (q *inquiry) step(host host, level urgency) (verdict, error) {
 	if host.now() < q.due {
 		return undecided, nil
 	}
@@ -59,7 +60,10 @@ func (q *inquiry) step(host host) (verdict, error) {
 	case q.sent == probes:
 		return unused, nil
 	}
-	if err := host.ask(q.target); err != nil {
+	switch err := host.ask(q.target, level); {
+	case errors.Is(err, errThrottled):
+		return undecided, nil
+	case err != nil:
 		return undecided, err
 	}
 	q.sent, q.due = q.sent+1, host.now()+int64(answerTimeout)
@@ -70,34 +74,51 @@ func (q *inquiry) step(host host) (verdict, error) {
 // requireUnused returns an error while another machine may use the address, and how long to try again.
 func (h *holder) requireUnused() (limit time.Duration, err error) {
 	if h.inquiry == nil {
-		user, err := h.host.user()
+		user, err := h.findClaimant()
 		if err != nil || user == "" {
 			return startLimit, err
 		}
-		h.inquiry = newInquiry(user)
+		h.inquiry, h.claimant = newInquiry(user), user
 		if h.claimedSince == 0 {
 			h.claimedSince = h.host.now()
 		}
 	}
 	conflict := fmt.Errorf("it is used by another machine, %s; remove it there, or take another address", h.inquiry.claimant)
-	result, err := h.inquiry.step(h.host)
+	result, err := h.inquiry.step(h.host, ofInquiry)
 	if err != nil {
 		return startLimit, err
 	}
 	if result == undecided {
 		return startLimit, conflict
 	}
-	claimant := h.inquiry.claimant
 	h.inquiry = nil
 	switch {
 	case result == unused:
 	case result == used && !h.force, h.host.now() < h.claimedSince+int64(leftoverTimeout):
 		return conflictLimit, conflict
 	default:
-		h.host.log("the address is added anyway", fmt.Errorf("the network still answers with %s, perhaps from a cache", claimant))
+		h.host.log("the address is added anyway", fmt.Errorf("the network still answers with %s, perhaps from a cache", h.claimant))
 	}
 
 	return startLimit, nil
+}
+
+// findClaimant probes for the address. If the rate allows no probe for leftoverTimeout, the last master has lost the address in any
+// case. It is then added, so that the rate goes to the announcements, and checkUser looks for other machines.
+func (h *holder) findClaimant() (string, error) {
+	user, err := h.host.user()
+	switch {
+	case !errors.Is(err, errThrottled):
+		return user, err
+	case h.claimedSince != 0:
+		return h.claimant, nil
+	case h.throttledSince == 0:
+		h.throttledSince = h.host.now()
+	case h.host.now() >= h.throttledSince+int64(leftoverTimeout):
+		return "", nil
+	}
+
+	return "", err
 }
 
 // checkUser looks for another machine that claims the address. The address stays, because clients use it. A claim may have
@@ -109,7 +130,7 @@ func (h *holder) checkUser() {
 	if h.inquiry == nil {
 		return
 	}
-	switch result, _ := h.inquiry.step(h.host); result { // the next step repeats a probe that was not sent
+	switch result, _ := h.inquiry.step(h.host, ofRoutine); result { // the next step repeats a probe that was not sent
 	case undecided:
 		return
 	case used:
@@ -133,9 +154,8 @@ func (h *holder) listen() {
 	case now < h.checkAt:
 	case h.reported != "":
 		h.checkAt, h.inquiry = now+int64(checkInterval), newInquiry(h.reported)
-	default:
+	case !errors.Is(h.host.ask(everybody, ofRoutine), errThrottled): // after another error, the next check probes again
 		h.checkAt = now + int64(checkInterval)
-		_ = h.host.ask(everybody) // the next check probes again
 	}
 }
 

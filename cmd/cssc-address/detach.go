@@ -108,7 +108,7 @@ func spawnMain(r request) error {
 	}
 	child, err := os.StartProcess(program, []string{
 		program, "--ready-fd=3", "--force=" + strconv.FormatBool(r.Force), "--role=" + role, "--record=" + r.Record, "--interface=" + r.Interface,
-		r.IP.String(),
+		"--arp-rate=" + strconv.Itoa(r.Rate), r.IP.String(),
 	}, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr, childEnd}})
 	if err = errors.Join(err, childEnd.Close()); err != nil {
 		return err

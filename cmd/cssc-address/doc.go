@@ -13,7 +13,7 @@
 //
 // holder.go and conflict.go decide for one address, on one goroutine. server.go runs one such goroutine for each request,
 // and request.go has the file and the commands by which a unit makes its request. host.go and kernel.go are the access to
-// the node, neighbors.go that to the network, with the packets of arp.go and ndp.go.
+// the node, neighbors.go that to the network, with the packets of arp.go and ndp.go, at the rate of pacer.go.
 //
 // Exit status: 0 after success or a stop, 1 if the address cannot be taken or kept, 2 for a wrong command line.
 package main

@@ -40,7 +40,7 @@ const (
 	checkInterval = 10 * time.Second
 )
 
-// host is the access to the node. Tests replace it.
+// host is the access to the node. Tests replace it. A method that sends returns errThrottled if it must be called again later.
 type host interface {
 	// now returns the time of the lease clock in nanoseconds, and wait returns at such a time or earlier.
 	now() int64
@@ -54,14 +54,14 @@ type host interface {
 	// user probes for the address and returns the hardware address of another machine that claims it, or "".
 	user() (string, error)
 	// ask sends a probe to a hardware address, and heard returns a claim since its last call. Neither waits.
-	ask(hardware string) error
+	ask(hardware string, level urgency) error
 	heard() claim
 	// set adds the address or renews it.
 	set(lifetime time.Duration) error
 	// remove removes the address if it is there.
 	remove() error
 	// announce tells the neighbors that the address is here.
-	announce() error
+	announce(isFirst bool) error
 	// ready reports to systemd that the address is there.
 	ready()
 	// report shows a problem in the status, until the next call. An empty text ends it.
@@ -105,6 +105,10 @@ type holder struct {
 	inquiry *inquiry
 	// claimedSince is the time of the first claim that keeps this node from adding the address, or 0.
 	claimedSince int64
+	// claimant is the hardware address in that claim.
+	claimant string
+	// throttledSince is the time since which the probe before the addition has had to wait, or 0.
+	throttledSince int64
 	// reported is the other user that the status shows.
 	reported string
 	// failedSince is the time since which the address cannot be set, or 0.
@@ -158,19 +162,27 @@ func (h *holder) take(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
+		if errors.Is(err, errThrottled) { // the wait for the lease may have used the time
+			begin = h.host.now()
+		}
 		if h.host.now() >= max(begin, h.claimedSince)+int64(limit) || h.fallback && errors.Is(err, errNoLease) {
 			return err
 		}
-		h.host.wait(h.host.now() + int64(retryInterval))
+		h.host.wait(nextMultiple(h.host.now(), retryInterval))
 	}
 
 	return nil
 }
 
+// nextMultiple returns a time after now at which all waiting addresses wake together, and share one view of the kernel.
+func nextMultiple(now int64, interval time.Duration) int64 {
+	return (now/int64(interval) + 1) * int64(interval)
+}
+
 // tryTake tries once to add the address. With an error it returns how long to try again.
 func (h *holder) tryTake() (limit time.Duration, err error) {
 	if !h.mayRenew(renewMargin) {
-		h.inquiry, h.claimedSince = nil, 0
+		h.forgetProbes()
 
 		return startLimit, h.noLease()
 	}
@@ -187,10 +199,13 @@ func (h *holder) tryTake() (limit time.Duration, err error) {
 		return startLimit, h.noLease()
 	}
 	h.connected, h.pending = state.connected, announcements
-	h.inquiry, h.claimedSince, h.checkAt = nil, 0, h.host.now()
+	h.checkAt = h.host.now()
+	h.forgetProbes()
 
 	return startLimit, h.renew()
 }
+
+func (h *holder) forgetProbes() { h.inquiry, h.claimedSince, h.throttledSince = nil, 0, 0 }
 
 // mayRenew reads the lease and reports whether it allows a renewal within the margin.
 func (h *holder) mayRenew(margin time.Duration) bool {
@@ -234,7 +249,10 @@ func (h *holder) announce() {
 	if h.pending == 0 && h.host.now() < h.announceAt {
 		return
 	}
-	err := h.host.announce()
+	err := h.host.announce(h.pending == announcements)
+	if errors.Is(err, errThrottled) {
+		return
+	}
 	if err == nil {
 		h.pending, h.announceAt = max(h.pending-1, 0), h.host.now()+int64(announceInterval)
 	} else if !h.silent {
@@ -256,7 +274,7 @@ func (h *holder) keep() error {
 		if !h.record.Held || h.record.Due(now) {
 			h.absent, h.isRemoved = true, h.isRemoved || h.host.remove() == nil
 		}
-		h.inquiry, h.claimedSince = nil, 0
+		h.forgetProbes()
 		h.host.wait(next)
 
 		return nil
@@ -266,7 +284,7 @@ func (h *holder) keep() error {
 		h.checkUser()
 	}
 	switch {
-	case err == nil, errors.Is(err, errNoLease):
+	case err == nil, errors.Is(err, errNoLease), errors.Is(err, errThrottled):
 		h.failedSince = 0
 	case h.failedSince == 0:
 		h.failedSince = now
@@ -277,6 +295,9 @@ func (h *holder) keep() error {
 		h.failedSince = now
 	case now >= h.failedSince+int64(repairLimit):
 		return err
+	}
+	if h.pending == announcements && !h.silent { // clients wait for the first one
+		next = min(next, nextMultiple(h.host.now(), renewInterval/2))
 	}
 	h.host.wait(next)
 

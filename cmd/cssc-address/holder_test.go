@@ -44,6 +44,8 @@ type node struct {
 	asking, setting func()
 	// announced are the times of the announcements.
 	announced []int64
+	// pacer limits the packets, unless it is nil.
+	pacer *pacer
 	// events are functions that run at their time.
 	events map[int64]func()
 }
@@ -81,6 +83,9 @@ func (n *node) inspect() (addressState, error) {
 }
 
 func (n *node) user() (string, error) {
+	if n.pacer != nil && !n.pacer.mayTake() {
+		return "", errThrottled
+	}
 	if n.asking != nil {
 		n.asking()
 	}
@@ -88,7 +93,10 @@ func (n *node) user() (string, error) {
 	return cmp.Or(n.cached, n.other), nil
 }
 
-func (n *node) ask(to string) error {
+func (n *node) ask(to string, level urgency) error {
+	if n.pacer != nil && !n.pacer.mayProbe(level) {
+		return errThrottled
+	}
 	switch user := cmp.Or(n.other, n.late); {
 	case n.lost > 0:
 		n.lost--
@@ -136,7 +144,10 @@ func (n *node) remove() error {
 	return nil
 }
 
-func (n *node) announce() error {
+func (n *node) announce(isFirst bool) error {
+	if n.pacer != nil && !n.pacer.mayAnnounce(isFirst) {
+		return errThrottled
+	}
 	n.announced = append(n.announced, n.time)
 
 	return nil

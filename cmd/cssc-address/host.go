@@ -210,7 +210,7 @@ func (s *systemHost) follow(link *netlink.LinkAttrs) (err error) {
 	s.leave()
 	if len(link.HardwareAddr) == hardwareLength && link.Flags&net.FlagLoopback == 0 {
 		on := &net.Interface{Index: link.Index, Name: link.Name, HardwareAddr: link.HardwareAddr}
-		s.near, err = s.kernel.packets.join(on, s.address.IP.Addr())
+		s.near, err = s.kernel.packets.join(on, s.address.IP.Addr(), pacer{rate: s.request.Rate, now: s.now})
 	}
 
 	return err
@@ -224,10 +224,13 @@ func (s *systemHost) user() (string, error) {
 	return s.near.user()
 }
 
-func (s *systemHost) ask(hardware string) error {
+func (s *systemHost) ask(hardware string, level urgency) error {
 	to, err := net.ParseMAC(hardware)
 	if s.near == nil || err != nil {
 		return err
+	}
+	if !s.near.pacer.mayProbe(level) {
+		return errThrottled
 	}
 
 	return s.near.send(s.near.protocol.probe(to))
@@ -242,9 +245,12 @@ func (s *systemHost) heard() claim {
 	return heard
 }
 
-func (s *systemHost) announce() error {
+func (s *systemHost) announce(isFirst bool) error {
 	if s.near == nil {
 		return nil
+	}
+	if !s.near.pacer.mayAnnounce(isFirst) {
+		return errThrottled
 	}
 
 	return s.near.send(s.near.protocol.announcement())

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -44,6 +45,7 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	flags.StringVar(&c.Record, "record", "", "file with the lease record (default: that of the role)")
 	flags.StringVar(&c.Interface, "interface", "", "interface of the address (default: the one with its network)")
 	flags.BoolVar(&c.Force, "force", false, "add the address even if another machine seems to use it")
+	flags.IntVar(&c.Rate, "arp-rate", defaultRate(), "ARP or NDP packets per second and interface, or 0 for no limit")
 	flags.BoolVar(&c.serve, "serve", false, "hold all requested addresses, see cssc-address.service")
 	flags.BoolVar(&c.start, "start", false, "request the address from cssc-address.service and wait until it is added")
 	flags.BoolVar(&c.stop, "stop", false, "withdraw the request and remove the address")
@@ -84,6 +86,15 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	return 0
 }
 
+// defaultRate returns the rate that cssc-generator has given the unit.
+func defaultRate() int {
+	if rate, err := strconv.Atoi(os.Getenv(addressunit.RateVariable)); err == nil {
+		return rate
+	}
+
+	return addressunit.DefaultARPRate
+}
+
 // check checks the options and reads the address.
 func (c *command) check(args []string) error {
 	if c.Role == fallbackRole {
@@ -95,6 +106,8 @@ func (c *command) check(args []string) error {
 		return errors.New("want only one of --serve, --start, --stop, --probe and --detach, and no address with --serve")
 	case c.serve, c.early, c.detach && len(args) == 0:
 		return nil
+	case c.Rate != 0 && (c.Rate < addressunit.MinARPRate || c.Rate > addressunit.MaxARPRate):
+		return fmt.Errorf("want a rate of %d to %d, or 0 for no limit, got %d", addressunit.MinARPRate, addressunit.MaxARPRate, c.Rate)
 	case c.Role != "master" && c.Role != "vice":
 		return fmt.Errorf("want the role master or vice, got %q", c.Role)
 	case c.stop, c.detach: // only the name of the unit remains after the address has left the configuration

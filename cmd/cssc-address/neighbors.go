@@ -15,6 +15,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
 )
 
 const (
@@ -83,8 +85,11 @@ type socketTable struct {
 }
 
 type sharedSocket struct {
-	conn  *packet.Conn
-	users map[netip.Addr]*neighbors
+	conn *packet.Conn
+	// budget is that of the interface and the protocol, until closeBudget.
+	budget      *budget
+	closeBudget func()
+	users       map[netip.Addr]*neighbors
 	// low and high are the range of the filter.
 	low, high uint32
 }
@@ -97,6 +102,7 @@ type neighbors struct {
 	protocol protocol
 	link     *net.Interface
 	ip       netip.Addr
+	pacer    pacer
 
 	// The table's mutex guards the other fields. received is the claim since the last call of heard.
 	received claim
@@ -106,8 +112,8 @@ type neighbors struct {
 	answered bool
 }
 
-// join opens or shares the socket for an address.
-func (t *socketTable) join(link *net.Interface, ip netip.Addr) (*neighbors, error) {
+// join opens or shares the socket for an address. pace lacks only its budget.
+func (t *socketTable) join(link *net.Interface, ip netip.Addr, pace pacer) (*neighbors, error) {
 	key, word := socketKey{link.Index, link.Name, link.HardwareAddr.String(), ip.Is6()}, lastWord(ip)
 	n, kind := &neighbors{table: t, key: key, protocol: arpProtocol{link, ip}, link: link, ip: ip}, ethernet.EtherTypeARP
 	if ip.Is6() {
@@ -128,7 +134,11 @@ func (t *socketTable) join(link *net.Interface, ip netip.Addr) (*neighbors, erro
 	if err != nil {
 		return nil, fmt.Errorf("open a packet socket on %s: %w", link.Name, err)
 	}
-	t.sockets[key], s.users[ip], n.socket = s, n, s
+	if s.budget == nil {
+		s.budget, s.closeBudget = openBudget(fmt.Sprintf("%s/rate-%d-%04x", addressunit.RunDir, link.Index, uint16(kind)))
+	}
+	pace.budget = s.budget
+	t.sockets[key], s.users[ip], n.socket, n.pacer = s, n, s, pace
 
 	return n, nil
 }
@@ -140,6 +150,7 @@ func (n *neighbors) leave() {
 	delete(n.socket.users, n.ip)
 	if len(n.socket.users) == 0 {
 		delete(n.table.sockets, n.key)
+		n.socket.closeBudget()
 		go func() { _ = n.socket.conn.Close() }()
 	}
 }
@@ -215,16 +226,26 @@ func (n *neighbors) send(message frame, err error) error {
 
 // user probes for the address and returns the hardware address in the first claim, or "".
 func (n *neighbors) user() (string, error) {
-	known := n.findKnown()
+	if !n.pacer.mayTake() {
+		return "", errThrottled
+	}
+	ownProbes := 1
+	var known map[netip.Addr]netip.Addr
+	if n.pacer.mayAddOptional() {
+		ownProbes, known = probes, n.findKnown()
+	}
 	n.heard() // earlier claims are out of date
 	n.table.mu.Lock()
 	n.known, n.answered = known, false
 	n.table.mu.Unlock()
 	answered := false
 	ask := func() error {
+		if ownProbes--; ownProbes < 0 {
+			return nil
+		}
 		err := n.send(n.protocol.probe(ethernet.Broadcast))
 		for ip, own := range known {
-			if err == nil && !answered {
+			if err == nil && !answered && n.pacer.mayAddOptional() {
 				err = n.send(arpProtocol{link: n.link}.request(ethernet.Broadcast, own, ip))
 			}
 		}

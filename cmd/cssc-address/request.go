@@ -35,6 +35,8 @@ type request struct {
 	Role      string       `json:",omitempty"`
 	Record    string       `json:",omitempty"`
 	Force     bool         `json:",omitempty"`
+	// Rate limits the packets per second on the interface, unless it is 0.
+	Rate int `json:",omitempty"`
 	// Fallback means that the other node with an active unit may have the lease of the vice.
 	Fallback bool `json:",omitempty"`
 	// Invocation identifies the start of the unit, and InvocationLink is where systemd shows the current one. A unit that is

@@ -35,8 +35,10 @@ func findUser(host host) (string, error) {
 		return "", errors.New("its interface has no carrier")
 	}
 	user, err := host.user()
-	if err == nil && user == "" { // no client waits, so a slow machine gets more time than before a takeover
-		err = host.ask(everybody)
+	if errors.Is(err, errThrottled) || err == nil && user == "" { // no client waits, so a slow machine gets more time than before a takeover
+		for err = host.ask(everybody, ofFirstProbe); errors.Is(err, errThrottled); err = host.ask(everybody, ofFirstProbe) {
+			host.wait(nextMultiple(host.now(), renewInterval/2))
+		}
 		for end := host.now() + int64(probes*answerTimeout); host.now() < end; {
 			host.wait(end)
 		}
@@ -45,8 +47,8 @@ func findUser(host host) (string, error) {
 	if err != nil || user == "" {
 		return "", err
 	}
-	for question := newInquiry(user); ; host.wait(question.due) {
-		switch result, err := question.step(host); {
+	for question := newInquiry(user); ; host.wait(max(question.due, host.now()+int64(probeInterval))) {
+		switch result, err := question.step(host, ofInquiry); {
 		case err != nil, result == unused:
 			return "", err
 		case result == proxied:

@@ -203,3 +203,26 @@ func TestKernelMessagesAreWarnings(t *testing.T) {
 		t.Errorf("closed file: got %d, %v", n, err)
 	}
 }
+
+// TestAddressSettings checks the variables that [limits] and [compat] give the units of addresses.
+func TestAddressSettings(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"":                                    "",
+		"[limits]\narp_rate = 50\n":           "Environment=CSSC_ARP_RATE=50\n",
+		"[compat]\nunlimited_arp = true\n":    "Environment=CSSC_ARP_RATE=0\n",
+		"[compat]\nkeep_connections = true\n": "Environment=CSSC_CONNECTIONS=keep\n",
+		"[compat]\nunlimited_arp = true\n[limits]\narp_rate = 12\n": "",
+	} {
+		root, out := t.TempDir(), t.TempDir()
+		if err := write(filepath.Join(root, "etc/cssc/cssc.toml"), text); err != nil {
+			t.Fatal(err)
+		}
+		var warn bytes.Buffer
+		code := run([]string{out, "", ""}, root, &warn)
+		file, _ := os.ReadFile(filepath.Join(out, "cssc-address@.service.d/50-cssc-settings.conf"))
+		if _, got, _ := strings.Cut(string(file), "[Service]\n"); got != want || code != 0 || warn.Len() > 0 {
+			t.Errorf("%q: got %q, want %q; exit %d, %s", text, got, want, code, warn.String())
+		}
+	}
+}

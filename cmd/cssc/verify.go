@@ -146,7 +146,7 @@ func addressFindings(loaded config.Config) []finding {
 
 	problems := config.VerifyAddresses(loaded, all)
 	addresses := mapSlice(loaded.Addresses, func(a config.Address) units.Address {
-		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback}
+		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !loaded.AllowsNonlocalBind()}
 	})
 	for _, advice := range listedUnits(loaded).CheckBinds("/", addresses) {
 		problems = append(problems, config.Problem{Key: "address", Text: advice})

@@ -55,6 +55,9 @@ The program announces the address five times within a second, and then every 2 s
 interface forwards packets, and the interface needs no link-local address. Only Ethernet interfaces, including bonds, bridges and VLANs, get
 probes and announcements.
 
+All probes and announcements of an interface stay within _arp_rate_. The first announcement of each address has precedence, and
+the others become rarer. An address that cannot be probed within 2 s is added without a probe.
+
 It listens for other machines that claim the address, and probes every 10 s. In a conflict the address stays, because clients use it. The
 program announces it five more times, at most once in 10 s. *cssc status* and the journal name the other machine until it no longer answers.
 
@@ -84,6 +87,10 @@ cssc-address-early.service is deprecated. It does nothing, and is active with th
 # OPTIONS
 
 Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program keeps one address itself until SIGTERM.
+
+*--arp-rate* _NUMBER_
+	The packets per second on the interface, shared with all other addresses of the node, or 0 for no limit. Default:
+	_arp_rate_ in *cssc.toml*(5) in a unit, otherwise 12.
 
 *--detach*
 	Give each address a process of its own, without removing it or restarting its unit, and stop the holder. Units keep that form
@@ -145,6 +152,9 @@ Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program kee
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*
 	Set by systemd. The program reports readiness, sends watchdog pings, and gives the reason for a failure.
 
+*CSSC_ARP_RATE*, *CSSC_CONNECTIONS*
+	Set by *cssc-generator*(8): the default of *--arp-rate*, and whether a stop is to _reset_ or _keep_ the TCP connections.
+
 # FILES
 
 /run/cssc/lease, /run/cssc/vice-lease
@@ -155,6 +165,9 @@ Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program kee
 
 /run/cssc-address/socket
 	The socket on which *--start* waits for the holder.
+
+/run/cssc-address/rate-\*
+	The recent packets of all addresses on an interface.
 
 /run/cssc-address/_IP_/request
 	The request of an active unit. A restarted holder reads these files.

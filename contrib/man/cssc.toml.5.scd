@@ -589,6 +589,10 @@ and InhibitDelayMaxSec=. *cssc verify* reports a time that does not fit.
 *registrations_per_client*
 	The maximum number of callbacks of one connection. Default: 1024.
 
+*arp_rate*
+	The maximum number of ARP packets per second that the addresses send on one interface, from 4 to 1000. Neighbor discovery has
+	the same limit. A change applies to each address from its next start. Default: 12.
+
 *history_runs*
 	The number of finished runs in the history. Default: 200. The newest 4 MiB of runs keep their
 	per-level detail; older runs may lose it. A run of more than 1 MiB, with thousands of units, has none.
@@ -650,6 +654,15 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 
 *refuse_repeated_join*
 	*cssc join* on a member exits with status 4. Set after 0.2.
+
+*keep_connections*
+	The stop of an address's unit does not reset the TCP connections to it. Set after 0.2.
+
+*no_nonlocal_bind*
+	The agent does not enable ip_nonlocal_bind while the units of a role start. Set after 0.2.
+
+*unlimited_arp*
+	Without *limits.arp_rate*, there is no limit. Set after 0.2 and 0.3.
 
 # [local]
 

@@ -21,6 +21,12 @@ const (
 	DetachMarker = RunDir + "/detached"
 	// ConnectionsVariable is "reset" or "keep": what the stop of a unit does to the TCP connections to its address.
 	ConnectionsVariable = "CSSC_CONNECTIONS"
+	// RateVariable is the number of ARP or NDP packets per second and interface, or 0 for no limit.
+	RateVariable = "CSSC_ARP_RATE"
+	// DefaultARPRate leaves room for the kernel's own packets below the 15 at which a switch with ARP inspection disables the port.
+	DefaultARPRate = 12
+	// MinARPRate and MaxARPRate bound limits.arp_rate.
+	MinARPRate, MaxARPRate = 4, 1000
 	// ExitInUse is the exit status of "cssc-address --probe" for an address that a machine has.
 	ExitInUse = 3
 

@@ -72,7 +72,7 @@ func checkAddresses(c config.Config) error {
 func bindWarnings(c config.Config) []config.Problem {
 	var addresses []units.Address
 	for _, a := range c.Addresses {
-		addresses = append(addresses, units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback})
+		addresses = append(addresses, units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !c.AllowsNonlocalBind()})
 	}
 	var warnings []config.Problem
 	for _, advice := range units.Listed(activeconfig.Services(&c)).CheckBinds("/", addresses) {

@@ -139,6 +139,7 @@ install: $(BUILD)/bin/cssc-agent ## install what "make build" (and "make docs", 
 	into $(DESTDIR)$(DOCDIR)/docs docs/*; \
 	into $(DESTDIR)$(DOCDIR)/docs/internals docs/internals/*; \
 	into $(DESTDIR)$(DOCDIR)/examples contrib/dist/examples/*; \
+	into $(DESTDIR)$(DOCDIR)/examples/compat contrib/dist/compat/*.toml; \
 	into $(DESTDIR)$(DOCDIR)/examples/prometheus contrib/prometheus/cssc.rules.yml; \
 	(cd contrib/examples && find * -type f ! -name '*_test.go') | while read -r f; do \
 	  install -D -m $$(test -x contrib/examples/$$f && echo 0755 || echo 0644) contrib/examples/$$f $(DESTDIR)$(DOCDIR)/examples/$$f; done; \
@@ -195,21 +196,22 @@ check: lint ## no root, two minutes: linters, format, vet, unit and architecture
 lint: ## linters, vet and format, as configured in .golangci.yml
 	$(LINT) run --allow-parallel-runners ./...
 
-# The release whose exported Go API must keep working, and its simulators and test helpers, which may change.
-API_RELEASE  := c99776e
+# The releases whose exported Go API must keep working, and their simulators and test helpers, which may change.
+API_RELEASES := c99776e 31f96baa
 API_PACKAGES := ./agent/... ./dbusapi/... ./levels/... ./serfcmm/... ./units/...
 API_EXCLUDED := agent/releasetest serfcmm/election/model serfcmm/election/sim serfcmm/serfcmmtest
 
 # apidiff exits with 0 whatever it finds, so its output decides. It fails only if a package is missing or does not compile.
 .PHONY: apidiff
-apidiff: ## incompatible changes of the exported Go API since the release (needs the Git history)
+apidiff: ## incompatible changes of the exported Go API since the releases (needs the Git history)
 	@apidiff=$$($(TOOL) -n apidiff); release=$$(mktemp -d); trap 'rm -rf "$$release"' EXIT; failed=0; \
-	git -c safe.directory='*' archive $(API_RELEASE) | tar -x -C "$$release"; \
-	packages=$$(cd "$$release" && rm -r $(API_EXCLUDED) && $(GO) list $(API_PACKAGES)); \
-	for package in $$packages; do \
-	  (cd "$$release" && "$$apidiff" -w api "$$package"); \
-	  changes=$$("$$apidiff" -incompatible "$$release/api" "$$package"); \
-	  test -z "$$changes" || { printf '%s breaks the API of $(API_RELEASE):\n%s\n' "$$package" "$$changes"; failed=1; }; done; \
+	for commit in $(API_RELEASES); do old=$$release/$$commit; mkdir "$$old"; \
+	  git -c safe.directory='*' archive "$$commit" | tar -x -C "$$old"; \
+	  packages=$$(cd "$$old" && rm -r $(API_EXCLUDED) && $(GO) list $(API_PACKAGES) | grep -v /internal/); \
+	  for package in $$packages; do \
+	    (cd "$$old" && "$$apidiff" -w api "$$package"); \
+	    changes=$$("$$apidiff" -incompatible "$$old/api" "$$package"); \
+	    test -z "$$changes" || { printf '%s breaks the API of %s:\n%s\n' "$$package" "$$commit" "$$changes"; failed=1; }; done; done; \
 	exit $$failed
 
 .PHONY: fmt

@@ -70,10 +70,11 @@ func makeInstallTree() (string, error) {
 	return tree, command(ctx, "make", "-s", "-C", top, "build", "install", "install-python", "DESTDIR="+tree)
 }
 
-// The commits of the released versions, for [CommitTree]. Their nodes need [NodeConfig.DBusDaemon].
+// The commits of the released versions, for [CommitTree]. Nodes of the first two need [NodeConfig.DBusDaemon].
 const (
 	FirstRelease  = "e0a7443" // its voters count by the node table
 	SecondRelease = "c99776e"
+	ThirdRelease  = "31f96baa"
 )
 
 // CommitTree is InstallTree for another commit of this repository. The tree is kept in the cache.

@@ -42,6 +42,7 @@ func rules() map[string]rule {
 		"agent/internal/publish":  {imports: []string{"levels", "agent/config", "agent/internal/journal", "agent/internal/problems", "agent/internal/timers"}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
+		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/agreed", "internal/textfile", "internal/tomltext"}},
 		"internal/serviceunit":  {imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},
 		"internal/textfile":     {imports: []string{}},

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/cssc-ha/cssc/agent/store"
+	older "github.com/cssc-ha/cssc/internal/downgrade"
 	"github.com/cssc-ha/cssc/internal/shell"
 )
 
@@ -50,8 +51,24 @@ func serveLocked(ctx context.Context, s settings, complaints io.Writer) error {
 	return convertState(s)
 }
 
-// downgrade prepares the state directory for version 0.2: at once, or at the exit of the agent that runs.
+// downgrade prepares this node for an earlier release that can run it.
 func downgrade(ctx context.Context, s settings, out io.Writer) error {
+	if s.release == older.V01 {
+		return errors.New("an upgraded cluster cannot go back to version 0.1")
+	}
+	if err := check(ctx, s, out); err != nil {
+		return err
+	}
+	if s.release == older.V02 {
+		return prepareFor02(ctx, s, out)
+	}
+	_, _ = fmt.Fprintf(out, "Version %s can run this node, and needs no preparation. Install it now.\n", s.release)
+
+	return nil
+}
+
+// prepareFor02 converts the state directory: at once, or at the exit of the agent that runs.
+func prepareFor02(ctx context.Context, s settings, out io.Writer) error {
 	const failed = "prepare the downgrade"
 	if err := detachAddresses(ctx, s); err != nil {
 		return err

@@ -38,10 +38,12 @@ func run(ctx context.Context, args []string, out, complaints io.Writer) int {
 		return 0
 	}
 	act := serveLocked
-	switch {
-	case settings.leave:
+	switch settings.command {
+	case "leave":
 		act = leave
-	case settings.downgrade:
+	case "check":
+		act = check
+	case "downgrade":
 		act = downgrade
 	}
 	if err := act(ctx, settings, complaints); err != nil {

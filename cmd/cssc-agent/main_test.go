@@ -106,7 +106,7 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"--help"}, 0, "", "directory with cssc.toml"},
 		{[]string{"--colour"}, 2, "", "cssc-agent: flag provided but not defined: -colour; see \"cssc-agent --help\"\n"},
 		{[]string{"--bus"}, 2, "", "flag needs an argument"},
-		{[]string{"stop"}, 2, "", "unknown argument \"stop\", the commands are \"leave\" and \"downgrade\""},
+		{[]string{"stop"}, 2, "", "unknown argument \"stop\", the commands are \"leave\", \"check\" and \"downgrade\""},
 		{[]string{"leave", "now"}, 2, "", "unknown argument \"now\""},
 	}
 	for _, c := range cases {

@@ -5,13 +5,18 @@ import (
 	"flag"
 	"fmt"
 	"io"
+
+	older "github.com/cssc-ha/cssc/internal/downgrade"
 )
 
 // settings holds the command-line flags.
 type settings struct {
 	configDir, stateDir, runDir, bus string
 
-	version, leave, downgrade bool
+	version bool
+	// command is empty for the agent itself. release is the argument of check and downgrade.
+	command string
+	release older.Release
 }
 
 // parse reads the command line. For --help it also prints the usage; the caller prints errors.
@@ -26,9 +31,10 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	flags.BoolVar(&s.version, "version", false, "print the version and exit")
 	err := flags.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
-		_, _ = fmt.Fprint(usage, "Usage: cssc-agent [flags]            run the sequences of this node\n"+
-			"       cssc-agent [flags] leave      call the shutdown callbacks while systemd stops the node\n"+
-			"       cssc-agent [flags] downgrade  prepare the state of this node for version 0.2\n\nFlags:\n")
+		_, _ = fmt.Fprint(usage, "Usage: cssc-agent [flags]                      run the sequences of this node\n"+
+			"       cssc-agent [flags] leave                call the shutdown callbacks while systemd stops the node\n"+
+			"       cssc-agent [flags] check RELEASE        name what an earlier release, such as 0.3, cannot run here\n"+
+			"       cssc-agent [flags] downgrade [RELEASE]  check, and prepare this node for that release (0.2)\n\nFlags:\n")
 		flags.SetOutput(usage)
 		flags.PrintDefaults()
 	}
@@ -37,13 +43,16 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	}
 	switch rest := flags.Args(); {
 	case len(rest) == 0:
-	case len(rest) == 1 && rest[0] == "leave":
-		s.leave = true
-	case len(rest) == 1 && rest[0] == "downgrade":
-		s.downgrade = true
+	case len(rest) == 1 && (rest[0] == "leave" || rest[0] == "downgrade"):
+		s.command, s.release = rest[0], older.V02
+	case len(rest) == 2 && (rest[0] == "check" || rest[0] == "downgrade"):
+		s.command = rest[0]
+		s.release, err = older.ParseRelease(rest[1])
+	case len(rest) == 1 && rest[0] == "check":
+		err = errors.New("check needs a release, such as 0.3")
 	default:
-		return s, fmt.Errorf("unknown argument %q, the commands are \"leave\" and \"downgrade\"", rest[len(rest)-1])
+		err = fmt.Errorf("unknown argument %q, the commands are \"leave\", \"check\" and \"downgrade\"", rest[len(rest)-1])
 	}
 
-	return s, nil
+	return s, err
 }

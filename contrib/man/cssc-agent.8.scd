@@ -11,7 +11,9 @@ the services of a cluster
 
 *cssc-agent* *leave*
 
-*cssc-agent* *downgrade*
+*cssc-agent* *check* _RELEASE_
+
+*cssc-agent* *downgrade* [_RELEASE_]
 
 cssc-agent.service
 
@@ -173,10 +175,14 @@ deletes the keyring and the saved votes. The steps are in /usr/share/doc/cssc/do
 *leave*
 	The command that *cssc-leave.service* runs when it is stopped. Not for operators.
 
-*downgrade*
-	Prepare this node for version 0.2: drop its copy of the cluster state, and keep its vote, its promise and its lock. If the
-	agent runs, that happens when it next stops, such as at the restart by the package. Run it right before you install the older
-	version, on the master first.
+*check* _RELEASE_
+	Name everything that an earlier release, such as 0.3, cannot run on this node, and exit with 1 if there is anything: settings,
+	drop-ins, callbacks, a pause and in-sync sets. It changes nothing. apt runs it before it installs an older version.
+
+*downgrade* [_RELEASE_]
+	Run *check*, and prepare this node for the release, by default 0.2. For 0.2, each address gets a process of its own, and the node
+	drops its copy of the cluster state; it keeps its vote, its promise and its lock. If the agent runs, the state is dropped when it
+	next stops, such as at the restart by the package. Run it right before you install the older version, on the master first.
 
 # EXIT STATUS
 

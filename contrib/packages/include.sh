@@ -1,13 +1,12 @@
 #!/bin/sh
 # Prints a script with the parts that it names, so that .deb and .rpm do the same: a line
-# "#INCLUDE common.sh" is replaced by scripts/common.sh beside this file.
+# "#INCLUDE common.sh" is replaced by scripts/common.sh beside this file. A part may name further ones.
 #
 # usage: include.sh SCRIPT
 set -eu
-awk -v folder="$(dirname "$0")/scripts/" '
-	$1 != "#INCLUDE" { print; next }
-	{
-		part = folder $2; lines = 0
-		while ((getline line < part) > 0) { print line; lines++ }
-		if (!lines) { print "include.sh: " FILENAME ":" FNR ": no part " part > "/dev/stderr"; exit 1 }
-	}' "${1:?usage: include.sh SCRIPT}"
+while IFS= read -r line; do
+	case $line in
+	'#INCLUDE '*) "$0" "$(dirname "$0")/scripts/${line#* }" ;;
+	*) printf '%s\n' "$line" ;;
+	esac
+done <"${1:?usage: include.sh SCRIPT}"

@@ -1,7 +1,17 @@
+# release_of prints the release of the version $1 of a package or a program, or nothing for this one and later ones. The builds of
+# the first two releases are named after their commits.
+release_of() {
+	case $1 in
+	0.1[-.+~]* | *e0a7443*) echo 0.1 ;;
+	0.2[-.+~]* | 0.0~* | *c99776e*) echo 0.2 ;;
+	0.3[-.+~]* | *31f96ba*) echo 0.3 ;;
+	esac
+}
+
 # vote_format prints the format of vote.json at the next start of the agent, or 0 without the file.
 vote_format() {
-	format=$(sed -n '1s/^[^{]*{"format":\([0-9][0-9]*\).*/\1/p' "${DPKG_ROOT:-}/var/lib/cssc/vote.json" 2>/dev/null || true)
-	if test "${format:-0}" -eq 3 && test -e "${DPKG_ROOT:-}/run/cssc/downgrade"; then format=2; fi
+	format=$(sed -n '1s/^[^{]*{"format":\([0-9][0-9]*\).*/\1/p' "$root/var/lib/cssc/vote.json" 2>/dev/null || true)
+	if test "${format:-0}" -eq 3 && test -e "$root/run/cssc/downgrade"; then format=2; fi
 	echo "${format:-0}"
 }
 

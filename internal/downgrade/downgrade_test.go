@@ -1,0 +1,82 @@
+package downgrade
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func directory(t *testing.T, files map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range files {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	return dir
+}
+
+// requireFindings compares the beginning of each finding, without the directory.
+func requireFindings(t *testing.T, dir string, got []string, want ...string) {
+	t.Helper()
+	if !slices.EqualFunc(got, want, func(a, b string) bool { return strings.HasPrefix(strings.TrimPrefix(a, dir+"/"), b) }) {
+		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestSettingsNameFileAndLine(t *testing.T) {
+	t.Parallel()
+	dir := directory(t, map[string]string{
+		"compat.toml":   "[compat]\nignore_links = true\n",
+		"cssc.toml":     "\ufeffcomponent = []\r\nsequence.init.on_failure = 'retry'\r\n\r\n[[address]]\r\nip = \"192.0.2.100/24\"\r\n",
+		"conf.d/a.toml": "[[check]]\nname = \"web\"\nhttp = \"http://127.0.0.1/\"\nhost = \"example.test\"\n",
+	})
+	const list = "cssc.toml:1: component is a list in brackets"
+	requireFindings(t, dir, Settings(dir, V03), list, "conf.d/a.toml:4: check.host is unknown")
+	requireFindings(t, dir, Settings(dir, V02), list, "cssc.toml:2: sequence.init.on_failure cannot be 'retry'",
+		"conf.d/a.toml:1: check is unknown", "conf.d/a.toml:4: check.host is unknown")
+	requireFindings(t, dir, Settings(t.TempDir(), V01))
+	requireFindings(t, dir, Settings(directory(t, map[string]string{"cssc.toml": "["}), V03), "the configuration is not valid")
+}
+
+func TestUnitsThatAReleaseCannotStart(t *testing.T) {
+	t.Parallel()
+	dir := directory(t, map[string]string{
+		"app.service":                               "[Service]\nEnvironmentFile=/run/cssc/role.env\nRestart=always\n",
+		"other.service":                             "[Service]\n# EnvironmentFile=/run/cssc/role.env\nType=oneshot\n",
+		"cssc-address@.service.d/a.conf":            "[Service]\nRestart=always\n",
+		"cssc-address@192.0.2.100.service.d/b.conf": "[Service]\nExecStart=\nExecStart=/usr/sbin/cssc-address --start ${ADDRESS}\n",
+		"cssc-address@192.0.2.101.service.d/c.conf": "[Service]\nExecStart=\nExecStart=/usr/sbin/cssc-address ${ADDRESS}\n",
+		"cssc-address@192.0.2.102.service.d/d.conf": "[Service]\nExecStartPre=/bin/true\n",
+	})
+	requireFindings(t, dir, Units(dir, V02), "app.service reads", "cssc-address@192.0.2.100.service.d/b.conf is written for a oneshot")
+	requireFindings(t, dir, Units(dir, V03),
+		"cssc-address@.service.d/a.conf is written for a running", "cssc-address@192.0.2.101.service.d/c.conf is written for a running")
+}
+
+func TestStateAndCallbacksThatAReleaseLacks(t *testing.T) {
+	t.Parallel()
+	state := &agreed.State{Pause: agreed.Pause{ID: 1}, InSync: agreed.InSyncSets{"db": {}}}
+	requireFindings(t, "", State(state, V02), "the cluster is paused", "db has an in-sync set")
+	requireFindings(t, "", State(state, V03))
+	requireFindings(t, "", State(&agreed.State{}, V02))
+	all := []levels.Registration{
+		{Component: "a", Position: levels.Position{Sequence: levels.Init}},
+		{Component: "b", Position: levels.Position{Sequence: levels.Reconnect, Level: 1}},
+		{Component: "b", Position: levels.Position{Sequence: levels.Reconnect, Level: 2}},
+		{Component: "c", Position: levels.Position{Sequence: levels.Init}, OnFailure: levels.PolicyRetry},
+	}
+	requireFindings(t, "", Registrations(all, V02), "b is registered for reconnect", "c is registered with the policy retry")
+	requireFindings(t, "", Registrations(all, V03))
+}

@@ -1,0 +1,96 @@
+package downgrade
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/textfile"
+	"github.com/cssc-ha/cssc/internal/tomltext"
+)
+
+// addition is a table, a key or a value that a release has added.
+type addition struct {
+	since Release
+	// key matches the whole key, without the numbers of entries. value is empty if the key itself is new.
+	key, value string
+}
+
+// additions lists what earlier releases refuse. TestReleasesRefuseWhatTheCheckNames compares it with their programs.
+func additions() []addition {
+	return []addition{
+		{V02, `address|resource|role|mastership\.stray`, ""},
+		{V02, `security\.remote_operations`, "apply"},
+
+		{V03, `service|check|alert|fence|fencing`, ""},
+		{V03, `node\.more_addresses|address\.fallback|component\.restart_on_demote|resource\.(secrets_file|exclusive_disk)`, ""},
+		{V03, `mastership\.(failback|require_stopped|watchdog|watchdog_timeout)`, ""},
+		{V03, `mastership\.two_node`, "fence"},
+		{V03, `(sequence\..*|component)\.on_failure`, "retry"},
+
+		{current, `compat|check\.host|limits\.arp_rate`, ""},
+		{current, `security\.remote_operations`, "pause|keys|fence|failover"},
+	}
+}
+
+// Settings names the settings in the directory's files that the release refuses, so that its agent would not start.
+func Settings(dir string, release Release) []string {
+	loaded, err := config.LoadEarly(dir)
+	if err != nil {
+		return []string{fmt.Sprintf("the configuration is not valid; correct it: %v", err)}
+	}
+	var found []string
+	for _, name := range loaded.Files {
+		if name == filepath.Join(dir, "compat.toml") { // no earlier release reads it
+			continue
+		}
+		data, err := os.ReadFile(name)
+		if err != nil {
+			return []string{err.Error()}
+		}
+		text, _ := textfile.Text(data) // it has just been loaded
+		refused := refusedIn(text, release)
+		for _, offset := range slices.Sorted(maps.Keys(refused)) {
+			found = append(found, fmt.Sprintf("%s:%d: %s", name, 1+strings.Count(text[:offset], "\n"), refused[offset]))
+		}
+	}
+
+	return found
+}
+
+// refusedIn returns the findings of one file by their offsets.
+func refusedIn(text string, release Release) map[int]string {
+	file, refused := tomltext.Scan(text), map[int]string{}
+	entryNumber := regexp.MustCompile(`\[\d+\]`)
+	for _, added := range additions() {
+		if !release.lacks(added.since) {
+			continue
+		}
+		isKey := regexp.MustCompile(`^(` + added.key + `)$`)
+		isValue := regexp.MustCompile(`^["']+(` + added.value + `)["']+$`)
+		for path, offset := range file.Places {
+			if key := entryNumber.ReplaceAllString(path, ""); added.value == "" && isKey.MatchString(key) {
+				refused[offset] = key + " is unknown; remove it"
+			}
+		}
+		for _, span := range file.Values {
+			key, value := entryNumber.ReplaceAllString(span.Path, ""), text[span.Start:span.End]
+			if added.value != "" && isKey.MatchString(key) && isValue.MatchString(value) {
+				refused[span.Start] = fmt.Sprintf("%s cannot be %s; change it", key, value)
+			}
+		}
+	}
+	lists := []string{"node", "component", "service", "address", "resource", "check", "alert", "fence"}
+	for _, statement := range file.Statements {
+		if slices.Contains(lists, statement.Path) && text[statement.Start] != '[' {
+			refused[statement.Start] = fmt.Sprintf("%s is a list in brackets; write its entries as [[%[1]s]]", statement.Path)
+		}
+	}
+
+	return refused
+}

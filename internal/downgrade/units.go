@@ -1,0 +1,41 @@
+package downgrade
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// Units names the administrator's unit files and drop-ins in a directory with which a unit would not start under the release.
+func Units(dir string, release Release) (found []string) {
+	services, _ := filepath.Glob(filepath.Join(dir, "*.service")) // the patterns are valid
+	dropIns, _ := filepath.Glob(filepath.Join(dir, "*.d", "*.conf"))
+	for _, path := range append(services, dropIns...) {
+		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		text, _ := os.ReadFile(path)
+		if why := unitObstacle(strings.HasPrefix(filepath.Base(filepath.Dir(path)), "cssc-address@"), text, release); why != "" {
+			found = append(found, path+" "+why+"; change or remove it")
+		}
+	}
+
+	return found
+}
+
+func unitObstacle(isOfAddress bool, text []byte, release Release) string {
+	has := func(line string) bool { return regexp.MustCompile(`(?m)^\s*` + line).Match(text) }
+	requests := has(`ExecStart\s*=.*\s--?start\b`)
+	switch {
+	case release.lacks(V03) && has(`EnvironmentFile\s*=.*/run/cssc/role\.env`):
+		return "reads /run/cssc/role.env, which that version does not write"
+	case !isOfAddress:
+	case release.lacks(V03) && (requests || has(`Type\s*=\s*oneshot`)):
+		return "is written for a oneshot service, which the unit of an address is not in that version"
+	case release == V03 && (has(`Restart\s*=\s*(always|on-success)`) || has(`ExecStart\s*=.*cssc-address\s`) && !requests):
+		return "is written for a running process, but the unit of an address is a oneshot service in that version"
+	}
+
+	return ""
+}

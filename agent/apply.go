@@ -55,12 +55,9 @@ func (a *Agent) ApplyConfiguration(ctx context.Context, request levels.ApplyRequ
 	if err != nil {
 		return levels.ApplyResult{}, fmt.Errorf("apply: %w: %s", levels.ErrInvalid, err.Error())
 	}
-	if strings.Contains(string(request.File), "\r\n") && a.hasCRLFFile() {
-		text, _ = config.Decode(request.File) // an edit of the agreed text keeps its line endings
-	}
 	ctx = withRequester(ctx, request.By, "")
 	run := &applyRun{Agent: a, asked: request}
-	run.text, _ = config.SplitLocal(text)
+	run.text, _ = config.SplitLocal(a.withActiveLineEnds(text, request.File))
 	result, err := run.perform(ctx)
 	if err != nil {
 		return levels.ApplyResult{}, fmt.Errorf("apply: %w", err)
@@ -72,10 +69,22 @@ func (a *Agent) ApplyConfiguration(ctx context.Context, request levels.ApplyRequ
 	return result, nil
 }
 
-func (a *Agent) hasCRLFFile() bool {
+// withActiveLineEnds gives a normalized text the Windows line ends of the active file, if it is an edit of that file or the same text.
+// Nodes keep a file that has the text already, and on version 0.3 its line ends change the fingerprint.
+func (a *Agent) withActiveLineEnds(text string, file []byte) string {
 	c := a.config.Load()
+	if c == nil || !strings.Contains(c.Main, "\r\n") {
+		return text
+	}
+	saved, _ := config.Decode(file) // Normalize has accepted it
+	if config.SharedDigest(text) == config.SharedDigest(c.Main) {
+		saved = c.Main
+	}
+	if !strings.Contains(saved, "\r\n") || len(saved) > config.MaxSize {
+		return text
+	}
 
-	return c != nil && strings.Contains(c.Main, "\r\n")
+	return saved
 }
 
 // applyRun is the state of one apply.

@@ -346,3 +346,24 @@ func TestOneNodeBecomesThree(t *testing.T) {
 		}
 	})
 }
+
+// TestFileWithCRLFCanBeLoadedAndApplied loads a command of two lines by hand, and then applies the file as the command sends it.
+func TestFileWithCRLFCanBeLoadedAndApplied(t *testing.T) {
+	for _, compat := range []string{"", "[compat]\nhash_line_ends = true\n"} {
+		text := tableOf(compat+"[[check]]\nname = 'dirs'\ncommand = '''\ntest -d /etc\ntest -d /run'''\n", "n1", "n2", "n3")
+		runClusterTest(t, func(c *cluster) {
+			c.waitFormed()
+			time.Sleep(2 * time.Second)
+			if got := c.nodes["n2"].agent.config.Load().Checks[0].Command[2]; got != "test -d /etc\ntest -d /run" {
+				t.Errorf("the command is %q", got)
+			}
+			if plan, err := c.apply("n1", text); err != nil || len(plan) > 0 {
+				t.Errorf("with %q, the same file gives the plan %q, %v", compat, plan, err)
+			}
+		}, func(c *cluster) {
+			for _, w := range c.nodes {
+				w.write(strings.ReplaceAll(text, "\n", "\r\n"))
+			}
+		})
+	}
+}

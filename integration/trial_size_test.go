@@ -36,7 +36,7 @@ func TestTrialLargeApply(t *testing.T) {
 		s.require(roles.vice, command+" >/srv/out 2>&1; status=$?; grep -v 'job@\\|^ *check\\.' /srv/out | tail -n 12 | cut -c -300; exit $status", 0, parts...)
 		t.Logf("%s took %s", command, time.Since(begin).Round(time.Second))
 		for _, node := range s.Members() {
-			got, want := strings.Count(node.Run(t, "systemctl", "list-units", "--state=running", "job@*"), "job@"), 0
+			got, want := strings.Count(node.Run(t, "systemctl", "list-units", "--state=running", "job@*"), " running "), 0
 			if node == running {
 				want = services
 			}

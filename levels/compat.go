@@ -21,6 +21,8 @@ const (
 	CompatKeepConnections    CompatKey = "keep_connections"
 	CompatNoNonlocalBind     CompatKey = "no_nonlocal_bind"
 	CompatUnlimitedARP       CompatKey = "unlimited_arp"
+	CompatConvertNumbers     CompatKey = "convert_numbers"
+	CompatHashLineEnds       CompatKey = "hash_line_ends"
 )
 
 // Compat lists the keys that are in effect, sorted.

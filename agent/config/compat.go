@@ -27,6 +27,8 @@ func compatKeys() levels.Compat {
 		levels.CompatKeepConnections,
 		levels.CompatNoNonlocalBind,
 		levels.CompatUnlimitedARP,
+		levels.CompatConvertNumbers,
+		levels.CompatHashLineEnds,
 	}
 }
 

@@ -286,7 +286,11 @@ func parseCheckCommand(value any) ([]string, error) {
 			words = append(words, word)
 		}
 	}
-	switch all := strings.Join(words, " "); {
+	all, isText := value.(string)
+	if !isText {
+		all = strings.Join(words, " ")
+	}
+	switch {
 	case len(words) == 0 || words[0] == "":
 		return nil, errors.New(`want a program with its arguments, like ["/usr/bin/pg_isready", "-q"], or a string for sh -c`)
 	case len(words) == 1 && strings.Contains(all, " -"):

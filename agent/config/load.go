@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -63,6 +64,7 @@ func newReader(problems []Problem, host levels.NodeID) *reader {
 		addresses:  map[levels.NodeID]Problem{},
 		components: map[string]Problem{},
 		problems:   problems,
+		host:       host,
 
 		serviceAddresses: map[netip.Addr]Problem{},
 		resources:        map[string]Problem{},
@@ -75,6 +77,25 @@ func newReader(problems []Problem, host levels.NodeID) *reader {
 }
 
 func (r *reader) parse(names, texts []string) (Config, error) {
+	r.read(names, texts)
+	if len(r.problems) == 0 && r.config.Levels.Compat.Has(levels.CompatConvertNumbers) { // the key may follow the resources
+		r = r.again()
+		r.convertsNumbers = true
+		r.read(names, texts)
+	}
+	if len(r.problems) > 0 {
+		return Config{}, &InvalidError{Problems: r.problems}
+	}
+	r.config.Levels.Node = r.config.Local.Node
+	r.config.Files = names
+	r.config.Hash, r.config.Fingerprint = agreementHash(r.hashed(names, texts))
+	r.config.Digest = digest(names, texts)
+
+	return r.config, nil
+}
+
+// read reads all files, and checks the result.
+func (r *reader) read(names, texts []string) {
 	for i, name := range names {
 		r.file(name, texts[i])
 		if filepath.Base(name) == mainFile && filepath.Base(filepath.Dir(name)) != "conf.d" {
@@ -84,15 +105,28 @@ func (r *reader) parse(names, texts []string) (Config, error) {
 	if len(r.problems) == 0 {
 		r.check()
 	}
-	if len(r.problems) > 0 {
-		return Config{}, &InvalidError{Problems: r.problems}
-	}
-	r.config.Levels.Node = r.config.Local.Node
-	r.config.Files = names
-	r.config.Hash, r.config.Fingerprint = agreementHash(&r.config)
-	r.config.Digest = digest(names, texts)
+}
 
-	return r.config, nil
+// again returns a reader with the same options that has read nothing.
+func (r *reader) again() *reader {
+	next := newReader(nil, r.host)
+	next.early, next.convertsNumbers = r.early, r.convertsNumbers
+
+	return next
+}
+
+// hashed returns the configuration whose hash the nodes compare. With hash_line_ends, that is the one which version 0.3 reads.
+func (r *reader) hashed(names, texts []string) *Config {
+	hasCRLF := func(text string) bool { return strings.Contains(text, "\r\n") }
+	if r.config.Levels.Compat.Has(levels.CompatHashLineEnds) && slices.ContainsFunc(texts, hasCRLF) {
+		old := r.again()
+		old.keepsCRLF = true
+		if old.read(names, texts); len(old.problems) == 0 {
+			return &old.config
+		}
+	}
+
+	return &r.config
 }
 
 // Digest returns the digest of the current files without parsing them. A file that cannot be read
@@ -175,6 +209,9 @@ func causeText(err error) string {
 // file reads one file. Every text passes here, whether it comes from the disk, from a command or from another node.
 func (r *reader) file(name, saved string) {
 	text, err := textfile.Text([]byte(saved))
+	if r.keepsCRLF {
+		text = saved
+	}
 	if err != nil {
 		r.report(encodingProblem(&source{name: name, text: text}, err))
 

@@ -130,6 +130,14 @@ func (r *reader) resourceName(t *table, into *string) bool {
 // parameters reads the parameters of an agent. All values become text, as an agent receives them.
 func (r *reader) parameters(t *table, entry *Resource) {
 	entry.Parameters, t.known = map[string]string{}, sortedKeys(t.values)
+	for name, value := range t.values {
+		switch value.(type) {
+		case int64, float64:
+			if r.convertsNumbers {
+				t.values[name] = fmt.Sprint(value)
+			}
+		}
+	}
 	if len(t.values) > maxParameters {
 		t.report(t.source.at(t.path, fmt.Sprintf("%d parameters, limit %d", len(t.values), maxParameters)))
 

@@ -40,6 +40,10 @@ type reader struct {
 	fences []Problem
 	// early means that the host may not have its name yet.
 	early bool
+	// host is the default name of this node.
+	host levels.NodeID
+	// convertsNumbers and keepsCRLF make it read values as earlier releases did.
+	convertsNumbers, keepsCRLF bool
 }
 
 // maxProblems bounds the reported problems; the last one notes that there are more.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -163,6 +164,30 @@ func TestSecretsOfInlineTablesAreHidden(t *testing.T) {
 	for _, secret := range []string{`a\nb`, "test -d", "192.0.2.12"} {
 		if strings.Contains(shown, secret) {
 			t.Errorf("%s is shown:\n%s", secret, shown)
+		}
+	}
+}
+
+// TestUpgradeKeepsValuesAndHash compares with the hashes that the releases compute for the same files.
+func TestUpgradeKeepsValuesAndHash(t *testing.T) {
+	t.Parallel()
+	const (
+		resource = "[[resource]]\nname = 'db'\nagent = 'ocf:heartbeat:Dummy'\n"
+		numbers  = resource + "parameters = { a = 0x1F, b = 4.0, c = 1.10, d = 0o750, e = '4.0' }\n"
+		written  = "map[a:0x1F b:4.0 c:1.10 d:0750 e:4.0]"
+	)
+	lines := strings.ReplaceAll(resource+"parameters.sql = '''\na\nb'''\n", "\n", "\r\n")
+	for _, test := range []struct{ release, text, hash, parameters string }{
+		{"0.2", numbers, "e9c0458c91542022", "map[a:31 b:4 c:1.1 d:488 e:4.0]"},
+		{"0.3", numbers + "[compat]\nconvert_numbers = true\n", "e9c0458c91542022", "map[a:31 b:4 c:1.1 d:488 e:4.0]"},
+		{"0.2", numbers + "[compat]\nconvert_numbers = false\n", "4b36c4bd610a5d72", written},
+		{"0.3", numbers, "4b36c4bd610a5d72", written},
+		{"0.2", lines, "30b85bd84ae7e52e", "map[sql:a\nb]"},
+		{"0.3", lines, "30b85bd84ae7e52e", "map[sql:a\nb]"},
+	} {
+		c := loadUpgraded(t, test.release, test.text)
+		if got := fmt.Sprint(c.Resources[0].Parameters); got != test.parameters || c.Hash != test.hash || (len(c.Warnings) > 0) != (got == written) {
+			t.Errorf("after %s, %q gives %q, the hash %s and %v; want %q and %s", test.release, test.text, got, c.Hash, c.Warnings, test.parameters, test.hash)
 		}
 	}
 }

@@ -664,6 +664,13 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 *unlimited_arp*
 	Without *limits.arp_rate*, there is no limit. Set after 0.2 and 0.3.
 
+*convert_numbers*
+	A resource agent gets an unquoted number in its shortest decimal form: 1.10, 4.0, 0x1F and 0o750 as 1.1, 4, 31 and 488. Set after 0.2.
+
+*hash_line_ends*
+	Windows line ends inside a string count when nodes compare their settings, so that nodes of both releases agree. The value has
+	"\\n" all the same. Set after 0.2 and 0.3.
+
 # [local]
 
 *node*
@@ -671,6 +678,27 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 
 *log_level*
 	_debug_, _info_, _warn_ or _error_. Default: _info_.
+
+# LIMITS
+
+[[ *What*
+:< *Limit*
+|  nodes
+:  1024, of which 29 vote
+|  services
+:  256
+|  checks
+:  64
+|  alerts
+:  16
+|  fence devices
+:  128, and 9 for one node
+|  parameters of a resource, options of a fence device
+:  256
+|  files in conf.d
+:  256
+|  size of a file
+:  1 MiB; 180 KiB for a cssc.toml that the nodes agree on, see *cssc apply*
 
 # FILES
 

@@ -80,3 +80,10 @@ func TestStateAndCallbacksThatAReleaseLacks(t *testing.T) {
 	requireFindings(t, "", Registrations(all, V02), "b is registered for reconnect", "c is registered with the policy retry")
 	requireFindings(t, "", Registrations(all, V03))
 }
+
+func TestSettingsNameFilesThatOnlyThisReleaseDecodes(t *testing.T) {
+	t.Parallel()
+	keyring := filepath.Join(directory(t, map[string]string{"keyring": "\ufeffkey\r\n"}), "keyring")
+	dir := directory(t, map[string]string{"cssc.toml": "[security]\rkeyring = '" + keyring + "'\r"})
+	requireFindings(t, dir, Settings(dir, V03), "cssc.toml: its lines end with", keyring+": save it as UTF-8")
+}

@@ -1,6 +1,7 @@
 package downgrade
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"os"
@@ -54,13 +55,24 @@ func Settings(dir string, release Release) []string {
 			return []string{err.Error()}
 		}
 		text, _ := textfile.Text(data) // it has just been loaded
+		if hasOnlyCR(data) {
+			found = append(found, name+`: its lines end with "\r"; save it with "\n"`)
+		}
 		refused := refusedIn(text, release)
 		for _, offset := range slices.Sorted(maps.Keys(refused)) {
 			found = append(found, fmt.Sprintf("%s:%d: %s", name, 1+strings.Count(text[:offset], "\n"), refused[offset]))
 		}
 	}
+	keys, _ := os.ReadFile(loaded.Security.Keyring) // no release starts with a keyring that cannot be read
+	if text, _ := textfile.Editable(keys); text != string(keys) {
+		found = append(found, loaded.Security.Keyring+`: save it as UTF-8 without a byte-order mark, with "\n" at the end of each line`)
+	}
 
 	return found
+}
+
+func hasOnlyCR(data []byte) bool {
+	return bytes.ContainsRune(data, '\r') && !bytes.ContainsRune(data, '\n')
 }
 
 // refusedIn returns the findings of one file by their offsets.

@@ -92,6 +92,7 @@ func TestInitAndJoin(t *testing.T) {
 	f.expectNoChange(n2, 0, "hostname n2; "+join+token+" --dry-run", `^enable cssc-agent.service$`)
 	f.expect(n3, 0, "echo '"+join+token+"' | "+join+"-", `^n3 has joined the cluster web`)
 	f.expect(n1, 0, "cssc status", `voters=2 voters_heard=2`)
+	f.expect(n3, 0, "stat -c %a "+configPath, `^644$`)
 	f.expect(n2, 0, "cssc join "+n3.Address+" --json --token "+token, `"changed": true`)
 	f.expect(n2, 0, "cssc status && systemctl is-enabled cssc-agent cssc-leave", `master=n1 `, `voters=3 voters_heard=3`)
 

@@ -73,8 +73,8 @@ func TestTrialPolkitRuleForOneComponent(t *testing.T) {
 	}
 }
 
-// ownPaths is a shell word for all directories and files of cssc that change at run time.
-const ownPaths = "/etc/cssc* /run/cssc* /var/lib/cssc*"
+// ownPaths is a shell expression for all directories and files of cssc that change at run time.
+const ownPaths = "$(find /etc /run /var/lib -maxdepth 1 -name 'cssc*')"
 
 // lockEverything makes nobody hold an exclusive lock on each of ownPaths that nobody can open, until the test ends.
 func lockEverything(t *testing.T, node *lab.Node) {
@@ -117,7 +117,7 @@ func TestTrialOrdinaryUserHoldsUpNothing(t *testing.T) {
 		f.expect(node, 0, "stat -c %a "+configPath, `^600$`)
 		f.expect(node, 0, "find "+ownPaths+" ! -type l -perm /022 | wc -l", `^0$`)
 		f.expect(node, 0, "ss -xlpH | grep cssc")
-		f.expect(node, 1, "ss -xlpH | grep cssc | grep ' @'")
+		f.expect(node, 1, "ss -xlpH | grep cssc | grep 'LISTEN.* @'") // the journal's client has an abstract name, but never reads
 		f.expect(node, 0, "for path in $(find "+ownPaths+" -type s); do ! "+asNobody+"test -w $path || exit 1; done")
 		f.expect(node, 1, asNobody+"sh -c 'grep -rs -D skip "+secret+" /etc /run /var/lib /tmp /var/tmp; cssc status --json; cssc history --json; "+
 			"cssc checks --json; systemctl show \"cssc*\"' 2>&1 | grep "+secret)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -46,6 +47,20 @@ func TestCheckReplaceChangesNothing(t *testing.T) {
 	for dir, want := range map[string]string{files.dir: "does not replace a link", filepath.Join(files.dir, "none"): "cannot be replaced"} {
 		if err := (configFiles{dir: dir}).CheckReplace(""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", dir, err, want)
+		}
+	}
+}
+
+func TestJoinedFileStaysPrivate(t *testing.T) {
+	t.Parallel()
+	for _, exists := range []bool{false, true} {
+		files := configFiles{dir: t.TempDir()}
+		var err error
+		if exists {
+			err = files.Replace("")
+		}
+		if err = errors.Join(err, files.Restrict(0o640), files.Replace("# secret\n")); err != nil || files.Mode() != 0o640 {
+			t.Errorf("with a former file %v: the mode is %v (%v), want that of the member", exists, files.Mode(), err)
 		}
 	}
 }

@@ -47,6 +47,8 @@ type Fence struct {
 	Agent string
 	// Options are passed to the agent. They have no password.
 	Options map[string]string `json:",omitempty"`
+	// Decimals has the shortest decimal form of those options that are numbers in another spelling, such as "1.1" for 1.10.
+	Decimals map[string]string `json:",omitempty"`
 	// Secrets is the path of a file with more options, or "". Only [Fence.ReadSecrets] reads it.
 	Secrets string `json:",omitempty"`
 	// Method groups the entries that must all confirm. Methods are tried in ascending order. The default is 1.
@@ -126,7 +128,7 @@ func (r *reader) fence(t *table) {
 		t.lookup("options")
 		t.problem("options", `want a table, like { ip = "198.51.100.11" }, got a string`)
 	} else {
-		t.sub("options", func(t *table) { entry.Options = readFenceOptions(t) })
+		t.sub("options", func(t *table) { readFenceOptions(t, &entry) })
 	}
 	if t.text("secrets", &entry.Secrets) && !filepath.IsAbs(entry.Secrets) {
 		t.problem("secrets", `want the absolute path of a file, like "/etc/cssc/fence/n1"`)
@@ -165,32 +167,36 @@ func readFenceAgent(t *table, agent *string) {
 }
 
 // readFenceOptions reads the options of an agent. All values become text.
-func readFenceOptions(t *table) map[string]string {
+func readFenceOptions(t *table, entry *Fence) {
 	t.known = sortedKeys(t.values)
 	if len(t.values) > maxParameters {
 		t.report(t.source.at(t.path, fmt.Sprintf("%d options, limit %d", len(t.values), maxParameters)))
 
-		return nil
+		return
 	}
-	options := map[string]string{}
+	const secret = "this is a secret, and every user can read the configuration; " +
+		`move it to a file with mode 0600, and name that in secrets = "/etc/cssc/fence/NODE"`
+	entry.Options = map[string]string{}
 	for _, name := range t.known {
-		switch value := t.values[name].(type) {
-		case string, int64, float64:
-			options[name] = fmt.Sprint(value)
-		case bool: // every agent knows these two
-			options[name] = map[bool]string{false: "0", true: "1"}[value]
-		default:
-			t.problem(name, "want a string, a number, true or false, got %s", describe(value))
+		text, converted, _ := t.agentValue(name)
+		if flag, isFlag := t.values[name].(bool); isFlag { // every agent knows these two
+			text = map[bool]string{false: "0", true: "1"}[flag]
+		} else if text != converted {
+			if entry.Decimals == nil {
+				entry.Decimals = map[string]string{}
+			}
+			entry.Decimals[name] = converted
 		}
-		if err := checkFenceOption(name, options[name]); err != nil {
+		entry.Options[name] = text
+		switch err := checkFenceOption(name, text); {
+		case err != nil:
 			t.problem(name, "%v", err)
-		} else if isSecretName(name) || name == "community" || name == "hexadecimal_kg" {
-			t.problem(name, "this is a secret, and every user can read the configuration; "+
-				`move it to a file with mode 0600, and name that in secrets = "/etc/cssc/fence/NODE"`)
+		case isPasswordName(name) || name == "community" || name == "hexadecimal_kg":
+			t.problem(name, secret)
+		case isSecretName(name): // 0.3 accepts these spellings
+			t.warn(name, secret)
 		}
 	}
-
-	return options
 }
 
 // checkFenceOption returns an error if an option cannot be a line of an agent's input.
@@ -283,7 +289,9 @@ func fenceSettings(c *Config) string {
 	var text strings.Builder
 	fmt.Fprintln(&text, c.Fencing.Window, c.Fencing.PowerOn)
 	for _, f := range c.Fences {
-		fmt.Fprintf(&text, "%q %q %q %q %d %s\n", f.Node, f.Agent, f.Options, f.Secrets, f.Method, f.Timeout)
+		options := maps.Clone(f.Options)
+		maps.Copy(options, f.Decimals) // as 0.3 hashes them
+		fmt.Fprintf(&text, "%q %q %q %q %d %s\n", f.Node, f.Agent, options, f.Secrets, f.Method, f.Timeout)
 	}
 
 	return text.String()

@@ -108,3 +108,25 @@ func TestReportOmitsFenceOptions(t *testing.T) {
 		t.Errorf("got %s, %v; want the agent without the value of the option", document, err)
 	}
 }
+
+// TestFenceOptionsKeepTheirTextAndTheirHash compares with the text that 0.3 makes of the same numbers.
+func TestFenceOptionsKeepTheirTextAndTheirHash(t *testing.T) {
+	both := fenced + fenceN1 + fenceN2
+	c := loaded(t, both+"options = { plug = 1.10, power_wait = 2.0, ipport = 6_23, ssl = false }\n")
+	old := loaded(t, both+`options = { plug = "1.1", power_wait = "2", ipport = "623", ssl = "0" }`)
+	if got := fmt.Sprint(c.Fences[1].Options); got != "map[ipport:623 plug:1.10 power_wait:2.0 ssl:0]" || len(c.Warnings) != 2 {
+		t.Errorf("got %s with the warnings %v, want the numbers as written and two warnings", got, c.Warnings)
+	}
+	if c.Hash != old.Hash || len(Changes(old, c)) != 1 {
+		t.Errorf("the hashes are %s and %s, the changes %q; want one hash and one change", c.Hash, old.Hash, Changes(old, c))
+	}
+}
+
+func TestSecretFenceOptionWithDashesLoadsWithWarning(t *testing.T) {
+	for _, name := range []string{"hexadecimal-kg", "secret-key", "snmp_community"} {
+		c := loaded(t, fenced+fenceN1+fenceN2+"options."+name+` = "hunter2"`)
+		if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0].Text, "this is a secret") {
+			t.Errorf("%s: got the warnings %v", name, c.Warnings)
+		}
+	}
+}

@@ -112,7 +112,8 @@ func redactValue(value any, isParameter bool) any {
 			if url, isText := inner.(string); isText && (isURLSetting(key) || key == "Target" && value["Kind"] == CheckHTTP) {
 				inner = publicURL(strings.Trim(url, `"`))
 			}
-			isSecret := key == "Parameters" || key == "Options" || key == "Command" || isParameterSetting(key) || isCommandSetting(key)
+			isSecret := key == "Parameters" || key == "Options" || key == "Decimals" || key == "Command" ||
+				isParameterSetting(key) || isCommandSetting(key)
 			value[key] = redactValue(inner, isParameter || isSecret)
 		}
 	case []any:

@@ -144,41 +144,21 @@ func (r *reader) parameters(t *table, entry *Resource) {
 		return
 	}
 	for _, name := range t.known {
-		key, text := keyPath(t.path, name), fmt.Sprint(t.values[name])
-		warn := func(text string) { r.config.Warnings = append(r.config.Warnings, t.source.at(key, text)) }
-		switch value := t.values[name].(type) {
-		case string, bool:
-		case int64, float64:
-			if written := numberText(t.source.literal(key)); written != "" && written != text {
-				text = written
-				r.config.Settings[keyPath(keyPath("resource", entry.Name)+".parameters", name)] = text
-				warn("the agent gets this number as written (octal with a leading 0), but older versions of cssc convert it; " +
-					"put the text that the agent expects in quotes")
-			}
-		default:
-			t.problem(name, "want a string, a number, true or false, got %s", describe(value))
-
+		text, converted, isValid := t.agentValue(name)
+		if !isValid {
 			continue
+		}
+		if text != converted {
+			r.config.Settings[keyPath(keyPath("resource", entry.Name)+".parameters", name)] = text
 		}
 		if err := checkParameter(name, text); err != nil {
 			t.problem(name, "%v", err)
 		}
 		if text != "" && entry.IsSecret(name) && isWorldReadable(t.source.name) {
-			warn("this looks like a secret, and every user can read the file; move it to a secrets_file, see cssc.toml(5)")
+			t.warn(name, "this looks like a secret, and every user can read the file; move it to a secrets_file, see cssc.toml(5)")
 		}
 		entry.Parameters[name] = text
 	}
-}
-
-// numberText returns a TOML number without the notation that only TOML has, or "" for a whole number that is best
-// passed in decimal. The digits stay, because 1.10 may be a version and 0o750 a file mode.
-func numberText(literal string) string {
-	text := strings.TrimPrefix(strings.ReplaceAll(literal, "_", ""), "+")
-	if strings.HasPrefix(text, "0b") || strings.Trim(text, "-0123456789") == "" {
-		return ""
-	}
-
-	return strings.Replace(text, "0o", "0", 1)
 }
 
 // isWorldReadable is also true for a missing file, which "cssc apply" creates with mode 0644.

@@ -142,7 +142,14 @@ func (r Resource) IsSecret(name string) bool {
 	return slices.Contains(r.SecretNames, name) || isSecretName(name)
 }
 
+// isSecretName also knows the secrets of SNMP and IPMI, and names with dashes.
 func isSecretName(name string) bool {
+	word := strings.NewReplacer("_", "", "-", "").Replace(strings.ToLower(name))
+
+	return isPasswordName(word) || strings.HasSuffix(word, "community") || word == "hexadecimalkg"
+}
+
+func isPasswordName(name string) bool {
 	word := strings.ReplaceAll(strings.ToLower(name), "_", "")
 	endings := []string{"password", "passwd", "passphrase", "pass", "pwd", "pw", "secret", "token", "apikey", "accesskey", "secretkey"}
 

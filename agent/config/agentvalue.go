@@ -1,0 +1,43 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+)
+
+// agentValue returns the value of a key as text for a resource agent or a fence agent. A number keeps its spelling. converted
+// is the text that older versions pass instead, such as "1.1" for 1.10.
+func (t *table) agentValue(key string) (text, converted string, isValid bool) {
+	converted = fmt.Sprint(t.values[key])
+	switch value := t.values[key].(type) {
+	case string, bool:
+	case int64, float64:
+		if written := numberText(t.source.literal(keyPath(t.path, key))); written != "" && written != converted {
+			t.warn(key, "the agent gets this number as written (octal with a leading 0), but older versions of cssc convert it; "+
+				"put the text that the agent expects in quotes")
+
+			return written, converted, true
+		}
+	default:
+		t.problem(key, "want a string, a number, true or false, got %s", describe(value))
+
+		return "", "", false
+	}
+
+	return converted, converted, true
+}
+
+// numberText returns a TOML number without the notation that only TOML has, or "" for a whole number that is best
+// passed in decimal. The digits stay, because 1.10 may be a version and 0o750 a file mode.
+func numberText(literal string) string {
+	text := strings.TrimPrefix(strings.ReplaceAll(literal, "_", ""), "+")
+	if strings.HasPrefix(text, "0b") || strings.Trim(text, "-0123456789") == "" {
+		return ""
+	}
+
+	return strings.Replace(text, "0o", "0", 1)
+}
+
+func (t *table) warn(key, text string) {
+	t.reader.config.Warnings = append(t.reader.config.Warnings, t.source.at(keyPath(t.path, key), text))
+}

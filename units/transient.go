@@ -1,10 +1,12 @@
 package units
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -17,21 +19,53 @@ type Transient struct {
 	Command           []string
 	// Timeout is the time after which systemd ends the service with all its processes.
 	Timeout time.Duration
+	// RunDir is where the socket for the service is created. The default is /run/cssc.
+	RunDir string
+	// HasNoSyslog leaves the standard error of the command as the only way from the service to the journal.
+	HasNoSyslog bool
 }
 
 // StartTransient returns a connection to the standard input and output of the command. Unlike the properties of a unit,
-// other users cannot read what passes through it.
+// other users cannot read what passes through it. systemd connects to a socket by its path, because SELinux does not let
+// the bus pass on a descriptor.
 func (s *System) StartTransient(ctx context.Context, t Transient) (net.Conn, error) {
+	conn, err := s.startTransient(ctx, t)
+	if err != nil {
+		return nil, fmt.Errorf("start %s: %w", t.Unit, err)
+	}
+
+	return conn, nil
+}
+
+func (s *System) startTransient(ctx context.Context, t Transient) (net.Conn, error) {
 	session, err := s.link.session(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("start %s: %w", t.Unit, err)
+		return nil, err
 	}
-	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	dir, err := os.MkdirTemp(cmp.Or(t.RunDir, "/run/cssc"), ".transient-") // its mode keeps other users from the socket
 	if err != nil {
-		return nil, fmt.Errorf("start %s: %w", t.Unit, err)
+		return nil, err
 	}
-	own := os.NewFile(uintptr(pair[0]), t.Unit)
-	defer func() { _, _ = own.Close(), unix.Close(pair[1]) }()
+	defer func() { _ = os.RemoveAll(dir) }()
+	path := filepath.Join(dir, "socket")
+	listener, err := new(net.ListenConfig).Listen(ctx, "unix", path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = listener.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = listener.Close() })()
+	if err = session.startTransient(ctx, t, path); err != nil {
+		return nil, err
+	}
+	conn, err := listener.Accept()
+	if err != nil {
+		return nil, fmt.Errorf("systemd has not run it: %w", cmp.Or(context.Cause(ctx), err))
+	}
+
+	return conn, nil
+}
+
+func (s *session) startTransient(ctx context.Context, t Transient, socket string) error {
 	type property struct {
 		Name  string
 		Value dbus.Variant
@@ -49,19 +83,18 @@ func (s *System) StartTransient(ctx context.Context, t Transient) (net.Conn, err
 	properties := []property{
 		{"Description", dbus.MakeVariant(t.Description)},
 		{"ExecStart", dbus.MakeVariant([]command{{Path: t.Command[0], Arguments: t.Command}})},
-		{"StandardInputFileDescriptor", dbus.MakeVariant(dbus.UnixFD(pair[1]))},
-		{"StandardOutputFileDescriptor", dbus.MakeVariant(dbus.UnixFD(pair[1]))},
-		{"StandardOutput", dbus.MakeVariant("null")}, // with the same value as StandardError, systemd would join both
+		{"StandardInputFile", dbus.MakeVariant(socket)},
+		{"StandardOutputFile", dbus.MakeVariant(socket)}, // for the same path, systemd connects once
 		{"StandardError", dbus.MakeVariant("journal")},
 		{"RuntimeMaxUSec", limit},
 		{"TimeoutStopUSec", limit},
 		{"KillSignal", dbus.MakeVariant(int32(unix.SIGKILL))}, // no child may outlast the command
 		{"CollectMode", dbus.MakeVariant("inactive-or-failed")},
 	}
-	call := session.callForDescriptor(ctx, managerObject(), systemdManager+".StartTransientUnit", t.Unit, "fail", properties, []auxiliary{})
-	if call.Err != nil {
-		return nil, fmt.Errorf("start %s: %w", t.Unit, call.Err)
+	if t.HasNoSyslog {
+		sockets := []string{"-/dev/log", "-/run/systemd/journal/dev-log", "-/run/systemd/journal/socket"}
+		properties = append(properties, property{"InaccessiblePaths", dbus.MakeVariant(sockets)})
 	}
 
-	return net.FileConn(own)
+	return s.call(ctx, managerObject(), systemdManager+".StartTransientUnit", t.Unit, "fail", properties, []auxiliary{}).Err
 }

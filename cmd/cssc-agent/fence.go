@@ -18,7 +18,10 @@ const fenceUnitTime = 5 * time.Second
 
 // fenceUnits runs each fence agent in a service of its own, by "cssc-resource fence". That is outside the sandbox of this
 // process, and only it reads the secrets file.
-type fenceUnits struct{ system *units.System }
+type fenceUnits struct {
+	system *units.System
+	runDir string
+}
 
 // Run returns the result of the agent, or a failure if there is none.
 func (f fenceUnits) Run(ctx context.Context, request fence.Request) fence.Result {
@@ -32,7 +35,8 @@ func (f fenceUnits) Run(ctx context.Context, request fence.Request) fence.Result
 	unit := fmt.Sprintf("cssc-fence-%s-%d-%s.service", device.Node, device.Number, rand.Text()[:8])
 	conn, err := f.system.StartTransient(ctx, units.Transient{
 		Unit: unit, Description: fmt.Sprintf("Fence device %s: %s", device.Name(), request.Action), Timeout: device.Timeout + fenceUnitTime,
-		Command: []string{filepath.Join(filepath.Dir(self), "cssc-resource"), "fence"},
+		Command: []string{filepath.Join(filepath.Dir(self), "cssc-resource"), "fence"}, RunDir: f.runDir,
+		HasNoSyslog: true, // agents write their passwords there, past the redaction
 	})
 	if err != nil {
 		return fence.Failure(err)

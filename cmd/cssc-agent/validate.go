@@ -37,6 +37,7 @@ type validatingFiles struct {
 	configFiles
 
 	system *units.System
+	runDir string
 }
 
 // ValidateResources runs "cssc-resource validate" as a service, since agents need what the sandbox of this process hides.
@@ -48,7 +49,7 @@ func (f validatingFiles) ValidateResources(ctx context.Context, c config.Config,
 	unit, limit := "cssc-validate-"+rand.Text()[:8]+".service", validationTime(ctx, len(changed))
 	conn, err := f.system.StartTransient(ctx, units.Transient{
 		Unit: unit, Description: "Resource check for cssc apply", Timeout: limit + 2*agentsTimeout,
-		Command: []string{filepath.Join(filepath.Dir(self), "cssc-resource"), "validate"},
+		Command: []string{filepath.Join(filepath.Dir(self), "cssc-resource"), "validate"}, RunDir: f.runDir,
 	})
 	if err != nil {
 		return nil, err

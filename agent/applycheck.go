@@ -34,10 +34,10 @@ type validateResponse struct {
 	Warnings []string `json:"warnings"`
 }
 
-// resourceWarnings checks the resources of a file on every eligible node, and returns lines for the plan. They do not
+// resourceWarnings checks the resources and fence devices of a file on every eligible node, and returns lines for the plan. They do not
 // prevent the apply: an agent may miss something that a lower level provides.
 func (a *Agent) resourceWarnings(ctx context.Context, next *config.Config, file []byte) []string {
-	if len(next.Resources) == 0 {
+	if len(next.Resources)+len(next.Fences) == 0 {
 		return nil
 	}
 	var eligible []levels.NodeID
@@ -53,6 +53,9 @@ func (a *Agent) resourceWarnings(ctx context.Context, next *config.Config, file 
 	validate := func(node levels.NodeID) []string { return a.validateOn(ctx, node, file) }
 	for i, warnings := range mapParallel(eligible, maxConcurrentCalls, validate) {
 		for _, text := range warnings {
+			if len(next.Fences) > 0 && strings.HasPrefix(text, notValidatedPrefix) {
+				text = "fence devices and " + text
+			}
 			nodesOf[text] = append(nodesOf[text], eligible[i])
 		}
 	}
@@ -85,8 +88,10 @@ func (a *Agent) validateOn(ctx context.Context, node levels.NodeID, file []byte)
 	}
 }
 
+const notValidatedPrefix = "resources not validated: "
+
 func notValidated(why string) string {
-	return "resources not validated: " + why + "; after the apply, run there: cssc verify"
+	return notValidatedPrefix + why + "; after the apply, run there: cssc verify"
 }
 
 // handleValidate checks the resources of a file for another node.
@@ -94,19 +99,19 @@ func (a *Agent) handleValidate(ctx context.Context, _ levels.NodeID, request val
 	return validateResponse{Warnings: cleanPlan(a.validateFile(ctx, request.File))}, nil
 }
 
-// validateFile returns the warnings about the resources of a file on this node.
+// validateFile returns the warnings about the resources and fence devices of a file on this node.
 func (a *Agent) validateFile(ctx context.Context, file []byte) []string {
 	ctx, cancel := context.WithTimeout(ctx, workTime(ctx, maxValidateTime))
 	defer cancel()
 	a.logRun(ctx, "validation of resources", "digest", config.SharedDigest(string(file)))
 	next, err := a.checkFile(ctx, string(file))
 	var found []config.Problem
-	if validator, ok := a.options.Ports.Files.(resourceValidator); ok && err == nil {
+	if validator, ok := a.options.Ports.Files.(resourceValidator); ok && err == nil && len(next.Resources) > 0 {
 		found, err = validator.ValidateResources(ctx, next, changedResources(a.config.Load(), &next))
 	}
 	var warnings []string
 	for _, warning := range slices.Concat(next.Warnings, found) {
-		if strings.HasPrefix(warning.Key, "resource") {
+		if strings.HasPrefix(warning.Key, "resource") || strings.HasPrefix(warning.Key, "fenc") { // fence, fencing
 			warnings = append(warnings, warning.String())
 		}
 	}

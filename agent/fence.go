@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,6 +43,8 @@ type fencePart struct {
 	running map[*fenceAttempt]bool
 	monitor fenceMonitor
 	sharing findingSharing
+	// down are the nodes that the last reportLeftOff has seen as down.
+	down []levels.NodeID
 
 	// unsaved is the state of the log that no task has taken yet. saving is held by the task that writes, and guards saveErr.
 	unsaved atomic.Pointer[[]byte]
@@ -93,9 +96,16 @@ func (p *fencePart) powerOff(node levels.NodeID, cause string, done func(error))
 	}
 }
 
+// restorePower switches a fenced node on again, as far as the configuration wants that and it resumes no suspended machine.
+func (p *fencePart) restorePower(node levels.NodeID, cause string) {
+	c := p.config.Load()
+	if methods, _ := p.log.Restorable(c, node); c.Fencing.PowerOn && len(methods) > 0 {
+		p.powerOn(node, methods, cause)
+	}
+}
+
 // powerOn begins an attempt to switch the node on, and returns its ID. A failure is only reported.
-func (p *fencePart) powerOn(node levels.NodeID, cause string) uint64 {
-	methods := p.log.Methods(p.config.Load(), node)
+func (p *fencePart) powerOn(node levels.NodeID, methods []fence.Method, cause string) uint64 {
 	run := func(ctx context.Context, driver fence.Driver) error { return driver.On(ctx, methods) }
 
 	return p.begin(node, levels.FenceActionOn, cause, run).record.ID
@@ -165,6 +175,10 @@ func (p *fencePart) finish(attempt *fenceAttempt, outcome levels.FenceOutcome, e
 		message = journal.FenceFailed
 	}
 	p.journal.Log(message, fields...)
+	if outcome == levels.FenceConfirmed && record.Action == levels.FenceActionOff {
+		_, isLeftOff := p.log.Restorable(p.config.Load(), record.Target)
+		p.log.SetLeftOff(record.Target, isLeftOff)
+	}
 	if attempt.done != nil {
 		attempt.done(err)
 	}
@@ -176,6 +190,29 @@ func (p *fencePart) cancelInPause() {
 	for attempt := range p.running {
 		if attempt.endsInPause && p.election.machine.IsPaused() {
 			p.finish(attempt, levels.FenceCanceled, errFencingPaused)
+		}
+	}
+}
+
+// reportLeftOff tells the operator about each node that may be only suspended, until it answers again.
+func (p *fencePart) reportLeftOff(nodes []levels.NodeView) {
+	const prefix = "left off "
+	p.problems.ClearAll(prefix)
+	wasDown := p.down
+	p.down = nil
+	for i := range nodes {
+		node, isAlive := nodes[i].Node, nodes[i].Alive
+		switch {
+		case !slices.Contains(p.log.LeftOff, node):
+		case !isAlive:
+			problem := levels.NewProblem(levels.ProblemFenceLeftOff, fence.LeftOffText(node), "cssc fence on "+string(node))
+			p.problems.Put(prefix+string(node), problem.WithNode(node))
+		case slices.Contains(wasDown, node): // gossip may also still show it from before the power-off
+			p.log.SetLeftOff(node, false)
+			p.save()
+		}
+		if !isAlive && len(p.log.LeftOff) > 0 {
+			p.down = append(p.down, node)
 		}
 	}
 }

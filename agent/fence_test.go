@@ -39,7 +39,7 @@ func (b *scriptedBoard) Run(ctx context.Context, request fence.Request) fence.Re
 	case request.Action == levels.FenceActionStatus:
 		return fence.Result{State: b.status}
 	default:
-		return fence.Result{State: levels.FenceState(request.Action)}
+		return fence.Result{State: levels.FenceState(request.Action), Effect: levels.FenceSwitchedOff}
 	}
 }
 

@@ -235,9 +235,7 @@ func (p *holderPart) answer() holder.Answer {
 func (p *holderPart) followPowerOff() {
 	node, term := p.plan.PowerOff, p.situation.Self.Term
 	if p.poweredOff != "" && (p.plan.MayStart || term == 0) {
-		if p.config.Load().Fencing.PowerOn {
-			p.fence.powerOn(p.poweredOff, "the takeover no longer needs it to be off")
-		}
+		p.fence.restorePower(p.poweredOff, "the takeover no longer needs it to be off")
 		p.poweredOff = ""
 	}
 	if node == "" {

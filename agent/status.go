@@ -17,6 +17,7 @@ func (l *loop) makeStatus() *levels.Status {
 	l.problems.ApplyPeerStrays(observed.Nodes)
 	l.problems.ApplyPeerDisks(observed.Nodes)
 	l.fence.reportPeers(observed.Nodes)
+	l.fence.reportLeftOff(observed.Nodes)
 	c := l.config.Load()
 	l.problems.SetIf(view.State == levels.StateJoining && !view.Qualified && l.role.allowed, "joining", levels.ProblemLocked,
 		"this node is locked and there is no master: init waits; to unlock: cssc unlock", "cssc unlock")

@@ -72,9 +72,8 @@ func (p *successorPart) powerOn() {
 	if node == "" || term == p.poweredOnIn {
 		return
 	}
-	if p.poweredOnIn = term; p.config.Load().Fencing.PowerOn {
-		p.fence.powerOn(levels.NodeID(node), "this node has taken over")
-	}
+	p.poweredOnIn = term
+	p.fence.restorePower(levels.NodeID(node), "this node has taken over")
 }
 
 // write names the successor. The election refuses the change while a right lasts, and asks again after a failure.

@@ -23,12 +23,16 @@ const testWindow = 30 * time.Second
 type pairBoard struct {
 	isDead, wantsOff, wantsOn atomic.Bool
 	powerOffs                 atomic.Int32
+	// hasSuspended makes it a hypervisor that calls the node off.
+	hasSuspended atomic.Bool
 }
 
 func (b *pairBoard) Run(ctx context.Context, request fence.Request) fence.Result {
 	switch {
 	case !sleep(ctx, time.Second) || b.isDead.Load():
 		return fence.Failure(errors.New("no answer"))
+	case request.Action == levels.FenceActionOff && b.hasSuspended.Load():
+		return fence.Result{State: levels.FenceOff, Effect: levels.FenceOffOrSuspended}
 	case request.Action == levels.FenceActionOff:
 		b.powerOffs.Add(1)
 		for b.wantsOff.Store(true); b.wantsOff.Load(); {
@@ -37,7 +41,7 @@ func (b *pairBoard) Run(ctx context.Context, request fence.Request) fence.Result
 			}
 		}
 
-		return fence.Result{State: levels.FenceOff}
+		return fence.Result{State: levels.FenceOff, Effect: levels.FenceSwitchedOff}
 	case request.Action == levels.FenceActionOn:
 		b.wantsOn.Store(true)
 	}
@@ -198,5 +202,33 @@ func TestChangeWaitsForLostSuccessor(t *testing.T) {
 		p.boot("n2")
 		p.waitReady("n1")
 		p.requirePowerOffs(0)
+	})
+}
+
+// TestSuspendedMasterIsLeftToTheOperator checks the status also after a restart of the agent.
+func TestSuspendedMasterIsLeftToTheOperator(t *testing.T) {
+	runPairTest(t, func(p *fencedPair) {
+		saysLeftOff := func() bool {
+			status := p.nodes["n2"].agent.Status()
+
+			return status != nil && slices.ContainsFunc(status.Diagnosis, func(problem levels.Problem) bool {
+				return problem.Kind == levels.ProblemFenceLeftOff && strings.HasSuffix(problem.Text, "cssc fence on n1")
+			})
+		}
+		p.boards["n1"].hasSuspended.Store(true)
+		p.cut("n1")
+		p.run("n2 serves and names n1", func() bool { return slices.Equal(p.servingNodes(), []levels.NodeID{"n2"}) && saysLeftOff() })
+		p.pass(time.Minute)
+		p.killAgent("n2")
+		p.boot("n2")
+		if p.pass(time.Minute); !p.off["n1"] || !saysLeftOff() {
+			p.t.Fatalf("n1 is off: %t, and the status says so: %t; want both", p.off["n1"], saysLeftOff())
+		}
+		p.boot("n1")
+		p.waitReady("n2")
+		p.cut("n1")
+		if p.pass(time.Minute); saysLeftOff() {
+			p.t.Error("the status still says that n1 is left off, although it has run since")
+		}
 	})
 }

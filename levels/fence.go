@@ -84,7 +84,19 @@ type FenceStep struct {
 	// State is the state of the device afterwards.
 	State FenceState `json:"state"`
 	Error string     `json:"error,omitempty"`
+	// Effect is set for a confirmed power-off.
+	Effect FenceEffect `json:"effect,omitempty"`
 }
+
+// FenceEffect says what a confirmed power-off has done to the machine.
+type FenceEffect string
+
+// The effects.
+const (
+	FenceSwitchedOff    FenceEffect = "switched-off"     // the machine ran, and has lost its memory
+	FenceWasOff         FenceEffect = "was-off"          // the hardware had no power already
+	FenceOffOrSuspended FenceEffect = "off-or-suspended" // the device is not known to have stopped it, so a power-on may resume it
+)
 
 // FenceRequest asks a node to check its devices, to test the wiring of a node, or to switch a node on.
 type FenceRequest struct {

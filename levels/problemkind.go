@@ -71,6 +71,7 @@ const (
 	ProblemCheckerFailed      ProblemKind = "checker-failed"       // cssc-check.service does not answer, so the checks are unknown
 	ProblemAlertFailed        ProblemKind = "alert-failed"         // the command or unit of an alert has failed
 	ProblemFenceMiswired      ProblemKind = "fence-miswired"       // a fence device does not switch its node, and is not used
+	ProblemFenceLeftOff       ProblemKind = "fence-left-off"       // a fenced node may be only suspended, so it is not switched on
 	ProblemWatchdogFailed     ProblemKind = "watchdog-failed"      // the guard cannot use the configured hardware watchdog
 	ProblemWatchdogRounded    ProblemKind = "watchdog-rounded"     // the driver of the hardware watchdog uses another timeout
 	ProblemTaskFailed         ProblemKind = "task-failed"          // another task of the agent has failed

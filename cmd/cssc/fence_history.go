@@ -127,9 +127,13 @@ func (a *app) fenceStepText(step levels.FenceStep) string {
 	if step.Error != "" {
 		result = a.paint().bad("failed")
 	}
+	detail := step.Error
+	if step.Effect == levels.FenceOffOrSuspended {
+		detail = "it was already off or suspended"
+	}
 
 	return fmt.Sprintf("%s: %s after %s%s", printable(fmt.Sprintf("%s (%s) %s", step.Device, step.Agent, step.Action)), result,
-		durationText(time.Duration(step.TookUSec)*time.Microsecond), printable(optional(": ", step.Error)))
+		durationText(time.Duration(step.TookUSec)*time.Microsecond), printable(optional(": ", detail)))
 }
 
 // addAttempts merges attempts into the table of the records by their times, and keeps limit rows; 0 = all. Both begin with the newest.

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
+	"github.com/cssc-ha/cssc/internal/fence"
 )
 
 // redactedPart is the content of a file after redact.
@@ -82,9 +83,7 @@ func reportSecrets() bundle.Secrets {
 		secrets = secrets.With(r.Redactor())
 	}
 	for _, device := range loaded.Fences {
-		// Only passwords: a user name such as "fence" would be removed from every part.
-		options, _ := device.ReadSecrets() // verify.txt has the error
-		secrets = secrets.With(config.Resource{Parameters: options}.Redactor())
+		secrets = secrets.With(fence.Redactor(device))
 	}
 
 	return secrets

@@ -745,6 +745,7 @@ steps[].action                                 string
 steps[].took_usec                              number
 steps[].state                                  string
 steps[].error                                  string, optional
+steps[].effect                                 string, optional
 ```
 
 ## cssc version

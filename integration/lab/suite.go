@@ -60,6 +60,8 @@ const (
 	WithNginxPacemaker  Extra = "with-nginx-pacemaker"  // another one
 
 	WithFencedPostgreSQL Extra = "with-postgresql-fence-agents" // both; only on Trixie
+
+	WithAllFenceAgents Extra = "with-all-fence-agents" // every fence agent of the suite, but not the libraries of the clouds
 )
 
 // debianPackages returns the packages of the extra.
@@ -83,6 +85,8 @@ func (e Extra) debianPackages() []string {
 		return []string{"resource-agents", "kmod", "psmisc"}
 	case WithFenceAgents:
 		return []string{"fence-agents-ipmilan", "ipmitool"}
+	case WithAllFenceAgents:
+		return []string{"python3-pexpect", "python3-pycurl", "python3-requests", "python3-suds", "ipmitool", "openipmi", "fence-virt"}
 	case WithFencedPostgreSQL:
 		return append(WithPostgreSQL.debianPackages(), WithFenceAgents.debianPackages()...)
 	case WithCockpit:
@@ -167,8 +171,13 @@ func makeExtra(ctx context.Context, base, into string, extra Extra) error {
 	if err := command(ctx, "cp", "-a", base, into); err != nil {
 		return err
 	}
+	if err := installPackages(ctx, into, extra.debianPackages()); err != nil || extra != WithAllFenceAgents {
+		return err
+	}
 
-	return installPackages(ctx, into, extra.debianPackages())
+	// Their dependencies on the libraries of the clouds would take a gigabyte, and the metadata need none of them.
+	return command(ctx, "chroot", into, "sh", "-ec", `cd "$(mktemp -d)"; apt-get download '?name(^fence-agents)'
+		for package in *.deb; do dpkg-deb --fsys-tarfile "$package" | tar -xC / --keep-directory-symlink; done; rm -r "$PWD"`)
 }
 
 func installPackages(ctx context.Context, root string, names []string) error {

@@ -58,7 +58,7 @@ func (d Driver) Off(ctx context.Context, methods []Method) error {
 
 			continue
 		}
-		err := d.switchAll(ctx, method, levels.FenceActionOff, levels.FenceOff)
+		_, err := d.switchAll(ctx, method, levels.FenceActionOff, levels.FenceOff)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -81,7 +81,7 @@ func (d Driver) On(ctx context.Context, methods []Method) error {
 			continue
 		}
 		isUsed = true
-		if err := d.switchAll(ctx, method, levels.FenceActionOn, levels.FenceOn); err != nil {
+		if _, err := d.switchAll(ctx, method, levels.FenceActionOn, levels.FenceOn); err != nil {
 			failures = append(failures, err.Error())
 		}
 	}
@@ -95,7 +95,11 @@ func (d Driver) On(ctx context.Context, methods []Method) error {
 // Check asks the devices of a method for their state. It returns a text for Method.Miswired if all of them report that the
 // power is off while the node runs.
 func (d Driver) Check(ctx context.Context, method Method) (miswired string) {
-	isOff := func() bool { return d.switchAll(ctx, method, levels.FenceActionStatus, levels.FenceOff) == nil }
+	isOff := func() bool {
+		_, err := d.switchAll(ctx, method, levels.FenceActionStatus, levels.FenceOff)
+
+		return err == nil
+	}
 	if !isOff() {
 		return ""
 	}
@@ -107,31 +111,35 @@ func (d Driver) Check(ctx context.Context, method Method) (miswired string) {
 	return fmt.Sprintf("it reported the power as off while %s was running", method.node())
 }
 
-// switchAll runs the agents of a method in parallel. It returns nil if all devices end in the wanted state.
-func (d Driver) switchAll(ctx context.Context, method Method, action levels.FenceAction, want levels.FenceState) error {
+// switchAll runs the agents of a method in parallel. The error is nil if all devices end in the wanted state.
+func (d Driver) switchAll(ctx context.Context, method Method, action levels.FenceAction, want levels.FenceState) ([]levels.FenceStep, error) {
 	if ctx.Err() != nil {
-		return context.Cause(ctx)
+		return nil, context.Cause(ctx)
 	}
-	failures := make([]string, len(method.Devices))
+	steps := make([]levels.FenceStep, len(method.Devices))
 	var runs sync.WaitGroup
 	for i, device := range method.Devices {
 		runs.Go(func() {
 			start := time.Now()
 			result := d.Run(ctx, Request{Device: device, Action: action})
-			if result.State != want {
-				failures[i] = fmt.Sprintf("%s (%s): %s", device.Name(), device.Agent, cmp.Or(result.Error, "it is "+string(result.State)))
+			steps[i] = levels.FenceStep{
+				Device: device.Name(), Agent: device.Agent, Action: action, TookUSec: time.Since(start).Microseconds(),
+				State: result.State, Error: result.Error, Effect: result.Effect,
 			}
 			if ctx.Err() == nil {
-				d.Report(levels.FenceStep{
-					Device: device.Name(), Agent: device.Agent, Action: action, TookUSec: time.Since(start).Microseconds(),
-					State: result.State, Error: result.Error,
-				})
+				d.Report(steps[i])
 			}
 		})
 	}
 	runs.Wait()
+	var failures []string
+	for _, step := range steps {
+		if step.State != want {
+			failures = append(failures, fmt.Sprintf("%s (%s): %s", step.Device, step.Agent, cmp.Or(step.Error, "it is "+string(step.State))))
+		}
+	}
 
-	return joinFailures(slices.DeleteFunc(failures, func(text string) bool { return text == "" }))
+	return steps, joinFailures(failures)
 }
 
 func joinFailures(failures []string) error {

@@ -58,6 +58,10 @@ func (r *rack) run(_ context.Context, request Request) Result {
 	if r.calls = append(r.calls, call); r.fails[call] {
 		return Failure(errors.New("timeout"))
 	}
+	var effect levels.FenceEffect
+	if request.Action == levels.FenceActionOff {
+		effect = map[bool]levels.FenceEffect{false: levels.FenceSwitchedOff, true: levels.FenceOffOrSuspended}[r.isOff[outlet]]
+	}
 	if request.Action != levels.FenceActionStatus {
 		had := map[levels.NodeID]bool{"n2": r.hasPower("n2"), "n3": r.hasPower("n3")}
 		r.isOff[outlet] = request.Action == levels.FenceActionOff
@@ -68,7 +72,7 @@ func (r *rack) run(_ context.Context, request Request) Result {
 		}
 	}
 
-	return Result{State: map[bool]levels.FenceState{false: levels.FenceOn, true: levels.FenceOff}[r.isOff[outlet]]}
+	return Result{State: map[bool]levels.FenceState{false: levels.FenceOn, true: levels.FenceOff}[r.isOff[outlet]], Effect: effect}
 }
 
 func (r *rack) boot(_ context.Context, node levels.NodeID) string {
@@ -202,6 +206,56 @@ func TestWiring(t *testing.T) {
 				t.Errorf("%s: Test = %v, miswired: %t, off: %v; want %q, %t", c.name, err, isMiswired, r.isOff, c.want, c.isMiswired)
 			}
 		})
+	}
+}
+
+func TestWiringResumesNoOtherMachine(t *testing.T) {
+	r := newRack(map[string]string{"a": "n3"})
+	r.isOff["a"] = true
+	err := r.driver().Test(t.Context(), methodsOf("a")[0], nil, func() {})
+	if _, isMiswired := errors.AsType[*MiswiredError](err); !isMiswired || !r.isOff["a"] {
+		t.Errorf("Test = %v after %q, want evidence and no power-on", err, r.calls)
+	}
+}
+
+// TestOnlyWhatCannotResumeIsSwitchedOn gives the results of the last power-off as "agent:effect", after an earlier one that has stopped the node.
+func TestOnlyWhatCannotResumeIsSwitchedOn(t *testing.T) {
+	for _, c := range []struct {
+		methods, steps, want string
+		isLeftOff            bool
+	}{
+		{"virsh", "virsh:switched-off", "virsh", false},
+		{"virsh", "virsh:off-or-suspended", "", true},
+		{"virsh", "virsh:", "", true}, // an earlier release has run the agent
+		{"own", "own:off-or-suspended", "", true},
+		{"ipmilan apc", "ipmilan:was-off", "ipmilan apc", false},
+		{"ipmilan apc", "ipmilan: apc:switched-off", "ipmilan apc", false},
+		{"ipmilan redfish", "ipmilan:off-or-suspended", "", true},
+		{"virsh apc", "virsh: apc:switched-off", "apc", true},
+		{"vmware_rest vmware_soap", "vmware_rest: vmware_soap:switched-off", "vmware_soap", false},
+		{"vmware_rest vmware_soap", "vmware_rest: vmware_soap:off-or-suspended", "", true},
+	} {
+		var settings config.Config
+		for _, method := range methodsOf(c.methods) {
+			settings.Fences = append(settings.Fences, method.Devices...)
+		}
+		var log Log
+		earlier, last := log.Begin(levels.FenceAttempt{Target: "n2"}), log.Begin(levels.FenceAttempt{Target: "n2"})
+		for i, text := range strings.Fields(c.steps) {
+			agent, effect, _ := strings.Cut(text, ":")
+			step := levels.FenceStep{Device: settings.Fences[i].Name(), Agent: agent, Effect: levels.FenceEffect(effect)}
+			last.Steps = append(last.Steps, step)
+			step.Effect = levels.FenceSwitchedOff
+			earlier.Steps = append(earlier.Steps, step)
+		}
+		methods, isLeftOff := log.Restorable(&settings, "n2")
+		var agents []string
+		for _, method := range methods {
+			agents = append(agents, method.Devices[0].Agent)
+		}
+		if got := strings.Join(agents, " "); got != c.want || isLeftOff != c.isLeftOff {
+			t.Errorf("%s after %s: on with %q, left off: %t; want %q, %t", c.methods, c.steps, got, isLeftOff, c.want, c.isLeftOff)
+		}
 	}
 }
 

@@ -27,6 +27,8 @@ type Log struct {
 	Findings map[string]Finding `json:"findings,omitempty"`
 	// UnderTest is the key of the method with which a test is switching off, or empty.
 	UnderTest string `json:"under_test,omitempty"`
+	// LeftOff are the fenced nodes that may be only suspended, until an operator switches them on or they answer again.
+	LeftOff []levels.NodeID `json:"left_off,omitempty"`
 }
 
 // Recover ends what the previous process has left in progress. A boot during the power-off of a test shows that the method
@@ -71,6 +73,25 @@ func (l *Log) Newest(limit int) []levels.FenceAttempt {
 	}
 
 	return attempts
+}
+
+// SetLeftOff adds a node to LeftOff, or removes it.
+func (l *Log) SetLeftOff(node levels.NodeID, isLeftOff bool) {
+	if l.LeftOff = slices.DeleteFunc(l.LeftOff, func(n levels.NodeID) bool { return n == node }); isLeftOff {
+		l.LeftOff = append(l.LeftOff, node)
+	}
+}
+
+// Restorable is [Restorable] for the last attempt that concerns the node. What an earlier one has stopped may have run since.
+func (l *Log) Restorable(c *config.Config, node levels.NodeID) (methods []Method, isLeftOff bool) {
+	var steps []levels.FenceStep
+	for _, attempt := range l.Attempts {
+		if attempt.Target == node {
+			steps = attempt.Steps
+		}
+	}
+
+	return Restorable(l.Methods(c, node), steps)
 }
 
 // SetMiswired records the evidence against a method, or clears it if evidence is empty.

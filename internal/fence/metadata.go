@@ -59,6 +59,15 @@ func (m metadata) hasAction(name string) bool {
 	return slices.ContainsFunc(m.Actions, func(a action) bool { return a.Name == name })
 }
 
+// isStandard reports whether the agent is built on the library of the fence-agents project, whose behavior is known.
+func (m metadata) isStandard() bool {
+	_, isKnown := m.parameter("disable_timeout")
+
+	return isKnown
+}
+
+func (p parameter) isNumber() bool { return p.Content.Type == "integer" || p.Content.Type == "second" }
+
 // switchesPower reports whether the action off of the agent stops the node.
 func (m metadata) switchesPower() bool {
 	return m.hasAction("off") && !slices.ContainsFunc(m.Actions, func(a action) bool { return a.Automatic == "1" })

@@ -2,6 +2,7 @@ package fence
 
 import (
 	"cmp"
+	"context"
 	"encoding/base64"
 	"net/url"
 	"regexp"
@@ -19,12 +20,51 @@ const (
 	maxExplanation = 200
 )
 
-// redact removes the values of a secrets file from the output of an agent, also in the encodings of shells, Python and HTTP.
-func redact(output string, secrets map[string]string) string {
-	var forms []string
+// outputRedactor returns a function that removes from the output of an agent the values of its secrets file, and other passwords.
+func outputRedactor(ctx context.Context, agent metadata, options, secrets map[string]string) func(string) string {
+	var values []string
+	isVerbose := agent.given(options, "verbose")+agent.given(options, "verbose_level") != ""
+	for name, value := range options {
+		_, isInFile := secrets[name]
+		if (config.Resource{}).IsSecret(name) || isInFile && len(strings.TrimSpace(value)) >= minSecretSize {
+			values = append(values, value)
+		}
+		if script, isScript := strings.CutSuffix(canonical(name), "_script"); isScript && isVerbose && (config.Resource{}).IsSecret(script) {
+			printed, _ := runProgram(ctx, "", "/bin/sh", "-c", value) // the agent reports a failure
+			values = slices.AppendSeq(values, strings.Lines(printed.stdout))
+		}
+	}
+
+	return func(output string) string {
+		return newReplacer(values).Replace(regexp.MustCompile(`(?i)(authorization: *)[^\r\n]+`).ReplaceAllString(output, "${1}[left out]"))
+	}
+}
+
+// Redactor returns a replacer that removes the secrets of a device from any text. Every value of the secrets file counts, except
+// those that also name harmless things, such as the user "fence".
+func Redactor(device config.Fence) *strings.Replacer {
+	var values []string
+	for name, value := range device.Options {
+		if (config.Resource{}).IsSecret(name) {
+			values = append(values, value)
+		}
+	}
+	secrets, _ := device.ReadSecrets() // [Verify] reports the error
 	for name, value := range secrets {
-		value = strings.TrimSpace(value)
-		if value == "" || len(value) < minSecretSize && !(config.Resource{}).IsSecret(name) {
+		isHarmless := slices.Contains([]string{"username", "login", "ip", "ipaddr", "ipport", "plug", "port"}, name) || isTrue(value) || isFalse(value)
+		if !isHarmless {
+			values = append(values, value)
+		}
+	}
+
+	return newReplacer(slices.DeleteFunc(values, func(value string) bool { return len(strings.TrimSpace(value)) < minSecretSize }))
+}
+
+// newReplacer returns a replacer for values, also in the encodings of shells, Python and HTTP.
+func newReplacer(values []string) *strings.Replacer {
+	var forms []string
+	for _, value := range values {
+		if value = strings.TrimSpace(value); value == "" {
 			continue
 		}
 		forms = append(forms, value, strings.ReplaceAll(value, "'", `'"'"'`), url.QueryEscape(value), url.PathEscape(value),
@@ -39,9 +79,8 @@ func redact(output string, secrets map[string]string) string {
 	for _, form := range forms {
 		pairs = append(pairs, form, "[left out]")
 	}
-	output = regexp.MustCompile(`(?i)(authorization: *)[^\r\n]+`).ReplaceAllString(output, "${1}[left out]")
 
-	return strings.NewReplacer(pairs...).Replace(output)
+	return strings.NewReplacer(pairs...)
 }
 
 // explanation returns ": " and the line of an agent's output that most likely names the cause of a failure, or "".

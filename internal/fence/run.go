@@ -22,6 +22,8 @@ import (
 const (
 	// exitOff is the exit status of the action status for a node that is off.
 	exitOff = 2
+	// preparationShare divides the timeout of a device into the time for each run that only prepares the action.
+	preparationShare = 4
 	// maxOutput bounds what is kept of each stream of an agent.
 	maxOutput = 256 << 10
 	// outputDelay bounds the wait for output after the agent has exited, because a child may keep the pipe open.
@@ -38,6 +40,8 @@ type Request struct {
 type Result struct {
 	State levels.FenceState `json:"state"`
 	Error string            `json:"error,omitempty"`
+	// Effect is set for a confirmed power-off.
+	Effect levels.FenceEffect `json:"effect,omitempty"`
 }
 
 // Failure returns the result for an error.
@@ -51,22 +55,32 @@ func Run(ctx context.Context, request Request, log io.Writer) Result {
 	if err != nil {
 		return Failure(err)
 	}
-	options := maps.Clone(secrets)
-	maps.Copy(options, device.Options)
 	ctx, cancel := context.WithTimeoutCause(ctx, device.Timeout, fmt.Errorf("no result within %s", device.Timeout))
 	defer cancel()
-	action, success := string(request.Action), levels.FenceOn
-	exit, err := execute(ctx, device.Agent, action, options)
-	if request.Action == levels.FenceActionStatus && err == nil && exit.status != 0 && lacksStatus(ctx, device.Agent) {
-		action, success = "monitor", levels.FenceReachable
-		exit, err = execute(ctx, device.Agent, action, options)
+	agent := describeForRun(ctx, device)
+	options := agent.options(device, secrets)
+	action, success, wasOn := string(request.Action), levels.FenceOn, false
+	if request.Action == levels.FenceActionStatus {
+		if err := agent.checkTime(options, device.Timeout); err != nil { // the status itself would succeed
+			return Failure(err)
+		}
+		if !agent.hasAction("status") && agent.hasAction("monitor") {
+			action, success = "monitor", levels.FenceReachable
+		}
 	}
-	output := redact(exit.stdout+exit.stderr, secrets)
+	if request.Action == levels.FenceActionOff && !agent.isStandard() && (agent.hasAction("status") || len(agent.Actions) == 0) {
+		wasOn = isOn(ctx, device, options) // its output will not tell
+	}
+	redactor := outputRedactor(ctx, agent, options, secrets)
+	exit, err := execute(ctx, device.Agent, action, options)
+	output := redactor(exit.stdout + exit.stderr)
 	_, _ = io.WriteString(log, output)
 	switch {
 	case err != nil:
 		return Failure(err)
-	case exit.status == 0 && request.Action == levels.FenceActionOff, exit.status == exitOff && action == "status":
+	case exit.status == 0 && request.Action == levels.FenceActionOff:
+		return Result{State: levels.FenceOff, Effect: effectOf(ctx, device.Agent, exit.stdout, wasOn)}
+	case exit.status == exitOff && action == "status":
 		return Result{State: levels.FenceOff}
 	case exit.status == 0:
 		return Result{State: success}
@@ -75,10 +89,28 @@ func Run(ctx context.Context, request Request, log io.Writer) Result {
 	}
 }
 
-func lacksStatus(ctx context.Context, agent string) bool {
-	described, err := describe(ctx, agent)
+// describeForRun returns empty metadata if the agent gives none. One that is not known may hang, and switch the power all the same.
+func describeForRun(ctx context.Context, device config.Fence) metadata {
+	timeout := device.Timeout
+	if !isKnownToStop(device.Agent) {
+		timeout /= preparationShare
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	described, err := describe(ctx, device.Agent)
+	if err != nil {
+		return metadata{}
+	}
 
-	return err == nil && !described.hasAction("status") && described.hasAction("monitor")
+	return described
+}
+
+func isOn(ctx context.Context, device config.Fence, options map[string]string) bool {
+	ctx, cancel := context.WithTimeout(ctx, device.Timeout/preparationShare)
+	defer cancel()
+	exit, err := execute(ctx, device.Agent, "status", options)
+
+	return err == nil && exit.status == 0
 }
 
 // exit is the end of an agent's process.
@@ -93,12 +125,17 @@ func execute(ctx context.Context, agent, action string, options map[string]strin
 	if err != nil {
 		return exit{}, err
 	}
+
+	return runProgram(ctx, input(action, options), path)
+}
+
+func runProgram(ctx context.Context, stdin, path string, args ...string) (exit, error) {
 	var stdout, stderr boundedOutput
-	cmd := exec.CommandContext(ctx, path)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.Dir = strings.NewReader(input(action, options)), &stdout, &stderr, "/"
+	cmd := exec.CommandContext(ctx, path, args...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.Dir = strings.NewReader(stdin), &stdout, &stderr, "/"
 	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, outputDelay
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	err = cmd.Run()
+	err := cmd.Run()
 	ended := exit{status: cmd.ProcessState.ExitCode(), stdout: stdout.lines(), stderr: stderr.lines()}
 	switch {
 	case ended.status >= 0:

@@ -2,6 +2,7 @@ package fence
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -22,15 +23,15 @@ type MiswiredError struct{ Evidence string }
 // Error returns the evidence.
 func (e *MiswiredError) Error() string { return e.Evidence }
 
-// Test switches the node of a method off and on, and returns nil if it has then booted and none of the bystanders has. It
-// switches on again after any failure. survived is called when the power-off is over and has evidently not hit the caller.
+// Test switches the node of a method off and on, and returns nil if it has then booted and none of the bystanders has. After
+// any failure it switches on what is [Restorable]. survived is called when the power-off is over and has evidently not hit the caller.
 func (d Driver) Test(ctx context.Context, method Method, bystanders []levels.NodeID, survived func()) error {
 	node := method.node()
 	others, boot := d.boots(ctx, bystanders), d.Boot(ctx, node)
 	if boot == "" {
 		return fmt.Errorf("%s does not answer, so nothing was switched", node)
 	}
-	offErr := d.switchAll(ctx, method, levels.FenceActionOff, levels.FenceOff)
+	steps, offErr := d.switchAll(ctx, method, levels.FenceActionOff, levels.FenceOff)
 	var evidence string
 	if offErr == nil && d.Boot(ctx, node) == boot {
 		evidence = fmt.Sprintf("%s still ran after a confirmed power-off", node)
@@ -39,14 +40,22 @@ func (d Driver) Test(ctx context.Context, method Method, bystanders []levels.Nod
 		}
 	}
 	survived()
-	onErr := d.switchAll(ctx, method, levels.FenceActionOn, levels.FenceOn)
+	var onErr error
+	restorable, isLeftOff := Restorable([]Method{method}, steps)
+	if len(restorable) > 0 {
+		_, onErr = d.switchAll(ctx, restorable[0], levels.FenceActionOn, levels.FenceOn)
+	}
 	switch {
 	case evidence != "" && onErr != nil:
 		return fmt.Errorf("%w; the device is still off: %w", &MiswiredError{evidence}, onErr)
 	case evidence != "":
 		return &MiswiredError{evidence}
+	case offErr != nil && isLeftOff:
+		return fmt.Errorf("the power-off was not confirmed: %w; if %s is off now: cssc fence on %[2]s", offErr, node)
 	case offErr != nil:
 		return fmt.Errorf("the power-off was not confirmed: %w", offErr)
+	case isLeftOff:
+		return errors.New(LeftOffText(node))
 	case onErr != nil:
 		return fmt.Errorf("the power-on was not confirmed: %w; to try again: cssc fence on %s", onErr, node)
 	}

@@ -24,7 +24,7 @@ const (
 	redactedText = "[left out]"
 	// secretNames match names whose values are secret.
 	secretNames = `(?:[\w-]*(?:password|passwd|passphrase|secret|token|api[_-]?key|private[_-]?key|credential)[\w-]*` +
-		`|(?:[\w-]*[_-])?(?:pass|pwd))`
+		`|(?:[\w-]*[_-])?(?:pass|pwd|community|hexadecimal[_-]kg|access[_-]key))`
 	// secretValue matches a value: quoted text within quoted text, a list, or joined parts as in a shell. A
 	// comma or semicolon at the end does not belong to it.
 	secretValue = `(\\"(?:[^"\\\n]|\\[^"\n])*\\"|\[[^\]\n]+\]|(?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\\.|[^\s"',;\\]|[,;]+[^\s"',;\\])+)`

@@ -552,6 +552,7 @@ config-rejected     warning  the configuration files cannot be used
 disk-slow           warning  a voter takes too long to save a vote
 endpoints-failed    warning  health checks and metrics cannot be served
 fence-device        warning  a node cannot use a fence device
+fence-left-off      warning  a fenced node may be only suspended, so it is not switched on
 fence-miswired      warning  a fence device does not switch its node, and is not used
 flapping            warning  the master role has moved too often, so the next move is delayed
 guard-stopped       error    cssc-guard.service does not run

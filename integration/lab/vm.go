@@ -187,10 +187,31 @@ func (v *VM) control(name string) error {
 }
 
 // DialTCP connects from [Lab.HostAddress] to an IP address and port in the lab's network. No cut applies to the connection.
-func (l *Lab) DialTCP(address string, timeout time.Duration) (conn net.Conn, err error) {
+func (l *Lab) DialTCP(address string, timeout time.Duration) (net.Conn, error) {
+	return openInNetwork(l, func() (net.Conn, error) {
+		return (&net.Dialer{Timeout: timeout}).DialContext(context.Background(), "tcp", address)
+	})
+}
+
+// ListenTCP listens on a free port of [Lab.HostAddress]. No cut applies to its connections.
+func (l *Lab) ListenTCP(t TB) net.Listener {
+	t.Helper()
+	address := l.HostAddress(t) + ":0"
+	listener, err := openInNetwork(l, func() (net.Listener, error) {
+		return new(net.ListenConfig).Listen(context.Background(), "tcp", address)
+	})
+	if err != nil {
+		t.Fatalf("listen in the lab: %v", err)
+	}
+
+	return listener
+}
+
+// openInNetwork opens a socket in the lab's network.
+func openInNetwork[T any](l *Lab, open func() (T, error)) (socket T, err error) {
 	namespace, err := os.Open("/run/netns/" + l.name)
 	if err != nil {
-		return nil, err
+		return socket, err
 	}
 	defer func() { _ = namespace.Close() }()
 	done := make(chan struct{})
@@ -198,10 +219,10 @@ func (l *Lab) DialTCP(address string, timeout time.Duration) (conn net.Conn, err
 		defer close(done)
 		runtime.LockOSThread() // never unlocked, so that no other goroutine runs in the namespace
 		if err = unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err == nil {
-			conn, err = (&net.Dialer{Timeout: timeout}).DialContext(context.Background(), "tcp", address)
+			socket, err = open()
 		}
 	}()
 	<-done
 
-	return conn, err
+	return socket, err
 }

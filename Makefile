@@ -336,7 +336,8 @@ $(BUILD)/promtool/usr/bin/promtool:
 TOOLS := $(BUILD_TOOLS) systemd-nspawn=systemd-container debootstrap=debootstrap nft=nftables ip=iproute2 \
          dbus-daemon=dbus mandoc=mandoc rumur=rumur lintian=lintian rpm=rpm c++=g++ valgrind=valgrind \
          /usr/lib/python3/dist-packages/dbus=python3-dbus /usr/lib/python3/dist-packages/gi=python3-gi \
-         ipmi_sim=openipmi mypy=mypy npx=npm chromium-headless-shell=chromium-headless-shell
+         ipmi_sim=openipmi ipmitool=ipmitool /usr/sbin/fence_virsh=fence-agents \
+         mypy=mypy npx=npm chromium-headless-shell=chromium-headless-shell
 
 .PHONY: deps
 deps:

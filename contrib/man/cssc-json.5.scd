@@ -724,7 +724,8 @@ from                                           string
 ## cssc fence test, cssc fence on, cssc fence history
 
 One attempt, or for *cssc fence history* a list, newest first. The action is off, on or test. The outcome is running,
-confirmed, failed, canceled or interrupted. The JSON of *cssc history* has only the runs of sequences.
+confirmed, failed, canceled or interrupted. The effect of a confirmed power-off is switched-off, was-off or off-or-suspended.
+The JSON of *cssc history* has only the runs of sequences.
 
 ; schema: fenceattempt
 ```

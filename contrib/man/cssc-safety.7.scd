@@ -427,7 +427,8 @@ after the next master has mounted.
 
 *A false proof.* A fence device may report a power-off that has not happened, or be wired to another machine. A virtual watchdog pauses
 with its machine, and softdog stops with its kernel. A write that the storage has accepted may complete after the power-off.
-_Do:_ run *cssc fence test* and *cssc doctor*; fence virtual machines through their hypervisor.
+A hypervisor calls a suspended machine off; cssc does not start it, but an operator or its host can resume it.
+_Do:_ run *cssc fence test* and *cssc doctor*; fence virtual machines through their hypervisor; discard the saved state of a former master.
 
 *A power-off of a healthy node.* A power-off cannot be recalled, so it may arrive after the node has recovered, even in a pause. Of two
 nodes, the vice also powers off a healthy master if it reaches only that node's device, or if the master's agent is stopped for longer than

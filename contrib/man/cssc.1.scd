@@ -517,7 +517,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 
 	Most changes stop no service and change no role; the plan warns of those that do. A running node that
 	_FILE_ removes is first shut down as with *cssc shutdown* _NODE_ *--noboot*. The plan ends with any
-	resource warnings from the eligible nodes. Warnings do not affect the exit status. The plan never shows
+	warnings about resources and fence devices from the eligible nodes. Warnings do not affect the exit status. The plan never shows
 	the values of resource parameters. On a single node, applying a file with several nodes creates the
 	cluster; the agent then restarts once.
 
@@ -828,7 +828,8 @@ The in-sync set of a component lists the nodes that have every acknowledged writ
 		Test only this method.
 
 *cssc fence on* _NODE_
-	Switch _NODE_ on with all its devices, beginning with the last method.
+	Switch _NODE_ on with all its devices, beginning with the last method. That resumes a suspended virtual machine, so first
+	discard the saved state of a former master.
 
 *cssc fence history*
 	Show the attempts of all nodes to switch a node off or on, newest first, with each run of an agent. A node keeps its last 200.

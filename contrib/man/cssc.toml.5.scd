@@ -487,7 +487,8 @@ Four times are derived from the lease and seldom need to be set:
 	Default: "1m", or the time to try every method once if that is longer.
 
 *power_on*
-	Switch a fenced node on again after the takeover. A failure is only reported. Default: true.
+	Switch a fenced node on again after the takeover. A failure is only reported. A machine that cssc has not stopped stays off
+	if it may be only suspended, as a virtual machine may. Default: true.
 
 # [[fence]]
 
@@ -503,8 +504,8 @@ that node: n1/2 is the second entry for n1.
 	the node running, such as fence_scsi, are refused. Required.
 
 *options*
-	A table with the options of the agent. Its man page lists them under "STDIN PARAMETERS". true and false are passed as 1
-	and 0. Passwords are refused here, because every user can read the configuration.
+	A table with the options of the agent. Its man page lists them under "STDIN PARAMETERS". A number is passed as written.
+	false omits the option, unless its default is true. Passwords are refused here, because every user can read the configuration.
 
 *secrets*
 	The absolute path of a file with more options, one on each line in the form password = 'value'. It has the format and the
@@ -516,7 +517,8 @@ that node: n1/2 is the second entry for n1.
 	parallel and must all confirm, as two power supplies require. Default: 1.
 
 *timeout*
-	The time after which the agent is killed and has not confirmed, from "1s" to "10m". Default: "30s".
+	The time after which the agent is killed and has not confirmed, from "1s" to "10m". It must exceed the options delay
+	and power_wait, and replaces the agent's own time limits unless *options* sets one of those. Default: "30s".
 
 # [role.NAME]
 

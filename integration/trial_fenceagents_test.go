@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/integration/history"
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
@@ -104,6 +105,10 @@ func TestTrialMigratedMasterIsNotConfirmedOff(t *testing.T) {
 			t.Errorf("%s: the password is in the journal or in the report", node.Name)
 		}
 	}
+	// What an earlier release has logged stays in the journal.
+	p.shell.expect(before.vice, 0, `set -e; f=`+lab.BoardSecrets+`; cp $f /root/kept; echo "community = 'Wr1teAccess'" >>$f
+		systemd-run --wait --unit cssc-fence-old echo snmpset -c Wr1teAccess 192.0.2.9; journalctl --sync; cssc report /tmp/old.tar.gz; cp /root/kept $f
+		tar -xzOf /tmp/old.tar.gz >/tmp/all; grep -a 'snmpset -c' /tmp/all; ! grep -a Wr1teAccess /tmp/all`, "snmpset -c [left out]")
 	const apply = "sed '%s' /etc/cssc/cssc.toml >/tmp/new.toml; cssc apply --dry-run /tmp/new.toml 2>&1"
 	p.shell.await(before.vice, 0, fmt.Sprintf(apply, "s/missing_as_off = false/missing_as_off = true/"), "n1, n2: fence n1/1: with missing_as_off")
 	p.shell.expect(before.vice, 0, "! { "+fmt.Sprintf(apply, "s/verbose = true/delay = 30/")+"; }", "would end every power-off")
@@ -200,6 +205,7 @@ func TestTrialSuspendedMasterIsNotResumed(t *testing.T) {
 
 	p.fault("master suspended")
 	old.Freeze(t)
+	p.write(history.Pause, old.Name, "")
 	hypervisor.setSuspended(old)
 	p.waitRoles(next)
 	advice := "in its hypervisor, power it off or discard its saved state, then run: cssc fence on " + old.Name
@@ -211,6 +217,7 @@ func TestTrialSuspendedMasterIsNotResumed(t *testing.T) {
 	hypervisor.requireCalls()
 
 	old.Machine().Kill()
+	p.write(history.Resume, old.Name, "")
 	hypervisor.setSuspended(nil)
 	p.shell.expect(next, 0, "cssc fence on "+old.Name)
 	p.waitReady()

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/shell"
 )
 
 // detachAll gives each address of the node a process of its own and stops the holder, as version 0.2 needs it. No unit restarts,
@@ -54,7 +55,7 @@ func reloadToDetach(ctx context.Context, ip netip.Addr) error {
 	}
 
 	return errors.Join(fmt.Errorf("%s did not get a process of its own; remove its drop-ins that need a oneshot service or reset "+
-		"ExecReload=, see: systemctl cat %[1]s", unit), err)
+		"ExecReload=, see: systemctl cat %s", unit, shell.Quote(unit)), err)
 }
 
 func systemctl(ctx context.Context, args ...string) error {

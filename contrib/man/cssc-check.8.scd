@@ -60,6 +60,10 @@ systemd calls these.
 *MAINPID*
 	The main process of the service that *wait* waits for. systemd sets it.
 
+*SSL_CERT_FILE*, *SSL_CERT_DIR*
+	The file, and the directories separated by colons, that replace the system's certificate authorities. Changes of the
+	files apply to the next attempt.
+
 A command gets only *PATH*, *LANG*, *USER*, *LOGNAME*, *HOME* and these:
 
 *CSSC_CHECK*

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -177,4 +178,33 @@ func TestLargestFileReachesEveryNode(t *testing.T) {
 			t.Errorf("one byte more: %v", err)
 		}
 	}, withFiles)
+}
+
+// TestStatusOfTheMostNodesFitsIntoAResponse lists 1024 nodes, of which three run.
+func TestStatusOfTheMostNodesFitsIntoAResponse(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		time.Sleep(2 * time.Second)
+		document, err := c.nodes["n2"].agent.NodeStatus(c.t.Context(), "n1")
+		if err != nil || !strings.Contains(document, `"node":"n3"`) || !strings.Contains(document, string(levels.ProblemStatusShortened)) {
+			t.Errorf("got %d bytes, %v; want the voters and a notice", len(document), err)
+		}
+	}, func(c *cluster) {
+		for _, w := range c.nodes {
+			w.write(tableOf("", "n1", "n2", "n3") + repeated(1021, "[[node]]\nname = 'worker-%d'\naddress = 'worker-%[1]d.example.org'\nvote = false\neligible = false\n"))
+		}
+	})
+}
+
+func TestMostReplicaReportsFitIntoARequest(t *testing.T) {
+	text, reports := strings.Repeat("ü", levels.MaxReplicaText/2), map[string][]levels.ReplicaReport{}
+	report := levels.ReplicaReport{Node: levels.NodeID(strings.Repeat("n", 128)), LagBytes: 1 << 62, State: text, Obstacle: text}
+	for i := range levels.MaxInSyncSets {
+		reports[fmt.Sprintf("%0128d", i)] = slices.Repeat([]levels.ReplicaReport{report}, levels.MaxReplicaReports)
+	}
+	request := fittingReplicas(reports)
+	data, err := encodeRequest(t.Context(), methodReplicas, request)
+	name := fmt.Sprintf("%0128d", 0)
+	if err != nil || len(data) > responseLimit || request.Reports[name][0].Obstacle == "" || reports[name][0] != report {
+		t.Errorf("%d bytes, %v, with %+v; want at most %d, the obstacle, and the same original", len(data), err, request.Reports[name][0], responseLimit)
+	}
 }

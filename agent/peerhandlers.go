@@ -157,14 +157,22 @@ func (a *Agent) handleStatus(ctx context.Context, _ levels.NodeID, _ statusReque
 	}
 	short := a.withClocks(a.Status())
 	keepLocalProblems(short)
-	if document, err = json.Marshal(short.Document()); err == nil && len(document) > responseLimit {
-		short.Registrations, short.Members, short.Pending, short.Services = nil, nil, nil, nil
+	document, err = json.Marshal(short.Document())
+	leaveOut := func(what string) {
 		notice := levels.NewProblem(levels.ProblemStatusShortened,
-			"registrations, members and invocations are left out, because they are too long for a response; run on this node: cssc status",
-			"cssc status")
+			what+" are left out, because they are too long for a response; run on this node: cssc status", "cssc status")
 		short.Problems = append(slices.Clone(short.Problems), notice.Text)
 		short.Diagnosis = append(short.Diagnosis, notice.WithNode(short.Node))
 		document, err = json.Marshal(short.Document())
+	}
+	if len(document) > responseLimit {
+		short.Registrations, short.Members, short.Pending, short.Services = nil, nil, nil, nil
+		leaveOut("registrations, members and invocations")
+	}
+	if len(document) > responseLimit {
+		short.Nodes = slices.DeleteFunc(short.Nodes, func(n levels.NodeView) bool { return !n.Self && !n.Vote && !n.Role.Leads() })
+		short.Replication = nil
+		leaveOut("replicas and nodes without a vote")
 	}
 
 	return statusResponse{Status: document}, err

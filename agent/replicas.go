@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"sync"
@@ -154,12 +155,29 @@ func (p *replicaPart) follow(now levels.Instant) {
 		return
 	}
 	p.sentAt, p.hasChanged = now, false
-	request := replicasRequest{Reports: p.own()}
+	own := p.own()
 	p.tasks.Call(tasks.Call{Name: callReplicas, Timeout: replicaMinInterval}, func(ctx context.Context) error {
-		p.agent.sendReplicas(ctx, request)
+		p.agent.sendReplicas(ctx, fittingReplicas(own))
 
 		return nil
 	})
+}
+
+// fittingReplicas returns the request for reports. If it would be too long, it keeps only the beginning of each obstacle.
+func fittingReplicas(reports map[string][]levels.ReplicaReport) replicasRequest {
+	const keptObstacle = 32
+	if data, _ := json.Marshal(reports); len(data) <= responseLimit { // the type has no value that JSON lacks
+		return replicasRequest{Reports: reports}
+	}
+	short := map[string][]levels.ReplicaReport{}
+	for component, list := range reports {
+		for _, r := range list {
+			r.State, r.Obstacle = "", clean(r.Obstacle[:min(len(r.Obstacle), keptObstacle)])
+			short[component] = append(short[component], r)
+		}
+	}
+
+	return replicasRequest{Reports: short}
 }
 
 // sendReplicas ignores errors, because the next request replaces this one.

@@ -2,9 +2,13 @@ package dbusapi
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"reflect"
+	"sort"
+	"strings"
 	"testing"
 	"time"
 
@@ -69,5 +73,26 @@ func TestConfigHistoryAndRolloutCrossTheBus(t *testing.T) {
 	}
 	if _, name, _ := ask(t, bus.Connect(t), RootPath, ManagerInterface+".Rollout", uint64(7), uint64(1)); name != standardErrors+"InvalidArgs" {
 		t.Errorf("an undefined flag gave %q, want InvalidArgs", name)
+	}
+}
+
+// TestLargestApplyFitsIntoACall makes a file longer until the client refuses it. The agent must accept all others.
+func TestLargestApplyFitsIntoACall(t *testing.T) {
+	bus, _ := start(t)
+	client, ctx := bus.client(t), testContext(t)
+	random := make([]byte, MaxCall)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(random)
+	encoded := []byte(base64.StdEncoding.EncodeToString(random))
+	for _, reason := range []string{"", strings.Repeat("r", MaxMessage)} {
+		request := levels.ApplyRequest{Reason: reason, Base: new(uint64), Force: true}
+		request.File = encoded[:sort.Search(len(encoded), func(size int) bool {
+			_, err := applyArguments(levels.ApplyRequest{File: encoded[:size+1], Reason: reason})
+
+			return errors.Is(err, ErrLimit)
+		})]
+		size := base64.StdEncoding.DecodedLen(len(request.File)) + len(reason)
+		if _, err := client.ApplyConfiguration(ctx, request); err != nil || size < 15<<10 {
+			t.Errorf("%d bytes with a reason of %d: %v; want that 15 KiB pass", size, len(reason), err)
+		}
 	}
 }

@@ -35,10 +35,10 @@ func TestTrialFenceAgentsOfEachSuite(t *testing.T) {
 	l := lab.New(t)
 	for _, suite := range lab.Suites() {
 		node := l.Node(t, lab.NodeConfig{Suite: suite, Extra: lab.WithAllFenceAgents})
-		node.Copy(t, program, "/root/fence.test")
+		node.Copy(t, program, "/opt/fence.test")
 		node.Boot(t)
 		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
-		output, code, err := node.ExecContext(ctx, "/root/fence.test", "-test.v", "-test.run", "TestInstalledAgents|TestRealAgent")
+		output, code, err := node.ExecContext(ctx, "/opt/fence.test", "-test.v", "-test.run", "TestInstalledAgents|TestRealAgent")
 		cancel()
 		if t.Logf("%s: %d tests have passed", suite, strings.Count(output, "--- PASS")); err != nil || code != 0 {
 			t.Errorf("%s: exit status %d, %v\n%s", suite, code, err, output)
@@ -106,8 +106,8 @@ func TestTrialMigratedMasterIsNotConfirmedOff(t *testing.T) {
 		}
 	}
 	// What an earlier release has logged stays in the journal.
-	p.shell.expect(before.vice, 0, `set -e; f=`+lab.BoardSecrets+`; cp $f /root/kept; echo "community = 'Wr1teAccess'" >>$f
-		systemd-run --wait --unit cssc-fence-old echo snmpset -c Wr1teAccess 192.0.2.9; journalctl --sync; cssc report /tmp/old.tar.gz; cp /root/kept $f
+	p.shell.expect(before.vice, 0, `set -e; f=`+lab.BoardSecrets+`; cp $f /run/kept; echo "community = 'Wr1teAccess'" >>$f
+		systemd-run --wait --unit cssc-fence-old echo snmpset -c Wr1teAccess 192.0.2.9; journalctl --sync; cssc report /tmp/old.tar.gz; cp /run/kept $f
 		tar -xzOf /tmp/old.tar.gz >/tmp/all; grep -a 'snmpset -c' /tmp/all; ! grep -a Wr1teAccess /tmp/all`, "snmpset -c [left out]")
 	const apply = "sed '%s' /etc/cssc/cssc.toml >/tmp/new.toml; cssc apply --dry-run /tmp/new.toml 2>&1"
 	p.shell.await(before.vice, 0, fmt.Sprintf(apply, "s/missing_as_off = false/missing_as_off = true/"), "n1, n2: fence n1/1: with missing_as_off")

@@ -112,7 +112,9 @@ func (d Driver) Check(ctx context.Context, method Method) (miswired string) {
 }
 
 // switchAll runs the agents of a method in parallel. The error is nil if all devices end in the wanted state.
-func (d Driver) switchAll(ctx context.Context, method Method, action levels.FenceAction, want levels.FenceState) ([]levels.FenceStep, error) {
+func (d Driver) switchAll(
+	ctx context.Context, method Method, action levels.FenceAction, want levels.FenceState,
+) ([]levels.FenceStep, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}

@@ -22,7 +22,8 @@ func (m metadata) options(device config.Fence, secrets map[string]string) map[st
 	isGiven := func(name string) bool { return m.given(options, name) != "" }
 	// These two also select TLS, whatever their value. If they are omitted, the agent must not send its password in the clear.
 	_, hasTLS := m.parameter("ssl")
-	if (hasTLS || len(m.Parameters) == 0) && !isGiven("ssl") && (isFalse(m.given(options, "ssl_insecure")) || isFalse(m.given(options, "ssl_secure"))) {
+	isOmitted := isFalse(m.given(options, "ssl_insecure")) || isFalse(m.given(options, "ssl_secure"))
+	if isOmitted && !isGiven("ssl") && (hasTLS || len(m.Parameters) == 0) {
 		options["ssl"] = "1"
 	}
 	maps.DeleteFunc(options, func(name, value string) bool {

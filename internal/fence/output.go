@@ -51,8 +51,8 @@ func Redactor(device config.Fence) *strings.Replacer {
 	}
 	secrets, _ := device.ReadSecrets() // [Verify] reports the error
 	for name, value := range secrets {
-		isHarmless := slices.Contains([]string{"username", "login", "ip", "ipaddr", "ipport", "plug", "port"}, name) || isTrue(value) || isFalse(value)
-		if !isHarmless {
+		isHarmless := slices.Contains([]string{"username", "login", "ip", "ipaddr", "ipport", "plug", "port"}, name)
+		if !isHarmless && !isTrue(value) && !isFalse(value) {
 			values = append(values, value)
 		}
 	}

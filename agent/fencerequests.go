@@ -134,7 +134,10 @@ func (a *Agent) checkFenceDevices(ctx context.Context) error {
 		if node.Name == c.Levels.Node {
 			_, err = a.handleFenceCheck(ctx, node.Name, struct{}{})
 		} else if node.Eligible {
-			_, _ = callIfAlive[struct{}](ctx, a, outgoingCall{node.Name, methodFenceCheck, struct{}{}, requestTimeout})
+			_, err = callIfAlive[struct{}](ctx, a, outgoingCall{node.Name, methodFenceCheck, struct{}{}, requestTimeout})
+			if !errors.Is(err, levels.ErrRefused) || isUnknownRequest(err) { // after a refusal, an old result would pass for a new one
+				err = nil
+			}
 		}
 
 		return err

@@ -74,6 +74,8 @@ func TestServersThatAllowNothingStillFailOver(t *testing.T) {
 		c.waitPermits()
 		_, err := c.nodes["n3"].agent.Pause(c.t.Context(), levels.PauseRequest{Length: time.Hour, By: "alice"})
 		requireRefusal(t, "pause", err, "pause is not what other nodes may ask of this one")
+		_, err = c.nodes["n3"].agent.Fence(c.t.Context(), levels.FenceRequest{Action: levels.FenceActionStatus})
+		requireRefusal(t, "check the fence devices", err, "n2: refused: fence is not what other nodes may ask")
 		c.machines().powerOff("n1")
 		c.nodes["n2"].waitStatus("the takeover", func(s *levels.Status) bool { return s.Role == levels.RoleMaster && s.MasterReady })
 		if _, err := c.nodes["n3"].agent.readAgreed(c.t.Context()); err != nil {

@@ -36,18 +36,17 @@ type permission struct {
 	isLogged bool
 }
 
+func needs(action string) permission { return permission{audience: authorizedUsers, action: action} }
+
+func logged(action string) permission {
+	return permission{audience: authorizedUsers, action: action, isLogged: true}
+}
+
 // permissions says who may call each method of each object. No other code decides that.
 func permissions() map[string]permission {
 	const m = ManagerInterface + "."
-	var (
-		read      = permission{audience: everyUser}
-		own       = permission{audience: registrants, action: actionRegister}
-		operation = permission{audience: authorizedUsers}
-	)
-	needs := func(action string) permission { return permission{audience: authorizedUsers, action: action} }
-	logged := func(action string) permission {
-		return permission{audience: authorizedUsers, action: action, isLogged: true}
-	}
+	read, operation := permission{audience: everyUser}, permission{audience: authorizedUsers}
+	own := permission{audience: registrants, action: actionRegister}
 
 	return map[string]permission{
 		peerInterface + ".Ping":             read,

@@ -106,8 +106,8 @@ func TestTrialOrdinaryUserHoldsUpNothing(t *testing.T) {
 	}
 	f.waitRoles()
 
-	f.expect(n3, 0, `cssc config show >/root/next; printf '[[check]]\nname = "who"\ncommand = "id -un"\nuser = "root"\n' >>/root/next
-		cssc apply --yes /root/next && cssc config rollback --yes && cssc alert test own`)
+	f.expect(n3, 0, `cssc config show >/run/next; printf '[[check]]\nname = "who"\ncommand = "id -un"\nuser = "root"\n' >>/run/next
+		cssc apply --yes /run/next && cssc config rollback --yes && cssc alert test own`)
 	for _, node := range f.Members() {
 		f.expect(node, 0, "journalctl -o cat CSSC_BY='uid 0 on n3'", `trial of check who.*user=root command=.*id -un`)
 	}
@@ -132,4 +132,35 @@ func TestTrialOrdinaryUserHoldsUpNothing(t *testing.T) {
 	before := f.waitRoles()
 	f.expect(before.master, 0, "cssc switchover --yes")
 	f.expect(f.waitRoles().master, 0, "ip -br address", sharedAddress)
+}
+
+// TestTrialRemoteOperationsBesideThirdRelease upgrades one node. Requests pass in both directions until that node allows none.
+func TestTrialRemoteOperationsBesideThirdRelease(t *testing.T) {
+	u := newUpgradeCluster(t, lab.ThirdRelease, 3)
+	u.waitStable()
+	roles := u.waitRoles()
+	upgraded, old := roles.master, u.spares(roles)[0]
+	u.change(upgraded, u.current)
+	u.waitStable()
+	const try = `(cssc config show; printf '[[check]]\nname = "who"\ncommand = "id -un"\n') | cssc apply --dry-run -`
+	for _, node := range []*lab.Node{upgraded, old} {
+		u.expect(node, 0, try, `check who passes on`)
+		u.expect(node, 0, "cssc pause --for 1m && cssc resume && cssc keys rotate")
+	}
+	u.expect(upgraded, 0, "journalctl -o cat -u cssc-agent", `trial of check who" by="an unknown user on `+old.Name)
+
+	upgraded.WriteFile(t, "/etc/cssc/conf.d/own.toml", "[security]\nremote_operations = []\n")
+	upgraded.Run(t, "cssc", "reload")
+	roles = u.waitRoles()
+	key := u.currentKey(upgraded)
+	for _, line := range []string{try, "cssc pause --for 1m", "cssc keys rotate"} {
+		u.expect(old, 4, line, `remote_operations`)
+	}
+	if now := u.currentKey(upgraded); now != key {
+		t.Errorf("the key has changed from %s to %s", key, now)
+	}
+	u.expect(upgraded, 0, "cssc switchover --yes")
+	if after := u.waitRoles(); after.master != roles.vice {
+		t.Errorf("%s is the master, want %s", after.master.Name, roles.vice.Name)
+	}
 }

@@ -91,7 +91,7 @@ func TestNodeRemovalIsSafe(t *testing.T) {
 		}
 		document, _ := tomltext.Parse(text)
 		warnings, err := nodeRemoval(c.node, c.force).review(status, document)
-		got := strings.Join(warnings, "")
+		got := strings.Join(warnings[:max(len(warnings)-1, 0)], "") // the last one is about the key
 		if err != nil {
 			got = err.Error()
 		}

@@ -562,7 +562,7 @@ NAME is master or vice. Nodes may have different values.
 	- apply: replace cssc.toml here, and try its checks and resources first.
 	- pause, failover: asked of the master, by *cssc pause* and *cssc resume*, and by *cssc failover --fenced* while it waits for a stop.
 	- keys: *cssc keys rotate* and *cssc keys remove*, which every other node must allow.
-	- fence: check the devices for *cssc fence status*. Otherwise that shows this node's last check.
+	- fence: check the devices for *cssc fence check*.
 
 # [shutdown]
 

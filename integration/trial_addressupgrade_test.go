@@ -64,16 +64,14 @@ func checkAddressUpgrade(t *testing.T, release string, dropIns []string) {
 			node.WriteFile(t, addressUnitFolder+"@"+u.addresses[i]+".service.d/override.conf", "[Service]\n"+lines+"\n")
 		}
 		node.WriteFile(t, addressUnitFolder+".service.d/override.conf", "[Service]\nNice=-12\n")
-		if release == lab.SecondRelease {
-			node.WriteFile(t, addressUnitFolder+"@.service.d/early.conf", "[Unit]\nRequires=cssc-address-early.service\n")
-		}
+		node.WriteFile(t, addressUnitFolder+"-early.service.d/override.conf", "[Service]\nRestart=always\n")
 	}
 	u.Boot(t)
 	u.installOnAll(released, current, nil)
 	for range 2 {
 		u.switchOver()
 	}
-	u.waitStable().master.Run(t, "test", "-e", "/run/hook-"+u.addresses[1])
+	u.waitStable().master.Run(t, "sh", "-ec", "test -e /run/hook-"+u.addresses[1]+"; systemctl is-active cssc-address-early.service")
 	u.installOnAll(current, released, func(node *lab.Node) {
 		if release == lab.SecondRelease {
 			node.Run(t, "cssc-agent", "downgrade")

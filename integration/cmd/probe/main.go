@@ -17,6 +17,8 @@
 //	probe ask FILE ADDRESS…                    send requests and record the responses
 //	probe connect FILE ADDRESS…                the same every 5 ms, with 100 ms for each response
 //	probe neighbors INTERFACE ADDRESS          print who answers for an address, at each change
+//	probe announcements INTERFACE              print the ARP probes and announcements that arrive
+//	probe sockets COUNT                        keep COUNT idle TCP connections; notifies systemd when ready
 //	probe get URL                              print the status and the text
 //	probe attack KIND ARGUMENT                 try something forbidden; see attack.go
 //
@@ -63,6 +65,10 @@ func run(ctx context.Context, args []string) error {
 		return serveTLS(ctx, args[1], args[2])
 	case len(args) == 3 && args[0] == "neighbors":
 		return neighbors(ctx, args[1], args[2])
+	case len(args) == 2 && args[0] == "announcements":
+		return printAnnouncements(ctx, args[1])
+	case len(args) == 2 && args[0] == "sockets":
+		return keepSockets(ctx, args[1])
 	case len(args) == 2 && args[0] == "get":
 		return get(ctx, args[1])
 	case len(args) > 2 && args[0] == "ask":

@@ -227,7 +227,7 @@ func (s randomSettings) table(name string, except ...string) string {
 // text returns cssc.toml for the nodes of a lab, without [local]. It ends with the addresses and the resources.
 func (s randomSettings) text(nodes []string) string {
 	var text strings.Builder
-	for _, name := range []string{"cluster", "sequence", "mastership", "role", "security", "shutdown", "limits", "endpoints"} {
+	for _, name := range []string{"cluster", "sequence", "mastership", "role", "security", "shutdown", "limits", "endpoints", "compat"} {
 		fmt.Fprintf(&text, "[%s]\n%s", name, s.table(name))
 	}
 	for _, node := range nodes {

@@ -38,6 +38,7 @@ func TestPackageRunsOnMinimalNode(t *testing.T) {
 		n.Run(t, "cssc", "sync")
 		n.WriteFile(t, "/etc/cssc/keyring", "")
 
+		n.checkPurgeOfAnImage()
 		n.checkFailedRemoval()
 		n.Run(t, n.Apt("remove", "cssc-agent", "cssc", "cssc-doc")...)
 		n.waitServiceLog("a stop")
@@ -76,6 +77,17 @@ func (n *testNode) requireNothingStarted() {
 	if got := n.Run(n.t, "journalctl", "--list-catalog"); !strings.Contains(got, "cssc") {
 		n.t.Errorf("the journal's catalogue does not know cssc")
 	}
+}
+
+// checkPurgeOfAnImage runs the purge as dpkg does for an image that this node builds. Only the image loses its files.
+func (n *testNode) checkPurgeOfAnImage() {
+	n.t.Helper()
+	const files = "etc/cssc/keyring var/lib/cssc etc/systemd/system/plain.service.d/50-cssc.conf"
+	sh(n.t, n.Node, `set -e; cd /; mkdir /run/image; cp -a --parents `+files+` /run/image
+		DPKG_ROOT=/run/image DPKG_MAINTSCRIPT_PACKAGE=cssc-agent /var/lib/dpkg/info/cssc-agent.postrm purge
+		for file in `+files+`; do ls -d "/$file"; test ! -e "/run/image/$file"; done
+		test -L /run/image/etc/systemd/system/multi-user.target.wants/plain.service
+		test ! -L /etc/systemd/system/multi-user.target.wants/plain.service; rm -r /run/image`)
 }
 
 // checkFailedRemoval checks that the package stays installed if "cssc shutdown" fails at its removal.

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -19,8 +20,17 @@ const (
 	RPM = "rpm"
 )
 
+// PackageVersion returns the version of the packages of a released commit, as its own Makefile names them. Any other text is
+// returned as it is.
+func PackageVersion(commit string) string {
+	return cmp.Or(map[string]string{
+		FirstRelease: "0.0~20261127.085908.e0a7443", SecondRelease: "0.0~20261224.223332.c99776e",
+		ThirdRelease: "0.3.0~20261226.180946.g31f96ba",
+	}[commit], commit)
+}
+
 // Packages builds the packages of the kind and version, once a process, and returns their folder in build/,
-// which has no others of this kind.
+// which has no others of this kind. The version may be a released commit, whose packages are kept in the cache.
 func Packages(kind, version string) (string, error) {
 	build, _ := packageBuilds.LoadOrStore(kind+" "+version, sync.OnceValues(func() (string, error) {
 		return makePackages(kind, version)
@@ -33,6 +43,16 @@ func Packages(kind, version string) (string, error) {
 var packageBuilds sync.Map
 
 func makePackages(kind, version string) (string, error) {
+	build := func(source, into string) []string {
+		// dpkg-deb's default, xz, takes longer than the rest of the build, and slows every installation.
+		return []string{
+			"env", "DPKG_DEB_COMPRESSOR_TYPE=gzip", "DPKG_DEB_COMPRESSOR_LEVEL=1",
+			filepath.Join(source, "contrib", "packages", kind+".sh"), PackageVersion(version), into,
+		}
+	}
+	if PackageVersion(version) != version {
+		return buildCommit(version, kind, build)
+	}
 	top, err := Repository()
 	if err != nil {
 		return "", err
@@ -47,15 +67,13 @@ func makePackages(kind, version string) (string, error) {
 		return "", err
 	}
 	defer unlock()
+	argv := build(top, folder)
 
-	// dpkg-deb's default, xz, takes longer than the rest of the build, and slows every installation.
-	return folder, command(ctx, "env", "DPKG_DEB_COMPRESSOR_TYPE=gzip", "DPKG_DEB_COMPRESSOR_LEVEL=1",
-		filepath.Join(top, "contrib", "packages", kind+".sh"), version, folder)
+	return folder, command(ctx, argv[0], argv[1:]...)
 }
 
-// InstallPackages installs, upgrades or downgrades the named Debian packages to the version with apt. If the
-// node is off, they are installed in its root folder, as in an image.
-func (n *Node) InstallPackages(t TB, version string, names ...string) {
+// CopyPackages copies the named Debian packages of the version into the node, and returns the command that installs them.
+func (n *Node) CopyPackages(t TB, version string, names ...string) []string {
 	t.Helper()
 	folder, err := Packages(Deb, version)
 	if err != nil {
@@ -67,9 +85,19 @@ func (n *Node) InstallPackages(t TB, version string, names ...string) {
 		if len(files) != 1 {
 			t.Fatalf("packages %s: %q is in %d files, want one", version, name, len(files))
 		}
-		path := "/var/tmp/" + filepath.Base(files[0])
-		n.Copy(t, files[0], path)
-		argv = append(argv, path)
+		argv = append(argv, "/var/tmp/"+filepath.Base(files[0]))
+		n.Copy(t, files[0], argv[len(argv)-1])
+	}
+
+	return argv
+}
+
+// InstallPackages installs, upgrades or downgrades the named Debian packages to the version with apt. If the
+// node is off, they are installed in its root folder, as in an image.
+func (n *Node) InstallPackages(t TB, version string, names ...string) {
+	t.Helper()
+	argv := n.CopyPackages(t, version, names...)
+	for _, path := range argv[len(argv)-len(names):] {
 		defer func() { _ = os.Remove(n.path(path)) }()
 	}
 	if n.Running() {

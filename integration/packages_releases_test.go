@@ -1,0 +1,250 @@
+//go:build integration
+
+package integration_test
+
+import (
+	"encoding/csv"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+// releasedCluster is a cluster that was set up for an earlier release, behind a balancer that checks the paths of that release.
+type releasedCluster struct {
+	*haproxyCluster
+
+	release string
+}
+
+// addressDropIns are drop-ins of the address's unit that work with each release.
+var addressDropIns = map[string]string{
+	lab.SecondRelease: "Restart=always\nExecStart=\nExecStart=/usr/sbin/cssc-address --role=${ROLE} --interface=${INTERFACE} ${ADDRESS}\n",
+	lab.ThirdRelease:  "ExecStart=\nExecStart=/usr/sbin/cssc-address --start --role=${ROLE} --interface=${INTERFACE} ${ADDRESS}\n",
+}
+
+// TestUpgradeFromAReleaseChangesNothing
+//
+// Goal: clients, a load balancer and scripts see the same cluster before and after an upgrade by apt, and after the way back.
+// Method: the cluster has a drop-in of its address, a failed unit of init and a failing ExecStop=. The same switchovers run with the
+// release and after the upgrade, and their results are compared. During each installation the kernel must keep the address.
+func TestUpgradeFromAReleaseChangesNothing(t *testing.T) {
+	for _, release := range []string{lab.SecondRelease, lab.ThirdRelease} {
+		t.Run(release, func(t *testing.T) {
+			c := newReleasedCluster(t, release)
+			before := c.exercise()
+			if release == lab.SecondRelease {
+				c.requireMaskedGuardRefused()
+			}
+			c.installEverywhere(lab.NewerVersion)
+			if after := c.exercise(); !slices.Equal(after, before) {
+				t.Errorf("after the upgrade:\n%s\nbefore it:\n%s", strings.Join(after, "\n"), strings.Join(before, "\n"))
+			}
+			t.Logf("with both versions:\n%s", strings.Join(before, "\n"))
+			c.requireNewSettingRefused()
+			c.installEverywhere(release)
+			c.switchover(c.waitStable().vice)
+			c.waitServedBy(c.waitStable().master)
+		})
+	}
+}
+
+func newReleasedCluster(t *testing.T, release string) *releasedCluster {
+	t.Helper()
+	config := lab.ClusterConfig{
+		Size: 3, Packages: release, DBusDaemon: true, More: endpointsText + "[[address]]\nip = \"" + sharedAddress + "/24\"\nlevel = 1\n",
+	}
+	c := &releasedCluster{&haproxyCluster{testCluster: newStoppedCluster(t, config, 4*time.Second)}, release}
+	for _, node := range c.Members() {
+		n := &testNode{node, t}
+		n.unit("service.service", "[Service]\nType=notify\nExecStart=/usr/bin/probe answer :9000\n[Install]\nWantedBy=cssc-master-0.target\n")
+		n.unit("side.service", "[Service]\nType=exec\nExecStartPre=/usr/bin/test ! -e /run/broken\nExecStart=/bin/sleep infinity\n"+
+			"[Install]\nWantedBy=cssc-init-3.target\n")
+		n.unit("untidy.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"+
+			"ExecStop=/usr/bin/test ! -e /run/untidy\n[Install]\nWantedBy=cssc-master-2.target\n")
+		n.WriteFile(t, "/etc/systemd/system/cssc-address@"+sharedAddress+".service.d/local.conf", "[Service]\n"+addressDropIns[release])
+	}
+	c.balancer = c.Node(t, lab.NodeConfig{Name: "lb", Extra: lab.WithHAProxy})
+	c.balancer.WriteFile(t, "/etc/haproxy/haproxy.cfg", c.balancerConfig())
+	c.balancer.Copy(t, lab.BuildProgram(t, "./integration/cmd/probe"), "/usr/bin/probe")
+	c.Boot(t, append(c.Members(), c.balancer)...)
+	c.balancer.Background(t, "/usr/bin/probe", "ask", "/lab/served", sharedAddress+":9000")
+	first := c.waitStable()
+	sh(t, first.master, "touch /run/broken; systemctl kill --signal=KILL side.service")
+	if release == lab.ThirdRelease { // which hands over for it
+		c.waitTakeover(first, c.Members())
+	}
+	lab.Eventually(t, settleLimit, "the balancer to notice the failed unit", func() error {
+		if state := c.servers()["ready/"+first.master.Name]; state.isUp {
+			return fmt.Errorf("got %+v", state)
+		}
+
+		return nil
+	})
+
+	return c
+}
+
+func (c *releasedCluster) balancerConfig() string {
+	var text strings.Builder
+	text.WriteString("defaults\n mode http\n timeout connect 5s\n timeout client 1m\n timeout server 1m\n timeout check 5s\n" +
+		"listen stats\n bind 127.0.0.1:8404\n stats uri /\n")
+	for _, path := range []string{"master", "vice", "ready"} {
+		fmt.Fprintf(&text, "backend %s\n option httpchk GET /%[1]s\n default-server check port 7947 inter 100ms fall 1 rise 1\n", path)
+		for _, node := range c.Members() {
+			fmt.Fprintf(&text, " server %s %s:9000\n", node.Name, node.Address)
+		}
+	}
+
+	return text.String()
+}
+
+// serverState is what the balancer knows of one path of one node. downs counts how often it has taken the server out.
+type serverState struct {
+	isUp  bool
+	downs string
+}
+
+// servers returns the balancer's servers by "path/node".
+func (c *releasedCluster) servers() map[string]serverState {
+	c.t.Helper()
+	_, table, _ := strings.Cut(c.balancer.Run(c.t, "/usr/bin/probe", "get", "http://127.0.0.1:8404/;csv"), "\n")
+	rows, err := csv.NewReader(strings.NewReader(table)).ReadAll()
+	if err != nil || len(rows) == 0 {
+		c.t.Fatalf("the balancer's statistics: %v\n%s", err, table)
+	}
+	status, downs := slices.Index(rows[0], "status"), slices.Index(rows[0], "chkdown")
+	servers := map[string]serverState{}
+	for _, row := range rows[1:] {
+		if strings.HasPrefix(row[1], "n") {
+			servers[row[0]+"/"+row[1]] = serverState{row[status] == "UP", row[downs]}
+		}
+	}
+
+	return servers
+}
+
+// waitBalancer waits until the balancer uses the master, the vice, and every node whose unit of init runs.
+func (c *releasedCluster) waitBalancer(roles clusterRoles) (servers map[string]serverState) {
+	c.t.Helper()
+	want := map[string]bool{}
+	for _, node := range c.Members() {
+		want["master/"+node.Name], want["vice/"+node.Name] = node == roles.master, node == roles.vice
+		want["ready/"+node.Name] = (&testNode{node, c.t}).active("side.service")
+	}
+	lab.Eventually(c.t, settleLimit, "the balancer to follow", func() error {
+		if servers = c.servers(); !maps.EqualFunc(servers, want, func(got serverState, isUp bool) bool { return got.isUp == isUp }) {
+			return fmt.Errorf("got %v, want up: %v", servers, want)
+		}
+
+		return nil
+	})
+
+	return servers
+}
+
+// exercise switches over with a failing ExecStop=, then without, and back. It returns what an operator and the balancer see.
+func (c *releasedCluster) exercise() (seen []string) {
+	c.t.Helper()
+	first := c.waitStable()
+	sh(c.t, first.master, "touch /run/untidy")
+	seen = append(seen, "with a failing ExecStop=: "+c.switchover(first.vice))
+	sh(c.t, first.master, "rm /run/untidy")
+	if c.waitStable().master == first.master {
+		seen = append(seen, "without it: "+c.switchover(first.vice))
+	}
+	seen = append(seen, "back: "+c.switchover(first.master))
+	for _, node := range c.Members() {
+		if c.release == lab.SecondRelease { // 0.3 reports the failed unit on every node, and keeps restarting it
+			_, code, _ := node.Exec("cssc", "status", "--check")
+			starts := strings.Count(node.Journal(c.t, "-u", "side.service"), "Starting ")
+			seen = append(seen, fmt.Sprintf("%s: status --check exits with %d, %d starts of the unit of init", node.Name, code, starts))
+		}
+	}
+
+	return seen
+}
+
+func (c *releasedCluster) switchover(to *lab.Node) string {
+	c.t.Helper()
+	from := c.waitStable()
+	before := c.waitBalancer(from)
+	c.fault("switchover")
+	output, code, err := from.master.Exec("cssc", "switchover", "--yes", "--to", to.Name)
+	if err != nil {
+		c.t.Fatalf("switchover: %v\n%s", err, output)
+	}
+	roles := c.waitStable()
+	c.waitServedBy(roles.master)
+	after := c.waitBalancer(roles)
+	for name := range after {
+		if c.release == lab.SecondRelease && strings.HasPrefix(name, "ready/") && after[name] != before[name] {
+			c.t.Errorf("the switchover has changed %s from %+v to %+v", name, before[name], after[name])
+		}
+	}
+
+	return fmt.Sprintf("exit status %d, moved: %v", code, roles.master == to)
+}
+
+// installEverywhere installs a version node by node. Only the node whose agent restarts may miss a check of the balancer.
+func (c *releasedCluster) installEverywhere(version string) {
+	t := c.t
+	t.Helper()
+	roles, recorders := c.waitStable(), c.recorderProcesses()
+	address := (&testNode{roles.master, t}).monitorAddress(sharedAddress)
+	for _, node := range c.masterFirst(roles) {
+		before := c.waitBalancer(roles)
+		c.fault("%s gets version %s", node.Name, version)
+		if version == lab.SecondRelease {
+			node.Run(t, "cssc-agent", "downgrade")
+		}
+		node.InstallPackages(t, version, "cssc", "cssc-agent")
+		(&testNode{node, t}).waitVersion(lab.PackageVersion(version))
+		address.requireKept("after " + node.Name + " got version " + version)
+		c.waitServedBy(roles.master)
+		for name, state := range c.waitBalancer(roles) {
+			if !strings.HasSuffix(name, "/"+node.Name) && state != before[name] {
+				t.Errorf("version %s on %s has changed %s from %+v to %+v", version, node.Name, name, before[name], state)
+			}
+		}
+	}
+	c.requireUnchanged(roles, recorders)
+	sh(t, roles.master, "pkill -x ip; rm "+monitorFile)
+	if version == lab.NewerVersion {
+		c.waitSameState()
+	}
+}
+
+// requireMaskedGuardRefused tries the upgrade on a node that would take no role afterwards.
+func (c *releasedCluster) requireMaskedGuardRefused() {
+	node := c.spares(c.waitStable())[0]
+	sh(c.t, node, "ln -s /dev/null /run/systemd/system/"+guardUnit)
+	c.requireRefused(node, lab.NewerVersion, "systemctl unmask cssc-guard")
+	sh(c.t, node, "rm /run/systemd/system/"+guardUnit+"; test ! -e /etc/cssc/compat.toml")
+}
+
+// requireNewSettingRefused tries the way back with a setting that the release does not know.
+func (c *releasedCluster) requireNewSettingRefused() {
+	const file = "/etc/cssc/conf.d/new.toml"
+	node := c.waitStable().master
+	node.WriteFile(c.t, file, "[limits]\narp_rate = 10\n")
+	c.requireRefused(node, c.release, file+":2: limits.arp_rate")
+	if output, code, _ := node.Exec("cssc-agent", "downgrade"); code != 1 || !strings.Contains(output, file+":2") {
+		c.t.Errorf("cssc-agent downgrade: status %d, want that it names the setting:\n%s", code, output)
+	}
+	sh(c.t, node, "rm "+file+"; test ! -e /run/cssc/downgrade")
+}
+
+func (c *releasedCluster) requireRefused(node *lab.Node, version, reason string) {
+	c.t.Helper()
+	const installed = "dpkg-query -W -f '${db:Status-Status} ${Version}\\n' cssc cssc-agent"
+	before := node.Run(c.t, "sh", "-c", installed)
+	output, code, err := node.Exec(node.CopyPackages(c.t, version, "cssc", "cssc-agent")...)
+	if after := node.Run(c.t, "sh", "-c", installed); err != nil || code == 0 || !strings.Contains(output, reason) || after != before {
+		c.t.Fatalf("install %s: status %d (%v), want it refused with %q:\n%s\n%s", version, code, err, reason, output, after)
+	}
+}

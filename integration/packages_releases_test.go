@@ -158,6 +158,8 @@ func (c *releasedCluster) exercise() (seen []string) {
 		seen = append(seen, "without it: "+c.switchover(first.vice))
 	}
 	seen = append(seen, "back: "+c.switchover(first.master))
+	_, code, _ := first.vice.Exec("cssc", "join", "--yes", first.master.Address)
+	seen = append(seen, fmt.Sprintf("join on a member exits with %d", code))
 	for _, node := range c.Members() {
 		if c.release == lab.SecondRelease { // 0.3 reports the failed unit on every node, and keeps restarting it
 			_, code, _ := node.Exec("cssc", "status", "--check")

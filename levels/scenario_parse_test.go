@@ -27,6 +27,8 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 			of, _ := ParseRole(role)
 			s.config.OnMemberFailure[of] = FailureAction(slices.Index([]string{"report", "restart", "switchover"}, action))
 		}
+	case "compat":
+		s.config.Compat = Compat{CompatKey(value)}
 	case "flap_limit":
 		s.config.Recovery.MoveLimit = s.number(value)
 	case "failback":

@@ -131,3 +131,26 @@ func TestExplanationFollowsTheKind(t *testing.T) {
 		}
 	}
 }
+
+// TestLenientCheck changes a healthy status in ways that the current check reports.
+func TestLenientCheck(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		change func(*levels.Status)
+		passes bool
+	}{
+		"handover":          {func(s *levels.Status) { s.MasterReady = false }, true},
+		"stopped on master": {func(s *levels.Status) { s.Outage = "n1: a.service was stopped" }, true},
+		"locked standbys":   {func(s *levels.Status) { s.Nodes[1].Qualified, s.Nodes[2].Qualified = false, false }, true},
+		"failed elsewhere":  {func(s *levels.Status) { s.Nodes[2].Faults = []levels.Fault{{Kind: levels.FaultUnit}} }, true},
+		"failing check":     {func(s *levels.Status) { s.Nodes[0].Faults = []levels.Fault{{Kind: levels.FaultCheck}} }, false},
+		"no master":         {func(s *levels.Status) { s.Master, s.Headless = "", true }, false},
+		"own problem":       {func(s *levels.Status) { s.Problems = []string{"a.service failed"} }, false},
+	} {
+		status := healthy()
+		c.change(status)
+		if got := PassesLenientCheck(status); got != c.passes || IsHealthy(status) {
+			t.Errorf("%s: passes %v and is healthy %v, want %v and false", name, got, IsHealthy(status), c.passes)
+		}
+	}
+}

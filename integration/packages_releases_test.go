@@ -4,6 +4,7 @@ package integration_test
 
 import (
 	"encoding/csv"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -75,16 +76,17 @@ func newReleasedCluster(t *testing.T, release string) *releasedCluster {
 	c.balancer.Background(t, "/usr/bin/probe", "ask", "/lab/served", sharedAddress+":9000")
 	first := c.waitStable()
 	sh(t, first.master, "touch /run/broken; systemctl kill --signal=KILL side.service")
-	if release == lab.ThirdRelease { // which hands over for it
-		c.waitTakeover(first, c.Members())
-	}
-	lab.Eventually(t, settleLimit, "the balancer to notice the failed unit", func() error {
-		if state := c.servers()["ready/"+first.master.Name]; state.isUp {
-			return fmt.Errorf("got %+v", state)
+	lab.Eventually(t, settleLimit, "the unit to fail", func() error {
+		if (&testNode{first.master, t}).active("side.service") {
+			return errors.New("it is active")
 		}
 
 		return nil
 	})
+	if release == lab.ThirdRelease { // which hands over for it
+		first = clusterRoles{master: first.vice, vice: c.spares(first)[0]}
+	}
+	c.waitBalancer(first)
 
 	return c
 }

@@ -149,3 +149,40 @@ func (u *addressUpgrade) awaitAddressesOn(master *lab.Node) {
 		})
 	}
 }
+
+// TestTrialAddressCompatKeys
+//
+// Goal: with the keys that the upgrade from 0.2 sets, connections outlast a restart of an address's unit, and ip_nonlocal_bind stays
+// off. Without them both change. That holds with the holder and with a process of the unit.
+// Method: a single node connects to both of its addresses. A member of the master's level 0 records the setting.
+func TestTrialAddressCompatKeys(t *testing.T) {
+	for name, c := range map[string]struct {
+		keys, bind  string
+		connections int
+	}{"current": {"", "1", 0}, "0.2": {"[compat]\nkeep_connections = true\nno_nonlocal_bind = true\n", "0", 1}} {
+		t.Run(name, func(t *testing.T) {
+			n := &testNode{lab.New(t).Node(t, lab.NodeConfig{}), t}
+			n.Install(t)
+			addresses, text := manyAddresses(2)
+			n.config(text + c.keys)
+			n.WriteFile(t, addressUnitFolder+"@"+addresses[1]+".service.d/override.conf", "[Service]\nRestart=always\n")
+			n.unit("record.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/cp /proc/sys/net/ipv4/ip_nonlocal_bind /run/bind\n"+
+				"[Install]\nWantedBy=cssc-master-0.target\n")
+			n.Boot(t)
+			n.Run(t, "systemd-run", "--quiet", "--socket-property=ListenStream=9000", "sleep", "infinity")
+			for _, ip := range addresses {
+				n.awaitOutput("active/", "sh", "-c", "systemctl is-active --quiet cssc-address@"+ip+" && echo active/")
+				n.Run(t, "systemd-run", "--quiet", "bash", "-c", "exec sleep infinity </dev/tcp/"+ip+"/9000")
+				list := []string{"ss", "-Htn", "state", "established", "src", ip + ":9000"}
+				n.awaitOutput(ip, list...)
+				n.Run(t, "systemctl", "restart", "cssc-address@"+ip)
+				if got := strings.Count(n.Run(t, list...), ":9000"); got != c.connections {
+					t.Errorf("%s has %d connections after the restart of its unit, want %d", ip, got, c.connections)
+				}
+			}
+			if got := strings.TrimSpace(n.ReadFile(t, "/run/bind")); got != c.bind {
+				t.Errorf("ip_nonlocal_bind was %s during the start, want %s", got, c.bind)
+			}
+		})
+	}
+}

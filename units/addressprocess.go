@@ -113,14 +113,11 @@ func expectsProcess(option *unit.UnitOption) bool {
 
 // requestsAddress reports whether a command, or a script that it names, runs "cssc-address --start".
 func (t *tree) requestsAddress(command string) bool {
-	text := command
-	for word := range strings.FieldsSeq(command) {
-		if path := strings.Trim(word, `-@+!:"'`); filepath.IsAbs(path) {
-			text += "\n" + readScript(filepath.Join(t.root, path))
-		}
-	}
+	return startOption.MatchString(command) || slices.ContainsFunc(strings.Fields(command), func(word string) bool {
+		path := strings.Trim(word, `-@+!:"'`)
 
-	return startOption.MatchString(text)
+		return filepath.IsAbs(path) && startOption.MatchString(readScript(filepath.Join(t.root, path)))
+	})
 }
 
 var startOption = regexp.MustCompile(`\s--?start\b`)

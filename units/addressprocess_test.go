@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 const testAddressUnit = "cssc-address@192.0.2.100.service"
@@ -79,5 +80,23 @@ func TestHolderIsMaskedAfterItsLastAddress(t *testing.T) {
 	writeBelow(t, root, addressunit.RunDir+"/192.0.2.100/request", "{}")
 	if text, masks := generateProcess(root); !strings.Contains(text, "--detach") || len(masks) > 0 {
 		t.Errorf("with a request: got the masks %v and:\n%s", masks, text)
+	}
+}
+
+// TestRemovedAddressIsNotReadByProperty checks the agent's and the guard's readings. systemd loads a unit that nothing refers to
+// again for each call.
+func TestRemovedAddressIsNotReadByProperty(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.set(func() { f.add(testAddressUnit, &fakeUnit{}) })
+	ended, err := newDriver(t, f).Ended(limited(t), []string{testAddressUnit})
+	if err != nil || len(ended) != 1 || ended[0].Outcome != levels.OutcomeDone {
+		t.Errorf("got %v, %v; want it stopped", ended, err)
+	}
+	if members, err := newPrivateConn(t, f).MasterMembersWith(limited(t), []string{testAddressUnit}); err != nil || len(members) > 0 {
+		t.Errorf("the guard got %v, %v; want no member", members, err)
+	}
+	if f.count("Get ") > 0 || f.count("GetAll") > 1 {
+		t.Errorf("the calls were:\n%s", strings.Join(f.log(), "\n"))
 	}
 }

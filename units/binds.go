@@ -81,13 +81,14 @@ func bindAdvice(root string, a Address, targets []levels.Target) string {
 	isOfOtherRole := func(t levels.Target) bool {
 		return t.Group != a.Target.Group && (!a.Fallback || t.Group != levels.RoleMaster.String())
 	}
+	isFixed := a.NoNonlocalBind || err != nil || errors.Is(unix.Access(setting, unix.W_OK), unix.EROFS)
 	startsTooEarly := func(t levels.Target) bool { return startOrder(t) <= startOrder(a.Target) }
 	switch {
 	case slices.ContainsFunc(targets, isOfOtherRole):
 		return fmt.Sprintf("but also starts on nodes that are not %s; attach it only to that role, or, %s", a.Target.Group, permanently)
 	case a.Fallback:
 		return "but cannot restart while the other role has that address; " + permanently
-	case slices.ContainsFunc(targets, startsTooEarly) && (a.NoNonlocalBind || err != nil || errors.Is(unix.Access(setting, unix.W_OK), unix.EROFS)):
+	case slices.ContainsFunc(targets, startsTooEarly) && isFixed:
 		return fmt.Sprintf("but starts before that address is added, and net.%s.ip_nonlocal_bind cannot be changed on this node; "+
 			"set level = 0 in its [[address]], and attach the unit to a higher level", family)
 	default:

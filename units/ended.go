@@ -224,8 +224,11 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 
 			continue
 		}
-		properties := s.typeProperties(ctx, unit, "Type", "ExecMainCode", "ExecMainStatus", "ExecMainExitTimestampMonotonic", "RuntimeMaxUSec",
-			"StatusErrno", "StatusText")
+		var properties map[string]dbus.Variant
+		if st.activeState == "failed" || st.inactiveExit != 0 { // else systemd may have unloaded it, and would load it for each property
+			properties = s.typeProperties(ctx, unit, "Type", "ExecMainCode", "ExecMainStatus", "ExecMainExitTimestampMonotonic", "RuntimeMaxUSec",
+				"StatusErrno", "StatusText")
+		}
 		if outcome, reason := classifyEnd(unit, st, properties); outcome != levels.OutcomeWaiting {
 			member := levels.Member{Unit: unit, Outcome: outcome, Reason: reason}
 			if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {

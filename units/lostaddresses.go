@@ -29,8 +29,9 @@ func (d *Driver) lostAddresses(ctx context.Context, s *session, units []string) 
 	if len(units) == 0 {
 		return nil, nil
 	}
-	isHolding, err := true, error(nil)
+	isHolding := true
 	if slices.ContainsFunc(units, hasRequest) {
+		var err error
 		if isHolding, err = d.awaitHolder(ctx, s); err != nil {
 			return nil, err
 		}
@@ -38,7 +39,7 @@ func (d *Driver) lostAddresses(ctx context.Context, s *session, units []string) 
 	if isHolding {
 		units = slices.DeleteFunc(units, hasRequest)
 	}
-	states, err := s.readAll(ctx, units)
+	states, err := s.readSummaries(ctx, units)
 	var lost []levels.Member
 	for _, unit := range sortedUnits(states) {
 		member := levels.Member{Unit: unit, Outcome: levels.OutcomeFailed}

@@ -81,16 +81,17 @@ func (s *session) addMemberStates(ctx context.Context, found map[string]*state, 
 }
 
 // addFormerStates adds the former members. Closed connections of sockets and transient units are dropped, or they would fill the list.
+// So are removed addresses, which cannot start again: systemd would load each of them for every property that is read.
 func (s *session) addFormerStates(ctx context.Context, found map[string]*state, former []string) error {
 	former = slices.DeleteFunc(slices.Clone(former), func(name string) bool { return found[name] != nil || !mayKill(name) })
-	states, err := s.readSome(ctx, former, func(string) []string { return []string{"ActiveState", "LoadState"} })
+	states, err := s.readSummaries(ctx, former)
 	if err != nil {
 		return err
 	}
 	former = slices.DeleteFunc(former, func(name string) bool {
 		isConnection, _ := path.Match("*@[0-9]*-*.service", name)
 
-		return states[name].inactive() && (isConnection || states[name].loadState == "not-found")
+		return states[name].inactive() && (isConnection || addressunit.Is(name) || states[name].loadState == "not-found")
 	})
 
 	return s.addMemberStates(ctx, found, former[:min(len(former), max(maxMasterMembers-len(found), 0))])

@@ -61,7 +61,7 @@ func runPaced(t *testing.T, count int, prepare func(int, *node)) []*pacedNode {
 		for i := range nodes {
 			n := &pacedNode{node: &node{t: t, time: ms(1), record: lease.Record{Held: true, Until: lease.Forever, KillAt: lease.Forever}}, begin: begin}
 			shared, closeBudget := openBudget(path)
-			defer closeBudget() //nolint:gocritic,revive // after all have ended
+			defer closeBudget() //nolint:gocritic // after all have ended
 			n.pacer, nodes[i] = &pacer{budget: shared, rate: addressunit.DefaultARPRate, now: n.now}, n
 			prepare(i, n.node)
 			all.Go(func() { n.err = (&holder{host: n, role: "master"}).run(ctx) })

@@ -26,7 +26,8 @@ const (
 	// DefaultARPRate leaves room for the kernel's own packets below the 15 at which a switch with ARP inspection disables the port.
 	DefaultARPRate = 12
 	// MinARPRate and MaxARPRate bound limits.arp_rate.
-	MinARPRate, MaxARPRate = 4, 1000
+	MinARPRate = 4
+	MaxARPRate = 1000
 	// ExitInUse is the exit status of "cssc-address --probe" for an address that a machine has.
 	ExitInUse = 3
 

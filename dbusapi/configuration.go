@@ -123,7 +123,7 @@ const applyOverhead = 512
 func applyArguments(request levels.ApplyRequest) ([]any, error) {
 	var packed bytes.Buffer
 	writer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid
-	_, _ = writer.Write(request.File) // a buffer returns no errors
+	_, _ = writer.Write(request.File)                               // a buffer returns no errors
 	_ = writer.Close()
 	if size, limit := packed.Len(), MaxCall-applyOverhead-len(request.Reason); size > limit {
 		return nil, fmt.Errorf("apply: %w: the file has %d bytes when compressed, limit %d; "+

@@ -189,7 +189,7 @@ func TestOtherObjectsOnlyShow(t *testing.T) {
 }
 
 // withRuleFor returns a bus whose polkit allows only the action register for one component.
-func withRuleFor(t *testing.T, component string) (*testBus, *runningServer, *fakePolkit) {
+func withRuleFor(t *testing.T, component string) (*testBus, *runningServer) {
 	t.Helper()
 	bus, server := unprivileged(t)
 	polkit := startPolkit(t, bus, func(action string, _ uint32) (bool, bool) { return action == polkitActions+"register", false })
@@ -197,11 +197,11 @@ func withRuleFor(t *testing.T, component string) (*testBus, *runningServer, *fak
 	defer polkit.mu.Unlock()
 	polkit.component = component
 
-	return bus, server, polkit
+	return bus, server
 }
 
 func TestRuleForOneComponentProtectsTheOthers(t *testing.T) {
-	bus, server, _ := withRuleFor(t, "naming")
+	bus, server := withRuleFor(t, "naming")
 	client, calls, ctx := bus.client(t), make(chan receivedCall, 1), testContext(t)
 	var called list[string]
 	server.agent.setHook(func(call string, _ any) { called.add(call) })
@@ -229,7 +229,7 @@ func TestRuleForOneComponentProtectsTheOthers(t *testing.T) {
 
 // TestRegistrantAnswersAfterRestartOfAgent has a registration that the running server has not authorized.
 func TestRegistrantAnswersAfterRestartOfAgent(t *testing.T) {
-	bus, server, _ := withRuleFor(t, "naming")
+	bus, server := withRuleFor(t, "naming")
 	conn := bus.Connect(t)
 	registration := levels.Registration{Component: "naming", Client: levels.ClientID(conn.Names()[0])}
 	if _, err := server.agent.Register(testContext(t), registration); err != nil {

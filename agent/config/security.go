@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -68,7 +67,8 @@ func (r *reader) security(t *table) {
 // keepUnlistedRequests gives a list that an earlier release could have read its former meaning, unless it is empty.
 func (r *reader) keepUnlistedRequests() {
 	security := &r.config.Security
-	if r.config.Levels.Compat.Has(levels.CompatUnlistedRequests) && !slices.Contains(slices.Collect(maps.Values(security.RemoteRequests)), true) {
+	namesAny := slices.ContainsFunc(remoteRequests(), func(name string) bool { return security.RemoteRequests[name] })
+	if r.config.Levels.Compat.Has(levels.CompatUnlistedRequests) && !namesAny {
 		security.RemoteRequests = nil
 	}
 }

@@ -43,6 +43,8 @@ func readHost(ctx context.Context, members []levels.MemberView, address string) 
 		Standalone: exists(filepath.Join(stateDir, "standalone")), StandaloneBoot: isStandaloneBoot(runDir),
 		MTU: mtuOf(address),
 	}
+	_, listErr := os.ReadDir(stateDir)
+	host.IsStateHidden = os.IsPermission(listErr)
 	host.Damaged, _ = filepath.Glob(filepath.Join(stateDir, "*.damaged-*"))
 	host.Targets = doctor.Fact[bool]{Value: exists("/run/systemd/generator/cssc-ready.target")}
 	enforce, _ := os.ReadFile("/sys/fs/selinux/enforce")

@@ -342,6 +342,7 @@ func faultCases() []faultCase {
 		{"no inodes", func(f *Facts) { f.Host.StateSpace.Value.FreeInodes = 3 }, []string{"state fail /var/lib/cssc is full"}},
 		{"nearly full", func(f *Facts) { f.Host.StateSpace.Value.FreeBytes = 32 << 20 }, []string{"state warn /var/lib/cssc is nearly full: 32 MiB"}},
 		{"damaged", func(f *Facts) { f.Host.Damaged = []string{"/var/lib/cssc/vote.damaged-1"} }, []string{"state warn a damaged state file was set aside: /var/lib/cssc/vote.damaged-1"}},
+		{"hidden state", func(f *Facts) { f.Host.IsStateHidden = true }, []string{"state skip damaged state files"}},
 		{"volatile journal", func(f *Facts) { f.Host.PersistentJournal.Value = false }, []string{"journal warn the journal is not persistent"}},
 		{"small packets", func(f *Facts) { f.Host.MTU.Value = 1280 }, []string{"network warn MTU 1280"}},
 		{"no systemd", func(f *Facts) { f.Host.MarkUnknown("no bus"); f.Host.Enabled = nil }, []string{

@@ -134,6 +134,8 @@ type Host struct {
 	// boot exists, StandaloneBoot that this boot is one.
 	Damaged                    []string
 	Standalone, StandaloneBoot bool
+	// IsStateHidden means that this user cannot list the state files.
+	IsStateHidden bool
 	// MTU is that of the network interface with this node's address, in bytes.
 	MTU Fact[int]
 }

@@ -170,7 +170,10 @@ func state(f Facts) []Result {
 		}
 	}
 	if len(results) == 0 {
-		return []Result{pass("%d MiB are free in /var/lib/cssc", f.Host.StateSpace.Value.FreeBytes/mib)}
+		results = []Result{pass("%d MiB are free in /var/lib/cssc", f.Host.StateSpace.Value.FreeBytes/mib)}
+	}
+	if f.Host.IsStateHidden {
+		results = append(results, skip("damaged state files", "only root can list /var/lib/cssc"))
 	}
 
 	return results

@@ -178,9 +178,9 @@ func (a *Agent) runOrders(ctx context.Context, request checkwire.Request, observ
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", checkwire.Service, err)
 	}
+	noVerdict := fmt.Sprintf("no verdict within %s", limit.Round(time.Second))
 	for _, order := range request.Orders {
-		checks = append(checks,
-			levels.CheckView{Name: order.Check.Name, State: levels.CheckUnknown, Output: fmt.Sprintf("no verdict within %s", limit.Round(time.Second))})
+		checks = append(checks, levels.CheckView{Name: order.Check.Name, State: levels.CheckUnknown, Output: noVerdict})
 	}
 	isOpen := func(check levels.CheckView) bool { return check.State == levels.CheckUnknown }
 	session := checkerSession{observe: func(results []checkwire.Result, _ error) {

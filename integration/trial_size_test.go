@@ -4,6 +4,8 @@ package integration_test
 
 import (
 	"fmt"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -33,7 +35,8 @@ func TestTrialLargeApply(t *testing.T) {
 	run := func(command string, running *lab.Node, parts ...string) {
 		t.Helper()
 		begin := time.Now()
-		s.require(roles.vice, command+" >/srv/out 2>&1; status=$?; grep -v 'job@\\|^ *check\\.' /srv/out | tail -n 12 | cut -c -300; exit $status", 0, parts...)
+		const briefly = " >/srv/out 2>&1; status=$?; grep -v '^ *job@' /srv/out | tail -n 12 | cut -c -300; exit $status"
+		s.require(roles.vice, command+briefly, 0, parts...)
 		t.Logf("%s took %s", command, time.Since(begin).Round(time.Second))
 		for _, node := range s.Members() {
 			got, want := strings.Count(node.Run(t, "systemctl", "list-units", "--state=running", "job@*"), " running "), 0
@@ -49,4 +52,41 @@ func TestTrialLargeApply(t *testing.T) {
 	s.require(roles.vice, "cssc status "+roles.master.Name+" >/dev/null && cssc reload", 0)
 	run("cssc switchover --yes", roles.vice)
 	run("cssc apply --yes /srv/small.toml", nil)
+}
+
+// TestTrialApplyBesideThirdRelease loads a file with CRLF in a command by hand, on two upgraded nodes and one of version 0.3. It
+// applies the same file, and then adds and removes 100 services.
+func TestTrialApplyBesideThirdRelease(t *testing.T) {
+	released, err := lab.CommitTree(lab.ThirdRelease)
+	if err != nil {
+		t.Fatal(err)
+	}
+	compat, err := os.ReadFile("../contrib/dist/compat/0.3.toml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := serviceCluster{newStoppedCluster(t, lab.ClusterConfig{Size: 3}, 20*time.Second)}
+	text := s.Text() + "[[check]]\nname = 'dirs'\ntimeout = '10s'\ninterval = '10s'\ncommand = '''\ntest -d /etc # a\ntest -d /run'''\n"
+	upgraded, old := s.Members()[0], s.Members()[2]
+	old.InstallFrom(t, released)
+	for _, node := range s.Members() {
+		node.WriteFile(t, "/etc/systemd/system/job@.service", sleepingDaemon)
+		node.WriteFile(t, "/etc/cssc/compat.toml", string(compat))
+		node.WriteFile(t, "/etc/cssc/cssc.toml", strings.ReplaceAll(text, "\n", "\r\n"))
+	}
+	s.Boot(t)
+	roles := s.waitRoles()
+	s.waitVotes(roles.master)
+	hash := func(node *lab.Node) string {
+		return regexp.MustCompile(`"config_hash": *"\w+"`).FindString(node.Run(t, "cssc", "status", "--json"))
+	}
+	if hash(upgraded) == "" || hash(upgraded) != hash(old) {
+		t.Errorf("the upgraded node has %s, the other one %s", hash(upgraded), hash(old))
+	}
+	s.require(upgraded, "cssc apply --yes /etc/cssc/cssc.toml", 0, "no changes")
+	s.require(upgraded, `cp /etc/cssc/cssc.toml /srv/small.toml; `+
+		`{ cat /srv/small.toml; printf '[[service]]\nunit = "job@%d"\n' $(seq 100); } | cssc apply --yes - >/dev/null`, 0)
+	s.requireRunning("job@100.service", roles.master)
+	s.require(upgraded, "cssc apply --yes /srv/small.toml >/dev/null", 0)
+	s.requireRunning("job@100.service")
 }

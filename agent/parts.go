@@ -133,10 +133,7 @@ func (l *loop) connectParts() {
 		common: c, election: &l.election, role: &l.role, gossip: &l.gossip, shutdown: &l.shutdown, leftovers: &l.leftovers,
 		restart: &l.restart, units: &l.units,
 	}
-	l.adoption = adoptionPart{common: c, election: &l.election, agreed: &l.agreed, files: &l.files, gossip: &l.gossip}
-	l.admission = admissionPart{common: c, election: &l.election, gossip: &l.gossip}
-	l.catchUp = catchUpPart{common: c, election: &l.election, agreed: &l.agreed, files: &l.files, gossip: &l.gossip}
-	l.merge = mergePart{common: c, election: &l.election}
+	l.connectMembershipParts()
 	l.rollout = rolloutPart{common: c, units: &l.units, files: &l.files, memberSync: &l.memberSync}
 	l.strays = strayPart{common: c, role: &l.role, units: &l.units, roleFiles: &l.roleFiles, leftovers: &l.leftovers}
 	l.probes = probePart{
@@ -154,6 +151,15 @@ func (l *loop) connectParts() {
 	l.nodeWatch = nodeWatchPart{common: c, startup: &l.startup, health: &l.health, gossip: &l.gossip}
 	l.units.manage()
 	l.timers = timers.New(c.ports.Timer, c.ports.Clock, l.timerTable())
+}
+
+// connectMembershipParts connects the parts that bring a node and its configuration into the cluster.
+func (l *loop) connectMembershipParts() {
+	c := l.common
+	l.adoption = adoptionPart{common: c, election: &l.election, agreed: &l.agreed, files: &l.files, gossip: &l.gossip}
+	l.admission = admissionPart{common: c, election: &l.election, gossip: &l.gossip}
+	l.catchUp = catchUpPart{common: c, election: &l.election, agreed: &l.agreed, files: &l.files, gossip: &l.gossip}
+	l.merge = mergePart{common: c, election: &l.election}
 }
 
 // common is what the loop and all of its parts use. Only the loop assigns its fields and steps the machine.

@@ -10,8 +10,9 @@
 //
 // # Guarantees
 //
-//   - After a [Report] with a [State.ResetTime] T for a term, the device is fed only after an [Observation] of a valid lease, or of a role of
-//     which nothing runs. Opening the device and setting its timeout count as feeding. T stays the same until the term is released.
+//   - After a [Report] with a [State.ResetTime] T for a term, the device is fed only after an [Observation] of a valid lease, or
+//     of a role of which nothing runs. Opening the device and setting its timeout count as feeding. T stays the same until the term
+//     is released.
 //   - That holds if the guard is killed at any instruction, because the [State] is saved around each change of the device.
 //   - A device that cannot be stopped is always fed while it is not armed.
 //

@@ -25,7 +25,8 @@ type addressUpgrade struct {
 //
 // Goal: the drop-ins of each release work after the upgrade, and the way back interrupts no address.
 // Method: each address has another drop-in. The cluster is upgraded, and switches over twice, so that both versions of systemd
-// start the units. Then it goes back while the kernel's notifications are recorded, switches over, and its master is cut off.
+// start the units. Then it goes back while the kernel's notifications are recorded, and switches over. All that is
+// repeated with the other master, which is cut off at the end.
 func TestTrialAddressesSurviveUpgradeAndDowngrade(t *testing.T) {
 	const hooks = "ExecStartPre=/bin/true\nExecStartPost=/bin/touch /run/hook-%i"
 	for release, dropIns := range map[string][]string{
@@ -67,19 +68,25 @@ func checkAddressUpgrade(t *testing.T, release string, dropIns []string) {
 		node.WriteFile(t, addressUnitFolder+"-early.service.d/override.conf", "[Service]\nRestart=always\n")
 	}
 	u.Boot(t)
-	u.installOnAll(released, current, nil)
-	for range 2 {
-		u.switchOver()
-	}
-	u.waitStable().master.Run(t, "sh", "-ec", "test -e /run/hook-"+u.addresses[1]+"; systemctl is-active cssc-address-early.service")
-	u.installOnAll(current, released, func(node *lab.Node) {
-		if release == lab.SecondRelease {
-			node.Run(t, "cssc-agent", "downgrade")
+	for _, moveMaster := range []func(){u.switchOver, u.cutMasterOff} {
+		u.installOnAll(released, current, nil)
+		for range 2 {
+			u.switchOver()
 		}
-	})
-	u.switchOver()
+		u.waitStable().master.Run(t, "sh", "-ec", "rm /run/hook-"+u.addresses[1]+"; systemctl is-active cssc-address-early.service")
+		u.installOnAll(current, released, func(node *lab.Node) {
+			if release == lab.SecondRelease {
+				node.Run(t, "cssc-agent", "downgrade")
+			}
+		})
+		moveMaster()
+	}
+}
+
+func (u *addressUpgrade) cutMasterOff() {
+	u.t.Helper()
 	before := u.waitStable()
-	u.Isolate(t, before.master)
+	u.Isolate(u.t, before.master)
 	u.awaitAddressesOn(u.waitTakeover(before, u.without(before.master)).master)
 	u.heal()
 }

@@ -48,8 +48,10 @@ func TestUpgradeFromAReleaseChangesNothing(t *testing.T) {
 			t.Logf("with both versions:\n%s", strings.Join(before, "\n"))
 			c.requireNewSettingRefused()
 			c.installEverywhere(release)
-			c.switchover(c.waitStable().vice)
-			c.waitServedBy(c.waitStable().master)
+			roles, _ := c.settle()
+			if got := c.switchover(roles.vice); got != "exit status 0, moved: true" {
+				t.Errorf("switchover after the way back: %s", got)
+			}
 		})
 	}
 }
@@ -83,10 +85,13 @@ func newReleasedCluster(t *testing.T, release string) *releasedCluster {
 
 		return nil
 	})
-	if release == lab.ThirdRelease { // which hands over for it
-		first = clusterRoles{master: first.vice, vice: c.spares(first)[0]}
-	}
-	c.waitBalancer(first)
+	lab.Eventually(t, settleLimit, "the handover of 0.3 for that unit", func() error {
+		if roles, _ := c.settle(); release == lab.ThirdRelease && roles.master == first.master {
+			return errors.New("the master is the same")
+		}
+
+		return nil
+	})
 
 	return c
 }
@@ -130,29 +135,30 @@ func (c *releasedCluster) servers() map[string]serverState {
 	return servers
 }
 
-// waitBalancer waits until the balancer uses the master, the vice, and every node whose unit of init runs.
-func (c *releasedCluster) waitBalancer(roles clusterRoles) (servers map[string]serverState) {
+// settle waits until the nodes agree on their roles, and the balancer uses the master, the vice, and every node whose unit of init runs.
+func (c *releasedCluster) settle() (roles clusterRoles, servers map[string]serverState) {
 	c.t.Helper()
-	want := map[string]bool{}
-	for _, node := range c.Members() {
-		want["master/"+node.Name], want["vice/"+node.Name] = node == roles.master, node == roles.vice
-		want["ready/"+node.Name] = (&testNode{node, c.t}).active("side.service")
-	}
 	lab.Eventually(c.t, settleLimit, "the balancer to follow", func() error {
-		if servers = c.servers(); !maps.EqualFunc(servers, want, func(got serverState, isUp bool) bool { return got.isUp == isUp }) {
+		roles, servers = c.waitStable(), c.servers()
+		want := map[string]bool{}
+		for _, node := range c.Members() {
+			want["master/"+node.Name], want["vice/"+node.Name] = node == roles.master, node == roles.vice
+			want["ready/"+node.Name] = (&testNode{node, c.t}).active("side.service")
+		}
+		if !maps.EqualFunc(servers, want, func(got serverState, isUp bool) bool { return got.isUp == isUp }) {
 			return fmt.Errorf("got %v, want up: %v", servers, want)
 		}
 
 		return nil
 	})
 
-	return servers
+	return roles, servers
 }
 
 // exercise switches over with a failing ExecStop=, then without, and back. It returns what an operator and the balancer see.
 func (c *releasedCluster) exercise() (seen []string) {
 	c.t.Helper()
-	first := c.waitStable()
+	first, _ := c.settle()
 	sh(c.t, first.master, "touch /run/untidy")
 	seen = append(seen, "with a failing ExecStop=: "+c.switchover(first.vice))
 	sh(c.t, first.master, "rm /run/untidy")
@@ -175,16 +181,14 @@ func (c *releasedCluster) exercise() (seen []string) {
 
 func (c *releasedCluster) switchover(to *lab.Node) string {
 	c.t.Helper()
-	from := c.waitStable()
-	before := c.waitBalancer(from)
+	from, before := c.settle()
 	c.fault("switchover")
 	output, code, err := from.master.Exec("cssc", "switchover", "--yes", "--to", to.Name)
 	if err != nil {
 		c.t.Fatalf("switchover: %v\n%s", err, output)
 	}
-	roles := c.waitStable()
+	roles, after := c.settle()
 	c.waitServedBy(roles.master)
-	after := c.waitBalancer(roles)
 	for name := range after {
 		if c.release == lab.SecondRelease && strings.HasPrefix(name, "ready/") && after[name] != before[name] {
 			c.t.Errorf("the switchover has changed %s from %+v to %+v", name, before[name], after[name])
@@ -198,10 +202,10 @@ func (c *releasedCluster) switchover(to *lab.Node) string {
 func (c *releasedCluster) installEverywhere(version string) {
 	t := c.t
 	t.Helper()
-	roles, recorders := c.waitStable(), c.recorderProcesses()
+	roles, before := c.settle()
+	recorders := c.recorderProcesses()
 	address := (&testNode{roles.master, t}).monitorAddress(sharedAddress)
 	for _, node := range c.masterFirst(roles) {
-		before := c.waitBalancer(roles)
 		c.fault("%s gets version %s", node.Name, version)
 		if version == lab.SecondRelease {
 			node.Run(t, "cssc-agent", "downgrade")
@@ -210,11 +214,13 @@ func (c *releasedCluster) installEverywhere(version string) {
 		(&testNode{node, t}).waitVersion(lab.PackageVersion(version))
 		address.requireKept("after " + node.Name + " got version " + version)
 		c.waitServedBy(roles.master)
-		for name, state := range c.waitBalancer(roles) {
+		_, after := c.settle()
+		for name, state := range after {
 			if !strings.HasSuffix(name, "/"+node.Name) && state != before[name] {
 				t.Errorf("version %s on %s has changed %s from %+v to %+v", version, node.Name, name, before[name], state)
 			}
 		}
+		before = after
 	}
 	c.requireUnchanged(roles, recorders)
 	sh(t, roles.master, "pkill -x ip; rm "+monitorFile)

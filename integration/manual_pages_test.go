@@ -89,15 +89,15 @@ func TestManualsReferToPagesThatExist(t *testing.T) {
 // the journal.
 func TestManualsNameTheEnvironment(t *testing.T) {
 	t.Parallel()
-	used := regexp.MustCompile(`(?i:getenv|LookupEnv)\("([A-Z_]+)"\)|"(CSSC_[A-Z]+)="`)
+	used := regexp.MustCompile(`(?i:getenv|LookupEnv)\("([A-Z_]+)"\)|"(CSSC_[A-Z]+)="|Variable = "(CSSC_[A-Z_]+)"`)
 	known := map[string]bool{}
-	for _, dir := range []string{"agent", "cmd", "dbusapi", "levels", "serfcmm", "units"} {
+	for _, dir := range []string{"agent", "cmd", "dbusapi", "internal/addressunit", "levels", "serfcmm", "units"} {
 		walk(t, filepath.Join(top, dir), func(path string) {
 			if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return
 			}
 			for _, match := range used.FindAllStringSubmatch(readFile(t, path), -1) {
-				known[match[1]+match[2]] = true
+				known[match[1]+match[2]+match[3]] = true
 			}
 		})
 	}

@@ -25,8 +25,9 @@ const (
 	RateVariable = "CSSC_ARP_RATE"
 	// DefaultARPRate leaves room for the kernel's own packets below the 15 at which a switch with ARP inspection disables the port.
 	DefaultARPRate = 12
-	// MinARPRate and MaxARPRate bound limits.arp_rate.
+	// MinARPRate is the lowest value of limits.arp_rate.
 	MinARPRate = 4
+	// MaxARPRate is the highest one.
 	MaxARPRate = 1000
 	// ExitInUse is the exit status of "cssc-address --probe" for an address that a machine has.
 	ExitInUse = 3

@@ -48,6 +48,7 @@ func (l *loop) startElection(c config.Config, vote *election.State) error {
 	l.election.start(options)
 	l.role.awaitMaster(c.Mastership.Lease * 3 / 2)
 	l.gossip.serve()
+	l.election.sendProgress(progressOf(l.view)) // or the first renewal of a restarted master would say that it is not ready
 	_ = l.stepElection(election.Ticked{})
 
 	return nil

@@ -132,6 +132,8 @@ func compatValues() map[string]string {
 		"compat.lenient_status_check":    `|true`,
 		"compat.allow_unlisted_requests": `|true`,
 		"compat.refuse_repeated_join":    `|true`,
+		"compat.convert_numbers":         `|true`,
+		"compat.hash_line_ends":          `|true`,
 		"compat.keep_connections":        `|true`,
 		"compat.no_nonlocal_bind":        `|true`,
 		"compat.unlimited_arp":           `|true`,

@@ -31,12 +31,11 @@ func TestReleasesRefuseWhatTheCheckNames(t *testing.T) {
 		}
 	}
 	for commit, release := range map[string]downgrade.Release{lab.SecondRelease: downgrade.V02, lab.ThirdRelease: downgrade.V03} {
-		debs, err := lab.Packages(lab.Deb, commit)
+		tree, err := lab.CommitTree(commit)
 		if err != nil {
 			t.Fatal(err)
 		}
-		tree, dir, tried := t.TempDir(), t.TempDir(), 0
-		run(t, "sh", "-ec", `dpkg-deb -x "$1"/cssc_*.deb "$2"`, "-", debs, tree)
+		dir, tried := t.TempDir(), 0
 		for text := range texts {
 			if _, err := config.Check(dir, text); err != nil {
 				continue // the value needs another one

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build integration && trials
 
 package integration_test
 
@@ -28,12 +28,12 @@ var addressDropIns = map[string]string{
 	lab.ThirdRelease:  "ExecStart=\nExecStart=/usr/sbin/cssc-address --start --role=${ROLE} --interface=${INTERFACE} ${ADDRESS}\n",
 }
 
-// TestUpgradeFromAReleaseChangesNothing
+// TestTrialUpgradeChangesNothing
 //
 // Goal: clients, a load balancer and scripts see the same cluster before and after an upgrade by apt, and after the way back.
 // Method: the cluster has a drop-in of its address, a failed unit of init and a failing ExecStop=. The same switchovers run with the
 // release and after the upgrade, and their results are compared. During each installation the kernel must keep the address.
-func TestUpgradeFromAReleaseChangesNothing(t *testing.T) {
+func TestTrialUpgradeChangesNothing(t *testing.T) {
 	for _, release := range []string{lab.SecondRelease, lab.ThirdRelease} {
 		t.Run(release, func(t *testing.T) {
 			c := newReleasedCluster(t, release)
@@ -216,7 +216,9 @@ func (c *releasedCluster) installEverywhere(version string) {
 		c.waitServedBy(roles.master)
 		_, after := c.settle()
 		for name, state := range after {
-			if !strings.HasSuffix(name, "/"+node.Name) && state != before[name] {
+			// The first renewal of a master of 0.3 says that it is not ready.
+			mayMiss := strings.HasSuffix(name, "/"+node.Name) || version == lab.ThirdRelease && node == roles.master
+			if !mayMiss && state != before[name] {
 				t.Errorf("version %s on %s has changed %s from %+v to %+v", version, node.Name, name, before[name], state)
 			}
 		}

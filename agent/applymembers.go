@@ -117,7 +117,7 @@ func (r *applyRun) checkMember(ctx context.Context, node levels.NodeID) (checkRe
 		err = fmt.Errorf("%w: %s runs an older release, which cannot take the file: upgrade it first, "+
 			"or copy the file to every node and run there: cssc reload", levels.ErrRefused, node)
 	case err == nil && len(differing) > 0:
-		err = fmt.Errorf("%w: %s would have another %s: make /etc/cssc/conf.d the same there",
+		err = fmt.Errorf("%w: %s would have another %s: make conf.d and compat.toml in /etc/cssc the same there",
 			levels.ErrRefused, node, strings.Join(differing, ", "))
 	}
 

@@ -179,6 +179,9 @@ func (p *fencePart) finish(attempt *fenceAttempt, outcome levels.FenceOutcome, e
 		_, isLeftOff := p.log.Restorable(p.config.Load(), record.Target)
 		p.log.SetLeftOff(record.Target, isLeftOff)
 	}
+	if outcome == levels.FenceConfirmed && record.Action == levels.FenceActionOn {
+		p.log.SetLeftOff(record.Target, false)
+	}
 	if attempt.done != nil {
 		attempt.done(err)
 	}

@@ -165,8 +165,6 @@ func (p *fencePart) serve(request levels.FenceRequest, nodes []levels.NodeView) 
 	case err != nil, request.DryRun:
 		return 0, err
 	case request.Action == levels.FenceActionOn:
-		p.log.SetLeftOff(request.Node, false)
-
 		return p.powerOn(request.Node, p.log.Methods(p.config.Load(), request.Node), cause), nil
 	default:
 		test := func(ctx context.Context, driver fence.Driver) error { return p.agent.testWiring(ctx, driver, methods) }

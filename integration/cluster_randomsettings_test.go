@@ -136,6 +136,7 @@ func compatValues() map[string]string {
 		"compat.hash_line_ends":          `|true`,
 		"compat.keep_connections":        `|true`,
 		"compat.no_nonlocal_bind":        `|true`,
+		"compat.keep_fence_timeouts":     `|true`,
 		"compat.unlimited_arp":           `|true`,
 	}
 }

@@ -16,6 +16,7 @@ const (
 	CompatSkipProbes         CompatKey = "skip_probes"
 	CompatLocalEndpoints     CompatKey = "local_endpoints"
 	CompatLenientStatusCheck CompatKey = "lenient_status_check"
+	CompatKeepFenceTimeouts  CompatKey = "keep_fence_timeouts"
 	CompatRefuseRepeatedJoin CompatKey = "refuse_repeated_join"
 	CompatUnlistedRequests   CompatKey = "allow_unlisted_requests"
 	CompatKeepConnections    CompatKey = "keep_connections"

@@ -23,6 +23,7 @@ func compatKeys() levels.Compat {
 		levels.CompatLocalEndpoints,
 		levels.CompatLenientStatusCheck,
 		levels.CompatRefuseRepeatedJoin,
+		levels.CompatKeepFenceTimeouts,
 		levels.CompatUnlistedRequests,
 		levels.CompatKeepConnections,
 		levels.CompatNoNonlocalBind,
@@ -52,8 +53,11 @@ func (r *reader) unsetCompat(unset ...levels.CompatKey) {
 	}
 }
 
-// checkCompat removes the keys that would break the promise of require_stopped.
+// checkCompat passes a key on to the fence devices, and removes the keys that would break the promise of require_stopped.
 func (r *reader) checkCompat() {
+	for i := range r.config.Fences {
+		r.config.Fences[i].KeepsAgentLimits = r.config.Levels.Compat.Has(levels.CompatKeepFenceTimeouts)
+	}
 	if r.config.Mastership.RequireStopped {
 		r.unsetCompat(levels.CompatIgnoreFailedStops, levels.CompatLeaveProcesses, levels.CompatSkipProbes)
 	}

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"sync"
 	"syscall"
+
+	"github.com/cssc-ha/cssc/internal/textfile"
 )
 
 // maxAuthorityFile bounds the bytes that are read of a file with certificates.
@@ -55,7 +57,7 @@ func fileAuthorities(path string) (*x509.CertPool, error) {
 		return nil, fmt.Errorf("ca_file: %w", err)
 	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(text) {
+	if decoded, _ := textfile.Editable(text); !pool.AppendCertsFromPEM([]byte(decoded)) { // comments may have any encoding
 		return nil, fmt.Errorf("ca_file %s contains no certificate in PEM format", path)
 	}
 

@@ -11,6 +11,4 @@ export const format = (text, ...args) => text.replace(/\$(\d)/g, (_match, index)
 
 // quote returns the words as a shell reads them back. It follows the package internal/shell.
 export const quote = (...words) =>
-	words
-		.map((word) => (/^(?!=)[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
-		.join(" ");
+	words.map((word) => (/^(?!=)[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");

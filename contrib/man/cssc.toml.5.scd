@@ -654,6 +654,9 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 *allow_unlisted_requests*
 	A *remote_operations* that is not empty, and names none of pause, keys, fence and failover, allows all four. Set after 0.1, 0.2 and 0.3.
 
+*keep_fence_timeouts*
+	Fence agents keep their own time limits of 3 to 20 s. Set after 0.3.
+
 *refuse_repeated_join*
 	*cssc join* on a member exits with status 4. Set after 0.2.
 
@@ -671,7 +674,7 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 
 *hash_line_ends*
 	Windows line ends inside a string count when nodes compare their settings, so that nodes of both releases agree. The value has
-	"\\n" all the same. Set after 0.2 and 0.3.
+	"\\n" all the same. With such a string, all nodes need the same value of this key. Set after 0.2 and 0.3.
 
 # [local]
 

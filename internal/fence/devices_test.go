@@ -196,6 +196,9 @@ PATH=$PWD:$PATH PS1='[EXPECT]# ' exec dash -i
 	if _, output := m.expect(scripted, levels.FenceActionStatus, levels.FenceOn, "on"); !strings.Contains(output, "Sent: [left out]") {
 		t.Errorf("the log lacks the login:\n%s", output)
 	}
+
+	m.write("virsh", "#!/bin/sh\necho 'sudo: a password is required'\n")
+	m.expect(m.entry("fence_virsh", ssh+`, plug = "n2"`), levels.FenceActionOff, levels.FenceFailed, "on")
 }
 
 func TestRealAgentOfIPMI(t *testing.T) {

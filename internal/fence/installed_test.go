@@ -126,7 +126,7 @@ func checkSource(t *testing.T, path string, agent metadata) {
 		t.Error("it counts as hardware, but knows suspended or virtual machines")
 	}
 	givesUpAtZero := regexp.MustCompile(`conn\.expect\(.*-timeout`).Match(source)
-	if _, got := agent.options(config.Fence{Agent: path}, nil)["disable_timeout"]; got != (agent.isStandard() && !givesUpAtZero) {
+	if _, got := agent.options(config.Fence{Agent: path}, nil)["disable_timeout"]; got != (agent.isStandard() && !givesUpAtZero && !agent.retries(nil)) {
 		t.Errorf("it gets disable_timeout: %t; it passes a timeout of 0 to pexpect: %t", got, givesUpAtZero)
 	}
 }

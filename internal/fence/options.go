@@ -31,11 +31,19 @@ func (m metadata) options(device config.Fence, secrets map[string]string) map[st
 		return m.isOffByDefault(name) && isFalse(value) || m.isStandard() && name == "quiet"
 	})
 	ownLimits := []string{"disable_timeout", "login_timeout", "power_timeout", "shell_timeout"}
-	if m.isStandard() && !takesZeroAsTimeout(device.Agent) && !slices.ContainsFunc(ownLimits, isGiven) {
+	needsLimits := device.KeepsAgentLimits || takesZeroAsTimeout(device.Agent) || m.retries(options)
+	if m.isStandard() && !needsLimits && !slices.ContainsFunc(ownLimits, isGiven) {
 		options["disable_timeout"] = "1"
 	}
 
 	return options
+}
+
+// retries reports whether the agent repeats a power-on. Without its own limit, it would wait for the first one for ever.
+func (m metadata) retries(options map[string]string) bool {
+	attempts, _ := strconv.Atoi(strings.TrimSpace(m.effective(options, "retry_on")))
+
+	return attempts > 1
 }
 
 // optionText returns an option as written, except that an agent that computes with it gets 2 for 2.0.

@@ -79,7 +79,7 @@ func Run(ctx context.Context, request Request, log io.Writer) Result {
 	case err != nil:
 		return Failure(err)
 	case exit.status == 0 && request.Action == levels.FenceActionOff:
-		return Result{State: levels.FenceOff, Effect: effectOf(ctx, device.Agent, exit.stdout, wasOn)}
+		return agent.offResult(ctx, device.Agent, options, effectOf(ctx, device.Agent, exit.stdout, wasOn))
 	case exit.status == exitOff && action == "status":
 		return Result{State: levels.FenceOff}
 	case exit.status == 0:

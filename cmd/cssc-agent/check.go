@@ -28,7 +28,9 @@ func check(ctx context.Context, s settings, _ io.Writer) error {
 	}
 	found := slices.Concat(older.Settings(s.configDir, s.release), older.State(&state, s.release), older.Registrations(callbacks, s.release))
 	if isSystemAgent(s) {
-		found = append(found, older.Units("/etc/systemd/system", s.release)...)
+		for _, dir := range []string{"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system"} {
+			found = append(found, older.Units(dir, s.release)...)
+		}
 	}
 	if len(found) == 0 {
 		return nil

@@ -50,6 +50,15 @@ func TestSettingsNameFileAndLine(t *testing.T) {
 	requireFindings(t, dir, Settings(directory(t, map[string]string{"cssc.toml": "["}), V03), "the configuration is not valid")
 }
 
+func TestWindowsLineEndsInAString(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{"cssc.toml": "[[check]]\r\nname = \"a\"\r\ncommand = \"\"\"\r\ntrue\r\ntrue\"\"\"\r\n"}
+	dir := directory(t, files)
+	requireFindings(t, dir, Settings(dir, V03), "cssc.toml: a string has Windows line ends")
+	files["compat.toml"] = "[compat]\nhash_line_ends = true\n"
+	requireFindings(t, dir, Settings(directory(t, files), V03))
+}
+
 func TestUnitsThatAReleaseCannotStart(t *testing.T) {
 	t.Parallel()
 	dir := directory(t, map[string]string{
@@ -59,10 +68,15 @@ func TestUnitsThatAReleaseCannotStart(t *testing.T) {
 		"cssc-address@192.0.2.100.service.d/b.conf": "[Service]\nExecStart=\nExecStart=/usr/sbin/cssc-address --start ${ADDRESS}\n",
 		"cssc-address@192.0.2.101.service.d/c.conf": "[Service]\nExecStart=\nExecStart=/usr/sbin/cssc-address ${ADDRESS}\n",
 		"cssc-address@192.0.2.102.service.d/d.conf": "[Service]\nExecStartPre=/bin/true\n",
+		"cssc-address@192.0.2.103.service.d/e.conf": "[Service]\nType=notify\n",
+		"cssc-address@192.0.2.104.service.d/f.conf": "[Service]\nExecStart=\nExecStart=/opt/wrapper\n",
+		"cssc-address@.service":                     "[Service]\nType=oneshot\n",
 	})
-	requireFindings(t, dir, Units(dir, V02), "app.service reads", "cssc-address@192.0.2.100.service.d/b.conf is written for a oneshot")
+	requireFindings(t, dir, Units(dir, V02), "app.service reads", "cssc-address@.service is written for a oneshot",
+		"cssc-address@192.0.2.100.service.d/b.conf is written for a oneshot")
 	requireFindings(t, dir, Units(dir, V03),
-		"cssc-address@.service.d/a.conf is written for a running", "cssc-address@192.0.2.101.service.d/c.conf is written for a running")
+		"cssc-address@.service.d/a.conf is written for a running", "cssc-address@192.0.2.101.service.d/c.conf is written for a running",
+		"cssc-address@192.0.2.103.service.d/e.conf is written for a running", "cssc-address@192.0.2.104.service.d/f.conf is written for a running")
 }
 
 func TestStateAndCallbacksThatAReleaseLacks(t *testing.T) {

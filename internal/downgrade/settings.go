@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/internal/tomltext"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // addition is a table, a key or a value that a release has added.
@@ -58,6 +59,9 @@ func Settings(dir string, release Release) []string {
 		if hasOnlyCR(data) {
 			found = append(found, name+`: its lines end with "\r"; save it with "\n"`)
 		}
+		if hasCRLFInString(string(data), text) && !loaded.Levels.Compat.Has(levels.CompatHashLineEnds) {
+			found = append(found, name+`: a string has Windows line ends, so the settings would differ; save the file with "\n"`)
+		}
 		refused := refusedIn(text, release)
 		for _, offset := range slices.Sorted(maps.Keys(refused)) {
 			found = append(found, fmt.Sprintf("%s:%d: %s", name, 1+strings.Count(text[:offset], "\n"), refused[offset]))
@@ -69,6 +73,12 @@ func Settings(dir string, release Release) []string {
 	}
 
 	return found
+}
+
+func hasCRLFInString(saved, text string) bool {
+	return strings.Contains(saved, "\r\n") && slices.ContainsFunc(tomltext.Scan(text).Values, func(value tomltext.Span) bool {
+		return strings.Contains(text[value.Start:value.End], "\n")
+	})
 }
 
 func hasOnlyCR(data []byte) bool {

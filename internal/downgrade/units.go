@@ -16,7 +16,7 @@ func Units(dir string, release Release) (found []string) {
 			continue
 		}
 		text, _ := os.ReadFile(path)
-		if why := unitObstacle(strings.HasPrefix(filepath.Base(filepath.Dir(path)), "cssc-address@"), text, release); why != "" {
+		if why := unitObstacle(path, text, release); why != "" {
 			found = append(found, path+" "+why+"; change or remove it")
 		}
 	}
@@ -24,18 +24,22 @@ func Units(dir string, release Release) (found []string) {
 	return found
 }
 
-func unitObstacle(isOfAddress bool, text []byte, release Release) string {
-	has := func(line string) bool { return regexp.MustCompile(`(?m)^\s*` + line).Match(text) }
-	requests := has(`ExecStart\s*=.*\s--?start\b`)
+func unitObstacle(path string, text []byte, release Release) string {
+	has := func(line string) bool { return regexp.MustCompile(`(?m)^\s*(` + line + `)`).Match(text) }
+	isCopy := strings.HasPrefix(filepath.Base(path), "cssc-address@") && filepath.Ext(path) == ".service"
+	isDropIn := strings.HasPrefix(filepath.Base(filepath.Dir(path)), "cssc-address@")
+	needsOneshot := has(`ExecStart\s*=.*\s--?start\b|Type\s*=\s*oneshot`)
+	needsProcess := has(`ExecStart\s*=\s*$`) && !needsOneshot ||
+		has(`Type\s*=\s*(simple|exec|forking|notify|idle)|Restart\s*=\s*(always|on-success)|`+
+			`RemainAfterExit\s*=\s*(no|false|off|0)|WatchdogSec\s*=|Exec\w+\s*=.*MAINPID`)
 	switch {
 	case release.lacks(V03) && has(`EnvironmentFile\s*=.*/run/cssc/role\.env`):
 		return "reads /run/cssc/role.env, which that version does not write"
-	case !isOfAddress:
-	case release.lacks(V03) && (requests || has(`Type\s*=\s*oneshot`)):
+	case release.lacks(V03) && (isDropIn || isCopy) && needsOneshot:
 		return "is written for a oneshot service, which the unit of an address is not in that version"
-	case release == V03 && (has(`Restart\s*=\s*(always|on-success)`) || has(`ExecStart\s*=.*cssc-address\s`) && !requests):
+	case release == V03 && isDropIn && needsProcess:
 		return "is written for a running process, but the unit of an address is a oneshot service in that version"
+	default:
+		return ""
 	}
-
-	return ""
 }

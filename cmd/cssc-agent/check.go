@@ -58,7 +58,7 @@ func registrations(ctx context.Context, s settings) ([]levels.Registration, erro
 	defer cancel()
 	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: s.bus})
 	if err != nil {
-		return nil, nil //nolint:nilerr // an image has no bus
+		return nil, nil // an image has no bus
 	}
 	defer func() { _ = client.Close() }()
 	status, err := client.Status(ctx)

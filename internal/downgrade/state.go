@@ -28,7 +28,7 @@ func State(state *agreed.State, release Release) (found []string) {
 // Registrations names the callbacks with which the release's agent could not resume.
 func Registrations(all []levels.Registration, release Release) (found []string) {
 	for _, r := range all {
-		what := ""
+		var what string
 		switch sequence := r.Position.Sequence; {
 		case release.lacks(V03) && (sequence == levels.Reconnect || sequence == levels.NodeChange),
 			release.lacks(V02) && sequence == levels.MasterChange:

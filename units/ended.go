@@ -266,6 +266,7 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 	exit := stamp(properties, "ExecMainExitTimestampMonotonic")
 	stopped := exit > s.activeExit && s.inactiveExit <= s.activeExit
 	isOneshot := value[string](properties, "Type") == "oneshot"
+	isHeldAddress := addressunit.Is(unit) && (isOneshot || s.loadState == "masked") // a masked unit has lost its Type=
 	switch {
 	case s.activeState == "failed":
 		if stopped && isStopResult(result) && !s.reachedRuntimeLimit(properties) {
@@ -273,7 +274,7 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant) (lev
 		}
 
 		return levels.OutcomeFailed, firstNonEmpty(resultText(properties, s), "failed")
-	case unitType(unit) != "service" || addressunit.Is(unit) && isOneshot || stopped || exit == 0 || result != "success":
+	case unitType(unit) != "service" || isHeldAddress || stopped || exit == 0 || result != "success":
 		return levels.OutcomeDone, "stopped on request"
 	case isOneshot || len(s.triggeredBy) > 0:
 		return levels.OutcomeWaiting, ""

@@ -117,3 +117,15 @@ func TestDriverWatchesUnits(t *testing.T) {
 		t.Errorf("after the stop: got %q", got)
 	}
 }
+
+// TestMaskedAddressWasStopped checks the end after "systemctl mask --now". A restart would be skipped, and the unit no longer observed.
+func TestMaskedAddressWasStopped(t *testing.T) {
+	t.Parallel()
+	properties := map[string]dbus.Variant{
+		"Result": dbus.MakeVariant("success"), "ExecMainExitTimestampMonotonic": dbus.MakeVariant(uint64(20)),
+	}
+	masked := &state{activeState: "inactive", loadState: "masked", inactiveExit: 10, activeExit: 30}
+	if outcome, reason := classifyEnd(testAddressUnit, masked, properties); outcome != levels.OutcomeDone {
+		t.Errorf("got %v: %s, want it stopped on request", outcome, reason)
+	}
+}

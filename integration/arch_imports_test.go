@@ -2,44 +2,82 @@ package integration_test
 
 import (
 	"go/ast"
+	"path"
 	"slices"
 	"strings"
 	"testing"
 )
 
 // rule lists the packages that a package may import besides the standard library. A std that is not nil
-// restricts the standard library too.
+// restricts the standard library too. "PATH/..." stands for a package and all below it.
 type rule struct {
 	std     []string
 	imports []string
 }
 
+// features is the folder of the agent's features, which know only their host.
+const features = "agent/internal/features/"
+
+// everywhere returns the pure packages that any package may import.
+func everywhere() []string { return []string{"internal/shell", "internal/names", "internal/text"} }
+
+// matches reports whether a pattern of rules names the package.
+func matches(pattern, name string) bool {
+	root, isTree := strings.CutSuffix(pattern, "/...")
+
+	return name == root || isTree && strings.HasPrefix(name, root+"/")
+}
+
+// ruleFor returns the rule of a package, or else that of the nearest tree that has one.
+func ruleFor(folder string) (rule, bool) {
+	all := rules()
+	found, exists := all[folder]
+	for tree := folder; !exists && tree != "."; tree = path.Dir(tree) {
+		found, exists = all[tree+"/..."]
+	}
+
+	return found, exists
+}
+
+func (r rule) allows(name string) bool {
+	return slices.Contains(everywhere(), name) || slices.ContainsFunc(r.imports, func(pattern string) bool { return matches(pattern, name) })
+}
+
+// featureOf returns the feature to which a package belongs, or "".
+func featureOf(name string) string {
+	below, isFeature := strings.CutPrefix(name, features)
+	if !isFeature {
+		return ""
+	}
+	feature, _, _ := strings.Cut(below, "/")
+
+	return feature
+}
+
 func rules() map[string]rule {
 	pure := []string{"cmp", "errors", "fmt", "iter", "maps", "slices", "strconv", "strings", "time"}
+	ofAgent := []string{
+		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
+		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
+		"internal/diagnose", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership", "internal/peerwire",
+		"internal/serviceunit", "internal/watchdog", "x/sys",
+	}
 
 	return map[string]rule{
 		"levels":  {std: pure},
 		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "godbus"}},
-		"agent": {imports: []string{
-			"levels", "levels/clusterops", "agent/config", "serfcmm/election", "agent/clusterview", "agent/lease", "agent/store",
-			"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/checkwire", "internal/diagnose", "x/sys",
-			"internal/holder",
-			"agent/internal/journal", "agent/internal/problems", "agent/internal/tasks", "agent/internal/timers",
-			"agent/internal/disk", "agent/internal/publish", "agent/internal/resync", "agent/internal/liveness", "internal/serviceunit",
-			"internal/fence",
-			"internal/watchdog",
-		}},
 
-		"agent/internal/journal":  {imports: []string{"levels"}},
+		"agent":              {imports: ofAgent},
+		"agent/internal/...": {imports: ofAgent},
+
 		"agent/internal/liveness": {std: slices.Concat(pure, []string{"encoding/binary", "hash/fnv"}), imports: []string{"agent/config", "serfcmm/election"}},
-		"agent/internal/problems": {imports: []string{"levels", "agent/config"}},
-		"agent/internal/tasks":    {imports: []string{"levels", "agent/internal/problems"}},
-		"agent/internal/timers":   {imports: []string{"levels", "agent/lease"}},
-		"agent/internal/resync":   {imports: []string{"levels", "agent/internal/timers"}},
-		"agent/internal/disk":     {imports: []string{"levels", "serfcmm/election", "agent/store", "agent/internal/problems", "agent/internal/tasks", "agent/internal/timers"}},
-		"agent/internal/publish":  {imports: []string{"levels", "agent/config", "agent/internal/journal", "agent/internal/problems", "agent/internal/timers"}},
+
+		"internal/simulation/...": {imports: []string{"agent/...", "levels/...", "serfcmm/...", "internal/...", "x/sys"}},
+		"internal/mastership/...": {std: pure, imports: []string{
+			"levels/...", "serfcmm/election", "internal/agreed", "internal/diagnose", "internal/holder", "internal/mastership/...", "internal/membership",
+		}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/agreed", "internal/textfile", "internal/tomltext"}},
@@ -122,22 +160,55 @@ func libraries() map[string]string {
 }
 
 // short returns the name of an import in rules, and whether the standard library has it.
-func short(path string) (name string, standard bool) {
-	if inside, found := strings.CutPrefix(path, module); found {
+func short(imported string) (name string, standard bool) {
+	if inside, found := strings.CutPrefix(imported, module); found {
 		return inside, false
 	}
 	for prefix, name := range libraries() {
-		if path == prefix || strings.HasPrefix(path, prefix+"/") {
+		if matches(prefix+"/...", imported) {
 			return name, false
 		}
 	}
-	first, _, _ := strings.Cut(path, "/")
+	first, _, _ := strings.Cut(imported, "/")
 
-	return path, !strings.Contains(first, ".")
+	return imported, !strings.Contains(first, ".")
+}
+
+// program returns the folder of the command to which a package belongs, or "".
+func program(name string) string {
+	if parts := strings.Split(name, "/"); parts[0] == "cmd" {
+		return "cmd/" + parts[1]
+	}
+
+	return ""
+}
+
+// importError says why a package must not have an import, or returns "".
+func importError(folder, imported string) string {
+	name, standard := short(imported)
+	allowed, ruled := ruleFor(folder)
+	switch {
+	case matches("integration/...", folder):
+		return ""
+	case matches("integration/...", name):
+		return "only tests and tools of integration may"
+	case program(name) != "" && program(name) != program(folder):
+		return "a package below a command serves that command alone"
+	case featureOf(name) != "" && folder != "agent" && featureOf(name) != featureOf(folder):
+		return "only package agent knows the features"
+	case !ruled && folder != program(folder):
+		return "the package has no rule; add it to rules"
+	case standard && allowed.std != nil && !slices.Contains(allowed.std, name):
+		return "of the standard library it may import only " + strings.Join(allowed.std, ", ")
+	case ruled && !standard && !allowed.allows(name):
+		return "it may import only " + strings.Join(allowed.imports, ", ")
+	default:
+		return ""
+	}
 }
 
 // TestPackageImportsAreAllowed checks every import: the core is pure, shells do not import each other, only
-// commands wire them, and only tests import the lab.
+// commands wire them, a feature knows no other feature, and only tests import the lab.
 func TestPackageImportsAreAllowed(t *testing.T) {
 	t.Parallel()
 	seen := map[string]bool{}
@@ -146,27 +217,41 @@ func TestPackageImportsAreAllowed(t *testing.T) {
 			continue
 		}
 		seen[s.folder] = true
-		allowed, ruled := rules()[s.folder]
-		for _, path := range s.imports() {
-			name, standard := short(path)
-			switch {
-			case strings.HasPrefix(name, "integration") && !strings.HasPrefix(s.folder, "integration"):
-				t.Errorf("%s imports %s: only tests and tools of integration may", s, name)
-			case strings.HasPrefix(name, "cmd/") && !strings.HasPrefix(name, s.folder+"/"):
-				t.Errorf("%s imports %s: no package may import a command or a package below another command", s, name)
-			case !ruled && (!strings.HasPrefix(s.folder, "cmd/") || strings.Count(s.folder, "/") > 1) && !strings.HasPrefix(s.folder, "integration"):
-				t.Errorf("%s: package %s has no rule; add it here", s, s.folder)
-			case ruled && standard && allowed.std != nil && !slices.Contains(allowed.std, name):
-				t.Errorf("%s imports %s; %s may import of the standard library only %v", s, name, s.folder, allowed.std)
-			case name == "internal/shell": // pure, and every package suggests commands
-			case ruled && !standard && !slices.Contains(allowed.imports, name):
-				t.Errorf("%s imports %s; %s may import %v", s, name, s.folder, allowed.imports)
+		for _, imported := range s.imports() {
+			if why := importError(s.folder, imported); why != "" {
+				t.Errorf("%s imports %s: %s", s, imported, why)
 			}
 		}
 	}
 	for folder := range rules() {
-		if !seen[folder] {
+		if !seen[folder] && !strings.HasSuffix(folder, "/...") {
 			t.Errorf("rule for %s, which does not exist", folder)
+		}
+	}
+}
+
+func TestImportRulesForTrees(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		folder, imported string
+		isAllowed        bool
+	}{
+		{"agent", features + "keys", true},
+		{features + "keys", "agent/internal/host", true},
+		{features + "keys", features + "keys/ring", true},
+		{features + "keys", features + "keysmith", false},
+		{features + "keys/ring", features + "alerts/queue", false},
+		{features + "keys", "agent", false},
+		{features + "keys", "units", false},
+		{"agent/internal/host", features + "keys", false},
+		{"internal/simulation/world", "agent", true},
+		{"internal/simulation/world", "integration/lab", false},
+		{"internal/mastership", "agent/store", false},
+		{"cmd/cssc-agent", "cmd/cssc/doctor", false},
+		{"internal/unknown", "levels", false},
+	} {
+		if why := importError(c.folder, module+c.imported); (why == "") != c.isAllowed {
+			t.Errorf("%s imports %s: got %q, want allowed = %t", c.folder, c.imported, why, c.isAllowed)
 		}
 	}
 }
@@ -197,7 +282,7 @@ func TestRestrictedCalls(t *testing.T) {
 					t.Errorf("%s: a bare go statement; use WaitGroup.Go, so that its end is awaited", s.line(node))
 				}
 			case *ast.ChanType, *ast.SelectStmt:
-				if strings.HasPrefix(s.folder, "levels") {
+				if isMachine(s.folder) {
 					t.Errorf("%s: a channel in a pure package", s.line(node))
 				}
 			case *ast.SelectorExpr:
@@ -207,6 +292,10 @@ func TestRestrictedCalls(t *testing.T) {
 			return true
 		})
 	}
+}
+
+func isMachine(folder string) bool {
+	return matches("levels/...", folder) || matches("internal/mastership/...", folder)
 }
 
 func checkSelector(t *testing.T, s source, selector *ast.SelectorExpr) {
@@ -220,10 +309,10 @@ func checkSelector(t *testing.T, s source, selector *ast.SelectorExpr) {
 		"time.Now", "time.Sleep", "time.After", "time.AfterFunc", "time.Tick",
 		"time.NewTimer", "time.NewTicker", "time.Since", "time.Until",
 	}
-	if strings.HasPrefix(s.folder, "levels") && slices.Contains(clock, call) {
+	if isMachine(s.folder) && slices.Contains(clock, call) {
 		t.Errorf("%s: %s in a pure package; take the time as data", s.line(selector), call)
 	}
-	if call == "time.Sleep" {
+	if call == "time.Sleep" && !matches("internal/simulation/...", s.folder) { // its time is virtual
 		t.Errorf("%s: time.Sleep; wait for the event", s.line(selector))
 	}
 	if call == "os.Exit" && s.file.Name.Name != "main" {

@@ -48,10 +48,10 @@ func (s *Server) withConfigBackend(prepare func(ConfigBackend, *call) (preparedC
 	}
 }
 
-func prepareApplyConfiguration(backend ConfigBackend, c *call) (preparedCall, error) {
-	allowed := []option{{"reason", "s"}, {"base", "t"}, {"force", "b"}}
+func configurationOptions() []option { return []option{{"reason", "s"}, {"base", "t"}, {"force", "b"}} }
 
-	return prepareApplyWith(c, allowed, func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
+func prepareApplyConfiguration(backend ConfigBackend, c *call) (preparedCall, error) {
+	return prepareApplyWith(c, configurationOptions(), func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
 		applied, err := backend.ApplyConfiguration(ctx, request)
 
 		return []any{convert(applied.Plan, printable), applied.Base, applied.Generation}, err

@@ -157,7 +157,7 @@ func (m *method) definedFlags() uint64 {
 // methodTimeout returns the time that the agent has for a call.
 func methodTimeout(name string) time.Duration {
 	switch name {
-	case "Apply", "ApplyConfiguration", "Join":
+	case "Apply", "ApplyConfiguration", "PlanConfiguration", "Join":
 		return applyTimeout
 	case "Reload":
 		return levels.ReloadTimeout

@@ -62,6 +62,7 @@ func (s *Server) managerMethods() []method {
 		{m, "FenceHistory", "sut", "as", s.withFenceBackend(prepareFenceHistory)},
 		{m, "Apply", "ayta{sv}", "as", s.prepareApply},
 		{m, "ApplyConfiguration", "ayta{sv}", "astt", s.withConfigBackend(prepareApplyConfiguration)},
+		{m, "PlanConfiguration", "ayta{sv}", "a(sass)t", s.preparePlanConfiguration},
 		{m, "ConfigHistory", "t", "a(ttsssas)b", s.withConfigBackend(prepareConfigHistory)},
 		{m, "Rollout", "tt", "a(ssts)", s.withConfigBackend(prepareRollout)},
 		{m, "Join", "sta{sv}", "as", s.prepareJoin},

@@ -105,6 +105,7 @@ func permissions() map[string]permission {
 
 		m + "Apply":              needs(actionApply),
 		m + "ApplyConfiguration": needs(actionApply),
+		m + "PlanConfiguration":  needs(actionApply),
 		m + "ConfigHistory":      needs(actionApply), // the texts may contain passwords
 		m + "Join":               logged(actionApply),
 	}

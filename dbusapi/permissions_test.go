@@ -70,6 +70,7 @@ func changing() []sampleCall {
 		{"MergeNode", []any{"n2", zero}, "voter"},
 		{"Apply", []any{[]byte("x"), zero, none}, "apply"},
 		{"ApplyConfiguration", []any{[]byte("x"), zero, none}, "apply"},
+		{"PlanConfiguration", []any{[]byte("x"), zero, none}, "apply"},
 		{"ConfigHistory", []any{zero}, "apply"},
 		{"Join", []any{"192.0.2.1", zero, none}, "apply"},
 	}

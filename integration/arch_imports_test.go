@@ -81,6 +81,8 @@ func rules() map[string]rule {
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/agreed", "internal/textfile", "internal/tomltext"}},
+		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
+		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
 		"internal/serviceunit":  {imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},
 		"internal/textfile":     {imports: []string{}},

@@ -355,7 +355,8 @@
     <!-- Like Apply, and also returns the generation that the plan was made for and the one that a
          quorum has saved; they are equal after flag 1 or an empty plan. Options: reason (s); base
          (t), which refuses the call unless it is the agreed generation; force (b), which accepts a
-         new or changed check that fails. The call may take 10 minutes.
+         new or changed check that fails, and a removal that leaves the master without a successor.
+         The call may take 10 minutes.
          After the error Timeout the outcome is unknown. Action: apply. -->
     <method name="ApplyConfiguration">
       <arg name="file" type="ay" direction="in"/>
@@ -364,6 +365,15 @@
       <arg name="plan" type="as" direction="out"/>
       <arg name="base" type="t" direction="out"/>
       <arg name="generation" type="t" direction="out"/>
+    </method>
+    <!-- Like ApplyConfiguration with flag 1, and returns each line of the plan as kind, nodes and
+         text. No flags are defined. Action: apply. -->
+    <method name="PlanConfiguration">
+      <arg name="file" type="ay" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+      <arg name="options" type="a{sv}" direction="in"/>
+      <arg name="steps" type="a(sass)" direction="out"/>
+      <arg name="base" type="t" direction="out"/>
     </method>
     <!-- The agreed cssc.toml and the earlier ones, the newest first: generation, time in
          microseconds since 1970, requester, reason, text without [local], and changes. Confirmed is

@@ -1,0 +1,63 @@
+package dbusapi
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// PlanBackend is the optional part of a Backend that says what each line of a plan means. Without it, PlanConfiguration returns
+// ErrUnknownCall, as an agent of version 0.3 does.
+type PlanBackend interface {
+	// PlanConfiguration is a dry run of ApplyConfiguration.
+	PlanConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ConfigPlan, error)
+}
+
+// configStepRow is a levels.ConfigStep on the bus.
+type configStepRow struct {
+	Kind  string
+	Nodes []string
+	Text  string
+}
+
+func (s *Server) preparePlanConfiguration(c *call) (preparedCall, error) {
+	backend, ok := s.backend.(PlanBackend)
+	if !ok {
+		return preparedCall{}, fmt.Errorf("call %s: %w: this agent has only the lines of a plan", c.member, ErrUnknownCall)
+	}
+
+	return prepareApplyWith(c, configurationOptions(), func(ctx context.Context, request levels.ApplyRequest) ([]any, error) {
+		request.DryRun = true
+		plan, err := backend.PlanConfiguration(ctx, request)
+
+		return []any{convert(plan.Steps, func(step levels.ConfigStep) configStepRow {
+			nodes := convert(step.Nodes, func(node levels.NodeID) string { return printable(string(node)) })
+
+			return configStepRow{string(step.Kind), nodes, printable(step.Text)}
+		}), plan.Base}, err
+	})
+}
+
+// PlanConfiguration is a dry run of ApplyConfiguration that returns the kind of each line. An agent before version 0.4 returns
+// ErrUnknownCall. The fields By and DryRun of the request are not sent.
+func (c *Client) PlanConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ConfigPlan, error) {
+	var (
+		rows []configStepRow
+		plan levels.ConfigPlan
+	)
+	request.DryRun = false
+	arguments, err := applyArguments(request)
+	if err == nil {
+		err = c.manager(ctx, "PlanConfiguration", arguments, &rows, &plan.Base)
+	}
+	for _, row := range rows {
+		step := levels.ConfigStep{Kind: levels.ConfigStepKind(row.Kind), Text: row.Text}
+		for _, node := range row.Nodes {
+			step.Nodes = append(step.Nodes, levels.NodeID(node))
+		}
+		plan.Steps = append(plan.Steps, step)
+	}
+
+	return plan, err
+}

@@ -86,7 +86,8 @@ func (a *app) addBaseFlag(cmd *cobra.Command, base **uint64) {
 }
 
 func addForceCheckFlag(cmd *cobra.Command, force *bool) {
-	cmd.Flags().BoolVar(force, "force", false, "proceed even if a new or changed check fails, or a new address is in use")
+	cmd.Flags().BoolVar(force, "force", false,
+		"proceed even if a new or changed check fails, a new address is in use, or a removal leaves the master without a successor")
 }
 
 // readApplied reads a file, or standard input for "-".
@@ -120,8 +121,10 @@ func readApplied(in io.Reader, path string) ([]byte, error) {
 type plannedChange struct {
 	configChange
 
-	request  levels.ApplyRequest
-	document applyDocument
+	request levels.ApplyRequest
+	plan    levels.ConfigPlan
+	// leaving are the running nodes that must stop before the change.
+	leaving  []levels.NodeID
 	follower rolloutFollower
 }
 
@@ -144,24 +147,25 @@ func (a *app) planChange(ctx context.Context, agent *connection, change configCh
 ) (*plannedChange, error) {
 	p := &plannedChange{configChange: change, follower: rolloutFollower{app: a, action: change.action, before: before}}
 	p.request = levels.ApplyRequest{File: change.text, Reason: flags.reason, DryRun: true, Base: change.base, Force: flags.force}
-	planned, err := agent.ApplyConfiguration(ctx, p.request)
-	if errors.Is(err, dbusapi.ErrUnknownCall) && change.base == nil {
-		p.follower.isOldAgent, planned = true, levels.ApplyResult{Base: before.Generation}
-		planned.Plan, err = agent.Apply(ctx, p.request)
+	var err error
+	if p.plan, err = agent.PlanConfiguration(ctx, p.request); errors.Is(err, dbusapi.ErrUnknownCall) {
+		err = p.planWithOldAgent(ctx, agent)
 	} else {
-		p.request.Base = &planned.Base
+		p.leaving = p.plan.Nodes(levels.ConfigStepStop)
 	}
 	if err != nil {
 		return nil, change.refusal(err)
 	}
-	p.document = applyDocument{Action: change.action, Plan: planned.Plan, Base: planned.Base, Generation: planned.Base}
+	if !p.follower.isOldAgent {
+		p.request.Base = &p.plan.Base
+	}
 
 	return p, nil
 }
 
 // carryOut shows a plan, and without --dry-run makes the change and follows it.
 func (a *app) carryOut(ctx context.Context, agent *connection, p *plannedChange, flags operationFlags) error {
-	document := p.document
+	document := applyDocument{Action: p.action, Plan: p.plan.Lines(), Base: p.plan.Base, Generation: p.plan.Base}
 	if document.Changed = len(document.Plan) > 0; flags.dryRun {
 		return a.showApplied(document)
 	}
@@ -174,7 +178,7 @@ func (a *app) carryOut(ctx context.Context, agent *connection, p *plannedChange,
 	if err := a.confirmPlan(ctx, flags.yes, p.action+" "+p.source, document.Plan); err != nil {
 		return err
 	}
-	applied, err := a.commit(ctx, agent, p.configChange, p.request, p.follower.before)
+	applied, err := a.commit(ctx, agent, p)
 	if err != nil {
 		return err
 	}
@@ -186,9 +190,12 @@ func (a *app) carryOut(ctx context.Context, agent *connection, p *plannedChange,
 }
 
 // commit stops the nodes that the change removes, and sends the request. A request without a base is for an agent of version 0.2.
-func (a *app) commit(ctx context.Context, agent *connection, change configChange, request levels.ApplyRequest, before *levels.Status,
-) (applied levels.ApplyResult, err error) {
-	removed := removedNodes(before, request.File)
+func (a *app) commit(ctx context.Context, agent *connection, p *plannedChange) (applied levels.ApplyResult, err error) {
+	change, request, removed := p.configChange, p.request, p.leaving
+	if self := p.follower.before.Node; slices.Contains(removed, self) {
+		return applied, newFailure(exitRefused, fmt.Errorf("apply: the file does not list this node, %s", self),
+			"run cssc apply on a node that the file lists")
+	}
 	if len(removed) > 0 && request.Base != nil { // a plan that has become stale at the prompt must not stop a node
 		if _, err = agent.ApplyConfiguration(ctx, request); err != nil {
 			return applied, change.refusal(err)
@@ -211,9 +218,7 @@ func (a *app) commit(ctx context.Context, agent *connection, change configChange
 		return applied, newFailure(code, fmt.Errorf("%s %s: the outcome is unknown: %w", change.action, change.source, err),
 			"see whether the cluster has taken it: cssc config history")
 	case len(removed) > 0:
-		stopped := joinNodes(mapSlice(removed, func(node levels.NodeView) levels.NodeID { return node.Node }))
-
-		return applied, change.refusal(err, "this command has shut down "+stopped+"; to undo that, run there: cssc start")
+		return applied, change.refusal(err, "this command has shut down "+joinNodes(removed)+"; to undo that, run there: cssc start")
 	default:
 		return applied, change.refusal(err)
 	}
@@ -257,42 +262,23 @@ func (a *app) showApplied(document applyDocument) error {
 	return a.printResult(document, "%s", text)
 }
 
-// removedNodes returns the running nodes that neither the text nor conf.d lists. Without any entry, the node runs alone and stays.
-func removedNodes(status *levels.Status, text []byte) []levels.NodeView {
-	retained := config.NodeNames(string(text))
-	for _, file := range readDropIns(configDir) {
-		retained = append(retained, config.NodeNames(file.text.String())...)
-	}
-	if len(retained) == 0 {
-		return nil
-	}
-
-	return slices.DeleteFunc(slices.Clone(status.Nodes), func(node levels.NodeView) bool {
-		return !node.Alive || slices.Contains(retained, node.Node)
-	})
-}
-
 // stopRemoved shuts down the nodes that the file removes, so that their services stop in order.
-func (a *app) stopRemoved(ctx context.Context, agent *connection, removed []levels.NodeView, reason string) error {
-	if self := slices.IndexFunc(removed, func(node levels.NodeView) bool { return node.Self }); self >= 0 {
-		return newFailure(exitRefused, fmt.Errorf("apply: the file does not list this node, %s", removed[self].Node),
-			"run cssc apply on a node that the file lists")
-	}
+func (a *app) stopRemoved(ctx context.Context, agent *connection, removed []levels.NodeID, reason string) error {
 	follower := *a
 	if a.asJSON {
 		follower.out = io.Discard // the command prints one document
 	}
 	for _, node := range removed {
-		stop := request{Kind: levels.OperationShutdown, Node: node.Node, Mode: levels.ModeNoboot, Reason: reason}
+		stop := request{Kind: levels.OperationShutdown, Node: node, Mode: levels.ModeNoboot, Reason: reason}
 		if err := follower.followStep(ctx, agent, stop); err != nil {
 			return err
 		}
 		leaving, cancel := context.WithTimeout(ctx, applyTimeout)
 		defer cancel()
 		if err := pollStatus(leaving, agent.Status, func(now *levels.Status) bool {
-			return !slices.ContainsFunc(now.Nodes, func(n levels.NodeView) bool { return n.Node == node.Node && n.Alive })
+			return !slices.ContainsFunc(now.Nodes, func(n levels.NodeView) bool { return n.Node == node && n.Alive })
 		}); err != nil {
-			return fmt.Errorf("apply: wait until %s has left: %w", node.Node, err)
+			return fmt.Errorf("apply: wait until %s has left: %w", node, err)
 		}
 	}
 

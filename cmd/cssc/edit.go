@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
@@ -149,11 +148,11 @@ func (a *app) planEdit(ctx context.Context, agent *connection, e configEdit, bas
 	} else if err != nil {
 		return nil, err
 	}
-	if err := checkHandEdits(p.document.Plan); err != nil && !flags.force {
+	if err := checkHandEdits(p.plan); err != nil && !flags.force {
 		return nil, e.wrap(err)
 	}
 	for _, warning := range warnings {
-		p.document.Plan = append(p.document.Plan, levels.PlanWarning+warning)
+		p.plan.Steps = append(p.plan.Steps, levels.ConfigStep{Text: levels.PlanWarning + warning})
 	}
 	e.complete(p, text, text.String() != base.Text)
 
@@ -167,7 +166,7 @@ func (e configEdit) complete(p *plannedChange, text *tomltext.Document, isEdited
 	if e.amend != nil {
 		e.amend(p, isEdited)
 	} else if !isEdited {
-		p.document.Plan = nil // a node may still be loading the agreed text
+		p.plan.Steps = nil // a node may still be loading the agreed text
 	}
 }
 
@@ -199,26 +198,21 @@ func (e configEdit) edited(agreedText string, dropIns []dropIn) (*tomltext.Docum
 var errEditedByHand = errors.New("the cluster has not agreed on that text")
 
 // checkHandEdits refuses a plan that replaces an edited file. Unlike the user of cssc apply, this one has not chosen a whole text.
-func checkHandEdits(plan []string) error {
-	var nodes []string
-	for _, line := range plan {
-		if node, found := strings.CutSuffix(line, agreed.EditNotice); found {
-			nodes = append(nodes, strings.TrimPrefix(node, levels.PlanWarning))
-		}
-	}
+func checkHandEdits(plan levels.ConfigPlan) error {
+	nodes := plan.Nodes(levels.ConfigStepReplaceEdit)
 	if len(nodes) == 0 {
 		return nil
 	}
 
 	return newFailure(exitRefused,
-		fmt.Errorf("cssc.toml was edited on %s, and %w", strings.Join(nodes, ", "), errEditedByHand),
-		"to keep the edit, run on "+nodes[0]+": cssc apply "+mainFile, "to discard it: cssc config show | cssc apply -")
+		fmt.Errorf("cssc.toml was edited on %s, and %w", diagnose.JoinNodes(nodes, ", "), errEditedByHand),
+		"to keep the edit, run on "+string(nodes[0])+": cssc apply "+mainFile, "to discard it: cssc config show | cssc apply -")
 }
 
 // needsConfirmation reports whether a plan stops a node or warns of anything but the trial of a check.
 func needsConfirmation(p *plannedChange) bool {
-	return len(removedNodes(p.follower.before, p.text)) > 0 || slices.ContainsFunc(p.document.Plan, func(line string) bool {
-		return strings.HasPrefix(line, levels.PlanWarning) && !strings.HasPrefix(line, agreed.TrialWarning)
+	return len(p.leaving) > 0 || slices.ContainsFunc(p.plan.Steps, func(step levels.ConfigStep) bool {
+		return step.IsWarning() && step.Kind != levels.ConfigStepTrial
 	})
 }
 

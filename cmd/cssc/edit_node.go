@@ -80,7 +80,7 @@ func (a *app) nodeRemoveCommand() *cobra.Command {
 			return !node.Self && node.Node != status.Master
 		})),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.runEdit(cmd.Context(), nodeRemoval(levels.NodeID(strings.TrimSpace(args[0])), flags.force), flags)
+			return a.runEdit(cmd.Context(), nodeRemoval(levels.NodeID(strings.TrimSpace(args[0]))), flags)
 		},
 	}
 	a.addEditFlags(cmd, &flags, "most of the remaining voters are unreachable, or ")
@@ -115,7 +115,7 @@ func (a *app) addNode(ctx context.Context, options nodeOptions, flags editFlags)
 	}
 	edit.amend = func(p *plannedChange, isEdited bool) {
 		if !isEdited {
-			p.document.Plan = nil
+			p.plan.Steps = nil
 		}
 		p.follower.joinCommand = func() string {
 			line, err := a.joinLine(ctx)
@@ -211,7 +211,7 @@ func voterWarnings(status *levels.Status, text *tomltext.Document) []string {
 	return nil
 }
 
-func nodeRemoval(name levels.NodeID, force bool) configEdit {
+func nodeRemoval(name levels.NodeID) configEdit {
 	edit := nodeEdit("node remove", string(name))
 	edit.change = func(text *tomltext.Document, found []int) error {
 		var devices []int
@@ -224,7 +224,7 @@ func nodeRemoval(name levels.NodeID, force bool) configEdit {
 		return cmp.Or(removeEntries(text, nodeArray, found), removeEntries(text, "fence", devices))
 	}
 	edit.review = func(status *levels.Status, text *tomltext.Document) ([]string, error) {
-		if err := cmp.Or(checkRemovable(status, name), checkRemainingVoters(status, name, listedVoters(text), force)); err != nil {
+		if err := checkRemovable(status, name); err != nil {
 			return nil, err
 		}
 
@@ -235,13 +235,14 @@ func nodeRemoval(name levels.NodeID, force bool) configEdit {
 		// A node that was removed from the files by hand keeps its vote until an apply.
 		hasVote := slices.ContainsFunc(p.follower.before.Nodes, func(node levels.NodeView) bool { return node.Node == name && node.Unlisted })
 		if !isEdited && !hasVote {
-			p.document.Plan = nil
+			p.plan.Steps = nil
 		}
 	}
 
 	return edit
 }
 
+// checkRemovable refuses in the terms of the command. The agent would speak of a file that does not list the node.
 func checkRemovable(status *levels.Status, name levels.NodeID) error {
 	var hints []string
 	if status.Master == name {
@@ -259,36 +260,5 @@ func checkRemovable(status *levels.Status, name levels.NodeID) error {
 		return newFailure(exitRefused, errors.New("it is the master"), hints...)
 	default:
 		return newFailure(exitRefused, errors.New("a node cannot remove itself"), hints...)
-	}
-}
-
-// checkRemainingVoters refuses to stop a voter that the others need for a majority. A master can take the vote of a leaving node and
-// continue with half of the others, so force is accepted only with a master.
-func checkRemainingVoters(status *levels.Status, name levels.NodeID, voters []levels.NodeID, force bool) error {
-	index := slices.IndexFunc(status.Nodes, func(node levels.NodeView) bool { return node.Node == name })
-	if index < 0 || !status.Nodes[index].Alive || !status.Nodes[index].Vote {
-		return nil
-	}
-	var absent []levels.NodeID
-	remaining := 0
-	for _, node := range status.Nodes {
-		if node.Vote && slices.Contains(voters, node.Node) {
-			if remaining++; !node.Alive {
-				absent = append(absent, node.Node)
-			}
-		}
-	}
-	reachable, all := levels.CountVotes(status.Nodes)
-	switch {
-	case status.Master == "" && 2*(reachable-status.Nodes[index].Votes()) <= all:
-		return newFailure(exitRefused, errors.New("the cluster has no master, and would have no majority without this node"),
-			"see why there is no master: cssc explain")
-	case len(absent) > 0 && 2*len(absent) >= remaining && !force:
-		return newFailure(exitRefused,
-			fmt.Errorf("without it, the reachable voters would be no majority, because %s cannot be reached", joinNodes(absent)),
-			"first start "+string(absent[0])+", or remove it: cssc node remove "+string(absent[0]),
-			"to leave the master without a successor: --force")
-	default:
-		return nil
 	}
 }

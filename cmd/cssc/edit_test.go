@@ -56,13 +56,12 @@ func TestAddressTakesTheLengthOfItsNetwork(t *testing.T) {
 	}
 }
 
-// TestNodeRemovalIsSafe runs on n1. Each letter of a cluster is a voter: M is the master, + runs, and - is unreachable.
-func TestNodeRemovalIsSafe(t *testing.T) {
+// TestReviewOfANodeRemoval runs on n1. Each letter of a cluster is a voter: M is the master, + runs, and - is unreachable.
+func TestReviewOfANodeRemoval(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		cluster string
 		node    levels.NodeID
-		force   bool
 		want    string
 	}{
 		{cluster: "M+++", node: "n4"},
@@ -70,10 +69,7 @@ func TestNodeRemovalIsSafe(t *testing.T) {
 		{cluster: "M+", node: "n2"},
 		{cluster: "M++", node: "n3", want: "only n1 n2 will vote"},
 		{cluster: "M+-", node: "n3", want: "only n1 n2 will vote"},
-		{cluster: "M-+", node: "n3", want: "no majority, because n2 cannot be reached"},
-		{cluster: "M-+", node: "n3", force: true, want: "only n1 n2 will vote"},
-		{cluster: "+-+", node: "n3", force: true, want: "has no master"},
-		{cluster: "+M+", node: "n2", force: true, want: "it is the master"},
+		{cluster: "+M+", node: "n2", want: "it is the master"},
 		{cluster: "+M+", node: "n1", want: "cannot remove itself"},
 		{cluster: "M", node: "n1", want: "only node"},
 	} {
@@ -90,7 +86,7 @@ func TestNodeRemovalIsSafe(t *testing.T) {
 			}
 		}
 		document, _ := tomltext.Parse(text)
-		warnings, err := nodeRemoval(c.node, c.force).review(status, document)
+		warnings, err := nodeRemoval(c.node).review(status, document)
 		got := strings.Join(warnings[:max(len(warnings)-1, 0)], "") // the last one is about the key
 		if err != nil {
 			got = err.Error()
@@ -116,7 +112,7 @@ func TestEditAsksOnlyBeforeADisruption(t *testing.T) {
 	for line, want := range map[string]bool{
 		"service nginx.service is added": false, "warning: check nginx was not tried on n2": false, "warning: address 192.0.2.7 is removed": true,
 	} {
-		planned := &plannedChange{document: applyDocument{Plan: []string{line}}, follower: rolloutFollower{before: &levels.Status{}}}
+		planned := &plannedChange{plan: levels.ConfigPlan{Steps: []levels.ConfigStep{oldStep(line)}}}
 		if got := needsConfirmation(planned); got != want {
 			t.Errorf("%q: asks %v, want %v", line, got, want)
 		}

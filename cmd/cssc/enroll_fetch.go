@@ -15,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
@@ -28,32 +29,16 @@ const (
 	restartTimeout = 2 * time.Second
 )
 
-// fileRequest and fileResponse are the peer request "configuration" of package agent, which is fixed since version 0.2.
-type (
-	fileRequest struct {
-		Generation uint64      `json:"generation"`
-		Cluster    store.HexID `json:"cluster"`
-		Joining    bool        `json:"joining,omitempty"`
-	}
-	fileResponse struct {
-		Generation uint64      `json:"generation"`
-		Cluster    store.HexID `json:"cluster"`
-		File       []byte      `json:"file"`
-		Hash       string      `json:"hash"`
-		Mode       fs.FileMode `json:"mode"`
-	}
-)
-
 // findKeys sets the keys that the member accepts, and returns its first response, which names its cluster.
-func (e *enrollment) findKeys(ctx context.Context, address string) (fileResponse, error) {
+func (e *enrollment) findKeys(ctx context.Context, address string) (peerwire.FileResponse, error) {
 	if !e.flags.hasToken {
-		var answer fileResponse
+		var answer peerwire.FileResponse
 		var err error
 		if e.member = addPort(address, config.DefaultPort); e.flags.keyring != "" {
 			e.keys, err = keyring.Load(e.flags.keyring)
 		}
 		if err == nil {
-			answer, err = e.fetch(ctx, fileRequest{})
+			answer, err = e.fetch(ctx, peerwire.FileRequest{})
 		} else {
 			err = newFailure(exitRefused, err, "run cssc token on a member, and here the command that it prints")
 		}
@@ -63,20 +48,23 @@ func (e *enrollment) findKeys(ctx context.Context, address string) (fileResponse
 	}
 	given, err := e.readToken(ctx, e.flags)
 	if err != nil {
-		return fileResponse{}, err
+		return peerwire.FileResponse{}, err
 	}
 	e.member, e.keys = addPort(address, given.Port), given.Keys
 
-	return e.fetch(ctx, fileRequest{})
+	return e.fetch(ctx, peerwire.FileRequest{})
 }
 
 var errWrongKey = errors.New("does not accept the key")
 
 // fetch sends a request to the member, and repeats it while the agent there starts.
-func (e *enrollment) fetch(ctx context.Context, request fileRequest) (fileResponse, error) {
-	data, err := json.Marshal(map[string]any{"version": 1, "ask": "configuration", "body": request})
+func (e *enrollment) fetch(ctx context.Context, request peerwire.FileRequest) (peerwire.FileResponse, error) {
+	data, err := json.Marshal(request)
+	if err == nil {
+		data, err = json.Marshal(peerwire.Request{Version: peerwire.Version, Ask: peerwire.MethodFile, Body: data})
+	}
 	if err != nil {
-		return fileResponse{}, err
+		return peerwire.FileResponse{}, err
 	}
 	for end := e.now().Add(restartTimeout); ; {
 		answer, err := e.fetchOnce(ctx, data)
@@ -86,32 +74,35 @@ func (e *enrollment) fetch(ctx context.Context, request fileRequest) (fileRespon
 	}
 }
 
-func (e *enrollment) fetchOnce(ctx context.Context, request []byte) (fileResponse, error) {
+func (e *enrollment) fetchOnce(ctx context.Context, request []byte) (peerwire.FileResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	var response struct {
-		Refusal *struct{ Kind, Text string }
-		Body    fileResponse
-	}
+	var (
+		response peerwire.Response
+		file     peerwire.FileResponse
+	)
 	data, err := e.machine.ask(ctx, e.member, e.keys, e.before.name, request)
 	if err == nil {
 		err = json.Unmarshal(data, &response)
 	}
+	if err == nil && len(response.Body) > 0 {
+		err = json.Unmarshal(response.Body, &file)
+	}
 	switch _, port := splitNodeAddress(e.member); {
 	case errors.Is(err, serfcmm.ErrNoAnswer):
-		return fileResponse{}, newFailure(exitRefused,
+		return peerwire.FileResponse{}, newFailure(exitRefused,
 			fmt.Errorf("%s %w, which is from another cluster or was replaced by cssc keys rotate", e.member, errWrongKey), tokenHint)
 	case isAny(err, serfcmm.ErrUnreached, context.DeadlineExceeded):
-		return fileResponse{}, newFailure(exitUnreachable, fmt.Errorf("%s does not answer: %w", e.member, rootCause(err)),
+		return peerwire.FileResponse{}, newFailure(exitUnreachable, fmt.Errorf("%s does not answer: %w", e.member, rootCause(err)),
 			"check on that node that it is in a cluster and has this address: cssc nodes", firewallHint(port))
 	case err != nil:
-		return fileResponse{}, newFailure(exitUsage, err, tokenHint)
+		return peerwire.FileResponse{}, newFailure(exitUsage, err, tokenHint)
 	case response.Refusal == nil:
-		return response.Body, nil
-	case response.Refusal.Kind == "try-again":
-		return fileResponse{}, fmt.Errorf("%s: %w", e.member, levels.ErrTryAgain)
+		return file, nil
+	case response.Refusal.Kind == peerwire.KindTryAgain:
+		return peerwire.FileResponse{}, fmt.Errorf("%s: %w", e.member, levels.ErrTryAgain)
 	default:
-		return fileResponse{}, newFailure(exitRefused, fmt.Errorf("%s: %s", e.member, response.Refusal.Text))
+		return peerwire.FileResponse{}, newFailure(exitRefused, fmt.Errorf("%s: %s", e.member, response.Refusal.Text))
 	}
 }
 
@@ -159,12 +150,12 @@ func listedNodes(text []byte) []config.Node {
 
 // fetchAsNew returns the file for a new member. The cluster refuses the name of a live node. If this machine has that node's address,
 // and no agent listens there, the cluster has not yet noticed the end of the last agent, so the request is repeated.
-func (e *enrollment) fetchAsNew(ctx context.Context, nodes []config.Node) (fileResponse, error) {
+func (e *enrollment) fetchAsNew(ctx context.Context, nodes []config.Node) (peerwire.FileResponse, error) {
 	isSuccessor := slices.ContainsFunc(nodes, func(node config.Node) bool {
 		return node.Name == e.before.name && tryAddress(ctx, node.Address) == nil
 	})
 	for end := e.now().Add(contactTimeout); ; {
-		answer, err := e.fetch(ctx, fileRequest{Joining: true})
+		answer, err := e.fetch(ctx, peerwire.FileRequest{Joining: true})
 		refusal, ok := errors.AsType[*failure](err)
 		if !ok || refusal.code != exitRefused || !isSuccessor || e.now().After(end) || !sleep(ctx, time.Second) {
 			return answer, err
@@ -173,8 +164,8 @@ func (e *enrollment) fetchAsNew(ctx context.Context, nodes []config.Node) (fileR
 }
 
 // fetchFile returns the file of the cluster. A member gets none unless the agreed one is newer than its own.
-func (e *enrollment) fetchFile(ctx context.Context, cluster store.HexID) (fileResponse, error) {
-	agreed, err := e.fetch(ctx, fileRequest{Cluster: cluster})
+func (e *enrollment) fetchFile(ctx context.Context, cluster store.HexID) (peerwire.FileResponse, error) {
+	agreed, err := e.fetch(ctx, peerwire.FileRequest{Cluster: cluster})
 	if err = cmp.Or(err, e.checkListed(agreed.File)); err != nil {
 		return agreed, err
 	}

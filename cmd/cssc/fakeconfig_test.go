@@ -20,6 +20,8 @@ type fakeConfig struct {
 	nodes map[levels.NodeID]levels.NodeRollout
 	// isRacing makes another operator apply a text after the next plan. isInDoubt hides the outcome of a change.
 	isRacing, isInDoubt bool
+	// hasSteps is false for an agent of version 0.3.
+	hasSteps bool
 }
 
 func (c *fakeConfig) add(text, by, reason string) {
@@ -69,6 +71,26 @@ func (f *fakeAgent) ApplyConfiguration(_ context.Context, asked levels.ApplyRequ
 	return result, f.refuse
 }
 
+// PlanConfiguration takes "KIND@NODE: TEXT" for a step of that kind.
+func (f *fakeAgent) PlanConfiguration(ctx context.Context, asked levels.ApplyRequest) (levels.ConfigPlan, error) {
+	f.mu.Lock()
+	hasSteps := f.config != nil && f.config.hasSteps
+	f.mu.Unlock()
+	if !hasSteps {
+		return levels.ConfigPlan{}, dbusapi.ErrUnknownCall
+	}
+	result, err := f.ApplyConfiguration(ctx, asked)
+
+	return levels.ConfigPlan{Base: result.Base, Steps: mapSlice(result.Plan, func(line string) levels.ConfigStep {
+		head, text, _ := strings.Cut(line, ": ")
+		if kind, node, isTyped := strings.Cut(head, "@"); isTyped {
+			return levels.ConfigStep{Kind: levels.ConfigStepKind(kind), Nodes: []levels.NodeID{levels.NodeID(node)}, Text: text}
+		}
+
+		return levels.ConfigStep{Text: line}
+	})}, err
+}
+
 func (f *fakeAgent) ConfigHistory(context.Context) (levels.ConfigHistory, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -95,14 +117,16 @@ func (f *fakeAgent) Rollout(_ context.Context, generation uint64) ([]levels.Node
 	}), nil
 }
 
-// scriptAgreed is "agreed start", which upgrades the agent from version 0.2, "agreed node NODE STATE DETAIL",
+// scriptAgreed is "agreed start", which upgrades the agent from version 0.2, "agreed 0.3", "agreed node NODE STATE DETAIL",
 // "agreed unconfirmed", "agreed racing", "agreed doubtful", "agreed voting NODE" or "agreed masterless".
 func scriptAgreed(ts *testscript.TestScript, _ bool, args []string) {
 	f := scriptEnvOf(ts).agent
 	f.change(func(status *levels.Status) {
 		switch args[0] {
 		case "start":
-			f.config = &fakeConfig{history: levels.ConfigHistory{Confirmed: true}, nodes: map[levels.NodeID]levels.NodeRollout{}}
+			f.config = &fakeConfig{history: levels.ConfigHistory{Confirmed: true}, nodes: map[levels.NodeID]levels.NodeRollout{}, hasSteps: true}
+		case "0.3":
+			f.config.hasSteps = false
 		case "node":
 			node := levels.NodeRollout{Node: levels.NodeID(args[1]), State: levels.RolloutState(args[2]), Detail: args[3]}
 			f.config.nodes[node.Node] = node

@@ -65,7 +65,7 @@ func TestNodeRemovalTakesItsFenceDevices(t *testing.T) {
 	const kept = "[[node]]\nname = \"n1\"\n\n[[fence]]\nnode = \"n1\"\n"
 	text, err := tomltext.Parse(kept + "\n[[fence]]\nnode = \"n2\"\n[fence.options]\nip = \"b\"\n\n[[node]]\nname = \"n2\"\n\n[[fence]]\nnode = \"n2\"\n")
 	if err == nil {
-		err = nodeRemoval("n2", false).change(text, []int{1})
+		err = nodeRemoval("n2").change(text, []int{1})
 	}
 	if err != nil || strings.TrimSpace(text.String()) != strings.TrimSpace(kept) {
 		t.Errorf("got %v and\n%s\nwant\n%s", err, text, kept)

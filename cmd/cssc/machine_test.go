@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/token"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
@@ -133,7 +134,7 @@ func (m *testMachine) answer(_ context.Context, address string, keys keyring.Rin
 	}
 	c, _ := config.Check(m.path("etc"), m.file) // a test may give it a file that this machine refuses
 
-	return json.Marshal(map[string]any{"body": fileResponse{Generation: 2, Cluster: 7, File: []byte(m.file), Hash: c.Hash, Mode: m.mode}})
+	return json.Marshal(map[string]any{"body": peerwire.FileResponse{Generation: 2, Cluster: 7, File: []byte(m.file), Hash: c.Hash, Mode: m.mode}})
 }
 
 // expect runs a command line, and compares the exit status and the output.

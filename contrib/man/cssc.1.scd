@@ -505,8 +505,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 
 *cssc node remove* _NAME_
 	Remove a _[[node]]_, its vote and its _[[fence]]_ entries. A running node is first shut down as with *cssc shutdown* _NAME_
-	*--noboot*. The command is refused for the master, for this node, and for a running voter if no majority
-	of the remaining voters is reachable. While there is a master, *--force* overrides the latter.
+	*--noboot*. The command is refused for the master and for this node, and protects the majority as *cssc apply* does.
 
 *cssc apply* _FILE_
 	Make _FILE_ ("-" for standard input) the agreed configuration, install it as /etc/cssc/cssc.toml on
@@ -516,7 +515,8 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	Each accepted text has a number, its generation.
 
 	Most changes stop no service and change no role; the plan warns of those that do. A running node that
-	_FILE_ removes is first shut down as with *cssc shutdown* _NODE_ *--noboot*. The plan ends with any
+	_FILE_ removes is first shut down as with *cssc shutdown* _NODE_ *--noboot*. That is refused for a voter
+	if no majority of the remaining voters is reachable. The plan ends with any
 	warnings about resources and fence devices from the eligible nodes. Warnings do not affect the exit status. The plan never shows
 	the values of resource parameters. On a single node, applying a file with several nodes creates the
 	cluster; the agent then restarts once.
@@ -546,6 +546,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 		it now, also with *--dry-run*; without this option, a failure on a node without a fault is refused.
 		A check that has no verdict after about a minute is reported as not tried.
 		Also apply a new _[[address]]_ that is in use, for which the master first probes.
+		While there is a master, also remove a running voter that the others need for a majority.
 
 	*--base* _GENERATION_
 		Refuse unless this is still the agreed generation. A script that edits the output of

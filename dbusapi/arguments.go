@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -71,13 +72,9 @@ func checkReason(values map[string]any) (string, error) {
 // printable replaces control characters except line feeds and tabs, because terminals would
 // interpret them. It also replaces invalid UTF-8.
 func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) && r != '\n' && r != '\t' {
-			return '?'
-		}
+	isUnwanted := func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' }
 
-		return r
-	}, strings.ToValidUTF8(text, "?"))
+	return plaintext.Replace(strings.ToValidUTF8(text, "?"), isUnwanted, '?')
 }
 
 // joinLines replaces line breaks by spaces.
@@ -98,11 +95,8 @@ func failureText(text string) string {
 // quote quotes and shortens text of a caller for an error message.
 func quote(text string) string {
 	const limit = 64
-	if len(text) > limit {
-		text = strings.ToValidUTF8(text[:limit], "") + "…"
-	}
 
-	return fmt.Sprintf("%q", text)
+	return fmt.Sprintf("%q", plaintext.Excerpt(text, limit))
 }
 
 // checkPosition parses the name of a sequence and checks the number of a level.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -288,8 +288,5 @@ func (c *Client) replaced(call *openInvocation, link *clientLink) bool {
 
 // shorten cuts valid UTF-8 to at most limit bytes, without splitting a character.
 func shorten(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:limit-len("…")], "") + "…"
+	return plaintext.Shorten(text, limit, plaintext.Ellipsis)
 }

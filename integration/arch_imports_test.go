@@ -19,7 +19,7 @@ type rule struct {
 const features = "agent/internal/features/"
 
 // everywhere returns the pure packages that any package may import.
-func everywhere() []string { return []string{"internal/shell", "internal/names", "internal/text"} }
+func everywhere() []string { return []string{"internal/shell", "internal/names", "internal/plaintext"} }
 
 // matches reports whether a pattern of rules names the package.
 func matches(pattern, name string) bool {
@@ -65,7 +65,7 @@ func rules() map[string]rule {
 
 	return map[string]rule{
 		"levels":  {std: pure},
-		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
+		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "godbus"}},
 
@@ -80,7 +80,7 @@ func rules() map[string]rule {
 		}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
-		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/agreed", "internal/textfile", "internal/tomltext"}},
+		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},
 		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
 		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
 		"internal/serviceunit":  {imports: []string{"levels"}},
@@ -90,22 +90,24 @@ func rules() map[string]rule {
 		"internal/nodecheck":    {imports: []string{"agent/config", "internal/activeconfig", "agent/resource", "internal/fence", "units"}},
 		"internal/fence":        {imports: []string{"levels", "agent/config"}},
 		"internal/token":        {imports: []string{"serfcmm/keyring"}},
-		"internal/watchdog":     {imports: []string{"levels", "x/sys"}},
+		"internal/watchdog":     {imports: []string{"levels", "internal/atomicfile", "x/sys"}},
 		"internal/checkwire":    {imports: []string{"levels", "agent/config"}},
 		"internal/agreed": {
 			std:     slices.Concat(pure, []string{"bytes", "compress/gzip", "encoding/json", "io", "reflect"}),
 			imports: []string{"levels", "internal/holder", "serfcmm/election"},
 		},
-		"internal/alert":    {std: slices.Concat(pure, []string{"math", "unicode"}), imports: []string{"levels"}},
-		"internal/diagnose": {std: pure, imports: []string{"levels"}},
-		"internal/holder":   {std: pure, imports: []string{"serfcmm/election"}},
-		"internal/shell":    {std: pure},
-		"internal/release":  {imports: []string{}},
+		"internal/alert":      {std: slices.Concat(pure, []string{"math", "unicode"}), imports: []string{"levels"}},
+		"internal/diagnose":   {std: pure, imports: []string{"levels"}},
+		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
+		"internal/shell":      {std: pure},
+		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode"})},
+		"internal/atomicfile": {imports: []string{}},
+		"internal/release":    {imports: []string{}},
 
 		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"})},
 		"serfcmm/election/sim": {imports: []string{"internal/holder", "serfcmm/election"}},
 		"serfcmm/serfcmmtest":  {imports: []string{"serfcmm", "memberlist"}},
-		"serfcmm/keyring":      {imports: []string{"internal/textfile"}},
+		"serfcmm/keyring":      {imports: []string{"internal/atomicfile", "internal/textfile"}},
 		"serfcmm/wire": {
 			std:     slices.Concat(pure, []string{"encoding/binary"}),
 			imports: []string{"serfcmm/election"},
@@ -122,9 +124,9 @@ func rules() map[string]rule {
 		"agent/address":  {imports: []string{"internal/addressunit", "netlink"}},
 		"agent/resource": {imports: []string{"levels", "agent/config"}},
 
-		"agent/clusterview": {std: slices.Concat(pure, []string{"unicode/utf8"}), imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness"}},
+		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness"}},
 
-		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "x/sys"}},
+		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/atomicfile", "x/sys"}},
 
 		"agent/releasetest": {imports: []string{}},
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/plaintext"
 )
 
 // FaultKind says what has failed. Later versions may add kinds.
@@ -93,13 +95,7 @@ func PackFaults(faults []Fault) PackedFaults {
 }
 
 func packedText(text string) string {
-	return strings.Map(func(r rune) rune {
-		if r < ' ' || r > '~' || string(r) == faultSeparator {
-			return '?'
-		}
-
-		return r
-	}, text)
+	return strings.ReplaceAll(plaintext.ASCII(text), faultSeparator, "?")
 }
 
 // Unpack inverts PackFaults. A fault whose name was cut off is the zero value.

@@ -7,10 +7,10 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -302,11 +302,5 @@ const maxTextLength = 64
 
 // printable replaces non-ASCII and control characters of a received text and limits its length.
 func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if r < ' ' || r > '~' {
-			return '?'
-		}
-
-		return r
-	}, text[:min(len(text), maxTextLength)])
+	return plaintext.ASCII(text[:min(len(text), maxTextLength)])
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -75,11 +76,7 @@ func (a Attacher) write(name string, content attachment) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return fmt.Errorf("write drop-in: %w", err)
 	}
-	temporary := path + ".new"
-	if err := os.WriteFile(temporary, []byte(text.String()), 0o644); err != nil {
-		return fmt.Errorf("write drop-in: %w", err)
-	}
-	if err := os.Rename(temporary, path); err != nil {
+	if err := atomicfile.Write(path, []byte(text.String()), atomicfile.Options{Mode: 0o644}); err != nil {
 		return fmt.Errorf("write drop-in: %w", err)
 	}
 

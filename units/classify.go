@@ -3,10 +3,10 @@ package units
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -168,11 +168,8 @@ func ownReason(properties map[string]dbus.Variant) string {
 	if value[int32](properties, "StatusErrno") == 0 || text == "" {
 		return ""
 	}
-	if len(text) > maxOwnReason {
-		text = strings.ToValidUTF8(text[:maxOwnReason], "") + "…"
-	}
 
-	return ": " + text
+	return ": " + plaintext.Excerpt(text, maxOwnReason)
 }
 
 // maxOwnReason bounds the text that a service reports, in bytes.

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 )
 
 // roleEnvironment is outside of roleFolder, where any file satisfies the condition of a unit of two roles.
@@ -18,18 +20,10 @@ func (r RoleFiles) SetEnvironment(environment []string) error {
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
 		return nil
 	}
-	next := path + ".new"
-	err := os.WriteFile(next, []byte(text), 0o644)
-	if err == nil {
-		err = os.Chmod(next, 0o644) // whatever the umask is
-	}
-	if err == nil {
-		err = os.Rename(next, path)
-	}
+	err := atomicfile.Write(path, []byte(text), atomicfile.Options{Mode: 0o644, IgnoreUmask: true})
 	if err == nil {
 		return nil
 	}
-	_ = os.Remove(next)
 	if removeErr := os.Remove(path); removeErr != nil && !errors.Is(removeErr, os.ErrNotExist) {
 		return fmt.Errorf("write %s: %w; units read outdated values from it", path, err)
 	}

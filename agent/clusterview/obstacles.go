@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -95,17 +95,7 @@ func ShortReason(reason string) string {
 
 // truncate shortens a text to limit bytes, between characters.
 func truncate(text string, limit int) string {
-	text = strings.ToValidUTF8(text, "?")
-	if len(text) <= limit {
-		return text
-	}
-	const more = "..." // gossip states are ASCII
-	end := limit - len(more)
-	for end > 0 && !utf8.RuneStart(text[end]) {
-		end--
-	}
-
-	return text[:end] + more
+	return plaintext.Shorten(strings.ToValidUTF8(text, "?"), limit, "...") // gossip states are ASCII
 }
 
 // DescribeWaitForStop names the nodes for whose stop this master waits.

@@ -3,13 +3,15 @@ package config
 import (
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/plaintext"
 )
 
 // Closest returns the candidate that is most similar to a mistyped name, or "".
 func Closest(name string, candidates []string) string {
 	best, bestDistance := "", max(2, len(name)/3)+1
 	for _, candidate := range candidates {
-		if d := distance(strings.ToLower(name), candidate); d < bestDistance {
+		if d := plaintext.Distance(strings.ToLower(name), candidate); d < bestDistance {
 			best, bestDistance = candidate, d
 		}
 	}
@@ -25,33 +27,4 @@ func didYouMean(name string, candidates []string) string {
 	}
 
 	return allowed
-}
-
-// distance returns the number of insertions, deletions, replacements and swaps of neighbors that
-// turn a into b.
-func distance(a, b string) int {
-	if len(a) > 64 || len(b) > 64 {
-		return 64
-	}
-	rows := [3][]int{make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)}
-	for j := range rows[1] {
-		rows[1][j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		older, previous, current := rows[0], rows[1], rows[2]
-		current[0] = i
-		for j := 1; j <= len(b); j++ {
-			cost := 1
-			if a[i-1] == b[j-1] {
-				cost = 0
-			}
-			current[j] = min(previous[j]+1, current[j-1]+1, previous[j-1]+cost)
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				current[j] = min(current[j], older[j-2]+1)
-			}
-		}
-		rows[0], rows[1], rows[2] = previous, current, older
-	}
-
-	return rows[1][len(b)]
 }

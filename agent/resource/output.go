@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/plaintext"
 )
 
 const (
@@ -144,12 +145,8 @@ func printable(text string) string {
 func (o *output) reason() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	text := cmp.Or(o.marked, o.last)
-	if len(text) > maxReason {
-		text = strings.ToValidUTF8(text[:maxReason], "") + "…"
-	}
 
-	return text
+	return plaintext.Excerpt(cmp.Or(o.marked, o.last), maxReason)
 }
 
 func (o *output) missingTool() string {

@@ -2,7 +2,6 @@ package store
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 )
 
 // A record is one line: the checksum of the body in eight hexadecimal digits, the length of the body, and the body,
@@ -130,37 +131,8 @@ func replaceFile(path string, text []byte, sync bool) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	temporary := path + ".new"
-	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(text)
-	if err == nil && sync {
-		err = file.Sync()
-	}
-	if err = cmp.Or(err, file.Close()); err == nil {
-		err = os.Rename(temporary, path)
-	}
-	if err != nil {
-		_ = os.Remove(temporary)
 
-		return err
-	}
-	if sync {
-		return syncPath(filepath.Dir(path))
-	}
-
-	return nil
-}
-
-func syncPath(path string) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-
-	return cmp.Or(file.Sync(), file.Close())
+	return atomicfile.Write(path, text, atomicfile.Options{Mode: 0o600, Durability: atomicfile.DurableIf(sync)})
 }
 
 // quarantineFile renames a damaged file to NAME.damaged-N and returns the new name. The ninth is replaced.

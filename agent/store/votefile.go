@@ -13,6 +13,8 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 )
 
 // Earlier releases treat a vote.json with anything but one record as damaged. So in format 3 it is a constant record, which
@@ -99,9 +101,9 @@ func (f *voteFiles) read() ([]byte, error) {
 func (f *voteFiles) syncLoaded() error {
 	var err error
 	if f.id == 0 || f.newest.sequence == firstSequence {
-		err = syncPath(f.dir) // the files were synced before the rename
+		err = atomicfile.Sync(f.dir) // the files were synced before the rename
 	} else if f.writeSlot(f.newest) != nil { // after a failed sync, the kernel writes the pages only if they are dirty again
-		err = syncPath(f.path(voteDataName))
+		err = atomicfile.Sync(f.path(voteDataName))
 	}
 	if errors.Is(err, unix.EROFS) || errors.Is(err, unix.EINVAL) {
 		return nil
@@ -219,7 +221,7 @@ func (f *voteFiles) replaceRecord(record []byte) error {
 		return err
 	}
 	f.record, f.id = nil, 0
-	if err := syncPath(f.dir); err != nil {
+	if err := atomicfile.Sync(f.dir); err != nil {
 		_ = os.Remove(spare) // on disk it may still be vote.json, so it must not be overwritten
 
 		return err
@@ -236,7 +238,7 @@ func (f *voteFiles) probe() error {
 		err = overwrite(f.path(voteDataName), 0, make([]byte, sectorSize), probeOffset, syncData)
 	}
 	if err == nil && !hasSlots {
-		err = syncPath(f.dir)
+		err = atomicfile.Sync(f.dir)
 	}
 
 	return err

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 )
 
 const (
@@ -99,10 +100,7 @@ func start(ctx context.Context, dir string, r request) error {
 	r.Invocation = r.currentInvocation()
 	text, err := json.Marshal(r)
 	if err == nil {
-		err = os.WriteFile(path+".new", text, 0o600)
-	}
-	if err == nil {
-		err = os.Rename(path+".new", path)
+		err = atomicfile.Write(path, text, atomicfile.Options{Mode: 0o600})
 	}
 	if err != nil {
 		return fmt.Errorf("save the request: %w", err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -151,9 +152,6 @@ func (p *prober) close() { p.link.close() }
 // plainText returns one short line of valid UTF-8 without control characters.
 func plainText(text string) string {
 	text = strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "?"), func(c rune) bool { return c == ' ' || !unicode.IsPrint(c) }), " ")
-	if len(text) > maxOutput {
-		text = strings.ToValidUTF8(text[:maxOutput-len("…")], "") + "…"
-	}
 
-	return text
+	return plaintext.Shorten(text, maxOutput, plaintext.Ellipsis)
 }

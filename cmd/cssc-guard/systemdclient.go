@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -275,7 +276,7 @@ func (s *systemdClient) save(members []units.MasterMember) {
 	if err != nil || bytes.Equal(text, s.saved) {
 		return
 	}
-	if os.WriteFile(s.file+".new", text, 0o600) == nil && os.Rename(s.file+".new", s.file) == nil {
+	if atomicfile.Write(s.file, text, atomicfile.Options{Mode: 0o600}) == nil {
 		s.saved = text
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 )
 
 const (
@@ -76,26 +77,12 @@ func changeRecord(change func(*record)) error {
 
 // replaceFile replaces a file atomically.
 func replaceFile(path string, content []byte, mode fs.FileMode, isDurable bool) error {
-	directory := filepath.Dir(path)
-	if err := os.MkdirAll(directory, publicDirectoryMode); err != nil {
+	if err := os.MkdirAll(filepath.Dir(path), publicDirectoryMode); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(path+".cssc-new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(content)
-	if err == nil && isDurable {
-		err = file.Sync()
-	}
-	if err = errors.Join(err, file.Chmod(mode), file.Close()); err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil || !isDurable {
-		return err
-	}
+	options := atomicfile.Options{Mode: mode, IgnoreUmask: true, Durability: atomicfile.DurableIf(isDurable), Suffix: ".cssc-new"}
 
-	return syncDirectory(directory)
+	return atomicfile.Write(path, content, options)
 }
 
 // editFile replaces a file by the result of edit, and reports whether that differs. A missing file stays missing.
@@ -121,15 +108,6 @@ func editFile(path string, edit func(string) string) (bool, error) {
 	}
 
 	return true, replaceFile(path, []byte(text), info.Mode().Perm(), true)
-}
-
-func syncDirectory(path string) error {
-	directory, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-
-	return errors.Join(directory.Sync(), directory.Close())
 }
 
 // exists returns an error unless the answer is certain.

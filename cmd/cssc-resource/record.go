@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 )
 
 // record is what was started. It exists until the resource is stopped.
@@ -67,11 +68,8 @@ func writePrivate(path string, text []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".new", text, 0o600); err != nil {
-		return err
-	}
 
-	return os.Rename(path+".new", path)
+	return atomicfile.Write(path, text, atomicfile.Options{Mode: 0o600})
 }
 
 // lock serializes the start and the eviction of the resource.

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -218,7 +219,7 @@ func nearestFlag(cmd *cobra.Command, name string) string {
 		if flag.Hidden {
 			return
 		}
-		distance := editDistance(name, flag.Name)
+		distance := plaintext.Distance(name, flag.Name)
 		if strings.HasPrefix(flag.Name, name) && len(name) > 1 {
 			distance = 1
 		}
@@ -230,28 +231,6 @@ func nearestFlag(cmd *cobra.Command, name string) string {
 	cmd.InheritedFlags().VisitAll(consider)
 
 	return best
-}
-
-// editDistance returns the Levenshtein distance of two strings.
-func editDistance(from, to string) int {
-	row := make([]int, len(to)+1)
-	for i := range row {
-		row[i] = i
-	}
-	for i := range len(from) {
-		previous := row[0]
-		row[0] = i + 1
-		for j := range len(to) {
-			change := previous
-			if from[i] != to[j] {
-				change++
-			}
-			previous = row[j+1]
-			row[j+1] = min(change, row[j]+1, previous+1)
-		}
-	}
-
-	return row[len(to)]
 }
 
 // oneOf joins words for a message: "a, b or c".

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -141,13 +142,7 @@ func isAny(err error, targets ...error) bool {
 // printable replaces control characters with spaces, including line breaks and those that change the
 // text direction. Text from other processes could otherwise control the terminal.
 func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
-			return ' '
-		}
-
-		return r
-	}, text)
+	return plaintext.Replace(text, func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }, ' ')
 }
 
 // prefixed adds the name of the operation to an error that does not begin with it.

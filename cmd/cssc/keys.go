@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -81,20 +81,8 @@ func writeKeyring(path string, force bool) error {
 			"replace the key of a running cluster: cssc keys rotate",
 			"replace the file anyway: cssc keys generate --force; nodes with the old key are then locked out")
 	}
-	temporary, err := os.CreateTemp(filepath.Dir(path), ".keyring-*") // has mode 0600
-	if err != nil {
-		return fmt.Errorf("generate a key: %w", err)
-	}
-	defer func() { _ = os.Remove(temporary.Name()) }()
-	_, err = temporary.WriteString(keyring.Ring{keyring.NewKey()}.Text())
-	err = errors.Join(err, temporary.Sync(), temporary.Close())
-	switch {
-	case err != nil:
-	case force:
-		err = os.Rename(temporary.Name(), path)
-	default:
-		err = os.Link(temporary.Name(), path) // fails if the file exists
-	}
+	options := atomicfile.Options{Mode: 0o600, Durability: atomicfile.Whole, IsShared: true, KeepExisting: !force}
+	err := atomicfile.Write(path, []byte(keyring.Ring{keyring.NewKey()}.Text()), options)
 	if errors.Is(err, fs.ErrExist) {
 		return newFailure(exitRefused, fmt.Errorf("generate a key: %s already exists", path))
 	}

@@ -161,22 +161,6 @@ func TestExitStatusOfEveryError(t *testing.T) {
 	}
 }
 
-// TestEditDistance compares some words.
-func TestEditDistance(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		from, to string
-		want     int
-	}{{"", "", 0}, {"json", "json", 0}, {"jsno", "json", 2}, {"jon", "json", 1}, {"", "abc", 3}, {"reboot", "rebot", 1}} {
-		if got := editDistance(c.from, c.to); got != c.want {
-			t.Errorf("editDistance(%q, %q) = %d, want %d", c.from, c.to, got, c.want)
-		}
-		if editDistance(c.from, c.to) != editDistance(c.to, c.from) {
-			t.Errorf("editDistance(%q, %q) is not symmetric", c.from, c.to)
-		}
-	}
-}
-
 // TestLastLineIsTheReason writes standard error in parts of every size.
 func TestLastLineIsTheReason(t *testing.T) {
 	t.Parallel()

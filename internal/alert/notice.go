@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -155,18 +156,7 @@ func masterText(status *levels.Status) string {
 
 // plainLine returns a bounded line of printable UTF-8. systemd refuses other values, and a line break could add a mail header.
 func plainLine(text string) string {
-	text = strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
+	text = plaintext.Replace(text, func(r rune) bool { return !unicode.IsPrint(r) }, ' ')
 
-		return ' '
-	}, text)
-	if len(text) > maxText {
-		const ellipsis = "…"
-
-		return strings.ToValidUTF8(text[:maxText-len(ellipsis)], "") + ellipsis
-	}
-
-	return text
+	return plaintext.Shorten(text, maxText, plaintext.Ellipsis)
 }

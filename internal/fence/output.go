@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/plaintext"
 )
 
 const (
@@ -96,7 +96,7 @@ func explanation(output string) string {
 			line = message
 		}
 	}
-	line = strings.Join(strings.FieldsFunc(line, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
+	line = strings.Join(strings.Fields(plaintext.Line(line)), " ")
 
-	return ": " + strings.ToValidUTF8(line[:min(len(line), maxExplanation)], "")
+	return ": " + plaintext.Cut(line, maxExplanation)
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -103,19 +104,7 @@ func load[T any](path string) T {
 }
 
 func replace(path string, line []byte) error {
-	file, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(append(line, '\n'))
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	if err = os.Rename(path+".new", path); err != nil {
-		return err
-	}
-
-	return syncParent(path)
+	return atomicfile.Write(path, append(line, '\n'), atomicfile.Options{Mode: 0o600, Durability: atomicfile.Durable})
 }
 
 func remove(path string) error {
@@ -125,14 +114,5 @@ func remove(path string) error {
 		return err
 	}
 
-	return syncParent(path)
-}
-
-func syncParent(path string) error {
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-
-	return errors.Join(dir.Sync(), dir.Close())
+	return atomicfile.Sync(filepath.Dir(path))
 }

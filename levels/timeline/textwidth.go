@@ -1,6 +1,10 @@
 package timeline
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/plaintext"
+)
 
 // The font of the viewer is unknown. The widths below are those of the widest common sans-serif fonts, so
 // that a text never needs more room than computed.
@@ -78,16 +82,11 @@ func wrap(text string, size, room float64) []string {
 
 // clean replaces characters that are invalid in XML or change the direction of the text.
 func clean(text string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r == '\n':
-			return r
-		case r < 0x20, r >= 0x7f && r < 0xa0, r >= 0x202a && r <= 0x202e, r >= 0x2066 && r <= 0x2069, r == 0xfffe, r == 0xffff:
-			return '\ufffd'
-		default:
-			return r
-		}
-	}, text)
+	return plaintext.Replace(text, func(r rune) bool {
+		isControl := r < 0x20 && r != '\n' || r >= 0x7f && r < 0xa0
+
+		return isControl || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 || r == 0xfffe || r == 0xffff
+	}, '\ufffd')
 }
 
 // oneLine applies clean and replaces line ends by spaces.

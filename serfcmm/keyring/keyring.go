@@ -10,10 +10,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/textfile"
 )
 
@@ -177,24 +177,5 @@ func (r Ring) Fingerprints() []string {
 // ReplaceFile replaces a file atomically: it writes and syncs a temporary file in the same directory, then
 // renames it.
 func ReplaceFile(path string, data []byte, mode os.FileMode) error {
-	dir := filepath.Dir(path)
-	temporary, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.Remove(temporary.Name()) }() // no effect after the rename
-	_, err = temporary.Write(data)
-	err = errors.Join(err, temporary.Chmod(mode), temporary.Sync(), temporary.Close())
-	if err != nil {
-		return err
-	}
-	if err := os.Rename(temporary.Name(), path); err != nil {
-		return err
-	}
-	root, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-
-	return errors.Join(root.Sync(), root.Close())
+	return atomicfile.Write(path, data, atomicfile.Options{Mode: mode, Durability: atomicfile.Durable, IsShared: true})
 }

@@ -108,19 +108,17 @@ func (t *tree) addressForm(name string) addressForm {
 }
 
 func expectsProcess(option *unit.UnitOption) bool {
-	return processKey.MatchString(option.Name) || strings.Contains(option.Value, "MAINPID")
+	return processKey.MatchString(option.Name) || addressunit.NamesMainProcess(option.Value)
 }
 
 // requestsAddress reports whether a command, or a script that it names, runs "cssc-address --start".
 func (t *tree) requestsAddress(command string) bool {
-	return startOption.MatchString(command) || slices.ContainsFunc(strings.Fields(command), func(word string) bool {
+	return addressunit.HasStartOption(command) || slices.ContainsFunc(strings.Fields(command), func(word string) bool {
 		path := strings.Trim(word, `-@+!:"'`)
 
-		return filepath.IsAbs(path) && startOption.MatchString(readScript(filepath.Join(t.root, path)))
+		return filepath.IsAbs(path) && addressunit.HasStartOption(readScript(filepath.Join(t.root, path)))
 	})
 }
-
-var startOption = regexp.MustCompile(`\s--?start\b`)
 
 // readScript returns the text of a file, or "" if it is no text.
 func readScript(path string) string {

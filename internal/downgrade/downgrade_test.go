@@ -65,6 +65,7 @@ func TestUnitsThatAReleaseCannotStart(t *testing.T) {
 		"app.service":                               "[Service]\nEnvironmentFile=/run/cssc/role.env\nRestart=always\n",
 		"other.service":                             "[Service]\n# EnvironmentFile=/run/cssc/role.env\nType=oneshot\n",
 		"cssc-address@.service.d/a.conf":            "[Service]\nRestart=always\n",
+		"cssc-.service.d/all.conf":                  "[Service]\nExecStopPost=/bin/kill $MAINPID\n",
 		"cssc-address@192.0.2.100.service.d/b.conf": "[Service]\nExecStart=\nExecStart=/usr/sbin/cssc-address --start ${ADDRESS}\n",
 		"cssc-address@192.0.2.101.service.d/c.conf": "[Service]\nExecStart=\nExecStart=/usr/sbin/cssc-address ${ADDRESS}\n",
 		"cssc-address@192.0.2.102.service.d/d.conf": "[Service]\nExecStartPre=/bin/true\n",
@@ -75,6 +76,7 @@ func TestUnitsThatAReleaseCannotStart(t *testing.T) {
 	requireFindings(t, dir, Units(dir, V02), "app.service reads", "cssc-address@.service is written for a oneshot",
 		"cssc-address@192.0.2.100.service.d/b.conf is written for a oneshot")
 	requireFindings(t, dir, Units(dir, V03),
+		"cssc-.service.d/all.conf is written for a running",
 		"cssc-address@.service.d/a.conf is written for a running", "cssc-address@192.0.2.101.service.d/c.conf is written for a running",
 		"cssc-address@192.0.2.103.service.d/e.conf is written for a running", "cssc-address@192.0.2.104.service.d/f.conf is written for a running")
 }

@@ -4,7 +4,9 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
 )
 
 // Units names the administrator's unit files and drop-ins in a directory with which a unit would not start under the release.
@@ -26,12 +28,14 @@ func Units(dir string, release Release) (found []string) {
 
 func unitObstacle(path string, text []byte, release Release) string {
 	has := func(line string) bool { return regexp.MustCompile(`(?m)^\s*(` + line + `)`).Match(text) }
-	isCopy := strings.HasPrefix(filepath.Base(path), "cssc-address@") && filepath.Ext(path) == ".service"
-	isDropIn := strings.HasPrefix(filepath.Base(filepath.Dir(path)), "cssc-address@")
-	needsOneshot := has(`ExecStart\s*=.*\s--?start\b|Type\s*=\s*oneshot`)
-	needsProcess := has(`ExecStart\s*=\s*$`) && !needsOneshot ||
+	hasValue := func(key string, matches func(string) bool) bool {
+		return slices.ContainsFunc(regexp.MustCompile(`(?m)^\s*`+key+`\s*=.*`).FindAllString(string(text), -1), matches)
+	}
+	isCopy, isDropIn := addressunit.IsUnitFile(filepath.Base(path)), addressunit.IsDropInDir(filepath.Base(filepath.Dir(path)))
+	needsOneshot := has(`Type\s*=\s*oneshot`) || hasValue(`ExecStart`, addressunit.HasStartOption)
+	needsProcess := has(`ExecStart\s*=\s*$`) && !needsOneshot || hasValue(`Exec\w+`, addressunit.NamesMainProcess) ||
 		has(`Type\s*=\s*(simple|exec|forking|notify|idle)|Restart\s*=\s*(always|on-success)|`+
-			`RemainAfterExit\s*=\s*(no|false|off|0)|WatchdogSec\s*=|Exec\w+\s*=.*MAINPID`)
+			`RemainAfterExit\s*=\s*(no|false|off|0)|WatchdogSec\s*=`)
 	switch {
 	case release.lacks(V03) && has(`EnvironmentFile\s*=.*/run/cssc/role\.env`):
 		return "reads /run/cssc/role.env, which that version does not write"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/membership"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -51,19 +52,40 @@ func (a *Agent) awaitGeneration(ctx context.Context, generation uint64) {
 // ApplyConfiguration replaces the agreed configuration, or with DryRun only checks it. It returns when a quorum has saved the text, and
 // needs no master. The nodes install it afterwards, see Rollout. A dry run adds the warnings of all nodes about resources.
 func (a *Agent) ApplyConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error) {
+	result, err := a.runApply(ctx, request)
+
+	return levels.ApplyResult{Plan: result.Lines(), Base: result.Base, Generation: result.generation}, err
+}
+
+// PlanConfiguration is a dry run of ApplyConfiguration that returns the kind of each line.
+func (a *Agent) PlanConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ConfigPlan, error) {
+	request.DryRun = true
+	result, err := a.runApply(ctx, request)
+
+	return result.ConfigPlan, err
+}
+
+// applyOutcome is a plan and the generation that a quorum has saved.
+type applyOutcome struct {
+	levels.ConfigPlan
+
+	generation uint64
+}
+
+func (a *Agent) runApply(ctx context.Context, request levels.ApplyRequest) (applyOutcome, error) {
 	text, err := config.Normalize(request.File)
 	if err != nil {
-		return levels.ApplyResult{}, fmt.Errorf("apply: %w: %s", levels.ErrInvalid, err.Error())
+		return applyOutcome{}, fmt.Errorf("apply: %w: %s", levels.ErrInvalid, err.Error())
 	}
 	ctx = withRequester(ctx, request.By, "")
 	run := &applyRun{Agent: a, asked: request}
 	run.text, _ = config.SplitLocal(a.withActiveLineEnds(text, request.File))
 	result, err := run.perform(ctx)
 	if err != nil {
-		return levels.ApplyResult{}, fmt.Errorf("apply: %w", err)
+		return applyOutcome{}, fmt.Errorf("apply: %w", err)
 	}
-	if request.DryRun && len(result.Plan) > 0 {
-		result.Plan = append(result.Plan, a.resourceWarnings(ctx, &run.next, []byte(run.text))...)
+	if request.DryRun && len(result.Steps) > 0 {
+		result.Steps = append(result.Steps, plainSteps(a.resourceWarnings(ctx, &run.next, []byte(run.text))...)...)
 	}
 
 	return result, nil
@@ -109,13 +131,13 @@ type applyRun struct {
 	// checks are the answers of the members.
 	checks []checkResponse
 	// trial are the lines of the plan about the changed [[check]] entries and the new addresses.
-	trial []string
+	trial []levels.ConfigStep
 }
 
 func (r *applyRun) self() levels.NodeID { return r.seen.Node }
 
 // perform makes the plan, and without DryRun the change.
-func (r *applyRun) perform(ctx context.Context) (result levels.ApplyResult, err error) {
+func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error) {
 	if err := cmp.Or(r.observe(ctx), r.checkHere(ctx)); err != nil {
 		return result, err
 	}
@@ -129,7 +151,7 @@ func (r *applyRun) perform(ctx context.Context) (result levels.ApplyResult, err 
 		return result, err
 	}
 	r.now = r.agreedConfig(ctx, &r.state)
-	result.Base, result.Generation = r.state.Configuration.Generation, r.state.Configuration.Generation
+	result.Base, result.generation = r.state.Configuration.Generation, r.state.Configuration.Generation
 	if r.asked.Base != nil {
 		if err := r.state.CheckBase(*r.asked.Base); err != nil {
 			return result, err
@@ -138,20 +160,21 @@ func (r *applyRun) perform(ctx context.Context) (result levels.ApplyResult, err 
 	if err := cmp.Or(r.checkIdle(&r.state), r.sortNodes(), r.checkOldNodes(old), checkResourceRoles(&r.now, &r.next)); err != nil {
 		return result, err
 	}
-	if err := r.checkPause(ctx); err != nil {
+	if err := cmp.Or(r.checkPause(ctx), r.checkMajority()); err != nil {
 		return result, err
 	}
 	if err := r.checkMembers(ctx); err != nil {
 		return result, err
 	}
-	if r.trial, err = r.tryChecks(ctx); err != nil {
+	tried, err := r.tryChecks(ctx)
+	if err != nil {
 		return result, err
 	}
 	probed, err := r.probeAddresses(ctx)
-	if r.trial = append(r.trial, probed...); err != nil {
+	if r.trial = append(levels.ConfigSteps(levels.ConfigStepTrial, tried...), plainSteps(probed...)...); err != nil {
 		return result, err
 	}
-	if result.Plan = r.plan(); r.asked.DryRun || len(result.Plan) == 0 {
+	if result.Steps = r.plan(); r.asked.DryRun || len(result.Steps) == 0 {
 		return result, nil
 	}
 	if len(old) > 0 {
@@ -159,7 +182,7 @@ func (r *applyRun) perform(ctx context.Context) (result levels.ApplyResult, err 
 			return result, err
 		}
 	}
-	result.Generation, err = r.write(ctx)
+	result.generation, err = r.write(ctx)
 
 	return result, err
 }
@@ -274,6 +297,11 @@ func (r *applyRun) sortNodes() error {
 	}
 
 	return nil
+}
+
+// checkMajority refuses a plan that would stop a voter that the others need.
+func (r *applyRun) checkMajority() error {
+	return membership.Removal{Leaving: r.running, Voters: listedVoters(&r.next), Force: r.asked.Force}.Check(r.seen)
 }
 
 // checkOldNodes refuses while the upgrade waits for a node that the file does not remove.

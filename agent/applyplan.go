@@ -11,8 +11,8 @@ import (
 )
 
 // plan returns the changes, steps and warnings, or nil if nothing changes.
-func (r *applyRun) plan() []string {
-	plan := config.Changes(r.now, r.next)
+func (r *applyRun) plan() []levels.ConfigStep {
+	plan := plainSteps(config.Changes(r.now, r.next)...)
 	current := &r.state.Configuration
 	isAgreed := current.Generation == 0 || current.Digest == config.SharedDigest(r.text)
 	if isAgreed && len(plan)+len(r.removed)+len(r.running) == 0 &&
@@ -20,10 +20,11 @@ func (r *applyRun) plan() []string {
 		return nil
 	}
 	if len(plan) == 0 {
-		plan = append(plan, "no setting changes")
+		plan = plainSteps("no setting changes")
 	}
 	if len(r.running) > 0 {
-		plan = append(plan, names(r.running)+": stops its services in order and leaves (shutdown --noboot)")
+		text := names(r.running) + ": stops its services in order and leaves (shutdown --noboot)"
+		plan = append(plan, levels.ConfigStep{Kind: levels.ConfigStepStop, Nodes: r.running, Text: text})
 	}
 	warnings := r.disruptions()
 	serviceSteps, serviceNotices, stopsService := r.serviceLines()
@@ -31,19 +32,43 @@ func (r *applyRun) plan() []string {
 	if len(warnings) > 0 || stopsService {
 		step, restart = ": check the file and put it in force", "the agent restarts once"
 	}
-	plan = append(plan, names(r.members)+step)
+	lines := []string{names(r.members) + step}
 	if len(r.away) > 0 {
-		plan = append(plan, names(r.away)+": away; gets the file when it returns")
+		lines = append(lines, names(r.away)+": away; gets the file when it returns")
 	}
 	if needsRestart(&r.now, &r.next) {
-		plan = append(plan, restart)
+		lines = append(lines, restart)
 	}
-	plan = slices.Concat(plan, r.memberSteps(), serviceSteps, r.trial)
-	for _, warning := range slices.Concat(warnings, serviceNotices, r.notices(), r.networkNotices()) {
-		plan = append(plan, levels.PlanWarning+warning)
+	plan = slices.Concat(plan, plainSteps(slices.Concat(lines, r.memberSteps(), serviceSteps)...), r.trial,
+		warningSteps(slices.Concat(warnings, serviceNotices, r.notices())), r.replacedEdits(), warningSteps(r.networkNotices()))
+	for i := range plan {
+		plan[i].Text = clean(plan[i].Text)
 	}
 
-	return cleanLines(plan)
+	return plan
+}
+
+func plainSteps(lines ...string) []levels.ConfigStep {
+	return levels.ConfigSteps(levels.ConfigStepOther, lines...)
+}
+
+func warningSteps(warnings []string) (steps []levels.ConfigStep) {
+	for _, warning := range warnings {
+		steps = append(steps, levels.ConfigStep{Text: levels.PlanWarning + warning})
+	}
+
+	return steps
+}
+
+// listedVoters returns the nodes to which a configuration gives a vote.
+func listedVoters(c *config.Config) (voters []levels.NodeID) {
+	for _, node := range c.Nodes {
+		if node.Vote {
+			voters = append(voters, node.Name)
+		}
+	}
+
+	return voters
 }
 
 // memberSteps describes the nodes that leave or join.
@@ -60,15 +85,11 @@ func (r *applyRun) memberSteps() (plan []string) {
 
 // voterSteps describes the change of the voters that follows.
 func (r *applyRun) voterSteps() []string {
-	var before, after []levels.NodeID
+	var before []levels.NodeID
 	for _, voter := range r.view.Record.Voters {
 		before = append(before, levels.NodeID(voter.Node))
 	}
-	for _, node := range r.next.Nodes {
-		if node.Vote {
-			after = append(after, node.Name)
-		}
-	}
+	after := listedVoters(&r.next)
 	if len(r.next.Nodes) == 0 || slices.Equal(slices.Sorted(slices.Values(before)), slices.Sorted(slices.Values(after))) {
 		return nil
 	}
@@ -113,16 +134,23 @@ func (r *applyRun) notices() []string {
 			notices = append(notices, "resource "+name+" changes: it keeps running as it is, and gets the change at its next start")
 		}
 	}
+
+	return notices
+}
+
+// replacedEdits warns of the edited files that the text replaces.
+func (r *applyRun) replacedEdits() (steps []levels.ConfigStep) {
 	for i, answer := range r.checks {
 		becomesFirst := r.state.Configuration.Generation == 0 && answer.Edit == config.SharedDigest(r.now.Main) // the history keeps it
 		// A node may not have learned of the agreed text yet.
 		isAgreed := answer.Edit == r.state.Configuration.Digest
 		if answer.Edit != "" && !becomesFirst && !isAgreed {
-			notices = append(notices, string(r.members[i])+agreed.EditNotice)
+			text := levels.PlanWarning + string(r.members[i]) + agreed.EditNotice
+			steps = append(steps, levels.ConfigStep{Kind: levels.ConfigStepReplaceEdit, Nodes: []levels.NodeID{r.members[i]}, Text: text})
 		}
 	}
 
-	return notices
+	return steps
 }
 
 // serviceWarnings describes the services that stop when a node loads the next configuration.

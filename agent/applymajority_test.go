@@ -1,0 +1,36 @@
+package agent
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func TestPlanKeepsTheMajority(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		time.Sleep(2 * time.Second)
+		c.killAgent("n3")
+		time.Sleep(10 * testLease)
+		master, request := c.nodes["n1"].agent, levels.ApplyRequest{File: []byte(tableOf("", "n1", "n3")), DryRun: true}
+		_, err := master.ApplyConfiguration(c.t.Context(), request)
+		if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "no majority, because n3 cannot be reached") {
+			t.Errorf("removal of n2 while n3 is off: %v, want a refusal", err)
+		}
+		request.Force = true
+		plan, err := master.PlanConfiguration(c.t.Context(), request)
+		if err != nil || !slices.Equal(plan.Nodes(levels.ConfigStepStop), []levels.NodeID{"n2"}) {
+			t.Errorf("with force: %+v, %v; want a plan that stops n2", plan, err)
+		}
+		c.nodes["n2"].write(tableOf("[limits]\nhistory_runs = 5\n", "n1", "n2", "n3"))
+		plan, err = master.PlanConfiguration(c.t.Context(), levels.ApplyRequest{File: []byte(tableOf("", "n1", "n2"))})
+		if err != nil || !slices.Equal(plan.Nodes(levels.ConfigStepReplaceEdit), []levels.NodeID{"n2"}) {
+			t.Errorf("removal of n3: %+v, %v; want a plan that replaces the edit of n2", plan, err)
+		}
+		c.lives["n3"] = c.nodes["n3"].startAgent()
+	}, withFiles)
+}

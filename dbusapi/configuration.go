@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,7 +20,7 @@ const (
 	// FlagDryRun makes Apply, ApplyConfiguration and Join only check the request and return the planned steps.
 	FlagDryRun = uint64(1)
 	// DefaultKeyring is the file with the keys if Join names none.
-	DefaultKeyring = "/etc/cssc/keyring"
+	DefaultKeyring = names.Keyring
 )
 
 func (s *Server) prepareApply(c *call) (preparedCall, error) {

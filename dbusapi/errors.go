@@ -8,6 +8,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -57,18 +58,18 @@ func errorNames() []errorName {
 		{ErrAccessDenied, standardErrors + "AccessDenied"},
 		{levels.ErrNotYours, standardErrors + "AccessDenied"},
 		{ErrInteractionNeeded, standardErrors + "InteractiveAuthorizationRequired"},
-		{levels.ErrAlreadyRegistered, errorPrefix + "AlreadyRegistered"},
-		{levels.ErrOperationInProgress, errorPrefix + "OperationInProgress"},
-		{levels.ErrNoSuchRegistration, errorPrefix + "NoSuchRegistration"},
-		{levels.ErrNoSuchInvocation, errorPrefix + "NoSuchInvocation"},
-		{levels.ErrNoSuchNode, errorPrefix + "NoSuchNode"},
-		{levels.ErrUnreachable, errorPrefix + "Unreachable"},
-		{levels.ErrRefused, errorPrefix + "Refused"},
-		{levels.ErrNotHeld, errorPrefix + "NotHeld"},
+		{levels.ErrAlreadyRegistered, names.ErrorPrefix + "AlreadyRegistered"},
+		{levels.ErrOperationInProgress, names.ErrorPrefix + "OperationInProgress"},
+		{levels.ErrNoSuchRegistration, names.ErrorPrefix + "NoSuchRegistration"},
+		{levels.ErrNoSuchInvocation, names.ErrorPrefix + "NoSuchInvocation"},
+		{levels.ErrNoSuchNode, names.ErrorPrefix + "NoSuchNode"},
+		{levels.ErrUnreachable, names.ErrorPrefix + "Unreachable"},
+		{levels.ErrRefused, names.ErrorPrefix + "Refused"},
+		{levels.ErrNotHeld, names.ErrorPrefix + "NotHeld"},
 		{ErrTimeout, standardErrors + "Timeout"},
 		{levels.ErrUnknownOutcome, standardErrors + "Timeout"}, // before ErrTryAgain, which it also wraps
-		{levels.ErrTryAgain, errorPrefix + "TryAgain"},
-		{levels.ErrBusy, errorPrefix + "Busy"},
+		{levels.ErrTryAgain, names.ErrorPrefix + "TryAgain"},
+		{levels.ErrBusy, names.ErrorPrefix + "Busy"},
 		{context.DeadlineExceeded, standardErrors + "Timeout"},
 		{ErrNoAgent, standardErrors + "ServiceUnknown"},
 		{ErrNoAgent, standardErrors + "NameHasNoOwner"},

@@ -16,6 +16,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -79,7 +80,7 @@ func TestFloodingClientDoesNotDelayOthers(t *testing.T) {
 	busy := 0
 	for range calls - MaxQueuedPerClient - 1 {
 		refused, _ := receive(t, "a refusal", answers).Err.(dbus.Error) //nolint:errorlint // godbus returns it bare
-		if refused.Name == errorPrefix+"Busy" && strings.Contains(refused.Error(), "1024 calls of this connection are waiting") {
+		if refused.Name == names.ErrorPrefix+"Busy" && strings.Contains(refused.Error(), "1024 calls of this connection are waiting") {
 			busy++
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"path"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 const (
@@ -22,7 +24,6 @@ const (
 	polkitName      = "org.freedesktop.PolicyKit1"
 	polkitPath      = "/org/freedesktop/PolicyKit1/Authority"
 	polkitInterface = "org.freedesktop.PolicyKit1.Authority"
-	polkitActions   = "org.cssc.agent1."
 	// polkitInteraction lets polkit ask the user for a password.
 	polkitInteraction uint32 = 1
 )
@@ -131,7 +132,7 @@ func (a *busAuthority) allowed(ctx context.Context, request authorizationRequest
 		Details    map[string]string
 	}
 	err := object.CallWithContext(callCtx, polkitInterface+".CheckAuthorization", 0,
-		subject, polkitActions+request.action, request.details, flags, request.id).Store(&reply)
+		subject, names.ActionPrefix+request.action, request.details, flags, request.id).Store(&reply)
 	switch {
 	case err != nil && callCtx.Err() != nil:
 		// This closes the password dialog.
@@ -147,8 +148,8 @@ func (a *busAuthority) allowed(ctx context.Context, request authorizationRequest
 		return fmt.Errorf("%s: %w: allow interaction and try again", request.action, ErrInteractionNeeded)
 	case request.details["component"] != "":
 		return fmt.Errorf("%s: %w by polkit action %s%s for the component %s",
-			request.action, ErrAccessDenied, polkitActions, request.action, request.details["component"])
+			request.action, ErrAccessDenied, names.ActionPrefix, request.action, request.details["component"])
 	default:
-		return fmt.Errorf("%s: %w by polkit action %s%s", request.action, ErrAccessDenied, polkitActions, request.action)
+		return fmt.Errorf("%s: %w by polkit action %s%s", request.action, ErrAccessDenied, names.ActionPrefix, request.action)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -113,7 +114,7 @@ func TestInvalidInputIsRejected(t *testing.T) {
 	} {
 		want := standardErrors + row.want
 		if short, own := strings.CutPrefix(row.want, "."); own {
-			want = errorPrefix + short
+			want = names.ErrorPrefix + short
 		}
 		_, name, text := ask(t, conn, RootPath, ManagerInterface+"."+row.method, row.arguments...)
 		if name != want || !strings.Contains(text, row.text) {

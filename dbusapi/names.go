@@ -7,18 +7,19 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // These names identify the interface. They contain the version, so that version 2 can run alongside
 // version 1.
 const (
-	BusName               = "org.cssc.Agent1"
-	RootPath              = "/org/cssc/Agent1"
-	ManagerInterface      = "org.cssc.Agent1.Manager"
-	NodeInterface         = "org.cssc.Agent1.Node"
-	OperationInterface    = "org.cssc.Agent1.Operation"
-	RegistrationInterface = "org.cssc.Agent1.Registration"
+	BusName               = names.Bus
+	RootPath              = names.BusRoot
+	ManagerInterface      = names.ManagerInterface
+	NodeInterface         = names.NodeInterface
+	OperationInterface    = names.OperationInterface
+	RegistrationInterface = names.RegistrationInterface
 )
 
 // The flags of callbacks and operations.
@@ -49,7 +50,6 @@ const (
 	peerInterface       = "org.freedesktop.DBus.Peer"
 	introspectInterface = "org.freedesktop.DBus.Introspectable"
 	propertiesInterface = "org.freedesktop.DBus.Properties"
-	errorPrefix         = "org.cssc.Agent1.Error."
 	standardErrors      = "org.freedesktop.DBus.Error."
 )
 

@@ -13,6 +13,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -111,7 +112,7 @@ func TestEveryMethodHasAPermissionAndASampleCall(t *testing.T) {
 	}
 	for _, row := range changing() {
 		samples[ManagerInterface+"."+row.member] = row.arguments
-		if !strings.Contains(string(policy), `<action id="`+polkitActions+row.action+`">`) {
+		if !strings.Contains(string(policy), `<action id="`+names.ActionPrefix+row.action+`">`) {
 			t.Errorf("the policy lacks the action %s of %s", row.action, row.member)
 		}
 	}
@@ -193,7 +194,7 @@ func TestOtherObjectsOnlyShow(t *testing.T) {
 func withRuleFor(t *testing.T, component string) (*testBus, *runningServer) {
 	t.Helper()
 	bus, server := unprivileged(t)
-	polkit := startPolkit(t, bus, func(action string, _ uint32) (bool, bool) { return action == polkitActions+"register", false })
+	polkit := startPolkit(t, bus, func(action string, _ uint32) (bool, bool) { return action == names.ActionPrefix+"register", false })
 	polkit.mu.Lock()
 	defer polkit.mu.Unlock()
 	polkit.component = component

@@ -8,6 +8,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -157,7 +158,7 @@ func TestPolkitTimeout(t *testing.T) {
 		conn.Object(BusName, RootPath).Go(ManagerInterface+".Reload", 0, answers, uint64(0))
 	}
 	first, _ := receive(t, "a refusal", answers).Err.(dbus.Error) //nolint:errorlint // godbus returns it bare
-	if first.Name != errorPrefix+"Busy" {
+	if first.Name != names.ErrorPrefix+"Busy" {
 		t.Errorf("a request beyond the limit gave %s", first.Name)
 	}
 	if _, name, _ := ask(t, conn, RootPath, ManagerInterface+".GetStatus", uint64(0)); name != "" {

@@ -12,6 +12,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -43,7 +44,7 @@ func TestCallsBeforeFirstPublishReturnTryAgain(t *testing.T) {
 	}
 	conn := bus.Connect(t)
 	for member, arguments := range map[string][]any{"GetAll": {ManagerInterface}, "Get": {ManagerInterface, "State"}} {
-		if _, name, _ := ask(t, conn, RootPath, propertiesInterface+"."+member, arguments...); name != errorPrefix+"TryAgain" {
+		if _, name, _ := ask(t, conn, RootPath, propertiesInterface+"."+member, arguments...); name != names.ErrorPrefix+"TryAgain" {
 			t.Errorf("%s gave %q", member, name)
 		}
 	}
@@ -104,7 +105,7 @@ func TestVanishedClientIsReportedInOrder(t *testing.T) {
 func TestAliveWatchesConnectedClients(t *testing.T) {
 	bus, server := start(t)
 	one, two := bus.Connect(t), bus.Connect(t)
-	names := []levels.ClientID{levels.ClientID(one.Names()[0]), levels.ClientID(two.Names()[0])}
+	listed := []levels.ClientID{levels.ClientID(one.Names()[0]), levels.ClientID(two.Names()[0])}
 	_ = two.Close()
 	// The bus has processed the end when it no longer lists the name.
 	for {
@@ -112,18 +113,18 @@ func TestAliveWatchesConnectedClients(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !all[string(names[1])] {
+		if !all[string(listed[1])] {
 			break
 		}
 	}
-	alive, err := server.Alive(testContext(t), append(slices.Clone(names), ":99.99"))
-	if err != nil || !alive[names[0]] || alive[names[1]] || alive[":99.99"] {
+	alive, err := server.Alive(testContext(t), append(slices.Clone(listed), ":99.99"))
+	if err != nil || !alive[listed[0]] || alive[listed[1]] || alive[":99.99"] {
 		t.Fatalf("alive are %v, %v", alive, err)
 	}
 	_ = one.Close()
-	for got := receive(t, "the end of a client", server.agent.vanished); got != names[0]; got = receive(t, "the end of a client", server.agent.vanished) {
-		if got != names[1] { // the signal for its end may arrive after Alive was called
-			t.Fatalf("%s vanished, want %s", got, names[0])
+	for got := receive(t, "the end of a client", server.agent.vanished); got != listed[0]; got = receive(t, "the end of a client", server.agent.vanished) {
+		if got != listed[1] { // the signal for its end may arrive after Alive was called
+			t.Fatalf("%s vanished, want %s", got, listed[0])
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -50,7 +51,7 @@ func TestShorthandsEqualRequestOperation(t *testing.T) {
 func TestShorthandsRejectInvalidInput(t *testing.T) {
 	bus, server := start(t)
 	conn := bus.Connect(t)
-	const invalid, noNode, modes = standardErrors + "InvalidArgs", errorPrefix + "NoSuchNode", `["reboot" "poweroff" "halt" "noboot"`
+	const invalid, noNode, modes = standardErrors + "InvalidArgs", names.ErrorPrefix + "NoSuchNode", `["reboot" "poweroff" "halt" "noboot"`
 	for _, row := range []struct {
 		member     string
 		argument   any

@@ -100,6 +100,7 @@ func rules() map[string]rule {
 		"internal/diagnose":   {std: pure, imports: []string{"levels"}},
 		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
 		"internal/shell":      {std: pure},
+		"internal/names":      {std: []string{}},
 		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode"})},
 		"internal/atomicfile": {imports: []string{}},
 		"internal/release":    {imports: []string{}},

@@ -10,10 +10,13 @@ import (
 	"github.com/coreos/go-systemd/v22/unit"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // processDropIn sorts before the drop-ins of administrators, so that theirs override it.
 const processDropIn = "0-cssc-address-process.conf"
+
+const addressCommand = names.ProgramDir + "/" + names.AddressProgram
 
 // processSettings turns the oneshot unit of an address into a service whose main process keeps the address.
 const processSettings = `# Made by cssc-generator: this address has a process of its own, see cssc-address(8).
@@ -21,7 +24,7 @@ const processSettings = `# Made by cssc-generator: this address has a process of
 Type=notify
 RemainAfterExit=no
 ExecStart=
-ExecStart=/usr/sbin/cssc-address $OPTIONS --role=${ROLE} --interface=${INTERFACE} ${ADDRESS}
+ExecStart=` + addressCommand + ` $OPTIONS --role=${ROLE} --interface=${INTERFACE} ${ADDRESS}
 Environment=` + addressunit.ConnectionsVariable + `=reset
 WatchdogSec=2s
 WatchdogSignal=SIGKILL
@@ -40,7 +43,7 @@ SystemCallFilter=~@clock @cpu-emulation @debug @module @mount @obsolete @raw-io 
 `
 
 // detachSettings lets a reload give a process to a unit that is already active.
-const detachSettings = "ExecReload=/usr/sbin/cssc-address --detach %i\n"
+const detachSettings = "ExecReload=" + addressCommand + " --detach %i\n"
 
 // processKey matches the settings that supervise, schedule or place a running process.
 var processKey = regexp.MustCompile(`^(Type|Restart|RemainAfterExit|Watchdog.*|RuntimeMaxSec|Nice|CPU.*|IO.*|NUMA.*|Allowed.*|` +

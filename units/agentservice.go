@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // AgentService enables, starts and stops cssc-agent.service, for the commands that set up a node. Each call opens its own bus
@@ -22,7 +24,7 @@ type AgentServiceState struct {
 // State reads the state of the unit.
 func (AgentService) State(ctx context.Context) (found AgentServiceState, _ error) {
 	err := Attacher{}.with(ctx, func(ctx context.Context, s *session) error {
-		st, err := s.read(ctx, agentUnit)
+		st, err := s.read(ctx, names.AgentUnit)
 		if err == nil {
 			found = AgentServiceState{LoadState: st.loadState, IsEnabled: st.unitFileState == "enabled", IsActive: st.active()}
 		}
@@ -35,12 +37,12 @@ func (AgentService) State(ctx context.Context) (found AgentServiceState, _ error
 
 // Enable makes the agent start at each boot.
 func (AgentService) Enable(ctx context.Context) error {
-	return agentServiceError("enable", changeAgentLinks(ctx, "EnableUnitFiles", []string{agentUnit}, false, false))
+	return agentServiceError("enable", changeAgentLinks(ctx, "EnableUnitFiles", []string{names.AgentUnit}, false, false))
 }
 
 // Disable undoes Enable.
 func (AgentService) Disable(ctx context.Context) error {
-	return agentServiceError("disable", changeAgentLinks(ctx, "DisableUnitFiles", []string{agentUnit}, false))
+	return agentServiceError("disable", changeAgentLinks(ctx, "DisableUnitFiles", []string{names.AgentUnit}, false))
 }
 
 func changeAgentLinks(ctx context.Context, method string, args ...any) error {
@@ -55,7 +57,7 @@ func changeAgentLinks(ctx context.Context, method string, args ...any) error {
 
 // Start starts the agent, and returns when it is ready or has failed.
 func (AgentService) Start(ctx context.Context) error {
-	st, err := runUnitJob(ctx, "StartUnit", agentUnit)
+	st, err := runUnitJob(ctx, "StartUnit", names.AgentUnit)
 	switch {
 	case err != nil || st.active():
 	case st.activeState == "inactive" && !st.conditionMet:
@@ -69,7 +71,7 @@ func (AgentService) Start(ctx context.Context) error {
 
 // Stop stops the agent and its guard. The node must be alone, or its services must have stopped.
 func (AgentService) Stop(ctx context.Context) error {
-	for _, unit := range []string{agentUnit, guardUnit} {
+	for _, unit := range []string{names.AgentUnit, names.GuardUnit} {
 		st, err := runUnitJob(ctx, "StopUnit", unit)
 		if err == nil && !st.inactive() {
 			err = fmt.Errorf("%s is %s", unit, st.activeState)
@@ -104,5 +106,5 @@ func agentServiceError(verb string, err error) error {
 		return nil
 	}
 
-	return fmt.Errorf("%s %s: %w", verb, agentUnit, err)
+	return fmt.Errorf("%s %s: %w", verb, names.AgentUnit, err)
 }

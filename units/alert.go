@@ -12,6 +12,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 const (
@@ -50,7 +51,7 @@ func (r AlertRunner) Run(ctx context.Context, action alert.Action, environment [
 	defer func() { _ = conn.Close() }() // ends the reference that keeps the result of the unit
 	s := &session{address: address, conn: conn, callSlots: make(chan struct{}, maxCallSlots)}
 	if action.Unit != "" {
-		return s.runAlertUnit(ctx, action, filepath.Join(firstNonEmpty(r.RunDir, runFolder), "alerts", action.Name+".env"), environment)
+		return s.runAlertUnit(ctx, action, filepath.Join(firstNonEmpty(r.RunDir, names.RunDir), "alerts", action.Name+".env"), environment)
 	}
 
 	return s.runAlertCommand(ctx, action, environment)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -95,21 +96,21 @@ func (a Attacher) Attach(ctx context.Context, text string, targets []levels.Targ
 
 // attachable returns an error if the unit cannot be attached or a target does not exist.
 func attachable(ctx context.Context, s *session, name string, targets []levels.Target) error {
-	names := []string{name}
+	listed := []string{name}
 	for _, target := range targets {
-		names = append(names, TargetUnit(target))
+		listed = append(listed, TargetUnit(target))
 	}
-	states, err := s.readAll(ctx, names)
+	states, err := s.readAll(ctx, listed)
 	if err != nil {
 		return err
 	}
 	if obstacle := obstacleOf(states[name]); obstacle != "" {
 		return fmt.Errorf("%w: %s", levels.ErrInvalid, obstacle)
 	}
-	for _, target := range names[1:] {
+	for _, target := range listed[1:] {
 		if states[target].loadState != "loaded" {
 			return fmt.Errorf("%w: there is no %s; the numbers of levels are set in %s; after a change there, run: cssc reload",
-				levels.ErrInvalid, target, sourcePath)
+				levels.ErrInvalid, target, names.ConfigFile)
 		}
 	}
 
@@ -119,7 +120,7 @@ func attachable(ctx context.Context, s *session, name string, targets []levels.T
 // obstacleOf says why a unit cannot be attached and what to do, or returns "".
 func obstacleOf(st *state) string {
 	switch _, own := ParseTargetUnit(st.id); {
-	case own || st.id == agentUnit || st.id == leaveUnit:
+	case own || st.id == names.AgentUnit || st.id == names.LeaveUnit:
 		return "it is part of cssc itself"
 	case isSystemSlice(st.id):
 		return "it contains other units of the system; use a slice of your own, see cssc-units(7)"
@@ -222,7 +223,7 @@ func (a Attacher) links() []string {
 	var paths []string
 	for _, kind := range []string{"wants", "requires"} {
 		// The only error is a malformed pattern.
-		folders, _ := filepath.Glob(filepath.Join(a.Root, systemFolder, unitPrefix+"*"+targetSuffix+"."+kind))
+		folders, _ := filepath.Glob(filepath.Join(a.Root, systemFolder, names.UnitPrefix+"*"+targetSuffix+"."+kind))
 		for _, folder := range folders {
 			if _, own := ParseTargetUnit(strings.TrimSuffix(filepath.Base(folder), "."+kind)); !own {
 				continue

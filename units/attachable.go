@@ -3,6 +3,8 @@ package units
 import (
 	"path/filepath"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // Attachable returns the units that can be attached to a level, sorted. They have their own unit
@@ -14,7 +16,7 @@ func (a Attacher) Attachable() []string {
 	for name := range t.files {
 		path, _ := t.path(name)
 		template := strings.Contains(name, "@.")
-		if hasUnitType(name) && !template && !strings.HasPrefix(name, unitPrefix) && !t.masks(path) && t.canonical(name) == name {
+		if hasUnitType(name) && !template && !strings.HasPrefix(name, names.UnitPrefix) && !t.masks(path) && t.canonical(name) == name {
 			found[name] = struct{}{}
 		}
 	}

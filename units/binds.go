@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -73,7 +74,7 @@ func bindAdvice(root string, a Address, targets []levels.Target) string {
 	}
 	setting := nonlocalBindPath(root, family)
 	text, err := os.ReadFile(setting)
-	_, notMarked := os.Stat(nonlocalBindMarker(filepath.Join(root, runFolder), family))
+	_, notMarked := os.Stat(nonlocalBindMarker(filepath.Join(root, names.RunDir), family))
 	if err == nil && strings.TrimSpace(string(text)) == "1" && notMarked != nil {
 		return ""
 	}
@@ -137,7 +138,7 @@ func (t *tree) boundAddresses(unit string) map[netip.Addr]string {
 // settingsFiles returns the files in /etc that are named after the first word of a service, such as "redis" of redis-server.service.
 func (t *tree) settingsFiles(unit string) []string {
 	end := strings.IndexAny(unit, "-@.")
-	if end <= 0 || unitType(unit) != "service" || strings.HasPrefix(unit, "cssc-") || strings.HasPrefix(unit, "systemd-") {
+	if end <= 0 || unitType(unit) != "service" || strings.HasPrefix(unit, names.UnitPrefix) || strings.HasPrefix(unit, "systemd-") {
 		return nil
 	}
 	var paths []string

@@ -12,13 +12,11 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
-	agentUnit = "cssc-agent.service"
-	leaveUnit = "cssc-leave.service"
-
 	defaultPollInterval = time.Second
 	// jobBatchDelay delays the reading after the end of a job, so that other jobs that end at the
 	// same time are read with the same call.
@@ -71,7 +69,7 @@ func NewDriver(options Options) *Driver {
 		})
 	}
 	d.link.matches = append(d.link.matches, []dbus.MatchOption{
-		dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(unitObject(guardUnit).path),
+		dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(unitObject(names.GuardUnit).path),
 		dbus.WithMatchInterface(propertiesInterface), dbus.WithMatchMember("PropertiesChanged"), dbus.WithMatchArg(0, unitInterface),
 	})
 
@@ -186,7 +184,7 @@ func (d *Driver) handleProperties(signal *dbus.Signal) {
 func (d *Driver) guardChanged(path dbus.ObjectPath, activeState string) bool {
 	isActive := activeState == "active"
 
-	return path == unitObject(guardUnit).path && d.guardActive.Swap(isActive) != isActive
+	return path == unitObject(names.GuardUnit).path && d.guardActive.Swap(isActive) != isActive
 }
 
 // argument returns one argument of a signal if it has exactly the type T. dbus.Store would convert
@@ -213,17 +211,17 @@ func (d *Driver) Lost(ctx context.Context, expected []levels.Target) ([]levels.T
 	if err != nil {
 		return nil, fmt.Errorf("read level targets: %w", err)
 	}
-	names := make([]string, len(expected))
+	listed := make([]string, len(expected))
 	for i, target := range expected {
-		names[i] = TargetUnit(target)
+		listed[i] = TargetUnit(target)
 	}
-	states, err := s.readSummaries(ctx, names)
+	states, err := s.readSummaries(ctx, listed)
 	if err != nil {
 		return nil, fmt.Errorf("read level targets: %w", err)
 	}
 	var lost []levels.Target
 	for i, target := range expected {
-		if st := states[names[i]]; st.down() || st.activeState == "deactivating" {
+		if st := states[listed[i]]; st.down() || st.activeState == "deactivating" {
 			lost = append(lost, target)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // roleEnvironment is outside of roleFolder, where any file satisfies the condition of a unit of two roles.
@@ -16,7 +17,7 @@ const roleEnvironment = "role.env"
 // SetEnvironment replaces the file from which units read their role. It does not write an unchanged file, and never syncs.
 // After an error the file is gone, so that no unit starts with outdated values.
 func (r RoleFiles) SetEnvironment(environment []string) error {
-	path, text := filepath.Join(firstNonEmpty(r.RunDir, runFolder), roleEnvironment), environmentText(environment)
+	path, text := filepath.Join(firstNonEmpty(r.RunDir, names.RunDir), roleEnvironment), environmentText(environment)
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
 		return nil
 	}

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
-	sourcePath = "/etc/cssc/cssc.toml"
 	dropInName = "50-cssc-levels.conf"
 	// maxBefore bounds the members of higher levels in Before= of one target. The members of the
 	// nearest non-empty level are always complete.
@@ -38,9 +38,9 @@ func Generate(ranges LevelRanges, installed *Installed) Generated {
 	}
 	// The reference also keeps the targets loaded with their time stamps. From these a restarted agent sees which momentary
 	// targets it has already started.
-	out.Files[orderTarget(agentUnit)] = renderOrderTarget(agentUnit, builder.targets())
-	out.Files[agentUnit+".d/"+dropInName] = "# Made by cssc-generator.\n[Unit]\nWants=" + orderTarget(agentUnit) + "\n"
-	out.Files[leaveUnit+".d/"+dropInName] = builder.renderLeave()
+	out.Files[orderTarget(names.AgentUnit)] = renderOrderTarget(names.AgentUnit, builder.targets())
+	out.Files[names.AgentUnit+".d/"+dropInName] = "# Made by cssc-generator.\n[Unit]\nWants=" + orderTarget(names.AgentUnit) + "\n"
+	out.Files[names.LeaveUnit+".d/"+dropInName] = builder.renderLeave()
 
 	return out
 }
@@ -64,7 +64,7 @@ func newOrderBuilder(ranges LevelRanges, installed *Installed) *orderBuilder {
 	}
 	for _, r := range w.specs {
 		unit := TargetUnit(r.target)
-		g.add(edge{agentUnit, unit})
+		g.add(edge{names.AgentUnit, unit})
 		for _, member := range installed.Wanted[unit] {
 			g.add(edge{member, unit}) // from the default dependencies of a target
 		}
@@ -136,7 +136,7 @@ func (o *orderBuilder) higherLevelEdges(r targetSpec, unit string, below map[str
 func (o *orderBuilder) render(r targetSpec) string {
 	unit := TargetUnit(r.target)
 	var text strings.Builder
-	text.WriteString("# Made by cssc-generator from " + sourcePath + " and the units that are installed.\n")
+	text.WriteString("# Made by cssc-generator from " + names.ConfigFile + " and the units that are installed.\n")
 	for _, d := range o.droppedEdges {
 		if d.earlier == unit {
 			fmt.Fprintf(&text, "# WARNING: Before=%s is left out, it would close the cycle %s\n", d.later, d.text())
@@ -144,7 +144,8 @@ func (o *orderBuilder) render(r targetSpec) string {
 			fmt.Fprintf(&text, "# WARNING: After=%s is left out, it would close the cycle %s\n", d.earlier, d.text())
 		}
 	}
-	fmt.Fprintf(&text, "[Unit]\nDescription=%s\nDocumentation=man:cssc-units(7) man:cssc-agent(8)\nSourcePath=%s\n", r.description, sourcePath)
+	fmt.Fprintf(&text, "[Unit]\nDescription=%s\nDocumentation=man:cssc-units(7) man:cssc-agent(8)\nSourcePath=%s\n",
+		r.description, names.ConfigFile)
 	if r.target.Momentary() {
 		text.WriteString("StopWhenUnneeded=yes\n")
 	}
@@ -174,9 +175,9 @@ func renderOrderTarget(service string, units []string) string {
 // the callbacks.
 func (o *orderBuilder) renderLeave() string {
 	members := map[string]struct{}{}
-	for _, names := range o.installed.Wanted {
-		for _, name := range names {
-			if _, own := ParseTargetUnit(name); !own && name != leaveUnit {
+	for _, listed := range o.installed.Wanted {
+		for _, name := range listed {
+			if _, own := ParseTargetUnit(name); !own && name != names.LeaveUnit {
 				members[name] = struct{}{}
 			}
 		}
@@ -190,17 +191,17 @@ func (o *orderBuilder) renderLeave() string {
 }
 
 func (o *orderBuilder) targets() []string {
-	names := make([]string, len(o.specs))
+	listed := make([]string, len(o.specs))
 	for i, r := range o.specs {
-		names[i] = TargetUnit(r.target)
+		listed[i] = TargetUnit(r.target)
 	}
 
-	return names
+	return listed
 }
 
 // writeNames writes at most eight names on a line.
-func writeNames(text *strings.Builder, key string, names []string) {
-	for chunk := range slices.Chunk(names, 8) {
+func writeNames(text *strings.Builder, key string, listed []string) {
+	for chunk := range slices.Chunk(listed, 8) {
 		text.WriteString(key + "=" + strings.Join(chunk, " ") + "\n")
 	}
 }
@@ -236,17 +237,18 @@ func (o *orderBuilder) findings() []Finding {
 			parsed, _ := ParseTargetUnit(target)
 			out = append(out, Finding{
 				Kind: FindingLevel, Unit: strings.Join(o.installed.Wanted[target], " "),
-				Text: fmt.Sprintf("wanted by %s, but there is no level %s: it will never start; see %s", target, describeTarget(parsed), sourcePath),
+				Text: fmt.Sprintf("wanted by %s, but there is no level %s: it will never start; see %s",
+					target, describeTarget(parsed), names.ConfigFile),
 			})
 		}
 	}
 	if unread := o.installed.Unread; unread > 0 {
-		out = append(out, Finding{Kind: FindingLimit, Unit: agentUnit, Text: fmt.Sprintf(
+		out = append(out, Finding{Kind: FindingLimit, Unit: names.AgentUnit, Text: fmt.Sprintf(
 			"the order of %d units is not checked, only %d unit files are read: After= and Before= of the others may contradict the levels",
 			unread, maxUnitFiles)})
 	}
 	if count := o.countMasterUnits(); count > maxMasterMembers {
-		out = append(out, Finding{Kind: FindingLimit, Unit: "cssc-guard.service", Text: fmt.Sprintf(
+		out = append(out, Finding{Kind: FindingLimit, Unit: names.GuardUnit, Text: fmt.Sprintf(
 			"the master has %d units with its targets, and the guard ends at most %d when a lease is lost: "+
 				"put some into a slice of the master, see cssc-units(7)", count, maxMasterMembers)})
 	}

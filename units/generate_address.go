@@ -5,6 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -28,7 +29,7 @@ type Address struct {
 // GenerateAddresses renders the settings of the units of the addresses, and what makes them members of
 // their targets. The keys are paths as in [Generated].
 func GenerateAddresses(addresses []Address) map[string]string {
-	const head = "# Made by cssc-generator from " + sourcePath + ".\n"
+	const head = "# Made by cssc-generator from " + names.ConfigFile + ".\n"
 	out, wanted := map[string]string{}, map[string]string{}
 	for _, a := range addresses {
 		role := a.Target.Group
@@ -39,7 +40,7 @@ func GenerateAddresses(addresses []Address) map[string]string {
 		}
 		out[a.Unit+".d/"+addressDropIn] = head +
 			fmt.Sprintf("[Service]\nEnvironment=ADDRESS=%s INTERFACE=%s ROLE=%s\n", a.IP, a.Interface, role)
-		wanted[agentUnit] = "Wants=" + addressunit.Holder + "\n" // so that a takeover does not wait for its start
+		wanted[names.AgentUnit] = "Wants=" + addressunit.Holder + "\n" // so that a takeover does not wait for its start
 		wanted[TargetUnit(a.Target)] += "Wants=" + a.Unit + "\n"
 	}
 	for unit, lines := range wanted {
@@ -64,13 +65,14 @@ func GenerateAddressSettings(arpRate int, keepsConnections bool) map[string]stri
 	}
 
 	return map[string]string{
-		unitPrefix + "address@.service.d/50-cssc-settings.conf": "# Made by cssc-generator from " + sourcePath + ".\n[Service]\n" + variables,
+		names.AddressPrefix + ".service.d/50-cssc-settings.conf": "# Made by cssc-generator from " + names.ConfigFile +
+			".\n[Service]\n" + variables,
 	}
 }
 
 // GenerateEarly renders what makes cssc-address-early.service active with the agent. That unit does nothing, but others may name it.
 func GenerateEarly() map[string]string {
 	return map[string]string{
-		agentUnit + ".d/50-cssc-address-early.conf": "# Made by cssc-generator.\n[Unit]\nWants=" + unitPrefix + "address-early.service\n",
+		names.AgentUnit + ".d/50-cssc-address-early.conf": "# Made by cssc-generator.\n[Unit]\nWants=" + names.EarlyAddressUnit + "\n",
 	}
 }

@@ -1,5 +1,7 @@
 package units
 
+import "github.com/cssc-ha/cssc/internal/names"
+
 // checkDropIn sorts after the drop-ins of administrators, so that the wait follows their start commands.
 const checkDropIn = "zz-cssc-check.conf"
 
@@ -7,12 +9,12 @@ const checkDropIn = "zz-cssc-check.conf"
 // names of these checks, which need no escape. The keys of the result are paths as in [Generated].
 func GenerateWaits(checks map[string][]string) map[string]string {
 	out := map[string]string{}
-	for service, names := range checks {
+	for service, listed := range checks {
 		path := service + ".d/" + checkDropIn
-		out[path] = "# Made by cssc-generator from " + sourcePath + ": the start ends when the service answers.\n[Service]\n"
-		for _, name := range names {
+		out[path] = "# Made by cssc-generator from " + names.ConfigFile + ": the start ends when the service answers.\n[Service]\n"
+		for _, name := range listed {
 			// With "+" the command runs as root and outside the sandbox of the service, as the checker does.
-			out[path] += "ExecStartPost=+/usr/sbin/cssc-check wait " + name + "\n"
+			out[path] += "ExecStartPost=+" + names.ProgramDir + "/" + names.CheckProgram + " wait " + name + "\n"
 		}
 	}
 

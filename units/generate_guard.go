@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -41,15 +42,15 @@ func GenerateGuard(ranges LevelRanges, installed *Installed, lease time.Duration
 		}
 	}
 	var guard strings.Builder
-	guard.WriteString("# Made by cssc-generator from " + sourcePath + ": watchdog for the lease, and order at shutdown.\n[Unit]\n")
-	guard.WriteString("Wants=" + orderTarget(guardUnit) + "\n")
+	guard.WriteString("# Made by cssc-generator from " + names.ConfigFile + ": watchdog for the lease, and order at shutdown.\n[Unit]\n")
+	guard.WriteString("Wants=" + orderTarget(names.GuardUnit) + "\n")
 	fmt.Fprintf(&guard, "[Service]\nWatchdogSec=%dms\nTimeoutAbortSec=%dms\n",
 		max(lease/watchdogParts, shortestWatchdog).Milliseconds(), max(lease/abortParts, shortestAbort).Milliseconds())
 
 	return map[string]string{
-		orderTarget(guardUnit):          renderOrderTarget(guardUnit, append(targets, sortedUnits(members)...)),
-		guardUnit + ".d/" + guardDropIn: guard.String(),
-		agentUnit + ".d/" + guardAgentDropIn: "# Made by cssc-generator from " + sourcePath +
-			": this node may become master of a larger cluster.\n[Unit]\nWants=" + guardUnit + "\nAfter=" + guardUnit + "\n",
+		orderTarget(names.GuardUnit):          renderOrderTarget(names.GuardUnit, append(targets, sortedUnits(members)...)),
+		names.GuardUnit + ".d/" + guardDropIn: guard.String(),
+		names.AgentUnit + ".d/" + guardAgentDropIn: "# Made by cssc-generator from " + names.ConfigFile +
+			": this node may become master of a larger cluster.\n[Unit]\nWants=" + names.GuardUnit + "\nAfter=" + names.GuardUnit + "\n",
 	}
 }

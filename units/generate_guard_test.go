@@ -21,7 +21,7 @@ func TestGuardStopsAfterAgent(t *testing.T) {
 	if len(files) != 3 || !strings.Contains(guard, "[Unit]\nWants=cssc-guard-order.target\n[Service]\nWatchdogSec=250ms\nTimeoutAbortSec=50ms\n") {
 		t.Errorf("%d files, the guard's drop-in is\n%s", len(files), guard)
 	}
-	before := names(files["cssc-guard-order.target"], "Before")
+	before := namesIn(files["cssc-guard-order.target"], "Before")
 	for unit, want := range map[string]bool{
 		"cssc-master-0.target": true, "cssc-master-10.target": true, "cssc-master-last.target": true, "cssc-master.target": true,
 		"db.service": true, "both.service": true, "ip.service": true,
@@ -32,7 +32,7 @@ func TestGuardStopsAfterAgent(t *testing.T) {
 		}
 	}
 	for _, key := range []string{"Wants", "After"} {
-		if got := names(agent, key); !slices.Equal(got, []string{"cssc-guard.service"}) {
+		if got := namesIn(agent, key); !slices.Equal(got, []string{"cssc-guard.service"}) {
 			t.Errorf("the agent's %s=%v, want the guard", key, got)
 		}
 	}

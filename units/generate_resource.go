@@ -4,13 +4,12 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
 	resourceDropIn = "50-cssc-resource.conf"
-	resourcePrefix = unitPrefix + "resource@"
-	monitorPrefix  = unitPrefix + "monitor@"
 )
 
 // Resource is a resource that only a node with the role of the target has.
@@ -25,7 +24,7 @@ type Resource struct {
 // GenerateResources renders what makes the units of the resources members of their targets. Each resource needs the one
 // before it at the same target. The keys are paths as in [Generated].
 func GenerateResources(resources []Resource) map[string]string {
-	const head = "# Made by cssc-generator from " + sourcePath + ".\n[Unit]\n"
+	const head = "# Made by cssc-generator from " + names.ConfigFile + ".\n[Unit]\n"
 	out, wanted, last := map[string]string{}, map[string]string{}, map[string]string{}
 	for _, r := range resources {
 		target := TargetUnit(r.Target)
@@ -46,9 +45,9 @@ func GenerateResources(resources []Resource) map[string]string {
 
 // isResource reports whether the unit stops a resource. Without its stop command a file system, for example, would stay
 // mounted while the unit is inactive, so that command is not killed.
-func isResource(unit string) bool { return strings.HasPrefix(unit, resourcePrefix) }
+func isResource(unit string) bool { return strings.HasPrefix(unit, names.ResourcePrefix) }
 
 // isGeneratedMember reports whether cssc-generator itself has made the unit a member of a target.
 func isGeneratedMember(unit string) bool {
-	return addressunit.Is(unit) || strings.HasPrefix(unit, resourcePrefix) || strings.HasPrefix(unit, monitorPrefix)
+	return addressunit.Is(unit) || strings.HasPrefix(unit, names.ResourcePrefix) || strings.HasPrefix(unit, names.MonitorPrefix)
 }

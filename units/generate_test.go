@@ -40,8 +40,8 @@ func writeTree(tb testing.TB, files map[string]string) string {
 	return root
 }
 
-// names returns the names in all lines of one key of a unit file.
-func names(text, key string) []string {
+// namesIn returns the names in all lines of one key of a unit file.
+func namesIn(text, key string) []string {
 	var out []string
 	for line := range strings.Lines(text) {
 		if value, ok := strings.CutPrefix(line, key+"="); ok {
@@ -74,7 +74,7 @@ func TestGenerateRendersEveryTarget(t *testing.T) {
 		"cssc-master-1.target": "cssc-master-0.target cssc-init-1.target", "cssc-master-3.target": "cssc-master-2.target",
 		"cssc-vice-last.target": "cssc-vice-3.target cssc-init-last.target", "cssc-vice.target": "cssc-vice-last.target", "cssc-shut-last.target": "cssc-shut-0.target",
 	} {
-		if got := strings.Join(names(files[unit], "After"), " "); got != want {
+		if got := strings.Join(namesIn(files[unit], "After"), " "); got != want {
 			t.Errorf("%s: After=%q, want %q", unit, got, want)
 		}
 	}
@@ -121,7 +121,7 @@ func TestGenerateOrdersTargetsBeforeHigherMembers(t *testing.T) {
 		"cssc-master-2.target": "k.service", // m.service belongs to init-1, which starts before
 		"cssc-shut-0.target":   "",
 	} {
-		if got := strings.Join(names(got.Files[unit], "Before"), " "); got != want {
+		if got := strings.Join(namesIn(got.Files[unit], "Before"), " "); got != want {
 			t.Errorf("%s: Before=%q, want %q", unit, got, want)
 		}
 	}
@@ -129,7 +129,7 @@ func TestGenerateOrdersTargetsBeforeHigherMembers(t *testing.T) {
 		t.Errorf("findings: %v", got.Findings)
 	}
 	leave := got.Files["cssc-leave.service.d/50-cssc-levels.conf"]
-	if after := names(leave, "After"); !slices.Contains(after, "i@x.service") || !slices.Contains(after, "cssc-vice-last.target") {
+	if after := namesIn(leave, "After"); !slices.Contains(after, "i@x.service") || !slices.Contains(after, "cssc-vice-last.target") {
 		t.Errorf("cssc-leave.service: After=%v, want every target and member", after)
 	}
 }
@@ -188,7 +188,7 @@ func TestCheckGraphReportsEachKind(t *testing.T) {
 		t.Errorf("got %d findings, want 10: %v", len(findings), findings)
 	}
 	text := Generate(defaultLevelRanges(), Scan(root)).Files["cssc-init-2.target"]
-	if !strings.Contains(text, "# WARNING: Before=five.service is left out") || slices.Contains(names(text, "Before"), "five.service") {
+	if !strings.Contains(text, "# WARNING: Before=five.service is left out") || slices.Contains(namesIn(text, "Before"), "five.service") {
 		t.Errorf("cssc-init-2.target:\n%s", text)
 	}
 	if got := CheckGraph(t.TempDir(), defaultLevelRanges()); len(got) != 0 {

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // generatedFile lists the members that other generators have added, such as Podman's for Quadlet. All generators run at
@@ -27,7 +29,7 @@ func (r RoleFiles) RecordGenerated() (isNew bool, err error) {
 			lines = append(lines, target+" "+unit)
 		}
 	}
-	path := filepath.Join(firstNonEmpty(r.RunDir, runFolder), generatedFile)
+	path := filepath.Join(firstNonEmpty(r.RunDir, names.RunDir), generatedFile)
 	before, err := readLines(path)
 	if err != nil || slices.Equal(before, lines) {
 		return false, err
@@ -50,7 +52,7 @@ func readLines(path string) ([]string, error) {
 
 // addGenerated adds the recorded members of other generators. Their unit files cannot be read.
 func (i *Installed) addGenerated(root string) {
-	lines, _ := readLines(filepath.Join(root, runFolder, generatedFile))
+	lines, _ := readLines(filepath.Join(root, names.RunDir, generatedFile))
 	for _, line := range lines {
 		target, unit, _ := strings.Cut(line, " ")
 		if _, ok := ParseTargetUnit(target); ok && hasUnitType(unit) && !slices.Contains(i.Wanted[target], unit) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -55,7 +56,7 @@ func (l Listed) Generate(root string) (files map[string]string, masks []string) 
 	}
 	t := l.open(root, searchPath())
 	for target, units := range t.listed {
-		files[target+".d/"+serviceDropIn] = "# Made by cssc-generator from " + sourcePath + ".\n[Unit]\nWants=" +
+		files[target+".d/"+serviceDropIn] = "# Made by cssc-generator from " + names.ConfigFile + ".\n[Unit]\nWants=" +
 			strings.Join(units, "\nWants=") + "\n"
 	}
 	for member, ways := range t.findStarters().found {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -51,7 +52,7 @@ func TestListedUnitsAreAttached(t *testing.T) {
 	root := enabledTree(t, nil)
 	listed := listedForMaster("web.service", "db@a.service", "sshd.service", "ssh.service", "job.timer", "api.socket", "srv.mount")
 	files, masks := listed.Generate(root)
-	members := names(files["cssc-master-last.target.d/"+serviceDropIn], "Wants")
+	members := namesIn(files["cssc-master-last.target.d/"+serviceDropIn], "Wants")
 	if want := []string{"web.service", "db@a.service", "ssh.service", "job.timer", "api.socket", "srv.mount"}; !slices.Equal(members, want) {
 		t.Errorf("members %q, want %q", members, want)
 	}
@@ -112,7 +113,7 @@ func TestOutputForListedUnitsIsNoInput(t *testing.T) {
 	if got := activeListed(root); !slices.Equal(got.Entries, listed.Entries) {
 		t.Errorf("active: got %v, want %v", got, listed)
 	}
-	if isNew, err := (RoleFiles{Root: root, RunDir: filepath.Join(root, runFolder)}).RecordGenerated(); isNew || err != nil {
+	if isNew, err := (RoleFiles{Root: root, RunDir: filepath.Join(root, names.RunDir)}).RecordGenerated(); isNew || err != nil {
 		t.Errorf("RecordGenerated = %v, %v; want no member of another generator", isNew, err)
 	}
 	if !(Listed{}).open(root, loadPath()).enabledUnits()["web.service"] {

@@ -10,6 +10,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -99,9 +100,9 @@ func (s *session) addFormerStates(ctx context.Context, found map[string]*state, 
 
 // masterTargets returns the loaded targets of the master role.
 func (s *session) masterTargets(ctx context.Context) ([]string, error) {
-	names, err := s.loadedUnits(ctx, []string{unitPrefix + levels.PlainTarget("master").String() + "*" + targetSuffix})
+	listed, err := s.loadedUnits(ctx, []string{names.UnitPrefix + levels.PlainTarget("master").String() + "*" + targetSuffix})
 
-	return slices.DeleteFunc(names, func(name string) bool { return !isMasterTarget(name) }), err
+	return slices.DeleteFunc(listed, func(name string) bool { return !isMasterTarget(name) }), err
 }
 
 // add stores the states of one generation and returns the names of the next one.
@@ -161,7 +162,7 @@ func isMasterTarget(name string) bool {
 func mayKill(name string) bool {
 	_, own := ParseTargetUnit(name)
 
-	return !own && name != agentUnit && name != leaveUnit && name != guardUnit && !isSystemSlice(name)
+	return !own && name != names.AgentUnit && name != names.LeaveUnit && name != names.GuardUnit && !isSystemSlice(name)
 }
 
 // isSystemSlice reports whether systemd puts units of all kinds into the slice, such as those of a template.
@@ -172,14 +173,14 @@ func isSystemSlice(name string) bool {
 
 // groups adds the control group and the main process to each unit.
 func (s *session) groups(ctx context.Context, states map[string]*state) ([]MasterMember, error) {
-	names := sortedUnits(states)
-	byName, err := s.processes(ctx, names)
+	listed := sortedUnits(states)
+	byName, err := s.processes(ctx, listed)
 	if err != nil {
 		return nil, err
 	}
-	out := make([]MasterMember, len(names))
+	out := make([]MasterMember, len(listed))
 	var withoutMain []*MasterMember
-	for i, name := range names {
+	for i, name := range listed {
 		p, st := byName[name], states[name]
 		if p.group == "" && p.slice != "" {
 			p.group = sliceGroup(p.slice) + "/" + escapeGroup(name)
@@ -225,19 +226,19 @@ type processes struct {
 
 // processes reads the control groups and main processes. It asks only about units that can have
 // processes, because each call costs PID 1 time.
-func (s *session) processes(ctx context.Context, names []string) (map[string]processes, error) {
-	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !hasProcesses(name) })
+func (s *session) processes(ctx context.Context, listed []string) (map[string]processes, error) {
+	listed = slices.DeleteFunc(slices.Clone(listed), func(name string) bool { return !hasProcesses(name) })
 	keys := []string{"ControlGroup", "Slice", "MainPID"}
 	var requests []request
-	for _, name := range names {
+	for _, name := range listed {
 		iface := systemdName + "." + unitTypes()[unitType(name)]
 		for _, key := range keys {
 			requests = append(requests, request{unitObject(name), propertiesGet, []any{iface, key}})
 		}
 	}
 	calls := s.callAll(ctx, requests)
-	byName := make(map[string]processes, len(names))
-	for i, name := range names {
+	byName := make(map[string]processes, len(listed))
+	for i, name := range listed {
 		replies := calls[i*len(keys) : (i+1)*len(keys)]
 		for _, call := range replies {
 			if call.Err != nil && (ctx.Err() != nil || s.broken(call.Err)) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -116,15 +117,15 @@ func (m *memberCache) store(v cacheVersion, members map[levels.Target][]string) 
 
 // readTargets reads level targets with what they want. While the cache is valid, the result also has the summaries of
 // the members, and takes one short call: PID 1 needs some milliseconds to list all properties of a target.
-func (d *Driver) readTargets(ctx context.Context, s *session, names ...string) (map[string]*state, error) {
+func (d *Driver) readTargets(ctx context.Context, s *session, listed ...string) (map[string]*state, error) {
 	version := d.memberCache.begin(s)
 	members, stored := d.memberCache.lookup()
 	if members == nil {
-		return s.readAll(ctx, names)
+		return s.readAll(ctx, listed)
 	}
 	wants := map[string][]string{}
-	all := slices.Clone(names)
-	for _, name := range names {
+	all := slices.Clone(listed)
+	for _, name := range listed {
 		target, _ := ParseTargetUnit(name)
 		wants[name] = members[target]
 		all = append(all, members[target]...)
@@ -132,9 +133,9 @@ func (d *Driver) readTargets(ctx context.Context, s *session, names ...string) (
 	calls := s.callAll(ctx, []request{loadedRequest(), summaryRequest(all)})
 	states := summaries(calls[1])
 	isValid := version.complete(calls[0]) && version == stored
-	for _, name := range names {
+	for _, name := range listed {
 		if !isValid || states[name] == nil {
-			return s.readAll(ctx, names)
+			return s.readAll(ctx, listed)
 		}
 		states[name].wants = wants[name]
 	}
@@ -174,28 +175,28 @@ func (d *Driver) Members(ctx context.Context) (map[levels.Target][]string, error
 // targetUnits returns the names of all level targets. cssc-generator orders the agent before each of them, so they are loaded
 // with its unit. ListUnitFiles would read all unit files, which takes PID 1 0.1 s and more.
 func (s *session) targetUnits(ctx context.Context) ([]string, error) {
-	s.readSummary(ctx, []string{agentUnit})
-	names, err := s.loadedUnits(ctx, []string{unitPrefix + "*" + targetSuffix})
-	names = slices.DeleteFunc(names, func(name string) bool {
+	s.readSummary(ctx, []string{names.AgentUnit})
+	listed, err := s.loadedUnits(ctx, []string{names.UnitPrefix + "*" + targetSuffix})
+	listed = slices.DeleteFunc(listed, func(name string) bool {
 		_, ok := ParseTargetUnit(name)
 
 		return !ok
 	})
 
-	return names, err
+	return listed, err
 }
 
 func (s *session) allMembers(ctx context.Context) (map[levels.Target][]string, error) {
-	names, err := s.targetUnits(ctx)
+	listed, err := s.targetUnits(ctx)
 	if err != nil {
 		return nil, err
 	}
-	states, err := s.readSome(ctx, names, func(string) []string { return wantKinds() })
+	states, err := s.readSome(ctx, listed, func(string) []string { return wantKinds() })
 	if err != nil {
 		return nil, err
 	}
 	members := map[levels.Target][]string{}
-	for _, name := range names {
+	for _, name := range listed {
 		target, ok := ParseTargetUnit(name)
 		if units := states[name].members(); ok && len(units) > 0 {
 			members[target] = units

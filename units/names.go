@@ -6,23 +6,23 @@ import (
 
 	"github.com/coreos/go-systemd/v22/unit"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
-	unitPrefix   = "cssc-"
 	targetSuffix = ".target"
 	maxUnitName  = 255
 )
 
 // TargetUnit returns the unit name of a target, such as "cssc-init-3.target".
 func TargetUnit(target levels.Target) string {
-	return unitPrefix + target.String() + targetSuffix
+	return names.UnitPrefix + target.String() + targetSuffix
 }
 
 // ParseTargetUnit is the inverse of [TargetUnit]. ok is false for any other unit.
 func ParseTargetUnit(name string) (target levels.Target, ok bool) {
-	middle, hasPrefix := strings.CutPrefix(name, unitPrefix)
+	middle, hasPrefix := strings.CutPrefix(name, names.UnitPrefix)
 	middle, hasSuffix := strings.CutSuffix(middle, targetSuffix)
 	if !hasPrefix || !hasSuffix {
 		return levels.Target{}, false

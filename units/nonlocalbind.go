@@ -7,12 +7,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // SetNonlocalBind lets programs bind addresses of the family, "ipv4" or "ipv6", that the node does not have, or ends that. It leaves
 // the setting alone if an administrator has enabled it. It may be repeated, also by the next agent.
 func (r RoleFiles) SetNonlocalBind(family string, isAllowed bool) error {
-	setting, marker := nonlocalBindPath(r.Root, family), nonlocalBindMarker(firstNonEmpty(r.RunDir, runFolder), family)
+	setting, marker := nonlocalBindPath(r.Root, family), nonlocalBindMarker(firstNonEmpty(r.RunDir, names.RunDir), family)
 	change := restoreSetting
 	if isAllowed {
 		change = enableSetting

@@ -15,7 +15,6 @@ import (
 )
 
 const (
-	guardUnit     = "cssc-guard.service"
 	privateSocket = "unix:path=/run/systemd/private"
 	// answerLimit bounds the time for which a reply is awaited in the background.
 	answerLimit = 30 * time.Second

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 )
 
@@ -30,15 +31,15 @@ func (d *Driver) Probe(ctx context.Context, name string, evict bool) (mayRun boo
 	if err != nil {
 		return false, "", err
 	}
-	own, unit := resourcePrefix+name+".service", unitPrefix+"probe@"+name+".service"
+	own, unit := names.ResourcePrefix+name+".service", names.ProbePrefix+name+".service"
 	states, err := s.readSummaries(ctx, []string{own, unit})
 	if err != nil || !states[own].inactive() || states[unit].loadState == "masked" {
 		return false, "", err
 	}
 	if evict {
-		unit = unitPrefix + "evict@" + name + ".service"
+		unit = names.EvictPrefix + name + ".service"
 	}
-	path := filepath.Join(runFolder, "resources", name+".probe")
+	path := filepath.Join(names.RunDir, "resources", name+".probe")
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return false, "", err
 	}
@@ -57,14 +58,14 @@ func (d *Driver) Probe(ctx context.Context, name string, evict bool) (mayRun boo
 }
 
 // StartedResources returns those of the resources whose units are starting, active or stopping.
-func (d *Driver) StartedResources(ctx context.Context, names []string) ([]string, error) {
+func (d *Driver) StartedResources(ctx context.Context, listed []string) ([]string, error) {
 	s, err := d.link.session(ctx)
 	if err != nil {
 		return nil, err
 	}
-	units := make([]string, len(names))
-	for i, name := range names {
-		units[i] = resourcePrefix + name + ".service"
+	units := make([]string, len(listed))
+	for i, name := range listed {
+		units[i] = names.ResourcePrefix + name + ".service"
 	}
 	states, err := s.readSummaries(ctx, units)
 	if err != nil {
@@ -73,7 +74,7 @@ func (d *Driver) StartedResources(ctx context.Context, names []string) ([]string
 	var started []string
 	for i, unit := range units {
 		if !states[unit].inactive() {
-			started = append(started, names[i])
+			started = append(started, listed[i])
 		}
 	}
 

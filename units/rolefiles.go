@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
-	runFolder = "/run/cssc"
 	// roleFolder contains one empty file for each role whose units may start.
 	roleFolder = "role"
 	// roleDropIn sorts after the drop-ins of administrators, so that an empty ConditionPathExists= in
@@ -32,7 +32,7 @@ type RoleFiles struct {
 }
 
 func (r RoleFiles) folder() string {
-	return filepath.Join(firstNonEmpty(r.RunDir, runFolder), roleFolder)
+	return filepath.Join(firstNonEmpty(r.RunDir, names.RunDir), roleFolder)
 }
 
 // Create creates the directory of the files. It reports whether the directory is new: the generator
@@ -74,16 +74,16 @@ func (r RoleFiles) Set(role levels.Role, exists bool) error {
 // is older. Else an upgrade would prevent the restart of a service on the master. The next agent
 // creates the directory and reloads systemd.
 func RoleConditions(root string, installed *Installed) map[string]string {
-	run := filepath.Join(root, runFolder)
+	run := filepath.Join(root, names.RunDir)
 	_, notCreated := os.Stat(filepath.Join(run, roleFolder))
 	if _, err := os.Stat(filepath.Join(run, "config.json")); err == nil && notCreated != nil {
 		return nil
 	}
 	out := map[string]string{}
 	for unit, roles := range installed.roleUnits() {
-		condition := "ConditionPathExists=" + filepath.Join(runFolder, roleFolder, roles[0].String())
+		condition := "ConditionPathExists=" + filepath.Join(names.RunDir, roleFolder, roles[0].String())
 		if len(roles) > 1 {
-			condition = "ConditionPathExistsGlob=" + filepath.Join(runFolder, roleFolder, "*")
+			condition = "ConditionPathExistsGlob=" + filepath.Join(names.RunDir, roleFolder, "*")
 		}
 		out[unit+".d/"+roleDropIn] = "# Made by cssc-generator: this unit starts only on a node with its role, see cssc-units(7).\n" +
 			"[Unit]\n" + condition + "\n"

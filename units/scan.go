@@ -10,6 +10,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/unit"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -54,7 +55,7 @@ func (l Listed) Scan(root string, generated ...GeneratedMember) *Installed {
 	t := l.open(root, searchPath())
 	found := &Installed{Wanted: t.levelMembers(), Before: map[string][]string{}, tree: t, generated: map[string]bool{}}
 	found.addGenerated(root)
-	queue := []string{agentUnit}
+	queue := []string{names.AgentUnit}
 	for _, target := range sortedUnits(found.Wanted) {
 		queue = append(queue, found.Wanted[target]...)
 	}
@@ -415,12 +416,12 @@ func (f *unitFile) add(options []*unit.UnitOption) {
 
 // appendNames adds the names of one line. An empty line does not reset dependencies. Names with
 // specifiers are skipped, because only systemd can expand them.
-func appendNames(names []string, text string) []string {
+func appendNames(listed []string, text string) []string {
 	for name := range strings.FieldsSeq(text) {
 		if !strings.Contains(name, "%") {
-			names = append(names, strings.Trim(name, `"'`))
+			listed = append(listed, strings.Trim(name, `"'`))
 		}
 	}
 
-	return names
+	return listed
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 const (
@@ -89,16 +91,16 @@ type unitStatus struct {
 // readSummary reads load state, active state, sub state and job of all units with one call. That
 // costs PID 1 much less than reading all properties. Units that the reply does not contain are
 // missing in the result.
-func (s *session) readSummary(ctx context.Context, names []string) map[string]*state {
-	if len(names) == 0 {
+func (s *session) readSummary(ctx context.Context, listed []string) map[string]*state {
+	if len(listed) == 0 {
 		return map[string]*state{}
 	}
 
-	return summaries(s.callAll(ctx, []request{summaryRequest(names)})[0])
+	return summaries(s.callAll(ctx, []request{summaryRequest(listed)})[0])
 }
 
-func summaryRequest(names []string) request {
-	return request{managerObject(), systemdManager + ".ListUnitsByNames", []any{names}}
+func summaryRequest(listed []string) request {
+	return request{managerObject(), systemdManager + ".ListUnitsByNames", []any{listed}}
 }
 
 // summaries returns the units in the reply to summaryRequest.
@@ -118,9 +120,9 @@ func summaries(reply *dbus.Call) map[string]*state {
 }
 
 // readSummaries is readSummary followed by a full read of the missing units.
-func (s *session) readSummaries(ctx context.Context, names []string) (map[string]*state, error) {
-	states := s.readSummary(ctx, names)
-	whole, err := s.readAll(ctx, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return states[name] != nil }))
+func (s *session) readSummaries(ctx context.Context, listed []string) (map[string]*state, error) {
+	states := s.readSummary(ctx, listed)
+	whole, err := s.readAll(ctx, slices.DeleteFunc(slices.Clone(listed), func(name string) bool { return states[name] != nil }))
 	if err != nil {
 		return nil, err
 	}
@@ -140,12 +142,12 @@ func (s *session) loadedUnits(ctx context.Context, patterns []string) ([]string,
 	default:
 		return nil, fmt.Errorf("list units: %w", err)
 	}
-	names := make([]string, len(list))
+	listed := make([]string, len(list))
 	for i := range list {
-		names[i] = list[i].Name
+		listed[i] = list[i].Name
 	}
 
-	return names, nil
+	return listed, nil
 }
 
 // addConnections adds the services of the open connections to the triggers of each socket with
@@ -196,14 +198,14 @@ func (s *session) triggeredUnits(ctx context.Context, units []string, isMember f
 
 // readAll reads all properties of the units in parallel. A unit for which systemd returns an error
 // gets the load state "error". An error of readAll means that the bus did not answer.
-func (s *session) readAll(ctx context.Context, names []string) (map[string]*state, error) {
-	requests := make([]request, len(names))
-	for i, name := range names {
+func (s *session) readAll(ctx context.Context, listed []string) (map[string]*state, error) {
+	requests := make([]request, len(listed))
+	for i, name := range listed {
 		requests[i] = request{unitObject(name), propertiesGetAll, []any{unitInterface}}
 	}
-	states := make(map[string]*state, len(names))
+	states := make(map[string]*state, len(listed))
 	var calls []*dbus.Call
-	for i := range names {
+	for i := range listed {
 		if i == len(calls) { // batch by batch, so that a systemd that hangs costs one time limit
 			calls = append(calls, s.callBatch(ctx, requests[i:min(i+callsPerSlot, len(requests))])...)
 		}
@@ -211,14 +213,14 @@ func (s *session) readAll(ctx context.Context, names []string) (map[string]*stat
 		err := calls[i].Store(&properties)
 		switch {
 		case err == nil:
-			states[names[i]] = parseState(properties)
-			states[names[i]].id = firstNonEmpty(states[names[i]].id, names[i])
+			states[listed[i]] = parseState(properties)
+			states[listed[i]].id = firstNonEmpty(states[listed[i]].id, listed[i])
 		case ctx.Err() != nil:
-			return nil, fmt.Errorf("read unit %s: %w", names[i], ctx.Err())
+			return nil, fmt.Errorf("read unit %s: %w", listed[i], ctx.Err())
 		case s.broken(err):
-			return nil, fmt.Errorf("%w: read unit %s: %w", errLost, names[i], err)
+			return nil, fmt.Errorf("%w: read unit %s: %w", errLost, listed[i], err)
 		default:
-			states[names[i]] = &state{id: names[i], loadState: "error", loadError: err.Error()}
+			states[listed[i]] = &state{id: listed[i], loadState: "error", loadError: err.Error()}
 		}
 	}
 
@@ -227,16 +229,16 @@ func (s *session) readAll(ctx context.Context, names []string) (map[string]*stat
 
 // readSome reads some properties of each unit. Only those are set in the result. For a reply with all properties, systemd
 // also looks for changed files of the unit, which takes version 257 2 ms.
-func (s *session) readSome(ctx context.Context, names []string, propertiesOf func(name string) []string) (map[string]*state, error) {
+func (s *session) readSome(ctx context.Context, listed []string, propertiesOf func(name string) []string) (map[string]*state, error) {
 	var requests []request
-	for _, name := range names {
+	for _, name := range listed {
 		for _, property := range propertiesOf(name) {
 			requests = append(requests, request{unitObject(name), propertiesGet, []any{unitInterface, property}})
 		}
 	}
 	calls := s.callAll(ctx, requests)
-	states := make(map[string]*state, len(names))
-	for _, name := range names {
+	states := make(map[string]*state, len(listed))
+	for _, name := range listed {
 		found := map[string]dbus.Variant{}
 		for _, property := range propertiesOf(name) {
 			var value dbus.Variant
@@ -310,7 +312,7 @@ func (s *state) members() []string {
 	return slices.DeleteFunc(slices.Clone(s.wants), func(name string) bool {
 		_, own := ParseTargetUnit(name)
 
-		return own || name == agentUnit || name == leaveUnit || name == guardUnit
+		return own || name == names.AgentUnit || name == names.LeaveUnit || name == names.GuardUnit
 	})
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // Active returns those of the units that are active and have no job, and what they have started as a
@@ -52,7 +54,7 @@ func hasRoleCondition(reply *dbus.Call) bool {
 		}
 		kind, _ := condition[0].(string)
 		path, _ := condition[3].(string)
-		if strings.HasPrefix(kind, "ConditionPathExists") && filepath.Dir(path) == filepath.Join(runFolder, roleFolder) {
+		if strings.HasPrefix(kind, "ConditionPathExists") && filepath.Dir(path) == filepath.Join(names.RunDir, roleFolder) {
 			return true
 		}
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // Transient is a command that systemd runs once as a service, and so outside the sandbox of the caller.
@@ -42,7 +44,7 @@ func (s *System) startTransient(ctx context.Context, t Transient) (net.Conn, err
 	if err != nil {
 		return nil, err
 	}
-	dir, err := os.MkdirTemp(cmp.Or(t.RunDir, "/run/cssc"), ".transient-") // its mode keeps other users from the socket
+	dir, err := os.MkdirTemp(cmp.Or(t.RunDir, names.RunDir), ".transient-") // its mode keeps other users from the socket
 	if err != nil {
 		return nil, err
 	}

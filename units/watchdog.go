@@ -5,14 +5,16 @@ import (
 	"errors"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // GuardDeviceDropIn is the path of the drop-in of [GenerateGuardDevice], as in [Generated].
-const GuardDeviceDropIn = guardUnit + ".d/50-cssc-watchdog.conf"
+const GuardDeviceDropIn = names.GuardUnit + ".d/50-cssc-watchdog.conf"
 
 // GenerateGuardDevice renders the drop-in that lets the guard open a hardware watchdog, and no other device.
 func GenerateGuardDevice() string {
-	return "# Made by cssc-generator from " + sourcePath + `: access to the hardware watchdog.
+	return "# Made by cssc-generator from " + names.ConfigFile + `: access to the hardware watchdog.
 [Unit]
 # systemd resolves char-watchdog when the guard starts, which may be before the driver is loaded.
 Wants=modprobe@watchdog.service

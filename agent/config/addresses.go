@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -18,7 +19,7 @@ const maxInterfaceName = 15
 // AddressSocket was the socket of cssc-address-early.service.
 //
 // Deprecated: Nothing listens there.
-const AddressSocket = "/run/cssc/address.socket"
+const AddressSocket = names.AddressSocket
 
 // Address is one [[address]] entry: an address that only the master or only the vice has.
 type Address struct {
@@ -270,9 +271,9 @@ func Interfaces() ([]Interface, error) {
 
 // InterfaceOf returns the name of the interface for the address. The error says why there is none.
 func (a Address) InterfaceOf(all []Interface) (string, error) {
-	var names, matching []string
+	var listed, matching []string
 	for _, one := range all {
-		names = append(names, one.Name)
+		listed = append(listed, one.Name)
 		has := false
 		for _, ip := range one.Addresses {
 			if ip.Addr() == a.IP.Addr() && !ip.IsSingleIP() { // the master's own entry has no network
@@ -294,7 +295,7 @@ func (a Address) InterfaceOf(all []Interface) (string, error) {
 		return "", fmt.Errorf("no interface of this node has an address in the network %s; correct the address, or name the interface",
 			a.IP.Masked())
 	default:
-		return "", fmt.Errorf("this node has no interface %q, only %s", a.Interface, strings.Join(names, ", "))
+		return "", fmt.Errorf("this node has no interface %q, only %s", a.Interface, strings.Join(listed, ", "))
 	}
 }
 

@@ -16,13 +16,14 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
-	mainFile    = "cssc.toml"
+	mainFile    = names.ConfigName
 	maxFileSize = 1 << 20
 	maxFiles    = 256
 )
@@ -32,9 +33,9 @@ const (
 func Load(dir string) (Config, error) { return load(dir, hostName()) }
 
 func load(dir string, host levels.NodeID) (Config, error) {
-	names, texts, problems := readFiles(dir, nil)
+	paths, texts, problems := readFiles(dir, nil)
 
-	return parse(names, texts, problems, host)
+	return parse(paths, texts, problems, host)
 }
 
 // LoadEarly is Load for the early boot, when the host may not have its name yet. If no [[node]] has the name, the
@@ -42,17 +43,17 @@ func load(dir string, host levels.NodeID) (Config, error) {
 func LoadEarly(dir string) (Config, error) { return loadEarly(dir, hostName()) }
 
 func loadEarly(dir string, host levels.NodeID) (Config, error) {
-	names, texts, problems := readFiles(dir, nil)
+	paths, texts, problems := readFiles(dir, nil)
 	r := newReader(problems, host)
 	r.early = true
 
-	return r.parse(names, texts)
+	return r.parse(paths, texts)
 }
 
 // parse builds the configuration from the texts of the files. problems are those of reading the
 // files.
-func parse(names, texts []string, problems []Problem, host levels.NodeID) (Config, error) {
-	return newReader(problems, host).parse(names, texts)
+func parse(paths, texts []string, problems []Problem, host levels.NodeID) (Config, error) {
+	return newReader(problems, host).parse(paths, texts)
 }
 
 func newReader(problems []Problem, host levels.NodeID) *reader {
@@ -76,29 +77,29 @@ func newReader(problems []Problem, host levels.NodeID) *reader {
 	return r
 }
 
-func (r *reader) parse(names, texts []string) (Config, error) {
-	r.read(names, texts)
+func (r *reader) parse(paths, texts []string) (Config, error) {
+	r.read(paths, texts)
 	if len(r.problems) == 0 && r.config.Levels.Compat.Has(levels.CompatConvertNumbers) { // the key may follow the resources
 		r = r.again()
 		r.convertsNumbers = true
-		r.read(names, texts)
+		r.read(paths, texts)
 	}
 	if len(r.problems) > 0 {
 		return Config{}, &InvalidError{Problems: r.problems}
 	}
 	r.config.Levels.Node = r.config.Local.Node
-	r.config.Files = names
-	r.config.Hash, r.config.Fingerprint = agreementHash(r.hashed(names, texts))
-	r.config.Digest = digest(names, texts)
+	r.config.Files = paths
+	r.config.Hash, r.config.Fingerprint = agreementHash(r.hashed(paths, texts))
+	r.config.Digest = digest(paths, texts)
 
 	return r.config, nil
 }
 
 // read reads all files, and checks the result.
-func (r *reader) read(names, texts []string) {
-	for i, name := range names {
+func (r *reader) read(paths, texts []string) {
+	for i, name := range paths {
 		r.file(name, texts[i])
-		if filepath.Base(name) == mainFile && filepath.Base(filepath.Dir(name)) != "conf.d" {
+		if filepath.Base(name) == mainFile && filepath.Base(filepath.Dir(name)) != names.DropInName {
 			r.config.Main = texts[i]
 		}
 	}
@@ -116,12 +117,12 @@ func (r *reader) again() *reader {
 }
 
 // hashed returns the configuration whose hash the nodes compare. With hash_line_ends, that is the one which version 0.3 reads.
-func (r *reader) hashed(names, texts []string) *Config {
+func (r *reader) hashed(paths, texts []string) *Config {
 	hasCRLF := func(text string) bool { return strings.Contains(text, "\r\n") }
 	if r.config.Levels.Compat.Has(levels.CompatHashLineEnds) && slices.ContainsFunc(texts, hasCRLF) {
 		old := r.again()
 		old.keepsCRLF = true
-		if old.read(names, texts); len(old.problems) == 0 {
+		if old.read(paths, texts); len(old.problems) == 0 {
 			return &old.config
 		}
 	}
@@ -132,14 +133,14 @@ func (r *reader) hashed(names, texts []string) *Config {
 // Digest returns the digest of the current files without parsing them. A file that cannot be read
 // counts as missing.
 func Digest(dir string) string {
-	names, texts, _ := readFiles(dir, nil)
+	paths, texts, _ := readFiles(dir, nil)
 
-	return digest(names, texts)
+	return digest(paths, texts)
 }
 
-func digest(names, texts []string) string {
+func digest(paths, texts []string) string {
 	sum := sha256.New()
-	for i, name := range names {
+	for i, name := range paths {
 		_, _ = fmt.Fprintf(sum, "%q %d\n%s", filepath.Base(name), len(texts[i]), texts[i])
 	}
 
@@ -148,24 +149,25 @@ func digest(names, texts []string) string {
 
 // readFiles returns the existing files in the order of their precedence. Unless main is nil, it
 // replaces the text of cssc.toml.
-func readFiles(dir string, main *string) (names, texts []string, problems []Problem) {
+func readFiles(dir string, main *string) (paths, texts []string, problems []Problem) {
 	candidates := []string{filepath.Join(dir, mainFile)}
-	entries, err := os.ReadDir(filepath.Join(dir, "conf.d")) // sorted by name
+	entries, err := os.ReadDir(filepath.Join(dir, names.DropInName)) // sorted by name
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		problems = append(problems, Problem{File: filepath.Join(dir, "conf.d"), Text: "cannot be read: " + causeText(err)})
+		problems = append(problems, Problem{File: filepath.Join(dir, names.DropInName), Text: "cannot be read: " + causeText(err)})
 	}
 	for _, entry := range entries {
 		if strings.HasSuffix(entry.Name(), ".toml") && !strings.HasPrefix(entry.Name(), ".") {
-			candidates = append(candidates, filepath.Join(dir, "conf.d", entry.Name()))
+			candidates = append(candidates, filepath.Join(dir, names.DropInName, entry.Name()))
 		}
 	}
 	if len(candidates) > 1+maxFiles {
-		problems = append(problems, Problem{File: filepath.Join(dir, "conf.d"), Text: fmt.Sprintf("contains more than %d files", maxFiles)})
+		text := fmt.Sprintf("contains more than %d files", maxFiles)
+		problems = append(problems, Problem{File: filepath.Join(dir, names.DropInName), Text: text})
 		candidates = candidates[:1]
 	}
 	for _, name := range append([]string{filepath.Join(dir, compatFile)}, candidates...) {
 		if name == candidates[0] && main != nil {
-			names, texts = append(names, name), append(texts, *main)
+			paths, texts = append(paths, name), append(texts, *main)
 
 			continue
 		}
@@ -175,11 +177,11 @@ func readFiles(dir string, main *string) (names, texts []string, problems []Prob
 		case err != nil:
 			problems = append(problems, Problem{File: name, Text: "cannot be read: " + causeText(err)})
 		default:
-			names, texts = append(names, name), append(texts, text)
+			paths, texts = append(paths, name), append(texts, text)
 		}
 	}
 
-	return names, texts, problems
+	return paths, texts, problems
 }
 
 func readFile(name string) (string, error) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -44,10 +45,10 @@ type Resource struct {
 }
 
 // Unit returns the unit that starts and stops the resource, such as "cssc-resource@data.service".
-func (r Resource) Unit() string { return "cssc-resource@" + r.Name + ".service" }
+func (r Resource) Unit() string { return names.ResourcePrefix + r.Name + ".service" }
 
 // Monitor returns the unit that monitors the resource.
-func (r Resource) Monitor() string { return "cssc-monitor@" + r.Name + ".service" }
+func (r Resource) Monitor() string { return names.MonitorPrefix + r.Name + ".service" }
 
 // RemovedResources returns the units of the resources that the next configuration does not have any more, or only for
 // another role.

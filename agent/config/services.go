@@ -9,6 +9,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -138,7 +139,7 @@ func ServiceUnit(text string) (string, error) {
 		return "", fmt.Errorf("%s is a template; name an instance, like %q", name, prefix+"main"+suffix)
 	case suffix == ".device", suffix == ".scope":
 		return "", fmt.Errorf("systemd cannot start a unit of the type %s; name the service that uses it", suffix[1:])
-	case strings.HasPrefix(name, "cssc-"):
+	case strings.HasPrefix(name, names.UnitPrefix):
 		return "", errors.New(name + " is part of cssc itself; name one of your own units")
 	case systemUnitPattern.MatchString(name):
 		return "", fmt.Errorf("every node needs %s to run; name one of your own units", name)
@@ -218,9 +219,9 @@ var (
 // SalvageServices returns the units of the [[service]] entries in files that are not valid. It reads each entry by itself,
 // without the lines that are not TOML. A role or a level that is not valid has its default.
 func SalvageServices(dir string) []Service {
-	names, texts, _ := readFiles(dir, nil)
+	paths, texts, _ := readFiles(dir, nil)
 	r := newReader(nil, "")
-	for i, name := range names {
+	for i, name := range paths {
 		text := strings.ToValidUTF8(texts[i], "?")
 		for _, table := range tableHeaderPattern.Split(inlineServices(text)+text, -1) {
 			header, _, _ := strings.Cut(table, "]")

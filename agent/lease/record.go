@@ -4,19 +4,21 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // Path is the file that the agent and its guard share.
-const Path = "/run/cssc/lease"
+const Path = names.LeaseFile
 
 // VicePath is the file with the lease of the vice, which cssc-address reads. Its KillAt is the end of the lease.
-const VicePath = "/run/cssc/vice-lease"
+const VicePath = names.ViceLeaseFile
 
 // FenceRightPath is the record of the right to power off the master of two voters. Only the next agent reads it.
-const FenceRightPath = "/run/cssc/fence-right"
+const FenceRightPath = names.FenceRightFile
 
 // PausePath is the file whose record is held until the end of a pause. cssc-address reads it.
-const PausePath = "/run/cssc/pause"
+const PausePath = names.PauseFile
 
 // Forever is the end of a lease that does not end.
 const Forever = int64(1<<63 - 1)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -32,10 +33,10 @@ func (f fenceUnits) Run(ctx context.Context, request fence.Request) fence.Result
 	device := request.Device
 	ctx, cancel := context.WithTimeout(ctx, device.Timeout+fenceUnitTime)
 	defer cancel()
-	unit := fmt.Sprintf("cssc-fence-%s-%d-%s.service", device.Node, device.Number, rand.Text()[:8])
+	unit := names.FencePrefix + fmt.Sprintf("%s-%d-%s.service", device.Node, device.Number, rand.Text()[:8])
 	conn, err := f.system.StartTransient(ctx, units.Transient{
 		Unit: unit, Description: fmt.Sprintf("Fence device %s: %s", device.Name(), request.Action), Timeout: device.Timeout + fenceUnitTime,
-		Command: []string{filepath.Join(filepath.Dir(self), "cssc-resource"), "fence"}, RunDir: f.runDir,
+		Command: []string{filepath.Join(filepath.Dir(self), names.ResourceProgram), "fence"}, RunDir: f.runDir,
 		HasNoSyslog: true, // agents write their passwords there, past the redaction
 	})
 	if err != nil {

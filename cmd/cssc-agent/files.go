@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/levels"
@@ -31,7 +32,7 @@ var (
 	_ agent.EditableFiles = configFiles{}
 )
 
-func (f configFiles) main() string { return filepath.Join(f.dir, "cssc.toml") }
+func (f configFiles) main() string { return filepath.Join(f.dir, names.ConfigName) }
 
 // Check also checks the keyring.
 func (f configFiles) Check(ctx context.Context, text string) (config.Config, error) {

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	older "github.com/cssc-ha/cssc/internal/downgrade"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // settings holds the command-line flags.
@@ -24,9 +25,9 @@ func parse(args []string, usage io.Writer) (settings, error) {
 	var s settings
 	flags := flag.NewFlagSet("cssc-agent", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
-	flags.StringVar(&s.configDir, "config-dir", "/etc/cssc", "directory with cssc.toml and conf.d")
-	flags.StringVar(&s.stateDir, "state-dir", "/var/lib/cssc", "directory for persistent state")
-	flags.StringVar(&s.runDir, "run-dir", "/run/cssc", "directory for runtime state")
+	flags.StringVar(&s.configDir, "config-dir", names.ConfigDir, "directory with cssc.toml and conf.d")
+	flags.StringVar(&s.stateDir, "state-dir", names.StateDir, "directory for persistent state")
+	flags.StringVar(&s.runDir, "run-dir", names.RunDir, "directory for runtime state")
 	flags.StringVar(&s.bus, "bus", "", "address of the message bus (default: the system bus)")
 	flags.BoolVar(&s.version, "version", false, "print the version and exit")
 	err := flags.Parse(args)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -46,10 +47,10 @@ func (f validatingFiles) ValidateResources(ctx context.Context, c config.Config,
 	if err != nil {
 		return nil, err
 	}
-	unit, limit := "cssc-validate-"+rand.Text()[:8]+".service", validationTime(ctx, len(changed))
+	unit, limit := names.ValidatePrefix+rand.Text()[:8]+".service", validationTime(ctx, len(changed))
 	conn, err := f.system.StartTransient(ctx, units.Transient{
 		Unit: unit, Description: "Resource check for cssc apply", Timeout: limit + 2*agentsTimeout,
-		Command: []string{filepath.Join(filepath.Dir(self), "cssc-resource"), "validate"}, RunDir: f.runDir,
+		Command: []string{filepath.Join(filepath.Dir(self), names.ResourceProgram), "validate"}, RunDir: f.runDir,
 	})
 	if err != nil {
 		return nil, err

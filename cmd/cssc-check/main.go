@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/release"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -38,7 +39,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case len(args) == 1 && args[0] == "serve":
 		err = serveSocket(ctx, stderr)
 	case len(args) == 2 && args[0] == "wait":
-		loaded, loadErr := activeconfig.Load("/run/cssc", "/etc/cssc")
+		loaded, loadErr := activeconfig.Load(names.RunDir, names.ConfigDir)
 		if err = loadErr; err == nil {
 			err = waitForCheck(ctx, loaded.Checks, args[1], stderr)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/release"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
@@ -126,8 +127,8 @@ func writeFiles(dir string, files map[string]string) error {
 }
 
 // writeMasks creates links to /dev/null.
-func writeMasks(dir string, names []string) error {
-	for _, name := range names {
+func writeMasks(dir string, masks []string) error {
+	for _, name := range masks {
 		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return err
@@ -142,14 +143,14 @@ func writeMasks(dir string, names []string) error {
 
 // awaitedChecks returns the names of the checks with wait = true, by their units.
 func awaitedChecks(loaded config.Config) map[string][]string {
-	names := map[string][]string{}
+	awaited := map[string][]string{}
 	for _, check := range loaded.Checks {
 		if check.Wait {
-			names[check.Unit] = append(names[check.Unit], check.Name)
+			awaited[check.Unit] = append(awaited[check.Unit], check.Name)
 		}
 	}
 
-	return names
+	return awaited
 }
 
 const markerText = `# Made by cssc-generator: the name tells cssc-agent which configuration the generated units are for.
@@ -162,7 +163,7 @@ RefuseManualStart=yes
 // configuration loads the active configuration. If there is none and the files are not valid, it returns the default levels,
 // and the services that can be read: their links would start them on every node.
 func configuration(root string, warn io.Writer) (loaded config.Config, valid bool) {
-	loaded, err := activeconfig.Load(filepath.Join(root, "/run/cssc"), filepath.Join(root, "/etc/cssc"))
+	loaded, err := activeconfig.Load(filepath.Join(root, names.RunDir), filepath.Join(root, names.ConfigDir))
 	if err == nil {
 		return loaded, true
 	}
@@ -171,7 +172,7 @@ func configuration(root string, warn io.Writer) (loaded config.Config, valid boo
 	}
 	_, _ = fmt.Fprintln(warn, "cssc-generator: the configuration is not valid, so the default levels apply; check it with cssc verify")
 
-	return config.Config{Levels: levels.DefaultConfig(""), Services: config.SalvageServices(filepath.Join(root, "/etc/cssc"))}, false
+	return config.Config{Levels: levels.DefaultConfig(""), Services: config.SalvageServices(filepath.Join(root, names.ConfigDir))}, false
 }
 
 func write(path, text string) error {
@@ -189,5 +190,5 @@ func write(path, text string) error {
 // usesWatchdog reports whether the guard needs a hardware watchdog. An armed one stays in use after its key has been removed.
 func usesWatchdog(root string, c *config.Config) bool {
 	return c.Mastership.Watchdog != "" && activeconfig.NeedsGuard(c) ||
-		watchdog.Node{RunDir: filepath.Join(root, "/run/cssc")}.LoadState().Device != ""
+		watchdog.Node{RunDir: filepath.Join(root, names.RunDir)}.LoadState().Device != ""
 }

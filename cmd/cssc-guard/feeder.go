@@ -192,7 +192,7 @@ func (f *feeder) hasShutDown(ctx context.Context) bool {
 	if isStopping, err := conn.Stopping(ctx); err != nil || !isStopping {
 		return false
 	}
-	members, err := conn.MasterMembersWith(ctx, names(f.system.members().members))
+	members, err := conn.MasterMembersWith(ctx, unitNames(f.system.members().members))
 
 	return err == nil && !slices.ContainsFunc(members, func(m units.MasterMember) bool {
 		return !holdsNothing(m) || m.Group != "" && f.system.populated(m.Group)

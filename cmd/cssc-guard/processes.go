@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // These are the kernel's flags of a thread.
@@ -104,7 +106,9 @@ func (g groups) inspect(group string) threads {
 }
 
 // isResource reports whether a unit, or the unit of a control group, is that of a [[resource]].
-func isResource(name string) bool { return strings.HasPrefix(filepath.Base(name), "cssc-resource@") }
+func isResource(name string) bool {
+	return strings.HasPrefix(filepath.Base(name), names.ResourcePrefix)
+}
 
 // isResourceStopping reports whether the stop command of a resource runs in the group.
 func (g groups) isResourceStopping(group string) bool {
@@ -115,7 +119,7 @@ func (g groups) isResourceStopping(group string) bool {
 // not answer in time.
 func (g groups) findStopCommand(all map[int]process) int {
 	for pid, p := range all {
-		if p.parent != 1 || p.name != "cssc-resource" {
+		if p.parent != 1 || p.name != names.ResourceProgram {
 			continue
 		}
 		text, _ := os.ReadFile(filepath.Join(g.processes, strconv.Itoa(pid), "cmdline"))

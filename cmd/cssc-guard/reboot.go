@@ -8,10 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 const (
-	stateDir = "/var/lib/cssc"
+	stateDir = names.StateDir
 	// rebootFile is the name of the saved reason in the state directory. In the runtime directory it marks that the reboot has
 	// not happened yet.
 	rebootFile = "forced-reboot"

@@ -229,7 +229,7 @@ func (s *systemdClient) execute(ctx context.Context, q *requestQueue, p pendingR
 func (s *systemdClient) list(ctx context.Context) error {
 	var former []string
 	if !s.isOutdated {
-		former = names(s.members.Load().members)
+		former = unitNames(s.members.Load().members)
 	}
 	s.awaitsList.Store(true)
 	since := s.now()

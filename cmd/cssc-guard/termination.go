@@ -126,7 +126,7 @@ func (g *guard) terminate(now int64) int64 {
 	}
 	t, list := g.termination, g.host.members()
 	members := g.killNewMembers(list, now)
-	g.host.removeAddresses(names(list.members)) // a killed process may have added one meanwhile
+	g.host.removeAddresses(unitNames(list.members)) // a killed process may have added one meanwhile
 	var count [phaseCount]int
 	isDying := false
 	for _, m := range members {
@@ -369,7 +369,7 @@ func (g *guard) thaw(group string) {
 	g.host.freeze(group, false)
 }
 
-func names(members []units.MasterMember) []string {
+func unitNames(members []units.MasterMember) []string {
 	out := make([]string, len(members))
 	for i, member := range members {
 		out[i] = member.Unit

@@ -14,12 +14,13 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/textfile"
 )
 
 const (
-	configPath   = "/etc/cssc-postgresql/config.toml"
-	passwordPath = "/etc/cssc-postgresql/password"
+	configPath   = names.PostgreSQLConfigDir + "/config.toml"
+	passwordPath = names.PostgreSQLConfigDir + "/password"
 
 	// minVersion is the first with pg_rewind --config-file and the role pg_checkpoint.
 	minVersion = 15

@@ -10,10 +10,11 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 const (
-	recordPath = "/var/lib/cssc-postgresql/record.json"
+	recordPath = names.PostgreSQLStateDir + "/record.json"
 	// copyIDName is a file in the data directory.
 	copyIDName = "cssc_copy_id"
 

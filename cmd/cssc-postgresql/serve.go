@@ -19,11 +19,12 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 const (
-	mainUnit  = "cssc-postgresql.service"
-	spareUnit = "cssc-postgresql-spare.service"
+	mainUnit  = names.PostgreSQLUnit
+	spareUnit = names.PostgreSQLSpareUnit
 
 	watchdogInterval = 2 * time.Second
 	lockInterval     = 10 * time.Millisecond

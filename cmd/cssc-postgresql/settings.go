@@ -12,10 +12,11 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 const (
-	runDirectory = "/run/cssc-postgresql"
+	runDirectory = names.PostgreSQLRunDir
 	// settingsPath is the server's main configuration file. It includes the user's.
 	settingsPath = runDirectory + "/postgresql.conf"
 	passfilePath = runDirectory + "/pgpass"
@@ -61,13 +62,13 @@ func standbyName(node string, origin replica.Origin) string {
 
 // standbyNames returns the value of synchronous_standby_names.
 func standbyNames(s *replica.Settings) string {
-	var names []string
+	var listed []string
 	for _, node := range s.WaitFor {
-		names = append(names, `"`+standbyName(node, s.Origin)+`"`)
+		listed = append(listed, `"`+standbyName(node, s.Origin)+`"`)
 	}
 	switch {
-	case len(names) > 0:
-		return fmt.Sprintf("%d (%s)", len(names), strings.Join(names, ", "))
+	case len(listed) > 0:
+		return fmt.Sprintf("%d (%s)", len(listed), strings.Join(listed, ", "))
 	case s.MayCommitAlone:
 		return ""
 	default:
@@ -131,11 +132,11 @@ func settingsText(userSettings string, enforced map[string]string, isLogical boo
 }
 
 // withoutSettings removes the named settings from the text of postgresql.auto.conf, which would override them.
-func withoutSettings(text string, names map[string]string) string {
+func withoutSettings(text string, listed map[string]string) string {
 	var kept strings.Builder
 	for line := range strings.Lines(text) {
 		name, _, _ := strings.Cut(line, "=")
-		if _, isNamed := names[strings.ToLower(strings.TrimSpace(name))]; !isNamed {
+		if _, isNamed := listed[strings.ToLower(strings.TrimSpace(name))]; !isNamed {
 			kept.WriteString(line)
 		}
 	}

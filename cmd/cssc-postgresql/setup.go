@@ -21,12 +21,13 @@ import (
 	"golang.org/x/term"
 
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
-	componentPath = "/etc/cssc/conf.d/cssc-postgresql.toml"
+	componentPath = names.PostgreSQLDropIn
 	componentText = "# Written by cssc-postgresql(8).\n[[component]]\nname = \"" + mainUnit + "\"\nrestart_on_demote = true\n"
 
 	waitInterval = 100 * time.Millisecond

@@ -14,6 +14,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"github.com/cssc-ha/cssc/agent/resource"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/release"
 )
 
@@ -35,8 +36,8 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	c := &control{log: errOut, systemctl: systemctl, notify: notify}
 	flags := flag.NewFlagSet("cssc-resource", flag.ContinueOnError)
 	flags.SetOutput(errOut)
-	flags.StringVar(&c.configDir, "config-dir", "/etc/cssc", "directory with cssc.toml and conf.d")
-	flags.StringVar(&c.runDir, "run-dir", "/run/cssc", "directory for runtime state")
+	flags.StringVar(&c.configDir, "config-dir", names.ConfigDir, "directory with cssc.toml and conf.d")
+	flags.StringVar(&c.runDir, "run-dir", names.RunDir, "directory for runtime state")
 	flags.StringVar(&c.root, "ocf-root", resource.Root, "root directory of the OCF resource agents")
 	show := flags.Bool("version", false, "print the version and exit")
 	err := flags.Parse(args)

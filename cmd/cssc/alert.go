@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -84,7 +85,7 @@ func alertNames(alerts []config.Alert) []string {
 }
 
 func loadAlerts() ([]config.Alert, error) {
-	loaded, err := config.Load(configDir)
+	loaded, err := config.Load(names.ConfigDir)
 
 	return loaded.Alerts, err
 }

@@ -16,13 +16,12 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // applyTimeout limits the wait until every reachable node has the file and its vote.
 const applyTimeout = 2*time.Minute + levels.ReloadTimeout
-
-const mainFile = configDir + "/cssc.toml"
 
 const noChanges = "no changes: the cluster already has this configuration\n"
 
@@ -238,9 +237,9 @@ func withWarnings(plan, dryRun []string) []string {
 // refusal replaces the path of the installed file in the agent's error with the name of the applied text.
 func (c configChange) refusal(err error, moreHints ...string) error {
 	code, hints := classify(err)
-	text := strings.ReplaceAll(err.Error(), mainFile+":", c.source+":")
+	text := strings.ReplaceAll(err.Error(), names.ConfigFile+":", c.source+":")
 	if c.isEdit {
-		text = regexp.MustCompile(`^apply: |`+regexp.QuoteMeta(mainFile)+`:\d+:\d+: \S+: `).ReplaceAllString(err.Error(), "")
+		text = regexp.MustCompile(`^apply: |`+regexp.QuoteMeta(names.ConfigFile)+`:\d+:\d+: \S+: `).ReplaceAllString(err.Error(), "")
 		text = c.action + " " + c.source + ": " + text
 	}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/membership"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -31,7 +32,7 @@ func (p *plannedChange) planWithOldAgent(ctx context.Context, agent *connection)
 	if err != nil {
 		return err
 	}
-	removal := removalOf(before, string(p.text), readDropIns(configDir))
+	removal := removalOf(before, string(p.text), readDropIns(names.ConfigDir))
 	removal.Force = p.request.Force
 	if err := removal.Check(before); err != nil {
 		return fmt.Errorf("apply: %w", err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -138,7 +139,7 @@ func findGeneration(history levels.ConfigHistory, generation uint64, defaultInde
 	case index >= 0 && index < len(entries):
 		return entries[index], nil
 	case len(entries) == 0:
-		cause, hint = noAgreedText, "the file of this node is "+configDir+"/cssc.toml; see also: cssc status"
+		cause, hint = noAgreedText, "the file of this node is "+names.ConfigDir+"/cssc.toml; see also: cssc status"
 	case generation == 0:
 		cause = fmt.Sprintf("the cluster keeps no generation before %d", entries[0].Generation)
 	default:

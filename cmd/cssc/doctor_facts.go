@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -71,7 +72,7 @@ func (a *app) checkOperations(ctx context.Context) (isDenied bool, err error) {
 
 // configFacts reads the configuration and checks what it names.
 func (a *app) configFacts(ctx context.Context, facts *doctor.Facts) {
-	loaded, err := loadUntilDone(ctx, configDir)
+	loaded, err := loadUntilDone(ctx, names.ConfigDir)
 	facts.Config = doctor.FactOf(loaded, err)
 	if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
 		for _, problem := range invalid.Problems {

@@ -12,17 +12,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
 
 const (
-	stateDir   = "/var/lib/cssc"
-	runDir     = "/run/cssc"
-	agentUnit  = "cssc-agent.service"
-	guardUnit  = "cssc-guard.service"
-	leaveUnit  = "cssc-leave.service"
-	markerUnit = "cssc-standalone.service"
 	maxMembers = 500 // the number of members whose limits are read
 )
 
@@ -39,19 +34,19 @@ func readHost(ctx context.Context, members []levels.MemberView, address string) 
 	system := connectSystemd(ctx)
 	host := doctor.Host{
 		PersistentJournal: doctor.Fact[bool]{Value: exists("/var/log/journal")},
-		StateSpace:        spaceOf(stateDir), RunSpace: spaceOf(runDir),
-		Standalone: exists(filepath.Join(stateDir, "standalone")), StandaloneBoot: isStandaloneBoot(runDir),
+		StateSpace:        spaceOf(names.StateDir), RunSpace: spaceOf(names.RunDir),
+		Standalone: exists(filepath.Join(names.StateDir, "standalone")), StandaloneBoot: isStandaloneBoot(names.RunDir),
 		MTU: mtuOf(address),
 	}
-	_, listErr := os.ReadDir(stateDir)
+	_, listErr := os.ReadDir(names.StateDir)
 	host.IsStateHidden = os.IsPermission(listErr)
-	host.Damaged, _ = filepath.Glob(filepath.Join(stateDir, "*.damaged-*"))
-	host.Targets = doctor.Fact[bool]{Value: exists("/run/systemd/generator/cssc-ready.target")}
+	host.Damaged, _ = filepath.Glob(filepath.Join(names.StateDir, "*.damaged-*"))
+	host.Targets = doctor.Fact[bool]{Value: exists("/run/systemd/generator/" + names.ReadyTarget)}
 	enforce, _ := os.ReadFile("/sys/fs/selinux/enforce")
 	host.SELinux = string(enforce) == "1"
-	const policy = "/dbus-1/system.d/org.cssc.Agent1.conf"
+	const policy = "/dbus-1/system.d/" + names.Bus + ".conf"
 	host.BusPolicy.Value = exists("/usr/share"+policy) || exists("/etc"+policy)
-	host.PolkitActions = doctor.Fact[bool]{Value: exists("/usr/share/polkit-1/actions/org.cssc.agent1.policy")}
+	host.PolkitActions = doctor.Fact[bool]{Value: exists(names.PolkitPolicy)}
 	// The first request waits for the bus. If it fails, the others are skipped.
 	first, done := context.WithTimeout(ctx, systemTimeout/2)
 	defer done()
@@ -65,18 +60,18 @@ func readHost(ctx context.Context, members []levels.MemberView, address string) 
 	host.HardwareWatchdog.Value = manager.Span("RuntimeWatchdogUSec")
 	host.Virtualization = manager.Text("Virtualization")
 	host.Window = doctor.FactOf(system.InhibitDelay(ctx))
-	host.StopTimeout = doctor.FactOf(system.StopTimeout(ctx, leaveUnit))
+	host.StopTimeout = doctor.FactOf(system.StopTimeout(ctx, names.LeaveUnit))
 	host.Synchronized = doctor.FactOf(system.ClockSynchronized(ctx))
 	host.Polkit = doctor.FactOf(system.Activatable(ctx, "org.freedesktop.PolicyKit1"))
 	host.Enabled = map[string]doctor.Fact[string]{}
-	for _, unit := range []string{agentUnit, leaveUnit, markerUnit} {
+	for _, unit := range []string{names.AgentUnit, names.LeaveUnit, names.StandaloneUnit} {
 		host.Enabled[unit] = doctor.FactOf(system.EnabledState(ctx, unit))
 	}
 	firewall, err := system.UnitProperties(ctx, "firewalld.service")
 	host.Firewalld = doctor.FactOf(firewall.Text("ActiveState") == "active", err)
-	agent, err := system.UnitProperties(ctx, agentUnit)
+	agent, err := system.UnitProperties(ctx, names.AgentUnit)
 	host.AgentWatchdog = doctor.FactOf(agent.Span("WatchdogUSec"), err)
-	guard, err := system.UnitProperties(ctx, guardUnit)
+	guard, err := system.UnitProperties(ctx, names.GuardUnit)
 	host.GuardWatchdog, host.GuardActive = doctor.FactOf(guard.Span("WatchdogUSec"), err), doctor.FactOf(guard.Text("ActiveState"), err)
 
 	return host, memberLimits(ctx, system, members)

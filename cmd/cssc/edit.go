@@ -15,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -130,7 +131,7 @@ func (a *app) planEdit(ctx context.Context, agent *connection, e configEdit, bas
 	if split, exists := diagnose.SplitOf(status); exists { // only one of the clusters would get the edit
 		return nil, newFailure(exitRefused, e.wrap(errors.New(split.Text)), split.Advice)
 	}
-	text, err := e.edited(base.Text, readDropIns(configDir))
+	text, err := e.edited(base.Text, readDropIns(names.ConfigDir))
 	var warnings []string
 	if err == nil && e.review != nil && text.String() != base.Text {
 		warnings, err = e.review(status, text)
@@ -206,7 +207,7 @@ func checkHandEdits(plan levels.ConfigPlan) error {
 
 	return newFailure(exitRefused,
 		fmt.Errorf("cssc.toml was edited on %s, and %w", diagnose.JoinNodes(nodes, ", "), errEditedByHand),
-		"to keep the edit, run on "+string(nodes[0])+": cssc apply "+mainFile, "to discard it: cssc config show | cssc apply -")
+		"to keep the edit, run on "+string(nodes[0])+": cssc apply "+names.ConfigFile, "to discard it: cssc config show | cssc apply -")
 }
 
 // needsConfirmation reports whether a plan stops a node or warns of anything but the trial of a check.
@@ -224,7 +225,7 @@ type dropIn struct {
 
 // readDropIns leaves out the files that it cannot read. The agent reports those.
 func readDropIns(dir string) (files []dropIn) {
-	paths, _ := filepath.Glob(filepath.Join(dir, "conf.d", "[^.]*.toml")) // it fails only for a malformed pattern
+	paths, _ := filepath.Glob(filepath.Join(dir, names.DropInName, "[^.]*.toml")) // it fails only for a malformed pattern
 	for _, path := range paths {
 		data, _ := os.ReadFile(path)
 		decoded, _ := config.Decode(data)

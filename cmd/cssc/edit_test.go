@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -99,7 +100,7 @@ func TestReviewOfANodeRemoval(t *testing.T) {
 
 func TestRefusalOfAnEditNamesNoPosition(t *testing.T) {
 	t.Parallel()
-	cause := fmt.Errorf("apply: n1: %w: %s:12:1: address[2].ip: it is the broadcast address", levels.ErrInvalid, mainFile)
+	cause := fmt.Errorf("apply: n1: %w: %s:12:1: address[2].ip: it is the broadcast address", levels.ErrInvalid, names.ConfigFile)
 	err := configChange{action: "address add", source: "192.0.2.255", isEdit: true}.refusal(cause)
 	want := fmt.Sprintf("address add 192.0.2.255: n1: %v: it is the broadcast address", levels.ErrInvalid)
 	if err.Error() != want || !errors.Is(err, levels.ErrInvalid) {

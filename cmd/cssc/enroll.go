@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -176,7 +177,7 @@ func (e *enrollment) checkFile(ctx context.Context, hash string) (err error) {
 		return newFailure(exitRefused, errors.New(e.member+" is alone"), fmt.Sprintf("run there: cssc node add %s=ADDRESS", e.before.name))
 	case e.config.Hash != hash && !e.isOwnCluster:
 		return newFailure(exitRefused, fmt.Errorf("%s has other settings, although cssc.toml is the same", e.member),
-			"make "+filepath.Join(e.machine.configDir, "conf.d")+" as it is there, and run the command again")
+			"make "+filepath.Join(e.machine.configDir, names.DropInName)+" as it is there, and run the command again")
 	default:
 		return nil
 	}
@@ -199,17 +200,17 @@ func (e *enrollment) stoppedServices() string {
 	case e.before.status == nil:
 		return "any services that its stopped agent has left running"
 	}
-	var names []string
+	var listed []string
 	for _, service := range e.before.status.Services {
 		if service.State != levels.ServiceStopped {
-			names = append(names, service.Name)
+			listed = append(listed, service.Name)
 		}
 	}
 	for _, registration := range e.before.status.Registrations {
-		names = append(names, registration.Component)
+		listed = append(listed, registration.Component)
 	}
 
-	return strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", ")
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(listed))), ", ")
 }
 
 // roleServices announces what happens to the listed services of a role on a new member, or is empty.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
@@ -70,7 +71,7 @@ func (a *app) finish(ctx context.Context, err error) int {
 	if errors.Is(err, dbusapi.ErrNoAgent) && !strings.Contains(text, dbusapi.ErrNoAgent.Error()) {
 		text = dbusapi.ErrNoAgent.Error() // the error of the bus has no useful details
 	}
-	if errors.Is(err, dbusapi.ErrNoAgent) && isStandaloneBoot(runDir) {
+	if errors.Is(err, dbusapi.ErrNoAgent) && isStandaloneBoot(names.RunDir) {
 		text += ": " + doctor.StandaloneBoot
 		hints = []string{"to rejoin the cluster: reboot, or: systemctl start cssc-agent"}
 	}

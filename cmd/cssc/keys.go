@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -66,7 +67,7 @@ func (a *app) keysGenerateCommand() *cobra.Command {
 					"[security] keyring = %q\n", printable(file), file)
 		},
 	}
-	cmd.Flags().StringVar(&file, "file", "/etc/cssc/keyring", "the `FILE` to write")
+	cmd.Flags().StringVar(&file, "file", names.Keyring, "the `FILE` to write")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file; nodes with the old key are then locked out")
 	setCompletion(cmd, "file", files)
 

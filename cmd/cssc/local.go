@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -19,7 +20,7 @@ type systemLimits struct {
 // configuredLevels returns the levels of this node's configuration, or the defaults if it is
 // invalid.
 func configuredLevels() levels.Config {
-	loaded, err := config.Load(configDir)
+	loaded, err := config.Load(names.ConfigDir)
 	if err != nil {
 		return levels.DefaultConfig("")
 	}
@@ -39,7 +40,7 @@ func readLimits(ctx context.Context) systemLimits {
 	if err != nil {
 		return systemLimits{unknown: "InhibitDelayMaxSec= of logind is unknown: " + err.Error()}
 	}
-	stop, err := system.StopTimeout(ctx, leaveUnit)
+	stop, err := system.StopTimeout(ctx, names.LeaveUnit)
 	if err != nil {
 		return systemLimits{window: window, unknown: "TimeoutStopSec= of cssc-leave.service is unknown: " + err.Error()}
 	}
@@ -49,7 +50,7 @@ func readLimits(ctx context.Context) systemLimits {
 
 // checkGraph checks the units that are installed on this machine.
 func checkGraph(ranges units.LevelRanges) []finding {
-	loaded, _ := config.Load(configDir) // the callers report an invalid one
+	loaded, _ := config.Load(names.ConfigDir) // the callers report an invalid one
 
 	return mapSlice(listedUnits(loaded).CheckGraph("", ranges), graphFinding)
 }

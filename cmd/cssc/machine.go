@@ -17,6 +17,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -56,12 +57,12 @@ type machine struct {
 
 func thisMachine() machine {
 	return machine{
-		configDir: configDir, stateDir: stateDir, runDir: runDir, lockFile: runDir + "-setup.lock",
+		configDir: names.ConfigDir, stateDir: names.StateDir, runDir: names.RunDir, lockFile: names.SetupLock,
 		isRoot: os.Geteuid() == 0, service: units.AgentService{}, ask: serfcmm.AskAt,
 	}
 }
 
-func (m machine) configFile() string { return filepath.Join(m.configDir, "cssc.toml") }
+func (m machine) configFile() string { return filepath.Join(m.configDir, names.ConfigName) }
 
 func (m machine) store() *store.Store {
 	return store.New(store.Options{RunDir: m.runDir, StateDir: m.stateDir})

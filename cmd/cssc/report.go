@@ -18,6 +18,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -186,7 +187,7 @@ func (a *app) reportParts(ctx context.Context, status *levels.Status, options re
 	}
 	if len(configuredFiles().Fences) > 0 {
 		parts = append(parts, a.commandPart("fence-devices.txt", "fence", "list"), a.commandPart("fence-history.txt", "fence", "history"),
-			journalPart("journal/fence-agents.txt", options, a.now(), "cssc-fence-*"))
+			journalPart("journal/fence-agents.txt", options, a.now(), names.FencePrefix+"*"))
 	}
 	if options.all && status != nil {
 		for _, node := range status.Nodes {
@@ -248,14 +249,16 @@ func reportUnits(status *levels.Status) []string {
 	return append(ownUnits(), members...)
 }
 
-func ownUnits() []string { return []string{agentUnit, guardUnit, leaveUnit, markerUnit} }
+func ownUnits() []string {
+	return []string{names.AgentUnit, names.GuardUnit, names.LeaveUnit, names.StandaloneUnit}
+}
 
 // configParts lists the configuration files that the agent reads.
 func configParts() []bundle.Part {
-	files, _ := filepath.Glob(filepath.Join(configDir, "conf.d", "*.toml"))
+	files, _ := filepath.Glob(filepath.Join(names.ConfigDir, names.DropInName, "*.toml"))
 	var parts []bundle.Part
-	for _, path := range append([]string{filepath.Join(configDir, "cssc.toml")}, files...) {
-		parts = append(parts, redactedPart("config/"+strings.TrimPrefix(path, configDir+"/"), path, redactConfig))
+	for _, path := range append([]string{filepath.Join(names.ConfigDir, names.ConfigName)}, files...) {
+		parts = append(parts, redactedPart("config/"+strings.TrimPrefix(path, names.ConfigDir+"/"), path, redactConfig))
 	}
 
 	return parts
@@ -263,9 +266,9 @@ func configParts() []bundle.Part {
 
 // keyringPath returns the path of the keyring, or the default path if the configuration is invalid.
 func keyringPath() string {
-	loaded, err := config.Load(configDir)
+	loaded, err := config.Load(names.ConfigDir)
 	if err != nil || loaded.Security.Keyring == "" {
-		return filepath.Join(configDir, "keyring")
+		return filepath.Join(names.ConfigDir, "keyring")
 	}
 
 	return loaded.Security.Keyring

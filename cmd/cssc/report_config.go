@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
 	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // redactedPart is the content of a file after redact.
@@ -69,7 +70,7 @@ func collectVote(path string) func(context.Context) ([]byte, error) {
 
 // configuredFiles returns the configuration in this node's files, or the zero value if those are invalid.
 func configuredFiles() config.Config {
-	loaded, _ := config.Load(configDir) // verify.txt has the error
+	loaded, _ := config.Load(names.ConfigDir) // verify.txt has the error
 
 	return loaded
 }

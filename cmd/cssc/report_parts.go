@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
@@ -30,7 +31,7 @@ const maxStateFiles = 64
 // file.
 func secretKeys() [][]byte {
 	var keys [][]byte
-	for _, path := range []string{keyringPath(), filepath.Join(configDir, "keyring")} {
+	for _, path := range []string{keyringPath(), filepath.Join(names.ConfigDir, "keyring")} {
 		text, err := readRegular(path)
 		if err != nil {
 			continue
@@ -103,9 +104,11 @@ func interfaceLines() ([]byte, error) {
 // stateParts lists the agent's state files without keys, and a listing of its directories.
 func stateParts() []bundle.Part {
 	parts := []bundle.Part{{
-		Name: "files.txt", Source: "the names, sizes and modes in " + strings.Join([]string{configDir, stateDir, runDir}, ", "),
-		Limit:   reportPartTimeout,
-		Collect: func(context.Context) ([]byte, error) { return directoryLines(configDir, stateDir, runDir), nil },
+		Name: "files.txt", Source: "the names, sizes and modes in " + strings.Join([]string{names.ConfigDir, names.StateDir, names.RunDir}, ", "),
+		Limit: reportPartTimeout,
+		Collect: func(context.Context) ([]byte, error) {
+			return directoryLines(names.ConfigDir, names.StateDir, names.RunDir), nil
+		},
 	}}
 	secret := map[string]bool{keyringPath(): true}
 	loaded := configuredFiles()
@@ -115,7 +118,7 @@ func stateParts() []bundle.Part {
 	for _, device := range loaded.Fences {
 		secret[filepath.Clean(device.Secrets)] = true
 	}
-	for prefix, dir := range map[string]string{"state/": stateDir, "run/": runDir} {
+	for prefix, dir := range map[string]string{"state/": names.StateDir, "run/": names.RunDir} {
 		entries, _ := os.ReadDir(dir) // files.txt contains the error
 		for i, entry := range entries {
 			path := filepath.Join(dir, entry.Name())
@@ -159,7 +162,7 @@ func directoryLines(dirs ...string) []byte {
 
 // unitParts lists the properties and jobs of PID 1, and the files and properties of each unit. All
 // parts share one connection, which lasts until ctx ends.
-func unitParts(ctx context.Context, names []string) []bundle.Part {
+func unitParts(ctx context.Context, listed []string) []bundle.Part {
 	system := connectSystemd(ctx)
 	part := func(name, source string, collect func(ctx context.Context) ([]byte, error)) bundle.Part {
 		return bundle.Part{Name: name, Source: source, Limit: systemTimeout, Collect: collect}
@@ -176,7 +179,7 @@ func unitParts(ctx context.Context, names []string) []bundle.Part {
 			return []byte(strings.Join(append(jobs, ""), "\n")), err
 		}),
 	}
-	for _, name := range names {
+	for _, name := range listed {
 		file := strings.ReplaceAll(name, "/", "_")
 		parts = append(parts,
 			part("units/"+file+".properties.txt", "systemctl show "+shell.Quote(name), func(ctx context.Context) ([]byte, error) {

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
@@ -110,8 +111,8 @@ func TestAttachRefusals(t *testing.T) {
 // TestVerifySystemChecksLimitsAndGraph covers the checks that need more than the file.
 func TestVerifySystemChecksLimitsAndGraph(t *testing.T) {
 	t.Parallel()
-	if _, err := os.Stat(configDir); err == nil {
-		t.Logf("%s exists here; its findings are mixed with those of the test", configDir)
+	if _, err := os.Stat(names.ConfigDir); err == nil {
+		t.Logf("%s exists here; its findings are mixed with those of the test", names.ConfigDir)
 	}
 	var out, complaints bytes.Buffer
 	sys := fakeSystem(&out, &complaints)

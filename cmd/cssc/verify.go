@@ -14,11 +14,10 @@ import (
 	"github.com/cssc-ha/cssc/agent/resource"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
 )
-
-const configDir = "/etc/cssc"
 
 // finding is one result of cssc verify.
 type finding struct {
@@ -41,7 +40,7 @@ func (a *app) verifyCommand() *cobra.Command {
 		Short: "Check the configuration, the time limits and the unit graph",
 		Long: "Check that the agent can load the configuration and the keyring, that the time limits nest\n" +
 			"(levels < shutdown < cssc-leave.service < logind), and that the units of the levels can be\n" +
-			"started and stopped in order. The default is " + configDir + ". With a FILE, only that file and\n" +
+			"started and stopped in order. The default is " + names.ConfigDir + ". With a FILE, only that file and\n" +
 			"the agents of its resources and fence devices are checked.",
 		Example: "  cssc verify\n  cssc verify ./cssc.toml",
 		Args:    arguments(0, "FILE|DIR"),
@@ -50,7 +49,7 @@ func (a *app) verifyCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := a.limited(cmd.Context(), callTimeout)
 			defer cancel()
-			path := configDir
+			path := names.ConfigDir
 			if len(args) > 0 {
 				path = args[0]
 			}
@@ -215,7 +214,7 @@ func loadUntilDone(ctx context.Context, dir string) (config.Config, error) {
 func loadConfig(ctx context.Context, path string) (config.Config, error) {
 	info, err := os.Stat(path)
 	switch {
-	case err == nil && info.IsDir(), path == configDir:
+	case err == nil && info.IsDir(), path == names.ConfigDir:
 		return loadUntilDone(ctx, path)
 	case err != nil:
 		return config.Config{}, newFailure(exitFailed, fmt.Errorf("verify: %w", err))
@@ -235,7 +234,7 @@ func loadFile(ctx context.Context, path string) (config.Config, error) {
 		return config.Config{}, fmt.Errorf("verify %s: %w", path, err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	alias := filepath.Join(dir, "cssc.toml")
+	alias := filepath.Join(dir, names.ConfigName)
 	if err := os.Symlink(path, alias); err != nil {
 		return config.Config{}, fmt.Errorf("verify %s: %w", path, err)
 	}

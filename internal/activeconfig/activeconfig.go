@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 )
 
@@ -27,7 +28,7 @@ func Marker(c *config.Config) string {
 	// The same files give other units if the host gets its name late, or while an unlisted node still votes.
 	sum := sha256.Sum256(fmt.Appendln(nil, c.Digest, c.Levels.Eligible, c.ClusterOfOne()))
 
-	return fmt.Sprintf("cssc-config-%x.target", sum[:8])
+	return names.ConfigPrefix + fmt.Sprintf("%x.target", sum[:8])
 }
 
 // NeedsGuard reports whether the node may hold a lease that ends, so that cssc-guard must run.

@@ -9,14 +9,16 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 const (
 	// Holder is the service that holds all addresses of a node.
-	Holder = "cssc-address.service"
+	Holder = names.AddressHolder
 
 	// RunDir contains the holder's socket, and the RuntimeDirectory= of each unit with its request.
-	RunDir = "/run/cssc-address"
+	RunDir = names.AddressRunDir
 	// DetachMarker makes cssc-generator give every address a process of its own. The agent removes it when it starts.
 	DetachMarker = RunDir + "/detached"
 	// ConnectionsVariable is "reset" or "keep": what the stop of a unit does to the TCP connections to its address.
@@ -32,7 +34,7 @@ const (
 	// ExitInUse is the exit status of "cssc-address --probe" for an address that a machine has.
 	ExitInUse = 3
 
-	prefix = "cssc-address@"
+	prefix = names.AddressPrefix
 	suffix = ".service"
 
 	separator = " | "

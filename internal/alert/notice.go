@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -80,7 +81,7 @@ func (a Action) Service() string {
 		return a.Unit
 	}
 
-	return "cssc-alert-" + a.Name + ".service"
+	return names.AlertPrefix + a.Name + ".service"
 }
 
 // Environment returns the variables for an alert as NAME=VALUE. The status is the one at the start of the alert.

@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
 	// Service is the unit of the checker.
-	Service = "cssc-check.service"
+	Service = names.CheckUnit
 	// Socket is the path at which the checker listens. Only root can connect.
-	Socket = "/run/cssc-check/socket"
+	Socket = names.CheckSocket
 	// HeartbeatInterval is the longest time between two reports.
 	HeartbeatInterval = time.Second
 )

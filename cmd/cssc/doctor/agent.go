@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -14,8 +15,6 @@ import (
 const StandaloneBoot = "this node was booted without the cluster, as requested with cssc shutdown --standalone"
 
 const (
-	agentUnit = "cssc-agent.service"
-	guardUnit = "cssc-guard.service"
 	// OldestSystemd is the oldest supported version of systemd.
 	OldestSystemd = 252
 )
@@ -48,7 +47,7 @@ func agent(f Facts) []Result {
 // boot checks that the agent starts at boot.
 func boot(f Facts) []Result {
 	var missing []string
-	for _, unit := range []string{agentUnit, "cssc-leave.service", "cssc-standalone.service"} {
+	for _, unit := range []string{names.AgentUnit, names.LeaveUnit, names.StandaloneUnit} {
 		state, asked := f.Host.Enabled[unit]
 		switch {
 		case !asked:
@@ -112,9 +111,9 @@ func versions(f Facts) []Result {
 }
 
 // groupByVersion returns a text such as "1.2.3 on n1, n2; 1.2.4 on n3".
-func groupByVersion(names map[string][]string) string {
+func groupByVersion(nodes map[string][]string) string {
 	var parts []string
-	for what, where := range names {
+	for what, where := range nodes {
 		parts = append(parts, fmt.Sprintf("%s on %s", what, strings.Join(where, ", ")))
 	}
 	slices.Sort(parts)

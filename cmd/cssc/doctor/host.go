@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -61,17 +62,17 @@ func guard(f Facts) []Result {
 		return []Result{skip("the guard", f.Host.GuardActive.Why)}
 	case f.Host.GuardActive.Value != "active":
 		return []Result{fail(fmt.Sprintf("%s is %s: if the agent hangs, the master's services are not stopped when the lease ends",
-			guardUnit, f.Host.GuardActive.Value),
-			"systemctl daemon-reload; systemctl start "+guardUnit, "details: systemctl status "+guardUnit)}
+			names.GuardUnit, f.Host.GuardActive.Value),
+			"systemctl daemon-reload; systemctl start "+names.GuardUnit, "details: systemctl status "+names.GuardUnit)}
 	}
-	results := []Result{pass("%s is running", guardUnit)}
+	results := []Result{pass("%s is running", names.GuardUnit)}
 	switch watchdog := f.Host.GuardWatchdog; {
 	case !watchdog.ok():
 		results = append(results, skip("the guard's own watchdog", watchdog.Why))
 	case watchdog.Value == 0 || watchdog.Value > f.Config.Value.Mastership.Lease:
 		results = append(results, warn(fmt.Sprintf("the guard's watchdog (%v) does not match the lease of %v",
 			watchdog.Value, f.Config.Value.Mastership.Lease),
-			"regenerate it: systemctl daemon-reload; systemctl restart "+guardUnit))
+			"regenerate it: systemctl daemon-reload; systemctl restart "+names.GuardUnit))
 	}
 	if f.Config.Value.Mastership.SelfFence != "reboot" {
 		results = append(results, pass("self_fence is off: services that survive SIGKILL are reported, and the node stays up"))
@@ -89,8 +90,8 @@ func watchdog(f Facts) []Result {
 	case !agent.ok():
 		results = append(results, skip("the agent's watchdog", agent.Why))
 	case agent.Value == 0:
-		results = append(results, warn("systemd does not detect a hung agent (WatchdogSec= of "+agentUnit+" is off)",
-			"systemctl revert "+agentUnit))
+		results = append(results, warn("systemd does not detect a hung agent (WatchdogSec= of "+names.AgentUnit+" is off)",
+			"systemctl revert "+names.AgentUnit))
 	default:
 		results = append(results, pass("systemd monitors the agent (%v)", agent.Value))
 	}
@@ -156,7 +157,7 @@ func state(f Facts) []Result {
 	for _, place := range []struct {
 		path  string
 		space Fact[Space]
-	}{{"/var/lib/cssc", f.Host.StateSpace}, {"/run/cssc", f.Host.RunSpace}} {
+	}{{names.StateDir, f.Host.StateSpace}, {names.RunDir, f.Host.RunSpace}} {
 		space := place.space.Value
 		switch {
 		case !place.space.ok():

@@ -1,0 +1,89 @@
+// Package names has the paths, unit names and bus names of cssc. The files in contrib/dist must agree with them.
+//
+// A file that one package alone reads and writes is named there, relative to a directory from here.
+package names
+
+// The configuration.
+const (
+	ConfigDir = "/etc/cssc"
+	// ConfigName and DropInName are the main file and the directory of drop-ins in a configuration directory.
+	ConfigName = "cssc.toml"
+	DropInName = "conf.d"
+	ConfigFile = ConfigDir + "/" + ConfigName
+	Keyring    = ConfigDir + "/keyring"
+)
+
+// The state of a node.
+const (
+	// StateDir outlasts a reboot, and RunDir does not.
+	StateDir = "/var/lib/cssc"
+	RunDir   = "/run/cssc"
+
+	LeaseFile      = RunDir + "/lease"
+	ViceLeaseFile  = RunDir + "/vice-lease"
+	FenceRightFile = RunDir + "/fence-right"
+	PauseFile      = RunDir + "/pause"
+	AddressSocket  = RunDir + "/address.socket"
+	AddressRunDir  = RunDir + "-address"
+	CheckSocket    = RunDir + "-check/socket"
+	SetupLock      = RunDir + "-setup.lock"
+)
+
+// The programs that other programs or generated units start.
+const (
+	ProgramDir      = "/usr/sbin"
+	AddressProgram  = "cssc-address"
+	CheckProgram    = "cssc-check"
+	ResourceProgram = "cssc-resource"
+)
+
+// The units with a fixed name.
+const (
+	// UnitPrefix begins the name of every unit of cssc.
+	UnitPrefix = "cssc-"
+
+	AgentUnit        = UnitPrefix + "agent.service"
+	GuardUnit        = UnitPrefix + "guard.service"
+	LeaveUnit        = UnitPrefix + "leave.service"
+	StandaloneUnit   = UnitPrefix + "standalone.service"
+	CheckUnit        = UnitPrefix + "check.service"
+	AddressHolder    = UnitPrefix + "address.service"
+	EarlyAddressUnit = UnitPrefix + "address-early.service"
+	ReadyTarget      = UnitPrefix + "ready.target"
+)
+
+// The beginnings of the units that belong to an entry of the configuration, or to a single job.
+const (
+	AddressPrefix  = UnitPrefix + "address@"
+	ResourcePrefix = UnitPrefix + "resource@"
+	MonitorPrefix  = UnitPrefix + "monitor@"
+	ProbePrefix    = UnitPrefix + "probe@"
+	EvictPrefix    = UnitPrefix + "evict@"
+	AlertPrefix    = UnitPrefix + "alert-"
+	ConfigPrefix   = UnitPrefix + "config-"
+	FencePrefix    = UnitPrefix + "fence-"
+	ValidatePrefix = UnitPrefix + "validate-"
+)
+
+// The names on the system bus.
+const (
+	Bus                   = "org.cssc.Agent1"
+	BusRoot               = "/org/cssc/Agent1"
+	ManagerInterface      = Bus + ".Manager"
+	NodeInterface         = Bus + ".Node"
+	OperationInterface    = Bus + ".Operation"
+	RegistrationInterface = Bus + ".Registration"
+	ErrorPrefix           = Bus + ".Error."
+	ActionPrefix          = "org.cssc.agent1."
+	PolkitPolicy          = "/usr/share/polkit-1/actions/" + ActionPrefix + "policy"
+)
+
+// The files and units of cssc-postgresql.
+const (
+	PostgreSQLConfigDir = ConfigDir + "-postgresql"
+	PostgreSQLStateDir  = StateDir + "-postgresql"
+	PostgreSQLRunDir    = RunDir + "-postgresql"
+	PostgreSQLDropIn    = ConfigDir + "/" + DropInName + "/cssc-postgresql.toml"
+	PostgreSQLUnit      = UnitPrefix + "postgresql.service"
+	PostgreSQLSpareUnit = UnitPrefix + "postgresql-spare.service"
+)

@@ -22,9 +22,8 @@
 // A node may have addresses on several networks. It sends each datagram on all of them, and opens a stream on any that
 // works. Its gossip state names the paths on which nothing arrives.
 //
-// Package keyring defines the keyring file, and [Node.Keys] changes the keys on all nodes. A step ends when
-// every node of the table has saved its keyring and confirmed. [Node.ChangeKeyring] changes those of one node,
-// for a caller that orders concurrent changes, as the agent does.
+// Package keyring defines the keyring file, and [Node.Keys] lists the keys of all nodes. [Node.ChangeKeyring]
+// changes those of one node, for a caller that orders concurrent changes, as the agent does.
 //
 // # Guarantees
 //

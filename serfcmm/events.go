@@ -63,6 +63,8 @@ func parseEvent(sealed []byte) (eventEnvelope, bool) {
 
 // Broadcast sends an event to all nodes. It arrives within about a second, at most once, or not at all.
 // Broadcast returns ErrTooLarge for more than MaxEvent bytes and ErrAway without a network.
+//
+// Deprecated: The agent sends no events. Use [Node.Call], which tells whether the data has arrived.
 func (n *Node) Broadcast(data []byte) error {
 	s := n.session.Load()
 	switch {
@@ -78,6 +80,8 @@ func (n *Node) Broadcast(data []byte) error {
 }
 
 // Events returns the events of other nodes. If the channel is full, the oldest event is dropped.
+//
+// Deprecated: The agent sends no events, see [Node.Broadcast].
 func (n *Node) Events() <-chan Event { return n.events }
 
 // drainEvents reads Serf's events without delay, because Serf silently drops them if its channel is full.

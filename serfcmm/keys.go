@@ -20,14 +20,22 @@ const (
 	// KeysList returns the keys of every node.
 	KeysList = "list"
 	// KeysInstall adds a key (base64) to every keyring. No node encrypts with it yet.
+	//
+	// Deprecated: See [Node.Keys].
 	KeysInstall = "install"
 	// KeysUse makes every node encrypt with a key, given by its fingerprint. All listed nodes must have it.
+	//
+	// Deprecated: See [Node.Keys].
 	KeysUse = "use"
 	// KeysRemove removes a key, given by its fingerprint, from every keyring. No listed node may encrypt
 	// with it.
+	//
+	// Deprecated: See [Node.Keys].
 	KeysRemove = "remove"
 	// KeysRotate replaces all keys by a new one in these three steps. If a listed node does not confirm, it
 	// stops and may be repeated.
+	//
+	// Deprecated: See [Node.Keys].
 	KeysRotate = "rotate"
 )
 
@@ -82,8 +90,10 @@ type keyQuery struct {
 
 // Keys runs a verb on all nodes and waits at most half a minute. The report is also valid with
 // ErrIncomplete. Other errors are ErrAway, keyring.ErrKeyring for an invalid key, and the cause of ctx.
-// Keys may be repeated. Two changes at the same time can leave nodes without a common key; see
-// [Node.ChangeKeyring] for callers that agree on the steps.
+// Keys may be repeated.
+//
+// The verbs other than KeysList are deprecated, because two changes at the same time can leave nodes without a
+// common key. Agree on the steps, and call [Node.ChangeKeyring] on each node.
 func (n *Node) Keys(ctx context.Context, verb, key string) (KeyReport, error) {
 	s := n.session.Load()
 	switch {

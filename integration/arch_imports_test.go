@@ -273,8 +273,7 @@ func TestRestrictedCalls(t *testing.T) {
 		execs := slices.Contains(s.imports(), "os/exec")
 		starts := s.folder == "cmd/cssc" && (s.name == "callbackexec.go" || s.name == "report_journal.go") ||
 			s.folder == "agent/resource" || s.folder == "internal/fence" || s.folder == "cmd/cssc-resource" || s.folder == "cmd/cssc-check" ||
-			s.folder == "cmd/cssc-postgresql" || s.folder == "cmd/cssc-address" && s.name == "detach.go" ||
-			s.folder == "cmd/cssc-agent" && s.name == "downgrade_addresses.go"
+			s.folder == "cmd/cssc-postgresql" || (s.folder == "cmd/cssc-address" || s.folder == "cmd/cssc-agent") && s.name == "compat.go"
 		if execs && !starts {
 			t.Errorf("%s imports os/exec: only cssc run-callback, the journals of cssc report (journalctl), resource agents, checks, "+
 				"the preparation of a downgrade and the lab start processes", s)

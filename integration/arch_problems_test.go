@@ -53,6 +53,7 @@ func textSearches() map[string]string {
 		"levels noTakeoverReason":       display,
 		"agent/clusterview ShortReason": display,
 		"internal/diagnose whyText":     display,
+		"levels IsWarning":              "PlanWarning is a part of the bus interface",
 		"agent probeCause":              display,
 		"agent asApplyError":            "only avoids a repeated prefix",
 		"cmd/cssc prefixed":             "only avoids a repeated prefix",
@@ -62,12 +63,12 @@ func textSearches() map[string]string {
 }
 
 // TestDecisionsDoNotSearchMessages finds code that searches for a phrase, or in a field that holds a message. Such code breaks
-// when the message is reworded. Only levels/legacy.go does that, for the texts of earlier releases.
+// when the message is reworded. Only the compat.go of a package does that, for the texts of earlier releases.
 func TestDecisionsDoNotSearchMessages(t *testing.T) {
 	t.Parallel()
-	checked := regexp.MustCompile(`^(levels(/.*)?|internal/.*|agent(/clusterview|/endpoints|/internal/.*)?|dbusapi|cmd/cssc(/doctor)?)$`)
+	checked := regexp.MustCompile(`^(levels(/.*)?|internal/.*|agent(/clusterview|/endpoints|/internal/.*)?|dbusapi|cmd/cssc(/(cli|doctor|edit|setup))?)$`)
 	for _, s := range sources(t) {
-		if s.isTest() || !checked.MatchString(s.folder) || s.String() == "levels/legacy.go" {
+		if s.isTest() || !checked.MatchString(s.folder) || s.name == "compat.go" {
 			continue
 		}
 		for _, declaration := range s.file.Decls {

@@ -58,18 +58,6 @@ func (m *Machine) isPublished(fault *localFault) bool {
 	return !m.recoversRolesOnly(fault) || fault.isOfMaster()
 }
 
-// recoversRolesOnly reports whether the fault is one that version 0.2 knew, and is handled as it was there.
-func (m *Machine) recoversRolesOnly(fault *localFault) bool {
-	isOfMember := fault.Kind == FaultUnit || fault.Kind == FaultComponent || fault.Kind == FaultStopped
-
-	return isOfMember && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
-}
-
-// isOnlyReported reports whether recover_roles_only excludes the fault from the recovery.
-func (m *Machine) isOnlyReported(fault *localFault) bool {
-	return m.recoversRolesOnly(fault) && (!m.state.Role.Leads() || fault.target.Group != m.state.Role.String())
-}
-
 // localFaults decides whether this node is fit. A unit is one fault however many of its checks fail, so that nodes can compare
 // their numbers. An optional unit is none, nor is a unit of a role that was stopped on request.
 func (m *Machine) localFaults() []localFault {

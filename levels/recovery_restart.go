@@ -203,10 +203,3 @@ func (m *Machine) attributeStops(members []Member) []Member {
 
 	return members
 }
-
-// skipLegacyTask keeps the numbers of the tasks in step during the replay of an earlier release, whose restarts are not repeated.
-func (m *Machine) skipLegacyTask(id TaskID) {
-	if m.state.Recovery == nil && id == m.state.NextTask {
-		m.nextTask()
-	}
-}

@@ -42,9 +42,6 @@ SystemCallErrorNumber=EPERM
 SystemCallFilter=~@clock @cpu-emulation @debug @module @mount @obsolete @raw-io @reboot @swap
 `
 
-// detachSettings lets a reload give a process to a unit that is already active.
-const detachSettings = "ExecReload=" + addressCommand + " --detach %i\n"
-
 // processKey matches the settings that supervise, schedule or place a running process.
 var processKey = regexp.MustCompile(`^(Type|Restart|RemainAfterExit|Watchdog.*|RuntimeMaxSec|Nice|CPU.*|IO.*|NUMA.*|Allowed.*|` +
 	`Memory(Min|Low|High|Max|Limit|SwapMax)|OOM.*|Limit.*|Slice|TimerSlackNSec|NetworkNamespacePath)$`)

@@ -76,15 +76,6 @@ func NewDriver(options Options) *Driver {
 	return d
 }
 
-// SetCompat sets the behaviors of earlier releases that Stop and Ended keep.
-func (d *Driver) SetCompat(keys levels.Compat) { d.compat.Store(&keys) }
-
-func (d *Driver) keeps(key levels.CompatKey) bool {
-	keys := d.compat.Load()
-
-	return keys != nil && keys.Has(key)
-}
-
 // Run keeps the driver connected until ctx ends. Then it returns nil.
 func (d *Driver) Run(ctx context.Context) error { return d.link.run(ctx) }
 

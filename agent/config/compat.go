@@ -2,6 +2,7 @@ package config
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -60,5 +61,28 @@ func (r *reader) checkCompat() {
 	}
 	if r.config.Mastership.RequireStopped {
 		r.unsetCompat(levels.CompatIgnoreFailedStops, levels.CompatLeaveProcesses, levels.CompatSkipProbes)
+	}
+}
+
+// hashed returns the configuration whose hash the nodes compare. With hash_line_ends, that is the one which version 0.3 reads.
+func (r *reader) hashed(paths, texts []string) *Config {
+	hasCRLF := func(text string) bool { return strings.Contains(text, "\r\n") }
+	if r.config.Levels.Compat.Has(levels.CompatHashLineEnds) && slices.ContainsFunc(texts, hasCRLF) {
+		old := r.again()
+		old.keepsCRLF = true
+		if old.read(paths, texts); len(old.problems) == 0 {
+			return &old.config
+		}
+	}
+
+	return &r.config
+}
+
+// keepUnlistedRequests gives a list that version 0.3 could have read its former meaning, unless it is empty.
+func (r *reader) keepUnlistedRequests() {
+	security := &r.config.Security
+	namesAny := slices.ContainsFunc(remoteRequests(), func(name string) bool { return security.RemoteRequests[name] })
+	if r.config.Levels.Compat.Has(levels.CompatUnlistedRequests) && !namesAny {
+		security.RemoteRequests = nil
 	}
 }

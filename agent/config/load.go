@@ -10,7 +10,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -114,20 +113,6 @@ func (r *reader) again() *reader {
 	next.early, next.convertsNumbers = r.early, r.convertsNumbers
 
 	return next
-}
-
-// hashed returns the configuration whose hash the nodes compare. With hash_line_ends, that is the one which version 0.3 reads.
-func (r *reader) hashed(paths, texts []string) *Config {
-	hasCRLF := func(text string) bool { return strings.Contains(text, "\r\n") }
-	if r.config.Levels.Compat.Has(levels.CompatHashLineEnds) && slices.ContainsFunc(texts, hasCRLF) {
-		old := r.again()
-		old.keepsCRLF = true
-		if old.read(paths, texts); len(old.problems) == 0 {
-			return &old.config
-		}
-	}
-
-	return &r.config
 }
 
 // Digest returns the digest of the current files without parsing them. A file that cannot be read

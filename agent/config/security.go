@@ -63,12 +63,3 @@ func (r *reader) security(t *table) {
 		security.RemoteRequests[name] = slices.Contains(listed, name)
 	}
 }
-
-// keepUnlistedRequests gives a list that an earlier release could have read its former meaning, unless it is empty.
-func (r *reader) keepUnlistedRequests() {
-	security := &r.config.Security
-	namesAny := slices.ContainsFunc(remoteRequests(), func(name string) bool { return security.RemoteRequests[name] })
-	if r.config.Levels.Compat.Has(levels.CompatUnlistedRequests) && !namesAny {
-		security.RemoteRequests = nil
-	}
-}

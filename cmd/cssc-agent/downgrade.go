@@ -5,19 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
 
-	"github.com/cssc-ha/cssc/agent/store"
 	older "github.com/cssc-ha/cssc/internal/downgrade"
-	"github.com/cssc-ha/cssc/internal/shell"
 )
-
-// downgradeMarker, in the run directory, makes the running agent convert its state when it exits. The package's restart
-// then starts version 0.2 within restart_grace, so that no role changes. The package scripts read the marker, too.
-const downgradeMarker = "downgrade"
 
 // lockState locks the state directory until the returned file is closed. Agents share the lock; a conversion needs it alone.
 func lockState(s settings, how int) (*os.File, error) {
@@ -63,45 +56,6 @@ func downgrade(ctx context.Context, s settings, out io.Writer) error {
 		return prepareFor02(ctx, s, out)
 	}
 	_, _ = fmt.Fprintf(out, "Version %s can run this node, and needs no preparation. Install it now.\n", s.release)
-
-	return nil
-}
-
-// prepareFor02 converts the state directory: at once, or at the exit of the agent that runs.
-func prepareFor02(ctx context.Context, s settings, out io.Writer) error {
-	const failed = "prepare the downgrade"
-	if err := detachAddresses(ctx, s); err != nil {
-		return err
-	}
-	lock, err := lockState(s, syscall.LOCK_EX|syscall.LOCK_NB)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%s: %w; a node without state needs no preparation", failed, err)
-	case errors.Is(err, syscall.EWOULDBLOCK):
-		marker := filepath.Join(s.runDir, downgradeMarker)
-		if err := os.WriteFile(marker, nil, 0o600); err != nil {
-			return fmt.Errorf("%s: %w", failed, err)
-		}
-		_, _ = fmt.Fprintf(out, "The agent drops its copy of the cluster state when it next stops.\n"+
-			"Install version 0.2 now, or cancel: rm %s\n", shell.Quote(marker))
-
-		return nil
-	case err != nil:
-		return fmt.Errorf("%s: %w", failed, err)
-	}
-	defer func() { _ = lock.Close() }()
-	if err := convertState(s); err != nil {
-		return err
-	}
-	_, _ = fmt.Fprintln(out, "This node has no copy of the cluster state any more. Install version 0.2 before you start the agent.")
-
-	return nil
-}
-
-func convertState(s settings) error {
-	if err := store.New(store.Options{RunDir: s.runDir, StateDir: s.stateDir}).DropClusterState(); err != nil {
-		return fmt.Errorf("prepare the downgrade: %w", err)
-	}
 
 	return nil
 }

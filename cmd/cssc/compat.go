@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/membership"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/tomltext"
@@ -71,4 +72,31 @@ func removalOf(status *levels.Status, text string, dropIns []dropIn) (removal me
 	}
 
 	return removal
+}
+
+// rolloutFromStatus derives the rollout from the hashes of the settings, which is all that an agent of version 0.2 knows.
+func rolloutFromStatus(status *levels.Status) (nodes []levels.NodeRollout) {
+	for _, node := range status.Nodes {
+		state := levels.RolloutPending
+		switch {
+		case node.Unlisted:
+			continue
+		case !node.Alive:
+			state = levels.RolloutAway
+		case node.InStep && (!node.Self || !status.NeedReload):
+			state = levels.RolloutActive
+		}
+		nodes = append(nodes, levels.NodeRollout{Node: node.Node, State: state})
+	}
+
+	return nodes
+}
+
+// passesCheck is the verdict of cssc status --check, which lenient_status_check keeps as in version 0.2.
+func passesCheck(status *levels.Status) bool {
+	if status.Compat.Has(levels.CompatLenientStatusCheck) {
+		return diagnose.PassesLenientCheck(status)
+	}
+
+	return diagnose.IsHealthy(status)
 }

@@ -170,24 +170,6 @@ func (f *rolloutFollower) observe(ctx context.Context, agent *connection, genera
 	return now, nil
 }
 
-// rolloutFromStatus derives the rollout from the hashes of the settings, which is all that an agent of version 0.2 knows.
-func rolloutFromStatus(status *levels.Status) (nodes []levels.NodeRollout) {
-	for _, node := range status.Nodes {
-		state := levels.RolloutPending
-		switch {
-		case node.Unlisted:
-			continue
-		case !node.Alive:
-			state = levels.RolloutAway
-		case node.InStep && (!node.Self || !status.NeedReload):
-			state = levels.RolloutActive
-		}
-		nodes = append(nodes, levels.NodeRollout{Node: node.Node, State: state})
-	}
-
-	return nodes
-}
-
 // in returns the nodes in a state. A state of a later release counts as pending.
 func (r rollout) in(wanted levels.RolloutState) (names []levels.NodeID) {
 	final := []levels.RolloutState{levels.RolloutActive, levels.RolloutAway, levels.RolloutFailed}

@@ -103,14 +103,6 @@ func (a *app) nodeStatus(ctx context.Context, here *levels.Status, name string) 
 	return there, nil
 }
 
-func passesCheck(status *levels.Status) bool {
-	if status.Compat.Has(levels.CompatLenientStatusCheck) {
-		return diagnose.PassesLenientCheck(status)
-	}
-
-	return diagnose.IsHealthy(status)
-}
-
 func (a *app) showStatus(status *levels.Status, overview diagnose.Overview) error {
 	switch {
 	case a.asJSON:

@@ -61,23 +61,6 @@ func ownProblems(status *levels.Status) []levels.Problem {
 	return list
 }
 
-// Complete adds the kinds and the diagnosis to the status of an earlier release. It leaves any other status unchanged.
-func Complete(status *levels.Status) {
-	if status.Diagnosis != nil {
-		return
-	}
-	if status.Why != "" {
-		status.WhyKind = levels.LegacyProblem(status.Why).Kind
-	}
-	for i := range status.Nodes {
-		node := &status.Nodes[i]
-		if problem := levels.LegacyProblem(node.Why); problem.Kind != levels.ProblemOther {
-			node.Problem = problem.WithNode(node.Node)
-		}
-	}
-	status.Diagnosis = Attention(status)
-}
-
 // targetText names up to three targets and counts the rest.
 func targetText(targets []levels.Target) string {
 	const most = 3

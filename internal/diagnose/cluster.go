@@ -13,9 +13,6 @@ const (
 	applyFile = "cssc apply /etc/cssc/cssc.toml"
 	// equalFiles gives all nodes the same configuration.
 	equalFiles = "on the node with the correct file, run: " + applyFile
-	// joinFromOther moves a node of an earlier release from another cluster to this one. The shutdown comes first, because a master
-	// does not forget its cluster.
-	joinFromOther = "cssc shutdown --noboot && cssc voter forget && cssc start"
 )
 
 // clusterProblems describes the problems of the cluster as a whole.

@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -10,20 +9,6 @@ import (
 
 // IsHealthy reports whether the services of the master can be used and nothing needs an operator.
 func IsHealthy(status *levels.Status) bool { return status.IsServing() && len(Attention(status)) == 0 }
-
-// PassesLenientCheck is IsHealthy without the conditions that version 0.3 has added. Checks and listed services did not exist before,
-// so their faults count.
-func PassesLenientCheck(status *levels.Status) bool {
-	added := []levels.ProblemKind{levels.ProblemServiceDown, levels.ProblemNoFailover, levels.ProblemNodeUnfit, levels.ProblemUnitStopped}
-	hasNewFault := func(node levels.NodeView) bool {
-		return node.Alive && slices.ContainsFunc(node.Faults, func(f levels.Fault) bool {
-			return f.Kind == levels.FaultCheck || f.Kind == levels.FaultMissing
-		})
-	}
-
-	return !slices.ContainsFunc(status.Nodes, hasNewFault) &&
-		!slices.ContainsFunc(Attention(status), func(problem levels.Problem) bool { return !slices.Contains(added, problem.Kind) })
-}
 
 // outageProblems reports that the services of the master cannot be used. The problem names no node, because it outlasts a
 // change of the master.

@@ -1,12 +1,9 @@
 package store
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"io/fs"
-
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // DropClusterState rewrites the vote in format 2, which version 0.2 reads. Identity, term, promise, the record of the voters
@@ -35,15 +32,4 @@ func (s *Store) DropClusterState() error {
 	}
 
 	return wrap(s.votePath(), err)
-}
-
-// PeekClusterState returns the Data of this node's copy of the cluster state. It changes no file, so another process than the agent
-// may call it.
-func (s *Store) PeekClusterState() (election.Value, error) {
-	s.vote.mu.Lock()
-	defer s.vote.mu.Unlock()
-	content, err := s.vote.read()
-	_, data, _ := bytes.Cut(content, []byte{'\n'})
-
-	return election.Value{Data: string(data)}, wrap(s.votePath(), err)
 }

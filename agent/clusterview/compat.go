@@ -5,6 +5,8 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
+// These functions keep the Go API of version 0.2.
+
 // Obstacles returns the texts of TakeoverObstacles.
 //
 // Deprecated: Use TakeoverObstacles, which also has their kinds.

@@ -1,0 +1,42 @@
+package diagnose
+
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// joinFromOther moves a node of version 0.1 or 0.2 from another cluster to this one. The shutdown comes first, because a master
+// does not forget its cluster.
+const joinFromOther = "cssc shutdown --noboot && cssc voter forget && cssc start"
+
+// Complete adds the kinds and the diagnosis to the status of version 0.1 or 0.2. It leaves any other status unchanged.
+func Complete(status *levels.Status) {
+	if status.Diagnosis != nil {
+		return
+	}
+	if status.Why != "" {
+		status.WhyKind = levels.LegacyProblem(status.Why).Kind
+	}
+	for i := range status.Nodes {
+		node := &status.Nodes[i]
+		if problem := levels.LegacyProblem(node.Why); problem.Kind != levels.ProblemOther {
+			node.Problem = problem.WithNode(node.Node)
+		}
+	}
+	status.Diagnosis = Attention(status)
+}
+
+// PassesLenientCheck is IsHealthy without the conditions that version 0.3 has added. Checks and listed services did not exist before,
+// so their faults count.
+func PassesLenientCheck(status *levels.Status) bool {
+	added := []levels.ProblemKind{levels.ProblemServiceDown, levels.ProblemNoFailover, levels.ProblemNodeUnfit, levels.ProblemUnitStopped}
+	hasNewFault := func(node levels.NodeView) bool {
+		return node.Alive && slices.ContainsFunc(node.Faults, func(f levels.Fault) bool {
+			return f.Kind == levels.FaultCheck || f.Kind == levels.FaultMissing
+		})
+	}
+
+	return !slices.ContainsFunc(status.Nodes, hasNewFault) &&
+		!slices.ContainsFunc(Attention(status), func(problem levels.Problem) bool { return !slices.Contains(added, problem.Kind) })
+}

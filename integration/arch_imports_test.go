@@ -82,6 +82,7 @@ func rules() map[string]rule {
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},
 		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
+		"internal/replicated":   {imports: []string{"levels", "dbusapi"}},
 		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
 		"internal/serviceunit":  {imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},

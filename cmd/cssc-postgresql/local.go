@@ -246,7 +246,7 @@ func (s *server) unreadySlot(ctx context.Context) (string, error) {
 func (s *server) standbys(ctx context.Context) (map[string]replica.Standby, error) {
 	rows, err := query(ctx, s.connection, standbysQuery)
 	standbys := map[string]replica.Standby{}
-	_, hosts := s.agent.hosts()
+	_, hosts := s.agent.Hosts()
 	for _, row := range rows {
 		for node := range hosts {
 			if row[0] == slotName(node) && row[1] == standbyName(node, s.settings.Origin) {

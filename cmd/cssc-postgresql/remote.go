@@ -39,7 +39,7 @@ func (i *installation) connectRemote(ctx context.Context, host string, isReplica
 
 // askRemote runs statements on a new connection to another node.
 func (s *server) askRemote(ctx context.Context, node, statements string) ([][]string, error) {
-	connection, err := s.connectRemote(ctx, s.agent.hostOf(node), false)
+	connection, err := s.connectRemote(ctx, s.agent.HostOf(node), false)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +122,7 @@ func (s *server) localPosition(ctx context.Context) (replayed replica.Position, 
 
 func (s *server) readSource(ctx context.Context, node string, source *replica.Source) error {
 	const historyColumns = 2
-	connection, err := s.connectRemote(ctx, s.agent.hostOf(node), true)
+	connection, err := s.connectRemote(ctx, s.agent.HostOf(node), true)
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func (s *server) readSource(ctx context.Context, node string, source *replica.So
 		}
 		source.Ends = parseHistory(row[1])
 	}
-	self, _ := s.agent.hosts()
+	self, _ := s.agent.Hosts()
 	if row, err = queryRow(ctx, connection, "READ_REPLICATION_SLOT "+slotName(self), 1); err == nil && row[0] == "" {
 		_, err = query(ctx, connection, "CREATE_REPLICATION_SLOT "+slotName(self)+" PHYSICAL (RESERVE_WAL)")
 	}

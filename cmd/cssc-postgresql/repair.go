@@ -63,7 +63,7 @@ func (s *server) runWithProgress(command *exec.Cmd) error {
 }
 
 func (s *server) primaryConnectionString(node string) string {
-	return s.connectionString(s.agent.hostOf(node)) + " target_session_attrs=primary"
+	return s.connectionString(s.agent.HostOf(node)) + " target_session_attrs=primary"
 }
 
 func (s *server) rewind(ctx context.Context, task *replica.Action) error {

@@ -20,6 +20,8 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/replicated"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
@@ -84,29 +86,29 @@ func serve(ctx context.Context, isSpare bool) error {
 		events: make(chan replica.Event), changed: make(chan struct{}, 1), start: time.Now(),
 	}
 	s.report.Store(&report{})
-	send := func(event replica.Event) {
+	s.send = func(event replica.Event) {
 		select {
 		case s.events <- event:
 		case <-ctx.Done():
 		}
 	}
-	if s.agent, err = connectAgent(ctx, s.log, send); err != nil {
+	if s.agent, err = connectAgent(ctx, s.log, s.send); err != nil {
 		return err
 	}
-	defer s.agent.close()
+	defer s.agent.Close()
 	s.server = &server{installation: installed, agent: s.agent, cgroup: cgroup}
-	s.server.onExit = func(exit replica.Exited) { send(exit) }
-	if err = s.agent.register(ctx, isSpare); err != nil {
+	s.server.onExit = func(exit replica.Exited) { s.send(exit) }
+	if err = s.agent.Register(ctx, isSpare); err != nil {
 		return err
 	}
-	s.workers.Go(func() { s.agent.watch(ctx) })
-	s.workers.Go(func() { s.agent.publish(ctx, s.newestReport, s.changed) })
+	s.workers.Go(func() { s.agent.Watch(ctx) })
+	s.workers.Go(func() { s.agent.Publish(ctx, s.newestReport, s.changed) })
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady)
 	s.loop(ctx)
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyStopping)
 	s.workers.Wait()
 	s.server.stop(installed.HangTimeout)
-	s.agent.withdrawReport(ctx)
+	s.agent.WithdrawReport(ctx, quitTimeout)
 
 	return nil
 }
@@ -143,13 +145,15 @@ func (i *installation) writePassfile() error {
 // supervisor connects the machine with the server and the agent. Its loop never blocks.
 type supervisor struct {
 	machine *replica.Machine
-	agent   *agent
+	agent   *replicated.Agent
 	server  *server
 	log     *slog.Logger
 	isSpare bool
 	start   time.Time
 
-	events  chan replica.Event
+	events chan replica.Event
+	// send puts an event on events, unless the loop has ended.
+	send    func(replica.Event)
 	workers sync.WaitGroup
 	// cancelTask interrupts the running task.
 	cancelTask context.CancelFunc
@@ -210,14 +214,14 @@ func (s *supervisor) step(ctx context.Context, event replica.Event) {
 	}
 }
 
-func (s *supervisor) newestReport() report {
+func (s *supervisor) newestReport() replicated.Report {
 	r := *s.report.Load()
 	if r.rows = slices.Clone(r.rows); len(r.rows) > 0 {
 		r.rows[0].State += s.server.progress.suffix()
 		r.rows[0].Obstacle = cmp.Or(r.rows[0].Obstacle, s.server.files.problem())
 	}
 
-	return r
+	return r.forAgent()
 }
 
 func (s *supervisor) perform(ctx context.Context, action replica.Action) {
@@ -230,7 +234,7 @@ func (s *supervisor) perform(ctx context.Context, action replica.Action) {
 		s.cancelTask()
 	case replica.Answer:
 		invocation := s.invocation
-		s.workers.Go(func() { s.agent.done(ctx, invocation, action.Failure) })
+		s.workers.Go(func() { s.agent.Done(ctx, invocation, action.Failure) })
 	default:
 		taskCtx, cancel := context.WithCancel(ctx)
 		if action.Kind != replica.Barrier {
@@ -243,7 +247,7 @@ func (s *supervisor) perform(ctx context.Context, action replica.Action) {
 				result.Failure = strings.Join(strings.Fields(err.Error()), " ")
 				result.IsBusy, result.IsBroken = isBusy(err), errors.Is(err, errNoData)
 			}
-			s.agent.send(result)
+			s.send(result)
 		})
 	}
 }
@@ -266,8 +270,10 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		err = s.configure(bounded, task.Settings)
 	case replica.Promote:
 		err = s.promote(bounded, task.Nodes)
-	case replica.Add, replica.Remove:
-		err = s.agent.changeSet(ctx, task)
+	case replica.Add:
+		err = s.agent.AddInSync(ctx, levels.Term(task.Term), convert[levels.NodeID](task.Nodes)...)
+	case replica.Remove:
+		err = s.agent.RemoveInSync(ctx, levels.Term(task.Term), convert[levels.NodeID](task.Nodes)...)
 	case replica.Maintain:
 		err = s.maintain(bounded, task.Nodes)
 	case replica.Probe:
@@ -277,7 +283,7 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	case replica.Copy:
 		err = s.copyData(ctx, task)
 	case replica.Confirm:
-		result.Position, err = s.confirm(ctx, s.agent.hostOf(task.Node))
+		result.Position, err = s.confirm(ctx, s.agent.HostOf(task.Node))
 	case replica.Barrier:
 		result.Position, err = s.barrier(ctx, task.Settings)
 	case replica.Cancel, replica.Answer:

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
 const (
@@ -28,7 +29,7 @@ const (
 type server struct {
 	*installation
 
-	agent *agent
+	agent *replicated.Agent
 	// cgroup is the directory of the unit's control group.
 	cgroup string
 	// onExit is called when all processes of a run have ended.
@@ -178,7 +179,7 @@ func (s *server) writeSettings(settings replica.Settings) error {
 			return err
 		}
 	}
-	self, hosts := s.agent.hosts()
+	self, hosts := s.agent.Hosts()
 	isLogical := s.Version >= slotSyncVersion && s.configuredValues["wal_level"] == "logical"
 	enforced := s.enforcedSettings(&settings, self, hosts[settings.Upstream], isLogical)
 	if err := replaceFile(settingsPath, []byte(settingsText(s.userSettings(), enforced, isLogical)), publicMode, false); err != nil {
@@ -192,7 +193,7 @@ func (s *server) writeSettings(settings replica.Settings) error {
 
 // editUserFiles keeps the access rules current and undoes an ALTER SYSTEM of enforced settings. It reports whether it changed a file.
 func (s *server) editUserFiles() (hasChanged bool, err error) {
-	_, hosts := s.agent.hosts()
+	_, hosts := s.agent.Hosts()
 	enforced := s.enforcedSettings(&replica.Settings{}, "", "", false)
 	err = s.owner.do(func() error {
 		s.autoConfigTime = s.readAutoConfigTime()

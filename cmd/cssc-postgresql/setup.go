@@ -22,6 +22,7 @@ import (
 
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -240,7 +241,7 @@ func (s *setup) join(ctx context.Context, where *location, t *token) error {
 // reachPrimary tries the token before anything changes. The primary admits a new node within admissionTimeout.
 func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 	const admissionTimeout, invalidPassword = 15 * time.Second, "28P01"
-	master, host := s.status.Master, hostsOf(s.status)[string(s.status.Master)]
+	master, host := s.status.Master, replicated.HostsOf(s.status)[string(s.status.Master)]
 	if host == "" {
 		return errors.New("the cluster has no master; see: cssc status")
 	}
@@ -408,3 +409,5 @@ func (s *setup) await(ctx context.Context) error {
 }
 
 func isOwnFault(fault levels.Fault) bool { return isOwnName(fault.Name) }
+
+func isOwnName(name string) bool { return name == component || name == mainUnit || name == spareUnit }

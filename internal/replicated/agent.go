@@ -1,0 +1,153 @@
+package replicated
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	callTimeout     = 15 * time.Second
+	refreshInterval = time.Second
+)
+
+// Service describes an adapter to the agent.
+type Service struct {
+	// Component names the registrations and the in-sync set. Units are those in which the adapter runs.
+	Component string
+	Units     []string
+	// OnStatus gets each status that is read, in order.
+	OnStatus func(*levels.Status)
+	// OnCall gets a call after a status that is at least as new. The adapter answers it with [Agent.Done].
+	OnCall func(Call, dbusapi.Invocation)
+}
+
+// Agent is the connection to the local agent. It is safe for concurrent use.
+type Agent struct {
+	// The agent runs one call of a connection at a time, so changes of the set, which may wait, have their own.
+	client, writer *dbusapi.Client
+	log            *slog.Logger
+	service        Service
+	// refreshLock keeps the statuses in order.
+	refreshLock sync.Mutex
+	status      atomic.Pointer[levels.Status]
+}
+
+// Connect connects to the system bus.
+func Connect(ctx context.Context, log *slog.Logger, service Service) (*Agent, error) {
+	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Logger: log})
+	if err != nil {
+		return nil, err
+	}
+	writer, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Logger: log})
+	if err != nil {
+		return nil, errors.Join(err, client.Close())
+	}
+
+	return &Agent{client: client, writer: writer, log: log, service: service}, nil
+}
+
+// Close ends the connection, and with it the registrations.
+func (a *Agent) Close() { _ = errors.Join(a.client.Close(), a.writer.Close()) }
+
+// Watch passes on the status after each signal, and once a second in case one is lost. It also continues a run that the failure of the last
+// process has held.
+func (a *Agent) Watch(ctx context.Context) {
+	ticker := time.NewTicker(refreshInterval)
+	defer ticker.Stop()
+	var events <-chan dbusapi.Event
+	for hasRetried := false; ctx.Err() == nil; {
+		if events == nil {
+			events, _ = a.client.Events(ctx) // without a bus, the next tick tries again
+		}
+		if status := a.refresh(ctx); status != nil && !hasRetried && a.service.isHeldByOwnFailure(status.Run) {
+			hasRetried = a.client.Retry(ctx, status.Run.Sequence) == nil
+		}
+		select {
+		case <-ctx.Done():
+		case <-ticker.C:
+		case _, isOpen := <-events:
+			for range len(events) {
+				<-events
+			}
+			if !isOpen {
+				events = nil
+			}
+		}
+	}
+}
+
+// isHeldByOwnFailure reports whether a run waits for an operator only because an earlier process of this program has failed.
+func (s *Service) isHeldByOwnFailure(run *levels.RunView) bool {
+	return run != nil && run.Phase == levels.PhaseHeld && !slices.ContainsFunc(run.Participants, func(p levels.Participant) bool {
+		return p.Outcome == levels.OutcomeFailed && (p.Stop || p.Name != s.Component && !slices.Contains(s.Units, p.Name))
+	})
+}
+
+// refresh passes on the present status. Without an answer the last one stays; the guard ends a primary whose lease has ended.
+func (a *Agent) refresh(ctx context.Context) *levels.Status {
+	a.refreshLock.Lock()
+	defer a.refreshLock.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	status, err := a.client.Status(ctx)
+	if err != nil {
+		return nil
+	}
+	a.status.Store(status)
+	a.service.OnStatus(status)
+
+	return status
+}
+
+// Hosts returns the name of this node and HostsOf the last status. It must not be called before the first one.
+func (a *Agent) Hosts() (self string, hosts map[string]string) {
+	status := a.status.Load()
+
+	return string(status.Node), HostsOf(status)
+}
+
+// HostOf returns one of Hosts.
+func (a *Agent) HostOf(node string) string { return HostsOf(a.status.Load())[node] }
+
+// HostsOf returns the host of each eligible node, by its name.
+func HostsOf(status *levels.Status) map[string]string {
+	hosts := map[string]string{}
+	for _, node := range status.Nodes {
+		if !node.Eligible {
+			continue
+		}
+		hosts[string(node.Node)] = node.Address
+		if host, _, err := net.SplitHostPort(node.Address); err == nil {
+			hosts[string(node.Node)] = host
+		}
+	}
+
+	return hosts
+}
+
+// AddInSync adds nodes to the in-sync set, as the master of the term. After an error they may be members all the same.
+func (a *Agent) AddInSync(ctx context.Context, term levels.Term, nodes ...levels.NodeID) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	_, err := a.writer.AddInSync(ctx, a.service.Component, term, nodes...)
+
+	return err
+}
+
+// RemoveInSync removes nodes from the in-sync set, as the master of the term.
+func (a *Agent) RemoveInSync(ctx context.Context, term levels.Term, nodes ...levels.NodeID) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	_, err := a.writer.RemoveInSync(ctx, a.service.Component, term, nodes...)
+
+	return err
+}

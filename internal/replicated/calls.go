@@ -1,0 +1,102 @@
+package replicated
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// promoteLevel lies after an address of level 1, which thus moves while the service is promoted.
+	promoteLevel levels.Level = 2
+	// promoteTimeout does not limit a recovery, because another node would need as long. The adapter must notice a hang.
+	promoteTimeout = 24 * time.Hour
+	demoteTimeout  = time.Hour
+	// publishDelay separates the reads of a status that does not yet show the run of an invocation.
+	publishDelay = 2 * time.Millisecond
+)
+
+// Call is a request of the agent to the adapter.
+type Call uint8
+
+// The calls.
+const (
+	// CallPromote allows this node to run the primary in the term of the invocation.
+	CallPromote Call = iota + 1
+	// CallPrepare begins a demote, while the primary still serves.
+	CallPrepare
+	// CallDemote asks to stop the primary.
+	CallDemote
+)
+
+// Register waits for the agent. A spare takes part in no run, but needs a registration to report its health.
+func (a *Agent) Register(ctx context.Context, isSpare bool) error {
+	err := a.client.Register(ctx, dbusapi.Registration{Component: a.service.Component, Sequence: levels.MasterChange},
+		func(_ context.Context, invocation dbusapi.Invocation) { a.Done(ctx, invocation, "") })
+	if err != nil || isSpare {
+		return err
+	}
+	tops := map[levels.Sequence]levels.Level{}
+	for _, sequence := range []levels.Sequence{levels.Init, levels.Promote, levels.Demote} {
+		value, err := a.client.Config(ctx, "levels."+sequence.String())
+		if err != nil {
+			return err
+		}
+		top, _ := value.(int32)
+		tops[sequence] = levels.Level(top)
+	}
+	// The primary stops at the mirror level of its promotion: after its applications, and before its address.
+	stopLevel := levels.Last
+	if top := tops[levels.Demote]; top >= promoteLevel && top == tops[levels.Promote] {
+		stopLevel = top + 1 - promoteLevel
+	}
+	for _, r := range []struct {
+		call     Call
+		sequence levels.Sequence
+		level    levels.Level
+		timeout  time.Duration
+	}{
+		{CallDemote, levels.Demote, stopLevel, demoteTimeout},
+		{CallPrepare, levels.Demote, 0, demoteTimeout},
+		{CallPromote, levels.Promote, min(promoteLevel, tops[levels.Promote]), promoteTimeout},
+		{CallPromote, levels.Init, min(promoteLevel, tops[levels.Init]), promoteTimeout},
+	} {
+		registration := dbusapi.Registration{Component: a.service.Component, Sequence: r.sequence, Level: r.level, Timeout: r.timeout}
+		err = a.client.Register(ctx, registration, func(_ context.Context, invocation dbusapi.Invocation) { a.handle(ctx, r.call, invocation) })
+		if err != nil {
+			return fmt.Errorf("register for %v level %v: %w", r.sequence, r.level, err)
+		}
+	}
+
+	return nil
+}
+
+// handle passes on a call after a status that is at least as new. The agent invokes callbacks before it publishes its status.
+func (a *Agent) handle(ctx context.Context, call Call, invocation dbusapi.Invocation) {
+	if call == CallPromote && invocation.Info.Role != levels.RoleMaster {
+		a.Done(ctx, invocation, "")
+
+		return
+	}
+	for end := time.Now().Add(refreshInterval); time.Now().Before(end) && ctx.Err() == nil; <-time.After(publishDelay) {
+		if status := a.refresh(ctx); status != nil && status.Run != nil && status.Run.Sequence == invocation.Sequence {
+			break
+		}
+	}
+	a.service.OnCall(call, invocation)
+}
+
+// Done answers an invocation. A failed init would wait for an operator; the report of the health makes the master hand over.
+func (a *Agent) Done(ctx context.Context, invocation dbusapi.Invocation, failure string) {
+	var result error
+	if failure != "" && invocation.Sequence != levels.Init {
+		result = errors.New(failure)
+	}
+	if err := a.client.Done(ctx, invocation.Tag, result); err != nil && ctx.Err() == nil && !errors.Is(err, levels.ErrNoSuchInvocation) {
+		a.log.WarnContext(ctx, "cannot answer the agent", "error", err)
+	}
+}

@@ -1,0 +1,135 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+// client uses one service.
+type client struct {
+	service string
+	// downSince is the start of the outage, or 0.
+	downSince time.Duration
+	// couldSince is the time since which each machine could serve, or 0.
+	couldSince [history.MaxNodes]time.Duration
+	// harm is the step of cssc that has begun the outage, or nil.
+	harm *harm
+}
+
+// harm is a step of cssc that has ended a service which worked.
+type harm struct {
+	at      time.Duration
+	machine *machine
+	by      stopper
+}
+
+// isWanted reports whether the configuration gives the service clients. One of the vice has none.
+func isWanted(settings history.Settings, service string) bool {
+	role := settings.Role(service)
+
+	return role == "master" || role == "all"
+}
+
+// needs returns the units without which a client of the service is not served.
+func needs(settings history.Settings, service string) []string {
+	units := []string{unitOf(service)}
+	if settings.Has("address") {
+		units = append(units, addressUnit)
+	}
+	if settings.Has("resource") && settings.Role(service) == "master" {
+		units = append(units, resourceUnit)
+	}
+
+	return units
+}
+
+// serves reports whether a client of the service gets an answer from the machine.
+func (m *machine) serves(service string) bool {
+	if !m.isRunning() || m.has(faultNoCarrier) || m.system.run.config == nil {
+		return false
+	}
+	s := m.system
+	for _, name := range needs(s.run.settings, service) {
+		u := s.systemd.unit(name)
+		if !u.works() || name == addressUnit && !s.holds(name) || u.short == database && !u.isAcknowledging {
+			return false
+		}
+	}
+
+	return true
+}
+
+func (j *judge) isServed(service string) bool {
+	return !isWanted(j.reference(), service) || j.world.find(func(m *machine) bool { return m.serves(service) }) != nil
+}
+
+func (j *judge) isAllServed() bool {
+	return !slices.ContainsFunc(j.clients, func(c *client) bool { return !j.isServed(c.service) })
+}
+
+// expectsService reports whether the stated time runs for some client.
+func (j *judge) expectsService() bool {
+	return slices.ContainsFunc(j.clients, func(c *client) bool { return c.harm != nil || slices.Max(c.couldSince[:]) > 0 })
+}
+
+// ask is one request of a client.
+func (j *judge) ask(c *client) {
+	w, now := j.world, j.world.now()
+	if j.isServed(c.service) {
+		if c.downSince != 0 {
+			w.log("the client of %s is served", c.service)
+		}
+		*c = client{service: c.service}
+
+		return
+	}
+	if j.lastOutage = now; c.downSince == 0 {
+		w.log("the client of %s is not served", c.service)
+		c.downSince = now
+	}
+	if !j.judgesService() {
+		return
+	}
+	limit := j.statedTime()
+	for i, m := range w.machines {
+		switch since := &c.couldSince[i]; {
+		case !j.couldServe(m, c):
+			*since = 0
+		case *since == 0:
+			*since = now
+		case now-max(*since, j.lastStep) > limit:
+			text := fmt.Sprintf("%s could serve %s, but no client was served for %v", m.name, c.service, limit)
+			j.report(Violation{Invariant: InvariantServed, Text: text}, m, c.service)
+		}
+	}
+	if h := c.harm; h != nil && now-max(h.at, j.lastStep) > limit {
+		text := fmt.Sprintf("the %s ended %s on %s, which worked, and no client was served for %v", h.by, c.service, h.machine.name, limit)
+		j.report(Violation{Invariant: InvariantNoHarm, Text: text}, h.machine, c.service)
+	}
+}
+
+// noteStop precedes the stop of a unit. It is no harm if the operator has asked for it, or the lease has required it.
+func (j *judge) noteStop(u *unit, by stopper) {
+	m, now := u.system.machine, j.world.now()
+	if by == bySystem || j.world.operator.isDismissed(m) || now-j.node(m).lostMajorityAt < j.calmTime() {
+		return
+	}
+	for _, c := range j.clients {
+		if m.serves(c.service) && slices.Contains(needs(u.system.run.settings, c.service), u.name) {
+			c.harm = &harm{now, m, by}
+		}
+	}
+}
+
+// noteFence precedes a power-off by a board.
+func (j *judge) noteFence(m *machine) {
+	j.noteEvent(m, "fenced")
+	for _, c := range j.clients {
+		if m.serves(c.service) && !j.world.operator.isDismissed(m) && m.agent() != nil {
+			c.harm = &harm{j.world.now(), m, byBoard}
+		}
+	}
+}

@@ -1,0 +1,323 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// commands returns what each command of a history does. It makes the calls that cssc(1) makes, without that program's own checks.
+func commands() map[string]func(shell, context.Context) error {
+	return map[string]func(shell, context.Context) error{
+		"switchover": shell.switchover, "failover": shell.failover, "pause": shell.pause, "resume": shell.resume,
+		"lock": shell.lock, "unlock": shell.lock, "shutdown": shell.shutdown, "shutdown-all": shell.shutdown,
+		"rolling-reboot": shell.rollingReboot, "start": shell.start, "sync": shell.sync, "sequence": shell.sequence,
+		"insync": shell.inSync, "fence": shell.fence, "merge": shell.merge, "voter-reset": shell.voterReset,
+		"voter-forget": shell.voterForget, "keys-rotate": shell.rotateKeys,
+		"apply": shell.apply, "edit": shell.edit, "node-add": shell.addNode, "node-remove": shell.removeNode, "join": shell.join,
+	}
+}
+
+// named returns the name of the node that an option stands for, or "". A node that was never installed has its name too.
+func (s shell) named(option string) levels.NodeID {
+	word := s.step.Option(option)
+	if found := s.world.resolve(word); len(found) > 0 {
+		return found[0].id()
+	}
+	if strings.HasPrefix(word, "n") {
+		return levels.NodeID(word)
+	}
+
+	return ""
+}
+
+// subject returns the machine that the command concerns.
+func (s shell) subject() *machine {
+	return cmp.Or(s.world.machine(string(s.named("on"))), s.process.machine)
+}
+
+// operate requests an operation and waits for its end. The error of one that has begun is errFailed.
+func (s shell) operate(ctx context.Context, node levels.NodeID, request levels.OperationRequested) error {
+	request.By, request.Force = requester, request.Force || s.step.Has("force")
+	var id levels.OperationID
+	err := s.call(func() (err error) {
+		id, _, err = s.process.agent.OperationOn(ctx, node, request)
+
+		return err
+	})
+	for delay := 100 * time.Millisecond; err == nil; delay = min(2*delay, time.Second) {
+		if !s.world.sleep(ctx, delay) {
+			return context.Cause(ctx)
+		}
+		for _, operation := range s.process.agent.Status().Operations {
+			switch {
+			case operation.ID != id || operation.Result == levels.ResultRunning:
+			case operation.Result == levels.ResultDone:
+				return nil
+			default:
+				return fmt.Errorf("%w: %s", errFailed, operation.Error)
+			}
+		}
+	}
+
+	return err
+}
+
+var errFailed = errors.New("the operation has failed")
+
+func (s shell) dismissAll() {
+	for _, m := range s.world.machines {
+		s.dismiss(m)
+	}
+}
+
+func (s shell) switchover(ctx context.Context) error {
+	s.dismiss(cmp.Or(s.world.judge.lastMaster, s.process.machine))
+
+	return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: s.named("to")})
+}
+
+func (s shell) rollingReboot(ctx context.Context) error {
+	s.dismissAll()
+
+	return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationRollingReboot, Mode: levels.ModeReboot})
+}
+
+func (s shell) lock(ctx context.Context) error {
+	m, kind, wanted := s.subject(), levels.OperationDisqualify, lockSet
+	if s.step.Kind == "unlock" {
+		kind, wanted = levels.OperationQualify, lockClear
+	}
+	orders := &s.nodes[m.index]
+	before := orders.lock
+	if before != wanted {
+		orders.lock = lockUnknown
+	}
+	s.dismiss(m)
+	orders.lockCommands++
+	orders.locksOpen++
+	number, isAlone := orders.lockCommands, orders.locksOpen == 1
+	err := s.operate(ctx, m.id(), levels.OperationRequested{Kind: kind})
+	switch orders.locksOpen--; {
+	case orders.lockCommands != number || !isAlone:
+		orders.lock = lockUnknown
+	case err == nil:
+		orders.lock = wanted
+	case hadNoEffect(err):
+		orders.lock = before
+	}
+
+	return err
+}
+
+func (s shell) shutdown(ctx context.Context) error {
+	request := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot}
+	for _, mode := range []levels.Mode{levels.ModePoweroff, levels.ModeNoboot} {
+		if s.step.Has(mode.String()) {
+			request.Mode = mode
+		}
+	}
+	node, leaving := s.subject().id(), []*machine{s.subject()}
+	if s.step.Kind == "shutdown-all" {
+		node, leaving, request.Kind = "", s.world.machines, levels.OperationClusterShutdown
+	}
+	leaving = slices.DeleteFunc(slices.Clone(leaving), func(m *machine) bool { return s.nodes[m.index].mayHaveLeft })
+	for _, m := range leaving {
+		s.nodes[m.index].mayHaveLeft = true
+	}
+	s.notes = append(s.notes, "tried:"+s.step.Kind)
+	err := s.operate(ctx, node, request)
+	for _, m := range leaving {
+		s.nodes[m.index].mayHaveLeft = s.nodes[m.index].mayHaveLeft && !hadNoEffect(err)
+	}
+
+	return err
+}
+
+func (s shell) start(ctx context.Context) error {
+	err := s.call(func() error {
+		_, _, err := s.process.agent.Operation(ctx, levels.OperationRequested{Kind: levels.OperationStart, By: requester})
+
+		return err
+	})
+	if err == nil {
+		s.nodes[s.process.index].mayHaveLeft = false
+	}
+
+	return err
+}
+
+// failover pulls the plugs of the silent nodes first, unless the step has the flag unchecked.
+func (s shell) failover(ctx context.Context) error {
+	m, j := s.process.machine, &s.world.judge
+	request := levels.FailoverRequest{Fenced: s.named("fenced"), By: requester, AcceptsDataLoss: s.step.Has("accept-data-loss")}
+	if s.step.Option("fenced") == "off" {
+		var names []string
+		for _, name := range m.settings().Nodes() {
+			if !s.world.machine(name).talksTo(m) {
+				names = append(names, name)
+			}
+		}
+		request.Fenced = levels.NodeID(strings.Join(names, ","))
+	}
+	if request.Fenced != "" && !s.step.Has("unchecked") {
+		s.pullPlugs(m)
+	}
+	err := s.call(func() error { return s.process.agent.Failover(ctx, request) })
+	if hadNoEffect(err) {
+		return err
+	}
+	if request.Fenced != "" {
+		s.declareOff(m)
+	}
+	for name := range strings.SplitSeq(string(request.Fenced), ",") {
+		if named := s.world.machine(name); named != nil && named != m && named.system != nil {
+			s.hasLied = true
+		}
+	}
+	if request.AcceptsDataLoss {
+		j.ledger.acceptedOn, j.ledger.members = m, nil
+	}
+
+	return err
+}
+
+func (s shell) voterReset(ctx context.Context) error {
+	if !s.step.Has("unchecked") {
+		s.pullPlugs(s.process.machine)
+	}
+	err := s.call(func() error { return s.process.agent.ResetVoter(ctx, requester) })
+	if !hadNoEffect(err) {
+		s.declareOff(s.process.machine)
+		s.world.judge.ledger.isSetLost = true
+	}
+
+	return err
+}
+
+func (s shell) voterForget(ctx context.Context) error {
+	err := s.call(func() error { return s.process.agent.ForgetCluster(ctx, requester) })
+	if !hadNoEffect(err) {
+		s.world.judge.noteWipe(s.process.machine)
+	}
+
+	return err
+}
+
+func (s shell) pause(ctx context.Context) error {
+	const slack = 15 * time.Second
+	before, length := s.pausedUntil, s.step.Duration("for")
+	end := max(before, s.world.now()+length+slack)
+	s.pausedUntil = end
+	err := s.call(func() error {
+		_, err := s.process.agent.Pause(ctx, levels.PauseRequest{Length: length, By: requester})
+
+		return err
+	})
+	if hadNoEffect(err) && s.pausedUntil == end {
+		s.pausedUntil = before
+	} else {
+		s.pausedUntil = max(s.pausedUntil, end)
+	}
+
+	return err
+}
+
+func (s shell) resume(ctx context.Context) error {
+	before := s.pausedUntil
+	err := s.call(func() error {
+		_, err := s.process.agent.Resume(ctx, requester)
+
+		return err
+	})
+	if err == nil && s.pausedUntil == before {
+		s.pausedUntil = 0
+	}
+
+	return err
+}
+
+func (s shell) sync(ctx context.Context) error {
+	return s.call(func() error { return s.process.agent.Sync(ctx) })
+}
+
+// sequence retries, skips or aborts the run of the node. A skip leaves a unit to the operator, as on_failure = "continue" does.
+func (s shell) sequence(ctx context.Context) error {
+	a, sequence := s.process.agent, levels.Promote
+	if status := a.Status(); status != nil && status.Run != nil {
+		sequence = status.Run.Sequence
+	}
+	method := a.Retry
+	if s.step.Has("skip") {
+		method = a.Skip
+	} else if s.step.Has("abort") {
+		method = a.Abort
+	}
+	err := s.call(func() error { return method(ctx, sequence) })
+	if err == nil && !s.step.Has("retry") {
+		s.world.judge.ever["promote_failure=continue"] = true
+	}
+
+	return err
+}
+
+func (s shell) inSync(ctx context.Context) error {
+	change := levels.InSyncChange{
+		Verb: levels.InSyncRemove, Component: database, Term: s.process.run.term, Nodes: []levels.NodeID{s.named("node")}, By: requester,
+	}
+	if !s.process.settings().Has(database) {
+		return levels.ErrInvalid
+	}
+	s.world.judge.noteSetChange(s.process.machine, change.Nodes)
+
+	return s.call(func() error {
+		_, err := s.process.agent.ChangeInSync(ctx, change)
+
+		return err
+	})
+}
+
+func (s shell) fence(ctx context.Context) error {
+	request := levels.FenceRequest{Action: levels.FenceAction(s.step.Words[0]), By: requester}
+	if request.Action != levels.FenceActionStatus {
+		request.Node = s.named("node")
+	}
+
+	return s.call(func() error {
+		_, err := s.process.agent.Fence(ctx, request)
+
+		return err
+	})
+}
+
+// merge moves the named node, or else those of all clusters but the first.
+func (s shell) merge(ctx context.Context) error {
+	nodes := []levels.NodeID{s.named("node")}
+	if status := s.process.agent.Status(); nodes[0] == "" && status != nil && len(status.Clusters) > 1 {
+		nodes = diagnose.NodesToMerge(status.Clusters[1:])
+	}
+	for _, node := range nodes {
+		s.dismissAll()
+		err := s.call(func() error { return s.process.agent.MergeNode(ctx, levels.MergeRequest{Node: node, By: requester}) })
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (s shell) rotateKeys(ctx context.Context) error {
+	return s.call(func() error {
+		_, err := s.process.agent.Keys(ctx, levels.KeyRequest{Verb: levels.KeysRotate, By: requester})
+
+		return err
+	})
+}

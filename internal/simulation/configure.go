@@ -1,0 +1,120 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+var errNoFile = fmt.Errorf("%w: the node has no cssc.toml", levels.ErrInvalid)
+
+// changed returns the settings of the node with changes, under a new number.
+func (s shell) changed(changes []string) history.Settings {
+	s.edits++
+
+	return s.process.settings().With(changes...).With(fmt.Sprint("edit=", s.edits))
+}
+
+func (s shell) apply(ctx context.Context) error { return s.applyChanges(ctx, s.step.Words...) }
+
+func (s shell) applyChanges(ctx context.Context, changes ...string) error {
+	if s.process.settings() == nil {
+		return errNoFile
+	}
+	j, next := &s.world.judge, s.changed(changes)
+	before := slices.Clone(j.ledger.edits)
+	request := levels.ApplyRequest{File: []byte(next.TOML()), By: requester, Force: s.step.Has("force")}
+	s.dismissAll()
+	s.notes = append(s.notes, "tried:"+s.step.Kind)
+	var result levels.ApplyResult
+	err := s.call(func() (err error) {
+		result, err = s.process.agent.ApplyConfiguration(ctx, request)
+
+		return err
+	})
+	if err == nil && result.Generation > result.Base {
+		j.noteApplied(next["edit"], before)
+	}
+
+	return err
+}
+
+// edit changes the file of one node by hand, and loads it. The voters stay, because cssc-safety(7) leaves those to "cssc apply".
+func (s shell) edit(ctx context.Context) error {
+	if s.process.settings() == nil {
+		return errNoFile
+	}
+	if s.step.Option("witness")+s.step.Option("no_vote") != "" {
+		return s.apply(ctx)
+	}
+	s.dismissAll()
+	s.process.writeConfig(s.changed(s.step.Words).TOML())
+
+	return s.call(func() error { return s.process.agent.Reload(ctx) })
+}
+
+func (s shell) addNode(ctx context.Context) error {
+	m := s.world.machine(string(s.named("node")))
+	nodes := append(s.process.settings().Nodes(), m.name)
+	slices.Sort(nodes)
+	err := s.applyChanges(ctx, "nodes="+strings.Join(slices.Compact(nodes), ","))
+	if err == nil && s.step.Has("join") {
+		m.powerOn()
+		s.joinAfterBoot(m)
+	}
+
+	return err
+}
+
+func (s shell) removeNode(ctx context.Context) error {
+	m := s.world.machine(string(s.named("node")))
+	nodes := slices.DeleteFunc(s.process.settings().Nodes(), func(name string) bool { return m != nil && name == m.name })
+	if m == nil || len(nodes) == 0 {
+		return levels.ErrNoSuchNode
+	}
+	s.doubtLocks()
+	s.world.judge.noteSetChange(nil, []levels.NodeID{m.id()})
+
+	return s.applyChanges(ctx, "nodes="+strings.Join(nodes, ","))
+}
+
+// join takes the token of the master, or else of another member. A new node, and any with the flag force, first leaves its cluster.
+func (s shell) join(ctx context.Context) error {
+	m, w := s.process.machine, s.world
+	isMember := func(other *machine) bool {
+		return other != m && other.listener() != nil && other.settings().Lists(m.name)
+	}
+	member := w.find(func(other *machine) bool { return isMember(other) && other.hasLease() })
+	if member == nil {
+		member = w.find(isMember)
+	}
+	if member == nil {
+		return levels.ErrUnreachable
+	}
+	m.etc.keys = member.etc.keys
+	request := levels.JoinRequest{Address: history.AddressOf(member.name), By: requester}
+	mustLeave := m.settings() == nil || s.step.Has("force")
+	if mustLeave {
+		s.nodes[m.index].mayHaveLeft = true
+		_ = s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot}) // it may be down
+	}
+	if s.step.Has("force") {
+		if err := s.voterForget(ctx); err != nil && m.settings() != nil {
+			return err
+		}
+	}
+	err := s.call(func() error {
+		_, err := s.process.agent.Join(ctx, request)
+
+		return err
+	})
+	if mustLeave && !hadNoEffect(err) {
+		w.after(restartDelay*10, func() { s.begin(m, history.Step{Kind: "start"}) })
+	}
+
+	return err
+}

@@ -1,0 +1,190 @@
+package simulation
+
+import (
+	"cmp"
+	"maps"
+	"strconv"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+// The faults that last until their repair. Each has the name of the step that causes it.
+const (
+	faultAgentStopped  = "stop-agent"
+	faultDiskReadOnly  = "disk-readonly"
+	faultDiskSlow      = "disk-slow"
+	faultIsolated      = "isolate"    // no packet of the cluster arrives or leaves
+	faultCut           = "cut"        // packets to one node get lost
+	faultLossy         = "lossy"      // some datagrams get lost
+	faultPortClosed    = "close-port" // a firewall drops incoming TCP
+	faultNoCarrier     = "no-carrier" // on the clients' network
+	faultBroken        = "break"      // a unit cannot start; it continues if it runs
+	faultMissing       = "missing"    // a unit has no file
+	faultBusy          = "busy"       // a service computes, and answers nobody meanwhile
+	faultBackendDown   = "backend-down"
+	faultSlowStart     = "slow-start"  // a unit is activating for long
+	faultSlowListen    = "slow-listen" // a unit is active long before it answers
+	faultSlowStop      = "slow-stop"   // a unit outlasts SIGTERM
+	faultStuck         = "stuck"       // a unit outlasts SIGKILL, or the stop of a resource fails
+	faultCheckFails    = "check-fails" // the check of the node fails, without an effect on clients
+	faultReplicaLags   = "replica-lags"
+	faultBoardFails    = "board-fails"
+	faultBoardSlow     = "board-slow"
+	faultWatchdogFails = "watchdog-fails"
+	faultAlertFails    = "alert-fails"
+)
+
+// fault is a fault of a machine. of is the unit or the other node that it concerns, if any.
+type fault struct{ kind, of string }
+
+func (m *machine) has(kind string) bool { return m.hasFor(kind, "") }
+
+func (m *machine) hasFor(kind, of string) bool {
+	_, exists := m.faults[fault{kind, of}]
+
+	return exists
+}
+
+// addFault begins a fault, and ends it after the time that the step gives.
+func (m *machine) addFault(f fault, step history.Step) {
+	percent, _ := strconv.Atoi(step.Option("percent"))
+	m.faults[f] = cmp.Or(step.Duration("takes"), time.Duration(percent))
+	m.followFaults()
+	m.world.repairLater(step, func() {
+		delete(m.faults, f)
+		m.followFaults()
+	})
+}
+
+// repairLater schedules the end of a fault, if its step has one.
+func (w *world) repairLater(step history.Step, repair func()) {
+	if span := step.Duration("for"); span > 0 {
+		w.after(span, func() {
+			w.log("end of: %v", step)
+			w.judge.noteStep()
+			repair()
+		})
+	}
+}
+
+// followFaults lets the programs of the machine notice a change of its faults.
+func (m *machine) followFaults() {
+	m.world.noteContacts()
+	if s := m.system; s != nil {
+		s.after(0, func() {
+			s.startAgent()
+			s.systemd.followFaults()
+		})
+	}
+}
+
+// repair ends all faults of the machine. It does not switch it on.
+func (m *machine) repair() {
+	maps.DeleteFunc(m.faults, func(fault, time.Duration) bool { return true })
+	if m.system != nil {
+		m.system.thaw()
+	}
+	m.followFaults()
+}
+
+// inject performs a step that is no command on a machine.
+func (m *machine) inject(step history.Step) {
+	w, name := m.world, step.Option("unit")
+	w.judge.ever[step.Kind] = true
+	if name != "" {
+		w.judge.ever["unit-fault"] = true
+	}
+	switch step.Kind {
+	case "power-cut":
+		m.powerOff()
+		w.repairLater(step, m.powerOn)
+	case "boot":
+		m.powerOn()
+	case "wipe", "reinstall":
+		m.wipe(step)
+	case "unplug":
+		m.addFault(fault{kind: faultIsolated}, step)
+		m.addFault(fault{kind: faultNoCarrier}, step)
+	case faultCut:
+		for _, other := range w.resolve(step.Option("from")) {
+			m.cut(other, step)
+		}
+	case "split":
+		m.split(step)
+	case "fail":
+		m.addFault(fault{faultBroken, name}, step)
+		m.injectRunning(history.Step{Kind: "crash", Words: step.Words})
+	case "os-reboot", "freeze", "kill-agent", "restart-agent", "hang-agent", "crash", "hang":
+		m.injectRunning(step)
+	case faultAgentStopped:
+		m.addFault(fault{kind: faultAgentStopped}, step)
+		m.injectRunning(history.Step{Kind: "restart-agent"})
+	default:
+		m.addFault(fault{step.Kind, name}, step)
+	}
+}
+
+// injectRunning performs a step that needs a running machine.
+func (m *machine) injectRunning(step history.Step) {
+	if !m.isRunning() {
+		return
+	}
+	s, p := m.system, m.agent()
+	switch u := s.systemd.unit(unitOf(step.Option("unit"))); {
+	case step.Kind == "os-reboot":
+		m.world.operator.dismiss(m)
+		s.announceShutdown()
+	case step.Kind == "freeze":
+		s.freeze()
+		m.world.repairLater(step, s.thaw)
+	case step.Kind == "crash" && u != nil:
+		u.crash()
+	case step.Kind == "hang" && u != nil:
+		u.hang()
+	case step.Kind == "kill-agent":
+		s.killAgent()
+	case step.Kind == "restart-agent" && p != nil:
+		p.terminate()
+	case step.Kind == "hang-agent" && p != nil:
+		p.suspend()
+		s.after(hangLimit, func() { p.exit(errKilled) })
+	}
+}
+
+func (m *machine) cut(other *machine, step history.Step) {
+	if other == m {
+		return
+	}
+	other.addFault(fault{faultCut, m.name}, step)
+	if !step.Has("one-way") {
+		m.addFault(fault{faultCut, other.name}, step)
+	}
+}
+
+// split separates this machine and one more from the rest.
+func (m *machine) split(step history.Step) {
+	for _, partner := range m.world.resolve(step.Option("with")) {
+		for _, other := range m.world.machines {
+			if other != m && other != partner {
+				m.cut(other, step)
+				partner.cut(other, step)
+			}
+		}
+	}
+}
+
+// wipe boots the machine without /var/lib/cssc. A reinstallation also loses /etc/cssc, the data and the faults of the software.
+func (m *machine) wipe(step history.Step) {
+	m.powerOff()
+	m.state = stateDisk{}
+	if step.Kind == "reinstall" {
+		m.etc, m.writes = etcFiles{}, 0
+		maps.DeleteFunc(m.faults, func(f fault, _ time.Duration) bool { return f.kind != faultCut && f.of != "" })
+	}
+	m.world.judge.noteWipe(m)
+	m.powerOn()
+	if step.Has("join") {
+		m.world.operator.joinAfterBoot(m)
+	}
+}

@@ -1,0 +1,90 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+// configDir is where the loader looks for further files. It does not exist.
+const configDir = "/nonexistent/cssc"
+
+// etcFiles is /etc/cssc.
+type etcFiles struct {
+	text     string
+	settings history.Settings
+	// keys are the keyring, the encrypting key first. A key is its own fingerprint.
+	keys      []string
+	keptEdits []string
+}
+
+// writeConfig replaces cssc.toml. It adds a missing [local], which stands for the name of the host.
+func (m *machine) writeConfig(text string) {
+	if !strings.Contains(text, "[local]") {
+		text = config.JoinLocal(text, fmt.Sprintf("node = %q\n", m.name))
+	}
+	m.etc.text, m.etc.settings = text, history.SettingsOf(text)
+	m.world.judge.noteFile(m)
+}
+
+// parse runs the real loader.
+func (m *machine) parse(text string) (config.Config, error) {
+	if c, known := m.parsed[text]; known {
+		return c, nil
+	}
+	c, err := config.Check(configDir, text)
+	if err == nil {
+		m.parsed[text] = c
+	}
+
+	return c, err
+}
+
+// filesPort is the agent's access to /etc/cssc.
+type filesPort struct{ p *process }
+
+func (f filesPort) Check(_ context.Context, text string) (c config.Config, err error) {
+	err = f.p.do(func() error {
+		c, err = f.p.parse(text)
+
+		return err
+	})
+
+	return c, err
+}
+
+func (f filesPort) Replace(text string) error {
+	return f.p.do(func() error {
+		f.p.writeConfig(text)
+		f.p.world.log("%s: cssc.toml has %v", f.p.name, f.p.settings())
+
+		return nil
+	})
+}
+
+func (f filesPort) HasNewKeys(string) (bool, error) {
+	return read(f.p, func() bool { return f.p.peers != nil && !slices.Equal(f.p.peers.keys, f.p.etc.keys) })
+}
+
+func (f filesPort) Read() (string, error) { return read(f.p, func() string { return f.p.etc.text }) }
+
+func (filesPort) CheckReplace(string) error { return nil }
+
+func (f filesPort) KeepEdit(text string) (string, error) {
+	return read(f.p, func() string {
+		path := "/etc/cssc/cssc.toml.edited-" + config.SharedDigest(text)
+		f.p.etc.keptEdits = append(slices.Clone(f.p.etc.keptEdits), path)
+
+		return path
+	})
+}
+
+func (f filesPort) KeptEdits() []string {
+	paths, _ := read(f.p, func() []string { return f.p.etc.keptEdits })
+
+	return paths
+}

@@ -1,0 +1,159 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/watchdog"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// guard is cssc-guard with the hardware watchdog.
+type guard struct {
+	system *system
+	// members are the units that have been the master's since the lease began.
+	members []*unit
+	// wakeAt is the time on the lease clock of the next inspection, or 0.
+	wakeAt int64
+	// endedTerm is the last term whose lease the guard has enforced.
+	endedTerm uint64
+	watchdog  watchdog.State
+}
+
+// inspect acts on the lease record.
+func (g *guard) inspect() {
+	s := g.system
+	record, now := s.run.lease, s.leaseNow()
+	switch {
+	case !record.Held:
+		g.members = nil
+		if g.watchdog.Term != 0 {
+			g.watchdog.Term, s.state.armedIn = 0, ""
+		}
+	case record.Due(now):
+		g.enforce(record)
+	case record.KillAt != lease.Forever && (g.wakeAt <= now || record.KillAt < g.wakeAt):
+		g.wakeAt = record.KillAt
+		s.after(time.Duration(record.KillAt-now), g.inspect)
+	}
+}
+
+// noteStart records a unit of the master, which stays the guard's business if a reload removes it from its target.
+func (g *guard) noteStart(u *unit) {
+	if g.system.systemd.isOf("master", u.name) && !slices.Contains(g.members, u) {
+		g.members = append(g.members, u)
+	}
+	g.inspect()
+}
+
+func (g *guard) enforce(record lease.Record) {
+	s := g.system
+	if s.world.plant == plantIdleGuard {
+		return
+	}
+	delete(s.run.roles, levels.RoleMaster)
+	for _, u := range s.systemd.units {
+		if g.isMember(u) {
+			u.kill(byGuard)
+		}
+	}
+	if g.endedTerm == record.Term {
+		return
+	}
+	g.endedTerm = record.Term
+	g.starve(time.Duration(record.Until - s.leaseNow()))
+	if record.SelfFence {
+		s.after(s.settings().Lease(), func() {
+			if g.hasSurvivors() {
+				s.reset("self_fence")
+			}
+		})
+	}
+}
+
+func (g *guard) isMember(u *unit) bool {
+	return slices.Contains(g.members, u) || g.system.systemd.isOf("master", u.name)
+}
+
+func (g *guard) hasSurvivors() bool {
+	s := g.system
+
+	return s.run.lease.Due(s.leaseNow()) && slices.ContainsFunc(s.systemd.units, func(u *unit) bool { return u.isRunning() && g.isMember(u) })
+}
+
+// starve lets an armed watchdog reset the machine, unless the guard has a reason to feed it again by then.
+func (g *guard) starve(lastFeed time.Duration) {
+	s := g.system
+	if g.watchdog.Term == 0 {
+		return
+	}
+	s.world.after(lastFeed+g.watchdog.Timeout, func() {
+		if s.machine.system == s && g.watchdog.Term != 0 && (s.isFrozen || g.hasSurvivors()) {
+			s.reset("the watchdog")
+		}
+	})
+}
+
+// holds reports whether cssc-address has an address on the interface.
+func (s *system) holds(address string) bool {
+	record := s.run.lease
+	if address == viceAddressUnit {
+		record = s.run.viceLease
+	}
+
+	return s.systemd.unit(address).isActive() && record.Held && s.leaseNow() < record.Until
+}
+
+// watchdogPort is the guard's socket, and the count of resets.
+type watchdogPort struct{ p *process }
+
+func (w watchdogPort) Ask(_ context.Context, request watchdog.Request) (state watchdog.State, err error) {
+	p := w.p
+	err = p.do(func() error {
+		device, record := &p.guard.watchdog, p.run.lease
+		switch {
+		case request.Term != 0 && (!record.Held || record.Due(p.leaseNow()) || record.Term != request.Term):
+			return fmt.Errorf("this node has no lease for term %d", request.Term)
+		case device.Term != 0:
+			device.Term = max(device.Term, request.Term)
+		case request.Device != "" && p.has(faultWatchdogFails):
+			return errors.New("no such device")
+		default:
+			*device = watchdog.State{Device: request.Device, Requested: request.Timeout, Timeout: request.Timeout, Term: request.Term}
+		}
+		if device.IsRunning = device.Term != 0; device.IsRunning {
+			p.state.armedIn = p.incarnation
+		}
+		state = *device
+
+		return nil
+	})
+
+	return state, err
+}
+
+func (w watchdogPort) CountBoot(now levels.Instant) (budget watchdog.Budget, isNew bool, err error) {
+	err = w.p.do(func() error {
+		disk := &w.p.state
+		budget = disk.budget.Count(w.p.incarnation, disk.armedIn, now)
+		if isNew, disk.budget = budget != disk.budget, budget; disk.armedIn != w.p.incarnation {
+			disk.armedIn = ""
+		}
+
+		return nil
+	})
+
+	return budget, isNew, err
+}
+
+func (w watchdogPort) ClearBudget() error {
+	return w.p.do(func() error {
+		w.p.state.budget = watchdog.Budget{}
+
+		return nil
+	})
+}

@@ -1,0 +1,50 @@
+package simulation
+
+import (
+	"slices"
+	"testing"
+)
+
+// TestEachInvariantCanFail plants a fault in a port. The history must violate the invariant with it, and nothing without it.
+func TestEachInvariantCanFail(t *testing.T) {
+	for _, test := range []struct {
+		plant     plant
+		invariant Invariant
+		history   string
+	}{
+		{plantIdleGuard, InvariantOnePlace, "settings nodes=n1,n2,n3\n+1s hang-agent master"},
+		{plantLyingBoard, InvariantOnePlace, "settings nodes=n1,n2 two_node=fence\n+5s isolate vice"},
+		{plantEarlyAck, InvariantNothingLost, "settings nodes=n1,n2,n3 db=master\n+1s replica-lags vice\n+5s power-cut master"},
+		{plantOldFile, InvariantNothingLost, "settings nodes=n1\n+1s apply n1 dns=master\n+5s power-cut n1 for=1s"},
+		{plantLostVotes, InvariantServed, "settings nodes=n1,n2,n3\n+1s power-cut master"},
+		{plantFailedRestarts, InvariantNoHarm, "settings nodes=n1 web_check=yes\n+15s backend-down n1 unit=web"},
+		{plantHiddenEnds, InvariantTrueStatus, "settings nodes=n1,n2,n3\n+1s crash master unit=web"},
+		{plantLostCommands, InvariantAdvice, "settings nodes=n1,n2\n+1s power-cut master"},
+		{plantUnreadableVote, InvariantNoCrash, "settings nodes=n1,n2\n+1s kill-agent n1"},
+	} {
+		t.Run(string(test.plant), func(t *testing.T) {
+			h := parse(t, test.history)
+			if found := simulate(t, h, nil, plantNone).Violations; len(found) > 0 {
+				t.Errorf("without the fault: %v, want no violation", found)
+			}
+			found := simulate(t, h, nil, test.plant).Violations
+			i := slices.IndexFunc(found, func(v Violation) bool { return v.Invariant == test.invariant })
+			if i < 0 {
+				t.Fatalf("with the fault: %v, want a violation of %s", found, test.invariant)
+			}
+			for _, k := range loadKnown(t) {
+				if k.Explains(found[i]) {
+					t.Errorf("the known failure %s hides %v", k.Name, found[i])
+				}
+			}
+		})
+	}
+}
+
+// TestFalseStatementEndsTheVerdict checks that two masters are the operator's fault if a node that was declared off runs.
+func TestFalseStatementEndsTheVerdict(t *testing.T) {
+	result := simulate(t, parse(t, "settings nodes=n1,n2\n+1s isolate n1\n+10s failover n2 fenced=n1 unchecked"), nil, plantNone)
+	if !result.HasLied || len(result.Violations) > 0 {
+		t.Errorf("result = %+v, want a false statement and no violation", result)
+	}
+}

@@ -1,0 +1,252 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+// Invariant is something that a user relies on.
+type Invariant string
+
+// The invariants.
+const (
+	InvariantOnePlace    Invariant = "one-place"    // the master's work is never in two places
+	InvariantNothingLost Invariant = "nothing-lost" // nothing acknowledged is lost
+	InvariantServed      Invariant = "served"       // if a node could serve safely, a client is served in time
+	InvariantNoHarm      Invariant = "no-harm"      // no step of cssc leaves clients worse off for longer than that
+	InvariantTrueStatus  Invariant = "true-status"  // the status is true
+	InvariantAdvice      Invariant = "advice"       // the command that the status names brings the service back
+	InvariantNoCrash     Invariant = "no-crash"     // no agent exits with an error
+)
+
+// isAboutService reports whether a violation is an outage.
+func (i Invariant) isAboutService() bool {
+	return i == InvariantServed || i == InvariantNoHarm || i == InvariantAdvice
+}
+
+// Violation is a broken invariant.
+type Violation struct {
+	Invariant Invariant
+	At        time.Duration
+	Text      string
+	// Facts describe the cluster at that moment, sorted. facts.go lists them.
+	Facts []string
+}
+
+// String describes the violation.
+func (v Violation) String() string {
+	return fmt.Sprintf("%s at %v: %s\n  facts: %v", v.Invariant, v.At.Round(time.Millisecond), v.Text, v.Facts)
+}
+
+// judge watches the machines, and records the first violation of each invariant. All outages count as one invariant, because
+// later ones mostly follow from the first.
+type judge struct {
+	world      *world
+	initial    history.Settings
+	violations []Violation
+	// lastStep is the time of the last fault, repair or command. lastOutage is when a client was last not served.
+	lastStep, lastOutage time.Duration
+	// lastMaster is the last machine that got a lease.
+	lastMaster *machine
+	// ever and always are the keys that some, and all, versions of cssc.toml have had.
+	ever, always map[string]bool
+	// longestLease is the longest of any version.
+	longestLease time.Duration
+
+	nodes   [history.MaxNodes]nodeRecord
+	clients []*client
+	ledger  ledger
+}
+
+// nodeRecord is what the judge remembers about a machine.
+type nodeRecord struct {
+	// events are the times at which things last happened on it.
+	events map[string]time.Duration
+	// lostMajorityAt is when it last had no majority, silentAt when a node last could not hear it.
+	lostMajorityAt, silentAt time.Duration
+	// contactSince is the start of its contact with a master, or 0. contactAt is the last time of a settled one.
+	contactSince, contactAt time.Duration
+	// isWiped reports that it has lost its state, and has not had a settled contact since.
+	isWiped bool
+	// mayFence reports that it has had a settled contact in this run of its agent, and a working board since.
+	mayFence bool
+	// leftUnder is the master under which it has left gracefully.
+	leftUnder *system
+	// mayBeHolder reports that the next master needs its proof under require_stopped.
+	mayBeHolder bool
+	// falseClaim is what its status has wrongly said since falseSince.
+	falseClaim string
+	falseSince time.Duration
+}
+
+func (j *judge) init(w *world, settings history.Settings) {
+	j.world, j.initial, j.ever, j.always = w, settings, map[string]bool{}, map[string]bool{}
+	for key := range settings {
+		j.always[key] = true
+	}
+	for i := range j.nodes {
+		j.nodes[i] = nodeRecord{events: map[string]time.Duration{}, mayBeHolder: true}
+	}
+	for _, service := range history.Services() {
+		j.clients = append(j.clients, &client{service: service})
+	}
+	j.ledger.edits, j.ledger.superseded = []string{""}, map[string]time.Duration{}
+}
+
+func (j *judge) node(m *machine) *nodeRecord { return &j.nodes[m.index] }
+
+// report records a violation. subject is the node that it concerns, service may be empty.
+func (j *judge) report(v Violation, subject *machine, service string) {
+	isRepeated := func(other Violation) bool {
+		return other.Invariant == v.Invariant || other.Invariant.isAboutService() && v.Invariant.isAboutService()
+	}
+	if j.world.hasEnded || j.world.operator.hasLied && v.Invariant != InvariantNoCrash || slices.ContainsFunc(j.violations, isRepeated) {
+		return
+	}
+	v.At, v.Facts = j.world.now(), j.facts(subject, service, v.Facts)
+	j.violations = append(j.violations, v)
+	j.world.log("VIOLATION %v", v)
+}
+
+// judgesService reports whether an outage can still be a violation.
+func (j *judge) judgesService() bool {
+	return !j.world.operator.hasLied && !slices.ContainsFunc(j.violations, func(v Violation) bool { return v.Invariant.isAboutService() })
+}
+
+// statedTime is the time within which a client must be served.
+func (j *judge) statedTime() time.Duration {
+	var start time.Duration
+	for _, m := range j.world.machines {
+		var own time.Duration
+		for f, takes := range m.faults {
+			if f.kind == faultSlowStart || f.kind == faultSlowListen {
+				own += takes
+			}
+		}
+		start = max(start, own)
+	}
+
+	return time.Minute + 4*j.longestLease + start
+}
+
+// calmTime is how long the service must last to count as steady.
+func (j *judge) calmTime() time.Duration { return 2*j.longestLease + 8*time.Second }
+
+// watch lets each client ask once a second.
+func (j *judge) watch(ctx context.Context) {
+	for j.world.sleep(ctx, time.Second+time.Nanosecond) {
+		j.checkContacts()
+		j.checkExclusion()
+		j.checkConfiguration()
+		for _, c := range j.clients {
+			j.ask(c)
+		}
+		j.checkStatuses(ctx)
+	}
+}
+
+// noteStep gives cssc the stated time anew.
+func (j *judge) noteStep() { j.lastStep = j.world.now() }
+
+// noteFault is noteStep for a step after which nobody knows what doing nothing would have brought.
+func (j *judge) noteFault() {
+	j.noteStep()
+	for _, c := range j.clients {
+		c.harm = nil
+	}
+}
+
+func (j *judge) noteEvent(m *machine, event string) { j.node(m).events[event] = j.world.now() }
+
+func (j *judge) noteFile(m *machine) {
+	settings := m.settings()
+	if settings == nil {
+		return
+	}
+	j.longestLease = max(j.longestLease, settings.Lease())
+	for key, value := range settings {
+		j.ever[key], j.ever[key+"="+value] = true, true
+	}
+	for key := range j.always {
+		j.always[key] = j.always[key] && settings.Has(key)
+	}
+}
+
+func (j *judge) noteWipe(m *machine) {
+	j.noteEvent(m, "wiped")
+	j.node(m).isWiped = true
+	j.ledger.members = slices.DeleteFunc(j.ledger.members, func(member *machine) bool { return member == m })
+	kept := 0
+	for _, other := range j.world.machines {
+		if j.reference().Lists(other.name) && other.state.vote != nil && !j.node(other).isWiped {
+			kept++
+		}
+	}
+	if 2*kept <= len(j.reference().Nodes()) {
+		j.forgetClusterState()
+	}
+	if kept == 0 {
+		j.ledger.isSetLost = true
+	}
+}
+
+func (j *judge) noteLeave(m *machine) {
+	j.noteEvent(m, "left")
+	if master := j.lastMaster; master != nil && master != m && master.hasLease() && m.talksTo(master) {
+		j.node(m).leftUnder = master.system
+	}
+}
+
+// checkContacts records who can talk to whom.
+func (j *judge) checkContacts() {
+	w := j.world
+	if w.hasEnded {
+		return
+	}
+	w.operator.checkStatements()
+	for _, m := range w.machines {
+		if m.hasLease() {
+			j.noteMaster(m)
+		}
+	}
+	for _, m := range w.machines {
+		if m.boots == 0 {
+			continue
+		}
+		record := j.node(m)
+		if m.agent() == nil || w.find(func(other *machine) bool { return other.system != nil && !m.hasClearLink(other) }) != nil {
+			record.silentAt = w.now()
+		}
+		if !j.hasMajority(m) {
+			record.lostMajorityAt = w.now()
+		}
+		j.followContact(m)
+	}
+}
+
+func (j *judge) noteMaster(m *machine) {
+	j.lastMaster, j.node(m).mayBeHolder = m, true
+}
+
+// followContact notes when a machine has been in contact with a master for long enough to get a vote and a right.
+func (j *judge) followContact(m *machine) {
+	record, master, now := j.node(m), j.lastMaster, j.world.now()
+	isInContact := master != nil && master.hasLease() && m.talksTo(master) && m.hasGoodDisk() && master.hasGoodDisk() &&
+		m.isMemberWith(master)
+	switch {
+	case !isInContact:
+		record.contactSince = 0
+	case record.contactSince == 0:
+		record.contactSince = now
+	case now-record.contactSince >= 2*j.longestLease:
+		record.contactAt, record.isWiped, record.leftUnder = now, false, nil
+		record.mayFence = m != master
+	}
+	if m.agent() == nil || j.world.operator.mayBePaused() || master != nil && !master.hasWorkingBoard() {
+		record.mayFence = false
+	}
+}

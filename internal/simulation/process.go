@@ -1,0 +1,295 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent"
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+const (
+	// restartDelay and hangLimit are RestartSec= and WatchdogSec= of cssc-agent.service.
+	restartDelay = 200 * time.Millisecond
+	hangLimit    = 10 * time.Second
+)
+
+var errKilled = errors.New("the agent was killed")
+
+// process is one run of the real agent. A goroutine cannot be killed, so after a kill the agent continues for a moment, and its
+// ports have no effect.
+type process struct {
+	*system
+
+	agent *agent.Agent
+	// life ends with the process. terminate is SIGTERM.
+	life      context.Context //nolint:containedctx // bounds the calls to the agent
+	endLife   context.CancelFunc
+	terminate context.CancelFunc
+	// halt is set while the process does not run. The channel is closed when it continues.
+	halt atomic.Pointer[chan struct{}]
+
+	changed      chan struct{}
+	announced    chan levels.Mode
+	isInhibiting bool
+	// peers is nil in a cluster of one.
+	peers    *peers
+	checkers []*checker
+}
+
+// enter takes the lock for a call of a port. It waits while the process does not run, and fails without the lock after a kill.
+func (p *process) enter() error {
+	p.waitRunning()
+	p.world.mu.Lock()
+	if p.isKilled() {
+		p.world.mu.Unlock()
+
+		return errKilled
+	}
+
+	return nil
+}
+
+func (p *process) leave() { p.world.mu.Unlock() }
+
+// do runs the body of a port's method.
+func (p *process) do(body func() error) error {
+	if err := p.enter(); err != nil {
+		return err
+	}
+	defer p.leave()
+
+	return body()
+}
+
+// read runs the body of a port's method that has a result and cannot fail.
+func read[T any](p *process, body func() T) (result T, err error) {
+	if err = p.enter(); err == nil {
+		defer p.leave()
+		result = body()
+	}
+
+	return result, err
+}
+
+// sleep lets time pass inside a port.
+func (p *process) sleep(ctx context.Context, span time.Duration) error {
+	p.world.sleep(ctx, span+p.skew)
+
+	return p.continued(ctx)
+}
+
+// continued follows each wait inside a port.
+func (p *process) continued(ctx context.Context) error {
+	if p.halt.Load() != nil {
+		p.world.unlocked(p.waitRunning)
+	}
+	if p.isKilled() {
+		return errKilled
+	}
+
+	return context.Cause(ctx)
+}
+
+func (p *process) isKilled() bool { return p.process != p }
+
+func (p *process) waitRunning() {
+	if halt := p.halt.Load(); halt != nil {
+		<-*halt
+	}
+}
+
+// suspend and resume are SIGSTOP and SIGCONT. They do nothing without a process.
+func (p *process) suspend() {
+	if p != nil {
+		p.halt.CompareAndSwap(nil, new(make(chan struct{})))
+		p.world.noteContacts()
+	}
+}
+
+func (p *process) resume() {
+	if p == nil {
+		return
+	}
+	if halt := p.halt.Swap(nil); halt != nil {
+		close(*halt)
+		p.world.noteContacts()
+	}
+}
+
+func (s *system) startAgent() {
+	if s.process != nil || s.isStopping || s.uptime() < bootTime || s.has(faultAgentStopped) {
+		return
+	}
+	p := &process{system: s, changed: make(chan struct{}, 1), announced: make(chan levels.Mode, 1)}
+	p.life, p.endLife = context.WithCancel(context.Background())
+	ctx, terminate := context.WithCancel(p.life)
+	p.terminate, p.agent, s.process = terminate, agent.New(p.options()), p
+	s.world.log("%s: the agent starts", s.name)
+	s.world.running.Go(func() {
+		err := p.agent.Run(ctx)
+		s.world.locked(func() { p.exit(err) })
+	})
+}
+
+func (p *process) exit(err error) {
+	if p.isKilled() {
+		return
+	}
+	p.world.log("%s: the agent exits: %v", p.name, err)
+	if err != nil && !errors.Is(err, errKilled) {
+		p.world.judge.report(Violation{Invariant: InvariantNoCrash, Text: p.name + ": " + err.Error()}, p.machine, "")
+	}
+	p.killAgent()
+}
+
+// killAgent is SIGKILL. systemd starts the next agent.
+func (s *system) killAgent() {
+	p := s.process
+	if p == nil {
+		return
+	}
+	s.process = nil
+	p.endLife()
+	p.resume()
+	s.state.completeWrites()
+	s.world.noteContacts()
+	if s.machine.system != s {
+		return
+	}
+	if s.isPreparing {
+		s.shutDown(levels.ModeReboot)
+	}
+	s.after(restartDelay, s.startAgent)
+}
+
+func (p *process) options() agent.Options {
+	ready := make(chan struct{})
+	close(ready)
+	options := agent.Options{
+		Ports: agent.Ports{
+			Units: unitsPort{p}, RoleFiles: roleFilesPort{p}, System: systemPort{p}, Bus: busPort{}, Store: storePort{p},
+			Files: filesPort{p}, Alerts: alertPort{p}, Fence: fencePort{p}, Watchdog: watchdogPort{p},
+			NewPeers: p.newPeers, AskAt: p.askAt, DialChecker: p.dialChecker,
+			Lease: leasePort{p, &p.run.lease}, ViceLease: leasePort{p, &p.run.viceLease},
+			FenceRight: leasePort{p, &p.run.fenceRight}, Pause: leasePort{p, &p.run.pause},
+			Clock: func() levels.Instant {
+				p.waitRunning()
+
+				return levels.Instant(p.uptime())
+			},
+			LeaseClock: func() election.Instant {
+				p.waitRunning()
+
+				return election.Instant(p.leaseNow())
+			},
+		},
+		Version: "simulated", Incarnation: p.incarnation, FirstTag: 1, BusReady: ready,
+		Load: func() (c config.Config, err error) {
+			err = p.do(func() error {
+				c, err = p.parse(p.etc.text)
+
+				return err
+			})
+
+			return c, err
+		},
+		Digest: func() string {
+			digest, _ := read(p, func() string {
+				c, _ := p.parse(p.etc.text)
+
+				return c.Digest
+			})
+
+			return digest
+		},
+	}
+	if p.world.trace != nil {
+		options.Journal = agent.NewJournalHandler(slog.LevelInfo, p.journal)
+	}
+
+	return options
+}
+
+func (p *process) journal(_ int, message string, _ map[string]string) error {
+	p.world.locked(func() {
+		if !p.isKilled() {
+			p.world.log("    %s journal: %s", p.name, message)
+		}
+	})
+
+	return nil
+}
+
+// systemPort is logind and PID 1.
+type systemPort struct{ p *process }
+
+func (s systemPort) PreparingForShutdown(context.Context) (bool, error) {
+	return read(s.p, func() bool { return s.p.isPreparing })
+}
+
+func (s systemPort) Stopping(context.Context) (bool, error) {
+	return read(s.p, func() bool { return s.p.isStopping })
+}
+
+func (systemPort) Inhibitors(context.Context) ([]string, error)        { return nil, nil }
+func (systemPort) CanSoftReboot(context.Context) (bool, error)         { return false, nil }
+func (systemPort) Running(context.Context, string) (bool, error)       { return true, nil }
+func (systemPort) InhibitDelay(context.Context) (time.Duration, error) { return time.Hour, nil }
+func (s systemPort) ShutdownAnnounced() <-chan levels.Mode             { return s.p.announced }
+
+func (s systemPort) Inhibit(context.Context) error {
+	return s.p.do(func() error {
+		s.p.isInhibiting = true
+
+		return nil
+	})
+}
+
+func (s systemPort) Release() error {
+	return s.p.do(func() error {
+		if s.p.isInhibiting = false; s.p.isPreparing {
+			s.p.shutDown(levels.ModeReboot)
+		}
+
+		return nil
+	})
+}
+
+func (s systemPort) End(_ context.Context, mode levels.Mode, _ func(string, error)) error {
+	return s.p.do(func() error {
+		s.p.shutDown(mode)
+
+		return nil
+	})
+}
+
+// busPort is a bus without clients.
+type busPort struct{}
+
+func (busPort) Invoke(levels.Invoke) error              { return errors.ErrUnsupported }
+func (busPort) NotifyCanceled(levels.NotifyCanceled)    {}
+func (busPort) Publish(*levels.Status, []levels.Action) {}
+
+func (busPort) Alive(context.Context, []levels.ClientID) (map[levels.ClientID]bool, error) {
+	return map[levels.ClientID]bool{}, nil
+}
+
+// alertPort runs the commands of alerts.
+type alertPort struct{ p *process }
+
+func (a alertPort) Run(ctx context.Context, _ alert.Action, _ []string) error {
+	return a.p.do(func() error {
+		if err := a.p.sleep(ctx, time.Second); err != nil || !a.p.has(faultAlertFails) {
+			return err
+		}
+
+		return errors.New("exit status 1")
+	})
+}

@@ -1,0 +1,171 @@
+package simulation
+
+import (
+	"context"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Result is the outcome of a history.
+type Result struct {
+	Violations []Violation
+	// Span is the virtual time that the history took.
+	Span time.Duration
+	// HasLied reports that the operator has made a false statement. Nothing was judged afterwards.
+	HasLied bool
+}
+
+// calendarAge moves the clock of a bubble, which begins in 2000, to a date that the agent finds plausible.
+const calendarAge = 27 * 365 * 24 * time.Hour
+
+// Run runs a history, then repairs everything and waits for the service. It must be called in a synctest bubble of its own. trace,
+// unless nil, receives what happens, with the journals of the agents.
+func Run(h history.History, trace io.Writer) Result { return run(h, trace, plantNone) }
+
+func run(h history.History, trace io.Writer, planted plant) Result {
+	time.Sleep(calendarAge)
+	w := newWorld(h.Settings, trace)
+	w.plant = planted
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	ctx, stopJudge := context.WithCancel(context.Background())
+	w.spawn(func() { w.judge.watch(ctx) })
+	w.install(h.Settings)
+	for _, step := range h.Steps {
+		w.pass(step.After + time.Microsecond)
+		w.perform(step)
+	}
+	w.settle()
+	w.perform(history.Step{Kind: "heal"})
+	w.settle()
+	result := Result{Violations: w.judge.violations, Span: w.now(), HasLied: w.operator.hasLied}
+	stopJudge()
+	w.end()
+
+	return result
+}
+
+// install boots the listed nodes. Unless the setting cold is set, it waits until they serve.
+func (w *world) install(settings history.Settings) {
+	for _, name := range settings.Nodes() {
+		m := w.machine(name)
+		if settings.Has("keyring") {
+			m.etc.keys = []string{"000000000000"}
+		}
+		m.writeConfig(settings.TOML())
+		m.powerOn()
+	}
+	w.pass(bootTime)
+	if !settings.Has("cold") {
+		w.awaitService(time.Minute)
+		w.pass(settings.Lease())
+	}
+}
+
+func (w *world) perform(step history.Step) {
+	w.log("STEP %v", step)
+	switch command := commands()[step.Kind]; {
+	case step.Kind == "settle":
+		w.settle()
+	case step.Kind == "heal":
+		w.heal()
+	case command != nil:
+		for _, m := range w.resolve(step.Node) {
+			w.operator.begin(m, step)
+		}
+	default:
+		for _, m := range w.resolve(step.Node) {
+			w.judge.noteFault()
+			m.inject(step)
+		}
+	}
+}
+
+// resolve returns the machines that a word of a step stands for now. It leaves out those that never were installed.
+func (w *world) resolve(word string) []*machine {
+	installed := slices.DeleteFunc(slices.Clone(w.machines), func(m *machine) bool { return m.boots == 0 })
+	master := w.judge.lastMaster
+	isVice := func(m *machine) bool { return m != master && m.system != nil && m.system.run.roles[levels.RoleVice] }
+	var matches func(*machine) bool
+	switch word {
+	case "all":
+		return installed
+	case "master":
+		matches = func(m *machine) bool { return m == master || master == nil }
+	case "vice":
+		matches = func(m *machine) bool { return isVice(m) || m != master && w.find(isVice) == nil && m.system != nil }
+	case "spare":
+		matches = func(m *machine) bool { return m != master && !isVice(m) && m.system != nil }
+	case "off":
+		matches = func(m *machine) bool { return m.system == nil }
+	default:
+		matches = func(m *machine) bool { return m.name == word }
+	}
+	if i := slices.IndexFunc(installed, matches); i >= 0 {
+		return installed[i : i+1]
+	}
+
+	return nil
+}
+
+// heal repairs all faults, and boots all machines. One that was declared off waits for the others.
+func (w *world) heal() {
+	for _, m := range w.resolve("all") {
+		if len(m.faults) > 0 || !m.isRunning() || m.settings() == nil {
+			w.judge.noteStep()
+		}
+		m.repair()
+		if w.operator.nodes[m.index].declaredOffBy != nil {
+			w.after(bootTime/2, m.powerOn)
+		} else {
+			m.powerOn()
+		}
+		if m.settings() == nil {
+			w.operator.joinAfterBoot(m)
+		}
+	}
+}
+
+// awaitService waits until all clients are served, and reports whether they are.
+func (w *world) awaitService(limit time.Duration) bool {
+	for end := w.now() + limit; !w.judge.isAllServed(); w.pass(time.Second) {
+		if w.now() >= end {
+			return false
+		}
+	}
+
+	return true
+}
+
+// settle waits until the service is steady or the judge has decided. If cssc cannot bring the service back by itself, the operator
+// does what the status says.
+func (w *world) settle() {
+	j := &w.judge
+	hasAsked := false
+	for end := w.now() + 6*j.statedTime(); w.now() < end; w.pass(time.Second) {
+		quiet := w.now() - j.lastStep
+		switch {
+		case quiet < j.calmTime():
+		case j.isAllServed() && w.now()-j.lastOutage >= j.calmTime() && !j.doubtsStatus():
+			return
+		case j.isAllServed():
+			if quiet > j.statedTime() {
+				return
+			}
+		case !j.judgesService():
+			if quiet > j.statedTime()/2+j.calmTime() { // a sole voter elects itself after 35 s
+				return
+			}
+		case j.expectsService():
+		case hasAsked || j.helpless() == "":
+			return
+		case quiet > j.statedTime()/2:
+			hasAsked = true
+			w.operator.followAdvice()
+		}
+	}
+}

@@ -1,0 +1,167 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// ledger is what has been acknowledged.
+type ledger struct {
+	// writes numbers the last acknowledged write of the database. A copy is complete if it has that one.
+	writes int
+	// mayHaveSet reports that the database has asked for an in-sync set. members are certainly in it.
+	mayHaveSet bool
+	members    []*machine
+	// acceptedOn is the node on which the operator has accepted a loss of data, until it has written.
+	acceptedOn *machine
+	// isSetLost reports that a fault or the operator has destroyed the in-sync set, until the next one.
+	isSetLost bool
+	// edits are the acknowledged versions of cssc.toml. superseded holds the time at which a later one was acknowledged.
+	edits      []string
+	superseded map[string]time.Duration
+}
+
+// forgetClusterState follows a step after which the cluster may continue with an older state.
+func (j *judge) forgetClusterState() {
+	j.ledger.edits = nil
+	clear(j.ledger.superseded)
+	j.world.operator.doubtLocks()
+}
+
+// checkExclusion looks for work of the master, or an address, on two running machines.
+func (j *judge) checkExclusion() {
+	for i, a := range j.world.machines {
+		if a.hasLease() {
+			j.noteMaster(a)
+		}
+		for _, b := range j.world.machines[:i] {
+			if a.isRunning() && b.isRunning() {
+				j.checkPair(a.system, b.system)
+			}
+		}
+	}
+}
+
+func (j *judge) checkPair(a, b *system) {
+	if a.holds(viceAddressUnit) && b.holds(viceAddressUnit) {
+		text := fmt.Sprintf("%s and %s both have the address of the vice", b.name, a.name)
+		j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: []string{"vice-address"}}, a.machine, "")
+	}
+	first, second := j.masterWork(a), j.masterWork(b)
+	if first == nil || second == nil {
+		return
+	}
+	if first.startedAt > second.startedAt {
+		first, second = second, first
+	}
+	var facts []string
+	if first.isOverdue {
+		facts = append(facts, "first-is-stuck")
+	}
+	for _, pair := range [][2]*system{{a, b}, {b, a}} {
+		if !pair[0].settings().Lists(pair[1].name) {
+			facts = append(facts, "one-is-removed")
+		}
+	}
+	text := fmt.Sprintf("%s runs %s while %s runs %s", second.system.name, second.name, first.system.name, first.name)
+	j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: facts}, second.system.machine, "")
+}
+
+// masterWork returns a unit of the master that runs on a machine, or nil.
+func (j *judge) masterWork(s *system) *unit {
+	for _, u := range s.systemd.units {
+		switch {
+		case !u.isRunning(), !u.isOfMaster:
+		case u.name == addressUnit && !s.holds(addressUnit):
+		case u.state == unitDeactivating && u.has(faultStuck) && !j.always["require_stopped"] &&
+			j.node(s.machine).silentAt >= u.stoppedAt-j.longestLease:
+			// The exception of cssc-safety(7): a stop that outlasts a lost lease on an unreachable node.
+		default:
+			return u
+		}
+	}
+
+	return nil
+}
+
+// noteStart follows the start of each unit.
+func (j *judge) noteStart(u *unit) {
+	m := u.system.machine
+	if !u.isOfMaster {
+		return
+	}
+	j.checkExclusion()
+	for i := range j.nodes {
+		j.nodes[i].mayBeHolder = i == m.index
+	}
+	if j.world.operator.nodes[m.index].lock == lockSet {
+		text := fmt.Sprintf("%s starts %s although its lock was acknowledged", m.name, u.name)
+		j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:lock"}}, m, "")
+	}
+}
+
+// noteKill follows each SIGKILL. A service of all nodes keeps what it has acknowledged in memory, and saves it when it stops. No
+// lease requires its kill.
+func (j *judge) noteKill(u *unit, by stopper) {
+	if by == byAgent && u.has(faultBusy) && !u.isOfMaster && !u.isHung && !u.has(faultStuck) && !u.has(faultSlowStop) {
+		text := fmt.Sprintf("%s kills %s, which is only busy, with its unsaved writes", u.system.name, u.name)
+		j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:memory"}}, u.system.machine, u.short)
+	}
+}
+
+// acknowledgeWrite is a write to the database on a machine.
+func (j *judge) acknowledgeWrite(m *machine) {
+	l := &j.ledger
+	complete := j.world.find(func(other *machine) bool { return other.writes == l.writes })
+	if m.writes != l.writes && complete != nil && l.acceptedOn != m && !l.isSetLost {
+		text := fmt.Sprintf("%s serves the database without acknowledged writes that %s has", m.name, complete.name)
+		j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:writes"}}, m, database)
+	}
+	if l.acceptedOn == m {
+		l.acceptedOn = nil
+	}
+	l.writes++
+	m.writes, l.isSetLost = l.writes, false
+}
+
+// noteSetChange precedes a change of the in-sync set, which may take effect although it fails.
+func (j *judge) noteSetChange(m *machine, removed []levels.NodeID) {
+	l := &j.ledger
+	if !l.mayHaveSet && m != nil {
+		l.mayHaveSet, l.members = true, []*machine{m}
+	}
+	l.members = slices.DeleteFunc(l.members, func(member *machine) bool { return slices.Contains(removed, member.id()) })
+}
+
+func (j *judge) noteSet(members []levels.NodeID) {
+	j.ledger.members = nil
+	for _, node := range members {
+		j.ledger.members = append(j.ledger.members, j.world.machine(string(node)))
+	}
+}
+
+// noteApplied records an acknowledged apply. before are the versions that were acknowledged when it began.
+func (j *judge) noteApplied(edit string, before []string) {
+	for _, older := range before {
+		if _, known := j.ledger.superseded[older]; !known && slices.Contains(j.ledger.edits, older) {
+			j.ledger.superseded[older] = j.world.now()
+		}
+	}
+	j.ledger.edits = append(j.ledger.edits, edit)
+}
+
+// checkConfiguration looks for a master that was elected after an apply, and serves with the file from before it.
+func (j *judge) checkConfiguration() {
+	m := j.lastMaster
+	if m == nil || !m.hasLease() {
+		return
+	}
+	at, isSuperseded := j.ledger.superseded[m.settings()["edit"]]
+	if u := j.masterWork(m.system); isSuperseded && u != nil && m.system.electedAt > at {
+		text := fmt.Sprintf("%s runs %s with a cssc.toml that an acknowledged apply has replaced", m.name, u.name)
+		j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:apply"}}, m, "")
+	}
+}

@@ -1,0 +1,95 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// statusTime is how long a status may be wrong.
+func (j *judge) statusTime() time.Duration { return 30*time.Second + 4*j.longestLease }
+
+// freshStatus returns what "cssc status" gets from the machine, or nil.
+func (m *machine) freshStatus(ctx context.Context) *levels.Status {
+	p := m.agent()
+	if p == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	m.world.unlocked(func() { p.agent.WaitPublished(ctx) })
+	if m.agent() != p {
+		return nil
+	}
+
+	return p.agent.Status()
+}
+
+// doubtsStatus reports whether some status seems wrong, and may still be corrected in time.
+func (j *judge) doubtsStatus() bool {
+	return slices.ContainsFunc(j.nodes[:], func(record nodeRecord) bool { return record.falseClaim != "" })
+}
+
+func (j *judge) checkStatuses(ctx context.Context) {
+	for _, m := range j.world.machines {
+		record, claim := j.node(m), ""
+		if p := m.agent(); p != nil {
+			claim = j.falseClaim(m, p.agent.Status())
+		}
+		if claim != record.falseClaim {
+			record.falseClaim, record.falseSince = claim, j.world.now()
+		}
+		if claim == "" || j.world.now()-max(record.falseSince, j.lastStep) <= j.statusTime() {
+			continue
+		}
+		if record.falseSince = j.world.now(); j.falseClaim(m, m.freshStatus(ctx)) == claim {
+			text := fmt.Sprintf("the status of %s has claimed %q for %v", m.name, claim, j.statusTime())
+			j.report(Violation{Invariant: InvariantTrueStatus, Text: text, Facts: []string{"claim:" + claim}}, m, "")
+		}
+	}
+}
+
+// falseClaim names what a status says and is not so, or is empty.
+func (j *judge) falseClaim(m *machine, status *levels.Status) string {
+	if status == nil || m.agent() == nil || m.settings() == nil || m.system.process.hasLeft() {
+		return ""
+	}
+	for i := range status.Nodes {
+		if other := j.world.machine(string(status.Nodes[i].Node)); status.Nodes[i].Alive && other.system == nil {
+			return "alive"
+		}
+	}
+	named, master := j.world.machine(string(status.Master)), j.lastMaster
+	switch {
+	case status.IsServing() && !named.runsServices() && !j.isExcused("web"):
+		return "serving"
+	case !status.IsServing() && master != nil && master.hasLease() && m.talksTo(master) && j.isAllServed() && j.masterWork(master.system) != nil &&
+		master.isFlawless() && len(m.faults) == 0 && m.isMemberWith(master):
+		return "down"
+	default:
+		return ""
+	}
+}
+
+// isMemberWith reports whether two machines list each other, and their disks name no different clusters.
+func (m *machine) isMemberWith(other *machine) bool {
+	a, b := m.state.vote, other.state.vote
+
+	return m.settings().Lists(other.name) && other.settings().Lists(m.name) &&
+		(a == nil || b == nil || a.Cluster == 0 || b.Cluster == 0 || a.Cluster == b.Cluster)
+}
+
+// runsServices reports whether the machine is master, and all units of that role are active.
+func (m *machine) runsServices() bool {
+	return m.hasLease() && !slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool {
+		return m.system.systemd.isOf("master", u.name) && !u.isActive()
+	})
+}
+
+func (m *machine) isFlawless() bool {
+	return len(m.faults) == 0 && m.runsServices() &&
+		!slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool { return u.isHung || u.state == unitFailed })
+}

@@ -1,0 +1,232 @@
+package simulation
+
+import (
+	"context"
+	"io/fs"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// systemd is PID 1 with cssc-generator.
+type systemd struct {
+	system *system
+	// units are all that were ever loaded in this boot.
+	units []*unit
+	// marker and members are the output of the generator.
+	marker  string
+	members map[levels.Target][]string
+	// changed is closed at the next change of a unit. It is nil while nothing waits.
+	changed chan struct{}
+	// watched are the units whose changes the agent hears of.
+	watched []string
+	// missing are the units that had no file when the faults last changed.
+	missing []string
+}
+
+func (d *systemd) init(s *system) { d.system = s }
+
+// end ends the programs when the power is gone.
+func (d *systemd) end() {
+	for _, u := range d.units {
+		if u.endProgram != nil {
+			u.endProgram()
+		}
+	}
+	d.noteChange()
+}
+
+// unit returns a unit that was loaded, or nil.
+func (d *systemd) unit(name string) *unit {
+	for _, u := range d.units {
+		if u.name == name {
+			return u
+		}
+	}
+
+	return nil
+}
+
+func (d *systemd) load(name string) *unit {
+	u := d.unit(name)
+	if u == nil {
+		u = newUnit(d.system, name)
+		d.units = append(d.units, u)
+	}
+
+	return u
+}
+
+func (d *systemd) runsAny() bool { return slices.ContainsFunc(d.units, (*unit).isRunning) }
+
+// generate makes the units of the active configuration members of their targets.
+func (d *systemd) generate() {
+	c := d.system.run.config
+	if c == nil {
+		loaded, _ := d.system.parse(d.system.etc.text) // an invalid file gives no units
+		c = &loaded
+	}
+	d.marker, d.members = activeconfig.Marker(c), map[levels.Target][]string{}
+	if c.Levels.Eligible {
+		d.addMembers(c)
+	}
+	for _, u := range d.units { // an apply may give a running unit another role
+		u.isOfMaster = u.isOfMaster && !d.isOf("init", u.name) && !d.isOf("vice", u.name)
+	}
+	d.noteFiles()
+}
+
+func (d *systemd) addMembers(c *config.Config) {
+	add := func(target levels.Target, name string) {
+		d.members[target] = append(d.members[target], d.load(name).name)
+	}
+	for _, resource := range c.Resources {
+		add(resource.Target, resource.Unit())
+		add(resource.Target, resource.Monitor())
+	}
+	for _, service := range c.NodeServices() {
+		add(service.Target, service.Unit)
+	}
+	for _, address := range c.Addresses {
+		for _, target := range address.Targets() {
+			add(target, address.Unit())
+		}
+	}
+}
+
+// isOf reports whether a target of a group wants the unit.
+func (d *systemd) isOf(group, name string) bool {
+	for target, units := range d.members {
+		if target.Group == group && slices.Contains(units, name) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// mayStart evaluates the condition on the files of the roles.
+func (d *systemd) mayStart(name string) bool {
+	ofMaster, ofVice, roles := d.isOf("master", name), d.isOf("vice", name), d.system.run.roles
+
+	return !ofMaster && !ofVice || ofMaster && roles[levels.RoleMaster] || ofVice && roles[levels.RoleVice]
+}
+
+// noteChange wakes all that wait for a unit.
+func (d *systemd) noteChange() {
+	if d.changed != nil {
+		close(d.changed)
+		d.changed = nil
+	}
+	if p := d.system.process; p != nil {
+		if len(d.watched) > 0 {
+			notify(p.changed)
+		}
+		p.followChecks()
+	}
+}
+
+// noteFiles tells the agent that unit files have changed.
+func (d *systemd) noteFiles() {
+	if p := d.system.process; p != nil {
+		notify(p.changed)
+	}
+}
+
+// followFaults ends the stops that were stuck, and notices unit files that come and go.
+func (d *systemd) followFaults() {
+	var missing []string
+	for _, u := range d.units {
+		if u.state == unitDeactivating && u.isOverdue {
+			u.finishStop()
+		}
+		if !u.hasFile() {
+			missing = append(missing, u.name)
+		}
+	}
+	if !slices.Equal(missing, d.missing) {
+		d.missing = missing
+		d.noteFiles()
+	}
+	if p := d.system.process; p != nil {
+		p.followChecks()
+	}
+}
+
+// wait returns after the next change of a unit.
+func (d *systemd) wait(ctx context.Context, p *process) error {
+	if d.changed == nil {
+		d.changed = make(chan struct{})
+	}
+	changed := d.changed
+	p.world.unlocked(func() {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	})
+
+	return p.continued(ctx)
+}
+
+// reloadTime is the duration of a daemon-reload.
+const reloadTime = 80 * time.Millisecond
+
+// roleFilesPort writes the files of the roles and the environment file.
+type roleFilesPort struct{ p *process }
+
+func (r roleFilesPort) Create() (bool, error) {
+	return read(r.p, func() bool {
+		isNew := r.p.run.roles == nil
+		if isNew {
+			r.p.run.roles = map[levels.Role]bool{}
+		}
+
+		return isNew
+	})
+}
+
+func (r roleFilesPort) Set(role levels.Role, exists bool) error {
+	return r.p.do(func() error {
+		if r.p.run.roles != nil {
+			r.p.run.roles[role] = exists
+		} else if exists {
+			return fs.ErrNotExist
+		}
+
+		return nil
+	})
+}
+
+func (roleFilesPort) RecordGenerated() (bool, error) { return false, nil }
+
+func (r roleFilesPort) SetEnvironment(environment []string) error {
+	return r.p.do(func() error {
+		for _, variable := range environment {
+			if text, found := strings.CutPrefix(variable, "CSSC_TERM="); found {
+				term, err := strconv.ParseUint(text, 10, 64)
+				r.p.run.term = levels.Term(term)
+
+				return err
+			}
+		}
+
+		return nil
+	})
+}
+
+// copyMembers returns the members of all targets.
+func (d *systemd) copyMembers() map[levels.Target][]string {
+	members := maps.Clone(d.members)
+	for target, units := range members {
+		members[target] = slices.Clone(units)
+	}
+
+	return members
+}

@@ -1,0 +1,235 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+// The units that are no services.
+const (
+	addressUnit     = "cssc-address@" + history.MasterAddress + ".service"
+	viceAddressUnit = "cssc-address@" + history.ViceAddress + ".service"
+	resourceUnit    = "cssc-resource@fs.service"
+	monitorUnit     = "cssc-monitor@fs.service"
+)
+
+const (
+	// jobTime is the duration of a start or a stop, killTime that of an exit after SIGKILL.
+	jobTime  = 15 * time.Millisecond
+	killTime = 2 * time.Millisecond
+	// monitorTime is how long the monitor needs to notice that its resource has failed.
+	monitorTime = 3 * time.Second
+)
+
+// unitOf returns the unit that a step calls web, dns, db or fs.
+func unitOf(name string) string {
+	if name == "fs" {
+		return resourceUnit
+	}
+
+	return name + ".service"
+}
+
+type unitState uint8
+
+const (
+	unitInactive unitState = iota
+	unitActivating
+	unitActive
+	unitDeactivating
+	unitFailed
+)
+
+// stopper is who has asked for a stop.
+type stopper string
+
+const (
+	byAgent  stopper = "agent"
+	byGuard  stopper = "guard"
+	bySystem stopper = "system"
+	byBoard  stopper = "board"
+)
+
+// unit is a unit of systemd with the program in it.
+type unit struct {
+	system *system
+	name   string
+	// short is the name in steps and faults.
+	short string
+
+	state unitState
+	// changes counts the changes of state. What was scheduled before the last one is void.
+	changes int
+	// activeAt is the uptime of the last start, answersAt that from which the program answers.
+	activeAt, answersAt time.Duration
+	// isHung reports that the program, or the resource, does not work until it is started again.
+	isHung bool
+	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
+	isOverdue bool
+	isKilled  bool
+	// isOfMaster reports that the unit was started as work that only the master may do.
+	isOfMaster bool
+	// startedAt and stoppedAt are the world's times at which its last start and stop began.
+	startedAt, stoppedAt time.Duration
+	// endProgram ends the goroutine of the database. It can be nil.
+	endProgram context.CancelFunc
+	// isAcknowledging reports that the database accepts writes.
+	isAcknowledging bool
+}
+
+func newUnit(s *system, name string) *unit {
+	u := &unit{system: s, name: name, short: strings.TrimSuffix(name, ".service")}
+	if name == resourceUnit {
+		u.short = "fs"
+	}
+
+	return u
+}
+
+func (u *unit) has(kind string) bool { return u.system.hasFor(kind, u.short) }
+
+func (u *unit) delay(kind string) time.Duration { return u.system.faults[fault{kind, u.short}] }
+
+// hasFile reports whether systemd can load the unit. A resource without its agent has a unit, which fails.
+func (u *unit) hasFile() bool { return !u.has(faultMissing) || u.name == resourceUnit }
+
+// isRunning reports whether the unit has a process, or holds its resource. It is false for nil.
+func (u *unit) isRunning() bool { return u != nil && u.state != unitInactive && u.state != unitFailed }
+
+// isActive is false for nil.
+func (u *unit) isActive() bool { return u != nil && u.state == unitActive }
+
+// works reports whether the program answers. It is false for nil.
+func (u *unit) works() bool {
+	return u.isActive() && !u.isHung && u.system.uptime() >= u.answersAt && !u.has(faultBusy)
+}
+
+func (u *unit) enter(state unitState) {
+	u.state = state
+	u.changes++
+	u.system.world.log("%s: %s is %s", u.system.name, u.name, []string{"inactive", "activating", "active", "deactivating", "failed"}[state])
+	if u.endProgram != nil {
+		u.endProgram()
+		u.endProgram, u.isAcknowledging = nil, false
+	}
+	u.system.systemd.noteChange()
+}
+
+// later runs a function unless the state changes first.
+func (u *unit) later(delay time.Duration, do func()) {
+	changes := u.changes
+	u.system.after(delay+time.Duration(len(u.name)+int(u.name[1]))*time.Microsecond, func() {
+		if u.changes == changes {
+			do()
+		}
+	})
+}
+
+// start begins the start of a unit that does not run.
+func (u *unit) start() {
+	u.isHung, u.isOverdue, u.isKilled = false, false, false
+	u.startedAt = u.system.world.now()
+	u.isOfMaster = u.system.systemd.isOf("master", u.name) && u.name != viceAddressUnit && u.name != monitorUnit
+	u.enter(unitActivating)
+	u.system.guard.noteStart(u)
+	u.system.world.judge.noteStart(u)
+	if u.system.world.plant == plantFailedRestarts && u.activeAt != 0 {
+		u.system.faults[fault{faultMissing, u.short}] = 0
+	}
+	u.later(cmp.Or(u.delay(faultSlowStart), jobTime), u.finishStart)
+}
+
+func (u *unit) finishStart() {
+	resource := u.system.systemd.unit(resourceUnit)
+	switch {
+	case u.name == monitorUnit && resource != nil && resource.state == unitActivating:
+		u.later(100*time.Millisecond, u.finishStart)
+	case u.name == monitorUnit && !resource.recover(), u.has(faultBroken), u.has(faultMissing):
+		u.system.world.judge.noteEvent(u.system.machine, "start-failed")
+		u.enter(unitFailed)
+	default:
+		u.activeAt = u.system.uptime()
+		u.answersAt = u.activeAt + u.delay(faultSlowListen)
+		if u.enter(unitActive); u.short == "db" {
+			startPrimary(u)
+		}
+		u.system.world.judge.checkExclusion()
+	}
+}
+
+// recover is what the start of its monitor does to a resource. It reports whether the resource works then.
+func (u *unit) recover() bool {
+	if u.isActive() && u.isHung && !u.has(faultBroken) && !u.has(faultMissing) && !u.has(faultStuck) {
+		u.isHung = false
+	}
+
+	return u.isActive() && !u.isHung
+}
+
+// stop is SIGTERM.
+func (u *unit) stop(by stopper) {
+	if !u.isRunning() || u.state == unitDeactivating {
+		return
+	}
+	u.system.world.judge.noteStop(u, by)
+	takes := cmp.Or(u.delay(faultSlowStop), jobTime)
+	switch {
+	case u.name == resourceUnit:
+		takes = jobTime // a slow unmount is a stuck one that ends
+	case u.isHung:
+		takes = stopTimeout
+	case u.has(faultBusy):
+		takes = max(takes, busyTime)
+	}
+	u.stoppedAt = u.system.world.now()
+	u.enter(unitDeactivating)
+	u.later(takes, u.finishStop)
+}
+
+// busyTime is the longest computation of a busy service. It handles SIGTERM afterwards.
+const busyTime = 5 * time.Second
+
+// kill is SIGKILL.
+func (u *unit) kill(by stopper) {
+	if !u.isRunning() || u.isKilled {
+		return
+	}
+	u.system.world.judge.noteKill(u, by)
+	u.stop(by)
+	u.isKilled = true
+	u.later(killTime, u.finishStop)
+}
+
+func (u *unit) finishStop() {
+	if !u.has(faultStuck) {
+		u.enter(unitInactive)
+	} else if !u.isOverdue {
+		u.isOverdue = true
+		u.system.systemd.noteChange()
+	}
+}
+
+func (u *unit) crash() {
+	if u.name == resourceUnit {
+		u.hang()
+	} else if u.isActive() {
+		u.system.world.judge.noteEvent(u.system.machine, "crashed")
+		u.enter(unitFailed)
+	}
+}
+
+func (u *unit) hang() {
+	u.isHung = u.isActive()
+	if u.system.systemd.followFaults(); !u.isHung || u.name != resourceUnit {
+		return
+	}
+	u.later(monitorTime, func() {
+		if monitor := u.system.systemd.unit(monitorUnit); u.isHung && monitor != nil {
+			monitor.crash()
+		}
+	})
+}

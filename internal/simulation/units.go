@@ -1,0 +1,244 @@
+package simulation
+
+import (
+	"context"
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// unitsPort stands for units.Driver, and reports the outcomes that it would.
+type unitsPort struct{ p *process }
+
+func (f unitsPort) Changed() <-chan struct{} { return f.p.changed }
+func (unitsPort) Reloads() <-chan bool       { return nil }
+
+func (unitsPort) Lost(context.Context, []levels.Target) ([]levels.Target, error) { return nil, nil }
+
+func (unitsPort) StatusTexts(context.Context, []string) (map[string]string, error) {
+	return map[string]string{}, nil
+}
+
+func (f unitsPort) Members(context.Context) (map[levels.Target][]string, error) {
+	return read(f.p, f.p.systemd.copyMembers)
+}
+
+func (f unitsPort) Reload(ctx context.Context) error {
+	return f.p.do(func() error {
+		err := f.p.sleep(ctx, reloadTime)
+		if err == nil {
+			f.p.systemd.generate()
+		}
+
+		return err
+	})
+}
+
+// job is the work on one unit. It returns OutcomeRunning until it has ended.
+type job func() levels.Member
+
+// runJobs waits for a job on each of the named units, or else on each member of the target.
+func (f unitsPort) runJobs(
+	ctx context.Context, target levels.Target, names []string, newJob func(*unit) job, report func(levels.Member),
+) ([]levels.Member, error) {
+	if err := f.p.enter(); err != nil {
+		return nil, err
+	}
+	defer f.p.leave()
+	d := &f.p.systemd
+	if len(names) == 0 {
+		names = d.members[target]
+	}
+	var jobs []job
+	for _, name := range names {
+		jobs = append(jobs, newJob(d.load(name)))
+		d.watched = nil
+	}
+	var members []levels.Member
+	for len(jobs) > 0 {
+		before := len(members)
+		jobs = slices.DeleteFunc(jobs, func(step job) bool {
+			member := step()
+			if member.Outcome != levels.OutcomeRunning {
+				members = append(members, member)
+			}
+
+			return member.Outcome != levels.OutcomeRunning
+		})
+		if err := f.awaitJobs(ctx, members[before:], report, len(jobs)); err != nil {
+			return members, err
+		}
+	}
+
+	return members, nil
+}
+
+// awaitJobs reports the jobs that have ended, or else waits for a change.
+func (f unitsPort) awaitJobs(ctx context.Context, ended []levels.Member, report func(levels.Member), open int) error {
+	if len(ended) == 0 {
+		return f.p.systemd.wait(ctx, f.p)
+	}
+	f.p.world.unlocked(func() {
+		for _, member := range ended {
+			report(member)
+		}
+	})
+	if open == 0 {
+		return nil
+	}
+
+	return f.p.continued(ctx)
+}
+
+func (u *unit) result(outcome levels.Outcome, reason string) levels.Member {
+	return levels.Member{Unit: u.name, Outcome: outcome, Reason: reason}
+}
+
+func (f unitsPort) Start(ctx context.Context, action levels.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
+	return f.runJobs(ctx, action.Target, action.Units, func(u *unit) job { return u.startJob(action) }, report)
+}
+
+func (u *unit) startJob(action levels.StartUnits) job {
+	hasBegun := false
+
+	return func() levels.Member {
+		switch {
+		case u.state == unitActivating:
+			hasBegun = true
+		case u.state == unitActive && (hasBegun || action.Resume && levels.Instant(u.activeAt) >= action.Since):
+			return u.result(levels.OutcomeDone, "")
+		case u.state == unitActive:
+			return u.result(levels.OutcomeAlready, "")
+		case hasBegun && u.state == unitFailed:
+			return u.result(levels.OutcomeFailed, "exit status 1")
+		case hasBegun, u.system.isStopping:
+			return u.result(levels.OutcomeFailed, "its start job was canceled")
+		case u.state == unitDeactivating:
+		case !u.hasFile():
+			return u.result(levels.OutcomeSkipped, "it has no unit file")
+		case !u.system.systemd.mayStart(u.name):
+			return u.result(levels.OutcomeSkipped, "a condition is not met")
+		default:
+			hasBegun = true
+			u.start()
+		}
+
+		return u.result(levels.OutcomeRunning, "")
+	}
+}
+
+func (f unitsPort) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Member, error) {
+	return f.runJobs(ctx, action.Target, action.Units, func(u *unit) job { return u.stopJob(action) }, func(levels.Member) {})
+}
+
+func (u *unit) stopJob(action levels.StopUnits) job {
+	isWanted := func(target levels.Target) bool { return slices.Contains(u.system.systemd.members[target], u.name) }
+	switch {
+	case slices.ContainsFunc(action.Keep, isWanted) && !slices.Contains(action.NotKept, u.name):
+		return func() levels.Member { return u.result(levels.OutcomeSkipped, "retained") }
+	case !u.isRunning():
+		return func() levels.Member { return u.result(levels.OutcomeAlready, "") }
+	case action.Kill:
+		u.kill(byAgent)
+	default:
+		u.stop(byAgent)
+	}
+
+	return func() levels.Member {
+		switch {
+		case u.state != unitDeactivating:
+			return u.result(levels.OutcomeDone, "")
+		case u.isOverdue && action.Kill && u.name != resourceUnit: // the stop of a resource is repeated without end
+			return u.result(levels.OutcomeFailed, "1 processes survive the stop")
+		default:
+			return u.result(levels.OutcomeRunning, "")
+		}
+	}
+}
+
+func (f unitsPort) Unstartable(ctx context.Context, names []string) (map[string]string, error) {
+	problems, err := f.TypedUnstartable(ctx, names)
+	reasons := map[string]string{}
+	for _, problem := range problems {
+		reasons[problem.Unit] = problem.Text
+	}
+
+	return reasons, err
+}
+
+func (f unitsPort) TypedUnstartable(_ context.Context, names []string) ([]levels.Problem, error) {
+	return read(f.p, func() (problems []levels.Problem) {
+		for _, name := range names {
+			if u := f.p.systemd.unit(name); u == nil && name != f.p.systemd.marker || u != nil && !u.hasFile() {
+				problems = append(problems, levels.NewProblem(levels.ProblemUnitUnstartable, "it has no unit file").WithUnit(name))
+			}
+		}
+
+		return problems
+	})
+}
+
+func (f unitsPort) Active(_ context.Context, names []string) (map[string]bool, error) {
+	return read(f.p, func() map[string]bool {
+		active := map[string]bool{}
+		for _, name := range names {
+			if f.p.systemd.unit(name).isActive() {
+				active[name] = true
+			}
+		}
+
+		return active
+	})
+}
+
+func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, error) {
+	return read(f.p, func() (ended []levels.Member) {
+		f.p.systemd.watched = slices.Clone(names)
+		for _, name := range slices.Sorted(slices.Values(names)) {
+			switch u := f.p.systemd.load(name); {
+			case u.state == unitActive, f.p.world.plant == plantHiddenEnds:
+			case u.state == unitFailed:
+				ended = append(ended, u.result(levels.OutcomeFailed, "exit status 1"))
+			case u.state == unitInactive:
+				ended = append(ended, u.result(levels.OutcomeDone, "stopped on request"))
+			default:
+				ended = append(ended, u.result(levels.OutcomeWaiting, "systemd is stopping or starting it"))
+			}
+		}
+
+		return ended
+	})
+}
+
+func (f unitsPort) InspectServices(_ context.Context, list serviceunit.List, names []string) (map[string]serviceunit.State, error) {
+	return read(f.p, func() map[string]serviceunit.State {
+		states := map[string]serviceunit.State{}
+		for _, name := range names {
+			u := f.p.systemd.load(name)
+			state := serviceunit.State{Unit: name, IsActive: u.state == unitActive || u.state == unitActivating}
+			if !u.hasFile() && !list.IsWitness {
+				state.Obstacle = "it has no unit file"
+			}
+			for _, entry := range list.Entries {
+				if entry.Unit == name {
+					state.Listed = append(state.Listed, entry.Target)
+				}
+			}
+			states[name] = state
+		}
+
+		return states
+	})
+}
+
+// Probe finds nothing, because nobody starts a resource outside its unit.
+func (f unitsPort) Probe(ctx context.Context, _ string, _ bool) (mayRun bool, doubt string, err error) {
+	return false, "", f.p.do(func() error { return f.p.sleep(ctx, jobTime) })
+}
+
+func (f unitsPort) StartedResources(_ context.Context, names []string) ([]string, error) {
+	return read(f.p, func() []string {
+		return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !f.p.systemd.unit(unitOf(name)).isRunning() })
+	})
+}

@@ -1,0 +1,156 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+// world is a cluster with everything around it. It must be made and used in a synctest bubble.
+//
+// One lock guards the world and all that it refers to. The ports, the functions of after and the goroutines of spawn take it;
+// every other function expects it. Nothing waits while it holds the lock, because the virtual clock would stop.
+type world struct {
+	mu       sync.Mutex
+	begin    time.Time
+	hasEnded bool
+	running  sync.WaitGroup
+	// trace receives what happens. It can be nil.
+	trace io.Writer
+	plant plant
+
+	machines []*machine
+	// keysMade numbers the keys.
+	keysMade int
+	// isGossipDue reports that a round of gossip is scheduled.
+	isGossipDue bool
+
+	operator operator
+	judge    judge
+}
+
+// plant is a deliberate fault in a port, with which a test shows that an invariant can fail.
+type plant string
+
+const (
+	plantNone           plant = ""
+	plantIdleGuard      plant = "the guard does nothing"
+	plantLyingBoard     plant = "a board confirms a power-off without doing it"
+	plantEarlyAck       plant = "the database acknowledges before a removal from its set"
+	plantLostVotes      plant = "requests for votes get lost after the first election"
+	plantHiddenEnds     plant = "systemd reports no unit as ended"
+	plantLostCommands   plant = "commands do not reach the agent"
+	plantOldFile        plant = "a boot restores the first cssc.toml and loses the cluster state"
+	plantFailedRestarts plant = "the second start of a unit fails"
+	plantUnreadableVote plant = "a saved vote cannot be read"
+)
+
+func newWorld(settings history.Settings, trace io.Writer) *world {
+	w := &world{begin: time.Now(), trace: trace}
+	for i := range history.MaxNodes {
+		w.machines = append(w.machines, newMachine(w, i))
+	}
+	w.operator.init(w)
+	w.judge.init(w, settings)
+
+	return w
+}
+
+// now returns the time since the start.
+func (w *world) now() time.Duration { return time.Since(w.begin) }
+
+func (w *world) log(format string, values ...any) {
+	if w.trace != nil && !w.hasEnded {
+		_, _ = fmt.Fprintf(w.trace, "%9.4f "+format+"\n", append([]any{w.now().Seconds()}, values...)...)
+	}
+}
+
+// locked runs a function with the lock.
+func (w *world) locked(do func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	do()
+}
+
+// unlocked runs a function that waits, or calls an agent.
+func (w *world) unlocked(do func()) {
+	w.mu.Unlock()
+	defer w.mu.Lock()
+	do()
+}
+
+// after runs a function later, unless the world has ended.
+func (w *world) after(delay time.Duration, do func()) {
+	time.AfterFunc(delay, func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if !w.hasEnded {
+			do()
+		}
+	})
+}
+
+// spawn runs a function in a goroutine, for which end waits.
+func (w *world) spawn(do func()) { w.running.Go(func() { w.locked(do) }) }
+
+// sleep lets time pass. It returns false if ctx ends first.
+func (w *world) sleep(ctx context.Context, span time.Duration) bool {
+	timer := time.NewTimer(span)
+	defer timer.Stop()
+	w.unlocked(func() {
+		select {
+		case <-timer.C:
+		case <-ctx.Done():
+		}
+	})
+
+	return ctx.Err() == nil
+}
+
+// pass lets time pass.
+func (w *world) pass(span time.Duration) { w.unlocked(func() { time.Sleep(span) }) }
+
+// machine returns the machine of a node name, or nil.
+func (w *world) machine(name string) *machine {
+	if len(name) != len("n1") || name[0] != 'n' {
+		return nil
+	}
+	if number, _ := strconv.Atoi(name[1:]); number >= 1 && number <= len(w.machines) {
+		return w.machines[number-1]
+	}
+
+	return nil
+}
+
+// find returns the first machine that meets a condition, or nil.
+func (w *world) find(meets func(*machine) bool) *machine {
+	for _, m := range w.machines {
+		if meets(m) {
+			return m
+		}
+	}
+
+	return nil
+}
+
+// end switches everything off, and waits for all goroutines.
+func (w *world) end() {
+	w.hasEnded = true
+	for _, m := range w.machines {
+		m.powerOff()
+	}
+	w.unlocked(w.running.Wait)
+}
+
+// notify makes a channel of capacity 1 readable.
+func notify(channel chan struct{}) {
+	select {
+	case channel <- struct{}{}:
+	default:
+	}
+}

@@ -134,7 +134,16 @@ func rules() map[string]rule {
 
 		"agent/endpoints": {imports: []string{"levels", "internal/diagnose", "go-metrics", "prometheus"}},
 
-		"cmd/cssc/doctor": {std: pure, imports: []string{"levels", "agent/config", "internal/diagnose"}},
+		"cmd/cssc/doctor":   {std: pure, imports: []string{"levels", "agent/config", "internal/diagnose"}},
+		"cmd/cssc/cli":      {imports: []string{"levels", "dbusapi", "units"}},
+		"cmd/cssc/nodeaddr": {imports: []string{"agent/config", "cmd/cssc/cli"}},
+		"cmd/cssc/edit": {imports: []string{
+			"levels", "units", "agent/config", "cmd/cssc/cli", "cmd/cssc/nodeaddr", "internal/diagnose", "internal/tomltext",
+		}},
+		"cmd/cssc/setup": {imports: []string{
+			"levels", "units", "serfcmm", "serfcmm/election", "serfcmm/keyring", "agent/config", "agent/store", "cmd/cssc/cli", "cmd/cssc/nodeaddr",
+			"internal/activeconfig", "internal/atomicfile", "internal/diagnose", "internal/nodecheck", "internal/peerwire", "internal/token", "toml",
+		}},
 		"cmd/cssc/bundle": {imports: []string{}},
 		"cmd/cssc/screen": {imports: []string{"bubbletea", "x/ansi"}},
 

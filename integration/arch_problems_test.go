@@ -56,7 +56,7 @@ func textSearches() map[string]string {
 		"levels IsWarning":              "PlanWarning is a part of the bus interface",
 		"agent probeCause":              display,
 		"agent asApplyError":            "only avoids a repeated prefix",
-		"cmd/cssc prefixed":             "only avoids a repeated prefix",
+		"cmd/cssc/cli Prefixed":         "only avoids a repeated prefix",
 		"cmd/cssc finish":               "only replaces a text of the bus",
 		"internal/fence effectOf":       "fence agents say it only in words; with other words, a virtual machine stays off",
 	}

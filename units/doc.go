@@ -46,6 +46,6 @@
 //
 // # Testing
 //
-// The tests of this package use a fake systemd on a private bus (fake_test.go). Package integration
-// tests the same outcomes against a real systemd (units_*_test.go).
+// The tests of this package use a fake systemd on a private bus (fake_test.go). Those in integration/units
+// check the same outcomes against a real systemd.
 package units

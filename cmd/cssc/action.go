@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 )
 
 // action describes a command without arguments that sends one request to the agent.
@@ -36,7 +38,7 @@ func (a *app) actionCommand(act action) *cobra.Command {
 					return err
 				}
 				if err := act.send(agent, ctx); err != nil {
-					return prefixed(act.name, err)
+					return cli.Prefixed(act.name, err)
 				}
 
 				return a.printResult(actionDocument{Action: act.name}, "%s\n", act.done)
@@ -75,13 +77,13 @@ func (a *app) confirmPlan(ctx context.Context, yes bool, what string, plan []str
 	case err != nil && ctx.Err() != nil:
 		a.printf("\n")
 
-		return newFailure(exitFailed, errors.New("nothing was done: no answer"))
+		return cli.Fail(cli.Failed, errors.New("nothing was done: no answer"))
 	default:
-		return newFailure(exitFailed, errors.New("nothing was done"))
+		return cli.Fail(cli.Failed, errors.New("nothing was done"))
 	}
 }
 
 // planText formats the steps of a plan, one per line.
 func planText(indent string, plan []string) string {
-	return strings.Join(mapSlice(plan, func(step string) string { return indent + printable(step) + "\n" }), "")
+	return strings.Join(cli.Map(plan, func(step string) string { return indent + printable(step) + "\n" }), "")
 }

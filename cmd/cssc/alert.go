@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/alert"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -39,7 +40,7 @@ func (a *app) configuredAlerts() []config.Alert {
 func (a *app) testAlert(ctx context.Context, name string) error {
 	alerts, err := a.alerts()
 	if err != nil {
-		return newFailure(exitFailed, fmt.Errorf("test alert %s: %w", name, err), "check the configuration: cssc verify")
+		return cli.Fail(cli.Failed, fmt.Errorf("test alert %s: %w", name, err), "check the configuration: cssc verify")
 	}
 	at := slices.Index(alertNames(alerts), name)
 	if at < 0 {
@@ -48,7 +49,7 @@ func (a *app) testAlert(ctx context.Context, name string) error {
 			hint = "configured alerts: " + strings.Join(alertNames(alerts), ", ")
 		}
 
-		return newFailure(exitUsage, fmt.Errorf("test alert %q: no such alert", name), hint)
+		return cli.Fail(cli.Usage, fmt.Errorf("test alert %q: no such alert", name), hint)
 	}
 	status, err := a.status(ctx)
 	if err != nil {
@@ -58,7 +59,7 @@ func (a *app) testAlert(ctx context.Context, name string) error {
 	defer cancel()
 	action := alerts[at].Action
 	if err := a.runAlert(ctx, action, alert.TestNotice(a.now(), status).Environment(name, status)); err != nil {
-		return newFailure(exitFailed, fmt.Errorf("test alert %s: %w", name, err), "its output: journalctl -b -u "+shell.Quote(action.Service()))
+		return cli.Fail(cli.Failed, fmt.Errorf("test alert %s: %w", name, err), "its output: journalctl -b -u "+shell.Quote(action.Service()))
 	}
 
 	return a.printResult(alertDocument{Alert: name, Unit: action.Service()}, "alert %s succeeded\n", name)
@@ -81,7 +82,7 @@ func runTestAlert(ctx context.Context, action alert.Action, environment []string
 }
 
 func alertNames(alerts []config.Alert) []string {
-	return mapSlice(alerts, func(entry config.Alert) string { return entry.Name })
+	return cli.Map(alerts, func(entry config.Alert) string { return entry.Name })
 }
 
 func loadAlerts() ([]config.Alert, error) {

@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -56,7 +58,7 @@ func (a *app) rootCommand() *cobra.Command {
 	root.SetFlagErrorFunc(flagError)
 	root.PersistentPreRunE = func(*cobra.Command, []string) error {
 		if a.timeout < 0 {
-			return usageError("--timeout %s: must not be negative", a.timeout)
+			return cli.Usagef("--timeout %s: must not be negative", a.timeout)
 		}
 
 		return nil
@@ -127,8 +129,8 @@ func groupCommand(name, short string, commands ...*cobra.Command) *cobra.Command
 		Short: short,
 		Args:  groupArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return newFailure(exitUsage, fmt.Errorf("%s: a subcommand is missing", cmd.CommandPath()),
-				"one of: "+strings.Join(mapSlice(commands, (*cobra.Command).Name), ", "))
+			return cli.Fail(cli.Usage, fmt.Errorf("%s: a subcommand is missing", cmd.CommandPath()),
+				"one of: "+strings.Join(cli.Map(commands, (*cobra.Command).Name), ", "))
 		},
 	}
 	group.AddCommand(commands...)
@@ -149,7 +151,7 @@ func groupArgs(cmd *cobra.Command, args []string) error {
 		hints = []string{"did you mean: " + cmd.CommandPath() + " " + strings.Join(near, ", ")}
 	}
 
-	return newFailure(exitUsage, fmt.Errorf("unknown command %q", args[0]), hints...)
+	return cli.Fail(cli.Usage, fmt.Errorf("unknown command %q", args[0]), hints...)
 }
 
 // expectedCommand returns the hint for a command that users of similar programs expect, or "". A hint names the
@@ -159,7 +161,7 @@ func expectedCommand(name string) string {
 	case "stop", "leave", "down":
 		return "stop the services of this node until cssc start: cssc shutdown --noboot"
 	case "setup", "create", "bootstrap":
-		return "found a cluster on this machine: " + initUsage
+		return "found a cluster on this machine: " + setup.InitUsage
 	case "restart":
 		return "stop the services of this node in order and reboot: cssc shutdown --reboot"
 	case "poweroff", "halt":
@@ -190,10 +192,10 @@ func arguments(least int, names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) < least:
-			return newFailure(exitUsage, fmt.Errorf("%s: %s is missing", cmd.CommandPath(), names[len(args)]),
+			return cli.Fail(cli.Usage, fmt.Errorf("%s: %s is missing", cmd.CommandPath(), names[len(args)]),
 				"usage: "+cmd.UseLine())
 		case len(args) > len(names):
-			return newFailure(exitUsage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[len(names)]),
+			return cli.Fail(cli.Usage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[len(names)]),
 				"usage: "+cmd.UseLine())
 		default:
 			return nil
@@ -210,7 +212,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		}
 	}
 
-	return newFailure(exitUsage, fmt.Errorf("%s: %w", cmd.CommandPath(), err), hints...)
+	return cli.Fail(cli.Usage, fmt.Errorf("%s: %w", cmd.CommandPath(), err), hints...)
 }
 
 func nearestFlag(cmd *cobra.Command, name string) string {
@@ -240,14 +242,4 @@ func oneOf(words []string) string {
 	}
 
 	return strings.Join(words[:len(words)-1], ", ") + " or " + words[len(words)-1]
-}
-
-// mapSlice converts every element of a list.
-func mapSlice[From, To any](list []From, convert func(From) To) []To {
-	converted := make([]To, len(list))
-	for i, element := range list {
-		converted[i] = convert(element)
-	}
-
-	return converted
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -94,7 +95,7 @@ func readApplied(in io.Reader, path string) ([]byte, error) {
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
-			return nil, newFailure(exitUsage, fmt.Errorf("apply: %w", err))
+			return nil, cli.Fail(cli.Usage, fmt.Errorf("apply: %w", err))
 		}
 		defer func() { _ = file.Close() }()
 		in = file
@@ -102,15 +103,15 @@ func readApplied(in io.Reader, path string) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(in, dbusapi.MaxFile+1))
 	switch {
 	case err != nil:
-		return nil, newFailure(exitUsage, fmt.Errorf("apply: %w", err))
+		return nil, cli.Fail(cli.Usage, fmt.Errorf("apply: %w", err))
 	case len(data) > dbusapi.MaxFile:
-		return nil, newFailure(exitRefused, fmt.Errorf("apply %s: the file is larger than %d bytes", path, dbusapi.MaxFile))
+		return nil, cli.Fail(cli.Refused, fmt.Errorf("apply %s: the file is larger than %d bytes", path, dbusapi.MaxFile))
 	case len(strings.TrimSpace(string(data))) == 0:
-		return nil, newFailure(exitRefused, fmt.Errorf("apply %s: the file is empty", path))
+		return nil, cli.Fail(cli.Refused, fmt.Errorf("apply %s: the file is empty", path))
 	}
 	text, err := config.Normalize(data)
 	if err != nil {
-		return nil, newFailure(exitRefused, fmt.Errorf("apply %s: %w", path, err))
+		return nil, cli.Fail(cli.Refused, fmt.Errorf("apply %s: %w", path, err))
 	}
 
 	return []byte(text), nil
@@ -192,7 +193,7 @@ func (a *app) carryOut(ctx context.Context, agent *connection, p *plannedChange,
 func (a *app) commit(ctx context.Context, agent *connection, p *plannedChange) (applied levels.ApplyResult, err error) {
 	change, request, removed := p.configChange, p.request, p.leaving
 	if self := p.follower.before.Node; slices.Contains(removed, self) {
-		return applied, newFailure(exitRefused, fmt.Errorf("apply: the file does not list this node, %s", self),
+		return applied, cli.Fail(cli.Refused, fmt.Errorf("apply: the file does not list this node, %s", self),
 			"run cssc apply on a node that the file lists")
 	}
 	if len(removed) > 0 && request.Base != nil { // a plan that has become stale at the prompt must not stop a node
@@ -211,10 +212,10 @@ func (a *app) commit(ctx context.Context, agent *connection, p *plannedChange) (
 	switch {
 	case err == nil:
 		return applied, nil
-	case isAny(err, dbusapi.ErrTimeout, dbusapi.ErrNoBus, context.DeadlineExceeded):
-		code, _ := classify(err)
+	case cli.IsAny(err, dbusapi.ErrTimeout, dbusapi.ErrNoBus, context.DeadlineExceeded):
+		code, _ := cli.Classify(err)
 
-		return applied, newFailure(code, fmt.Errorf("%s %s: the outcome is unknown: %w", change.action, change.source, err),
+		return applied, cli.Fail(code, fmt.Errorf("%s %s: the outcome is unknown: %w", change.action, change.source, err),
 			"see whether the cluster has taken it: cssc config history")
 	case len(removed) > 0:
 		return applied, change.refusal(err, "this command has shut down "+joinNodes(removed)+"; to undo that, run there: cssc start")
@@ -236,14 +237,14 @@ func withWarnings(plan, dryRun []string) []string {
 
 // refusal replaces the path of the installed file in the agent's error with the name of the applied text.
 func (c configChange) refusal(err error, moreHints ...string) error {
-	code, hints := classify(err)
+	code, hints := cli.Classify(err)
 	text := strings.ReplaceAll(err.Error(), names.ConfigFile+":", c.source+":")
 	if c.isEdit {
 		text = regexp.MustCompile(`^apply: |`+regexp.QuoteMeta(names.ConfigFile)+`:\d+:\d+: \S+: `).ReplaceAllString(err.Error(), "")
 		text = c.action + " " + c.source + ": " + text
 	}
 
-	return newFailure(code, &rewordedError{text, err}, append(hints, moreHints...)...)
+	return cli.Fail(code, &rewordedError{text, err}, append(hints, moreHints...)...)
 }
 
 // rewordedError is an error with another text.
@@ -274,7 +275,7 @@ func (a *app) stopRemoved(ctx context.Context, agent *connection, removed []leve
 		}
 		leaving, cancel := context.WithTimeout(ctx, applyTimeout)
 		defer cancel()
-		if err := pollStatus(leaving, agent.Status, func(now *levels.Status) bool {
+		if err := cli.PollStatus(leaving, agent.Status, func(now *levels.Status) bool {
 			return !slices.ContainsFunc(now.Nodes, func(n levels.NodeView) bool { return n.Node == node && n.Alive })
 		}); err != nil {
 			return fmt.Errorf("apply: wait until %s has left: %w", node, err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -38,12 +39,12 @@ func (a *app) attachCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			targets := append(mapSlice(positions, levels.SequenceTarget), roleTargets...)
+			targets := append(cli.Map(positions, levels.SequenceTarget), roleTargets...)
 			if ready {
 				targets = append(targets, levels.ReadyTarget())
 			}
 			if len(targets) == 0 {
-				return newFailure(exitUsage, fmt.Errorf("attach %s: a level is missing", args[0]),
+				return cli.Fail(cli.Usage, fmt.Errorf("attach %s: a level is missing", args[0]),
 					"example: cssc attach "+shell.Quote(args[0])+" --init 3")
 			}
 
@@ -70,7 +71,7 @@ func attachRoles() []string {
 func roleTargets(word string, at []string) ([]levels.Target, error) {
 	if word == "" {
 		if len(at) > 0 {
-			return nil, newFailure(exitUsage, fmt.Errorf("--level %s: --role is missing", strings.Join(at, ",")),
+			return nil, cli.Fail(cli.Usage, fmt.Errorf("--level %s: --role is missing", strings.Join(at, ",")),
 				"for a role's level: --role master --level 3", "for a sequence's level: --init 3")
 		}
 
@@ -78,21 +79,21 @@ func roleTargets(word string, at []string) ([]levels.Target, error) {
 	}
 	role, err := levels.ParseRole(word)
 	if err != nil || role == levels.RoleNone {
-		return nil, newFailure(exitUsage, fmt.Errorf("--role %s: no such role", word),
+		return nil, cli.Fail(cli.Usage, fmt.Errorf("--role %s: no such role", word),
 			"the roles are: "+strings.Join(attachRoles(), ", "))
 	}
 	if len(at) == 0 {
 		return []levels.Target{levels.PlainTarget(role.String())}, nil
 	}
 	if !role.Leads() {
-		return nil, newFailure(exitUsage, fmt.Errorf("--role %s --level %s: %s has no levels", role, strings.Join(at, ","), role),
+		return nil, cli.Fail(cli.Usage, fmt.Errorf("--role %s --level %s: %s has no levels", role, strings.Join(at, ","), role),
 			"omit --level")
 	}
 	targets := make([]levels.Target, 0, len(at))
 	for _, text := range at {
 		level, err := levels.ParseLevel(strings.TrimSpace(text))
 		if err != nil {
-			return nil, usageError("--level %s: no such level; levels are 0, 1, … up to %d, then last", text, levels.MaxLevel)
+			return nil, cli.Usagef("--level %s: no such level; levels are 0, 1, … up to %d, then last", text, levels.MaxLevel)
 		}
 		targets = append(targets, levels.RoleTarget(role, level))
 	}
@@ -106,12 +107,12 @@ func (a *app) attachUnit(ctx context.Context, unit string, targets []levels.Targ
 	before, _ := a.inspect(ctx, unit) // attach reports the same error
 	warnings, err := a.attach(ctx, unit, targets)
 	if err != nil {
-		return prefixed("attach "+unit, err)
+		return cli.Prefixed("attach "+unit, err)
 	}
 	if a.asJSON {
 		return a.printJSON(attachDocument{Unit: unit, Targets: targets, Warnings: warnings})
 	}
-	a.printf("%s is attached to %s\n", printable(unit), strings.Join(mapSlice(targets, levels.Target.String), ", "))
+	a.printf("%s is attached to %s\n", printable(unit), strings.Join(cli.Map(targets, levels.Target.String), ", "))
 	for _, warning := range warnings {
 		a.printWarning(warning)
 	}
@@ -163,7 +164,7 @@ func (a *app) detachCommand() *cobra.Command {
 			ctx, cancel := a.limited(cmd.Context(), reloadTimeout)
 			defer cancel()
 			if err := a.detach(ctx, args[0]); err != nil {
-				return prefixed("detach "+args[0], err)
+				return cli.Prefixed("detach "+args[0], err)
 			}
 			text := "%s is detached from all levels; it was not stopped\n"
 			if after, _ := a.inspect(ctx, args[0]); len(after.Listed) > 0 {

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/edit"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/membership"
@@ -33,12 +35,12 @@ func (p *plannedChange) planWithOldAgent(ctx context.Context, agent *connection)
 	if err != nil {
 		return err
 	}
-	removal := removalOf(before, string(p.text), readDropIns(names.ConfigDir))
+	removal := removalOf(before, string(p.text), edit.ReadDropIns(names.ConfigDir))
 	removal.Force = p.request.Force
 	if err := removal.Check(before); err != nil {
 		return fmt.Errorf("apply: %w", err)
 	}
-	p.plan, p.leaving = levels.ConfigPlan{Steps: mapSlice(planned.Plan, oldStep), Base: planned.Base}, removal.Leaving
+	p.plan, p.leaving = levels.ConfigPlan{Steps: cli.Map(planned.Plan, oldStep), Base: planned.Base}, removal.Leaving
 
 	return nil
 }
@@ -56,14 +58,14 @@ func oldStep(line string) levels.ConfigStep {
 }
 
 // removalOf finds for version 0.3 the running nodes that neither the text nor conf.d lists. Without any entry, the node runs alone.
-func removalOf(status *levels.Status, text string, dropIns []dropIn) (removal membership.Removal) {
+func removalOf(status *levels.Status, text string, dropIns []edit.DropIn) (removal membership.Removal) {
 	retained := config.NodeNames(text)
 	if document, err := tomltext.Parse(text); err == nil {
-		removal.Voters = listedVoters(document)
+		removal.Voters = edit.Voters(document)
 	}
 	for _, file := range dropIns {
-		retained = append(retained, config.NodeNames(file.text.String())...)
-		removal.Voters = append(removal.Voters, listedVoters(file.text)...)
+		retained = append(retained, config.NodeNames(file.Text.String())...)
+		removal.Voters = append(removal.Voters, edit.Voters(file.Text)...)
 	}
 	for _, node := range status.Nodes {
 		if node.Alive && len(retained) > 0 && !slices.Contains(retained, node.Node) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -48,7 +49,7 @@ func completeFixed(words ...string) cobra.CompletionFunc {
 // completeListed offers the words that list returns at the time of the completion.
 func completeListed(list func() []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return completeFrom(mapSlice(list(), func(word string) completion { return completion{text: word} }), begun)
+		return completeFrom(cli.Map(list(), func(word string) completion { return completion{text: word} }), begun)
 	}
 }
 

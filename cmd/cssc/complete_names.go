@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -36,7 +37,7 @@ func (a *app) completeNodeOrRun(cmd *cobra.Command, given []string, begun string
 func (a *app) runsOf(ctx context.Context, node string) []completion {
 	records := askBriefly(ctx, func(ctx context.Context) ([]record, error) { return a.history(ctx, node, recentRuns) })
 
-	return mapSlice(records, func(r record) completion {
+	return cli.Map(records, func(r record) completion {
 		return completion{decimal(r.Run), fmt.Sprintf("%s %s %s", r.Sequence, r.Outcome, clockText(r.StartedAt))}
 	})
 }
@@ -77,13 +78,13 @@ func componentOffers(status *levels.Status) []completion {
 }
 
 func memberOffers(status *levels.Status) []completion {
-	return mapSlice(status.Members, func(member levels.MemberView) completion {
+	return cli.Map(status.Members, func(member levels.MemberView) completion {
 		return completion{member.Unit, member.Target.String() + " " + member.Outcome.String()}
 	})
 }
 
 func operationOffers(status *levels.Status) []completion {
-	return mapSlice(status.Operations, func(operation levels.OperationView) completion {
+	return cli.Map(status.Operations, func(operation levels.OperationView) completion {
 		return completion{decimal(operation.ID), fmt.Sprintf("%s of %s, %s", operation.Kind, operation.Node, operation.Result)}
 	})
 }
@@ -92,7 +93,7 @@ func operationOffers(status *levels.Status) []completion {
 func (a *app) completeComponent(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 	configured := a.levels().Components
 	names := slices.Sorted(maps.Keys(configured))
-	list := mapSlice(names, func(name string) completion {
+	list := cli.Map(names, func(name string) completion {
 		return completion{name, fmt.Sprintf("configured, required at %d levels", len(configured[name].Required))}
 	})
 	if status := askBriefly(cmd.Context(), a.status); status != nil {

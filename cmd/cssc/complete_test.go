@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -72,7 +73,7 @@ func TestLevelsAreCompletedAsConfigured(t *testing.T) {
 		var out, complaints bytes.Buffer
 		sys := fakeSystem(&out, &complaints)
 		sys.levels = func() levels.Config { return config }
-		if code := run(append([]string{"__completeNoDesc"}, strings.Split(line, " ")...), sys); code != exitOK {
+		if code := run(append([]string{"__completeNoDesc"}, strings.Split(line, " ")...), sys); code != cli.OK {
 			t.Fatalf("%s: exit status %d: %s", line, code, complaints.String())
 		}
 		if got := strings.Join(strings.Fields(out.String()), " "); got != strings.ReplaceAll(want, "--init=", "") {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -54,7 +55,7 @@ func (a *app) configHistoryCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			history, err := a.configHistory(cmd.Context())
 			if err != nil {
-				return prefixed("config history", err)
+				return cli.Prefixed("config history", err)
 			}
 			if !history.Confirmed {
 				a.printWarning(unconfirmedWarning)
@@ -109,18 +110,18 @@ func (a *app) withConfigEntry(cmd *cobra.Command, args []string, defaultIndex in
 	if len(args) > 0 {
 		var err error
 		if generation, err = strconv.ParseUint(args[0], 10, 64); err != nil || generation == 0 {
-			return newFailure(exitUsage, fmt.Errorf("%s: %q is not the number of a generation", name, args[0]), "list them: cssc config history")
+			return cli.Fail(cli.Usage, fmt.Errorf("%s: %q is not the number of a generation", name, args[0]), "list them: cssc config history")
 		}
 	}
 
 	return a.withAgent(cmd.Context(), limit, func(ctx context.Context, agent *connection) error {
 		history, err := agent.ConfigHistory(ctx)
 		if err != nil {
-			return prefixed(name, err)
+			return cli.Prefixed(name, err)
 		}
 		entry, err := findGeneration(history, generation, defaultIndex)
 		if err != nil {
-			return prefixed(name, err)
+			return cli.Prefixed(name, err)
 		}
 
 		return work(ctx, agent, history, entry)
@@ -147,10 +148,10 @@ func findGeneration(history levels.ConfigHistory, generation uint64, defaultInde
 		cause = fmt.Sprintf("the cluster keeps no generation %d; it has %d to %d", generation, oldest, entries[0].Generation)
 	}
 	if !history.Confirmed {
-		return levels.ConfigEntry{}, newFailure(exitRefused, errors.New(cause), hint, unconfirmedWarning)
+		return levels.ConfigEntry{}, cli.Fail(cli.Refused, errors.New(cause), hint, unconfirmedWarning)
 	}
 
-	return levels.ConfigEntry{}, newFailure(exitRefused, errors.New(cause), hint)
+	return levels.ConfigEntry{}, cli.Fail(cli.Refused, errors.New(cause), hint)
 }
 
 func (a *app) showConfig(ctx context.Context, agent *connection, history levels.ConfigHistory, entry levels.ConfigEntry) error {
@@ -170,7 +171,7 @@ func (a *app) showConfig(ctx context.Context, agent *connection, history levels.
 	case a.asJSON:
 		return a.printJSON(document)
 	case a.terminalOut:
-		return a.write(strings.Join(mapSlice(strings.Split(entry.Text, "\n"), printable), "\n"))
+		return a.write(strings.Join(cli.Map(strings.Split(entry.Text, "\n"), printable), "\n"))
 	default:
 		return a.write(entry.Text)
 	}
@@ -219,7 +220,7 @@ func (a *app) printConfigHistory(history levels.ConfigHistory) error {
 }
 
 func (a *app) completeGeneration(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-	return completeFrom(mapSlice(askBriefly(cmd.Context(), a.configHistory).Entries, func(entry levels.ConfigEntry) completion {
+	return completeFrom(cli.Map(askBriefly(cmd.Context(), a.configHistory).Entries, func(entry levels.ConfigEntry) completion {
 		return completion{decimal(entry.Generation), cmp.Or(entry.Reason, strings.Join(entry.Changes, "; "), entry.By)}
 	}), begun)
 }

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
@@ -91,7 +92,7 @@ func (c *connection) NodeHistory(ctx context.Context, node string, limit int) ([
 	const maxTries = 10
 	for try := 1; ; try++ {
 		texts, err := c.Client.NodeHistory(ctx, levels.NodeID(node), limit)
-		if try == maxTries || !errors.Is(err, levels.ErrBusy) || !sleep(ctx, callTimeout/50) {
+		if try == maxTries || !errors.Is(err, levels.ErrBusy) || !cli.Sleep(ctx, callTimeout/50) {
 			return decodeRecords(texts, err)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -33,21 +34,21 @@ func (a *app) acceptDataLoss(
 		return err
 	}
 	if err := agent.Failover(ctx, request); err != nil {
-		return prefixed(what, err)
+		return cli.Prefixed(what, err)
 	}
 	waiting, cancel := a.limited(ctx, callTimeout)
 	defer cancel()
 	var master levels.NodeID
-	err := pollStatus(waiting, agent.Status, func(now *levels.Status) bool {
+	err := cli.PollStatus(waiting, agent.Status, func(now *levels.Status) bool {
 		master = now.Master
 
 		return master != ""
 	})
 	switch {
 	case err != nil:
-		return newFailure(exitFailed, fmt.Errorf("%s: %s has not become master: %w", what, status.Node, err), "to find the cause: cssc explain")
+		return cli.Fail(cli.Failed, fmt.Errorf("%s: %s has not become master: %w", what, status.Node, err), "to find the cause: cssc explain")
 	case master != status.Node:
-		return newFailure(exitFailed, fmt.Errorf("%s: %s has become master instead", what, master), "details: cssc status")
+		return cli.Fail(cli.Failed, fmt.Errorf("%s: %s has become master instead", what, master), "details: cssc status")
 	}
 
 	return a.printResult(actionDocument{Action: "failover"}, "%s is master; details: cssc status\n", printable(string(master)))

@@ -17,9 +17,10 @@
 //	attach detach verify                                      local files and systemd
 //	doctor report                                             all of these sources, as far as available
 //
-// Three packages belong to this command alone: doctor (checks of facts), screen (the terminal of
-// watch) and bundle (the archive of report). Package internal/diagnose finds what needs attention and
-// the reasons of explain; the agent uses it too.
+// The packages below belong to this command alone: setup (init, join and token), edit (the text changes
+// of service, address and node), doctor (checks of facts), screen (the terminal of watch) and bundle (the
+// archive of report); cli and nodeaddr have what they share. Package internal/diagnose finds what needs
+// attention and the reasons of explain; the agent uses it too. compat.go deals with agents of earlier releases.
 //
 // Output has three forms: tables, colours and live progress on a terminal; plain lines elsewhere; and
 // JSON with --json. The plain and the JSON form are stable; see cssc(1) and cssc-json(5).
@@ -28,7 +29,7 @@
 //
 // A command that changes something and cannot determine the result says so and fails. Every wait is
 // limited by --timeout or by the default of the command. The exit status shows the kind of failure,
-// see exit.go. Control characters in texts from the agent never reach the terminal.
+// see package cli. Control characters in texts from the agent never reach the terminal.
 //
 // # What is not guaranteed
 //

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
 )
 
@@ -35,7 +36,7 @@ func (a *app) doctorCommand() *cobra.Command {
 				return err
 			}
 			if doctor.Count(results, doctor.Fail) > 0 || (strict && doctor.Count(results, doctor.Warn) > 0) {
-				return statusError(exitAttention)
+				return statusError(cli.Attention)
 			}
 
 			return nil

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
@@ -42,8 +43,8 @@ func (a *app) facts(ctx context.Context) doctor.Facts {
 	err := a.withAgent(ctx, 0, func(ctx context.Context, agent *connection) error { return a.agentFacts(ctx, agent, &facts) })
 	if err != nil {
 		facts.Agent.Why, facts.Keys.Why, facts.Members.Why = err.Error(), doctor.NoAgent, doctor.NoAgent
-		if _, facts.Reach = classify(err); errors.Is(err, dbusapi.ErrNoAgent) {
-			facts.Reach = []string{startAgentHint} // doctor adds the other hints itself
+		if _, facts.Reach = cli.Classify(err); errors.Is(err, dbusapi.ErrNoAgent) {
+			facts.Reach = []string{cli.StartAgentHint} // doctor adds the other hints itself
 		}
 	} else {
 		facts.DryRunDenied = doctor.FactOf(a.checkOperations(ctx))
@@ -163,7 +164,7 @@ func (a *app) readOtherNodes(ctx context.Context, agent *connection, status *lev
 		}
 	}
 	if len(first) > 0 {
-		sleep(ctx, clockSampleTime-a.boot().Sub(begun))
+		cli.Sleep(ctx, clockSampleTime-a.boot().Sub(begun))
 	}
 	var others []doctor.Other
 	for _, node := range status.Nodes {

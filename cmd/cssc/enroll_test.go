@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/token"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -24,15 +25,15 @@ func TestJoinReadsTheTokenFromEverySource(t *testing.T) {
 	m.write("line", "\xef\xbb\xbfcssc join 127.0.0.2 --token "+m.token())
 	m.sys.in = strings.NewReader(" " + m.token() + "\r\n")
 	for _, flag := range []string{"--token " + m.token(), "--token -", "--token-file " + m.path("windows"), "--token-file " + m.path("line")} {
-		m.expectNoChange(exitOK, joinN1+"--dry-run "+flag, plan)
+		m.expectNoChange(cli.OK, joinN1+"--dry-run "+flag, plan)
 	}
 	m.sys.terminalIn, m.sys.readSecret = true, func(context.Context) (string, error) { return m.token(), nil }
-	m.expectNoChange(exitOK, joinN1+"--dry-run --token -", plan)
+	m.expectNoChange(cli.OK, joinN1+"--dry-run --token -", plan)
 	if got := slices.Compact(m.asked); !slices.Equal(got, []string{"127.0.0.2:7950"}) {
 		t.Errorf("asked %v, want the port of the token", got)
 	}
 	m.asked = nil
-	m.expectNoChange(exitOK, "join [::1]:7951 --dry-run --json --token "+m.token(), `"changed": true`)
+	m.expectNoChange(cli.OK, "join [::1]:7951 --dry-run --json --token "+m.token(), `"changed": true`)
 	if m.asked[0] != "[::1]:7951" {
 		t.Errorf("asked %v, want the port of the address", m.asked)
 	}
@@ -54,26 +55,26 @@ func TestJoinRefusesBadInput(t *testing.T) {
 		"--token-file " + m.path("large"):  `larger than`,
 		good + " --keyring " + m.path("k"): `only one of`,
 	} {
-		m.expectNoChange(exitUsage, joinN1+flags, pattern)
+		m.expectNoChange(cli.Usage, joinN1+flags, pattern)
 	}
 	other := token.Token{Keys: keyring.Ring{keyring.NewKey()}, Port: 1}.Text()
-	m.expectNoChange(exitRefused, joinN1+"--token "+other, `does not accept the key.*cssc token`)
+	m.expectNoChange(cli.Refused, joinN1+"--token "+other, `does not accept the key.*cssc token`)
 	for pattern, changed := range map[string]string{
 		`is called n2, and the cluster lists only: n1 n3.*cssc node add n2=ADDRESS`: strings.Replace(file, `"n2"`, `"n3"`, 1),
 		`another program uses the port`:                                             strings.Replace(file, m.address, listenOnLoopback(t).Addr().String(), 1),
 		`cannot run the configuration of the cluster.*x`:                            file + "[limits]\nx = 1\n",
 	} {
 		m.file = changed
-		m.expectNoChange(exitRefused, joinN1+good, pattern)
+		m.expectNoChange(cli.Refused, joinN1+good, pattern)
 	}
 	m.file = file
 	m.write("run/snapshot.json", "")
-	m.expectNoChange(exitRefused, joinN1+good, `master of a cluster of one.*add --yes`)
+	m.expectNoChange(cli.Refused, joinN1+good, `master of a cluster of one.*add --yes`)
 	m.makeMember(8)
-	m.expectNoChange(exitRefused, joinN1+good+" --yes", `n2 is a member of the cluster web.*--force`)
-	m.expectNoChange(exitOK, joinN1+good+" --force --dry-run", `leave the cluster web`)
-	m.sys.machine.isRoot = false
-	m.expectNoChange(exitRefused, joinN1+good, `only root`)
+	m.expectNoChange(cli.Refused, joinN1+good+" --yes", `n2 is a member of the cluster web.*--force`)
+	m.expectNoChange(cli.OK, joinN1+good+" --force --dry-run", `leave the cluster web`)
+	m.sys.machine.IsRoot = false
+	m.expectNoChange(cli.Refused, joinN1+good, `only root`)
 }
 
 // TestJoinIsUndoneIfTheAgentFails also checks what the agent finds at its start: the files of the cluster, and a vote for it alone.
@@ -91,11 +92,11 @@ func TestJoinIsUndoneIfTheAgentFails(t *testing.T) {
 		if keys, err := keyring.Load(m.path("etc/keyring")); err != nil || keys.Text() != m.keys.Text() || files["etc/cssc.toml.before-join"] != own {
 			t.Errorf("keys %v, %v, former file %q; want %v and %q", keys, err, files["etc/cssc.toml.before-join"], m.keys, own)
 		}
-		if vote, err := m.sys.machine.store().LoadVote(); err != nil || vote.Cluster != 7 || len(vote.Record.Voters) > 0 {
+		if vote, err := m.store().LoadVote(); err != nil || vote.Cluster != 7 || len(vote.Record.Voters) > 0 {
 			t.Errorf("the vote is %+v, %v; want one for cluster 7 without voters", vote, err)
 		}
 	}
-	m.expect(exitFailed, joinN1+"--token "+m.token(), `the agent has failed.*the join is undone`)
+	m.expect(cli.Failed, joinN1+"--token "+m.token(), `the agent has failed.*the join is undone`)
 	if want := []string{"stop", "enable", "start", "stop", "disable"}; !slices.Equal(m.calls, want) || !maps.Equal(m.files(), before) {
 		t.Errorf("calls %v and files %v, want %v and the former files", m.calls, slices.Sorted(maps.Keys(m.files())), want)
 	}
@@ -107,7 +108,7 @@ func TestMemberKeepsItsVoteInAJoin(t *testing.T) {
 	m.makeMember(7)
 	m.write("etc/keyring", keyring.Ring{keyring.NewKey()}.Text())
 	vote := m.files()["var/vote.json"]
-	m.expect(exitFailed, joinN1+"--token "+m.token(), `the agent has failed`)
+	m.expect(cli.Failed, joinN1+"--token "+m.token(), `the agent has failed`)
 	if files := m.files(); files["var/vote.json"] != vote || files["etc/keyring"] != m.keys.Text() || slices.Contains(m.calls, "stop") {
 		t.Errorf("calls %v and files %v; want the same vote, the new keys and no stop", m.calls, files)
 	}
@@ -132,7 +133,7 @@ func TestJoinKeepsTheFilePrivate(t *testing.T) {
 				got = info.Mode().Perm()
 			}
 		}
-		if m.expect(exitFailed, joinN1+"--token "+m.token(), `the agent has failed`); got != c.want {
+		if m.expect(cli.Failed, joinN1+"--token "+m.token(), `the agent has failed`); got != c.want {
 			t.Errorf("the member has %v and this machine %v: got %v, want %v", c.member, c.own, got, c.want)
 		}
 	}
@@ -146,7 +147,7 @@ func TestJoinIgnoresALockOnTheDirectory(t *testing.T) {
 		path    string
 		code    int
 		pattern string
-	}{{m.path("etc"), exitOK, `write the key`}, {m.sys.machine.lockFile, exitRefused, `another cssc init or cssc join`}} {
+	}{{m.path("etc"), cli.OK, `write the key`}, {m.sys.machine.LockFile, cli.Refused, `another cssc init or cssc join`}} {
 		file, err := os.Open(c.path)
 		if err != nil {
 			t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 )
 
@@ -26,7 +27,7 @@ func (a *app) eventsCommand() *cobra.Command {
 		Args:    arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if limit < 0 {
-				return usageError("cssc events: --limit %d: must not be negative", limit)
+				return cli.Usagef("cssc events: --limit %d: must not be negative", limit)
 			}
 			if follow {
 				return a.withAgent(cmd.Context(), 0, func(ctx context.Context, agent *connection) error {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -95,7 +96,7 @@ func (a *app) explainUnit(status *levels.Status, name string, notNode error) err
 
 		return nil
 	case unit == name:
-		return newFailure(exitRefused, fmt.Errorf("unit %q: belongs to no level of this node", name),
+		return cli.Fail(cli.Refused, fmt.Errorf("unit %q: belongs to no level of this node", name),
 			"list the units: cssc members", "add it: cssc attach "+shell.Quote(name)+" --init 3")
 	default:
 		return notNode

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -60,7 +61,7 @@ func (a *app) failoverCommand() *cobra.Command {
 		ValidArgsFunction: completeMissingFlag("fenced"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if fenced == "" && !acceptsLoss {
-				return newFailure(exitUsage, errors.New("cssc failover: --fenced NODE is missing"), "usage: "+cmd.UseLine())
+				return cli.Fail(cli.Usage, errors.New("cssc failover: --fenced NODE is missing"), "usage: "+cmd.UseLine())
 			}
 
 			return a.withAgent(cmd.Context(), operationTimeout, func(ctx context.Context, agent *connection) error {
@@ -109,7 +110,7 @@ func (a *app) failover(ctx context.Context, agent *connection, request levels.Fa
 		return err
 	}
 	if err := agent.Failover(ctx, request); err != nil {
-		return prefixed("failover from "+string(request.Fenced), err)
+		return cli.Prefixed("failover from "+string(request.Fenced), err)
 	}
 	verb, pronoun := "counts", "it is"
 	if len(fenced) > 1 {

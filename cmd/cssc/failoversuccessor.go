@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -26,7 +27,7 @@ func (a *app) endWaitForSuccessor(
 		return err
 	}
 	if err := agent.Failover(ctx, request); err != nil {
-		return prefixed("failover from "+name, err)
+		return cli.Prefixed("failover from "+name, err)
 	}
 
 	return a.printResult(actionDocument{Action: "failover", Node: string(request.Fenced)}, "%s no longer waits for %s\n", master, name)

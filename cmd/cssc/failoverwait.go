@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -42,7 +43,7 @@ func (a *app) endWaitForStop(
 		return err
 	}
 	if err := agent.Failover(ctx, request); err != nil {
-		return prefixed("failover from "+string(request.Fenced), err)
+		return cli.Prefixed("failover from "+string(request.Fenced), err)
 	}
 
 	return a.printResult(actionDocument{Action: "failover", Node: string(request.Fenced)},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -81,7 +82,7 @@ func (f *fakeAgent) PlanConfiguration(ctx context.Context, asked levels.ApplyReq
 	}
 	result, err := f.ApplyConfiguration(ctx, asked)
 
-	return levels.ConfigPlan{Base: result.Base, Steps: mapSlice(result.Plan, func(line string) levels.ConfigStep {
+	return levels.ConfigPlan{Base: result.Base, Steps: cli.Map(result.Plan, func(line string) levels.ConfigStep {
 		head, text, _ := strings.Cut(line, ": ")
 		if kind, node, isTyped := strings.Cut(head, "@"); isTyped {
 			return levels.ConfigStep{Kind: levels.ConfigStepKind(kind), Nodes: []levels.NodeID{levels.NodeID(node)}, Text: text}
@@ -108,7 +109,7 @@ func (f *fakeAgent) Rollout(_ context.Context, generation uint64) ([]levels.Node
 		return nil, dbusapi.ErrUnknownCall
 	}
 
-	return mapSlice(f.status.Nodes, func(node levels.NodeView) levels.NodeRollout {
+	return cli.Map(f.status.Nodes, func(node levels.NodeView) levels.NodeRollout {
 		if set, ok := f.config.nodes[node.Node]; ok {
 			return set
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -72,7 +73,7 @@ func (a *app) fenceTestCommand() *cobra.Command {
 		ValidArgsFunction: completeFirst(a.nodesThat(hasFenceDevice)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if request.Node = levels.NodeID(args[0]); cmd.Flags().Changed("method") && request.Method < 1 {
-				return usageError("cssc fence test: --method %d: must be at least 1", request.Method)
+				return cli.Usagef("cssc fence test: --method %d: must be at least 1", request.Method)
 			}
 
 			return a.switchNode(cmd.Context(), request, yes)
@@ -98,12 +99,12 @@ func (a *app) listFenceDevices(ctx context.Context, checksFirst bool) error {
 	return a.withAgent(ctx, limit, func(ctx context.Context, agent *connection) error {
 		if checksFirst {
 			if _, err := agent.Fence(ctx, levels.FenceRequest{Action: levels.FenceActionStatus}); err != nil {
-				return prefixed("check the fence devices", err)
+				return cli.Prefixed("check the fence devices", err)
 			}
 		}
 		devices, missing, err := readFenceDevices(ctx, agent)
 		for err == nil && checksFirst && slices.ContainsFunc(devices, func(d fenceDeviceDocument) bool { return d.IsChecking }) {
-			sleep(ctx, fencePollInterval)
+			cli.Sleep(ctx, fencePollInterval)
 			devices, missing, err = readFenceDevices(ctx, agent)
 		}
 		if err != nil {
@@ -115,9 +116,9 @@ func (a *app) listFenceDevices(ctx context.Context, checksFirst bool) error {
 		}
 		switch isBroken := slices.ContainsFunc(devices, func(d fenceDeviceDocument) bool { return !d.IsUsable() }); {
 		case checksFirst && len(devices) == 0:
-			return newFailure(exitFailed, errors.New("no fence device was checked"), "add [[fence]] entries, see cssc.toml(5)")
+			return cli.Fail(cli.Failed, errors.New("no fence device was checked"), "add [[fence]] entries, see cssc.toml(5)")
 		case checksFirst && (isBroken || len(missing) > 0):
-			return statusError(exitFailed)
+			return statusError(cli.Failed)
 		default:
 			return nil
 		}
@@ -172,7 +173,7 @@ func (a *app) printFenceDevices(devices []fenceDeviceDocument) error {
 	}
 	if a.terminalOut {
 		withoutError := func(row []string) []string { return row[:len(row)-1] }
-		g.header, g.rows = withoutError(g.header), mapSlice(g.rows, withoutError)
+		g.header, g.rows = withoutError(g.header), cli.Map(g.rows, withoutError)
 	}
 	err := a.printList(devices, g, "no fence devices; see [[fence]] in cssc.toml(5)")
 	if a.terminalOut && !a.asJSON && len(details) > 0 {
@@ -191,7 +192,7 @@ func (a *app) switchNode(ctx context.Context, request levels.FenceRequest, yes b
 			trial := request
 			trial.DryRun = true
 			if _, err := agent.Fence(ctx, trial); err != nil {
-				return prefixed(what, err)
+				return cli.Prefixed(what, err)
 			}
 			if err := a.confirmPlan(ctx, yes, what, fenceTestPlan(request.Node)); err != nil {
 				return err
@@ -199,13 +200,13 @@ func (a *app) switchNode(ctx context.Context, request levels.FenceRequest, yes b
 		}
 		id, err := agent.Fence(ctx, request)
 		if err != nil {
-			return prefixed(what, err)
+			return cli.Prefixed(what, err)
 		}
 		attempt, err := a.followAttempt(ctx, agent, id)
 		if err != nil {
 			a.printWarning(what + " continues in the agent; for its result: cssc fence history")
 
-			return prefixed(what, err)
+			return cli.Prefixed(what, err)
 		}
 
 		return a.printAttemptResult(what, attempt)
@@ -222,7 +223,7 @@ func fenceTestPlan(node levels.NodeID) []string {
 
 // followAttempt prints the steps of an attempt of this node as they end, and returns the attempt after its end.
 func (a *app) followAttempt(ctx context.Context, agent *connection, id uint64) (levels.FenceAttempt, error) {
-	for shown := 0; ; sleep(ctx, fencePollInterval) {
+	for shown := 0; ; cli.Sleep(ctx, fencePollInterval) {
 		attempts, err := agent.FenceHistory(ctx, "", recentRuns)
 		if err != nil {
 			return levels.FenceAttempt{}, err
@@ -255,7 +256,7 @@ func (a *app) printAttemptResult(what string, attempt levels.FenceAttempt) error
 			}
 		}
 
-		return newFailure(exitFailed, fmt.Errorf("%s %s%s", what, attempt.Outcome, optional(": ", attempt.Error)),
+		return cli.Fail(cli.Failed, fmt.Errorf("%s %s%s", what, attempt.Outcome, optional(": ", attempt.Error)),
 			"the state of the devices: cssc fence list", "the output of the fence agents: journalctl -u 'cssc-fence-*'")
 	case attempt.Action == levels.FenceActionTest:
 		return a.printResult(attempt, "the wiring is correct: %s has lost its power and booted; to unlock it: cssc unlock %[1]s\n", node)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -23,7 +24,7 @@ func (a *app) fenceHistoryCommand() *cobra.Command {
 		Args:    arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if limit < 0 {
-				return usageError("cssc fence history: --limit %d: must not be negative", limit)
+				return cli.Usagef("cssc fence history: --limit %d: must not be negative", limit)
 			}
 
 			return a.withAgent(cmd.Context(), historyTimeout, func(ctx context.Context, agent *connection) error {

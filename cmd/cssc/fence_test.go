@@ -4,10 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"strings"
-	"testing"
 
-	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -59,15 +56,4 @@ func (f *fakeAgent) FenceHistory(_ context.Context, node levels.NodeID, _ int) (
 	}
 
 	return documents, nil
-}
-
-func TestNodeRemovalTakesItsFenceDevices(t *testing.T) {
-	const kept = "[[node]]\nname = \"n1\"\n\n[[fence]]\nnode = \"n1\"\n"
-	text, err := tomltext.Parse(kept + "\n[[fence]]\nnode = \"n2\"\n[fence.options]\nip = \"b\"\n\n[[node]]\nname = \"n2\"\n\n[[fence]]\nnode = \"n2\"\n")
-	if err == nil {
-		err = nodeRemoval("n2").change(text, []int{1})
-	}
-	if err != nil || strings.TrimSpace(text.String()) != strings.TrimSpace(kept) {
-		t.Errorf("got %v and\n%s\nwant\n%s", err, text, kept)
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -102,7 +103,7 @@ func (f *follower) run(ctx context.Context) error {
 		return err
 	}
 	if f.id, err = f.agent.RequestOperation(ctx, f.request); err != nil {
-		return prefixed(requestText(f.request), err)
+		return cli.Prefixed(requestText(f.request), err)
 	}
 
 	return f.watch(ctx, events)
@@ -213,7 +214,7 @@ func (f *follower) handleUnreachable(ctx context.Context, cause error) (over boo
 		return true, f.handleConnectionLost(ctx)
 	case f.isShutDown():
 		return true, f.endShutdown()
-	case !isTransient(cause):
+	case !cli.IsTransient(cause):
 		f.statusError, f.agentLostAt = cause, f.app.now()
 	case f.agentLostAt.IsZero():
 		f.agentLostAt = f.app.now()
@@ -320,7 +321,7 @@ func (f *follower) spinnerLine(step string, operation levels.OperationView) stri
 
 func participantNames(participants []levels.Participant) string {
 	const maxNames = 6
-	names := mapSlice(participants, func(participant levels.Participant) string { return printable(participant.Name) })
+	names := cli.Map(participants, func(participant levels.Participant) string { return printable(participant.Name) })
 	if len(names) > maxNames {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
@@ -63,7 +64,7 @@ func (f *follower) ended(operation levels.OperationView) error {
 		hint = "details: cssc status " + f.node + "; on " + f.node + ": cssc history"
 	}
 
-	return newFailure(exitFailed, fmt.Errorf("%s: %s: %s", requestText(f.request), operation.Result, orDash(operation.Error)), hint)
+	return cli.Fail(cli.Failed, fmt.Errorf("%s: %s: %s", requestText(f.request), operation.Result, orDash(operation.Error)), hint)
 }
 
 func (f *follower) doneText(operation levels.OperationView) string {
@@ -106,7 +107,7 @@ func (f *follower) handleUnknownOperation() error {
 		hint = "the local agent was restarted and no longer tracks the operation, which continues: cssc status " + f.node
 	}
 
-	return newFailure(exitFailed, fmt.Errorf("%s: the agent no longer knows operation %d", requestText(f.request), f.id), hint)
+	return cli.Fail(cli.Failed, fmt.Errorf("%s: the agent no longer knows operation %d", requestText(f.request), f.id), hint)
 }
 
 // held stops tracking because the run is held and an operator must decide. The operation continues
@@ -125,7 +126,7 @@ func (f *follower) held(status *levels.Status) error {
 		return err
 	}
 
-	return newFailure(exitAttention,
+	return cli.Fail(cli.Attention,
 		fmt.Errorf("%s: %s is held at level %s%s; the operation continues when that is resolved",
 			requestText(f.request), run.Sequence, run.Level, where), hints...)
 }
@@ -156,7 +157,7 @@ func (f *follower) unknownResult(cause error) error {
 		where = "at " + levelText(f.lastStatus.Run)
 	}
 
-	return newFailure(exitUnreachable,
+	return cli.Fail(cli.Unreachable,
 		fmt.Errorf("%s: connection lost %s, result unknown: %w", requestText(f.request), where, cause),
 		"the operation may still be running: cssc status; journalctl -b -u cssc-agent")
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -77,7 +78,7 @@ func followed(t *testing.T, mode levels.Mode, port *fakePort, now func() time.Ti
 // the end of shut. That is a success if the mode ends the operating system, and otherwise a failure.
 func TestEventsBeforeTheEndOfTheBusStillCount(t *testing.T) {
 	t.Parallel()
-	for mode, want := range map[levels.Mode]int{levels.ModeReboot: exitOK, levels.ModeNoboot: exitUnreachable} {
+	for mode, want := range map[levels.Mode]int{levels.ModeReboot: cli.OK, levels.ModeNoboot: cli.Unreachable} {
 		port := &fakePort{answers: []func() (*levels.Status, error){running, noBus}, events: make(chan event, 2)}
 		port.events <- event{Name: "LevelReached", Fields: map[string]any{"sequence": "shut", "level": "last"}}
 		port.events <- event{Name: "SequenceFinished", Fields: map[string]any{"sequence": "shut", "outcome": "completed"}}
@@ -152,8 +153,8 @@ func TestLostAgentEndsWait(t *testing.T) {
 
 		return now
 	})
-	if code != exitUnreachable || !strings.Contains(complaints, "connection lost before its first step, result unknown") {
-		t.Errorf("exit status %d, want %d: %s", code, exitUnreachable, complaints)
+	if code != cli.Unreachable || !strings.Contains(complaints, "connection lost before its first step, result unknown") {
+		t.Errorf("exit status %d, want %d: %s", code, cli.Unreachable, complaints)
 	}
 	if port.asked < 4 || strings.Count(out, "waiting for it to come back") != 1 {
 		t.Errorf("asked %d times only, or told more than once:\n%s", port.asked, out)
@@ -165,8 +166,8 @@ func TestForgottenOperationIsNoSuccess(t *testing.T) {
 	t.Parallel()
 	port := &fakePort{answers: []func() (*levels.Status, error){forgotten}, events: make(chan event)}
 	code, _, complaints := followed(t, levels.ModeReboot, port, nil)
-	if code != exitFailed || !strings.Contains(complaints, "no longer knows operation 5") {
-		t.Errorf("exit status %d, want %d: %s", code, exitFailed, complaints)
+	if code != cli.Failed || !strings.Contains(complaints, "no longer knows operation 5") {
+		t.Errorf("exit status %d, want %d: %s", code, cli.Failed, complaints)
 	}
 }
 
@@ -187,8 +188,8 @@ func TestFailedOperationIsAFailedCommand(t *testing.T) {
 		if !strings.Contains(out, "demote failed") {
 			t.Errorf("%s: what was on its way is not told: %q", result, out)
 		}
-		if code != exitFailed || !strings.Contains(complaints, result.String()+": naming failed at demote:0") {
-			t.Errorf("%s: exit status %d, want %d: %s", result, code, exitFailed, complaints)
+		if code != cli.Failed || !strings.Contains(complaints, result.String()+": naming failed at demote:0") {
+			t.Errorf("%s: exit status %d, want %d: %s", result, code, cli.Failed, complaints)
 		}
 	}
 }
@@ -204,8 +205,8 @@ func TestOtherStatusErrorsEndWait(t *testing.T) {
 
 		return now
 	})
-	if code != exitUnreachable || !strings.Contains(complaints, "unexpected end") {
-		t.Errorf("exit status %d, want %d: %s", code, exitUnreachable, complaints)
+	if code != cli.Unreachable || !strings.Contains(complaints, "unexpected end") {
+		t.Errorf("exit status %d, want %d: %s", code, cli.Unreachable, complaints)
 	}
 }
 
@@ -219,8 +220,8 @@ func TestLocalEventsDoNotEndRemoteOperation(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{forgotten, exitFailed, "the local agent was restarted and no longer tracks the operation, which continues: cssc status n2"},
-		{noBus, exitUnreachable, "connection lost at: shut level 4, result unknown"},
+		{forgotten, cli.Failed, "the local agent was restarted and no longer tracks the operation, which continues: cssc status n2"},
+		{noBus, cli.Unreachable, "connection lost at: shut level 4, result unknown"},
 	} {
 		port := &fakePort{answers: []func() (*levels.Status, error){runningThere, runningThere, row.after}, events: make(chan event, 2)}
 		port.events <- event{Name: "SequenceFinished", Fields: map[string]any{"sequence": "shut", "outcome": "completed"}}

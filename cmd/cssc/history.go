@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 )
 
@@ -31,14 +32,14 @@ func (a *app) historyCommand() *cobra.Command {
 		ValidArgsFunction: a.completeNodeOrRun,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if limit < 0 {
-				return usageError("cssc history: --limit %d: must not be negative", limit)
+				return cli.Usagef("cssc history: --limit %d: must not be negative", limit)
 			}
 			choice, err := parseNodeAndRun(cmd, args)
 			if err != nil {
 				return err
 			}
 			if all && len(args) > 0 {
-				return usageError("cssc history --all: takes neither NODE nor RUN")
+				return cli.Usagef("cssc history --all: takes neither NODE nor RUN")
 			}
 			switch {
 			case all:
@@ -222,7 +223,7 @@ func parseRun(cmd *cobra.Command, node string, args []string) (runChoice, error)
 	}
 	run, err := strconv.ParseUint(args[0], 10, 64)
 	if err != nil {
-		return runChoice{}, usageError("%s: run %q: must be a number from the first column of cssc history", cmd.CommandPath(), args[0])
+		return runChoice{}, cli.Usagef("%s: run %q: must be a number from the first column of cssc history", cmd.CommandPath(), args[0])
 	}
 
 	return runChoice{node: node, run: run, given: true}, nil
@@ -236,10 +237,10 @@ func (c runChoice) among(records []record) (record, error) {
 	}
 	switch {
 	case index < 0:
-		return record{}, newFailure(exitRefused, fmt.Errorf("run %d: not in the history", c.run),
+		return record{}, cli.Fail(cli.Refused, fmt.Errorf("run %d: not in the history", c.run),
 			"available runs: cssc history -n 0"+optional(" ", c.node))
 	case len(records) == 0:
-		return record{}, newFailure(exitRefused, errors.New("history: no runs yet"))
+		return record{}, cli.Fail(cli.Refused, errors.New("history: no runs yet"))
 	default:
 		return records[index], nil
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 )
 
 func TestInitRefusesBadInput(t *testing.T) {
@@ -24,7 +24,7 @@ func TestInitRefusesBadInput(t *testing.T) {
 		"init web n1=127.0.0.2 --port 0" + self: `port "0" is not a number`,
 		`init we"b` + self:                      `"we\\"b" is not a name`,
 	} {
-		m.expectNoChange(exitUsage, line, pattern)
+		m.expectNoChange(cli.Usage, line, pattern)
 	}
 	for line, pattern := range map[string]string{
 		"init web n1=127.0.0.2":                     `is called n2, and no listed node has that name\nhint: list it as n2=ADDRESS`,
@@ -34,15 +34,15 @@ func TestInitRefusesBadInput(t *testing.T) {
 		"init web n2=localhost":                     `localhost resolves to .*other machines cannot reach`,
 		"init web n1=" + busy + self:                `n1 already listens.*run on n1: cssc token`,
 	} {
-		m.expectNoChange(exitRefused, line, pattern)
+		m.expectNoChange(cli.Refused, line, pattern)
 	}
 	m.write("etc/cssc.toml", "[cluster]\nname = \"old\"\n")
-	m.expectNoChange(exitRefused, "init web"+self, `does not fit the settings.*cssc apply`)
-	m.expectNoChange(exitOK, "init old --dry-run --json"+self, `"changed": true`)
+	m.expectNoChange(cli.Refused, "init web"+self, `does not fit the settings.*cssc apply`)
+	m.expectNoChange(cli.OK, "init old --dry-run --json"+self, `"changed": true`)
 	m.state.LoadState = "masked"
-	m.expectNoChange(exitRefused, "init old"+self, `systemctl unmask`)
-	m.sys.machine.isRoot = false
-	m.expectNoChange(exitRefused, "init old"+self, `only root.*sudo cssc init`)
+	m.expectNoChange(cli.Refused, "init old"+self, `systemctl unmask`)
+	m.sys.machine.IsRoot = false
+	m.expectNoChange(cli.Refused, "init old"+self, `only root.*sudo cssc init`)
 }
 
 func TestInitOnAMember(t *testing.T) {
@@ -50,68 +50,26 @@ func TestInitOnAMember(t *testing.T) {
 	m := newTestMachine(t)
 	m.makeMember(7)
 	nodes := " n2=" + m.address + " n1=127.0.0.2 --port 7950"
-	m.expectNoChange(exitOK, "init web --dry-run"+nodes, `^enable cssc-agent.service\nstart cssc-agent.service\nwarning: two nodes`)
+	m.expectNoChange(cli.OK, "init web --dry-run"+nodes, `^enable cssc-agent.service\nstart cssc-agent.service\nwarning: two nodes`)
 	for _, other := range []string{"db" + nodes, "web n3=127.0.0.3" + nodes, "web --witness n1" + nodes} {
-		m.expectNoChange(exitRefused, "init "+other, `n2 is already a member of the cluster web.*cssc node add`)
+		m.expectNoChange(cli.Refused, "init "+other, `n2 is already a member of the cluster web.*cssc node add`)
 	}
 	m.write("etc/cssc.toml", "[[node]\n")
-	m.expectNoChange(exitRefused, "init web"+nodes, `cssc.toml:1.*cssc verify`)
-}
-
-func TestInitWritesAShortFile(t *testing.T) {
-	t.Parallel()
-	c, err := parseNewCluster([]string{"web", "n1=192.0.2.1", "n2=2001:DB8:0::2,", "pi=[2001:db8::3]:7950"}, []string{"pi"}, config.DefaultPort)
-	if err != nil {
-		t.Fatal(err)
-	}
-	const want = `[limits]
-history_runs = 7
-
-# The configuration of the cluster, the same on every node; see cssc.toml(5).
-# Change it with cssc service, cssc address and cssc node, or edit a copy and run: cssc apply FILE
-
-[cluster]
-name = "web"
-
-[security]
-keyring = "/etc/cssc/keyring"  # encrypts the traffic between the nodes
-
-# The nodes by their host names, in order of preference for roles.
-
-[[node]]
-name = "n1"
-address = "192.0.2.1"
-
-[[node]]
-name = "n2"
-address = "2001:db8::2"
-
-[[node]]
-name = "pi"
-address = "[2001:db8::3]:7950"
-eligible = false  # a witness: it votes, and holds no role
-`
-	got := c.appendTo("[limits]\nhistory_runs = 7", &config.Config{}, "/etc/cssc/keyring")
-	if got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-	if loaded, err := config.Check(t.TempDir(), config.JoinLocal(got, "node = \"n1\"\n")); err != nil || !c.hasNodes(loaded.Nodes) {
-		t.Errorf("the file has the nodes %v, %v; want %v", loaded.Nodes, err, c.nodes)
-	}
+	m.expectNoChange(cli.Refused, "init web"+nodes, `cssc.toml:1.*cssc verify`)
 }
 
 func TestTokenPrintsTheJoinLine(t *testing.T) {
 	t.Parallel()
 	m := newTestMachine(t)
-	m.expectNoChange(exitRefused, "token", `not in a cluster.*cssc init`)
+	m.expectNoChange(cli.Refused, "token", `not in a cluster.*cssc init`)
 	m.makeMember(7)
 	for address, want := range map[string]string{"192.0.2.2": "192.0.2.2", "n2:7950": "n2:7950", "[2001:db8::2]:7950": `'\[2001:db8::2\]:7950'`} {
 		m.write("etc/cssc.toml", strings.Replace(m.file, m.address, address, 1))
-		line := m.expect(exitOK, "token", `^cssc join `+want+` --token cssc1_\w+\n$`)
+		line := m.expect(cli.OK, "token", `^cssc join `+want+` --token cssc1_\w+\n$`)
 		if strings.HasSuffix(address, ":7950") != strings.Contains(line, m.token()) {
 			t.Errorf("%s: the token in %q has the wrong port or keys", address, line)
 		}
 	}
 	m.write("etc/cssc.toml", strings.Replace(m.file, "keyring =", "insecure = true #", 1))
-	m.expect(exitOK, "token --json", `"token": "",\s+"command": "cssc join \S+ --keyring ''"`)
+	m.expect(cli.OK, "token --json", `"token": "",\s+"command": "cssc join \S+ --keyring ''"`)
 }

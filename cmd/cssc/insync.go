@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -151,11 +152,11 @@ func (a *app) inSyncChangeCommand(verb levels.InSyncVerb, cmd *cobra.Command) *c
 		if !cmd.Flags().Changed("term") {
 			var err error
 			if term, err = strconv.ParseUint(a.getenv("CSSC_TERM"), 10, 64); err != nil {
-				return newFailure(exitUsage, fmt.Errorf("%s: the term is missing", cmd.CommandPath()),
+				return cli.Fail(cli.Usage, fmt.Errorf("%s: the term is missing", cmd.CommandPath()),
 					"pass the term in which the service was promoted: --term TERM, or $CSSC_TERM")
 			}
 		}
-		nodes := mapSlice(args[1:], func(name string) levels.NodeID { return levels.NodeID(name) })
+		nodes := cli.Map(args[1:], func(name string) levels.NodeID { return levels.NodeID(name) })
 		members, err := ask(cmd.Context(), a, callTimeout, func(ctx context.Context, agent *connection) ([]levels.NodeID, error) {
 			if verb == levels.InSyncAdd {
 				return agent.AddInSync(ctx, args[0], levels.Term(term), nodes...)
@@ -235,10 +236,10 @@ func (a *app) deleteInSync(ctx context.Context, agent *connection, component str
 		return err
 	}
 	if status.Master != status.Node {
-		return newFailure(exitRefused, errors.New("delete the in-sync set: this node is not the master"), "to find the master: cssc status")
+		return cli.Fail(cli.Refused, errors.New("delete the in-sync set: this node is not the master"), "to find the master: cssc status")
 	}
 	if view := status.ReplicationOf(component); view != nil && slices.ContainsFunc(view.Replicas, levels.ReplicaView.IsReported) {
-		return newFailure(exitRefused, fmt.Errorf("delete the in-sync set: %s still reports on its copies", printable(component)),
+		return cli.Fail(cli.Refused, fmt.Errorf("delete the in-sync set: %s still reports on its copies", printable(component)),
 			"stop the service on all nodes; its last report expires after 30 s: cssc insync list")
 	}
 	plan := []string{"any node can be promoted, even if it lacks the data of " + component, "if the service still runs, stop it first"}
@@ -253,7 +254,7 @@ func (a *app) deleteInSync(ctx context.Context, agent *connection, component str
 }
 
 func replicationOffers(status *levels.Status) []completion {
-	return mapSlice(status.Replication, func(view levels.ReplicationView) completion {
+	return cli.Map(status.Replication, func(view levels.ReplicationView) completion {
 		return completion{view.Component, "in sync: " + orDash(joinNodes(view.Members()))}
 	})
 }

@@ -7,30 +7,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/token"
 	"github.com/cssc-ha/cssc/levels"
 )
-
-// joinTimeout limits the restart of the agent on the joining node.
-const joinTimeout = time.Minute + levels.ReloadTimeout
-
-// joinDocument is the output of cssc join. It has the fields of applyDocument, which earlier releases printed.
-type joinDocument struct {
-	Action     string               `json:"action"`
-	Changed    bool                 `json:"changed"`
-	Cluster    string               `json:"cluster"`
-	Node       levels.NodeID        `json:"node"`
-	Plan       []string             `json:"plan"`
-	Generation uint64               `json:"generation"`
-	Base       uint64               `json:"base"`
-	Nodes      []levels.NodeRollout `json:"nodes"`
-}
 
 // joinFlags are the flags of cssc join.
 type joinFlags struct {
@@ -52,7 +38,7 @@ func (a *app) joinCommand() *cobra.Command {
 		Example: "  cssc join 192.0.2.1 --token TOKEN\n  cssc join 192.0.2.1\n  ssh n1 cssc token | cssc join 192.0.2.1 --token -",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if slices.ContainsFunc(append([]string{flags.tokenFile, flags.keyring}, args...), token.IsIn) {
-				return newFailure(exitUsage, errors.New("cssc join: the token must follow --token"), "usage: cssc join ADDRESS --token TOKEN")
+				return cli.Fail(cli.Usage, errors.New("cssc join: the token must follow --token"), "usage: cssc join ADDRESS --token TOKEN")
 			}
 
 			return arguments(1, "ADDRESS")(cmd, args)
@@ -63,7 +49,7 @@ func (a *app) joinCommand() *cobra.Command {
 			set := cmd.Flags()
 			flags.hasKeyring, flags.hasToken = set.Changed("keyring"), set.Changed("token") || set.Changed("token-file")
 			if flags.hasKeyring && flags.hasToken || set.Changed("token") && set.Changed("token-file") {
-				return usageError("cssc join: give only one of --token, --token-file and --keyring")
+				return cli.Usagef("cssc join: give only one of --token, --token-file and --keyring")
 			}
 
 			return a.runJoin(cmd.Context(), strings.TrimSpace(args[0]), flags)
@@ -89,7 +75,7 @@ func (a *app) runJoin(ctx context.Context, address string, flags joinFlags) erro
 	if flags.keyring != "" {
 		path, err := filepath.Abs(flags.keyring)
 		if err != nil {
-			return usageError("--keyring %s: %v", flags.keyring, err)
+			return cli.Usagef("--keyring %s: %v", flags.keyring, err)
 		}
 		flags.keyring = path
 	}
@@ -112,12 +98,27 @@ func (a *app) runJoin(ctx context.Context, address string, flags joinFlags) erro
 	return err
 }
 
+func (a *app) enroll(ctx context.Context, address string, flags joinFlags) error {
+	ctx, cancel := a.limited(ctx, operationTimeout)
+	defer cancel()
+	document, err := a.newSetup().Join(ctx, address, setup.JoinOptions{
+		DryRun: flags.dryRun, Yes: flags.yes, Force: flags.force, AsksFirst: a.asksFirst(flags.yes),
+		Keyring: flags.keyring, HasToken: flags.hasToken, MayAskForToken: a.mayAskForToken(flags),
+		ReadToken: func(ctx context.Context) (token.Token, error) { return a.readToken(ctx, flags) },
+	})
+	if err != nil {
+		return err
+	}
+
+	return a.showJoin(document, flags.dryRun)
+}
+
 func (a *app) mayAskForToken(flags joinFlags) bool {
-	return a.terminalIn && a.machine.isRoot && !flags.hasToken && !flags.hasKeyring
+	return a.terminalIn && a.machine.IsRoot && !flags.hasToken && !flags.hasKeyring
 }
 
 // showJoin prints the result of a join, or with isPlan what it would do.
-func (a *app) showJoin(document joinDocument, isPlan bool) error {
+func (a *app) showJoin(document setup.JoinDocument, isPlan bool) error {
 	document.Action, document.Changed = "join", len(document.Plan) > 0
 	node, cluster := printable(string(document.Node)), printable(orDash(document.Cluster))
 	switch {
@@ -136,16 +137,16 @@ func (a *app) join(ctx context.Context, agent *connection, status *levels.Status
 	dry.DryRun = true
 	plan, err := agent.Join(ctx, dry)
 	if err != nil {
-		return prefixed(what, err)
+		return cli.Prefixed(what, err)
 	}
 	if len(plan) == 0 && status.Compat.Has(levels.CompatRefuseRepeatedJoin) {
 		return fmt.Errorf("%s: %w: this node is a member of the cluster %s", what, levels.ErrRefused, printable(status.Cluster))
 	}
 	if len(plan) == 0 {
-		return a.showJoin(joinDocument{Node: status.Node, Cluster: status.Cluster, Generation: status.Generation}, false)
+		return a.showJoin(setup.JoinDocument{Node: status.Node, Cluster: status.Cluster, Generation: status.Generation}, false)
 	}
 	if flags.dryRun {
-		return a.showJoin(joinDocument{Node: status.Node, Plan: plan}, true)
+		return a.showJoin(setup.JoinDocument{Node: status.Node, Plan: plan}, true)
 	}
 	if err := a.confirmPlan(ctx, flags.yes, what, plan); err != nil {
 		return err
@@ -161,27 +162,26 @@ func (a *app) join(ctx context.Context, agent *connection, status *levels.Status
 	}
 	if _, err := agent.Join(ctx, wanted); err != nil {
 		if !wasAlone {
-			return prefixed(what, err)
+			return cli.Prefixed(what, err)
 		}
 
-		return newFailure(exitRefused, prefixed(what, err),
+		return cli.Fail(cli.Refused, cli.Prefixed(what, err),
 			"this node is not in any cluster now; run cssc join again, or return to its former cluster with: cssc start")
 	}
 	if status, err = a.joined(ctx, status); err != nil {
 		return err
 	}
-	if err := a.startIfDown(ctx, status, what); err != nil {
-		return err
+	if status.State == levels.StateDown {
+		if err := a.startStep(ctx, what); err != nil {
+			return err
+		}
 	}
 
-	return a.showJoin(joinDocument{Node: status.Node, Cluster: status.Cluster, Plan: plan, Generation: status.Generation}, false)
+	return a.showJoin(setup.JoinDocument{Node: status.Node, Cluster: status.Cluster, Plan: plan, Generation: status.Generation}, false)
 }
 
-func (a *app) startIfDown(ctx context.Context, status *levels.Status, reason string) error {
-	if status.State != levels.StateDown {
-		return nil
-	}
-
+// startStep starts a node that is down, within a larger command.
+func (a *app) startStep(ctx context.Context, reason string) error {
 	return a.withAgent(ctx, operationTimeout, func(ctx context.Context, agent *connection) error {
 		return a.followStep(ctx, agent, request{Kind: levels.OperationStart, Reason: reason})
 	})
@@ -190,9 +190,9 @@ func (a *app) startIfDown(ctx context.Context, status *levels.Status, reason str
 // joined waits until the agent runs with the configuration of the cluster. A node that had a configuration of several nodes
 // before must also have a newer one, or hear another node.
 func (a *app) joined(ctx context.Context, before *levels.Status) (status *levels.Status, err error) {
-	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	ctx, cancel := context.WithTimeout(ctx, setup.JoinTimeout)
 	defer cancel()
-	err = pollStatus(ctx, a.status, func(latest *levels.Status) bool {
+	err = cli.PollStatus(ctx, a.status, func(latest *levels.Status) bool {
 		status = latest
 
 		hearsAnother := slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return node.Alive && !node.Self })
@@ -201,7 +201,7 @@ func (a *app) joined(ctx context.Context, before *levels.Status) (status *levels
 			(!diagnose.HasSeveralVoters(before) || status.Generation > before.Generation || hearsAnother)
 	})
 	if err != nil && ctx.Err() != nil {
-		return nil, newFailure(exitTimeout, errors.New("join: the agent has the new configuration, but has not restarted in time"),
+		return nil, cli.Fail(cli.Timeout, errors.New("join: the agent has the new configuration, but has not restarted in time"),
 			"details: systemctl status cssc-agent; journalctl -b -u cssc-agent", "then run: cssc start")
 	}
 

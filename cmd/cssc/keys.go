@@ -2,18 +2,14 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
 func (a *app) keysCommand() *cobra.Command {
@@ -58,7 +54,7 @@ func (a *app) keysGenerateCommand() *cobra.Command {
 		Example: "  cssc keys generate\n  cssc keys generate --file ./keyring",
 		Args:    arguments(0),
 		RunE: func(*cobra.Command, []string) error {
-			if err := writeKeyring(file, force); err != nil {
+			if err := setup.WriteNewKey(file, force); err != nil {
 				return err
 			}
 
@@ -74,32 +70,12 @@ func (a *app) keysGenerateCommand() *cobra.Command {
 	return cmd
 }
 
-// writeKeyring writes the file atomically and synced. Without force it does not replace an existing
-// file.
-func writeKeyring(path string, force bool) error {
-	if _, err := os.Lstat(path); err == nil && !force {
-		return newFailure(exitRefused, fmt.Errorf("generate a key: %s already exists", path),
-			"replace the key of a running cluster: cssc keys rotate",
-			"replace the file anyway: cssc keys generate --force; nodes with the old key are then locked out")
-	}
-	options := atomicfile.Options{Mode: 0o600, Durability: atomicfile.Whole, IsShared: true, KeepExisting: !force}
-	err := atomicfile.Write(path, []byte(keyring.Ring{keyring.NewKey()}.Text()), options)
-	if errors.Is(err, fs.ErrExist) {
-		return newFailure(exitRefused, fmt.Errorf("generate a key: %s already exists", path))
-	}
-	if err != nil {
-		return fmt.Errorf("generate a key: %w", err)
-	}
-
-	return nil
-}
-
 // runKeys returns the function of a command that sends the verb and prints the resulting keys.
 func (a *app) runKeys(verb levels.KeyVerb) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		keys, err := a.keys(cmd.Context(), levels.KeyRequest{Verb: verb, Key: first(args)})
 		if err != nil {
-			return prefixed("keys "+verb.String(), err)
+			return cli.Prefixed("keys "+verb.String(), err)
 		}
 		g := &grid{header: []string{"KEY", "USE", "NODES", "MISSING"}}
 		for _, key := range keys {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
@@ -16,7 +17,7 @@ func TestTheAgentReadsTheKeyringThatIsGenerated(t *testing.T) {
 	seen := map[string]bool{}
 	for _, force := range []bool{false, true} {
 		path := filepath.Join(t.TempDir(), "keyring")
-		if err := writeKeyring(path, force); err != nil {
+		if err := setup.WriteNewKey(path, force); err != nil {
 			t.Fatal(err)
 		}
 		ring, err := keyring.Load(path)
@@ -40,7 +41,7 @@ func TestVerifyReadsTheKeyring(t *testing.T) {
 		t.Errorf("without a keyring: %+v", found)
 	}
 	path := filepath.Join(t.TempDir(), "keyring")
-	if err := writeKeyring(path, false); err != nil {
+	if err := setup.WriteNewKey(path, false); err != nil {
 		t.Fatal(err)
 	}
 	if found := keyringFindings(path); found != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -229,11 +230,11 @@ func (l listing[T]) named(status *levels.Status, names []string) ([]T, error) {
 	for _, name := range names {
 		switch err := fmt.Errorf("%s %q: not found", l.noun, name); {
 		case !slices.Contains(known, name) && l.hint != nil && l.hint(status, name) != "":
-			return nil, newFailure(exitRefused, err, l.hint(status, name))
+			return nil, cli.Fail(cli.Refused, err, l.hint(status, name))
 		case len(known) == 0:
-			return nil, newFailure(exitRefused, err)
+			return nil, cli.Fail(cli.Refused, err)
 		case !slices.Contains(known, name):
-			return nil, newFailure(exitRefused, err, "available: "+strings.Join(known, ", "))
+			return nil, cli.Fail(cli.Refused, err, "available: "+strings.Join(known, ", "))
 		}
 	}
 

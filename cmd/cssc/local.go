@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
@@ -52,7 +53,7 @@ func readLimits(ctx context.Context) systemLimits {
 func checkGraph(ranges units.LevelRanges) []finding {
 	loaded, _ := config.Load(names.ConfigDir) // the callers report an invalid one
 
-	return mapSlice(listedUnits(loaded).CheckGraph("", ranges), graphFinding)
+	return cli.Map(listedUnits(loaded).CheckGraph("", ranges), graphFinding)
 }
 
 func graphFinding(found units.Finding) finding {

@@ -17,6 +17,8 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/token"
 	"github.com/cssc-ha/cssc/levels"
@@ -50,8 +52,8 @@ func newTestMachine(t *testing.T) *testMachine {
 	t.Helper()
 	m := &testMachine{t: t, root: t.TempDir(), keys: keyring.Ring{keyring.NewKey(), keyring.NewKey()}, atStart: func() {}}
 	m.state.LoadState, m.sys = "loaded", fakeSystem(nil, nil)
-	m.sys.machine = machine{configDir: m.path("etc"), stateDir: m.path("var"), runDir: m.path("run"), isRoot: true, service: m, ask: m.answer}
-	m.sys.machine.lockFile = filepath.Join(t.TempDir(), "lock")
+	m.sys.machine = setup.Machine{ConfigDir: m.path("etc"), StateDir: m.path("var"), RunDir: m.path("run"), IsRoot: true, Service: m, Ask: m.answer}
+	m.sys.machine.LockFile = filepath.Join(t.TempDir(), "lock")
 	m.write("etc/conf.d/name.toml", "[local]\nnode = \"n2\"\n")
 	listener := listenOnLoopback(t)
 	m.address = listener.Addr().String()
@@ -76,6 +78,10 @@ func listenOnLoopback(t *testing.T) net.Listener {
 func (m *testMachine) path(name string) string { return filepath.Join(m.root, name) }
 func (m *testMachine) token() string           { return token.Token{Keys: m.keys, Port: 7950}.Text() }
 
+func (m *testMachine) store() *store.Store {
+	return store.New(store.Options{RunDir: m.path("run"), StateDir: m.path("var")})
+}
+
 func (m *testMachine) write(name, text string) {
 	m.t.Helper()
 	if err := errors.Join(os.MkdirAll(filepath.Dir(m.path(name)), 0o755), os.WriteFile(m.path(name), []byte(text), 0o600)); err != nil {
@@ -90,7 +96,7 @@ func (m *testMachine) makeMember(cluster election.ClusterID) {
 	m.write("etc/keyring", m.keys.Text())
 	m.write("var/state.json", "")
 	record := election.Record{RecordNumber: election.RecordNumber{Term: 1, Version: 1}, Voters: []election.Voter{{ID: 1, Node: "n2", Votes: 1}}}
-	if err := m.sys.machine.store().SaveVote(&election.State{Voter: 1, Cluster: cluster, Record: record}); err != nil {
+	if err := m.store().SaveVote(&election.State{Voter: 1, Cluster: cluster, Record: record}); err != nil {
 		m.t.Fatal(err)
 	}
 }

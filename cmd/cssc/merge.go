@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -89,18 +90,18 @@ func planMerge(status *levels.Status, isForced bool) (mergeDocument, error) {
 	isOld := func(node levels.NodeView) bool { return node.OtherCluster && !isSplit }
 	switch old := diagnose.NodeNames(status.Nodes, isOld); {
 	case status.Election == diagnose.ElectionAway:
-		return document, newFailure(exitRefused, errors.New("merge: this node has left the cluster"), "to rejoin: cssc start")
+		return document, cli.Fail(cli.Refused, errors.New("merge: this node has left the cluster"), "to rejoin: cssc start")
 	case len(old) > 0:
-		return document, newFailure(exitRefused, fmt.Errorf("merge: an earlier release runs on %s", joinNodes(old)),
+		return document, cli.Fail(cli.Refused, fmt.Errorf("merge: an earlier release runs on %s", joinNodes(old)),
 			"upgrade first, or follow the advice of: cssc status")
 	case !isSplit:
 		return document, nil
 	case diagnose.HasOtherKeys(status):
-		return document, newFailure(exitRefused, errors.New("merge: the clusters have different keys"), split.Advice)
+		return document, cli.Fail(cli.Refused, errors.New("merge: the clusters have different keys"), split.Advice)
 	case !slices.ContainsFunc(status.Clusters, isOwn):
-		return document, newFailure(exitRefused, errors.New("merge: this node belongs to none of the clusters yet"), split.Advice)
+		return document, cli.Fail(cli.Refused, errors.New("merge: this node belongs to none of the clusters yet"), split.Advice)
 	case !diagnose.IsKept(status) && !isForced:
-		return document, newFailure(exitRefused, errors.New("merge: this node is not in the cluster that should be kept"), split.Advice,
+		return document, cli.Fail(cli.Refused, errors.New("merge: this node is not in the cluster that should be kept"), split.Advice,
 			"to keep the cluster of this node instead: cssc merge --force")
 	}
 	document.Changed, document.Nodes = true, diagnose.NodesToMerge(slices.DeleteFunc(slices.Clone(status.Clusters), isOwn))
@@ -124,11 +125,11 @@ func (a *app) checkMerge(ctx context.Context, agent *connection, status *levels.
 		(&progress{app: a}).printLines("waiting for a master of this cluster")
 		waiting, cancel := context.WithTimeout(ctx, mergeTimeout)
 		defer cancel()
-		_ = pollStatus(waiting, agent.Status, func(latest *levels.Status) bool { return latest.Master != "" }) // else the agent refuses
+		_ = cli.PollStatus(waiting, agent.Status, func(latest *levels.Status) bool { return latest.Master != "" }) // else the agent refuses
 	}
 	for _, node := range nodes {
 		if err := agent.MergeNode(ctx, levels.MergeRequest{Node: node, DryRun: true}); err != nil {
-			return prefixed("merge: nothing was changed", err)
+			return cli.Prefixed("merge: nothing was changed", err)
 		}
 	}
 
@@ -138,11 +139,11 @@ func (a *app) checkMerge(ctx context.Context, agent *connection, status *levels.
 // mergeNode moves one node, and waits until it takes part in this cluster with its vote.
 func (a *app) mergeNode(ctx context.Context, agent *connection, name levels.NodeID) (status *levels.Status, err error) {
 	if err := agent.MergeNode(ctx, levels.MergeRequest{Node: name}); err != nil {
-		return nil, prefixed("merge "+string(name), err)
+		return nil, cli.Prefixed("merge "+string(name), err)
 	}
 	var hasJoined bool
 	deadline := a.now().Add(mergeTimeout)
-	err = pollStatus(ctx, agent.Status, func(latest *levels.Status) bool {
+	err = cli.PollStatus(ctx, agent.Status, func(latest *levels.Status) bool {
 		node := diagnose.FindNode(latest.Nodes, name)
 		if node.Alive && node.State == levels.StateShuttingDown {
 			deadline = a.now().Add(mergeTimeout)
@@ -153,7 +154,7 @@ func (a *app) mergeNode(ctx context.Context, agent *connection, name levels.Node
 		return hasJoined || a.now().After(deadline)
 	})
 	if err == nil && !hasJoined {
-		err = newFailure(exitTimeout, fmt.Errorf("merge: %s has not joined in time", name),
+		err = cli.Fail(cli.Timeout, fmt.Errorf("merge: %s has not joined in time", name),
 			"on "+printable(string(name))+": cssc status; journalctl -b -u cssc-agent", "then run here again: cssc merge")
 	}
 

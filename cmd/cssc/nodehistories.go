@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/timeline"
@@ -134,7 +135,7 @@ func findTransition(ctx context.Context, agent *connection, choice runChoice, wh
 
 // transitionOf returns all runs that belong to the same transition as the chosen one.
 func (n *nodeHistories) transitionOf(chosen record, status *levels.Status) transition {
-	runs := timeline.TransitionOf(chosen.timed(), mapSlice(n.records, record.timed))
+	runs := timeline.TransitionOf(chosen.timed(), cli.Map(n.records, record.timed))
 
 	return transition{runs, slices.Concat(n.missing, incompleteNodes(status, n.records, runs.Begin()))}
 }

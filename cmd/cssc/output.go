@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/screen"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -155,7 +156,7 @@ func (a *app) printList(document any, g *grid, nothing string) error {
 	default:
 		a.printf("%s\n", strings.Join(g.header, "\t"))
 		for _, row := range g.rows {
-			a.printf("%s\n", strings.Join(mapSlice(row, orDash), "\t"))
+			a.printf("%s\n", strings.Join(cli.Map(row, orDash), "\t"))
 		}
 	}
 
@@ -164,9 +165,9 @@ func (a *app) printList(document any, g *grid, nothing string) error {
 
 // render formats the table for a terminal of the given width; 0 = do not cut lines.
 func (g *grid) render(p painter, width int) string {
-	lines := screen.Align(append([][]string{mapSlice(g.header, p.dim)}, g.rows...))
+	lines := screen.Align(append([][]string{cli.Map(g.header, p.dim)}, g.rows...))
 	if width > 0 {
-		lines = mapSlice(lines, func(line string) string { return screen.Cut(line, width) })
+		lines = cli.Map(lines, func(line string) string { return screen.Cut(line, width) })
 	}
 
 	return strings.Join(lines, "\n")

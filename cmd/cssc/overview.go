@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -68,7 +69,7 @@ func (a *app) startOverviewFeed(ctx context.Context) (feed *overviewFeed, stop f
 
 func (f *overviewFeed) run(ctx context.Context) {
 	const minInterval = 250 * time.Millisecond
-	for sleep(ctx, minInterval) {
+	for cli.Sleep(ctx, minInterval) {
 		select {
 		case <-f.wake:
 		case <-time.After(overviewInterval):

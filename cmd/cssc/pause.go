@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -38,7 +39,7 @@ func (a *app) pauseCommand() *cobra.Command {
 		Args:    arguments(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if request.Length < levels.MinPause || request.Length > levels.MaxPause {
-				return usageError("--for %s: a pause lasts from 1s to 24h; repeat the command to extend it", request.Length)
+				return cli.Usagef("--for %s: a pause lasts from 1s to 24h; repeat the command to extend it", request.Length)
 			}
 
 			return a.withAgent(cmd.Context(), callTimeout, func(ctx context.Context, agent *connection) error {
@@ -56,7 +57,7 @@ func (a *app) pauseCommand() *cobra.Command {
 func (a *app) pause(ctx context.Context, agent *connection, request levels.PauseRequest) error {
 	paused, err := agent.Pause(ctx, request)
 	if err != nil {
-		return prefixed("pause", err)
+		return cli.Prefixed("pause", err)
 	}
 	warning := ""
 	if len(paused.Missed) > 0 {
@@ -102,7 +103,7 @@ func (a *app) resume(ctx context.Context, agent *connection, yes bool) error {
 		return err
 	}
 	if document.Changed, err = agent.Resume(ctx); err != nil {
-		return prefixed("resume", err)
+		return cli.Prefixed("resume", err)
 	}
 	if !document.Changed {
 		return a.printResult(document, "nothing to change: the cluster is not paused\n")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels/timeline"
 )
 
@@ -83,7 +84,7 @@ func (a *app) renderTransition(found transition, asText bool) (string, error) {
 	if a.asJSON {
 		return indented(transitionDocumentOf(found))
 	}
-	chart := timeline.NewChart(found.Transition, mapSlice(found.missing, missingNode.String))
+	chart := timeline.NewChart(found.Transition, cli.Map(found.missing, missingNode.String))
 	if !asText {
 		return chart.SVG(), nil
 	}
@@ -97,7 +98,7 @@ func transitionDocumentOf(found transition) transitionDocument {
 	return transitionDocument{
 		Title: found.Title(), Cause: found.Cause(), FirstTerm: first, LastTerm: last,
 		StartedAt: found.Begin().Format(time.RFC3339Nano), EndedAt: found.End().Format(time.RFC3339Nano),
-		NotShown: found.missing, Runs: mapSlice(found.Runs, func(run timeline.Run) record {
+		NotShown: found.missing, Runs: cli.Map(found.Runs, func(run timeline.Run) record {
 			return record{
 				RunRecord: run.RunRecord, Incarnation: run.Incarnation,
 				StartedAt: run.Begin.Format(time.RFC3339Nano), EndedAt: run.End.Format(time.RFC3339Nano),

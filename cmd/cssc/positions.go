@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -41,7 +42,7 @@ func parsePositions(sequence levels.Sequence, texts []string) ([]levels.Position
 	for _, text := range texts {
 		level, err := levels.ParseLevel(strings.TrimSpace(text))
 		if err != nil {
-			return nil, newFailure(exitUsage, fmt.Errorf("--%s %s: no such level", sequence, text),
+			return nil, cli.Fail(cli.Usage, fmt.Errorf("--%s %s: no such level", sequence, text),
 				fmt.Sprintf("levels are 0, 1, … up to %d as configured, then last", levels.MaxLevel))
 		}
 		list = append(list, levels.Position{Sequence: sequence, Level: level})

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -53,7 +54,7 @@ func (a *app) reportCommand() *cobra.Command {
 		ValidArgsFunction: completeFirst(files),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if options.since < 0 {
-				return usageError("cssc report: --since %s: must not be negative", options.since)
+				return cli.Usagef("cssc report: --since %s: must not be negative", options.since)
 			}
 
 			return a.report(cmd.Context(), options, strings.Join(args, ""))
@@ -96,7 +97,7 @@ func (a *app) report(ctx context.Context, options reportOptions, path string) er
 	}
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return newFailure(exitRefused, fmt.Errorf("report: %s already exists", path), "choose another name: cssc report FILE")
+		return cli.Fail(cli.Refused, fmt.Errorf("report: %s already exists", path), "choose another name: cssc report FILE")
 	}
 	if err != nil {
 		return fmt.Errorf("report: %w", err)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -79,10 +80,10 @@ func (f *rolloutFollower) report(ctx context.Context, document applyDocument, no
 	}
 	switch {
 	case len(failed) > 0:
-		return newFailure(exitAttention, fmt.Errorf("%s, but has failed on %s", saved, joinNodes(failed)),
+		return cli.Fail(cli.Attention, fmt.Errorf("%s, but has failed on %s", saved, joinNodes(failed)),
 			"details: cssc explain "+string(failed[0]), "return to the previous configuration: cssc config rollback")
 	case errors.Is(err, context.DeadlineExceeded):
-		return newFailure(exitTimeout,
+		return cli.Fail(cli.Timeout,
 			fmt.Errorf("%s: the file was accepted, but not every node has loaded it yet: %s", f.action, last.summary()),
 			"watch the remaining nodes load it: cssc nodes", "see what a node is waiting for: cssc explain NODE")
 	case err != nil:
@@ -112,7 +113,7 @@ func (f *rolloutFollower) wait(ctx context.Context, generation uint64) (rollout,
 		now, err := ask(ctx, f.app, callTimeout, func(ctx context.Context, agent *connection) (rollout, error) {
 			return f.observe(ctx, agent, generation)
 		})
-		if err != nil && ctx.Err() == nil && !isTransient(err) && !isAny(err, dbusapi.ErrNoBus, context.DeadlineExceeded) {
+		if err != nil && ctx.Err() == nil && !cli.IsTransient(err) && !cli.IsAny(err, dbusapi.ErrNoBus, context.DeadlineExceeded) {
 			return last, err
 		}
 		if err == nil {
@@ -122,7 +123,7 @@ func (f *rolloutFollower) wait(ctx context.Context, generation uint64) (rollout,
 				return last, nil
 			}
 		}
-		if !sleep(ctx, pollInterval) {
+		if !cli.Sleep(ctx, cli.PollInterval) {
 			return last, ctx.Err()
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/diagnose"
@@ -62,7 +63,7 @@ func TestAttachOutput(t *testing.T) {
 	args := []string{
 		"attach", "web", "--init", "3,last", "--shut", "0", "--role", "master", "--level", "2", "--ready",
 	}
-	if code := run(args, sys); code != exitOK {
+	if code := run(args, sys); code != cli.OK {
 		t.Fatalf("exit status %d: %s", code, complaints.String())
 	}
 	want := "[init-3 init-last shut-0 master-2 ready]"
@@ -76,12 +77,12 @@ func TestAttachOutput(t *testing.T) {
 		t.Errorf("warnings %q, want %q", got, want)
 	}
 	out.Reset()
-	if run([]string{"attach", "web", "--role", "spare", "--json"}, sys) != exitOK ||
+	if run([]string{"attach", "web", "--role", "spare", "--json"}, sys) != cli.OK ||
 		!strings.Contains(out.String(), `"spare"`) || !strings.Contains(out.String(), `"warnings"`) {
 		t.Errorf("JSON output %q", out.String())
 	}
 	out.Reset()
-	if run([]string{"detach", "web"}, sys) != exitOK || !strings.Contains(out.String(), "it was not stopped") {
+	if run([]string{"detach", "web"}, sys) != cli.OK || !strings.Contains(out.String(), "it was not stopped") {
 		t.Errorf("detach says %q", out.String())
 	}
 }
@@ -94,10 +95,10 @@ func TestAttachRefusals(t *testing.T) {
 		code int
 		text string
 	}{
-		{fmt.Errorf("attach web: %w: there is no such unit", levels.ErrInvalid), exitRefused, "cssc: attach web: invalid argument: there is no such unit\n"},
-		{units.ErrNoBus, exitUnreachable, "cssc: attach web: "},
-		{context.DeadlineExceeded, exitTimeout, "cssc: attach web: "},
-		{errors.New("disk full"), exitFailed, "cssc: attach web: disk full\n"},
+		{fmt.Errorf("attach web: %w: there is no such unit", levels.ErrInvalid), cli.Refused, "cssc: attach web: invalid argument: there is no such unit\n"},
+		{units.ErrNoBus, cli.Unreachable, "cssc: attach web: "},
+		{context.DeadlineExceeded, cli.Timeout, "cssc: attach web: "},
+		{errors.New("disk full"), cli.Failed, "cssc: attach web: disk full\n"},
 	} {
 		var out, complaints bytes.Buffer
 		sys := fakeSystem(&out, &complaints)
@@ -120,10 +121,10 @@ func TestVerifySystemChecksLimitsAndGraph(t *testing.T) {
 		return systemLimits{window: 5 * time.Second, stopTimeout: time.Second}
 	}
 	sys.graph = func(units.LevelRanges) []finding {
-		return mapSlice([]units.Finding{{Kind: units.FindingCycle, Unit: "a.service", Text: "After=b.service, which is of level 5"}}, graphFinding)
+		return cli.Map([]units.Finding{{Kind: units.FindingCycle, Unit: "a.service", Text: "After=b.service, which is of level 5"}}, graphFinding)
 	}
-	if code := run([]string{"verify"}, sys); code != exitFailed {
-		t.Errorf("exit status %d, want %d", code, exitFailed)
+	if code := run([]string{"verify"}, sys); code != cli.Failed {
+		t.Errorf("exit status %d, want %d", code, cli.Failed)
 	}
 	for _, want := range []string{
 		"error: InhibitDelayMaxSec: logind waits 5s", "error: TimeoutStopSec: ",
@@ -144,18 +145,18 @@ func TestVerifySystemChecksLimitsAndGraph(t *testing.T) {
 func TestExitStatusOfEveryError(t *testing.T) {
 	t.Parallel()
 	table := map[error]int{
-		dbusapi.ErrNoBus: exitUnreachable, dbusapi.ErrNoAgent: exitUnreachable,
-		dbusapi.ErrAccessDenied: exitRefused, dbusapi.ErrInteractionNeeded: exitRefused, levels.ErrNoSuchNode: exitRefused,
-		dbusapi.ErrLimit: exitRefused, dbusapi.ErrTimeout: exitTimeout, dbusapi.ErrUnknownCall: exitFailed,
-		units.ErrNoBus: exitUnreachable, levels.ErrInvalid: exitRefused, levels.ErrAlreadyRegistered: exitRefused,
-		levels.ErrNoSuchRegistration: exitRefused, levels.ErrNoSuchInvocation: exitRefused, levels.ErrNotYours: exitRefused,
-		levels.ErrOperationInProgress: exitRefused, levels.ErrRefused: exitRefused, levels.ErrNotHeld: exitRefused,
-		levels.ErrTryAgain: exitRefused, levels.ErrBusy: exitRefused, context.DeadlineExceeded: exitTimeout,
-		errors.New("anything else"): exitFailed, usageError("wrong"): exitUsage,
+		dbusapi.ErrNoBus: cli.Unreachable, dbusapi.ErrNoAgent: cli.Unreachable,
+		dbusapi.ErrAccessDenied: cli.Refused, dbusapi.ErrInteractionNeeded: cli.Refused, levels.ErrNoSuchNode: cli.Refused,
+		dbusapi.ErrLimit: cli.Refused, dbusapi.ErrTimeout: cli.Timeout, dbusapi.ErrUnknownCall: cli.Failed,
+		units.ErrNoBus: cli.Unreachable, levels.ErrInvalid: cli.Refused, levels.ErrAlreadyRegistered: cli.Refused,
+		levels.ErrNoSuchRegistration: cli.Refused, levels.ErrNoSuchInvocation: cli.Refused, levels.ErrNotYours: cli.Refused,
+		levels.ErrOperationInProgress: cli.Refused, levels.ErrRefused: cli.Refused, levels.ErrNotHeld: cli.Refused,
+		levels.ErrTryAgain: cli.Refused, levels.ErrBusy: cli.Refused, context.DeadlineExceeded: cli.Timeout,
+		errors.New("anything else"): cli.Failed, cli.Usagef("wrong"): cli.Usage,
 	}
 	for err, want := range table {
 		for _, form := range []error{err, fmt.Errorf("around it: %w", err)} {
-			if got, _ := classify(form); got != want {
+			if got, _ := cli.Classify(form); got != want {
 				t.Errorf("%v: exit status %d, want %d", form, got, want)
 			}
 		}
@@ -213,7 +214,7 @@ func TestVerifyFileRemovesTemporaryFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out, complaints bytes.Buffer
-	if code := run([]string{"verify", file}, fakeSystem(&out, &complaints)); code != exitOK {
+	if code := run([]string{"verify", file}, fakeSystem(&out, &complaints)); code != cli.OK {
 		t.Errorf("exit status %d: %s%s", code, out.String(), complaints.String())
 	}
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {

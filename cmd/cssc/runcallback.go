@@ -13,6 +13,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -53,7 +54,7 @@ func (a *app) runCallbackCommand() *cobra.Command {
 				return err
 			}
 			if len(args) == 0 {
-				return newFailure(exitUsage, errors.New("run-callback: COMMAND is missing"), "usage: "+cmd.UseLine())
+				return cli.Fail(cli.Usage, errors.New("run-callback: COMMAND is missing"), "usage: "+cmd.UseLine())
 			}
 
 			return a.runCallbacks(cmd.Context(), options, wanted, args)
@@ -85,27 +86,27 @@ func (a *app) runCallbackCommand() *cobra.Command {
 
 func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
 	if o.component == "" {
-		return nil, usageError("run-callback: --component is missing")
+		return nil, cli.Usagef("run-callback: --component is missing")
 	}
 	policy := levels.PolicyInherit
 	if o.onFailure != "" {
 		var err error
 		if policy, err = levels.ParsePolicy(o.onFailure); err != nil {
-			return nil, usageError("run-callback: --on-failure %s: must be hold, abort, continue, fence or retry", o.onFailure)
+			return nil, cli.Usagef("run-callback: --on-failure %s: must be hold, abort, continue, fence or retry", o.onFailure)
 		}
 	}
 	if o.limit < 0 || o.grace < 0 {
-		return nil, usageError("run-callback: --limit and --grace must not be negative")
+		return nil, cli.Usagef("run-callback: --limit and --grace must not be negative")
 	}
 	positions, err := o.positions()
 	if err != nil {
 		return nil, err
 	}
 	if len(positions) == 0 {
-		return nil, newFailure(exitUsage, errors.New("run-callback: a level is missing"), "example: --init 3 --shut 7")
+		return nil, cli.Fail(cli.Usage, errors.New("run-callback: a level is missing"), "example: --init 3 --shut 7")
 	}
 
-	return mapSlice(positions, func(at levels.Position) dbusapi.Registration {
+	return cli.Map(positions, func(at levels.Position) dbusapi.Registration {
 		return dbusapi.Registration{
 			Component: o.component, Sequence: at.Sequence, Level: at.Level, Cookie: o.cookie, Timeout: o.limit, OnFailure: policy,
 		}
@@ -176,7 +177,7 @@ func (a *app) announceReady(options runOptions, count int) error {
 	}
 	file := os.NewFile(uintptr(options.readyFD), "ready-fd")
 	if file == nil {
-		return usageError("run-callback: --ready-fd %d: not an open descriptor", options.readyFD)
+		return cli.Usagef("run-callback: --ready-fd %d: not an open descriptor", options.readyFD)
 	}
 	if _, err := file.WriteString("READY=1\n"); err != nil {
 		return fmt.Errorf("--ready-fd %d: %w", options.readyFD, err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -32,7 +33,7 @@ func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 		"verify": verifyDocument{}, "doctor": doctorDocument{}, "report": reportDocument{}, "attach": attachDocument{}, "version": versionDocument{},
 		"explain": explainDocument{}, "keys": levels.KeyView{}, "keyfile": keyFileDocument{}, "apply": applyDocument{},
 		"config": configDocument{}, "confighistory": levels.ConfigHistory{}, "alert": alertDocument{},
-		"init": initDocument{}, "join": joinDocument{}, "token": invitation{},
+		"init": setup.InitDocument{}, "join": setup.JoinDocument{}, "token": setup.Invitation{},
 	}
 	text, err := os.ReadFile(jsonManual)
 	if err != nil {

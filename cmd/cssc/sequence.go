@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -69,7 +70,7 @@ func (a *app) resolveCommand(
 		RunE: func(cmd *cobra.Command, args []string) error {
 			sequence, err := levels.ParseSequence(first(args))
 			if err != nil && len(args) > 0 {
-				return newFailure(exitUsage, fmt.Errorf("sequence %q: no such sequence", args[0]), "the sequences are: "+oneOf(sequenceNames()))
+				return cli.Fail(cli.Usage, fmt.Errorf("sequence %q: no such sequence", args[0]), "the sequences are: "+oneOf(sequenceNames()))
 			}
 
 			return a.withAgent(cmd.Context(), callTimeout, func(ctx context.Context, agent *connection) error {
@@ -79,7 +80,7 @@ func (a *app) resolveCommand(
 					}
 				}
 				if err := act(agent, ctx, sequence); err != nil {
-					return prefixed(verb+" "+sequence.String(), err)
+					return cli.Prefixed(verb+" "+sequence.String(), err)
 				}
 
 				return a.printResult(actionDocument{Action: verb, Sequence: sequence.String()}, "%s %s; progress: cssc status\n", sequence, effect)
@@ -101,7 +102,7 @@ func heldSequence(ctx context.Context, agent *connection) (levels.Sequence, erro
 	return status.Run.Sequence, nil
 }
 
-func sequenceNames() []string { return mapSlice(levels.Sequences(), levels.Sequence.String) }
+func sequenceNames() []string { return cli.Map(levels.Sequences(), levels.Sequence.String) }
 
 // runLines formats a run for the plain status: the lines "run", "participant" and "resume".
 func runLines(run *levels.RunView) string {
@@ -133,7 +134,7 @@ func (a *app) syncCommand() *cobra.Command {
 // change of a unit file starts a sync.
 func (c *connection) syncWhenIdle(ctx context.Context) error {
 	err := c.Sync(ctx)
-	for errors.Is(err, levels.ErrBusy) && sleep(ctx, busyInterval) {
+	for errors.Is(err, levels.ErrBusy) && cli.Sleep(ctx, busyInterval) {
 		if again := c.Sync(ctx); again == nil || ctx.Err() == nil { // a timeout during the request keeps ErrBusy as the cause
 			err = again
 		}

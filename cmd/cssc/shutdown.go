@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -61,7 +62,7 @@ func (a *app) shutdownCommand() *cobra.Command {
 				kind = levels.OperationClusterShutdown
 			}
 			if all && len(args) > 0 {
-				return usageError("cssc shutdown: --all and NODE are mutually exclusive")
+				return cli.Usagef("cssc shutdown: --all and NODE are mutually exclusive")
 			}
 
 			return a.operate(cmd.Context(), flags, request{Kind: kind, Node: levels.NodeID(first(args)), Mode: mode})
@@ -97,7 +98,7 @@ func (a *app) rebootCommand() *cobra.Command {
 		ValidArgsFunction: completeMissingFlag("rolling"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !rolling {
-				return newFailure(exitUsage, errors.New("cssc reboot: --rolling is missing"), "to reboot one node: cssc shutdown NODE --reboot")
+				return cli.Fail(cli.Usage, errors.New("cssc reboot: --rolling is missing"), "to reboot one node: cssc shutdown NODE --reboot")
 			}
 
 			mode := levels.ModeNone
@@ -125,7 +126,7 @@ func chosenMode(endings []bool) (levels.Mode, error) {
 			continue
 		}
 		if mode != levels.ModeNone {
-			return 0, usageError("cssc shutdown: --%s and --%s are mutually exclusive", mode, levels.Mode(candidate))
+			return 0, cli.Usagef("cssc shutdown: --%s and --%s are mutually exclusive", mode, levels.Mode(candidate))
 		}
 		mode = levels.Mode(candidate)
 	}
@@ -163,7 +164,7 @@ func (a *app) switchoverCommand() *cobra.Command {
 				return arguments(0)(cmd, args)
 			}
 
-			return newFailure(exitUsage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[0]),
+			return cli.Fail(cli.Usage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[0]),
 				"did you mean: cssc switchover --to "+shell.Quote(args[0]))
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -214,7 +215,7 @@ func (a *app) operate(ctx context.Context, flags operationFlags, wanted request)
 		if flags.dryRun || a.asksFirst(flags.yes) {
 			plan, err := agent.PlanOperation(ctx, wanted)
 			if err != nil {
-				return prefixed(requestText(wanted), err)
+				return cli.Prefixed(requestText(wanted), err)
 			}
 			if flags.dryRun {
 				return a.printResult(planDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan}, "%s", planText("", plan))
@@ -228,7 +229,7 @@ func (a *app) operate(ctx context.Context, flags operationFlags, wanted request)
 		}
 		id, err := agent.RequestOperation(ctx, wanted)
 		if err != nil {
-			return prefixed(requestText(wanted), err)
+			return cli.Prefixed(requestText(wanted), err)
 		}
 		if a.asJSON {
 			return a.printJSONLine(resultDocument{Operation: id, Kind: wanted.Kind, Node: string(wanted.Node), Mode: wanted.Mode})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -46,7 +47,7 @@ func (a *app) statusCommand() *cobra.Command {
 				return unasked
 			}
 			if check && !passesCheck(status) {
-				return statusError(exitAttention)
+				return statusError(cli.Attention)
 			}
 
 			return nil
@@ -125,9 +126,9 @@ func (a *app) showStatus(status *levels.Status, overview diagnose.Overview) erro
 func findNode(status *levels.Status, name string) (levels.NodeView, error) {
 	node := diagnose.FindNode(status.Nodes, levels.NodeID(name))
 	if node.Node == "" {
-		known := mapSlice(status.Nodes, func(node levels.NodeView) string { return string(node.Node) })
+		known := cli.Map(status.Nodes, func(node levels.NodeView) string { return string(node.Node) })
 
-		return node, newFailure(exitRefused, fmt.Errorf("node %q: not a node of this cluster", name), "the nodes are: "+oneOf(known))
+		return node, cli.Fail(cli.Refused, fmt.Errorf("node %q: not a node of this cluster", name), "the nodes are: "+oneOf(known))
 	}
 
 	return node, nil

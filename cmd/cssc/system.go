@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 	"github.com/cssc-ha/cssc/internal/alert"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -54,7 +55,7 @@ type system struct {
 	// host reads the state of the operating system for doctor.
 	host func(ctx context.Context, members []levels.MemberView, address string) (doctor.Host, doctor.Fact[[]doctor.Member])
 	// machine has the files and the service that init and join set up.
-	machine machine
+	machine setup.Machine
 	// readSecret reads a line from the terminal without echo.
 	readSecret func(ctx context.Context) (string, error)
 }
@@ -83,7 +84,7 @@ func newSystem() system {
 		alerts:      loadAlerts,
 		runAlert:    runTestAlert,
 		host:        readHost,
-		machine:     thisMachine(),
+		machine:     setup.ThisMachine(),
 		readSecret:  readSecret,
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/integration/terminal"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -81,14 +82,14 @@ func TestShutdownShowsProgress(t *testing.T) {
 	r.step()
 	r.WaitOutput(`shut.* completed`)
 	r.step()
-	r.WaitExit(exitOK)
+	r.WaitExit(cli.OK)
 	r.WaitOutput(`n1 has left the cluster and is now powering off`)
 }
 
 // TestShutdownCanBeDeclined answers no, answers nothing, and interrupts.
 func TestShutdownCanBeDeclined(t *testing.T) {
 	t.Parallel()
-	for answer, status := range map[string]int{"n\r": exitFailed, "\r": exitFailed, "\x04": exitFailed, "\x03": exitFailed} {
+	for answer, status := range map[string]int{"n\r": cli.Failed, "\r": cli.Failed, "\x04": cli.Failed, "\x03": cli.Failed} {
 		r := onTerminal(t, scenarioUp(), nil, "shutdown")
 		r.WaitOutput(`Continue\? \[y/N\] $`)
 		r.Type(answer)
@@ -109,7 +110,7 @@ func TestInterruptDoesNotStopOperation(t *testing.T) {
 	r.step()
 	r.WaitOutput(`shut level 3, running`)
 	r.Type("\x03")
-	r.WaitExit(exitInterrupted)
+	r.WaitExit(cli.Interrupted)
 	r.WaitOutput(`interrupted; the agent is still processing the request`)
 }
 
@@ -117,7 +118,7 @@ func TestInterruptDoesNotStopOperation(t *testing.T) {
 func TestHeldStatusOnATerminal(t *testing.T) {
 	t.Parallel()
 	r := onTerminal(t, scenarioHeld(), []string{"NO_COLOR=1"}, "status", "--check")
-	r.WaitExit(exitAttention)
+	r.WaitExit(cli.Attention)
 	got := regexp.MustCompile(`\d+s`).ReplaceAllString(r.Output(), "Ns")
 	want := "plant-7  master n1 not ready yet · no vice · term 4 · quorum\r\n" +
 		"\r\n" +
@@ -146,7 +147,7 @@ func TestColorOnlyOnTerminals(t *testing.T) {
 		colour      bool
 	}{{"TERM=xterm", true}, {"NO_COLOR=1", false}, {"TERM=dumb", false}} {
 		r := onTerminal(t, scenarioTrouble(), []string{c.environment}, "status")
-		r.WaitExit(exitOK)
+		r.WaitExit(cli.OK)
 		if got := bytes.ContainsRune([]byte(r.Output()), '\x1b'); got != c.colour {
 			t.Errorf("%s: colour %v, want %v:\n%q", c.environment, got, c.colour, r.Output())
 		}
@@ -160,7 +161,7 @@ func TestForeignTextIsEscaped(t *testing.T) {
 	status.Run.Participants[2].Reason = "bad\x1b]0;owned\x07\r\nfaked line"
 	status.Problems = []string{"\x1b[2Jgone"}
 	r := onTerminal(t, status, []string{"NO_COLOR=1"}, "status")
-	r.WaitExit(exitOK)
+	r.WaitExit(cli.OK)
 	if shown := r.Output(); bytes.ContainsAny([]byte(shown), "\x1b\x07") || regexp.MustCompile(`(?m)^faked`).MatchString(shown) {
 		t.Errorf("control characters reach the terminal: %q", shown)
 	}
@@ -177,7 +178,7 @@ func TestDumbTerminalGetsPlainLines(t *testing.T) {
 	for range 3 {
 		r.step()
 	}
-	r.WaitExit(exitOK)
+	r.WaitExit(cli.OK)
 	if bytes.ContainsRune([]byte(r.Output()), '\x1b') {
 		t.Errorf("escape sequences on a dumb terminal: %q", r.Output())
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -46,7 +47,7 @@ func TestWatchUsesFullScreen(t *testing.T) {
 	r.Type("e")
 	r.WaitScreen(`^── events ─`)
 	r.Type("q")
-	r.WaitExit(exitOK)
+	r.WaitExit(cli.OK)
 	r.WaitOutput(`\x1b\[\?1049l`) // the main screen is restored
 	if shown := r.Output(); regexp.MustCompile(`\x1b\[[0-9;]*3[0-7]m`).MatchString(shown) {
 		t.Errorf("colour, although it is not wanted: %q", shown)
@@ -66,7 +67,7 @@ func TestWatchSurvivesAgentRestart(t *testing.T) {
 	}
 	r.WaitScreen(`(?s)^plant-7  master n1 ready.*the agent of this node is answering again`)
 	r.Type("\x03")
-	r.WaitExit(exitOK)
+	r.WaitExit(cli.OK)
 }
 
 // TestWatchFitsEveryWindowSize shows more nodes than the window has lines, and changes the size of the
@@ -91,7 +92,7 @@ func TestWatchFitsEveryWindowSize(t *testing.T) {
 		r.WaitScreen(`^q quit`)
 	}
 	r.Type("q")
-	r.WaitExit(exitOK)
+	r.WaitExit(cli.OK)
 }
 
 // TestWatchRestoresTerminal ends cssc watch by its timeout, and by a signal.
@@ -99,19 +100,19 @@ func TestWatchRestoresTerminal(t *testing.T) {
 	t.Parallel()
 	r := onTerminal(t, scenarioCluster(), nil, "watch", "--timeout", "5s")
 	r.WaitScreen(`master n1 ready`)
-	r.WaitExit(exitOK)
+	r.WaitExit(cli.OK)
 	r.WaitOutput(`\x1b\[\?1049l`)
 	r = onTerminal(t, scenarioCluster(), nil, "watch")
 	r.WaitScreen(`master n1 ready`)
 	r.Signal(syscall.SIGTERM)
-	r.WaitExit(exitOK)
+	r.WaitExit(cli.OK)
 	r.WaitOutput(`\x1b\[\?1049l`)
 }
 
 // TestDoctorOnATerminal shows the failures first, with remedies after arrows, and passes only as a number.
 func TestDoctorOnATerminal(t *testing.T) {
 	t.Parallel()
-	got := screenOf(t, scenarioCutOff(), exitAttention, "doctor")
+	got := screenOf(t, scenarioCutOff(), cli.Attention, "doctor")
 	for _, want := range []string{
 		"\nFAIL quorum          no quorum: 1 of 4 votes are reachable, 3 are needed\n                     → start the agent on the missing nodes, or repair the network to them\n",
 		"SKIP logind          InhibitDelayMaxSec= of logind not checked: systemd does not answer\n",
@@ -124,7 +125,7 @@ func TestDoctorOnATerminal(t *testing.T) {
 	if !strings.HasPrefix(got, "FAIL ") || strings.Contains(got, "PASS ") {
 		t.Errorf("the screen does not begin with the failures, or has passes:\n%s", got)
 	}
-	if all := screenOf(t, scenarioCutOff(), exitAttention, "doctor", "--all"); !strings.Contains(all, "\nPASS agent           cssc-agent 1.2.3 answers: n2 is spare, up\n") {
+	if all := screenOf(t, scenarioCutOff(), cli.Attention, "doctor", "--all"); !strings.Contains(all, "\nPASS agent           cssc-agent 1.2.3 answers: n2 is spare, up\n") {
 		t.Errorf("the screen with --all is\n%s\nwithout a pass", all)
 	}
 }
@@ -135,5 +136,5 @@ func TestWatchOnADumbTerminalPrintsLines(t *testing.T) {
 	r := onTerminal(t, scenarioCluster(), []string{"TERM=dumb"}, "watch")
 	r.WaitOutput(`Z cluster plant-7 master=n1 |cluster plant-7 master=n1 `)
 	r.Signal(syscall.SIGTERM)
-	r.WaitExit(exitOK)
+	r.WaitExit(cli.OK)
 }

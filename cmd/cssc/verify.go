@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/resource"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -57,7 +58,7 @@ func (a *app) verifyCommand() *cobra.Command {
 			if cmd.Context().Err() != nil {
 				a.printError("verify: interrupted")
 
-				return statusError(exitInterrupted)
+				return statusError(cli.Interrupted)
 			}
 			if err != nil {
 				return err
@@ -144,7 +145,7 @@ func addressFindings(loaded config.Config) []finding {
 	}
 
 	problems := config.VerifyAddresses(loaded, all)
-	addresses := mapSlice(loaded.Addresses, func(a config.Address) units.Address {
+	addresses := cli.Map(loaded.Addresses, func(a config.Address) units.Address {
 		return units.Address{IP: a.IP, Target: a.Target, Fallback: a.Fallback, NoNonlocalBind: !loaded.AllowsNonlocalBind()}
 	})
 	for _, advice := range listedUnits(loaded).CheckBinds("/", addresses) {
@@ -163,7 +164,7 @@ func resourceFindings(ctx context.Context, loaded config.Config, own bool) []fin
 	}
 	var mounts []resource.Mount
 	if own && !loaded.ClusterOfOne() {
-		mounts = mapSlice(listedUnits(loaded).RoleMounts(""), func(mount units.RoleMount) resource.Mount { return resource.Mount(mount) })
+		mounts = cli.Map(listedUnits(loaded).RoleMounts(""), func(mount units.RoleMount) resource.Mount { return resource.Mount(mount) })
 	}
 	warnings = append(warnings, resource.SharedDisks(ctx, loaded, mounts)...)
 
@@ -192,7 +193,7 @@ func keyringFindings(path string) []finding {
 }
 
 func problemFindings(severity, check string, problems []config.Problem) []finding {
-	return mapSlice(problems, func(problem config.Problem) finding {
+	return cli.Map(problems, func(problem config.Problem) finding {
 		return finding{
 			Severity: severity, Check: check, File: problem.File, Line: problem.Line,
 			Column: problem.Column, Key: problem.Key, Text: problem.Text, line: problem.String(),
@@ -217,7 +218,7 @@ func loadConfig(ctx context.Context, path string) (config.Config, error) {
 	case err == nil && info.IsDir(), path == names.ConfigDir:
 		return loadUntilDone(ctx, path)
 	case err != nil:
-		return config.Config{}, newFailure(exitFailed, fmt.Errorf("verify: %w", err))
+		return config.Config{}, cli.Fail(cli.Failed, fmt.Errorf("verify: %w", err))
 	}
 
 	return loadFile(ctx, path)
@@ -271,7 +272,7 @@ func (a *app) showFindings(findings []finding, files []string) error {
 		a.printFindings(findings, files, broken)
 	}
 	if broken > 0 {
-		return statusError(exitFailed)
+		return statusError(cli.Failed)
 	}
 
 	return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -106,7 +107,7 @@ func (w *watcher) run(ctx context.Context) error {
 func (w *watcher) printChanges(facts []string) error {
 	now := w.app.now().Format(eventTimeLayout)
 	var out strings.Builder
-	before, keys := mapSlice(w.facts, hideElectionRounds), mapSlice(facts, keyOf)
+	before, keys := cli.Map(w.facts, hideElectionRounds), cli.Map(facts, keyOf)
 	for _, fact := range facts {
 		if !slices.Contains(before, hideElectionRounds(fact)) {
 			fmt.Fprintf(&out, "%s %s\n", now, fact)
@@ -170,7 +171,7 @@ func lostText(err error) string {
 	switch {
 	case errors.Is(err, dbusapi.ErrNoBus):
 		return dbusapi.ErrNoBus.Error()
-	case isTransient(err):
+	case cli.IsTransient(err):
 		return dbusapi.ErrNoAgent.Error()
 	default:
 		return ""

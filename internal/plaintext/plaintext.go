@@ -23,6 +23,12 @@ func Replace(text string, isUnwanted func(rune) bool, with rune) string {
 // Line replaces control characters, which include line breaks, with spaces.
 func Line(text string) string { return Replace(text, unicode.IsControl, ' ') }
 
+// ForTerminal is Line that also replaces the characters that change the text direction. Text from other processes could
+// otherwise control the terminal.
+func ForTerminal(text string) string {
+	return Replace(text, func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }, ' ')
+}
+
 // ASCII replaces everything but printable ASCII with question marks.
 func ASCII(text string) string {
 	return Replace(text, func(r rune) bool { return r < ' ' || r > '~' }, '?')

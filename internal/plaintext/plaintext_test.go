@@ -11,6 +11,7 @@ func TestCleaning(t *testing.T) {
 	t.Parallel()
 	for i, c := range [][2]string{
 		{plaintext.Line("a\r\nb\x1b[0m\u0085é\xff"), "a  b [0m é\ufffd"},
+		{plaintext.ForTerminal("a\u202eb\né"), "a b é"},
 		{plaintext.ASCII("a ~\x7f\né\xff"), "a ~????"},
 		{plaintext.Cut("aéb", 2), "a"},
 		{plaintext.Cut("a\xffb", 9), "ab"},

@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"cmp"
@@ -15,6 +15,9 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -31,26 +34,26 @@ const (
 
 // findKeys sets the keys that the member accepts, and returns its first response, which names its cluster.
 func (e *enrollment) findKeys(ctx context.Context, address string) (peerwire.FileResponse, error) {
-	if !e.flags.hasToken {
+	if !e.flags.HasToken {
 		var answer peerwire.FileResponse
 		var err error
-		if e.member = addPort(address, config.DefaultPort); e.flags.keyring != "" {
-			e.keys, err = keyring.Load(e.flags.keyring)
+		if e.member = nodeaddr.AddPort(address, config.DefaultPort); e.flags.Keyring != "" {
+			e.keys, err = keyring.Load(e.flags.Keyring)
 		}
 		if err == nil {
 			answer, err = e.fetch(ctx, peerwire.FileRequest{})
 		} else {
-			err = newFailure(exitRefused, err, "run cssc token on a member, and here the command that it prints")
+			err = cli.Fail(cli.Refused, err, "run cssc token on a member, and here the command that it prints")
 		}
-		if !e.mayAskForToken(e.flags) || !isAny(err, fs.ErrNotExist, errWrongKey) {
+		if !e.flags.MayAskForToken || !cli.IsAny(err, fs.ErrNotExist, errWrongKey) {
 			return answer, err
 		}
 	}
-	given, err := e.readToken(ctx, e.flags)
+	given, err := e.flags.ReadToken(ctx)
 	if err != nil {
 		return peerwire.FileResponse{}, err
 	}
-	e.member, e.keys = addPort(address, given.Port), given.Keys
+	e.member, e.keys = nodeaddr.AddPort(address, given.Port), given.Keys
 
 	return e.fetch(ctx, peerwire.FileRequest{})
 }
@@ -66,9 +69,9 @@ func (e *enrollment) fetch(ctx context.Context, request peerwire.FileRequest) (p
 	if err != nil {
 		return peerwire.FileResponse{}, err
 	}
-	for end := e.now().Add(restartTimeout); ; {
+	for end := time.Now().Add(restartTimeout); ; {
 		answer, err := e.fetchOnce(ctx, data)
-		if !isAny(err, syscall.ECONNREFUSED, levels.ErrTryAgain) || e.now().After(end) || !sleep(ctx, pollInterval) {
+		if !cli.IsAny(err, syscall.ECONNREFUSED, levels.ErrTryAgain) || time.Now().After(end) || !cli.Sleep(ctx, cli.PollInterval) {
 			return answer, err
 		}
 	}
@@ -81,28 +84,28 @@ func (e *enrollment) fetchOnce(ctx context.Context, request []byte) (peerwire.Fi
 		response peerwire.Response
 		file     peerwire.FileResponse
 	)
-	data, err := e.machine.ask(ctx, e.member, e.keys, e.before.name, request)
+	data, err := e.Machine.Ask(ctx, e.member, e.keys, e.before.name, request)
 	if err == nil {
 		err = json.Unmarshal(data, &response)
 	}
 	if err == nil && len(response.Body) > 0 {
 		err = json.Unmarshal(response.Body, &file)
 	}
-	switch _, port := splitNodeAddress(e.member); {
+	switch _, port := nodeaddr.Split(e.member); {
 	case errors.Is(err, serfcmm.ErrNoAnswer):
-		return peerwire.FileResponse{}, newFailure(exitRefused,
-			fmt.Errorf("%s %w, which is from another cluster or was replaced by cssc keys rotate", e.member, errWrongKey), tokenHint)
-	case isAny(err, serfcmm.ErrUnreached, context.DeadlineExceeded):
-		return peerwire.FileResponse{}, newFailure(exitUnreachable, fmt.Errorf("%s does not answer: %w", e.member, rootCause(err)),
+		return peerwire.FileResponse{}, cli.Fail(cli.Refused,
+			fmt.Errorf("%s %w, which is from another cluster or was replaced by cssc keys rotate", e.member, errWrongKey), TokenHint)
+	case cli.IsAny(err, serfcmm.ErrUnreached, context.DeadlineExceeded):
+		return peerwire.FileResponse{}, cli.Fail(cli.Unreachable, fmt.Errorf("%s does not answer: %w", e.member, rootCause(err)),
 			"check on that node that it is in a cluster and has this address: cssc nodes", firewallHint(port))
 	case err != nil:
-		return peerwire.FileResponse{}, newFailure(exitUsage, err, tokenHint)
+		return peerwire.FileResponse{}, cli.Fail(cli.Usage, err, TokenHint)
 	case response.Refusal == nil:
 		return file, nil
 	case response.Refusal.Kind == peerwire.KindTryAgain:
 		return peerwire.FileResponse{}, fmt.Errorf("%s: %w", e.member, levels.ErrTryAgain)
 	default:
-		return peerwire.FileResponse{}, newFailure(exitRefused, fmt.Errorf("%s: %s", e.member, response.Refusal.Text))
+		return peerwire.FileResponse{}, cli.Fail(cli.Refused, fmt.Errorf("%s: %s", e.member, response.Refusal.Text))
 	}
 }
 
@@ -125,7 +128,7 @@ func (e *enrollment) checkListed(text []byte) error {
 		return nil
 	}
 	nodes := listedNodes(text)
-	listed := mapSlice(nodes, func(node config.Node) levels.NodeID { return node.Name })
+	listed := cli.Map(nodes, func(node config.Node) levels.NodeID { return node.Name })
 	hints := []string{
 		fmt.Sprintf("add it, on a member: cssc node add %s=ADDRESS", shell.Quote(string(name))),
 		"or give it the name of a listed node: hostnamectl set-hostname NODE",
@@ -134,7 +137,8 @@ func (e *enrollment) checkListed(text []byte) error {
 		hints = []string{fmt.Sprintf("it has the address of %s; to give it that name: hostnamectl set-hostname %[1]s", likely)}
 	}
 
-	return newFailure(exitRefused, fmt.Errorf("this machine is called %s, and the cluster lists only: %s", name, joinNodes(listed)), hints...)
+	return cli.Fail(cli.Refused,
+		fmt.Errorf("this machine is called %s, and the cluster lists only: %s", name, diagnose.JoinNodes(listed, " ")), hints...)
 }
 
 // listedNodes returns the names and addresses of a file, or nothing if it is invalid.
@@ -142,7 +146,7 @@ func listedNodes(text []byte) []config.Node {
 	var file struct{ Node []config.Node }
 	_, _ = toml.Decode(string(text), &file)
 	for i := range file.Node {
-		file.Node[i].Address = addPort(file.Node[i].Address, config.DefaultPort)
+		file.Node[i].Address = nodeaddr.AddPort(file.Node[i].Address, config.DefaultPort)
 	}
 
 	return file.Node
@@ -154,10 +158,10 @@ func (e *enrollment) fetchAsNew(ctx context.Context, nodes []config.Node) (peerw
 	isSuccessor := slices.ContainsFunc(nodes, func(node config.Node) bool {
 		return node.Name == e.before.name && tryAddress(ctx, node.Address) == nil
 	})
-	for end := e.now().Add(contactTimeout); ; {
+	for end := time.Now().Add(contactTimeout); ; {
 		answer, err := e.fetch(ctx, peerwire.FileRequest{Joining: true})
-		refusal, ok := errors.AsType[*failure](err)
-		if !ok || refusal.code != exitRefused || !isSuccessor || e.now().After(end) || !sleep(ctx, time.Second) {
+		code, _ := cli.Classify(err)
+		if !cli.HasStatus(err) || code != cli.Refused || !isSuccessor || time.Now().After(end) || !cli.Sleep(ctx, time.Second) {
 			return answer, err
 		}
 	}
@@ -172,7 +176,7 @@ func (e *enrollment) fetchFile(ctx context.Context, cluster store.HexID) (peerwi
 	if !e.isOwnCluster {
 		return e.fetchAsNew(ctx, listedNodes(agreed.File))
 	}
-	own, _ := e.machine.store().LoadApplied() // without it, any generation is newer
+	own, _ := e.Machine.store().LoadApplied() // without it, any generation is newer
 	hasFile := len(e.before.config.Nodes) > 0
 	if status := e.before.status; hasFile && (own.Generation >= agreed.Generation || status != nil && status.Master != "") {
 		agreed.File = nil

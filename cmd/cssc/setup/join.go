@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"context"
@@ -10,8 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/token"
+
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -25,12 +30,39 @@ const (
 	formerSuffix = ".before-join"
 )
 
+// JoinTimeout limits the restart of the agent on the joining node.
+const JoinTimeout = time.Minute + levels.ReloadTimeout
+
+// JoinDocument is the output of cssc join. It has the fields of applyDocument, which earlier releases printed.
+type JoinDocument struct {
+	Action     string               `json:"action"`
+	Changed    bool                 `json:"changed"`
+	Cluster    string               `json:"cluster"`
+	Node       levels.NodeID        `json:"node"`
+	Plan       []string             `json:"plan"`
+	Generation uint64               `json:"generation"`
+	Base       uint64               `json:"base"`
+	Nodes      []levels.NodeRollout `json:"nodes"`
+}
+
+// JoinOptions say how a machine joins.
+type JoinOptions struct {
+	DryRun, Yes, Force bool
+	// AsksFirst means that the operator can confirm a plan, and wants to.
+	AsksFirst bool
+	// Keyring is the file with the keys, or empty for a cluster without encryption. It is not used with HasToken.
+	Keyring string
+	// HasToken means that the keys come from ReadToken. With MayAskForToken they do if the keyring is missing or wrong.
+	HasToken, MayAskForToken bool
+	ReadToken                func(context.Context) (token.Token, error)
+}
+
 // enrollment is a join that this program performs itself. It fetches and checks the configuration before an agent runs, so that a new
 // machine never acts as a cluster of one, and a refusal leaves no trace.
 type enrollment struct {
-	*app
+	*Setup
 
-	flags  joinFlags
+	flags  JoinOptions
 	before machineState
 	// member is the address that answers, with these keys.
 	member string
@@ -49,56 +81,55 @@ type enrollment struct {
 	undo []func() error
 }
 
-func (a *app) enroll(ctx context.Context, address string, flags joinFlags) error {
-	if !a.machine.isRoot {
-		return notRoot("join", "set up the agent")
-	}
-	ctx, cancel := a.limited(ctx, operationTimeout)
-	defer cancel()
-	before, unlock, err := a.inspectMachine(ctx, "join")
+// Join makes this machine a member of the cluster of the node at the address. Its plan is empty if nothing changes.
+func (su *Setup) Join(ctx context.Context, address string, flags JoinOptions) (JoinDocument, error) {
+	before, unlock, err := su.inspectMachine(ctx, "join")
 	if err != nil {
-		return err
+		return JoinDocument{}, err
 	}
 	defer unlock()
-	e := &enrollment{app: a, flags: flags, before: before, config: before.config}
-	if err := e.run(ctx, address); err != nil {
-		return interruptible(ctx, "join", prefixed("join", err))
+	e := &enrollment{Setup: su, flags: flags, before: before, config: before.config}
+	document, err := e.run(ctx, address)
+	if err != nil {
+		return document, interruptible(ctx, "join", cli.Prefixed("join", err))
 	}
 
-	return nil
+	return document, nil
 }
 
-func (e *enrollment) run(ctx context.Context, address string) error {
+func (e *enrollment) run(ctx context.Context, address string) (document JoinDocument, _ error) {
 	if err := e.prepare(ctx, address); err != nil {
-		return err
+		return document, err
 	}
-	document := joinDocument{Node: e.before.name, Cluster: e.config.Levels.Cluster, Plan: e.plan()}
+	document = JoinDocument{Node: e.before.name, Cluster: e.config.Levels.Cluster, Plan: e.plan()}
 	if status := e.before.status; status != nil && e.isOwnCluster {
 		document.Generation = status.Generation
 	}
-	if e.flags.dryRun || len(document.Plan) == 0 {
-		return e.showJoin(document, true)
+	if e.flags.DryRun || len(document.Plan) == 0 {
+		return document, nil
 	}
 	if err := e.confirm(ctx, address, document.Plan); err != nil {
-		return err
+		return document, err
 	}
 	if err := e.install(ctx); err != nil {
-		return e.rollBack(ctx, err)
+		return document, e.rollBack(ctx, err)
 	}
 	status, err := e.awaitMembership(ctx)
 	if err != nil {
-		return err
+		return document, err
 	}
 	document.Generation = status.Generation
-	if text := e.roleServices(); text != "" && !e.asJSON {
-		e.printf("%s\n", printable(text))
+	if text := e.roleServices(); text != "" {
+		e.Operator.Tell(text)
 	}
-	e.warnOfMissingAddresses(ctx, e.config)
+	for _, missing := range nodecheck.MissingAddresses(ctx, e.config) {
+		e.Operator.Warn(fmt.Sprintf("this machine does not have its address %s, so it is not on that network; details: cssc doctor", missing))
+	}
 	if status.Run != nil {
-		e.printWarning("the start of its services is held; details: cssc explain")
+		e.Operator.Warn("the start of its services is held; details: cssc explain")
 	}
 
-	return e.showJoin(document, false)
+	return document, nil
 }
 
 // prepare fetches and checks all that the join needs, and changes nothing.
@@ -108,8 +139,8 @@ func (e *enrollment) prepare(ctx context.Context, address string) error {
 		return e.noteMembership(err)
 	}
 	e.cluster = election.ClusterID(answer.Cluster)
-	if e.isOwnCluster = e.cluster != 0 && e.cluster == e.before.cluster; e.leavesCluster() && !e.flags.force {
-		return newFailure(exitRefused, errors.New(e.membership()+", and "+e.member+" is in another one"),
+	if e.isOwnCluster = e.cluster != 0 && e.cluster == e.before.cluster; e.leavesCluster() && !e.flags.Force {
+		return cli.Fail(cli.Refused, errors.New(e.membership()+", and "+e.member+" is in another one"),
 			"to stop the services of this node and move it to that cluster, add --force: cssc join "+shell.Quote(address)+" --force …")
 	}
 	if answer, err = e.fetchFile(ctx, answer.Cluster); err != nil {
@@ -122,7 +153,7 @@ func (e *enrollment) prepare(ctx context.Context, address string) error {
 			return err
 		}
 	} else if e.before.configErr != nil {
-		return newFailure(exitRefused, e.before.configErr, "correct that, and check it with: cssc verify")
+		return cli.Fail(cli.Refused, e.before.configErr, "correct that, and check it with: cssc verify")
 	}
 	if path := e.config.Security.Keyring; path != "" && len(e.keys) > 0 {
 		own, err := keyring.Load(path)
@@ -138,7 +169,7 @@ func (e *enrollment) noteMembership(err error) error {
 		return err
 	}
 
-	return newFailure(exitRefused, err, e.membership(), tokenHint)
+	return cli.Fail(cli.Refused, err, e.membership(), TokenHint)
 }
 
 func (e *enrollment) leavesCluster() bool { return !e.isOwnCluster && e.before.isMember() }
@@ -154,30 +185,30 @@ func (e *enrollment) membership() string {
 
 // checkFile checks the next cssc.toml on this machine. hash is that of the member's settings.
 func (e *enrollment) checkFile(ctx context.Context, hash string) (err error) {
-	e.config, err = e.machine.check(ctx, e.text)
-	self, isListed := ownEntry(&e.config)
+	e.config, err = e.Machine.check(ctx, e.text)
+	self, isListed := OwnEntry(&e.config)
 	if isListed {
 		address, err := tryAnyAddress(ctx, self)
-		_, port := splitNodeAddress(address)
+		_, port := nodeaddr.Split(address)
 		hasPort := e.before.status != nil && len(e.before.status.Nodes) > 1
 		switch {
 		case errors.Is(err, errForeignAddress):
-			return newFailure(exitRefused, fmt.Errorf("the cluster lists %s at %s, but %w", self.Name, self.Address, err),
+			return cli.Fail(cli.Refused, fmt.Errorf("the cluster lists %s at %s, but %w", self.Name, self.Address, err),
 				fmt.Sprintf("if this machine is %s, run on a member: cssc node remove %[1]s; cssc node add %[1]s=ADDRESS", self.Name),
 				"otherwise give it a name of its own: hostnamectl set-hostname NODE")
 		case errors.Is(err, errPortInUse) && !hasPort:
-			return newFailure(exitRefused, err, fmt.Sprintf("find it: ss -lntup sport = :%d", port))
+			return cli.Fail(cli.Refused, err, fmt.Sprintf("find it: ss -lntup sport = :%d", port))
 		}
 	}
 	switch {
 	case err != nil:
-		return newFailure(exitRefused, fmt.Errorf("this machine cannot run the configuration of the cluster: %w", err),
+		return cli.Fail(cli.Refused, fmt.Errorf("this machine cannot run the configuration of the cluster: %w", err),
 			"correct that, and run the command again")
 	case e.config.ClusterOfOne():
-		return newFailure(exitRefused, errors.New(e.member+" is alone"), fmt.Sprintf("run there: cssc node add %s=ADDRESS", e.before.name))
+		return cli.Fail(cli.Refused, errors.New(e.member+" is alone"), fmt.Sprintf("run there: cssc node add %s=ADDRESS", e.before.name))
 	case e.config.Hash != hash && !e.isOwnCluster:
-		return newFailure(exitRefused, fmt.Errorf("%s has other settings, although cssc.toml is the same", e.member),
-			"make "+filepath.Join(e.machine.configDir, names.DropInName)+" as it is there, and run the command again")
+		return cli.Fail(cli.Refused, fmt.Errorf("%s has other settings, although cssc.toml is the same", e.member),
+			"make "+filepath.Join(e.Machine.ConfigDir, names.DropInName)+" as it is there, and run the command again")
 	default:
 		return nil
 	}
@@ -244,8 +275,8 @@ func (e *enrollment) plan() (plan []string) {
 	add(stopped != "", "stop %s", stopped)
 	add(e.leavesCluster(), "leave the cluster %s, and forget its votes", orDash(e.before.config.Levels.Cluster))
 	add(e.needsKeys, "write the key to %s", e.config.Security.Keyring)
-	add(e.keepsFormerFile(), "keep the present configuration as %s", e.machine.configFile()+formerSuffix)
-	add(e.text != "", "write the configuration of the cluster %s to %s", orDash(e.config.Levels.Cluster), e.machine.configFile())
+	add(e.keepsFormerFile(), "keep the present configuration as %s", e.Machine.configFile()+formerSuffix)
+	add(e.text != "", "write the configuration of the cluster %s to %s", orDash(e.config.Levels.Cluster), e.Machine.configFile())
 	add(e.roleServices() != "", "%s", e.roleServices())
 	plan = append(plan, serviceSteps(e.before.service)...)
 	add(status != nil && !e.isOwnCluster, "restart cssc-agent.service")
@@ -261,13 +292,13 @@ func (e *enrollment) confirm(ctx context.Context, address string, plan []string)
 	switch {
 	case stopped == "" && !e.leavesCluster():
 		return nil
-	case e.asksFirst(e.flags.yes):
-		return e.confirmPlan(ctx, false, "join "+address, plan)
-	case e.flags.yes || e.flags.force:
+	case e.flags.AsksFirst:
+		return e.Operator.Confirm(ctx, "join "+address, plan)
+	case e.flags.Yes || e.flags.Force:
 		return nil
 	default:
-		return newFailure(exitRefused, fmt.Errorf("%s is the master of a cluster of one, and the join would stop %s", e.before.name, stopped),
+		return cli.Fail(cli.Refused, fmt.Errorf("%s is the master of a cluster of one, and the join would stop %s", e.before.name, stopped),
 			"to stop that and join, add --yes: cssc join "+shell.Quote(address)+" --yes …",
-			"to keep it running, found the cluster on this machine instead: "+initUsage)
+			"to keep it running, found the cluster on this machine instead: "+InitUsage)
 	}
 }

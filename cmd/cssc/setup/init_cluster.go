@@ -1,26 +1,30 @@
-package main
+package setup
 
 import (
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// newCluster is the cluster that the command line of cssc init describes.
-type newCluster struct {
+// NewCluster is the cluster that the command line of cssc init describes.
+type NewCluster struct {
 	name  string
 	nodes []config.Node
 }
 
-// parseNewCluster reads the arguments of cssc init. The check of the resulting file finds the remaining mistakes.
-func parseNewCluster(args, witnesses []string, port uint16) (newCluster, error) {
-	wrong := func(format string, values ...any) (newCluster, error) {
-		return newCluster{}, newFailure(exitUsage, fmt.Errorf("cssc init: "+format, values...),
+// ParseNewCluster reads the arguments of cssc init. The check of the resulting file finds the remaining mistakes.
+func ParseNewCluster(args, witnesses []string, port uint16) (NewCluster, error) {
+	wrong := func(format string, values ...any) (NewCluster, error) {
+		return NewCluster{}, cli.Fail(cli.Usage, fmt.Errorf("cssc init: "+format, values...),
 			"example: cssc init web n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3")
 	}
 	switch {
@@ -28,10 +32,10 @@ func parseNewCluster(args, witnesses []string, port uint16) (newCluster, error) 
 		return wrong("the name of the cluster is missing")
 	case len(args) == 1:
 		return wrong("NODE=ADDRESS is missing")
-	case slices.ContainsFunc(args, func(arg string) bool { return arg != printable(arg) }):
+	case slices.ContainsFunc(args, func(arg string) bool { return arg != plaintext.ForTerminal(arg) }):
 		return wrong("an argument contains a control character")
 	}
-	c := newCluster{name: strings.TrimSpace(args[0])}
+	c := NewCluster{name: strings.TrimSpace(args[0])}
 	for _, arg := range args[1:] {
 		name, address, _ := strings.Cut(strings.Trim(arg, " ,"), "=")
 		if name == "" || address == "" {
@@ -69,24 +73,24 @@ func normalAddress(address string) string {
 	return strings.ToLower(address)
 }
 
-func (c newCluster) node(name levels.NodeID) (config.Node, bool) {
-	return ownEntry(&config.Config{Nodes: c.nodes, Levels: levels.Config{Node: name}})
+func (c NewCluster) node(name levels.NodeID) (config.Node, bool) {
+	return OwnEntry(&config.Config{Nodes: c.nodes, Levels: levels.Config{Node: name}})
 }
 
 // hasNodes reports whether the cluster has exactly these nodes, in any order.
-func (c newCluster) hasNodes(nodes []config.Node) bool {
+func (c NewCluster) hasNodes(nodes []config.Node) bool {
 	return len(nodes) == len(c.nodes) && !slices.ContainsFunc(nodes, func(node config.Node) bool { return !slices.Contains(c.nodes, node) })
 }
 
 // founder returns the entry of this machine, which must be able to be the first master.
-func (c newCluster) founder(name levels.NodeID) (config.Node, error) {
+func (c NewCluster) founder(name levels.NodeID) (config.Node, error) {
 	self, isListed := c.node(name)
 	switch {
 	case !isListed:
-		return self, newFailure(exitRefused, fmt.Errorf("this machine is called %s, and no listed node has that name", name),
+		return self, cli.Fail(cli.Refused, fmt.Errorf("this machine is called %s, and no listed node has that name", name),
 			fmt.Sprintf("list it as %s=ADDRESS, or rename it: hostnamectl set-hostname %s", name, likelyName(c.nodes)))
 	case !self.Eligible:
-		return self, newFailure(exitRefused, errors.New(string(name)+" is a witness, so it cannot be the first master"),
+		return self, cli.Fail(cli.Refused, errors.New(string(name)+" is a witness, so it cannot be the first master"),
 			"run this command on the first listed node that is no witness, and here the cssc join that it prints")
 	default:
 		return self, nil
@@ -95,20 +99,20 @@ func (c newCluster) founder(name levels.NodeID) (config.Node, error) {
 
 // checkFirst refuses on all nodes but one. The same command line on several nodes then founds one cluster, even at the same moment
 // or behind a firewall.
-func (c newCluster) checkFirst(name levels.NodeID) error {
+func (c NewCluster) checkFirst(name levels.NodeID) error {
 	first := c.nodes[slices.IndexFunc(c.nodes, func(node config.Node) bool { return node.Eligible })].Name
 	if first == name {
 		return nil
 	}
 
-	return newFailure(exitRefused,
+	return cli.Fail(cli.Refused,
 		fmt.Errorf("only the first listed node founds the cluster, which is %s, and this machine is %s", first, name),
 		fmt.Sprintf("run this command on %s, and here the cssc join that it prints", first),
 		fmt.Sprintf("to found the cluster here instead, list %s first", name))
 }
 
 // appendTo adds the cluster to the text of a machine that has run alone. now is the configuration of that text.
-func (c newCluster) appendTo(text string, now *config.Config, keyringFile string) string {
+func (c NewCluster) appendTo(text string, now *config.Config, keyringFile string) string {
 	var b strings.Builder
 	if text = strings.TrimRight(text, " \t\r\n"); text != "" {
 		b.WriteString(text + "\n\n")
@@ -124,7 +128,7 @@ func (c newCluster) appendTo(text string, now *config.Config, keyringFile string
 	b.WriteString("\n# The nodes by their host names, in order of preference for roles.\n")
 	for _, node := range c.nodes {
 		address := node.Address
-		if host, port := splitNodeAddress(address); port == config.DefaultPort {
+		if host, port := nodeaddr.Split(address); port == config.DefaultPort {
 			address = host
 		}
 		fmt.Fprintf(&b, "\n[[node]]\nname = %q\naddress = %q\n%s", node.Name, address, moreAddressesLine(node))
@@ -140,10 +144,32 @@ func (c newCluster) appendTo(text string, now *config.Config, keyringFile string
 func likelyName(nodes []config.Node) levels.NodeID {
 	own := strings.Split(ownAddresses(), ", ")
 	for _, node := range nodes {
-		if host, _ := splitNodeAddress(node.Address); slices.Contains(own, host) {
+		if host, _ := nodeaddr.Split(node.Address); slices.Contains(own, host) {
 			return node.Name
 		}
 	}
 
 	return "NODE"
+}
+
+// newNode returns a voter with the addresses of NODE=ADDRESS,ADDRESS. port is that of a first address without one.
+func newNode(name, addresses string, port uint16) (node config.Node, err error) {
+	if strings.Contains(addresses, "/") {
+		return node, errors.New("give the address of a node without a prefix length")
+	}
+	first, more := nodeaddr.SplitList(addresses)
+	node = config.Node{Name: levels.NodeID(name), Address: normalAddress(nodeaddr.AddPort(first, port)), Vote: true}
+	node.MoreAddresses, err = config.ParseMoreAddresses(node.Address, more)
+
+	return node, err
+}
+
+// moreAddressesLine returns the line of cssc.toml with the further addresses, or nothing for a node with one address.
+func moreAddressesLine(node config.Node) string {
+	list := nodeaddr.Further(node)
+	if len(list) == 0 {
+		return ""
+	}
+
+	return "more_addresses = [" + strings.Join(cli.Map(list, strconv.Quote), ", ") + "]\n"
 }

@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"cmp"
@@ -11,6 +11,8 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -32,8 +34,10 @@ func (e *enrollment) install(ctx context.Context) error {
 		return err
 	}
 
-	return e.requestStart(ctx)
+	return e.Agent.RequestStart(ctx, e.reason())
 }
+
+func (e *enrollment) reason() string { return "join " + e.member }
 
 // updateFiles writes the files of a node that stays in its cluster, and lets a running agent load them.
 func (e *enrollment) updateFiles(ctx context.Context) error {
@@ -41,7 +45,7 @@ func (e *enrollment) updateFiles(ctx context.Context) error {
 		return err
 	}
 
-	return e.withAgent(ctx, reloadTimeout, func(ctx context.Context, agent *connection) error { return agent.Reload(ctx) })
+	return e.Agent.Reload(ctx)
 }
 
 // changeCluster stops the agent, and replaces its vote and its files.
@@ -51,7 +55,7 @@ func (e *enrollment) changeCluster(ctx context.Context) error {
 	}
 	// After a crash between these steps, neither the former vote meets the new file, nor the new vote the former file.
 	for _, step := range []func() error{
-		func() error { return e.machine.resetVote(0) }, e.forgetTerms, e.writeFiles, func() error { return e.machine.resetVote(e.cluster) },
+		func() error { return e.Machine.resetVote(0) }, e.forgetTerms, e.writeFiles, func() error { return e.Machine.resetVote(e.cluster) },
 	} {
 		if err := step(); err != nil {
 			return err
@@ -61,43 +65,30 @@ func (e *enrollment) changeCluster(ctx context.Context) error {
 	return nil
 }
 
-// requestStart lets a node that has left start again, and does not wait: its init may need a master.
-func (e *enrollment) requestStart(ctx context.Context) error {
-	return e.withAgent(ctx, callTimeout, func(ctx context.Context, agent *connection) error {
-		_, err := agent.RequestOperation(ctx, request{Kind: levels.OperationStart, Reason: "join " + e.member})
-
-		return err
-	})
-}
-
 // stopAgent stops the services of the node in order, and then the agent.
 func (e *enrollment) stopAgent(ctx context.Context) error {
 	if e.mustShutDown() {
-		if stopped := e.stoppedServices(); stopped != "" && !e.asJSON {
-			e.printf("stopping %s\n", printable(stopped))
+		if stopped := e.stoppedServices(); stopped != "" {
+			e.Operator.Tell("stopping " + stopped)
 		}
 		status, err := e.startAgent(ctx, units.AgentServiceState{IsEnabled: true, IsActive: e.before.service.IsActive})
 		if err == nil && status.State != levels.StateDown {
-			err = e.withAgent(ctx, operationTimeout, func(ctx context.Context, agent *connection) error {
-				return e.silent().follow(ctx, agent, request{
-					Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: e.flags.force, Reason: "join " + e.member,
-				})
-			})
+			err = e.Agent.Shutdown(ctx, e.reason(), e.flags.Force)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	e.undo = append(e.undo, func() error { return e.machine.resetVote(0) })
+	e.undo = append(e.undo, func() error { return e.Machine.resetVote(0) })
 
-	return e.machine.service.Stop(ctx)
+	return e.Machine.Service.Stop(ctx)
 }
 
 // forgetTerms lets the agent start as after a boot, without the term and the lock of its former cluster. It would ignore a master with
 // a lower term.
 func (e *enrollment) forgetTerms() error {
-	m := e.machine
-	for _, path := range append(m.bootFiles(), filepath.Join(m.stateDir, "state.json")) {
+	m := e.Machine
+	for _, path := range append(m.bootFiles(), filepath.Join(m.StateDir, "state.json")) {
 		if err := e.remember(path); err != nil {
 			return err
 		}
@@ -113,10 +104,10 @@ func (e *enrollment) writeFiles() error {
 		err = e.replace(e.config.Security.Keyring, e.keys.Text(), 0o600)
 	}
 	if err == nil && e.keepsFormerFile() {
-		err = e.replace(e.machine.configFile()+formerSuffix, e.before.text, 0o600)
+		err = e.replace(e.Machine.configFile()+formerSuffix, e.before.text, 0o600)
 	}
 	if err == nil && e.text != "" {
-		err = e.replace(e.machine.configFile(), e.text, nodecheck.JoinedMode(e.machine.configFile(), e.mode))
+		err = e.replace(e.Machine.configFile(), e.text, nodecheck.JoinedMode(e.Machine.configFile(), e.mode))
 	}
 
 	return err
@@ -151,7 +142,7 @@ func (e *enrollment) replace(path, text string, mode fs.FileMode) error {
 
 // awaitMembership waits until the node follows a master, has its vote, and has started its services.
 func (e *enrollment) awaitMembership(ctx context.Context) (*levels.Status, error) {
-	self, _ := ownEntry(&e.config)
+	self, _ := OwnEntry(&e.config)
 	// Gossip also works by TCP alone, so Alive says too little.
 	isHeard := func(node levels.NodeView) bool { return node.Heard != 0 && !node.OtherCluster }
 	hasContact := func(status *levels.Status) bool {
@@ -159,15 +150,15 @@ func (e *enrollment) awaitMembership(ctx context.Context) (*levels.Status, error
 	}
 	status, err := e.awaitStatus(ctx, contactTimeout, "no member answers", hasContact)
 	if status != nil && errors.Is(err, errNotReached) {
-		_, port := splitNodeAddress(self.Address)
+		_, port := nodeaddr.Split(self.Address)
 
-		return nil, e.rollBack(ctx, newFailure(exitUnreachable,
+		return nil, e.rollBack(ctx, cli.Fail(cli.Unreachable,
 			fmt.Errorf("%s answers by TCP, but no UDP message of a member has arrived at %s", e.member, self.Address), firewallHint(port)))
 	}
 	if err != nil {
 		return nil, err
 	}
-	_, err = e.awaitStatus(ctx, joinTimeout, "this node hears the cluster, but no master has admitted it", func(now *levels.Status) bool {
+	_, err = e.awaitStatus(ctx, JoinTimeout, "this node hears the cluster, but no master has admitted it", func(now *levels.Status) bool {
 		hasVote := slices.ContainsFunc(now.Nodes, func(n levels.NodeView) bool { return n.Self && n.Vote })
 		// An even number of votes is a step of a change, in which the loss of the master leaves no majority.
 		return now.Master != "" && (!self.Vote || hasVote && now.Votes%2 == 1 || now.Voters >= election.MaxVoters)
@@ -176,7 +167,7 @@ func (e *enrollment) awaitMembership(ctx context.Context) (*levels.Status, error
 		return nil, err
 	}
 
-	return e.awaitStatus(ctx, operationTimeout, "this node is a member, but its services have not started", isSettled)
+	return e.awaitStatus(ctx, servicesTimeout, "this node is a member, but its services have not started", cli.IsSettled)
 }
 
 // rollBack returns a machine that was in no cluster to its former state, and returns the cause with a hint on the result. A machine
@@ -185,26 +176,26 @@ func (e *enrollment) rollBack(ctx context.Context, cause error) error {
 	if e.isOwnCluster || len(e.undo) == 0 || errors.Is(ctx.Err(), context.Canceled) {
 		return cause
 	}
-	code, hints := classify(cause)
+	code, hints := cli.Classify(cause)
 	if e.leavesCluster() {
-		return newFailure(code, cause, append(hints, "this node has left its former cluster; to continue, run the same command again")...)
+		return cli.Fail(code, cause, append(hints, "this node has left its former cluster; to continue, run the same command again")...)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), joinTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), JoinTimeout)
 	defer cancel()
-	if status, err := e.status(ctx); err == nil && status.Master != "" && len(status.Nodes) > 1 { // it may have a vote or a role
-		return newFailure(code, cause, append(hints, "this node has found its master; to continue, run the same command again")...)
+	if status, err := e.Agent.Status(ctx); err == nil && status.Master != "" && len(status.Nodes) > 1 { // it may have a vote or a role
+		return cli.Fail(code, cause, append(hints, "this node has found its master; to continue, run the same command again")...)
 	}
 	result := "the join is undone; run the command again when that is corrected"
 	if err := e.restore(ctx); err != nil {
 		result = "the join could not be undone: " + err.Error()
 	}
 
-	return newFailure(code, cause, append(hints, result)...)
+	return cli.Fail(code, cause, append(hints, result)...)
 }
 
 func (e *enrollment) restore(ctx context.Context) error {
-	m, before := e.machine, e.before
-	if err := m.service.Stop(ctx); err != nil {
+	m, before := e.Machine, e.before
+	if err := m.Service.Stop(ctx); err != nil {
 		return err
 	}
 	for _, undo := range e.undo {
@@ -214,13 +205,13 @@ func (e *enrollment) restore(ctx context.Context) error {
 	}
 	var err error
 	if !before.hasRun { // else the history of the machine stays
-		err = emptyDirectory(m.runDir)
+		err = emptyDirectory(m.RunDir)
 		if !before.hasState {
-			err = cmp.Or(err, emptyDirectory(m.stateDir))
+			err = cmp.Or(err, emptyDirectory(m.StateDir))
 		}
 	}
 	if !before.service.IsEnabled {
-		err = cmp.Or(err, m.service.Disable(ctx))
+		err = cmp.Or(err, m.Service.Disable(ctx))
 	}
 	if err != nil || before.status == nil {
 		return err
@@ -230,7 +221,7 @@ func (e *enrollment) restore(ctx context.Context) error {
 		return err
 	}
 
-	return e.requestStart(ctx)
+	return e.Agent.RequestStart(ctx, e.reason())
 }
 
 // emptyDirectory keeps the directory itself, which units of cssc have as their RuntimeDirectory= or StateDirectory=.

@@ -1,0 +1,115 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/units"
+)
+
+// Exit statuses, documented in cssc(1).
+const (
+	OK          = 0
+	Failed      = 1   // the command ran and failed
+	Usage       = 2   // the command line is wrong; nothing was requested
+	Unreachable = 3   // the bus, the agent or another node is unreachable
+	Refused     = 4   // a precondition or a permission is missing; nothing changed
+	Timeout     = 5   // the time limit expired; the request may still be in progress
+	Attention   = 6   // an operator is needed
+	Interrupted = 130 // a signal ended the command; the request continues
+)
+
+// failure is an error with an exit status and hints.
+type failure struct {
+	code  int
+	cause error
+	hints []string
+}
+
+func (f *failure) Error() string { return f.cause.Error() }
+func (f *failure) Unwrap() error { return f.cause }
+
+// Usagef returns an error for a wrong command line.
+func Usagef(format string, args ...any) error {
+	return &failure{code: Usage, cause: fmt.Errorf(format, args...)}
+}
+
+// HasStatus reports whether Fail or Usagef has made the error, or one that it wraps.
+func HasStatus(err error) bool {
+	_, ok := errors.AsType[*failure](err)
+
+	return ok
+}
+
+// Fail returns an error with an exit status and hints.
+func Fail(code int, cause error, hints ...string) error {
+	return &failure{code: code, cause: cause, hints: hints}
+}
+
+// StartAgentHint is the advice if no agent runs.
+const StartAgentHint = "start it: on a new machine with cssc init or cssc join, otherwise with: systemctl start cssc-agent"
+
+// Classify returns the exit status and the hints for an error.
+func Classify(err error) (code int, hints []string) {
+	if known, ok := errors.AsType[*failure](err); ok {
+		return known.code, known.hints
+	}
+	switch {
+	case IsAny(err, dbusapi.ErrNoBus, units.ErrNoBus):
+		return Unreachable, []string{"systemctl status dbus.service"}
+	case errors.Is(err, dbusapi.ErrNoAgent):
+		return Unreachable, []string{
+			"on a new machine: cssc init, or the cssc join that it prints",
+			"otherwise " + StartAgentHint,
+			"details: systemctl status cssc-agent; journalctl -b -u cssc-agent",
+			"check the whole node: cssc doctor",
+		}
+	case IsAny(err, dbusapi.ErrAccessDenied, dbusapi.ErrInteractionNeeded):
+		return Refused, []string{"run it as root: sudo cssc …"}
+	case errors.Is(err, levels.ErrOperationInProgress):
+		return Refused, []string{"details: cssc operations", "try again when it has ended"}
+	case errors.Is(err, levels.ErrNotHeld):
+		return Refused, []string{"see what is running: cssc status"}
+	case IsAny(err, levels.ErrBusy, levels.ErrTryAgain):
+		return Refused, []string{"try again in a moment"}
+	case errors.Is(err, levels.ErrNoSuchNode):
+		return Refused, []string{"list the nodes: cssc nodes"}
+	case errors.Is(err, levels.ErrUnreachable):
+		return Unreachable, []string{
+			"state of the nodes: cssc nodes",
+			"on that node: systemctl status cssc-agent; journalctl -b -u cssc-agent",
+		}
+	case errors.Is(err, dbusapi.ErrUnknownCall):
+		return Failed, []string{"cssc and the agent have different versions: cssc version"}
+	case IsAny(err, levels.ErrRefused, levels.ErrNotYours, dbusapi.ErrLimit, levels.ErrAlreadyRegistered, levels.ErrInvalid,
+		levels.ErrNoSuchRegistration, levels.ErrNoSuchInvocation):
+		return Refused, nil
+	case IsAny(err, context.DeadlineExceeded, dbusapi.ErrTimeout):
+		return Timeout, []string{"the request may still be in progress: cssc status", "allow more time: --timeout 5m"}
+	default:
+		return Failed, nil
+	}
+}
+
+// IsAny reports whether the error is one of the targets.
+func IsAny(err error, targets ...error) bool {
+	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
+}
+
+// Prefixed adds the name of the operation to an error that does not begin with it.
+func Prefixed(operation string, err error) error {
+	word, _, _ := strings.Cut(operation, " ")
+	if text := err.Error(); strings.HasPrefix(text, word+" ") || strings.HasPrefix(text, word+":") {
+		return err
+	}
+
+	return fmt.Errorf("%s: %w", operation, err)
+}
+
+// ResetCommand frees a machine that was removed from its cluster.
+const ResetCommand = "systemctl disable --now cssc-agent; rm -r /etc/cssc/cssc.toml /etc/cssc/keyring /var/lib/cssc/*; reboot"

@@ -1,0 +1,106 @@
+// Package edit changes the text of cssc.toml for "add" and "remove" of cssc service, address and node. It keeps comments and
+// order, and leaves it to the agent to judge the result.
+package edit
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/tomltext"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const editByHandHint = "edit the file yourself: cssc config show >cluster.toml; cssc apply cluster.toml"
+
+// Edit is a change of the entries of one service, address or node.
+type Edit struct {
+	// Action is the command without "cssc", such as "service add". Subject is the unit, address or node.
+	Action, Subject string
+	// InvalidHints follow the error if a node cannot use the text.
+	InvalidHints []string
+	// Invites means that the subject is a node that needs the command with which it joins.
+	Invites bool
+
+	// array is the array of tables with the entries for which isSubject returns true.
+	array     string
+	isSubject func(tomltext.Entry) bool
+	// change edits the text. found are the indexes of the subject's entries.
+	change  func(text *tomltext.Document, found []int) error
+	outcome func(entries []tomltext.Entry) string
+	// review and isUnfinished may be nil.
+	review       func(status *levels.Status, text *tomltext.Document) (warnings []string, err error)
+	isUnfinished func(status *levels.Status) bool
+}
+
+// Apply returns the agreed text with the edit. It refuses to change an entry in one of this node's drop-ins.
+func (e Edit) Apply(agreedText string, dropIns []DropIn) (*tomltext.Document, error) {
+	text, err := tomltext.Parse(agreedText)
+	if err != nil {
+		return nil, cli.Fail(cli.Refused, fmt.Errorf("the agreed cssc.toml cannot be read: %w", err), editByHandHint)
+	}
+	for _, file := range dropIns {
+		found, before := findEntries(file.Text, e.array, e.isSubject), file.Text.String()
+		switch {
+		case len(found) == 0:
+		case e.change(file.Text, found) == nil && file.Text.String() == before:
+			return text, nil
+		default:
+			return nil, cli.Fail(cli.Refused, fmt.Errorf("it is configured in %s, which belongs to this node alone", file.path),
+				"change that file on every node, and run there: cssc reload")
+		}
+	}
+	err = e.change(text, findEntries(text, e.array, e.isSubject))
+	if err != nil && !cli.HasStatus(err) {
+		return nil, cli.Fail(cli.Refused, fmt.Errorf("the agreed cssc.toml cannot be edited: %w", err), editByHandHint)
+	}
+
+	return text, err
+}
+
+// Review refuses an edit that makes no sense in this cluster, or returns warnings for the plan of the edited text.
+func (e Edit) Review(status *levels.Status, text *tomltext.Document) (warnings []string, err error) {
+	if e.review == nil {
+		return nil, nil
+	}
+
+	return e.review(status, text)
+}
+
+// IsUnfinished reports whether the cluster needs an apply even if the text has the edit already.
+func (e Edit) IsUnfinished(status *levels.Status) bool {
+	return e.isUnfinished != nil && e.isUnfinished(status)
+}
+
+// Outcome describes the subject in the edited text.
+func (e Edit) Outcome(text *tomltext.Document) string {
+	entries := text.Entries(e.array)
+
+	return e.outcome(cli.Map(findEntries(text, e.array, e.isSubject), func(i int) tomltext.Entry { return entries[i] }))
+}
+
+// Wrap adds the command to an error.
+func (e Edit) Wrap(err error) error { return fmt.Errorf("%s %s: %w", e.Action, e.Subject, err) }
+
+// DropIn is a file in conf.d.
+type DropIn struct {
+	path string
+	Text *tomltext.Document
+}
+
+// ReadDropIns leaves out the files that it cannot read. The agent reports those.
+func ReadDropIns(dir string) (files []DropIn) {
+	paths, _ := filepath.Glob(filepath.Join(dir, names.DropInName, "[^.]*.toml")) // it fails only for a malformed pattern
+	for _, path := range paths {
+		data, _ := os.ReadFile(path)
+		decoded, _ := config.Decode(data)
+		if text, err := tomltext.Parse(decoded); err == nil {
+			files = append(files, DropIn{path, text})
+		}
+	}
+
+	return files
+}

@@ -1,0 +1,204 @@
+package edit
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/tomltext"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	nodeArray        = "node"
+	moreAddressesKey = "more_addresses"
+)
+
+// nodeOptions are the wanted settings of a node.
+type nodeOptions struct {
+	name, address string
+	// isWitness is nil without --witness.
+	isWitness *bool
+}
+
+// AddNode returns the edit that adds NAME=ADDRESS or changes its settings. isWitness is nil without --witness.
+func AddNode(argument string, isWitness *bool) (Edit, error) {
+	name, address, _ := strings.Cut(argument, "=")
+	options := nodeOptions{name: strings.TrimSpace(name), address: strings.TrimSpace(address), isWitness: isWitness}
+	if options.name == "" || options.address == "" {
+		return Edit{}, cli.Usagef("node add: want NAME=ADDRESS, like n4=192.0.2.4, got %.80q", argument)
+	}
+	e := nodeEdit("node add", options.name)
+	e.change, e.Invites = options.put, true
+	e.review = func(status *levels.Status, text *tomltext.Document) ([]string, error) {
+		if !slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return node.Address != "" }) {
+			return nil, cli.Fail(cli.Refused, errors.New("this machine runs alone, and has founded no cluster"),
+				fmt.Sprintf("found one: cssc init CLUSTER %s=ADDRESS %s", status.Node, shell.Quote(options.name+"="+options.address)))
+		}
+
+		return voterWarnings(status, text), nil
+	}
+
+	return e, nil
+}
+
+func nodeEdit(action, name string) Edit {
+	return Edit{
+		Action: action, Subject: name, array: nodeArray, isSubject: func(entry tomltext.Entry) bool { return entry["name"] == name },
+		outcome: func(entries []tomltext.Entry) string {
+			if len(entries) == 0 {
+				return name + " is removed from the cluster; if that machine stays in use, run there: " + cli.ResetCommand
+			}
+
+			return name + " is listed in the cluster"
+		},
+	}
+}
+
+func (o nodeOptions) put(text *tomltext.Document, found []int) error {
+	nodes := text.Entries(nodeArray)
+	fields := []tomltext.Field{setting("name", o.name)}
+	address, more := nodeaddr.SplitList(o.address)
+	host, port := nodeaddr.HostAndPort(address)
+	var now tomltext.Entry
+	if len(found) > 0 {
+		now = nodes[found[0]]
+		nodes = []tomltext.Entry{now}
+	}
+	if port == "" {
+		if port = commonPort(nodes); port != strconv.Itoa(config.DefaultPort) {
+			address = net.JoinHostPort(host, port)
+		}
+	}
+	if oldHost, _ := nodeaddr.HostAndPort(TextOf(now, "address")); !strings.EqualFold(oldHost, host) || commonPort(nodes) != port {
+		fields = append(fields, setting("address", address))
+	}
+	changes, err := furtherAddresses(now, net.JoinHostPort(host, port), more)
+	if err != nil {
+		return err
+	}
+	fields = append(fields, changes...)
+	switch isWitness := now["eligible"] == false; {
+	case o.isWitness == nil || *o.isWitness == isWitness:
+	case isWitness:
+		fields = append(fields, setting("eligible", nil))
+	default:
+		fields = append(fields, setting("eligible", false), setting("vote", nil))
+	}
+
+	return putEntry(text, nodeArray, found, fields...)
+}
+
+// furtherAddresses returns the fields that give an entry the further addresses. If more is nil, it keeps those that it has.
+func furtherAddresses(entry tomltext.Entry, first string, more []string) ([]tomltext.Field, error) {
+	parsed, err := config.ParseMoreAddresses(first, more)
+	if err != nil {
+		return nil, cli.Usagef("node add: %v", err)
+	}
+	field := setting(moreAddressesKey, nil)
+	if list := nodeaddr.Further(config.Node{Address: first, MoreAddresses: parsed}); len(list) > 0 {
+		field.Value = cli.Map(list, func(address string) any { return address })
+	}
+	if more == nil || reflect.DeepEqual(field.Value, entry[field.Key]) {
+		return nil, nil
+	}
+
+	return []tomltext.Field{setting(field.Key, nil), field}, nil // a list cannot be changed in place
+}
+
+// commonPort returns the port that all nodes have, or else the default one.
+func commonPort(nodes []tomltext.Entry) string {
+	standard := strconv.Itoa(config.DefaultPort)
+	ports := slices.Compact(cli.Map(nodes, func(node tomltext.Entry) string {
+		_, port := nodeaddr.HostAndPort(TextOf(node, "address"))
+
+		return cmp.Or(port, standard)
+	}))
+	if len(ports) != 1 {
+		return standard
+	}
+
+	return ports[0]
+}
+
+// Voters returns the nodes to which a text gives a vote.
+func Voters(text *tomltext.Document) (voters []levels.NodeID) {
+	for _, node := range text.Entries(nodeArray) {
+		if vote, isSet := node["vote"].(bool); vote || !isSet {
+			voters = append(voters, levels.NodeID(TextOf(node, "name")))
+		}
+	}
+
+	return voters
+}
+
+// voterWarnings warns if a text leaves too few voters to elect a master without the last one.
+func voterWarnings(status *levels.Status, text *tomltext.Document) []string {
+	const minVoters = 3
+	if voters := Voters(text); len(voters) < minVoters && status.Voters >= minVoters {
+		return []string{"only " + diagnose.JoinNodes(voters, " ") + " will vote, so no node takes over from a lost master " +
+			"unless two voters have two_node = \"fence\"; to add a third voter: cssc node add NAME=ADDRESS --witness"}
+	}
+
+	return nil
+}
+
+// RemoveNode returns the edit that removes a node and its fence devices.
+func RemoveNode(name levels.NodeID) Edit {
+	e := nodeEdit("node remove", string(name))
+	e.change = func(text *tomltext.Document, found []int) error {
+		var devices []int
+		for i, entry := range text.Entries("fence") {
+			if entry["node"] == string(name) {
+				devices = append(devices, i)
+			}
+		}
+
+		return cmp.Or(removeEntries(text, nodeArray, found), removeEntries(text, "fence", devices))
+	}
+	e.review = func(status *levels.Status, text *tomltext.Document) ([]string, error) {
+		if err := checkRemovable(status, name); err != nil {
+			return nil, err
+		}
+
+		return append(voterWarnings(status, text),
+			string(name)+" keeps the key of the cluster, and with it root access to every node; afterwards run: cssc keys rotate"), nil
+	}
+	// A node that was removed from the files by hand keeps its vote until an apply.
+	e.isUnfinished = func(status *levels.Status) bool {
+		return slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return node.Node == name && node.Unlisted })
+	}
+
+	return e
+}
+
+// checkRemovable refuses in the terms of the command. The agent would speak of a file that does not list the node.
+func checkRemovable(status *levels.Status, name levels.NodeID) error {
+	var hints []string
+	if status.Master == name {
+		hints = append(hints, "first hand over its role: cssc switchover")
+	}
+	if status.Node == name {
+		hints = append(hints, "on a node that stays, run: cssc node remove "+shell.Quote(string(name)))
+	}
+	switch {
+	case len(hints) == 0:
+		return nil
+	case len(status.Nodes) == 1:
+		return cli.Fail(cli.Refused, errors.New("it is the only node"), "to stop its services: cssc shutdown --noboot")
+	case status.Master == name:
+		return cli.Fail(cli.Refused, errors.New("it is the master"), hints...)
+	default:
+		return cli.Fail(cli.Refused, errors.New("a node cannot remove itself"), hints...)
+	}
+}

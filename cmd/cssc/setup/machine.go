@@ -1,0 +1,256 @@
+package setup
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/nodecheck"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+	"github.com/cssc-ha/cssc/serfcmm/keyring"
+	"github.com/cssc-ha/cssc/units"
+)
+
+const (
+	agentJournalHint = "details: journalctl -b -u cssc-agent"
+	enableStep       = "enable cssc-agent.service"
+	startStep        = "start cssc-agent.service"
+)
+
+// AgentService is the unit of the agent, see [units.AgentService].
+type AgentService interface {
+	State(ctx context.Context) (units.AgentServiceState, error)
+	Enable(ctx context.Context) error
+	Disable(ctx context.Context) error
+	Start(ctx context.Context) error
+	Stop(ctx context.Context) error
+}
+
+// Machine is what init and join read and change without the help of an agent.
+type Machine struct {
+	ConfigDir, StateDir, RunDir string
+	// LockFile keeps other runs of init and join out. Only root can open it.
+	LockFile string
+	IsRoot   bool
+	Service  AgentService
+	// Ask sends a request to the member at an address, see [serfcmm.AskAt].
+	Ask func(ctx context.Context, address string, keys keyring.Ring, from levels.NodeID, request []byte) ([]byte, error)
+}
+
+// ThisMachine returns the real one.
+func ThisMachine() Machine {
+	return Machine{
+		ConfigDir: names.ConfigDir, StateDir: names.StateDir, RunDir: names.RunDir, LockFile: names.SetupLock,
+		IsRoot: os.Geteuid() == 0, Service: units.AgentService{}, Ask: serfcmm.AskAt,
+	}
+}
+
+func (m Machine) configFile() string { return filepath.Join(m.ConfigDir, names.ConfigName) }
+
+func (m Machine) store() *store.Store {
+	return store.New(store.Options{RunDir: m.RunDir, StateDir: m.StateDir})
+}
+
+// bootFiles are the files from which an agent resumes within a boot, the snapshot first.
+func (m Machine) bootFiles() []string {
+	return []string{filepath.Join(m.RunDir, "snapshot.json"), filepath.Join(m.RunDir, "events.log")}
+}
+
+// forgetBoot makes the next agent start as after a boot. No agent may run.
+func (m Machine) forgetBoot() error { return errors.Join(cli.Map(m.bootFiles(), os.RemoveAll)...) }
+
+// machineState is a machine before init or join has changed it.
+type machineState struct {
+	name    levels.NodeID
+	service units.AgentServiceState
+	// status is nil unless the agent runs.
+	status *levels.Status
+	// text is cssc.toml, and config the result of all files unless there is a configErr.
+	text      string
+	config    config.Config
+	configErr error
+	// cluster and voters are those of the saved vote.
+	cluster election.ClusterID
+	voters  int
+	// soleVoter is the name of the voter in a record of one.
+	soleVoter levels.NodeID
+	// hasRun reports that an agent has run in this boot, so that its services may still run, and hasState that one has ever run.
+	hasRun, hasState bool
+}
+
+// isMember reports whether the machine has a vote record of a cluster that lists other nodes.
+func (s *machineState) isMember() bool {
+	return s.voters > 1 || s.voters > 0 && (!s.config.ClusterOfOne() || s.status != nil && len(s.status.Nodes) > 1)
+}
+
+// inspectMachine reads the state of the machine, and keeps other runs of init and join out until unlock is called.
+func (su *Setup) inspectMachine(ctx context.Context, what string) (s machineState, unlock func(), err error) {
+	m := su.Machine
+	if !m.IsRoot {
+		return s, nil, notRoot(what, "set up the agent")
+	}
+	if s.service, err = m.Service.State(ctx); err != nil {
+		return s, nil, cli.Prefixed(what, err)
+	}
+	switch s.service.LoadState {
+	case "loaded":
+	case "masked":
+		return s, nil, cli.Fail(cli.Refused, fmt.Errorf("%s: cssc-agent.service is masked", what), "systemctl unmask cssc-agent.service")
+	default:
+		return s, nil, cli.Fail(cli.Refused, fmt.Errorf("%s: systemd cannot load cssc-agent.service: %s", what, s.service.LoadState),
+			"install the package cssc-agent; after make install, run: systemctl daemon-reload")
+	}
+	if _, err := os.Stat(m.ConfigDir); err != nil {
+		return s, nil, cli.Fail(cli.Refused, cli.Prefixed(what, err), "create it: mkdir "+shell.Quote(m.ConfigDir))
+	}
+	lock, err := os.OpenFile(m.LockFile, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return s, nil, cli.Prefixed(what, err)
+	}
+	unlock = func() { _ = lock.Close() }
+	if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
+		err = cli.Fail(cli.Refused, fmt.Errorf("%s: another cssc init or cssc join runs on this machine", what), "try again when it has ended")
+	} else if err = m.read(&s); err == nil && s.service.IsActive {
+		s.status, err = su.agentStatus(ctx)
+	}
+	if err != nil {
+		unlock()
+
+		return s, nil, cli.Prefixed(what, err)
+	}
+
+	return s, unlock, nil
+}
+
+// read reads the files of the machine, and changes none.
+func (m Machine) read(s *machineState) error {
+	data, err := os.ReadFile(m.configFile())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if s.text, err = config.Decode(data); err != nil {
+		return fmt.Errorf("%s: %w", m.configFile(), err)
+	}
+	s.config, s.configErr = config.Load(m.ConfigDir)
+	_, local := config.SplitLocal(s.text)
+	own := s.config
+	if s.configErr != nil { // the name may be known all the same
+		if own, err = config.Check(m.ConfigDir, config.JoinLocal("", local)); err != nil {
+			return cli.Fail(cli.Refused, s.configErr, "correct that, and check it with: cssc verify")
+		}
+	}
+	s.name, s.hasRun = own.Levels.Node, exists(m.bootFiles()[0])
+	entries, _ := os.ReadDir(m.StateDir) // the vote is read next
+	s.hasState = len(entries) > 0
+	var vote struct {
+		Cluster store.HexID
+		Voters  []any
+		Record  struct {
+			Voters []struct{ Name levels.NodeID }
+		}
+	}
+	if data, err = m.store().DescribeVote(); err == nil {
+		err = json.Unmarshal(data, &vote)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return cli.Fail(cli.Refused, err, "let the agent put the file aside: systemctl restart cssc-agent")
+	}
+	s.cluster, s.voters = election.ClusterID(vote.Cluster), len(vote.Voters)+len(vote.Record.Voters)
+	if len(vote.Record.Voters) == 1 {
+		s.soleVoter = vote.Record.Voters[0].Name
+	}
+
+	return nil
+}
+
+// agentStatus returns the status of an agent that may just be starting.
+func (su *Setup) agentStatus(ctx context.Context) (*levels.Status, error) {
+	return su.awaitStatus(ctx, JoinTimeout, "the agent does not answer", func(*levels.Status) bool { return true })
+}
+
+// errNotReached means that awaitStatus has given up.
+var errNotReached = errors.New("time limit reached")
+
+// awaitStatus returns the first status that isDone accepts. After the limit it returns the last one, or nil, and an error with the text.
+func (su *Setup) awaitStatus(ctx context.Context, limit time.Duration, text string, isDone func(*levels.Status) bool,
+) (*levels.Status, error) {
+	waiting, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	var last *levels.Status
+	err := cli.PollStatus(waiting, su.Agent.Status, func(status *levels.Status) bool {
+		last = status
+
+		return isDone(status)
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = cli.Fail(cli.Timeout, fmt.Errorf("%w: %s", errNotReached, text), "what the node waits for: cssc explain", agentJournalHint)
+	}
+
+	return last, err
+}
+
+// startAgent enables and starts the agent, as far as the state says that it is not, and returns its first status.
+func (su *Setup) startAgent(ctx context.Context, state units.AgentServiceState) (*levels.Status, error) {
+	var err error
+	if !state.IsEnabled {
+		err = su.Machine.Service.Enable(ctx)
+	}
+	if err == nil && !state.IsActive {
+		err = su.Machine.Service.Start(ctx)
+	}
+	if err != nil {
+		return nil, cli.Fail(cli.Failed, err, agentJournalHint)
+	}
+
+	return su.agentStatus(ctx)
+}
+
+// serviceSteps describes what startAgent does.
+func serviceSteps(state units.AgentServiceState) (steps []string) {
+	if !state.IsEnabled {
+		steps = append(steps, enableStep)
+	}
+	if !state.IsActive {
+		steps = append(steps, startStep)
+	}
+
+	return steps
+}
+
+// resetVote makes this machine a new voter that answers only the given cluster, or any if that is 0. No agent may run.
+func (m Machine) resetVote(cluster election.ClusterID) error {
+	if err := os.MkdirAll(m.StateDir, 0o711); err != nil {
+		return err
+	}
+	files := m.store()
+	err := files.SaveVote(&election.State{Voter: election.VoterID(rand.Uint64() | 1), Cluster: cluster})
+
+	return errors.Join(err, files.SaveApplied(store.AppliedState{}), files.Close())
+}
+
+// check returns the configuration that a text of cssc.toml gives, if the agent could start with it once it has the keys.
+func (m Machine) check(ctx context.Context, text string) (config.Config, error) {
+	c, err := nodecheck.Check(ctx, m.ConfigDir, text)
+	if problems := append(config.Verify(c, 0, 0), config.VerifyComponents(c)...); err == nil && len(problems) > 0 {
+		err = &config.InvalidError{Problems: problems}
+	}
+	if info, statErr := os.Lstat(m.configFile()); err == nil && statErr == nil && !info.Mode().IsRegular() {
+		err = fmt.Errorf("%s is not a regular file; cssc does not replace a link", m.configFile())
+	}
+
+	return c, err
+}

@@ -1,0 +1,67 @@
+// Package setup founds a cluster on this machine or joins one, for cssc init, join and token. It works before an agent runs: it
+// writes the key, the configuration and the vote, and starts the agent. The command supplies the bus and the terminal.
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// servicesTimeout limits the start of the services of a node.
+const servicesTimeout = 30 * time.Minute
+
+// Agent is the local agent. It may restart between two calls.
+type Agent interface {
+	Status(ctx context.Context) (*levels.Status, error)
+	Apply(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error)
+	Reload(ctx context.Context) error
+	// RequestStart lets a node that has left start again, and does not wait: its init may need a master.
+	RequestStart(ctx context.Context, reason string) error
+	// Start and Shutdown wait for the end of the operation. The machine stays up.
+	Start(ctx context.Context, reason string) error
+	Shutdown(ctx context.Context, reason string, force bool) error
+}
+
+// Operator is the person who runs the command.
+type Operator interface {
+	// Tell and Warn show one line.
+	Tell(text string)
+	Warn(text string)
+	// Confirm returns an error unless the operator accepts the plan.
+	Confirm(ctx context.Context, what string, plan []string) error
+}
+
+// Setup performs cssc init and cssc join.
+type Setup struct {
+	Machine  Machine
+	Agent    Agent
+	Operator Operator
+}
+
+// interruptible replaces the error of a command that a signal has ended. No agent continues its work.
+func interruptible(ctx context.Context, what string, err error) error {
+	if errors.Is(ctx.Err(), context.Canceled) && errors.Is(err, context.Canceled) {
+		return cli.Fail(cli.Interrupted, errors.New(what+": interrupted"), "to continue, run the same command again")
+	}
+
+	return err
+}
+
+func notRoot(what, purpose string) error {
+	return cli.Fail(cli.Refused, fmt.Errorf("%s: only root can %s", what, purpose), "run it as root: sudo cssc "+what+" …")
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+
+	return err == nil
+}
+
+func orDash(text string) string { return cmp.Or(text, "-") }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 )
@@ -43,31 +42,16 @@ func Enable(n *Node, units ...string) error {
 	return command(context.Background(), "chroot", argv...)
 }
 
-// InstallTree runs "make build install install-python" into a folder of build/, once a process, and returns
-// the folder. A later process removes it.
-func InstallTree() (string, error) { return installOnce() }
-
-//nolint:gochecknoglobals // one build per process is the purpose
-var installOnce = sync.OnceValues(makeInstallTree)
-
-func makeInstallTree() (string, error) {
-	top, err := Repository()
-	if err != nil {
-		return "", err
-	}
-	build := filepath.Join(top, "build")
-	ctx := context.Background()
-	unlock, err := lock(ctx, filepath.Join(build, "install.lock"))
-	if err != nil {
-		return "", err
-	}
-	defer unlock()
-	if err = sweepTrees(build); err != nil {
-		return "", err
-	}
-	tree := treeOf(build, strconv.Itoa(os.Getpid()))
-
-	return tree, command(ctx, "make", "-s", "-C", top, "build", "install", "install-python", "DESTDIR="+tree)
+// InstallTree runs "make build install install-python" into a folder of build/, once for all processes with the same sources, and
+// returns the folder.
+func InstallTree() (string, error) {
+	return buildWorkTree("cssc", func(source, into string) []string {
+		// Processes with other sources use build/bin too.
+		return []string{
+			"flock", filepath.Join(source, "build", "install.lock"),
+			"make", "-s", "-C", source, "build", "install", "install-python", "DESTDIR=" + into,
+		}
+	})
 }
 
 // The commits of the released versions, for [CommitTree]. Nodes of the first two need [NodeConfig.DBusDaemon].
@@ -119,23 +103,6 @@ func buildCommit(commit, name string, build func(source, into string) []string) 
 
 		return command(ctx, argv[0], argv[1:]...)
 	})
-}
-
-// treeOf returns the install tree of a process. Each process has its own, because others may build theirs at
-// the same time. The underscore hides its Go examples from "./...".
-func treeOf(build, process string) string { return filepath.Join(build, "_tree-"+process) }
-
-// sweepTrees removes the trees of ended processes, and an old one of this process ID.
-func sweepTrees(build string) error {
-	trees, err := filepath.Glob(treeOf(build, "*"))
-	for _, tree := range trees {
-		process := strings.TrimPrefix(filepath.Base(tree), "_tree-")
-		if _, gone := os.Stat("/proc/" + process); gone != nil || process == strconv.Itoa(os.Getpid()) {
-			err = errors.Join(err, os.RemoveAll(tree))
-		}
-	}
-
-	return err
 }
 
 // Repository returns the top folder of the source tree from which the process was started.

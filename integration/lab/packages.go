@@ -5,7 +5,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"sync"
 )
 
 // Two versions of the packages, built from the same sources.
@@ -29,20 +28,9 @@ func PackageVersion(commit string) string {
 	}[commit], commit)
 }
 
-// Packages builds the packages of the kind and version, once a process, and returns their folder in build/,
-// which has no others of this kind. The version may be a released commit, whose packages are kept in the cache.
+// Packages builds the packages of the kind and version, once for all processes with the same sources, and returns their folder in
+// build/, which has no others. The version may be a released commit, whose packages are kept in the cache.
 func Packages(kind, version string) (string, error) {
-	build, _ := packageBuilds.LoadOrStore(kind+" "+version, sync.OnceValues(func() (string, error) {
-		return makePackages(kind, version)
-	}))
-
-	return build.(func() (string, error))() //nolint:forcetypeassert // no other type is stored
-}
-
-//nolint:gochecknoglobals // one build per process is the purpose
-var packageBuilds sync.Map
-
-func makePackages(kind, version string) (string, error) {
 	build := func(source, into string) []string {
 		// dpkg-deb's default, xz, takes longer than the rest of the build, and slows every installation.
 		return []string{
@@ -53,23 +41,8 @@ func makePackages(kind, version string) (string, error) {
 	if PackageVersion(version) != version {
 		return buildCommit(version, kind, build)
 	}
-	top, err := Repository()
-	if err != nil {
-		return "", err
-	}
-	folder := filepath.Join(top, "build", "packages", version, kind)
-	if err = os.MkdirAll(folder, 0o755); err != nil {
-		return "", err
-	}
-	ctx := context.Background()
-	unlock, err := lock(ctx, folder+".lock")
-	if err != nil {
-		return "", err
-	}
-	defer unlock()
-	argv := build(top, folder)
 
-	return folder, command(ctx, argv[0], argv[1:]...)
+	return buildWorkTree(kind+"-"+version, build)
 }
 
 // CopyPackages copies the named Debian packages of the version into the node, and returns the command that installs them.

@@ -119,14 +119,19 @@ func Prepare(ctx context.Context, suite string, extra Extra) (string, error) {
 	return cached(ctx, name+"-"+string(extra), func(into string) error { return makeExtra(ctx, base, into, extra) })
 }
 
-// cached returns a folder of the cache. If it is missing, build creates it under a temporary name.
+// cached returns a folder of the cache, which build creates if it is missing.
 func cached(ctx context.Context, name string, build func(into string) error) (string, error) {
-	folder := filepath.Join(CacheFolder(), name)
-	if _, err := os.Stat(folder); err == nil {
-		return folder, nil
-	}
 	if err := os.MkdirAll(CacheFolder(), 0o755); err != nil {
 		return "", fmt.Errorf("lab cache: %w; set CSSC_LAB_CACHE to a folder that can be written", err)
+	}
+
+	return makeOnce(ctx, filepath.Join(CacheFolder(), name), build)
+}
+
+// makeOnce returns the folder. If it is missing, one process lets build create it under a temporary name.
+func makeOnce(ctx context.Context, folder string, build func(into string) error) (string, error) {
+	if _, err := os.Stat(folder); err == nil {
+		return folder, nil
 	}
 	unlock, err := lock(ctx, folder+".lock")
 	if err != nil {
@@ -142,7 +147,7 @@ func cached(ctx context.Context, name string, build func(into string) error) (st
 		return "", fmt.Errorf("lab cache: %w", err)
 	}
 	if err = build(temporary); err != nil {
-		return "", fmt.Errorf("make %s: %w", name, err)
+		return "", fmt.Errorf("make %s: %w", filepath.Base(folder), err)
 	}
 	if err = os.Rename(temporary, folder); err != nil {
 		return "", fmt.Errorf("lab cache: %w", err)

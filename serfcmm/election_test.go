@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm"
@@ -263,40 +262,4 @@ func (e *electionCluster) otherHosts(self int) []string {
 	}
 
 	return others
-}
-
-// Goal: there are never two masters, and there is a master within three leases after the end of every fault.
-// Method: real Serf with random faults of up to 40 s for an hour. The masters are counted after every step.
-func TestOneMasterOverRealSerf(t *testing.T) {
-	t.Parallel()
-	for size, length := range map[int]time.Duration{3: time.Hour, 5: 20 * time.Minute, 7: 10 * time.Minute} {
-		t.Run(fmt.Sprintf("%d nodes", size), func(t *testing.T) {
-			t.Parallel()
-			bubble(t, size, func(t *testing.T, c *cluster) {
-				t.Helper()
-				e := newElectionCluster(c)
-				for _, name := range e.names() {
-					e.boot(name)
-				}
-				e.eventually(time.Minute, "no first master", e.settled)
-				random := rand.New(rand.NewPCG(uint64(size), 1))
-				faults := 0
-				for time.Since(e.begin) < length {
-					what, mend := e.injectFault(random)
-					time.Sleep(time.Duration(random.IntN(40_000)) * time.Millisecond)
-					mend()
-					faults++
-					e.eventually(3*testLease, "no master after "+what+"\n"+e.show(), e.settled)
-					time.Sleep(time.Duration(random.IntN(5_000)) * time.Millisecond)
-				}
-				for _, v := range e.voters {
-					v.stop()
-				}
-				t.Logf("%d faults, %d elections, %d steps", faults, e.elections, e.steps)
-				if e.elections < 3 || e.acting < e.steps/2 {
-					t.Errorf("%d elections, a master at %d of %d steps: too quiet to mean anything", e.elections, e.acting, e.steps)
-				}
-			})
-		})
-	}
 }

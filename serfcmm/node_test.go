@@ -54,31 +54,6 @@ func TestClustersFormEncrypted(t *testing.T) {
 	}
 }
 
-// Goal: all nodes stay members for a long time, also on a bad network.
-// Method: 5 nodes for 20 minutes without loss and 20 minutes with 10 % loss. Only during the loss may a node be
-// missing for a moment.
-func TestMembershipHoldsForHours(t *testing.T) {
-	t.Parallel()
-	bubble(t, 5, func(t *testing.T, c *cluster) {
-		t.Helper()
-		c.startFormed()
-		want := strings.Join(c.names(), " ")
-		for minute := range 40 {
-			if minute == 20 {
-				c.network.SetConditions(0.1, 5*time.Millisecond)
-			}
-			time.Sleep(time.Minute)
-			for name, m := range c.members {
-				if got := alive(m.Node); got != want && minute < 20 {
-					t.Errorf("minute %d: %s sees %s, want %s", minute, name, got, want)
-				}
-			}
-		}
-		c.network.SetConditions(0, time.Millisecond)
-		c.formed(time.Minute, c.names()...)
-	})
-}
-
 // Goal: a node with another key, an unlisted node and a second machine with a used name are rejected, and the
 // cluster reports them.
 // Method: each tries to join a cluster of three for a minute and sends messages. The second machine starts

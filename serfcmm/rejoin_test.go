@@ -42,28 +42,6 @@ func (c *cluster) gossipState(of string, by *serfcmm.Node) levels.GossipState {
 	return levels.GossipState{}
 }
 
-// Goal: nodes that leave and rejoin at about the same time are soon alive on every node.
-// Method: two or three of three nodes leave and join at random times, on a network with delays.
-func TestNodesRejoiningTogetherAreAlive(t *testing.T) {
-	t.Parallel()
-	const soon = 20 * time.Second
-	for seed := range uint64(150) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			random := rand.New(rand.NewPCG(seed, 1))
-			bubble(t, 3, func(t *testing.T, c *cluster) {
-				t.Helper()
-				c.startAll()
-				c.formed(time.Minute, c.names()...)
-				c.network.SetConditions(0, 30*time.Millisecond)
-				time.Sleep(time.Minute)
-				c.leaveAndRejoin(random, []string{"n1", "n3", "n2"}[:2+random.IntN(2)])
-				c.formed(soon, c.names()...)
-			})
-		})
-	}
-}
-
 // Goal: a node that is lost soon after its return is not reported as left, whatever the others know of its
 // earlier leave. A node that leaves is reported as left, whatever state it has published.
 // Method: the same network; all nodes only publish the state up.

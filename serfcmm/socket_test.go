@@ -1,3 +1,5 @@
+//go:build !nosockets
+
 package serfcmm_test
 
 import (

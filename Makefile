@@ -18,16 +18,14 @@ PROGRAMS := cssc cssc-agent cssc-guard cssc-generator cssc-address cssc-resource
 TOOL     := $(GO) tool -modfile=contrib/tools/go.mod
 LINT     := $(TOOL) golangci-lint
 INTEGRATION := ./integration/... ./units/...
-# Packages whose tests boot nodes, and packages whose tests only compute.
-LABS := ./integration ./integration/lab
+# Tests that depend on leases, tests that need the machine for themselves, and tests that only compute.
+CLUSTERS := ./integration/cluster/...
+ALONE    := ./integration/timing ./integration/lab
 SEARCHES := ./levels/... ./serfcmm/election/... ./internal/agreed
-# Simulations of serfcmm with many nodes or hours of virtual time. Under the race detector they take ten times as long, and the
-# other tests of the package run the same code.
-LONG_TESTS := OneMasterOverRealSerf MembershipHoldsForHours ObserversDoNotDisturbElections ProgressReachesAllObservers \
-              GossipAtRest GossipOfALargeCluster NodesRejoiningTogetherAreAlive LostNodesAreNoticedWithFewPings SuspicionIsSentAtOnce
-LONG       := ^Test($(subst $() ,|,$(strip $(LONG_TESTS))))$$
+# $(call except,PATTERNS,EXCLUDED) lists packages in a recipe.
+except = $$($(GO) list -tags integration $(1) | grep -vxFf <($(GO) list -tags integration $(2)))
 # Without this option, every process that a test starts waits for a second before it exits.
-RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -skip '$(LONG)'
+RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race
 
 # sudo drops this directory, into which Go's own archive is unpacked.
 export PATH := $(PATH):/usr/local/go/bin
@@ -355,20 +353,20 @@ $(BUILD)/browser/node_modules/.package-lock.json: integration/browser/package-lo
 lab: deps
 	$(GO) run ./integration/cmd/lab prepare
 
-CLUSTER_TESTS = ^($(shell grep -ho '^func Test[A-Za-z0-9]*' integration/cluster_*_test.go | cut -c6- | paste -sd '|'))$$
-
 # Cluster tests depend on leases, so only two run at a time, and not beside the tests that build packages or start a browser.
-# "computed" gets the CPU time that they leave.
+# Two folders with one test each leave no gap at the end of a folder. "computed" gets the CPU time that the tests leave.
 .PHONY: test
 test: export CSSC_KEEP ?= $(abspath $(BUILD))/failed
 test: deps ## everything, as root: what CI runs; prints a summary
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
-	others=$$($(GO) list ./... | grep -vxFf <($(GO) list $(LABS) $(SEARCHES))); { failed=0; \
+	others=$(call except,./...,./integration/... $(SEARCHES)); \
+	nodes=$(call except,./integration/...,$(CLUSTERS) $(ALONE)); { failed=0; \
 	  nice -n 19 make --no-print-directory -k computed >$(BUILD)/computed.txt 2>&1 & trap "kill $$! 2>/dev/null || :" EXIT; \
 	  make --no-print-directory lab; \
 	  $(RACE) -json -tags integration -p 2 -timeout 18m $$others || failed=1; \
-	  $(GO) test -json -tags integration -parallel 2 -timeout 45m -run '$(CLUSTER_TESTS)' ./integration || failed=1; \
-	  $(GO) test -json -tags integration -p 1 -parallel 4 -timeout 45m -skip '$(CLUSTER_TESTS)' $(LABS) || failed=1; \
+	  $(GO) test -json -tags integration -p 2 -parallel 1 -timeout 25m $(CLUSTERS) || failed=1; \
+	  $(GO) test -json -tags integration -p 1 -parallel 4 -timeout 25m $(ALONE) || failed=1; \
+	  $(GO) test -json -tags integration -p 2 -parallel 2 -timeout 25m $$nodes || failed=1; \
 	  wait $$! || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
 
 .PHONY: computed
@@ -378,9 +376,10 @@ computed: lint apidiff docs-check python-check cockpit-check prometheus-check fu
 search: ## simulations and model checks of the levels and the election
 	@$(GO) test -json -tags integration -timeout 45m $(SEARCHES)
 
+# The long tests have the constraint !race. Those with real sockets stay out, since they need exact times and fixed ports.
 .PHONY: long-tests
 long-tests: ## the simulations with real Serf that are too long for the race detector
-	@$(GO) test -json -tags integration -timeout 45m -run '$(LONG)' ./serfcmm
+	@$(GO) test -json -tags nosockets -timeout 45m ./serfcmm
 
 .PHONY: integration
 integration: lab ## only the tests with real systemds, as root
@@ -389,30 +388,30 @@ integration: lab ## only the tests with real systemds, as root
 
 .PHONY: clusters
 clusters: lab ## only the stories of clusters, each fault TRIALS (1) times, with the figures, as root
-	@CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -parallel 1 -timeout 8h -run '$(CLUSTER_TESTS)' ./integration
+	@CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -p 1 -parallel 1 -timeout 8h $(CLUSTERS) ./integration/timing
 
 SEQUENCES ?= 200
 JOBS      ?= 4
 
-# Each process plays ten sequences with its own seed, on its own cluster.
+# $(call play_sequences,TEST): each process plays ten sequences with its own seed, on its own cluster.
+define play_sequences
+	@rm -rf $(BUILD)/$@; mkdir -p $(BUILD)/$@
+	file=$$(grep -rlw 'func $(1)' integration) || { echo "There is no test $(1) in integration." >&2; exit 1; }; \
+	$(GO) test -tags integration,trials -c -o $(BUILD)/$@/test "./$${file%/*}"
+	@cd $(BUILD)/$@; seq $(FIRST) $$(($(FIRST) + ($(SEQUENCES) - 1) / 10)) | xargs -P $(JOBS) -I @ sh -c \
+	  'CSSC_SEED=@ CSSC_TRIALS=10 CSSC_KEEP=@ ./test -test.v -test.timeout 1h -test.run "^$(1)$$" >@.log 2>&1; status=$$?; \
+	  echo "seed @: $$(grep -o "[0-9]* sequences passed.*" @.log)"; \
+	  test $$status = 0 || { echo "seed @: FAILED, see $(BUILD)/$@/@.log"; exit 1; }'
+endef
+
 .PHONY: random
 random: RANDOM_TEST ?= TestRandomChanges
 random: lab ## SEQUENCES (200) of RANDOM_TEST (TestRandomChanges) in JOBS (4) processes, from seed FIRST (1), as root; logs in build/random
-	@rm -rf $(BUILD)/random; mkdir -p $(BUILD)/random
-	$(GO) test -tags integration,trials -c -o $(BUILD)/random/test ./integration
-	@cd $(BUILD)/random; seq $(FIRST) $$(($(FIRST) + ($(SEQUENCES) - 1) / 10)) | xargs -P $(JOBS) -I @ sh -c \
-	  'CSSC_SEED=@ CSSC_TRIALS=10 CSSC_KEEP=@ ./test -test.v -test.timeout 1h -test.run "^$(RANDOM_TEST)$$" >@.log 2>&1; status=$$?; \
-	  echo "seed @: $$(grep -o "[0-9]* sequences passed.*" @.log)"; \
-	  test $$status = 0 || { echo "seed @: FAILED, see $(BUILD)/random/@.log"; exit 1; }'
+	$(call play_sequences,$(RANDOM_TEST))
 
 .PHONY: random-postgresql
 random-postgresql: lab ## SEQUENCES (200) of faults of PostgreSQL in JOBS (4) processes, from seed FIRST (1), as root; logs in build/random-postgresql
-	@rm -rf $(BUILD)/$@; mkdir -p $(BUILD)/$@
-	$(GO) test -tags integration,trials -c -o $(BUILD)/$@/test ./integration
-	@cd $(BUILD)/$@; seq $(FIRST) $$(($(FIRST) + ($(SEQUENCES) - 1) / 10)) | xargs -P $(JOBS) -I % sh -c \
-	  'CSSC_SEED=% CSSC_TRIALS=10 ./test -test.v -test.timeout 1h -test.run "^TestTrialPostgreSQLRandomFaults$$" >%.log 2>&1; status=$$?; \
-	  echo "seed %: $$(grep -o "[0-9]* sequences passed.*" %.log)"; \
-	  test $$status = 0 || { echo "seed %: FAILED, see $(BUILD)/$@/%.log"; exit 1; }'
+	$(call play_sequences,TestTrialPostgreSQLRandomFaults)
 
 .PHONY: trials
 trials: ARCHITECTURES += arm

@@ -1,5 +1,5 @@
-// Package integration tests cssc on nodes with a real systemd, system bus and logind (package lab), and
-// checks the source tree.
+// Package integration checks the source tree. Its folders test cssc on nodes with a real systemd, system bus and
+// logind (package lab), one subject each; docs/internals/testing.md lists them.
 //
 // # Model
 //
@@ -7,14 +7,14 @@
 // (integration/cmd/probe, and units that record their start and stop), boots it, and checks the order of the
 // records.
 //
-// The tests of clusters (cluster_*_test.go, type testCluster) boot several nodes of both suites with
+// The tests of clusters (harness.Cluster) boot several nodes of both suites with
 // recorders in the master's and the vice's targets, and apply one fault after the other. Package history then
 // checks all records: two masters at the same time fail every test.
 //
 // # Guarantees
 //
-// The tests in arch_*_test.go need neither root nor the build tag: import rules, package docs, sizes,
-// forbidden calls, documents against code. All others have the build tag integration and need root.
+// The tests of this package need neither root nor the build tag: import rules, package docs, sizes,
+// forbidden calls, documents against code. Those on nodes have the build tag integration and need root.
 //
 // # What is not guaranteed
 //
@@ -22,7 +22,7 @@
 //
 // # Concurrency
 //
-// Tests are parallel, each with its own lab. Those of clusters are not, because they measure times.
+// Tests are parallel, each with its own lab. Those in the folder timing are not, because they measure times.
 //
 // # Errors
 //
@@ -32,5 +32,5 @@
 //
 // # Testing
 //
-// Start with boot_test.go. To inspect a node by hand: go run ./integration/cmd/lab up.
+// Start with node/boot_test.go. To inspect a node by hand: go run ./integration/cmd/lab up.
 package integration

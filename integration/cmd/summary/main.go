@@ -40,7 +40,10 @@ type summary struct {
 }
 
 // failureLine matches a test's message. The summary repeats it for each failed test at the end.
-var failureLine = regexp.MustCompile(`(?m)^ +\w+_test\.go:\d+: .*(\n {8}.*){0,40}`)
+var failureLine = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: .*(\n {8}.*){0,40}`)
+
+// isJournal reports whether a message is the end of a journal, which the lab prints for each node of a failed test.
+func isJournal(message string) bool { return strings.HasPrefix(strings.TrimSpace(message), "lab.go:") }
 
 const (
 	repeated     = 4
@@ -132,7 +135,7 @@ func (s *summary) keep(key test) {
 	if s.output[key] == nil {
 		return
 	}
-	messages := failureLine.FindAllString(s.output[key].String(), -1)
+	messages := slices.DeleteFunc(failureLine.FindAllString(s.output[key].String(), -1), isJournal)
 	for _, said := range messages[max(len(messages)-repeated, 0):] {
 		s.failures = append(s.failures, said[:min(len(said), repeatedText)])
 	}

@@ -1,0 +1,104 @@
+//go:build integration && trials
+
+package upgrades_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/integration/internal/fixture"
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+// TestTrialUpgradeByApt upgrades the packages of each release node by node, and goes back where that is possible.
+func TestTrialUpgradeByApt(t *testing.T) {
+	for _, release := range []string{lab.FirstRelease, lab.SecondRelease} {
+		t.Run(release, func(t *testing.T) {
+			f := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3, Packages: release, DBusDaemon: true}, 4*time.Second)
+			f.Boot(t)
+			before := upgradeByApt(f, release)
+			recorders, spare := f.RecorderProcesses(), f.Spares(before)[0]
+			output, code, err := before.Master.Exec(before.Master.CopyPackages(t, release, "cssc", "cssc-agent")...)
+			state := before.Master.Run(t, "dpkg-query", "-W", "-f", "${db:Status-Status} ${Version}\n", "cssc", "cssc-agent")
+			if err != nil || code == 0 || !strings.Contains(output, "restart in a loop") || strings.Count(state, "installed "+lab.NewerVersion) != 2 {
+				t.Fatalf("downgrade after the last upgrade: status %d (%v), want it refused:\n%s\n%s", code, err, output, state)
+			}
+			t.Log(output)
+			f.RequireUnchanged(before, recorders)
+			if release == lab.FirstRelease {
+				return
+			}
+			for _, node := range f.MasterFirst(before) {
+				f.Fault("%s is downgraded", node.Name)
+				node.Run(t, "cssc-agent", "downgrade")
+				node.InstallPackages(t, release, "cssc", "cssc-agent")
+				fixture.WaitVersion(harness.NodeOf(t, node), lab.PackageVersion(release))
+				f.RequireUnchanged(before, recorders)
+			}
+			requireLocked(t, spare)
+			f.Fault("switchover")
+			before.Master.Run(t, "cssc", "switchover", "--yes")
+			f.WaitTakeover(before, f.Members())
+		})
+	}
+}
+
+// upgradeByApt upgrades all nodes, and operates the cluster in between. At the end the spare is locked.
+func upgradeByApt(c *harness.Cluster, release string) harness.Roles {
+	nodes := c.Members()
+	files := map[*lab.Node]string{}
+	for _, node := range nodes {
+		files[node] = node.ReadFile(c.T, "/etc/cssc/cssc.toml")
+	}
+	roles := c.WaitStable()
+	for i, node := range nodes {
+		if i > 0 {
+			roles = operateMixed(c, nodes[0], nodes[i:])
+			requireReadableBy(c, release)
+		}
+		recorders, history := c.RecorderProcesses(), harness.ReadState(c.T, node, "history")
+		if i == 2 {
+			c.Fault("%s is downgraded and upgraded", nodes[0].Name)
+			nodes[0].InstallPackages(c.T, release, "cssc", "cssc-agent")
+			c.RequireUnchanged(roles, recorders)
+			nodes[0].InstallPackages(c.T, lab.NewerVersion, "cssc", "cssc-agent")
+			c.Spares(roles)[0].Run(c.T, "cssc", "lock", "--yes")
+		}
+		c.Fault("%s is upgraded", node.Name)
+		node.InstallPackages(c.T, lab.NewerVersion, "cssc", "cssc-agent")
+		fixture.WaitVersion(harness.NodeOf(c.T, node), lab.NewerVersion)
+		c.RequireUnchanged(roles, recorders)
+		if history == "" || !strings.HasPrefix(harness.ReadState(c.T, node, "history"), history) {
+			c.T.Errorf("%s has lost its history", node.Name)
+		}
+	}
+	c.WaitSameState()
+	requireLocked(c.T, c.Spares(roles)[0])
+	for _, node := range nodes {
+		if got := node.ReadFile(c.T, "/etc/cssc/cssc.toml"); got != files[node] {
+			c.T.Errorf("%s has the configuration\n%s", node.Name, got)
+		}
+	}
+
+	return roles
+}
+
+// operateMixed runs the commands that must work while old nodes remain.
+func operateMixed(c *harness.Cluster, upgraded *lab.Node, old []*lab.Node) harness.Roles {
+	requireApplyRefused(c, upgraded, old...)
+	for _, node := range []*lab.Node{upgraded, old[0]} {
+		for _, command := range []string{"reload", "lock --yes", "unlock", "shutdown --noboot --yes", "start"} {
+			c.Fault("cssc %s on %s", command, node.Name)
+			harness.Shell(c.T, node, "cssc "+command)
+		}
+		c.WaitStable()
+	}
+	before := c.WaitStable()
+	c.Fault("switchover")
+	before.Master.Run(c.T, "cssc", "switchover", "--yes")
+	c.WaitTakeover(before, c.Members())
+
+	return c.WaitStable()
+}

@@ -1,0 +1,17 @@
+//go:build integration && trials
+
+package node_test
+
+import "testing"
+
+// The variants and repetitions that the test of the same name leaves out of CI.
+
+func TestTrialKilledAgentResumesExactly(t *testing.T) {
+	t.Parallel()
+	killAgentInSequences(t, 10)
+}
+
+func TestTrialShutdownStopsInReverseOrder(t *testing.T) {
+	t.Parallel()
+	shutDownByEachCommand(t, 1)
+}

@@ -1,0 +1,172 @@
+//go:build integration && trials
+
+package pages_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/integration/internal/fixture"
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/integration/manual"
+)
+
+// TestTrialReadmeOnEveryNodeGivesNoSecondMaster types the whole README on one node after the other, as a reader does who
+// ignores the prompts. n3 is cut off meanwhile, as by a firewall. Commands may fail, but no two nodes may be master.
+func TestTrialReadmeOnEveryNodeGivesNoSecondMaster(t *testing.T) {
+	t.Parallel()
+	l := bootBareNodes(t)
+	check := func() {
+		masters := slices.DeleteFunc(l.Nodes(), func(node *lab.Node) bool {
+			_, code, err := node.Exec("test", "-e", "/run/cssc/role/master")
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			return code != 0
+		})
+		if len(masters) > 1 {
+			t.Fatalf("%s are masters, want at most one", harness.Names(masters))
+		}
+	}
+	l.Isolate(t, l.Nodes()[2])
+	for _, node := range l.Nodes() {
+		manual.Open(t, l, "README.md").TypeRestOn(node, check)
+	}
+	l.Heal(t)
+
+	// The line that the first node prints must still lead to one cluster.
+	first := l.Nodes()[0]
+	_, line, _ := strings.Cut(first.Run(t, "cssc", "token"), "cssc join ")
+	line, _, _ = strings.Cut(line, "\n")
+	for _, node := range l.Nodes()[1:] {
+		harness.Shell(t, node, "cssc join --yes "+line)
+		check()
+	}
+	harness.AwaitOutput(t, first, "voters=3 voters_heard=3", "cssc", "status")
+	check()
+}
+
+// bootOldCluster boots two nodes with the extra and a bare witness, and watches who answers for the address.
+func bootOldCluster(t *testing.T, extra lab.Extra) (l *lab.Lab, n1, n2 *lab.Node) {
+	t.Helper()
+	l = lab.New(t)
+	manual.Boot(t, l, []lab.NodeConfig{{Extra: extra}, {Extra: extra}, {}})
+	l.HostAddress(t)
+	observer := &fixture.AddressCluster{Cluster: &harness.Cluster{Cluster: &lab.Cluster{Lab: l}, T: t}}
+	observer.WatchAddress(harness.SharedAddress)
+	t.Cleanup(func() {
+		if changes := observer.CheckAnswers(harness.SharedAddress); changes < 4 {
+			t.Errorf("the observer saw %d changes of the address, want at least 4", changes)
+		}
+	})
+
+	return l, l.Nodes()[0], l.Nodes()[1]
+}
+
+// TestTrialComingFromKeepalived
+//
+// Goal: the page moves a running keepalived pair to cssc and back, and two nodes never answer for the address.
+// Method: Debian's keepalived runs the page's configuration. Between move and return, n1 loses its power and comes back.
+func TestTrialComingFromKeepalived(t *testing.T) {
+	t.Parallel()
+	const page = "docs/from-keepalived.md"
+	l, n1, n2 := bootOldCluster(t, lab.WithNginxKeepalived)
+	config := strings.ReplaceAll(manual.Block(t, page, "text"), "eth0", "host0")
+	n1.WriteFile(t, "/etc/keepalived/keepalived.conf", config)
+	n2.WriteFile(t, "/etc/keepalived/keepalived.conf", strings.ReplaceAll(config, "priority 150", "priority 100"))
+	for _, node := range []*lab.Node{n1, n2} {
+		node.WriteFile(t, "/var/www/html/index.html", node.Name)
+		node.WriteFile(t, "/etc/default/keepalived", "DAEMON_ARGS=--vrrp\n") // load balancing would need kernel modules
+		harness.Shell(t, node, "systemctl restart keepalived.service")
+		fixture.AwaitPage(t, l, n1)
+	}
+	processes := func() string { return n1.ReadFile(t, "/run/nginx.pid") + n2.ReadFile(t, "/run/nginx.pid") }
+	before := processes()
+
+	reader := manual.Open(t, l, page)
+	reader.TypeUntil("Go back")
+	if after := processes(); after != before {
+		t.Errorf("the processes of nginx are %q, want %q still", after, before)
+	}
+	fixture.AwaitPage(t, l, n1)
+	n1.PowerCut(t)
+	fixture.AwaitPage(t, l, n2)
+	n1.Boot(t)
+	fixture.AwaitPage(t, l, n1) // failback
+
+	reader.TypeRest()
+	fixture.AwaitPage(t, l, n1)
+	n1.PowerCut(t)
+	fixture.AwaitPage(t, l, n2)
+}
+
+// corosyncText is what "pcs cluster setup" writes for two nodes, and settings for a container.
+const corosyncText = `totem {
+  version: 2
+  cluster_name: web
+  transport: knet
+}
+system {
+  allow_knet_handle_fallback: yes
+  sched_rr: no
+}
+nodelist {
+  node {
+    ring0_addr: 192.0.2.1
+    name: n1
+    nodeid: 1
+  }
+  node {
+    ring0_addr: 192.0.2.2
+    name: n2
+    nodeid: 2
+  }
+}
+quorum {
+  provider: corosync_votequorum
+  two_node: 1
+}
+logging {
+  to_syslog: yes
+}
+`
+
+// TestTrialComingFromPacemaker
+//
+// Goal: the page moves a running Pacemaker group to cssc, and two nodes never answer for the address.
+// Method: Debian's Pacemaker runs the page's group, with a bind mount in place of NFS, which a container cannot mount. The
+// client's page is on that file system. After the move, the master loses its power.
+func TestTrialComingFromPacemaker(t *testing.T) {
+	t.Parallel()
+	const page = "docs/from-pacemaker.md"
+	l, n1, n2 := bootOldCluster(t, lab.WithNginxPacemaker)
+	if err := os.Mkdir(filepath.Join(l.Shared(), "web"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	n1.WriteFile(t, "/lab/web/index.html", "Hello from the file server\n")
+	for _, node := range []*lab.Node{n1, n2} {
+		node.WriteFile(t, "/etc/corosync/corosync.conf", corosyncText)
+		harness.Shell(t, node, "systemctl disable --now nginx; systemctl stop pacemaker corosync; rm -f /var/lib/pacemaker/cib/*")
+	}
+	for _, node := range []*lab.Node{n1, n2} {
+		harness.Shell(t, node, "systemctl start pacemaker")
+	}
+	harness.AwaitOutput(t, n1, "Online: [ n1 n2 ]", "crm_mon", "-1")
+	bindMount := []string{"nas:/export/web", "/lab/web", "fstype=nfs", "fstype=none options=bind", `"nfs"`, `"none", options = "bind"`}
+	harness.Shell(t, n1, "pcs property set stonith-enabled=false\n"+strings.NewReplacer(bindMount...).Replace(manual.Block(t, page, "sh")))
+
+	manual.Open(t, l, page, bindMount...).TypeRest()
+	requireNginxOn(t, l, n1)
+	n1.PowerCut(t)
+	n2.WriteFile(t, "/lab/web/index.html", n2.Name)
+	fixture.AwaitPage(t, l, n2)
+	n1.Boot(t)
+	n1.Run(t, "cssc", "status", "--wait")
+	requireNginxOn(t, l, n2)
+	harness.Shell(t, n1, "! findmnt /var/www/html && ! systemctl is-active pacemaker corosync")
+}

@@ -1,0 +1,113 @@
+//go:build integration
+
+package pages_test
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/integration/internal/fixture"
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/integration/manual"
+)
+
+// bootBareNodes boots three nodes without cssc. nginx runs on them, as after its installation, and root's home directory has
+// the packages that the other tests build too.
+func bootBareNodes(t *testing.T) *lab.Lab {
+	t.Helper()
+	folder, err := lab.Packages(lab.Deb, lab.NewerVersion)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, _ := filepath.Glob(filepath.Join(folder, "cssc*.deb"))
+	l := lab.New(t)
+	for range 3 {
+		node := l.Node(t, lab.NodeConfig{Extra: lab.WithNginx})
+		for _, file := range files {
+			node.Copy(t, file, "/root/"+filepath.Base(file))
+		}
+		// The lab has no uplink for the recommended packages.
+		node.WriteFile(t, "/etc/apt/apt.conf.d/lab", "APT::Install-Recommends false;\nAPT::Get::Assume-Yes true;\n")
+		node.PowerOn(t)
+	}
+	for _, node := range l.Nodes() {
+		node.WaitBoot(t)
+	}
+
+	return l
+}
+
+// requireNginxOn waits until nginx runs on exactly these of the running nodes.
+func requireNginxOn(t *testing.T, l *lab.Lab, want ...*lab.Node) {
+	t.Helper()
+	lab.Eventually(t, harness.SettleLimit, fmt.Sprintf("nginx on %s alone", harness.Names(want)), func() error {
+		for _, node := range l.Nodes() {
+			if !node.Running() {
+				continue
+			}
+			if output, code, err := node.Exec("pgrep", "-x", "nginx"); err != nil || (code == 0) != slices.Contains(want, node) {
+				return errors.Join(fmt.Errorf("its processes on %s are %q", node.Name, output), err)
+			}
+		}
+
+		return nil
+	})
+}
+
+// requireSwitchoverUnderRequest hands the role over while a client is in the middle of a request, for which nginx would wait.
+func requireSwitchoverUnderRequest(t *testing.T, l *lab.Lab, master *lab.Node) {
+	t.Helper()
+	conn, err := l.DialTCP(harness.SharedAddress+":80", harness.SettleLimit)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = conn.Close() }()
+	if _, err := conn.Write([]byte("GET / HTTP/1.0\r\n")); err != nil {
+		t.Fatal(err)
+	}
+	master.Run(t, "cssc", "switchover", "--yes")
+	if journal := master.Journal(t, "-b", "-u", "nginx.service"); strings.Contains(journal, "timed out") {
+		t.Errorf("nginx has waited for a connection to the address that had left:\n%s", journal)
+	}
+	_ = conn.SetReadDeadline(time.Now().Add(harness.SettleLimit))
+	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("the client got %v, want a reset", err)
+	}
+}
+
+// TestFiveCommandsSurviveAPowerCut
+//
+// Goal: the README leads from three bare nodes to a page that a client gets again after the master has lost its power.
+// Method: the README's commands install the built packages and set up Debian's nginx. Each node's page then has its name.
+func TestFiveCommandsSurviveAPowerCut(t *testing.T) {
+	t.Parallel()
+	l := bootBareNodes(t)
+	manual.Open(t, l, "README.md").TypeRest()
+	for _, node := range l.Nodes() {
+		node.WriteFile(t, "/var/www/html/index.html", node.Name)
+	}
+	first := fixture.AwaitPage(t, l, l.Nodes()...)
+	requireSwitchoverUnderRequest(t, l, first)
+	master := fixture.AwaitPage(t, l, slices.DeleteFunc(l.Nodes(), func(node *lab.Node) bool { return node == first })...)
+	requireNginxOn(t, l, master)
+	harness.AwaitOutput(t, master, "status 0", "sh", "-c", "cssc status --check; echo status $?")
+
+	master.PowerCut(t)
+	cut := lab.Now()
+	next := fixture.AwaitPage(t, l, slices.DeleteFunc(l.Nodes(), func(node *lab.Node) bool { return node == master })...)
+	t.Logf("%s serves the page %v after the power cut of %s", next.Name, lab.Now()-cut, master.Name)
+
+	master.Boot(t)
+	master.Run(t, "cssc", "status", "--wait")
+	requireNginxOn(t, l, fixture.AwaitPage(t, l, l.Nodes()...))
+	if journal := master.Journal(t, "-b", "-u", "nginx.service"); strings.Contains(journal, "Starting") {
+		t.Errorf("nginx has started at the boot of %s, which is not master:\n%s", master.Name, journal)
+	}
+}

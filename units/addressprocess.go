@@ -24,7 +24,7 @@ const processSettings = `# Made by cssc-generator: this address has a process of
 Type=notify
 RemainAfterExit=no
 ExecStart=
-ExecStart=` + addressCommand + ` $OPTIONS --role=${ROLE} --interface=${INTERFACE} ${ADDRESS}
+` + "ExecStart=" + addressCommand + ` $OPTIONS --role=${ROLE} --interface=${INTERFACE} ${ADDRESS}
 Environment=` + addressunit.ConnectionsVariable + `=reset
 WatchdogSec=2s
 WatchdogSignal=SIGKILL

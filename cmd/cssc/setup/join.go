@@ -10,14 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/token"
-
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/token"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"

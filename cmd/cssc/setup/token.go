@@ -6,14 +6,13 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/cssc-ha/cssc/internal/token"
-
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/token"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 

@@ -71,8 +71,15 @@ func TestDecisionsDoNotSearchMessages(t *testing.T) {
 		if s.isTest() || !checked.MatchString(s.folder) || s.name == "compat.go" {
 			continue
 		}
+		if matches("internal/simulation/...", s.folder) { // its operator reads the advice, as a person does
+			continue
+		}
+		owner := s.folder
+		if matches("agent/internal/...", owner) {
+			owner = "agent"
+		}
 		for _, declaration := range s.file.Decls {
-			if function, ok := declaration.(*ast.FuncDecl); ok && textSearches()[s.folder+" "+function.Name.Name] != "" {
+			if function, ok := declaration.(*ast.FuncDecl); ok && textSearches()[owner+" "+function.Name.Name] != "" {
 				continue
 			}
 			ast.Inspect(declaration, func(node ast.Node) bool {

@@ -21,7 +21,7 @@ INTEGRATION := ./integration/... ./units/...
 # Tests that depend on leases, tests that need the machine for themselves, and tests that only compute.
 CLUSTERS := ./integration/cluster/...
 ALONE    := ./integration/timing ./integration/lab
-SEARCHES := ./levels/... ./serfcmm/election/... ./internal/agreed
+SEARCHES := ./levels/... ./serfcmm/election/... ./internal/agreed ./internal/simulation/...
 # $(call except,PATTERNS,EXCLUDED) lists packages in a recipe.
 except = $$($(GO) list -tags integration $(1) | grep -vxFf <($(GO) list -tags integration $(2)))
 # Without this option, every process that a test starts waits for a second before it exits.
@@ -257,6 +257,13 @@ FIRST ?= 1
 sim: ## SEEDS (1000000) simulated histories of the election from seed FIRST (1); a failure prints how to repeat it
 	$(GO) run ./integration/cmd/sim -histories $(SEEDS) -first $(FIRST)
 
+# CI plays this many, in about three minutes of CPU time.
+HISTORIES ?= 2000
+
+.PHONY: simulate
+simulate: ## HISTORIES of whole clusters of the real agent from seed FIRST (1), by default as many as in CI; prints the rate
+	$(GO) test -count=1 -timeout 8h ./internal/simulation -v -run '^TestRandomHistories$$' -histories $(HISTORIES) -first $(FIRST)
+
 .PHONY: mutants
 mutants: ## plant bugs in the election, one at a time, and show which layer of its tests finds each
 	$(GO) run ./integration/cmd/mutants
@@ -370,10 +377,10 @@ test: deps ## everything, as root: what CI runs; prints a summary
 	  wait $$! || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
 
 .PHONY: computed
-computed: lint apidiff docs-check python-check cockpit-check prometheus-check fuzz-peers fuzz-bus search long-tests ## the part of "test" that needs no nodes and no exact times
+computed: lint apidiff docs-check python-check cockpit-check prometheus-check fuzz-peers fuzz-bus search long-tests simulate ## the part of "test" that needs no nodes and no exact times
 
 .PHONY: search
-search: ## simulations and model checks of the levels and the election
+search: ## simulations and model checks of the levels and the election, and the known failures of "simulate"
 	@$(GO) test -json -tags integration -timeout 45m $(SEARCHES)
 
 # The long tests have the constraint !race. Those with real sockets stay out, since they need exact times and fixed ports.
@@ -415,12 +422,12 @@ random-postgresql: lab ## SEQUENCES (200) of faults of PostgreSQL in JOBS (4) pr
 
 .PHONY: trials
 trials: ARCHITECTURES += arm
-trials: lab dist-deps ## what is too long for CI, as root: "make random sim model test-arm", long fuzzing and all TestTrial… tests, some on virtual machines
+trials: lab dist-deps ## what is too long for CI, as root: "make random sim simulate model test-arm", long fuzzing and all TestTrial… tests, some on virtual machines
 	$(call install_missing,qemu-system-x86_64=qemu-system-x86 qemu-arm=qemu-user mke2fs=e2fsprogs)
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
 	failed=0; make --no-print-directory -o lab -k random random-postgresql || failed=1; \
 	make --no-print-directory -o lab random RANDOM_TEST=TestTrialTwoNodesRandom SEQUENCES=100 BUILD=$(BUILD)/two-nodes || failed=1; \
-	make --no-print-directory -k fuzz-peers sim model test-arm EXECUTIONS=1000000 SEEDS=250000 || failed=1; \
+	make --no-print-directory -k fuzz-peers sim simulate model test-arm EXECUTIONS=1000000 SEEDS=250000 HISTORIES=20000 || failed=1; \
 	$(GO) test -timeout 1h ./cmd/cssc-postgresql/replica -histories 50000 || failed=1; \
 	$(GO) test -json -tags integration,trials -count=1 -p 1 -parallel 4 -timeout 3h -run '^TestTrial' ./integration/... | $(BUILD)/summary; \
 	exit $$failed

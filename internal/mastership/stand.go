@@ -1,0 +1,68 @@
+package mastership
+
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// maxFaults is the highest number that a message carries.
+const maxFaults = 255
+
+// Stand tells the election whether it may give this node a role, or leave it the one that it has.
+func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
+	view := f.View
+	hasStarted := m.isAllowed || f.IsRestored && view.Role.Leads()
+	isBarred := slices.ContainsFunc(holds, func(hold Hold) bool { return hold.Blocks&Stand != 0 && !m.keepsRole(view, hold.Keeps) })
+
+	return election.ReadinessChanged{
+		Readiness: election.Readiness{
+			Qualified: hasStarted && isElectable(view) && !isBarred,
+			Up:        view.State == levels.StateUp || view.State == levels.StateShuttingDown, // the vice stays one until it is demoted
+			Faults:    uint8(min(len(view.Faults), maxFaults)),
+		},
+		Yielding: isGivingUpRole(view) || f.IsServedElsewhere,
+		Leaving:  holds.Block(Vote),
+	}
+}
+
+func (m *Machine) keepsRole(view *levels.View, keeps Keeps) bool {
+	return keeps == KeepsMasterOrVice && view.Role.Leads() ||
+		keeps == KeepsMaster && m.decision.Role == levels.RoleMaster && !m.IsNewMaster(view)
+}
+
+// isElectable reports whether the levels let the cluster give this node a role: it is qualified, its last promote succeeded, no
+// held run delays the next one, and it is not giving up its role.
+func isElectable(view *levels.View) bool {
+	if view.State.HasLeft() || isGivingUpRole(view) && view.Role != levels.RoleVice {
+		return false
+	}
+	run := view.Run
+	delaysPromote := run != nil && run.Phase == levels.PhaseHeld && run.Sequence != levels.Promote && run.Sequence.Outranks(levels.Promote)
+
+	return view.Qualified && view.Barred == nil && !delaysPromote
+}
+
+// isGivingUpRole reports whether an operation is about to take the role away. A vice keeps its role until its demote
+// has ended, so that there is never a second one.
+func isGivingUpRole(view *levels.View) bool {
+	return slices.ContainsFunc(view.Operations, func(o levels.OperationView) bool {
+		return o.Result == levels.ResultRunning && (o.Kind == levels.OperationShutdown || o.Kind == levels.OperationDisqualify)
+	})
+}
+
+// Progress is the progress of init that the election publishes. A node that is elected during init starts again at
+// 0, since a master has other levels. During the promote of a master, Reached is the level of that run; the gate of
+// the other nodes ignores it after Complete.
+func Progress(view *levels.View) election.Progress {
+	isMaster, isUp := view.Role == levels.RoleMaster, view.State == levels.StateUp
+	if !isMaster && !isUp {
+		return election.Progress{}
+	}
+	if level, isPromoting := view.PromotedLevel(); isPromoting && isUp {
+		return election.Progress{Reached: int16(level), Started: true, Complete: true}
+	}
+
+	return election.Progress{Reached: int16(view.Reached), Started: view.ReachedAny, Complete: isUp, Ready: isMaster && view.MasterReady}
+}

@@ -10,11 +10,12 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 func (t *testEnv) stopGuard(isMasked bool) {
-	t.set(func() { t.unguarded, t.masked = true, map[string]bool{guardService: isMasked} })
+	t.set(func() { t.unguarded, t.masked = true, map[string]bool{names.GuardUnit: isMasked} })
 	t.changed <- struct{}{}
 }
 
@@ -45,7 +46,7 @@ func TestNoRoleWithoutGuard(t *testing.T) {
 		c.nodes["n2"].waitStatus("the problem", reportsProblem("systemctl start cssc-guard"))
 		c.waitRole("n3", levels.RoleVice)
 		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
-		if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), guardService) {
+		if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), names.GuardUnit) {
 			t.Errorf("switchover to a node without a guard = %v, want a refusal that names the guard", err)
 		}
 		for _, step := range []struct {

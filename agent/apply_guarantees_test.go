@@ -20,7 +20,7 @@ func fileWithRuns(runs int) string {
 func (c *cluster) runsInForce() []int {
 	var runs []int
 	for _, id := range []levels.NodeID{"n1", "n2", "n3"} {
-		runs = append(runs, c.nodes[id].agent.config.Load().Limits.HistoryRuns)
+		runs = append(runs, c.nodes[id].agent.loop.Config().Limits.HistoryRuns)
 	}
 
 	return runs
@@ -168,7 +168,7 @@ func TestMajorityWithNewNodeElects(t *testing.T) {
 func withTables(c *cluster) { c.network.checksTables = true }
 
 func (c *cluster) recordOf(id levels.NodeID) (record election.Record) {
-	_ = c.nodes[id].agent.callAndWait(c.t.Context(), func(l *loop) { record = l.election.machine.View().Record })
+	_ = c.nodes[id].agent.inLoop(c.t.Context(), func(l *loop) { record = l.Election.Machine.View().Record })
 
 	return record
 }

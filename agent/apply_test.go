@@ -76,7 +76,7 @@ func (c *cluster) apply(id levels.NodeID, text string) ([]string, error) {
 func (c *cluster) holds(id levels.NodeID, what string, holds func(*config.Config) bool) {
 	c.t.Helper()
 	w := c.nodes[id]
-	w.waitStatus(fmt.Sprintf("%s has %s", id, what), func(*levels.Status) bool { return holds(w.agent.config.Load()) })
+	w.waitStatus(fmt.Sprintf("%s has %s", id, what), func(*levels.Status) bool { return holds(w.agent.loop.Config()) })
 	text, err := os.ReadFile(filepath.Join(w.etc, "cssc.toml"))
 	if err != nil || !strings.Contains(string(text), "node = \""+string(id)+"\"") {
 		c.t.Errorf("%s: its file has lost [local], %v:\n%s", id, err, text)
@@ -160,7 +160,7 @@ func TestStatusShowsAFileThatIsNotLoaded(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		n3.waitStatus("n3 needs no reload", func(s *levels.Status) bool { return !s.NeedReload })
-		if got := n3.agent.config.Load().Limits.HistoryRuns; got != 72 {
+		if got := n3.agent.loop.Config().Limits.HistoryRuns; got != 72 {
 			t.Errorf("history_runs is %d when no reload is needed, want 72", got)
 		}
 	}, withFiles)
@@ -269,7 +269,7 @@ func TestApplyRefuses(t *testing.T) {
 		}
 		refuses("a file that n3 refuses", good+"[[component]]\nname = \"a\"\n", `n3: `, levels.ErrInvalid)
 		for id := range c.nodes {
-			if runs := c.nodes[id].agent.config.Load().Limits.HistoryRuns; runs == 71 {
+			if runs := c.nodes[id].agent.loop.Config().Limits.HistoryRuns; runs == 71 {
 				t.Errorf("%s has the refused file", id)
 			}
 		}
@@ -319,7 +319,7 @@ func TestOneNodeBecomesThree(t *testing.T) {
 		voters := func(want int) func(*levels.Status) bool {
 			return func(*levels.Status) bool {
 				count := 0
-				_ = c.nodes["n1"].agent.callAndWait(c.t.Context(), func(l *loop) { count = len(l.election.machine.View().Record.Voters) })
+				_ = c.nodes["n1"].agent.inLoop(c.t.Context(), func(l *loop) { count = len(l.Election.Machine.View().Record.Voters) })
 
 				return count == want
 			}
@@ -354,7 +354,7 @@ func TestFileWithCRLFCanBeLoadedAndApplied(t *testing.T) {
 		runClusterTest(t, func(c *cluster) {
 			c.waitFormed()
 			time.Sleep(2 * time.Second)
-			if got := c.nodes["n2"].agent.config.Load().Checks[0].Command[2]; got != "test -d /etc\ntest -d /run" {
+			if got := c.nodes["n2"].agent.loop.Config().Checks[0].Command[2]; got != "test -d /etc\ntest -d /run" {
 				t.Errorf("the command is %q", got)
 			}
 			if plan, err := c.apply("n1", text); err != nil || len(plan) > 0 {

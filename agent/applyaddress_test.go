@@ -73,7 +73,7 @@ func TestApplyProbesForNewAddresses(t *testing.T) {
 				c.t.Errorf("%+v: the plan warns %q", test, got)
 			}
 		}
-		if got := c.nodes["n3"].agent.config.Load().Addresses; len(got) > 0 {
+		if got := c.nodes["n3"].agent.loop.Config().Addresses; len(got) > 0 {
 			c.t.Errorf("n3 has the addresses %v", got)
 		}
 	}, withFiles, func(c *cluster) {

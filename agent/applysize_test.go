@@ -8,11 +8,9 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -119,31 +117,6 @@ func TestTrialWaitsForTheTimeoutOfACheck(t *testing.T) {
 	})
 }
 
-// TestJobsEndWithoutTheirRequester fills a node with jobs, and never repeats their requests.
-func TestJobsEndWithoutTheirRequester(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		jobs := peerJobs{jobs: map[string]*peerJob{}}
-		start := func(name int) error {
-			_, err := jobs.start(t.Context(), fmt.Sprint(name), func(ctx context.Context) []byte {
-				<-ctx.Done()
-
-				return nil
-			})
-
-			return err
-		}
-		for name := range maxJobs + 1 {
-			if err := start(name); errors.Is(err, levels.ErrBusy) != (name == maxJobs) {
-				t.Errorf("job %d: %v", name, err)
-			}
-		}
-		begin := time.Now()
-		if jobs.work.Wait(); time.Since(begin) != abandonTimeout || start(maxJobs) != nil {
-			t.Errorf("the jobs have ended after %s, and %d are left", time.Since(begin), len(jobs.jobs))
-		}
-	})
-}
-
 // TestLargestFileReachesEveryNode applies files of the maximum size with the most entries of each kind, while n3 is away. They
 // compress badly, so that the cluster state must drop its history.
 func TestLargestFileReachesEveryNode(t *testing.T) {
@@ -193,18 +166,4 @@ func TestStatusOfTheMostNodesFitsIntoAResponse(t *testing.T) {
 			w.write(tableOf("", "n1", "n2", "n3") + repeated(1021, "[[node]]\nname = 'worker-%d'\naddress = 'worker-%[1]d.example.org'\nvote = false\neligible = false\n"))
 		}
 	})
-}
-
-func TestMostReplicaReportsFitIntoARequest(t *testing.T) {
-	text, reports := strings.Repeat("ü", levels.MaxReplicaText/2), map[string][]levels.ReplicaReport{}
-	report := levels.ReplicaReport{Node: levels.NodeID(strings.Repeat("n", 128)), LagBytes: 1 << 62, State: text, Obstacle: text}
-	for i := range levels.MaxInSyncSets {
-		reports[fmt.Sprintf("%0128d", i)] = slices.Repeat([]levels.ReplicaReport{report}, levels.MaxReplicaReports)
-	}
-	request := fittingReplicas(reports)
-	data, err := encodeRequest(t.Context(), methodReplicas, request)
-	name := fmt.Sprintf("%0128d", 0)
-	if err != nil || len(data) > responseLimit || request.Reports[name][0].Obstacle == "" || reports[name][0] != report {
-		t.Errorf("%d bytes, %v, with %+v; want at most %d, the obstacle, and the same original", len(data), err, request.Reports[name][0], responseLimit)
-	}
 }

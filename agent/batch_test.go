@@ -46,15 +46,15 @@ func TestEmptyPlainTargetsKeepTheirOrder(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				units := slowStart{seen: make(chan string, 3)}
-				l := newLoop(t.Context(), New(Options{Ports: Ports{Units: units}}))
-				l.units.members = map[levels.Target][]string{levels.ReadyTarget(): c.members}
-				l.config.Store(&config.Config{})
+				l := New(Options{Ports: Ports{Units: units}}).loop
+				l.Units.Members = map[levels.Target][]string{levels.ReadyTarget(): c.members}
+				l.Shared.Config.Store(&config.Config{})
 				l.startUnits(levels.StartUnits{Target: levels.ReadyTarget()})
 				synctest.Wait()
-				l.units.stopUnits(levels.StopUnits{Target: levels.ReadyTarget()})
+				l.Units.Stop(levels.StopUnits{Target: levels.ReadyTarget()})
 				synctest.Wait()
 				l.startUnits(levels.StartUnits{Target: levels.ReadyTarget()})
-				l.tasks.Wait()
+				l.Tasks.Wait()
 				close(units.seen)
 				if got := drained(units.seen); !slices.Equal(got, c.want) {
 					t.Errorf("systemd saw %q, want %q", got, c.want)
@@ -89,12 +89,12 @@ func (silentSystem) PreparingForShutdown(context.Context) (bool, error) { return
 func TestResyncWaitsForEmptyPlainTargets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		units := slowStart{seen: make(chan string, 2)}
-		l := newLoop(t.Context(), New(Options{Ports: Ports{Units: units, System: silentSystem{}}}))
-		l.startup.acceptsRequests, l.view = true, &levels.View{}
-		l.config.Store(&config.Config{})
+		l := New(Options{Ports: Ports{Units: units, System: silentSystem{}}}).loop
+		l.Startup.AcceptsRequests, l.View = true, &levels.View{}
+		l.Shared.Config.Store(&config.Config{})
 		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("spare")})
 		l.startResync(0)
-		l.tasks.Wait()
+		l.Tasks.Wait()
 		close(units.seen)
 		if got, want := drained(units.seen), []string{"started", "looked"}; !slices.Equal(got, want) {
 			t.Errorf("systemd saw %q, want %q", got, want)
@@ -107,33 +107,33 @@ func TestResyncWaitsForEmptyPlainTargets(t *testing.T) {
 func TestEmptyPlainTargetIsDelayed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		units := &recordedOrders{}
-		l := newLoop(t.Context(), New(Options{Ports: Ports{Units: units}}))
-		l.machine = levels.New(levels.Options{})
-		l.config.Store(&config.Config{})
+		l := New(Options{Ports: Ports{Units: units}}).loop
+		l.Levels = levels.New(levels.Options{})
+		l.Shared.Config.Store(&config.Config{})
 		began := time.Now()
 		for _, role := range []levels.Role{levels.RoleSpare, levels.RoleVice} {
 			l.startUnits(levels.StartUnits{Target: levels.PlainTarget(role.String())})
 			if role == levels.RoleSpare {
-				l.units.stopUnits(levels.StopUnits{Target: levels.PlainTarget(role.String())})
+				l.Units.Stop(levels.StopUnits{Target: levels.PlainTarget(role.String())})
 			}
 		}
-		l.tasks.Wait()
+		l.Tasks.Wait()
 		if got := units.text(); got != "start vice" || time.Since(began) != emptyTargetDelay {
 			t.Errorf("systemd was asked to %q after %v, want \"start vice\" after %v", got, time.Since(began), emptyTargetDelay)
 		}
 		began = time.Now()
-		l.units.stopUnits(levels.StopUnits{Target: levels.PlainTarget("vice")})
+		l.Units.Stop(levels.StopUnits{Target: levels.PlainTarget("vice")})
 		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("master")})
 		l.startUnits(levels.StartUnits{Target: levels.ReadyTarget()})
-		l.tasks.Wait()
+		l.Tasks.Wait()
 		if got := units.text(); got != "start vice, stop vice, start master, start ready" || time.Since(began) != emptyTargetDelay {
 			t.Errorf("systemd was asked to %q after %v", got, time.Since(began))
 		}
 		// A new member is stopped, and its target does not start afterwards.
 		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("spare")})
-		l.units.members = map[levels.Target][]string{levels.PlainTarget("spare"): {"a.service"}}
-		l.units.stopUnits(levels.StopUnits{Target: levels.PlainTarget("spare")})
-		l.tasks.Wait()
+		l.Units.Members = map[levels.Target][]string{levels.PlainTarget("spare"): {"a.service"}}
+		l.Units.Stop(levels.StopUnits{Target: levels.PlainTarget("spare")})
+		l.Tasks.Wait()
 		if got := units.text(); got != "start vice, stop vice, start master, start ready, stop spare" {
 			t.Errorf("systemd was asked to %q", got)
 		}

@@ -131,7 +131,7 @@ func startEcho(tb testing.TB) (bus *echoBus, register func(name string, level le
 	ctx, cancel := context.WithCancel(context.Background())
 	result := make(chan error, 1)
 	go func() { result <- bus.agent.Run(ctx) }()
-	if _, err := bus.agent.changeAgreed(ctx, func(*agreed.State) error { return nil }); err != nil { // the first write is no callback's cost
+	if _, err := bus.agent.loop.Register.Change(ctx, func(*agreed.State) error { return nil }); err != nil { // the first write is no callback's cost
 		tb.Fatal(err)
 	}
 	register = func(name string, level levels.Level) {

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -89,11 +91,14 @@ func withOldNode(c *cluster) { c.network.old = map[election.NodeID]bool{"n3": tr
 func TestApplyDuringAnUpgrade(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
-		if _, err := c.apply("n2", fileWithRuns(71)); !errors.Is(err, errOldNodes) || !strings.Contains(err.Error(), "n3") {
+		if _, err := c.apply("n2", fileWithRuns(71)); !errors.Is(err, register.ErrOldNodes) || !strings.Contains(err.Error(), "n3") {
 			t.Errorf("apply with an old node: %v", err)
 		}
-		for _, method := range []string{methodApply, methodStage, methodInstall} {
-			_, err := callNode[struct{}](c.t.Context(), c.nodes["n3"].agent, outgoingCall{"n1", method, map[string]int{"generation": 1}, time.Second})
+		for _, method := range []string{"apply", "stage-configuration", "install-configuration"} {
+			data, err := c.nodes["n3"].agent.loop.Network().Call(c.t.Context(), "n1", []byte(`{"version":1,"ask":"`+method+`","body":{"generation":1}}`))
+			if err == nil {
+				_, err = peer.DecodeResponse[struct{}]("n1", data)
+			}
 			if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "upgrade and start n3 first") {
 				t.Errorf("%s of an old node: %v", method, err)
 			}
@@ -107,7 +112,7 @@ func TestApplyDuringAnUpgrade(t *testing.T) {
 		}
 		c.nodes["n1"].waitStatus("two voters", func(*levels.Status) bool { return len(c.recordOf("n1").Voters) == 2 })
 		c.nodes["n1"].waitStatus("no removed node", func(*levels.Status) bool {
-			state, err := c.nodes["n1"].agent.readAgreed(c.t.Context())
+			state, err := c.nodes["n1"].agent.loop.Register.Read(c.t.Context())
 
 			return err == nil && len(state.Removed) == 0
 		})

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -120,7 +121,7 @@ func (s *chaos) ask(id levels.NodeID, request levels.OperationRequested) {
 	number, _, err := s.nodes[id].agent.Operation(ctx, request)
 	s.log("%v on %s to %q, force %v: %d, %v", request.Kind, id, request.To, request.Force, number, err)
 	for _, fine := range []error{
-		nil, levels.ErrRefused, levels.ErrOperationInProgress, levels.ErrTryAgain, levels.ErrInvalid, levels.ErrUnreachable, errStopped,
+		nil, levels.ErrRefused, levels.ErrOperationInProgress, levels.ErrTryAgain, levels.ErrInvalid, levels.ErrUnreachable, tasks.ErrStopped,
 	} {
 		if errors.Is(err, fine) || err == nil {
 			return

@@ -38,8 +38,8 @@ func runLifecycle(w *testEnv) {
 	w.waitStatus("the ending", func(*levels.Status) bool { return strings.Contains(w.serviceLog(), "end reboot") })
 }
 
-// supervise restarts a killed agent as systemd does, and stops it when done is closed.
-func supervise(w *testEnv, r *agentProcess, done <-chan struct{}) int {
+// keepRunning restarts a killed agent as systemd does, and stops it when done is closed.
+func keepRunning(w *testEnv, r *agentProcess, done <-chan struct{}) int {
 	kills := 0
 	for {
 		select {
@@ -101,7 +101,7 @@ func TestKillAtEveryWrite(t *testing.T) {
 				w.set(func() { w.killAt, w.killSoon = k/2+1, k%2 == 1 })
 				r := prepare(w)
 				done, kills := make(chan struct{}), make(chan int)
-				go func() { kills <- supervise(w, r, done) }()
+				go func() { kills <- keepRunning(w, r, done) }()
 				live(w)
 				close(done)
 				if n := <-kills; n != 1 && w.appends >= k/2+1 { // how events fall into batches varies

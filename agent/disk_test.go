@@ -389,8 +389,8 @@ func FuzzReplay(f *testing.F) {
 		if err != nil {
 			return
 		}
-		l := newLoop(t.Context(), New(Options{Ports: Ports{Clock: func() levels.Instant { return 0 }, Store: saved}}))
-		if _, err := l.disk.Replay(boot, levels.DefaultConfig("n1")); err != nil {
+		l := New(Options{Ports: Ports{Clock: func() levels.Instant { return 0 }, Store: saved}}).loop
+		if _, err := l.Disk.Replay(boot, levels.DefaultConfig("n1")); err != nil {
 			t.Log(err) // restoreMachine then starts with a new machine
 		}
 	})

@@ -1,14 +1,15 @@
-// Package agent runs one node. Its event loop owns the state machines of the levels, of the election and of the
-// cluster-wide operations. It saves each event before its effects, and performs their actions through ports.
+// Package agent runs one node. Its event loop steps the state machines of the levels and of the election, saves each event before its
+// effects, and performs their actions through ports. Everything else is a feature, which the loop calls through hooks.
 //
 // # Model
 //
-// docs/internals/architecture.md lists the steps of one batch, the contract of the loop and its parts. Read in this order:
+// docs/internals/architecture.md has the picture. Read in this order:
 //
 //   - ports.go: what the agent needs from systemd, logind, the bus, the other nodes and the disk
-//   - agent.go, requests.go, remote.go: the methods that clients call; they wait for the loop
-//   - loop.go, timers.go: the queue, processBatch with the order of the effects, and the table of timers
-//   - parts.go, then the file or the package under internal of the part that you want to change
+//   - agent.go, requests.go, commands.go: the methods that clients call
+//   - parts.go, features.go: how the agent is put together
+//   - loop.go, batch.go, timers.go: one pass of the loop, and the order of its effects
+//   - internal/host: what a feature sees
 //
 // # Guarantees
 //
@@ -27,8 +28,7 @@
 //
 //   - One goroutine owns the loop and its parts. Nothing in it blocks but its select and its own writes.
 //   - What may take long is a task: package tasks runs it, and the loop applies its result.
-//   - Only a task may call methods of Agent, since they wait for the loop.
-//   - Only the methods of a part assign its fields.
+//   - A task reaches the state of the loop only by passing it a function.
 //
 // # Errors
 //
@@ -39,5 +39,6 @@
 // # Testing
 //
 // testenv_test.go and fakes_test.go run the whole agent with the real machines in fake time. Read crash_test.go
-// first: it kills the agent right before and right after every write to the log.
+// first: it kills the agent right before and right after every write to the log. Package internal/simulation of the module
+// draws whole clusters with all features.
 package agent

@@ -152,8 +152,8 @@ func TestRebootWithAFailedStop(t *testing.T) {
 // TestNewerTermEndsTheRecordedLease lets a master with most of its lease left learn of a successor, as after a pause of its clock.
 func TestNewerTermEndsTheRecordedLease(t *testing.T) {
 	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
-		err := n1.agent.call(c.t.Context(), func(l *loop) {
-			l.push(levels.Ticked{})
+		err := n1.agent.inLoop(c.t.Context(), func(l *loop) {
+			l.Push(levels.Ticked{})
 			_ = l.stepElection(election.Received{Message: election.Message{
 				Kind: election.KindPromise, Wire: election.Wire2, From: "n2", To: "n1", Term: 1,
 				Refusal: election.RefusalTerm, MasterTerm: 2, Master: "n2",
@@ -161,8 +161,8 @@ func TestNewerTermEndsTheRecordedLease(t *testing.T) {
 			if r, _ := n1.lease.Last(); !r.Held || max(r.KillAt, r.Until) > int64(n1.leaseClock()) {
 				t.Errorf("the record at %d is %+v, want one that is held and has ended", n1.leaseClock(), r)
 			}
-			if first, _ := l.queue[0].event.(levels.RoleChanged); !first.Lost {
-				t.Errorf("the first event is %#v, want the loss", l.queue[0].event)
+			if first, _ := l.Queue[0].Event.(levels.RoleChanged); !first.Lost {
+				t.Errorf("the first event is %#v, want the loss", l.Queue[0].Event)
 			}
 		})
 		if err != nil {
@@ -178,7 +178,7 @@ func TestStallInASwitchover(t *testing.T) {
 		n1.register(":1.9", &component{name: "web", takes: time.Second}, "demote:last", "promote:0")
 		c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
 		time.Sleep(time.Second / 2)
-		_ = n1.agent.call(c.t.Context(), func(*loop) { time.Sleep(5 * time.Minute) })
+		_ = n1.agent.loop.Tasks.Enter(c.t.Context(), func() { time.Sleep(5 * time.Minute) })
 		c.requireSingleMaster(5 * testLease)
 		if s := c.waitRole("n1", levels.RoleSpare); s.FailedPromote != nil || strings.Contains(n1.serviceLog(), "call web promote") {
 			t.Errorf("failed promote %+v, services saw %q", s.FailedPromote, n1.serviceLog())

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -59,7 +60,7 @@ func (f *fakeUnits) Start(ctx context.Context, action levels.StartUnits, report 
 func (f *fakeUnits) start(unit string, action levels.StartUnits) levels.Member {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if unit == guardService {
+	if unit == names.GuardUnit {
 		f.unguarded = f.masked[unit]
 
 		return levels.Member{Unit: unit}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -30,7 +32,7 @@ func (b *scriptedBoard) Run(ctx context.Context, request fence.Request) fence.Re
 	b.mu.Lock()
 	delay := time.Second + b.delay
 	b.mu.Unlock()
-	sleep(ctx, delay)
+	tasks.Sleep(ctx, delay)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch b.calls = append(b.calls, request.Action); {
@@ -79,9 +81,9 @@ func waitDevice(w *testEnv, state levels.FenceState) *levels.Status {
 	})
 }
 
-func inFencePart(w *testEnv, do func(p *fencePart)) {
+func withFencing(w *testEnv, do func(p *fencing.Feature)) {
 	w.t.Helper()
-	if err := w.agent.callAndWait(w.t.Context(), func(l *loop) { do(&l.fence) }); err != nil {
+	if err := w.agent.inLoop(w.t.Context(), func(l *loop) { do(l.features.fencing) }); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -111,11 +113,10 @@ func fenceOutcomes(c *cluster) string {
 
 func TestFailedFenceDeviceIsReportedOnAllNodesUntilItAnswers(t *testing.T) {
 	runBoardTest(t, func(c *cluster, n2 *testEnv, board *scriptedBoard) {
-		inFencePart(n2, func(p *fencePart) {
-			if wait := p.deadline().Sub(p.ports.Clock()); wait > time.Hour || wait < 59*time.Minute || !p.canFence("n3") || p.canFence("n1") {
-				t.Errorf("the next check is in %s, want an hour, and a usable method only for n3", wait)
-			}
-		})
+		if time.Sleep(59 * time.Minute); board.count(levels.FenceActionStatus) != 1 {
+			t.Errorf("%d checks within an hour, want the one at the start", board.count(levels.FenceActionStatus))
+		}
+		time.Sleep(2 * time.Minute)
 		board.set(levels.FenceOn, errors.New("wrong password"))
 		if err := requestFence(c.nodes["n1"], levels.FenceActionStatus, ""); err != nil {
 			t.Fatal(err)
@@ -127,8 +128,8 @@ func TestFailedFenceDeviceIsReportedOnAllNodesUntilItAnswers(t *testing.T) {
 			w.waitStatus("the problem of n2", hasProblem)
 		}
 		time.Sleep(80 * time.Second)
-		if got := board.count(levels.FenceActionStatus); got != 3 {
-			t.Errorf("%d checks, want 3: at the start, on request and after 30 s", got)
+		if got := board.count(levels.FenceActionStatus); got != 4 {
+			t.Errorf("%d checks, want 4: at the start, after an hour, on request and after 30 s", got)
 		}
 		board.set(levels.FenceOn, nil)
 		for _, w := range c.nodes {
@@ -143,13 +144,13 @@ func TestConfirmationBelongsToItsAttempt(t *testing.T) {
 	runBoardTest(t, func(c *cluster, n2 *testEnv, board *scriptedBoard) {
 		results := make(chan error, 4)
 		powerOff := func() (cancel func()) {
-			inFencePart(n2, func(p *fencePart) { cancel = p.powerOff("n3", "test", func(err error) { results <- err }) })
+			withFencing(n2, func(p *fencing.Feature) { cancel = p.PowerOff("n3", "test", func(err error) { results <- err }) })
 
 			return cancel
 		}
 		cancel := powerOff()
 		time.Sleep(time.Second / 2)
-		inFencePart(n2, func(*fencePart) { cancel(); cancel() })
+		withFencing(n2, func(*fencing.Feature) { cancel(); cancel() })
 		time.Sleep(time.Second)
 		board.set(levels.FenceOn, errors.New("dead"))
 		powerOff()
@@ -179,7 +180,7 @@ func TestPauseEndsAndRefusesPowerOff(t *testing.T) {
 		board.mu.Unlock()
 		results := make(chan error, 2)
 		powerOff := func() {
-			inFencePart(n2, func(p *fencePart) { p.powerOff("n3", "test", func(err error) { results <- err }) })
+			withFencing(n2, func(p *fencing.Feature) { p.PowerOff("n3", "test", func(err error) { results <- err }) })
 		}
 		powerOff()
 		if _, err := n2.agent.Pause(c.t.Context(), levels.PauseRequest{Length: time.Hour, By: "test"}); err != nil {
@@ -187,10 +188,10 @@ func TestPauseEndsAndRefusesPowerOff(t *testing.T) {
 		}
 		running := <-results
 		powerOff()
-		if later := <-results; !errors.Is(running, errFencingPaused) || !errors.Is(later, errFencingPaused) || board.count(levels.FenceActionOff) > 1 {
+		if later := <-results; !errors.Is(running, fencing.ErrPaused) || !errors.Is(later, fencing.ErrPaused) || board.count(levels.FenceActionOff) > 1 {
 			t.Errorf("got %v and %v after %d power-offs, want the pause for both, and no second one", running, later, board.count(levels.FenceActionOff))
 		}
-		if err := requestFence(n2, levels.FenceActionTest, "n3"); !errors.Is(err, errFencingPaused) {
+		if err := requestFence(n2, levels.FenceActionTest, "n3"); !errors.Is(err, fencing.ErrPaused) {
 			t.Errorf("a test: %v, want it refused for the pause", err)
 		}
 	})
@@ -208,7 +209,7 @@ func TestMiswiredDeviceNeverConfirms(t *testing.T) {
 		c.lives["n2"] = n2.startAgent()
 		waitDevice(n2, levels.FenceMiswired)
 		result := make(chan error, 1)
-		inFencePart(n2, func(p *fencePart) { p.powerOff("n3", "test", func(err error) { result <- err }) })
+		withFencing(n2, func(p *fencing.Feature) { p.PowerOff("n3", "test", func(err error) { result <- err }) })
 		if err := <-result; err == nil || board.count(levels.FenceActionOff) > 0 {
 			t.Errorf("got %v after %d power-offs, want a failure and none", err, board.count(levels.FenceActionOff))
 		}
@@ -223,7 +224,9 @@ func TestFindingsReachNodeThatWasAway(t *testing.T) {
 			want     levels.FenceState
 		}{{"it switches n4", levels.FenceMiswired}, {"", levels.FenceOn}} {
 			c.lives["n1"].end()
-			inFencePart(n2, func(p *fencePart) { p.setMiswired(p.log.Methods(p.config.Load(), "n3")[0].Key(), step.evidence) })
+			if err := n2.agent.loop.features.fencing.SetMiswired(c.t.Context(), new(fence.Log).Methods(&n2.config, "n3")[0], step.evidence); err != nil {
+				t.Fatal(err)
+			}
 			time.Sleep(5 * time.Second)
 			c.lives["n1"] = c.nodes["n1"].startAgent()
 			if got := waitDevice(c.nodes["n1"], step.want).FenceDevices[0].Error; got != step.evidence {

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -77,16 +78,16 @@ func TestCatalogMatchesMessages(t *testing.T) {
 		t.Errorf("catalogue entry %s is no message", id)
 	}
 	var sources strings.Builder
-	files, err := filepath.Glob("*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, file := range append(files, "internal/journal/journal.go") {
-		source, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
+	if err := filepath.WalkDir(".", func(file string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
+			return err
 		}
+		source, err := os.ReadFile(file)
 		sources.Write(source)
+
+		return err
+	}); err != nil {
+		t.Fatal(err)
 	}
 	for _, match := range regexp.MustCompile(`@CSSC_(\w+)@`).FindAllStringSubmatch(string(text), -1) {
 		if key := strings.ToLower(match[1]); !strings.Contains(sources.String(), `"`+key+`"`) {

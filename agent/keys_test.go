@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -131,7 +132,7 @@ func (c keyCluster) requireError(kind error, verb levels.KeyVerb, key string, te
 // requireSettled returns the keyring that all nodes have and that the state describes.
 func (c keyCluster) requireSettled() (ring []string) {
 	c.t.Helper()
-	state, err := c.lives["n1"].agent.readAgreed(context.Background())
+	state, err := c.lives["n1"].agent.loop.Register.Read(context.Background())
 	if err != nil || strings.Contains(fmt.Sprint(state), secretPrefix) {
 		c.t.Fatalf("the state is %+v (%v)", state, err)
 	}
@@ -159,7 +160,7 @@ func TestConcurrentRotationsKeepOneKey(t *testing.T) {
 	runKeyTest(t, []string{"a"}, func(c keyCluster) {
 		last := c.requireSettled()
 		for round := range 40 {
-			errs := mapParallel([]int{0, 1, 2}, 3, func(i int) error {
+			errs := tasks.MapParallel([]int{0, 1, 2}, 3, func(i int) error {
 				time.Sleep(time.Duration(i*round*3) * time.Millisecond)
 
 				return c.run(levels.NodeID(fmt.Sprint("n", 1+(i+round)%3)), levels.KeysRotate, "")

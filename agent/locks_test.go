@@ -21,7 +21,7 @@ var (
 func (c *cluster) settledState(id levels.NodeID) agreed.State {
 	c.t.Helper()
 	time.Sleep(5 * testLease)
-	state, err := c.nodes[id].agent.readAgreed(c.t.Context())
+	state, err := c.nodes[id].agent.loop.Register.Read(c.t.Context())
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -17,8 +18,8 @@ func TestFullQueueReturnsBusy(t *testing.T) {
 	runTest(t, func(w *testEnv) {
 		t := w.t
 		a := New(Options{Ports: Ports{Store: w.newStore(), Units: (*fakeUnits)(w)}})
-		for range queueSize {
-			a.inbox <- request{event: levels.Ticked{}}
+		for range core.InboxSize {
+			a.loop.Inbox <- core.Request{Event: levels.Ticked{}}
 		}
 		if err := a.Sync(t.Context()); !errors.Is(err, levels.ErrBusy) {
 			t.Errorf("Sync with a full inbox = %v, want ErrBusy", err)
@@ -34,7 +35,7 @@ func TestFullQueueReturnsBusy(t *testing.T) {
 			t.Error("an observation was dropped by a full inbox")
 		default:
 		}
-		<-a.inbox
+		<-a.loop.Inbox
 		<-told
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
@@ -258,7 +259,7 @@ func (p *fakePeers) Call(ctx context.Context, node levels.NodeID, data []byte) (
 		return nil, fmt.Errorf("ask %s: %w: connection refused", node, levels.ErrUnreachable)
 	}
 	if unknown {
-		return encodeResponse(nil, fmt.Errorf("%w: its cssc-agent does not know the question", levels.ErrRefused)), nil
+		return peer.EncodeResponse(nil, fmt.Errorf("%w: its cssc-agent does not know the question", levels.ErrRefused)), nil
 	}
 	answers := make(chan []byte, 1)
 	request := PeerRequest{From: levels.NodeID(p.self), Data: data, Respond: func(answer []byte) error {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -15,19 +14,9 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/levels"
 )
-
-func TestEveryPeerMethodIsClassified(t *testing.T) {
-	t.Parallel()
-	handled, classified := slices.Sorted(maps.Keys(New(Options{}).handlers())), slices.Sorted(maps.Keys(peerRules()))
-	if !slices.Equal(handled, classified) {
-		t.Errorf("handlers has\n%v\npeerRules has\n%v", handled, classified)
-	}
-	if err := peerRules()["new"].check(requestEnvelope{Ask: "new"}, false, config.Security{}); !errors.Is(err, levels.ErrRefused) {
-		t.Errorf("a method without a rule: %v", err)
-	}
-}
 
 // refusedMethods returns the methods that a node refuses to a member if its cssc.toml has the text.
 func refusedMethods(t *testing.T, text string) string {
@@ -37,9 +26,10 @@ func refusedMethods(t *testing.T, text string) string {
 		t.Fatal(err)
 	}
 	var refused []string
-	for method, rule := range peerRules() {
-		request := requestEnvelope{Ask: method, By: "uid 0", Body: json.RawMessage(`{"kind":"shutdown"}`)}
-		if rule.check(request, false, c.Security) != nil {
+	peers := New(Options{}).loop.Peers
+	for _, method := range peers.Names() {
+		request := peerwire.Request{Ask: method, By: "uid 0", Body: json.RawMessage(`{"kind":"shutdown"}`)}
+		if peers.Permit(request, false, c.Security) != nil {
 			refused = append(refused, method)
 		}
 	}
@@ -78,7 +68,7 @@ func TestServersThatAllowNothingStillFailOver(t *testing.T) {
 		requireRefusal(t, "check the fence devices", err, "n2: refused: fence is not what other nodes may ask")
 		c.machines().powerOff("n1")
 		c.nodes["n2"].waitStatus("the takeover", func(s *levels.Status) bool { return s.Role == levels.RoleMaster && s.MasterReady })
-		if _, err := c.nodes["n3"].agent.readAgreed(c.t.Context()); err != nil {
+		if _, err := c.nodes["n3"].agent.loop.Register.Read(c.t.Context()); err != nil {
 			t.Errorf("read the cluster state: %v", err)
 		}
 		if _, err := c.nodes["n2"].agent.Pause(c.t.Context(), levels.PauseRequest{Length: time.Hour, By: "alice"}); err != nil {
@@ -107,8 +97,8 @@ func TestNodeThatForbidsKeysKeepsThem(t *testing.T) {
 	}, func(c *cluster) {
 		c.nodes["n3"].config.Security.RemoteOperations, c.nodes["n3"].config.Security.RemoteApply = nil, false
 	})
-	oldRotation := requestEnvelope{Body: json.RawMessage(`{"version":2,"secret":"x"}`)}
-	if err := peerRules()[methodConfirmKeys].check(oldRotation, false, config.Security{}); err == nil {
+	oldRotation := peerwire.Request{Ask: "confirm-keys", Body: json.RawMessage(`{"version":2,"secret":"x"}`)}
+	if err := New(Options{}).loop.Peers.Permit(oldRotation, false, config.Security{}); err == nil {
 		t.Error("the new key of a node of version 0.3 is accepted")
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -156,3 +159,40 @@ type Store interface {
 
 // Clock reads CLOCK_BOOTTIME. Leases use the lease clock instead.
 type Clock func() levels.Instant
+
+// alertRunner runs the command or unit of an alert until its end. It is implemented by units.AlertRunner.
+type alertRunner interface {
+	Run(ctx context.Context, action alert.Action, environment []string) error
+}
+
+// fenceRunner runs a fence agent outside this process. It returns soon after ctx or the timeout of the device ends.
+type fenceRunner interface {
+	Run(ctx context.Context, request fence.Request) fence.Result
+}
+
+// watchdogPort reaches the guard and the count of resets. It is implemented by watchdog.Node, which documents the methods.
+type watchdogPort interface {
+	Ask(ctx context.Context, request watchdog.Request) (watchdog.State, error)
+	CountBoot(now levels.Instant) (budget watchdog.Budget, isNew bool, err error)
+	ClearBudget() error
+}
+
+// ConfigFiles are the configuration files of this node.
+type ConfigFiles interface {
+	// Check returns the configuration that results from a new text of cssc.toml. It returns an error if the agent could
+	// not start with it.
+	Check(ctx context.Context, text string) (config.Config, error)
+	// Replace replaces cssc.toml atomically.
+	Replace(text string) error
+	// HasNewKeys reports whether a keyring file has other keys than the agent uses. It returns an error if the agent could
+	// not start with the file.
+	HasNewKeys(path string) (bool, error)
+}
+
+// Endpoints serves health checks and metrics. All methods return at once.
+type Endpoints interface {
+	// Listen changes the address, host:port. An empty address closes the endpoints.
+	Listen(address string)
+	// Problem returns why the address cannot be used, and what to do. It is empty without a problem.
+	Problem() string
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/releasetest"
+	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,14 +20,14 @@ const releaseData = "testdata/e0a7443"
 
 // sentTypes returns one value of each type that is sent to other nodes, by its name in releaseData.
 func sentTypes() map[string]any {
-	return map[string]any{
-		"status": levels.Status{}, "question": requestEnvelope{}, "answer": responseEnvelope{},
-		"operation question": operationRequest{}, "operation answer": operationResponse{},
-		"operation state question": stateRequest{}, "operation state answer": stateResponse{},
-		"turn question": permitRequest{}, "turn answer": permitResponse{}, "turn over question": releaseRequest{}, "turn over answer": releaseResponse{},
-		"idle question": idleRequest{}, "idle answer": idleResponse{}, "status question": statusRequest{}, "status answer": statusResponse{},
-		"history question": historyRequest{}, "history answer": historyResponse{},
+	types := map[string]any{"status": levels.Status{}, "question": peerwire.Request{}, "answer": peerwire.Response{}}
+	peers := New(Options{}).loop.Peers
+	for _, method := range []string{"operation", "operation-state", "turn", "turn-over", "idle", "status", "history"} {
+		name := strings.ReplaceAll(method, "-", " ")
+		types[name+" question"], types[name+" answer"] = peers.Messages(method)
 	}
+
+	return types
 }
 
 // TestSentNamesMatchRelease compares every type that is sent to other nodes.

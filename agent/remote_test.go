@@ -8,8 +8,10 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -360,27 +362,10 @@ func TestStatusAndHistoryOfAnotherNode(t *testing.T) {
 			}
 		}
 		text, err = c.nodes["n3"].agent.NodeStatus(c.t.Context(), "n2")
-		if err != nil || len(text) > responseLimit || !strings.Contains(text, "are left out") {
+		if err != nil || len(text) > peer.ResponseLimit || !strings.Contains(text, "are left out") {
 			t.Errorf("a long status = %d bytes, %v", len(text), err)
 		}
 	})
-}
-
-// TestLongStatusKeepsLocalProblems checks what remains of the problems, and that the published status does not change.
-func TestLongStatusKeepsLocalProblems(t *testing.T) {
-	own, differs := levels.NewProblem(levels.ProblemPromoteFailed, "own"), levels.NewProblem(levels.ProblemConfigDiffers, "differs")
-	published := levels.Status{
-		Problems: []string{own.Text}, Diagnosis: []levels.Problem{differs, own},
-		Nodes: []levels.NodeView{{Self: true, Problem: own}, {Alive: true, Problem: differs}},
-	}
-	short := published
-	keepLocalProblems(&short)
-	if len(short.Diagnosis) != 1 || short.Diagnosis[0].Kind != own.Kind || short.Nodes[0].Problem.Kind != own.Kind || short.Nodes[1].Problem.Kind != "" {
-		t.Errorf("the short status is %+v", short)
-	}
-	if published.Nodes[1].Problem.Kind != differs.Kind {
-		t.Errorf("the published status became %+v", published)
-	}
 }
 
 // TestUnknownRequestsAreRejectedWithReason sends an unknown method, an unknown field, another protocol version and
@@ -388,7 +373,7 @@ func TestLongStatusKeepsLocalProblems(t *testing.T) {
 func TestUnknownRequestsAreRejectedWithReason(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
-		way := *c.nodes["n3"].agent.sharedPeers.Load()
+		way := c.nodes["n3"].agent.loop.Network()
 		for question, part := range map[string]string{
 			`{"version":1,"ask":"tea","body":{}}`:                                                                 `does not know the question "tea"`,
 			`{"version":2,"ask":"status","body":{}}`:                                                              `does not know the question "status" (2)`,
@@ -410,27 +395,9 @@ func TestUnknownRequestsAreRejectedWithReason(t *testing.T) {
 	})
 }
 
-// TestErrorsCrossTheNetwork checks that each error keeps its meaning in a response.
-func TestErrorsCrossTheNetwork(t *testing.T) {
-	t.Parallel()
-	for _, row := range errorKinds() {
-		_, err := decodeResponse[statusResponse]("n2", encodeResponse(nil, row.sentinel))
-		meant := row.sentinel
-		if row.kind == "try-again" {
-			meant = levels.ErrTryAgain
-		}
-		if !errors.Is(err, meant) || !strings.HasPrefix(err.Error(), "n2: ") {
-			t.Errorf("%v arrives as %v", row.sentinel, err)
-		}
-	}
-	_, err := decodeResponse[statusResponse]("n2", encodeResponse(nil, errors.New("the disk is full")))
-	if err == nil || err.Error() != "n2: the disk is full" || errors.Unwrap(err) != nil {
-		t.Errorf("an error without a meaning arrives as %v", err)
-	}
-	if _, err := decodeResponse[statusResponse]("n2", encodeResponse(strings.Repeat("x", responseLimit), nil)); !errors.Is(err, levels.ErrRefused) {
-		t.Errorf("an answer that is too long arrives as %v", err)
-	}
-}
+type noHistory struct{ Store }
+
+func (noHistory) HistoryDocuments(int) ([]string, error) { return nil, nil }
 
 // FuzzPeerRequest checks that each request gets a valid response, and that a refusal is one line of text.
 func FuzzPeerRequest(f *testing.F) {
@@ -441,18 +408,15 @@ func FuzzPeerRequest(f *testing.F) {
 	} {
 		f.Add([]byte(text))
 	}
-	a := New(Options{Incarnation: "boot-1", Version: "test"})
-	a.config.Store(&config.Config{})
-	a.status.Store(&levels.Status{})
-	handlers := a.handlers()
-	delete(handlers, methodHistory) // they need a disk and a running agent
-	delete(handlers, methodStatus)
+	l := New(Options{Incarnation: "boot-1", Version: "test", Ports: Ports{Store: noHistory{}, Clock: BootClock, LeaseClock: NewLeaseClock()}}).loop
+	l.Shared.Config.Store(&config.Config{})
+	l.Shared.Status.Store(&levels.Status{})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		answer := a.dispatchPeerRequest(ctx, handlers, PeerRequest{From: "n2", Data: data})
-		_, err := decodeResponse[stateResponse]("n1", answer)
-		if told, refused := errors.AsType[*nodeError](err); err != nil && (!refused || told.text != clean(told.text)) {
+		answer := l.Peers.Answer(ctx, peer.Request{From: "n2", Data: data})
+		_, err := peer.DecodeResponse[json.RawMessage]("n1", answer)
+		if err != nil && (!peer.IsAnswer(err) || strings.ContainsFunc(err.Error(), unicode.IsControl)) {
 			t.Errorf("%q is answered %q: %v", data, answer, err)
 		}
 	})
@@ -465,7 +429,10 @@ func TestStateBeforeTheFirstStatusIsUnknown(t *testing.T) {
 	t.Parallel()
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
-	if answer, err := New(Options{}).handleState(ctx, "n2", stateRequest{ID: 1}); !errors.Is(err, levels.ErrTryAgain) {
+	l := New(Options{}).loop
+	l.Shared.Config.Store(&config.Config{})
+	data := l.Peers.Answer(ctx, peer.Request{From: "n2", Data: []byte(`{"version":1,"ask":"operation-state","body":{"id":1}}`)})
+	if answer, err := peer.DecodeResponse[json.RawMessage]("n1", data); !errors.Is(err, levels.ErrTryAgain) {
 		t.Errorf("state = %v, %v, want ErrTryAgain", answer, err)
 	}
 }

@@ -2,31 +2,25 @@ package agent
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const (
-	// idleCheckTries times idleCheckInterval is longer than the idle check of a new master.
-	idleCheckTries    = 6
-	idleCheckInterval = 250 * time.Millisecond
-)
-
-// send is ask for an event whose only result is an error.
+// send is for an event whose only result is an error.
 func (a *Agent) send(ctx context.Context, event levels.Event) error {
-	_, err := a.ask(ctx, request{event: event})
+	_, err := a.loop.Ask(ctx, core.Request{Event: event})
 
 	return err
 }
 
 // Register registers a callback.
 func (a *Agent) Register(ctx context.Context, registration levels.Registration) (levels.RegistrationID, error) {
-	result, err := a.ask(ctx, request{event: levels.Registered{Registration: registration}})
+	result, err := a.loop.Ask(ctx, core.Request{Event: levels.Registered{Registration: registration}})
 
 	return levels.RegistrationID(result.ID), err
 }
@@ -51,41 +45,6 @@ func (a *Agent) SubscribeCancellation(ctx context.Context, client levels.ClientI
 	return a.send(ctx, levels.CancellationSubscribed{Client: client})
 }
 
-// Operation starts an operation, or with DryRun returns its steps. While PID 1 stops all units, a shutdown only invokes
-// callbacks: starting a unit would cancel the shutdown of the system, and stopping one would wait for the agent's own
-// stop.
-func (a *Agent) Operation(ctx context.Context, operation levels.OperationRequested) (levels.OperationID, []string, error) {
-	return a.operate(ctx, operation, request{})
-}
-
-// operate is Operation with the additional data of a peer request.
-func (a *Agent) operate(ctx context.Context, operation levels.OperationRequested, r request) (levels.OperationID, []string, error) {
-	bypass := operation.Kind == levels.OperationShutdown && !operation.DryRun && a.stopping(ctx)
-	operation.CallbacksOnly = operation.CallbacksOnly || bypass
-	if err := a.checkInhibitors(ctx, operation); err != nil {
-		return 0, nil, err
-	}
-	r.event, r.leavesUnits, r.obstacles = operation, bypass, a.takeoverObstacles(ctx, operation)
-	result, err := a.ask(ctx, r)
-	for range idleCheckTries { // a new master refuses cluster-wide operations during its idle check
-		if !operation.Kind.OfCluster() || !errors.Is(err, levels.ErrTryAgain) || !sleep(ctx, idleCheckInterval) {
-			break
-		}
-		result, err = a.ask(ctx, r)
-	}
-
-	return levels.OperationID(result.ID), result.Plan, err
-}
-
-// stopping reports whether PID 1 stops all units. After an error it returns false.
-func (a *Agent) stopping(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
-	defer cancel()
-	stopping, err := a.options.Ports.System.Stopping(ctx)
-
-	return err == nil && stopping
-}
-
 // Retry invokes the failed participants of a held run again.
 func (a *Agent) Retry(ctx context.Context, sequence levels.Sequence) error {
 	return a.send(ctx, levels.RetryRequested{Sequence: sequence})
@@ -104,9 +63,9 @@ func (a *Agent) Abort(ctx context.Context, sequence levels.Sequence) error {
 // Sync starts the missing units of reached levels. It reads the members first, which includes units that were enabled
 // just before the call.
 func (a *Agent) Sync(ctx context.Context) error {
-	asking, cancel := context.WithTimeout(ctx, queryTimeout)
+	asking, cancel := context.WithTimeout(ctx, core.QueryTimeout)
 	defer cancel()
-	members, err := a.options.Ports.Units.Members(asking)
+	members, err := a.loop.ports.Units.Members(asking)
 	if err != nil {
 		return fmt.Errorf("%w: sync: systemd cannot be asked: %s", levels.ErrTryAgain, err.Error())
 	}
@@ -119,21 +78,21 @@ func (a *Agent) Sync(ctx context.Context) error {
 
 // ClientVanished reports that a client has disconnected.
 func (a *Agent) ClientVanished(client levels.ClientID) {
-	a.observe(levels.ClientVanished{Client: client})
+	a.loop.Observe(levels.ClientVanished{Client: client})
 }
 
 // BusLost reports that the connection to the bus is lost.
-func (a *Agent) BusLost() { a.observe(levels.BusLost{}) }
+func (a *Agent) BusLost() { a.loop.Observe(levels.BusLost{}) }
 
 // History returns the newest runs first, as JSON documents. A limit of 0 returns all.
 func (a *Agent) History(_ context.Context, limit int) ([]string, error) {
-	return a.options.Ports.Store.HistoryDocuments(limit)
+	return a.loop.ports.Store.HistoryDocuments(limit)
 }
 
 // ConfigValue returns the value of a key of GetConfig, or levels.ErrInvalid for an unknown key. org.cssc.Agent1(5) lists
 // the keys.
 func (a *Agent) ConfigValue(key string) (any, error) {
-	c := a.config.Load()
+	c := a.loop.Config()
 	if c == nil {
 		return nil, fmt.Errorf("%w: the configuration is not read yet", levels.ErrTryAgain)
 	}
@@ -143,7 +102,7 @@ func (a *Agent) ConfigValue(key string) (any, error) {
 	case "cluster":
 		return c.Levels.Cluster, nil
 	case "channel":
-		return "org.cssc.Agent1.Manager", nil
+		return names.ManagerInterface, nil
 	case "event.master-ready":
 		return "MasterReady", nil
 	case "event.disqualified":

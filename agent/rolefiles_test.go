@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -125,7 +126,7 @@ func TestConditionsAreLoadedAfterUpgrade(t *testing.T) {
 		if w.heldRoles() != "master" || w.reloads != 1 {
 			t.Errorf("later the files %q and %d reloads, want that of the master again and one", w.heldRoles(), w.reloads)
 		}
-		if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, By: "test", Force: true}); err != nil && !errors.Is(err, errStopped) {
+		if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, By: "test", Force: true}); err != nil && !errors.Is(err, tasks.ErrStopped) {
 			t.Fatal(err)
 		}
 		w.waitStatus("locked", func(s *levels.Status) bool { return s.Role == levels.RoleOffline && s.Run == nil })

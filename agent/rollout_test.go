@@ -199,9 +199,9 @@ func TestApplyOnANodeAlone(t *testing.T) {
 			c.request("n1", request)
 			c.waitEnded("n1")
 			for range 2 { // also after a restart of the agent
-				runs := w.agent.config.Load().Limits.HistoryRuns + 1
+				runs := w.agent.loop.Config().Limits.HistoryRuns + 1
 				result := c.applyAs("n1", fmt.Sprintf("[limits]\nhistory_runs = %d\n", runs), levels.ApplyRequest{})
-				if states, _ := c.rolledOut("n1", result.Generation); states != "n1:active" || w.agent.config.Load().Limits.HistoryRuns != runs {
+				if states, _ := c.rolledOut("n1", result.Generation); states != "n1:active" || w.agent.loop.Config().Limits.HistoryRuns != runs {
 					t.Errorf("case %d: rollout %s", i, states)
 				}
 				life.end()
@@ -318,9 +318,9 @@ func TestApplyIsRefusedDuringAnOperation(t *testing.T) {
 
 // TestRolloutOfAStoppingAgentCanBeRepeated covers an apply that restarts the agent while the command waits for its result.
 func TestRolloutOfAStoppingAgentCanBeRepeated(t *testing.T) {
-	a := &Agent{done: make(chan struct{})}
-	a.status.Store(&levels.Status{})
-	close(a.done)
+	a := New(Options{})
+	a.loop.Shared.Status.Store(&levels.Status{})
+	a.loop.Tasks.Stop()
 	if _, err := a.Rollout(t.Context(), 1); !errors.Is(err, levels.ErrTryAgain) {
 		t.Errorf("got %v, want %v", err, levels.ErrTryAgain)
 	}

@@ -12,11 +12,11 @@ func TestScriptMustFinishWithinItsTimeLimit(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		failed := levels.Member{Unit: "lead.service", Outcome: levels.OutcomeFailed}
-		err := c.nodes["n1"].agent.call(c.t.Context(), func(l *loop) {
+		err := c.nodes["n1"].agent.inLoop(c.t.Context(), func(l *loop) {
 			for took, want := range map[time.Duration][]levels.Member{0: {failed}, time.Second: nil, time.Hour: {failed}} {
 				ended := failed
 				ended.ScriptTime = took
-				if got := l.units.withoutScripts([]levels.Member{ended}); !slices.Equal(got, want) {
+				if got := l.Units.WithoutScripts([]levels.Member{ended}); !slices.Equal(got, want) {
 					t.Errorf("script time %v: got %+v, want %+v", took, got, want)
 				}
 			}
@@ -30,9 +30,9 @@ func TestScriptMustFinishWithinItsTimeLimit(t *testing.T) {
 func TestCleanExitFailsWithCompat(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
-		err := c.nodes["n1"].agent.call(c.t.Context(), func(l *loop) {
+		err := c.nodes["n1"].agent.inLoop(c.t.Context(), func(l *loop) {
 			ended := levels.Member{Unit: "lead.service", Outcome: levels.OutcomeFailed, ScriptTime: time.Second}
-			if got := l.units.withoutScripts([]levels.Member{ended}); len(got) != 1 {
+			if got := l.Units.WithoutScripts([]levels.Member{ended}); len(got) != 1 {
 				t.Errorf("got %+v, want the failed unit", got)
 			}
 		})

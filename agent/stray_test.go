@@ -55,7 +55,16 @@ func TestQueryWithoutCandidatesIsRepeated(t *testing.T) {
 		time.Sleep(resync.IdleInterval / 4)
 		n3 := c.nodes["n3"]
 		n3.set(func() { n3.active["lead.service"] = n3.now() })
-		if err := n3.agent.call(c.t.Context(), func(l *loop) { l.strays.apply(resyncResult{tasks: l.units.begun}, false) }); err != nil {
+		if err := n3.agent.inLoop(c.t.Context(), func(l *loop) {
+			for _, hooks := range l.Hooks {
+				if query := (&resync.Query{Tasks: l.Units.Begun}); hooks.Resync != nil {
+					if share := hooks.Resync(query); query.Suspects != nil {
+						query.Suspects = nil
+						share.Apply()
+					}
+				}
+			}
+		}); err != nil {
 			t.Error(err)
 		}
 		if time.Sleep(3 * resync.BusyInterval); n3.isActive("lead.service") {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/levels"
@@ -29,14 +30,14 @@ type pairBoard struct {
 
 func (b *pairBoard) Run(ctx context.Context, request fence.Request) fence.Result {
 	switch {
-	case !sleep(ctx, time.Second) || b.isDead.Load():
+	case !tasks.Sleep(ctx, time.Second) || b.isDead.Load():
 		return fence.Failure(errors.New("no answer"))
 	case request.Action == levels.FenceActionOff && b.hasSuspended.Load():
 		return fence.Result{State: levels.FenceOff, Effect: levels.FenceOffOrSuspended}
 	case request.Action == levels.FenceActionOff:
 		b.powerOffs.Add(1)
 		for b.wantsOff.Store(true); b.wantsOff.Load(); {
-			if !sleep(ctx, 10*time.Millisecond) {
+			if !tasks.Sleep(ctx, 10*time.Millisecond) {
 				return fence.Failure(ctx.Err())
 			}
 		}
@@ -186,7 +187,7 @@ func TestPlannedWorkOnTwoNodesCutsNoPower(t *testing.T) {
 func TestChangeWaitsForLostSuccessor(t *testing.T) {
 	runPairTest(t, func(p *fencedPair) {
 		change := func() error {
-			_, err := p.nodes["n1"].agent.changeAgreed(p.t.Context(), func(*agreed.State) error { return nil })
+			_, err := p.nodes["n1"].agent.loop.Register.Change(p.t.Context(), func(*agreed.State) error { return nil })
 
 			return err
 		}

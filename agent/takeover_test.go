@@ -1,11 +1,11 @@
 package agent
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -19,7 +19,7 @@ func TestMasterAsksBeforeItIsDemoted(t *testing.T) {
 			operation.DryRun = true
 			_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), operation)
 
-			return errorText(err)
+			return problems.Text(err)
 		}
 		toN2 := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"}
 		lead := levels.RoleTarget(levels.RoleMaster, 0)
@@ -152,16 +152,4 @@ func TestObstaclesReachTheRequester(t *testing.T) {
 			t.Errorf("obstacles %+v of %v", got, err)
 		}
 	})
-}
-
-// TestManyObstaclesFitIntoAResponse checks that the details do not cost the master the obstacles themselves.
-func TestManyObstaclesFitIntoAResponse(t *testing.T) {
-	obstacle := levels.NewProblem(levels.ProblemUnitDetached, strings.Repeat("x", 200))
-	for count, details := range map[int]int{10: 10, 1000: 0} {
-		data := encodeResponse(newTakeoverResponse(slices.Repeat([]levels.Problem{obstacle}, count)), nil)
-		got, err := decodeResponse[takeoverResponse]("n2", data)
-		if err != nil || len(got.Obstacles) != count || len(got.Details) != details {
-			t.Errorf("%d obstacles and %d details, %v; want %d and %d", len(got.Obstacles), len(got.Details), err, count, details)
-		}
-	}
 }

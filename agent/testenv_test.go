@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -403,7 +404,7 @@ func (t *testEnv) register(client levels.ClientID, c *component, positions ...st
 			if err == nil || errors.Is(err, levels.ErrAlreadyRegistered) {
 				break
 			}
-			if !errors.Is(err, errStopped) {
+			if !errors.Is(err, tasks.ErrStopped) {
 				t.t.Fatalf("register %s at %s: %v", c.name, position, err)
 			}
 			time.Sleep(10 * time.Millisecond)
@@ -438,4 +439,9 @@ func runTest(t *testing.T, scenario func(w *testEnv)) {
 		scenario(w)
 		w.close()
 	})
+}
+
+// inLoop runs a function in the event loop, and returns when it has ended.
+func (a *Agent) inLoop(ctx context.Context, do func(*loop)) error {
+	return a.loop.Tasks.Do(ctx, func() { do(a.loop) })
 }

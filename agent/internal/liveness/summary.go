@@ -3,8 +3,8 @@ package liveness
 import (
 	"encoding/binary"
 	"hash/fnv"
-	"strings"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -78,13 +78,8 @@ func (s *summary) encode() string {
 	for _, entry := range s.entries {
 		data = append(binary.BigEndian.AppendUint32(data, entry.digest), byte(entry.verdict))
 	}
-	if len(s.outage) > maxOutage {
-		const more = "..."
 
-		return string(data) + strings.ToValidUTF8(s.outage[:maxOutage-len(more)], "") + more
-	}
-
-	return string(data) + s.outage
+	return string(data) + plaintext.Shorten(s.outage, maxOutage, "...")
 }
 
 // decodeSummary returns false for a malformed summary, and for the empty one of an earlier release.
@@ -100,13 +95,7 @@ func decodeSummary(data string) (summary, bool) {
 		}
 		s.entries, rest = append(s.entries, entry{binary.BigEndian.Uint32([]byte(rest[:entrySize-1])), verdict}), rest[entrySize:]
 	}
-	s.outage = strings.Map(func(r rune) rune {
-		if r < ' ' || r >= 0x7f && r < 0xa0 {
-			return ' '
-		}
-
-		return r
-	}, rest[:min(len(rest), maxOutage)])
+	s.outage = plaintext.Line(rest[:min(len(rest), maxOutage)])
 
 	return s, true
 }

@@ -2,7 +2,7 @@
 // that leaves requests unanswered is silent. Followers send each other no requests, so the master adds a summary of its
 // verdicts to each renewal, together with the state of its services.
 //
-// The verdicts serve only the status. The package is pure: it has no clock and sends nothing.
+// Package roster passes the verdicts on; no role depends on them. The package is pure: it has no clock and sends nothing.
 package liveness
 
 import (

@@ -3,7 +3,6 @@ package problems
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -60,11 +59,5 @@ func (r *Registry) List(self levels.NodeID) []levels.Problem {
 	return list
 }
 
-// Wrap puts a prefix before the text of err. It returns nil if err is nil.
-func Wrap(err error, prefix string) error {
-	if err == nil {
-		return nil
-	}
-
-	return fmt.Errorf("%s: %w", prefix, err)
-}
+// Clone returns a copy.
+func (r *Registry) Clone() *Registry { return &Registry{byTopic: maps.Clone(r.byTopic)} }

@@ -139,6 +139,9 @@ func (p *Publisher) planned() levels.Instant {
 // Wake is the time at which the loop wakes up to publish. Without updates, the next renewal of an idle cluster does so first,
 // which saves a wake-up.
 func (p *Publisher) Wake() levels.Instant {
+	if p.isUrgent {
+		return 0
+	}
 	at := p.planned()
 	if !p.eventsUnpublished && !p.gossipUnpublished {
 		at = at.Add(gossipPublishInterval)

@@ -17,12 +17,15 @@ const resultsSize = 256
 // Result applies the outcome of a task. The loop calls it between two batches. A task without an outcome returns nil.
 type Result func()
 
-// Runner starts tasks. The loop owns it; a task may only use Context and Send.
+// Runner starts tasks. The loop owns it; other goroutines may use Context, Send, Enter and Do.
 type Runner struct {
 	context  context.Context //nolint:containedctx // bounds every task
+	stop     context.CancelCauseFunc
 	problems *problems.Registry
 	group    sync.WaitGroup
 	results  chan Result
+	// entries is unbuffered, so that a caller can stop waiting.
+	entries chan func()
 	// calls are the names of the calls in progress.
 	calls map[string]bool
 }
@@ -38,10 +41,18 @@ type Call struct {
 	Then func(error)
 }
 
-// New returns a runner whose tasks end with ctx.
-func New(ctx context.Context, registry *problems.Registry) *Runner {
-	return &Runner{context: ctx, problems: registry, results: make(chan Result, resultsSize), calls: map[string]bool{}}
+// New returns a runner whose tasks end with Stop.
+func New(registry *problems.Registry) *Runner {
+	ctx, stop := context.WithCancelCause(context.Background())
+
+	return &Runner{
+		context: ctx, stop: stop, problems: registry, results: make(chan Result, resultsSize), entries: make(chan func()),
+		calls: map[string]bool{},
+	}
 }
+
+// Stop ends the tasks, and makes all that wait for the loop return ErrStopped.
+func (r *Runner) Stop() { r.stop(ErrStopped) }
 
 // Context ends with the loop.
 func (r *Runner) Context() context.Context { return r.context }

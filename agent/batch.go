@@ -1,0 +1,94 @@
+package agent
+
+import (
+	"runtime"
+
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// processBatch saves one batch of events, steps the levels with them, and performs the actions. The order is the contract: nothing
+// becomes visible that a restart could forget, and clients see the reason for the end of a role or of the node before that end.
+func (l *loop) processBatch(now levels.Instant) {
+	l.Roster.Follow(now)
+	l.Role.Send()
+	batch := l.Queue
+	l.Queue = nil
+	for i := range l.Hooks {
+		if admit := l.Hooks[i].Admit; admit != nil {
+			batch = admit(now, batch)
+		}
+	}
+	responses, actions := l.stepLevels(now, batch, l.Disk.Append(now, l.loggedEvents(batch)))
+	for _, action := range actions {
+		l.recordAction(action)
+	}
+	l.Publisher.NoteChange(len(batch) > 0) // before the responses, so that WaitPublished waits for them
+	l.Role.UpdateFiles()
+	l.startParticipants(actions)
+	l.View = l.Levels.ViewSummary()
+	for i := range batch {
+		batch[i].Reply(responses[i])
+	}
+	runtime.Gosched() // the agent has one processor: callbacks, requests to systemd and replies leave before the rest of the work
+	l.Publisher.Update(now, actions)
+	l.performNodeActions(now, actions)
+	l.Disk.SaveRun()
+	l.timers.RunAfterBatch(now)
+}
+
+// loggedEvents gives the events of a batch the form that a replay sees, and returns those that belong in the boot log.
+func (l *loop) loggedEvents(batch []core.Request) []levels.Event {
+	events := make([]levels.Event, 0, len(batch))
+	for i := range batch {
+		next := &batch[i]
+		if operation, ok := next.Event.(levels.OperationRequested); ok && operation.DryRun {
+			continue
+		}
+		if len(next.Waiters) == 0 { // Ask has normalized the requests
+			if event, err := l.Codec.Normal(next.Event); err == nil {
+				next.Event = event
+			}
+		}
+		events = append(events, next.Event)
+	}
+
+	return events
+}
+
+// stepLevels refuses the requests of a batch that could not be saved. It steps the observations anyway, because those have happened.
+func (l *loop) stepLevels(now levels.Instant, batch []core.Request, unsaved error) (responses []core.Response, actions []levels.Action) {
+	responses = make([]core.Response, len(batch))
+	for i := range batch {
+		next := &batch[i]
+		if responses[i].Err = unsaved; unsaved == nil || len(next.Waiters) == 0 {
+			result := l.Levels.Step(now, next.Event)
+			responses[i], actions = core.Response{Result: result, Err: result.Err}, append(actions, result.Actions...)
+			l.noteStep(next, result)
+		}
+		for j := range l.Hooks {
+			if stepped := l.Hooks[j].Stepped; stepped != nil {
+				stepped(now, next, responses[i])
+			}
+		}
+	}
+
+	return responses, actions
+}
+
+func (l *loop) noteStep(next *core.Request, result levels.Result) {
+	if !l.Startup.MustResume() { // else a deadline that passed without an agent would fail its participant
+		l.wake = result.Wake
+	}
+	switch event := next.Event.(type) {
+	case levels.MembersObserved:
+		l.Units.SetMembers(event.Members, event.Missing)
+	case levels.TaskFinished:
+		if l.View.Syncing { // the started units are now observed
+			l.Resync.Request()
+		}
+	}
+	if next.Then != nil {
+		next.Then(result.Err)
+	}
+}

@@ -1,0 +1,141 @@
+package agent
+
+import (
+	"context"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// The commands of an operator. Each belongs to a feature.
+
+// Operation starts an operation, or with DryRun returns its steps. While PID 1 stops all units, a shutdown only invokes
+// callbacks: starting a unit would cancel the shutdown of the system, and stopping one would wait for the agent's own
+// stop.
+func (a *Agent) Operation(ctx context.Context, operation levels.OperationRequested) (levels.OperationID, []string, error) {
+	return a.loop.features.operations.Start(ctx, operation)
+}
+
+// OperationOn starts an operation on a node, or with DryRun returns its steps. An empty node means this node, or the
+// master for a switchover or a cluster-wide operation. An operation on another node gets a number of this node, whose
+// status shows its progress.
+//
+// Besides the errors of the node, it returns levels.ErrNoSuchNode, levels.ErrUnreachable, or context.DeadlineExceeded if
+// the node has not responded and may have started the operation.
+func (a *Agent) OperationOn(
+	ctx context.Context, node levels.NodeID, operation levels.OperationRequested,
+) (levels.OperationID, []string, error) {
+	return a.loop.features.operations.StartOn(ctx, node, operation)
+}
+
+// Reload loads the configuration files and the keyring. If they are not valid, it returns levels.ErrInvalid with every
+// problem, and nothing changes. The reload continues if ctx ends first, because the stop of a removed resource can take long.
+func (a *Agent) Reload(ctx context.Context) error {
+	return a.loop.features.configuring.Reload(ctx)
+}
+
+// Apply is ApplyConfiguration that returns only the plan.
+func (a *Agent) Apply(ctx context.Context, request levels.ApplyRequest) ([]string, error) {
+	return a.loop.features.configuring.Apply(ctx, request)
+}
+
+// ApplyConfiguration replaces the agreed configuration, or with DryRun only checks it. It returns when a quorum has saved the text, and
+// needs no master. The nodes install it afterwards, see Rollout. A dry run adds the warnings of all nodes about resources.
+func (a *Agent) ApplyConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error) {
+	return a.loop.features.configuring.ApplyConfiguration(ctx, request)
+}
+
+// PlanConfiguration is a dry run of ApplyConfiguration that returns the kind of each line.
+func (a *Agent) PlanConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ConfigPlan, error) {
+	return a.loop.features.configuring.PlanConfiguration(ctx, request)
+}
+
+// Rollout asks each listed node how far it is with a generation of the configuration.
+func (a *Agent) Rollout(ctx context.Context, generation uint64) ([]levels.NodeRollout, error) {
+	return a.loop.features.configuring.Rollout(ctx, generation)
+}
+
+// ConfigHistory returns the agreed configuration and the earlier ones. Without a master it returns this node's copy, and before a
+// text is agreed the one that this node has loaded. It never causes an election.
+func (a *Agent) ConfigHistory(ctx context.Context) (levels.ConfigHistory, error) {
+	return a.loop.features.configuring.ConfigHistory(ctx)
+}
+
+// Join installs the configuration of a cluster, named by the address of a member, and returns the steps. A new member restarts its
+// agent, and is refused while its services run. A node that already belongs to that cluster keeps its vote. There are no
+// steps if it also knows its master.
+func (a *Agent) Join(ctx context.Context, request levels.JoinRequest) (steps []string, err error) {
+	return a.loop.features.configuring.Join(ctx, request)
+}
+
+// ResetVoter founds the cluster without the unreachable nodes, which the caller declares off.
+func (a *Agent) ResetVoter(ctx context.Context, by string) error {
+	return a.loop.features.voters.ResetVoter(ctx, by)
+}
+
+// ForgetCluster makes this node a new one, which may join another cluster.
+func (a *Agent) ForgetCluster(ctx context.Context, by string) error {
+	return a.loop.features.voters.ForgetCluster(ctx, by)
+}
+
+// MergeNode makes a node of another cluster stop its services, forget that cluster, and join the one of this node. It returns when
+// the node has begun. A node of this cluster does nothing.
+func (a *Agent) MergeNode(ctx context.Context, request levels.MergeRequest) error {
+	return a.loop.features.voters.MergeNode(ctx, request)
+}
+
+// Keys changes the keys of all nodes, if the request says so, and returns them.
+func (a *Agent) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.KeyView, error) {
+	return a.loop.features.keys.Keys(ctx, request)
+}
+
+// Pause keeps the roles and services as they are for a time. It returns when a quorum has stored that.
+func (a *Agent) Pause(ctx context.Context, request levels.PauseRequest) (levels.PauseResult, error) {
+	return a.loop.features.pausing.Pause(ctx, request)
+}
+
+// Resume ends the pause, and reports whether there was one.
+func (a *Agent) Resume(ctx context.Context, by string) (bool, error) {
+	return a.loop.features.pausing.Resume(ctx, by)
+}
+
+// InSync returns the members of a component's in-sync set as the master confirms them, or none if it has no set.
+func (a *Agent) InSync(ctx context.Context, component string) ([]levels.NodeID, error) {
+	return a.loop.features.replication.InSync(ctx, component)
+}
+
+// ChangeInSync changes an in-sync set. It returns the members when no other node can be promoted any more.
+func (a *Agent) ChangeInSync(ctx context.Context, change levels.InSyncChange) ([]levels.NodeID, error) {
+	return a.loop.features.replication.ChangeInSync(ctx, change)
+}
+
+// ReportReplicas replaces what the service on this node has reported about a component.
+func (a *Agent) ReportReplicas(ctx context.Context, component string, reports []levels.ReplicaReport) error {
+	return a.loop.features.replication.ReportReplicas(ctx, component, reports)
+}
+
+// Failover records an operator's statement that nodes are off and stay off.
+func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) error {
+	return a.loop.features.fencing.Failover(ctx, request)
+}
+
+// Fence begins a check of the devices on all nodes, a test or a power-on. It returns the ID of the attempt in FenceHistory, or 0
+// for a check.
+func (a *Agent) Fence(ctx context.Context, request levels.FenceRequest) (uint64, error) {
+	return a.loop.features.fencing.Fence(ctx, request)
+}
+
+// FenceHistory returns the newest attempts that a node has made first, as JSON documents of levels.FenceAttempt. An empty name
+// means this node, and a limit of 0 all that fit into one response.
+func (a *Agent) FenceHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
+	return a.loop.features.fencing.FenceHistory(ctx, node, limit)
+}
+
+// NodeHistory returns the newest runs of a node first, as many as fit into one response.
+func (a *Agent) NodeHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
+	return a.loop.features.history.NodeHistory(ctx, node, limit)
+}
+
+// NodeStatus returns the document of GetStatus of a node. An empty name means this node.
+func (a *Agent) NodeStatus(ctx context.Context, node levels.NodeID) (string, error) {
+	return a.loop.NodeStatus(ctx, node)
+}

@@ -1,0 +1,51 @@
+package agent
+
+import (
+	"github.com/cssc-ha/cssc/agent/internal/features/alerts"
+	"github.com/cssc-ha/cssc/agent/internal/features/configuring"
+	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
+	"github.com/cssc-ha/cssc/agent/internal/features/history"
+	"github.com/cssc-ha/cssc/agent/internal/features/keys"
+	"github.com/cssc-ha/cssc/agent/internal/features/lifecycle"
+	"github.com/cssc-ha/cssc/agent/internal/features/nodewatch"
+	"github.com/cssc-ha/cssc/agent/internal/features/operations"
+	"github.com/cssc-ha/cssc/agent/internal/features/pausing"
+	"github.com/cssc-ha/cssc/agent/internal/features/replication"
+	"github.com/cssc-ha/cssc/agent/internal/features/supervise"
+	"github.com/cssc-ha/cssc/agent/internal/features/voters"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+)
+
+// features are those that the loop or a method of Agent calls by name.
+type features struct {
+	configuring *configuring.Feature
+	pausing     *pausing.Feature
+	replication *replication.Feature
+	fencing     *fencing.Feature
+	operations  *operations.Feature
+	keys        *keys.Feature
+	voters      *voters.Feature
+	history     *history.Feature
+	lifecycle   *lifecycle.Feature
+}
+
+// addFeatures is the list of the features. The loop calls their hooks in this order, so each sees the host.Facts of those above it.
+func addFeatures(h *host.Host, options *Options) (f features) {
+	ports := &options.Ports
+	f.configuring = configuring.New(h, configuring.Ports{
+		Files: ports.Files, Dial: ports.DialChecker, Store: ports.Store, System: ports.System, Load: options.Load, Digest: options.Digest,
+	})
+	f.pausing = pausing.New(h, ports.Pause)
+	f.replication = replication.New(h)
+	f.fencing = fencing.New(h, fencing.Ports{Fence: ports.Fence, Watchdog: ports.Watchdog, Store: ports.Store})
+	f.operations = operations.New(h, ports.System)
+	f.keys = keys.New(h)
+	f.voters = voters.New(h)
+	f.history = history.New(h, ports.Store)
+	f.lifecycle = lifecycle.New(h, lifecycle.Ports{System: ports.System, Store: ports.Store})
+	supervise.Add(h, ports.DialChecker)
+	alerts.Add(h, ports.Alerts, ports.Store)
+	nodewatch.Add(h)
+
+	return f
+}

@@ -1,0 +1,177 @@
+// Package alerts steps one machine for each [[alert]] with the published status, and runs what the machines decide.
+package alerts
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/alert"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	alertTopic      = "alert: "
+	alertStateTopic = "state of the alerts"
+)
+
+// alertStore is an optional extension of agent.Store. Without it, a restarted agent reports its problems again.
+type alertStore interface {
+	LoadAlerts() (alerts []byte, isSameBoot bool, err error)
+	SaveAlerts(alerts []byte) error
+}
+
+// Runner runs the command or unit of an alert until its end.
+type Runner interface {
+	Run(ctx context.Context, action alert.Action, environment []string) error
+}
+
+type feature struct {
+	*host.Host
+
+	runner Runner
+	// store can be nil.
+	store alertStore
+
+	machines map[string]*alert.Machine
+	// seenStatus and seenConfig are the inputs of the last step, wake is the time of the next.
+	seenStatus *levels.Status
+	seenConfig *config.Config
+	wake       levels.Instant
+
+	// saved is the newest state that was passed to a task, unsaved the one that no task has taken yet.
+	saved   []byte
+	unsaved atomic.Pointer[[]byte]
+	// saving is held by the task that writes.
+	saving sync.Mutex
+}
+
+// Add adds the feature. Without a runner, no alert runs. saved is agent.Store.
+func Add(h *host.Host, runner Runner, saved any) {
+	f := &feature{Host: h, runner: runner}
+	f.store, _ = saved.(alertStore)
+	h.Add(host.Hooks{Start: f.restore, Follow: f.follow, Deadline: f.deadline})
+}
+
+// restore loads the state of the previous agent. An unreadable state costs at most a repeated alert.
+func (f *feature) restore() {
+	f.machines, f.wake, f.saved = map[string]*alert.Machine{}, timers.Never, []byte("{}")
+	if f.store == nil {
+		return
+	}
+	var states map[string]alert.State
+	text, isSameBoot, err := f.store.LoadAlerts()
+	if err == nil && text != nil {
+		err = json.Unmarshal(text, &states)
+	}
+	if err != nil {
+		f.saved = nil
+		f.Journal.Log(journal.StateDamaged, "file", "alerts.json", "error", err.Error())
+
+		return
+	}
+	for name, state := range states {
+		f.machines[name], f.saved = alert.Restore(state, isSameBoot), nil
+	}
+}
+
+func (f *feature) deadline() levels.Instant { return f.wake }
+
+// follow steps the machines if the status or the configuration has changed, or a deadline has passed.
+func (f *feature) follow(now levels.Instant) {
+	status, c := f.Status(), f.Config()
+	if status == nil || f.runner == nil || status == f.seenStatus && c == f.seenConfig && now < f.wake {
+		return
+	}
+	isReloaded := c != f.seenConfig
+	f.seenStatus, f.seenConfig, f.wake = status, c, timers.Never
+	for name, machine := range f.machines {
+		if isReloaded {
+			machine.Retry()
+		}
+		if !slices.ContainsFunc(c.Alerts, func(entry config.Alert) bool { return entry.Name == name }) {
+			delete(f.machines, name)
+			f.Problems.Clear(alertTopic + name)
+		}
+	}
+	seen := alert.Observation{
+		Now: now, Calendar: time.Now(), Status: status, IsUnplanned: f.Role.Decision().Unplanned, Lease: c.Mastership.Lease,
+	}
+	for _, entry := range c.Alerts {
+		machine := f.machines[entry.Name]
+		if machine == nil {
+			machine = alert.New()
+			f.machines[entry.Name] = machine
+		}
+		seen.Filter = entry.Filter
+		if notice := machine.Step(seen); notice != nil {
+			f.deliver(entry.Action, machine, notice)
+		}
+		f.wake = min(f.wake, machine.Deadline())
+	}
+	f.save()
+}
+
+func (f *feature) deliver(action alert.Action, machine *alert.Machine, notice *alert.Notice) {
+	environment := notice.Environment(action.Name, f.seenStatus)
+	f.Journal.Log(journal.AlertStarted, "alert", action.Name, "event", notice.Event, "text", notice.Text)
+	f.Tasks.Go(func(ctx context.Context) {
+		err := f.runner.Run(ctx, action, environment)
+		f.Tasks.Send(ctx, func() {
+			if f.machines[action.Name] == machine {
+				f.finish(action, notice.Event, err)
+			}
+		})
+	})
+}
+
+func (f *feature) finish(action alert.Action, event alert.Event, err error) {
+	f.wake = f.Clock()
+	f.machines[action.Name].Finish(f.wake, err == nil)
+	if f.Problems.Clear(alertTopic + action.Name); err == nil {
+		return
+	}
+	logs := "journalctl -b -u " + shell.Quote(action.Service())
+	f.Journal.Log(journal.AlertFailed, "alert", action.Name, "event", event, "error", err.Error())
+	f.Problems.Set(alertTopic+action.Name, levels.ProblemAlertFailed,
+		fmt.Sprintf("alert %s failed: %v; to find the cause: %s; to retry it now: cssc reload", action.Name, err, logs), logs, "cssc reload")
+}
+
+// save passes a changed state to a task. At most one task writes and one waits, however slow the disk is.
+func (f *feature) save() {
+	states := make(map[string]alert.State, len(f.machines))
+	for name, machine := range f.machines {
+		states[name] = machine.State()
+	}
+	text, err := json.Marshal(states)
+	if f.store == nil || err != nil || bytes.Equal(text, f.saved) {
+		return
+	}
+	if f.saved = text; f.unsaved.Swap(&text) != nil {
+		return
+	}
+	f.Tasks.Go(func(ctx context.Context) {
+		f.saving.Lock()
+		defer f.saving.Unlock()
+		err := f.store.SaveAlerts(*f.unsaved.Swap(nil))
+		f.Tasks.Send(ctx, func() { f.noteSaved(err) })
+	})
+}
+
+// noteSaved repeats a failed save after a delay.
+func (f *feature) noteSaved(err error) {
+	const retryDelay = 10 * time.Second
+	if f.Problems.Check(alertStateTopic, levels.ProblemStateUnwritable, err); err != nil {
+		f.saved, f.wake = nil, min(f.wake, f.Clock().Add(retryDelay))
+	}
+}

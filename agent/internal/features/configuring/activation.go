@@ -1,0 +1,210 @@
+package configuring
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	guardService = names.GuardUnit
+	callGenerate = "generated units"
+	// repairTimeout is how long a node keeps its role while a prerequisite is missing. It covers a restart of the guard.
+	repairTimeout = 5 * time.Second
+)
+
+// activationPart holds the prerequisites of a role: systemd's units match the active configuration, and the guard runs. The
+// agent repairs both by itself.
+type activationPart struct {
+	*Feature
+
+	units, guard prerequisite
+	// isStaged reports that a reload has given the next configuration to systemd, and not yet to the loop.
+	isStaged bool
+
+	// previous is the configuration of the previous agent process, until what only that one has is stopped.
+	previous *config.Config
+}
+
+// prerequisite is something that the resyncs observe. The zero value is unknown.
+type prerequisite struct {
+	isMet, isMissing bool
+	// isOverdue reports that it was still missing after repairTimeout.
+	isOverdue       bool
+	since, repairAt levels.Instant
+}
+
+// observe records an observation, and reports whether it is time for an attempt to repair.
+func (p *prerequisite) observe(now levels.Instant, isMet bool) (mustRepair bool) {
+	if isMet || !p.isMissing {
+		*p = prerequisite{isMet: isMet, isMissing: !isMet, since: now, repairAt: now}
+	}
+	p.isOverdue = now.Sub(p.since) >= repairTimeout
+	if isMet || now < p.repairAt {
+		return false
+	}
+	p.repairAt = now.Add(p.interval())
+
+	return true
+}
+
+// interval returns the time until the next observation.
+func (p *prerequisite) interval() time.Duration {
+	switch {
+	case p.isMet:
+		return resync.IdleInterval
+	case p.isOverdue:
+		return resync.ProblemInterval
+	default:
+		return resync.BusyInterval
+	}
+}
+
+// changeStore is implemented by an agent.Store that lets the next agent process finish an interrupted change of the configuration.
+type changeStore interface {
+	SavePreviousConfig(c *config.Config) error
+	LoadPreviousConfig() (config.Config, error)
+}
+
+// succeed records the configuration that the units of the previous agent process were started with, if next changes them.
+// saved is the last one that it has saved, possibly in the middle of a reload.
+func (p *activationPart) succeed(saved, next config.Config) {
+	if changesRoleUnits(saved, next) {
+		p.previous = &saved
+	}
+	if changes, ok := p.ports.Store.(changeStore); ok {
+		if replaced, err := changes.LoadPreviousConfig(); err == nil && changesRoleUnits(replaced, next) {
+			p.previous = &replaced
+		}
+	}
+	p.savePrevious(nil)
+}
+
+// savePrevious saves the oldest configuration whose units may still run. replaced is the active one during a reload, else nil.
+// If saving fails and the agent crashes, removed units run until the next demote.
+func (p *activationPart) savePrevious(replaced *config.Config) {
+	if changes, ok := p.ports.Store.(changeStore); ok {
+		_ = changes.SavePreviousConfig(cmp.Or(p.previous, replaced))
+	}
+}
+
+// hold lets a node keep its role while a prerequisite is missing for a short time. Outdated units never end the service of a master,
+// because a demote stops what was started.
+func (p *activationPart) hold() (hold mastership.Hold) {
+	if !p.units.isMet || !p.guard.isMet && activeconfig.NeedsGuard(p.Config()) {
+		hold.Blocks = mastership.Stand | mastership.Promote
+	}
+	if !p.units.isOverdue && !p.guard.isOverdue {
+		hold.Keeps = mastership.KeepsMasterOrVice
+	}
+	if p.guard.isOverdue {
+		hold.Blocks |= mastership.Serve
+	}
+	switch {
+	case p.View.Barred != nil: // the back-off is the reason to show
+	case p.guard.isMissing:
+		hold.Problem = levels.NewProblem(levels.ProblemGuardStopped, levels.TakesNoRole+guardService+" does not run")
+	case p.units.isMissing:
+		hold.Problem = levels.NewProblem(levels.ProblemUnitsOutdated, levels.TakesNoRole+"its units are of another configuration")
+	}
+
+	return hold
+}
+
+// guardState is the answer to a query for the guard.
+type guardState struct {
+	runs bool
+	err  error
+}
+
+func (p *activationPart) report() {
+	p.Problems.SetIf(p.guard.isMissing, "guard", levels.ProblemGuardStopped,
+		guardService+" does not run: this node takes no role, because nothing would stop its services if the agent failed; "+
+			"to find the cause: systemctl status "+guardService+"; then run: systemctl start "+guardService,
+		"systemctl status "+guardService, "systemctl start "+guardService)
+	p.Problems.SetIf(p.units.isOverdue, "generator", levels.ProblemUnitsOutdated,
+		"the units of systemd do not match the active configuration, even after a daemon-reload: this node takes no role; "+
+			"to find the cause: journalctl -b -t cssc-generator", "journalctl -b -t cssc-generator")
+}
+
+// applyPrerequisites records what a resync has found, and repairs what is missing.
+func (p *activationPart) applyPrerequisites(found *resync.Query, guard guardState) {
+	c, now := p.Config(), p.Clock()
+	if found.IsStopping || found.Marker != activeconfig.Marker(c) { // a new configuration causes another resync
+		return
+	}
+
+	if !p.isStaged && !p.Tasks.IsRunning(callGenerate) && p.units.observe(now, found.HasMarker && p.previous == nil) {
+		p.generateUnits()
+	}
+	if p.Facts.HasCurrentUnits = p.units.isMet; p.units.isMet {
+		p.Problems.Clear(callGenerate)
+	}
+	p.Resync.Within(p.units.interval())
+	if activeconfig.NeedsGuard(c) {
+		if guard.err == nil && p.guard.observe(now, guard.runs) {
+			p.startGuard()
+		}
+		p.Resync.Within(p.guard.interval())
+	} else {
+		p.guard = prerequisite{}
+	}
+	p.report()
+
+}
+
+// generateUnits makes systemd follow the active configuration.
+func (p *activationPart) generateUnits() {
+	previous := p.previous
+	call := tasks.Call{Name: callGenerate, Kind: levels.ProblemUnitsOutdated, Timeout: p.Units.ReloadTimeout(), Then: func(err error) {
+		p.Resync.Request()
+		if err == nil {
+			p.previous = nil
+			p.savePrevious(nil)
+		}
+	}}
+	p.Tasks.Call(call, func(ctx context.Context) error {
+		return problems.Wrap(p.regenerate(ctx, previous), "generate the units of the active configuration")
+	})
+}
+
+// startGuard asks systemd to start the guard. The next resync shows the result.
+func (p *activationPart) startGuard() {
+
+	p.Tasks.Run(core.QueryTimeout, func(ctx context.Context) tasks.Result {
+		_, _ = p.Units.StartService(ctx, guardService)
+
+		return nil
+	})
+}
+
+// stage saves the configuration of a reload for cssc-generator, cssc-address and cssc-resource.
+func (p *activationPart) stage(next config.Config) error {
+	p.isStaged, p.Facts.StopsServices = true, len(changedServices(p.Config(), &next)) > 0
+	p.savePrevious(p.Config())
+
+	return p.ports.Store.SaveConfig(next)
+}
+
+// withdrawStaged withdraws a staged configuration that has not become active, unless the agent restarts to load it. The next
+// resync then restores the units.
+func (p *activationPart) withdrawStaged() {
+	if p.Facts.StopsServices = false; !p.isStaged || p.Restart.IsForReload() {
+		return
+	}
+	p.isStaged = false
+	p.Resync.Request()
+	if err := p.ports.Store.SaveConfig(*p.Config()); err != nil {
+		p.Problems.Set("config", levels.ProblemStateUnwritable, err.Error())
+	}
+}

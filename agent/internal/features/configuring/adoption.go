@@ -1,0 +1,164 @@
+package configuring
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// minSettleTime is the least time after the start of the agent in which a silent node may still be reachable.
+	minSettleTime = 10 * time.Second
+	// byHand is Configuration.By of an adopted text.
+	byHand = "loaded by hand on all reachable nodes"
+)
+
+// adoptionPart makes the master's own changes to the agreed configuration. It adopts a text that all reachable nodes have loaded, and
+// takes the votes of removed nodes.
+type adoptionPart struct {
+	*Feature
+
+	// isDue reports that the last batch has found something to write.
+	isDue  bool
+	writer *register.Keeper
+	// settledAt is the time from which this process knows which nodes are away. isUnsettled reports that an adoption waits for it.
+	settledAt   levels.Instant
+	isUnsettled bool
+}
+
+func (p *adoptionPart) deadline() levels.Instant {
+	return min(p.writer.Deadline(p.isDue), timers.If(p.isUnsettled, p.settledAt))
+}
+
+func (p *adoptionPart) follow(now levels.Instant) {
+	p.isDue, p.isUnsettled = false, false
+	c, state := p.Config(), p.Register.Committed()
+	if p.settledAt == 0 {
+		p.settledAt = now.Add(max(minSettleTime, 3*c.Mastership.Lease))
+	}
+	if state == nil || !p.Election.HasLease() && !c.ClusterOfOne() || p.Restart.IsPlanned() {
+		return
+	}
+	write := p.removeVoters(state)
+	if write == nil && p.files.loadedDigest() != state.Configuration.Digest {
+		write = p.propose(now, c, state)
+	}
+	if p.isDue = write != nil; now >= p.writer.Deadline(p.isDue) {
+		p.writer.Run(write, nil)
+	}
+}
+
+// removeVoters passes the removed nodes on to the election. It returns the write that deletes those that have no vote any more, or nil.
+func (p *adoptionPart) removeVoters(state *agreed.State) func(context.Context) {
+	var done []levels.NodeID
+	for _, node := range state.Removed {
+		if p.Election.HasVote(node) {
+			_ = p.Election.RemoveVoters([]levels.NodeID{node})
+		} else if !p.Lists(node) { // else the election would give it a vote again
+			done = append(done, node)
+		}
+	}
+	if len(done) == 0 {
+		return nil
+	}
+
+	return func(ctx context.Context) {
+		_, _ = p.Register.Update(ctx, func(next *agreed.State) error {
+			if next.Configuration.Generation != state.Configuration.Generation {
+				return agreed.ErrUnchanged
+			}
+			next.Removed = slices.DeleteFunc(next.Removed, func(node levels.NodeID) bool { return slices.Contains(done, node) })
+
+			return nil
+		})
+	}
+}
+
+// propose returns the write that makes the active text the agreed one, or nil if gossip does not call for it.
+func (p *adoptionPart) propose(now levels.Instant, c *config.Config, state *agreed.State) func(context.Context) {
+	loaded := agreed.Loaded{Own: p.files.loadedDigest(), IsBehind: p.files.isBehind(&state.Configuration), IsStuck: p.files.err != nil}
+	var others []levels.NodeID
+	for _, node := range p.GossipStates() {
+		switch {
+		case node.Node == c.Levels.Node:
+		case node.Alive || p.Roster.IsHeard(node.Node):
+			others, loaded.Others = append(others, node.Node), append(loaded.Others, node.FileDigest)
+		case now < p.settledAt: // a restarted master of two has its lease before it has heard anybody
+			p.isUnsettled = true
+
+			return nil
+		}
+	}
+	hasLostTable := len(c.Nodes) == 0 && len(state.Configuration.Addresses) > 1 // its file is missing or empty
+	if hasLostTable || p.files.isRunning || len(c.Main) > config.MaxSize || !state.MayAdopt(loaded) {
+		return nil
+	}
+	change := agreed.Replacement{Base: state.Configuration.Generation, MinGeneration: p.files.generation()}
+
+	return func(ctx context.Context) { p.adopt(ctx, c, state, others, change) }
+}
+
+// adopt writes the text of c, if the other nodes confirm that they have loaded it. Gossip may be outdated.
+func (f *Feature) adopt(ctx context.Context, c *config.Config, state *agreed.State, others []levels.NodeID, change agreed.Replacement) {
+	change.Next = adopted(c)
+	for _, result := range f.calls.rollout.All(ctx, others, rolloutRequest{}) {
+		answer := result.Answer
+		if answer.Digest != change.Next.Digest || answer.IsInstalling {
+			return
+		}
+		change.MinGeneration = max(change.MinGeneration, answer.Generation)
+	}
+	if state.Configuration.Generation != 0 {
+		change.Next.Changes = config.Changes(f.agreedConfig(ctx, state), withoutUnlisted(*c))
+	}
+	_, _ = f.Register.Update(ctx, func(next *agreed.State) error {
+		if next.Configuration.Generation != change.Base {
+			return levels.ErrTryAgain
+		}
+
+		return next.Replace(change)
+	})
+}
+
+// adopted describes an active configuration for the cluster state.
+func adopted(c *config.Config) agreed.Configuration {
+	described := describeFile(sharedFile(c), c)
+	described.By, described.IsAdopted = byHand, true
+
+	return described
+}
+
+// describeFile describes a shared text and its configuration for the cluster state.
+func describeFile(shared string, c *config.Config) agreed.Configuration {
+	addresses := map[levels.NodeID][]string{}
+	for _, node := range withoutUnlisted(*c).Nodes {
+		addresses[node.Name] = []string{node.Address}
+	}
+
+	return agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared), At: time.Now().UTC(), Addresses: addresses}
+}
+
+// agreedConfig returns the settings of the agreed text on this node. It returns the active ones if there is no such text, or if it
+// cannot be parsed here.
+func (f *Feature) agreedConfig(ctx context.Context, state *agreed.State) config.Config {
+	active := f.Config()
+	if c := &state.Configuration; c.Generation != 0 && c.Digest != config.SharedDigest(active.Main) {
+		if parsed, _ := f.checkFile(ctx, c.Text); parsed.Hash != "" {
+			return parsed
+		}
+	}
+
+	return withoutUnlisted(*active)
+}
+
+func withoutUnlisted(c config.Config) config.Config {
+	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(node config.Node) bool { return node.Unlisted })
+
+	return c
+}

@@ -1,0 +1,282 @@
+package configuring
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// The node on which "cssc apply" runs reads the cluster state, lets every reachable node check the text, and changes the state once.
+// Each node then installs the committed text by itself, see files.go.
+
+const (
+	// settleTimeout bounds the wait for the end of a shutdown that has just removed a node, settleInterval is the interval of its checks.
+	settleTimeout  = 2 * time.Second
+	settleInterval = 100 * time.Millisecond
+)
+
+// Apply is agent.Agent.Apply.
+func (f *Feature) Apply(ctx context.Context, request levels.ApplyRequest) ([]string, error) {
+	result, err := f.ApplyConfiguration(ctx, request)
+	if err == nil && result.Generation != result.Base {
+		f.awaitGeneration(ctx, result.Generation)
+	}
+
+	return result.Plan, err
+}
+
+// awaitGeneration waits briefly until this node has learned of a commit. The callers of Apply take a status without NeedReload for the end.
+func (f *Feature) awaitGeneration(ctx context.Context, generation uint64) {
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	for {
+		isKnown, err := tasks.Query(ctx, f.Tasks, func(reply chan<- bool) {
+			reply <- f.Register.Committed() != nil && f.Register.Committed().Configuration.Generation >= generation
+		})
+		if err != nil || isKnown || !tasks.Sleep(ctx, commitInterval) {
+			return
+		}
+	}
+}
+
+// ApplyConfiguration is agent.Agent.ApplyConfiguration.
+func (f *Feature) ApplyConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ApplyResult, error) {
+	result, err := f.runApply(ctx, request)
+
+	return levels.ApplyResult{Plan: result.Lines(), Base: result.Base, Generation: result.generation}, err
+}
+
+// PlanConfiguration is agent.Agent.PlanConfiguration.
+func (f *Feature) PlanConfiguration(ctx context.Context, request levels.ApplyRequest) (levels.ConfigPlan, error) {
+	request.DryRun = true
+	result, err := f.runApply(ctx, request)
+
+	return result.ConfigPlan, err
+}
+
+// applyOutcome is a plan and the generation that a quorum has saved.
+type applyOutcome struct {
+	levels.ConfigPlan
+
+	generation uint64
+}
+
+func (f *Feature) runApply(ctx context.Context, request levels.ApplyRequest) (applyOutcome, error) {
+	text, err := config.Normalize(request.File)
+	if err != nil {
+		return applyOutcome{}, fmt.Errorf("apply: %w: %s", levels.ErrInvalid, err.Error())
+	}
+	ctx = peer.WithRequester(ctx, request.By, "")
+	run := &applyRun{Feature: f, asked: request}
+	run.text, _ = config.SplitLocal(f.withActiveLineEnds(text, request.File))
+	result, err := run.perform(ctx)
+	if err != nil {
+		return applyOutcome{}, fmt.Errorf("apply: %w", err)
+	}
+	if request.DryRun && len(result.Steps) > 0 {
+		result.Steps = append(result.Steps, plainSteps(f.resourceWarnings(ctx, &run.next, []byte(run.text))...)...)
+	}
+
+	return result, nil
+}
+
+// withActiveLineEnds gives a normalized text the Windows line ends of the active file, if it is an edit of that file or the same text.
+// Nodes keep a file that has the text already, and on version 0.3 its line ends change the fingerprint.
+func (f *Feature) withActiveLineEnds(text string, file []byte) string {
+	c := f.Config()
+	if c == nil || !strings.Contains(c.Main, "\r\n") {
+		return text
+	}
+	saved, _ := config.Decode(file) // Normalize has accepted it
+	if config.SharedDigest(text) == config.SharedDigest(c.Main) {
+		saved = c.Main
+	}
+	if !strings.Contains(saved, "\r\n") || len(saved) > config.MaxSize {
+		return text
+	}
+
+	return saved
+}
+
+// applyRun is the state of one apply.
+type applyRun struct {
+	*Feature
+
+	asked levels.ApplyRequest
+	// text is the file without [local].
+	text string
+	// state is what the plan is made for. now and next are its configuration and the new one on this node.
+	state     agreed.State
+	now, next config.Config
+	cluster   *roster.Cluster
+	seen      *levels.Status
+	// members are the reachable nodes, this one first, and away those that install the file when they return. The new file adds
+	// the added nodes and no longer lists the removed ones.
+	members, away, added, removed []levels.NodeID
+	// running are nodes that the file does not list although their services run. Only a dry run accepts them.
+	running []levels.NodeID
+	// checks are the answers of the members.
+	checks []checkResponse
+	// trial are the lines of the plan about the changed [[check]] entries and the new addresses.
+	trial []levels.ConfigStep
+}
+
+// perform makes the plan, and without DryRun the change.
+func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error) {
+	if err := r.prepareRun(ctx); err != nil {
+		return result, err
+	}
+	release, err := r.Register.AllowCaretaker(ctx)
+	if err != nil {
+		return result, err
+	}
+	defer release()
+	old, err := r.read(ctx)
+	if err != nil {
+		return result, err
+	}
+	r.now = r.agreedConfig(ctx, &r.state)
+	result.Base, result.generation = r.state.Configuration.Generation, r.state.Configuration.Generation
+	if r.asked.Base != nil {
+		if err := r.state.CheckBase(*r.asked.Base); err != nil {
+			return result, err
+		}
+	}
+	if err := cmp.Or(r.checkIdle(&r.state), r.sortNodes(), r.checkOldNodes(old), checkResourceRoles(&r.now, &r.next)); err != nil {
+		return result, err
+	}
+	if err := cmp.Or(r.checkPause(ctx), r.checkMajority()); err != nil {
+		return result, err
+	}
+	if err := r.checkMembers(ctx); err != nil {
+		return result, err
+	}
+	tried, err := r.tryChecks(ctx)
+	if err != nil {
+		return result, err
+	}
+	probed, err := r.probeAddresses(ctx)
+	if r.trial = append(levels.ConfigSteps(levels.ConfigStepTrial, tried...), plainSteps(probed...)...); err != nil {
+		return result, err
+	}
+	if result.Steps = r.plan(); r.asked.DryRun || len(result.Steps) == 0 {
+		return result, nil
+	}
+	if len(old) > 0 {
+		if err := r.removeOldNodes(ctx, old); err != nil {
+			return result, err
+		}
+	}
+	result.generation, err = r.write(ctx)
+
+	return result, err
+}
+
+func (r *applyRun) prepareRun(ctx context.Context) error {
+	if err := r.observe(ctx); err != nil {
+		return err
+	}
+
+	return r.checkHere(ctx)
+}
+
+// observe reads what this node knows of the others.
+func (r *applyRun) observe(ctx context.Context) (err error) {
+	r.WaitPublished(ctx)
+	if r.seen = r.Status(); r.seen == nil {
+		return core.ErrJustStarted
+	}
+	r.cluster, err = r.Roster.Fetch(ctx)
+
+	return err
+}
+
+// checkHere parses the file on this node.
+func (r *applyRun) checkHere(ctx context.Context) (err error) {
+	if listed := config.NodeNames(r.text); len(listed) > 0 && !r.Config().ClusterOfOne() {
+		if master := r.seen.Master; master != "" && !slices.Contains(listed, master) {
+			return fmt.Errorf("%w: the file does not list %s, which is the master; first run: cssc switchover", levels.ErrRefused, master)
+		}
+		if !slices.Contains(listed, r.Self()) {
+			return fmt.Errorf("%w: the file does not list %s, which is this node; run the command on one of: %s",
+				levels.ErrRefused, r.Self(), problems.Names(listed))
+		}
+	}
+	r.logCheck(ctx, r.text)
+	if r.next, err = r.checkFile(ctx, r.text); err != nil {
+		return fmt.Errorf("%s: %w", r.Self(), err)
+	}
+
+	return nil
+}
+
+// read reads the cluster state. During an upgrade there is none; it then returns the nodes for which the cluster waits.
+func (r *applyRun) read(ctx context.Context) (old []levels.NodeID, err error) {
+	for end := time.Now().Add(settleTimeout); ; {
+		r.state, err = r.Register.Read(ctx)
+		if old = register.OldNodes(err); len(old) > 0 {
+			return old, r.observe(ctx)
+		}
+		if err = cmp.Or(err, r.observe(ctx)); err != nil {
+			return nil, err
+		}
+		isRemoved := func(node *roster.Node) bool { return node.Answers() && !core.IsListed(&r.next, node.Node) }
+		isSettled := r.checkIdle(&r.state) == nil && (r.asked.DryRun || len(r.cluster.Others(isRemoved)) == 0)
+		if isSettled || time.Now().After(end) || !tasks.Sleep(ctx, settleInterval) {
+			return nil, nil
+		}
+	}
+}
+
+// write changes the cluster state, and returns the new generation.
+func (r *applyRun) write(ctx context.Context) (uint64, error) {
+	active := r.Config()
+	first := agreed.Replacement{Next: adopted(active)}
+	change := agreed.Replacement{Next: describeFile(r.text, &r.next), Base: r.state.Configuration.Generation, Removed: r.removed}
+	change.Next.By, change.Next.Reason = fmt.Sprintf("%s on %s", peer.Clean(r.asked.By), r.Self()), peer.Clean(r.asked.Reason)
+	change.Next.Changes = config.Changes(r.now, r.next)
+	for _, answer := range r.checks {
+		change.MinGeneration = max(change.MinGeneration, answer.Generation)
+	}
+	first.MinGeneration = change.MinGeneration
+	if err := r.Tasks.Do(ctx, func() {
+		r.files.noteOwnApply(change.Next.Digest)
+		r.rollout.expect(r.members)
+	}); err != nil {
+		return 0, err
+	}
+	state, err := r.Register.Change(ctx, func(state *agreed.State) error {
+		if err := r.checkIdle(state); err != nil {
+			return err
+		}
+		if state.Configuration.Generation == 0 && first.Next.Digest != change.Next.Digest && len(active.Main) <= config.MaxSize {
+			_ = state.Replace(first) // so that a rollback finds the text before the first apply
+		}
+
+		return state.Replace(change)
+	})
+	if err != nil {
+		return 0, err
+	}
+	// The state may already hold a later configuration.
+	for _, c := range state.Configurations() {
+		if c.Digest == change.Next.Digest && c.At.Equal(change.Next.At) {
+			return c.Generation, nil
+		}
+	}
+
+	return state.Configuration.Generation, nil
+}

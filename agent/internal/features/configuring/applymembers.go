@@ -1,0 +1,124 @@
+package configuring
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// checkRequest asks a node whether it could install a text. It changes nothing.
+type checkRequest struct {
+	File []byte `json:"file"`
+}
+
+type checkResponse struct {
+	// Generation is the one that the node has installed.
+	Generation  uint64 `json:"generation"`
+	Fingerprint string `json:"fingerprint"`
+	// IsActive means that the node has the text in its file and has loaded it.
+	IsActive bool `json:"active,omitempty"`
+	// Edit is the digest of an edited file that the text would replace.
+	Edit string `json:"edit,omitempty"`
+	// Warnings describe the services that would stop, given what the node has loaded.
+	Warnings []string `json:"warnings,omitempty"`
+	// Services are the effects of the changed [[service]] entries.
+	Services []serviceEffect `json:"services,omitempty"`
+}
+
+func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request checkRequest) (checkResponse, error) {
+	if from != f.Self() { // else checkHere has logged it
+		f.logCheck(ctx, string(request.File))
+	}
+
+	return f.checkInstall(ctx, string(request.File))
+}
+
+// logCheck records the check of a text, which runs the resource and fence agents that it names for their metadata.
+func (f *Feature) logCheck(ctx context.Context, text string) {
+	f.LogRun(ctx, "check of a configuration", "digest", config.SharedDigest(text))
+}
+
+// checkInstall finds out what the installation of a text would do on this node.
+func (f *Feature) checkInstall(ctx context.Context, shared string) (answer checkResponse, _ error) {
+	c := agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared)}
+	var work *installation
+	if err := f.Tasks.Do(ctx, func() {
+		work, answer.Generation = f.files.newInstallation(c, f.files.cluster), f.files.generation()
+	}); err != nil {
+		return checkResponse{}, err
+	}
+	p, err := f.prepare(ctx, work)
+	if err == nil {
+		err = f.checkNewAddresses(ctx, &p.next)
+	}
+	if err != nil {
+		return checkResponse{}, err
+	}
+	if answer.Fingerprint, answer.IsActive = p.next.Fingerprint, p.isActive; p.step == agreed.FileKeepEdit {
+		answer.Edit = config.SharedDigest(p.onDisk)
+	}
+	if answer.Services, err = f.checkServices(ctx, &p.next); err != nil {
+		return checkResponse{}, err
+	}
+	answer.Warnings = serviceWarnings(f.Config(), &p.next)
+	for _, warning := range p.next.Warnings {
+		if warning.Key == "address" {
+			answer.Warnings = append(answer.Warnings, warning.Text)
+		}
+	}
+
+	return answer, nil
+}
+
+// checkMembers lets every reachable node check the file.
+func (r *applyRun) checkMembers(ctx context.Context) error {
+
+	if err := r.checkNetworks(); err != nil {
+		return err
+	}
+	var errs []error
+	for _, result := range r.calls.check.All(ctx, r.members, checkRequest{[]byte(r.text)}) {
+		r.checks = append(r.checks, result.Answer)
+		if err := r.judgeMember(result.Node, result.Answer, result.Err); err != nil {
+			errs = append(errs, err)
+		}
+	}
+
+	return firstOf(errs)
+}
+
+func (r *applyRun) judgeMember(node levels.NodeID, answer checkResponse, err error) error {
+	switch differing := config.Differences(r.next.Fingerprint, answer.Fingerprint); {
+	case node == r.Self():
+		err = problems.Wrap(err, string(node))
+	case peer.IsUnknownRequest(err):
+		err = fmt.Errorf("%w: %s runs an older release, which cannot take the file: upgrade it first, "+
+			"or copy the file to every node and run there: cssc reload", levels.ErrRefused, node)
+	case err == nil && len(differing) > 0:
+		err = fmt.Errorf("%w: %s would have another %s: make conf.d and compat.toml in /etc/cssc the same there",
+			levels.ErrRefused, node, strings.Join(differing, ", "))
+	}
+
+	return err
+}
+
+// firstOf joins the texts of all errors, sorted. The result wraps the first of them.
+func firstOf(errs []error) error {
+	if len(errs) == 0 {
+		return nil
+	}
+	slices.SortFunc(errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	all := errs[0]
+	for _, problem := range errs[1:] {
+		all = fmt.Errorf("%w; %s", all, problem.Error())
+	}
+
+	return all
+}

@@ -1,0 +1,79 @@
+package configuring
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/membership"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// checkIdle refuses while an operation is in progress. Only a master deletes an operation from the state, so without one
+// the operation must not prevent a repair, unless its owner still shows it.
+func (r *applyRun) checkIdle(state *agreed.State) error {
+	operation := state.Operation
+	owner := r.cluster.Find(operation.Owner)
+	isOver := r.cluster.Election.Master == "" && owner.Operation() == levels.OperationUnknown ||
+		!owner.MayAnswer() && !core.IsListed(&r.next, operation.Owner)
+	if operation.Owner == "" || isOver {
+		return nil
+	}
+
+	return fmt.Errorf("%w: %s on %s; wait for its end, see: cssc status", levels.ErrOperationInProgress, operation.Kind, operation.Owner)
+}
+
+// sortNodes finds out what the file changes for each node.
+func (r *applyRun) sortNodes() error {
+	if len(r.next.Nodes) == 0 && len(r.now.Nodes) > 1 {
+		return fmt.Errorf("%w: the file lists no node, and the cluster has %d; to leave a cluster, run: cssc shutdown --noboot",
+			levels.ErrRefused, len(r.now.Nodes))
+	}
+	r.members = []levels.NodeID{r.Self()}
+	for i := range r.cluster.Nodes {
+		view := &r.cluster.Nodes[i]
+		switch listed := core.IsListed(&r.next, view.Node); {
+		case view.Self:
+		case !listed && view.Answers() && r.asked.DryRun:
+			r.running = append(r.running, view.Node)
+		case !listed && view.Answers():
+			return fmt.Errorf("%w: the file does not list %s, which runs: stop its services first: cssc shutdown %s --noboot",
+				levels.ErrRefused, view.Node, view.Node)
+		case !listed:
+			r.removed = append(r.removed, view.Node)
+		case view.Answers():
+			r.members = append(r.members, view.Node)
+		default:
+			r.away = append(r.away, view.Node)
+		}
+	}
+	known := slices.Concat(r.members, r.away, r.running, r.removed)
+	for _, node := range r.next.Nodes {
+		if !slices.Contains(known, node.Name) {
+			r.added = append(r.added, node.Name)
+		}
+	}
+	for _, voter := range r.cluster.Election.Record.Voters { // after a boot, the node table lacks voters that the files do not list
+		if node := levels.NodeID(voter.Node); node != "" && !slices.Contains(known, node) && !core.IsListed(&r.next, node) {
+			r.removed = append(r.removed, node)
+		}
+	}
+
+	return nil
+}
+
+// checkMajority refuses a plan that would stop a voter that the others need.
+func (r *applyRun) checkMajority() error {
+	return membership.Removal{Leaving: r.running, Voters: listedVoters(&r.next), Force: r.asked.Force}.Check(r.seen)
+}
+
+// checkPause refuses a file that changes the voters.
+func (r *applyRun) checkPause(ctx context.Context) error {
+	if !r.state.IsPaused() || len(r.removed) == 0 && slices.Equal(r.now.Election().Nodes, r.next.Election().Nodes) {
+		return nil
+	}
+
+	return r.Election.RefuseInPause(ctx)
+}

@@ -1,0 +1,197 @@
+package configuring
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// plan returns the changes, steps and warnings, or nil if nothing changes.
+func (r *applyRun) plan() []levels.ConfigStep {
+	plan := plainSteps(config.Changes(r.now, r.next)...)
+	current := &r.state.Configuration
+	isAgreed := current.Generation == 0 || current.Digest == config.SharedDigest(r.text)
+	if isAgreed && len(plan)+len(r.removed)+len(r.running) == 0 &&
+		!slices.ContainsFunc(r.checks, func(answer checkResponse) bool { return !answer.IsActive }) {
+		return nil
+	}
+	if len(plan) == 0 {
+		plan = plainSteps("no setting changes")
+	}
+	if len(r.running) > 0 {
+		text := problems.Names(r.running) + ": stops its services in order and leaves (shutdown --noboot)"
+		plan = append(plan, levels.ConfigStep{Kind: levels.ConfigStepStop, Nodes: r.running, Text: text})
+	}
+	warnings := r.disruptions()
+	serviceSteps, serviceNotices, stopsService := r.serviceLines()
+	step, restart := ": check the file, put it in force, and keep services and roles", "the agent restarts once; no service stops"
+	if len(warnings) > 0 || stopsService {
+		step, restart = ": check the file and put it in force", "the agent restarts once"
+	}
+	lines := []string{problems.Names(r.members) + step}
+	if len(r.away) > 0 {
+		lines = append(lines, problems.Names(r.away)+": away; gets the file when it returns")
+	}
+	if needsRestart(&r.now, &r.next) {
+		lines = append(lines, restart)
+	}
+	plan = slices.Concat(plan, plainSteps(slices.Concat(lines, r.memberSteps(), serviceSteps)...), r.trial,
+		warningSteps(slices.Concat(warnings, serviceNotices, r.notices())), r.replacedEdits(), warningSteps(r.networkNotices()))
+	for i := range plan {
+		plan[i].Text = peer.Clean(plan[i].Text)
+	}
+
+	return plan
+}
+
+func plainSteps(lines ...string) []levels.ConfigStep {
+	return levels.ConfigSteps(levels.ConfigStepOther, lines...)
+}
+
+func warningSteps(warnings []string) (steps []levels.ConfigStep) {
+	for _, warning := range warnings {
+		steps = append(steps, levels.ConfigStep{Text: levels.PlanWarning + warning})
+	}
+
+	return steps
+}
+
+// listedVoters returns the nodes to which a configuration gives a vote.
+func listedVoters(c *config.Config) (voters []levels.NodeID) {
+	for _, node := range c.Nodes {
+		if node.Vote {
+			voters = append(voters, node.Name)
+		}
+	}
+
+	return voters
+}
+
+// memberSteps describes the nodes that leave or join.
+func (r *applyRun) memberSteps() (plan []string) {
+	if gone := append(slices.Clone(r.running), r.removed...); len(gone) > 0 {
+		plan = append(plan, problems.Names(gone)+": loses its vote and is no member any more")
+	}
+	if len(r.added) > 0 {
+		plan = append(plan, problems.Names(r.added)+": joins with the command that cssc token prints")
+	}
+
+	return append(plan, r.voterSteps()...)
+}
+
+// voterSteps describes the change of the voters that follows.
+func (r *applyRun) voterSteps() []string {
+	var before []levels.NodeID
+	for _, voter := range r.cluster.Election.Record.Voters {
+		before = append(before, levels.NodeID(voter.Node))
+	}
+	after := listedVoters(&r.next)
+	if len(r.next.Nodes) == 0 || slices.Equal(slices.Sorted(slices.Values(before)), slices.Sorted(slices.Values(after))) {
+		return nil
+	}
+
+	return []string{fmt.Sprintf("the votes follow one by one, as the nodes answer: %s → %s", problems.Names(before), problems.Names(after))}
+}
+
+// disruptions describes each change that stops a service or moves a role, or may do so.
+func (r *applyRun) disruptions() []string {
+	warnings := serviceWarnings(&r.now, &r.next)
+	for _, answer := range r.checks { // a node may have loaded an edit
+		for _, warning := range answer.Warnings {
+			if !slices.Contains(warnings, warning) {
+				warnings = append(warnings, warning)
+			}
+		}
+	}
+	for _, holder := range []struct {
+		role levels.Role
+		node levels.NodeID
+	}{{levels.RoleMaster, r.seen.Master}, {levels.RoleVice, r.seen.Vice}} {
+		mayStay := slices.ContainsFunc(r.next.Nodes, func(n config.Node) bool { return n.Name == holder.node && n.Eligible })
+		if holder.node != "" && len(r.next.Nodes) > 0 && !mayStay {
+			warnings = append(warnings, fmt.Sprintf("%s is the %s and may no longer be: it stops the services of that role, "+
+				"and the role moves to another node if there is one", holder.node, holder.role))
+		}
+	}
+	if moved := movedNodes(&r.now, &r.next); len(moved) > 0 {
+		warnings = append(warnings, fmt.Sprintf("the cluster address of %s changes: nodes lose touch until all have loaded the file; "+
+			"if that takes longer than %s, or a firewall blocks the new address, the master stops its services; the vice may change",
+			problems.Names(moved), max(r.now.Mastership.RestartGrace, r.now.Mastership.CeaseAfter)))
+	}
+
+	return warnings
+}
+
+// notices describes what else an operator may not expect.
+func (r *applyRun) notices() []string {
+	var notices []string
+	for _, name := range changedResources(&r.now, &r.next) {
+		if slices.ContainsFunc(r.now.Resources, func(old config.Resource) bool { return old.Name == name }) {
+			notices = append(notices, "resource "+name+" changes: it keeps running as it is, and gets the change at its next start")
+		}
+	}
+
+	return notices
+}
+
+// replacedEdits warns of the edited files that the text replaces.
+func (r *applyRun) replacedEdits() (steps []levels.ConfigStep) {
+	for i, answer := range r.checks {
+		becomesFirst := r.state.Configuration.Generation == 0 && answer.Edit == config.SharedDigest(r.now.Main) // the history keeps it
+		// A node may not have learned of the agreed text yet.
+		isAgreed := answer.Edit == r.state.Configuration.Digest
+		if answer.Edit != "" && !becomesFirst && !isAgreed {
+			text := levels.PlanWarning + string(r.members[i]) + agreed.EditNotice
+			steps = append(steps, levels.ConfigStep{Kind: levels.ConfigStepReplaceEdit, Nodes: []levels.NodeID{r.members[i]}, Text: text})
+		}
+	}
+
+	return steps
+}
+
+// serviceWarnings describes the services that stop when a node loads the next configuration.
+func serviceWarnings(now, next *config.Config) []string {
+	var warnings []string
+	removed, moved := config.ChangedAddresses(*now, *next)
+	for _, address := range now.Addresses {
+		if slices.Contains(removed, address.Unit()) {
+			warnings = append(warnings, fmt.Sprintf("address %s is removed from the %s: its connections end",
+				address.IP.Addr(), address.Target.Group))
+		}
+	}
+	for _, address := range moved {
+		warnings = append(warnings, fmt.Sprintf("address %s is removed and added again: its connections may end", address.IP.Addr()))
+	}
+	stopped := config.RemovedResources(*now, *next)
+	for _, resource := range now.Resources {
+		if slices.Contains(stopped, resource.Unit()) {
+			warnings = append(warnings, fmt.Sprintf("resource %s stops on the %s", resource.Name, resource.Target.Group))
+		}
+	}
+	for _, sequence := range levels.Sequences() {
+		if from, to := now.Levels.Sequences[sequence].LevelRange.Top, next.Levels.Sequences[sequence].LevelRange.Top; to < from {
+			warnings = append(warnings, fmt.Sprintf("%s ends at level %s instead of %s: services of the levels above are no longer run by it",
+				sequence, to, from))
+		}
+	}
+
+	return warnings
+}
+
+// movedNodes returns the nodes whose address changes.
+func movedNodes(now, next *config.Config) []levels.NodeID {
+	var moved []levels.NodeID
+	for _, node := range next.Nodes {
+		isMoved := func(old config.Node) bool { return old.Name == node.Name && old.Address != node.Address }
+		if !now.ClusterOfOne() && slices.ContainsFunc(now.Nodes, isMoved) {
+			moved = append(moved, node.Name)
+		}
+	}
+
+	return moved
+}

@@ -1,0 +1,145 @@
+package configuring
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// maxValidateTime bounds the checks of the resources on one node. The validator sets the limit that fits their number.
+const maxValidateTime = 5 * time.Minute
+
+// resourceValidator is an optional part of Ports.Files. It lets the resource agents check this node. changed names the
+// resources that differ from the active configuration.
+type resourceValidator interface {
+	ValidateResources(ctx context.Context, next config.Config, changed []string) ([]config.Problem, error)
+}
+
+// validateRequest asks a node whether it can run the resources of a file.
+type validateRequest struct {
+	File []byte `json:"file"`
+}
+
+type validateResponse struct {
+	Warnings []string `json:"warnings"`
+}
+
+// resourceWarnings checks the resources and fence devices of a file on every eligible node, and returns lines for the plan. They do not
+// prevent the apply: an agent may miss something that a lower level provides.
+func (f *Feature) resourceWarnings(ctx context.Context, next *config.Config, file []byte) []string {
+	if len(next.Resources)+len(next.Fences) == 0 {
+		return nil
+	}
+	var eligible []levels.NodeID
+	for _, node := range next.Nodes {
+		if node.Eligible {
+			eligible = append(eligible, node.Name)
+		}
+	}
+	if next.ClusterOfOne() {
+		eligible = []levels.NodeID{next.Levels.Node}
+	}
+	nodesOf := map[string][]levels.NodeID{}
+	validate := func(node levels.NodeID) []string { return f.validateOn(ctx, node, file) }
+	for i, warnings := range tasks.MapParallel(eligible, peer.MaxConcurrentCalls, validate) {
+		for _, text := range warnings {
+			if len(next.Fences) > 0 && strings.HasPrefix(text, notValidatedPrefix) {
+				text = "fence devices and " + text
+			}
+			nodesOf[text] = append(nodesOf[text], eligible[i])
+		}
+	}
+	var lines []string
+	for _, text := range slices.Sorted(maps.Keys(nodesOf)) {
+		slices.Sort(nodesOf[text])
+		lines = append(lines, fmt.Sprintf("%s%s: %s", levels.PlanWarning, problems.Names(nodesOf[text]), text))
+	}
+
+	return peer.CleanLines(lines)
+}
+
+// validateOn returns the warnings of one node. A check that did not run is a warning, too.
+func (f *Feature) validateOn(ctx context.Context, node levels.NodeID, file []byte) []string {
+	if f.Roster.CheckPresence(ctx, node) != nil {
+		return []string{notValidated("the node is not reachable")}
+	}
+	answer, err := f.calls.validate.Call(ctx, node, validateRequest{file})
+	switch {
+	case peer.IsUnknownRequest(err):
+		return []string{notValidated("the node runs an older release")}
+	case err != nil:
+		return []string{notValidated(err.Error())}
+	default:
+		return answer.Warnings
+	}
+}
+
+const notValidatedPrefix = "resources not validated: "
+
+func notValidated(why string) string {
+	return notValidatedPrefix + why + "; after the apply, run there: cssc verify"
+}
+
+// handleValidate checks the resources of a file .
+func (f *Feature) handleValidate(ctx context.Context, _ levels.NodeID, request validateRequest) (validateResponse, error) {
+	return validateResponse{Warnings: peer.CleanList(f.validateFile(ctx, request.File))}, nil
+}
+
+// validateFile returns the warnings about the resources and fence devices of a file on this node.
+func (f *Feature) validateFile(ctx context.Context, file []byte) []string {
+	ctx, cancel := context.WithTimeout(ctx, peer.WorkTime(ctx, maxValidateTime))
+	defer cancel()
+	f.LogRun(ctx, "validation of resources", "digest", config.SharedDigest(string(file)))
+	next, err := f.checkFile(ctx, string(file))
+	var found []config.Problem
+	if validator, ok := f.ports.Files.(resourceValidator); ok && err == nil && len(next.Resources) > 0 {
+		found, err = validator.ValidateResources(ctx, next, changedResources(f.Config(), &next))
+	}
+	var warnings []string
+	for _, warning := range slices.Concat(next.Warnings, found) {
+		if strings.HasPrefix(warning.Key, "resource") || strings.HasPrefix(warning.Key, "fenc") { // fence, fencing
+			warnings = append(warnings, warning.String())
+		}
+	}
+	if err != nil {
+		warnings = append(warnings, notValidated(err.Error()))
+	}
+
+	return warnings
+}
+
+// changedResources returns the names of the resources that are new or different in next.
+func changedResources(now, next *config.Config) []string {
+	var changed []string
+	for _, r := range next.Resources {
+		if !slices.ContainsFunc(now.Resources, func(old config.Resource) bool { return old.Name == r.Name && reflect.DeepEqual(old, r) }) {
+			changed = append(changed, r.Name)
+		}
+	}
+
+	return changed
+}
+
+// checkResourceRoles refuses to move a resource to the other role. The nodes load a file independently, so one would start
+// the resource before the other has stopped it.
+func checkResourceRoles(now, next *config.Config) error {
+	for _, r := range next.Resources {
+		moves := func(old config.Resource) bool { return old.Name == r.Name && old.Target.Group != r.Target.Group }
+		if !now.ClusterOfOne() && slices.ContainsFunc(now.Resources, moves) {
+			return fmt.Errorf("%w: resource %s changes its role to %s, so two nodes could run it at once; "+
+				"remove it with one apply, wait until it has stopped, and add it with the next", levels.ErrRefused, r.Name, r.Target.Group)
+		}
+	}
+
+	return nil
+}

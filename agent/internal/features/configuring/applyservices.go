@@ -1,0 +1,205 @@
+package configuring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// serviceStep is what happens to a unit on one node. The plan prints it.
+type serviceStep string
+
+const (
+	serviceKeepsRunning serviceStep = "keeps running"
+	serviceStarts       serviceStep = "starts"
+	serviceStops        serviceStep = "stops"
+)
+
+// serviceEffect is what a changed [[service]] would do on one node.
+type serviceEffect struct {
+	Unit string `json:"unit"`
+	// Step is empty if the unit stays stopped.
+	Step serviceStep `json:"step,omitempty"`
+	// StartsAtBoot means that the unit is no longer listed, and that its links apply again.
+	StartsAtBoot bool     `json:"starts_at_boot,omitempty"`
+	Warnings     []string `json:"warnings,omitempty"`
+}
+
+// checkServices describes the changed services on this node. It refuses a unit that the node would need and cannot start.
+func (f *Feature) checkServices(ctx context.Context, next *config.Config) ([]serviceEffect, error) {
+	changes, err := f.serviceChanges(ctx, f.Config(), next)
+	if err != nil {
+		return nil, err
+	}
+	var effects []serviceEffect
+	var refusals []error
+	for _, change := range changes {
+		if obstacle := change.obstacle(next); obstacle != "" {
+			refusals = append(refusals, errors.New("service "+change.name+": "+obstacle))
+		}
+		effects = append(effects, change.effect(f.Status()))
+	}
+	if len(refusals) > 0 {
+		return nil, fmt.Errorf("%w: %w", levels.ErrRefused, firstOf(refusals))
+	}
+
+	return effects, f.checkAliases(ctx, next)
+}
+
+// checkAliases refuses a check of a service that is listed by an alias. It would never run, because members have their own names.
+func (f *Feature) checkAliases(ctx context.Context, next *config.Config) error {
+	var checked []string
+	for _, check := range next.Checks {
+		if len(config.ServicesOf(next.NodeServices(), check.Unit)) > 0 {
+			checked = append(checked, check.Unit)
+		}
+	}
+	if len(checked) == 0 {
+		return nil
+	}
+	states, err := resync.InspectServices(ctx, f.Units.Port, next, resync.Union(checked))
+	for _, name := range checked {
+		if err == nil && states[name].Unit != name {
+			err = fmt.Errorf("%w: service %s: it is an alias, which a check cannot follow; use the name %s",
+				levels.ErrRefused, name, states[name].Unit)
+		}
+	}
+
+	return err
+}
+
+// obstacle says why the next configuration cannot have the service on this node, or returns "".
+func (c *serviceChange) obstacle(next *config.Config) string {
+	switch _, err := config.ServiceUnit(c.Unit); {
+	case !next.Levels.Eligible || len(config.ServicesOf(next.Services, c.name)) == 0:
+		return ""
+	case err != nil:
+		return "it is an alias, and " + err.Error()
+	default:
+		return c.Obstacle
+	}
+}
+
+func (c *serviceChange) effect(status *levels.Status) serviceEffect {
+	effect := serviceEffect{Unit: c.name, StartsAtBoot: c.IsEnabled && len(c.Listed) == 0}
+	switch {
+	case c.isWanted && c.IsActive:
+		effect.Step = serviceKeepsRunning
+	case c.isWanted && len(c.Listed) > 0 && status != nil && !status.State.HasLeft():
+		effect.Step = serviceStarts
+	case c.IsActive:
+		effect.Step = serviceStops
+		if len(c.Dependents) > 0 {
+			effect.Warnings = append(effect.Warnings, "its stop also stops "+strings.Join(c.Dependents, ", "))
+		}
+	}
+	if len(c.Listed) > 0 {
+		effect.Warnings = append(effect.Warnings, c.Starters...)
+	} else if len(c.Attached) > 0 {
+		effect.Warnings = append(effect.Warnings,
+			fmt.Sprintf("it stays attached to %s; to end that, run: cssc detach %s", c.Attached[0], shell.Quote(c.Unit)))
+	}
+
+	return effect
+}
+
+// servicePlan is what all reachable nodes have answered about one unit.
+type servicePlan struct {
+	unit     string
+	nodesOf  map[serviceStep][]levels.NodeID
+	atBoot   []levels.NodeID
+	warnings []string
+	warnedBy map[string][]levels.NodeID
+}
+
+// servicePlans returns the answers for each changed unit.
+func (r *applyRun) servicePlans() []*servicePlan {
+	var plans []*servicePlan
+	for i, answer := range r.checks {
+		for _, effect := range answer.Services {
+			at := slices.IndexFunc(plans, func(p *servicePlan) bool { return p.unit == effect.Unit })
+			if at < 0 {
+				at, plans = len(plans), append(plans, &servicePlan{
+					unit: effect.Unit, nodesOf: map[serviceStep][]levels.NodeID{}, warnedBy: map[string][]levels.NodeID{},
+				})
+			}
+			plans[at].add(r.members[i], effect)
+		}
+	}
+	slices.SortFunc(plans, func(a, b *servicePlan) int { return strings.Compare(a.unit, b.unit) })
+
+	return plans
+}
+
+func (p *servicePlan) add(node levels.NodeID, effect serviceEffect) {
+	p.nodesOf[effect.Step] = append(p.nodesOf[effect.Step], node)
+	if effect.StartsAtBoot {
+		p.atBoot = append(p.atBoot, node)
+	}
+	for _, text := range effect.Warnings {
+		if p.warnedBy[text] = append(p.warnedBy[text], node); !slices.Contains(p.warnings, text) {
+			p.warnings = append(p.warnings, text)
+		}
+	}
+}
+
+// serviceLines describes where the changed services run, start and stop. isDisruptive reports that one of them stops somewhere.
+func (r *applyRun) serviceLines() (steps, warnings []string, isDisruptive bool) {
+	for _, p := range r.servicePlans() {
+		isNew, isRemoved := len(config.ServicesOf(r.now.Services, p.unit)) == 0, len(config.ServicesOf(r.next.Services, p.unit)) == 0
+		stopping := p.nodesOf[serviceStops]
+		isDisruptive = isDisruptive || len(stopping) > 0
+		// Stopping the copies on the standbys is the purpose of a new entry.
+		isAdoption := isNew && len(p.nodesOf[serviceKeepsRunning]) > 0 && !slices.Contains(stopping, r.seen.Master)
+		if len(stopping) == 0 || isAdoption {
+			steps = append(steps, p.summary())
+		} else {
+			warnings = append(warnings, p.summary())
+		}
+		if len(p.atBoot) > 0 {
+			warnings = append(warnings, fmt.Sprintf("%s is enabled on %s, and starts there at the next boot whatever the role; "+
+				"to prevent that, run there: systemctl disable %s", p.unit, sortedNames(p.atBoot), shell.Quote(p.unit)))
+		}
+		if absent := sortedNames(r.away); absent != "" && isRemoved {
+			warnings = append(warnings, fmt.Sprintf("%s may be enabled on %s, which is away; "+
+				"to keep it from starting at boot, run there: systemctl disable %s", p.unit, absent, shell.Quote(p.unit)))
+		} else if absent != "" {
+			steps = append(steps, fmt.Sprintf("%s is not checked on %s, and may run there until that node has the file", p.unit, absent))
+		}
+		for _, text := range p.warnings {
+			warnings = append(warnings, fmt.Sprintf("%s on %s: %s", p.unit, sortedNames(p.warnedBy[text]), text))
+		}
+	}
+
+	return steps, warnings, isDisruptive
+}
+
+// summary returns a line such as "nginx.service keeps running on n1; stops on n2, n3".
+func (p *servicePlan) summary() string {
+	var parts []string
+	for _, step := range []serviceStep{serviceKeepsRunning, serviceStarts, serviceStops} {
+		if nodes := p.nodesOf[step]; len(nodes) > 0 {
+			parts = append(parts, string(step)+" on "+sortedNames(nodes))
+		}
+	}
+	if len(p.nodesOf[serviceStarts]) > 0 && len(p.nodesOf[serviceStops]) > 0 {
+		parts = append(parts, "the start does not wait for the stop")
+	}
+	if len(parts) == 0 {
+		return p.unit + " neither starts nor stops on a reachable node"
+	}
+
+	return p.unit + " " + strings.Join(parts, "; ")
+}
+
+func sortedNames(nodes []levels.NodeID) string {
+	return problems.Names(slices.Sorted(slices.Values(nodes)))
+}

@@ -1,0 +1,213 @@
+package configuring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/checker"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Before an apply changes anything, each reachable node runs the new and changed checks that would run on it now. A wrong check
+// would otherwise restart or move a service that works.
+
+// maxTrialFall and maxTrialInterval bring a verdict about soon, without judging by one lost packet.
+const (
+	maxTrialFall     = 2
+	maxTrialInterval = 200 * time.Millisecond
+)
+
+const (
+	// trialStartTime is the time for the start of the checker, and orderStartTime that for the start of each check on a busy node.
+	trialStartTime = 7 * time.Second
+	orderStartTime = 500 * time.Millisecond
+	// maxVerdictTime bounds the wait for a check with a long timeout.
+	maxVerdictTime = time.Minute
+)
+
+// trialTime returns the time within which each order has a verdict, even if all of its runs time out.
+func trialTime(orders []checkwire.Order) time.Duration {
+	var longest time.Duration
+	for _, order := range orders {
+		check := order.Check
+		longest = max(longest, time.Duration(check.Fall)*check.Timeout+time.Duration(check.Fall-1)*check.Interval)
+	}
+
+	return trialStartTime + time.Duration(len(orders))*orderStartTime + min(longest, maxVerdictTime)
+}
+
+// trialRequest asks a node to try the named checks of a file.
+type trialRequest struct {
+	File  []byte   `json:"file"`
+	Names []string `json:"names"`
+}
+
+type trialResponse struct {
+	// Checks has the name, the state and the output of each check that applies to the node.
+	Checks []levels.CheckView `json:"checks"`
+	// HasFault means that the node is unfit already, so that a failure says nothing about the check.
+	HasFault bool `json:"has_fault,omitempty"`
+}
+
+// changedChecks returns the names of the checks that are new or different in next.
+func changedChecks(now, next *config.Config) []string {
+	var changed []string
+	for _, check := range next.Checks {
+		if !slices.ContainsFunc(now.Checks, func(old config.HealthCheck) bool { return reflect.DeepEqual(old, check) }) {
+			changed = append(changed, check.Name)
+		}
+	}
+
+	return changed
+}
+
+// tryChecks tries the changed checks on all members, and returns lines for the plan.
+func (r *applyRun) tryChecks(ctx context.Context) ([]string, error) {
+	request := trialRequest{File: []byte(r.text), Names: changedChecks(&r.now, &r.next)}
+	if len(request.Names) == 0 {
+		return nil, nil
+	}
+	var answers []trialResponse
+	for _, result := range r.calls.tryChecks.All(ctx, r.members, request) {
+		answer, err := result.Answer, result.Err
+		for i := 0; err != nil && i < len(request.Names); i++ {
+			answer.Checks = append(answer.Checks, levels.CheckView{Name: request.Names[i], State: levels.CheckUnknown, Output: err.Error()})
+		}
+		answers = append(answers, answer)
+	}
+	lines, err := judgeTrial(request.Names, r.members, answers, r.asked.Force)
+
+	return peer.CleanLines(lines), err
+}
+
+// judgeTrial describes the answers of the nodes. Without force, a check that fails on a node without a fault is an error.
+func judgeTrial(checks []string, nodes []levels.NodeID, answers []trialResponse, force bool) (lines []string, _ error) {
+	var refusals []error
+	for _, name := range checks {
+		var passing []levels.NodeID
+		before := len(lines)
+		for i, answer := range answers {
+			at := slices.IndexFunc(answer.Checks, func(check levels.CheckView) bool { return check.Name == name })
+			if at < 0 {
+				continue
+			}
+			switch check := answer.Checks[at]; check.State {
+			case levels.CheckPassing:
+				passing = append(passing, nodes[i])
+			case levels.CheckFailing:
+				text := fmt.Sprintf("%s fails on %s: %s", name, nodes[i], peer.Clean(check.Output))
+				if lines = append(lines, agreed.TrialWarning+text); !answer.HasFault && !force {
+					refusals = append(refusals, errors.New("check "+text))
+				}
+			case levels.CheckIdle, levels.CheckUnknown:
+				lines = append(lines, fmt.Sprintf("%s%s was not tried on %s: %s", agreed.TrialWarning, name, nodes[i], check.Output))
+			}
+		}
+		switch {
+		case len(passing) > 0:
+			lines = slices.Insert(lines, before, fmt.Sprintf("check %s passes on %s", name, problems.Names(passing)))
+		case len(lines) == before:
+			lines = append(lines, fmt.Sprintf("%s%s was not tried: it would run on no reachable node now", agreed.TrialWarning, name))
+		}
+	}
+	if len(refusals) > 0 {
+		return nil, fmt.Errorf("%w: %w; correct the check or its cause, or apply it with --force", levels.ErrRefused, firstOf(refusals))
+	}
+
+	return lines, nil
+}
+
+// runTrial runs checks on this node until each has a verdict, on a connection of their own.
+func (f *Feature) runTrial(ctx context.Context, _ levels.NodeID, asked trialRequest) (answer trialResponse, _ error) {
+	f.logCheck(ctx, string(asked.File))
+	next, err := f.checkFile(ctx, string(asked.File))
+	if err != nil {
+		return answer, err
+	}
+	changes, err := f.serviceChanges(ctx, f.Config(), &next)
+	if err != nil {
+		return answer, err
+	}
+	type plan struct {
+		request  checkwire.Request
+		hasFault bool
+	}
+	planned, err := tasks.Query(ctx, f.Tasks, func(reply chan<- plan) {
+		reply <- plan{f.trialOrders(&next, asked.Names, changes), len(f.View.Faults) > 0}
+	})
+	if answer.HasFault = planned.hasFault; err == nil {
+		answer.Checks, err = f.runOrders(ctx, planned.request)
+	}
+
+	return answer, err
+}
+
+// runOrders returns the first verdict of each order, and shows the observers its whole result. The IDs must be the indexes.
+func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, observers ...func(checkwire.Result),
+) (checks []levels.CheckView, _ error) {
+	if len(request.Orders) == 0 || f.ports.Dial == nil {
+		return nil, nil
+	}
+	for _, order := range request.Orders {
+		f.LogRun(ctx, "trial of check "+order.Check.Name, "kind", order.Check.Kind, "user", order.Check.User,
+			"command", strings.Join(order.Check.Command, " "))
+	}
+	limit := peer.WorkTime(ctx, trialTime(request.Orders))
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	conn, err := checker.Connect(ctx, f.ports.Dial, f.Units)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", checkwire.Service, err)
+	}
+	noVerdict := fmt.Sprintf("no verdict within %s", limit.Round(time.Second))
+	for _, order := range request.Orders {
+		checks = append(checks, levels.CheckView{Name: order.Check.Name, State: levels.CheckUnknown, Output: noVerdict})
+	}
+	isOpen := func(check levels.CheckView) bool { return check.State == levels.CheckUnknown }
+	session := checker.Session{Observe: func(results []checkwire.Result, _ error) {
+		for _, result := range results {
+			if result.ID < uint64(len(checks)) && result.State != levels.CheckUnknown && isOpen(checks[result.ID]) {
+				checks[result.ID].State, checks[result.ID].Output = result.State, result.Output
+				for _, observe := range observers {
+					observe(result)
+				}
+			}
+		}
+		if !slices.ContainsFunc(checks, isOpen) {
+			cancel()
+		}
+	}}
+	if err := session.Run(ctx, conn, request); ctx.Err() == nil {
+		return nil, fmt.Errorf("%s: %w", checkwire.Service, err)
+	}
+
+	return checks, nil
+}
+
+// trialOrders returns the named checks of a configuration that would run on this node now. Their IDs are their indexes.
+// The check of a changed service runs only where the service keeps running.
+func (f *Feature) trialOrders(next *config.Config, named []string, changes []serviceChange) (request checkwire.Request) {
+	for _, check := range next.NodeChecks() {
+		isMember, mustRun := checker.MustRun(f.Units, check, next)
+		if i := slices.IndexFunc(changes, func(c serviceChange) bool { return c.name == check.Unit && len(c.Listed) > 0 }); i >= 0 {
+			mustRun = changes[i].isWanted && changes[i].IsActive
+		}
+		if mustRun && slices.Contains(named, check.Name) {
+			check.Fall, check.Interval, check.StartPeriod = min(check.Fall, maxTrialFall), min(check.Interval, maxTrialInterval), 0
+			request.Orders = append(request.Orders, checkwire.Order{ID: uint64(len(request.Orders)), Check: check, IsMember: isMember})
+		}
+	}
+
+	return request
+}

@@ -1,0 +1,201 @@
+package configuring
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/peerwire"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// The register reaches a node only if that node hears another one. A node that was off while addresses or members changed may not. So
+// the master, or every node if there is none, tells silent nodes where the installed configuration is, and they fetch it.
+
+const (
+	// minCatchUpDelay and maxCatchUpDelay bound the delay before a round of requests. It doubles while the same nodes are silent.
+	minCatchUpDelay = time.Second
+	maxCatchUpDelay = 8 * time.Second
+	// fileTimeout limits one request.
+	fileTimeout = 4 * time.Second
+
+	callCatchUp = "newer configuration"
+)
+
+// announceRequest says that the node at Address has installed a generation.
+type announceRequest struct {
+	Cluster    store.HexID `json:"cluster"`
+	Generation uint64      `json:"generation"`
+	Address    string      `json:"address"`
+}
+
+func configurationOf(r peerwire.FileResponse) agreed.Configuration {
+	return agreed.Configuration{Generation: r.Generation, Text: string(r.File), Digest: config.SharedDigest(string(r.File))}
+}
+
+// catchUpPart passes committed configurations to and from the nodes that the register does not reach.
+type catchUpPart struct {
+	*Feature
+
+	// nodes are the targets of the next round, at the time at.
+	nodes []levels.NodeID
+	at    levels.Instant
+	delay time.Duration
+	// askedMaster is the master under which this node has asked for a file of version 0.2.
+	askedMaster election.NodeID
+}
+
+func (p *catchUpPart) deadline() levels.Instant {
+	return timers.If(len(p.nodes) > 0 && !p.Tasks.IsRunning(callCatchUp), p.at)
+}
+
+func (p *catchUpPart) follow(now levels.Instant) {
+	c := p.Config()
+	if c.ClusterOfOne() || p.ports.Files == nil || !p.Peers.CanCallAt() || p.Facts.HasLeft || p.files.cluster == 0 {
+		p.nodes = nil
+
+		return
+	}
+	seen, isUpgrade := p.Election.Machine.View(), !p.Register.Exists()
+	nodes := p.silentNodes(&seen)
+	if isUpgrade {
+		nodes = p.oldSources(&seen)
+	}
+	if !slices.Equal(nodes, p.nodes) {
+		p.nodes, p.delay, p.at = nodes, minCatchUpDelay, now.Add(minCatchUpDelay)
+	}
+	if now < p.deadline() {
+		return
+	}
+	p.delay = min(2*p.delay, maxCatchUpDelay)
+	p.at, p.askedMaster = now.Add(p.delay*time.Duration(1+len(nodes)/peer.MaxConcurrentCalls)), seen.Master
+	own, addresses := p.announcement(), p.addresses(nodes)
+	p.Tasks.Call(tasks.Call{Name: callCatchUp, Timeout: time.Minute}, func(ctx context.Context) error {
+		tasks.MapParallel(addresses, peer.MaxConcurrentCalls, func(address string) (err error) { // the next round repeats what fails
+			if isUpgrade {
+				return p.fetchFile(ctx, address, peerwire.FileRequest{Cluster: own.Cluster, Generation: own.Generation})
+			}
+			_, err = p.calls.announce.CallAt(ctx, c.Security.Keyring, address, own)
+
+			return err
+		})
+
+		return nil
+	})
+}
+
+// silentNodes returns the listed nodes that this one must tell of its configuration.
+func (p *catchUpPart) silentNodes(seen *election.View) []levels.NodeID {
+	if seen.Master != "" && !p.Election.HasLease() || p.files.generation() == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(p.Roster.Unheard(), func(node levels.NodeID) bool { return !p.Lists(node) })
+}
+
+func (p *catchUpPart) announcement() announceRequest {
+	c := p.Config()
+	own := announceRequest{Cluster: store.HexID(p.files.cluster), Generation: p.files.generation()}
+	for _, node := range c.Nodes {
+		if node.Name == c.Levels.Node {
+			own.Address = node.Address
+		}
+	}
+
+	return own
+}
+
+// addresses returns the current and the former addresses of the nodes.
+func (p *catchUpPart) addresses(nodes []levels.NodeID) []string {
+	var all []string
+	for _, node := range p.Config().Nodes {
+		if slices.Contains(nodes, node.Name) {
+			all = append(append(all, node.Address), p.Register.Stored().Configuration.Addresses[node.Name]...)
+		}
+	}
+
+	return slices.Compact(slices.Sorted(slices.Values(all)))
+}
+
+// handleAnnounce fetches a newer configuration of this node's cluster, unless a master delivers it.
+func (f *Feature) handleAnnounce(ctx context.Context, _ levels.NodeID, request announceRequest) (struct{}, error) {
+	var own peerwire.FileRequest
+	var isWanted bool
+	if err := f.Tasks.Do(ctx, func() {
+		own = peerwire.FileRequest{Cluster: store.HexID(f.files.cluster), Generation: f.files.generation()}
+		if fetched := f.files.fetched; fetched != nil {
+			own.Generation = max(own.Generation, fetched.Generation)
+		}
+		isWanted = !f.files.hasMaster() && own.Cluster != 0 && own.Cluster == request.Cluster && own.Generation < request.Generation
+	}); err != nil || !isWanted {
+		return struct{}{}, err
+	}
+
+	return struct{}{}, f.fetchFile(ctx, request.Address, own)
+}
+
+// fetchFile asks the node at an address for a newer configuration, and passes that on to the loop.
+func (f *Feature) fetchFile(ctx context.Context, address string, request peerwire.FileRequest) error {
+	answer, err := f.calls.file.CallAt(ctx, f.Config().Security.Keyring, address, request)
+	if err != nil || answer.Cluster != request.Cluster {
+		return err
+	}
+
+	return f.Tasks.Enter(ctx, func() { f.files.noteFetched(answer) })
+}
+
+// handleFile returns the installed configuration, which is a committed one. A new member gets the active text instead, since it
+// needs the node table by which this node admits it.
+func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request peerwire.FileRequest) (peerwire.FileResponse, error) {
+	var answer peerwire.FileResponse
+	if err := f.Tasks.Do(ctx, func() {
+		c := f.Config()
+		answer = peerwire.FileResponse{Generation: f.files.generation(), Cluster: store.HexID(f.Election.Machine.View().Cluster), Hash: c.Hash}
+		switch text, isKnown := f.files.installedText(); {
+		case request.Joining:
+			if answer.File = []byte(sharedFile(c)); f.files.installed.Digest != f.files.loadedDigest() {
+				answer.Generation = 0
+			}
+		case isKnown && answer.Cluster == request.Cluster && answer.Generation > request.Generation:
+			answer.File = []byte(text)
+		}
+	}); err != nil {
+		return peerwire.FileResponse{}, err
+	}
+	if files, ok := f.ports.Files.(privateFiles); ok {
+		answer.Mode = files.Mode()
+	}
+	if request.Joining {
+		if err := checkJoiner(f.Status(), from); err != nil {
+			return peerwire.FileResponse{}, err
+		}
+	}
+
+	return answer, nil
+}
+
+func checkJoiner(status *levels.Status, joiner levels.NodeID) error {
+	if status == nil {
+		return core.ErrJustStarted
+	}
+	switch at := slices.IndexFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == joiner }); {
+	case at < 0:
+		return levels.Refuse(levels.NewProblem(levels.ProblemNotListed, fmt.Sprintf(
+			"no node %q is in the node table; run on a member: cssc node add %s=ADDRESS; then join again",
+			string(joiner), shell.Quote(string(joiner)))))
+	case status.Nodes[at].Alive && !status.Nodes[at].OtherCluster:
+		return fmt.Errorf("%w: a machine that is called %s is a member already; "+
+			"this machine needs a name of its own: its host name, or [local] node", levels.ErrRefused, joiner)
+	}
+
+	return nil
+}

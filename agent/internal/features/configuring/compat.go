@@ -1,0 +1,85 @@
+package configuring
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// The cluster has no state while a node runs version 0.1 or 0.2. An apply then can only remove such nodes, and nodes of version 0.2 pass
+// their file on only on request.
+
+func (f *Feature) registerOldMethods() {
+	spec := peer.Spec{Name: "remove-voters", Access: peer.Needs(config.RemoteApply), Timeout: peer.RequestTimeout}
+	f.calls.removeOld = peer.Register(f.Peers, spec, f.removeVoters)
+	for _, name := range []string{"apply", "stage-configuration", "install-configuration"} {
+		peer.Register(f.Peers, peer.Spec{Name: name, Access: peer.Members()}, refuseOldApply)
+	}
+}
+
+// refuseOldApply answers the requests of an apply on a node of version 0.2.
+func refuseOldApply(_ context.Context, from levels.NodeID, _ json.RawMessage) (struct{}, error) {
+	return struct{}{}, upgradeFirst(string(from))
+}
+
+func upgradeFirst(nodes string) error {
+	return fmt.Errorf("%w: %w, or copy the file to every node and run there: cssc reload", levels.ErrRefused, register.OldNodesError(nodes))
+}
+
+func (r *applyRun) removeOldNodes(ctx context.Context, old []levels.NodeID) error {
+	_, err := r.calls.removeOld.Call(ctx, cmp.Or(levels.NodeID(r.cluster.Election.Master), r.Self()), removeRequest{old})
+
+	return err
+}
+
+// checkOldNodes refuses while the upgrade waits for a node that the file does not remove.
+func (r *applyRun) checkOldNodes(old []levels.NodeID) error {
+	if slices.ContainsFunc(old, func(node levels.NodeID) bool { return !slices.Contains(r.removed, node) }) {
+		return upgradeFirst(problems.Names(old))
+	}
+
+	return nil
+}
+
+// removeRequest asks the master to take the votes of nodes that were never upgraded, so that the cluster can have a state.
+type removeRequest struct {
+	Nodes []levels.NodeID `json:"nodes"`
+}
+
+func (f *Feature) removeVoters(ctx context.Context, _ levels.NodeID, request removeRequest) (struct{}, error) {
+	nodes := request.Nodes
+	var refused error
+	err := f.Tasks.Do(ctx, func() {
+		if slices.ContainsFunc(nodes, f.Roster.IsHeard) {
+			refused = fmt.Errorf("%w: the master still hears %s; stop the agent there", levels.ErrRefused, problems.Names(nodes))
+		} else {
+			refused = voting.ToLevelsError(f.Election.RemoveVoters(nodes))
+		}
+	})
+
+	return struct{}{}, cmp.Or(err, refused)
+}
+
+// oldSources returns the nodes that may have a newer file during an upgrade.
+func (p *catchUpPart) oldSources(seen *election.View) []levels.NodeID {
+	c := p.Config()
+	var sources []levels.NodeID
+	for _, other := range seen.Peers {
+		mayHaveFile := other.Alive && (other.Node == seen.Master || p.Election.HasLease())
+		if c.Security.RemoteApply && (seen.Master == "" || mayHaveFile && (seen.Master != p.askedMaster || other.Hash != c.Hash)) {
+			sources = append(sources, levels.NodeID(other.Node))
+		}
+	}
+
+	return sources
+}

@@ -1,0 +1,171 @@
+// Package configuring gets a configuration from an operator to every node. An apply checks a text on all nodes and writes it into the
+// cluster state (apply*.go). Each node then installs the committed text (files.go, install.go) by a reload (reload.go), and makes the units
+// of systemd follow (activation.go, membersync.go). The other files cover texts that were loaded by hand, and nodes that are new or were away.
+package configuring
+
+import (
+	"context"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/checker"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/peerwire"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// Ports are what the feature uses of agent.Options.
+type Ports struct {
+	// Files and Dial can be nil.
+	Files interface {
+		Check(ctx context.Context, text string) (config.Config, error)
+		Replace(text string) error
+		HasNewKeys(path string) (bool, error)
+	}
+	Dial  checker.Dialer
+	Store interface {
+		SaveApplied(state store.AppliedState) error
+		SaveConfig(c config.Config) error
+		LoadConfig() (config.Config, error)
+	}
+	System interface {
+		Running(ctx context.Context, service string) (bool, error)
+	}
+	Load   func() (config.Config, error)
+	Digest func() string
+}
+
+// Feature has exported methods for tasks, except Load and Stop.
+type Feature struct {
+	*host.Host
+
+	ports Ports
+	// installing and reloading have capacity 1. They hold an entry while a task changes cssc.toml, and while one loads it.
+	installing, reloading chan struct{}
+
+	files      filePart
+	activation activationPart
+	memberSync memberSyncPart
+	adoption   adoptionPart
+	catchUp    catchUpPart
+	admission  admissionPart
+	rollout    rolloutPart
+	calls      calls
+}
+
+type calls struct {
+	check          peer.Method[checkRequest, checkResponse]
+	validate       peer.Method[validateRequest, validateResponse]
+	tryChecks      peer.Method[trialRequest, trialResponse]
+	probeAddresses peer.Method[addressProbeRequest, addressProbeResponse]
+	rollout        peer.Method[rolloutRequest, rolloutResponse]
+	file           peer.Method[peerwire.FileRequest, peerwire.FileResponse]
+	announce       peer.Method[announceRequest, struct{}]
+	removeOld      peer.Method[removeRequest, struct{}]
+}
+
+// New adds the feature.
+func New(h *host.Host, ports Ports) *Feature {
+	f := &Feature{Host: h, ports: ports, installing: make(chan struct{}, 1), reloading: make(chan struct{}, 1)}
+	f.files.Feature, f.activation.Feature, f.memberSync.Feature = f, f, f
+	f.catchUp.Feature, f.admission.Feature, f.rollout.Feature = f, f, f
+	f.adoption = adoptionPart{Feature: f, writer: h.Register.NewKeeper("adoption of the configuration", register.RetryInterval)}
+	f.registerMethods()
+	h.Add(host.Hooks{Follow: f.files.follow, Deadline: f.files.deadline, Hold: f.files.hold, Describe: f.files.describe, Gossip: f.files.gossip})
+	h.Add(host.Hooks{Follow: f.dropUnlisted, Hold: f.activation.hold, Resync: f.joinResync})
+	h.Add(host.Hooks{Follow: f.adoption.follow, Deadline: f.adoption.deadline})
+	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})
+	h.Add(host.Hooks{Follow: f.admission.follow, Deadline: f.admission.deadline, Describe: f.admission.describe})
+	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
+	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline})
+
+	return f
+}
+
+func (f *Feature) registerMethods() {
+	job := func(name string) peer.Spec {
+		return peer.Spec{Name: name, Access: peer.Needs(config.RemoteApply), IsJob: true}
+	}
+	// filePart.isForbidden decides whether a text that arrives this way is installed.
+	outside := func(name string) peer.Spec {
+		return peer.Spec{Name: name, Access: peer.KeyHolders(), Timeout: fileTimeout}
+	}
+	f.calls = calls{
+		check:          peer.Register(f.Peers, job("check-configuration"), f.handleCheck),
+		validate:       peer.Register(f.Peers, job("validate-configuration"), f.handleValidate),
+		tryChecks:      peer.Register(f.Peers, job("try-checks"), f.runTrial),
+		probeAddresses: peer.Register(f.Peers, job("probe-addresses"), f.runAddressProbes),
+		rollout:        peer.Register(f.Peers, peer.Spec{Name: "rollout", Access: peer.Members(), Timeout: rolloutTimeout}, f.ownRollout),
+		file:           peer.Register(f.Peers, outside(peerwire.MethodFile), f.handleFile),
+		announce:       peer.Register(f.Peers, outside("newer-configuration"), f.handleAnnounce),
+	}
+	f.registerOldMethods()
+}
+
+// Load returns the configuration with which the agent starts. If the files are rejected, that is the one that the last agent of this boot
+// had, if canResume is set. vote can be nil.
+func (f *Feature) Load(vote *election.State, installed store.AppliedState, canResume bool) (c config.Config, isLoaded bool, _ error) {
+	c, rejection := f.ports.Load()
+	before, err := f.ports.Store.LoadConfig()
+	f.files.restore(installed, rejection == nil)
+	if rejection != nil {
+		f.Journal.Log(journal.ConfigRefused, "error", rejection.Error())
+		if err != nil || !canResume {
+			return config.Config{}, false, rejection
+		}
+		f.activation.succeed(before, before)
+		f.Problems.Set("config", levels.ProblemConfigRejected,
+			"the configuration cannot be read, the node goes on with the one before: "+rejection.Error(), "cssc verify")
+
+		return before, false, nil
+	}
+	if err == nil {
+		c = voting.WithVoters(c, before, vote)
+		f.activation.succeed(before, c)
+	}
+	f.Problems.Check("config", levels.ProblemStateUnwritable, f.ports.Store.SaveConfig(c))
+
+	return c, true, nil
+}
+
+// Stop withdraws a reload that the end of the agent interrupts.
+func (f *Feature) Stop() { f.activation.withdrawStaged() }
+
+// Change returns the request that makes a loaded configuration the active one.
+func (f *Feature) Change(next *config.Config) core.Request {
+	return core.Request{Event: levels.Configured{Config: next.Levels}, Then: func(err error) {
+		if err == nil {
+			f.ApplyConfig(next)
+		}
+	}}
+}
+
+func (f *Feature) joinResync(query *resync.Query) host.Resync {
+	var digest string
+	var keptEdits []string
+	var guard guardState
+	needsGuard := activeconfig.NeedsGuard(f.Config())
+
+	return host.Resync{After: func(ctx context.Context) {
+		if digest, keptEdits = f.ports.Digest(), f.editableFiles().KeptEdits(); needsGuard {
+			ctx, cancel := context.WithTimeout(ctx, core.QueryTimeout)
+			defer cancel()
+			guard.runs, guard.err = f.ports.System.Running(ctx, guardService)
+		}
+	}, Apply: func() {
+		f.Problems.ApplyDigest(digest, f.Config())
+		if f.Problems.ApplyKeptEdits(keptEdits); query.Err == nil {
+			f.activation.applyPrerequisites(query, guard)
+			f.memberSync.noteMembers(query)
+			f.files.noteUnits(query.Marker)
+		}
+	}}
+}

@@ -1,0 +1,333 @@
+package configuring
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/peerwire"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+const (
+	// minInstallDelay and maxInstallDelay bound the delay before another attempt to install. It doubles with each failure.
+	minInstallDelay = time.Second
+	maxInstallDelay = 16 * time.Second
+	// commitTimeout bounds the master's wait for the others to learn of a commit, commitInterval is the interval of its checks.
+	commitTimeout  = 2 * time.Second
+	commitInterval = 25 * time.Millisecond
+	// holdTimeout bounds the time for which an elected master waits for its configuration.
+	holdTimeout = 30 * time.Second
+
+	topicInstall = "agreed configuration"
+	applyAgreed  = "cssc config show | cssc apply -"
+	applyOwnFile = "cssc apply /etc/cssc/cssc.toml"
+)
+
+// filePart makes the newest committed configuration the active one of this node.
+type filePart struct {
+	*Feature
+
+	// installed is the agreed configuration that this node has loaded last. A person may have loaded another text since.
+	installed store.AppliedState
+	// fetched is a committed configuration that has not come by the register, or nil.
+	fetched *installation
+	// ownDigest is that of the last text that an operator has applied on this node.
+	ownDigest string
+
+	// current is the installation that runs or has failed, since the time at which it was first due.
+	current store.AppliedState
+	since   levels.Instant
+	// err is the result of the last attempt. The next one begins at retryAt, or when triedWith is no longer the active configuration.
+	triedWith  *config.Config
+	err        error
+	retryAt    levels.Instant
+	retryDelay time.Duration
+	isRunning  bool
+	// isDeferred reports that the last attempt has left an edit in place, which is about to become the agreed text.
+	isDeferred bool
+	// protected is the generation for which protectRole has acted.
+	protected uint64
+	// awaitsUnits reports that no resync has yet seen the units of the installed configuration.
+	awaitsUnits bool
+	// heldSince is the time since which this node is elected and waits for its configuration, or 0. isOverdue reports that it has
+	// waited for holdTimeout.
+	heldSince levels.Instant
+	isOverdue bool
+
+	// digest caches loadedDigest for digestOf, cluster the ID of the cluster as of the last batch.
+	digest   string
+	digestOf *config.Config
+	cluster  election.ClusterID
+}
+
+// restore sets the saved state. isLoaded reports that the agent has loaded the files at its start.
+func (p *filePart) restore(saved store.AppliedState, isLoaded bool) {
+	if isLoaded || !saved.Pending {
+		p.installed = store.AppliedState{Generation: saved.Generation, Cluster: saved.Cluster, Digest: saved.Digest}
+	}
+}
+
+// loadedDigest identifies the text of the active configuration. It is empty if the agent has no files.
+func (p *filePart) loadedDigest() string {
+	if c := p.Config(); c != p.digestOf && p.ports.Files != nil {
+		p.digest, p.digestOf = config.SharedDigest(c.Main), c
+	}
+
+	return p.digest
+}
+
+// generation returns the number of the installed configuration, or 0 if that belongs to another cluster.
+func (p *filePart) generation() uint64 {
+	if p.installed.Cluster == 0 || p.cluster == 0 || p.installed.Cluster == p.cluster {
+		return p.installed.Generation
+	}
+
+	return 0
+}
+
+// isBehind reports whether this node has yet to install a configuration.
+func (p *filePart) isBehind(c *agreed.Configuration) bool {
+	return p.ports.Files != nil && c.Generation != 0 && (c.Generation != p.generation() || c.Digest != p.installed.Digest) &&
+		!p.isAddedByHand(c)
+}
+
+// isAddedByHand reports whether this node is new to its cluster, and the agreed text does not list it yet. Its own file is then the
+// newer one.
+func (p *filePart) isAddedByHand(c *agreed.Configuration) bool {
+	active := p.Config()
+
+	return p.generation() == 0 && !active.ClusterOfOne() && len(c.Addresses[active.Levels.Node]) == 0 && c.Digest != p.loadedDigest() &&
+		!slices.Contains(p.Register.Stored().Removed, active.Levels.Node)
+}
+
+// target returns the committed configuration that this node must install, or nil.
+func (p *filePart) target() *agreed.Configuration {
+	var best *agreed.Configuration
+	if state := p.Register.Committed(); state != nil && p.Register.Exists() && p.isBehind(&state.Configuration) {
+		// The generation falls only if an operator has founded the cluster again. Otherwise this copy of the register is outdated.
+		if c := &state.Configuration; c.Generation > p.generation() || p.Election.Machine.IsCurrent() && p.hasMaster() {
+			best = c
+		}
+	}
+	if c := p.fetched; c != nil && c.cluster == p.cluster && c.Generation > p.generation() && (best == nil || c.Generation > best.Generation) {
+		best = &c.Configuration
+	}
+
+	return best
+}
+
+func (p *filePart) hasMaster() bool { return p.Election.Master() != "" }
+
+// isOutstanding reports whether a committed configuration is not active yet.
+func (p *filePart) isOutstanding() bool { return p.target() != nil }
+
+func (p *filePart) isForbidden(c *agreed.Configuration) bool {
+	return !p.Config().Security.RemoteApply && c.Digest != p.ownDigest
+}
+
+// holdsMaster reports whether this node must not begin to serve, because it stores a configuration that it has not loaded.
+func (p *filePart) holdsMaster() bool {
+	c := &p.Register.Stored().Configuration
+	if p.isBehind(c) && !p.isForbidden(c) && (c.Digest != p.loadedDigest() || p.isRunning && p.current.Digest != c.Digest) {
+		return true
+	}
+
+	return p.awaitsUnits
+}
+
+// hold keeps a node that lacks its configuration from starting as master. If that cannot be installed, another node should try.
+func (p *filePart) hold() mastership.Hold {
+	switch {
+	case !p.holdsMaster():
+		return mastership.Hold{}
+	case !p.hasFailed():
+		return mastership.Hold{Blocks: mastership.Start}
+	default:
+		return mastership.Hold{
+			Blocks: mastership.Start | mastership.Stand, Keeps: mastership.KeepsMaster, Yields: mastership.YieldsNow,
+			Problem: levels.NewProblem(levels.ProblemConfigNotInstalled, levels.TakesNoRole+"the agreed configuration is not installed"),
+		}
+	}
+}
+
+// hasFailed reports whether the last attempt to install has failed, or has kept a master waiting for too long.
+func (p *filePart) hasFailed() bool { return p.err != nil || p.isOverdue }
+
+// newInstallation returns the work for a configuration of a cluster.
+func (p *filePart) newInstallation(c agreed.Configuration, cluster election.ClusterID) *installation {
+	after := p.generation()
+	if p.installed.Digest == "" {
+		after = 0
+	}
+	unedited := append(p.Register.Stored().DigestsAfter(after), config.SharedDigest(""))
+	if !p.Register.Stored().HasLost(p.generation(), p.installed.Digest) { // else this node has the only copy
+		unedited = append(unedited, p.installed.Digest)
+	}
+
+	return &installation{Configuration: c, cluster: cluster, unedited: unedited}
+}
+
+func (p *filePart) deadline() levels.Instant {
+	held := timers.If(p.heldSince != 0 && !p.isOverdue, p.heldSince.Add(holdTimeout))
+
+	return min(held, timers.If(p.mayBegin() && p.isOutstanding(), p.retryAt))
+}
+
+func (p *filePart) mayBegin() bool {
+	return !p.isRunning && p.Startup.AcceptsRequests && !p.Restart.IsPlanned()
+}
+
+// follow begins the installation that is due.
+func (p *filePart) follow(now levels.Instant) {
+	if p.ports.Files == nil {
+		return
+	}
+	p.cluster = p.Election.Machine.State().Cluster
+	p.Facts.AwaitsConfiguration = p.holdsMaster()
+	isHeld := p.Facts.AwaitsConfiguration && p.Role.IsElected()
+	if !isHeld {
+		p.heldSince = 0
+	} else if p.heldSince == 0 {
+		p.heldSince = now
+	}
+	p.isOverdue = p.isOverdue && p.holdsMaster() || isHeld && now >= p.heldSince.Add(holdTimeout)
+	p.protectRole(&p.Register.Stored().Configuration)
+	c := p.target()
+	if c == nil {
+		p.err, p.fetched = nil, nil
+	}
+	if c == nil || !p.mayBegin() {
+		return
+	}
+	if next := (store.AppliedState{Generation: c.Generation, Cluster: p.cluster, Digest: c.Digest}); next != p.current {
+		p.current, p.since, p.err, p.retryAt, p.retryDelay, p.isDeferred = next, now, nil, now, minInstallDelay, false
+	}
+	switch {
+	case now < p.retryAt && (p.err == nil || p.triedWith == p.Config()) && (!p.isDeferred || !isHeld):
+	case p.movesNodes(c) && now < p.since.Add(commitTimeout) && p.awaitsOthers():
+		p.retryAt = now.Add(commitInterval)
+	default:
+		work := p.newInstallation(*c, p.cluster)
+		work.isForbidden, work.master = p.isForbidden(c), p.Election.Master()
+		work.mayHaveMaster = work.master == "" && now < p.since.Add(p.Config().Mastership.Lease)
+		p.begin(work)
+	}
+}
+
+// protectRole lets the master keep its role while the nodes load new addresses, each at its own time. It acts before the
+// commit, because a node may move to another address right after that.
+func (p *filePart) protectRole(c *agreed.Configuration) {
+	if p.protected == c.Generation || !p.Election.HasLease() || !p.isBehind(c) || c.Digest == p.loadedDigest() {
+		return
+	}
+	p.protected = c.Generation
+	if p.movesNodes(c) {
+		p.Restart.ExtendLease()
+	}
+}
+
+// movesNodes reports whether a configuration has another address for a node. The nodes then lose touch until all have loaded it.
+func (p *filePart) movesNodes(c *agreed.Configuration) bool {
+	active := p.Config()
+
+	return !active.ClusterOfOne() && slices.ContainsFunc(active.Nodes, func(node config.Node) bool {
+		return len(c.Addresses[node.Name]) > 0 && c.Addresses[node.Name][0] != node.Address
+	})
+}
+
+// awaitsOthers reports whether a node may need this one to learn of the commit.
+func (p *filePart) awaitsOthers() bool {
+	seen := p.Election.Machine.View()
+
+	return (seen.Master == "" || p.Election.HasLease()) && slices.ContainsFunc(seen.Peers, func(other election.PeerView) bool {
+		return other.Alive && !other.Outdated && (!other.Committed || !other.Stamp.IsSameWrite(seen.Stamp))
+	})
+}
+
+func (p *filePart) begin(work *installation) {
+	p.isRunning = true
+	p.rollout.begin()
+	before := p.Config()
+	p.Tasks.Run(p.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
+		err := p.install(ctx, work, func() { p.noteInstalled(work, before) })
+
+		return func() { p.end(work, err) }
+	})
+}
+
+// noteInstalled records that a configuration is active. before was the active one when its installation began.
+func (p *filePart) noteInstalled(work *installation, before *config.Config) {
+	p.installed, p.err = work.record(), nil
+	p.Journal.Log(journal.ConfigApplied, "generation", work.Generation, "by", work.By, "reason", work.Reason,
+		"changes", strings.Join(work.Changes, "; "))
+	if p.Config() != before {
+		p.awaitsUnits = true
+		p.Resync.Request()
+	}
+	p.Publisher.NoteChange(true)
+}
+
+func (p *filePart) end(work *installation, err error) {
+	p.isRunning, p.triedWith, p.isDeferred = false, p.Config(), errors.Is(err, errDeferred)
+	if p.installed == work.record() { // after an error, the next agent process repeats the installation
+		p.Problems.Check("installed configuration", levels.ProblemStateUnwritable, err)
+	} else if !errors.Is(err, errRestarting) {
+		p.err, p.retryAt, p.retryDelay = err, p.Clock().Add(p.retryDelay), min(2*p.retryDelay, maxInstallDelay)
+	}
+	if p.isDeferred {
+		p.err = nil
+	}
+}
+
+// noteUnits records that a resync has read the members of the configuration with that marker.
+func (p *filePart) noteUnits(marker string) {
+	if p.awaitsUnits && marker == activeconfig.Marker(p.Config()) {
+		p.awaitsUnits = false
+	}
+}
+
+// noteFetched records a committed configuration of another node.
+func (p *filePart) noteFetched(answer peerwire.FileResponse) {
+	if len(answer.File) > 0 && (p.fetched == nil || p.fetched.Generation < answer.Generation) {
+		p.fetched = &installation{Configuration: configurationOf(answer), cluster: election.ClusterID(answer.Cluster)}
+	}
+}
+
+func (p *filePart) noteOwnApply(digest string) { p.ownDigest = digest }
+
+// installedText returns the text of the installed configuration, if this node still has it.
+func (p *filePart) installedText() (text string, isKnown bool) {
+	if p.generation() == 0 {
+		return "", false
+	}
+	for _, c := range p.Register.Stored().Configurations() {
+		if c.Digest == p.installed.Digest {
+			return c.Text, true
+		}
+	}
+
+	return sharedFile(p.Config()), p.installed.Digest == "" || p.installed.Digest == p.loadedDigest()
+}
+
+// dropUnlisted removes unlisted nodes that have no vote.
+func (f *Feature) dropUnlisted(levels.Instant) {
+	c := f.Config()
+	isGone := func(node config.Node) bool { return node.Unlisted && !f.Election.HasVote(node.Name) }
+	if slices.ContainsFunc(c.Nodes, isGone) {
+		next := *c
+		next.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), isGone)
+		f.ApplyConfig(&next)
+	}
+}

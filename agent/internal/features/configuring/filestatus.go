@@ -1,0 +1,71 @@
+package configuring
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+func (p *filePart) gossip(state *levels.GossipState) { state.FileDigest = p.loadedDigest() }
+
+func (p *filePart) describe(report *host.Report) {
+	report.Generation, report.NeedReload = p.generation(), report.Found.Has(problems.Reload) || p.isOutstanding()
+	p.report(report.Found)
+	p.reportUnknownVoters(report.Found)
+}
+
+// failure says why the last attempt has failed.
+func (p *filePart) failure() string {
+	return fmt.Sprintf("generation %d of the configuration cannot be installed: %s",
+		p.current.Generation, strings.ReplaceAll(p.err.Error(), "\n", " "))
+}
+
+// report sets the problem of a node whose active configuration is not the agreed one.
+func (p *filePart) report(found *problems.Registry) {
+	switch {
+	case p.err != nil:
+		found.Set(topicInstall, levels.ProblemConfigNotInstalled, p.failure()+"; the agent tries again", "cssc config show")
+	case p.isRunning || p.isOutstanding() || p.Config().ClusterOfOne() || p.generation() == 0 || p.installed.Digest == "":
+	case p.installed.Digest != p.loadedDigest() && p.loadedGeneration() != 0:
+		found.Set(topicInstall, levels.ProblemConfigDiffers, fmt.Sprintf("this node has loaded the text of generation %d, which generation "+
+			"%d has replaced; to return to the agreed text: %s; to go back on all nodes: cssc config rollback %[1]d",
+			p.loadedGeneration(), p.installed.Generation, applyAgreed), applyAgreed)
+	case p.installed.Digest != p.loadedDigest():
+		found.Set(topicInstall, levels.ProblemConfigDiffers, fmt.Sprintf("this node has loaded an edited cssc.toml, not generation %d "+
+			"of the cluster; load the same text on the other nodes, or run: %s; to see the agreed text: cssc config show",
+			p.installed.Generation, applyOwnFile), applyOwnFile, "cssc config show")
+	}
+}
+
+// loadedGeneration returns the earlier generation whose text this node has loaded, as after a restore of /etc, or 0.
+func (p *filePart) loadedGeneration() uint64 {
+	for _, c := range p.Register.Stored().History {
+		if c.Digest == p.loadedDigest() {
+			return c.Generation
+		}
+	}
+
+	return 0
+}
+
+// reportUnknownVoters sets the problem of voters that the node table lacks. After a boot, it has only the nodes of the files.
+func (p *filePart) reportUnknownVoters(found *problems.Registry) {
+	c := p.Config()
+	var unknown []election.NodeID
+	for _, voter := range p.Election.Machine.State().Record.Voters {
+		isVoter := func(node config.Node) bool { return node.Name == levels.NodeID(voter.Node) }
+		if voter.Node != "" && !c.ClusterOfOne() && !slices.ContainsFunc(c.Nodes, isVoter) {
+			unknown = append(unknown, voter.Node)
+		}
+	}
+	if len(unknown) > 0 && !p.isOutstanding() {
+		found.Set("unknown voters", levels.ProblemUnlistedVoter,
+			problems.Names(unknown)+": has a vote but is not in the configuration; to remove the vote: "+applyOwnFile, applyOwnFile)
+	}
+}

@@ -1,0 +1,262 @@
+package configuring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// editable is agent.EditableFiles.
+type editable interface {
+	Read() (string, error)
+	CheckReplace(text string) error
+	KeepEdit(text string) (string, error)
+	KeptEdits() []string
+}
+
+// loadedFiles stands in for files that are not editable.
+type loadedFiles struct{ *host.Host }
+
+func (f loadedFiles) Read() (string, error)         { return f.Config().Main, nil }
+func (loadedFiles) CheckReplace(string) error       { return nil }
+func (loadedFiles) KeepEdit(string) (string, error) { return "", nil }
+func (loadedFiles) KeptEdits() []string             { return nil }
+
+func (f *Feature) editableFiles() editable {
+	if files, ok := f.ports.Files.(editable); ok {
+		return files
+	}
+
+	return loadedFiles{f.Host}
+}
+
+// sharedFile returns the text of the active cssc.toml without [local].
+func sharedFile(c *config.Config) string {
+	shared, _ := config.SplitLocal(c.Main)
+
+	return shared
+}
+
+// withLocalOf adds the table [local] of a node's file to a shared text.
+func withLocalOf(file, shared string) string {
+	_, local := config.SplitLocal(file)
+
+	return config.JoinLocal(shared, local)
+}
+
+// checkFile checks a shared text together with this node's own settings.
+func (f *Feature) checkFile(ctx context.Context, shared string) (config.Config, error) {
+	c := f.Config()
+	if c == nil {
+		return config.Config{}, core.ErrJustStarted
+	}
+
+	return f.checkText(ctx, withLocalOf(c.Main, shared))
+}
+
+// checkText checks a complete text of cssc.toml.
+func (f *Feature) checkText(ctx context.Context, text string) (config.Config, error) {
+	files := f.ports.Files
+	if files == nil {
+		return config.Config{}, fmt.Errorf("%w: this agent cannot replace its configuration", levels.ErrRefused)
+	}
+	next, err := files.Check(ctx, text)
+	if ctx.Err() != nil { // the result may lack findings, or blame the file
+		return next, fmt.Errorf("%w: the check of the file has not finished: %w", levels.ErrTryAgain, ctx.Err())
+	}
+	if err == nil {
+		if found := append(config.Verify(next, 0, 0), config.VerifyComponents(next)...); len(found) > 0 {
+			err = &config.InvalidError{Problems: found}
+		}
+	}
+	if err != nil {
+		return next, fmt.Errorf("%w: %s", levels.ErrInvalid, strings.ReplaceAll(err.Error(), "\n", "; "))
+	}
+
+	return next, nil
+}
+
+// checkKeys refuses a configuration with which this node could no longer talk to the nodes that have not loaded it.
+func (f *Feature) checkKeys(now, next *config.Config) error {
+	path := next.Security.Keyring
+	switch {
+	case now.ClusterOfOne() || next.ClusterOfOne():
+		return nil
+	case (now.Security.Keyring == "") != (path == ""):
+		return fmt.Errorf("%w: the file turns encryption on or off, which would split the cluster; "+
+			"run \"cssc shutdown --all --noboot\", put the file on every node, and run there: cssc reload; cssc start", levels.ErrRefused)
+	case path == "":
+		return nil
+	}
+	differs, err := f.ports.Files.HasNewKeys(path)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %s", levels.ErrInvalid, err.Error())
+	case differs:
+		return fmt.Errorf("%w: %s has other keys than the cluster uses, which would split it; put the keys in use into that file; "+
+			"to change the keys: cssc keys rotate", levels.ErrRefused, path)
+	}
+
+	return nil
+}
+
+// installation is the work to make a committed configuration the active one of this node.
+type installation struct {
+	agreed.Configuration
+
+	cluster election.ClusterID
+	// unedited are the digests of the texts that this node may have installed itself.
+	unedited []string
+	// master is the master that this node follows, or "".
+	master levels.NodeID
+	// mayHaveMaster means that this node follows none, but has not waited long enough to have heard one.
+	mayHaveMaster bool
+	// isJoin means that an operator has requested it on this node, which is not in touch with that cluster.
+	isJoin bool
+	// isForbidden means that other nodes may not change the configuration of this one.
+	isForbidden bool
+}
+
+func (i *installation) record() store.AppliedState {
+	return store.AppliedState{Generation: i.Generation, Cluster: i.cluster, Digest: i.Digest}
+}
+
+// preparedFile is an installation that has passed its checks.
+type preparedFile struct {
+	step agreed.FileStep
+	// onDisk is the text of cssc.toml now, text the one afterwards.
+	onDisk, text string
+	next         config.Config
+	// isActive reports that file and active configuration need no change.
+	isActive bool
+}
+
+func (p *preparedFile) replaces() bool {
+	return p.step == agreed.FileReplace || p.step == agreed.FileKeepEdit
+}
+
+// prepare checks all that an installation needs, and changes nothing.
+func (f *Feature) prepare(ctx context.Context, work *installation) (p preparedFile, err error) {
+	c, files := f.Config(), f.editableFiles()
+	if p.onDisk, err = files.Read(); err != nil {
+		return p, fmt.Errorf("%w: %s", levels.ErrRefused, err.Error())
+	}
+	file := agreed.File{OnDisk: config.SharedDigest(p.onDisk), Loaded: config.SharedDigest(c.Main), Unedited: work.unedited}
+	isLoaded := file.Loaded == work.Digest
+	switch p.step = work.Step(file); {
+	case isLoaded && (work.IsAdopted && p.step != agreed.FileReplace || work.isForbidden):
+		return preparedFile{step: agreed.FileLeave, next: *c, isActive: true}, nil
+	case work.isForbidden:
+		return p, peer.ErrApplyForbidden
+	case p.step == agreed.FileLoad:
+		p.text = p.onDisk
+	case p.step == agreed.FileReplace && p.onDisk != "":
+		p.text = withLocalOf(p.onDisk, work.Text) // an edit of [local] stays
+	default:
+		p.text = withLocalOf(c.Main, work.Text)
+	}
+	if p.next, err = f.checkText(ctx, p.text); err != nil {
+		return p, err
+	}
+	p.isActive = isLoaded && !p.replaces() && p.next.Hash == c.Hash && maps.Equal(p.next.Settings, c.Settings)
+	if len(p.next.Nodes) == 0 && !c.ClusterOfOne() {
+		return p, fmt.Errorf("%w: the file lists no node, so this node would run all services alone", levels.ErrRefused)
+	}
+	if !work.isJoin {
+		if err := f.checkKeys(c, &p.next); err != nil {
+			return p, err
+		}
+	}
+	if p.replaces() {
+		if err := files.CheckReplace(p.text); err != nil {
+			return p, fmt.Errorf("%w: %s", levels.ErrRefused, err.Error())
+		}
+	}
+
+	return p, nil
+}
+
+// errRestarting means that the agent restarts to load the file. Its next process completes the installation.
+var errRestarting = errors.New("the agent restarts")
+
+// errDeferred means that the installation has not begun, and that a later attempt must follow.
+var errDeferred = errors.New("the master has loaded the same edit")
+
+// sharesEditWithMaster reports whether this node has loaded an edit that the master may have loaded on top of the agreed text. People
+// or their tools are then changing all files, and the edit is the newer text.
+func (f *Feature) sharesEditWithMaster(ctx context.Context, work *installation) bool {
+	c := f.Config()
+	loaded := config.SharedDigest(c.Main)
+	if work.master == c.Levels.Node || loaded == work.Digest || slices.Contains(work.unedited, loaded) {
+		return false
+	}
+	if work.master == "" {
+		return work.mayHaveMaster
+	}
+	answer, err := f.calls.rollout.Call(ctx, work.master, rolloutRequest{})
+
+	return err != nil && !peer.IsUnknownRequest(err) || err == nil && answer.Digest == loaded && answer.Generation >= work.Generation
+}
+
+// install replaces cssc.toml, loads it, and then records the generation. An agent that has crashed in between loads the file at its
+// start, and repeats the steps that are left. onLoaded runs in the loop when the configuration is active.
+func (f *Feature) install(ctx context.Context, work *installation, onLoaded func()) error {
+	select {
+	case f.installing <- struct{}{}:
+		defer func() { <-f.installing }()
+	case <-ctx.Done():
+		return fmt.Errorf("%w: another configuration is being installed", levels.ErrTryAgain)
+	}
+	if f.sharesEditWithMaster(ctx, work) {
+		return errDeferred
+	}
+	p, err := f.prepare(ctx, work)
+	if err == nil && p.replaces() {
+		err = f.replaceFile(work, &p)
+	}
+	if err != nil {
+		return err
+	}
+	if !p.isActive {
+		if restarts, err := f.reload(ctx); err != nil {
+			return err
+		} else if restarts {
+			return errRestarting
+		}
+	}
+	if err := f.Tasks.Do(ctx, onLoaded); err != nil {
+		return err
+	}
+
+	return f.ports.Store.SaveApplied(work.record())
+}
+
+func (f *Feature) replaceFile(work *installation, p *preparedFile) error {
+	if p.step == agreed.FileKeepEdit {
+		path, err := f.editableFiles().KeepEdit(p.onDisk)
+		if err != nil {
+			return fmt.Errorf("%w: the edited cssc.toml cannot be copied: %s", levels.ErrRefused, err.Error())
+		}
+		if path != "" {
+			f.Journal.Log(journal.ConfigEditSaved, "file", path, "generation", work.Generation)
+		}
+	}
+	if err := f.ports.Files.Replace(p.text); err != nil {
+		return fmt.Errorf("%w: cssc.toml cannot be replaced: %s", levels.ErrRefused, err.Error())
+	}
+
+	return nil
+}

@@ -1,0 +1,174 @@
+package configuring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/peerwire"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// Join is agent.Agent.Join.
+func (f *Feature) Join(ctx context.Context, request levels.JoinRequest) (steps []string, err error) {
+	c, status := f.Config(), f.Status()
+	if c == nil || status == nil {
+		return nil, fmt.Errorf("join: %w", core.ErrJustStarted)
+	}
+	seen, err := f.Election.Seen(ctx)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case !c.ClusterOfOne() && seen.Master != "":
+		err = f.checkSameCluster(ctx, request, &seen)
+	case !c.ClusterOfOne() && len(seen.Record.Voters) > 0:
+		steps, err = f.joinAgain(ctx, request, &seen, status.Generation)
+	default:
+		steps, err = f.joinAsNew(ctx, request, c.ClusterOfOne() && status.State != levels.StateDown)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("join: %w", err)
+	}
+
+	return steps, nil
+}
+
+// checkSameCluster refuses the join of a node that knows a master, unless the address belongs to the same cluster.
+func (f *Feature) checkSameCluster(ctx context.Context, request levels.JoinRequest, seen *election.View) error {
+	answer, err := f.calls.file.CallAt(ctx, request.Keyring, request.Address, peerwire.FileRequest{})
+	switch {
+	case errors.Is(err, levels.ErrUnreachable):
+		return err
+	case err == nil && answer.Cluster == store.HexID(seen.Cluster):
+		return nil
+	default:
+		return fmt.Errorf("%w: this node is a member of the cluster whose master is %s; %s", levels.ErrRefused, seen.Master, leaveHint(request))
+	}
+}
+
+func leaveHint(request levels.JoinRequest) string {
+	return "to stop its services and leave that cluster: cssc join " + shell.Quote(request.Address) + " --force"
+}
+
+// joinAgain takes the newer configuration of this node's own cluster.
+func (f *Feature) joinAgain(ctx context.Context, request levels.JoinRequest, seen *election.View, generation uint64) ([]string, error) {
+	own := peerwire.FileRequest{Cluster: store.HexID(seen.Cluster), Generation: max(generation, 1) - 1}
+	answer, err := f.calls.file.CallAt(ctx, request.Keyring, request.Address, own)
+	switch {
+	case err != nil:
+		return nil, err
+	case answer.Cluster != own.Cluster:
+		return nil, fmt.Errorf("%w: this node belongs to a cluster with the voters %s; %s", levels.ErrRefused, seen.Record, leaveHint(request))
+	case len(answer.File) == 0:
+		return nil, fmt.Errorf("%w: this node already belongs to that cluster, and %s has no newer configuration; see: cssc explain",
+			levels.ErrRefused, request.Address)
+	}
+	next, err := f.checkFile(ctx, string(answer.File))
+	if err != nil {
+		return nil, fmt.Errorf("the file of that cluster: %w", err)
+	}
+	steps := []string{
+		fmt.Sprintf("take generation %d of the configuration of cluster %s from %s", answer.Generation, clusterName(&next), request.Address),
+		fmt.Sprintf("%s is a member already, and keeps its vote", next.Levels.Node),
+	}
+	if request.DryRun {
+		return steps, nil
+	}
+
+	return steps, f.installJoined(ctx, answer)
+}
+
+// joinAsNew makes this node a member of another cluster. isServing reports that its services run as those of a cluster of one.
+func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isServing bool) ([]string, error) {
+	answer, err := f.calls.file.CallAt(ctx, request.Keyring, request.Address, peerwire.FileRequest{Joining: true})
+	if err != nil {
+		return nil, err
+	}
+	next, err := f.checkFile(ctx, string(answer.File))
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("the file of that cluster: %w", err)
+	case next.ClusterOfOne():
+		return nil, fmt.Errorf("%w: that node is alone; list this one in its file and run \"cssc apply FILE\" there", levels.ErrRefused)
+	case next.Hash != answer.Hash:
+		return nil, fmt.Errorf("%w: the settings differ although the file is the same: make /etc/cssc/conf.d as it is there",
+			levels.ErrRefused)
+	}
+	steps := []string{
+		fmt.Sprintf("take the configuration of cluster %s from %s", clusterName(&next), request.Address),
+		"restart the agent with it",
+		fmt.Sprintf("%s joins, runs init, and gets a vote when the file gives it one", next.Levels.Node),
+	}
+	switch {
+	case request.DryRun && isServing:
+		return slices.Insert(steps, 0, "stop the services that this node runs alone, in order"), nil
+	case request.DryRun:
+		return steps, nil
+	case isServing:
+		return nil, fmt.Errorf("%w: its services run as those of a cluster of one; stop them first: cssc shutdown --noboot", levels.ErrRefused)
+	}
+	var refused error
+	forget := voting.ForgetRequest()
+	if err := f.Tasks.Do(ctx, func() {
+		refused = f.Election.Step(forget)
+		f.Journal.Log(journal.Election, "topic", "join",
+			"text", fmt.Sprintf("join the cluster of %s, requested by %s", request.Address, request.By), "error", problems.Text(refused))
+	}); err != nil {
+		return nil, err
+	}
+	if refused != nil {
+		return nil, voting.ToLevelsError(refused)
+	}
+
+	return steps, f.installJoined(ctx, answer)
+}
+
+func clusterName(c *config.Config) string {
+	if c.Levels.Cluster == "" {
+		return "(without a name)"
+	}
+
+	return c.Levels.Cluster
+}
+
+// privateFiles is an optional part of Ports.Files, with which a join passes on the permissions of cssc.toml.
+type privateFiles interface {
+	Mode() fs.FileMode
+	// Restrict takes away the permissions that the file of a member lacks.
+	Restrict(member fs.FileMode) error
+}
+
+// installJoined installs the file of a join. The installation continues if ctx ends first.
+func (f *Feature) installJoined(ctx context.Context, answer peerwire.FileResponse) error {
+	if files, ok := f.ports.Files.(privateFiles); ok {
+		if err := files.Restrict(answer.Mode); err != nil {
+			return fmt.Errorf("%w: cssc.toml cannot get the mode of the member's file: %s", levels.ErrRefused, err.Error())
+		}
+	}
+	failure, err := tasks.Query(ctx, f.Tasks, func(reply chan<- error) {
+		work, before := f.files.newInstallation(configurationOf(answer), election.ClusterID(answer.Cluster)), f.Config()
+		work.isJoin = true
+		f.Tasks.Run(f.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
+			reply <- f.install(ctx, work, func() { f.files.noteInstalled(work, before) })
+
+			return nil
+		})
+	})
+	if errors.Is(failure, errRestarting) {
+		return nil
+	}
+
+	return errors.Join(err, failure)
+}

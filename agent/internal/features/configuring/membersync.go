@@ -1,0 +1,46 @@
+package configuring
+
+import (
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// memberSyncPart starts the members that were added to levels that have been reached.
+type memberSyncPart struct {
+	*Feature
+
+	// isWanted reports that members were added, which a sync starts, not before at.
+	isWanted bool
+	at       levels.Instant
+	// isCaughtUp reports that the agent has made up for a sync that its previous process may have missed.
+	isCaughtUp bool
+}
+
+func (m *memberSyncPart) noteMembers(found *resync.Query) {
+	m.isWanted = m.isWanted || found.HasChangedMembers
+}
+
+func (m *memberSyncPart) deadline() levels.Instant {
+	if m.activation.isStaged || m.activation.previous != nil { // a resource must stop before the one that replaces it starts
+		return timers.Never
+	}
+
+	return timers.If(m.isWanted && m.Startup.AcceptsRequests && m.View.Run == nil && m.View.State == levels.StateUp, m.at)
+}
+
+// follow requests a sync if one is due and the machine has received all events.
+func (m *memberSyncPart) follow(now levels.Instant) {
+	if len(m.Queue) > 0 {
+		return
+	}
+	if m.Startup.IsResumed && !m.isCaughtUp && m.View.Run == nil && !m.View.Syncing {
+		m.isCaughtUp, m.isWanted = true, m.isWanted || m.Levels.HasNewMembers()
+	}
+	if now >= m.deadline() {
+		m.isWanted = false
+		m.PushThen(levels.SyncRequested{NewOnly: true}, func(err error) {
+			m.isWanted, m.at = err != nil, m.Clock().Add(resync.BusyInterval)
+		})
+	}
+}

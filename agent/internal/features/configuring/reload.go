@@ -1,0 +1,200 @@
+package configuring
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/unitwork"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Reload is agent.Agent.Reload.
+func (f *Feature) Reload(ctx context.Context) error {
+	result := make(chan error, 1)
+	err := f.Tasks.Enter(ctx, func() {
+		f.Tasks.Run(f.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
+			_, err := f.reload(ctx)
+			result <- err
+
+			return nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return fmt.Errorf("reload: %w: it continues, and waits for systemd or for the stop of a service or a resource; "+
+			"to see what it waits for: systemctl list-jobs", levels.ErrTryAgain)
+	}
+}
+
+// beginReload waits for the end of other reloads: the files may change while systemd runs the generators, and the older
+// configuration must not become active last. The caller must call endReload.
+func (f *Feature) beginReload(ctx context.Context) error {
+	select {
+	case f.reloading <- struct{}{}:
+		f.Facts.IsReloading.Store(true)
+
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("reload: %w: another reload has not ended", levels.ErrTryAgain)
+	}
+}
+
+func (f *Feature) endReload(ctx context.Context) {
+	_ = f.Tasks.Enter(context.WithoutCancel(ctx), func() {
+		f.activation.withdrawStaged()
+		f.activation.savePrevious(nil)
+	})
+	f.Facts.IsReloading.Store(false)
+	<-f.reloading
+}
+
+// reload is Reload. It also reports whether the agent restarts to load the configuration.
+func (f *Feature) reload(ctx context.Context) (restarts bool, err error) {
+	if err := f.beginReload(ctx); err != nil {
+		return false, err
+	}
+	defer f.endReload(ctx)
+	next, err := f.ports.Load()
+	status := f.Status()
+	isMember := !f.Config().ClusterOfOne() && status != nil && !status.State.HasLeft()
+	if err == nil && len(next.Nodes) == 0 && isMember {
+		err = errors.New("cssc.toml is missing or lists no node, and this node is a member of a cluster; restore the file, " +
+			"see: cssc config show; to leave the cluster, first run: cssc shutdown --noboot")
+	}
+	newKeys := false
+	if files := f.ports.Files; err == nil && files != nil && !next.ClusterOfOne() && next.Security.Keyring != "" {
+		newKeys, err = files.HasNewKeys(next.Security.Keyring)
+	}
+	if err != nil {
+		f.Journal.Log(journal.ConfigRefused, "error", err.Error())
+
+		return false, fmt.Errorf("reload: %w: the running configuration stays active:\n%s", levels.ErrInvalid, err.Error())
+	}
+	if err := f.stageUnits(ctx, &next); err != nil {
+		return false, err
+	}
+	now := f.Config()
+	if err := f.changeRoleUnits(ctx, *now, next); err != nil {
+		return false, err
+	}
+	if newKeys || needsRestart(now, &next) {
+		return true, f.Tasks.Do(ctx, func() { f.Restart.Plan() })
+	}
+	_, err = f.Ask(ctx, f.Change(&next))
+
+	return false, err
+}
+
+// needsRestart reports whether the agent must restart to load the next configuration.
+func needsRestart(now, next *config.Config) bool {
+	return now.ClusterOfOne() && !next.ClusterOfOne() ||
+		!next.ClusterOfOne() && (now.Security.Keyring != next.Security.Keyring || now.Security.Insecure != next.Security.Insecure)
+}
+
+// regenerate generates the units of the active configuration again. previous, unless nil, is the configuration that the
+// running units were started with.
+func (f *Feature) regenerate(ctx context.Context, previous *config.Config) error {
+	if err := f.beginReload(ctx); err != nil {
+		return err
+	}
+	defer f.endReload(ctx)
+	active := f.Config()
+	if err := f.stageUnits(ctx, active); err != nil {
+		return err
+	}
+
+	return f.changeRoleUnits(ctx, *cmp.Or(previous, active), *active)
+}
+
+// stageUnits saves the configuration for cssc-generator, cssc-address and cssc-resource, and lets systemd generate its units.
+func (f *Feature) stageUnits(ctx context.Context, next *config.Config) error {
+	var saveErr error
+	err := f.Tasks.Do(ctx, func() { saveErr = f.activation.stage(f.Election.KeepVoters(*next)) })
+	if err != nil {
+		return fmt.Errorf("reload: %w", err)
+	}
+	if saveErr != nil {
+		return fmt.Errorf("reload: %w: %w; make room in /run, then repeat the command", levels.ErrTryAgain, saveErr)
+	}
+
+	return problems.Wrap(f.Units.Port.Reload(ctx), "reload: generate the targets")
+}
+
+// changeRoleUnits stops the units of addresses, services and resources that the next configuration does not have here, and restarts
+// the addresses that move to another interface.
+func (f *Feature) changeRoleUnits(ctx context.Context, now, next config.Config) error {
+	units := f.Units.Port
+	removed, moved := config.ChangedAddresses(now, next)
+	var movedUnits []string
+	for _, address := range moved {
+		movedUnits = append(movedUnits, address.Unit())
+	}
+	active, err := units.Active(ctx, movedUnits)
+	if err != nil {
+		return fmt.Errorf("reload: change the addresses: %w", err)
+	}
+	if err := f.stopRemoved(ctx, slices.AppendSeq(removed, maps.Keys(active))); err != nil {
+		return err
+	}
+	if err := f.stopServices(ctx, &now, &next); err != nil {
+		return err
+	}
+	resources := config.RemovedResources(now, next)
+	for _, r := range slices.Backward(unitwork.InStartOrder(now.Resources)) { // systemd no longer has their order
+		if !slices.Contains(resources, r.Unit()) {
+			continue
+		}
+		if err := f.stopRemoved(ctx, []string{r.Monitor(), r.Unit()}); err != nil {
+			return err
+		}
+	}
+	for _, address := range moved {
+		target, isOfRole := address.TargetOf(f.Status().Role)
+		if _, isActive := active[address.Unit()]; !isActive || !isOfRole {
+			continue
+		}
+		// A unit that fails is shown and handled like any other.
+		order := levels.StartUnits{Target: target, Units: []string{address.Unit()}}
+		if _, err := units.Start(ctx, order, func(levels.Member) {}); err != nil {
+			return fmt.Errorf("reload: start the changed address %s: %w", address.IP.Addr(), err)
+		}
+	}
+
+	return nil
+}
+
+func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
+	if len(units) == 0 {
+		return nil
+	}
+	members, err := f.Units.Port.Stop(ctx, levels.StopUnits{Units: units})
+	if _, running := mastership.Unstopped(units, members, err); len(running) > 0 {
+		return fmt.Errorf("reload: %w: %s has not stopped, as the new configuration requires; to find the cause: systemctl status %s",
+			levels.ErrRefused, strings.Join(running, " "), shell.Quote(running...))
+	}
+
+	return nil
+}
+
+// changesRoleUnits reports whether changeRoleUnits has anything to do.
+func changesRoleUnits(now, next config.Config) bool {
+	removed, moved := config.ChangedAddresses(now, next)
+
+	return len(removed)+len(moved)+len(config.RemovedResources(now, next))+len(changedServices(&now, &next)) > 0
+}

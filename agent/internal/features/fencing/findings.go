@@ -1,0 +1,94 @@
+package fencing
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// findingsInterval is the time between two tries to send findings to a node.
+const findingsInterval = 5 * time.Second
+
+// findingsRequest tells another node which methods switch the wrong machine, and which have passed a test.
+type findingsRequest struct {
+	Findings map[string]fence.Finding `json:"findings"`
+}
+
+// findingSharing is the state with which fencePart sends its findings.
+type findingSharing struct {
+	// pending are the nodes that may lack a finding.
+	pending   []levels.NodeID
+	at        levels.Instant
+	isSending bool
+}
+
+// planSharing makes the findings due for all nodes that may use a device.
+func (p *fencePart) planSharing() {
+	c := p.Config()
+	p.sharing.pending, p.sharing.at = nil, p.Clock()
+	for _, node := range c.Nodes {
+		if node.Eligible && node.Name != c.Levels.Node && len(p.log.Findings) > 0 && len(c.Fences) > 0 {
+			p.sharing.pending = append(p.sharing.pending, node.Name)
+		}
+	}
+}
+
+func (p *fencePart) sharingDeadline() levels.Instant {
+	return timers.If(len(p.sharing.pending) > 0 && !p.sharing.isSending, p.sharing.at)
+}
+
+func (p *fencePart) share() {
+	nodes, request := p.sharing.pending, findingsRequest{Findings: maps.Clone(p.log.Findings)}
+	p.sharing = findingSharing{isSending: true, at: p.Clock().Add(findingsInterval)}
+	p.Tasks.Go(func(ctx context.Context) {
+		results := p.findings.All(ctx, nodes, request)
+		p.Tasks.Send(ctx, func() { p.noteShared(results) })
+	})
+}
+
+func (p *fencePart) noteShared(results []peer.Result[struct{}]) {
+	p.sharing.isSending = false
+	for _, result := range results {
+		node := result.Node
+		isListed := slices.ContainsFunc(p.Config().Nodes, func(n config.Node) bool { return n.Name == node })
+		if result.Err != nil && isListed && !slices.Contains(p.sharing.pending, node) {
+			p.sharing.pending = append(p.sharing.pending, node)
+		}
+	}
+}
+
+func (f *Feature) handleFenceFindings(ctx context.Context, _ levels.NodeID, request findingsRequest) (struct{}, error) {
+	var flush func() error
+	err := f.Tasks.Do(ctx, func() {
+		f.fence.mergeFindings(request.Findings)
+		flush = f.fence.flush
+	})
+	if err != nil {
+		return struct{}{}, err
+	}
+
+	return struct{}{}, flush()
+}
+
+// mergeFindings takes the findings about the configured methods.
+func (p *fencePart) mergeFindings(findings map[string]fence.Finding) {
+	c, isChanged := p.Config(), false
+	for _, node := range c.Nodes {
+		for _, method := range p.log.Methods(c, node.Name) {
+			finding := findings[method.Key()]
+			finding.Evidence = peer.Clean(finding.Evidence)
+			isChanged = p.log.Merge(method.Key(), finding) || isChanged
+		}
+	}
+	if isChanged {
+		p.save()
+		p.report()
+	}
+}

@@ -1,0 +1,244 @@
+package fencing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/holder"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+const (
+	// holderAskTimeout bounds one question to a former master, which may be too busy for a quick answer. holderAskInterval is
+	// the time until the next one, and until the next attempt to write the entry.
+	holderAskTimeout  = peer.ResponseTimeout
+	holderAskInterval = 250 * time.Millisecond
+	// powerOffRetryDelay is the time between two attempts to power a former master off.
+	powerOffRetryDelay = 5 * time.Second
+	// holderReportDelay keeps the wait of an ordinary handover out of the status.
+	holderReportDelay = time.Second
+)
+
+// holderPart runs the machine of require_stopped. It collects the proofs that the last holder has stopped, records this node
+// as the next one, and keeps it from starting until then.
+type holderPart struct {
+	*Feature
+
+	proofs *holder.Machine
+	// situation and plan are those of the last step.
+	situation holder.Situation
+	plan      holder.Plan
+	// obstacle is why the last read or write of the cluster state has failed.
+	obstacle error
+	// askAt is the time of the next question to each node, or timers.Never while one is outstanding.
+	askAt map[election.NodeID]levels.Instant
+	// cancelPowerOff ends the attempt in progress. powerOffErr is the result of the last one, poweredOff the node that must be
+	// switched on again.
+	cancelPowerOff func()
+	powerOffErr    error
+	poweredOff     levels.NodeID
+	// pendingSince is since when a proof or the entry is missing, or 0. isOverdue reports that the status shows it.
+	pendingSince levels.Instant
+	isOverdue    bool
+	stepAt       levels.Instant
+}
+
+// isConfigured reports whether the setting applies. A single node has no other master to wait for.
+func (p *holderPart) isConfigured() bool {
+	c := p.Config()
+
+	return c.Mastership.RequireStopped && !c.ClusterOfOne()
+}
+
+// isInUse reports whether the setting applies, or an entry remains from it.
+func (p *holderPart) isInUse() bool { return p.isConfigured() || p.Register.Stored().Holder.Node != "" }
+
+// hold keeps an elected node from starting; a plan for another term or setting frees nothing. It also counts a mount that is left to a
+// shutdown as a service. Otherwise the release would be a false proof, and the guard would disarm the watchdog.
+func (p *holderPart) hold() mastership.Hold {
+	s, hold := &p.situation, mastership.Hold{Yields: mastership.YieldsIfUnable, Problem: p.peerProblem()}
+	isCurrent := levels.Term(s.Self.Term) == p.Role.Decision().Term && (s.IsRequired == p.isConfigured() || p.oldNodes() != nil)
+	if p.isInUse() && (!isCurrent || !p.plan.MayStart) {
+		hold.Blocks |= mastership.Start
+	}
+	if p.Role.HasMounts() && (p.isInUse() || p.Config().Mastership.Watchdog != "") {
+		hold.Blocks |= mastership.Rest
+	}
+
+	return hold
+}
+
+// noteEvent takes the proofs from an event of the election. It reports whether the part waits for such events.
+func (p *holderPart) noteEvent(event election.Event, err error) bool {
+	if err == nil {
+		p.proofs.Observe(event, p.Election.Machine)
+	}
+	_, isTick := event.(election.Ticked)
+
+	return p.pendingSince != 0 && !isTick
+}
+
+func (p *holderPart) deadline() levels.Instant { return timers.If(p.stepAt != 0, p.stepAt) }
+
+// follow steps the machine and performs its plan.
+func (p *holderPart) follow(now levels.Instant) {
+	if p.situation.Self.Term == 0 && (!p.Election.HasLease() || !p.isInUse()) {
+		return
+	}
+	before := p.plan
+	p.step()
+	for _, proven := range p.plan.Proven {
+		if proven.Proof != holder.ProofSelf {
+			p.Journal.Log(journal.HolderStopped, "node", proven.Node, "proof", proven.Proof, "term", p.situation.Self.Term)
+		}
+	}
+	if term := p.situation.Self.Term; p.plan.MustArm {
+		p.watchdog.arm(levels.Term(term), func(timeout time.Duration, _ error) { p.proofs.NoteArmed(p.Election.ReadClock(), term, timeout) })
+		p.step() // the answer may have come at once
+	}
+	if p.plan.MustWrite && p.situation.IsCommitted && (p.situation.IsServing || !p.Facts.AwaitsConfiguration) { // that may change the setting
+		p.write()
+	}
+	p.followPowerOff()
+	p.schedule(now)
+	if !slices.Equal(before.Waits, p.plan.Waits) {
+		p.Publisher.NoteChange(true)
+	}
+}
+
+func (p *holderPart) step() {
+	c, e := p.Config(), p.Election.Machine
+	term, stored := e.Lease().Term, p.Register.Stored().Holder
+	if term != p.situation.Self.Term {
+		p.endPowerOff()
+		p.askAt, p.powerOffErr, p.pendingSince = map[election.NodeID]levels.Instant{}, nil, 0
+	}
+	_, p.obstacle = e.Read()
+	p.situation = holder.Situation{
+		Self:       holder.Entry{Node: election.NodeID(c.Levels.Node), Identity: p.identity(), Term: term},
+		IsRequired: p.isConfigured() && p.oldNodes() == nil, HasWatchdog: c.Mastership.Watchdog != "",
+		HasWatchdogFailed: p.watchdog.hasFailed,
+		IsServing:         p.View.Role == levels.RoleMaster || p.Role.HasAccepted(levels.Term(term)),
+		Stored:            stored, IsCommitted: p.obstacle == nil, Voters: e.State().Record.Voters,
+		CanPowerOff: p.fence.hasDevice(levels.NodeID(stored.Node)) && !e.IsPaused(), PoweredOff: e.PoweredOff(),
+		Lease: c.Mastership.Lease, DriftPermille: c.Mastership.ClockErrorPermille,
+	}
+	if !p.situation.IsServing {
+		for _, node := range c.Nodes {
+			if node.Eligible {
+				p.situation.Eligible = append(p.situation.Eligible, election.NodeID(node.Name))
+			}
+		}
+	}
+	p.plan = p.proofs.Step(p.Election.ReadClock(), &p.situation)
+}
+
+func (p *holderPart) identity() holder.Identity {
+	return holder.Identity{Voter: p.Election.Machine.State().Voter, Boot: p.Incarnation}
+}
+
+// oldNodes returns the nodes that keep the cluster from having a state, so that the setting is not in effect.
+func (p *holderPart) oldNodes() []election.NodeID {
+	if old, isOld := errors.AsType[*election.OldNodesError](p.obstacle); isOld {
+		return old.Nodes
+	}
+
+	return nil
+}
+
+// write proposes the entry, which must not reach the master of a later term.
+func (p *holderPart) write() {
+	_, _, p.obstacle = p.Register.Propose(register.NewWrite(func(state *agreed.State) error {
+		state.Holder = p.plan.Next
+
+		return nil
+	}))
+}
+
+// schedule asks the nodes that are due, and sets the time of the next step.
+func (p *holderPart) schedule(now levels.Instant) {
+	s, next := &p.situation, timers.Never
+	isPending := s.Self.Term != 0 && (!p.plan.MayStart || p.plan.MustWrite)
+	if !isPending {
+		p.pendingSince = 0
+	} else if next = now.Add(holderAskInterval); p.pendingSince == 0 {
+		p.pendingSince = now
+	}
+	if isOverdue := isPending && now.Sub(p.pendingSince) >= holderReportDelay; isOverdue != p.isOverdue {
+		p.isOverdue = isOverdue
+		p.Publisher.NoteChange(true)
+	}
+	for _, wait := range p.plan.Waits {
+		if now >= p.askAt[wait.Node] && wait.Node != s.Self.Node {
+			p.ask(wait.Node)
+		}
+	}
+	if p.plan.Wake != 0 {
+		next = min(next, now.Add(p.plan.Wake.Sub(p.Election.Now)))
+	}
+	if p.stepAt = next; next == timers.Never {
+		p.stepAt = 0
+	}
+}
+
+func (p *holderPart) ask(node election.NodeID) {
+	term, askAt := p.situation.Self.Term, p.askAt
+	askAt[node] = timers.Never
+
+	p.Tasks.Run(holderAskTimeout, func(ctx context.Context) tasks.Result {
+		answer, err := p.hasStopped.Call(ctx, levels.NodeID(node), struct{}{})
+
+		return func() {
+			if askAt[node] = p.Clock().Add(holderAskInterval); err == nil {
+				p.proofs.NoteAnswer(term, node, answer)
+			}
+		}
+	})
+}
+
+// answer says whether anything of the role may run here. A new agent knows that only after it has asked systemd.
+func (p *holderPart) answer() holder.Answer {
+	mayRun := !p.Role.IsAllowed() || p.Election.Machine.Serving() || !p.Role.HasStopped(p.View)
+
+	return holder.Answer{Identity: p.identity(), HasStopped: !mayRun}
+}
+
+// followPowerOff begins or cancels the attempt, and switches the node on again after the takeover.
+func (p *holderPart) followPowerOff() {
+	node, term := p.plan.PowerOff, p.situation.Self.Term
+	if p.poweredOff != "" && (p.plan.MayStart || term == 0) {
+		p.fence.restorePower(p.poweredOff, "the takeover no longer needs it to be off")
+		p.poweredOff = ""
+	}
+	if node == "" {
+		p.endPowerOff()
+	}
+	if node == "" || p.cancelPowerOff != nil {
+		return
+	}
+	cause := fmt.Sprintf("the services of term %d are not known to have stopped", p.situation.Stored.Term)
+	p.cancelPowerOff = p.PowerOff(levels.NodeID(node), cause, func(err error) {
+		if p.cancelPowerOff, p.powerOffErr = nil, err; err == nil {
+			p.poweredOff = levels.NodeID(node)
+		}
+		p.proofs.NotePowerOff(term, node, err == nil, p.Election.ReadClock().Add(powerOffRetryDelay))
+	})
+}
+
+func (p *holderPart) endPowerOff() {
+	if cancel := p.cancelPowerOff; cancel != nil {
+		p.cancelPowerOff = nil
+		cancel()
+	}
+}

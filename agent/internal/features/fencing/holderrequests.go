@@ -1,0 +1,136 @@
+package fencing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/internal/holder"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// confirmOffRequest passes "cssc failover --fenced" to the master.
+type confirmOffRequest struct {
+	Nodes  []election.NodeID `json:"nodes"`
+	By     string            `json:"by"`
+	Reason string            `json:"reason,omitempty"`
+}
+
+type confirmOffResponse struct {
+	// WasWaiting is false if the master waits for no node. It has then ignored the request.
+	WasWaiting bool `json:"was_waiting"`
+}
+
+// handleHasStopped tells a new master whether anything of the role runs here.
+func (f *Feature) handleHasStopped(ctx context.Context, _ levels.NodeID, _ struct{}) (holder.Answer, error) {
+	return tasks.Get(ctx, f.Tasks, f.holder.answer)
+}
+
+func (f *Feature) handleConfirmOff(ctx context.Context, from levels.NodeID, request confirmOffRequest) (confirmOffResponse, error) {
+	if from != f.Self() {
+		request.By, request.Reason = peer.Clean(request.By)+" on "+string(from), peer.Clean(request.Reason)
+	}
+	var answer confirmOffResponse
+	var refusal error
+	if err := f.Tasks.Do(ctx, func() { answer.WasWaiting, refusal = f.holder.confirmOff(request) }); err != nil {
+		return confirmOffResponse{}, err
+	}
+
+	return answer, refusal
+}
+
+// endWaitForStop passes an operator's statement to a master that waits for a proof. isHandled is false if there is none.
+func (f *Feature) endWaitForStop(ctx context.Context, request confirmOffRequest) (isHandled bool, _ error) {
+	master, err := tasks.Query(ctx, f.Tasks, func(reply chan<- levels.NodeID) {
+		if f.holder.isInUse() {
+			reply <- f.Election.Master()
+		} else {
+			reply <- ""
+		}
+	})
+	var answer confirmOffResponse
+	switch {
+	case err != nil, master == "", len(request.Nodes) == 0:
+	case master == f.Self():
+		answer, err = f.declareOff.Call(ctx, master, request)
+	case !slices.Contains(request.Nodes, election.NodeID(master)): // a lost master stays known during a long promise
+		answer, err = f.declareOff.Call(ctx, master, request)
+		if peer.IsUnknownRequest(err) {
+			return false, nil
+		}
+		if err != nil {
+			err = fmt.Errorf("ask the master %s: %w", master, err)
+		}
+	}
+
+	return answer.WasWaiting || err != nil, err
+}
+
+// confirmOff takes the statement as the proof for the named nodes, unless one of them is still heard.
+func (p *holderPart) confirmOff(request confirmOffRequest) (wasWaiting bool, _ error) {
+	if len(p.plan.Waits) == 0 {
+		return false, nil
+	}
+	var off []election.NodeID
+	for _, wait := range p.plan.Waits {
+		if !slices.Contains(request.Nodes, wait.Node) {
+			continue
+		}
+		if p.isAlive(wait) {
+			return true, fmt.Errorf("%w: %s still answers, so it is not off; end what keeps its services from stopping, or switch it off",
+				levels.ErrRefused, wait.Node)
+		}
+		off = append(off, wait.Node)
+	}
+	if len(off) == 0 {
+		return true, fmt.Errorf("%w: the master waits for %s; only if that is off, run: %s",
+			levels.ErrRefused, problems.Names(waitNodes(p.plan.Waits)), confirmOffCommand(p.plan.Waits))
+	}
+	p.proofs.DeclareOff(off, p.situation.Self.Term)
+	p.Journal.Log(journal.Election, "topic", "operator", "text",
+		fmt.Sprintf("failover from %s (%s), asked by %s", problems.Names(off), request.Reason, request.By))
+
+	return true, nil
+}
+
+func waitNodes(waits []holder.Wait) []levels.NodeID {
+	var nodes []levels.NodeID
+	for _, wait := range waits {
+		nodes = append(nodes, levels.NodeID(wait.Node))
+	}
+
+	return nodes
+}
+
+func confirmOffCommand(waits []holder.Wait) string {
+	var nodes []string
+	for _, wait := range waits {
+		nodes = append(nodes, string(wait.Node))
+	}
+
+	return "cssc failover --fenced " + strings.Join(nodes, ",")
+}
+
+// Failover is agent.Agent.Failover.
+func (f *Feature) Failover(ctx context.Context, request levels.FailoverRequest) error {
+	event := election.FencingConfirmed{Leap: voting.Leap(), Time: time.Now(), AcceptsDataLoss: request.AcceptsDataLoss}
+	if request.AcceptsDataLoss {
+		request.By += ", who accepts a loss of data"
+	}
+	for node := range strings.FieldsFuncSeq(string(request.Fenced), func(r rune) bool { return r == ',' }) {
+		event.Nodes = append(event.Nodes, election.NodeID(strings.TrimSpace(node)))
+	}
+	if isHandled, err := f.endWaitForStop(ctx, confirmOffRequest{Nodes: event.Nodes, By: request.By, Reason: request.Reason}); isHandled {
+		return err
+	}
+
+	return f.Election.Request(ctx, event, fmt.Sprintf("failover from %s (%s)", request.Fenced, request.Reason), request.By)
+}

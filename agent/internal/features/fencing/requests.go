@@ -1,0 +1,285 @@
+package fencing
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+
+	// bootQueryTimeout is the time after which a node counts as silent in a check of the wiring.
+	bootQueryTimeout = 2 * time.Second
+	// rejoinTimeout bounds the wait of a test for the node to be ready for its next method.
+	rejoinTimeout = time.Minute
+)
+
+type bootResponse struct {
+	Incarnation string `json:"incarnation"`
+}
+
+type historyRequest struct {
+	// Limit is the maximum number of attempts; 0 means all that fit.
+	Limit int `json:"limit"`
+}
+
+type fenceHistoryResponse struct {
+	Attempts []json.RawMessage `json:"attempts"`
+}
+
+func (f *Feature) handleBoot(context.Context, levels.NodeID, struct{}) (bootResponse, error) {
+	return bootResponse{Incarnation: f.Incarnation}, nil
+}
+
+// bootOf returns the identifier of a node's current boot, or "" if the node does not answer.
+func (f *Feature) bootOf(ctx context.Context, node levels.NodeID) string {
+	answer, _ := f.boot.Call(ctx, node, struct{}{})
+
+	return answer.Incarnation
+}
+
+// FenceHistory is agent.Agent.FenceHistory.
+func (f *Feature) FenceHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
+	var answer fenceHistoryResponse
+	_, err := f.IsLocal(node)
+	if err == nil {
+		answer, err = f.history.Call(ctx, cmp.Or(node, f.Self()), historyRequest{limit})
+	}
+	if err != nil && !peer.IsUnknownRequest(err) { // an earlier release has fenced no node
+		return nil, fmt.Errorf("history of fencing: %w", err)
+	}
+	documents := make([]string, len(answer.Attempts))
+	for i, attempt := range answer.Attempts {
+		documents[i] = strings.ToValidUTF8(string(attempt), "?")
+	}
+
+	return documents, nil
+}
+
+func (f *Feature) handleHistory(ctx context.Context, _ levels.NodeID, request historyRequest) (fenceHistoryResponse, error) {
+	var answer fenceHistoryResponse
+	attempts, err := tasks.Get(ctx, f.Tasks, func() []levels.FenceAttempt { return f.fence.log.Newest(max(0, request.Limit)) })
+	size := 0
+	for _, attempt := range attempts {
+		document, encodeErr := json.Marshal(attempt)
+		if size += len(document) + 1; encodeErr != nil || size > peer.ResponseLimit-peer.TextLimit {
+			return answer, encodeErr
+		}
+		answer.Attempts = append(answer.Attempts, document)
+	}
+
+	return answer, err
+}
+
+// Fence is agent.Agent.Fence.
+func (f *Feature) Fence(ctx context.Context, request levels.FenceRequest) (uint64, error) {
+	isLocal, err := f.IsLocal(request.Node)
+	if err != nil {
+		return 0, err
+	}
+	if request.Action == levels.FenceActionStatus {
+		if request.DryRun {
+			return 0, nil
+		}
+
+		return 0, f.checkFenceDevices(peer.WithRequester(ctx, request.By, ""))
+	}
+	var target levels.Status // gossip may not show a lock yet, or its end
+	if request.Action == levels.FenceActionTest && !isLocal {
+		err := f.Roster.CheckPresence(ctx, request.Node)
+		if err == nil {
+			_, err = f.boot.Call(ctx, request.Node, struct{}{})
+		}
+		if peer.IsUnknownRequest(err) {
+			return 0, fmt.Errorf("%w: %s runs an earlier release, which cannot report its boot; upgrade it first", levels.ErrRefused, request.Node)
+		}
+		if document, err := f.NodeStatus(ctx, request.Node); err == nil && json.Unmarshal([]byte(document), &target) != nil {
+			target = levels.Status{}
+		}
+	}
+	type result struct {
+		id  uint64
+		err error
+	}
+	started, err := tasks.Query(ctx, f.Tasks, func(reply chan<- result) {
+		nodes := f.Roster.Cluster().Shown()
+		if i := slices.IndexFunc(nodes, func(n levels.NodeView) bool { return n.Node == target.Node }); i >= 0 {
+			nodes[i].Qualified, nodes[i].Role = target.Qualified, target.Role
+		}
+		id, err := f.fence.serve(request, nodes)
+		reply <- result{id, err}
+	})
+	f.WaitPublished(ctx)
+
+	return started.id, cmp.Or(err, started.err)
+}
+
+// checkFenceDevices begins the checks on every eligible node. A node that does not answer shows that in its status.
+func (f *Feature) checkFenceDevices(ctx context.Context) error {
+	var nodes []levels.NodeID
+	for _, node := range f.Config().Nodes {
+		if node.Eligible || node.Name == f.Self() {
+			nodes = append(nodes, node.Name)
+		}
+	}
+	var errs []error
+	for _, result := range f.checkDevices.All(ctx, nodes, struct{}{}) {
+		// After a refusal, an old result would pass for a new one.
+		if result.Node == f.Self() || errors.Is(result.Err, levels.ErrRefused) && !peer.IsUnknownRequest(result.Err) {
+			errs = append(errs, result.Err)
+		}
+	}
+
+	return errors.Join(errs...)
+}
+
+func (f *Feature) handleFenceCheck(ctx context.Context, _ levels.NodeID, _ struct{}) (struct{}, error) {
+	f.LogRun(ctx, "check of the fence devices")
+	err := f.Tasks.Do(ctx, func() { f.fence.checkNow() })
+	f.WaitPublished(ctx)
+
+	return struct{}{}, err
+}
+
+func (p *fencePart) serve(request levels.FenceRequest, nodes []levels.NodeView) (uint64, error) {
+	methods := slices.DeleteFunc(p.log.Methods(p.Config(), request.Node), func(m fence.Method) bool {
+		return request.Method != 0 && m.Number() != request.Method
+	})
+	err := p.refusal(request, len(methods))
+	if err == nil && request.Action == levels.FenceActionTest {
+		err = p.testObstacle(request.Node, nodes)
+	}
+	cause := "requested by " + request.By
+	switch {
+	case err != nil, request.DryRun:
+		return 0, err
+	case request.Action == levels.FenceActionOn:
+		return p.powerOn(request.Node, p.log.Methods(p.Config(), request.Node), cause), nil
+	default:
+		test := func(ctx context.Context, driver fence.Driver) error { return p.testWiring(ctx, driver, methods) }
+
+		return p.begin(request.Node, levels.FenceActionTest, cause, test).record.ID, nil
+	}
+}
+
+// refusal returns why this node cannot use the devices of a request, which has that many methods.
+func (p *fencePart) refusal(request levels.FenceRequest, methods int) error {
+	switch c := p.Config(); {
+	case request.Action != levels.FenceActionOn && request.Action != levels.FenceActionTest:
+		return fmt.Errorf("%w: unknown action %.40q; want status, test or on", levels.ErrInvalid, request.Action)
+	case request.Node == "" || request.Node == c.Levels.Node:
+		return fmt.Errorf("%w: a node does not switch its own power; run the command on another node", levels.ErrRefused)
+	case !p.hasDevice(request.Node):
+		return fmt.Errorf("%w: %s has no [[fence]] entry, see cssc.toml(5)", levels.ErrRefused, request.Node)
+	case methods == 0:
+		return fmt.Errorf("%w: %s has no method %d; to list its methods: cssc fence list", levels.ErrRefused, request.Node, request.Method)
+	case !c.Levels.Eligible:
+		return fmt.Errorf("%w: this node takes no role, so it fences no node; run the command on one that does", levels.ErrRefused)
+	case len(p.running) > 0:
+		return fmt.Errorf("%w: this node is switching a node already; see: cssc fence history", levels.ErrOperationInProgress)
+	default:
+		return nil
+	}
+}
+
+// testObstacle returns why a node may not lose its power for a test now.
+func (p *fencePart) testObstacle(target levels.NodeID, nodes []levels.NodeView) error {
+	i := slices.IndexFunc(nodes, func(n levels.NodeView) bool { return n.Node == target })
+	if i < 0 {
+		return fmt.Errorf("%w: %q", levels.ErrNoSuchNode, target)
+	}
+	reachable, all := levels.CountVotes(nodes)
+	switch node := &nodes[i]; {
+	case p.Election.Machine.IsPaused():
+		return fmt.Errorf("%w: %w; to end the pause: cssc resume", levels.ErrRefused, ErrPaused)
+	case !node.Alive:
+		return fmt.Errorf("%w: %s does not answer, so the test would prove nothing; to switch it on: cssc fence on %[2]s",
+			levels.ErrRefused, target)
+	case node.Qualified && node.Eligible || node.Role.Leads():
+		return fmt.Errorf("%w: the test cuts the power of %s, so it must be locked; run: cssc lock %[2]s", levels.ErrRefused, target)
+	case node.Version == "":
+		return fmt.Errorf("%w: the state of %s has not arrived yet", levels.ErrTryAgain, target)
+	case node.TroubleKind == levels.ProblemLeftoverUnits:
+		return fmt.Errorf("%w: %s still runs services of the master; to find the cause: cssc explain %[2]s", levels.ErrRefused, target)
+	case 2*(reachable-node.Votes()) <= all:
+		return fmt.Errorf("%w: without %s the cluster has no quorum; first bring the other voters back, see: cssc nodes",
+			levels.ErrRefused, target)
+	default:
+		return nil
+	}
+}
+
+// testWiring tests the methods one after the other, until one fails.
+func (f *Feature) testWiring(ctx context.Context, driver fence.Driver, methods []fence.Method) error {
+	for _, method := range methods {
+		if err := f.testMethod(ctx, driver, method); err != nil {
+			return fmt.Errorf("method %d: %w", method.Number(), err)
+		}
+	}
+
+	return nil
+}
+
+func (f *Feature) testMethod(ctx context.Context, driver fence.Driver, method fence.Method) error {
+	c, target := f.Config(), method.Devices[0].Node
+	var bystanders []levels.NodeID
+	for _, node := range c.Nodes {
+		if node.Name != target && node.Name != c.Levels.Node {
+			bystanders = append(bystanders, node.Name)
+		}
+	}
+	unmark := func() { _ = f.Tasks.Enter(ctx, func() { f.fence.setUnderTest("") }) }
+	defer unmark()
+	if err := f.markUnderTest(ctx, method); err != nil {
+		return err
+	}
+	err := driver.Test(ctx, method, bystanders, unmark)
+	if miswired, ok := errors.AsType[*fence.MiswiredError](err); ok {
+		_ = f.SetMiswired(ctx, method, miswired.Evidence)
+	} else if err == nil {
+		err = f.SetMiswired(ctx, method, "")
+	}
+
+	return err
+}
+
+// markUnderTest waits until the node may be switched off, and saves the mark by which this node would notice after its next boot
+// that it has switched itself off.
+func (f *Feature) markUnderTest(ctx context.Context, method fence.Method) error {
+	const interval = 250 * time.Millisecond
+	for until := time.Now().Add(rejoinTimeout); ; {
+		var obstacle error
+		var flush func() error
+		err := f.Tasks.Do(ctx, func() {
+			nodes := f.Roster.Cluster().Shown()
+			if obstacle, flush = f.fence.testObstacle(method.Devices[0].Node, nodes), f.fence.flush; obstacle == nil {
+				f.fence.setUnderTest(method.Key())
+			}
+		})
+		switch {
+		case err != nil:
+			return err
+		case obstacle == nil:
+			return flush()
+		case time.Now().After(until), !tasks.Sleep(ctx, interval):
+			return obstacle
+		}
+	}
+}
+
+func (p *fencePart) setUnderTest(key string) {
+	if p.log.UnderTest != key {
+		p.log.UnderTest = key
+		p.save()
+	}
+}

@@ -1,0 +1,83 @@
+// Package history returns the finished runs of any node.
+package history
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Store is the part of agent.Store that has the history.
+type Store interface {
+	HistoryDocuments(limit int) ([]string, error)
+}
+
+// Feature is safe for concurrent use.
+type Feature struct {
+	*host.Host
+
+	store  Store
+	method peer.Method[historyRequest, historyResponse]
+}
+
+// New adds the feature.
+func New(h *host.Host, saved Store) *Feature {
+	f := &Feature{Host: h, store: saved}
+	spec := peer.Spec{Name: "history", Access: peer.Members(), Timeout: peer.RequestTimeout, SkipsAbsent: true}
+	f.method = peer.Register(h.Peers, spec, f.handleHistory)
+
+	return f
+}
+
+type historyRequest struct {
+	// Limit is the maximum number of runs; 0 means all that fit.
+	Limit int `json:"limit"`
+}
+
+type historyResponse struct {
+	// Records are the newest runs that fit, newest first.
+	Records []json.RawMessage `json:"records"`
+}
+
+// NodeHistory is agent.Agent.NodeHistory.
+func (f *Feature) NodeHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
+	here, err := f.IsLocal(node)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("history of a node: %w", err)
+	case here:
+		return f.store.HistoryDocuments(limit)
+	}
+	answer, err := f.method.Call(ctx, node, historyRequest{Limit: limit})
+	if err != nil {
+		return nil, fmt.Errorf("history of %s: %w", node, err)
+	}
+	records := make([]string, len(answer.Records))
+	for i, record := range answer.Records {
+		records[i] = strings.ToValidUTF8(string(record), "?")
+	}
+
+	return records, nil
+}
+
+// handleHistory returns the newest runs that fit into a response.
+func (f *Feature) handleHistory(_ context.Context, _ levels.NodeID, request historyRequest) (historyResponse, error) {
+	records, err := f.store.HistoryDocuments(max(0, request.Limit))
+	if err != nil {
+		return historyResponse{}, err
+	}
+	answer, size := historyResponse{Records: []json.RawMessage{}}, len(`{"records":[]}`)
+	for _, record := range records {
+		if size += len(record) + 1; size > peer.ResponseLimit {
+			break
+		}
+		answer.Records = append(answer.Records, json.RawMessage(record))
+	}
+
+	return answer, nil
+}

@@ -1,0 +1,78 @@
+// Package nodewatch tells the levels which other nodes are in the cluster, once a component has registered for that.
+package nodewatch
+
+import (
+	"net"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/liveness"
+	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+type feature struct {
+	*host.Host
+
+	// sent is what the machine has received from this process, if hasSent is set.
+	sent    []levels.NodeObservation
+	hasSent bool
+	// seenStatus and seenGossip change when it may have changed.
+	seenStatus *levels.Status
+	seenGossip uint64
+}
+
+// Add adds the feature.
+func Add(h *host.Host) {
+	w := &feature{Host: h}
+	h.Add(host.Hooks{Follow: w.follow})
+}
+
+// follow sends what has changed with a new status. A node that has left the cluster does not see the others.
+func (w *feature) follow(levels.Instant) {
+	status := w.Status()
+	if status == nil || !w.Levels.WatchesNodes() || w.Startup.MustResume() || status.Election == "away" || status.State.HasLeft() {
+		return
+	}
+	if status == w.seenStatus && w.Roster.GossipVersion() == w.seenGossip {
+		return
+	}
+	w.seenStatus, w.seenGossip = status, w.Roster.GossipVersion()
+	var nodes []levels.NodeObservation
+	cluster := w.Roster.Cluster()
+	for i := range cluster.Nodes {
+		if node := &cluster.Nodes[i]; !node.Self {
+			nodes = append(nodes, observeNode(node))
+		}
+	}
+	event := levels.NodesObserved{LossDelay: w.Config().Mastership.Lease}
+	event.IsComplete = !w.hasSent ||
+		!slices.EqualFunc(nodes, w.sent, func(a, b levels.NodeObservation) bool { return a.Node == b.Node && a.Address == b.Address })
+	for i, node := range nodes {
+		if event.IsComplete || node != w.sent[i] {
+			event.Nodes = append(event.Nodes, node)
+		}
+	}
+	w.sent, w.hasSent = nodes, true
+	if event.IsComplete || len(event.Nodes) > 0 {
+		w.Push(event)
+	}
+}
+
+// observeNode describes another node. Its address omits the port, which is that of the agent.
+func observeNode(record *roster.Node) levels.NodeObservation {
+	node, boot := &record.Shown, record.Gossip.Incarnation
+	address, _, _ := net.SplitHostPort(node.Address) // the configuration has checked it
+	observed := levels.NodeObservation{PeerChange: levels.PeerChange{Node: node.Node, Address: address, Event: levels.PeerLost}}
+	if record.Answers() && !node.OtherCluster {
+		observed.Event, observed.Boot, observed.IsUnconfirmed = levels.PeerJoined, boot, record.Verdict < liveness.Answering
+
+		return observed
+	}
+	if node.Problem.Kind == levels.ProblemNodeLeft {
+		observed.Event = levels.PeerLeft
+	}
+	observed.IsUnconfirmed, observed.IsUnseen = node.Suspect, node.Heard == 0 && boot == ""
+
+	return observed
+}

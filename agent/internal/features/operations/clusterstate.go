@@ -1,0 +1,90 @@
+package operations
+
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/clusterops"
+)
+
+// localState is the part of the cluster state that changes without gossip.
+type localState struct {
+	state          levels.NodeState
+	role           levels.Role
+	operation      levels.OperationID
+	master, vice   levels.NodeID
+	term           levels.Term
+	leads, ready   bool
+	qualified      bool
+	gossip, agreed uint64
+}
+
+// refreshClusterState sends the state of the cluster if it has changed, and regularly during an operation.
+func (f *Feature) refreshClusterState(now levels.Instant) {
+	if f.clusterOps.machine != nil && (f.ownPart() != f.clusterOps.sentLocalState || now >= f.clusterOps.refreshDeadline()) {
+		f.sendClusterState(now)
+	}
+}
+
+func (f *Feature) ownPart() localState {
+	seen := f.Election.Machine.View()
+
+	return localState{
+		state: f.View.State, role: f.View.Role, operation: inProgress(f.View).ID, qualified: f.View.Qualified,
+		master: levels.NodeID(seen.Master), vice: levels.NodeID(seen.Vice), term: levels.Term(seen.Term),
+		leads: f.Role.IsMaster(), ready: f.View.MasterReady, gossip: f.Roster.GossipVersion(), agreed: f.Election.Machine.Value().Serial,
+	}
+}
+
+// inProgress is the operation in progress on this node; zero if there is none.
+func inProgress(view *levels.View) (operation levels.OperationView) {
+	if at := slices.IndexFunc(view.Operations, core.IsRunning); at >= 0 {
+		operation = view.Operations[at]
+	}
+
+	return operation
+}
+
+func (f *Feature) sendClusterState(now levels.Instant) {
+	f.clusterOps.noteSent(now, f.ownPart())
+	records := f.Roster.Cluster()
+	seen := &records.Election
+	master := levels.NodeID(seen.Master)
+	cluster := clusterops.Cluster{
+		Master: master, Term: levels.Term(seen.Term), IsMaster: f.Role.IsMaster(), Ready: f.View.MasterReady && f.View.Master == master,
+		HasState: f.Register.Exists(),
+	}
+	for i := range records.Nodes {
+		view := &records.Nodes[i]
+		state := &view.Gossip
+		node := clusterops.Node{
+			Node: view.Node, Vote: view.Vote, Eligible: view.Eligible, Alive: view.IsPresent(), Left: view.HasLeft(),
+			State: view.State, Role: view.Role, Qualified: view.Qualified, InStep: view.InStep, Faults: len(view.Faults),
+			Incarnation: state.Incarnation, Stale: view.IsPresent() && !state.Alive,
+			Operation: state.Operation, Number: state.OperationID, Step: state.Step,
+			IsOutOfSync: len(view.OutOfSync) > 0, HasReplica: view.HasReplica,
+		}
+		if view.Self {
+			operation := inProgress(f.View)
+			node.Incarnation, node.Left, node.Stale = f.Incarnation, false, false
+			node.Operation, node.Number, node.Step = operation.Kind, operation.ID, operation.Step
+		}
+		cluster.Nodes = append(cluster.Nodes, node)
+	}
+	f.presence.observe(cluster.Nodes)
+	f.stepClusterOps(now, clusterops.ClusterObserved{Cluster: cluster})
+}
+
+// publishedOperation sets the operation that gossip shows of this node, preferably one of the whole cluster.
+func (c *clusterOpsPart) publishedOperation(state *levels.GossipState) {
+	operation := inProgress(c.View)
+	for _, view := range c.operations() {
+		if core.IsRunning(view) {
+			operation = view
+		}
+	}
+	step := plaintext.Cut(plaintext.ASCII(operation.Step), levels.MaxGossipStep)
+	state.Operation, state.OperationID, state.Step = operation.Kind, operation.ID, step
+}

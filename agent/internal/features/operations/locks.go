@@ -1,0 +1,170 @@
+package operations
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// lockPart keeps this node's lock and permit in line with the cluster state, between its operations.
+type lockPart struct {
+	*Feature
+
+	// written is the version of the entry that the newest operation has written, until that operation has ended.
+	written uint64
+	// isSavedAhead reports that the durable state has the result of an operation that may have failed.
+	isSavedAhead bool
+	// newest is the version of the newest state that this node has read or written. Its own copy may lag.
+	newest uint64
+	// newestTerm is the term at that time. Versions of different terms are not comparable after "cssc failover".
+	newestTerm levels.Term
+	// checkedAt is the time of the last batch.
+	checkedAt levels.Instant
+	writer    *register.Keeper
+}
+
+func changesLock(kind levels.OperationKind) bool {
+	return kind == levels.OperationDisqualify || kind == levels.OperationQualify
+}
+
+// reconcileLock runs between the operations of this node.
+func (f *Feature) reconcileLock(now levels.Instant) {
+	f.locks.reconcile(now, f.Startup.AcceptsRequests && inProgress(f.View).ID == 0 && f.OwnText() == "")
+}
+
+func (p *lockPart) local() agreed.LocalLock {
+	return agreed.LocalLock{IsLocked: !p.View.Qualified, Seen: p.Disk.Durable().LockVersion}
+}
+
+// noteWritten records the state in which an operation of this node has got its permit.
+func (p *lockPart) noteWritten(kind levels.OperationKind, state agreed.State) {
+	p.newest, p.newestTerm = state.Version, p.View.Term
+	if changesLock(kind) {
+		p.written = state.Locks[p.Self()].Version
+	}
+}
+
+// saveAhead saves the result of a lock or an unlock on this node before it begins, so that no boot forgets one that is done. An unlock
+// begins in any case.
+func (p *lockPart) saveAhead(kind levels.OperationKind, then func(error)) {
+	if !changesLock(kind) {
+		then(nil)
+
+		return
+	}
+	p.isSavedAhead = true
+	p.Disk.ChangeDurable(func(s *store.DurableState) { s.Qualified = kind == levels.OperationQualify })
+	p.Disk.AfterSave(func(err error) {
+		if err != nil && kind == levels.OperationDisqualify {
+			then(fmt.Errorf("%v: %w: a reboot would forget the lock: %s; make /var/lib/cssc writable", kind, levels.ErrRefused, err.Error()))
+		} else {
+			then(nil)
+		}
+	})
+}
+
+// isForgotten reports whether the cluster state has a lock that this node lacks before its init. It then takes no role.
+func (p *lockPart) isForgotten() bool {
+	isEarly := p.View.State == levels.StateJoining || p.View.State == levels.StateInitializing
+
+	return isEarly && p.View.Qualified && p.Register.Stored().Locks[p.Self()].Overrides(p.local())
+}
+
+// hold keeps a node from a role if the cluster state may lock it: init waits for the master's state, and a forgotten lock counts.
+func (p *lockPart) hold() (hold mastership.Hold) {
+	if p.isForgotten() {
+		hold.Blocks = mastership.Stand | mastership.Init
+	} else if p.View.State == levels.StateJoining && p.Election.Master() != p.Self() && !p.Election.Machine.IsCurrent() {
+		hold.Blocks = mastership.Init
+	}
+
+	return hold
+}
+
+func (p *lockPart) describe(report *host.Report) {
+	report.Found.SetIf(report.State == levels.StateJoining && !report.Qualified && p.Role.IsAllowed(), "joining", levels.ProblemLocked,
+		"this node is locked and there is no master: init waits; to unlock: cssc unlock", "cssc unlock")
+}
+
+// deadline is the end of the delay after an attempt.
+func (p *lockPart) deadline() levels.Instant {
+	at := p.writer.Deadline(true)
+
+	return timers.If(at > p.checkedAt, at)
+}
+
+// reconcile releases the permit of an operation that has ended, and resolves a difference between the node's lock and its entry.
+// isIdle means that no operation runs or is about to begin.
+func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
+	if p.checkedAt = now; !isIdle {
+		return
+	}
+	if p.written != 0 || p.isSavedAhead {
+		p.saveLocal(max(p.written, p.local().Seen))
+	}
+	if now < p.writer.Deadline(true) || !p.Register.Exists() || p.View.State.HasLeft() {
+		return
+	}
+	state, local := p.Register.Stored(), p.local()
+	entry, hasWriter := state.Locks[p.Self()], p.Election.Master() != "" || p.Config().ClusterOfOne()
+	switch {
+	case state.Version < p.newest && p.View.Term == p.newestTerm: // the copy follows
+	case entry.Overrides(local) && p.mayChangeLock(entry), hasWriter && entry.IsLocked != local.IsLocked, state.Operation.Owner == p.Self():
+		p.writeEntries(state.Operation, local, !hasWriter)
+	case entry.Version != local.Seen && entry.IsLocked == local.IsLocked && hasWriter && p.Election.Machine.IsCurrent():
+		p.saveLocal(entry.Version)
+	}
+}
+
+func (p *lockPart) mayChangeLock(entry agreed.Lock) bool {
+	return p.View.State != levels.StateInitializing || !entry.IsLocked
+}
+
+func (p *lockPart) saveLocal(seen uint64) {
+	p.written, p.isSavedAhead = 0, false
+	p.Disk.ChangeDurable(func(s *store.DurableState) { s.Qualified, s.LockVersion = p.View.Qualified, seen })
+}
+
+// writeEntries ends the operation and publishes the lock, unless the committed entry overrides that. The node then follows the entry.
+func (p *lockPart) writeEntries(ended agreed.Operation, local agreed.LocalLock, needsCaretaker bool) {
+	self, write := p.Self(), p.Register.Update
+	if needsCaretaker {
+		write = p.Register.Change
+	}
+	var state agreed.State
+	var err error
+	p.writer.Run(func(ctx context.Context) {
+		state, err = write(ctx, func(next *agreed.State) error {
+			hasEnded := ended.Owner == self && next.End(ended)
+			if hasChanged := !next.Locks[self].Overrides(local) && next.SetLock(self, local.IsLocked); !hasChanged && !hasEnded {
+				return agreed.ErrUnchanged
+			}
+
+			return nil
+		})
+	}, func() {
+		p.writer.Delay()
+		p.newest, p.newestTerm = state.Version, p.View.Term
+		if entry := state.Locks[self]; err == nil && entry.Overrides(p.local()) && p.local() == local {
+			p.follow(entry)
+		} else if err == nil {
+			p.writer.Allow()
+		}
+	})
+}
+
+// follow locks or unlocks this node as its entry says, which needs no permit.
+func (p *lockPart) follow(entry agreed.Lock) {
+	request := levels.OperationRequested{Kind: levels.OperationQualify, By: levels.ByClusterState, Reason: "this node has missed the change"}
+	if entry.IsLocked {
+		request.Kind, request.Force = levels.OperationDisqualify, true
+	}
+	p.Push(request)
+}

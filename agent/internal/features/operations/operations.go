@@ -1,0 +1,86 @@
+// Package operations runs what an operator or the recovery asks for: switchover, lock, unlock, start and shutdown, on this node, on another
+// one or on the whole cluster. Before the levels get such a request, it collects what is in the way and gets the permit, of which the
+// cluster has one.
+package operations
+
+import (
+	"context"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/clusterops"
+)
+
+// System is what the feature uses of agent.System.
+type System interface {
+	Stopping(ctx context.Context) (bool, error)
+	Inhibitors(ctx context.Context) ([]string, error)
+	CanSoftReboot(ctx context.Context) (bool, error)
+}
+
+// Feature implements host.Operations.
+type Feature struct {
+	*host.Host
+
+	system     System
+	responses  responseCache
+	clusterOps clusterOpsPart
+	permits    permitPart
+	remotes    remotePart
+	recovery   recoveryPart
+	locks      lockPart
+	presence   presencePart
+	old        oldPermits
+
+	operation  peer.Method[operationRequest, operationResponse]
+	state      peer.Method[stateRequest, stateResponse]
+	takeover   peer.Method[takeoverRequest, takeoverResponse]
+	inhibitors peer.Method[struct{}, inhibitorsResponse]
+	busy       peer.Method[struct{}, busyResponse]
+}
+
+// New adds the feature.
+func New(h *host.Host, system System) *Feature {
+	f := &Feature{Host: h, system: system}
+	f.clusterOps.Feature, f.remotes.Feature, f.recovery.Feature = f, f, f
+	f.permits.waiting = map[clusterops.RequestID]queuedEvent{}
+	f.locks = lockPart{Feature: f, writer: h.Register.NewKeeper("own lock and permit", register.RetryInterval)}
+	f.presence = presencePart{Feature: f, writer: h.Register.NewKeeper("left nodes", register.RetryInterval)}
+	f.old.register(f)
+	read := func(name string, timeout time.Duration) peer.Spec {
+		return peer.Spec{Name: name, Access: peer.Members(), Timeout: timeout}
+	}
+	access := peer.NeedsFor(func(request operationRequest, _ string) []string { return []string{request.Kind.String()} })
+	f.operation = peer.Register(h.Peers, peer.Spec{Name: "operation", Access: access, Timeout: peer.RequestTimeout}, f.handleOperation)
+	f.state = peer.Register(h.Peers, read("operation-state", pollLimit), f.handleState)
+	f.takeover = peer.Register(h.Peers, read("takeover", takeoverTimeout), f.handleTakeover)
+	f.inhibitors = peer.Register(h.Peers, read("inhibitors", core.QueryTimeout), f.handleInhibitors)
+	f.busy = peer.Register(h.Peers, read("busy", busyTimeout), f.handleBusy)
+	h.Operations = f
+	h.Add(host.Hooks{
+		Start: f.clusterOps.start, Follow: f.followClusterOps, Deadline: f.clusterOps.deadline, Configured: f.configureClusterOps,
+		Admit: f.admit, Stepped: f.noteResult, Perform: f.perform, Gossip: f.clusterOps.publishedOperation, Describe: f.remotes.describe,
+	})
+	h.Add(host.Hooks{Follow: f.recovery.follow, Describe: f.recovery.describe})
+	h.Add(host.Hooks{Follow: f.reconcileLock, Deadline: f.locks.deadline, Hold: f.locks.hold, Describe: f.locks.describe})
+	h.Add(host.Hooks{Follow: f.recordPresence, Deadline: f.presence.deadline})
+
+	return f
+}
+
+func (f *Feature) perform(now levels.Instant, action levels.Action) {
+	switch action := action.(type) {
+	case levels.RequestSwitchover:
+		f.recovery.requestSwitchover(action)
+	case levels.ReportOperationFinished:
+		if operation := &action.Operation; f.clusterOps.machine != nil {
+			f.sendClusterState(now)
+			f.stepClusterOps(now, clusterops.OperationEnded{Number: operation.ID, Result: operation.Result, Error: operation.Error})
+		}
+	default:
+	}
+}

@@ -1,0 +1,234 @@
+package operations
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/clusterops"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+const (
+	// acquireTimeout bounds the whole request for a permit. It is below peer.ResponseTimeout, because another node may wait for it.
+	acquireTimeout = 6 * time.Second
+	// busyTimeout bounds the request to a node that may have an operation in progress.
+	busyTimeout = time.Second
+)
+
+type busyResponse struct {
+	// Text describes the operation. It is empty if there is none.
+	Text string `json:"text,omitempty"`
+}
+
+// acquirePermit writes the permit of an operation into the cluster state, and then lets the operation begin.
+func (f *Feature) acquirePermit(id clusterops.RequestID, request levels.OperationRequested) {
+	f.Tasks.Run(acquireTimeout, func(ctx context.Context) tasks.Result {
+		state, err := f.writePermit(ctx, request)
+
+		return func() {
+			switch {
+			case err == nil:
+				f.locks.noteWritten(request.Kind, state)
+				f.beginPermitted(id)
+			case errors.Is(err, register.ErrCannotSave) && request.Kind == levels.OperationSwitchover && f.othersCanElect():
+				f.beginWithoutRecord(id, "it has no permit: "+err.Error()) // it is the way to a master that can save
+			case errors.Is(err, levels.ErrUnknownOutcome) && !changesLock(request.Kind) && !clusterops.MayBeginWithoutPermit(request.Kind):
+				f.rejectRequest(id, fmt.Errorf("%v: %w: no majority of the voters has saved its permit, so nothing has begun; see: cssc status",
+					request.Kind, levels.ErrRefused))
+			case errors.Is(err, levels.ErrOperationInProgress) || !clusterops.MayBeginWithoutPermit(request.Kind):
+				f.rejectRequest(id, fmt.Errorf("%v: %w", request.Kind, err))
+			default:
+				f.beginWithoutRecord(id, "it has no permit: "+err.Error())
+			}
+		}
+	})
+}
+
+// othersCanElect reports whether the reachable voters that can save a vote are a majority.
+func (f *Feature) othersCanElect() bool {
+	observed := f.Roster.Cluster().View
+	for i := range observed.Nodes {
+		node := &observed.Nodes[i]
+		node.Alive = node.Alive && node.ReportedProblem().Kind != levels.ProblemCannotVote
+	}
+	able, all := levels.CountVotes(observed.Nodes)
+
+	return 2*able > max(all, observed.Votes)
+}
+
+func (f *Feature) beginPermitted(id clusterops.RequestID) {
+	next := f.permits.take(id)
+	if request, _ := next.Event.(levels.OperationRequested); request.Kind.OfCluster() {
+		f.startClusterOperation(f.Clock(), next, request)
+	} else {
+		f.Post(next.pack())
+	}
+}
+
+// beginWithoutRecord begins an operation that the cluster state does not record. A lock is then saved on this node first.
+func (f *Feature) beginWithoutRecord(id clusterops.RequestID, why string) {
+	if why != "" {
+		f.Journal.Log(journal.ClusterOperation, "topic", "no turn", "text", why)
+	}
+	request, _ := f.permits.waiting[id].Event.(levels.OperationRequested)
+	f.locks.saveAhead(request.Kind, func(err error) {
+		if err != nil {
+			f.rejectRequest(id, err)
+		} else {
+			f.beginPermitted(id)
+		}
+	})
+}
+
+func (f *Feature) rejectRequest(id clusterops.RequestID, err error) {
+	next, given := f.permits.take(id), core.Response{Err: err}
+	f.stepClusterOps(f.Clock(), clusterops.OperationRejected{RequestID: id})
+	f.responses.add(next.idempotencyKey, given)
+	next.Reply(given)
+}
+
+// writePermit returns the state in which the operation has the permit.
+func (f *Feature) writePermit(ctx context.Context, request levels.OperationRequested) (agreed.State, error) {
+	release, err := f.Register.AllowCaretaker(ctx)
+	if err != nil {
+		return agreed.State{}, err
+	}
+	defer release()
+	state, err := f.Register.Read(ctx)
+	if err == nil && (!request.Force || !request.Kind.OfCluster()) {
+		err = f.RequireOthersIdle(ctx, state.Operation)
+	}
+	if err != nil {
+		return agreed.State{}, err
+	}
+	operation := agreed.Operation{Kind: request.Kind, Owner: f.Self(), By: peer.Clean(request.By)}
+	endedPause, err := tasks.Get(ctx, f.Tasks, func() uint64 {
+		_ = f.Election.Step(election.Ticked{})
+
+		return f.Election.EndedPause()
+	})
+	if err != nil {
+		return agreed.State{}, err
+	}
+
+	return f.Register.Update(ctx, func(next *agreed.State) error {
+		if err := next.RequireUnpaused(endedPause); err != nil && request.Kind.MovesRoles() {
+			return err
+		}
+
+		return next.Begin(operation, state.Operation)
+	})
+}
+
+// RequireOthersIdle returns levels.ErrOperationInProgress if another node has an operation in progress. The state and gossip may both
+// still show one that has ended, so their nodes are asked. Gossip shows those that need no permit, such as a forced shutdown.
+func (f *Feature) RequireOthersIdle(ctx context.Context, recorded agreed.Operation) error {
+	cluster, err := f.Roster.Fetch(ctx)
+	if err != nil {
+		return err
+	}
+	suspects := cluster.Others(func(node *roster.Node) bool {
+		return node.IsPresent() && (node.Node == recorded.Owner || node.Operation() != levels.OperationUnknown)
+	})
+	for _, result := range f.busy.All(ctx, suspects, struct{}{}) {
+		text, kind := peer.Clean(result.Answer.Text), recorded.Kind
+		if result.Node != recorded.Owner {
+			kind = cluster.Find(result.Node).Operation()
+		}
+		if result.Err != nil {
+			text = fmt.Sprintf("%v of %s, which does not answer", kind, result.Node)
+		}
+		if text != "" {
+			return fmt.Errorf("%w: %s; wait until it ends", levels.ErrOperationInProgress, text)
+		}
+	}
+
+	return nil
+}
+
+func (f *Feature) handleBusy(ctx context.Context, _ levels.NodeID, _ struct{}) (busyResponse, error) {
+	return tasks.Get(ctx, f.Tasks, func() busyResponse { return busyResponse{Text: f.OwnText()} })
+}
+
+// OwnText describes the operation that this node runs or is about to begin, or is empty. One that has taken longer than any
+// shutdown may does not count, so that it cannot block the cluster.
+func (f *Feature) OwnText() string {
+	c, now := f.Config(), f.Clock()
+	running := inProgress(f.View)
+	if plans := f.clusterOps.operations(); slices.ContainsFunc(plans, core.IsRunning) {
+		running = plans[slices.IndexFunc(plans, core.IsRunning)]
+	}
+	age := now.Sub(running.Started)
+	if running.Kind.OfCluster() || running.ID != 0 && age < clusterOpsConfig(*c).Limits.MaxPermitAge {
+		return fmt.Sprintf("%v of %s by %s, for %v, at %s", running.Kind, c.Levels.Node, running.By, age.Round(time.Second), running.Step)
+	}
+	for next := range f.requestedOperations {
+		return fmt.Sprintf("%v of %s by %s, which is about to begin", next.Kind, c.Levels.Node, next.By)
+	}
+
+	return ""
+}
+
+// requestedOperations yields the operations that wait for a permit or for the next batch.
+func (f *Feature) requestedOperations(yield func(levels.OperationRequested) bool) {
+	emit := func(next core.Request) bool {
+		request, ok := next.Event.(levels.OperationRequested)
+
+		return !ok || request.DryRun || yield(request)
+	}
+	for _, next := range f.permits.waiting {
+		if !emit(next.Request) {
+			return
+		}
+	}
+	for _, next := range f.Queue {
+		if !emit(next) {
+			return
+		}
+	}
+}
+
+// permitPart holds the requests of this node that wait for a permit.
+type permitPart struct {
+	waiting     map[clusterops.RequestID]queuedEvent
+	lastRequest clusterops.RequestID
+}
+
+func (p *permitPart) nextID() clusterops.RequestID {
+	p.lastRequest++
+
+	return p.lastRequest
+}
+
+func (p *permitPart) add(next queuedEvent) { p.waiting[next.permitRequestID] = next }
+
+func (p *permitPart) take(id clusterops.RequestID) queuedEvent {
+	defer delete(p.waiting, id)
+
+	return p.waiting[id]
+}
+
+// joinWaitingRequest attaches a repeated request to the first one, which waits for a permit.
+func (p *permitPart) joinWaitingRequest(r queuedEvent) bool {
+	for id, first := range p.waiting {
+		if first.idempotencyKey == r.idempotencyKey {
+			first.Waiters = append(first.Waiters, r.Waiters...)
+			p.waiting[id] = first
+
+			return true
+		}
+	}
+
+	return false
+}

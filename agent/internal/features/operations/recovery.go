@@ -1,0 +1,118 @@
+package operations
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// recoveryPart connects the recovery of the machine with the other nodes, and describes its delays.
+type recoveryPart struct {
+	*Feature
+
+	// peers is what the machine received last, if hasSent is set. source is what they were computed from.
+	peers      []levels.Peer
+	source     peerSource
+	hasSent    bool
+	dampingEnd timers.TimeOfDay
+}
+
+// peerSource changes when the peers may have changed.
+type peerSource struct {
+	gossip   uint64
+	agreed   uint64
+	role     levels.Role
+	vice     levels.NodeID
+	hash     string
+	isUrgent bool
+}
+
+// follow tells the levels of a master how fit the other nodes are. A master with a fault looks after every batch, because only the
+// election knows at once that a node is silent.
+func (r *recoveryPart) follow(levels.Instant) {
+	view := r.View
+	if len(view.Faults) == 0 || view.Role != levels.RoleMaster {
+		r.Problems.Clear(problems.Switchover)
+	}
+	source := peerSource{
+		gossip: r.Roster.GossipVersion(), role: view.Role, vice: view.Vice, hash: r.Config().Hash, isUrgent: len(view.Faults) > 0,
+		agreed: r.Election.Machine.Value().Serial,
+	}
+	if r.Startup.MustResume() || r.hasSent && source == r.source && !source.isUrgent {
+		return
+	}
+	var peers []levels.Peer
+	if view.Role == levels.RoleMaster {
+		peers = recoveryPeers(r.Roster.Cluster().Nodes)
+	}
+	r.sendPeers(peers, source)
+}
+
+// recoveryPeers describes the other eligible nodes. It omits the texts of their faults, which would fill the boot log.
+func recoveryPeers(nodes []roster.Node) (peers []levels.Peer) {
+	self := slices.IndexFunc(nodes, func(node roster.Node) bool { return node.Self })
+	for i := range nodes {
+		node := &nodes[i]
+		if node.Self || !node.Eligible {
+			continue
+		}
+		other := levels.Peer{
+			Node: node.Node, CanTakeOver: len(node.TakeoverObstacles()) == 0, IsPreferred: i < self, Standing: node.Gossip.Standing,
+		}
+		for _, fault := range node.Faults {
+			other.Faults = append(other.Faults, levels.Fault{Kind: fault.Kind, Name: fault.Name})
+		}
+		peers = append(peers, other)
+	}
+
+	return peers
+}
+
+func (r *recoveryPart) sendPeers(peers []levels.Peer, source peerSource) {
+	if !r.hasSent || !reflect.DeepEqual(peers, r.peers) {
+		r.Push(levels.PeersObserved{Peers: peers})
+	}
+	r.peers, r.source, r.hasSent = peers, source, true
+}
+
+// requestSwitchover requests a switchover like an operator would, with the same checks and the same permit.
+func (r *recoveryPart) requestSwitchover(request levels.RequestSwitchover) {
+	operation := levels.OperationRequested{Kind: levels.OperationSwitchover, To: request.To, By: request.By, Reason: request.Reason}
+	r.Tasks.Run(peer.RequestTimeout, func(ctx context.Context) tasks.Result {
+		_, _, err := r.Start(ctx, operation)
+
+		return func() {
+			if err != nil {
+				r.Push(levels.SwitchoverRefused{})
+			}
+			if request.By == levels.ByFailedMember {
+				err = problems.Wrap(err, "no other node takes over although "+request.Reason)
+				r.Problems.Check(problems.Switchover, levels.ProblemNoSuccessor, err)
+			} else if err != nil {
+				r.Journal.Log(journal.ClusterOperation, "topic", "failback", "text", err.Error())
+			}
+		}
+	})
+}
+
+// describe shows a move that flap_limit delays, with its end and the command that helps.
+func (r *recoveryPart) describe(report *host.Report) {
+	until, target := report.Recovery.DampedUntil, report.Recovery.DampedTarget
+	if until == 0 {
+		return
+	}
+	limits, switchover := r.Config().Levels.Recovery, "cssc switchover --to "+string(target)
+	report.Found.Set("damping", levels.ProblemFlapping,
+		fmt.Sprintf("%s is fitter, but this node keeps the master role until %s, because it has reached flap_limit (%d moves within %v); "+
+			"to move now: %s", target, r.dampingEnd.Format(until, r.Clock()), limits.MoveLimit, limits.MoveWindow, switchover), switchover)
+}

@@ -1,0 +1,169 @@
+package operations
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// takeoverTimeout bounds the request to a possible successor. It is shorter than the time for which cssc waits.
+	takeoverTimeout = 5 * time.Second
+	// sparesTimeout is the same for the others once the vice has nothing in the way, because it takes over then.
+	sparesTimeout = 200 * time.Millisecond
+)
+
+// takeoverRequest asks a node whether it could run the master's services.
+type takeoverRequest struct {
+	// Units are the units that only the master runs, with their targets.
+	Units map[string]levels.Target `json:"units"`
+}
+
+type takeoverResponse struct {
+	// Obstacles say what is in the way, each with what to do.
+	Obstacles []string `json:"obstacles"`
+	// Details are the same obstacles with their kinds. Earlier releases neither send nor read them.
+	Details []levels.Problem `json:"details,omitempty"`
+}
+
+// takeoverObstacles asks the nodes that could take over from this master what is in the way. A node that does not know
+// the request, or has just failed, reports nothing.
+func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.OperationRequested) map[levels.NodeID][]levels.Problem {
+	status, kind := f.Status(), operation.Kind
+	movesRole := kind == levels.OperationSwitchover || kind == levels.OperationDisqualify || kind == levels.OperationShutdown ||
+		kind == levels.OperationRollingReboot
+	if !movesRole || operation.Force || operation.CallbacksOnly || operation.KeepVoting || status == nil || status.Role != levels.RoleMaster {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, takeoverTimeout)
+	defer cancel()
+	cluster, err := f.Roster.Fetch(ctx)
+	if err != nil { // the request fails in the same way
+		return nil
+	}
+	units := masterUnits(status)
+	var requests sync.WaitGroup
+	var broken map[string]string
+	requests.Go(func() { broken, _ = f.Units.Port.Unstartable(ctx, slices.Sorted(maps.Keys(units))) })
+	type reply struct {
+		node      levels.NodeID
+		obstacles []levels.Problem
+	}
+	replies := make(chan reply)
+	asking, stop := context.WithCancel(ctx)
+	defer stop()
+	asked := cluster.Others(func(node *roster.Node) bool {
+		return node.MayAnswer() && node.Eligible && (operation.To == "" || operation.To == node.Node)
+	})
+	for _, node := range asked {
+		requests.Go(func() { replies <- reply{node, f.askTakeover(asking, node, units)} })
+	}
+	obstacles := map[levels.NodeID][]levels.Problem{}
+	for range asked {
+		if r := <-replies; len(r.obstacles) > 0 {
+			obstacles[r.node] = r.obstacles
+		} else if r.node == status.Vice {
+			time.AfterFunc(sparesTimeout, stop)
+		}
+	}
+	requests.Wait()
+	for node, list := range obstacles {
+		obstacles[node] = slices.DeleteFunc(list, func(obstacle levels.Problem) bool {
+			isRetried := obstacle.Kind == levels.ProblemPromoteFailed && (operation.By == levels.ByFailedMember || operation.By == levels.ByFailback)
+
+			return isRetried || broken[obstacle.Unit] != "" // this master could not start it again either
+		})
+	}
+
+	return obstacles
+}
+
+func (f *Feature) askTakeover(ctx context.Context, node levels.NodeID, units map[string]levels.Target) []levels.Problem {
+	answer, err := f.takeover.Call(ctx, node, takeoverRequest{Units: units})
+	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
+		obstacle := levels.NewProblem(levels.ProblemNoAnswer,
+			"it has not answered whether it can run the master's services; repeat the command, or use --force")
+		obstacle.Forceable = true
+
+		return []levels.Problem{obstacle}
+	}
+	if len(answer.Details) == 0 {
+		for _, text := range peer.CleanList(answer.Obstacles) {
+			answer.Details = append(answer.Details, levels.LegacyProblem(text))
+		}
+	}
+
+	return peer.CleanProblems(answer.Details)
+}
+
+// masterUnits returns the units that only a master runs and that have not failed here. It does not ask PID 1, because a
+// switchover waits for the answer.
+func masterUnits(status *levels.Status) map[string]levels.Target {
+	units := map[string]levels.Target{}
+	for _, member := range status.Members {
+		_, known := units[member.Unit]
+		works := member.Outcome != levels.OutcomeFailed && member.Outcome != levels.OutcomeSkipped
+		if member.Target.Group == levels.RoleMaster.String() && !known && works {
+			units[member.Unit] = member.Target
+		}
+	}
+
+	return units
+}
+
+// handleTakeover compares the units of the master with those of this node.
+func (f *Feature) handleTakeover(ctx context.Context, _ levels.NodeID, request takeoverRequest) (takeoverResponse, error) {
+	members, err := f.Units.Port.Members(ctx)
+	if err != nil {
+		return takeoverResponse{}, err
+	}
+	here, asked := resync.MemberUnits(members), slices.Sorted(maps.Keys(request.Units))
+	broken, err := f.Units.Port.Unstartable(ctx, asked)
+	if err != nil {
+		return takeoverResponse{}, err
+	}
+	var list []levels.Problem
+	for _, unit := range asked {
+		_, isMember := slices.BinarySearch(here, unit)
+		switch target := request.Units[unit]; {
+		case broken[unit] != "":
+			list = append(list, levels.NewProblem(levels.ProblemUnitUnstartable, unit+" cannot be started there: "+broken[unit]).WithUnit(unit))
+		case !isMember:
+			attach := "cssc attach " + shell.Quote(unit) + " --role " + target.Group
+			if !target.Plain {
+				attach += " --level " + target.Level.String()
+			}
+			text := unit + " is at no level there; run there: " + attach
+			list = append(list, levels.NewProblem(levels.ProblemUnitDetached, text, attach).WithUnit(unit))
+		}
+	}
+	if s := f.Status(); s != nil && s.FailedPromote != nil && s.Barred == nil && s.FailedPromote.Role == levels.RoleMaster {
+		text := fmt.Sprintf("the last promote to master failed there: %s; fix the cause, then run there: %s",
+			s.FailedPromote.Reason, problems.RetryPromote)
+		list = append(list, levels.NewProblem(levels.ProblemPromoteFailed, text, problems.RetryPromote))
+	}
+
+	return newTakeoverResponse(list), nil
+}
+
+// newTakeoverResponse omits the details if they make the response too long, because the master takes an error for consent.
+func newTakeoverResponse(obstacles []levels.Problem) takeoverResponse {
+	answer := takeoverResponse{Obstacles: append([]string{}, levels.ProblemTexts(obstacles)...), Details: obstacles}
+	if document, err := json.Marshal(answer); err != nil || len(document) > peer.ResponseLimit {
+		answer.Details = nil
+	}
+
+	return answer
+}

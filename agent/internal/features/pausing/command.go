@@ -1,0 +1,245 @@
+package pausing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// The master performs both commands, because only it knows which nodes answer.
+
+const (
+
+	// pauseTimeout bounds a command on the master, so that its result reaches another node within peer.ResponseTimeout.
+	pauseTimeout = 6 * time.Second
+	// confirmTimeout bounds the wait for the nodes beyond the quorum.
+	confirmTimeout = time.Second
+)
+
+// pauseRequest asks the master to pause the cluster for Length, or to resume it if that is 0.
+type pauseRequest struct {
+	Length time.Duration `json:"length,omitempty"`
+	Reason string        `json:"reason,omitempty"`
+	// By is the user or program that requests it, without the node.
+	By string `json:"by"`
+}
+
+type pauseResponse struct {
+	WasPaused bool            `json:"was_paused,omitempty"`
+	Until     time.Time       `json:"until,omitzero"`
+	Missed    []levels.NodeID `json:"missed,omitempty"`
+}
+
+// pauseFacts is what the loop knows when a command begins.
+type pauseFacts struct {
+	seen election.View
+	// master is the master of the pause that is in effect here, or empty. ended is that of voting.Election.EndedPause.
+	master     levels.NodeID
+	ended      uint64
+	isAnswered bool
+	operation  string
+}
+
+func (f *Feature) readPauseFacts(ctx context.Context) (pauseFacts, error) {
+	return tasks.Query(ctx, f.Tasks, func(reply chan<- pauseFacts) {
+		_ = f.Election.Step(election.Ticked{})
+		machine := f.Election.Machine
+		facts := pauseFacts{seen: machine.View(), ended: f.Election.EndedPause(), isAnswered: machine.IsAnswered()}
+		facts.operation = f.Operations.OwnText()
+		if machine.IsPaused() {
+			facts.master = f.Register.Stored().Pause.Master
+		}
+		reply <- facts
+	})
+}
+
+// Pause is agent.Agent.Pause.
+func (f *Feature) Pause(ctx context.Context, request levels.PauseRequest) (levels.PauseResult, error) {
+	if err := checkPauseLength(request.Length); err != nil {
+		return levels.PauseResult{}, fmt.Errorf("pause: %w", err)
+	}
+	answer, err := f.sendPause(ctx, pauseRequest(request))
+	if err != nil {
+		return levels.PauseResult{}, fmt.Errorf("pause: %w", err)
+	}
+
+	return levels.PauseResult{Until: answer.Until, Missed: answer.Missed}, nil
+}
+
+// Resume is agent.Agent.Resume.
+func (f *Feature) Resume(ctx context.Context, by string) (bool, error) {
+	answer, err := f.sendPause(ctx, pauseRequest{By: by})
+	if err != nil {
+		return false, fmt.Errorf("resume: %w", err)
+	}
+
+	return answer.WasPaused, nil
+}
+
+func checkPauseLength(length time.Duration) error {
+	if length < levels.MinPause || length > levels.MaxPause {
+		return fmt.Errorf("%w: %v, want one second to 24 hours", levels.ErrInvalid, length)
+	}
+
+	return nil
+}
+
+// sendPause passes a command to the master. The master of a pause can still resume as a caretaker if it cannot take its role.
+func (f *Feature) sendPause(ctx context.Context, request pauseRequest) (pauseResponse, error) {
+	facts, err := f.readPauseFacts(ctx)
+	if err != nil {
+		return pauseResponse{}, err
+	}
+	master := cmp.Or(levels.NodeID(facts.seen.Master), facts.master, f.Self())
+	answer, err := f.command.Call(ctx, master, request)
+	switch {
+	case peer.IsUnknownRequest(err):
+		return answer, fmt.Errorf("%w: %w", levels.ErrRefused, f.Register.OldVersionError(master))
+	case errors.Is(err, levels.ErrUnreachable) && facts.master != "":
+		return answer, fmt.Errorf("%w: the master %s does not answer; start its agent or repair the network; "+
+			"only if it is off and stays off, run: cssc failover --fenced %[2]s", levels.ErrRefused, master)
+	}
+
+	return answer, err
+}
+
+func (f *Feature) handlePause(ctx context.Context, from levels.NodeID, request pauseRequest) (pauseResponse, error) {
+	if err := checkPauseLength(request.Length); err != nil && request.Length != 0 {
+		return pauseResponse{}, err
+	}
+
+	return f.changePause(ctx, from, request)
+}
+
+// changePause performs a command that was given on the node from.
+func (f *Feature) changePause(ctx context.Context, from levels.NodeID, request pauseRequest) (answer pauseResponse, err error) {
+	ctx, cancel := context.WithTimeout(ctx, pauseTimeout)
+	defer cancel()
+	facts, err := f.awaitAnswers(ctx)
+	if err != nil {
+		return answer, err
+	}
+	request.By, request.Reason = fmt.Sprintf("%s on %s", peer.Clean(request.By), from), peer.Clean(request.Reason)
+	what := "resume"
+	if request.Length == 0 {
+		answer.WasPaused, err = f.endPause(ctx, &facts)
+	} else {
+		what = fmt.Sprintf("pause for %v (%s)", request.Length, cmp.Or(request.Reason, "no reason given"))
+		answer, err = f.beginPause(ctx, &facts, request)
+	}
+	f.Journal.Log(journal.Election, "topic", "operator", "text", what+", asked by "+request.By, "error", problems.Text(err))
+
+	return answer, err
+}
+
+// awaitAnswers refuses while the master keeps its role only by the pause, because a change would take that away.
+func (f *Feature) awaitAnswers(ctx context.Context) (pauseFacts, error) {
+	for end := time.Now().Add(register.QuorumTimeout); ; {
+		facts, err := f.readPauseFacts(ctx)
+		if err != nil || facts.isAnswered || facts.master == "" || facts.seen.Lease.Term == 0 {
+			return facts, err
+		}
+		if time.Now().After(end) || !tasks.Sleep(ctx, register.PollInterval) {
+			return facts, fmt.Errorf("%w: no majority of the voters answers, so the master would stop its services; the pause is unchanged; "+
+				"first start the other agents or repair the network; see: cssc status", levels.ErrRefused)
+		}
+	}
+}
+
+func (f *Feature) endPause(ctx context.Context, facts *pauseFacts) (wasPaused bool, err error) {
+	state, err := f.Register.Change(ctx, func(state *agreed.State) error {
+		if !state.IsPaused() {
+			return agreed.ErrUnchanged
+		}
+		wasPaused, state.Pause = state.Pause.ID != facts.ended, agreed.Pause{}
+
+		return nil
+	})
+	if errors.Is(err, register.ErrOldNodes) { // such a cluster has no state
+		return false, nil
+	}
+	if err == nil && wasPaused {
+		f.awaitConfirmations(ctx, state.Version)
+	}
+
+	return wasPaused, err
+}
+
+func (f *Feature) beginPause(ctx context.Context, facts *pauseFacts, request pauseRequest) (pauseResponse, error) {
+	if err := facts.checkMaster(); err != nil {
+		return pauseResponse{}, err
+	}
+	before, err := f.Register.Read(ctx)
+	if err == nil {
+		err = f.Operations.RequireOthersIdle(ctx, before.Operation)
+	}
+	if err != nil {
+		return pauseResponse{}, err
+	}
+	now := time.Now().UTC().Round(time.Second)
+	next := agreed.Pause{
+		ID: rand.Uint64()>>11 | 1, Master: levels.NodeID(facts.seen.Master), Voter: facts.seen.Voter, Vice: levels.NodeID(facts.seen.Vice),
+		Length: request.Length, Since: now, Until: now.Add(request.Length), By: request.By, Reason: request.Reason,
+	}
+	state, err := f.Register.Update(ctx, func(state *agreed.State) error { return state.BeginPause(next, facts.ended, before.Operation) })
+	if err != nil {
+		return pauseResponse{}, err
+	}
+
+	return pauseResponse{Until: next.Until, Missed: f.awaitConfirmations(ctx, state.Version)}, nil
+}
+
+// checkMaster returns why this node cannot begin a pause. A node of an earlier release would go on restarting its services.
+func (facts *pauseFacts) checkMaster() error {
+	old := slices.Concat(facts.seen.NotUpgraded, facts.seen.OldNodes)
+	for _, other := range facts.seen.Peers {
+		if other.Outdated {
+			old = append(old, other.Node)
+		}
+	}
+	slices.Sort(old)
+	switch {
+	case facts.seen.Phase != election.PhaseLeading:
+		return fmt.Errorf("%w: there is no master whose role could stay; see: cssc explain", levels.ErrRefused)
+	case len(old) > 0:
+		return fmt.Errorf("%w: %w", levels.ErrRefused, register.OldNodesError(problems.Names(slices.Compact(old))))
+	case facts.operation != "":
+		return fmt.Errorf("%w: %s; wait until it ends", levels.ErrOperationInProgress, facts.operation)
+	}
+
+	return nil
+}
+
+// awaitConfirmations returns the voters and eligible nodes that do not report a version of the state in time.
+func (f *Feature) awaitConfirmations(ctx context.Context, version uint64) (missed []levels.NodeID) {
+	for end := time.Now().Add(confirmTimeout); ; {
+		seen, err := f.Election.Seen(ctx)
+		if err != nil {
+			return missed
+		}
+		missed = nil
+		nodes, mayAnswer := f.Config().Election().Nodes, false
+		for _, other := range seen.Peers {
+			isEligible := slices.ContainsFunc(nodes, func(node election.Node) bool { return node.ID == other.Node && node.Eligible })
+			if (other.IsVoter || isEligible) && other.Stamp.Serial < version {
+				missed, mayAnswer = append(missed, levels.NodeID(other.Node)), mayAnswer || other.Alive
+			}
+		}
+		if !mayAnswer || time.Now().After(end) || !tasks.Sleep(ctx, register.PollInterval) {
+			return missed
+		}
+	}
+}

@@ -1,0 +1,289 @@
+package replication
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// inSyncPart writes the in-sync sets while this node is master. Unlike other writes of the cluster state, they are bound to one term
+// and never go to another master, and they take effect in the order of their arrival.
+type inSyncPart struct {
+	*Feature
+
+	queue []*inSyncWrite
+	// delay is why the last write that had to wait did so.
+	delay error
+	// isSettled reports that no earlier proposal can still take effect, not even one of the last process.
+	isSettled bool
+	// resetTerm is the term in which this node has made itself the only member, after an accepted loss of data.
+	resetTerm levels.Term
+}
+
+// inSyncWrite is a read or a change of the sets in one term.
+type inSyncWrite struct {
+	*agreed.Write
+
+	term levels.Term
+	// canceled is closed when the caller no longer waits. It is nil for the agent's own writes.
+	canceled <-chan struct{}
+	done     func(agreed.State, error)
+}
+
+type inSyncResult struct {
+	members []levels.NodeID
+	err     error
+}
+
+// InSync is agent.Agent.InSync.
+func (f *Feature) InSync(ctx context.Context, component string) ([]levels.NodeID, error) {
+	ctx, cancel := context.WithTimeout(ctx, register.Timeout)
+	defer cancel()
+	result, err := tasks.Query(ctx, f.Tasks, func(reply chan<- inSyncResult) { f.inSync.read(component, ctx.Done(), reply) })
+	if errors.Is(result.err, election.ErrNotMaster) {
+		var state agreed.State
+		state, err = f.Register.ReadUnderMaster(ctx)
+		result = inSyncResult{members: state.InSync[component].Nodes()}
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("%w: a change of the cluster state is not confirmed yet; see: cssc status", levels.ErrTryAgain)
+	}
+	if err = errors.Join(err, result.err); err != nil {
+		return nil, fmt.Errorf("read the in-sync set of %s: %w", component, err)
+	}
+
+	return result.members, nil
+}
+
+// ChangeInSync is agent.Agent.ChangeInSync.
+func (f *Feature) ChangeInSync(ctx context.Context, change levels.InSyncChange) ([]levels.NodeID, error) {
+	waiting, cancel := context.WithTimeout(ctx, register.Timeout)
+	defer cancel()
+	result, err := tasks.Query(waiting, f.Tasks, func(reply chan<- inSyncResult) { f.inSync.change(change, waiting.Done(), reply) })
+	if errors.Is(err, context.DeadlineExceeded) {
+		delay, _ := tasks.Query(ctx, f.Tasks, func(reply chan<- error) { reply <- f.inSync.delay })
+		err = inSyncDoubt(cmp.Or(delay, err))
+	}
+	if err = errors.Join(err, result.err); err != nil {
+		return nil, fmt.Errorf("change the in-sync set of %s: %w", change.Component, err)
+	}
+	f.WaitPublished(ctx)
+
+	return result.members, nil
+}
+
+func inSyncDoubt(cause error) error {
+	return fmt.Errorf("%w: %w: %s; repeat the request", levels.ErrTryAgain, levels.ErrUnknownOutcome, cause.Error())
+}
+
+func (p *inSyncPart) term() levels.Term { return levels.Term(p.Election.Machine.Lease().Term) }
+
+func (p *inSyncPart) self() election.Identity {
+	identity, _ := p.Election.Machine.IdentityOf(election.NodeID(p.Self()))
+
+	return identity
+}
+
+// read answers after all earlier changes. A service may rely on the answer, so a write buries a change whose outcome is unknown.
+func (p *inSyncPart) read(component string, canceled <-chan struct{}, reply chan<- inSyncResult) {
+	if p.term() == 0 {
+		reply <- inSyncResult{err: election.ErrNotMaster}
+
+		return
+	}
+	write := p.add(p.term(), canceled, func(state agreed.State, err error) {
+		reply <- inSyncResult{state.InSync[component].Nodes(), err}
+	})
+	write.Edit = func(*agreed.State) error {
+		if p.isSettled {
+			return agreed.ErrUnchanged
+		}
+
+		return nil
+	}
+}
+
+func (p *inSyncPart) change(change levels.InSyncChange, canceled <-chan struct{}, reply chan<- inSyncResult) {
+	if err := p.checkAdded(change); err != nil {
+		reply <- inSyncResult{err: err}
+
+		return
+	}
+	write := p.add(change.Term, canceled, func(state agreed.State, err error) {
+		members := state.InSync[change.Component].Nodes()
+		if err == nil {
+			p.log(fmt.Sprintf("%s: %s [%s] by %s; members: [%s]", change.Component, change.Verb, problems.Names(change.Nodes), change.By, problems.Names(members)))
+		}
+		reply <- inSyncResult{members, err}
+	})
+	write.Edit = func(state *agreed.State) error {
+		state.InSync.DropReplaced(p.Election.Machine.IdentityOf)
+
+		return state.ChangeInSync(change, p.self(), p.Election.Machine.IdentityOf)
+	}
+}
+
+// checkAdded refuses to add a node that can never be master.
+func (p *inSyncPart) checkAdded(change levels.InSyncChange) error {
+	if change.Verb != levels.InSyncAdd {
+		return nil
+	}
+	table, peers := p.Config().Election().Nodes, p.Election.Machine.View().Peers
+	for _, node := range change.Nodes {
+		id := election.NodeID(node)
+		switch at := slices.IndexFunc(table, func(n election.Node) bool { return n.ID == id }); {
+		case at < 0:
+			return fmt.Errorf("%w: %q; to list the nodes: cssc nodes", levels.ErrNoSuchNode, node)
+		case !table[at].Eligible:
+			return fmt.Errorf("%w: %s is not eligible by its configuration", levels.ErrInvalid, node)
+		case slices.ContainsFunc(peers, func(other election.PeerView) bool { return other.Node == id && other.Outdated }):
+			return register.ExchangeError(register.OldNodesError(string(node)), false)
+		}
+	}
+
+	return nil
+}
+
+// add queues a write, whose Edit the caller sets.
+func (p *inSyncPart) add(term levels.Term, canceled <-chan struct{}, done func(agreed.State, error)) *inSyncWrite {
+
+	write := &inSyncWrite{Write: register.NewWrite(nil), term: term, canceled: canceled, done: done}
+	p.queue = append(p.queue, write)
+
+	return write
+}
+
+func (p *inSyncPart) isWaiting() bool { return len(p.queue) > 0 }
+
+func (p *inSyncPart) log(text string) {
+	p.Journal.Log(journal.Election, "topic", "in-sync", "text", text)
+}
+
+// serve continues the writes as far as the register allows now.
+func (p *inSyncPart) serve(levels.Instant) {
+	if !p.isWaiting() && p.term() != 0 {
+		p.addOwnWrite()
+	}
+	for p.isWaiting() && p.attempt(p.queue[0]) {
+		p.queue = p.queue[1:]
+	}
+}
+
+// addOwnWrite resets the sets after an accepted loss of data, and removes the nodes that were reinstalled.
+func (p *inSyncPart) addOwnWrite() {
+	term, identityOf := p.term(), p.Election.Machine.IdentityOf
+	switch {
+	case p.mustReset():
+		p.add(term, nil, func(_ agreed.State, err error) {
+			if err == nil {
+				p.resetTerm = term
+				p.log("an operator has accepted a loss of data: this node is the only member of every set")
+			}
+		}).Edit = func(state *agreed.State) error {
+			state.InSync.Reset(p.self())
+
+			return nil
+		}
+	case p.Election.Machine.IsInSync() && p.Register.Stored().InSync.HasReplaced(identityOf):
+		p.add(term, nil, func(_ agreed.State, err error) {
+			if err == nil {
+				p.log("a node with a new state file is no longer a member")
+			}
+		}).Edit = func(state *agreed.State) error {
+			state.InSync.DropReplaced(identityOf)
+
+			return nil
+		}
+	}
+}
+
+// attempt reports whether the write has ended.
+func (p *inSyncPart) attempt(w *inSyncWrite) bool {
+	if tasks.IsClosed(w.canceled) {
+		return true
+	}
+	_ = p.Election.Step(election.Ticked{}) // a lease that has ended allows no read
+	state, err := p.propose(w)
+	old, isOld := errors.AsType[*election.OldNodesError](err)
+	_, awaitsSuccessor := errors.AsType[*election.SuccessorError](err)
+	switch {
+	case errors.Is(err, election.ErrPending), awaitsSuccessor:
+		p.delay = err
+
+		return false
+	case err == nil:
+		p.isSettled = p.isSettled || slices.Contains(state.Writes, w.ID)
+	case w.IsInDoubt():
+		err = inSyncDoubt(err)
+	case isOld:
+		err = register.ExchangeError(register.OldNodesError(problems.Names(old.Nodes)), false)
+	case errors.Is(err, election.ErrUnsaved):
+		err = fmt.Errorf("%w: %w; make /var/lib/cssc writable", levels.ErrTryAgain, register.ErrCannotSave)
+	case errors.Is(err, election.ErrNotMaster):
+		err = fmt.Errorf("%w: %w", levels.ErrRefused, err)
+	}
+	w.done(state, register.WriteError(err))
+
+	return true
+}
+
+// propose returns the final state of a write, or election.ErrPending while a proposal is on its way.
+func (p *inSyncPart) propose(w *inSyncWrite) (agreed.State, error) {
+	switch term := p.term(); {
+	case term == 0:
+		return agreed.State{}, fmt.Errorf("%w; only the service on the master changes the set", election.ErrNotMaster)
+	case term != w.term:
+		return agreed.State{}, fmt.Errorf("%w of term %d, but of term %d", election.ErrNotMaster, w.term, term)
+	case w.canceled != nil && p.holdsMaster():
+		return agreed.State{}, fmt.Errorf("%w yet", election.ErrNotMaster)
+	}
+	state, isProposed, err := p.Register.Propose(w.Write)
+	p.isSettled = p.isSettled && !isProposed
+
+	return state, err
+}
+
+func (p *inSyncPart) mustReset() bool {
+	return p.Election.Machine.HasAcceptedLoss() && p.resetTerm != p.term()
+}
+
+// holdsMaster reports whether this node is elected, and the sets do not yet say that it has the data.
+func (p *inSyncPart) holdsMaster() bool { return p.mustReset() || !p.Election.Machine.IsInSync() }
+
+// hold yields if this node is elected without the data, and has forgotten the operator's permission in a restart.
+func (p *inSyncPart) hold() (hold mastership.Hold) {
+	if p.Role.IsElected() && p.holdsMaster() {
+		if hold.Blocks = mastership.Start; !p.Election.Machine.HasAcceptedLoss() {
+			hold.Yields = mastership.YieldsNow
+		}
+	}
+
+	return hold
+}
+
+// markNodes sets NodeView.OutOfSync. The master shows an addition only when it is committed, because its loss could undo it.
+func (p *inSyncPart) markNodes(nodes []levels.NodeView) {
+	stored, committed, identityOf := p.Register.Stored(), p.Register.Committed(), p.Election.Machine.IdentityOf
+	for i := range nodes {
+		node := &nodes[i]
+		if !node.Eligible {
+			continue
+		}
+		node.OutOfSync = stored.InSync.Lacking(node.Node, identityOf)
+		if committed != nil && committed != stored && p.Election.HasLease() && !node.Self {
+			all := slices.Concat(node.OutOfSync, committed.InSync.Lacking(node.Node, identityOf))
+			node.OutOfSync = slices.Compact(slices.Sorted(slices.Values(all)))
+		}
+	}
+}

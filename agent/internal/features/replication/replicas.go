@@ -1,0 +1,199 @@
+package replication
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	callReplicas = "reports on replicas"
+
+	// replicaLifetime is how long a report counts.
+	replicaLifetime = 30 * time.Second
+	// replicaMinInterval is the interval at which changed reports go to the other nodes, replicaInterval that of unchanged ones.
+	replicaMinInterval = time.Second
+	replicaInterval    = 5 * time.Second
+)
+
+// replicasRequest replaces all reports of its sender.
+type replicasRequest struct {
+	Reports map[string][]levels.ReplicaReport `json:"reports"`
+}
+
+// replicaPart holds what the services of all nodes report about the copies of their data. Safety does not depend on it.
+type replicaPart struct {
+	*Feature
+
+	reports map[clusterview.ReplicaSource][]levels.ReplicaReport
+	expiry  map[clusterview.ReplicaSource]levels.Instant
+	// sentAt is when this node has last sent its reports. hasChanged reports that they differ from those.
+	sentAt     levels.Instant
+	hasChanged bool
+}
+
+// ReportReplicas is agent.Agent.ReportReplicas.
+func (f *Feature) ReportReplicas(ctx context.Context, component string, reports []levels.ReplicaReport) error {
+	refusal, err := tasks.Query(ctx, f.Tasks, func(reply chan<- error) { reply <- f.replicas.setOwn(component, reports) })
+	if err != nil {
+		return err
+	}
+
+	return refusal
+}
+
+func (f *Feature) handleReplicas(ctx context.Context, from levels.NodeID, request replicasRequest) (none struct{}, _ error) {
+	if len(request.Reports) > levels.MaxInSyncSets {
+		return none, fmt.Errorf("%w: reports on %d components, limit %d", levels.ErrInvalid, len(request.Reports), levels.MaxInSyncSets)
+	}
+	text := func(received string) string { return peer.Clean(received[:min(len(received), levels.MaxReplicaText)]) }
+	for component, reports := range request.Reports {
+		if levels.ComponentNameProblem(component) != "" || len(reports) > levels.MaxReplicaReports {
+			return none, fmt.Errorf("%w: the report on %.40q", levels.ErrInvalid, component)
+		}
+		for i := range reports {
+			r := &reports[i]
+			r.LagBytes, r.State, r.Obstacle = max(r.LagBytes, levels.LagUnknown), text(r.State), text(r.Obstacle)
+		}
+	}
+
+	return none, f.Tasks.Enter(ctx, func() { f.replicas.replace(from, request.Reports) })
+}
+
+func (p *replicaPart) setOwn(component string, reports []levels.ReplicaReport) error {
+	c := p.Config()
+	for _, report := range reports {
+		isNamed := func(node config.Node) bool { return node.Name == report.Node }
+		if report.Node != c.Levels.Node && !slices.ContainsFunc(c.Nodes, isNamed) {
+			return fmt.Errorf("report the replicas of %s: %w: %q; to list the nodes: cssc nodes", component, levels.ErrNoSuchNode, report.Node)
+		}
+	}
+	own := p.own()
+	if own[component] == nil && len(own) >= levels.MaxInSyncSets {
+		return fmt.Errorf("report the replicas of %s: %w: this node reports on %d components, which is the limit",
+			component, levels.ErrBusy, len(own))
+	}
+	p.hasChanged = p.hasChanged || !slices.Equal(own[component], reports)
+	p.set(clusterview.ReplicaSource{Node: c.Levels.Node, Component: component}, reports)
+
+	return nil
+}
+
+func (p *replicaPart) set(source clusterview.ReplicaSource, reports []levels.ReplicaReport) {
+	if len(reports) == 0 {
+		delete(p.reports, source)
+		delete(p.expiry, source)
+
+		return
+	}
+	if p.reports == nil {
+		p.reports, p.expiry = map[clusterview.ReplicaSource][]levels.ReplicaReport{}, map[clusterview.ReplicaSource]levels.Instant{}
+	}
+	p.reports[source], p.expiry[source] = reports, p.Clock().Add(replicaLifetime)
+}
+
+// replace sets all reports of another node.
+func (p *replicaPart) replace(node levels.NodeID, reports map[string][]levels.ReplicaReport) {
+	for source := range p.reports {
+		if source.Node == node {
+			p.set(source, nil)
+		}
+	}
+	for component, list := range reports {
+		p.set(clusterview.ReplicaSource{Node: node, Component: component}, list)
+	}
+}
+
+func (p *replicaPart) own() map[string][]levels.ReplicaReport {
+	own, self := map[string][]levels.ReplicaReport{}, p.Self()
+	for source, reports := range p.reports {
+		if source.Node == self {
+			own[source.Component] = reports
+		}
+	}
+
+	return own
+}
+
+func (p *replicaPart) sendDeadline() levels.Instant {
+	if p.hasChanged {
+		return timers.If(!p.Tasks.IsRunning(callReplicas), p.sentAt.Add(replicaMinInterval))
+	}
+
+	return timers.If(len(p.reports) > 0 && len(p.own()) > 0 && !p.Tasks.IsRunning(callReplicas), p.sentAt.Add(replicaInterval))
+}
+
+func (p *replicaPart) deadline() levels.Instant {
+	deadline := p.sendDeadline()
+	for _, at := range p.expiry {
+		deadline = min(deadline, at)
+	}
+
+	return deadline
+}
+
+// follow drops the expired reports, and sends this node's to the other voters and eligible nodes.
+func (p *replicaPart) follow(now levels.Instant) {
+	for source, at := range p.expiry {
+		if now >= at {
+			p.set(source, nil)
+			p.hasChanged = p.hasChanged || source.Node == p.Self()
+		}
+	}
+	if now < p.sendDeadline() {
+		return
+	}
+	p.sentAt, p.hasChanged = now, false
+	own := p.own()
+	p.Tasks.Call(tasks.Call{Name: callReplicas, Timeout: replicaMinInterval}, func(ctx context.Context) error {
+		p.sendReplicas(ctx, fittingReplicas(own))
+
+		return nil
+	})
+}
+
+// fittingReplicas returns the request for reports. If it would be too long, it keeps only the beginning of each obstacle.
+func fittingReplicas(reports map[string][]levels.ReplicaReport) replicasRequest {
+	const keptObstacle = 32
+	if data, _ := json.Marshal(reports); len(data) <= peer.ResponseLimit { // the type has no value that JSON lacks
+		return replicasRequest{Reports: reports}
+	}
+	short := map[string][]levels.ReplicaReport{}
+	for component, list := range reports {
+		for _, r := range list {
+			r.State, r.Obstacle = "", peer.Clean(r.Obstacle[:min(len(r.Obstacle), keptObstacle)])
+			short[component] = append(short[component], r)
+		}
+	}
+
+	return replicasRequest{Reports: short}
+}
+
+// sendReplicas ignores errors, because the next request replaces this one.
+func (f *Feature) sendReplicas(ctx context.Context, request replicasRequest) {
+	if cluster, err := f.Roster.Fetch(ctx); err == nil {
+		f.report.All(ctx, cluster.Others(func(n *roster.Node) bool { return n.MayAnswer() && (n.Eligible || n.Vote) }), request)
+	}
+}
+
+// isReported reports whether a service whose set lacks the node has a copy there.
+func (p *replicaPart) isReported(node levels.NodeView) bool {
+	return slices.ContainsFunc(p.replication([]levels.NodeView{node}), func(view levels.ReplicationView) bool {
+		return slices.Contains(node.OutOfSync, view.Component) && view.Replicas[0].IsReported()
+	})
+}
+
+// replication returns Status.Replication. The nodes must have their OutOfSync.
+func (p *replicaPart) replication(nodes []levels.NodeView) []levels.ReplicationView {
+	return clusterview.Replication(nodes, p.View.Master, p.Register.Stored().InSync.Losses(), p.reports)
+}

@@ -1,0 +1,240 @@
+package supervise
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/checker"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// maxCheckerDelay bounds the delay between two starts of a checker that fails again and again.
+	maxCheckerDelay = 5 * time.Second
+	// maxCheckMessages bounds the journal messages about one check within checkMessageWindow.
+	maxCheckMessages   = 10
+	checkMessageWindow = time.Minute
+)
+
+// checkPart tells cssc-check which checks must run, and tells the machine their states.
+type checkPart struct {
+	*feature
+
+	// source is the configuration that tracked is made from.
+	source  *config.Config
+	tracked []*trackedCheck
+	lastID  uint64
+	// ordered are the IDs of the last request.
+	ordered []uint64
+	// requests has capacity 1 and holds the newest request that the task has not taken. disconnect ends the task. Both are nil
+	// without a task.
+	requests   chan checkwire.Request
+	disconnect context.CancelFunc
+	// observed is the list of the last event. isObserved reports that this process has sent one.
+	observed   []levels.CheckView
+	isObserved bool
+}
+
+// trackedCheck is a check of the active configuration.
+type trackedCheck struct {
+	// order has the ID 0 while the check must not run.
+	order  checkwire.Order
+	result checkwire.Result
+	// target is what the status shows as the target.
+	target string
+	// hasLoggedFailure reports that the last change for the journal was to failing.
+	hasLoggedFailure bool
+	// messages counts the journal messages since windowStart.
+	messages    int
+	windowStart levels.Instant
+}
+
+// follow brings the checker and the machine in line with the configuration and with the units that must run.
+func (p *checkPart) follow(now levels.Instant) {
+	if p.dial == nil || p.Units.Members == nil {
+		return
+	}
+	if c := p.Config(); c != p.source {
+		p.track(c)
+	}
+	var ids []uint64
+	for _, check := range p.tracked {
+		if p.updateOrder(check); check.order.ID != 0 {
+			ids = append(ids, check.order.ID)
+		}
+	}
+	// The checker also runs beside idle checks, so that a takeover does not wait for it and its failure is known before.
+	p.connect(len(ids) > 0 || len(p.tracked) > 0 && p.source.Levels.Eligible && checker.IsInService(p.Units))
+	if !slices.Equal(ids, p.ordered) {
+		p.ordered = ids
+		p.sendRequest()
+	}
+	p.publish(now)
+}
+
+// track replaces the checks. One that has not changed keeps its state, also through a restart of the agent.
+func (p *checkPart) track(c *config.Config) {
+	before, isFirst := p.tracked, p.source == nil
+	if p.source, p.tracked = c, nil; isFirst {
+		p.observed = p.View.Checks
+	}
+	for _, check := range c.NodeChecks() {
+		next := &trackedCheck{order: checkwire.Order{Check: check}, target: check.PublicTarget()}
+		if i := slices.IndexFunc(before, func(old *trackedCheck) bool { return reflect.DeepEqual(old.order.Check, check) }); i >= 0 {
+			next = before[i]
+		}
+		if i := slices.IndexFunc(p.observed, func(old levels.CheckView) bool { return old.Name == check.Name }); i >= 0 && isFirst {
+			next.result = checkwire.Result{State: p.observed[i].State, Output: p.observed[i].Output}
+			next.hasLoggedFailure = next.result.State == levels.CheckFailing
+		}
+		p.tracked = append(p.tracked, next)
+	}
+}
+
+// updateOrder gives a check a new ID each time that it begins to run, so that earlier results do not count.
+func (p *checkPart) updateOrder(check *trackedCheck) {
+	isMember, mustRun := checker.MustRun(p.Units, check.order.Check, p.source)
+	switch {
+	case !mustRun:
+		check.order.ID, check.result = 0, checkwire.Result{State: levels.CheckIdle}
+	case check.order.ID == 0 || check.order.IsMember != isMember:
+		p.lastID++
+		check.order.ID, check.order.IsMember = p.lastID, isMember
+		if check.result.State == levels.CheckIdle || check.result.State == "" {
+			check.result = checkwire.Result{State: levels.CheckUnknown}
+		}
+	}
+}
+
+func (p *checkPart) request() (request checkwire.Request) {
+	for _, check := range p.tracked {
+		if order := check.order; order.ID != 0 {
+			order.State, order.Output = check.result.State, check.result.Output
+			request.Orders = append(request.Orders, order)
+		}
+	}
+
+	return request
+}
+
+func (p *checkPart) sendRequest() {
+	if p.requests == nil {
+		return
+	}
+	select {
+	case <-p.requests:
+	default:
+	}
+	p.requests <- p.request() // only the loop sends, so there is room
+}
+
+// connect starts or ends the task that talks to the checker.
+func (p *checkPart) connect(isNeeded bool) {
+	switch {
+	case isNeeded && p.requests == nil:
+		ctx, cancel := context.WithCancel(p.Tasks.Context())
+		requests := make(chan checkwire.Request, 1)
+		p.requests, p.disconnect = requests, cancel
+		p.Tasks.Go(func(context.Context) { p.keepConnected(ctx, requests) })
+	case !isNeeded && p.requests != nil:
+		p.disconnect()
+		p.requests, p.disconnect = nil, nil
+		p.Problems.Clear("checker")
+	}
+}
+
+// keepConnected is the task. It starts the checker again after each failure, for as long as it takes.
+func (p *checkPart) keepConnected(ctx context.Context, requests chan checkwire.Request) {
+	session := checker.Session{Requests: requests, Observe: func(results []checkwire.Result, err error) {
+		p.Tasks.Send(ctx, func() {
+			if p.requests == requests {
+				p.applyReport(results, err)
+			}
+		})
+	}}
+	for delay := checker.RetryDelay; ; delay = min(2*delay, maxCheckerDelay) {
+		began := time.Now()
+		conn, err := checker.Connect(ctx, p.dial, p.Units)
+		if err == nil {
+			first, _ := tasks.Get(ctx, p.Tasks, p.request)
+			err = session.Run(ctx, conn, first)
+		}
+		if time.Since(began) > 2*maxCheckerDelay {
+			delay = checker.RetryDelay
+		}
+		if session.Observe(nil, err); !tasks.Sleep(ctx, delay) {
+			return
+		}
+	}
+}
+
+// applyReport records the results of the checker, or that it has failed. The next batch passes them on.
+func (p *checkPart) applyReport(results []checkwire.Result, failure error) {
+	const command = "systemctl status " + checkwire.Service
+	p.Problems.SetIf(failure != nil, "checker", levels.ProblemCheckerFailed,
+		fmt.Sprintf("the checks of this node are unknown, because %s does not answer: %v; to find the cause: %s",
+			checkwire.Service, failure, command), command)
+	for _, check := range p.tracked {
+		i := slices.IndexFunc(results, func(result checkwire.Result) bool { return result.ID == check.order.ID })
+		switch {
+		case check.order.ID == 0:
+		case failure != nil:
+			check.result.State, check.result.Output = levels.CheckUnknown, checkwire.Service+" does not answer"
+			check.result.Failures = 0
+		case i >= 0:
+			check.result = results[i]
+		}
+	}
+}
+
+// publish sends the states to the machine if they have changed.
+func (p *checkPart) publish(now levels.Instant) {
+	views := make([]levels.CheckView, len(p.tracked))
+	for i, tracked := range p.tracked {
+		check, result := tracked.order.Check, tracked.result
+		views[i] = levels.CheckView{
+			Name: check.Name, Kind: check.Kind, Target: cmp.Or(result.Interface, tracked.target), Unit: check.Unit,
+			State: result.State, Failures: result.Failures, Output: result.Output,
+		}
+	}
+	if slices.Equal(views, p.observed) && (p.isObserved || len(views) == 0) {
+		return
+	}
+	for i, view := range views {
+		p.logChange(now, p.tracked[i], view)
+	}
+	p.observed, p.isObserved = views, true
+	p.Push(levels.ChecksObserved{Checks: slices.Clone(views)})
+}
+
+// logChange logs that a check has begun to fail or passes again.
+func (p *checkPart) logChange(now levels.Instant, check *trackedCheck, view levels.CheckView) {
+	isFailing := view.State == levels.CheckFailing
+	if isFailing == check.hasLoggedFailure || !isFailing && view.State != levels.CheckPassing {
+		check.hasLoggedFailure = check.hasLoggedFailure && view.State != levels.CheckIdle
+
+		return
+	}
+	check.hasLoggedFailure = isFailing
+	if now.Sub(check.windowStart) >= checkMessageWindow {
+		check.windowStart, check.messages = now, 0
+	}
+	fields := []any{"check", view.Name, "kind", view.Kind, "target", view.Target, "unit", view.Unit}
+	switch check.messages++; {
+	case check.messages > maxCheckMessages:
+	case check.messages == maxCheckMessages:
+		p.Journal.Log(journal.CheckFlapping, fields...)
+	case isFailing:
+		p.Journal.Log(journal.CheckFailing, append(fields, "output", view.Output)...)
+	default:
+		p.Journal.Log(journal.CheckPassing, fields...)
+	}
+}

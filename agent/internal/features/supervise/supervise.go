@@ -1,0 +1,83 @@
+// Package supervise watches what runs on this node: it orders the checks, and finds and stops units and resources that run without their
+// role.
+package supervise
+
+import (
+	"maps"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/checker"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+type feature struct {
+	*host.Host
+
+	// dial can be nil.
+	dial   checker.Dialer
+	strays strayPart
+	probes probePart
+	checks checkPart
+	probe  peer.Method[probeRequest, probeResponse]
+}
+
+// Add adds the feature. Without dial, no check runs.
+func Add(h *host.Host, dial checker.Dialer) {
+	f := &feature{Host: h, dial: dial}
+	f.strays.feature, f.checks.feature = f, f
+	f.probes = probePart{feature: f, results: map[string]probeResult{}, requests: map[levels.NodeID]peerProbe{}}
+	f.probe = peer.Register(h.Peers, peer.Spec{Name: "probe-resources", Access: peer.Members(), Timeout: probeCallTimeout}, f.handleProbe)
+	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
+	h.Add(host.Hooks{GuardStart: f.probes.resourceGate})
+}
+
+func (f *feature) joinResync(query *resync.Query) host.Resync {
+	if c := f.Config(); c.Levels.Eligible {
+		for _, address := range c.Addresses {
+			query.Reporters = append(query.Reporters, address.Unit())
+		}
+		for _, resource := range c.Resources {
+			query.Reporters = append(query.Reporters, resource.Monitor())
+		}
+	}
+	query.Suspects = f.strays.candidates()
+
+	return host.Resync{Apply: func() {
+		if query.Err == nil {
+			f.Problems.ApplyUnstartable(query.Unstartable)
+			f.Problems.ApplyReported(withoutHealthyMonitors(query.Reported))
+			f.strays.apply(query, len(f.Queue) > 0 || f.Facts.StopsServices)
+			f.probes.schedule()
+		}
+	}}
+}
+
+// hold tells the other nodes what runs here without its role.
+func (f *feature) hold() mastership.Hold {
+	if strays := append(f.probes.strayNames(), f.strays.found...); len(strays) > 0 {
+		return mastership.Hold{Problem: clusterview.DescribeLocal(&levels.View{}, nil, strays)}
+	}
+
+	return mastership.Hold{}
+}
+
+func (*feature) describe(report *host.Report) {
+	report.Found.ApplyEnded(&report.View)
+	report.Found.ApplyPeerStrays(report.Nodes)
+}
+
+// withoutHealthyMonitors removes the status texts of resource monitors that are not warnings.
+func withoutHealthyMonitors(texts map[string]string) map[string]string {
+	maps.DeleteFunc(texts, func(unit, text string) bool {
+		return strings.HasPrefix(unit, names.MonitorPrefix) && strings.HasPrefix(text, config.HealthyMonitorStatus)
+	})
+
+	return texts
+}

@@ -1,0 +1,68 @@
+// Package host is all that a feature knows of the agent. A feature is a package below features. Its constructor takes the host and its
+// ports, registers its peer methods, and adds its hooks; it imports neither package agent nor another feature.
+package host
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/restart"
+	"github.com/cssc-ha/cssc/agent/internal/role"
+	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/agent/internal/unitwork"
+	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Host belongs to the event loop. Tasks may use what the documentation of its parts allows them.
+type Host struct {
+	*core.Core
+
+	Election *voting.Election
+	Register *register.Register
+	Roster   *roster.Roster
+	Role     *role.Role
+	Units    *unitwork.Units
+	Restart  *restart.Restart
+	Facts    Facts
+	// Operations is provided by one feature for the others.
+	Operations Operations
+	// ApplyConfig makes a configuration the active one. The loop provides it.
+	ApplyConfig func(*config.Config)
+
+	// Hooks are in the order in which they were added, which is the order in which they are called.
+	Hooks  []Hooks
+	status peer.Method[struct{}, statusResponse]
+}
+
+// Facts is what one feature tells the others. Each field has one writer.
+type Facts struct {
+	// HasCurrentUnits reports that the units of systemd match the active configuration.
+	HasCurrentUnits bool
+	// AwaitsConfiguration reports that this node stores a configuration that it has not loaded.
+	AwaitsConfiguration bool
+	// IsReloading is set while a configuration is being loaded, and StopsServices if that stops changed services.
+	IsReloading   atomic.Bool
+	StopsServices bool
+	// HasLeft reports that this node has left the gossip, IsLeaving that the call to do so has not returned.
+	HasLeft, IsLeaving bool
+}
+
+// Operations starts and describes switchovers, shutdowns and the like.
+type Operations interface {
+	// Start is agent.Agent.Operation. It is for tasks.
+	Start(ctx context.Context, operation levels.OperationRequested) (levels.OperationID, []string, error)
+	// RequireOthersIdle returns levels.ErrOperationInProgress if another node has one in progress. recorded is that of the cluster state.
+	// It is for tasks.
+	RequireOthersIdle(ctx context.Context, recorded agreed.Operation) error
+	// OwnText describes the one that this node runs or is about to begin, or is empty.
+	OwnText() string
+}
+
+// Add adds the hooks of a feature or of one of its parts.
+func (h *Host) Add(hooks Hooks) { h.Hooks = append(h.Hooks, hooks) }

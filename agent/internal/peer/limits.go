@@ -1,0 +1,59 @@
+package peer
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// ResponseLimit is the maximum size of a response in bytes, below that of the network.
+	ResponseLimit = 250 << 10
+	// TextLimit is the maximum size of a text of another node in bytes. A refusal can list many reasons.
+	TextLimit = 4 << 10
+	// listLimit is the maximum number of lines or problems in a list of another node.
+	listLimit = 512
+	// maxObstacles is the maximum number of obstacles that a refusal carries beside its text.
+	maxObstacles = 32
+	// maxConcurrentResponses is the maximum number of requests that a node handles at a time.
+	maxConcurrentResponses = 16
+	// MaxConcurrentCalls is the maximum number of open requests in a round.
+	MaxConcurrentCalls = 32
+	// RequestTimeout is the usual limit of a request.
+	RequestTimeout = 5 * time.Second
+	// ResponseTimeout limits the handling of a request that is no job. The other node waits no longer.
+	ResponseTimeout = 8 * time.Second
+)
+
+// Clean makes a text of another node valid UTF-8 on one line, of at most TextLimit bytes.
+func Clean(text string) string {
+	return plaintext.Line(strings.ToValidUTF8(text[:min(len(text), TextLimit)], " "))
+}
+
+// CleanLines applies Clean to each line.
+func CleanLines(lines []string) []string {
+	cleaned := make([]string, len(lines))
+	for i, line := range lines {
+		cleaned[i] = Clean(line)
+	}
+
+	return cleaned
+}
+
+// CleanList is CleanLines that also limits their number.
+func CleanList(lines []string) []string { return CleanLines(lines[:min(len(lines), listLimit)]) }
+
+// CleanProblems applies the limits of texts and plans to the problems of another node.
+func CleanProblems(received []levels.Problem) []levels.Problem {
+	list := slices.Clone(received[:min(len(received), listLimit)])
+	for i := range list {
+		p := &list[i]
+		p.Kind, p.Severity = levels.ProblemKind(Clean(string(p.Kind))), levels.Severity(Clean(string(p.Severity)))
+		p.Node, p.Unit, p.Text, p.Commands = levels.NodeID(Clean(string(p.Node))), Clean(p.Unit), Clean(p.Text), CleanList(p.Commands)
+	}
+
+	return list
+}

@@ -1,0 +1,117 @@
+package register
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// Timeout bounds a read or a change of the cluster state with all its attempts, exchangeTimeout one attempt.
+	Timeout         = 10 * time.Second
+	exchangeTimeout = 4 * time.Second
+	// PollInterval is the pause after an attempt that has failed.
+	PollInterval = 25 * time.Millisecond
+	// QuorumTimeout is how long a node without a master waits for the answers of a quorum.
+	QuorumTimeout = time.Second
+)
+
+// ErrCannotSave means that the node that must save a change first cannot.
+var ErrCannotSave = errors.New("the master cannot write its state file")
+
+// errNoQuorum means that nothing was changed, because neither a master nor a quorum can be reached.
+var errNoQuorum = errors.New("no master is known, and no majority of the voters answers")
+
+// Read returns the newest committed state for an operator's command. Errors are those of Change.
+func (r *Register) Read(ctx context.Context) (agreed.State, error) {
+	return r.Change(ctx, func(*agreed.State) error { return agreed.ErrUnchanged })
+}
+
+// Change changes the cluster state for an operator's command, see [agreed.Write]. It needs a quorum, but no master. It returns the
+// new state when a quorum has saved it. After any error but agreed.ErrUnknownOutcome, the change never takes effect.
+func (r *Register) Change(ctx context.Context, edit func(*agreed.State) error) (agreed.State, error) {
+	release, err := r.AllowCaretaker(ctx)
+	if err != nil {
+		return agreed.State{}, err
+	}
+	defer release()
+
+	return r.Update(ctx, edit)
+}
+
+// ReadUnderMaster is Read without a caretaker, so it never causes an election.
+func (r *Register) ReadUnderMaster(ctx context.Context) (agreed.State, error) {
+	return r.Update(ctx, func(*agreed.State) error { return agreed.ErrUnchanged })
+}
+
+// AllowCaretaker lets this node be the caretaker until release is called. A command with several reads and changes then needs one term.
+func (r *Register) AllowCaretaker(ctx context.Context) (release func(), err error) {
+	err = r.Tasks.Enter(ctx, func() { r.addCommands(1) })
+
+	return func() { _ = r.Tasks.Enter(context.WithoutCancel(ctx), func() { r.addCommands(-1) }) }, err
+}
+
+// Update is Change for the agent's own changes, which wait for a master.
+func (r *Register) Update(ctx context.Context, edit func(*agreed.State) error) (agreed.State, error) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	write, begin := NewWrite(edit), time.Now()
+	var request exchangeRequest
+	for {
+		answer, err := r.exchange(ctx, request)
+		request = exchangeRequest{}
+		if err == nil {
+			value, wasInDoubt := answer.value(), write.IsInDoubt()
+			data, state, err := write.Next(value)
+			switch {
+			case data == "":
+				return state, WriteError(err)
+			case answer.CannotSave != "":
+				return agreed.State{}, ExchangeError(fmt.Errorf("%w: make /var/lib/cssc writable on %s", ErrCannotSave, answer.CannotSave), wasInDoubt)
+			case answer.SilentSuccessor != "":
+				return agreed.State{}, ExchangeError(errors.New(peer.Clean(answer.SilentSuccessor)), wasInDoubt)
+			}
+			request = exchangeRequest{Serial: value.Serial, Digest: store.HexID(value.Digest), Data: []byte(data)}
+
+			continue
+		}
+		isFinal := errors.Is(err, ErrOldNodes) || errors.Is(err, errNoQuorum) && time.Since(begin) > QuorumTimeout
+		if isFinal && !write.IsInDoubt() || errors.Is(err, tasks.ErrStopped) || !tasks.Sleep(ctx, PollInterval) {
+			return agreed.State{}, ExchangeError(err, write.IsInDoubt())
+		}
+	}
+}
+
+// WriteError gives the errors of package agreed their names on the bus.
+func WriteError(err error) error {
+	switch {
+	case errors.Is(err, agreed.ErrTooLarge):
+		return fmt.Errorf("%w: %w; move the settings of individual services to conf.d on each node", levels.ErrInvalid, err)
+	case errors.Is(err, agreed.ErrUnknownOutcome):
+		return ExchangeError(errors.New("too many other changes came meanwhile"), true)
+	}
+
+	return err
+}
+
+// ExchangeError returns the error for an operator after the last attempt.
+func ExchangeError(last error, isInDoubt bool) error {
+	switch {
+	case isInDoubt:
+		return fmt.Errorf("%w: %w: %s; check the result with \"cssc status\" before you repeat the command",
+			levels.ErrTryAgain, agreed.ErrUnknownOutcome, last.Error())
+	case errors.Is(last, ErrOldNodes), errors.Is(last, ErrCannotSave):
+		return fmt.Errorf("%w: %w", levels.ErrRefused, last)
+	case errors.Is(last, errNoQuorum):
+		return fmt.Errorf("%w: %w; see: cssc explain", levels.ErrRefused, last)
+	}
+
+	return fmt.Errorf("%w: nothing was changed: %s; see: cssc status", levels.ErrTryAgain, last.Error())
+}

@@ -1,0 +1,169 @@
+package resync
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// Timeout bounds one resync.
+	Timeout = 15 * time.Second
+	// QueryTimeout bounds one of its queries.
+	QueryTimeout = 5 * time.Second
+	// timePerUnit is added to Timeout for each member and each configured unit.
+	timePerUnit = 100 * time.Millisecond
+)
+
+// Units is what a resync uses of agent.Units.
+type Units interface {
+	Members(ctx context.Context) (map[levels.Target][]string, error)
+	Unstartable(ctx context.Context, units []string) (map[string]string, error)
+	Lost(ctx context.Context, expected []levels.Target) ([]levels.Target, error)
+	Active(ctx context.Context, units []string) (map[string]bool, error)
+	Ended(ctx context.Context, units []string) ([]levels.Member, error)
+	StatusTexts(ctx context.Context, services []string) (map[string]string, error)
+}
+
+// Query is one resync. The loop and the features fill in what to ask, a task runs it, and the loop applies the answers.
+type Query struct {
+	// IsFirst is set for the first one of an agent process. Tasks is the number of tasks on units that had begun before it.
+	IsFirst bool
+	Tasks   int
+	// Marker is the unit that stands for the active configuration. HasMarker reports that systemd has it.
+	Marker    string
+	HasMarker bool
+	// Expected are the targets that should be active, and Lost those of them that are not.
+	Expected, Lost []levels.Target
+	// Observed are the units that should be active, and Ended those of them that are not.
+	Observed []string
+	Ended    []levels.Member
+	// Suspects are units that should not be active, and Active is the result of agent.Units.Active for them.
+	Suspects []string
+	Active   map[string]bool
+	// Reporters are units that report problems by their status text, and Reported are those texts.
+	Reporters []string
+	Reported  map[string]string
+
+	Members map[levels.Target][]string
+	// HasChangedMembers reports that they differ from a list that the loop had before. The first list is no change.
+	HasChangedMembers bool
+	// IsStopping reports that PID 1 stops all units.
+	IsStopping bool
+	// Unstartable are the members without a usable unit file. Missing are those of them that a [[service]] lists.
+	Unstartable []levels.Problem
+	Missing     []levels.Member
+	// Err is why systemd cannot be asked. Its other answers then do not count.
+	Err error
+}
+
+// Limit returns the time for a query. Each call to systemd has its own limit, so one that hangs is still noticed early.
+func (q *Query) Limit(c *config.Config, known map[levels.Target][]string) time.Duration {
+	return Timeout + time.Duration(len(MemberUnits(known))+len(c.Services)+len(q.Reporters))*timePerUnit
+}
+
+// Run asks systemd. limit is the result of Limit.
+func (q *Query) Run(ctx context.Context, units Units, c *config.Config, limit time.Duration) {
+	q.queryUnits(ctx, units, limit-QueryTimeout)
+	q.queryMissing(ctx, units, c)
+}
+
+func (q *Query) queryUnits(ctx context.Context, units Units, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit) // a slow PID 1 needs seconds to list all targets
+	defer cancel()
+	missing, err := units.Unstartable(ctx, []string{q.Marker}) // first, so that the members are not older than the marker
+	if q.HasMarker, q.Err = len(missing) == 0, err; err != nil {
+		return
+	}
+	if q.Members, q.Err = units.Members(ctx); q.Err == nil && len(q.Expected) > 0 {
+		q.Lost, q.Err = units.Lost(ctx, q.Expected)
+	}
+	if q.Err == nil {
+		q.Unstartable, q.Err = unstartableUnits(ctx, units, MemberUnits(q.Members))
+	}
+	if q.Err == nil && len(q.Suspects) > 0 {
+		q.Active, _ = units.Active(ctx, q.Suspects) // the next resync tries again
+	}
+	if q.Err == nil && len(q.Observed) > 0 {
+		q.Ended, q.Err = units.Ended(ctx, q.Observed)
+	}
+	if q.Err == nil && len(q.Reporters) > 0 {
+		q.Reported, _ = units.StatusTexts(ctx, q.Reporters) // the next resync tries again
+	}
+}
+
+// queryMissing finds the listed services among the unstartable members, and gives their problems the advice that fits.
+func (q *Query) queryMissing(ctx context.Context, units Units, c *config.Config) {
+	names := config.ChangedServices(nil, c.NodeServices())
+	if q.Err != nil || len(q.Unstartable) == 0 || len(names) == 0 {
+		return
+	}
+	var states map[string]serviceunit.State
+	states, q.Err = InspectServices(ctx, units, c, names)
+	for _, name := range names {
+		state := states[name]
+		if i := slices.IndexFunc(q.Unstartable, func(p levels.Problem) bool { return p.Unit == state.Unit }); i >= 0 {
+			reason := cmp.Or(state.Obstacle, q.Unstartable[i].Text)
+			q.Unstartable[i] = levels.NewProblem(levels.ProblemUnitUnstartable, reason).WithUnit(state.Unit)
+			q.Missing = append(q.Missing, levels.Member{Unit: state.Unit, Reason: reason})
+		}
+	}
+}
+
+// typedUnits is agent.TypedUnits.
+type typedUnits interface {
+	TypedUnstartable(ctx context.Context, units []string) ([]levels.Problem, error)
+}
+
+func unstartableUnits(ctx context.Context, units Units, names []string) ([]levels.Problem, error) {
+	if typed, ok := units.(typedUnits); ok {
+		return typed.TypedUnstartable(ctx, names)
+	}
+	reasons, err := units.Unstartable(ctx, names)
+	var list []levels.Problem
+	for unit, reason := range reasons {
+		list = append(list, levels.LegacyProblem(reason).WithUnit(unit))
+	}
+
+	return list, err
+}
+
+// serviceInspector is the part of [Units] that [[service]] needs.
+type serviceInspector interface {
+	InspectServices(ctx context.Context, list serviceunit.List, names []string) (map[string]serviceunit.State, error)
+}
+
+// InspectServices returns what systemd knows of the named units under a configuration.
+func InspectServices(ctx context.Context, units Units, c *config.Config, names []string) (map[string]serviceunit.State, error) {
+	inspector, ok := units.(serviceInspector)
+	if !ok {
+		return nil, fmt.Errorf("%w: this agent cannot attach services", levels.ErrRefused)
+	}
+
+	return inspector.InspectServices(ctx, activeconfig.Services(c), names)
+}
+
+// MemberUnits returns the units of all targets, sorted.
+func MemberUnits(members map[levels.Target][]string) []string {
+	return Union(slices.Collect(maps.Values(members))...)
+}
+
+// SameMembers compares without regard to the order of the units.
+func SameMembers(a, b map[levels.Target][]string) bool {
+	return maps.EqualFunc(a, b, func(x, y []string) bool {
+		return slices.Equal(slices.Sorted(slices.Values(x)), slices.Sorted(slices.Values(y)))
+	})
+}
+
+// Union returns the units of all lists, sorted.
+func Union(lists ...[]string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+}

@@ -1,0 +1,103 @@
+package role
+
+import (
+	"errors"
+
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// callConditions loads the conditions of the units on the files of the roles.
+const callConditions = "conditions"
+
+// Files is what the role uses of agent.RoleFiles.
+type Files interface {
+	Create() (isNew bool, err error)
+	Set(role levels.Role, exists bool) error
+}
+
+// roleFiles keeps a file for each role while its units may start here. systemd starts none of them without it.
+type roleFiles struct {
+	port Files
+
+	// exists holds what is known of the files; the others are written at the next update.
+	exists map[levels.Role]bool
+	// hadMaster reports that this agent has created the file of the master.
+	hadMaster bool
+	// err is the error of the last update.
+	err error
+	// mustReload reports that the units have no condition on the files yet, because an older agent ran before, or that
+	// members of other generators lack their order.
+	mustReload bool
+	// environment is what the environment file holds, or zero if that is not known.
+	environment roleEnvironment
+	// nonlocalBind holds the last request for each address family.
+	nonlocalBind map[string]bool
+}
+
+// OpenFiles creates the directory of the files. isLate reports that systemd may have generated units without it, and so without
+// their conditions.
+func (r *Role) OpenFiles(isLate bool) {
+	isNew, err := r.files.port.Create()
+	r.Problems.Check("role files", levels.ProblemStateUnwritable, err)
+	r.files.mustReload = r.files.mustReload || isNew && isLate
+}
+
+// setFile creates or removes the file of a role if that is not done.
+func (r *Role) setFile(role levels.Role, exists bool) error {
+	if known, ok := r.files.exists[role]; ok && known == exists {
+		return nil
+	}
+	delete(r.files.exists, role)
+	if err := r.files.port.Set(role, exists); err != nil {
+		return err
+	}
+	r.files.exists[role] = exists
+	r.files.hadMaster = r.files.hadMaster || exists && role == levels.RoleMaster
+
+	return nil
+}
+
+// Revoke removes the file of the master before its units are killed, so that nothing starts them again.
+func (r *Role) Revoke(term election.Term) {
+	r.NoteKilled(term)
+	r.Problems.Check("role files", levels.ProblemStateUnwritable, r.setFile(levels.RoleMaster, false))
+}
+
+// UpdateFiles must be called before the first unit of a new role is started.
+func (r *Role) UpdateFiles() {
+	r.updateNonlocalBind()
+	r.updateEnvironment()
+	mayLead := r.MayLead(r.election.Machine.Lease(), r.LeaseClock())
+	r.files.err = errors.Join(
+		r.setFile(levels.RoleMaster, r.Levels.MayRunUnitsOf(levels.RoleMaster) && mayLead && !r.units.IsLeftToSystemd),
+		r.setFile(levels.RoleVice, r.Levels.MayRunUnitsOf(levels.RoleVice) && !r.units.IsLeftToSystemd),
+	)
+	r.Problems.Check("role files", levels.ProblemStateUnwritable, r.files.err)
+}
+
+// CheckFiles creates the directory and the files again, in case they were removed, and loads the conditions if they are
+// missing.
+func (r *Role) CheckFiles(mustReload bool) {
+	r.files.mustReload = r.files.mustReload || mustReload
+	r.OpenFiles(true)
+	clear(r.files.exists)
+	r.files.environment = roleEnvironment{}
+	r.UpdateFiles()
+	if !r.files.mustReload || r.Tasks.IsRunning(callConditions) {
+		return
+	}
+	then := func(err error) { r.files.mustReload = err != nil }
+	r.Tasks.Call(tasks.Call{Name: callConditions, Timeout: resync.Timeout + levels.ReloadTimeout, Then: then}, r.units.Port.Reload)
+}
+
+// IsCertain reports whether this node is sure of its role: it knows the master, or was master and has given up that
+// role.
+func (r *Role) IsCertain() bool {
+	return r.files.err == nil && (r.View.Master != "" || r.files.hadMaster)
+}
+
+// FilesError returns the error of the last UpdateFiles. Without its file, systemd would skip the units of a role.
+func (r *Role) FilesError() error { return r.files.err }

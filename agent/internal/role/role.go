@@ -1,0 +1,219 @@
+// Package role performs what package mastership decides: it gathers the facts, and passes the results on to the election, the levels and
+// systemd.
+package role
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/internal/unitwork"
+	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// Role belongs to the event loop.
+type Role struct {
+	*core.Core
+	mastership.Machine
+
+	election *voting.Election
+	units    *unitwork.Units
+	roster   *roster.Roster
+	// featureHolds adds the holds of the features.
+	featureHolds func(mastership.Holds) mastership.Holds
+	files        roleFiles
+	// cancelStop ends the attempt to stop the leftovers. It is nil if there is none.
+	cancelStop context.CancelFunc
+	// alarmed are the nodes whose leftovers the journal has reported.
+	alarmed    map[levels.NodeID]string
+	backoffEnd timers.TimeOfDay
+	// checkedAt is the time of the last batch.
+	checkedAt levels.Instant
+}
+
+// New returns the role of a new agent.
+func New(e *voting.Election, units *unitwork.Units, nodes *roster.Roster, files Files, holds func(mastership.Holds) mastership.Holds) *Role {
+	return &Role{
+		Core: e.Core, election: e, units: units, roster: nodes, featureHolds: holds,
+		files: roleFiles{port: files, exists: map[levels.Role]bool{}},
+	}
+}
+
+func (r *Role) facts() *mastership.Facts {
+	c := r.Config()
+
+	return &mastership.Facts{
+		Now: r.Clock(), View: r.View, HasQueuedEvents: len(r.Queue) > 0, Lease: c.Mastership.Lease,
+		HasLease: r.election.Machine != nil && r.election.HasLease(), IsAlone: c.ClusterOfOne(), IsRestored: r.Startup.IsRestored,
+		KnowsMembers: r.units.Members != nil, IsLeftToSystemd: r.units.IsLeftToSystemd, IsServedElsewhere: len(r.roster.StillServing()) > 0,
+	}
+}
+
+// holds returns the holds of the features, and those of the leftovers and the disk.
+func (r *Role) holds() mastership.Holds {
+	var holds mastership.Holds
+	if running := r.StillRunning(); len(running) > 0 { // the election counts the node as serving
+		holds = append(holds, mastership.Hold{Blocks: mastership.Rest, Problem: clusterview.DescribeLeftovers(running)})
+	}
+	if !r.Disk.CanSaveVote() {
+		holds = append(holds, mastership.Hold{Blocks: mastership.Stand, Problem: r.Disk.VoteProblem()})
+	}
+
+	return r.featureHolds(holds)
+}
+
+// Reason returns the problem of this node that the others see.
+func (r *Role) Reason() levels.Problem {
+	return append(r.holds(),
+		mastership.Hold{Problem: clusterview.DescribeLocal(r.View, r.backoffText, nil)}, mastership.Hold{Problem: r.Disk.VoteProblem()},
+	).Reason()
+}
+
+// backoffText is the end of a back-off as a time of day.
+func (r *Role) backoffText(backoff *levels.PromoteBackoff) string {
+	return "until " + r.backoffEnd.Format(backoff.Until, r.Clock())
+}
+
+// IsElected reports whether this node is elected, and the levels have not been told to take the role.
+func (r *Role) IsElected() bool { return r.IsNewMaster(r.View) }
+
+// IsMaster reports whether this node is the master and has a lease.
+func (r *Role) IsMaster() bool {
+	return r.Decision().Role == levels.RoleMaster && r.election.HasLease()
+}
+
+// Deadline is the time of the next batch that the role needs.
+func (r *Role) Deadline() levels.Instant {
+	stopAt, isSet := r.StopAt(r.facts())
+
+	return min(timers.If(isSet, stopAt), timers.If(r.InitAt() > r.checkedAt, r.InitAt()))
+}
+
+// ApplyDecision passes a decision of the election on.
+func (r *Role) ApplyDecision(decided election.RoleDecided) {
+	isNew, hasEnded := r.Decide(r.Clock(), decided)
+	if !isNew {
+		return
+	}
+	r.Journal.Log(journal.RoleDecided, "role", decided.Role, "term", decided.Term, "master", decided.Master,
+		"vice", decided.Vice, "lost", decided.Lost, "reason", decided.Reason)
+	if r.FollowsElection() {
+		if r.Send(); hasEnded && r.IsSettled() {
+			r.prioritizeDecision()
+		}
+	}
+}
+
+// prioritizeDecision moves the end of a mastership to the front of the queue, in place of older decisions. Results and timeouts
+// that have piled up during a stall would otherwise start a promote in the old term, or count as failures of its services.
+func (r *Role) prioritizeDecision() {
+	r.Queue = slices.DeleteFunc(r.Queue, func(next core.Request) bool {
+		_, isDecision := next.Event.(levels.RoleChanged)
+
+		return isDecision
+	})
+	r.Queue = slices.Insert(r.Queue, 0, core.Request{Event: r.Decision()})
+}
+
+// Send gives the levels their role, unless they have it or must wait.
+func (r *Role) Send() {
+	if r.HasRoleToSend() && !r.FollowsElection() { // the election may answer with a better role
+		r.SendReadiness()
+	}
+	facts := r.facts()
+	r.checkedAt = facts.Now
+	r.Push(r.Start(facts, r.holds())...)
+}
+
+// SendReadiness tells the election whether this node stands for a role.
+func (r *Role) SendReadiness() { r.election.SendReadiness(r.Stand(r.facts(), r.holds())) }
+
+// TellElection sends the election what has changed on this node.
+func (r *Role) TellElection() {
+	r.SendReadiness()
+	r.election.SendLeft(r.roster.Left())
+	r.election.SendProgress(mastership.Progress(r.View))
+	isServing, isKnown := r.Serving(r.facts(), r.holds())
+	if isKnown {
+		r.election.UpdateServing(isServing)
+	}
+	if !isServing {
+		r.Problems.Clear(unitwork.CallKill) // its units have stopped after all
+	}
+	r.election.SendVice(r.Levels.MayRunUnitsOf(levels.RoleVice))
+}
+
+// Yield releases a term in which this node has started nothing and will not soon.
+func (r *Role) Yield() {
+	if r.IsElected() && r.MustYield(r.facts(), r.holds()) {
+		r.SendReadiness()
+		r.releaseUnused()
+	}
+}
+
+// ReleaseIfStopped releases the term of a node that is about to leave, unless something of it still runs.
+func (r *Role) ReleaseIfStopped() {
+	if r.election.HasLease() && !r.HasLeftovers() {
+		r.releaseUnused()
+	}
+}
+
+func (r *Role) releaseUnused() {
+	r.election.SendServing(false)
+	_ = r.election.Step(election.ReleaseRequested{})
+}
+
+// GiveBack gives the role back after its last service has stopped.
+func (r *Role) GiveBack(to levels.NodeID) {
+	answer, isFree := r.Release(r.facts(), to, r.units.MasterMembers())
+	if r.cancelOutdatedStop(); !isFree {
+		r.Push(answer...)
+
+		return
+	}
+	if r.View.Role != levels.RoleMaster {
+		r.election.SendServing(false)
+	}
+	err := r.election.Step(election.ReleaseRequested{To: election.NodeID(to)})
+	r.Push(levels.RoleReleased{Err: problems.Text(err)})
+}
+
+// LeaveElection ends the part of this node in the election.
+func (r *Role) LeaveElection() {
+	if r.HasStopped(r.View) {
+		r.election.SendServing(false)
+	}
+	_ = r.election.Step(election.LeaveRequested{})
+}
+
+// MustStay reports whether this node must stay in the election, because another node would start beside its leftovers.
+func (r *Role) MustStay() bool { return r.BlocksSuccessor(r.facts(), r.election.Master()) }
+
+// Describe adds the problems of leftovers and of a back-off to those of a status.
+func (r *Role) Describe(view *levels.View, found *problems.Registry) {
+	r.describeLeftovers(view, found)
+	backoff := view.Barred
+	if backoff == nil {
+		return
+	}
+	times := "once"
+	if backoff.Failures != 1 {
+		times = fmt.Sprintf("%d times in a row", backoff.Failures)
+	}
+	cause := fmt.Sprintf("promote to %s failed %s: %s", backoff.Role, times, clusterview.ShortReason(backoff.Reason))
+	if backoff.Reason == levels.ReasonResets {
+		cause = backoff.Reason + ", " + times
+	}
+	found.Set("promote", levels.ProblemPromoteFailed, fmt.Sprintf("%s; the cluster gives this node no role %s; "+
+		"fix the cause; to try again at once: \"cssc sequence retry promote\" or \"cssc unlock\"", cause, r.backoffText(backoff)),
+		"cssc unlock", problems.RetryPromote)
+}

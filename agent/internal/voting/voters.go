@@ -1,0 +1,101 @@
+package voting
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// HasVote reports whether the voter record lists the node.
+func (e *Election) HasVote(node levels.NodeID) bool {
+	return slices.ContainsFunc(e.Machine.View().Record.Voters, func(v election.Voter) bool { return v.Node == election.NodeID(node) })
+}
+
+// RemoveVoters takes the votes of other nodes, if this one is the master.
+func (e *Election) RemoveVoters(nodes []levels.NodeID) error {
+	var event election.RemovalRequested
+	for _, node := range nodes {
+		if node != e.Self() {
+			event.Nodes = append(event.Nodes, election.NodeID(node))
+		}
+	}
+
+	return e.Step(event)
+}
+
+// KeepVoters adds the nodes of the active configuration that still vote.
+func (e *Election) KeepVoters(next config.Config) config.Config {
+	return WithVoters(next, *e.Config(), &election.State{Record: e.Machine.View().Record})
+}
+
+// WithVoters keeps unlisted nodes that still vote.
+func WithVoters(c, before config.Config, vote *election.State) config.Config {
+	return c.WithVoters(before, func(node levels.NodeID) bool {
+		return vote != nil && slices.ContainsFunc(vote.Record.Voters, func(v election.Voter) bool { return v.Node == election.NodeID(node) })
+	})
+}
+
+// ForgetRequest returns the event that makes this node a new voter without a cluster.
+func ForgetRequest() election.ForgetRequested {
+	return election.ForgetRequested{Voter: election.VoterID(rand.Uint64() | 1), Cluster: election.ClusterID(rand.Uint64() | 1)}
+}
+
+// Leap returns a random increase of the term, for a node whose wall clock is implausible.
+func Leap() election.Term { return election.Term(1 + rand.Uint32N(1<<30)) }
+
+// Request passes an operator's request to the election, and logs what it was and who made it. It is for tasks.
+func (e *Election) Request(ctx context.Context, event election.Event, what, by string) error {
+	if c := e.Config(); c == nil || c.ClusterOfOne() {
+		return fmt.Errorf("%s: %w", what, core.ErrNoCluster)
+	}
+	var refusal error
+	if err := e.Tasks.Do(ctx, func() {
+		refusal = e.Step(event)
+		e.Journal.Log(journal.Election, "topic", "operator", "text", what+", asked by "+by, "error", problems.Text(refusal))
+	}); err != nil {
+		return fmt.Errorf("%s: %w", what, err)
+	}
+
+	return ToLevelsError(refusal)
+}
+
+// ToLevelsError converts the sentinel errors of the election to those of levels, which have names on the bus.
+func ToLevelsError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, election.ErrUnknownNode):
+		return fmt.Errorf("%w: %s", levels.ErrInvalid, err.Error())
+	default:
+		return fmt.Errorf("%w: %s", levels.ErrRefused, err.Error())
+	}
+}
+
+// RefuseInPause refuses a change of the voters by this node. It is for tasks.
+func (e *Election) RefuseInPause(ctx context.Context) error {
+	isPaused, err := tasks.Get(ctx, e.Tasks, func() bool {
+		_ = e.Step(election.Ticked{})
+
+		return e.Machine.IsPaused()
+	})
+	if isPaused {
+		return fmt.Errorf("%w: the voters do not change while the cluster is paused; first run: cssc resume", levels.ErrRefused)
+	}
+
+	return err
+}
+
+// Seen returns the view of the machine. It is for tasks.
+func (e *Election) Seen(ctx context.Context) (election.View, error) {
+	return tasks.Get(ctx, e.Tasks, func() election.View { return e.Machine.View() })
+}

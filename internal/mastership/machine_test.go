@@ -137,7 +137,8 @@ func TestReasonIsTheHoldThatStopsTheNode(t *testing.T) {
 	}
 	byPriority := Holds{
 		hold(Rest, levels.ProblemLeftoverUnits), hold(Stand, levels.ProblemCannotVote), hold(Stand, "of a new feature"),
-		hold(0, levels.ProblemHeld), hold(0, levels.ProblemDiskSlow), hold(0, levels.ProblemFenceDevice), {Blocks: Start},
+		hold(0, levels.ProblemHeld), hold(0, levels.ProblemDiskSlow), hold(0, levels.ProblemFenceDevice),
+		{Blocks: Start},
 	}
 	for i, want := range byPriority {
 		holds := slices.Clone(byPriority[i:])

@@ -41,7 +41,9 @@ type Role struct {
 }
 
 // New returns the role of a new agent.
-func New(e *voting.Election, units *unitwork.Units, nodes *roster.Roster, files Files, holds func(mastership.Holds) mastership.Holds) *Role {
+func New(e *voting.Election, units *unitwork.Units, nodes *roster.Roster, files Files,
+	holds func(mastership.Holds) mastership.Holds,
+) *Role {
 	return &Role{
 		Core: e.Core, election: e, units: units, roster: nodes, featureHolds: holds,
 		files: roleFiles{port: files, exists: map[levels.Role]bool{}},

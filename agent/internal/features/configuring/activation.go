@@ -160,7 +160,6 @@ func (p *activationPart) applyPrerequisites(found *resync.Query, guard guardStat
 		p.guard = prerequisite{}
 	}
 	p.report()
-
 }
 
 // generateUnits makes systemd follow the active configuration.
@@ -180,7 +179,6 @@ func (p *activationPart) generateUnits() {
 
 // startGuard asks systemd to start the guard. The next resync shows the result.
 func (p *activationPart) startGuard() {
-
 	p.Tasks.Run(core.QueryTimeout, func(ctx context.Context) tasks.Result {
 		_, _ = p.Units.StartService(ctx, guardService)
 

@@ -79,7 +79,6 @@ func (f *Feature) checkInstall(ctx context.Context, shared string) (answer check
 
 // checkMembers lets every reachable node check the file.
 func (r *applyRun) checkMembers(ctx context.Context) error {
-
 	if err := r.checkNetworks(); err != nil {
 		return err
 	}

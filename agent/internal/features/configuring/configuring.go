@@ -1,6 +1,7 @@
 // Package configuring gets a configuration from an operator to every node. An apply checks a text on all nodes and writes it into the
 // cluster state (apply*.go). Each node then installs the committed text (files.go, install.go) by a reload (reload.go), and makes the units
-// of systemd follow (activation.go, membersync.go). The other files cover texts that were loaded by hand, and nodes that are new or were away.
+// of systemd follow (activation.go, membersync.go). The other files cover texts that were loaded by hand, and nodes that are new or
+// were away.
 package configuring
 
 import (
@@ -79,7 +80,9 @@ func New(h *host.Host, ports Ports) *Feature {
 	f.catchUp.Feature, f.admission.Feature, f.rollout.Feature = f, f, f
 	f.adoption = adoptionPart{Feature: f, writer: h.Register.NewKeeper("adoption of the configuration", register.RetryInterval)}
 	f.registerMethods()
-	h.Add(host.Hooks{Follow: f.files.follow, Deadline: f.files.deadline, Hold: f.files.hold, Describe: f.files.describe, Gossip: f.files.gossip})
+	h.Add(host.Hooks{
+		Follow: f.files.follow, Deadline: f.files.deadline, Hold: f.files.hold, Describe: f.files.describe, Gossip: f.files.gossip,
+	})
 	h.Add(host.Hooks{Follow: f.dropUnlisted, Hold: f.activation.hold, Resync: f.joinResync})
 	h.Add(host.Hooks{Follow: f.adoption.follow, Deadline: f.adoption.deadline})
 	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})

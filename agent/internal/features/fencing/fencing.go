@@ -57,7 +57,9 @@ func New(h *host.Host, ports Ports) *Feature {
 		Follow: f.holder.follow, Deadline: f.holder.deadline, Hold: f.holder.hold, Elected: f.holder.noteEvent, Describe: f.holder.describe,
 	})
 	h.Add(host.Hooks{Start: f.watchdog.countBoot, Follow: f.watchdog.follow, Deadline: f.watchdog.deadline, Stepped: f.watchdog.noteUnlock})
-	h.Add(host.Hooks{Start: f.fence.restore, Follow: f.fence.follow, Deadline: f.fence.deadline, Hold: f.fence.hold, Describe: f.fence.describe})
+	h.Add(host.Hooks{
+		Start: f.fence.restore, Follow: f.fence.follow, Deadline: f.fence.deadline, Hold: f.fence.hold, Describe: f.fence.describe,
+	})
 	h.Add(host.Hooks{Follow: f.successor.follow, Deadline: f.successor.deadline, Describe: f.successor.describe})
 
 	return f
@@ -72,8 +74,9 @@ func (f *Feature) registerMethods() {
 	f.checkDevices = peer.Register(f.Peers, usual("check-fence-devices", peer.Needs(config.RemoteFence)), f.handleFenceCheck)
 	// No setting keeps these out, because a node must not use a device that switches the wrong machine.
 	f.findings = peer.Register(f.Peers, usual("fence-findings", peer.Members()), f.handleFenceFindings)
-	f.hasStopped = peer.Register(f.Peers, peer.Spec{Name: "has-stopped", Access: peer.Members(), Timeout: holderAskTimeout}, f.handleHasStopped)
-	spec := peer.Spec{Name: "confirm-off", Access: peer.Needs(config.RemoteFailover), Timeout: peer.RequestTimeout}
+	spec := peer.Spec{Name: "has-stopped", Access: peer.Members(), Timeout: holderAskTimeout}
+	f.hasStopped = peer.Register(f.Peers, spec, f.handleHasStopped)
+	spec = peer.Spec{Name: "confirm-off", Access: peer.Needs(config.RemoteFailover), Timeout: peer.RequestTimeout}
 	f.declareOff = peer.Register(f.Peers, spec, f.handleConfirmOff)
 }
 

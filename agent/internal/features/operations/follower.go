@@ -137,7 +137,8 @@ func (r *remoteFollower) follow(ctx context.Context, report func(levels.Operatio
 			return answer.Operation.Result, peer.Clean(answer.Operation.Error)
 		default:
 			r.silentSince = time.Time{}
-			if step, to := peer.Clean(answer.Operation.Step), levels.NodeID(peer.Clean(string(answer.Operation.To))); r.shown.Step != step || r.shown.To != to {
+			step, to := peer.Clean(answer.Operation.Step), levels.NodeID(peer.Clean(string(answer.Operation.To)))
+			if r.shown.Step != step || r.shown.To != to {
 				r.shown.Step, r.shown.To, r.shown.Waiting, pause = step, to, answer.Operation.IsWaiting(), pollFirst
 				report(r.shown)
 			}

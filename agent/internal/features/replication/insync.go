@@ -123,7 +123,8 @@ func (p *inSyncPart) change(change levels.InSyncChange, canceled <-chan struct{}
 	write := p.add(change.Term, canceled, func(state agreed.State, err error) {
 		members := state.InSync[change.Component].Nodes()
 		if err == nil {
-			p.log(fmt.Sprintf("%s: %s [%s] by %s; members: [%s]", change.Component, change.Verb, problems.Names(change.Nodes), change.By, problems.Names(members)))
+			p.log(fmt.Sprintf("%s: %s [%s] by %s; members: [%s]", change.Component, change.Verb, problems.Names(change.Nodes),
+				change.By, problems.Names(members)))
 		}
 		reply <- inSyncResult{members, err}
 	})
@@ -157,7 +158,6 @@ func (p *inSyncPart) checkAdded(change levels.InSyncChange) error {
 
 // add queues a write, whose Edit the caller sets.
 func (p *inSyncPart) add(term levels.Term, canceled <-chan struct{}, done func(agreed.State, error)) *inSyncWrite {
-
 	write := &inSyncWrite{Write: register.NewWrite(nil), term: term, canceled: canceled, done: done}
 	p.queue = append(p.queue, write)
 

@@ -82,7 +82,7 @@ func benchClusters(ctx context.Context, choice options) error {
 func (o options) chosen() (some []system, sizes []int) {
 	some = slices.DeleteFunc(systems(), func(s system) bool { return o.system != "" && o.system != s.name() })
 	if o.system == releasedName {
-		some = []system{csscSystem{profile: "default", dbusDaemon: true}, csscSystem{profile: "default", dbusDaemon: true, isReleased: true}}
+		some = []system{csscSystem{profile: "default"}, csscSystem{profile: "default", isReleased: true}}
 	}
 	sizes = []int{3, 5}
 	if o.nodes != 0 {

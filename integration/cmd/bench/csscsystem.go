@@ -10,7 +10,7 @@ import (
 )
 
 // releasedName is the system that compares the last release with cssc-default.
-const releasedName = "cssc-0.2"
+const releasedName = "cssc-0.3"
 
 // csscSystem is cssc with one of its profiles.
 type csscSystem struct {
@@ -19,8 +19,8 @@ type csscSystem struct {
 	takeoverGoal time.Duration
 	// tables are added to the configuration.
 	tables string
-	// isReleased selects version 0.2, which needs dbusDaemon.
-	isReleased, dbusDaemon bool
+	// isReleased selects the last release.
+	isReleased bool
 }
 
 func (c csscSystem) name() string {
@@ -37,11 +37,11 @@ func (c csscSystem) goal() time.Duration { return c.takeoverGoal }
 
 func (c csscSystem) build(t lab.TB, size int) *lab.Lab {
 	cluster := lab.NewCluster(t, lab.ClusterConfig{
-		Size: size, Mastership: fmt.Sprintf("profile = %q\nflap_limit = 0\n", c.profile), More: c.tables, DBusDaemon: c.dbusDaemon,
+		Size: size, Mastership: fmt.Sprintf("profile = %q\nflap_limit = 0\n", c.profile), More: c.tables,
 	})
 	for _, node := range cluster.Members() {
 		if c.isReleased {
-			tree, err := lab.CommitTree(lab.SecondRelease)
+			tree, err := lab.CommitTree(lab.ThirdRelease)
 			if err != nil {
 				t.Fatalf("build %s: %v", releasedName, err)
 			}

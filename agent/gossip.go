@@ -121,15 +121,3 @@ func (noPeers) PublishState(levels.GossipState)   {}
 func (noPeers) Changed() <-chan struct{}          { return nil }
 func (noPeers) Problems() []string                { return nil }
 func (noPeers) Reconfigure(config.Config) error   { return nil }
-
-func peerProblems(peers Peers) []levels.Problem {
-	if typed, ok := peers.(TypedPeers); ok {
-		return typed.TypedProblems()
-	}
-	var list []levels.Problem
-	for _, text := range peers.Problems() {
-		list = append(list, levels.LegacyProblem(text))
-	}
-
-	return list
-}

@@ -118,24 +118,6 @@ func (q *Query) queryMissing(ctx context.Context, units Units, c *config.Config)
 	}
 }
 
-// typedUnits is agent.TypedUnits.
-type typedUnits interface {
-	TypedUnstartable(ctx context.Context, units []string) ([]levels.Problem, error)
-}
-
-func unstartableUnits(ctx context.Context, units Units, names []string) ([]levels.Problem, error) {
-	if typed, ok := units.(typedUnits); ok {
-		return typed.TypedUnstartable(ctx, names)
-	}
-	reasons, err := units.Unstartable(ctx, names)
-	var list []levels.Problem
-	for unit, reason := range reasons {
-		list = append(list, levels.LegacyProblem(reason).WithUnit(unit))
-	}
-
-	return list, err
-}
-
 // serviceInspector is the part of [Units] that [[service]] needs.
 type serviceInspector interface {
 	InspectServices(ctx context.Context, list serviceunit.List, names []string) (map[string]serviceunit.State, error)

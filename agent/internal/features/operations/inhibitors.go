@@ -22,8 +22,16 @@ type inhibitorsResponse struct {
 // checkInhibitors returns an error if a process holds a shutdown inhibitor and the operation would end the operating system.
 // For an operation on the whole cluster it asks every node. A node that does not answer has no inhibitor.
 func (f *Feature) checkInhibitors(ctx context.Context, operation levels.OperationRequested) error {
+	var others []levels.NodeID
+	if operation.Kind.OfCluster() {
+		cluster, err := f.Roster.Fetch(ctx)
+		if err != nil {
+			return err
+		}
+		others = cluster.Others((*roster.Node).MayAnswer)
+	}
 	if operation.Mode == levels.ModeSoftReboot {
-		if err := f.checkSoftReboot(ctx, operation.Kind.OfCluster()); err != nil {
+		if err := f.checkSoftReboot(ctx, others); err != nil {
 			return fmt.Errorf("%v: %w", operation.Kind, err)
 		}
 	}
@@ -35,15 +43,13 @@ func (f *Feature) checkInhibitors(ctx context.Context, operation levels.Operatio
 	ctx, cancel := context.WithTimeout(ctx, core.QueryTimeout)
 	defer cancel()
 	found, _ := f.system.Inhibitors(ctx) // without logind there are none
-	if operation.Kind.OfCluster() {
-		own := len(found)
-		for _, result := range f.askInhibitors(ctx) {
-			for _, text := range peer.CleanList(result.Answer.Inhibitors) {
-				found = append(found, text+" on "+string(result.Node))
-			}
+	own := len(found)
+	for _, result := range f.inhibitors.All(ctx, others, struct{}{}) {
+		for _, text := range peer.CleanList(result.Answer.Inhibitors) {
+			found = append(found, text+" on "+string(result.Node))
 		}
-		slices.Sort(found[own:])
 	}
+	slices.Sort(found[own:])
 	if len(found) == 0 {
 		return nil
 	}
@@ -59,18 +65,16 @@ func (f *Feature) checkInhibitors(ctx context.Context, operation levels.Operatio
 }
 
 // checkSoftReboot returns an error that names the nodes whose systemd has no soft reboots.
-func (f *Feature) checkSoftReboot(ctx context.Context, ofCluster bool) error {
+func (f *Feature) checkSoftReboot(ctx context.Context, others []levels.NodeID) error {
 	ctx, cancel := context.WithTimeout(ctx, core.QueryTimeout)
 	defer cancel()
 	var without []string
 	if can, err := f.system.CanSoftReboot(ctx); err == nil && !can {
 		without = append(without, "this node")
 	}
-	if ofCluster && f.Status() != nil {
-		for _, result := range f.askInhibitors(ctx) {
-			if result.Answer.NoSoftReboot {
-				without = append(without, string(result.Node))
-			}
+	for _, result := range f.inhibitors.All(ctx, others, struct{}{}) {
+		if result.Answer.NoSoftReboot {
+			without = append(without, string(result.Node))
 		}
 	}
 	if len(without) == 0 {
@@ -80,16 +84,6 @@ func (f *Feature) checkSoftReboot(ctx context.Context, ofCluster bool) error {
 
 	return levels.Refuse(levels.NewProblem(levels.ProblemNoSoftReboot,
 		"systemd before 254 has no soft-reboot, and runs on "+strings.Join(without, ", ")+"; reboot instead"))
-}
-
-// askInhibitors returns the responses of the other live nodes. That of a node that does not answer is empty.
-func (f *Feature) askInhibitors(ctx context.Context) []peer.Result[inhibitorsResponse] {
-	cluster, err := f.Roster.Fetch(ctx)
-	if err != nil { // the request fails in the same way
-		return nil
-	}
-
-	return f.inhibitors.All(ctx, cluster.Others((*roster.Node).MayAnswer), struct{}{})
 }
 
 func (f *Feature) handleInhibitors(ctx context.Context, _ levels.NodeID, _ struct{}) (inhibitorsResponse, error) {

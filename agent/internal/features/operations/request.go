@@ -59,7 +59,11 @@ func (f *Feature) operate(ctx context.Context, operation levels.OperationRequest
 	if err := f.checkInhibitors(ctx, operation); err != nil {
 		return 0, nil, err
 	}
-	from.obstacles = f.takeoverObstacles(ctx, operation)
+	obstacles, err := f.takeoverObstacles(ctx, operation)
+	if err != nil {
+		return 0, nil, err
+	}
+	from.obstacles = obstacles
 	r := core.Request{Event: operation, LeavesUnits: bypass, Data: from}
 	result, err := f.Ask(ctx, r)
 	for range idleCheckTries { // a new master refuses cluster-wide operations during its idle check

@@ -40,19 +40,19 @@ type takeoverResponse struct {
 
 // takeoverObstacles asks the nodes that could take over from this master what is in the way. A node that does not know
 // the request, or has just failed, reports nothing.
-func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.OperationRequested) map[levels.NodeID][]levels.Problem {
+func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.OperationRequested) (map[levels.NodeID][]levels.Problem, error) {
 	status, kind := f.Status(), operation.Kind
 	movesRole := kind == levels.OperationSwitchover || kind == levels.OperationDisqualify || kind == levels.OperationShutdown ||
 		kind == levels.OperationRollingReboot
 	if !movesRole || operation.Force || operation.CallbacksOnly || operation.KeepVoting || status == nil || status.Role != levels.RoleMaster {
-		return nil
+		return nil, nil
+	}
+	cluster, err := f.Roster.Fetch(ctx)
+	if err != nil {
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, takeoverTimeout)
 	defer cancel()
-	cluster, err := f.Roster.Fetch(ctx)
-	if err != nil { // the request fails in the same way
-		return nil
-	}
 	units := masterUnits(status)
 	var requests sync.WaitGroup
 	var broken map[string]string
@@ -87,7 +87,7 @@ func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.Operat
 		})
 	}
 
-	return obstacles
+	return obstacles, nil
 }
 
 func (f *Feature) askTakeover(ctx context.Context, node levels.NodeID, units map[string]levels.Target) []levels.Problem {

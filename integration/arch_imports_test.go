@@ -107,7 +107,7 @@ func rules() map[string]rule {
 		"internal/release":    {imports: []string{}},
 
 		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"})},
-		"serfcmm/election/sim": {imports: []string{"internal/holder", "serfcmm/election"}},
+		"serfcmm/election/sim": {imports: []string{"serfcmm/election"}},
 		"serfcmm/serfcmmtest":  {imports: []string{"serfcmm", "memberlist"}},
 		"serfcmm/keyring":      {imports: []string{"internal/atomicfile", "internal/textfile"}},
 		"serfcmm/wire": {

@@ -19,6 +19,6 @@
 //
 // # Testing
 //
-// machine_test.go has one case for each rule. Package sim runs the machine beside the election, with services that outlive
+// machine_test.go has one case for each rule. Package simulation runs the machine in whole agents, with services that outlive
 // their lease, and "make mutants" plants bugs in it.
 package holder

@@ -199,3 +199,51 @@ func TestMasterWithoutTheSettingHonorsAnEntryAndThenRemovesIt(t *testing.T) {
 		t.Errorf("plan after the proof: %+v", plan)
 	}
 }
+
+func TestEntryOfAnEarlierTermAllowsNoStart(t *testing.T) {
+	t.Parallel()
+	_, s := waiting(t)
+	s.Stored = s.Self
+	s.Stored.Term--
+	if plan := New().Step(electedAt, s); plan.MayStart || plan.Next != s.Self || !slices.Equal(plan.Proven, []Proven{{"n2", ProofSelf}}) {
+		t.Errorf("plan of a node that is elected again: %+v", plan)
+	}
+}
+
+// Goal: after a founding, the entry may be outdated, so each eligible node needs a proof. The statement is one for the silent nodes.
+func TestFounderWaitsForEveryNodeThatAnswers(t *testing.T) {
+	t.Parallel()
+	for _, statement := range []election.Event{
+		election.FencingConfirmed{Nodes: []election.NodeID{"n1"}, Leap: 100}, election.ResetRequested{Leap: 100},
+	} {
+		m, s := waiting(t)
+		founder := newFounder(t, statement)
+		m.Observe(statement, founder)
+		s.Self.Term = founder.View().Term + 1
+		plan := m.Step(electedAt, s)
+		if len(plan.Waits) != 1 || plan.Waits[0].Node != "n3" || !slices.Equal(plan.Proven, []Proven{{"n1", ProofOperator}}) {
+			t.Errorf("plan after %T: %+v", statement, plan)
+		}
+	}
+}
+
+// newFounder returns the election of n2, which has no record and hears only n3, after it has accepted the statement.
+func newFounder(t *testing.T, statement election.Event) *election.Machine {
+	t.Helper()
+	config := election.Config{Self: "n2", Lease: lease, DriftPermille: 10}
+	for _, id := range []election.NodeID{"n1", "n2", "n3"} {
+		config.Nodes = append(config.Nodes, election.Node{ID: id, Vote: true, Eligible: true})
+	}
+	founder := election.New(election.Options{
+		Config: config.DefaultTimes(), Now: 1, FirstRound: 1, FirstSerial: 1, NewVoter: 2, NewCluster: 7,
+		Readiness: election.Readiness{Qualified: true, Up: true},
+	})
+	probe := election.Message{Kind: election.KindProbe, Wire: election.Wire2, From: "n3", To: "n2", Voter: 3, Serial: 1, Unproven: true}
+	for _, event := range []election.Event{election.Received{Message: probe}, statement} {
+		if err := founder.Step(electedAt, event).Err; err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	return founder
+}

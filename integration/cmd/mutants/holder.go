@@ -1,6 +1,6 @@
 package main
 
-// holders returns the bugs of require_stopped. The plans of "sim -holder" find them.
+// holders returns the bugs of require_stopped.
 func holders() []mutant {
 	const machine, proof, entry = holderDir + "machine.go", holderDir + "proof.go", holderDir + "entry.go"
 
@@ -53,8 +53,23 @@ func holders() []mutant {
 			"holder-own-watchdog", proof, "WatchdogWait(suspect.Watchdog, ", "WatchdogWait(m.watchdog, ",
 			"a master waits for the timeout of its own watchdog",
 		},
+		{
+			"holder-founder-trusts-its-entry", proof, "m.foundedIn = view.Term", "_ = view",
+			"a founder waits only for the holder that it remembers, and another node has replaced that one",
+		},
+		{
+			"holder-reset-declares-all-off", proof, "if !peer.Alive {", "if true {",
+			"cssc voter reset counts a node that answers as off",
+		},
+		{
+			"holder-forgets-its-mount", roleDir + "start.go", "err == nil && state.Holder.Node ==", "err != nil && state.Holder.Node ==",
+			"an agent without the state of this boot answers that nothing runs, while its stop still hangs",
+		},
 	}
 }
 
-// holderDir is package holder, relative to the election.
-const holderDir = "../../internal/holder/"
+// Packages holder and role, relative to the election.
+const (
+	holderDir = "../../internal/holder/"
+	roleDir   = "../../agent/internal/role/"
+)

@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -26,22 +25,15 @@ type result struct {
 	err       error
 }
 
-// layer is a set of tests of the election package.
+// layer is a set of tests of one package.
 type layer struct {
 	name string
 	args []string
 }
 
-// layers returns the layers of tests, the fast ones first. The simulator comes after them.
-func layers() []layer {
-	return []layer{
-		{"tests", []string{"-test.skip", "Scenario|Explore"}},
-		{"scenarios", []string{"-test.run", "Scenario"}},
-		{"explorer", []string{"-test.run", "Explore"}},
-	}
+func layerNames() []string {
+	return []string{"tests", "scenarios", "explorer", "simulator", "simulation"}
 }
-
-func layerNames() []string { return []string{"tests", "scenarios", "explorer", "simulator"} }
 
 const (
 	election    = "serfcmm/election"
@@ -66,36 +58,71 @@ func runMutant(ctx context.Context, o options, m mutant) (r result) {
 
 		return r
 	}
-	if m.isOfWatchdog() {
-		r.layer, r.by, r.err = runOwnTests(ctx, dir, overlay, m)
-
-		return r
-	}
-	if folder, _ := filepath.Split(m.file); folder == transportDir { // which the simulator does not use
-		r.layer, r.by, r.err = runTransportTests(ctx, dir, overlay)
-
-		return r
-	}
-	isHolder := strings.HasPrefix(m.file, holderDir) // which the tests of the election do not use
-	if !o.simOnly && !isHolder {
-		if r.layer, r.by, r.err = runTests(ctx, dir, overlay); r.err != nil || r.layer != "" {
-			return r
+	for _, try := range stages(o, m) {
+		if try(ctx, planted{o, dir, overlay}, &r); r.err != nil || r.layer != "" {
+			break
 		}
-	}
-	if o.most == 0 {
-		return r
-	}
-	for prefix, first := range map[string]uint64{fencingPrefix: firstFencingSeed, "pause-": firstPauseSeed, inSyncPrefix: firstInSyncSeed} {
-		if strings.HasPrefix(m.name, prefix) {
-			o.seedBase = first
-		}
-	}
-	r.by, r.histories, r.err = runSimulator(ctx, o, dir, overlay, "-holder="+strconv.FormatBool(isHolder))
-	if r.by != "" {
-		r.layer = "simulator"
 	}
 
 	return r
+}
+
+// planted is a bug that the compiler gets by the overlay. Its programs are built into dir.
+type planted struct {
+	options
+
+	dir, overlay string
+}
+
+// stage runs one or more layers, and enters what they find into the result.
+type stage func(ctx context.Context, p planted, r *result)
+
+// stages returns the stages that run the code with the bug, the fast ones first.
+func stages(o options, m mutant) []stage {
+	var tests, simulations []stage
+	switch folder, _ := filepath.Split(m.file); folder {
+	case watchdogDir, guardDir:
+		return []stage{runOwnTests}
+	case transportDir:
+		return []stage{runTransportTests}
+	case holderDir:
+		tests, simulations = []stage{runOwnTests}, []stage{runSimulation}
+	case roleDir:
+		tests, simulations = []stage{runAgentTests}, []stage{runSimulation}
+	default:
+		tests, simulations = []stage{runTests}, []stage{runSimulator, runSimulation}
+	}
+	if o.simOnly {
+		return simulations
+	}
+
+	return append(tests, simulations...)
+}
+
+// buildTests builds the tests of the package in the folder, and returns the program.
+func (p planted) buildTests(ctx context.Context, folder string) (string, error) {
+	binary := filepath.Join(p.dir, filepath.Base(folder)+".test")
+	if out, err := command(ctx, "", "go", "test", "-c", "-vet=off", "-overlay", p.overlay, "-o", binary, "./"+folder); err != nil {
+		return "", fmt.Errorf("build the tests: %w: %s", err, firstLine(out))
+	}
+
+	return binary, nil
+}
+
+// runPackage runs the layers of the package in the folder, until one fails.
+func (p planted) runPackage(ctx context.Context, r *result, folder string, list ...layer) {
+	binary, err := p.buildTests(ctx, folder)
+	if r.err = err; err != nil {
+		return
+	}
+	for _, l := range list {
+		args := append([]string{"-test.failfast", "-test.timeout", testTimeout.String()}, l.args...)
+		if out, failed := command(ctx, folder, binary, args...); failed != nil {
+			r.layer, r.by = l.name, failedTest(out)
+
+			return
+		}
+	}
 }
 
 // plant writes the altered file and the overlay by which the compiler uses it.
@@ -124,53 +151,22 @@ func plant(dir string, m mutant) (string, error) {
 	return overlay, os.WriteFile(overlay, list, 0o600)
 }
 
-// runTests builds the package's tests with the bug and runs them layer by layer.
-func runTests(ctx context.Context, dir, overlay string) (name, by string, err error) {
-	binary := filepath.Join(dir, "election.test")
-	if out, err := command(ctx, "", "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", binary, "./"+election); err != nil {
-		return "", "", fmt.Errorf("build the tests: %w: %s", err, firstLine(out))
-	}
-	for _, l := range layers() {
-		args := append([]string{"-rapid.nofailfile", "-test.failfast", "-test.timeout", testTimeout.String()}, l.args...)
-		if by := firstFailure(ctx, binary, args); by != "" {
-			return l.name, by, nil
-		}
-	}
-
-	return "", "", nil
+// runTests runs the tests of the election, the fast ones first.
+func runTests(ctx context.Context, p planted, r *result) {
+	p.runPackage(ctx, r, election,
+		layer{"tests", []string{"-rapid.nofailfile", "-test.skip", "Scenario|Explore"}},
+		layer{"scenarios", []string{"-rapid.nofailfile", "-test.run", "Scenario"}},
+		layer{"explorer", []string{"-rapid.nofailfile", "-test.run", "Explore"}})
 }
 
-// runSimulator runs the saved plans, and then histories, ten times as many each time, until one breaks.
-func runSimulator(ctx context.Context, o options, dir, overlay, variant string) (by string, histories uint64, err error) {
-	binary := filepath.Join(dir, "sim")
-	if out, err := command(ctx, "", "go", "build", "-overlay", overlay, "-o", binary, "./integration/cmd/sim"); err != nil {
-		return "", 0, fmt.Errorf("build the simulator: %w: %s", err, firstLine(out))
-	}
-	plans, _ := filepath.Glob(filepath.Join(election, "sim/testdata/*.plan")) // the pattern is valid
-	for _, plan := range plans {
-		if out, err := command(ctx, "", binary, "-whole", "-plan", plan); err != nil && strings.Contains(out, "\nplan, for ") {
-			return filepath.Base(plan), 0, nil
-		}
-	}
-	for first, count := uint64(1), uint64(300); first <= o.most; first, count = first+count, count*10 {
-		count = min(count, o.most-first+1)
-		out, err := command(ctx, "", binary, variant, "-enough", "1",
-			"-first", strconv.FormatUint(o.seedBase+first, 10), "-histories", strconv.FormatUint(count, 10))
-		if err == nil {
-			histories = first + count - 1
+// runOwnTests runs the tests of the package that has the bug.
+func runOwnTests(ctx context.Context, p planted, r *result) {
+	p.runPackage(ctx, r, filepath.Join(election, filepath.Dir(r.mutant.file)), layer{name: "tests"})
+}
 
-			continue
-		}
-		seed := regexp.MustCompile(`(?m)^seed (\d+): (.*)$`).FindStringSubmatch(out)
-		if seed == nil {
-			return "", histories, fmt.Errorf("play histories: %w: %s", err, firstLine(out))
-		}
-		number, _ := strconv.ParseUint(seed[1], 10, 64)
-
-		return seed[2], number - o.seedBase, nil
-	}
-
-	return "", histories, nil
+// runAgentTests runs the tests of the agent's loop and of its clusters.
+func runAgentTests(ctx context.Context, p planted, r *result) {
+	p.runPackage(ctx, r, "agent", layer{name: "tests"})
 }
 
 // command runs a program and returns all its output.
@@ -187,16 +183,6 @@ func command(ctx context.Context, dir, name string, args ...string) (string, err
 	}
 
 	return out.String(), err
-}
-
-// firstFailure runs tests and returns the name of the first failure, or "".
-func firstFailure(ctx context.Context, binary string, args []string) string {
-	out, err := command(ctx, election, binary, args...)
-	if err == nil {
-		return ""
-	}
-
-	return failedTest(out)
 }
 
 // failedTest returns the name of the first failed test, or the message that ended all.

@@ -1,10 +1,10 @@
-// Command mutants plants bugs in serfcmm/election, one at a time, and prints which layer of its tests finds
-// each, and after what time. It changes no file of the tree: the compiler gets the altered file by an
-// overlay.
+// Command mutants plants bugs in serfcmm/election and the code around it, one at a time, and prints which layer
+// of the tests finds each, and after what time. It changes no file of the tree: the compiler gets the altered
+// file by an overlay.
 //
-// The fast layers come first: tests and properties, golden scenarios, the explorer, and the simulator with a
-// growing number of histories. The exit status is 1 if a bug survives all layers, and 2 if one could not be
-// planted or built.
+// The fast layers come first: tests and properties, golden scenarios, the explorer, the election's simulator with a
+// growing number of histories, and the simulation of whole clusters. The exit status is 1 if a bug survives all
+// layers, and 2 if one could not be planted or built.
 package main
 
 import (
@@ -25,11 +25,10 @@ func main() { os.Exit(run(context.Background(), os.Args[1:], os.Stdout)) }
 type options struct {
 	only     *regexp.Regexp
 	most     uint64
+	clusters uint64
 	parallel int
 	list     bool
 	simOnly  bool
-	// seedBase is added to the seeds of the simulator.
-	seedBase uint64
 }
 
 func parse(args []string, out io.Writer) (options, error) {
@@ -37,10 +36,11 @@ func parse(args []string, out io.Writer) (options, error) {
 	flags := flag.NewFlagSet("mutants", flag.ContinueOnError)
 	flags.SetOutput(out)
 	only := flags.String("only", "", "plant only the bugs whose names this pattern matches")
-	flags.Uint64Var(&o.most, "histories", 300_000, "maximum number of simulated histories; 0 skips the simulator")
+	flags.Uint64Var(&o.most, "histories", 300_000, "maximum number of histories of the election's simulator; 0 skips it")
+	flags.Uint64Var(&o.clusters, "clusters", 1000, "maximum number of histories of the simulation of whole clusters; 0 skips it")
 	flags.IntVar(&o.parallel, "parallel", 2, "number of bugs to run at the same time")
 	flags.BoolVar(&o.list, "list", false, "list the bugs, plant none")
-	flags.BoolVar(&o.simOnly, "sim-only", false, "run only the simulator")
+	flags.BoolVar(&o.simOnly, "sim-only", false, "run only the simulator and the simulation")
 	if err := flags.Parse(args); err != nil {
 		return o, fmt.Errorf("read the flags: %w", err)
 	}

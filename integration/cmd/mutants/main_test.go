@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -27,5 +28,19 @@ func TestEveryBugCanBePlanted(t *testing.T) {
 	}
 	if len(seen) < 70 {
 		t.Errorf("%d planted bugs, there were more", len(seen))
+	}
+}
+
+func TestFailedSeedsOfBothSimulators(t *testing.T) {
+	t.Parallel()
+	const out = `seed 4711: I1 at 3s: two masters
+    repeat: go run ./integration/cmd/sim -seed 4711
+--- FAIL: TestRandomHistories (9.00s)
+    random_test.go:82: seed 7: one-place: n1 and n2
+    random_test.go:121: seed 9 has ended its process: exit status 2
+`
+	want := []failure{{4711, "I1 at 3s: two masters"}, {7, "one-place: n1 and n2"}, {9, "has ended its process: exit status 2"}}
+	if got := failedSeeds(out); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -1,10 +1,6 @@
 package main
 
-import (
-	"context"
-	"fmt"
-	"path/filepath"
-)
+import "context"
 
 const (
 	// transportDir is package serfcmm, seen from the election.
@@ -80,15 +76,7 @@ func silences() []mutant {
 	}
 }
 
-// runTransportTests builds the tests of package serfcmm with the bug, and runs those of several networks.
-func runTransportTests(ctx context.Context, dir, overlay string) (name, by string, err error) {
-	binary := filepath.Join(dir, "serfcmm.test")
-	if out, err := command(ctx, "", "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", binary, "./serfcmm"); err != nil {
-		return "", "", fmt.Errorf("build the tests: %w: %s", err, firstLine(out))
-	}
-	if by = firstFailure(ctx, binary, []string{"-test.failfast", "-test.timeout", testTimeout.String(), "-test.run", transportTests}); by == "" {
-		return "", "", nil
-	}
-
-	return "tests", by, nil
+// runTransportTests runs the tests of package serfcmm for several networks.
+func runTransportTests(ctx context.Context, p planted, r *result) {
+	p.runPackage(ctx, r, "serfcmm", layer{"tests", []string{"-test.run", transportTests}})
 }

@@ -1,34 +1,9 @@
 package main
 
-import (
-	"context"
-	"fmt"
-	"path/filepath"
-	"strings"
-)
-
 const (
 	watchdogDir = "../../internal/watchdog/"
 	guardDir    = "../../cmd/cssc-guard/"
 )
-
-// isOfWatchdog reports whether the bug is outside the election and its simulator.
-func (m mutant) isOfWatchdog() bool {
-	return strings.HasPrefix(m.file, watchdogDir) || strings.HasPrefix(m.file, guardDir)
-}
-
-// runOwnTests runs the tests of the package that has the bug.
-func runOwnTests(ctx context.Context, dir, overlay string, m mutant) (name, by string, err error) {
-	binary, folder := filepath.Join(dir, "own.test"), filepath.Join(election, filepath.Dir(m.file))
-	if out, err := command(ctx, "", "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", binary, "./"+folder); err != nil {
-		return "", "", fmt.Errorf("build the tests: %w: %s", err, firstLine(out))
-	}
-	if out, failed := command(ctx, folder, binary, "-test.failfast", "-test.timeout", testTimeout.String()); failed != nil {
-		name, by = "tests", failedTest(out)
-	}
-
-	return name, by, nil
-}
 
 func watchdogDecisions() []mutant {
 	const decide, quiet = watchdogDir + "decide.go", guardDir + "quiet.go"

@@ -3,7 +3,6 @@
 //
 //	-histories 100000 -first 1   many, as fast as possible
 //	-seed 4711                   one, which is reduced and printed if it breaks
-//	-holder                      with require_stopped
 //	-plan FILE                   one from its text
 //
 // The exit status is 1 if an invariant broke, and 2 if the run could not start.
@@ -27,7 +26,6 @@ type options struct {
 	seed             uint64
 	plan             string
 	whole, tell      bool
-	holder           bool
 	enough           int
 }
 
@@ -46,7 +44,6 @@ func run(args []string, out io.Writer) int {
 	flags.IntVar(&o.enough, "enough", 10, "end after this number of broken histories")
 	flags.BoolVar(&o.whole, "whole", false, "do not reduce a broken history")
 	flags.BoolVar(&o.tell, "tell", false, "print the history although nothing broke")
-	flags.BoolVar(&o.holder, "holder", false, "use require_stopped, with stops that hang")
 	if err := flags.Parse(args); err != nil {
 		return 2
 	}
@@ -67,7 +64,7 @@ func run(args []string, out io.Writer) int {
 
 		return runPlan(plan, o, out)
 	case o.seed != 0:
-		return runPlan(sim.Batch{WithHolder: o.holder}.Plan(o.seed), o, out)
+		return runPlan(sim.Generate(o.seed), o, out)
 	}
 
 	return runSeeds(o, out)
@@ -100,7 +97,7 @@ func say(out io.Writer, format string, args ...any) { _, _ = fmt.Fprintf(out, fo
 
 func runSeeds(o options, out io.Writer) int {
 	began := time.Now()
-	report := sim.Batch{First: o.first, Count: o.histories, Workers: runtime.GOMAXPROCS(0), MaxFailures: o.enough, WithHolder: o.holder}.Run()
+	report := sim.Batch{First: o.first, Count: o.histories, Workers: runtime.GOMAXPROCS(0), MaxFailures: o.enough}.Run()
 	took := time.Since(began)
 	say(out, "%d histories, %d steps, %d masterships in %v: %.0f histories/s on %d processors\n",
 		report.Histories, report.Steps, report.Masters, took.Round(time.Millisecond), float64(report.Histories)/took.Seconds(), runtime.GOMAXPROCS(0))
@@ -109,9 +106,8 @@ func runSeeds(o options, out io.Writer) int {
 
 		return 0
 	}
-	variant := map[bool]string{true: " -holder"}[o.holder]
 	for _, failure := range report.Failures {
-		say(out, "seed %d: %v\n    repeat: go run ./integration/cmd/sim%s -seed %[1]d\n", failure.Seed, failure.Violation, variant)
+		say(out, "seed %d: %v\n    repeat: go run ./integration/cmd/sim -seed %[1]d\n", failure.Seed, failure.Violation)
 	}
 
 	return 1

@@ -213,7 +213,7 @@ func (w *simulation) disagreement() string {
 	if !master.serving {
 		return "the master " + string(master.id) + " does not run its services"
 	}
-	if why := w.missingMount(master) + w.missingMember(master); why != "" {
+	if why := w.missingMember(master); why != "" {
 		return why
 	}
 	want := master.machine.View()

@@ -14,8 +14,6 @@ type Batch struct {
 	Workers int
 	// MaxFailures ends the batch after this number of failures; 0 means no limit.
 	MaxFailures int
-	// WithHolder takes the plans from GenerateHolder.
-	WithHolder bool
 }
 
 // Failure is a seed whose history violated an invariant.
@@ -33,15 +31,6 @@ type Report struct {
 	Proofs map[string]uint64
 	// Failures are sorted by seed.
 	Failures []Failure
-}
-
-// Plan returns the plan of a seed.
-func (b Batch) Plan(seed uint64) Plan {
-	if b.WithHolder {
-		return GenerateHolder(seed)
-	}
-
-	return Generate(seed)
 }
 
 // Run executes the batch.
@@ -62,7 +51,7 @@ func (b Batch) Run() Report {
 				if i >= b.Count {
 					break
 				}
-				if own.add(b.First+i, r.Run(b.Plan(b.First+i))) {
+				if own.add(b.First+i, r.Run(Generate(b.First+i))) {
 					broken.Add(1)
 				}
 			}

@@ -330,3 +330,18 @@ func (w *simulation) missingMember(master *node) string {
 
 	return ""
 }
+
+// later schedules a function. It runs also if the agent has ended since.
+func (w *simulation) later(delay time.Duration, do func()) {
+	w.deferred = append(w.deferred, do)
+	w.push(timedEvent{at: w.t + int64(delay), what: eventDeferred, arg: int32(len(w.deferred) - 1)})
+}
+
+func (r *Report) addProofs(counts map[string]uint64) {
+	if r.Proofs == nil {
+		r.Proofs = map[string]uint64{}
+	}
+	for proof, count := range counts {
+		r.Proofs[proof] += count
+	}
+}

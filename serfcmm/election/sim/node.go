@@ -30,7 +30,6 @@ type node struct {
 	voter      election.VoterID
 	storage
 	fencer
-	holder holderNode
 	// founding and diskFounding are the foundings of the records in mem and on disk, leads that of the
 	// newest mastership. founds reports that the current step has founded a cluster.
 	founding, diskFounding, leads int
@@ -215,7 +214,7 @@ func (w *simulation) start(n *node) {
 	}
 	now := n.clock.read(w.t)
 	if n.leftovers {
-		n.told = n.disk.MayHaveLed(n.id) || n.disk != nil && storedHolder(n.disk.Value).Node == n.id
+		n.told = n.disk.MayHaveLed(n.id)
 		n.leftovers = n.told
 	}
 	n.told = n.told || n.record.Term != 0 // the last process ended before it could start its members
@@ -238,7 +237,6 @@ func (w *simulation) start(n *node) {
 	n.resumedAt, n.startedAt, n.openCampaign, n.qualified = w.t, w.t, 0, n.standing.Qualified
 	n.todo, n.inbox, n.paused, n.frozen, n.held, n.midway = n.todo[:0], n.inbox[:0], false, false, nil, midStepFault{}
 	w.noteStart(n, options)
-	w.startHolder(n)
 	w.checkRestored(n)
 	w.applyEvents(n, election.Ticked{})
 	w.after(n, 4*w.plan.Lease, eventGossip, 0)
@@ -302,7 +300,7 @@ func (w *simulation) stop(n *node) {
 func (w *simulation) powerOff(n *node) {
 	w.stop(n)
 	n.off, n.serving, n.told, n.record, n.armed = true, false, false, election.Lease{}, false
-	n.viceRecord, n.viceEnd, n.holder.isMounted, n.right = election.Lease{}, 0, false, election.Lease{}
+	n.viceRecord, n.viceEnd, n.right = election.Lease{}, 0, election.Lease{}
 	n.leading, n.lost, n.acted, n.leftovers = false, false, false, false
 }
 

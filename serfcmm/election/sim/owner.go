@@ -236,7 +236,7 @@ func (w *simulation) finishDemoteIn(n *node, most time.Duration) {
 
 // demoteFinished handles the end of a demote and continues the operation.
 func (w *simulation) demoteFinished(n *node) {
-	if n.paused || !w.unmount(n) {
+	if n.paused {
 		w.after(n, w.plan.Lease/16, eventRested, n.restGen)
 
 		return

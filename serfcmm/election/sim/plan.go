@@ -44,8 +44,6 @@ type Plan struct {
 	BadDevices int
 	// Fallback lets the master hold the lease of the vice.
 	Fallback bool
-	// Holder adds require_stopped, and a mount that may outlive the lease (holder.go).
-	Holder Holder
 	// InSync adds a replicated service (insync.go). A fault of KindFence with Record then accepts a loss of data, with Count alone.
 	InSync bool
 

@@ -82,7 +82,6 @@ func (w *simulation) step(n *node, event election.Event) {
 	}
 	n.founds = false
 	w.checkOneMaster(n)
-	w.stepHolder(n, event)
 	w.stepService(n)
 }
 

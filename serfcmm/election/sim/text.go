@@ -28,9 +28,6 @@ func (p *Plan) String() string {
 	if p.InSync {
 		text.WriteString(" insync=true")
 	}
-	if p.Holder != HolderOff {
-		text.WriteString(" holder=" + p.Holder.String())
-	}
 	if p.Fence != 0 {
 		fmt.Fprintf(&text, " fence=%v baddevices=%d", p.Fence, p.BadDevices)
 	}
@@ -184,10 +181,6 @@ func (p *Plan) setStorage(key, value string) error {
 		p.Saves, err = parseList(value, time.ParseDuration)
 	case "insync":
 		p.InSync, err = strconv.ParseBool(value)
-	case "holder":
-		var use int
-		use, err = parseWord(value, holderNames())
-		p.Holder = Holder(use)
 	case "calm":
 		var calm int
 		calm, err = parseWord(value, calmNames())

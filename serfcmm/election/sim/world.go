@@ -35,7 +35,7 @@ type Outcome struct {
 	// Calls are the writes of the clients. Foundings counts how often a cluster was founded after the start.
 	Calls     []Call
 	Foundings int
-	// Proofs counts, by their texts, the proofs that a holder has stopped.
+	// Proofs counts, by their texts, the rare states of a replicated service.
 	Proofs map[string]uint64
 }
 

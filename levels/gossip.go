@@ -20,8 +20,8 @@ const StillRuns = "still runs "
 // start. Such a node can still take over a role.
 const FailedMemberProblem = "failed: "
 
-// GossipState is what a node publishes about itself by gossip. It may be outdated, so it serves
-// only operators, reasons and defaults.
+// GossipState is what a node publishes about itself by gossip. It may be outdated, so no
+// vote or lease depends on it.
 type GossipState struct {
 	Node  NodeID
 	State NodeState

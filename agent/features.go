@@ -18,8 +18,8 @@ import (
 
 // features are those that the loop or a method of Agent calls by name.
 type features struct {
-	configuring *configuring.Feature
 	pausing     *pausing.Feature
+	configuring *configuring.Feature
 	replication *replication.Feature
 	fencing     *fencing.Feature
 	operations  *operations.Feature
@@ -32,10 +32,10 @@ type features struct {
 // addFeatures is the list of the features. The loop calls their hooks in this order, so each sees the host.Facts of those above it.
 func addFeatures(h *host.Host, options *Options) (f features) {
 	ports := &options.Ports
+	f.pausing = pausing.New(h, ports.Pause) // first, so that the levels learn of a pause before a sync is requested
 	f.configuring = configuring.New(h, configuring.Ports{
 		Files: ports.Files, Dial: ports.DialChecker, Store: ports.Store, System: ports.System, Load: options.Load, Digest: options.Digest,
 	})
-	f.pausing = pausing.New(h, ports.Pause)
 	f.replication = replication.New(h)
 	f.fencing = fencing.New(h, fencing.Ports{Fence: ports.Fence, Watchdog: ports.Watchdog, Store: ports.Store})
 	f.operations = operations.New(h, ports.System)

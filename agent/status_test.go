@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -39,5 +40,20 @@ func TestStatusChangesNothing(t *testing.T) {
 			}
 		}
 		n1.set(func() { delete(n1.busy, "lead.service") })
+	})
+}
+
+// TestRefusedMoveEndsWithTheFault builds the status of the batch in which the fault has gone, before the features have followed.
+func TestRefusedMoveEndsWithTheFault(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		if err := c.nodes["n1"].agent.inLoop(c.t.Context(), func(l *loop) {
+			l.Problems.Set(problems.Switchover, levels.ProblemNoSuccessor, "no other node takes over")
+			if shown := l.describe().Problems; len(shown) > 0 {
+				t.Errorf("a master without a fault shows %q", shown)
+			}
+		}); err != nil {
+			t.Error(err)
+		}
 	})
 }

@@ -90,7 +90,7 @@ func notValidated(why string) string {
 	return notValidatedPrefix + why + "; after the apply, run there: cssc verify"
 }
 
-// handleValidate checks the resources of a file .
+// handleValidate checks the resources of a file on this node.
 func (f *Feature) handleValidate(ctx context.Context, _ levels.NodeID, request validateRequest) (validateResponse, error) {
 	return validateResponse{Warnings: peer.CleanList(f.validateFile(ctx, request.File))}, nil
 }

@@ -195,8 +195,8 @@ func (p *filePart) follow(now levels.Instant) {
 		return
 	}
 	p.cluster = p.Election.Machine.State().Cluster
-	p.Facts.AwaitsConfiguration = p.holdsMaster()
-	isHeld := p.Facts.AwaitsConfiguration && p.Role.IsElected()
+	defer func() { p.Facts.AwaitsConfiguration = p.holdsMaster() }() // an installation that begins below changes it
+	isHeld := p.holdsMaster() && p.Role.IsElected()
 	if !isHeld {
 		p.heldSince = 0
 	} else if p.heldSince == 0 {

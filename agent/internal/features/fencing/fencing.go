@@ -27,7 +27,7 @@ type Ports struct {
 	Store any
 }
 
-// Feature has exported methods for tasks.
+// Feature has exported methods for tasks, except PowerOff.
 type Feature struct {
 	*host.Host
 

@@ -93,6 +93,7 @@ func (p *holderPart) deadline() levels.Instant { return timers.If(p.stepAt != 0,
 
 // follow steps the machine and performs its plan.
 func (p *holderPart) follow(now levels.Instant) {
+	p.Role.Yield() // a node that gives its term up must neither become the holder nor power the last one off
 	if p.situation.Self.Term == 0 && (!p.Election.HasLease() || !p.isInUse()) {
 		return
 	}

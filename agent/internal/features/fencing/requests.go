@@ -17,7 +17,6 @@ import (
 )
 
 const (
-
 	// bootQueryTimeout is the time after which a node counts as silent in a check of the wiring.
 	bootQueryTimeout = 2 * time.Second
 	// rejoinTimeout bounds the wait of a test for the node to be ready for its next method.

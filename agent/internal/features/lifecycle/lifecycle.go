@@ -96,7 +96,8 @@ func (f *Feature) rejoin(levels.Instant) {
 	})
 }
 
-func (*Feature) describe(report *host.Report) {
-	report.Found.SetIf(isDownAfterCanceledShutdown(&report.View), "canceled shutdown", levels.ProblemShutdownCanceled,
+// describe reads the view of the levels, because the report also lists the operations of other nodes.
+func (f *Feature) describe(report *host.Report) {
+	report.Found.SetIf(isDownAfterCanceledShutdown(f.View), "canceled shutdown", levels.ProblemShutdownCanceled,
 		reasonShutdownCanceled+", but this node has left the cluster; to return and to start its services: cssc start", "cssc start")
 }

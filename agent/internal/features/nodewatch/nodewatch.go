@@ -40,9 +40,9 @@ func (w *feature) follow(levels.Instant) {
 	w.seenStatus, w.seenGossip = status, w.Roster.GossipVersion()
 	var nodes []levels.NodeObservation
 	cluster := w.Roster.Cluster()
-	for i := range cluster.Nodes {
-		if node := &cluster.Nodes[i]; !node.Self {
-			nodes = append(nodes, observeNode(node))
+	for i := range status.Nodes {
+		if node := &status.Nodes[i]; !node.Self {
+			nodes = append(nodes, observeNode(node, cluster.Find(node.Node)))
 		}
 	}
 	event := levels.NodesObserved{LossDelay: w.Config().Mastership.Lease}
@@ -59,12 +59,13 @@ func (w *feature) follow(levels.Instant) {
 	}
 }
 
-// observeNode describes another node. Its address omits the port, which is that of the agent.
-func observeNode(record *roster.Node) levels.NodeObservation {
-	node, boot := &record.Shown, record.Gossip.Incarnation
+// observeNode describes another node as the status shows it. The record may be newer, and nothing would correct a change in it that ends
+// before the next status. The address omits the port, which is that of the agent.
+func observeNode(node *levels.NodeView, record *roster.Node) levels.NodeObservation {
+	boot := record.Gossip.Incarnation
 	address, _, _ := net.SplitHostPort(node.Address) // the configuration has checked it
 	observed := levels.NodeObservation{PeerChange: levels.PeerChange{Node: node.Node, Address: address, Event: levels.PeerLost}}
-	if record.Answers() && !node.OtherCluster {
+	if node.Alive && !node.OtherCluster {
 		observed.Event, observed.Boot, observed.IsUnconfirmed = levels.PeerJoined, boot, record.Verdict < liveness.Answering
 
 		return observed

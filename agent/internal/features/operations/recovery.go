@@ -41,7 +41,7 @@ type peerSource struct {
 // election knows at once that a node is silent.
 func (r *recoveryPart) follow(levels.Instant) {
 	view := r.View
-	if len(view.Faults) == 0 || view.Role != levels.RoleMaster {
+	if !isUnfitMaster(view) {
 		r.Problems.Clear(problems.Switchover)
 	}
 	source := peerSource{
@@ -57,6 +57,8 @@ func (r *recoveryPart) follow(levels.Instant) {
 	}
 	r.sendPeers(peers, source)
 }
+
+func isUnfitMaster(view *levels.View) bool { return view.Role == levels.RoleMaster && len(view.Faults) > 0 }
 
 // recoveryPeers describes the other eligible nodes. It omits the texts of their faults, which would fill the boot log.
 func recoveryPeers(nodes []roster.Node) (peers []levels.Peer) {
@@ -107,6 +109,9 @@ func (r *recoveryPart) requestSwitchover(request levels.RequestSwitchover) {
 
 // describe shows a move that flap_limit delays, with its end and the command that helps.
 func (r *recoveryPart) describe(report *host.Report) {
+	if !isUnfitMaster(&report.View) { // the status is published before follow runs
+		report.Found.Clear(problems.Switchover)
+	}
 	until, target := report.Recovery.DampedUntil, report.Recovery.DampedTarget
 	if until == 0 {
 		return

@@ -22,7 +22,6 @@ import (
 // The master performs both commands, because only it knows which nodes answer.
 
 const (
-
 	// pauseTimeout bounds a command on the master, so that its result reaches another node within peer.ResponseTimeout.
 	pauseTimeout = 6 * time.Second
 	// confirmTimeout bounds the wait for the nodes beyond the quorum.

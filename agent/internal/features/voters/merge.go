@@ -18,7 +18,6 @@ import (
 )
 
 const (
-
 	// mergeStopTimeout limits the shutdown of a node that moves to another cluster, mergeJoinTimeout its wait for that cluster.
 	mergeStopTimeout = 30 * time.Minute
 	mergeJoinTimeout = time.Minute

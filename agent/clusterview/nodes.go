@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/liveness"
+	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -61,10 +62,14 @@ func (b *builder) describeUnknown(node *levels.NodeView) {
 
 // why explains why this node has no role, and returns the problem behind that. The election knows only that a node is not
 // qualified; the local problem explains why.
-func (b *builder) why() (string, levels.Problem) {
-	switch local := b.Problem; {
+func (b *builder) why(nodes []levels.NodeView) (string, levels.Problem) {
+	switch local, paused := b.Problem, b.whyPaused(nodes); {
+	case local.Kind != "" && b.Election.Cause == election.CauseUnqualified && b.PausedMaster == b.Self.Node:
+		return "no master; this node is no candidate: " + local.Text + b.pauseEffect(), local
 	case local.Kind != "" && b.Election.Cause == election.CauseUnqualified:
 		return "no master; this node is no candidate: " + local.Text, local
+	case paused != "":
+		return paused, levels.NewProblem(levels.ProblemNoMaster, paused)
 	case b.Election.Why != "":
 		return b.Election.Why, levels.NewProblem(causeKind(b.Election.Cause), b.Election.Why)
 	case b.Self.Barred != nil:
@@ -251,13 +256,17 @@ func (b *builder) explain(nodes []levels.NodeView) {
 	master := slices.IndexFunc(nodes, func(n levels.NodeView) bool {
 		return n.Role == levels.RoleMaster && !n.Self && !n.InStep && !n.OtherCluster
 	})
-	why, problem := b.why()
+	why, problem := b.why(nodes)
 	for i := range nodes {
 		node := &nodes[i]
 		switch {
 		case !node.Alive, node.OtherCluster, !node.Self && b.Election.Phase == election.PhaseAway: // has its reason
 		case node.Self && node.State == levels.StateDown:
 			setProblem(node, levels.ProblemNodeLeft, "not in the cluster; to rejoin: cssc start", "cssc start")
+		case showsHold(node):
+			if node.Why, node.Problem = node.Trouble, node.ReportedProblem(); node.Self && problem.Kind == node.Problem.Kind {
+				node.Why = why
+			}
 		case node.Self && node.State == levels.StateJoining:
 			setProblem(node, levels.ProblemNoMaster, "waits for a master")
 		case node.Self && master >= 0:
@@ -279,6 +288,15 @@ func (b *builder) explain(nodes []levels.NodeView) {
 			node.Why, node.Problem = node.Trouble, node.ReportedProblem()
 		}
 	}
+}
+
+// showsHold reports whether the problem that the node reports comes before its other reasons. Clients know of a hold only from there.
+// A missing vote and leftovers also keep other nodes from taking over, so they count on a node that wants no role.
+func showsHold(node *levels.NodeView) bool {
+	kind := node.ReportedProblem().Kind
+
+	return node.Eligible && node.Qualified && mastership.BarsTakeover(kind) ||
+		kind == levels.ProblemCannotVote || kind == levels.ProblemLeftoverUnits
 }
 
 // settings names the settings that differ, if they are known.

@@ -17,7 +17,7 @@ func TakeoverObstacles(node *levels.NodeView, seen *election.View) []levels.Prob
 	early := node.State == levels.StateDown || node.State == levels.StateJoining || node.State == levels.StateInitializing
 	leads := seen.Role == election.RoleMaster
 	if i < 0 || leads && !seen.Peers[i].Alive {
-		return node.TakeoverObstacles()
+		return obstacles(node)
 	}
 	readiness, fresh := seen.Peers[i].Readiness, *node
 	if early && (leads && readiness.Up || !leads && node.Alive && node.State != levels.StateDown) {
@@ -29,7 +29,7 @@ func TakeoverObstacles(node *levels.NodeView, seen *election.View) []levels.Prob
 			fresh.Trouble = ""
 		}
 	}
-	list := fresh.TakeoverObstacles()
+	list := obstacles(&fresh)
 	if leads && !readiness.Qualified && len(list) == 0 {
 		explain, unlock := "cssc explain "+string(node.Node), "cssc unlock "+string(node.Node)
 		text := "it takes no role now, and gossip has not given the reason yet; run: " + explain + ", or, if it is locked: " + unlock
@@ -37,6 +37,20 @@ func TakeoverObstacles(node *levels.NodeView, seen *election.View) []levels.Prob
 	}
 
 	return list
+}
+
+// obstacles is levels.NodeView.TakeoverObstacles, with one obstacle for a failed installation. The configuration differs because of it,
+// and neither an apply nor a retry helps.
+func obstacles(node *levels.NodeView) []levels.Problem {
+	list := node.TakeoverObstacles()
+	i := slices.IndexFunc(list, func(p levels.Problem) bool { return p.Kind == levels.ProblemConfigNotInstalled })
+	if i < 0 {
+		return list
+	}
+	explain := "cssc explain " + string(node.Node)
+	list[i] = levels.NewProblem(list[i].Kind, "it "+node.Trouble+"; to find the cause: "+explain, explain).WithNode(node.Node)
+
+	return slices.DeleteFunc(list, func(p levels.Problem) bool { return p.Kind == levels.ProblemConfigDiffers })
 }
 
 // DescribeLeftovers names the units of an ended mastership that this node could not stop.

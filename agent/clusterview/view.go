@@ -28,6 +28,8 @@ type Input struct {
 	Problem levels.Problem
 	// LocalProblem is a text that stands in for Problem if that is not set.
 	LocalProblem string
+	// PausedMaster is the master of the pause that is in effect, or empty.
+	PausedMaster levels.NodeID
 	// Now and LeaseNow are the same moment on the two clocks.
 	Now      levels.Instant
 	LeaseNow election.Instant
@@ -70,9 +72,10 @@ func New(input Input) View {
 	}
 	b := builder{Input: input, clockOffset: input.Now.Sub(levels.Instant(input.LeaseNow))}
 	seen := input.Election
-	why, problem := b.why()
+	nodes := b.nodes()
+	why, problem := b.why(nodes)
 	view := View{
-		Quorate: seen.Quorate, Nodes: b.nodes(), Phase: seen.Phase.String(), Why: why, WhyKind: problem.Kind,
+		Quorate: seen.Quorate, Nodes: nodes, Phase: seen.Phase.String(), Why: why, WhyKind: problem.Kind,
 		MessageVersion: messageVersion(seen), OldNodes: nodeIDs(seen.OldNodes),
 	}
 	view.Voters, view.VotersHeard = countVoters(view.Nodes)

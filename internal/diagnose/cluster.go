@@ -138,18 +138,28 @@ func silenceProblems(status *levels.Status, skipVoters bool) []levels.Problem {
 }
 
 func driftProblems(status *levels.Status) []levels.Problem {
-	if master := masterDrift(status); master != nil {
+	if !slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return !node.InStep }) {
+		return nil
+	}
+	list := Uninstalled(status)
+	if lacksConfiguration(FindNode(status.Nodes, status.Node)) { // the others differ because they have it
+		return list
+	}
+	if master := masterDrift(status); master != nil && !lacksConfiguration(*master) {
 		text := fmt.Sprintf("this node and the master %s have different configurations (%s); %s", master.Node, Differences(*master), equalFiles)
 
-		return []levels.Problem{levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(status.Node)}
+		return append(list, levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(status.Node))
 	}
-	var list []levels.Problem
 	for _, node := range status.Nodes {
-		if node.Alive && !node.InStep {
-			text := fmt.Sprintf("%s takes a role only if no other node can: its configuration differs (%s); %s",
-				node.Node, Differences(node), equalFiles)
-			list = append(list, levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(node.Node))
+		if !node.Alive || node.InStep || lacksConfiguration(node) {
+			continue
 		}
+		effect := ""
+		if IsLastResort(status, node) {
+			effect = " takes a role only if no other node can"
+		}
+		text := fmt.Sprintf("%s%s: its configuration differs (%s); %s", node.Node, effect, Differences(node), equalFiles)
+		list = append(list, levels.NewProblem(levels.ProblemConfigDiffers, text, applyFile).WithNode(node.Node))
 	}
 
 	return list

@@ -85,8 +85,12 @@ func configurationReasons(status *levels.Status, node levels.NodeView) []Reason 
 		if node.InStep {
 			return nil
 		}
+		step := equalFiles
+		if uninstalled := Uninstalled(status); len(uninstalled) > 0 {
+			step = uninstalled[0].Text
+		}
 
-		return []Reason{bad("configuration", levels.ProblemConfigDiffers, "differs from this node's: "+Differences(node), equalFiles)}
+		return []Reason{bad("configuration", levels.ProblemConfigDiffers, "differs from this node's: "+Differences(node), step)}
 	}
 	var list []Reason
 	for _, problem := range driftProblems(status) {

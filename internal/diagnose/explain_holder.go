@@ -26,6 +26,22 @@ func (e Explainer) holderReasons(status *levels.Status) []Reason {
 	default:
 		text += "the next master waits " + wait + " for its watchdog"
 	}
+	if obstacle := nextMasterObstacle(status); obstacle != "" {
+		return []Reason{bad("failover", levels.ProblemNoFailover, text+"; but no fit node would take over even then: "+obstacle, "cssc doctor")}
+	}
 
 	return []Reason{good("failover", text)}
+}
+
+// nextMasterObstacle says why no fit node would follow the master after its stop is proven, or is empty. Where the votes never suffice,
+// the operator's statement replaces them.
+func nextMasterObstacle(status *levels.Status) string {
+	switch {
+	case status.Master == "" || status.Pause != nil || status.Election == ElectionAway:
+		return ""
+	case shouldElectSuccessor(status):
+		return failoverObstacle(status)
+	default:
+		return successorsObstacle(status)
+	}
 }

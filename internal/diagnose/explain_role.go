@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -10,7 +11,7 @@ import (
 // roleReason explains the role of the node and what prevents a higher one.
 func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reason {
 	name := string(node.Node)
-	switch {
+	switch hold := Hold(status, node); {
 	case node.Node == status.Master:
 		return e.masterOwnReason(status, node)
 	case !node.Eligible && node.Vote:
@@ -24,10 +25,12 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 	case InBackoff(node):
 		return bad("role", levels.ProblemPromoteFailed, name+" cannot hold a role: "+node.Problem.Text,
 			"fix the cause, then run: cssc sequence retry promote", "cssc unlock "+name)
+	case hold.Kind != "" && (hold.Kind != levels.ProblemHeld || node.State == levels.StateUp): // a held init ends before the node is up
+		return holdReason(node, hold)
 	case node.Self && masterDrift(status) != nil:
 		return bad("role", levels.ProblemConfigDiffers,
 			name+" takes a role only if no other node can: its configuration differs from the master's")
-	case !node.Self && !node.InStep && masterDrift(status) == nil:
+	case !node.Self && !node.InStep && masterDrift(status) == nil && !lacksConfiguration(FindNode(status.Nodes, status.Node)):
 		return bad("role", levels.ProblemConfigDiffers,
 			name+" takes a role only if no other node can: its configuration differs from this node's")
 	case node.Self && status.Election == electionForming:
@@ -54,6 +57,13 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 	}
 }
 
+// holdReason does not advise the command that shows it.
+func holdReason(node levels.NodeView, hold levels.Problem) Reason {
+	steps := slices.DeleteFunc(hold.Commands, func(command string) bool { return node.Self && command == explainCommand(node.Node) })
+
+	return bad("role", hold.Kind, hold.Text, steps...)
+}
+
 // viceReason says whether the vice would take over from the master.
 func viceReason(status *levels.Status, node levels.NodeView) Reason {
 	name, master := string(node.Node), orDash(string(status.Master))
@@ -62,6 +72,8 @@ func viceReason(status *levels.Status, node levels.NodeView) Reason {
 	case node.Self && status.Why != "":
 		return bad("role", status.WhyKind,
 			fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %s", name, master, status.Why))
+	case status.Pause != nil:
+		return good("role", name+" is vice, and does not take over during the pause")
 	case status.Succession != nil: // successionReason has the answer
 		return good("role", name+" is vice")
 	case HasSeveralVoters(status) && 2*left <= all:

@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -11,11 +10,15 @@ import (
 // ShouldSurviveMasterLoss reports whether the configuration lets another node take over without an operator. That takes two
 // eligible nodes, and three voters or two with fence devices. With require_stopped, the master needs a device or a watchdog.
 func ShouldSurviveMasterLoss(status *levels.Status) bool {
+	return shouldElectSuccessor(status) && !status.Holder.NeedsOperator()
+}
+
+func shouldElectSuccessor(status *levels.Status) bool {
 	const minVoters = 3
 	voters := NodeNames(status.Nodes, func(n levels.NodeView) bool { return (n.Vote || n.VotePending) && !n.Unlisted })
 	eligible := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Eligible && !n.Unlisted })
 
-	return (len(voters) >= minVoters || status.Succession != nil) && len(eligible) > 1 && !status.Holder.NeedsOperator()
+	return (len(voters) >= minVoters || status.Succession != nil) && len(eligible) > 1
 }
 
 // SurvivesMasterLoss reports whether a fit node would take over if the master were lost now.
@@ -51,7 +54,7 @@ func failoverObstacle(status *levels.Status) string {
 		}
 	}
 	if s := status.Succession; s != nil && !s.Ready {
-		return s.Why
+		return SuccessionObstacle(status)
 	}
 	if 2*left <= all && status.Succession == nil {
 		text := fmt.Sprintf("%d of %d votes would be left", left, all)
@@ -61,13 +64,19 @@ func failoverObstacle(status *levels.Status) string {
 
 		return text
 	}
+
+	return successorsObstacle(status)
+}
+
+// successorsObstacle says why none of the other eligible nodes is a fit successor. It is empty if one is, or if there are none.
+func successorsObstacle(status *levels.Status) string {
 	const named = 3
 	var reasons []string
 	for _, node := range status.Nodes {
 		if node.Node == status.Master || !node.Eligible || node.Unlisted {
 			continue
 		}
-		reason := successorObstacle(node)
+		reason := successorObstacle(status, node)
 		if reason == "" {
 			return ""
 		}
@@ -81,12 +90,8 @@ func failoverObstacle(status *levels.Status) string {
 }
 
 // successorObstacle says why an eligible node is no fit successor, or is empty. A node that starts can be elected.
-func successorObstacle(node levels.NodeView) string {
-	blocking := []levels.ProblemKind{
-		levels.ProblemHeld, levels.ProblemPromoteFailed, levels.ProblemLeftoverUnits, levels.ProblemGuardStopped,
-		levels.ProblemUnitsOutdated, levels.ProblemCannotVote, levels.ProblemConfigNotInstalled,
-	}
-	switch {
+func successorObstacle(status *levels.Status, node levels.NodeView) string {
+	switch hold := Hold(status, node); {
 	case HasLeft(node), node.Alive && node.State.HasLeft():
 		return "has left the cluster"
 	case !node.Alive:
@@ -103,20 +108,11 @@ func successorObstacle(node levels.NodeView) string {
 		return "is not in sync"
 	case !node.IsFit():
 		return "is unfit"
-	case slices.Contains(blocking, problemKind(node)):
-		return "takes no role (" + string(problemKind(node)) + ")"
+	case hold.Kind != "":
+		return "takes no role (" + string(hold.Kind) + ")"
 	default:
 		return ""
 	}
-}
-
-// problemKind returns the kind of the problem that a node reports about itself. Only the agent has ReportedProblem; JSON has Problem.
-func problemKind(node levels.NodeView) levels.ProblemKind {
-	if kind := node.ReportedProblem().Kind; kind != "" {
-		return kind
-	}
-
-	return node.Problem.Kind
 }
 
 // CannotVote reports whether the node is alive and cannot save a vote.

@@ -6,6 +6,20 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
+// SuccessionObstacle says why the successor of two voters with fence devices would not take over, or is empty. The election does not
+// know the cause of a hold.
+func SuccessionObstacle(status *levels.Status) string {
+	s := status.Succession
+	switch hold := Hold(status, FindNode(status.Nodes, s.Successor)); {
+	case s.Ready:
+		return hold.Text
+	case hold.Kind == "" || hold.Kind == levels.ProblemNotInSync:
+		return s.Why
+	default:
+		return s.Why + "; " + hold.Text
+	}
+}
+
 // successionReason says whether two voters with fence devices can fail over now. Without a master, Status.Why has the answer.
 func successionReason(status *levels.Status) []Reason {
 	s := status.Succession

@@ -72,6 +72,15 @@ func (holds Holds) blocked() (steps Steps) {
 // Block reports whether a hold blocks a step.
 func (holds Holds) Block(step Steps) bool { return holds.blocked()&step != 0 }
 
+// BarsTakeover reports whether a node that shows a problem of this kind does not take over from a master. Of a hold, only the problem
+// reaches the other nodes, so a new one that lasts and blocks Stand, Start or Promote needs its kind here.
+func BarsTakeover(kind levels.ProblemKind) bool {
+	return slices.Contains([]levels.ProblemKind{
+		levels.ProblemLeftoverUnits, levels.ProblemCannotVote, levels.ProblemGuardStopped, levels.ProblemUnitsOutdated,
+		levels.ProblemConfigNotInstalled, levels.ProblemHeld, levels.ProblemPromoteFailed,
+	}, kind)
+}
+
 // Reason returns the problem that matters most, or zero. Gossip has room for one.
 func (holds Holds) Reason() (reason levels.Problem) {
 	kinds := []levels.ProblemKind{

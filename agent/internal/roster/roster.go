@@ -131,10 +131,14 @@ func (r *Roster) Shown(view *levels.View) clusterview.View { return clusterview.
 
 func (r *Roster) input(view *levels.View) clusterview.Input {
 	c, seen, gossip := r.Config(), r.election.Machine.View(), r.gossip()
+	var pausedMaster levels.NodeID
+	if r.election.Machine.IsPaused() {
+		pausedMaster = r.register.Stored().Pause.Master
+	}
 
 	return clusterview.Input{
 		Config: c, Version: r.Version, Self: view, Election: &seen, GossipStates: gossip, LeftAt: r.leftTimes(gossip),
-		Problem: r.reason(), Now: r.Clock(), LeaseNow: r.LeaseClock(),
+		Problem: r.reason(), PausedMaster: pausedMaster, Now: r.Clock(), LeaseNow: r.LeaseClock(),
 		Verdict: func(node levels.NodeID) liveness.Verdict {
 			return r.tracker.Verdict(r.election.Now, c, election.NodeID(node))
 		},

@@ -46,12 +46,27 @@ func configuration(f Facts) []Result {
 // reports them.
 const votersKey = "node"
 
+// driftEffect ends the text about a node that differs. It is empty for one that takes no role anyway.
+func driftEffect(a Agent, node levels.NodeView) string {
+	if !diagnose.IsLastResort(&a.Status, node) {
+		return ""
+	}
+
+	return "; a node that differs takes a role only if no other node can"
+}
+
 // configDrift compares the loaded configurations of the nodes.
 func configDrift(f Facts) []Result {
-	const effect = "a node that differs takes a role only if no other node can"
 	a := f.Agent.Value
 	equal, agreed := configGroups(f)
 	var results []Result
+	for _, problem := range diagnose.Uninstalled(&a.Status) {
+		results = append(results, fail(problem.Text, "details: "+problem.Commands[0]))
+	}
+	if len(results) > 0 { // the advice below would not help
+		return results
+	}
+	self := diagnose.FindNode(a.Nodes, a.Node)
 	known := 0
 	for _, node := range a.Nodes {
 		if node.Self || !node.Alive || node.ConfigHash == "" {
@@ -64,15 +79,16 @@ func configDrift(f Facts) []Result {
 		differs := diagnose.Differences(node)
 		switch {
 		case len(agreed) > len(equal) && slices.Contains(agreed, node.Node):
-			return []Result{fail(fmt.Sprintf("this node's configuration differs from that of %s: %s; %s", joined(agreed), differs, effect),
+			return []Result{fail(fmt.Sprintf("this node's configuration differs from that of %s: %s", joined(agreed), differs)+driftEffect(a, self),
 				"make this node's /etc/cssc match theirs, except [local]; then run here: cssc reload",
 				"or, if this node has the newer file, apply it to all nodes: cssc apply FILE")}
 		case len(equal) > 1:
 			results = append(results, fail(
-				fmt.Sprintf("%s has a different configuration from %s: %s; %s", node.Node, joined(equal), differs, effect),
+				fmt.Sprintf("%s has a different configuration from %s: %s", node.Node, joined(equal), differs)+driftEffect(a, node),
 				fmt.Sprintf("on %s: make /etc/cssc match this node's, except [local]; then run there: cssc reload", node.Node)))
 		default:
-			results = append(results, fail(fmt.Sprintf("%s and this node have different configurations: %s; %s", node.Node, differs, effect),
+			results = append(results, fail(
+				fmt.Sprintf("%s and this node have different configurations: %s", node.Node, differs)+driftEffect(a, node),
 				"make /etc/cssc identical on both, except [local]; then run on both: cssc reload"))
 		}
 	}

@@ -288,6 +288,13 @@ func faultCases() []faultCase {
 		{"no heir", func(f *Facts) {
 			node(f, "n2").Qualified, node(f, "n3").Eligible, f.Agent.Value.Vice = false, false, ""
 		}, []string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but no node could take over → n2 is locked: cssc unlock n2"}},
+		{"heir held", func(f *Facts) {
+			node(f, "n2").Problem = levels.NewProblem(levels.ProblemGuardStopped, levels.TakesNoRole+"no guard")
+			node(f, "n3").Eligible, f.Agent.Value.Vice = false, ""
+		}, []string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but no node could take over → n2 cannot take over: no guard"}},
+		{"not installed", func(f *Facts) {
+			node(f, "n3").InStep, node(f, "n3").Problem = false, levels.NewProblem(levels.ProblemConfigNotInstalled, "not installed")
+		}, []string{"drift fail n3 takes no new role: the agreed configuration is not installed there"}},
 		{"heir barred", func(f *Facts) {
 			node(f, "n2").Problem.Kind, node(f, "n3").Qualified, f.Agent.Value.Vice = levels.ProblemPromoteFailed, false, ""
 		}, []string{"quorum warn if n1, the master, is lost: quorum 2 of 3, but no node could take over → n2 cannot hold a role after a failed promote: cssc explain n2; n3 is locked"}},

@@ -119,6 +119,8 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 		return warn(words+fmt.Sprintf("%s takes over, but it is unfit", successor), "cssc explain "+string(successor))
 	case successor == a.Vice && a.Obstacle != "":
 		return warn(words + fmt.Sprintf("the vice %s takes over, but cannot run all services: %s", successor, a.Obstacle))
+	case successor == a.Vice && a.Pause != nil:
+		return pass("%sthe vice %s takes over when the pause ends", words, successor)
 	case successor == a.Vice:
 		return pass("%sthe vice %s takes over", words, successor)
 	case a.Vice == "":
@@ -150,7 +152,7 @@ func delayOf(f Facts, node levels.NodeID) string {
 func successors(a Agent, lost levels.NodeID) []levels.NodeID {
 	nodes := slices.Clone(a.Nodes)
 	slices.SortStableFunc(nodes, func(x, y levels.NodeView) int { return cmp.Compare(len(x.Faults), len(y.Faults)) })
-	able := diagnose.NodeNames(nodes, func(node levels.NodeView) bool { return node.Node != lost && canLead(node) })
+	able := diagnose.NodeNames(nodes, func(node levels.NodeView) bool { return node.Node != lost && canLead(&a.Status, node) })
 	if slices.Contains(able, a.Vice) {
 		return []levels.NodeID{a.Vice}
 	}
@@ -158,9 +160,9 @@ func successors(a Agent, lost levels.NodeID) []levels.NodeID {
 	return able
 }
 
-func canLead(node levels.NodeView) bool {
-	return node.Alive && node.Eligible && node.Qualified && node.InStep && node.State == levels.StateUp && !diagnose.InBackoff(node) &&
-		!diagnose.CannotVote(node)
+func canLead(status *levels.Status, node levels.NodeView) bool {
+	return node.Alive && node.Eligible && node.Qualified && node.InStep && node.State == levels.StateUp &&
+		diagnose.Hold(status, node).Kind == ""
 }
 
 // successorHints lists for each eligible node why it cannot take over.
@@ -170,15 +172,17 @@ func successorHints(a Agent, lost levels.NodeID) []string {
 		if node.Node == lost || !node.Eligible {
 			continue
 		}
-		switch name := string(node.Node); {
+		switch name, hold := string(node.Node), diagnose.Hold(&a.Status, node); {
 		case !node.Alive:
 			do = append(do, name+" is down or unreachable: start it")
 		case !node.Qualified:
 			do = append(do, name+" is locked: cssc unlock "+name)
-		case !node.InStep:
-			do = append(do, name+" has a different configuration: make the files identical")
 		case diagnose.InBackoff(node):
 			do = append(do, name+" cannot hold a role after a failed promote: cssc explain "+name)
+		case hold.Kind != "":
+			do = append(do, hold.Text+"; see: "+hold.Commands[0])
+		case !node.InStep:
+			do = append(do, name+" has a different configuration: make the files identical")
 		default:
 			do = append(do, fmt.Sprintf("%s is %s: cssc explain %s", name, node.State, name))
 		}

@@ -1,17 +1,18 @@
 package doctor
 
 import (
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // checkLossOfTwo is checkLoss for two voters with fence devices. words is the start of the text.
 func checkLossOfTwo(f Facts, node levels.NodeView, words string) Result {
 	a := f.Agent.Value
-	switch s := a.Succession; {
+	switch s, obstacle := a.Succession, diagnose.SuccessionObstacle(&a.Status); {
 	case node.Node != a.Master:
 		return pass("%s%s continues alone", words, a.Master)
-	case !s.Ready:
-		return warn(words+"no node takes over automatically: "+s.Why,
+	case !s.Ready || obstacle != "":
+		return warn(words+"no node takes over automatically: "+obstacle,
 			"when you are sure that it is off: cssc failover --fenced "+string(node.Node))
 	case len(nodeOf(f, s.Successor).Faults) > 0:
 		return warn(words+string(s.Successor)+" takes over, but it is unfit", "cssc explain "+string(s.Successor))

@@ -58,7 +58,9 @@ func (r *recoveryPart) follow(levels.Instant) {
 	r.sendPeers(peers, source)
 }
 
-func isUnfitMaster(view *levels.View) bool { return view.Role == levels.RoleMaster && len(view.Faults) > 0 }
+func isUnfitMaster(view *levels.View) bool {
+	return view.Role == levels.RoleMaster && len(view.Faults) > 0
+}
 
 // recoveryPeers describes the other eligible nodes. It omits the texts of their faults, which would fill the boot log.
 func recoveryPeers(nodes []roster.Node) (peers []levels.Peer) {

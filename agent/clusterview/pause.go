@@ -1,0 +1,38 @@
+package clusterview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// whyPaused explains a missing master if the master of the pause is another node that answers, and is empty otherwise. The election
+// knows only that its renewals have ended, and takes it for silent.
+func (b *builder) whyPaused(nodes []levels.NodeView) string {
+	i := slices.IndexFunc(nodes, func(node levels.NodeView) bool { return node.Node == b.PausedMaster && node.Alive && !node.Self })
+	if i < 0 || b.Election.Cause != election.CauseNoMaster {
+		return ""
+	}
+	switch node := &nodes[i]; {
+	case mastership.BarsTakeover(node.ReportedProblem().Kind):
+		return fmt.Sprintf("no master: %s takes no role: %s", node.Node, strings.TrimPrefix(node.Trouble, levels.TakesNoRole)) + b.pauseEffect()
+	case node.Role != levels.RoleMaster:
+		return fmt.Sprintf("no master: %s answers, but does not have the role", node.Node) + b.pauseEffect()
+	default: // it may serve, and its messages do not arrive
+		return ""
+	}
+}
+
+// pauseEffect ends the reason why the master of a pause does not serve. A resume needs a majority.
+func (b *builder) pauseEffect() string {
+	const effect = "; the cluster is paused, so no other node takes over"
+	if !b.Election.Quorate {
+		return effect
+	}
+
+	return effect + "; to end the pause: cssc resume"
+}

@@ -1,0 +1,58 @@
+package diagnose
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func TestViceDoesNotTakeOverInAPause(t *testing.T) {
+	t.Parallel()
+	status := healthy()
+	status.Pause = &levels.PauseView{Master: "n1"}
+	if reason := viceReason(status, status.Nodes[1]); !strings.Contains(reason.Text, "does not take over") {
+		t.Errorf("got %+v", reason)
+	}
+}
+
+// TestNoReasonPromisesAHeldTakeover holds the vice n2 of a cluster with a witness, with and without require_stopped and fence devices.
+func TestNoReasonPromisesAHeldTakeover(t *testing.T) {
+	t.Parallel()
+	holds := map[levels.ProblemKind]func(*levels.Status){
+		levels.ProblemNotInSync: func(s *levels.Status) { s.Nodes[1].OutOfSync = []string{"db"} },
+		levels.ProblemLeftoverUnits: func(s *levels.Status) {
+			s.Nodes[2].Problem = levels.NewProblem(levels.ProblemLeftoverUnits, "still runs db")
+		},
+	}
+	for _, kind := range []levels.ProblemKind{
+		levels.ProblemCannotVote, levels.ProblemGuardStopped, levels.ProblemUnitsOutdated, levels.ProblemConfigNotInstalled,
+		levels.ProblemHeld, levels.ProblemPromoteFailed,
+	} {
+		holds[kind] = func(s *levels.Status) { s.Nodes[1].Problem = levels.NewProblem(kind, "cause") }
+	}
+	for kind, hold := range holds {
+		for setup, change := range map[string]func(*levels.Status){
+			"plain":    func(*levels.Status) {},
+			"operator": func(s *levels.Status) { s.Holder = &levels.HolderView{Node: "n1"} },
+			"device":   func(s *levels.Status) { s.Holder = &levels.HolderView{Node: "n1", HasFenceDevice: true} },
+			"two": func(s *levels.Status) {
+				s.Succession = &levels.Succession{Master: "n1", Successor: "n2", Ready: true}
+			},
+			"differs": func(s *levels.Status) { s.Nodes[0].InStep, s.Nodes[2].InStep = false, false },
+		} {
+			status := healthy()
+			status.Nodes[2].Eligible = false
+			change(status)
+			hold(status)
+			reasons := explain(status, 1)
+			isWrong := func(r Reason) bool {
+				return r.About == "role" && r.Kind != kind || r.About == "failover" && !r.Bad || strings.Contains(r.Text, "only if no other")
+			}
+			if slices.ContainsFunc(reasons, isWrong) || !slices.ContainsFunc(reasons, func(r Reason) bool { return r.About == "failover" }) {
+				t.Errorf("%s, %s: %+v", kind, setup, reasons)
+			}
+		}
+	}
+}

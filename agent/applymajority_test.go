@@ -26,6 +26,14 @@ func TestPlanKeepsTheMajority(t *testing.T) {
 		if err != nil || !slices.Equal(plan.Nodes(levels.ConfigStepStop), []levels.NodeID{"n2"}) {
 			t.Errorf("with force: %+v, %v; want a plan that stops n2", plan, err)
 		}
+		request.File = []byte(tableOf("", "n1", "n3", "n2") + "vote = false\n")
+		plan, err = master.PlanConfiguration(c.t.Context(), request)
+		if err != nil || !strings.Contains(strings.Join(plan.Lines(), "\n"), levels.PlanWarning+"the reachable voters will be no majority") {
+			t.Errorf("n2 loses its vote with force: %+v, %v; want a warning", plan, err)
+		}
+		request.Force = false
+		_, err = master.PlanConfiguration(c.t.Context(), request)
+		requireRefusal(t, "n2 loses its vote", err, "n2 must keep voting")
 		c.nodes["n2"].write(tableOf("[limits]\nhistory_runs = 5\n", "n1", "n2", "n3"))
 		plan, err = master.PlanConfiguration(c.t.Context(), levels.ApplyRequest{File: []byte(tableOf("", "n1", "n2"))})
 		if err != nil || !slices.Equal(plan.Nodes(levels.ConfigStepReplaceEdit), []levels.NodeID{"n2"}) {

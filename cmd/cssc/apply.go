@@ -16,8 +16,10 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/edit"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -138,8 +140,25 @@ func (a *app) apply(ctx context.Context, agent *connection, change configChange,
 	if err != nil {
 		return err
 	}
+	if len(planned.plan.Steps) > 0 {
+		for _, warning := range edit.VoterWarnings(before, listedVoters(string(change.text), edit.ReadDropIns(names.ConfigDir))) {
+			planned.plan.Steps = append(planned.plan.Steps, levels.ConfigStep{Text: levels.PlanWarning + warning})
+		}
+	}
 
 	return a.carryOut(ctx, agent, planned, flags)
+}
+
+// listedVoters returns the nodes to which a text or conf.d gives a vote.
+func listedVoters(text string, dropIns []edit.DropIn) (voters []levels.NodeID) {
+	if document, err := tomltext.Parse(text); err == nil {
+		voters = edit.Voters(document)
+	}
+	for _, file := range dropIns {
+		voters = append(voters, edit.Voters(file.Text)...)
+	}
+
+	return voters
 }
 
 // planChange asks for the plan of a change.
@@ -242,6 +261,8 @@ func (c configChange) refusal(err error, moreHints ...string) error {
 	if c.isEdit {
 		text = regexp.MustCompile(`^apply: |`+regexp.QuoteMeta(names.ConfigFile)+`:\d+:\d+: \S+: `).ReplaceAllString(err.Error(), "")
 		text = c.action + " " + c.source + ": " + text
+	} else if rest, found := strings.CutPrefix(text, "apply: "); found && c.action == "rollback" { // to the agent it is an apply
+		text = "config rollback: " + rest
 	}
 
 	return cli.Fail(code, &rewordedError{text, err}, append(hints, moreHints...)...)

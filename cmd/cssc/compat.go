@@ -14,7 +14,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/membership"
 	"github.com/cssc-ha/cssc/internal/names"
-	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -60,12 +59,9 @@ func oldStep(line string) levels.ConfigStep {
 // removalOf finds for version 0.3 the running nodes that neither the text nor conf.d lists. Without any entry, the node runs alone.
 func removalOf(status *levels.Status, text string, dropIns []edit.DropIn) (removal membership.Removal) {
 	retained := config.NodeNames(text)
-	if document, err := tomltext.Parse(text); err == nil {
-		removal.Voters = edit.Voters(document)
-	}
+	removal.Voters = listedVoters(text, dropIns)
 	for _, file := range dropIns {
 		retained = append(retained, config.NodeNames(file.Text.String())...)
-		removal.Voters = append(removal.Voters, edit.Voters(file.Text)...)
 	}
 	for _, node := range status.Nodes {
 		if node.Alive && len(retained) > 0 && !slices.Contains(retained, node.Node) {

@@ -516,7 +516,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 
 	Most changes stop no service and change no role; the plan warns of those that do. A running node that
 	_FILE_ removes is first shut down as with *cssc shutdown* _NODE_ *--noboot*. That is refused for a voter
-	if no majority of the remaining voters is reachable. The plan ends with any
+	if no majority of the remaining voters is reachable, and so is _vote = false_ for a running one. The plan ends with any
 	warnings about resources and fence devices from the eligible nodes. Warnings do not affect the exit status. The plan never shows
 	the values of resource parameters. On a single node, applying a file with several nodes creates the
 	cluster; the agent then restarts once.

@@ -1,4 +1,4 @@
-// Package membership decides whether the cluster can do without the nodes that a configuration removes.
+// Package membership decides whether the cluster can do without the nodes and the votes that a configuration removes.
 package membership
 
 import (
@@ -17,38 +17,78 @@ type Removal struct {
 	Force bool
 }
 
-// Check returns a levels.ErrRefused if the removal stops voters that the others need for a majority. A master can take the vote of a
-// leaving node and continue with half of the others, so Force is accepted only with a master.
+// Check returns a levels.ErrRefused if the removal stops voters that the others need for a majority, or takes their votes. A master can
+// take the vote of a leaving node and continue with half of the others, so Force is accepted only with a master.
 func (r Removal) Check(status *levels.Status) error {
-	var stopped, absent []levels.NodeID
-	remaining := 0
-	reachable, all := levels.CountVotes(status.Nodes)
-	for _, node := range status.Nodes {
-		switch {
-		case !node.Vote:
-		case node.Alive && slices.Contains(r.Leaving, node.Node):
-			stopped, reachable = append(stopped, node.Node), reachable-node.Votes()
-		case slices.Contains(r.Voters, node.Node):
-			if remaining++; !node.Alive {
-				absent = append(absent, node.Node)
-			}
-		}
-	}
+	e := r.effect(status)
 	pronoun, noun := "it", "this node"
-	if len(stopped) > 1 {
+	if len(e.stopped)+len(e.silenced) > 1 {
 		pronoun, noun = "them", "these nodes"
 	}
-	switch who := diagnose.JoinNodes(stopped, " "); {
-	case len(stopped) == 0:
-		return nil
-	case status.Master == "" && 2*reachable <= all:
+	who, demand := diagnose.JoinNodes(slices.Concat(e.stopped, e.silenced), " "), "must stay"
+	if len(e.stopped) == 0 {
+		demand = "must keep voting"
+	}
+	switch {
+	case len(e.stopped) > 0 && status.Master == "" && 2*e.reachable <= e.all:
 		return fmt.Errorf("%w: %s must stay: the cluster has no master, and would have no majority without %s; "+
 			"see why there is no master: cssc explain", levels.ErrRefused, who, noun)
-	case len(absent) > 0 && 2*len(absent) >= remaining && !r.Force:
-		return fmt.Errorf("%w: %s must stay: without %s, the reachable voters would be no majority, because %s cannot be reached; "+
-			"first start %[5]s, or remove it: cssc node remove %[5]s; to leave the master without a successor: --force",
-			levels.ErrRefused, who, pronoun, diagnose.JoinNodes(absent, " "), absent[0])
+	case e.losesMajority() && !r.Force:
+		return fmt.Errorf("%w: %s %s: without %s, the reachable voters would be no majority, because %s cannot be reached; "+
+			"first start %[6]s, or remove it: cssc node remove %[6]s; to leave the master without a successor: --force",
+			levels.ErrRefused, who, demand, pronoun, diagnose.JoinNodes(e.absent, " "), e.absent[0])
 	default:
 		return nil
 	}
+}
+
+// Warnings names the risk that Force accepts, because the same flag accepts others.
+func (r Removal) Warnings(status *levels.Status) []string {
+	e := r.effect(status)
+	if !e.losesMajority() {
+		return nil
+	}
+
+	return []string{"the reachable voters will be no majority, because " + diagnose.JoinNodes(e.absent, " ") +
+		" cannot be reached: no node takes over from a lost master"}
+}
+
+// effect is what a removal does to the voters.
+type effect struct {
+	// stopped are the running voters that leave, silenced those that stay without a vote.
+	stopped, silenced []levels.NodeID
+	// remaining counts the voters afterwards, and absent are those of them that cannot be reached.
+	remaining int
+	absent    []levels.NodeID
+	// reachable of all votes are left when the leaving nodes have stopped.
+	reachable, all int
+}
+
+func (r Removal) effect(status *levels.Status) (e effect) {
+	e.reachable, e.all = levels.CountVotes(status.Nodes)
+	gained := 0
+	for _, node := range status.Nodes {
+		switch isVoter := slices.Contains(r.Voters, node.Node); {
+		case !node.Vote && node.Alive && isVoter:
+			gained++
+		case !node.Vote:
+		case node.Alive && slices.Contains(r.Leaving, node.Node):
+			e.stopped, e.reachable = append(e.stopped, node.Node), e.reachable-node.Votes()
+		case isVoter:
+			if e.remaining++; !node.Alive {
+				e.absent = append(e.absent, node.Node)
+			}
+		case node.Alive:
+			e.silenced = append(e.silenced, node.Node)
+		}
+	}
+	if len(e.stopped) == 0 { // a leaving node stops before another one gets its vote
+		e.remaining += gained
+	}
+
+	return e
+}
+
+func (e effect) losesMajority() bool {
+	return len(e.stopped)+len(e.silenced) > 0 && len(e.absent) > 0 && 2*len(e.absent) >= e.remaining
 }

@@ -12,11 +12,12 @@ import (
 )
 
 // Each letter of a cluster is a node, beginning with n1: M is the master, + a voter that runs, 2 one with two votes, - one that is
-// unreachable, and o a running node without a vote.
+// unreachable, and o a running node without a vote. The toggled nodes lose their vote, or get one.
 func TestRemovalKeepsAMajority(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		cluster, leaving string
+		toggled          string
 		force            bool
 		want             string
 	}{
@@ -41,6 +42,11 @@ func TestRemovalKeepsAMajority(t *testing.T) {
 		{cluster: "+++++", leaving: "n3 n4 n5", want: "no majority without these nodes"},
 		{cluster: "++2", leaving: "n3", want: "has no master"},
 		{cluster: "2++", leaving: "n3"},
+		{cluster: "M+-", toggled: "n2", want: "n2 must keep voting: without it, the reachable voters would be no majority, because n3 cannot"},
+		{cluster: "M+-", toggled: "n2", force: true},
+		{cluster: "M+-", toggled: "n3"},
+		{cluster: "M++", toggled: "n2"},
+		{cluster: "M+-o", toggled: "n2 n4"},
 	} {
 		status, removal := &levels.Status{}, membership.Removal{Force: c.force}
 		for i, state := range c.cluster {
@@ -50,7 +56,7 @@ func TestRemovalKeepsAMajority(t *testing.T) {
 			}
 			if slices.Contains(strings.Fields(c.leaving), string(node.Node)) {
 				removal.Leaving = append(removal.Leaving, node.Node)
-			} else if node.Vote {
+			} else if node.Vote != slices.Contains(strings.Fields(c.toggled), string(node.Node)) {
 				removal.Voters = append(removal.Voters, node.Node)
 			}
 		}

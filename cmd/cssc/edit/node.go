@@ -46,7 +46,7 @@ func AddNode(argument string, isWitness *bool) (Edit, error) {
 				fmt.Sprintf("found one: cssc init CLUSTER %s=ADDRESS %s", status.Node, shell.Quote(options.name+"="+options.address)))
 		}
 
-		return voterWarnings(status, text), nil
+		return VoterWarnings(status, Voters(text)), nil
 	}
 
 	return e, nil
@@ -142,10 +142,10 @@ func Voters(text *tomltext.Document) (voters []levels.NodeID) {
 	return voters
 }
 
-// voterWarnings warns if a text leaves too few voters to elect a master without the last one.
-func voterWarnings(status *levels.Status, text *tomltext.Document) []string {
+// VoterWarnings warns if the voters of a text are too few to elect a master without the last one.
+func VoterWarnings(status *levels.Status, voters []levels.NodeID) []string {
 	const minVoters = 3
-	if voters := Voters(text); len(voters) < minVoters && status.Voters >= minVoters {
+	if len(voters) > 0 && len(voters) < minVoters && status.Voters >= minVoters {
 		return []string{"only " + diagnose.JoinNodes(voters, " ") + " will vote, so no node takes over from a lost master " +
 			"unless two voters have two_node = \"fence\"; to add a third voter: cssc node add NAME=ADDRESS --witness"}
 	}
@@ -171,7 +171,7 @@ func RemoveNode(name levels.NodeID) Edit {
 			return nil, err
 		}
 
-		return append(voterWarnings(status, text),
+		return append(VoterWarnings(status, Voters(text)),
 			string(name)+" keeps the key of the cluster, and with it root access to every node; afterwards run: cssc keys rotate"), nil
 	}
 	// A node that was removed from the files by hand keeps its vote until an apply.

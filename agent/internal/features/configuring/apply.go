@@ -158,7 +158,7 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 	if err := cmp.Or(r.checkIdle(&r.state), r.sortNodes(), r.checkOldNodes(old), checkResourceRoles(&r.now, &r.next)); err != nil {
 		return result, err
 	}
-	if err := cmp.Or(r.checkPause(ctx), r.checkMajority()); err != nil {
+	if err := cmp.Or(r.checkPause(ctx), r.removal().Check(r.seen)); err != nil {
 		return result, err
 	}
 	if err := r.checkMembers(ctx); err != nil {

@@ -64,9 +64,8 @@ func (r *applyRun) sortNodes() error {
 	return nil
 }
 
-// checkMajority refuses a plan that would stop a voter that the others need.
-func (r *applyRun) checkMajority() error {
-	return membership.Removal{Leaving: r.running, Voters: listedVoters(&r.next), Force: r.asked.Force}.Check(r.seen)
+func (r *applyRun) removal() membership.Removal {
+	return membership.Removal{Leaving: r.running, Voters: listedVoters(&r.next), Force: r.asked.Force}
 }
 
 // checkPause refuses a file that changes the voters.

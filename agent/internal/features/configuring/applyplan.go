@@ -129,7 +129,7 @@ func (r *applyRun) disruptions() []string {
 
 // notices describes what else an operator may not expect.
 func (r *applyRun) notices() []string {
-	var notices []string
+	notices := r.removal().Warnings(r.seen)
 	for _, name := range changedResources(&r.now, &r.next) {
 		if slices.ContainsFunc(r.now.Resources, func(old config.Resource) bool { return old.Name == name }) {
 			notices = append(notices, "resource "+name+" changes: it keeps running as it is, and gets the change at its next start")

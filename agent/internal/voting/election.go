@@ -36,6 +36,9 @@ type Election struct {
 	sentProgress  election.Progress
 	// serving reports that units of the mastership may run here, vice that units of the vice may.
 	serving, vice bool
+	// isSaving reports that the vote is on its way to the disk. The channels of afterSave learn whether it has arrived.
+	isSaving  bool
+	afterSave []chan<- bool
 }
 
 // New returns an election without a machine, see Start.
@@ -81,6 +84,7 @@ func (e *Election) Advance(event election.Event) election.Result {
 	e.recordViceLease()
 	e.recordFenceRight()
 	e.recordActiveLease()
+	e.followSave(event, result.Persist != nil)
 	for _, action := range result.Actions {
 		if decided, ok := action.(election.RoleDecided); ok && decided.Role == election.RoleMaster {
 			e.serving = true
@@ -88,6 +92,19 @@ func (e *Election) Advance(event election.Event) election.Result {
 	}
 
 	return result
+}
+
+// followSave answers those who wait for the vote when its last save has ended.
+func (e *Election) followSave(event election.Event, savesAgain bool) {
+	_, isSaved := event.(election.Persisted)
+	_, hasFailed := event.(election.PersistFailed)
+	if hasFailed || isSaved && !savesAgain {
+		for _, waiter := range e.afterSave {
+			waiter <- isSaved
+		}
+		e.isSaving, e.afterSave = false, nil
+	}
+	e.isSaving = e.isSaving || savesAgain
 }
 
 // HasLease reports whether this node has the lease of a master.

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -67,6 +68,30 @@ func (e *Election) Request(ctx context.Context, event election.Event, what, by s
 	}
 
 	return ToLevelsError(refusal)
+}
+
+// WaitSaved returns when the vote is on the disk. It is for tasks.
+func (e *Election) WaitSaved(ctx context.Context) error {
+	saved := make(chan bool, 1)
+	if err := e.Tasks.Do(ctx, func() {
+		if e.isSaving {
+			e.afterSave = append(e.afterSave, saved)
+		} else {
+			saved <- e.Disk.CanSaveVote()
+		}
+	}); err != nil {
+		return err
+	}
+	select {
+	case isSaved := <-saved:
+		if !isSaved {
+			return fmt.Errorf("%w: this node cannot save its vote; make %s writable, and repeat the command", levels.ErrUnknownOutcome, names.StateDir)
+		}
+
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("%w: the vote is not saved yet: %w", levels.ErrUnknownOutcome, context.Cause(ctx))
+	}
 }
 
 // ToLevelsError converts the sentinel errors of the election to those of levels, which have names on the bus.

@@ -131,6 +131,10 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 	if refused != nil {
 		return nil, voting.ToLevelsError(refused)
 	}
+	// The agent restarts next. With its old vote, it would lead a second cluster with the services of this one.
+	if err := f.Election.WaitSaved(ctx); err != nil {
+		return nil, err
+	}
 
 	return steps, f.installJoined(ctx, answer)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -42,5 +43,9 @@ func (f *Feature) ForgetCluster(ctx context.Context, by string) error {
 		return fmt.Errorf("forget the cluster: %w", err)
 	}
 
-	return f.Election.Request(ctx, voting.ForgetRequest(), "forget the cluster", by)
+	if err := f.Election.Request(ctx, voting.ForgetRequest(), "forget the cluster", by); err != nil {
+		return err
+	}
+
+	return problems.Wrap(f.Election.WaitSaved(ctx), "forget the cluster")
 }

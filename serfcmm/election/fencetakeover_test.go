@@ -16,8 +16,8 @@ const (
 	pairTick   = 10 * time.Millisecond
 )
 
-// fencedPair is two machines with one clock, a link without delay, and an owner that writes the successor.
-type fencedPair struct {
+// smallCluster is two or three machines with one clock, links without delay, and an owner that writes the successor.
+type smallCluster struct {
 	t        *testing.T
 	now      election.Instant
 	config   election.Config
@@ -31,9 +31,7 @@ type fencedPair struct {
 // decodeSuccessor reads the data "NODE VOTER", which other text may follow.
 func decodeSuccessor(data string) (c election.Clauses) {
 	words := strings.Fields(data)
-	if strings.HasSuffix(data, onlyFirstInSync) {
-		c.InSync.IsSet, c.InSync.Members = true, []election.Identity{{Node: "n1", Voter: 1}}
-	}
+	c.InSync = decodeInSync(data)
 	if voter, err := strconv.ParseUint(words[1], 10, 64); err == nil && voter != 0 {
 		c.Successor = election.Successor{
 			Identity: election.Identity{Node: election.NodeID(words[0]), Voter: election.VoterID(voter)}, Window: pairWindow,
@@ -44,9 +42,9 @@ func decodeSuccessor(data string) (c election.Clauses) {
 }
 
 // newFencedPair returns the master n1 with its successor n2.
-func newFencedPair(t *testing.T, flapLimit int) *fencedPair {
+func newFencedPair(t *testing.T, flapLimit int) *smallCluster {
 	t.Helper()
-	p := &fencedPair{t: t, now: 1, machines: map[election.NodeID]*election.Machine{}, config: election.Config{
+	p := &smallCluster{t: t, now: 1, machines: map[election.NodeID]*election.Machine{}, config: election.Config{
 		Nodes: []election.Node{{ID: "n1", Vote: true, Eligible: true}, {ID: "n2", Vote: true, Eligible: true}},
 		Lease: pairLease, DriftPermille: 10, FenceWindow: pairWindow, Fenceable: []election.NodeID{"n1", "n2"},
 		FlapLimit: flapLimit, FlapWindow: 2 * time.Minute,
@@ -59,7 +57,7 @@ func newFencedPair(t *testing.T, flapLimit int) *fencedPair {
 	return p
 }
 
-func (p *fencedPair) start(id election.NodeID, options election.Options) {
+func (p *smallCluster) start(id election.NodeID, options election.Options) {
 	options.Config, options.Now, options.Decode = p.config, p.now, decodeSuccessor
 	options.Config.Self, options.Readiness = id, election.Readiness{Qualified: true, Up: true}
 	options.FirstRound, options.FirstSerial = election.Round(p.now), uint64(p.now)
@@ -67,11 +65,11 @@ func (p *fencedPair) start(id election.NodeID, options election.Options) {
 }
 
 // boot starts a node with nothing but its state file.
-func (p *fencedPair) boot(id election.NodeID) {
+func (p *smallCluster) boot(id election.NodeID) {
 	p.start(id, election.Options{State: new(p.machines[id].State())})
 }
 
-func (p *fencedPair) step(id election.NodeID, event election.Event) error {
+func (p *smallCluster) step(id election.NodeID, event election.Event) error {
 	result := p.machines[id].Step(p.now, event)
 	for _, action := range result.Actions {
 		switch action := action.(type) {
@@ -88,9 +86,10 @@ func (p *fencedPair) step(id election.NodeID, event election.Event) error {
 	return result.Err
 }
 
-func (p *fencedPair) run(length time.Duration) {
+func (p *smallCluster) run(length time.Duration) {
 	for end := p.now.Add(length); p.now < end; p.now = p.now.Add(pairTick) {
-		for _, id := range []election.NodeID{"n1", "n2"} {
+		for _, node := range p.config.Nodes {
+			id := node.ID
 			if id == p.stalled {
 				continue
 			}
@@ -108,7 +107,7 @@ func (p *fencedPair) run(length time.Duration) {
 }
 
 // requireSuccession checks the status of a node. An empty text means that the cluster can fail over.
-func (p *fencedPair) requireSuccession(id election.NodeID, why string) {
+func (p *smallCluster) requireSuccession(id election.NodeID, why string) {
 	p.t.Helper()
 	if s := p.machines[id].Succession(); s.IsReady != (why == "") || !strings.Contains(s.Why, why) {
 		p.t.Fatalf("%s: got %+v, want the obstacle %q", id, s, why)
@@ -116,7 +115,7 @@ func (p *fencedPair) requireSuccession(id election.NodeID, why string) {
 }
 
 // takeOver cuts the link, confirms the power-off, and boots the old master behind the dead link.
-func (p *fencedPair) takeOver(from, to election.NodeID) {
+func (p *smallCluster) takeOver(from, to election.NodeID) {
 	p.t.Helper()
 	p.isCut = true
 	p.run(pairLease + 2*pairTick)

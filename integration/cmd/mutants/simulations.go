@@ -16,8 +16,6 @@ func (m mutant) firstSeed() uint64 {
 		return firstFencingSeed
 	case strings.HasPrefix(m.name, "pause-"):
 		return firstPauseSeed
-	case strings.HasPrefix(m.name, inSyncPrefix):
-		return firstInSyncSeed
 	default:
 		return 0
 	}

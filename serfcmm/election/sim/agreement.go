@@ -83,7 +83,6 @@ func (w *simulation) helpCluster() {
 		w.joinOthers(w.nodes[leader].mem.Cluster)
 	}
 	record := w.newestRecord(w.largestCluster(), true)
-	w.helpWithLoss(record)
 	if leader >= 0 || record == nil || w.sinceHeal() < 2*w.plan.Lease || w.t < w.lastWord+2*int64(w.plan.Lease) ||
 		w.truth.words > maxWords || w.canElect(record) || w.isRestarting() {
 		return
@@ -113,8 +112,7 @@ func (w *simulation) beginAnew(n *node) bool {
 			off = append(off, w.nodes[i].id)
 		}
 	}
-	hasSet := storedMembers(n.mem.Value) != 0
-	w.applyEvents(n, election.FencingConfirmed{Nodes: off, Leap: election.Term(w.truth.words) * 10_000, AcceptsDataLoss: hasSet})
+	w.applyEvents(n, election.FencingConfirmed{Nodes: off, Leap: election.Term(w.truth.words) * 10_000})
 	w.careful = false
 	if len(w.truth.foundings) == before {
 		w.due = max(w.due, w.t+2*int64(w.plan.Lease)+int64(w.recoveryLimit())) // the operator tries again, for example after a late message
@@ -212,9 +210,6 @@ func (w *simulation) disagreement() string {
 	master := &w.nodes[leader]
 	if !master.serving {
 		return "the master " + string(master.id) + " does not run its services"
-	}
-	if why := w.missingMember(master); why != "" {
-		return why
 	}
 	want := master.machine.View()
 	if want.Lease.Until != election.Forever && want.Lease.From <= master.clock.read(w.healedAt) {

@@ -27,8 +27,6 @@ type Report struct {
 	// Histories counts the executed plans, Steps and Masters the steps and masterships of all of them.
 	Histories, Steps, Masters uint64
 	Rare                      Tally
-	// Proofs is the sum of Outcome.Proofs.
-	Proofs map[string]uint64
 	// Failures are sorted by seed.
 	Failures []Failure
 }
@@ -78,7 +76,6 @@ func (r *Report) add(seed uint64, outcome Outcome) bool {
 	r.Histories++
 	r.Steps += uint64(outcome.Steps)
 	r.Masters += uint64(outcome.Masters)
-	r.addProofs(outcome.Proofs)
 	if outcome.Violation != nil {
 		r.Failures = append(r.Failures, Failure{seed, outcome.Violation})
 	}
@@ -90,7 +87,6 @@ func (r *Report) merge(other *Report) {
 	r.Histories += other.Histories
 	r.Steps += other.Steps
 	r.Masters += other.Masters
-	r.addProofs(other.Proofs)
 	r.Rare.Add(&other.Rare)
 	r.Failures = append(r.Failures, other.Failures...)
 }

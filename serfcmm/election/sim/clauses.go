@@ -42,7 +42,6 @@ func clauseText(data, key string) string {
 func decodeClauses(data string) election.Clauses {
 	return election.Clauses{
 		Pause:     parsePause(clauseText(data, "pause")),
-		InSync:    parseInSync(clauseText(data, "insync")),
 		Successor: parseSuccessor(clauseText(data, "successor")),
 	}
 }

@@ -19,6 +19,10 @@
 // After every event the invariants of check.go are checked. If no quorum is left after the faults, for one of the
 // reasons that calm.go names, a simulated operator founds the cluster again (agreement.go).
 //
+// The features of the agent are left to internal/simulation, which runs their real code. Only the pause (pause.go) and the takeover
+// of two voters (fencing.go) are here too, because the machine itself times them, and their safety depends on wrong clock rates and
+// replayed messages, which that simulation lacks.
+//
 // # Guarantees
 //
 //   - The same plan always gives the same history.

@@ -54,9 +54,6 @@ type generator struct {
 
 // Generate returns the plan of a seed.
 func Generate(seed uint64) Plan {
-	if seed/(FirstInSyncSeed/4) == 4 {
-		return generateInSync(seed)
-	}
 	if seed/(FirstFencingSeed/3) == 3 {
 		return generateFencing(seed)
 	}

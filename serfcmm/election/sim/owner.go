@@ -306,9 +306,6 @@ func (w *simulation) restartGranted(n *node, granted election.RestartGranted) {
 
 // refused simulates the operator's reaction to a rejected request.
 func (w *simulation) refused(n *node, event election.Event, err error) {
-	if errors.Is(err, election.ErrDataLoss) {
-		w.proofs[ProofRefusal]++
-	}
 	if errors.Is(err, election.ErrConflict) {
 		w.rare.met(RareConflict)
 	}

@@ -44,8 +44,6 @@ type Plan struct {
 	BadDevices int
 	// Fallback lets the master hold the lease of the vice.
 	Fallback bool
-	// InSync adds a replicated service (insync.go). A fault of KindFence with Record then accepts a loss of data, with Count alone.
-	InSync bool
 
 	// ClockErrors are the initial errors of the clocks, in millionths.
 	ClockErrors []int64

@@ -36,7 +36,6 @@ const (
 	eventClient                       // a client begins its next exchange
 	eventExchange                     // its request arrives
 	eventAnswer                       // the answer arrives
-	eventDeferred                     // a function of simulation.deferred runs
 	eventCalm                         // check whether the majority works without the minority
 	eventPower                        // a step of a fence agent
 	eventFinale                       // check what follows from the last fault

@@ -56,11 +56,6 @@ func (w *simulation) sayFenced(n *node, f *Fault) {
 		return // release 1 has other requests
 	}
 	off, careful := w.silentNodes(n)
-	if f.Record && f.Count > 0 {
-		w.applyEvents(n, election.FencingConfirmed{AcceptsDataLoss: true, Leap: election.Term(w.truth.words+1) * 10_000})
-
-		return
-	}
 	if !careful && !f.Careless {
 		return
 	}
@@ -70,7 +65,7 @@ func (w *simulation) sayFenced(n *node, f *Fault) {
 	if f.Kind == KindReset {
 		w.applyEvents(n, election.ResetRequested{Leap: leap})
 	} else {
-		w.applyEvents(n, election.FencingConfirmed{Nodes: off, Leap: leap, AcceptsDataLoss: f.Record})
+		w.applyEvents(n, election.FencingConfirmed{Nodes: off, Leap: leap})
 	}
 	w.careful = false
 	for i := range w.nodes {

@@ -58,7 +58,6 @@ func (w *simulation) step(n *node, event election.Event) {
 	if result.Err == nil {
 		w.accepted(n, event)
 		w.notePauseEvent(n, event)
-		w.noteStatement(n, event)
 	}
 	if term := before.Term; n.founds && term != 0 && term == n.machine.Lease().Term { // a single node continues without its state file
 		n.leads = n.founding
@@ -82,14 +81,12 @@ func (w *simulation) step(n *node, event election.Event) {
 	}
 	n.founds = false
 	w.checkOneMaster(n)
-	w.stepService(n)
 }
 
 // checkNewTerm checks an election that a step has completed. The terms are those of lease and record before the step.
 func (w *simulation) checkNewTerm(n *node, leaseTerm, recordTerm election.Term) {
 	if term := n.machine.Lease().Term; term != 0 && term != leaseTerm {
 		w.checkElected(n, term, false)
-		w.checkMember(n)
 	} else if term = n.mem.Record.Term; term > recordTerm && n.mem.Master.Node == n.id && !n.isResuming {
 		w.checkElected(n, term, true)
 	}

@@ -25,9 +25,6 @@ func (p *Plan) String() string {
 	if p.Fallback {
 		text.WriteString(" fallback=true")
 	}
-	if p.InSync {
-		text.WriteString(" insync=true")
-	}
 	if p.Fence != 0 {
 		fmt.Fprintf(&text, " fence=%v baddevices=%d", p.Fence, p.BadDevices)
 	}
@@ -179,8 +176,6 @@ func (p *Plan) setStorage(key, value string) error {
 		p.BadDevices, err = strconv.Atoi(value)
 	case "saves":
 		p.Saves, err = parseList(value, time.ParseDuration)
-	case "insync":
-		p.InSync, err = strconv.ParseBool(value)
 	case "calm":
 		var calm int
 		calm, err = parseWord(value, calmNames())

@@ -35,8 +35,6 @@ type Outcome struct {
 	// Calls are the writes of the clients. Foundings counts how often a cluster was founded after the start.
 	Calls     []Call
 	Foundings int
-	// Proofs counts, by their texts, the rare states of a replicated service.
-	Proofs map[string]uint64
 }
 
 // Runner runs plans one after the other and counts the rare states.
@@ -64,10 +62,6 @@ type simulation struct {
 	newWrite func(index int) Write
 	clients  []client
 	fetches  []election.ValueFetched
-	deferred []func()
-	proofs   map[string]uint64
-
-	replication replication
 
 	healed   bool  // all faults have ended
 	healedAt int64 // when the last node returned
@@ -113,7 +107,6 @@ func (r *Runner) run(plan Plan, log io.Writer) (outcome Outcome) {
 		}
 		outcome = Outcome{Violation: w.broken, Steps: w.steps, Masters: w.truth.masterships, End: time.Duration(w.t)}
 		outcome.Calls, outcome.Foundings = w.calls(), len(w.truth.foundings)-1
-		outcome.Proofs = w.proofs
 		if w.agreed != 0 {
 			outcome.Agreed = time.Duration(w.agreed - w.healedAt)
 		}
@@ -146,7 +139,6 @@ func (w *simulation) begin(plan Plan) {
 			w.hashes[i] = "table " + strconv.Itoa(i)
 		}
 	}
-	w.deferred, w.proofs = w.deferred[:0], map[string]uint64{}
 	w.fencing = fencing{jobs: w.fencing.jobs[:0]}
 	w.queue.reset()
 	w.net.reset(&w.plan)
@@ -168,7 +160,6 @@ func (w *simulation) begin(plan Plan) {
 		w.push(timedEvent{at: int64(plan.Faults[i].At), what: eventBegin, arg: int32(i)})
 	}
 	w.push(timedEvent{at: int64(plan.Heal), what: eventHeal})
-	w.beginReplication()
 }
 
 func (w *simulation) push(m timedEvent) { w.queue.push(m) }
@@ -194,8 +185,6 @@ func (w *simulation) handle(m timedEvent) {
 		w.heal()
 	case eventProbe:
 		w.checkAgreement()
-	case eventDeferred:
-		w.deferred[m.arg]()
 	case eventPower:
 		w.runJob(m)
 	case eventFinale:

@@ -36,9 +36,10 @@ type Election struct {
 	sentProgress  election.Progress
 	// serving reports that units of the mastership may run here, vice that units of the vice may.
 	serving, vice bool
-	// isSaving reports that the vote is on its way to the disk. The channels of afterSave learn whether it has arrived.
-	isSaving  bool
-	afterSave []chan<- bool
+	// isSaving reports that the vote is on its way to the disk, isUnsaved that the last save has failed. The channels of afterSave
+	// learn whether the next one has succeeded.
+	isSaving, isUnsaved bool
+	afterSave           []chan<- bool
 }
 
 // New returns an election without a machine, see Start.
@@ -102,7 +103,7 @@ func (e *Election) followSave(event election.Event, savesAgain bool) {
 		for _, waiter := range e.afterSave {
 			waiter <- isSaved
 		}
-		e.isSaving, e.afterSave = false, nil
+		e.isSaving, e.isUnsaved, e.afterSave = false, hasFailed, nil
 	}
 	e.isSaving = e.isSaving || savesAgain
 }

@@ -77,7 +77,7 @@ func (e *Election) WaitSaved(ctx context.Context) error {
 		if e.isSaving {
 			e.afterSave = append(e.afterSave, saved)
 		} else {
-			saved <- e.Disk.CanSaveVote()
+			saved <- !e.isUnsaved
 		}
 	}); err != nil {
 		return err

@@ -258,7 +258,7 @@ sim: ## SEEDS (1000000) simulated histories of the election from seed FIRST (1);
 	$(GO) run ./integration/cmd/sim -histories $(SEEDS) -first $(FIRST)
 
 # CI plays this many, in about three minutes of CPU time.
-HISTORIES ?= 2000
+HISTORIES ?= 2500
 
 .PHONY: simulate
 simulate: ## HISTORIES of whole clusters of the real agent from seed FIRST (1), by default as many as in CI; prints the rate

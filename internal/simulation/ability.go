@@ -55,7 +55,7 @@ func (j *judge) voters() []election.Voter {
 }
 
 // hasMajority reports whether the machine reaches a majority of the votes, its own included. A node that has lost its state counts
-// again after a settled contact with a master. One that has left gracefully does not count against that master.
+// again after a settled contact with a master. One that has left in a pause does not count against that master.
 func (j *judge) hasMajority(m *machine) bool {
 	if m.agent() == nil || m.settings() == nil {
 		return false
@@ -83,7 +83,9 @@ func (j *judge) hasMajority(m *machine) bool {
 		all += voter.Votes
 	}
 
-	return 2*reached > all && !j.node(m).isWiped
+	isVoter := slices.ContainsFunc(voters, func(voter election.Voter) bool { return string(voter.Node) == m.name })
+
+	return 2*reached > all && (isVoter || m.hasLease()) && !j.node(m).isWiped
 }
 
 func (j *judge) canVote(voter, candidate *machine) bool {
@@ -101,7 +103,7 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 	for f := range m.faults {
 		isNeeded := slices.Contains(needs(own, service), unitOf(f.of))
 		if f.kind == faultStuck && m.system.systemd.unit(unitOf(f.of)) != nil ||
-			isNeeded && (f.kind == faultBroken || f.kind == faultMissing || f.kind == faultBusy) {
+			isNeeded && (f.kind == faultBroken || f.kind == faultMissing || f.kind == faultBusy || f.kind == faultPlanted) {
 			return false
 		}
 	}
@@ -118,6 +120,10 @@ func (j *judge) couldServe(m *machine, c *client) bool {
 	}
 	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m) || m.writes != j.ledger.writes) {
 		return false
+	}
+
+	if _, wasWiped := j.node(m).events["wiped"]; wasWiped && j.ever["require_stopped"] && j.node(m).mayBeHolder {
+		return false // it cannot speak for its former self
 	}
 
 	return (j.hasMajority(m) || j.couldFenceMaster(m, c)) &&
@@ -152,7 +158,8 @@ func (j *judge) couldStop(other, m *machine) bool {
 		j.always["watchdog"] && j.always["require_stopped"] && !j.ever[faultWatchdogFails] && len(j.voters()) > 2
 }
 
-// isExcused reports whether the operator has given cssc no means to see the outage, or has told it not to act.
+// isExcused reports whether the operator has given cssc no means to see the outage, has told it not to act, or has added the service
+// by hand on some nodes only.
 func (j *judge) isExcused(service string) bool {
 	isPassive := j.ever["on_member_failure"] || j.ever["compat=recover_roles_only"] || j.ever["promote_failure=hold"] ||
 		j.ever["promote_failure=continue"] || j.ever["init_failure=continue"] || j.ever["promote_failure=retry"] ||
@@ -163,6 +170,9 @@ func (j *judge) isExcused(service string) bool {
 			return false
 		}
 		u, own := m.system.systemd.unit(unitOf(service)), m.settings()
+		if j.ever["edit-by-hand"] && j.reference().Lists(m.name) && own != nil && !isWanted(m.system.run.settings, service) {
+			return true
+		}
 
 		return u.isActive() && (u.isHung && (service != "web" || !own.Has("web_check")) ||
 			m.has(faultNoCarrier) && (!own.Has("address") || own["compat"] == "ignore_links"))
@@ -185,7 +195,7 @@ func (j *judge) candidates(service string) []*machine {
 	isStuck := func(m *machine) bool {
 		return m.system != nil && slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool { return u.isRunning() && u.has(faultStuck) })
 	}
-	if j.isExcused(service) || j.world.find(func(m *machine) bool { return isStuck(m) || m.has(faultLossy) }) != nil {
+	if j.isExcused(service) || j.world.find(func(m *machine) bool { return isStuck(m) || m.has(faultLossy) || m.has(faultDiskSlow) }) != nil {
 		return nil
 	}
 	var best []*machine

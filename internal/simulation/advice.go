@@ -46,7 +46,8 @@ func (o *operator) adviceIn(text string, m *machine) []advice {
 	var list []advice
 	for _, match := range commandPattern.FindAllStringSubmatch(text, -1) {
 		next := advice{machine: cmp.Or(o.place(match[1], text), m)}
-		words := strings.NewReplacer("--fenced ", "fenced=", "--to ", "to=", " n", " on=n", "--", "", "voter ", "voter-").Replace(match[2] + match[3])
+		toStep := strings.NewReplacer("--fenced ", "fenced=", "--to ", "to=", " n", " on=n", "--", "", "voter ", "voter-")
+		words := toStep.Replace(match[2] + match[3])
 		if strings.HasPrefix(words, "fence on") {
 			words = strings.Replace(words, "on=", "node=", 1)
 		}
@@ -117,55 +118,98 @@ func (o *operator) readStatus(m *machine) []advice {
 	return list
 }
 
-// followAdvice gives the commands that the status of the healthy nodes names, and those that their refusals name, until the
-// service is back. While a fault lasts, the status need not name a command.
-func (o *operator) followAdvice() {
-	w, j := o.world, &o.world.judge
-	service := j.helpless()
-	candidates := j.candidates(service)
-	tried, notes := o.tryAdvice(service, candidates)
-	if len(tried) == 0 && w.find(func(m *machine) bool { return m.boots > 0 && (len(m.faults) > 0 || !m.isRunning()) }) != nil {
-		return
-	}
-	before := o.notes
-	o.notes = slices.Concat(before, notes)
-	for j.judgesService() && !j.isServed(service) && w.now()-j.lastStep <= j.statedTime()+2*time.Second {
-		w.pass(time.Second)
-	}
-	isHealthy := func(m *machine) bool { return j.isHealthy(m, service) }
-	if i := slices.IndexFunc(candidates, isHealthy); i >= 0 && !j.isServed(service) && !j.isExcused(service) {
-		text := fmt.Sprintf("%s is down although %s is healthy, after all commands that the status names: %v", service, candidates[i].name, tried)
-		j.report(Violation{Invariant: InvariantAdvice, Text: text}, candidates[i], service)
-	}
-	o.notes = slices.DeleteFunc(o.notes, func(note string) bool { return slices.Contains(notes, note) })
+// session is the operator's attempt to bring a service back.
+type session struct {
+	*operator
+
+	service    string
+	candidates []*machine
+	// tried are the commands so far, each with its result.
+	tried []string
 }
 
-func (o *operator) tryAdvice(service string, candidates []*machine) (tried, notes []string) {
-	j := &o.world.judge
-	var fromRefusals []advice
-	// refused are the commands to leave alone until another one is accepted.
-	var refused []string
-	for range maxAdvice {
-		list := slices.Concat(fromRefusals, o.readStatuses(candidates))
-		i := slices.IndexFunc(list, func(a advice) bool {
-			return a.machine.agent() != nil && !slices.Contains(refused, a.String()) && !slices.Contains(tried, a.String()+": done")
-		})
-		if i < 0 || j.isServed(service) {
+// followAdvice gives the commands that the status names, and those that their refusals name. If the service is not back within the
+// stated time, it reads the status once more. While a fault lasts, the status need not name a command.
+func (o *operator) followAdvice() {
+	w, j := o.world, &o.world.judge
+	s := &session{operator: o, service: j.helpless()}
+	defer func() { o.adviceNotes = nil }()
+	for round := range 2 {
+		s.candidates = j.candidates(s.service)
+		if isAccepted := s.tryCommands(); !isAccepted && round > 0 {
 			break
 		}
-		next := list[i]
-		notes = append(notes, "named:"+next.label())
-		if err := o.run(next.machine, next.step); err != nil {
-			tried, notes, refused = append(tried, next.String()+": refused"), append(notes, "refused:"+next.label()), append(refused, next.String())
-			fromRefusals = append(fromRefusals, o.adviceIn(err.Error(), next.machine)...)
+		if len(s.tried) == 0 && w.find(func(m *machine) bool { return m.boots > 0 && (len(m.faults) > 0 || !m.isRunning()) }) != nil {
+			return
+		}
+		for j.judgesService() && !j.isServed(s.service) && w.now()-j.lastStep <= j.statedTime()+2*time.Second {
+			w.pass(time.Second)
+		}
+		if !j.judgesService() || j.isServed(s.service) {
+			return
+		}
+	}
+	healthy := j.candidates(s.service)
+	if i := slices.IndexFunc(s.candidates, func(m *machine) bool { return slices.Contains(healthy, m) }); i >= 0 {
+		m := s.candidates[i]
+		text := fmt.Sprintf("%s is down although %s is healthy, after all commands that the status names: %v", s.service, m.name, s.tried)
+		j.report(Violation{Invariant: InvariantAdvice, Text: text}, m, s.service)
+	}
+}
+
+// tryCommands reports whether a command was accepted. It repeats no accepted command, and a refused one only after another's success.
+func (s *session) tryCommands() (isAccepted bool) {
+	j := &s.world.judge
+	var fromRefusals []advice
+	var refused []string
+	for range maxAdvice {
+		list := slices.Concat(fromRefusals, s.readStatuses(s.candidates))
+		i := slices.IndexFunc(list, func(a advice) bool {
+			return a.machine.agent() != nil && !slices.Contains(refused, a.String()) && !slices.Contains(s.tried, a.String()+": done")
+		})
+		if i < 0 || j.isServed(s.service) {
+			break
+		}
+		next, lastStep := list[i], j.lastStep
+		s.adviceNotes = append(s.adviceNotes, "named:"+next.label())
+		if err := s.run(next.machine, next.step); err != nil {
+			if hadNoEffect(err) {
+				j.lastStep = lastStep
+			}
+			s.tried, refused = append(s.tried, next.String()+": refused"), append(refused, next.String())
+			s.adviceNotes = append(s.adviceNotes, "refused:"+next.label(), "refused:"+next.label()+":"+reasonOf(err))
+			fromRefusals = append(fromRefusals, s.onBestCopy(s.adviceIn(err.Error(), next.machine))...)
 
 			continue
 		}
-		tried, fromRefusals, refused = append(tried, next.String()+": done"), nil, nil
-		if o.world.awaitService(j.calmTime()) {
+		s.tried, fromRefusals, refused, isAccepted = append(s.tried, next.String()+": done"), nil, nil, true
+		if s.world.awaitService(j.calmTime()) {
 			break
 		}
 	}
 
-	return tried, notes
+	return isAccepted
+}
+
+// onBestCopy moves each acceptance of a loss to a node with the best copy of the data, as docs/replication.md says.
+func (s *session) onBestCopy(list []advice) []advice {
+	for i, a := range list {
+		if a.step.Has("accept-data-loss") && len(s.candidates) > 0 && !slices.Contains(s.candidates, a.machine) {
+			list[i].machine = s.candidates[0]
+		}
+	}
+
+	return list
+}
+
+// refusalPattern finds the reason in the text of a refusal.
+var refusalPattern = regexp.MustCompile(`^(?:.*(?:refused|not needed): )?([^:;,]*)`)
+
+// reasonOf returns the first words of the reason of an error, without names and numbers.
+func reasonOf(err error) string {
+	const length = 5
+	words := strings.Fields(refusalPattern.FindStringSubmatch(err.Error())[1])
+	words = slices.DeleteFunc(words, func(word string) bool { return strings.ContainsAny(word, "0123456789") })
+
+	return strings.Join(words[:min(len(words), length)], "-")
 }

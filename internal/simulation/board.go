@@ -23,7 +23,12 @@ func (f fencePort) Run(ctx context.Context, request fence.Request) (result fence
 			return cmp.Or(f.p.sleep(ctx, boardTime), errors.New("unable to obtain correct plug status"))
 		}
 		takes := cmp.Or(target.faults[fault{kind: faultBoardSlow}], boardTime)
-		w.after(takes, func() { target.switchPower(request.Action, f.p.machine) })
+		w.after(takes, func() {
+			if request.Action == levels.FenceActionOff && ctx.Err() != nil {
+				w.judge.noteEvent(target, "fenced-late")
+			}
+			target.switchPower(request.Action, f.p.machine)
+		})
 		wasOn := target.system != nil
 		if err := f.p.sleep(ctx, min(takes, request.Device.Timeout)); err != nil || takes > request.Device.Timeout {
 			return cmp.Or(err, errors.New("the agent has not ended in time"))

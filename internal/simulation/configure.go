@@ -52,6 +52,7 @@ func (s shell) edit(ctx context.Context) error {
 		return s.apply(ctx)
 	}
 	s.dismissAll()
+	s.world.judge.ever["edit-by-hand"] = true
 	s.process.writeConfig(s.changed(s.step.Words).TOML())
 
 	return s.call(func() error { return s.process.agent.Reload(ctx) })

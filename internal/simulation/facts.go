@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // facts describes the cluster by words, to which a known failure refers. WHO is "self" for the node of the violation, "master" for
@@ -14,12 +15,13 @@ import (
 //	set:KEY, set:KEY=VALUE    the cssc.toml of self
 //	voters:N                  on the newest record
 //	WHO:FAULT                 a lasting fault; one of a unit ends in ":own" if the service needs that unit, else in ":other"
-//	WHO:STATE                 off, leads, away, stopping; unit states such as failed:own
-//	WHO:EVENT                 wiped, fenced, left; crashed and start-failed if they are recent
-//	WHO:says:KIND             a problem in its status
+//	WHO:STATE                 off, unreachable, leads, away, no-vote, watchdog-backoff, failed:own, hung:own, stopping:stuck, stopping:slowly
+//	WHO:EVENT                 wiped, fenced, fenced-late, left, declared-off, had:FAULT; crashed and start-failed if they are recent
+//	WHO:says:KIND             a problem, the state or the run in its status
+//	rival:CAUSE               of two masters: stopping, removed, other-cluster, old-majority, old-sole-voter
 //	harm:BY                   agent, guard or board has ended the service
-//	did:COMMAND               accepted at some time; paused if a pause may be in effect
-//	named:COMMAND, refused:COMMAND   the advice of the status
+//	did:COMMAND               accepted at some time, or tried:COMMAND; paused if a pause may be in effect
+//	named:COMMAND             by the status; refused:COMMAND and refused:COMMAND:FIRST-WORDS if it was
 func (j *judge) facts(subject *machine, service string, given []string) []string {
 	list := append(slices.Clone(given), fmt.Sprint("voters:", len(j.voters())))
 	for key, value := range subject.settings() {
@@ -33,7 +35,11 @@ func (j *judge) facts(subject *machine, service string, given []string) []string
 		if m == j.lastMaster {
 			who = append(who, "master")
 		}
-		for _, fact := range j.machineFacts(m, service) {
+		own := j.machineFacts(m, service)
+		if subject.settings().Lists(m.name) && !m.talksTo(subject) {
+			own = append(own, "unreachable")
+		}
+		for _, fact := range own {
 			for _, word := range who {
 				list = append(list, word+":"+fact)
 			}
@@ -53,20 +59,43 @@ func (j *judge) facts(subject *machine, service string, given []string) []string
 	return slices.Compact(list)
 }
 
+// rivalFacts says why a machine may not know that the other one is master.
+func (j *judge) rivalFacts(m, other *machine) []string {
+	var list []string
+	if !other.settings().Lists(m.name) {
+		list = append(list, "rival:removed")
+	}
+	own, others := m.state.vote, other.state.vote
+	_, wasDeclaredOff := j.node(m).events["declared-off"]
+	switch {
+	case own == nil || others == nil:
+	case own.Cluster != others.Cluster:
+		list = append(list, "rival:other-cluster")
+	case wasDeclaredOff && own.Record.Term < others.Record.Term && len(own.Record.Voters) > 1:
+		list = append(list, "rival:old-majority")
+	case wasDeclaredOff && own.Record.Term < others.Record.Term:
+		list = append(list, "rival:old-sole-voter")
+	}
+
+	return list
+}
+
+// relation says whether a service needs a unit.
+func (j *judge) relation(service, unit string) string {
+	if slices.Contains(needs(j.reference(), service), unit) {
+		return ":own"
+	}
+
+	return ":other"
+}
+
 func (j *judge) machineFacts(m *machine, service string) []string {
 	var list []string
-	relation := func(unit string) string {
-		if slices.Contains(needs(j.reference(), service), unit) {
-			return ":own"
-		}
-
-		return ":other"
-	}
 	for f := range m.faults {
 		if f.of == "" || f.kind == faultCut {
 			list = append(list, f.kind)
 		} else if m.settings().Role(f.of) != "" || f.of == "fs" && m.settings().Has("resource") {
-			list = append(list, f.kind+relation(unitOf(f.of)))
+			list = append(list, f.kind+j.relation(service, unitOf(f.of)))
 		}
 	}
 	for event, at := range j.node(m).events {
@@ -74,26 +103,50 @@ func (j *judge) machineFacts(m *machine, service string) []string {
 			list = append(list, event)
 		}
 	}
+	isOwn := func(v election.Voter) bool { return m.state.vote != nil && v.ID == m.state.vote.Voter }
+	if !slices.ContainsFunc(j.voters(), isOwn) {
+		list = append(list, "no-vote")
+	}
 	if m.system == nil {
 		return append(list, "off")
 	}
-	for _, u := range m.system.systemd.units {
-		switch {
-		case u.state == unitFailed:
-			list = append(list, "failed"+relation(u.name))
-		case u.state == unitDeactivating:
-			list = append(list, "stopping", "stopping"+relation(u.name))
+
+	return slices.Concat(list, j.unitFacts(m.system, service), m.agentFacts())
+}
+
+func (j *judge) unitFacts(s *system, service string) []string {
+	var list []string
+	for _, u := range s.systemd.units {
+		if u.state == unitFailed {
+			list = append(list, "failed"+j.relation(service, u.name))
+		}
+		if u.state == unitDeactivating {
+			list = append(list, "stopping:"+u.stopObstacle())
 		}
 		if u.isHung && u.isRunning() {
-			list = append(list, "hung"+relation(u.name))
+			list = append(list, "hung"+j.relation(service, u.name))
 		}
 	}
 
-	return append(list, m.agentFacts()...)
+	return list
+}
+
+func (u *unit) stopObstacle() string {
+	switch {
+	case u.has(faultStuck):
+		return "stuck"
+	case u.isHung || u.has(faultSlowStop):
+		return "slowly"
+	default:
+		return "normally"
+	}
 }
 
 func (m *machine) agentFacts() []string {
 	var list []string
+	if m.state.budget.Boot == m.system.incarnation && time.Duration(m.state.budget.Until) > m.system.uptime() {
+		list = append(list, "watchdog-backoff")
+	}
 	if m.hasLease() {
 		list = append(list, "leads")
 	}
@@ -105,6 +158,7 @@ func (m *machine) agentFacts() []string {
 		list = append(list, "away")
 	}
 	status := p.agent.Status()
+	list = append(list, "says:"+status.State.String())
 	for _, problem := range diagnose.Attention(status) {
 		list = append(list, "says:"+string(problem.Kind))
 		m.world.log("    %s status: %s", m.name, problem.Text)

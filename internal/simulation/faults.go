@@ -33,6 +33,7 @@ const (
 	faultBoardSlow     = "board-slow"
 	faultWatchdogFails = "watchdog-fails"
 	faultAlertFails    = "alert-fails"
+	faultPlanted       = "planted" // like break, but no step causes it, so no known failure names it
 )
 
 // fault is a fault of a machine. of is the unit or the other node that it concerns, if any.
@@ -50,6 +51,7 @@ func (m *machine) hasFor(kind, of string) bool {
 func (m *machine) addFault(f fault, step history.Step) {
 	percent, _ := strconv.Atoi(step.Option("percent"))
 	m.faults[f] = cmp.Or(step.Duration("takes"), time.Duration(percent))
+	m.world.judge.noteEvent(m, "had:"+f.kind)
 	m.followFaults()
 	m.world.repairLater(step, func() {
 		delete(m.faults, f)

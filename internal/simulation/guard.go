@@ -92,7 +92,7 @@ func (g *guard) starve(lastFeed time.Duration) {
 		return
 	}
 	s.world.after(lastFeed+g.watchdog.Timeout, func() {
-		if s.machine.system == s && g.watchdog.Term != 0 && (s.isFrozen || g.hasSurvivors()) {
+		if !s.isOver() && g.watchdog.Term != 0 && (s.isFrozen || g.hasSurvivors()) {
 			s.reset("the watchdog")
 		}
 	})

@@ -43,13 +43,15 @@ func (v Violation) String() string {
 }
 
 // judge watches the machines, and records the first violation of each invariant. All outages count as one invariant, because
-// later ones mostly follow from the first.
+// later ones mostly follow from the first. Two masters end the verdict.
 type judge struct {
 	world      *world
 	initial    history.Settings
 	violations []Violation
 	// lastStep is the time of the last fault, repair or command. lastOutage is when a client was last not served.
 	lastStep, lastOutage time.Duration
+	// manyVotersAt is when the record or the configuration last had more than two voters.
+	manyVotersAt time.Duration
 	// lastMaster is the last machine that got a lease.
 	lastMaster *machine
 	// ever and always are the keys that some, and all, versions of cssc.toml have had.
@@ -74,7 +76,7 @@ type nodeRecord struct {
 	isWiped bool
 	// mayFence reports that it has had a settled contact in this run of its agent, and a working board since.
 	mayFence bool
-	// leftUnder is the master under which it has left gracefully.
+	// leftUnder is the master in whose pause it has left gracefully. Outside a pause, the record of the voters shows a leave.
 	leftUnder *system
 	// mayBeHolder reports that the next master needs its proof under require_stopped.
 	mayBeHolder bool
@@ -102,7 +104,8 @@ func (j *judge) node(m *machine) *nodeRecord { return &j.nodes[m.index] }
 // report records a violation. subject is the node that it concerns, service may be empty.
 func (j *judge) report(v Violation, subject *machine, service string) {
 	isRepeated := func(other Violation) bool {
-		return other.Invariant == v.Invariant || other.Invariant.isAboutService() && v.Invariant.isAboutService()
+		return other.Invariant == v.Invariant || other.Invariant == InvariantOnePlace ||
+			other.Invariant.isAboutService() && v.Invariant.isAboutService()
 	}
 	if j.world.hasEnded || j.world.operator.hasLied && v.Invariant != InvariantNoCrash || slices.ContainsFunc(j.violations, isRepeated) {
 		return
@@ -178,7 +181,7 @@ func (j *judge) noteFile(m *machine) {
 
 func (j *judge) noteWipe(m *machine) {
 	j.noteEvent(m, "wiped")
-	j.node(m).isWiped = true
+	j.node(m).isWiped, j.node(m).contactSince = true, 0
 	j.ledger.members = slices.DeleteFunc(j.ledger.members, func(member *machine) bool { return member == m })
 	kept := 0
 	for _, other := range j.world.machines {
@@ -196,7 +199,7 @@ func (j *judge) noteWipe(m *machine) {
 
 func (j *judge) noteLeave(m *machine) {
 	j.noteEvent(m, "left")
-	if master := j.lastMaster; master != nil && master != m && master.hasLease() && m.talksTo(master) {
+	if master := j.lastMaster; master != nil && master.hasLease() && m.talksTo(master) && j.world.operator.mayBePaused() {
 		j.node(m).leftUnder = master.system
 	}
 }
@@ -208,6 +211,9 @@ func (j *judge) checkContacts() {
 		return
 	}
 	w.operator.checkStatements()
+	if reference := j.reference(); len(j.voters()) > 2 || reference.Voters() > 2 {
+		j.manyVotersAt = w.now()
+	}
 	for _, m := range w.machines {
 		if m.hasLease() {
 			j.noteMaster(m)
@@ -246,7 +252,8 @@ func (j *judge) followContact(m *machine) {
 		record.contactAt, record.isWiped, record.leftUnder = now, false, nil
 		record.mayFence = m != master
 	}
-	if m.agent() == nil || j.world.operator.mayBePaused() || master != nil && !master.hasWorkingBoard() {
+	if m.agent() == nil || j.world.operator.mayBePaused() || master != nil && !master.hasWorkingBoard() ||
+		now < j.manyVotersAt+2*j.longestLease {
 		record.mayFence = false
 	}
 }

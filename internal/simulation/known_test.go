@@ -42,7 +42,19 @@ func TestKnownFailuresStillFail(t *testing.T) {
 				}
 			}
 			t.Errorf("the history no longer violates %q for that cause; its violations: %v\n"+
-				"if you have fixed it, delete testdata/known/%s.history", k.Violates, seen, k.Name)
+				"if you have fixed it, move testdata/known/%s.history to testdata/fixed", k.Violates, seen, k.Name)
 		})
+	}
+}
+
+func TestFixedFailuresStayFixed(t *testing.T) {
+	paths, err := filepath.Glob("testdata/fixed/*.history")
+	if err != nil || len(paths) == 0 {
+		t.Fatalf("no histories in testdata/fixed (%v)", err)
+	}
+	for _, path := range paths {
+		for _, v := range simulate(t, readHistory(t, path), nil, plantNone).Violations {
+			t.Errorf("%v\n%s", v, replayHint(path))
+		}
 	}
 }

@@ -131,7 +131,7 @@ func (m *machine) reset(cause string) {
 func (s *system) after(delay time.Duration, do func()) {
 	s.world.after(delay+s.skew, func() {
 		switch {
-		case s.machine.system != s:
+		case s.isOver():
 		case s.isFrozen:
 			s.postponed = append(s.postponed, do)
 		default:
@@ -139,6 +139,9 @@ func (s *system) after(delay time.Duration, do func()) {
 		}
 	})
 }
+
+// isOver reports whether the machine has lost its power since this boot.
+func (s *system) isOver() bool { return s.system != s }
 
 func (s *system) uptime() time.Duration { return time.Since(s.bootedAt) }
 
@@ -156,7 +159,7 @@ func (s *system) freeze() {
 
 // thaw continues a frozen machine. The guard runs first, by its priority.
 func (s *system) thaw() {
-	if !s.isFrozen || s.machine.system != s {
+	if !s.isFrozen || s.isOver() {
 		return
 	}
 	s.isFrozen = false

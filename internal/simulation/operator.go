@@ -38,8 +38,8 @@ type operator struct {
 	edits int
 	// hasLied reports that a node has run against the statement that it is off.
 	hasLied bool
-	// notes are facts about the commands so far.
-	notes []string
+	// notes are facts about the commands so far, adviceNotes about those of the present attempt to follow the status.
+	notes, adviceNotes []string
 }
 
 // nodeOrders is what the operator has done to a node.
@@ -61,11 +61,12 @@ type nodeOrders struct {
 func (o *operator) init(w *world) { o.world = w }
 
 func (o *operator) facts() []string {
+	list := slices.Concat(o.notes, o.adviceNotes)
 	if o.mayBePaused() {
-		return append(slices.Clone(o.notes), "paused")
+		list = append(list, "paused")
 	}
 
-	return o.notes
+	return list
 }
 
 func (o *operator) mayBePaused() bool { return o.world.now() < o.pausedUntil }
@@ -105,6 +106,7 @@ func (o *operator) declareOff(m *machine) {
 	for _, other := range o.world.resolve("all") {
 		if other != m && !other.talksTo(m) {
 			o.nodes[other.index].declaredOffBy, o.nodes[other.index].contactSince = m, 0
+			o.world.judge.noteEvent(other, "declared-off")
 			o.hasLied = o.hasLied || other.system != nil
 		}
 	}

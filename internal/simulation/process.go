@@ -160,7 +160,7 @@ func (s *system) killAgent() {
 	p.resume()
 	s.state.completeWrites()
 	s.world.noteContacts()
-	if s.machine.system != s {
+	if s.isOver() {
 		return
 	}
 	if s.isPreparing {

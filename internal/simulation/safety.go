@@ -57,14 +57,9 @@ func (j *judge) checkPair(a, b *system) {
 	if first.startedAt > second.startedAt {
 		first, second = second, first
 	}
-	var facts []string
-	if first.isOverdue {
-		facts = append(facts, "first-is-stuck")
-	}
-	for _, pair := range [][2]*system{{a, b}, {b, a}} {
-		if !pair[0].settings().Lists(pair[1].name) {
-			facts = append(facts, "one-is-removed")
-		}
+	facts := slices.Concat(j.rivalFacts(a.machine, b.machine), j.rivalFacts(b.machine, a.machine))
+	if first.state == unitDeactivating {
+		facts = append(facts, "rival:stopping")
 	}
 	text := fmt.Sprintf("%s runs %s while %s runs %s", second.system.name, second.name, first.system.name, first.name)
 	j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: facts}, second.system.machine, "")
@@ -74,7 +69,7 @@ func (j *judge) checkPair(a, b *system) {
 func (j *judge) masterWork(s *system) *unit {
 	for _, u := range s.systemd.units {
 		switch {
-		case !u.isRunning(), !u.isOfMaster:
+		case !u.isRunning(), !u.isOfMaster, u.isKilled && !u.has(faultStuck):
 		case u.name == addressUnit && !s.holds(addressUnit):
 		case u.state == unitDeactivating && u.has(faultStuck) && !j.always["require_stopped"] &&
 			j.node(s.machine).silentAt >= u.stoppedAt-j.longestLease:

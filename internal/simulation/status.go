@@ -54,7 +54,7 @@ func (j *judge) checkStatuses(ctx context.Context) {
 
 // falseClaim names what a status says and is not so, or is empty.
 func (j *judge) falseClaim(m *machine, status *levels.Status) string {
-	if status == nil || m.agent() == nil || m.settings() == nil || m.system.process.hasLeft() {
+	if status == nil || m.agent() == nil || m.settings() == nil || m.system.process.hasLeft() || j.world.operator.nodes[m.index].mayHaveLeft {
 		return ""
 	}
 	for i := range status.Nodes {
@@ -66,8 +66,8 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	switch {
 	case status.IsServing() && !named.runsServices() && !j.isExcused("web"):
 		return "serving"
-	case !status.IsServing() && master != nil && master.hasLease() && m.talksTo(master) && j.isAllServed() && j.masterWork(master.system) != nil &&
-		master.isFlawless() && len(m.faults) == 0 && m.isMemberWith(master):
+	case !status.IsServing() && master != nil && master.hasLease() && m.talksTo(master) && j.isAllServed() &&
+		j.masterWork(master.system) != nil && master.isFlawless() && len(m.faults) == 0 && m.isMemberWith(master):
 		return "down"
 	default:
 		return ""

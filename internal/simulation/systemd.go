@@ -24,10 +24,8 @@ type systemd struct {
 	members map[levels.Target][]string
 	// changed is closed at the next change of a unit. It is nil while nothing waits.
 	changed chan struct{}
-	// watched are the units whose changes the agent hears of.
-	watched []string
-	// missing are the units that had no file when the faults last changed.
-	missing []string
+	// isWatched reports that the agent hears of changes of units. A task suspends that, and tells the agent at its end.
+	isWatched bool
 }
 
 func (d *systemd) init(s *system) { d.system = s }
@@ -125,7 +123,7 @@ func (d *systemd) noteChange() {
 		d.changed = nil
 	}
 	if p := d.system.process; p != nil {
-		if len(d.watched) > 0 {
+		if d.isWatched {
 			notify(p.changed)
 		}
 		p.followChecks()
@@ -141,18 +139,14 @@ func (d *systemd) noteFiles() {
 
 // followFaults ends the stops that were stuck, and notices unit files that come and go.
 func (d *systemd) followFaults() {
-	var missing []string
 	for _, u := range d.units {
 		if u.state == unitDeactivating && u.isOverdue {
 			u.finishStop()
 		}
-		if !u.hasFile() {
-			missing = append(missing, u.name)
+		if u.hadFile != u.hasFile() {
+			u.hadFile = u.hasFile()
+			d.noteFiles()
 		}
-	}
-	if !slices.Equal(missing, d.missing) {
-		d.missing = missing
-		d.noteFiles()
 	}
 	if p := d.system.process; p != nil {
 		p.followChecks()

@@ -61,9 +61,14 @@ type unit struct {
 	// short is the name in steps and faults.
 	short string
 
+	// hadFile is what systemd last knew about its file.
+	hadFile bool
+
 	state unitState
 	// changes counts the changes of state. What was scheduled before the last one is void.
 	changes int
+	// stops counts the requests to stop it. Each replaces a start job that waits.
+	stops int
 	// activeAt is the uptime of the last start, answersAt that from which the program answers.
 	activeAt, answersAt time.Duration
 	// isHung reports that the program, or the resource, does not work until it is started again.
@@ -86,6 +91,7 @@ func newUnit(s *system, name string) *unit {
 	if name == resourceUnit {
 		u.short = "fs"
 	}
+	u.hadFile = u.hasFile()
 
 	return u
 }
@@ -138,7 +144,7 @@ func (u *unit) start() {
 	u.system.guard.noteStart(u)
 	u.system.world.judge.noteStart(u)
 	if u.system.world.plant == plantFailedRestarts && u.activeAt != 0 {
-		u.system.faults[fault{faultMissing, u.short}] = 0
+		u.system.faults[fault{faultPlanted, u.short}] = 0
 	}
 	u.later(cmp.Or(u.delay(faultSlowStart), jobTime), u.finishStart)
 }
@@ -148,7 +154,7 @@ func (u *unit) finishStart() {
 	switch {
 	case u.name == monitorUnit && resource != nil && resource.state == unitActivating:
 		u.later(100*time.Millisecond, u.finishStart)
-	case u.name == monitorUnit && !resource.recover(), u.has(faultBroken), u.has(faultMissing):
+	case u.name == monitorUnit && !resource.recover(), u.has(faultBroken), u.has(faultMissing), u.has(faultPlanted):
 		u.system.world.judge.noteEvent(u.system.machine, "start-failed")
 		u.enter(unitFailed)
 	default:
@@ -172,7 +178,7 @@ func (u *unit) recover() bool {
 
 // stop is SIGTERM.
 func (u *unit) stop(by stopper) {
-	if !u.isRunning() || u.state == unitDeactivating {
+	if u.stops++; !u.isRunning() || u.state == unitDeactivating {
 		return
 	}
 	u.system.world.judge.noteStop(u, by)
@@ -195,7 +201,7 @@ const busyTime = 5 * time.Second
 
 // kill is SIGKILL.
 func (u *unit) kill(by stopper) {
-	if !u.isRunning() || u.isKilled {
+	if u.stops++; !u.isRunning() || u.isKilled {
 		return
 	}
 	u.system.world.judge.noteKill(u, by)
@@ -223,8 +229,11 @@ func (u *unit) crash() {
 }
 
 func (u *unit) hang() {
-	u.isHung = u.isActive()
-	if u.system.systemd.followFaults(); !u.isHung || u.name != resourceUnit {
+	if !u.isActive() {
+		return
+	}
+	u.isHung = true
+	if u.system.systemd.followFaults(); u.name != resourceUnit {
 		return
 	}
 	u.later(monitorTime, func() {

@@ -53,7 +53,10 @@ func (f unitsPort) runJobs(
 	var jobs []job
 	for _, name := range names {
 		jobs = append(jobs, newJob(d.load(name)))
-		d.watched = nil
+	}
+	if len(jobs) > 0 {
+		d.isWatched = false
+		defer notify(f.p.changed)
 	}
 	var members []levels.Member
 	for len(jobs) > 0 {
@@ -100,7 +103,7 @@ func (f unitsPort) Start(ctx context.Context, action levels.StartUnits, report f
 }
 
 func (u *unit) startJob(action levels.StartUnits) job {
-	hasBegun := false
+	hasBegun, stops := false, u.stops
 
 	return func() levels.Member {
 		switch {
@@ -112,7 +115,7 @@ func (u *unit) startJob(action levels.StartUnits) job {
 			return u.result(levels.OutcomeAlready, "")
 		case hasBegun && u.state == unitFailed:
 			return u.result(levels.OutcomeFailed, "exit status 1")
-		case hasBegun, u.system.isStopping:
+		case hasBegun, u.stops != stops, u.system.isStopping:
 			return u.result(levels.OutcomeFailed, "its start job was canceled")
 		case u.state == unitDeactivating:
 		case !u.hasFile():
@@ -194,7 +197,7 @@ func (f unitsPort) Active(_ context.Context, names []string) (map[string]bool, e
 
 func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, error) {
 	return read(f.p, func() (ended []levels.Member) {
-		f.p.systemd.watched = slices.Clone(names)
+		f.p.systemd.isWatched = true
 		for _, name := range slices.Sorted(slices.Values(names)) {
 			switch u := f.p.systemd.load(name); {
 			case u.state == unitActive, f.p.world.plant == plantHiddenEnds:

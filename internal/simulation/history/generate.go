@@ -59,7 +59,7 @@ type kind struct {
 }
 
 const (
-	anyNode    = "master|master|master|master|vice|vice|vice|spare|n1|n2|n3|n4|n5"
+	anyNode    = "master|master|master|master|vice|vice|vice|spare|NODE|NODE|NODE"
 	nodeOrAll  = anyNode + "|all|all|all|all"
 	otherNode  = "off|off|off|off|master|vice|spare|n1|n2|n3"
 	anyUnit    = " UNIT"
@@ -150,7 +150,12 @@ func Kinds() []string {
 }
 
 // dice draws the parts of a history.
-type dice struct{ *rand.Rand }
+type dice struct {
+	*rand.Rand
+
+	// focus is the node of half of the steps that allow it, so that faults often meet on one node.
+	focus string
+}
 
 func (d dice) pick(alternatives string) string {
 	list := strings.Split(alternatives, "|")
@@ -163,13 +168,14 @@ func (d dice) chance(percent int) bool { return d.IntN(100) < percent }
 // Generate returns the history of a seed. It draws each setting by itself. Then it draws the kinds of steps that this history
 // may have, so that those few meet often, and the steps from them.
 func Generate(seed uint64) History {
-	d := dice{rand.New(rand.NewPCG(seed, 0))}
+	d := dice{Rand: rand.New(rand.NewPCG(seed, 0))}
+	d.focus = d.pick("master|master|vice|all|none")
 	h := History{Settings: d.settings()}
 	var enabled []kind
 	for len(enabled) < 2 {
 		enabled = slices.DeleteFunc(slices.Concat(faultKinds(), commandKinds()), func(k kind) bool { return !d.chance(k.percent) })
 	}
-	for range 3 + d.IntN(10) {
+	for range 3 + d.IntN(12) {
 		h.Steps = append(h.Steps, d.step(enabled[d.IntN(len(enabled))], h.Settings))
 		if d.chance(25) {
 			h.Steps = append(h.Steps, Step{Kind: "settle"})
@@ -196,6 +202,10 @@ func (d dice) step(k kind, s Settings) Step {
 	step := Step{After: time.Duration(d.Int64N(int64(longest))).Round(time.Millisecond), Kind: k.name}
 	for i, alternatives := range strings.Fields(k.pattern) {
 		switch word := d.pick(alternatives); {
+		case i == 0 && strings.Contains(alternatives, d.focus) && d.chance(50):
+			step.Node = d.focus
+		case i == 0 && word == "NODE":
+			step.Node = d.pick(strings.Join(s.Nodes(), "|"))
 		case i == 0:
 			step.Node = word
 		case word == "UNIT":

@@ -64,6 +64,11 @@ func (s Settings) Lists(node string) bool { return strings.Contains(s["nodes"], 
 // IsEligible reports whether a node may be master.
 func (s Settings) IsEligible(node string) bool { return s.Lists(node) && s["witness"] != node }
 
+// Voters returns the number of nodes that may vote.
+func (s Settings) Voters() int {
+	return len(slices.DeleteFunc(s.Nodes(), func(node string) bool { return node == s["no_vote"] }))
+}
+
 // Lease returns the length of the master's lease.
 func (s Settings) Lease() time.Duration {
 	lease, _ := time.ParseDuration(cmp.Or(s["lease"], "2s"))

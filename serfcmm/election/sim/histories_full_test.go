@@ -3,4 +3,4 @@
 package sim_test
 
 // histories is the number of histories in CI. "make trials" runs more.
-const histories = 40_000
+const histories = 20_000

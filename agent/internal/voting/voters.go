@@ -85,7 +85,8 @@ func (e *Election) WaitSaved(ctx context.Context) error {
 	select {
 	case isSaved := <-saved:
 		if !isSaved {
-			return fmt.Errorf("%w: this node cannot save its vote; make %s writable, and repeat the command", levels.ErrUnknownOutcome, names.StateDir)
+			return fmt.Errorf("%w: this node cannot save its vote; make %s writable, and repeat the command",
+				levels.ErrUnknownOutcome, names.StateDir)
 		}
 
 		return nil

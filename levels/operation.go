@@ -44,7 +44,9 @@ func (m *Machine) startOperation(ev OperationRequested) error {
 
 		return nil
 	}
-	if running != nil {
+	if m.isUnlockBesideStart(ev) {
+		defer func() { m.state.Operation = running }()
+	} else if running != nil {
 		m.finishOperation(ResultCanceled, fmt.Sprintf("replaced by operation %d, %v by %s", op.ID, op.Kind, op.By))
 	}
 	m.state.NextOperation++

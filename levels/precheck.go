@@ -63,7 +63,7 @@ func obstacle(kind ProblemKind, text string, commands ...string) []Problem {
 // replace it.
 func (m *Machine) conflictingOperation(ev OperationRequested) string {
 	running := m.state.Operation
-	if running == nil {
+	if running == nil || m.isUnlockBesideStart(ev) {
 		return ""
 	}
 	forced := ev.Force || ev.CallbacksOnly || isSystemRequest(ev.By)
@@ -79,6 +79,14 @@ func (m *Machine) conflictingOperation(ev OperationRequested) string {
 
 	return fmt.Sprintf("operation %d, %v by %s, for %v, current step: %s; %s",
 		running.ID, running.Kind, running.By, m.now.Sub(running.Started), step, advice)
+}
+
+// isUnlockBesideStart reports whether the request unlocks a node whose start still waits, perhaps for the master that the lock prevents.
+// Such an unlock ends at once, and the start continues.
+func (m *Machine) isUnlockBesideStart(ev OperationRequested) bool {
+	running := m.state.Operation
+
+	return ev.Kind == OperationQualify && running != nil && running.Kind == OperationStart && m.state.State == StateJoining
 }
 
 // validateArguments checks the arguments, independent of the state.

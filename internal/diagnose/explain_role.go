@@ -50,6 +50,8 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 		return good("role", fmt.Sprintf("%s is %s: it can become vice or master when it is up", name, node.State))
 	case node.Self && status.Why != "" && status.Master != "":
 		return good("role", name+" cannot become master now: "+status.Why)
+	case status.Pause != nil:
+		return good("role", name+" takes no other role while the cluster is paused")
 	case status.Vice != "":
 		return good("role", fmt.Sprintf("%s is spare: %s is vice", name, status.Vice))
 	default:

@@ -53,6 +53,28 @@ func (r Removal) Warnings(status *levels.Status) []string {
 		" cannot be reached: no node takes over from a lost master"}
 }
 
+// OnlyCopyWarnings warns if the removed nodes are the only ones that are in sync.
+func OnlyCopyWarnings(status *levels.Status, removed []levels.NodeID) []string {
+	var lost []levels.NodeID
+	lacksData := false
+	for _, node := range status.Nodes {
+		switch {
+		case !node.Eligible:
+		case len(node.OutOfSync) > 0:
+			lacksData = true
+		case slices.Contains(removed, node.Node):
+			lost = append(lost, node.Node)
+		default:
+			return nil
+		}
+	}
+	if !lacksData || len(lost) == 0 {
+		return nil
+	}
+
+	return []string{"acknowledged writes may be only on " + diagnose.JoinNodes(lost, ", ") + ": no other node is in sync; see: cssc insync list"}
+}
+
 // effect is what a removal does to the voters.
 type effect struct {
 	// stopped are the running voters that leave, silenced those that stay without a vote.

@@ -66,3 +66,19 @@ func TestRemovalKeepsAMajority(t *testing.T) {
 		}
 	}
 }
+
+func TestRemovalOfTheOnlyCopyIsWarnedOf(t *testing.T) {
+	t.Parallel()
+	status := &levels.Status{Nodes: []levels.NodeView{
+		{Node: "n1", Eligible: true}, {Node: "n2", Eligible: true}, {Node: "n3", Eligible: true, OutOfSync: []string{"db"}}, {Node: "n4"},
+	}}
+	for removed, want := range map[string]bool{"n1": false, "n3 n4": false, "n1 n2": true} {
+		var nodes []levels.NodeID
+		for name := range strings.FieldsSeq(removed) {
+			nodes = append(nodes, levels.NodeID(name))
+		}
+		if got := membership.OnlyCopyWarnings(status, nodes); (len(got) > 0) != want {
+			t.Errorf("without %s: got %q, want a warning: %t", removed, got, want)
+		}
+	}
+}

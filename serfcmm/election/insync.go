@@ -1,6 +1,7 @@
 package election
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
@@ -92,7 +93,12 @@ func (m *Machine) outOfSyncText() string {
 		return "it is not in sync, and the nodes that were have lost their state files; " + override
 	}
 
-	return "it is not in sync: acknowledged writes may be only on " + joinNodes(others, ", ") + "; " + override
+	text := "it is not in sync: acknowledged writes may be only on " + joinNodes(others, ", ") + "; "
+	if i := slices.IndexFunc(others, m.isPresent); i >= 0 {
+		text += fmt.Sprintf("%s answers, so first see what keeps it from the role: cssc explain %[1]s; only ", others[i])
+	}
+
+	return text + override
 }
 
 // useAcceptedLoss ends the permission with the next mastership of any node, or after its time.

@@ -169,6 +169,17 @@ func TestRemovalOfTheSuccessorWaitsForItsRight(t *testing.T) {
 	}
 }
 
+// Goal: while a member answers, a refusal points to that node before it offers a loss.
+func TestRefusalNamesTheMemberThatAnswers(t *testing.T) {
+	t.Parallel()
+	p := newTrio(t, "1")
+	p.lockFirst()
+	err := p.step("n2", election.FencingConfirmed{Nodes: []election.NodeID{"n3"}})
+	if !errors.Is(err, election.ErrDataLoss) || !strings.Contains(err.Error(), "cssc explain n1; only if") {
+		t.Errorf("got %v, want ErrDataLoss that points to n1", err)
+	}
+}
+
 // Goal: an accepted loss of data wins one election.
 func TestAcceptedLossIsUsedOnce(t *testing.T) {
 	t.Parallel()

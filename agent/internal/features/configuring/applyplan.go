@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/membership"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -129,7 +130,7 @@ func (r *applyRun) disruptions() []string {
 
 // notices describes what else an operator may not expect.
 func (r *applyRun) notices() []string {
-	notices := r.removal().Warnings(r.seen)
+	notices := slices.Concat(r.removal().Warnings(r.seen), membership.OnlyCopyWarnings(r.seen, slices.Concat(r.running, r.removed)))
 	for _, name := range changedResources(&r.now, &r.next) {
 		if slices.ContainsFunc(r.now.Resources, func(old config.Resource) bool { return old.Name == name }) {
 			notices = append(notices, "resource "+name+" changes: it keeps running as it is, and gets the change at its next start")

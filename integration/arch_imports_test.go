@@ -75,9 +75,7 @@ func rules() map[string]rule {
 		"agent/internal/liveness": {std: slices.Concat(pure, []string{"encoding/binary", "hash/fnv"}), imports: []string{"agent/config", "serfcmm/election"}},
 
 		"internal/simulation/...": {imports: []string{"agent/...", "levels/...", "serfcmm/...", "internal/...", "x/sys"}},
-		"internal/mastership/...": {std: pure, imports: []string{
-			"levels/...", "serfcmm/election", "internal/agreed", "internal/diagnose", "internal/holder", "internal/mastership/...", "internal/membership",
-		}},
+		"internal/mastership/...": {std: pure, imports: []string{"levels", "serfcmm/election"}},
 
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},
@@ -98,7 +96,7 @@ func rules() map[string]rule {
 			imports: []string{"levels", "internal/holder", "serfcmm/election"},
 		},
 		"internal/alert":      {std: slices.Concat(pure, []string{"math", "unicode"}), imports: []string{"levels"}},
-		"internal/diagnose":   {std: pure, imports: []string{"levels"}},
+		"internal/diagnose":   {std: pure, imports: []string{"levels", "internal/mastership"}},
 		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
 		"internal/shell":      {std: pure},
 		"internal/names":      {std: []string{}},
@@ -126,7 +124,7 @@ func rules() map[string]rule {
 		"agent/address":  {imports: []string{"internal/addressunit", "netlink"}},
 		"agent/resource": {imports: []string{"levels", "agent/config"}},
 
-		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness"}},
+		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/mastership"}},
 
 		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/atomicfile", "x/sys"}},
 

@@ -201,6 +201,7 @@ API_EXCLUDED := agent/releasetest serfcmm/election/model serfcmm/election/sim se
 
 # apidiff exits with 0 whatever it finds, so its output decides. It fails only if a package is missing or does not compile.
 .PHONY: apidiff
+apidiff: export GOGC = 400
 apidiff: ## incompatible changes of the exported Go API since the releases (needs the Git history)
 	@apidiff=$$($(TOOL) -n apidiff); release=$$(mktemp -d); trap 'rm -rf "$$release"' EXIT; failed=0; \
 	for commit in $(API_RELEASES); do old=$$release/$$commit; mkdir "$$old"; \
@@ -362,7 +363,9 @@ lab: deps
 
 # Cluster tests depend on leases, so only two run at a time, and not beside the tests that build packages or start a browser.
 # Two folders with one test each leave no gap at the end of a folder. "computed" gets the CPU time that the tests leave.
+# The linter runs vet, so the tests need not.
 .PHONY: test
+test: export GOFLAGS += -vet=off
 test: export CSSC_KEEP ?= $(abspath $(BUILD))/failed
 test: deps ## everything, as root: what CI runs; prints a summary
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build integration && trials
 
 package timing_test
 
@@ -21,7 +21,7 @@ import (
 // answered. "make clusters" tries it with the shortest lease.
 // Method: a full history on every node, and on the master eight loops of another user that read status and history and ask
 // a silent node for its status.
-func TestReadersCostNoLease(t *testing.T) {
+func TestTrialReadersCostNoLease(t *testing.T) {
 	lease, rounds := 2*time.Second, 2
 	if os.Getenv("CSSC_TRIALS") != "" { // a lease of 250 ms needs a machine without other work: make clusters
 		lease, rounds = 250*time.Millisecond, 10

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build integration && trials
 
 package packages_test
 
@@ -11,9 +11,9 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestUpgradeInTheMiddleOfInit upgrades during a callback. Its answer counts, and nothing is invoked or
+// TestTrialUpgradeInTheMiddleOfInit upgrades during a callback. Its answer counts, and nothing is invoked or
 // started twice. After a failed upgrade the older version runs.
-func TestUpgradeInTheMiddleOfInit(t *testing.T) {
+func TestTrialUpgradeInTheMiddleOfInit(t *testing.T) {
 	t.Parallel()
 	harness.RunWithoutCSSC(t, lab.NodeConfig{}, func(t *testing.T, n *harness.Node) {
 		n.InstallPackages(t, lab.OlderVersion, "cssc", "cssc-agent")

@@ -14,6 +14,7 @@ import (
 //
 //	set:KEY, set:KEY=VALUE    the cssc.toml of self
 //	voters:N                  on the newest record
+//	changes:N                 of the master so far; 3 stands for more, too
 //	WHO:FAULT                 a lasting fault; one of a unit ends in ":own" if the service needs that unit, else in ":other"
 //	WHO:STATE                 off, unreachable, leads, away, no-vote, watchdog-backoff, failed:own, hung:own, stopping:stuck, stopping:slowly
 //	WHO:EVENT                 wiped, fenced, fenced-late, left, declared-off, had:FAULT; crashed and start-failed if they are recent
@@ -23,7 +24,7 @@ import (
 //	did:COMMAND               accepted at some time, or tried:COMMAND; paused if a pause may be in effect
 //	named:COMMAND             by the status; refused:COMMAND and refused:COMMAND:FIRST-WORDS if it was
 func (j *judge) facts(subject *machine, service string, given []string) []string {
-	list := append(slices.Clone(given), fmt.Sprint("voters:", len(j.voters())))
+	list := append(slices.Clone(given), fmt.Sprint("voters:", len(j.voters())), fmt.Sprint("changes:", min(j.masterChanges, 3)))
 	for key, value := range subject.settings() {
 		list = append(list, "set:"+key, "set:"+key+"="+value)
 	}

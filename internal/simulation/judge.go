@@ -52,8 +52,9 @@ type judge struct {
 	lastStep, lastOutage time.Duration
 	// manyVotersAt is when the record or the configuration last had more than two voters.
 	manyVotersAt time.Duration
-	// lastMaster is the last machine that got a lease.
-	lastMaster *machine
+	// lastMaster is the last machine that got a lease, masterChanges how often that was another one.
+	lastMaster    *machine
+	masterChanges int
 	// ever and always are the keys that some, and all, versions of cssc.toml have had.
 	ever, always map[string]bool
 	// longestLease is the longest of any version.
@@ -235,6 +236,9 @@ func (j *judge) checkContacts() {
 }
 
 func (j *judge) noteMaster(m *machine) {
+	if j.lastMaster != nil && j.lastMaster != m {
+		j.masterChanges++
+	}
 	j.lastMaster, j.node(m).mayBeHolder = m, true
 }
 

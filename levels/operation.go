@@ -54,6 +54,13 @@ func (m *Machine) startOperation(ev OperationRequested) error {
 	m.state.MustReleaseRole = m.state.MustReleaseRole && ev.Kind != OperationShutdown
 	m.result.ID = uint64(op.ID)
 	m.emit(ReportOperationStarted{Operation: m.operationView(op)})
+	m.beginOperation(ev)
+
+	return nil
+}
+
+// beginOperation takes the first step of the operation that has just started.
+func (m *Machine) beginOperation(ev OperationRequested) {
 	if ev.Kind == OperationShutdown {
 		m.setStateAndRole(StateShuttingDown, m.state.Role)
 	}
@@ -75,8 +82,6 @@ func (m *Machine) startOperation(ev OperationRequested) error {
 		m.setQualified(true) // init has not completed, so no qualify is needed
 		m.finishOperation(ResultDone, "")
 	}
-
-	return nil
 }
 
 // roleToRelease returns the role that an operation of this kind gives up, or unknown.

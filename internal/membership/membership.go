@@ -72,7 +72,8 @@ func OnlyCopyWarnings(status *levels.Status, removed []levels.NodeID) []string {
 		return nil
 	}
 
-	return []string{"acknowledged writes may be only on " + diagnose.JoinNodes(lost, ", ") + ": no other node is in sync; see: cssc insync list"}
+	return []string{"acknowledged writes may be only on " + diagnose.JoinNodes(lost, ", ") +
+		": no other node is in sync; see: cssc insync list"}
 }
 
 // effect is what a removal does to the voters.

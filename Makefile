@@ -258,7 +258,7 @@ FIRST ?= 1
 sim: ## SEEDS (1000000) simulated histories of the election from seed FIRST (1); a failure prints how to repeat it
 	$(GO) run ./integration/cmd/sim -histories $(SEEDS) -first $(FIRST)
 
-# CI plays this many, in about three minutes of CPU time.
+# CI plays this many, in three to four minutes of CPU time.
 HISTORIES ?= 2500
 
 .PHONY: simulate

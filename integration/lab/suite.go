@@ -53,6 +53,8 @@ const (
 	WithCockpit     Extra = "with-cockpit"      // the web console, without its other pages
 	WithFenceAgents Extra = "with-fence-agents" // fence_ipmilan; only on Trixie, where it has a package of its own
 	WithNginx       Extra = "with-nginx"        // the web server of the README
+	WithPostfix     Extra = "with-postfix"      // on Bookworm, a service whose daemon is in another unit
+	WithPodman      Extra = "with-podman"       // with Quadlet only on Trixie; BusyBox is the content of a container
 
 	WithPolkitPython Extra = "with-polkit-python" // for a Python client that is not root
 
@@ -97,6 +99,10 @@ func (e Extra) debianPackages() []string {
 		return []string{"nginx", "keepalived", "curl"}
 	case WithNginxPacemaker:
 		return []string{"nginx", "pacemaker", "pacemaker-cli-utils", "corosync", "pcs", "resource-agents", "kmod", "psmisc"}
+	case WithPostfix:
+		return []string{"postfix"}
+	case WithPodman:
+		return []string{"podman", "crun", "busybox-static"}
 	case WithShells:
 		return []string{"bash-completion", "fish", "zsh"}
 	case Bare:

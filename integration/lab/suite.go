@@ -55,6 +55,7 @@ const (
 	WithNginx       Extra = "with-nginx"        // the web server of the README
 	WithPostfix     Extra = "with-postfix"      // on Bookworm, a service whose daemon is in another unit
 	WithPodman      Extra = "with-podman"       // with Quadlet only on Trixie; BusyBox is the content of a container
+	WithServices    Extra = "with-services"     // nginx, unbound, Redis and Postfix, with curl and nftables
 
 	WithPolkitPython Extra = "with-polkit-python" // for a Python client that is not root
 
@@ -95,6 +96,8 @@ func (e Extra) debianPackages() []string {
 		return []string{"cockpit-ws", "cockpit-system"}
 	case WithNginx:
 		return []string{"nginx"}
+	case WithServices:
+		return []string{"nginx", "unbound", "redis-server", "postfix", "curl", "nftables"}
 	case WithNginxKeepalived:
 		return []string{"nginx", "keepalived", "curl"}
 	case WithNginxPacemaker:

@@ -60,7 +60,7 @@ func rules() map[string]rule {
 		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership", "internal/peerwire",
-		"internal/serviceunit", "internal/watchdog", "x/sys",
+		"internal/reach", "internal/serviceunit", "internal/watchdog", "x/sys",
 	}
 
 	return map[string]rule{
@@ -97,6 +97,7 @@ func rules() map[string]rule {
 		},
 		"internal/alert":      {std: slices.Concat(pure, []string{"math", "unicode"}), imports: []string{"levels"}},
 		"internal/diagnose":   {std: pure, imports: []string{"levels", "internal/mastership"}},
+		"internal/reach":      {std: pure, imports: []string{"levels"}},
 		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
 		"internal/shell":      {std: pure},
 		"internal/names":      {std: []string{}},

@@ -31,6 +31,7 @@ const (
 	CompatUnlistedRequests  CompatKey = "allow_unlisted_requests"
 	CompatUnlimitedARP      CompatKey = "unlimited_arp"
 	CompatHashLineEnds      CompatKey = "hash_line_ends"
+	CompatSkipClientProbes  CompatKey = "skip_client_probes"
 )
 
 // Compat lists the keys that are in effect, sorted.

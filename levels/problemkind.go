@@ -41,6 +41,7 @@ const (
 	ProblemGuardStopped  ProblemKind = "guard-stopped"  // cssc-guard.service does not run
 	ProblemAwaitsStop    ProblemKind = "awaits-stop"    // the master starts nothing until an earlier one is known to have stopped
 	ProblemUnitsOutdated ProblemKind = "units-outdated" // the generated units do not match the active configuration
+	ProblemPortUnreached ProblemKind = "port-unreached" // other nodes cannot connect to a checked port on the master's address
 	ProblemFenceDevice   ProblemKind = "fence-device"   // a node cannot use a fence device
 )
 

@@ -44,6 +44,8 @@ type Status struct {
 	Clusters []ClusterView `json:"clusters,omitempty"`
 	// Services are the units, addresses and resources of this node.
 	Services []ServiceView `json:"services,omitempty"`
+	// ClientProbes are the connections of other nodes to the checked ports on the addresses of this node, if it is the master.
+	ClientProbes []CheckView `json:"client_probes,omitempty"`
 	// Outage says why the services of the master cannot be used: one has failed or was stopped, or a check fails. It begins with
 	// the name of that node, and stays until a master serves again.
 	Outage string `json:"outage,omitempty"`

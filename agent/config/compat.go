@@ -31,6 +31,7 @@ func compatKeys() levels.Compat {
 		levels.CompatUnlimitedARP,
 		levels.CompatConvertNumbers,
 		levels.CompatHashLineEnds,
+		levels.CompatSkipClientProbes,
 	}
 }
 

@@ -70,6 +70,8 @@ type HealthCheck struct {
 	Insecure bool   `json:",omitempty"`
 	// Host replaces the host of the URL in the request, and as the name that the certificate must have.
 	Host string `json:",omitempty"`
+	// SkipsProbes means that the port is tested neither through the addresses nor on standbys.
+	SkipsProbes bool `json:",omitempty"`
 }
 
 // PublicTarget returns what is checked, without the parts that may be secret: the credentials and the query of a URL, and the
@@ -316,7 +318,10 @@ func (t *table) checkUnit(entry *HealthCheck) {
 	}
 	t.duration("start_period", 0, maxDuration, &entry.StartPeriod)
 	t.flag("wait", &entry.Wait)
-	t.requireFor(entry.Unit != "", "a check with unit", "start_period", "wait")
+	isProbed := true
+	t.flag("probe", &isProbed)
+	entry.SkipsProbes = !isProbed
+	t.requireFor(entry.Unit != "", "a check with unit", "start_period", "wait", "probe")
 	if entry.Wait && entry.Unit != "" && !strings.HasSuffix(entry.Unit, ".service") {
 		t.problem("wait", "only a service can wait for a check, and %.80s is none; remove it", entry.Unit)
 	}

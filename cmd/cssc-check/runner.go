@@ -33,6 +33,7 @@ type host struct {
 	unit   func(ctx context.Context, name string) (units.Activity, error)
 
 	authorities systemAuthorities
+	listeners   listeners
 }
 
 // repeat runs a check until ctx ends, and reports the result after each attempt. Attempts never overlap.

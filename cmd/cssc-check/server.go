@@ -109,7 +109,12 @@ func serveClient(ctx context.Context, conn net.Conn, h *host) {
 				checkCtx, stop := context.WithCancel(ctx)
 				running[order.ID] = stop
 				tasks.Go(func() {
-					h.repeat(checkCtx, order, c.set)
+					if order.Check.Kind == checkwire.KindListener {
+						c.set(h.listeners.find(order))
+						<-checkCtx.Done()
+					} else {
+						h.repeat(checkCtx, order, c.set)
+					}
 					c.forget(order.ID)
 				})
 			}

@@ -145,6 +145,13 @@ func (a *app) apply(ctx context.Context, agent *connection, change configChange,
 			planned.plan.Steps = append(planned.plan.Steps, levels.ConfigStep{Text: levels.PlanWarning + warning})
 		}
 	}
+	if len(planned.plan.Steps) > 0 && !flags.force && !flags.dryRun && !planned.follower.isOldAgent {
+		base, err := agreedEntry(ctx, agent)
+		if err != nil {
+			return err
+		}
+		planned.follower.subjects = edit.NewlyChecked(base.Text, string(change.text))
+	}
 
 	return a.carryOut(ctx, agent, planned, flags)
 }

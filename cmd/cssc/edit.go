@@ -133,6 +133,9 @@ func (a *app) planEdit(ctx context.Context, agent *connection, e edit.Edit, base
 	if text.String() == base.Text && !e.IsUnfinished(status) {
 		p.plan.Steps = nil // a node may still be loading the agreed text
 	}
+	if e.Starts && !flags.force {
+		p.follower.subjects = []string{e.Subject}
+	}
 	if p.follower.outcome = e.Outcome(text); e.Invites { // also if the node was listed before, so that a repeated playbook gets it
 		p.follower.joinCommand = a.joinCommandLine
 	}

@@ -14,16 +14,17 @@ func (a *app) serviceCommand() *cobra.Command {
 
 func (a *app) serviceAddCommand() *cobra.Command {
 	var (
-		flags        editFlags
-		roles        []string
-		level, check string
+		flags                     editFlags
+		roles                     []string
+		level, check, startPeriod string
 	)
 	cmd := &cobra.Command{
 		Use:   "add UNIT",
 		Short: "Let the cluster run a systemd unit, by default on the master",
 		Long: "Add a [[service]] to the agreed cssc.toml, and apply it as cssc apply does. The unit must be\n" +
 			"installed on every node that can run it. If the service exists, the given options replace its\n" +
-			"settings, and an empty --level or --check removes that setting.",
+			"settings, and an empty --level, --check or --start-period removes that setting. The command\n" +
+			"waits until the unit runs and its checks pass.",
 		Example: "  cssc service add nginx --check http://localhost/\n" +
 			"  cssc service add postgresql@17-main --role master,vice --level 1 --check tcp://localhost:5432",
 		Args: arguments(1, "UNIT"),
@@ -31,6 +32,7 @@ func (a *app) serviceAddCommand() *cobra.Command {
 		ValidArgsFunction: completeFirst(completeListed(a.attachable)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			wanted := edit.ServiceFlags{Roles: roles, Level: ifGiven(cmd, "level", level), Check: ifGiven(cmd, "check", check)}
+			wanted.StartPeriod = ifGiven(cmd, "start-period", startPeriod)
 			e, err := edit.AddService(args[0], wanted)
 			if err != nil {
 				return err
@@ -42,9 +44,11 @@ func (a *app) serviceAddCommand() *cobra.Command {
 	cmd.Flags().StringSliceVar(&roles, "role", nil, "run it on the node with this `ROLE`: "+oneOf(config.ServiceRoles())+" (default master)")
 	cmd.Flags().StringVar(&level, "level", "", "start it at this `LEVEL` (default last)")
 	cmd.Flags().StringVar(&check, "check", "", "check it at this `URL`: http://…, https://… or tcp://HOST:PORT")
+	cmd.Flags().StringVar(&startPeriod, "start-period", "", "let its checks fail for this `DURATION` after a start (default 10s)")
 	setCompletion(cmd, "role", completeFixed(config.ServiceRoles()...))
 	setCompletion(cmd, "level", a.completeLevel(levels.Init, levels.Promote))
 	noCompletion(cmd, "check")
+	noCompletion(cmd, "start-period")
 	a.addEditFlags(cmd, &flags, "the check fails, or ")
 
 	return cmd

@@ -34,6 +34,8 @@ type follower struct {
 
 	id         levels.OperationID
 	lastStatus *levels.Status
+	// masterBefore is the master before a lock.
+	masterBefore levels.NodeID
 	// node is the node of the operation.
 	node string
 	// seen holds the participants of each level, as last read. Its keys are texts such as "shut level 3".
@@ -102,6 +104,11 @@ func (f *follower) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if f.request.Kind == levels.OperationDisqualify {
+		if before, err := f.agent.Status(ctx); err == nil { // otherwise the request fails too
+			f.masterBefore = before.Master
+		}
+	}
 	if f.id, err = f.agent.RequestOperation(ctx, f.request); err != nil {
 		return cli.Prefixed(requestText(f.request), err)
 	}
@@ -121,7 +128,7 @@ func (f *follower) watch(ctx context.Context, events <-chan event) error {
 				// Some events arrive after the status already shows the end.
 				f.printEvents(context.WithoutCancel(ctx), events, drainTimeout, func(event) bool { return false })
 
-				return f.ended(*f.result)
+				return f.finish(ctx, *f.result)
 			}
 		} else if f.app.now().Sub(f.agentLostAt) > drainTimeout {
 			return f.handleConnectionLost(ctx)

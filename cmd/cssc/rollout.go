@@ -15,6 +15,8 @@ import (
 // masterTimeout limits the wait for a master if the cluster had one before the apply. Some changes restart the agents or move the role.
 const masterTimeout = 10 * time.Second
 
+const rollbackHint = "return to the previous configuration: cssc config rollback"
+
 // rolloutFollower reports how the nodes take up a configuration that a quorum has saved.
 type rolloutFollower struct {
 	*app
@@ -28,6 +30,8 @@ type rolloutFollower struct {
 	isUnchanged bool
 	// outcome, unless empty, is the last line after a complete rollout.
 	outcome string
+	// subjects are the units and IP addresses that must work after the change.
+	subjects []string
 	// joinCommand, unless nil, returns the command for a new node. It needs the new configuration.
 	joinCommand func() string
 
@@ -72,8 +76,11 @@ func (f *rolloutFollower) report(ctx context.Context, document applyDocument, no
 	document.Generation, document.Nodes = last.generation, last.nodes
 	failed, saved := last.in(levels.RolloutFailed), fmt.Sprintf("%s: configuration %d was accepted", f.action, last.generation)
 	text := planText("", last.notes())
-	if f.outcome != "" && document.Changed && err == nil && len(failed) == 0 {
-		text += f.paint().good("✓") + " " + printable(f.outcome) + "\n"
+	var unserved error
+	if err == nil && len(failed) == 0 {
+		if unserved = f.awaitSubjects(ctx, last, saved); unserved == nil && f.outcome != "" && document.Changed {
+			text += f.paint().good("✓") + " " + printable(f.outcome) + "\n"
+		}
 	}
 	if printErr := f.printDocument(document, text); printErr != nil {
 		return printErr
@@ -81,7 +88,7 @@ func (f *rolloutFollower) report(ctx context.Context, document applyDocument, no
 	switch {
 	case len(failed) > 0:
 		return cli.Fail(cli.Attention, fmt.Errorf("%s, but has failed on %s", saved, joinNodes(failed)),
-			"details: cssc explain "+string(failed[0]), "return to the previous configuration: cssc config rollback")
+			"details: cssc explain "+string(failed[0]), rollbackHint)
 	case errors.Is(err, context.DeadlineExceeded):
 		return cli.Fail(cli.Timeout,
 			fmt.Errorf("%s: the file was accepted, but not every node has loaded it yet: %s", f.action, last.summary()),
@@ -89,7 +96,7 @@ func (f *rolloutFollower) report(ctx context.Context, document applyDocument, no
 	case err != nil:
 		return fmt.Errorf("%s, but it is not known where it is active: %w", saved, err)
 	default:
-		return nil
+		return unserved
 	}
 }
 

@@ -317,7 +317,8 @@ Many of these commands take the following options:
 *cssc switchover*
 	Hand over the master role: demote the master level by level, then promote the vice, or the first
 	node of the node table that can take over. The command can be run on any node, and does not wait for
-	a lease to expire. It succeeds when the new master is ready. It fails, with the reason, if a
+	a lease to expire. It succeeds when the services of the new master run, their checks pass, and another
+	node reaches their ports; after a second it prints what it waits for. It fails, with the reason, if one of these fails, if a
 	component fails in demote (the master then keeps its role), if another node or none becomes master, or if
 	the new master is not ready within the time limits of promote.
 
@@ -333,7 +334,8 @@ Many of these commands take the following options:
 	Prevent the node from holding a role, even after a reboot. It stays in the cluster, and services
 	without a role keep running. A master or vice first releases its role and waits for a successor,
 	as in *cssc shutdown*. Locking the master is refused if no other node can take over; *--force*
-	then leaves the cluster without a master.
+	then leaves the cluster without a master. The command waits for the services of a new master as
+	*cssc switchover* does, and exits with 6 if one fails; the node stays locked.
 
 *cssc unlock* [_NODE_]
 	Allow the node to hold a role again, after a lock or a failed promote.
@@ -458,6 +460,8 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 *cssc service add* _UNIT_
 	Let the cluster run a unit: add a _[[service]]_. ".service" may be left out, and a path stands for its
 	mount unit. The unit must be installed on every node that can run it.
+	The command waits until the unit runs, its checks pass and another node reaches their ports. If one of
+	these fails, it exits with 6, and the service stays configured. *--force* skips this wait.
 
 	*--role* _ROLE_
 		_master_ (the default), _vice_, _spare_ or _offline_, several of these with commas, or _all_ for
@@ -471,6 +475,10 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 		unit. Another _URL_ changes that check; other checks of the unit stay. The check is tried first
 		where the unit already runs.
 
+	*--start-period* _DURATION_
+		Set *start_period* in all checks of the unit: how long it may take to answer after a start. The
+		default is 10s.
+
 *cssc service remove* _UNIT_
 	Remove the _[[service]]_ entries of the unit, and all its checks. The unit stops. Where it is still
 	enabled, it starts at the next boot; the plan names these nodes.
@@ -478,6 +486,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 *cssc address add* _IP_[/_LENGTH_]
 	Add an _[[address]]_. Without _LENGTH_, it has that of this node's network. The command is refused if
 	the address is in use, or if a node that may take a role has no interface for it.
+	It exits with 6 if another node cannot connect to a checked port on the new address.
 
 	*--role* _ROLE_
 		_master_ (the default) or _vice_.

@@ -304,6 +304,10 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 	If true, the start of *unit*, which must be a service, ends only when the check passes. Its level waits for that, at most for the
 	level's *timeout* and the unit's _TimeoutStartSec=_. Default: false.
 
+*probe*
+	If *http* or *tcp* names localhost or a loopback address, another node connects to the same port on the master's addresses every 10 s,
+	and each standby reports a process outside *unit* that answers the check. False turns both off. Default: true.
+
 *user*
 	The user of *command*, from /etc/passwd. Default: "nobody".
 
@@ -668,6 +672,10 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 
 *unlimited_arp*
 	Without *limits.arp_rate*, there is no limit. Set after 0.2 and 0.3.
+
+*skip_client_probes*
+	This node neither requests nor makes connections to the checked ports on the master's addresses, so a closed port is not reported and
+	moves no role. Set after 0.3.
 
 *convert_numbers*
 	A resource agent gets an unquoted number in its shortest decimal form: 1.10, 4.0, 0x1F and 0o750 as 1.1, 4, 31 and 488. Set after 0.2.

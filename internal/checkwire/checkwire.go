@@ -54,4 +54,6 @@ type Result struct {
 	ExitStatus int `json:",omitempty"`
 	// Interface is the interface that a link check has found by its network.
 	Interface string `json:",omitempty"`
+	// Owner is the unit of the process that an order of [KindListener] has found.
+	Owner string `json:",omitempty"`
 }

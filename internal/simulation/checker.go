@@ -189,6 +189,8 @@ func (k *check) passes(s *system, u *unit) bool {
 	switch {
 	case u != nil:
 		return u.works() && !u.has(faultBackendDown)
+	case k.isProbe():
+		return k.passesProbe(s)
 	case k.Check.Kind == config.CheckLink:
 		return !s.has(faultNoCarrier)
 	default:

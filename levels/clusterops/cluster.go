@@ -58,6 +58,8 @@ type Cluster struct {
 	IsMaster bool
 	// Ready reports that the master's services are ready for use.
 	Ready bool
+	// Unserved says why clients cannot use the services of another master yet. Only a rolling reboot needs it.
+	Unserved string
 	// HasState reports that the cluster has an agreed state, which then holds the permit. Until all nodes are upgraded, the
 	// master grants it from its memory.
 	HasState bool

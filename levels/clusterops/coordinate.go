@@ -224,6 +224,8 @@ func (m *Machine) unmetPrecondition(item *PlanItem, node Node) string {
 		return fmt.Sprintf("it is %v", node.State)
 	case isSelf && (m.cluster.Master == "" || !m.cluster.Ready):
 		return "the new master is not ready"
+	case isSelf && m.cluster.Unserved != "" && !m.plan.Force:
+		return "the new master does not serve: " + m.cluster.Unserved
 	default:
 		return m.cluster.quorumLossReason(m.config.Hold, item.Node)
 	}

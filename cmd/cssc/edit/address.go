@@ -34,6 +34,7 @@ func AddAddress(address string, flags AddressFlags) (_ Edit, err error) {
 		return Edit{}, err
 	}
 	e := addressEdit("address add", options.ip)
+	e.Starts = true
 	e.change, e.InvalidHints = options.put, options.interfaceHints(strings.TrimSpace(address))
 
 	return e, nil

@@ -24,6 +24,8 @@ type Edit struct {
 	InvalidHints []string
 	// Invites means that the subject is a node that needs the command with which it joins.
 	Invites bool
+	// Starts means that the subject is a unit or an address that must work afterwards.
+	Starts bool
 
 	// array is the array of tables with the entries for which isSubject returns true.
 	array     string

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -26,8 +28,8 @@ const (
 
 // ServiceFlags are the flags of cssc service add. Those that are not given are nil.
 type ServiceFlags struct {
-	Roles        []string
-	Level, Check *string
+	Roles                     []string
+	Level, Check, StartPeriod *string
 }
 
 // AddService returns the edit that adds a unit or changes its settings.
@@ -37,7 +39,7 @@ func AddService(name string, flags ServiceFlags) (Edit, error) {
 		return Edit{}, err
 	}
 	e, err := serviceEdit("service add", name)
-	options.unit, e.change = e.Subject, options.put
+	options.unit, e.change, e.Starts = e.Subject, options.put, true
 
 	return e, err
 }
@@ -57,6 +59,8 @@ type serviceOptions struct {
 	level []tomltext.Field
 	// check is the kind of the check with its target, or nil. Without a key it stands for no check.
 	check *tomltext.Field
+	// startPeriod is for all checks of the unit, or nil.
+	startPeriod *tomltext.Field
 }
 
 func serviceEdit(action, name string) (Edit, error) {
@@ -111,11 +115,27 @@ func parseServiceOptions(flags ServiceFlags) (_ *serviceOptions, err error) {
 	if o.level, err = levelFields(flags.Level); err != nil {
 		return nil, err
 	}
+	if flags.StartPeriod != nil {
+		if o.startPeriod, err = parseStartPeriod(strings.TrimSpace(*flags.StartPeriod)); err != nil {
+			return nil, err
+		}
+	}
 	if flags.Check != nil {
 		o.check, err = parseCheck(strings.TrimSpace(*flags.Check))
 	}
 
 	return o, err
+}
+
+func parseStartPeriod(text string) (*tomltext.Field, error) {
+	if text == "" {
+		return new(setting("start_period", nil)), nil
+	}
+	if period, err := time.ParseDuration(text); err != nil || period < 0 {
+		return nil, cli.Usagef("--start-period %.20s: want a duration, like 30s or 2m", text)
+	}
+
+	return new(setting("start_period", text)), nil
 }
 
 // parseCheck finds the kind of a check; the agent checks the rest. The error omits the URL, which may contain a password.
@@ -163,7 +183,7 @@ func (o *serviceOptions) put(text *tomltext.Document, found []int) error {
 		}
 	}
 
-	return cmp.Or(removeEntries(text, ServiceArray, unwanted), o.putCheck(text))
+	return cmp.Or(removeEntries(text, ServiceArray, unwanted), o.putCheck(text), o.putStartPeriod(text))
 }
 
 func hasLevels(role string) bool {
@@ -210,6 +230,44 @@ func (o *serviceOptions) putCheck(text *tomltext.Document) error {
 	fields := cli.Map(obsolete, func(key string) tomltext.Field { return setting(key, nil) })
 
 	return putEntry(text, checkArray, found, append(fields, *o.check)...)
+}
+
+func (o *serviceOptions) putStartPeriod(text *tomltext.Document) error {
+	if o.startPeriod == nil {
+		return nil
+	}
+	found := findEntries(text, checkArray, func(check tomltext.Entry) bool { return check["unit"] == o.unit })
+	if len(found) == 0 && o.startPeriod.Value != nil {
+		return cli.Fail(cli.Usage, errors.New("--start-period: the unit has no check"), "add one with --check URL")
+	}
+	for i := range found {
+		if err := putEntry(text, checkArray, found[i:], *o.startPeriod); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// NewlyChecked returns the units whose checks are new or changed in the second text. The agent reports a text that is not valid.
+func NewlyChecked(before, after string) (checked []string) {
+	checksOf := func(text string) []tomltext.Entry {
+		document, err := tomltext.Parse(text)
+		if err != nil {
+			return nil
+		}
+
+		return document.Entries(checkArray)
+	}
+	known := checksOf(before)
+	for _, check := range checksOf(after) {
+		isKnown := slices.ContainsFunc(known, func(old tomltext.Entry) bool { return reflect.DeepEqual(old, check) })
+		if unit := TextOf(check, "unit"); unit != "" && !isKnown {
+			checked = append(checked, unit)
+		}
+	}
+
+	return checked
 }
 
 // checkStem returns a valid name for the check of a unit.

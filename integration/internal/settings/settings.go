@@ -142,6 +142,7 @@ func compatValues() map[string]string {
 		"compat.keep_connections":        `|true`,
 		"compat.no_nonlocal_bind":        `|true`,
 		"compat.keep_fence_timeouts":     `|true`,
+		"compat.skip_client_probes":      `|true`,
 		"compat.unlimited_arp":           `|true`,
 	}
 }
@@ -178,6 +179,7 @@ func checkValues() map[string]string {
 		"check.timeout":      `"5s"|"3s"`,
 		"check.fall":         `|1|5`,
 		"check.rise":         `|1|3`,
+		"check.probe":        `|false`,
 		"check.start_period": `|"0s"|"1m"`,
 		"check.wait":         `|true`,
 

@@ -37,7 +37,8 @@ type clusterOpsPart struct {
 	sentLocalState localState
 	sentAt         levels.Instant
 	// lastID is the newest result of nextNumber.
-	lastID levels.OperationID
+	lastID    levels.OperationID
+	successor successorState
 }
 
 // start creates the machine, with the saved plan of an earlier process.

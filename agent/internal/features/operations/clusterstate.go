@@ -54,7 +54,7 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 	master := levels.NodeID(seen.Master)
 	cluster := clusterops.Cluster{
 		Master: master, Term: levels.Term(seen.Term), IsMaster: f.Role.IsMaster(), Ready: f.View.MasterReady && f.View.Master == master,
-		HasState: f.Register.Exists(),
+		HasState: f.Register.Exists(), Unserved: f.clusterOps.askSuccessor(master, levels.Term(seen.Term)),
 	}
 	for i := range records.Nodes {
 		view := &records.Nodes[i]

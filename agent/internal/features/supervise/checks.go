@@ -205,10 +205,11 @@ func (p *checkPart) publish(now levels.Instant) {
 			State: result.State, Failures: result.Failures, Output: result.Output,
 		}
 	}
+	views = append(views, p.clients.faults()...)
 	if slices.Equal(views, p.observed) && (p.isObserved || len(views) == 0) {
 		return
 	}
-	for i, view := range views {
+	for i, view := range views[:len(p.tracked)] {
 		p.logChange(now, p.tracked[i], view)
 	}
 	p.observed, p.isObserved = views, true

@@ -1,9 +1,10 @@
 // Package supervise watches what runs on this node: it orders the checks, and finds and stops units and resources that run without their
-// role.
+// role. It also lets other nodes test the ports of the master.
 package supervise
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
@@ -21,11 +22,13 @@ type feature struct {
 	*host.Host
 
 	// dial can be nil.
-	dial   checker.Dialer
-	strays strayPart
-	probes probePart
-	checks checkPart
-	probe  peer.Method[probeRequest, probeResponse]
+	dial      checker.Dialer
+	strays    strayPart
+	probes    probePart
+	checks    checkPart
+	clients   clientPart
+	listeners listenerPart
+	probe     peer.Method[probeRequest, probeResponse]
 }
 
 // Add adds the feature. Without dial, no check runs.
@@ -34,6 +37,8 @@ func Add(h *host.Host, dial checker.Dialer) {
 	f.strays.feature, f.checks.feature = f, f
 	f.probes = probePart{feature: f, results: map[string]probeResult{}, requests: map[levels.NodeID]peerProbe{}}
 	f.probe = peer.Register(h.Peers, peer.Spec{Name: "probe-resources", Access: peer.Members(), Timeout: probeCallTimeout}, f.handleProbe)
+	f.clients.add(f) // before the checks, which pass its faults on
+	f.listeners.add(f)
 	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
 	h.Add(host.Hooks{GuardStart: f.probes.resourceGate})
 }
@@ -61,7 +66,7 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 
 // hold tells the other nodes what runs here without its role.
 func (f *feature) hold() mastership.Hold {
-	if strays := append(f.probes.strayNames(), f.strays.found...); len(strays) > 0 {
+	if strays := slices.Concat(f.probes.strayNames(), f.strays.found, f.listeners.strayNames()); len(strays) > 0 {
 		return mastership.Hold{Problem: clusterview.DescribeLocal(&levels.View{}, nil, strays)}
 	}
 

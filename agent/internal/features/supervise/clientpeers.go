@@ -1,0 +1,194 @@
+package supervise
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/checker"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/reach"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// portTimeout bounds one connection or ping, and portsCallTimeout all tests of one node.
+	portTimeout      = time.Second
+	portsCallTimeout = 4 * time.Second
+	// maxTesters bounds the nodes that one round asks.
+	maxTesters = 3
+)
+
+// portsRequest asks a node to connect to ports of the master. It leaves out those that its own configuration does not name.
+type portsRequest struct {
+	Term    levels.Term      `json:"term"`
+	Targets []netip.AddrPort `json:"targets"`
+}
+
+type portsResponse struct {
+	Tests map[netip.AddrPort]reach.Test `json:"tests,omitempty"`
+}
+
+// selectTesters returns the nodes to ask: the eligible ones first, because their checker runs anyway.
+func (p *clientPart) selectTesters() []levels.NodeView {
+	var eligible, others []levels.NodeView
+	for _, node := range p.Roster.Cluster().Nodes {
+		switch {
+		case node.Self || !node.Answers() || node.State.HasLeft() || slices.Contains(p.oldVersions, node.Version):
+		case node.Node == p.View.Vice:
+			eligible = slices.Insert(eligible, 0, node.NodeView)
+		case node.Eligible:
+			eligible = append(eligible, node.NodeView)
+		default:
+			others = append(others, node.NodeView)
+		}
+	}
+
+	return slices.Concat(eligible, others)[:min(len(eligible)+len(others), maxTesters)]
+}
+
+// portsRound is the task that collects the tests of one round.
+type portsRound struct {
+	*clientPart
+
+	testers []levels.NodeView
+	// request has the ports that no node has reached yet.
+	request portsRequest
+	tests   map[netip.AddrPort][]reach.Test
+	// refusing are the versions of the testers that do not know the request.
+	refusing []string
+}
+
+// run asks one node after the other, until each port was reached. So a healthy cluster needs one request.
+func (r *portsRound) run(ctx context.Context) {
+	r.request.Targets = r.selectListening(ctx, r.request.Targets)
+	for _, node := range r.testers {
+		if len(r.request.Targets) == 0 {
+			return
+		}
+		answer, err := r.test.Call(ctx, node.Node, r.request)
+		if peer.IsUnknownRequest(err) && node.Version != "" {
+			r.refusing = append(r.refusing, node.Version)
+		}
+		r.request.Targets = slices.DeleteFunc(r.request.Targets, func(target netip.AddrPort) bool {
+			test, isTested := answer.Tests[target]
+			if test.Node, test.Failure = node.Node, peer.Clean(test.Failure); isTested {
+				r.tests[target] = append(r.tests[target], test)
+			}
+
+			return isTested && test.Passes()
+		})
+	}
+}
+
+// selectListening leaves out the ports that refuse the master itself, such as a health port on the loopback interface.
+func (p *clientPart) selectListening(ctx context.Context, targets []netip.AddrPort) (listening []netip.AddrPort) {
+	ctx, cancel := context.WithTimeout(ctx, portsCallTimeout)
+	defer cancel()
+	attempts, err := checker.OpenAttempts(ctx, p.dial, p.Units)
+	if err != nil {
+		return nil // the checks report a checker that fails
+	}
+	var checks []config.HealthCheck
+	for _, target := range targets {
+		checks = append(checks, connectCheck(target))
+	}
+	results, _ := attempts.Run(checks...)
+	for i, result := range results {
+		if result.Output != syscall.ECONNREFUSED.Error() {
+			listening = append(listening, targets[i])
+		}
+	}
+
+	return listening
+}
+
+func connectCheck(target netip.AddrPort) config.HealthCheck {
+	return config.HealthCheck{Kind: config.CheckTCP, Target: target.String(), Timeout: portTimeout}
+}
+
+func (p *clientPart) handleTest(ctx context.Context, _ levels.NodeID, request portsRequest) (answer portsResponse, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, portsCallTimeout)
+	defer cancel()
+	ports, err := tasks.Get(ctx, p.Tasks, func() []clientPort { return p.admitTest(request) })
+	if err != nil || len(ports) == 0 {
+		return answer, err
+	}
+	attempts, err := checker.OpenAttempts(ctx, p.dial, p.Units)
+	if err != nil {
+		return answer, err
+	}
+	tests, err := testPorts(attempts, ports)
+	if err != nil {
+		return answer, err
+	}
+
+	return tasks.Get(ctx, p.Tasks, func() portsResponse {
+		for target, test := range tests {
+			if record := p.records[target]; record != nil {
+				record.Note(request.Term, test)
+				test.HasPassed = record.HasPassed(request.Term)
+				tests[target] = test
+			}
+		}
+
+		return portsResponse{tests}
+	})
+}
+
+// admitTest returns the ports of a request that this node tests. On a witness it keeps the checker from exiting before the next round.
+func (p *clientPart) admitTest(request portsRequest) []clientPort {
+	ports := slices.DeleteFunc(slices.Clone(p.ports), func(port clientPort) bool { return !slices.Contains(request.Targets, port.target) })
+	if len(ports) == 0 || !checker.IsInService(p.Units) {
+		return nil
+	}
+	if !p.source.Levels.Eligible {
+		p.Tasks.Run(2*portInterval, func(ctx context.Context) tasks.Result {
+			if _, err := checker.OpenAttempts(ctx, p.dial, p.Units); err == nil {
+				<-ctx.Done()
+			}
+
+			return nil
+		})
+	}
+
+	return ports
+}
+
+// testPorts connects to the ports on whose network this node has a carrier, and pings the address of each that fails.
+func testPorts(attempts *checker.Attempts, ports []clientPort) (map[netip.AddrPort]reach.Test, error) {
+	var links, connects, pings []config.HealthCheck
+	var linked, failed []netip.AddrPort
+	for _, port := range ports {
+		links = append(links, config.HealthCheck{Kind: config.CheckLink, Network: port.network, Timeout: portTimeout})
+	}
+	results, err := attempts.Run(links...)
+	if err != nil {
+		return nil, err
+	}
+	for i, result := range results {
+		if result.State == levels.CheckPassing {
+			linked, connects = append(linked, ports[i].target), append(connects, connectCheck(ports[i].target))
+		}
+	}
+	if results, err = attempts.Run(connects...); err != nil {
+		return nil, err
+	}
+	tests := map[netip.AddrPort]reach.Test{}
+	for i, result := range results {
+		if tests[linked[i]] = (reach.Test{Failure: result.Output}); result.State != levels.CheckPassing {
+			failed = append(failed, linked[i])
+			pings = append(pings, config.HealthCheck{Kind: config.CheckPing, Target: linked[i].Addr().String(), Timeout: portTimeout})
+		}
+	}
+	results, err = attempts.Run(pings...)
+	for i, result := range results {
+		tests[failed[i]] = reach.Test{Failure: tests[failed[i]].Failure, HasEcho: result.State == levels.CheckPassing}
+	}
+
+	return tests, err
+}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"encoding/binary"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// listeners finds the processes that listen on TCP ports. The zero value is ready, and it is safe for concurrent use.
+type listeners struct {
+	mu sync.Mutex
+	// known spares the search through all processes while a port keeps its socket.
+	known map[netip.AddrPort]listener
+}
+
+type listener struct{ inode, process, unit string }
+
+// find answers an order of the kind checkwire.KindListener.
+func (l *listeners) find(order checkwire.Order) checkwire.Result {
+	target, _ := netip.ParseAddrPort(order.Check.Target) // nothing listens at the zero value
+	inode := listeningSocket(unix.AF_INET, target)
+	if inode == "" {
+		inode = listeningSocket(unix.AF_INET6, target)
+	}
+	if inode == "" {
+		return checkwire.Result{ID: order.ID, State: levels.CheckFailing, Output: "nothing listens"}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.known == nil {
+		l.known = map[netip.AddrPort]listener{}
+	}
+	if l.known[target].inode != inode {
+		l.known[target] = socketOwner(inode)
+	}
+
+	return checkwire.Result{ID: order.ID, State: levels.CheckPassing, Output: l.known[target].process, Owner: l.known[target].unit}
+}
+
+// listeningSocket returns the inode of a socket that accepts connections to the target, or "". It asks sock_diag(7) for the listening
+// sockets alone. /proc/net/tcp and package netlink walk the table of all connections, which takes milliseconds even if it is empty.
+func listeningSocket(family byte, target netip.AddrPort) string {
+	const (
+		requestSize, statesAt                 = 56, 4        // struct inet_diag_req_v2
+		replySize, portAt, addressAt, inodeAt = 72, 4, 8, 68 // struct inet_diag_msg
+	)
+	query := make([]byte, requestSize)
+	query[0], query[1] = family, unix.IPPROTO_TCP
+	binary.NativeEndian.PutUint32(query[statesAt:], 1<<netlink.TCP_LISTEN)
+	request := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
+	request.AddRawData(query)
+	replies, _ := request.Execute(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY) // the kernel may lack the family
+	for _, reply := range replies {
+		if len(reply) < replySize || binary.BigEndian.Uint16(reply[portAt:]) != target.Port() {
+			continue
+		}
+		ip := netip.AddrFrom16([16]byte(reply[addressAt:])).Unmap()
+		if family == unix.AF_INET {
+			ip = netip.AddrFrom4([4]byte(reply[addressAt:]))
+		}
+		if ip.IsUnspecified() || ip == target.Addr() || ip == netip.IPv6Loopback() { // localhost has that address too
+			return strconv.FormatUint(uint64(binary.NativeEndian.Uint32(reply[inodeAt:])), 10)
+		}
+	}
+
+	return ""
+}
+
+// socketOwner describes a process that has the socket. One of the kernel has none.
+func socketOwner(inode string) listener {
+	found := listener{inode: inode}
+	processes, _ := filepath.Glob("/proc/[0-9]*") // here and below, a process may exit at any time
+	for _, dir := range processes {
+		descriptors, _ := os.ReadDir(dir + "/fd")
+		if !slices.ContainsFunc(descriptors, func(entry os.DirEntry) bool {
+			link, _ := os.Readlink(dir + "/fd/" + entry.Name())
+
+			return link == "socket:["+inode+"]"
+		}) {
+			continue
+		}
+		name, _ := os.ReadFile(dir + "/comm")
+		groups, _ := os.ReadFile(dir + "/cgroup")
+		found.process, found.unit = fmt.Sprintf("process %s (%s)", filepath.Base(dir), plainText(string(name))), unitOfGroup(string(groups))
+
+		break
+	}
+
+	return found
+}
+
+// unitOfGroup returns the unit of the system in the text of /proc/PID/cgroup, or "".
+func unitOfGroup(groups string) string {
+	_, path, _ := strings.Cut(groups, "0::/")
+	for part := range strings.SplitSeq(strings.TrimSpace(path), "/") {
+		if strings.HasSuffix(part, ".service") || strings.HasSuffix(part, ".scope") {
+			return part
+		}
+	}
+
+	return ""
+}

@@ -1,0 +1,32 @@
+package simulation
+
+import (
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/checkwire"
+)
+
+// faultWebClosed is a firewall that drops the connections of other machines to the web server.
+const faultWebClosed = "close-web"
+
+// isProbe reports whether the order is one of the agent's probes of ports. No configuration has a check of these kinds.
+func (k *check) isProbe() bool {
+	return k.Check.Kind == config.CheckTCP || k.Check.Kind == config.CheckPing || k.Check.Kind == checkwire.KindListener
+}
+
+// passesProbe connects to the web server on the master's address, or pings that address. No process listens outside its unit.
+func (k *check) passesProbe(from *system) bool {
+	holder := from.machine.world.find(func(m *machine) bool {
+		return m.isRunning() && m.system.holds(addressUnit) && (m.system == from || !m.has(faultNoCarrier) && !from.has(faultNoCarrier))
+	})
+	switch {
+	case holder == nil || k.Check.Kind == checkwire.KindListener:
+		return false
+	case k.Check.Kind == config.CheckPing:
+		return true
+	default:
+		return holder.system.systemd.unit(unitOf("web")).isActive() && (holder.system == from || !holder.closes("web"))
+	}
+}
+
+// closes reports whether the firewall of the machine keeps clients from the service.
+func (m *machine) closes(service string) bool { return service == "web" && m.has(faultWebClosed) }

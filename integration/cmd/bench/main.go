@@ -76,7 +76,7 @@ func parseOptions() options {
 	flag.StringVar(&choice.only, "only", "", "only this measurement: idle, empty, callback, callbacks, units, shutdown, generator, start; "+
 		"of clusters: "+strings.Join(clusterNames(), ", "))
 	flag.StringVar(&choice.system, "system", "", "clusters: only this one: "+strings.Join(systemNames(), ", ")+
-		"; "+releasedName+" also runs cssc-default; service: a prefix, such as keepalived")
+		"; "+releasedName+" also runs cssc-default; service: prefixes, such as cssc,keepalived-tuned")
 	flag.StringVar(&choice.fault, "fault", "",
 		"takeover, address: only this fault: power, kill (takeover), isolation, freeze (address), handover; two-nodes: power, isolation; service: hang, kill, cable")
 	flag.IntVar(&choice.nodes, "nodes", 0, "clusters: only of this size; default 3 and 5")

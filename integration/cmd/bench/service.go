@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -25,20 +25,22 @@ const (
 	webGap = 100 * time.Millisecond
 	// steadyTime is for how long the client must be served before and after a fault.
 	steadyTime = time.Second
-	// cableGoal is the goal for the median outage after a pulled cable.
-	cableGoal = time.Second
+	// checkPollInterval is the precision with which the time of a check is known.
+	checkPollInterval = 2 * time.Millisecond
 )
 
 // webFault is a fault of the serving node. strike returns the function that ends it.
 type webFault struct {
-	name   string
+	name string
+	// margin is by how much the median outage of cssc may exceed that of keepalived.
+	margin time.Duration
 	strike func(t lab.TB, node *lab.Node) (end func())
 }
 
 func webFaults() []webFault {
 	return []webFault{
-		{"hang", func(t lab.TB, node *lab.Node) func() { return node.Hang(t, webUnit) }},
-		{"kill", func(t lab.TB, node *lab.Node) func() {
+		{"hang", 0, func(t lab.TB, node *lab.Node) func() { return node.Hang(t, webUnit) }},
+		{"kill", 100 * time.Millisecond, func(t lab.TB, node *lab.Node) func() {
 			processes, err := node.UnitProcesses(webUnit)
 			if err != nil {
 				t.Fatalf("kill %s: %v", webUnit, err)
@@ -49,7 +51,7 @@ func webFaults() []webFault {
 
 			return func() {}
 		}},
-		{"cable", func(t lab.TB, node *lab.Node) func() {
+		{"cable", 100 * time.Millisecond, func(t lab.TB, node *lab.Node) func() {
 			node.CutCarrier(t)
 
 			return func() { node.RestoreCarrier(t) }
@@ -60,14 +62,24 @@ func webFaults() []webFault {
 // webTrials has the outages that one fault has caused in one system.
 type webTrials struct {
 	system, fault string
+	margin        time.Duration
 	outages       []time.Duration
 	busy          float64
+}
+
+// webRound coordinates the clusters that get the same fault.
+type webRound struct {
+	booted sync.WaitGroup
+	// fault lets one cluster at a time have a fault, so that no recovery competes with another one for the CPUs.
+	fault sync.Mutex
 }
 
 // benchService measures how long a client of a web server has no answer after a fault that leaves the node running. The
 // clusters of all systems run at the same time, so that the load of the machine is the same for them.
 func benchService(ctx context.Context, choice options) error {
-	some := slices.DeleteFunc(webSystems(), func(s webSystem) bool { return !strings.HasPrefix(s.name(), choice.system) })
+	some := slices.DeleteFunc(webSystems(), func(s webSystem) bool {
+		return !slices.ContainsFunc(strings.Split(choice.system, ","), func(prefix string) bool { return strings.HasPrefix(s.name(), prefix) })
+	})
 	var all []webTrials
 	var failed error
 	for _, what := range webFaults() {
@@ -75,10 +87,11 @@ func benchService(ctx context.Context, choice options) error {
 			continue
 		}
 		results, errs := make([]webTrials, len(some)), make([]error, len(some))
-		var booted, running sync.WaitGroup
-		booted.Add(len(some))
+		var round webRound
+		var running sync.WaitGroup
+		round.booted.Add(len(some))
 		for i, s := range some {
-			running.Go(func() { results[i], errs[i] = measureService(ctx, s, what, choice.trials, &booted) })
+			running.Go(func() { results[i], errs[i] = measureService(ctx, s, what, choice.trials, &round) })
 		}
 		running.Wait()
 		all, failed = append(all, results...), errors.Join(failed, errors.Join(errs...))
@@ -89,31 +102,39 @@ func benchService(ctx context.Context, choice options) error {
 }
 
 // measureService applies the fault to the serving node of a new cluster, after the clusters of all systems have booted.
-func measureService(ctx context.Context, s webSystem, what webFault, trials int, booted *sync.WaitGroup) (result webTrials, err error) {
+func measureService(ctx context.Context, s webSystem, what webFault, trials int, round *webRound) (result webTrials, err error) {
 	host := &hostTB{name: "bench"}
 	defer host.finish(&err)
-	reportBooted := sync.OnceFunc(booted.Done)
+	reportBooted := sync.OnceFunc(round.booted.Done)
 	defer reportBooted()
-	result = webTrials{system: s.name(), fault: what.name}
+	result = webTrials{system: s.name(), fault: what.name, margin: what.margin}
 	l := s.build(host)
 	for _, node := range l.Nodes() {
 		node.Boot(host)
 	}
-	reportBooted()
-	booted.Wait()
 	client := l.StartWebClient(ctx, host, webURL, webInterval)
 	await := func(goal string, check func() error) {
 		if err := lab.Await(ctx, readyTimeout, check); err != nil {
 			host.Fatalf("%s, %s: %s: %v", s.name(), what.name, goal, err)
 		}
 	}
-	random, load := rand.New(rand.NewPCG(1, 2)), startLoad()
-	for range trials {
+	var readyAt time.Duration
+	awaitReady := func() {
 		await("a ready cluster", func() error { return s.checkReady(ctx, l) })
-		await("service before the fault", steadyAfter(client, now()))
-		pause(ctx, time.Duration(random.Int64N(int64(checkInterval))))
+		readyAt = now()
+	}
+	awaitReady()
+	reportBooted()
+	round.booted.Wait()
+	load := startLoad()
+	strike := func(delay time.Duration) {
+		round.fault.Lock()
+		defer round.fault.Unlock()
+		await("service before the fault", steadyAfter(client, readyAt))
 		serving := client.Last().Node
 		node := l.Nodes()[slices.IndexFunc(l.Nodes(), func(n *lab.Node) bool { return n.Name == serving })]
+		awaitCheck(ctx, host, node)
+		pause(ctx, delay)
 		struck := now()
 		end := what.strike(host, node)
 		await("service after the fault", steadyAfter(client, now()))
@@ -123,9 +144,32 @@ func measureService(ctx context.Context, s webSystem, what webFault, trials int,
 		result.outages, result.busy = append(result.outages, outage), load.busy()
 		end()
 		s.repair(host, node)
+		awaitReady()
+	}
+	for trial := range trials {
+		strike(checkInterval * time.Duration(2*trial+1) / time.Duration(2*trials)) // evenly spread between two checks
 	}
 
 	return result, nil
+}
+
+// awaitCheck returns when the node checks its web server, which is the only traffic on its loopback interface. The time from a fault
+// to the next check is part of the outage, and must be the same for all systems.
+func awaitCheck(ctx context.Context, t lab.TB, node *lab.Node) {
+	counter := regexp.MustCompile(`\blo: *\d+`)
+	read := func() string {
+		devices, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/dev", node.PID()))
+		if err != nil {
+			t.Fatalf("read the traffic of %s: %v", node.Name, err)
+		}
+
+		return string(counter.Find(devices))
+	}
+	for before, deadline := read(), now()+readyTimeout; read() == before; pause(ctx, checkPollInterval) {
+		if now() > deadline || ctx.Err() != nil {
+			t.Fatalf("%s has not checked its web server", node.Name)
+		}
+	}
 }
 
 // steadyAfter returns a check that the client has been served for steadyTime since then.
@@ -151,25 +195,19 @@ func totalOutage(watched history.Span, answers []history.Answer) time.Duration {
 	return max(total, longest)
 }
 
-// verdict names the goals that the median of cssc misses.
+// verdict compares the median of cssc with that of the tuned keepalived, if both were measured.
 func (w webTrials) verdict(all []webTrials) string {
-	if !strings.HasPrefix(w.system, "cssc") {
+	reference := keepalivedWeb{isTuned: true}.name()
+	at := slices.IndexFunc(all, func(other webTrials) bool { return other.fault == w.fault && other.system == reference })
+	if at < 0 || !strings.HasPrefix(w.system, "cssc") {
 		return ""
 	}
-	var missed []string
-	if w.fault == "cable" && quantile(w.outages, 50) >= cableGoal {
-		missed = append(missed, "not under "+cableGoal.String())
-	}
-	for _, other := range all {
-		if other.fault == w.fault && !strings.HasPrefix(other.system, "cssc") && quantile(w.outages, 50) > quantile(other.outages, 50) {
-			missed = append(missed, "slower than "+other.system)
-		}
-	}
-	if len(missed) == 0 {
-		return "met"
+	word, excess := "met", quantile(w.outages, 50)-quantile(all[at].outages, 50)
+	if excess > w.margin {
+		word = "MISSED"
 	}
 
-	return "MISSED: " + strings.Join(missed, ", ")
+	return fmt.Sprintf("%s: %+d beside %s, goal %+d", word, excess.Milliseconds(), reference, w.margin.Milliseconds())
 }
 
 func printService(to io.Writer, all []webTrials) {

@@ -22,8 +22,9 @@ func (l *loop) startResync(levels.Instant) {
 	c, known := l.Config(), l.Units.Members
 	query := &resync.Query{IsFirst: !l.Startup.AcceptsRequests, Tasks: l.Units.Begun, Marker: activeconfig.Marker(c)}
 	if l.View.Run == nil && l.View.State == levels.StateUp {
-		query.Expected, query.Observed = l.Levels.StartedTargets(), l.Levels.ObservedUnits()
+		query.Expected = l.Levels.StartedTargets()
 	}
+	query.Observed = l.Levels.ObservedUnits()
 	var shares []host.Resync
 	if query.IsFirst {
 		shares = append(shares, l.findClients())

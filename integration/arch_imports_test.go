@@ -90,6 +90,7 @@ func rules() map[string]rule {
 		"internal/fence":        {imports: []string{"levels", "agent/config"}},
 		"internal/token":        {imports: []string{"serfcmm/keyring"}},
 		"internal/watchdog":     {imports: []string{"levels", "internal/atomicfile", "x/sys"}},
+		"internal/verdict":      {std: pure, imports: []string{"levels", "internal/checkwire"}},
 		"internal/checkwire":    {imports: []string{"levels", "agent/config"}},
 		"internal/agreed": {
 			std:     slices.Concat(pure, []string{"bytes", "compress/gzip", "encoding/json", "io", "reflect"}),

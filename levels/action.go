@@ -1,5 +1,7 @@
 package levels
 
+import "time"
+
 //sumtype:decl
 
 // Action is something that the caller must do, in the given order, after it has saved the events
@@ -74,6 +76,9 @@ type (
 		NotKept []string
 		// Kill sends SIGKILL without SIGTERM.
 		Kill bool
+		// Overdue, if set, begins no stop and waits for none. It kills those of the services that have been stopping for so long, and
+		// reports the ones that have stopped as OutcomeAlready.
+		Overdue time.Duration
 	}
 )
 

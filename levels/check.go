@@ -11,6 +11,23 @@ const (
 	CheckFailing CheckState = "failing"
 )
 
+// CheckFailure says how a check has failed. It is empty if nothing has answered.
+type CheckFailure string
+
+// The ways in which a check fails with an answer.
+const (
+	CheckCommandFailed CheckFailure = "command" // the command has failed, which says nothing about the process
+	CheckWrongAnswer   CheckFailure = "answer"  // the process has answered with an error
+	CheckBackendFailed CheckFailure = "backend" // a proxy has answered that the server behind it has failed
+)
+
+// The kinds of checks that tell whether clients reach a node.
+const (
+	checkOfLink   = "link"
+	checkByPing   = "ping"
+	checkAsClient = "client"
+)
+
 // CheckView describes a check and its state.
 type CheckView struct {
 	Name string `json:"name"`
@@ -24,4 +41,14 @@ type CheckView struct {
 	Failures int `json:"failures,omitempty"`
 	// Output is the text of the attempt that decided the state.
 	Output string `json:"output,omitempty"`
+	// The following describe a failing check. SinceStart means that it has not passed since its unit started, NeverPassed that it has
+	// not passed on any node.
+	Failure     CheckFailure `json:"failure,omitempty"`
+	SinceStart  bool         `json:"since_start,omitempty"`
+	NeverPassed bool         `json:"never_passed,omitempty"`
+}
+
+// hasAnswer reports whether the failure shows that the process works.
+func (c *CheckView) hasAnswer() bool {
+	return c.Failure == CheckWrongAnswer || c.Failure == CheckBackendFailed
 }

@@ -1,6 +1,10 @@
 package levels
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"time"
+)
 
 // Expects reports whether a target wants the unit, and whether the unit must run now: an active target has started it, and
 // it has not ended since, or systemd is about to start it again.
@@ -15,4 +19,16 @@ func (m *Machine) Expects(unit string) (isMember, mustRun bool) {
 	}
 
 	return isMember, mustRun
+}
+
+// StartTimeout returns the longest time that a level gives the unit to start.
+func (m *Machine) StartTimeout(unit string) (limit time.Duration) {
+	for target := range m.members {
+		if position := startPosition(target); m.wants(target, unit) {
+			sequence := m.state.Config.Sequences[position.Sequence]
+			limit = max(limit, cmp.Or(m.state.Config.Components[unit].Timeout, sequence.Levels[position.Level].Timeout, sequence.Timeout))
+		}
+	}
+
+	return limit
 }

@@ -31,6 +31,8 @@ const (
 	CompatUnlistedRequests  CompatKey = "allow_unlisted_requests"
 	CompatUnlimitedARP      CompatKey = "unlimited_arp"
 	CompatHashLineEnds      CompatKey = "hash_line_ends"
+	CompatDelayMoves        CompatKey = "delay_moves"
+	CompatKeepForcedMaster  CompatKey = "keep_forced_master"
 	CompatSkipClientProbes  CompatKey = "skip_client_probes"
 )
 
@@ -52,11 +54,27 @@ func (m *Machine) isOnlyReported(fault *localFault) bool {
 	return m.recoversRolesOnly(fault) && (!m.state.Role.Leads() || fault.target.Group != m.state.Role.String())
 }
 
-// skipLegacyTask keeps the numbers of the tasks in step during the replay of version 0.2, whose restarts are not repeated.
+// skipLegacyTask keeps the numbers of the tasks in step during the replay of an earlier release, whose restarts are not all repeated.
 func (m *Machine) skipLegacyTask(id TaskID) {
-	if m.state.Recovery == nil && id == m.state.NextTask {
+	if id == m.state.NextTask {
 		m.nextTask()
 	}
+}
+
+// orEstimate returns the handicap, or estimates it for a node of version 0.3 or earlier, which publishes only its faults.
+func (h Handicap) orEstimate(faults []Fault) Handicap {
+	if h != 0 {
+		return h
+	}
+	for _, fault := range faults {
+		if fault.Kind == FaultCheck && strings.HasPrefix(fault.Name, checkOfLink+":") {
+			h = h.plus(handicapReach)
+		} else {
+			h = h.plus(handicapService)
+		}
+	}
+
+	return h
 }
 
 // Versions 0.1 and 0.2 send texts without kinds. Only the code below derives a kind from a text. Its phrases are

@@ -69,6 +69,8 @@ func (m *Machine) handleTimeout(i int) bool {
 		m.escalate(i)
 
 		return false
+	case m.killOverdue(i):
+		return false
 	case participant.Stop:
 		m.reportFailure(i, fmt.Sprintf("stop timed out after %v", limit))
 	default:

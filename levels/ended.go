@@ -13,7 +13,7 @@ import (
 // ObservedUnits returns the units that should be active, sorted. It returns nil while a run or a
 // sync is in progress, because the units may then change at any time.
 func (m *Machine) ObservedUnits() []string {
-	if m.state.State != StateUp || m.state.Run != nil || m.state.Sync != nil {
+	if !m.isAtRest() || m.state.Sync != nil {
 		return nil
 	}
 	var units []string
@@ -42,14 +42,15 @@ func (m *Machine) endedIndex(target Target, unit string) int {
 
 // observeEnded replaces the ended members and reports each new failure.
 func (m *Machine) observeEnded(ev MembersEnded) {
-	if m.state.State != StateUp || m.state.Run != nil || m.state.Sync != nil {
+	if !m.isAtRest() || m.state.Sync != nil {
 		return // the units may have changed since they were read
 	}
-	var ended []MemberView
+	// Only a start tells whether a unit works that has not run yet.
+	ended := slices.DeleteFunc(slices.Clone(m.state.Ended), func(member MemberView) bool { return !m.isUnstarted(member.Unit) })
 	ev.Members = m.attributeStops(ev.Members)
 	for _, target := range slices.SortedFunc(maps.Keys(m.activeTargets), compareTargets) {
 		for _, member := range ev.Members {
-			if !m.wants(target, member.Unit) || !m.isObserved(target, member.Unit) {
+			if !m.wants(target, member.Unit) || !m.isObserved(target, member.Unit) || m.isUnstarted(member.Unit) {
 				continue
 			}
 			now := MemberView{Unit: member.Unit, Target: target, Outcome: member.Outcome, Reason: member.Reason, Ended: true}
@@ -63,7 +64,23 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 			ended = append(ended, now)
 		}
 	}
-	m.state.Ended = ended
+	for _, old := range m.state.Ended {
+		if !slices.ContainsFunc(ended, func(now MemberView) bool { return now.Unit == old.Unit }) &&
+			m.outcomes[memberKey{old.Target, old.Unit}].Outcome == OutcomeFailed { // something else has started it, and it must stay observed
+			m.setMemberOutcome(old.Target, Member{Unit: old.Unit, Outcome: OutcomeAlready})
+		}
+	}
+	m.state.Ended = nil
+	m.listEnded(ended...)
+}
+
+// listEnded adds or replaces ended members.
+func (m *Machine) listEnded(members ...MemberView) {
+	for _, member := range members {
+		m.forgetEnded(func(old MemberView) bool { return old.Target == member.Target && old.Unit == member.Unit })
+	}
+	m.state.Ended = slices.Concat(m.state.Ended, members)
+	slices.SortStableFunc(m.state.Ended, func(a, b MemberView) int { return compareTargets(a.Target, b.Target) })
 }
 
 // IsFinishedScript reports whether an ended unit is a script that has done its work within the time limit of its level. Such

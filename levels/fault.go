@@ -22,8 +22,8 @@ const (
 	FaultMissing   FaultKind = "missing"   // the unit of a configured service is not installed, masked or not valid
 )
 
-// Fault is a reason why a node is not fit for service. A node without faults is fit, and a node with fewer faults than
-// another is fitter. Gossip has little room, so the faults of another node may lack Text, or all fields.
+// Fault is a reason why a node is not fit for service. A node without faults is fit; Handicap ranks the others.
+// Gossip has little room, so the faults of another node may lack Text, or all fields.
 type Fault struct {
 	Kind FaultKind `json:"kind"`
 	// Name is that of the check, the unit or the component, or the role of the promote.

@@ -10,8 +10,11 @@ import (
 // IsFit reports whether the node has no known fault.
 func (n *NodeView) IsFit() bool { return len(n.Faults) == 0 }
 
-// IsFitterThan reports whether the node has fewer faults than the other one.
-func (n *NodeView) IsFitterThan(other *NodeView) bool { return len(n.Faults) < len(other.Faults) }
+// IsFitterThan reports whether the node would serve better than the other one.
+func (n *NodeView) IsFitterThan(other *NodeView) bool { return n.Rank() < other.Rank() }
+
+// Rank returns the handicap of the node, or an estimate if it publishes none.
+func (n *NodeView) Rank() Handicap { return n.Handicap.orEstimate(n.Faults) }
 
 // FitnessObstacles returns one obstacle if the node is less fit than the master, and nil otherwise.
 func (n *NodeView) FitnessObstacles(master *NodeView) []Problem {
@@ -31,14 +34,24 @@ type localFault struct {
 	Fault
 
 	// unit is the unit that has failed, or that the check or the component belongs to. target is its active target, if it has one.
-	unit   string
-	target Target
+	unit     string
+	target   Target
+	handicap Handicap
+	// check is zero unless the fault is one of a check.
+	check CheckView
+}
+
+// isSilent reports whether a unit that has answered before does not.
+func (f *localFault) isSilent() bool {
+	return f.Kind == FaultCheck && f.unit != "" && f.check.Failure == "" && !f.check.NeverPassed
 }
 
 func (f *localFault) key() string { return string(f.Kind) + " " + f.Name }
 
-// isOfMaster reports whether the fault concerns a service of the master, which a standby may not run.
-func (f *localFault) isOfMaster() bool { return f.target.Group == RoleMaster.String() }
+// isOfMaster reports whether the fault concerns the work of the master, which a standby cannot test.
+func (f *localFault) isOfMaster() bool {
+	return f.target.Group == RoleMaster.String() || f.check.Kind == checkAsClient
+}
 
 // faults returns the faults of this node for the view.
 func (m *Machine) faults() []Fault {
@@ -58,19 +71,23 @@ func (m *Machine) isPublished(fault *localFault) bool {
 	return !m.recoversRolesOnly(fault) || fault.isOfMaster()
 }
 
-// localFaults decides whether this node is fit. A unit is one fault however many of its checks fail, so that nodes can compare
-// their numbers. An optional unit is none, nor is a unit of a role that was stopped on request.
+// localFaults decides whether this node is fit. A unit counts once, with its worst fault. An optional unit is none, nor is a unit of a
+// role that was stopped on request.
 func (m *Machine) localFaults() []localFault {
 	faults := m.missingFaults()
 	add := func(fault localFault) {
-		isKnown := fault.Kind != FaultComponent && fault.unit != "" &&
-			slices.ContainsFunc(faults, func(other localFault) bool { return other.unit == fault.unit })
-		if !isKnown {
+		switch i := slices.IndexFunc(faults, func(other localFault) bool { return other.unit == fault.unit }); {
+		case i < 0 || fault.unit == "":
 			faults = append(faults, fault)
+		case fault.handicap > faults[i].handicap:
+			faults[i] = fault
 		}
 	}
 	for _, member := range m.endedMembers() {
 		if fault, isFault := faultOf(&member); isFault && !m.isOnlyReported(&fault) {
+			if fault.handicap = handicapService; fault.unit != "" {
+				fault.handicap = m.memberHandicap(fault.target, fault.unit)
+			}
 			add(fault)
 		}
 	}
@@ -79,14 +96,27 @@ func (m *Machine) localFaults() []localFault {
 			continue
 		}
 		if target, counts := m.checkedTarget(check.Unit); counts {
-			add(localFault{Fault: Fault{Kind: FaultCheck, Name: check.Name, Text: check.Output}, unit: check.Unit, target: target})
+			fault := Fault{Kind: FaultCheck, Name: check.Name, Text: check.Output}
+			add(localFault{Fault: fault, unit: check.Unit, target: target, handicap: m.checkHandicap(&check, target), check: check})
 		}
 	}
-	if backoff := m.state.Backoff; backoff != nil && (backoff.Active || backoff.IsRecent) {
-		add(localFault{Fault: Fault{Kind: FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason}})
+
+	return append(faults, m.promoteFaults()...)
+}
+
+// promoteFaults returns the fault of a promote that is stalled, or of one that has failed recently.
+func (m *Machine) promoteFaults() []localFault {
+	if step := m.failedStep(); step != nil {
+		fault := Fault{Kind: FaultPromote, Name: RoleMaster.String(), Text: failureText(step)}
+
+		return []localFault{{Fault: fault, target: RoleTarget(RoleMaster, step.Position.Level), handicap: handicapAllServices}}
+	}
+	isRetrying := m.state.Role == RoleMaster && !m.state.MustReleaseRole
+	if backoff := m.state.Backoff; backoff != nil && (backoff.Active || backoff.IsRecent && !isRetrying) {
+		return []localFault{{Fault: Fault{Kind: FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason}, handicap: handicapService}}
 	}
 
-	return faults
+	return nil
 }
 
 // faultOf returns the fault of an ended member, and whether it is one.
@@ -102,10 +132,10 @@ func faultOf(member *MemberView) (fault localFault, isFault bool) {
 	return fault, (member.Outcome == OutcomeFailed || fault.Kind == FaultStopped) && !member.Optional && member.Ended
 }
 
-// withUnstarted adds the new members that a sync could not start. They are restarted like faults.
+// withUnstarted adds the deferred members, and the new ones that a sync could not start. They are restarted like faults.
 func (m *Machine) withUnstarted(faults []localFault) []localFault {
 	for _, member := range m.endedMembers() {
-		if !member.Ended && !member.Optional {
+		if !member.Ended && (!member.Optional || m.isUnstarted(member.Unit)) {
 			fault := localFault{Fault: Fault{Kind: FaultUnit, Name: member.Unit, Text: member.Reason}, unit: member.Unit, target: member.Target}
 			if !m.isOnlyReported(&fault) {
 				faults = append(slices.Clip(faults), fault)
@@ -144,39 +174,34 @@ func isOfAllRoles(target Target) bool {
 	return target.Group == Init.String() || target == ReadyTarget()
 }
 
-// countDoubts counts what is no fault but not known to work either: a check without a verdict or with a failed last attempt, and
+// doubts counts and ranks what is no fault but not known to work either: a check without a verdict or with a failed last attempt, and
 // a unit of all roles that does not run or keeps failing.
-func (m *Machine) countDoubts() uint8 {
-	var subjects []string
+func (m *Machine) doubts(faults []localFault) (count uint8, sum Handicap) {
+	subjects := map[string]Handicap{}
 	for _, check := range m.state.Checks {
 		if check.State != CheckUnknown && (check.State != CheckPassing || check.Failures == 0) {
 			continue
 		}
-		if _, counts := m.checkedTarget(check.Unit); counts {
-			subjects = append(subjects, cmp.Or(check.Unit, " "+check.Name))
+		if target, counts := m.checkedTarget(check.Unit); counts {
+			subjects[cmp.Or(check.Unit, " "+check.Name)] = m.checkHandicap(&check, target)
 		}
 	}
-	subjects = append(subjects, m.doubtfulMembers()...)
-	for _, restart := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
-		if !restart.IsShaky {
-			continue
+	for _, name := range m.doubtfulMembers() {
+		subjects[name] = m.memberHandicap(ReadyTarget(), name)
+	}
+	for i := range faults {
+		if m.isPublished(&faults[i]) {
+			delete(subjects, faults[i].unit)
 		}
-		if target, counts := m.checkedTarget(restart.Unit); counts && isOfAllRoles(target) {
-			subjects = append(subjects, restart.Unit)
-		}
 	}
-	if len(subjects) == 0 {
-		return 0
+	for _, handicap := range subjects {
+		sum = sum.plus(handicap)
 	}
-	for _, fault := range m.localFaults() {
-		subjects = slices.DeleteFunc(subjects, func(subject string) bool { return subject == fault.unit && m.isPublished(&fault) })
-	}
-	slices.Sort(subjects)
 
-	return uint8(min(len(slices.Compact(subjects)), maxFaults))
+	return uint8(min(len(subjects), maxFaults)), sum
 }
 
-// doubtfulMembers returns the ended members that count against the node although they are no published faults.
+// doubtfulMembers returns the members that count against the node although they are no published faults.
 func (m *Machine) doubtfulMembers() (names []string) {
 	for _, member := range m.endedMembers() {
 		hasFailed := member.Outcome == OutcomeFailed
@@ -186,6 +211,11 @@ func (m *Machine) doubtfulMembers() (names []string) {
 		}
 		if isInDoubt && !member.Optional {
 			names = append(names, member.Name())
+		}
+	}
+	for _, restart := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
+		if target, counts := m.checkedTarget(restart.Unit); restart.IsShaky && counts && isOfAllRoles(target) {
+			names = append(names, restart.Unit)
 		}
 	}
 

@@ -1,6 +1,7 @@
 package levels
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -14,11 +15,15 @@ func (m *Machine) neverRegisteredReason() string {
 	return "not registered"
 }
 
-// isWaiting reports whether the level must wait for a required component or for the gate. The time
+// isWaiting reports whether the level must wait for a lower one, a required component or the gate. The time
 // limit for components starts at the first call.
 func (m *Machine) isWaiting() bool {
 	run := m.state.Run
 	missingComponents := m.missingComponents()
+	stall := m.stallReason()
+	if stall != "" {
+		missingComponents = nil // their units may be deferred
+	}
 	if len(missingComponents) == 0 {
 		run.WaitUntil, run.MissingComponents = 0, nil
 	} else if limit := m.waitLimit(); run.WaitUntil == 0 && len(run.MissingComponents) == 0 && limit > 0 {
@@ -32,7 +37,7 @@ func (m *Machine) isWaiting() bool {
 		}
 	} else {
 		run.WaitUntil, run.MissingComponents = 0, missingComponents
-		reason = m.gateReason()
+		reason = cmp.Or(stall, m.gateReason())
 	}
 	if reason == "" {
 		return false

@@ -24,9 +24,12 @@ func (m *Machine) missingFaults() []localFault {
 	for _, member := range m.state.Missing {
 		fault := localFault{Fault: Fault{Kind: FaultMissing, Name: member.Unit, Text: member.Reason}, unit: member.Unit}
 		for _, target := range slices.SortedFunc(maps.Keys(m.members), compareTargets) {
-			if m.wants(target, member.Unit) && !m.isOptional(target, member.Unit) && !fault.impairsMaster() {
+			if m.wants(target, member.Unit) && !m.isOptional(target, member.Unit) && !runsOnMaster(fault.target) {
 				fault.target = target
 			}
+		}
+		if fault.handicap = m.memberHandicap(fault.target, fault.unit); m.state.Role == RoleMaster && m.runs(fault.target, fault.unit) {
+			fault.handicap = handicapMinor // clients are served, and after a stop they may not be
 		}
 		if fault.target != (Target{}) {
 			faults = append(faults, fault)
@@ -35,9 +38,6 @@ func (m *Machine) missingFaults() []localFault {
 
 	return faults
 }
-
-// impairsMaster reports whether a master runs the unit of the fault.
-func (f *localFault) impairsMaster() bool { return f.isOfMaster() || isOfAllRoles(f.target) }
 
 // missingNow returns the missing services that should run now.
 func (m *Machine) missingNow() []MemberView {

@@ -20,7 +20,7 @@ func (m *Machine) startParticipant(i int, limit time.Duration) {
 	participant := &m.state.Run.Participants[i]
 	participant.Outcome, participant.Reason, participant.Policy = OutcomeRunning, "", PolicyInherit
 	participant.Started, participant.Ended, participant.Deadline, participant.StopAttempts = m.now, 0, 0, 0
-	participant.Extended = false
+	participant.Extended, participant.LateKills = false, 0
 	m.setDeadline(i, limit)
 	m.setBusy(i, true)
 }
@@ -68,7 +68,9 @@ func (m *Machine) failParticipant(i int, reason string) {
 func (m *Machine) reportFailure(i int, reason string) {
 	participant := &m.state.Run.Participants[i]
 	participant.Outcome, participant.Reason, participant.Ended = OutcomeFailed, reason, m.now
-	participant.Policy = m.effectivePolicy(participant)
+	if participant.Policy = m.effectivePolicy(participant); m.recoversStart(participant) {
+		participant.Policy = m.recoverStart(participant)
+	}
 	if participant.Kind == KindCallback {
 		if participant.Policy != PolicyHold && participant.Policy != PolicyRetry {
 			m.closeInvocation(i)
@@ -134,7 +136,7 @@ func (m *Machine) reapplyPolicies() {
 	}
 	for i := range run.Participants {
 		participant := &run.Participants[i]
-		if participant.Outcome != OutcomeFailed {
+		if participant.Outcome != OutcomeFailed || m.recoversStart(participant) {
 			continue
 		}
 		participant.Policy = m.effectivePolicy(participant)
@@ -200,6 +202,9 @@ func (m *Machine) configuredPolicy(participant *ParticipantState) (policy Policy
 // effectiveTimeout returns the time limit of the participant, in the same order of precedence.
 func (m *Machine) effectiveTimeout(participant *ParticipantState) time.Duration {
 	sequence := m.state.Config.Sequences[m.state.Run.Sequence]
+	if m.isUrgentStop(participant) {
+		return urgentStopTimeout
+	}
 	return cmp.Or(
 		m.state.Config.Components[participant.Name].Timeout,
 		sequence.Levels[m.state.Run.level()].Timeout,

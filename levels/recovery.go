@@ -1,14 +1,15 @@
 package levels
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
 )
 
-// The recovery acts on the faults of this node until they are gone; docs/recovery.md has its table. A master moves the role to a
-// fitter node (recovery_move.go). Otherwise a node restarts its units in place (recovery_restart.go). After a failed promote it
-// pauses (recovery_promote.go).
+// The recovery acts on the faults of this node until they are gone; docs/recovery.md has its table. It takes a step only if
+// clients gain by it. A master moves the role to a node with a lower Handicap (recovery_move.go). Otherwise a node restarts its units in
+// place (recovery_restart.go). recovery_start.go and recovery_stop.go decide about a start that fails and a stop that lasts.
 
 // FailureAction says what a node does about a unit or component that fails after its start. The zero value only reports it.
 type FailureAction uint8
@@ -35,12 +36,20 @@ type RecoveryConfig struct {
 	Failback time.Duration `json:",omitempty"`
 	// Checks is indexed by the name of the check.
 	Checks map[string]CheckTiming `json:",omitempty"`
+	// Sequences are those whose OnFailure is only the default, which the recovery may override. HasStopTimeout means that the Timeout of
+	// demote is not the default.
+	Sequences      []Sequence `json:",omitempty"`
+	HasStopTimeout bool       `json:",omitempty"`
+	// Listed are the units of the [[service]] entries.
+	Listed map[Target][]string `json:",omitempty"`
 }
 
 // CheckTiming says how much later than this node another one may notice the same change.
 type CheckTiming struct {
 	// FallLag lasts from the verdict "failing" here to the first failed attempt there. RiseLag lies between the verdicts "passing".
 	FallLag, RiseLag time.Duration
+	// HasStartPeriod means that the configuration says how long the unit needs to start.
+	HasStartPeriod bool `json:",omitempty"`
 }
 
 // Standing is what a master must know about another node, beside its faults, before it moves the role there.
@@ -53,6 +62,16 @@ type Standing struct {
 	Yielded bool `json:"yielded,omitempty"`
 	// Unsteady means that the node has reached its limit of moves, or that promote has failed on it within the same window.
 	Unsteady bool `json:"unsteady,omitempty"`
+	// Handicap ranks the faults, and Doubted the doubts. Lacked ranks what the node could not bring to work when it was last master.
+	// Versions up to 0.3 publish none of them.
+	Handicap Handicap `json:"handicap,omitempty"`
+	Doubted  Handicap `json:"doubted,omitempty"`
+	Lacked   Handicap `json:"lacked,omitempty"`
+}
+
+// IsWorseThan reports whether the node has become less fit than it was.
+func (s Standing) IsWorseThan(before Standing) bool {
+	return s.Handicap.plus(s.Doubted).plus(s.Lacked) > before.Handicap.plus(before.Doubted).plus(before.Lacked) || s.GaveUp && !before.GaveUp
 }
 
 // RecoveryView describes the recovery of this node.
@@ -82,6 +101,14 @@ type RecoveryState struct {
 	Yielded   bool     `json:"yielded,omitempty"`
 	// UnsteadyUntil ends the window after a failed promote to master.
 	UnsteadyUntil Instant `json:"unsteady_until,omitempty"`
+	// IsUrgent means that clients wait for the current move.
+	IsUrgent bool `json:"urgent,omitempty"`
+	// Lacked is Standing.Lacked until LackedUntil.
+	Lacked      Handicap `json:"lacked,omitempty"`
+	LackedUntil Instant  `json:"lacked_until,omitempty"`
+	// WorksSince is since when all services of this master work, or 0. HasWorked means that they did for steadyTime in this term.
+	WorksSince Instant `json:"works_since,omitempty"`
+	HasWorked  bool    `json:"has_worked,omitempty"`
 }
 
 func (r *RecoveryState) clone() *RecoveryState {
@@ -123,7 +150,7 @@ type recoveryStep struct {
 // planRecovery decides the next step. It does nothing while a run or an operation is in progress, on a locked node, or in a pause.
 func (m *Machine) planRecovery() (step recoveryStep) {
 	recovery := m.state.Recovery
-	isIdle := m.state.State == StateUp && m.state.Run == nil && m.state.Release == nil && m.state.Operation == nil
+	isIdle := m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled())
 	if recovery == nil || !isIdle || !m.state.Qualified || m.state.IsPaused {
 		return step
 	}
@@ -158,6 +185,8 @@ func (m *Machine) planRecovery() (step recoveryStep) {
 func (m *Machine) handleFailedMembers() bool {
 	m.trackFaults()
 	switch step := m.planRecovery(); {
+	case step.move.to != "" && m.state.Run != nil:
+		m.abandonRun()
 	case step.move.to != "":
 		m.requestMove(step.move)
 	case len(step.restarts) > 0:
@@ -169,19 +198,27 @@ func (m *Machine) handleFailedMembers() bool {
 	return true
 }
 
-// failureAction returns the configured action for a fault. The setting does not concern checks of the node. A node without a
-// role follows that of the vice.
+// failureAction returns what may be done about a fault. The setting does not concern checks of the node.
 func (m *Machine) failureAction(fault *localFault) FailureAction {
 	switch {
-	case fault.Kind == FaultStopped, fault.Kind == FaultMissing && !fault.impairsMaster():
+	case fault.Kind == FaultStopped, fault.Kind == FaultMissing && !fault.handicap.affectsClients():
 		return FailureReport
-	case fault.Kind == FaultCheck && fault.unit == "":
+	case fault.isOfMaster() && (fault.check.NeverPassed || fault.check.Failure == CheckBackendFailed) && !m.wantedBy(RoleVice, fault.unit):
+		return FailureReport // no other node shows that it would do better
+	case fault.Kind == FaultCheck && fault.unit == "", fault.Kind == FaultPromote, m.isUnstarted(fault.unit):
 		return FailureSwitchover
-	case m.state.Role == RoleMaster:
-		return m.state.Config.OnMemberFailure[RoleMaster]
 	default:
-		return m.state.Config.OnMemberFailure[RoleVice]
+		return m.memberFailureAction()
 	}
+}
+
+// memberFailureAction returns on_member_failure. A node without a role follows that of the vice.
+func (m *Machine) memberFailureAction() FailureAction {
+	if m.state.Role == RoleMaster {
+		return m.state.Config.OnMemberFailure[RoleMaster]
+	}
+
+	return m.state.Config.OnMemberFailure[RoleVice]
 }
 
 // trackFaults records when each fault began, and under which master.
@@ -194,7 +231,16 @@ func (m *Machine) trackFaults() {
 		recovery.FormerMaster = master
 	}
 	var since map[string]Instant
-	for _, fault := range m.localFaults() {
+	faults := m.localFaults()
+	recovery.HasWorked = recovery.HasWorked || recovery.WorksSince != 0 && m.now >= recovery.WorksSince.Add(steadyTime)
+	isStarting := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown })
+	isImpaired := slices.ContainsFunc(faults, func(fault localFault) bool { return fault.isOfMaster() })
+	if m.state.Role != RoleMaster || m.state.Run != nil || isStarting || isImpaired {
+		recovery.WorksSince = 0
+	} else {
+		recovery.WorksSince = cmp.Or(recovery.WorksSince, m.now)
+	}
+	for _, fault := range faults {
 		if since == nil {
 			since = map[string]Instant{}
 		}
@@ -222,6 +268,9 @@ func (m *Machine) expireRecovery() {
 	if m.now >= recovery.UnsteadyUntil {
 		recovery.UnsteadyUntil = 0
 	}
+	if m.now >= recovery.LackedUntil {
+		recovery.Lacked, recovery.LackedUntil = 0, 0
+	}
 }
 
 // recoveryWake returns the next deadline of the recovery, or 0.
@@ -243,7 +292,7 @@ func (m *Machine) recoveryWake() Instant {
 		at = at.Earlier(recovery.Moves[0].Add(m.state.Config.Recovery.MoveWindow))
 	}
 
-	return at.Earlier(recovery.UnsteadyUntil).Earlier(m.planRecovery().wake)
+	return at.Earlier(recovery.UnsteadyUntil).Earlier(recovery.LackedUntil).Earlier(m.planRecovery().wake)
 }
 
 // hasRecoveryHistory reports whether forgetRecovery would change what the node does.
@@ -251,7 +300,7 @@ func (m *Machine) hasRecoveryHistory() bool {
 	recovery := m.state.Recovery
 
 	return m.state.Backoff != nil || m.state.MemberFailure != nil ||
-		recovery != nil && (len(recovery.Moves) > 0 || recovery.Yielded || recovery.UnsteadyUntil != 0)
+		recovery != nil && (len(recovery.Moves) > 0 || recovery.Yielded || recovery.UnsteadyUntil != 0 || recovery.Lacked != 0)
 }
 
 // forgetRecovery ends all delays, because an operator says that their cause is gone.
@@ -259,6 +308,7 @@ func (m *Machine) forgetRecovery() {
 	m.state.Backoff, m.state.MemberFailure = nil, nil
 	if recovery := m.state.Recovery; recovery != nil {
 		recovery.Moves, recovery.Yielded, recovery.UnsteadyUntil, recovery.Request.Next = nil, false, 0, 0
+		recovery.Lacked, recovery.LackedUntil = 0, 0
 	}
 }
 
@@ -274,16 +324,19 @@ func (m *Machine) retryOrForget(sequence Sequence) error {
 }
 
 func (m *Machine) recoveryView() (view RecoveryView) {
-	view.Standing = Standing{Doubts: m.countDoubts(), GaveUp: m.hasGivenUp()}
+	faults := m.localFaults()
+	isPrivate := func(fault localFault) bool { return !m.isPublished(&fault) }
+	view.Standing = Standing{GaveUp: m.hasGivenUp(), Handicap: handicapOf(slices.DeleteFunc(slices.Clone(faults), isPrivate))}
+	view.Standing.Doubts, view.Standing.Doubted = m.doubts(faults)
 	recovery := m.state.Recovery
 	if recovery == nil {
 		return view
 	}
 	view.Standing.Yielded, view.Standing.Unsteady = recovery.Yielded, m.isDamped() || recovery.UnsteadyUntil != 0
-	if !m.isDamped() {
+	if view.Standing.Lacked = recovery.Lacked; !m.isDamped() {
 		return view
 	}
-	if next := m.planMove(m.localFaults()); next.isDamped {
+	if next := m.planMove(faults); next.isDamped {
 		config := &m.state.Config.Recovery
 		view.DampedUntil, view.DampedTarget = recovery.Moves[len(recovery.Moves)-config.MoveLimit].Add(config.MoveWindow), next.to
 	}

@@ -3,12 +3,13 @@ package levels
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 )
 
 const (
-	// settleTime lets gossip tell the master that another node has the same fault.
+	// settleTime lets gossip tell the master that another node has the same fault. Clients do not wait for it.
 	settleTime = 200 * time.Millisecond
 	// riseTime is how much later than on another node a shared fault may end, as when a switch starts its ports.
 	riseTime = 2 * time.Second
@@ -20,16 +21,24 @@ const (
 	doubtTime = 20 * time.Second
 	// gaveUpTime is how long a failed service of the master counts against the node on which it no longer runs.
 	gaveUpTime = time.Minute
-	// vainRestarts is the number of restarts in a row that end that time early.
+	// vainRestarts is the number of restarts in a row that show that restarts do not help.
 	vainRestarts = 3
+	// steadyTime is how long all services must work for their next failure to count as a new one.
+	steadyTime = 30 * time.Second
+	// roundTime is the time in which each other node gets a try while no client is served.
+	roundTime = 40 * time.Second
+	// forcedTime is how long the role stays where an operator has forced it, although clients are not served there.
+	forcedTime = 30 * time.Second
 )
 
-// Peer is another eligible node, as gossip shows it to the master.
+// Peer is another eligible node, as gossip shows it.
 type Peer struct {
 	Node NodeID `json:"node"`
 	// CanTakeOver means that the node has no TakeoverObstacles. IsPreferred means that it precedes this node in the node table.
 	CanTakeOver bool `json:"can_take_over,omitempty"`
 	IsPreferred bool `json:"preferred,omitempty"`
+	// IsLastResort means that its only obstacle is a configuration that differs.
+	IsLastResort bool `json:"last_resort,omitempty"`
 	// Faults need no Text.
 	Faults   []Fault  `json:"faults,omitempty"`
 	Standing Standing `json:"standing,omitzero"`
@@ -37,6 +46,17 @@ type Peer struct {
 
 // weight is the most faults that the node may turn out to have.
 func (p *Peer) weight() int { return len(p.Faults) + int(p.Standing.Doubts) }
+
+func (p *Peer) handicap() Handicap { return p.Standing.Handicap.orEstimate(p.Faults) }
+
+// doubted assumes the worst about the doubts of a node that does not rank them.
+func (p *Peer) doubted() Handicap {
+	if p.Standing.Doubts == 0 {
+		return 0
+	}
+
+	return cmp.Or(p.Standing.Doubted, handicapReach)
+}
 
 func (p *Peer) has(kind FaultKind, name string) bool {
 	return slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Kind == kind && f.Name == name })
@@ -90,6 +110,8 @@ type plannedMove struct {
 	// cause is nil for a failback.
 	cause    *localFault
 	isDamped bool
+	// expected is the handicap that the target may turn out to have.
+	expected Handicap
 }
 
 // observePeers replaces the peers. The first such event also ends the replay of an earlier release, which had no recovery.
@@ -122,17 +144,20 @@ func (m *Machine) peers() []PeerState {
 	return m.state.Recovery.Peers
 }
 
-// planMove returns the move to the fittest node that is fitter than this master, preferably the vice. Without one it returns
-// the failback.
+// planMove returns the first move to a node that would serve better, to the best one if several are due. Without one it returns the
+// failback.
 func (m *Machine) planMove(faults []localFault) (best plannedMove) {
 	if !m.isMaster() || !m.state.MasterKnown {
 		return plannedMove{}
 	}
-	peers, least := m.peers(), 0
+	peers := m.peers()
+	// Beginning after this node lets the role go round if all nodes have failed.
+	first := max(slices.IndexFunc(peers, func(peer PeerState) bool { return !peer.IsPreferred }), 0)
 	for i := 0; i < len(peers) && len(faults) > 0; i++ {
-		next, weight := m.moveTo(&peers[i], faults)
-		if next.to != "" && (best.to == "" || weight < least || weight == least && next.to == m.state.Vice) {
-			best, least = next, weight
+		peer := &peers[(first+i)%len(peers)]
+		next := m.moveTo(peer, faults)
+		if order := m.compareMoves(next, best); order < 0 || order == 0 && next.to == m.state.Vice && peer.Standing.Lacked == 0 {
+			best = next
 		}
 	}
 	if delay := m.state.Config.Recovery.Failback; best.to == "" && delay > 0 {
@@ -146,57 +171,116 @@ func (m *Machine) planMove(faults []localFault) (best plannedMove) {
 	return best
 }
 
-// moveTo returns the earliest move to a fitter peer for a fault that it does not share, and the most faults that the peer may
-// have as master. A peer that has just given up the role is assumed to share the faults of the master's services.
-func (m *Machine) moveTo(peer *PeerState, faults []localFault) (next plannedMove, weight int) {
-	var causes []*localFault
-	known := len(peer.Faults)
-	for i := range faults {
-		switch fault := &faults[i]; {
-		case peer.has(fault.Kind, fault.Name):
-		case fault.isOfMaster() && (peer.Standing.GaveUp && !m.hasRestartedInVain(fault) || m.sharesDeadLink(peer)):
-			known++
-		case m.failureAction(fault) != FailureSwitchover, fault.Kind == FaultPromote:
-		case m.isAccepted(fault):
+func (m *Machine) compareMoves(a, b plannedMove) int {
+	due := func(move plannedMove) Instant {
+		switch {
+		case move.to == "":
+			return math.MaxInt64
+		case move.isDamped:
+			return math.MaxInt64 - 1
 		default:
-			causes = append(causes, fault)
-		}
-	}
-	if weight = known + int(peer.Standing.Doubts); !peer.CanTakeOver || known >= len(faults) {
-		return plannedMove{}, weight
-	}
-	for _, fault := range causes {
-		at, isInDoubt := m.moveTime(peer, fault), weight >= len(faults)
-		if isInDoubt {
-			at = max(at, m.faultSince(fault).Add(doubtTime+m.checkTiming(fault).RiseLag))
-		}
-		if (!isInDoubt || fault.unit == "") && (next.to == "" || at < next.at) {
-			next = plannedMove{to: peer.Node, at: at, cause: fault, isDamped: m.isDamped()}
+			return max(move.at, m.now)
 		}
 	}
 
-	return next, weight
+	return cmp.Or(cmp.Compare(due(a), due(b)), cmp.Compare(a.expected, b.expected))
+}
+
+// moveTo returns the earliest move to a peer that would serve better, for a fault that it does not share.
+func (m *Machine) moveTo(peer *PeerState, faults []localFault) (best plannedMove) {
+	own := handicapOf(faults)
+	causes, known := m.compareFaults(peer, faults)
+	if known >= own || !peer.CanTakeOver && !peer.IsLastResort {
+		return best
+	}
+	remembered := known.plus(peer.Standing.Lacked)
+	for _, fault := range causes {
+		next := plannedMove{to: peer.Node, at: m.moveTime(peer, fault), cause: fault, expected: remembered.plus(peer.doubted())}
+		next.isDamped = m.isDamped() && !m.needsMove(fault)
+		if remembered >= own {
+			at, isWorthTrying := m.retryTime(fault)
+			if next.at = max(next.at, at); !isWorthTrying {
+				continue
+			}
+		}
+		if known.plus(peer.doubted()) >= own || peer.IsLastResort {
+			next.at = max(next.at, m.faultSince(fault).Add(doubtTime+m.checkTiming(fault).RiseLag))
+			if !m.outlastsDoubts(peer, fault) {
+				continue
+			}
+		}
+		if m.compareMoves(next, best) < 0 {
+			best = next
+		}
+	}
+
+	return best
+}
+
+// compareFaults returns the faults that a move to the peer would end, and the handicap that would remain. A standby cannot test the
+// services of the master, so it is assumed to share each of their faults that is no reason for a move.
+func (m *Machine) compareFaults(peer *PeerState, faults []localFault) (causes []*localFault, remaining Handicap) {
+	remaining = peer.handicap()
+	for i := range faults {
+		fault := &faults[i]
+		isCause := m.failureAction(fault) == FailureSwitchover
+		switch {
+		case peer.has(fault.Kind, fault.Name):
+		case fault.isOfMaster() && (!isCause || peer.Standing.GaveUp && !m.needsMove(fault) || m.sharesDeadLink(peer)):
+			remaining = remaining.plus(fault.handicap)
+		case m.isAccepted(fault) && (!fault.handicap.affectsClients() || m.state.Config.Compat.Has(CompatKeepForcedMaster)):
+		case isCause:
+			causes = append(causes, fault)
+		}
+	}
+
+	return causes, remaining
+}
+
+// outlastsDoubts reports whether the fault moves the role in the end, although the peer is not known to serve better.
+func (m *Machine) outlastsDoubts(peer *PeerState, fault *localFault) bool {
+	if peer.IsLastResort || fault.isOfMaster() {
+		return m.needsMove(fault)
+	}
+
+	return fault.unit == "" && !fault.check.NeverPassed
+}
+
+// retryTime returns when a node that has failed as master gets another try. It may have been repaired, but only a try shows that.
+func (m *Machine) retryTime(fault *localFault) (at Instant, isWorthTrying bool) {
+	recovery := m.state.Recovery
+	if recovery.HasWorked && fault.isOfMaster() {
+		return 0, m.needsMove(fault)
+	}
+
+	return recovery.MasterSince.Add(roundTime / time.Duration(len(m.peers()))), m.needsMove(fault) && !m.servesClients()
+}
+
+// needsMove reports whether clients suffer from the fault, and a restart in place does not help them as soon as a move.
+func (m *Machine) needsMove(fault *localFault) bool {
+	switch restart := m.restartOf(fault.unit); {
+	case !fault.handicap.affectsClients():
+		return false
+	case !m.isRestartable(fault), fault.Kind == FaultCheck && (fault.check.SinceStart || !fault.isOfMaster()):
+		return true
+	default:
+		return restart != nil && m.now < restart.At.Add(repairedTime) &&
+			(restart.HasFailed || restart.Attempts >= vainRestarts && m.state.Sync == nil && m.faultSince(fault) < restart.At.Add(dependentTime))
+	}
 }
 
 // sharesDeadLink reports whether the same link is down on both nodes. An address on it would fail on the peer, too.
 func (m *Machine) sharesDeadLink(peer *PeerState) bool {
 	return slices.ContainsFunc(m.state.Checks, func(c CheckView) bool {
-		return c.Kind == "link" && c.State == CheckFailing && peer.has(FaultCheck, c.Name)
+		return c.Kind == checkOfLink && c.State == CheckFailing && peer.has(FaultCheck, c.Name)
 	})
-}
-
-// hasRestartedInVain reports whether a fault has outlasted several restarts on a node that has not handed over lately. The last
-// master then gets another try, because its fault may have been another one.
-func (m *Machine) hasRestartedInVain(fault *localFault) bool {
-	restart := m.restartOf(fault.unit)
-	hasMoved := len(m.state.Recovery.Moves) > 0 || m.state.Config.Recovery.MoveLimit == 0 // without a limit, moves are not recorded
-
-	return restart != nil && restart.Attempts >= vainRestarts && m.state.Sync == nil && !hasMoved
 }
 
 // isAccepted reports whether an operator has made this node master although it had the fault.
 func (m *Machine) isAccepted(fault *localFault) bool {
-	return m.faultSince(fault) <= m.state.Recovery.MasterSince && slices.ContainsFunc(m.state.Recovery.Peers, func(peer PeerState) bool {
+	wasKnown := m.faultSince(fault) <= m.state.Recovery.MasterSince && (!fault.isOfMaster() || !m.isUnstarted(fault.unit))
+
+	return wasKnown && slices.ContainsFunc(m.state.Recovery.Peers, func(peer PeerState) bool {
 		return peer.Standing.Yielded && peer.Node == m.state.Recovery.FormerMaster
 	})
 }
@@ -221,10 +305,20 @@ func (m *Machine) moveTime(peer *PeerState, fault *localFault) Instant {
 	if restart := m.restartOf(fault.unit); fault.Kind == FaultCheck && restart != nil && !restart.HasPassed {
 		at = max(at, restart.At.Add(warmUpDelay(1)))
 	}
+	if m.isAccepted(fault) {
+		at = max(at, m.state.Recovery.MasterSince.Add(forcedTime))
+	}
+	if m.state.Run != nil { // it gives the role back without asking the peer
+		at = max(at, m.state.Run.Started.Add(riseTime))
+	}
 	if fault.isOfMaster() && !m.wantedBy(RoleVice, fault.unit) {
 		return at
 	}
-	at = max(at, max(since.Add(timing.FallLag), m.state.Recovery.MasterSince).Add(settleTime))
+	noticed := since.Add(timing.FallLag)
+	if fault.handicap <= handicapErrors || m.state.Config.Compat.Has(CompatDelayMoves) {
+		noticed = noticed.Add(settleTime)
+	}
+	at = max(at, noticed, m.state.Recovery.MasterSince.Add(settleTime))
 	if peer.ImprovedAt > since {
 		at = max(at, peer.ImprovedAt.Add(timing.RiseLag+riseTime))
 	}
@@ -287,8 +381,20 @@ func (m *Machine) noteSwitchover(ev OperationRequested) {
 	if m.state.Config.Recovery.MoveLimit > 0 {
 		recovery.Moves = append(recovery.Moves, m.now)
 	}
+	faults := m.localFaults()
+	recovery.HungUnits = m.silentUnits(faults)
+	recovery.IsUrgent = slices.ContainsFunc(faults, func(fault localFault) bool {
+		return fault.handicap.affectsClients() && m.failureAction(&fault) == FailureSwitchover
+	})
+	m.noteGivingUp()
+}
+
+// noteGivingUp remembers the faults that this node cannot see as a standby.
+func (m *Machine) noteGivingUp() {
+	recovery := m.state.Recovery
+	recovery.Lacked, recovery.LackedUntil = 0, 0
 	for _, fault := range slices.Backward(m.localFaults()) {
-		if !fault.isOfMaster() {
+		if !fault.isOfMaster() || m.failureAction(&fault) == FailureReport {
 			continue
 		}
 		failure := &MemberFailure{
@@ -297,21 +403,18 @@ func (m *Machine) noteSwitchover(ev OperationRequested) {
 		if m.state.MemberFailure = failure; fault.Kind == FaultComponent {
 			failure.Component = fault.Name
 		}
-		if fault.Kind == FaultCheck {
-			recovery.HungUnits = append(recovery.HungUnits, fault.unit)
+		if fault.Kind != FaultMissing && (m.needsMove(&fault) || fault.check.hasAnswer()) {
+			recovery.Lacked = recovery.Lacked.plus(fault.handicap)
+			recovery.LackedUntil = m.now.Add(max(m.state.Config.Recovery.MoveWindow, gaveUpTime))
 		}
 	}
 }
 
-// hungUnitStages kills the units with a failing check when a move begins. Their stop may take until its time limit.
-func (m *Machine) hungUnitStages(run *RunState) []Stage {
-	op := m.state.Operation
-	if run.Sequence != Demote || op == nil || op.ID != run.OperationID || op.By != ByFailedMember ||
-		m.state.Recovery == nil || len(m.state.Recovery.HungUnits) == 0 {
-		return nil
+// noteMasterRun begins the run that makes this node master.
+func (m *Machine) noteMasterRun() {
+	if recovery := m.state.Recovery; recovery != nil {
+		recovery.MasterSince, recovery.WorksSince, recovery.HasWorked, recovery.Lacked, recovery.LackedUntil = m.now, 0, false, 0, 0
 	}
-
-	return []Stage{{Kind: StageStopUnits, Units: slices.Sorted(slices.Values(m.state.Recovery.HungUnits)), Kill: true}}
 }
 
 // noteMasterReady begins a mastership.

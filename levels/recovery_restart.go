@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// restartStopTimeout is how long a unit with a failing check may take to stop before it is killed.
-	restartStopTimeout = 500 * time.Millisecond
+	// busyTime is how long a standby waits for a unit with a failing check, which may only be busy.
+	busyTime = 10 * time.Second
 	// repairedTime is how long after its last restart a unit counts as repaired.
 	repairedTime = 2 * time.Minute
 	// shakyTime is how long after a repeated restart a unit is in doubt.
@@ -35,8 +35,13 @@ type UnitRestart struct {
 	// WasStopped means that the last attempt has stopped the unit, HasPassed that its checks have passed since.
 	WasStopped bool `json:"was_stopped,omitempty"`
 	HasPassed  bool `json:"has_passed,omitempty"`
-	// IsShaky is set for shakyTime after each attempt but the first.
+	// IsShaky is set for shakyTime after an attempt that has followed another one within that time.
 	IsShaky bool `json:"shaky,omitempty"`
+	// StoppingSince is set until the stop for a restart has ended. HasFailed means that the last start has failed.
+	StoppingSince Instant `json:"stopping_since,omitempty"`
+	HasFailed     bool    `json:"has_failed,omitempty"`
+	// IsUnstarted means that a run has continued without the unit.
+	IsUnstarted bool `json:"unstarted,omitempty"`
 }
 
 // restartOf returns the restarts of a unit, or nil.
@@ -50,23 +55,38 @@ func (m *Machine) restartOf(unit string) *UnitRestart {
 	return nil
 }
 
+// isRestartable reports whether a restart is allowed and may help. It does not if the process answers, unless that has changed since its
+// start and on this node alone.
+func (m *Machine) isRestartable(fault *localFault) bool {
+	action, check := m.failureAction(fault), &fault.check
+	if fault.unit == "" || !m.activeTargets[fault.target] || fault.Kind == FaultMissing || action == FailureReport ||
+		m.recoversRolesOnly(fault) && action != FailureRestart {
+		return false
+	}
+	isShared := slices.ContainsFunc(m.state.Recovery.Peers, func(peer PeerState) bool { return peer.has(fault.Kind, fault.Name) })
+
+	return !check.NeverPassed && check.Failure != CheckBackendFailed && (!check.hasAnswer() || !check.SinceStart && !isShared)
+}
+
 // restartTime returns when the unit of the fault is restarted. Without a master, no unit of a role starts.
 func (m *Machine) restartTime(fault *localFault) (at Instant, canRestart bool) {
 	role, _ := ParseRole(fault.target.Group)
-	if fault.unit == "" || !m.activeTargets[fault.target] || m.state.Sync != nil || m.failureAction(fault) == FailureReport ||
-		role.Leads() && !m.state.MasterKnown || fault.Kind == FaultMissing {
+	if !m.isRestartable(fault) || m.state.Sync != nil || role.Leads() && !m.state.MasterKnown || m.blocker(fault.target, fault.unit) != "" {
 		return 0, false
 	}
-	if m.recoversRolesOnly(fault) && m.failureAction(fault) != FailureRestart {
-		return 0, false
+	if fault.Kind == FaultCheck && m.state.Role != RoleMaster || fault.check.hasAnswer() {
+		at = m.faultSince(fault).Add(busyTime)
+	}
+	for i := 0; fault.check.hasAnswer() && i < len(m.state.Recovery.Peers); i++ { // a shared fault may end there first
+		at = max(at, m.state.Recovery.Peers[i].ImprovedAt.Add(m.checkTiming(fault).RiseLag+riseTime))
 	}
 	switch restart := m.restartOf(fault.unit); {
-	case restart == nil:
-		return 0, true
+	case restart == nil || restart.At == 0:
+		return at, true
 	case fault.Kind == FaultCheck && !restart.HasPassed:
-		return restart.At.Add(warmUpDelay(max(restart.WarmUps, 1))), true
+		return max(at, restart.At.Add(warmUpDelay(max(restart.WarmUps, 1)))), true
 	default:
-		return restart.At.Add(retryDelay(restart.Attempts)), true
+		return max(at, restart.At.Add(retryDelay(restart.Attempts))), true
 	}
 }
 
@@ -74,21 +94,25 @@ func (m *Machine) restartTime(fault *localFault) (at Instant, canRestart bool) {
 func (m *Machine) beginRestart(faults []localFault) {
 	recovery, sync := m.state.Recovery, &SyncState{FailedOnly: true}
 	recovery.Restarts = slices.DeleteFunc(recovery.Restarts, func(r UnitRestart) bool {
-		return m.now >= r.At.Add(repairedTime) && r.StopReason == ""
+		return m.now >= r.At.Add(repairedTime) && r.StopReason == "" && !r.IsUnstarted
 	})
 	var running []string
+	limit := silentStopTimeout
 	for _, fault := range faults {
 		restart := m.ensureRestart(fault.unit)
 		restart.Attempts++
-		restart.IsShaky = restart.Attempts > 1
+		restart.IsShaky = restart.Attempts > 1 && m.now < restart.At.Add(shakyTime)
 		if restart.HasPassed {
 			restart.WarmUps = 0
 		}
 		restart.At, restart.HasPassed, restart.WasStopped = m.now, false, fault.Kind == FaultCheck
 		if fault.Kind == FaultCheck {
 			restart.WarmUps++
-			restart.StopReason, running = fault.String(), append(running, fault.unit)
+			restart.StopReason, restart.StoppingSince = fault.String(), m.now
 			m.markFailed(fault.target, fault.unit, restart.StopReason)
+		}
+		if restart.StoppingSince != 0 { // also if a change of the role has interrupted the last attempt
+			running, limit = append(running, fault.unit), max(limit, m.restartStopTimeout(&fault)-m.now.Sub(restart.StoppingSince))
 		}
 		sync.Units, sync.Queue = append(sync.Units, fault.unit), append(sync.Queue, fault.target)
 		m.emit(ReportRestart{Unit: fault.unit, Attempt: restart.Attempts, Reason: fault.String()})
@@ -96,7 +120,7 @@ func (m *Machine) beginRestart(faults []localFault) {
 	slices.SortFunc(sync.Queue, compareSync)
 	sync.Queue, m.state.Sync = slices.Compact(sync.Queue), sync
 	if len(running) > 0 {
-		m.stopForRestart(running, false)
+		m.stopForRestart(running, limit, false)
 	} else {
 		m.syncNext()
 	}
@@ -110,19 +134,12 @@ func (m *Machine) ensureRestart(unit string) *UnitRestart {
 	return m.restartOf(unit)
 }
 
-// markFailed lists a member as failed after its start.
+// markFailed lists a member as a fault.
 func (m *Machine) markFailed(target Target, unit, reason string) {
-	m.forgetEnded(func(old MemberView) bool { return old.Target == target && old.Unit == unit })
-	failed := MemberView{Unit: unit, Target: target, Outcome: OutcomeFailed, Reason: reason, Ended: true}
-	m.state.Ended = append(slices.Clone(m.state.Ended), failed)
-	slices.SortStableFunc(m.state.Ended, func(a, b MemberView) int { return compareTargets(a.Target, b.Target) })
+	m.listEnded(MemberView{Unit: unit, Target: target, Outcome: OutcomeFailed, Reason: reason, Ended: true})
 }
 
-func (m *Machine) stopForRestart(units []string, kill bool) {
-	limit := restartStopTimeout
-	if kill {
-		limit = secondAttemptLimit
-	}
+func (m *Machine) stopForRestart(units []string, limit time.Duration, kill bool) {
 	task := Task{ID: m.nextTask(), Units: units, Stop: true, Kill: kill, Since: m.now, Deadline: m.now.Add(limit + m.reloadTime())}
 	m.state.Sync.Task = task
 	m.emit(StopUnits{Task: task.ID, Units: units, Kill: kill})
@@ -133,10 +150,15 @@ func (m *Machine) restartStopFinished(ev TaskFinished) {
 	task := m.state.Sync.Task
 	hasFailed := ev.Err != "" || slices.ContainsFunc(ev.Members, func(member Member) bool { return !succeeded(member.Outcome) })
 	if hasFailed && !task.Kill {
-		m.stopForRestart(task.Units, true)
-	} else {
-		m.syncNext()
+		m.stopForRestart(task.Units, secondAttemptLimit, true)
+
+		return
 	}
+	for _, unit := range task.Units {
+		restart := m.ensureRestart(unit)
+		restart.StoppingSince, restart.HasFailed = 0, hasFailed
+	}
+	m.syncNext()
 }
 
 // noteStart records the result of a start outside a run. A unit that runs again has not ended in any of its targets.
@@ -145,17 +167,17 @@ func (m *Machine) noteStart(member Member) {
 	if restart == nil {
 		return
 	}
-	if restart.At = m.now; succeeded(member.Outcome) {
-		restart.StopReason = ""
+	if restart.At, restart.HasFailed = m.now, !succeeded(member.Outcome); !restart.HasFailed {
+		restart.StopReason, restart.IsUnstarted = "", false
 		m.forgetEnded(func(ended MemberView) bool { return ended.Unit == member.Unit })
 	}
 }
 
-// forgetStops clears StopReason of the units that run again, or whose target has stopped.
+// forgetStops clears the marks of the units that run again, or whose target has stopped.
 func (m *Machine) forgetStops() {
 	for i := 0; m.state.Recovery != nil && i < len(m.state.Recovery.Restarts); i++ {
 		if restart := &m.state.Recovery.Restarts[i]; !m.hasEnded(restart.Unit) {
-			restart.StopReason = ""
+			restart.StopReason, restart.StoppingSince, restart.HasFailed, restart.IsUnstarted = "", 0, false, false
 		}
 	}
 }
@@ -190,7 +212,9 @@ func (m *Machine) attributeStops(members []Member) []Member {
 	for i := range members {
 		member, reason := &members[i], ""
 		if restart := m.restartOf(member.Unit); restart != nil {
-			reason = restart.StopReason
+			if reason = restart.StopReason; restart.StoppingSince != 0 {
+				member.Outcome = OutcomeDone
+			}
 		} else if !m.hasEnded(member.Unit) {
 			reason = cause
 		}

@@ -51,14 +51,13 @@ type simNode struct {
 	machine *Machine
 	wake    Instant
 	view    *View
-	// units holds running, hung, failed or stopped.
+	// units holds running, hung, stopping, failed or stopped.
 	units              map[string]string
 	isUnplugged        bool
 	cannotStart        bool
 	checks             []simCheck
 	published, visible Peer
 	sent               map[reflect.Type]Event
-	moves              []Instant
 }
 
 type simCheck struct {
@@ -75,8 +74,9 @@ func newSimCluster(t *testing.T, random *rand.Rand, size int, settings RecoveryC
 		node := &simNode{id: NodeID(fmt.Sprint("n", i+1)), units: map[string]string{}, sent: map[reflect.Type]Event{}}
 		config := DefaultConfig(node.id)
 		config.Recovery = settings
+		config.Recovery.Sequences = []Sequence{Init, Promote, Demote}
 		node.machine = New(Options{Config: config, Qualified: true})
-		for _, check := range []CheckView{{Name: "link"}, {Name: "gateway"}, {Name: "web", Unit: simService}, {Name: "proxy", Unit: simProxy}} {
+		for _, check := range []CheckView{{Name: "link", Kind: checkOfLink}, {Name: "gateway", Kind: checkByPing}, {Name: "web", Unit: simService}, {Name: "proxy", Unit: simProxy}} {
 			node.checks = append(node.checks, simCheck{view: check, next: c.now.Add(time.Duration(random.Int64N(int64(simInterval))))})
 		}
 		c.nodes = append(c.nodes, node)
@@ -135,7 +135,7 @@ func (c *simCluster) perform(node *simNode, action Action) {
 		c.after(simUnitDelay, func() { c.finishTask(node, action.Task, action.Target, action.Units, node.start) })
 	case StopUnits:
 		c.after(simUnitDelay, func() {
-			c.finishTask(node, action.Task, action.Target, action.Units, func(unit string) Outcome { return node.stop(unit, action.Kill) })
+			c.finishTask(node, action.Task, action.Target, action.Units, func(unit string) Outcome { return node.stop(unit, action.Kill || action.Overdue > 0) })
 		})
 	case ReleaseRole:
 		c.after(0, func() {
@@ -153,16 +153,21 @@ func (c *simCluster) perform(node *simNode, action Action) {
 }
 
 func (c *simCluster) switchOver(node *simNode, request RequestSwitchover) {
+	for _, other := range c.nodes {
+		if other.id == request.To && other.view.Recovery.Standing.IsWorseThan(other.visible.Standing) {
+			_ = c.step(node, SwitchoverRefused{})
+
+			return
+		}
+	}
 	err := c.step(node, OperationRequested{Kind: OperationSwitchover, To: request.To, By: request.By})
 	c.note("%s moves to %s: %s: %v", node.id, request.To, request.Reason, err)
 	if err != nil {
 		_ = c.step(node, SwitchoverRefused{})
-	} else if request.By == ByFailedMember {
-		node.moves = append(node.moves, c.now)
 	}
 }
 
-// finishTask reports the results of a task, unless one of its units does not finish.
+// finishTask reports the results of a task when all its units have finished.
 func (c *simCluster) finishTask(node *simNode, id TaskID, target Target, units []string, do func(string) Outcome) {
 	if len(units) == 0 {
 		units = node.machine.members[target]
@@ -171,6 +176,10 @@ func (c *simCluster) finishTask(node *simNode, id TaskID, target Target, units [
 	for _, unit := range units {
 		outcome := do(unit)
 		if outcome == OutcomeRunning {
+			if node.machine.findTask(id) != nil {
+				c.after(simInterval, func() { c.finishTask(node, id, target, units, do) })
+			}
+
 			return
 		}
 		finished.Members = append(finished.Members, Member{Unit: unit, Outcome: outcome})
@@ -196,7 +205,9 @@ func (n *simNode) start(unit string) Outcome {
 
 // stop ends a unit. A hung one needs SIGKILL.
 func (n *simNode) stop(unit string, kill bool) Outcome {
-	if n.units[unit] == "hung" && !kill {
+	if state := n.units[unit]; (state == "hung" || state == "stopping") && !kill {
+		n.units[unit] = "stopping"
+
 		return OutcomeRunning
 	}
 	n.units[unit] = "stopped"
@@ -211,7 +222,7 @@ func (c *simCluster) fittest(preferred NodeID) (best *simNode) {
 		case node == c.master || node.view.Barred != nil:
 		case node.id == preferred:
 			return node
-		case best == nil || len(node.view.Faults) < len(best.view.Faults):
+		case best == nil || node.view.Recovery.Standing.Handicap < best.view.Recovery.Standing.Handicap:
 			best = node
 		}
 	}
@@ -253,7 +264,7 @@ func (c *simCluster) observeUnits(node *simNode) {
 	units := node.machine.ObservedUnits()
 	var ended MembersEnded
 	for _, unit := range units {
-		if outcome, hasEnded := map[string]Outcome{"failed": OutcomeFailed, "stopped": OutcomeDone}[node.units[unit]]; hasEnded {
+		if outcome, hasEnded := map[string]Outcome{"failed": OutcomeFailed, "stopped": OutcomeDone, "stopping": OutcomeWaiting}[node.units[unit]]; hasEnded {
 			ended.Members = append(ended.Members, Member{Unit: unit, Outcome: outcome})
 		}
 	}
@@ -356,7 +367,7 @@ func (c *simCluster) isDue(node *simNode) bool {
 }
 
 func (n *simNode) runs(unit string) bool {
-	return n.units[unit] == "running" || n.units[unit] == "hung"
+	return n.units[unit] == "running" || n.units[unit] == "hung" || n.units[unit] == "stopping"
 }
 
 func (c *simCluster) run(duration time.Duration) {

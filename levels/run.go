@@ -55,7 +55,7 @@ func (m *Machine) advanceOnce() bool {
 		return false
 	}
 
-	return m.nextStage()
+	return m.nextStage() || m.isStalled() && m.handleStall()
 }
 
 // nextStage starts the next stage or ends the level. It must be called only while no participant is
@@ -121,8 +121,8 @@ func (m *Machine) invokeAll() {
 	}
 	target := SequenceTarget(position)
 	m.markActive(target)
-	if units := m.members[target]; len(units) > 0 && !m.unitsLeftToSystemd() {
-		m.startMembers(target, units, nil)
+	if len(m.members[target]) > 0 && !m.unitsLeftToSystemd() {
+		m.startUnblocked(target)
 	}
 	missing := run.MissingComponents
 	run.MissingComponents = nil
@@ -234,6 +234,9 @@ func (m *Machine) startRun(st planStep) {
 	case Shut:
 		m.state.Ready, m.state.StoppedUnits = false, nil
 	case Demote, Disqualify, Qualify, SequenceUnknown, MasterChange, Reconnect, NodeChange:
+	}
+	if st.to == RoleMaster {
+		m.noteMasterRun()
 	}
 	run.Info = m.info()
 	m.state.Run = run

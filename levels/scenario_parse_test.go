@@ -29,6 +29,9 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 		}
 	case "compat":
 		s.config.Compat = Compat{CompatKey(value)}
+	case "defaults": // no on_failure is set, and the value is a listed service of master-last or init-0
+		s.config.Recovery.Sequences = []Sequence{Init, Promote, Demote}
+		s.config.Recovery.Listed = map[Target][]string{RoleTarget(RoleMaster, Last): {value}, {Group: "init", Level: 0}: {value}}
 	case "flap_limit":
 		s.config.Recovery.MoveLimit = s.number(value)
 	case "failback":
@@ -332,8 +335,13 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 	for _, key := range slices.Sorted(maps.Keys(named)) {
 		name, unit, _ := strings.Cut(key, ":")
 		check := CheckView{Name: name, Kind: name, Unit: unit, State: CheckState(named[key])}
-		if check.State == "falling" {
+		switch state := named[key]; state {
+		case "falling":
 			check.State, check.Failures = CheckPassing, 1
+		case "answer", "backend", "command":
+			check.State, check.Failure = CheckFailing, CheckFailure(state)
+		case "never":
+			check.State, check.NeverPassed = CheckFailing, true
 		}
 		observed.Checks = append(observed.Checks, check)
 	}
@@ -357,7 +365,13 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 		for _, word := range words {
 			if kind, subject, isFault := strings.Cut(word, ":"); isFault {
 				peer.Faults = append(peer.Faults, Fault{Kind: FaultKind(kind), Name: subject})
+				if kind == "check" && (subject == "a" || subject == "gateway") {
+					peer.Standing.Handicap = handicapMinor
+				}
 			}
+		}
+		if has("lacked") {
+			peer.Standing.Lacked = handicapService
 		}
 		observed.Peers = append(observed.Peers, peer)
 	}

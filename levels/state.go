@@ -172,6 +172,8 @@ type RunState struct {
 	// Retries counts the automatic retries of the current level. While the run is held, the next one is due at RetryAt.
 	Retries int     `json:"retries,omitempty"`
 	RetryAt Instant `json:"retry_at,omitempty"`
+	// HasFailedStep means that the recovery has retried a callback or a script of this run.
+	HasFailedStep bool `json:"has_failed_step,omitempty"`
 
 	// LastLevel is the level of the last invocation. It is valid if Invoked is set.
 	LastLevel Level `json:"last_level"`
@@ -225,6 +227,9 @@ type ParticipantState struct {
 	Policy Policy `json:"policy"`
 	// Extended means that its progress has moved the deadline, see progress.go.
 	Extended bool `json:"extended,omitempty"`
+	// KillTask is the last kill of its overdue stop. LateKills counts those after the time limit of the level.
+	KillTask  TaskID `json:"kill_task,omitempty"`
+	LateKills int    `json:"late_kills,omitempty"`
 }
 
 // Task is a start or stop of units whose TaskFinished is outstanding.

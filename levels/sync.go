@@ -69,7 +69,8 @@ func (m *Machine) syncNext() {
 		}
 		target := sync.Queue[0]
 		sync.Queue = sync.Queue[1:]
-		units, all := m.missingMembers(target)
+		missing, all := m.missingMembers(target)
+		units := m.deferBlocked(target, missing)
 		if len(units) == 0 {
 			if m.lostTargets[target] && target.Plain {
 				m.startPlain(target)
@@ -78,7 +79,7 @@ func (m *Machine) syncNext() {
 			continue
 		}
 		named := units
-		if all {
+		if all && len(units) == len(missing) {
 			named = nil
 		}
 		limit := secondAttemptLimit
@@ -155,12 +156,13 @@ func (m *Machine) syncFinished(ev TaskFinished) {
 // finishSync records the result of one member. One that did not start is listed with those that have ended.
 func (m *Machine) finishSync(target Target, member Member) {
 	m.setMemberOutcome(target, member)
-	m.noteStart(member)
+	if m.noteStart(member); m.isUnstarted(member.Unit) && m.wants(target, member.Unit) {
+		m.markFailed(target, member.Unit, reasonOf(member))
+		m.restartOf(member.Unit).IsUnstarted = !m.isOptional(target, member.Unit)
+	}
 	m.forgetEnded(func(old MemberView) bool { return old.Target == target && old.Unit == member.Unit && !old.Ended })
 	if !m.wants(target, member.Unit) || member.Outcome != OutcomeFailed || m.endedIndex(target, member.Unit) >= 0 {
 		return
 	}
-	failed := MemberView{Unit: member.Unit, Target: target, Outcome: OutcomeFailed, Reason: member.Reason}
-	m.state.Ended = append(slices.Clone(m.state.Ended), failed)
-	slices.SortStableFunc(m.state.Ended, func(a, b MemberView) int { return compareTargets(a.Target, b.Target) })
+	m.listEnded(MemberView{Unit: member.Unit, Target: target, Outcome: OutcomeFailed, Reason: member.Reason})
 }

@@ -9,9 +9,22 @@ func (m *Machine) startTarget(target Target) {
 	case m.unitsLeftToSystemd():
 	case len(units) > 0:
 		m.leaveWaitingPhase()
-		m.startMembers(target, units, nil)
+		m.startUnblocked(target)
 	case target.Plain:
 		m.state.Run.EmptyPlainTargets = append(m.state.Run.EmptyPlainTargets, target)
+	}
+}
+
+// startUnblocked starts the members of a target that no failure of a lower level blocks.
+func (m *Machine) startUnblocked(target Target) {
+	units := m.members[target]
+	if !target.Momentary() {
+		units = m.deferBlocked(target, units)
+	}
+	if len(units) == len(m.members[target]) {
+		m.startMembers(target, units, nil)
+	} else if len(units) > 0 {
+		m.startMembers(target, units, units)
 	}
 }
 

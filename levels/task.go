@@ -181,6 +181,8 @@ func (m *Machine) finishTask(ev TaskFinished) {
 	}
 	open := m.findTask(ev.Task)
 	if open == nil {
+		m.noteKilled(ev)
+
 		return // the machine no longer waits for this task
 	}
 	task := *open // the list of tasks changes below

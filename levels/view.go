@@ -226,6 +226,8 @@ type NodeView struct {
 	Problem Problem `json:"problem,omitzero"`
 	// Faults are the reasons why the node is not fit for service.
 	Faults []Fault `json:"faults,omitempty"`
+	// Handicap ranks the faults. It is 0 for a node of an earlier release; Rank handles that.
+	Handicap Handicap `json:"handicap,omitempty"`
 	// OutOfSync are the components whose in-sync set lacks this eligible node. It is not promoted to master.
 	OutOfSync []string `json:"out_of_sync,omitempty"`
 }

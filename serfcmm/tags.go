@@ -201,9 +201,10 @@ func readOperation(state *levels.GossipState, text string) {
 	state.Operation, state.OperationID, state.Step = kind, levels.OperationID(number), step[:min(len(step), levels.MaxGossipStep)]
 }
 
-// standingTag encodes the number of doubts and a letter for each flag, such as "2gu".
-func standingTag(standing levels.Standing) string {
-	return strconv.Itoa(int(standing.Doubts)) + flagLetters(standingFlags, standing.GaveUp, standing.Yielded, standing.Unsteady)
+// standingTag encodes the number of doubts, a letter for each flag, and the handicaps in hexadecimal, such as "2gu:080100".
+func standingTag(s levels.Standing) string {
+	return strconv.Itoa(int(s.Doubts)) + flagLetters(standingFlags, s.GaveUp, s.Yielded, s.Unsteady) + ":" +
+		hex.EncodeToString([]byte{byte(s.Handicap), byte(s.Doubted), byte(s.Lacked)})
 }
 
 // flagLetters returns the letters whose flags are set.
@@ -240,8 +241,14 @@ func readStanding(text string) levels.Standing {
 	flags := strings.TrimLeft(text, "0123456789")
 	doubts, _ := strconv.ParseUint(strings.TrimSuffix(text, flags), 10, 8)
 	has := func(i int) bool { return strings.Contains(flags, standingFlags[i:i+1]) }
+	_, digits, _ := strings.Cut(flags, ":")
+	ranks, _ := hex.DecodeString(digits)
+	ranks = append(ranks, 0, 0, 0)
 
-	return levels.Standing{Doubts: uint8(doubts), GaveUp: has(0), Yielded: has(1), Unsteady: has(2)}
+	return levels.Standing{
+		Doubts: uint8(doubts), GaveUp: has(0), Yielded: has(1), Unsteady: has(2),
+		Handicap: levels.Handicap(ranks[0]), Doubted: levels.Handicap(ranks[1]), Lacked: levels.Handicap(ranks[2]),
+	}
 }
 
 // originOf returns the member's machine, or zero if its tags lack one.

@@ -29,6 +29,9 @@ import (
 // are spared for a second, those of a resource always. The error says that systemd did not answer
 // before ctx ended, or that units were still active then.
 func (d *Driver) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Member, error) {
+	if action.Overdue > 0 {
+		return d.killOverdue(ctx, action.Units, action.Overdue)
+	}
 	target := ""
 	if action.Target != (levels.Target{}) {
 		target = TargetUnit(action.Target)

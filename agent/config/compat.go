@@ -31,6 +31,8 @@ func compatKeys() levels.Compat {
 		levels.CompatUnlimitedARP,
 		levels.CompatConvertNumbers,
 		levels.CompatHashLineEnds,
+		levels.CompatDelayMoves,
+		levels.CompatKeepForcedMaster,
 		levels.CompatSkipClientProbes,
 	}
 }

@@ -316,7 +316,9 @@ func (t *table) checkUnit(entry *HealthCheck) {
 			t.problem("unit", "%.80q is not a unit name; want one with its suffix, like %q", entry.Unit, "nginx.service")
 		}
 	}
-	t.duration("start_period", 0, maxDuration, &entry.StartPeriod)
+	if t.duration("start_period", 0, maxDuration, &entry.StartPeriod) {
+		t.reader.places["start_period of "+entry.Name] = t.source.at(keyPath(t.path, "start_period"), "")
+	}
 	t.flag("wait", &entry.Wait)
 	isProbed := true
 	t.flag("probe", &isProbed)

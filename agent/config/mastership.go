@@ -92,7 +92,7 @@ func (r *reader) checkMastership() {
 	fill("formation_timeout", &m.FormationTimeout, max(defaultFormation, 2*promise))
 
 	r.config.Levels.TakeoverLimit = takeoverLeases * promise
-	deriveRecovery(&r.config)
+	r.deriveRecovery()
 
 	if m.RestartGrace > 0 && m.RestartGrace < m.Lease {
 		r.reportMastership([]string{"restart_grace", "lease", "profile"}, "%s is shorter than the lease of %s; want 0 or at least the lease",
@@ -115,12 +115,29 @@ func (r *reader) checkMastership() {
 	}
 }
 
-// deriveRecovery fills in the settings of the recovery that follow from [mastership] and the checks.
-func deriveRecovery(c *Config) {
-	recovery := &c.Levels.Recovery
+// deriveRecovery fills in the settings of the recovery that follow from other tables.
+func (r *reader) deriveRecovery() {
+	c, recovery := &r.config, &r.config.Levels.Recovery
+	isSet := func(key string) bool {
+		_, found := r.places[key]
+
+		return found
+	}
+	recovery.HasStopTimeout, recovery.Sequences, recovery.Listed = isSet("sequence.demote.timeout"), nil, nil
+	for _, sequence := range []levels.Sequence{levels.Init, levels.Promote, levels.Demote} {
+		if !isSet("sequence." + sequence.String() + ".on_failure") {
+			recovery.Sequences = append(recovery.Sequences, sequence)
+		}
+	}
+	for _, service := range sortedServices(c.Services) {
+		if recovery.Listed == nil {
+			recovery.Listed = map[levels.Target][]string{}
+		}
+		recovery.Listed[service.Target] = append(recovery.Listed[service.Target], service.Unit)
+	}
 	recovery.MoveLimit, recovery.MoveWindow, recovery.Checks = c.Mastership.FlapLimit, c.Mastership.FlapWindow, nil
 	for _, check := range c.Checks {
-		timing := levels.CheckTiming{RiseLag: check.Interval + check.Timeout}
+		timing := levels.CheckTiming{RiseLag: check.Interval + check.Timeout, HasStartPeriod: isSet("start_period of " + check.Name)}
 		// The kernel reports a link at once. With a higher count, the other node has a failed attempt before this one has its verdict.
 		if check.Fall == 1 && check.Kind != CheckLink {
 			timing.FallLag = check.Interval

@@ -11,10 +11,10 @@ import (
 // TestRecoveryFollowsTheSettings checks the limits and the timing that the recovery gets. The failback must not change the hash.
 func TestRecoveryFollowsTheSettings(t *testing.T) {
 	const checks = "[[check]]\nname = \"slow\"\nping = \"192.0.2.1\"\n[[check]]\nname = \"quick\"\nping = \"192.0.2.2\"\nfall = 1\n"
-	const limits = "[mastership]\nflap_limit = 5\nflap_window = \"1m\"\n"
+	const limits = "[sequence.promote]\non_failure = \"abort\"\n[mastership]\nflap_limit = 5\nflap_window = \"1m\"\n"
 	c := loaded(t, three+checks+limits+"failback = \"90s\"\n")
 	want := levels.RecoveryConfig{
-		MoveLimit: 5, MoveWindow: time.Minute, Failback: 90 * time.Second,
+		MoveLimit: 5, MoveWindow: time.Minute, Failback: 90 * time.Second, Sequences: []levels.Sequence{levels.Init, levels.Demote},
 		Checks: map[string]levels.CheckTiming{"slow": {RiseLag: 2 * time.Second}, "quick": {FallLag: time.Second, RiseLag: 2 * time.Second}},
 	}
 	if !reflect.DeepEqual(c.Levels.Recovery, want) {

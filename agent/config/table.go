@@ -188,6 +188,7 @@ func (t *table) policy(key string, into *levels.Policy) {
 	t.choice(key, []string{"hold", "abort", "continue", "fence", "retry"}, &name)
 	if name != "" {
 		*into, _ = levels.ParsePolicy(name) // choice has checked it
+		t.recordPlace(key)
 	}
 }
 

@@ -28,7 +28,10 @@ const (
 	commandNice = 5
 )
 
-var errFlood = fmt.Errorf("killed after %d MiB of output", maxCommandOutput>>20)
+var (
+	errFlood          = fmt.Errorf("killed after %d MiB of output", maxCommandOutput>>20)
+	errCommandTimeout = errors.New("killed after the timeout")
+)
 
 // checkCommand runs the command, and then kills what it has left behind.
 func checkCommand(ctx context.Context, check config.HealthCheck, groups *controlGroups) error {
@@ -61,7 +64,7 @@ func checkCommand(ctx context.Context, check config.HealthCheck, groups *control
 	err = awaitCommand(ctx, cmd, group)
 	_ = output.SetReadDeadline(time.Now().Add(killTimeout)) // a process that survives may keep the pipe open
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("killed after the timeout of %s", check.Timeout)
+		err = fmt.Errorf("%w of %s", errCommandTimeout, check.Timeout)
 	}
 	if text := strings.TrimSpace(<-text); err != nil && text != "" {
 		return fmt.Errorf("%w: %s", err, text)

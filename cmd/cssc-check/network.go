@@ -30,6 +30,14 @@ const (
 	maxEchoReply = 256
 )
 
+// answerError is an HTTP response that fails its check.
+type answerError struct {
+	status int
+	text   string
+}
+
+func (e *answerError) Error() string { return e.text }
+
 // networkError returns the cause of a failure without addresses, which the check names already, and without the URL, which may
 // contain a secret.
 func networkError(check config.HealthCheck, err error) error {
@@ -84,16 +92,16 @@ func checkHTTP(ctx context.Context, check config.HealthCheck, system *systemAuth
 	defer func() { _ = response.Body.Close() }()
 	switch status := response.StatusCode; {
 	case check.Status != 0 && status != check.Status:
-		return fmt.Errorf("HTTP status %d, want %d", status, check.Status)
+		return &answerError{status, fmt.Sprintf("HTTP status %d, want %d", status, check.Status)}
 	case check.Status == 0 && (status < http.StatusOK || status >= http.StatusBadRequest):
-		return fmt.Errorf("HTTP status %d %s", status, http.StatusText(status))
+		return &answerError{status, fmt.Sprintf("HTTP status %d %s", status, http.StatusText(status))}
 	}
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxResponse))
 	if err != nil {
 		return fmt.Errorf("incomplete response: %w", networkError(check, err))
 	}
 	if !bytes.Contains(body, []byte(check.Body)) {
-		return fmt.Errorf("the response does not contain %q", check.Body)
+		return &answerError{response.StatusCode, fmt.Sprintf("the response does not contain %q", check.Body)}
 	}
 
 	return nil

@@ -3,8 +3,10 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net/http"
 	"os/exec"
 	"strings"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/internal/verdict"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -38,47 +41,48 @@ type host struct {
 
 // repeat runs a check until ctx ends, and reports the result after each attempt. Attempts never overlap.
 func (h *host) repeat(ctx context.Context, order checkwire.Order, report func(checkwire.Result)) {
-	v := verdict{check: order.Check, state: cmp.Or(order.State, levels.CheckUnknown), output: order.Output}
+	v := verdict.New(order)
 	probe := &prober{check: order.Check, groups: h.groups, authorities: &h.authorities}
 	defer probe.close()
 	for retryDelay := firstRetryDelay; ; {
-		next := h.attempt(ctx, order, probe, v.state)
+		next := h.attempt(ctx, order, probe, v.Result().State)
 		if ctx.Err() != nil {
 			return
 		}
-		before := v.state
-		v.step(next)
-		report(checkwire.Result{
-			ID: order.ID, State: v.state, Failures: v.failures(), Output: v.output, ExitStatus: probe.exitStatus, Interface: probe.link.found,
-		})
-		if v.state != before {
+		before := v.Result().State
+		v.Step(next)
+		result := v.Result()
+		result.ExitStatus, result.Interface = probe.exitStatus, probe.link.found
+		report(result)
+		if v.Result().State != before {
 			retryDelay = firstRetryDelay
 		}
 		delay := order.Check.Interval
-		if v.awaitsUnit() {
+		if v.AwaitsUnit() {
 			delay = min(retryDelay, delay)
 			retryDelay = delay * 3 / 2
 		}
-		due := time.After(time.Until(next.at.Add(delay)))
-		if v.isSteady() && order.Check.Kind == config.CheckLink && order.Check.Unit == "" {
+		due := time.After(time.Until(next.At.Add(delay)))
+		if v.IsSteady() && next.Failure == "" && order.Check.Kind == config.CheckLink && order.Check.Unit == "" {
 			due = nil // the kernel reports a change
 		}
-		if !probe.link.wait(ctx, order.Check, due, next.failure == "") {
+		if !probe.link.wait(ctx, order.Check, due, next.Failure == "") {
 			return
 		}
 	}
 }
 
 // attempt runs the check once. It asks systemd only if the state of the unit can change the verdict.
-func (h *host) attempt(ctx context.Context, order checkwire.Order, probe *prober, state levels.CheckState) attempt {
-	next := attempt{at: time.Now()}
+func (h *host) attempt(ctx context.Context, order checkwire.Order, probe *prober, state levels.CheckState) verdict.Attempt {
+	next := verdict.Attempt{At: time.Now()}
 	if state != levels.CheckPassing {
-		if h.inspectUnit(ctx, order, &next); next.idle != "" || next.failure != "" {
+		if h.inspectUnit(ctx, order, &next); next.Idle != "" || next.Failure != "" {
 			return next
 		}
-		next.at = time.Now() // after the start of the unit
+		next.At = time.Now() // after the start of the unit
 	}
-	if next.failure = probe.run(ctx); next.failure != "" {
+	if next.Failure = probe.run(ctx); next.Failure != "" {
+		next.Kind = probe.kind
 		h.inspectUnit(ctx, order, &next) // it may have been stopped during the attempt
 	}
 
@@ -86,7 +90,7 @@ func (h *host) attempt(ctx context.Context, order checkwire.Order, probe *prober
 }
 
 // inspectUnit adds the state of the check's unit to an attempt. Without an answer of systemd, the attempt counts as it is.
-func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *attempt) {
+func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *verdict.Attempt) {
 	name := order.Check.Unit
 	if name == "" {
 		return
@@ -96,15 +100,15 @@ func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *att
 	switch unit, err := h.unit(ctx, name); {
 	case err != nil:
 	case unit.ActiveState == "active" || unit.ActiveState == "reloading" || unit.ActiveState == "refreshing":
-		into.unitStarted = time.Now().Add(-unit.Age)
+		into.UnitStarted, into.IsReloading = time.Now().Add(-unit.Age), unit.ActiveState != "active"
 	case strings.HasPrefix(unit.SubState, "auto-restart"):
-		into.failure, into.unitStarted = name+" has exited and waits for its restart", time.Time{}
+		into.Failure, into.UnitStarted = name+" has exited and waits for its restart", time.Time{}
 	case unit.LoadState == "not-found" && !order.IsMember:
-		into.failure = name + " does not exist; correct the unit of the check"
+		into.Failure = name + " does not exist; correct the unit of the check"
 	case unit.ActiveState == "failed" && !order.IsMember:
-		into.failure, into.unitStarted = name+" has failed", time.Time{}
+		into.Failure, into.UnitStarted = name+" has failed", time.Time{}
 	default:
-		into.idle = name + " is " + unit.ActiveState
+		into.Idle = name + " is " + unit.ActiveState
 	}
 }
 
@@ -115,8 +119,9 @@ type prober struct {
 	link   linkWatch
 	// authorities is shared with the other checks.
 	authorities *systemAuthorities
-	// exitStatus is that of the last attempt.
+	// exitStatus and kind are those of the last attempt.
 	exitStatus int
+	kind       levels.CheckFailure
 }
 
 // run makes one attempt, and returns why it has failed, or "".
@@ -138,7 +143,7 @@ func (p *prober) run(ctx context.Context) string {
 	default:
 		err = fmt.Errorf("this version of cssc-check knows no check by %s", p.check.Kind)
 	}
-	if p.exitStatus = 0; err == nil {
+	if p.exitStatus, p.kind = 0, kindOf(p.check, err); err == nil {
 		return ""
 	}
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
@@ -146,6 +151,22 @@ func (p *prober) run(ctx context.Context) string {
 	}
 
 	return cmp.Or(plainText(err.Error()), "failed")
+}
+
+// kindOf tells an answer from silence.
+func kindOf(check config.HealthCheck, err error) levels.CheckFailure {
+	answer, isAnswer := errors.AsType[*answerError](err)
+	_, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	switch {
+	case isAnswer && (answer.status == http.StatusBadGateway || answer.status == http.StatusGatewayTimeout):
+		return levels.CheckBackendFailed
+	case isAnswer || isUntrusted:
+		return levels.CheckWrongAnswer
+	case check.Kind == config.CheckCommand && !errors.Is(err, errCommandTimeout):
+		return levels.CheckCommandFailed
+	default:
+		return ""
+	}
 }
 
 func (p *prober) close() { p.link.close() }

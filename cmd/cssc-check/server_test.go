@@ -81,9 +81,9 @@ func TestStateOfTheUnitDecidesWhetherAFailureCounts(t *testing.T) {
 		order.Check.Unit = "a.service"
 		for _, state := range []levels.CheckState{levels.CheckPassing, levels.CheckUnknown} {
 			result := h.attempt(t.Context(), order, &prober{check: order.Check}, state)
-			got := "failure: " + result.failure
-			if result.idle != "" {
-				got = "idle: " + result.idle
+			got := "failure: " + result.Failure
+			if result.Idle != "" {
+				got = "idle: " + result.Idle
 			}
 			if !strings.HasPrefix(got, c.want) {
 				t.Errorf("%+v while %s: got %q, want %q", c.unit, state, got, c.want)

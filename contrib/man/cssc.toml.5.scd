@@ -661,6 +661,12 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 *keep_fence_timeouts*
 	Fence agents keep their own time limits of 3 to 20 s. Set after 0.3.
 
+*delay_moves*
+	The master waits 0.2 s before it hands over for a fault that a standby can have too, such as a lost carrier. Set after 0.3.
+
+*keep_forced_master*
+	After *cssc switchover --force*, the role stays on the new master although clients are not served there. Set after 0.3.
+
 *refuse_repeated_join*
 	*cssc join* on a member exits with status 4. Set after 0.2.
 

@@ -37,6 +37,9 @@ type State struct {
 	// InSync says which nodes have the data of the replicated services.
 	InSync InSyncSets `json:"in_sync,omitempty"`
 
+	// PassedChecks are the digests of the checks that have passed on any node, the newest first.
+	PassedChecks []string `json:"passed_checks,omitempty"`
+
 	// Writes are the IDs of the newest writes, the newest first.
 	Writes []string `json:"writes,omitempty"`
 

@@ -32,9 +32,14 @@ type Order struct {
 	Check config.HealthCheck
 	// IsMember means that the unit of the check belongs to a level, so that the agent itself notices its failure.
 	IsMember bool
-	// State and Output are the verdict from which the check continues after a restart of the agent.
-	State  levels.CheckState
-	Output string
+	// HasPassed means that the check has passed on some node. Its unit then has StartTimeout to pass it, if that exceeds the start period.
+	HasPassed    bool          `json:",omitempty"`
+	StartTimeout time.Duration `json:",omitempty"`
+	// The following are the verdict from which the check continues after a restart of the agent.
+	State      levels.CheckState
+	Output     string
+	Failure    levels.CheckFailure `json:",omitempty"`
+	SinceStart bool                `json:",omitempty"`
 }
 
 // Report has the results of all checks that run.
@@ -48,6 +53,9 @@ type Result struct {
 	State levels.CheckState
 	// Failures counts the failed attempts in a row of a check that still passes.
 	Failures int `json:",omitempty"`
+	// Failure and SinceStart are those of levels.CheckView.
+	Failure    levels.CheckFailure `json:",omitempty"`
+	SinceStart bool                `json:",omitempty"`
 	// Output is one line of plain text.
 	Output string `json:",omitempty"`
 	// ExitStatus is that of the last attempt of a command that has failed, or else 0.

@@ -7,9 +7,6 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// maxFaults is the highest number that a message carries.
-const maxFaults = 255
-
 // Stand tells the election whether it may give this node a role, or leave it the one that it has.
 func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
 	view := f.View
@@ -20,7 +17,7 @@ func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
 		Readiness: election.Readiness{
 			Qualified: hasStarted && isElectable(view) && !isBarred,
 			Up:        view.State == levels.StateUp || view.State == levels.StateShuttingDown, // the vice stays one until it is demoted
-			Faults:    uint8(min(len(view.Faults), maxFaults)),
+			Faults:    uint8(view.Recovery.Standing.Handicap),
 		},
 		Yielding: isGivingUpRole(view) || f.IsServedElsewhere,
 		Leaving:  holds.Block(Vote),

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/verdict"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -28,14 +29,11 @@ type checker struct {
 	isClosed bool
 }
 
-// check counts the attempts of one order, as cmd/cssc-check/verdict.go does.
+// check is one order with the verdict of the real checker.
 type check struct {
 	checkwire.Order
 
-	streak int
-	// startedAt is the start of the unit to which the verdict refers. hasPassed reports that an attempt has passed since.
-	startedAt time.Duration
-	hasPassed bool
+	verdict *verdict.Machine
 	// isDue reports that the next attempt is scheduled.
 	isDue bool
 }
@@ -93,11 +91,9 @@ func (c *checker) Write(text []byte) (int, error) {
 		before := c.checks
 		c.checks = nil
 		for _, order := range request.Orders {
-			next := &check{Order: order}
+			next := &check{Order: order, verdict: verdict.New(order)}
 			if i := slices.IndexFunc(before, func(old *check) bool { return old.ID == order.ID }); i >= 0 {
 				next = before[i]
-			} else if order.State == "" {
-				next.State = levels.CheckUnknown
 			}
 			c.checks = append(c.checks, next)
 		}
@@ -117,7 +113,7 @@ func (p *process) followChecks() {
 
 func (c *checker) follow() {
 	for _, k := range c.checks {
-		if k.State == levels.CheckPassing && k.Check.Kind != config.CheckLink {
+		if k.verdict.Result().State == levels.CheckPassing && k.Check.Kind != config.CheckLink {
 			c.schedule(k, k.Check.Interval/2)
 		} else {
 			c.schedule(k, 3*time.Millisecond)
@@ -145,11 +141,7 @@ func (c *checker) schedule(k *check, delay time.Duration) {
 func (c *checker) report() {
 	results := []checkwire.Result{}
 	for _, k := range c.checks {
-		result := checkwire.Result{ID: k.ID, State: k.State, Output: k.Output}
-		if k.State == levels.CheckPassing {
-			result.Failures = k.streak
-		}
-		results = append(results, result)
+		results = append(results, k.verdict.Result())
 	}
 	if c.sent == nil || !slices.Equal(results, c.sent) {
 		c.sent = results
@@ -160,29 +152,26 @@ func (c *checker) report() {
 
 // attempt runs the check once. It reports whether more attempts would change nothing.
 func (k *check) attempt(s *system) (isSteady bool) {
-	u := s.systemd.unit(k.Check.Unit)
-	if k.Check.Unit != "" && !u.isActive() {
-		k.enter(levels.CheckIdle, "its unit is not active")
-
-		return true
+	boot, u := time.Unix(0, 0), s.systemd.unit(k.Check.Unit)
+	next := verdict.Attempt{At: boot.Add(s.uptime())}
+	if u != nil {
+		next.UnitStarted = boot.Add(u.activeAt)
 	}
-	if u != nil && u.activeAt != k.startedAt {
-		if k.startedAt != 0 || k.State == levels.CheckIdle {
-			k.enter(levels.CheckUnknown, "")
+	switch {
+	case k.Check.Unit != "" && !u.isActive():
+		next.Idle = "its unit is not active"
+	case k.passes(s, u):
+		if u != nil {
+			u.hasPassed = true
 		}
-		k.startedAt, k.hasPassed = u.activeAt, k.State == levels.CheckPassing
+	case u.works():
+		next.Failure, next.Kind = "HTTP status 502", levels.CheckBackendFailed
+	default:
+		next.Failure = "the attempt has failed"
 	}
-	if !k.passes(s, u) {
-		k.fail(u != nil && !k.hasPassed && s.uptime() < u.activeAt+k.Check.StartPeriod)
+	k.verdict.Step(next)
 
-		return k.State == levels.CheckFailing && (u == nil || s.uptime() >= u.answersAt)
-	}
-	k.hasPassed = true
-	if k.streak++; k.State != levels.CheckFailing || k.streak >= k.Check.Rise {
-		k.enter(levels.CheckPassing, "")
-	}
-
-	return k.State == levels.CheckPassing
+	return k.verdict.IsSteady() && (!u.isActive() || s.uptime() >= u.answersAt)
 }
 
 func (k *check) passes(s *system, u *unit) bool {
@@ -196,21 +185,4 @@ func (k *check) passes(s *system, u *unit) bool {
 	default:
 		return k.Check.Name != "space" || !s.has(faultCheckFails)
 	}
-}
-
-func (k *check) fail(isStarting bool) {
-	switch {
-	case k.State == levels.CheckFailing:
-		k.streak = 0
-	case isStarting:
-		k.enter(levels.CheckUnknown, "still starting: the attempt has failed")
-	default:
-		if k.streak++; k.streak >= k.Check.Fall {
-			k.enter(levels.CheckFailing, "the attempt has failed")
-		}
-	}
-}
-
-func (k *check) enter(state levels.CheckState, output string) {
-	k.State, k.Output, k.streak = state, output, 0
 }

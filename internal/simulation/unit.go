@@ -73,6 +73,8 @@ type unit struct {
 	activeAt, answersAt time.Duration
 	// isHung reports that the program, or the resource, does not work until it is started again.
 	isHung bool
+	// hasPassed reports that a check has passed since the start.
+	hasPassed bool
 	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
 	isOverdue bool
 	isKilled  bool
@@ -137,7 +139,7 @@ func (u *unit) later(delay time.Duration, do func()) {
 
 // start begins the start of a unit that does not run.
 func (u *unit) start() {
-	u.isHung, u.isOverdue, u.isKilled = false, false, false
+	u.isHung, u.isOverdue, u.isKilled, u.hasPassed = false, false, false, false
 	u.startedAt = u.system.world.now()
 	u.isOfMaster = u.system.systemd.isOf("master", u.name) && u.name != viceAddressUnit && u.name != monitorUnit
 	u.enter(unitActivating)

@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -138,6 +139,12 @@ func (f unitsPort) Stop(ctx context.Context, action levels.StopUnits) ([]levels.
 func (u *unit) stopJob(action levels.StopUnits) job {
 	isWanted := func(target levels.Target) bool { return slices.Contains(u.system.systemd.members[target], u.name) }
 	switch {
+	case action.Overdue > 0 && u.isRunning():
+		if u.state == unitDeactivating && !strings.HasPrefix(u.name, "cssc-") && u.system.world.now()-u.stoppedAt >= action.Overdue {
+			u.kill(byAgent)
+		}
+
+		return func() levels.Member { return u.result(levels.OutcomeWaiting, "") }
 	case slices.ContainsFunc(action.Keep, isWanted) && !slices.Contains(action.NotKept, u.name):
 		return func() levels.Member { return u.result(levels.OutcomeSkipped, "retained") }
 	case !u.isRunning():

@@ -21,7 +21,7 @@ type Node struct {
 	Qualified   bool
 	// InStep reports that the node's configuration equals this node's, as far as is known.
 	InStep bool
-	// Faults is the number of the node's faults.
+	// Faults ranks the node's faults; the lower number serves better.
 	Faults int
 	// IsOutOfSync reports that the node is eligible and outside an in-sync set.
 	IsOutOfSync bool

@@ -67,7 +67,7 @@ type Progress struct {
 type Readiness struct {
 	// Qualified reports that the node may get a role, Up that its init is complete.
 	Qualified, Up bool
-	// Faults is the number of the node's faults. A node with fewer of them is preferred (fitness.go).
+	// Faults ranks the node's faults. A node with a lower number is preferred (fitness.go).
 	Faults uint8
 }
 

@@ -151,7 +151,7 @@ func delayOf(f Facts, node levels.NodeID) string {
 // the fittest first.
 func successors(a Agent, lost levels.NodeID) []levels.NodeID {
 	nodes := slices.Clone(a.Nodes)
-	slices.SortStableFunc(nodes, func(x, y levels.NodeView) int { return cmp.Compare(len(x.Faults), len(y.Faults)) })
+	slices.SortStableFunc(nodes, func(x, y levels.NodeView) int { return cmp.Compare(x.Rank(), y.Rank()) })
 	able := diagnose.NodeNames(nodes, func(node levels.NodeView) bool { return node.Node != lost && canLead(&a.Status, node) })
 	if slices.Contains(able, a.Vice) {
 		return []levels.NodeID{a.Vice}

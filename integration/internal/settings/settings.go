@@ -141,6 +141,8 @@ func compatValues() map[string]string {
 		"compat.hash_line_ends":          `|true`,
 		"compat.keep_connections":        `|true`,
 		"compat.no_nonlocal_bind":        `|true`,
+		"compat.delay_moves":             `|true`,
+		"compat.keep_forced_master":      `|true`,
 		"compat.keep_fence_timeouts":     `|true`,
 		"compat.skip_client_probes":      `|true`,
 		"compat.unlimited_arp":           `|true`,

@@ -61,7 +61,7 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 		state := &view.Gossip
 		node := clusterops.Node{
 			Node: view.Node, Vote: view.Vote, Eligible: view.Eligible, Alive: view.IsPresent(), Left: view.HasLeft(),
-			State: view.State, Role: view.Role, Qualified: view.Qualified, InStep: view.InStep, Faults: len(view.Faults),
+			State: view.State, Role: view.Role, Qualified: view.Qualified, InStep: view.InStep, Faults: int(view.Rank()),
 			Incarnation: state.Incarnation, Stale: view.IsPresent() && !state.Alive,
 			Operation: state.Operation, Number: state.OperationID, Step: state.Step,
 			IsOutOfSync: len(view.OutOfSync) > 0, HasReplica: view.HasReplica,

@@ -37,7 +37,7 @@ type peerSource struct {
 	isUrgent bool
 }
 
-// follow tells the levels of a master how fit the other nodes are. A master with a fault looks after every batch, because only the
+// follow tells the levels of a master or an unfit node how fit the others are. With a fault it looks after every batch, because only the
 // election knows at once that a node is silent.
 func (r *recoveryPart) follow(levels.Instant) {
 	view := r.View
@@ -52,7 +52,7 @@ func (r *recoveryPart) follow(levels.Instant) {
 		return
 	}
 	var peers []levels.Peer
-	if view.Role == levels.RoleMaster {
+	if view.Role == levels.RoleMaster || source.isUrgent {
 		peers = recoveryPeers(r.Roster.Cluster().Nodes)
 	}
 	r.sendPeers(peers, source)
@@ -70,8 +70,10 @@ func recoveryPeers(nodes []roster.Node) (peers []levels.Peer) {
 		if node.Self || !node.Eligible {
 			continue
 		}
+		obstacles := node.TakeoverObstacles()
 		other := levels.Peer{
-			Node: node.Node, CanTakeOver: len(node.TakeoverObstacles()) == 0, IsPreferred: i < self, Standing: node.Gossip.Standing,
+			Node: node.Node, CanTakeOver: len(obstacles) == 0, IsPreferred: i < self, Standing: node.Gossip.Standing,
+			IsLastResort: len(obstacles) == 1 && isConfigObstacle(obstacles[0]),
 		}
 		for _, fault := range node.Faults {
 			other.Faults = append(other.Faults, levels.Fault{Kind: fault.Kind, Name: fault.Name})
@@ -80,6 +82,10 @@ func recoveryPeers(nodes []roster.Node) (peers []levels.Peer) {
 	}
 
 	return peers
+}
+
+func isConfigObstacle(obstacle levels.Problem) bool {
+	return obstacle.Kind == levels.ProblemConfigDiffers
 }
 
 func (r *recoveryPart) sendPeers(peers []levels.Peer, source peerSource) {

@@ -21,9 +21,11 @@ func (f *Feature) clusterSummary(request levels.OperationRequested, reported map
 			obstacles := append(clusterview.TakeoverObstacles(&node.NodeView, &records.Election), reported[node.Node]...)
 
 			if f.View.Role == levels.RoleMaster && needsFitSuccessor(request) {
-				obstacles = append(obstacles, node.FitnessObstacles(&levels.NodeView{Faults: f.View.Faults})...)
+				obstacles = append(obstacles, node.FitnessObstacles(&levels.NodeView{Handicap: f.View.Recovery.Standing.Handicap})...)
 				if request.By != levels.ByFailedMember { // these only protect a master that works
 					obstacles = append(obstacles, node.ReplicaObstacles...)
+				} else {
+					obstacles = slices.DeleteFunc(obstacles, isConfigObstacle)
 				}
 			}
 			if len(stillServing) > 0 && node.ReportedProblem().Kind != levels.ProblemLeftoverUnits {

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -36,6 +37,8 @@ type takeoverResponse struct {
 	Obstacles []string `json:"obstacles"`
 	// Details are the same obstacles with their kinds. Earlier releases neither send nor read them.
 	Details []levels.Problem `json:"details,omitempty"`
+	// Standing is newer than that in gossip, so a move need not wait for gossip to show a fault that both nodes have.
+	Standing levels.Standing `json:"standing,omitzero"`
 }
 
 // takeoverObstacles asks the nodes that could take over from this master what is in the way. A node that does not know
@@ -68,7 +71,7 @@ func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.Operat
 		return node.MayAnswer() && node.Eligible && (operation.To == "" || operation.To == node.Node)
 	})
 	for _, node := range asked {
-		requests.Go(func() { replies <- reply{node, f.askTakeover(asking, node, units)} })
+		requests.Go(func() { replies <- reply{node, f.askTakeover(asking, cluster.Find(node), operation.By, units)} })
 	}
 	obstacles := map[levels.NodeID][]levels.Problem{}
 	for range asked {
@@ -90,14 +93,17 @@ func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.Operat
 	return obstacles, nil
 }
 
-func (f *Feature) askTakeover(ctx context.Context, node levels.NodeID, units map[string]levels.Target) []levels.Problem {
-	answer, err := f.takeover.Call(ctx, node, takeoverRequest{Units: units})
+func (f *Feature) askTakeover(ctx context.Context, node *roster.Node, by string, units map[string]levels.Target) []levels.Problem {
+	answer, err := f.takeover.Call(ctx, node.Node, takeoverRequest{Units: units})
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		obstacle := levels.NewProblem(levels.ProblemNoAnswer,
 			"it has not answered whether it can run the master's services; repeat the command, or use --force")
 		obstacle.Forceable = true
 
 		return []levels.Problem{obstacle}
+	}
+	if by == levels.ByFailedMember && answer.Standing.IsWorseThan(node.Gossip.Standing) {
+		return []levels.Problem{levels.NewProblem(levels.ProblemNodeUnfit, "it has just noticed a fault of its own")}
 	}
 	if len(answer.Details) == 0 {
 		for _, text := range peer.CleanList(answer.Obstacles) {
@@ -154,13 +160,14 @@ func (f *Feature) handleTakeover(ctx context.Context, _ levels.NodeID, request t
 			s.FailedPromote.Reason, problems.RetryPromote)
 		list = append(list, levels.NewProblem(levels.ProblemPromoteFailed, text, problems.RetryPromote))
 	}
+	standing, err := tasks.Get(ctx, f.Tasks, func() levels.Standing { return f.View.Recovery.Standing })
 
-	return newTakeoverResponse(list), nil
+	return newTakeoverResponse(list, standing), err
 }
 
 // newTakeoverResponse omits the details if they make the response too long, because the master takes an error for consent.
-func newTakeoverResponse(obstacles []levels.Problem) takeoverResponse {
-	answer := takeoverResponse{Obstacles: append([]string{}, levels.ProblemTexts(obstacles)...), Details: obstacles}
+func newTakeoverResponse(obstacles []levels.Problem, standing levels.Standing) takeoverResponse {
+	answer := takeoverResponse{Obstacles: append([]string{}, levels.ProblemTexts(obstacles)...), Details: obstacles, Standing: standing}
 	if document, err := json.Marshal(answer); err != nil || len(document) > peer.ResponseLimit {
 		answer.Details = nil
 	}

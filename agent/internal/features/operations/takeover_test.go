@@ -13,7 +13,7 @@ import (
 func TestManyObstaclesFitIntoAResponse(t *testing.T) {
 	obstacle := levels.NewProblem(levels.ProblemUnitDetached, strings.Repeat("x", 200))
 	for count, details := range map[int]int{10: 10, 1000: 0} {
-		data := peer.EncodeResponse(newTakeoverResponse(slices.Repeat([]levels.Problem{obstacle}, count)), nil)
+		data := peer.EncodeResponse(newTakeoverResponse(slices.Repeat([]levels.Problem{obstacle}, count), levels.Standing{}), nil)
 		got, err := peer.DecodeResponse[takeoverResponse]("n2", data)
 		if err != nil || len(got.Obstacles) != count || len(got.Details) != details {
 			t.Errorf("%d obstacles and %d details, %v; want %d and %d", len(got.Obstacles), len(got.Details), err, count, details)

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/checker"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/levels"
@@ -41,6 +42,7 @@ type checkPart struct {
 	// observed is the list of the last event. isObserved reports that this process has sent one.
 	observed   []levels.CheckView
 	isObserved bool
+	writer     *register.Keeper
 }
 
 // trackedCheck is a check of the active configuration.
@@ -50,6 +52,7 @@ type trackedCheck struct {
 	result checkwire.Result
 	// target is what the status shows as the target.
 	target string
+	digest string
 	// hasLoggedFailure reports that the last change for the journal was to failing.
 	hasLoggedFailure bool
 	// messages counts the journal messages since windowStart.
@@ -67,6 +70,7 @@ func (p *checkPart) follow(now levels.Instant) {
 	}
 	var ids []uint64
 	for _, check := range p.tracked {
+		p.notePassed(check)
 		if p.updateOrder(check); check.order.ID != 0 {
 			ids = append(ids, check.order.ID)
 		}
@@ -78,6 +82,7 @@ func (p *checkPart) follow(now levels.Instant) {
 		p.sendRequest()
 	}
 	p.publish(now)
+	p.recordPassed(now)
 }
 
 // track replaces the checks. One that has not changed keeps its state, also through a restart of the agent.
@@ -87,12 +92,14 @@ func (p *checkPart) track(c *config.Config) {
 		p.observed = p.View.Checks
 	}
 	for _, check := range c.NodeChecks() {
-		next := &trackedCheck{order: checkwire.Order{Check: check}, target: check.PublicTarget()}
+		next := &trackedCheck{order: checkwire.Order{Check: check}, target: check.PublicTarget(), digest: digestOf(check)}
 		if i := slices.IndexFunc(before, func(old *trackedCheck) bool { return reflect.DeepEqual(old.order.Check, check) }); i >= 0 {
 			next = before[i]
 		}
 		if i := slices.IndexFunc(p.observed, func(old levels.CheckView) bool { return old.Name == check.Name }); i >= 0 && isFirst {
-			next.result = checkwire.Result{State: p.observed[i].State, Output: p.observed[i].Output}
+			old := p.observed[i]
+			next.result = checkwire.Result{State: old.State, Output: old.Output, Failure: old.Failure, SinceStart: old.SinceStart}
+			next.order.HasPassed = old.State == levels.CheckFailing && !old.NeverPassed
 			next.hasLoggedFailure = next.result.State == levels.CheckFailing
 		}
 		p.tracked = append(p.tracked, next)
@@ -108,6 +115,9 @@ func (p *checkPart) updateOrder(check *trackedCheck) {
 	case check.order.ID == 0 || check.order.IsMember != isMember:
 		p.lastID++
 		check.order.ID, check.order.IsMember = p.lastID, isMember
+		if check.order.StartTimeout = 0; !p.source.Levels.Recovery.Checks[check.order.Check.Name].HasStartPeriod {
+			check.order.StartTimeout = p.Levels.StartTimeout(check.order.Check.Unit)
+		}
 		if check.result.State == levels.CheckIdle || check.result.State == "" {
 			check.result = checkwire.Result{State: levels.CheckUnknown}
 		}
@@ -118,6 +128,7 @@ func (p *checkPart) request() (request checkwire.Request) {
 	for _, check := range p.tracked {
 		if order := check.order; order.ID != 0 {
 			order.State, order.Output = check.result.State, check.result.Output
+			order.Failure, order.SinceStart = check.result.Failure, check.result.SinceStart
 			request.Orders = append(request.Orders, order)
 		}
 	}
@@ -188,7 +199,7 @@ func (p *checkPart) applyReport(results []checkwire.Result, failure error) {
 		case check.order.ID == 0:
 		case failure != nil:
 			check.result.State, check.result.Output = levels.CheckUnknown, checkwire.Service+" does not answer"
-			check.result.Failures = 0
+			check.result.Failures, check.result.Failure, check.result.SinceStart = 0, "", false
 		case i >= 0:
 			check.result = results[i]
 		}
@@ -202,7 +213,8 @@ func (p *checkPart) publish(now levels.Instant) {
 		check, result := tracked.order.Check, tracked.result
 		views[i] = levels.CheckView{
 			Name: check.Name, Kind: check.Kind, Target: cmp.Or(result.Interface, tracked.target), Unit: check.Unit,
-			State: result.State, Failures: result.Failures, Output: result.Output,
+			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure, SinceStart: result.SinceStart,
+			NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed,
 		}
 	}
 	views = append(views, p.clients.faults()...)

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/checker"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -35,12 +36,13 @@ type feature struct {
 func Add(h *host.Host, dial checker.Dialer) {
 	f := &feature{Host: h, dial: dial}
 	f.strays.feature, f.checks.feature = f, f
+	f.checks.writer = h.Register.NewKeeper("passed checks", register.RetryInterval)
 	f.probes = probePart{feature: f, results: map[string]probeResult{}, requests: map[levels.NodeID]peerProbe{}}
 	f.probe = peer.Register(h.Peers, peer.Spec{Name: "probe-resources", Access: peer.Members(), Timeout: probeCallTimeout}, f.handleProbe)
 	f.clients.add(f) // before the checks, which pass its faults on
 	f.listeners.add(f)
 	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
-	h.Add(host.Hooks{GuardStart: f.probes.resourceGate})
+	h.Add(host.Hooks{Deadline: f.checks.recordDeadline, GuardStart: f.probes.resourceGate})
 }
 
 func (f *feature) joinResync(query *resync.Query) host.Resync {

@@ -1,0 +1,62 @@
+package supervise
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// A check that has never passed may be wrong, so the recovery ignores it. The cluster state lists the checks that have passed on any
+// node, because a new master cannot know that otherwise.
+
+// digestOf identifies what a check asks, but not how often.
+func digestOf(check config.HealthCheck) string {
+	check.Name, check.Interval, check.Fall, check.Rise, check.StartPeriod, check.Wait = "", 0, 0, 0, 0, false
+	text, _ := json.Marshal(check) // the type has no value that JSON lacks
+	sum := sha256.Sum256(text)
+
+	return hex.EncodeToString(sum[:4])
+}
+
+// isRecorded reports whether the cluster state knows that the check has passed. That of a link cannot be wrong in this way.
+func (p *checkPart) isRecorded(check *trackedCheck) bool {
+	return check.order.Check.Kind == config.CheckLink || slices.Contains(p.Register.Stored().PassedChecks, check.digest)
+}
+
+// notePassed lets a check that is newly known to be right begin again, unless it passes: its unit may still have time to start.
+func (p *checkPart) notePassed(check *trackedCheck) {
+	isPassing := check.result.State == levels.CheckPassing
+	if check.order.HasPassed || !isPassing && !p.isRecorded(check) {
+		return
+	}
+	if check.order.HasPassed = true; !isPassing && check.order.Check.Unit != "" {
+		check.order.ID, check.result.State = 0, ""
+	}
+}
+
+func (p *checkPart) recordDeadline() levels.Instant {
+	isNew := func(check *trackedCheck) bool {
+		return check.result.State == levels.CheckPassing && !p.isRecorded(check)
+	}
+
+	return p.writer.Deadline(p.Register.Exists() && p.View.MasterReady && slices.ContainsFunc(p.tracked, isNew))
+}
+
+// recordPassed adds the checks that pass here to the cluster state.
+func (p *checkPart) recordPassed(now levels.Instant) {
+	if now < p.recordDeadline() {
+		return
+	}
+	var digests []string
+	for _, check := range p.tracked {
+		if check.order.HasPassed && check.order.Check.Kind != config.CheckLink {
+			digests = append(digests, check.digest)
+		}
+	}
+	p.writer.Write(func(next *agreed.State) error { return next.AddPassedChecks(digests) })
+}

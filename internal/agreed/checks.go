@@ -1,0 +1,18 @@
+package agreed
+
+import "slices"
+
+// maxPassedChecks is more than a configuration can have, so that nodes with different files do not undo each other's writes.
+const maxPassedChecks = 256
+
+// AddPassedChecks records the digests of checks that have passed, and forgets the oldest ones beyond the limit.
+func (s *State) AddPassedChecks(digests []string) error {
+	if !slices.ContainsFunc(digests, func(digest string) bool { return !slices.Contains(s.PassedChecks, digest) }) {
+		return ErrUnchanged
+	}
+	older := slices.DeleteFunc(slices.Clone(s.PassedChecks), func(digest string) bool { return slices.Contains(digests, digest) })
+	all := slices.Concat(digests, older)
+	s.PassedChecks = all[:min(len(all), maxPassedChecks)]
+
+	return nil
+}

@@ -1,0 +1,144 @@
+// Package verdict derives the state of a check from its attempts. It is a pure machine.
+package verdict
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// outputInterval bounds how often the output changes while the state does not. The agent saves each change.
+const outputInterval = 30 * time.Second
+
+// Attempt is the outcome of one run of a check.
+type Attempt struct {
+	At time.Time
+	// Failure is empty if the attempt has passed. Kind says how it has failed.
+	Failure string
+	Kind    levels.CheckFailure
+	// Idle is the reason for which the attempt does not count, such as a unit that was stopped.
+	Idle string
+	// UnitStarted is when the unit of the check became active. It is zero if that was not read.
+	UnitStarted time.Time
+	// IsReloading means that the unit is busy with a reload, whose time systemd limits.
+	IsReloading bool
+}
+
+// Machine judges one order.
+type Machine struct {
+	order  checkwire.Order
+	result checkwire.Result
+	// streak counts the attempts in a row that contradict the state, otherKinds those that contradict the kind of its failure.
+	streak, otherKinds int
+	// isUp means that an attempt has passed since the unit started.
+	isUp bool
+	// attemptedAt and outputAt are the times of the last attempt, and of the one with the output.
+	attemptedAt, outputAt time.Time
+}
+
+// New returns a machine that continues from the state in the order.
+func New(order checkwire.Order) *Machine {
+	return &Machine{
+		order: order, isUp: order.State == levels.CheckPassing || order.State == levels.CheckFailing && !order.SinceStart,
+		result: checkwire.Result{ID: order.ID, State: cmp.Or(order.State, levels.CheckUnknown), Output: order.Output, Failure: order.Failure},
+	}
+}
+
+// Step counts an attempt.
+func (m *Machine) Step(a Attempt) {
+	isRestarted := !m.attemptedAt.IsZero() && a.UnitStarted.After(m.attemptedAt)
+	if m.attemptedAt = a.At; a.Idle != "" {
+		m.enter(levels.CheckIdle, a.Idle)
+
+		return
+	}
+	if isRestarted || m.result.State == levels.CheckIdle {
+		m.enter(levels.CheckUnknown, "")
+		m.isUp = false
+	}
+	if a.Failure == "" {
+		m.pass()
+	} else {
+		m.fail(a)
+	}
+}
+
+// pass counts a passed attempt. Only a failing check must rise, so that a start is not delayed.
+func (m *Machine) pass() {
+	m.isUp, m.order.HasPassed = true, true
+	if m.streak++; m.result.State != levels.CheckFailing || m.streak >= m.order.Check.Rise {
+		m.enter(levels.CheckPassing, "")
+	}
+}
+
+func (m *Machine) fail(a Attempt) {
+	switch {
+	case m.result.State == levels.CheckFailing:
+		m.failAgain(a)
+	case !m.isUp && a.At.Before(a.UnitStarted.Add(m.startPeriod(a))):
+		if m.result.State != levels.CheckUnknown || m.result.Output == "" {
+			m.enter(levels.CheckUnknown, "still starting: "+a.Failure)
+		}
+	default:
+		if m.streak++; m.streak == 1 || m.result.Failure == "" { // one answer shows that the process is not silent
+			m.result.Failure = a.Kind
+		}
+		if a.IsReloading && (m.streak >= m.order.Check.Fall || m.result.State == levels.CheckUnknown) {
+			m.enter(levels.CheckUnknown, "its unit is reloading")
+		} else if m.streak >= m.order.Check.Fall {
+			m.enter(levels.CheckFailing, a.Failure)
+		}
+	}
+}
+
+func (m *Machine) failAgain(a Attempt) {
+	if m.streak, m.otherKinds = 0, m.otherKinds+1; a.Kind == m.result.Failure {
+		m.otherKinds = 0
+	}
+	if m.otherKinds >= m.order.Check.Fall || m.otherKinds == 0 && a.At.Sub(m.outputAt) >= outputInterval {
+		m.result.Failure = a.Kind
+		m.enter(levels.CheckFailing, a.Failure)
+	}
+}
+
+// startPeriod gives a unit the time of its level if a verdict would end its start. A check that has never passed ends nothing, and
+// should tell of a mistake soon; nor does the failure of a backend.
+func (m *Machine) startPeriod(a Attempt) time.Duration {
+	if m.order.HasPassed && a.Kind != levels.CheckBackendFailed {
+		return max(m.order.Check.StartPeriod, m.order.StartTimeout)
+	}
+
+	return m.order.Check.StartPeriod
+}
+
+func (m *Machine) enter(state levels.CheckState, output string) {
+	m.result.State, m.result.Output, m.outputAt, m.streak, m.otherKinds = state, output, m.attemptedAt, 0, 0
+}
+
+// Result returns the verdict. By the failed attempts of a check that still passes, a master recognizes a fault that this node is about
+// to share.
+func (m *Machine) Result() checkwire.Result {
+	result := m.result
+	if result.State == levels.CheckPassing {
+		result.Failures = m.streak
+	}
+	if result.State == levels.CheckFailing {
+		result.SinceStart = !m.isUp && m.order.Check.Unit != ""
+	} else {
+		result.Failure = ""
+	}
+
+	return result
+}
+
+// AwaitsUnit reports whether the check waits for its unit to start or to come up, so that attempts count for nothing yet.
+func (m *Machine) AwaitsUnit() bool {
+	return m.result.State == levels.CheckIdle || m.result.State == levels.CheckUnknown && m.streak == 0 && !m.isUp
+}
+
+// IsSteady reports whether more attempts like the last one would change nothing.
+func (m *Machine) IsSteady() bool {
+	return m.result.State != levels.CheckUnknown && m.streak == 0 && m.otherKinds == 0
+}

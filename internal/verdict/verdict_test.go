@@ -1,0 +1,82 @@
+package verdict
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// play steps the machine once a second. "+" passes, "-" gets no answer, "b" a 502, "r" none during a reload, "." finds the unit stopped,
+// and "S" is a start of the unit before the next attempt. The result has the first letter of each state, or "b" for a failed backend.
+func play(order checkwire.Order, attempts string) (states string, last checkwire.Result) {
+	order.Check = config.HealthCheck{Unit: "a.service", Fall: 3, Rise: 2, StartPeriod: 4 * time.Second}
+	m, next := New(order), Attempt{At: time.Unix(1000, 0)}
+	var letters []byte
+	for _, step := range attempts {
+		if step == 'S' {
+			next.UnitStarted = next.At.Add(time.Second / 2)
+
+			continue
+		}
+		next.At, next.Idle, next.IsReloading = next.At.Add(time.Second), map[rune]string{'.': "off"}[step], step == 'r'
+		next.Failure = map[rune]string{'-': "refused", 'r': "timeout", 'b': "502"}[step]
+		next.Kind = map[rune]levels.CheckFailure{'b': levels.CheckBackendFailed}[step]
+		m.Step(next)
+		letters = append(letters, (string(m.Result().Failure) + string(m.Result().State))[0])
+	}
+
+	return string(letters), m.Result()
+}
+
+func TestVerdict(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ name, attempts, states string }{
+		{"the first success passes", "+", "p"},
+		{"a new check needs fall failures", "---", "uuf"},
+		{"a success resets the count", "+--+--+---", "pppppppppf"},
+		{"a failing check needs rise successes in a row", "---+-++", "uuffffp"},
+		{"failures in the start period do not count", "S-------", "uuuuuuf"},
+		{"a success ends the start period", "S-+---", "upppf"},
+		{"a restart ends the failure", "---S-+", "uufup"},
+		{"a restart needs no rise", "---S+", "uufp"},
+		{"a restart of a passing unit has its start period", "+-S----+", "ppuuuup"},
+		{"a stopped unit is idle", "+--..S-+", "pppiiup"},
+		{"a check that has passed gives a start the time of its level", "+S-----------", "puuuuuuuuuuf"},
+		{"a proxy that answers has started", "+Sbbbbbbb", "puuuuuub"},
+		{"a reload is no failure", "+rrrrrr---", "pppuuuuuuf"},
+		{"one answer among the failures is no silence", "+-b-", "pppb"},
+		{"a proxy that falls silent needs fall failures", "+bbb--b---", "pppbbbbbbf"},
+	} {
+		if got, _ := play(checkwire.Order{StartTimeout: 8 * time.Second}, c.attempts); got != c.states {
+			t.Errorf("%s: %s gives %s, want %s", c.name, c.attempts, got, c.states)
+		}
+	}
+}
+
+func TestVerdictKnowsWhetherTheUnitHasWorked(t *testing.T) {
+	t.Parallel()
+	if _, last := play(checkwire.Order{}, "+S-------"); !last.SinceStart {
+		t.Errorf("after a start without a pass: %+v", last)
+	}
+	resumed := checkwire.Order{State: levels.CheckPassing, HasPassed: true, StartTimeout: time.Minute}
+	if got, last := play(resumed, "S---"); got != "ppf" || last.SinceStart {
+		t.Errorf("after a restart of the agent: %s, %+v", got, last)
+	}
+}
+
+func TestOutputChangesRarely(t *testing.T) {
+	t.Parallel()
+	m := New(checkwire.Order{Check: config.HealthCheck{Fall: 1, Rise: 1}})
+	outputs := map[string]bool{}
+	for i := range 90 {
+		m.Step(Attempt{At: time.Unix(int64(1000+i), 0), Failure: strings.Repeat("x", i+1)})
+		outputs[m.Result().Output] = true
+	}
+	if len(outputs) != 3 {
+		t.Errorf("got %d different outputs in 90 s, want 3", len(outputs))
+	}
+}

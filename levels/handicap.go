@@ -1,0 +1,129 @@
+package levels
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/names"
+)
+
+// Handicap ranks a node by what it could not serve as master; the lower one serves better. From the highest bits down, it counts the ways
+// on which clients do not reach the node, its services that do not work, and its other faults.
+type Handicap uint8
+
+// The handicaps of single faults.
+const (
+	handicapMinor       Handicap = 1
+	handicapErrors      Handicap = 1 << 2 // a service answers with errors
+	handicapService     Handicap = 2 << 2
+	handicapAllServices Handicap = 15 << 2
+	handicapReach       Handicap = 1 << 6
+)
+
+// plus adds each count up to its maximum, so that no number of lesser faults outweighs a greater one.
+func (h Handicap) plus(other Handicap) (sum Handicap) {
+	for _, mask := range []Handicap{3 * handicapMinor, handicapAllServices, 3 * handicapReach} {
+		sum |= h&mask + min(other&mask, mask-h&mask)
+	}
+
+	return sum
+}
+
+func (h Handicap) affectsClients() bool { return h >= handicapErrors }
+
+// handicapOf adds up the faults.
+func handicapOf(faults []localFault) (sum Handicap) {
+	for i := range faults {
+		sum = sum.plus(faults[i].handicap)
+	}
+
+	return sum
+}
+
+// memberHandicap returns the handicap of a member that does not run.
+func (m *Machine) memberHandicap(target Target, unit string) Handicap {
+	switch {
+	case !runsOnMaster(target) && !m.wantedBy(RoleMaster, unit):
+		return handicapMinor
+	case !isService(unit), m.isUnstarted(unit) && m.hasServiceAbove(target):
+		return handicapAllServices
+	default:
+		return handicapService
+	}
+}
+
+// checkHandicap returns the handicap of a check that fails. target is that of its unit, if that has one.
+func (m *Machine) checkHandicap(check *CheckView, target Target) Handicap {
+	handicap := handicapService
+	switch {
+	case check.NeverPassed:
+		return handicapMinor
+	case check.Unit == "" && (check.Kind == checkOfLink || check.Kind == checkByPing):
+		return handicapReach
+	case check.Kind == checkAsClient: // the node is reached, but one of its ports is not
+	case check.Unit == "":
+		return handicapMinor
+	case target != Target{}:
+		handicap = m.memberHandicap(target, check.Unit)
+	}
+	if check.hasAnswer() {
+		return min(handicap, handicapErrors)
+	}
+
+	return handicap
+}
+
+// runsOnMaster reports whether a master has the target.
+func runsOnMaster(target Target) bool {
+	return target.Group == RoleMaster.String() || isOfAllRoles(target)
+}
+
+func isAddress(unit string) bool { return strings.HasPrefix(unit, names.AddressPrefix) }
+
+// isGenerated reports whether the unit is one of an [[address]] or a [[resource]].
+func isGenerated(unit string) bool {
+	return isAddress(unit) || strings.HasPrefix(unit, names.ResourcePrefix) || strings.HasPrefix(unit, names.MonitorPrefix)
+}
+
+// isService tells the members that clients use from those on which such members depend.
+func isService(unit string) bool { return !isGenerated(unit) && !strings.HasSuffix(unit, ".mount") }
+
+// hasMember reports whether a member of a master's lasting targets satisfies the condition.
+func (m *Machine) hasMember(is func(target Target, unit string) bool) bool {
+	for target, units := range m.members {
+		if runsOnMaster(target) && slices.ContainsFunc(units, func(unit string) bool { return is(target, unit) }) {
+			return true
+		}
+	}
+
+	return false
+}
+
+func (m *Machine) hasServiceAbove(below Target) bool {
+	return m.hasMember(func(target Target, unit string) bool { return isService(unit) && height(target) > height(below) })
+}
+
+// runs reports whether a member has started or is starting, and has not ended.
+func (m *Machine) runs(target Target, unit string) bool {
+	return m.activeTargets[target] && !m.hasEnded(unit) &&
+		(succeededToStart(m.outcomes[memberKey{target, unit}].Outcome) || m.taskState(target, unit) == ServiceStarting)
+}
+
+// servesClients reports whether a change of master would interrupt anything that works, or that is about to.
+func (m *Machine) servesClients() bool {
+	hasAddress := m.hasMember(func(_ Target, unit string) bool { return isAddress(unit) })
+	isReachable := m.hasMember(func(target Target, unit string) bool {
+		return isAddress(unit) && (m.runs(target, unit) || !m.activeTargets[target] && m.blocker(target, unit) == "")
+	})
+
+	return (isReachable || !hasAddress) && m.hasMember(func(target Target, unit string) bool {
+		isSilent := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool {
+			return c.Unit == unit && c.State == CheckFailing && !c.hasAnswer() && !c.NeverPassed
+		})
+		isUnwell := slices.ContainsFunc(m.unwellMembers(), func(member MemberView) bool { return member.Unit == unit })
+		failed := m.failedStep()
+		awaitsPromote := failed != nil && (failed.Registration.Unit == unit || m.wantedBy(RoleVice, unit))
+
+		return isService(unit) && m.runs(target, unit) && !isSilent && !isUnwell && !awaitsPromote && (hasAddress || !isOfAllRoles(target))
+	})
+}

@@ -1,0 +1,215 @@
+package levels
+
+import (
+	"maps"
+	"slices"
+)
+
+// Without an explicit on_failure, a failed start need not end its run. The unit then counts as crashed, the units of higher levels are
+// deferred, and the recovery starts them all in order. A callback cannot be deferred, so a run stalls at one that has failed or lies
+// above a failure. The recovery works beside a stalled run.
+
+// followsDefault reports whether no configuration and no registration sets the policy of the participant.
+func (m *Machine) followsDefault(p *ParticipantState) bool {
+	_, isExplicit := m.configuredPolicy(p)
+
+	return !isExplicit && m.state.Recovery != nil && slices.Contains(m.state.Config.Recovery.Sequences, p.Position.Sequence)
+}
+
+// recoversStart reports whether the recovery decides about a failure of the participant.
+func (m *Machine) recoversStart(p *ParticipantState) bool {
+	run := m.state.Run
+	if p.Stop || !m.followsDefault(p) || m.memberFailureAction() == FailureReport || m.state.Config.Compat.Has(CompatRecoverRolesOnly) {
+		return false
+	}
+
+	return run.Sequence == Promote && run.To == RoleMaster || run.Sequence == Init && p.isLasting() && (m.isListed(p) || isGenerated(p.Name))
+}
+
+func (p *ParticipantState) isLasting() bool { return p.Kind == KindMember && !p.Target.Momentary() }
+
+// isListed reports whether a [[service]] names the participant. A name that is no member is an alias, and may be that of any member.
+func (m *Machine) isListed(p *ParticipantState) bool {
+	return slices.ContainsFunc(m.state.Config.Recovery.Listed[p.Target], func(unit string) bool {
+		return unit == p.Name || !m.wants(p.Target, unit)
+	})
+}
+
+// recoverStart records a failure for which recoversStart holds, and returns its policy.
+func (m *Machine) recoverStart(p *ParticipantState) Policy {
+	policy := PolicyRetry
+	m.state.Run.HasFailedStep = m.state.Run.HasFailedStep || !p.isLasting()
+	if p.isLasting() {
+		policy = PolicyContinue
+		restart := m.ensureRestart(p.Name)
+		*restart = UnitRestart{Unit: p.Name, At: m.now, IsUnstarted: true, HasFailed: true}
+		m.markFailed(p.Target, p.Name, p.Reason)
+	}
+	isWorthKeeping := m.servesClients() || m.isListed(p) && isService(p.Name)
+	if m.state.Run.Sequence == Promote && (!isWorthKeeping || m.expectsBetterMaster()) {
+		m.noteGivingUp()
+
+		return PolicyAbort
+	}
+
+	return policy
+}
+
+// expectsBetterMaster reports whether another node should try its promote. A node to which the role has just returned does not trust
+// gossip, which may lag behind the failure of the others. It completes its promote, and a move asks them first.
+func (m *Machine) expectsBetterMaster() bool {
+	own := handicapOf(m.localFaults())
+
+	return m.state.MemberFailure == nil && slices.ContainsFunc(m.peers(), func(peer PeerState) bool {
+		return peer.CanTakeOver && peer.handicap().plus(peer.Standing.Lacked) < own
+	})
+}
+
+// failedStep returns a failed callback or script of the current level that the recovery retries, or nil.
+func (m *Machine) failedStep() *ParticipantState {
+	if run := m.state.Run; run != nil && run.HasFailedStep {
+		for i := range run.Participants {
+			if p := &run.Participants[i]; p.Outcome == OutcomeFailed && !p.isLasting() && m.recoversStart(p) {
+				return p
+			}
+		}
+	}
+
+	return nil
+}
+
+// isUnstarted reports whether a run has continued without the unit, and the unit has not started since.
+func (m *Machine) isUnstarted(unit string) bool {
+	restart := m.restartOf(unit)
+
+	return restart != nil && restart.IsUnstarted && m.hasEnded(unit)
+}
+
+// height orders the targets by their levels.
+func height(target Target) Level {
+	switch {
+	case target.Plain:
+		return MaxLevel + 2
+	case target.Level == Last:
+		return MaxLevel + 1
+	default:
+		return target.Level
+	}
+}
+
+// blocker returns the name of what keeps a member from starting, or "". The unit is empty for the callbacks of the target's level.
+func (m *Machine) blocker(target Target, unit string) string {
+	if step := m.failedStep(); step != nil && m.blocks(SequenceTarget(step.Position), target, unit) {
+		return step.Name
+	}
+	for _, below := range m.state.Ended {
+		hasCrashed := below.Ended && below.Outcome == OutcomeFailed && below.Target.Group == target.Group && !isOfAllRoles(target)
+		if below.Unit == unit || !hasCrashed && !m.isUnstarted(below.Unit) || m.isOptional(below.Target, below.Unit) {
+			continue
+		}
+		// Within a level, the units of all nodes precede those of a role.
+		isMountOfLevel := !isService(below.Unit) && isOfAllRoles(below.Target) && !isOfAllRoles(target) && height(below.Target) == height(target)
+		isDeferred := isAddress(unit) && !below.Ended && m.blocker(below.Target, "") != ""
+		if isMountOfLevel || !isDeferred && m.blocks(below.Target, target, unit) {
+			return below.Unit
+		}
+	}
+
+	return ""
+}
+
+// blocks reports whether a failure at one target keeps a member of another one from starting.
+func (m *Machine) blocks(failed, target Target, unit string) bool {
+	if height(target) <= height(failed) {
+		return false
+	}
+	for sibling := range m.activeTargets {
+		runs := func(other string) bool { return isService(other) && m.runs(sibling, other) }
+		if isAddress(unit) && height(sibling) == height(failed) && slices.ContainsFunc(m.members[sibling], runs) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// deferBlocked leaves the blocked units to the recovery, and returns the others.
+func (m *Machine) deferBlocked(target Target, units []string) []string {
+	if len(m.state.Ended) == 0 || m.state.Recovery == nil {
+		return units
+	}
+
+	return slices.DeleteFunc(slices.Clone(units), func(unit string) bool {
+		blocker := m.blocker(target, unit)
+		if blocker != "" && m.endedIndex(target, unit) < 0 {
+			*m.ensureRestart(unit) = UnitRestart{Unit: unit, IsUnstarted: true}
+			m.listEnded(MemberView{Unit: unit, Target: target, Outcome: OutcomeFailed, Reason: "it waits for " + blocker})
+		}
+
+		return blocker != ""
+	})
+}
+
+// stallReason says why the callbacks and scripts of the current level must wait, or returns "".
+func (m *Machine) stallReason() string {
+	run := m.state.Run
+	position := run.position()
+	target := SequenceTarget(position)
+	hasSteps := len(m.registrationsAt[position])+len(m.required[position]) > 0 || target.Momentary() && len(m.members[target]) > 0
+	if !hasSteps || run.Sequence != Init && run.Sequence != Promote {
+		return ""
+	}
+	if blocker := m.blocker(target, ""); blocker != "" {
+		return blocker + " has not started"
+	}
+
+	return ""
+}
+
+// isStalled reports whether the run waits for the recovery.
+func (m *Machine) isStalled() bool {
+	run := m.state.Run
+
+	return run != nil && (run.Phase == PhaseHeld && m.failedStep() != nil || run.Phase == PhaseWaiting && m.stallReason() != "")
+}
+
+// isAtRest reports whether the node has started what it can, and no run is about to change its units.
+func (m *Machine) isAtRest() bool {
+	return m.state.State == StateUp && m.state.Run == nil || m.isStalled()
+}
+
+// handleStall starts the addresses that need not wait, or else performs a step of the recovery. It reports whether it did either.
+func (m *Machine) handleStall() bool {
+	run := m.state.Run
+	for _, target := range slices.SortedFunc(maps.Keys(m.members), compareTargets) {
+		if target.Group != run.To.String() || m.activeTargets[target] || height(target) <= height(SequenceTarget(run.position())) {
+			continue
+		}
+		mustWait := func(unit string) bool { return !isAddress(unit) || m.blocker(target, unit) != "" }
+		if addresses := slices.DeleteFunc(slices.Clone(m.members[target]), mustWait); len(addresses) > 0 {
+			maps.DeleteFunc(m.outcomes, func(key memberKey, _ MemberView) bool { return key.target == target }) // those of an earlier role
+			m.leaveWaitingPhase()
+			m.startMembers(target, addresses, addresses)
+
+			return true
+		}
+	}
+	// The gate keeps the other nodes from showing what they can serve.
+	if run.Sequence == Init && run.To == RoleMaster && m.hasOtherVice() && !m.state.IsPaused && !m.servesClients() {
+		m.abandonRun()
+
+		return true
+	}
+
+	return m.handleFailedMembers()
+}
+
+// abandonRun gives the role of a stalled master back, as after a failed promote.
+func (m *Machine) abandonRun() {
+	run := m.state.Run
+	if m.noteGivingUp(); run.Sequence == Init {
+		m.state.MustReleaseRole = true
+		m.recordPromoteFailure(RoleMaster, run.Reason)
+	}
+	m.cancel(outcomeFailed, run.Reason)
+}

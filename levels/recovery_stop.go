@@ -1,0 +1,108 @@
+package levels
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Without an explicit on_failure, a demote does not fail for a service that outlasts its time. The service is killed, and its stop job
+// then ends by itself, so that stop commands still run and the stop is still confirmed.
+
+const (
+	// urgentStopTimeout is how long a service may take to stop while clients wait because of a fault.
+	urgentStopTimeout = 10 * time.Second
+	// silentStopTimeout is that time for a silent unit that only the master runs.
+	silentStopTimeout = 500 * time.Millisecond
+	// maxLateKills bounds the attempts after the time limit of the level.
+	maxLateKills = 2
+)
+
+// finishesStop reports whether the stop of the participant is completed by force.
+func (m *Machine) finishesStop(p *ParticipantState) bool {
+	run := m.state.Run
+
+	return p.Stop && run.Sequence == Demote && !run.LostLease && !run.Fenced && run.Phase != PhaseCancelling && !m.isForced(run) &&
+		m.followsDefault(p) && slices.ContainsFunc(m.members[p.Target], isService)
+}
+
+// isUrgentStop reports whether clients wait for the participant because of a fault, and no setting gives it a time limit.
+func (m *Machine) isUrgentStop(p *ParticipantState) bool {
+	run, config := m.state.Run, &m.state.Config
+	if !m.finishesStop(p) || run.From != RoleMaster || config.Recovery.HasStopTimeout {
+		return false
+	}
+	op := m.operationOf(run)
+
+	return (m.state.MustReleaseRole || op != nil && op.By == ByFailedMember && m.state.Recovery.IsUrgent) &&
+		cmp.Or(config.Components[p.Name].Timeout, config.Sequences[Demote].Levels[run.level()].Timeout) == 0
+}
+
+// killOverdue handles the deadline of a stop by a kill and a new deadline. It returns false if the participant must fail instead.
+func (m *Machine) killOverdue(i int) bool {
+	p := &m.state.Run.Participants[i]
+	if !m.finishesStop(p) || p.LateKills == maxLateKills {
+		return false
+	}
+	if !m.isUrgentStop(p) || m.now >= p.Started.Add(m.state.Config.Sequences[Demote].Timeout) {
+		p.LateKills++
+	}
+	limit := m.retryLimit(p)
+	m.setDeadline(i, limit)
+	if task := m.findTask(p.Task); task != nil {
+		task.Deadline = max(task.Deadline, p.Deadline.Add(secondAttemptLimit))
+	}
+	p.KillTask = m.nextTask()
+	m.emit(StopUnits{Task: p.KillTask, Units: []string{p.Name}, Overdue: limit / 2})
+
+	return true
+}
+
+// noteKilled finishes the participants that killOverdue has found stopped, so that a failure names the right unit.
+func (m *Machine) noteKilled(ev TaskFinished) {
+	for i := 0; m.state.Run != nil && i < len(m.state.Run.Participants); i++ {
+		p := &m.state.Run.Participants[i]
+		isLast := func() bool { // it must wait for the units that stop with the members
+			return !slices.ContainsFunc(m.state.Run.Participants, func(o ParticipantState) bool { return o.Task == p.Task && o.Busy && o.Name != p.Name })
+		}
+		if p.KillTask == ev.Task && slices.Contains(ev.Members, Member{Unit: p.Name, Outcome: OutcomeAlready}) && !isLast() {
+			m.handleMemberFinished(p.Task, Member{Unit: p.Name, Outcome: OutcomeDone})
+		}
+	}
+}
+
+// silentUnits returns the units that a move kills at once. One that the vice runs too is left alone, unless the demote has to talk to it.
+func (m *Machine) silentUnits(faults []localFault) (units []string) {
+	hasSteps := len(targetsOfGroup(m.members, Demote.String())) > 0 ||
+		slices.ContainsFunc(m.state.Registrations, func(r Registration) bool { return r.Position.Sequence == Demote })
+	for _, fault := range faults {
+		if fault.isSilent() && fault.isOfMaster() && m.state.Config.Components[fault.unit].Timeout == 0 &&
+			(hasSteps || !m.isRetained(fault.target, RoleVice, fault.unit)) {
+			units = append(units, fault.unit)
+		}
+	}
+
+	return units
+}
+
+// hungUnitStages kills the silent units when a move begins.
+func (m *Machine) hungUnitStages(run *RunState) []Stage {
+	op := m.operationOf(run)
+	if op == nil || op.By != ByFailedMember || m.state.Recovery == nil || len(m.state.Recovery.HungUnits) == 0 {
+		return nil
+	}
+
+	return []Stage{{Kind: StageStopUnits, Units: slices.Sorted(slices.Values(m.state.Recovery.HungUnits)), Kill: true}}
+}
+
+// restartStopTimeout returns how long the unit may take to stop before a restart in place kills it.
+func (m *Machine) restartStopTimeout(fault *localFault) time.Duration {
+	switch {
+	case m.state.Role != RoleMaster || m.state.Config.Components[fault.unit].Timeout != 0:
+		return m.syncLimit(fault.unit)
+	case fault.isSilent() && fault.isOfMaster():
+		return silentStopTimeout
+	default:
+		return urgentStopTimeout
+	}
+}

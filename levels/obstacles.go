@@ -37,6 +37,7 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 	const apply, retry = "cssc apply /etc/cssc/cssc.toml", "cssc sequence retry"
 	add(!n.InStep, ProblemConfigDiffers, "its configuration differs"+differs+"; on the node with the right file, run: "+apply, apply)
 	list = append(list, n.syncObstacles()...)
+	add(n.StateLags, ProblemStateLags, "it does not catch up with the cluster state; to find the cause: cssc doctor", "cssc doctor")
 	add(n.Barred, ProblemPromoteFailed,
 		cmp.Or(n.Trouble, "promote failed there")+"; wait, or fix the cause and run there: "+retry+" promote", retry+" promote")
 	switch kind := n.ReportedProblem().Kind; kind { //nolint:exhaustive // any other kind is an obstacle, even that of a later release

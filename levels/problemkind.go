@@ -83,6 +83,8 @@ const (
 const (
 	ProblemNetworkFailed     ProblemKind = "network-failed"     // the node cannot open the cluster network
 	ProblemNetworkSilent     ProblemKind = "network-silent"     // one of several networks fails between nodes that another one connects
+	ProblemPortClosed        ProblemKind = "port-closed"        // the node answers datagrams, but TCP connections to it fail
+	ProblemStateLags         ProblemKind = "state-lags"         // the cluster state of the node stays behind the master's
 	ProblemAddressUnresolved ProblemKind = "address-unresolved" // the host name of a node cannot be resolved
 	ProblemKeysDiffer        ProblemKind = "keys-differ"        // another host uses different keys
 	ProblemKeysIncomplete    ProblemKind = "keys-incomplete"    // a change of keys has not reached all nodes

@@ -40,6 +40,8 @@ type Status struct {
 	// need it, as far as this node is the master.
 	MessageVersion int      `json:"message_version,omitempty"`
 	OldNodes       []NodeID `json:"old_nodes,omitempty"`
+	// PortUnconfirmed means that this node follows a master, and has accepted no TCP connection since it opened its port.
+	PortUnconfirmed bool `json:"port_unconfirmed,omitempty"`
 	// Clusters is set only if the listed nodes form several clusters by mistake. The one to keep comes first.
 	Clusters []ClusterView `json:"clusters,omitempty"`
 	// Services are the units, addresses and resources of this node.

@@ -230,6 +230,10 @@ type NodeView struct {
 	Handicap Handicap `json:"handicap,omitempty"`
 	// OutOfSync are the components whose in-sync set lacks this eligible node. It is not promoted to master.
 	OutOfSync []string `json:"out_of_sync,omitempty"`
+	// PortClosed means that the node answers datagrams, while TCP connections to it fail.
+	PortClosed bool `json:"port_closed,omitempty"`
+	// StateLags means that its cluster state stays behind the master's, so that the voters would refuse it.
+	StateLags bool `json:"state_lags,omitempty"`
 }
 
 // ClockView is a reading of a node's clocks at the time of the response. CalendarUSec counts

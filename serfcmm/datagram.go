@@ -34,6 +34,8 @@ type transportFilter struct {
 	once           sync.Once
 	readers        sync.WaitGroup
 	limiter        *streamLimiter
+	// dial opens the streams of memberlist.
+	dial func(memberlist.Address, time.Duration) (net.Conn, error)
 	// installFilter inserts messageFilter before Serf's delegate.
 	installFilter func()
 	filterOnce    sync.Once
@@ -111,7 +113,7 @@ func (t *transportFilter) WriteToAddress(packet []byte, to memberlist.Address) (
 // DialAddressTimeout opens a stream and sets its deadline, because memberlist sets none for a message that
 // it sends.
 func (t *transportFilter) DialAddressTimeout(to memberlist.Address, timeout time.Duration) (net.Conn, error) {
-	conn, err := t.Transport.DialAddressTimeout(to, timeout)
+	conn, err := t.dial(to, timeout)
 	if err == nil {
 		err = conn.SetDeadline(time.Now().Add(timeout))
 	}
@@ -119,22 +121,24 @@ func (t *transportFilter) DialAddressTimeout(to memberlist.Address, timeout time
 	return conn, err
 }
 
-// messageFilter is memberlist's delegate. It takes RPC messages and passes everything else to Serf.
+// messageFilter is memberlist's delegate. It takes RPC messages and requests to dial back, and passes the rest to Serf.
 // memberlist calls it from several goroutines.
 type messageFilter struct {
 	memberlist.Delegate
 
-	onRPC func(message []byte)
+	onRPC, onDialBack func(message []byte)
 }
 
 // NotifyMsg receives one message. It must not block.
 func (m *messageFilter) NotifyMsg(message []byte) {
-	if len(message) > 0 && message[0] == wire.RPCMark {
+	switch {
+	case len(message) > 0 && message[0] == wire.RPCMark:
 		m.onRPC(message)
-
-		return
+	case len(message) > 0 && message[0] == dialBackMark:
+		m.onDialBack(message)
+	default:
+		m.Delegate.NotifyMsg(message)
 	}
-	m.Delegate.NotifyMsg(message)
 }
 
 // receivePacket decrypts an election packet.

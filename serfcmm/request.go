@@ -115,7 +115,7 @@ func (n *Node) sendStream(s *session, rpc wire.RPC) error {
 	if err != nil {
 		return err
 	}
-	if err := s.serf.Memberlist().SendReliable(memberOf(rpc.To, address), text); err != nil {
+	if err := s.serf.Memberlist().SendReliable(memberOf(rpcPrefix+rpc.To, address), text); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnreached, err)
 	}
 

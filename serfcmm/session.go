@@ -100,6 +100,7 @@ type session struct {
 	// transport sends election messages directly, without Serf.
 	transport *transportFilter
 	networks  *networks
+	dialBacks dialBacks
 	// sealer encrypts election messages. It is nil without encryption.
 	sealer atomic.Pointer[sealer]
 	// opened is the buffer of receivePacket.
@@ -149,6 +150,8 @@ func (n *Node) open(ctx context.Context) (*session, error) {
 	receive := func(packet []byte, from netip.AddrPort) { n.receivePacket(s, packet, from) }
 	s.transport = newTransportFilter(s.networks, receive, &n.counters.gossipLost)
 	s.transport.limiter.outside = func(conn net.Conn) { n.receiveOutside(s, conn) }
+	s.transport.limiter.dialedBack, s.dialBacks.slots = s.dialBacks.receive, make(chan struct{}, maxDialBacks)
+	s.transport.dial = func(to memberlist.Address, timeout time.Duration) (net.Conn, error) { return n.dial(s, to, timeout) }
 	if s.serf, err = serf.Create(n.serfConfig(s)); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot start gossip: %w", err), s.transport.Shutdown())
 	}
@@ -212,7 +215,9 @@ func (n *Node) serfConfig(s *session) *serf.Config {
 	list.DeadNodeReclaimTime = time.Second // the node table decides which address is valid
 	list.LogOutput, list.Logger = nil, n.log.logger()
 	s.transport.installFilter = func() {
-		list.Delegate = &messageFilter{Delegate: list.Delegate, onRPC: func(text []byte) { n.receiveRequest(s, text) }}
+		list.Delegate = &messageFilter{
+			Delegate: list.Delegate, onRPC: func(text []byte) { n.receiveRequest(s, text) }, onDialBack: func(text []byte) { n.dialBack(s, text) },
+		}
 	}
 	list.Transport = s.transport
 	list.Alive, list.Merge = (*admission)(n), (*admission)(n)

@@ -3,6 +3,7 @@ package serfcmm
 import (
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -22,8 +23,9 @@ type streamLimiter struct {
 	// slots has one entry for each active stream.
 	slots chan struct{}
 	stop  <-chan struct{}
-	// outside receives the streams of AskAt.
-	outside func(net.Conn)
+	// outside receives the streams of AskAt, dialedBack those that this node has asked for.
+	outside, dialedBack func(net.Conn)
+	hasAccepted         atomic.Bool
 }
 
 func newStreamLimiter(stop <-chan struct{}) *streamLimiter {
@@ -36,6 +38,7 @@ func (s *streamLimiter) run(from <-chan net.Conn) {
 	for {
 		select {
 		case conn := <-from:
+			s.hasAccepted.Store(true)
 			go s.admit(conn)
 		case <-s.stop:
 			return
@@ -57,6 +60,11 @@ func (s *streamLimiter) admit(conn net.Conn) {
 	}
 	if first[0] == outsideMark && s.outside != nil {
 		s.outside(conn)
+
+		return
+	}
+	if first[0] == dialBackMark && s.dialedBack != nil {
+		s.dialedBack(conn)
 
 		return
 	}

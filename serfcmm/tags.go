@@ -37,6 +37,7 @@ const (
 	tagMembership  = "m" // cluster and flags; missing without a cluster, and in earlier releases
 	tagFaults      = "x" // gets the room that the other tags leave; missing in earlier releases
 	tagSilent      = "z" // silent paths; missing without any
+	tagFindings    = "d" // closed ports and lagging states; missing without any
 	tagWire        = "n" // newest version of the election messages that the node reads; missing in release 1
 
 	// maxTagLength limits one value, so that all tags fit.
@@ -101,6 +102,7 @@ func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, er
 	if state.SilentPaths != "" {
 		addSilentPaths(tags, state.SilentPaths)
 	}
+	addFindings(tags, state.Findings)
 	if state.Faults != "" {
 		tags[tagFaults] = string(state.Faults[:min(len(state.Faults), roomForFaults(tags))])
 	}
@@ -113,6 +115,13 @@ func addSilentPaths(tags map[string]string, paths levels.PackedPaths) {
 	room := roomForFaults(tags) - minFaultsLength - len(tagSilent) - tagOverhead
 	if paths = paths.Shorten(min(max(room, 0), maxSilentLength)); paths != "" {
 		tags[tagSilent] = string(paths)
+	}
+}
+
+// addFindings adds as much of the findings as fits beside the tags and the number of the faults.
+func addFindings(tags map[string]string, findings string) {
+	if room := roomForFaults(tags) - minFaultsLength - len(tagFindings) - tagOverhead; findings != "" && room > 0 {
+		tags[tagFindings] = findings[:min(len(findings), room)]
 	}
 }
 
@@ -136,7 +145,7 @@ func stateOf(member *serf.Member) levels.GossipState {
 		ConfigHash: text(tagHash), Version: text(tagVersion), Incarnation: text(tagIncarnation),
 		Fingerprint: text(tagFingerprint), Problem: text(tagProblem), InBackoff: tags[tagBackoff] == "1", StillServing: tags[tagServing] == "1",
 		ProblemKind: levels.ProblemKind(text(tagProblemKind)), FileDigest: text(tagFile), Faults: levels.PackedFaults(tags[tagFaults]),
-		SilentPaths: levels.PackedPaths(tags[tagSilent]),
+		SilentPaths: levels.PackedPaths(tags[tagSilent]), Findings: tags[tagFindings],
 	}
 	if text := tags[tagDoing]; text != "" {
 		if position, err := levels.ParsePosition(text); err == nil {

@@ -190,6 +190,8 @@ nodes[].faults[].kind                          string
 nodes[].faults[].name                          string
 nodes[].faults[].text                          string, optional
 nodes[].out_of_sync[]                          string, optional
+nodes[].port_closed                            boolean, optional
+nodes[].state_lags                             boolean, optional
 diagnosis[]                                    object, optional
 diagnosis[].kind                               string
 diagnosis[].severity                           string
@@ -207,6 +209,7 @@ votes                                          number, optional
 config_generation                              number, optional
 message_version                                number, optional
 old_nodes[]                                    string, optional
+port_unconfirmed                               boolean, optional
 clusters[]                                     object, optional
 clusters[].nodes[]                             string
 clusters[].master                              string, optional

@@ -596,6 +596,7 @@ other               warning  anything else, such as a text of an earlier release
 other-cluster       error    the node belongs to another cluster
 paused              warning  the cluster is paused for maintenance
 peer-rejected       warning  a host is not in the node table, or uses the name of another
+port-closed         warning  the node answers datagrams, but TCP connections to it fail
 probe-failed        warning  a resource cannot be probed
 promote-failed      error    promote has failed on the node
 reload-needed       warning  the configuration files differ from the active configuration
@@ -605,6 +606,7 @@ service-down        error    a service of the master does not run, or a check of
 shutdown-canceled   error    the operating system canceled its shutdown after the node had left
 start-blocked       error    a start waits until a resource has stopped on another node
 state-damaged       warning  a state file was damaged and is not used
+state-lags          warning  the cluster state of the node stays behind the master's
 state-unwritable    error    a file in /run/cssc or /var/lib/cssc cannot be written
 status-shortened    warning  the status of another node was too long for a response
 stray-units         error    units or resources run without their role

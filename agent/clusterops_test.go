@@ -280,7 +280,8 @@ func TestPermitSurvivesMasterFailure(t *testing.T) {
 		time.Sleep(time.Second)
 		c.machines().cut("n1")
 		c.waitRole("n2", levels.RoleMaster)
-		if _, err := c.requestOn("n2", "n2", levels.OperationRequested{Kind: levels.OperationSwitchover}); !errors.Is(err, levels.ErrOperationInProgress) ||
+		forced := levels.OperationRequested{Kind: levels.OperationSwitchover, Force: true} // else the lack of a successor comes first
+		if _, err := c.requestOn("n2", "n2", forced); !errors.Is(err, levels.ErrOperationInProgress) ||
 			!strings.Contains(err.Error(), "disqualify of n3") {
 			t.Errorf("a switchover under the new master = %v", err)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/features/operations"
 	"github.com/cssc-ha/cssc/agent/internal/features/pausing"
 	"github.com/cssc-ha/cssc/agent/internal/features/replication"
+	"github.com/cssc-ha/cssc/agent/internal/features/standbys"
 	"github.com/cssc-ha/cssc/agent/internal/features/supervise"
 	"github.com/cssc-ha/cssc/agent/internal/features/voters"
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -46,6 +47,7 @@ func addFeatures(h *host.Host, options *Options) (f features) {
 	supervise.Add(h, ports.DialChecker)
 	alerts.Add(h, ports.Alerts, ports.Store)
 	nodewatch.Add(h)
+	standbys.Add(h)
 
 	return f
 }

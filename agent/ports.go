@@ -109,6 +109,14 @@ type Peers interface {
 	Join(ctx context.Context) error
 }
 
+// PortProber is an optional extension of Peers. Without it, the agent finds no closed port.
+type PortProber interface {
+	// ProbePort reports whether a node accepts TCP connections of this one. isKnown is false if it answers no datagrams either.
+	ProbePort(ctx context.Context, node levels.NodeID) (isOpen, isKnown bool)
+	// HasAccepted reports at once whether a TCP connection has arrived at this node since it opened its port.
+	HasAccepted() bool
+}
+
 // PeerRequest is a request of another node. Respond may be called once. It waits no longer than the other node.
 type PeerRequest struct {
 	From levels.NodeID

@@ -60,7 +60,7 @@ func rules() map[string]rule {
 		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership", "internal/peerwire",
-		"internal/reach", "internal/serviceunit", "internal/watchdog", "x/sys",
+		"internal/reach", "internal/serviceunit", "internal/standby", "internal/watchdog", "x/sys",
 	}
 
 	return map[string]rule{
@@ -100,6 +100,7 @@ func rules() map[string]rule {
 		"internal/diagnose":   {std: pure, imports: []string{"levels", "internal/mastership"}},
 		"internal/reach":      {std: pure, imports: []string{"levels"}},
 		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
+		"internal/standby":    {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels"}},
 		"internal/shell":      {std: pure},
 		"internal/names":      {std: []string{}},
 		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode"})},
@@ -126,7 +127,7 @@ func rules() map[string]rule {
 		"agent/address":  {imports: []string{"internal/addressunit", "netlink"}},
 		"agent/resource": {imports: []string{"levels", "agent/config"}},
 
-		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/mastership"}},
+		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/mastership", "internal/standby"}},
 
 		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/atomicfile", "x/sys"}},
 

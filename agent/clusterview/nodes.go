@@ -38,6 +38,7 @@ func (b *builder) nodes() []levels.NodeView {
 		list = append(list, self)
 	}
 	b.describeNetworks(list)
+	b.describeFindings(list)
 	b.explain(list)
 
 	return list

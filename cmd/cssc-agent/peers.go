@@ -22,6 +22,7 @@ import (
 type peers struct{ *serfcmm.Node }
 
 var (
+	_ agent.PortProber   = peers{}
 	_ agent.TypedPeers   = peers{}
 	_ agent.KeyringPeers = peers{}
 )

@@ -652,8 +652,8 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 	those of init for /ready. Set after 0.1 and 0.2.
 
 *lenient_status_check*
-	*cssc status --check* ignores handovers, units that were stopped by hand or have failed on another node, and the lack of a
-	successor. Set after 0.1 and 0.2.
+	*cssc status --check* ignores handovers, units that were stopped by hand or have failed on another node, closed ports,
+	lagging cluster states, and the lack of a successor. Set after 0.1 and 0.2.
 
 *allow_unlisted_requests*
 	A *remote_operations* that is not empty, and names none of pause, keys, fence and failover, allows all four. Set after 0.1, 0.2 and 0.3.

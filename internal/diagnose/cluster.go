@@ -31,7 +31,8 @@ func clusterProblems(status *levels.Status) []levels.Problem {
 	quorum, namesVoters := quorumProblems(status)
 
 	return slices.Concat(masterProblems(status), outageProblems(status), quorum, voterProblems(status), silenceProblems(status, namesVoters),
-		NetworkProblems(status), driftProblems(status), fitnessProblems(status), replicationProblems(status), failoverProblems(status))
+		NetworkProblems(status), standbyProblems(status), driftProblems(status), fitnessProblems(status), replicationProblems(status),
+		failoverProblems(status))
 }
 
 func masterProblems(status *levels.Status) []levels.Problem {

@@ -27,10 +27,13 @@ func Complete(status *levels.Status) {
 	status.Diagnosis = Attention(status)
 }
 
-// PassesLenientCheck is IsHealthy without the conditions that version 0.3 has added. Checks and listed services did not exist before,
+// PassesLenientCheck is IsHealthy without the conditions added since version 0.2. Checks and listed services did not exist before,
 // so their faults count.
 func PassesLenientCheck(status *levels.Status) bool {
-	added := []levels.ProblemKind{levels.ProblemServiceDown, levels.ProblemNoFailover, levels.ProblemNodeUnfit, levels.ProblemUnitStopped}
+	added := []levels.ProblemKind{
+		levels.ProblemServiceDown, levels.ProblemNoFailover, levels.ProblemNodeUnfit, levels.ProblemUnitStopped,
+		levels.ProblemPortClosed, levels.ProblemStateLags,
+	}
 	hasNewFault := func(node levels.NodeView) bool {
 		return node.Alive && slices.ContainsFunc(node.Faults, func(f levels.Fault) bool {
 			return f.Kind == levels.FaultCheck || f.Kind == levels.FaultMissing

@@ -75,6 +75,7 @@ func (e Explainer) Node(status *levels.Status, node levels.NodeView) []Reason {
 	}
 	list = append(list, successionReason(status)...)
 	list = append(list, networkReasons(status, node)...)
+	list = append(list, StandbyDefects(node)...)
 	list = append(list, configurationReasons(status, node)...)
 	if node.Self {
 		for _, problem := range ownProblems(status) {

@@ -108,6 +108,10 @@ func successorObstacle(status *levels.Status, node levels.NodeView) string {
 		return "is not in sync"
 	case !node.IsFit():
 		return "is unfit"
+	case hold.Kind == levels.ProblemStateLags:
+		return "lacks the current cluster state"
+	case hold.Kind == levels.ProblemPortClosed:
+		return "reaches no majority by TCP"
 	case hold.Kind != "":
 		return "takes no role (" + string(hold.Kind) + ")"
 	default:

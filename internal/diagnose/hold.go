@@ -21,6 +21,10 @@ func Hold(status *levels.Status, node levels.NodeView) levels.Problem {
 		return hold(own.Kind, strings.TrimPrefix(own.Text, levels.TakesNoRole), explainCommand(node.Node))
 	case len(node.OutOfSync) > 0:
 		return hold(levels.ProblemNotInSync, "it is not in sync for "+strings.Join(node.OutOfSync, ", "), listSets)
+	case node.StateLags:
+		return hold(levels.ProblemStateLags, "it does not catch up with the cluster state", "cssc status")
+	case lacksOpenMajority(status, node):
+		return hold(levels.ProblemPortClosed, "its port is closed, and so are those of the voters that it needs", "cssc status")
 	case serving.Node != "":
 		return hold(levels.ProblemLeftoverUnits, string(serving.Node)+" "+reportedProblem(serving).Text, explainCommand(serving.Node))
 	default:

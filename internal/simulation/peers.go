@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent"
@@ -18,6 +19,8 @@ import (
 const (
 	// requestTimeout is that of package serfcmm.
 	requestTimeout = 10 * time.Second
+	// dialBackDelay and portTimeout are its waits for a stream, before it asks the other node to dial and in a probe.
+	dialBackDelay, portTimeout = 200 * time.Millisecond, 1500 * time.Millisecond
 	// leaveTime is the duration of a graceful leave.
 	leaveTime = time.Second
 	// queueLength bounds the messages and the requests that wait for the agent.
@@ -26,10 +29,11 @@ const (
 
 // peers stands for serfcmm.Node.
 type peers struct {
-	p       *process
-	table   []levels.NodeID
-	keys    []string
-	hasLeft bool
+	p           *process
+	table       []levels.NodeID
+	keys        []string
+	hasLeft     bool
+	hasAccepted atomic.Bool
 
 	received chan election.Message
 	requests chan agent.PeerRequest
@@ -185,9 +189,40 @@ func (p *process) dial(ctx context.Context, to *machine) (*peers, error) {
 	if to.listener() == nil {
 		return nil, fmt.Errorf("%w: dial %s: connection refused", levels.ErrUnreachable, to.name)
 	}
+	to.listener().hasAccepted.Store(true)
 
 	return to.listener(), nil
 }
+
+// connect is dial for a request or a response. A node with a closed port dials back, if the port of this one is open.
+func (n *peers) connect(ctx context.Context, to *machine) (*peers, error) {
+	for to.has(faultPortClosed) {
+		if n.p.sleep(ctx, dialBackDelay+4*n.p.latency(to)) != nil {
+			return nil, fmt.Errorf("%w: dial %s: i/o timeout", levels.ErrUnreachable, to.name)
+		}
+		if n.p.gossipsWith(to) && !n.p.has(faultPortClosed) {
+			return to.listener(), nil
+		}
+	}
+
+	return n.p.dial(ctx, to)
+}
+
+func (n *peers) ProbePort(ctx context.Context, node levels.NodeID) (isOpen, isKnown bool) {
+	ctx, cancel := context.WithTimeout(ctx, portTimeout)
+	defer cancel()
+	_ = n.p.do(func() error { // a killed agent finds nothing
+		to := n.p.world.machine(string(node))
+		_, err := n.p.dial(ctx, to)
+		isOpen, isKnown = err == nil, err == nil || n.p.gossipsWith(to)
+
+		return nil
+	})
+
+	return isOpen, isKnown
+}
+
+func (n *peers) HasAccepted() bool { return n.hasAccepted.Load() }
 
 // awaitAnswer returns the response to a request.
 func (p *process) awaitAnswer(ctx context.Context, answers <-chan []byte) (answer []byte, err error) {
@@ -229,14 +264,14 @@ func (n *peers) Call(ctx context.Context, node levels.NodeID, data []byte) ([]by
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	receiver, err := n.p.dial(ctx, n.p.world.machine(string(node)))
+	receiver, err := n.connect(ctx, n.p.world.machine(string(node)))
 	if err != nil {
 		return nil, err
 	}
 	answers := make(chan []byte, 1)
 	respond := func(answer []byte) error {
 		return receiver.p.do(func() error {
-			back, err := receiver.p.dial(ctx, n.p.machine)
+			back, err := receiver.connect(ctx, n.p.machine)
 			if back == n && n.accepts(receiver) {
 				answers <- answer
 			}

@@ -26,6 +26,7 @@ var (
 	histories = flag.Uint64("histories", 20, "number of random histories")
 	first     = flag.Uint64("first", 1, "seed of the first random history")
 	workers   = flag.Int("workers", runtime.GOMAXPROCS(0), "number of processes for the random histories")
+	having    = flag.String("having", "", "play only those of the random histories that contain this text, such as close-port")
 	record    = flag.String("record", "", "file that receives the result of each random history as JSON")
 	replay    = flag.String("replay", "", "file with a history, or a seed, for TestReplay")
 	shrink    = flag.Bool("shrink", false, "let TestReplay shrink the history instead of tracing it")
@@ -59,6 +60,9 @@ type outcome struct {
 func TestRandomHistories(t *testing.T) {
 	if *stride > 0 {
 		for seed := *first; seed < *first+*histories; seed += *stride {
+			if !isSelected(seed) {
+				continue
+			}
 			if err := json.NewEncoder(os.Stdout).Encode(outcome{simulate(t, history.Generate(seed), nil, plantNone), seed}); err != nil {
 				t.Fatal(err)
 			}
@@ -91,6 +95,8 @@ func TestRandomHistories(t *testing.T) {
 		len(outcomes), took.Round(time.Second), *workers, float64(len(outcomes))/took.Seconds(), span.Hours(), lies, shown)
 }
 
+func isSelected(seed uint64) bool { return strings.Contains(history.Generate(seed).String(), *having) }
+
 // runWorkers runs the seeds in processes with one processor each, and returns their outcomes in order.
 func runWorkers(t *testing.T) []outcome {
 	t.Helper()
@@ -99,7 +105,7 @@ func runWorkers(t *testing.T) []outcome {
 	var all sync.WaitGroup
 	for i := range min(uint64(*workers), *histories) {
 		worker := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestRandomHistories$", "-test.timeout=0",
-			fmt.Sprint("-first=", *first+i), fmt.Sprint("-histories=", *histories-i), fmt.Sprint("-stride=", *workers))
+			fmt.Sprint("-first=", *first+i), fmt.Sprint("-histories=", *histories-i), fmt.Sprint("-stride=", *workers), "-having="+*having)
 		worker.Stdout, worker.Stderr = &outputs[i], &outputs[i]
 		all.Go(func() { errs[i] = worker.Run() })
 	}
@@ -118,6 +124,9 @@ func runWorkers(t *testing.T) []outcome {
 			}
 		}
 		if errs[i] != nil {
+			for next < *first+*histories && !isSelected(next) {
+				next += uint64(*workers)
+			}
 			t.Errorf("seed %d has ended its process: %v\n%s\n%v%s", next, errs[i], rest, history.Generate(next), replayHint(next))
 		}
 	}

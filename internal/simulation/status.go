@@ -70,7 +70,7 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 		j.masterWork(master.system) != nil && master.isFlawless() && len(m.faults) == 0 && m.isMemberWith(master):
 		return "down"
 	default:
-		return ""
+		return j.falsePortClaim(m, status)
 	}
 }
 

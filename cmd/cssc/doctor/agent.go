@@ -212,6 +212,11 @@ func nodes(f Facts) []Result {
 		return []Result{fail(reason.Text, reason.Do...).withKind(reason.Kind)}
 	}
 	results := silentNodes(f)
+	for _, node := range f.Agent.Value.Nodes {
+		for _, defect := range diagnose.StandbyDefects(node) {
+			results = append(results, fail(defect.Text, defect.Do...).withKind(defect.Kind))
+		}
+	}
 	for _, other := range f.Others {
 		node := nodeOf(f, other.Node)
 		switch {

@@ -96,6 +96,9 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 	case !enough && a.Voters == 2:
 		return warn(words+"no node takes over automatically", "when you are sure that it is off: cssc failover --fenced "+name,
 			"add a witness: a third node with eligible = false, on any small machine")
+	case !enough && a.VotersHeard == a.Voters && slices.ContainsFunc(a.Nodes, func(n levels.NodeView) bool { return n.StateLags }):
+		return warn(words+fmt.Sprintf("no quorum, %d of %d: a change of the voters waits for nodes that lack the cluster state", left, all),
+			"details: cssc status")
 	case !enough:
 		return warn(words+fmt.Sprintf("no quorum, %d of %d: no master; only services without a role keep running", left, all),
 			"start the missing voters, or add voters")

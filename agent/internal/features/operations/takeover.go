@@ -42,7 +42,7 @@ type takeoverResponse struct {
 }
 
 // takeoverObstacles asks the nodes that could take over from this master what is in the way. A node that does not know
-// the request, or has just failed, reports nothing.
+// the request reports nothing.
 func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.OperationRequested) (map[levels.NodeID][]levels.Problem, error) {
 	status, kind := f.Status(), operation.Kind
 	movesRole := kind == levels.OperationSwitchover || kind == levels.OperationDisqualify || kind == levels.OperationShutdown ||
@@ -104,6 +104,13 @@ func (f *Feature) askTakeover(ctx context.Context, node *roster.Node, by string,
 	}
 	if by == levels.ByFailedMember && answer.Standing.IsWorseThan(node.Gossip.Standing) {
 		return []levels.Problem{levels.NewProblem(levels.ProblemNodeUnfit, "it has just noticed a fault of its own")}
+	}
+	if errors.Is(err, levels.ErrUnreachable) { // it could not fetch the cluster state with the permit, so the voters would refuse it
+		obstacle := levels.NewProblem(levels.ProblemNoAnswer,
+			"TCP connections to it fail; check that its agent runs and its port is open: cssc doctor", "cssc doctor")
+		obstacle.Forceable = true
+
+		return []levels.Problem{obstacle}
 	}
 	if len(answer.Details) == 0 {
 		for _, text := range peer.CleanList(answer.Obstacles) {

@@ -49,7 +49,7 @@ func (f *fakeAgent) Join(_ context.Context, asked levels.JoinRequest) ([]string,
 	}
 	if !asked.DryRun {
 		f.change(func(status *levels.Status) {
-			status.Generation, status.Cluster = 3, "plant-7"
+			status.Generation, status.Cluster, status.Votes = 3, "plant-7", 3
 			for _, name := range []levels.NodeID{"n8", "n9"} {
 				status.Nodes = append(status.Nodes, levels.NodeView{Node: name, Alive: true, InStep: true, State: levels.StateUp})
 			}

@@ -176,6 +176,9 @@ func (a *app) join(ctx context.Context, agent *connection, status *levels.Status
 			return err
 		}
 	}
+	if status, err = a.newSetup().AwaitVerdict(ctx); err != nil {
+		return cli.Prefixed(what, err)
+	}
 
 	return a.showJoin(setup.JoinDocument{Node: status.Node, Cluster: status.Cluster, Plan: plan, Generation: status.Generation}, false)
 }

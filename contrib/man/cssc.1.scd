@@ -72,10 +72,14 @@ the same command again.
 
 *cssc join* _ADDRESS_
 	Add this machine to the cluster of the node at _ADDRESS_, which can be any member: install the key and the
-	configuration, enable and start the agent, and wait until the node has its vote and has run init. Nodes may join
-	in any order, or at the same time. The cluster must list this machine with its address and its host name, or
+	configuration, enable and start the agent, and wait until a member has reached its port, it has its vote and has
+	run init. Nodes may join in any order, or at the same time.
+	The cluster must list this machine with its address and its host name, or
 	_[local] node_. A former cssc.toml with settings is kept as cssc.toml.before-join. If no member answers by UDP
 	within 40 s, the join is undone.
+
+	The command names each wait that takes more than 2 s. It exits with 6 if no member can connect by TCP within 15 s, or
+	if a service fails to start. The node then stays in the cluster.
 
 	Services that this machine runs as a cluster of one are first stopped in order. It also brings back a member that
 	has left, or that was off while the ports or addresses of all other nodes changed.

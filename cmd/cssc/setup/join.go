@@ -124,9 +124,6 @@ func (e *enrollment) run(ctx context.Context, address string) (document JoinDocu
 	for _, missing := range nodecheck.MissingAddresses(ctx, e.config) {
 		e.Operator.Warn(fmt.Sprintf("this machine does not have its address %s, so it is not on that network; details: cssc doctor", missing))
 	}
-	if status.Run != nil {
-		e.Operator.Warn("the start of its services is held; details: cssc explain")
-	}
 
 	return document, nil
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -140,7 +139,7 @@ func (e *enrollment) replace(path, text string, mode fs.FileMode) error {
 	return nil
 }
 
-// awaitMembership waits until the node follows a master, has its vote, and has started its services.
+// awaitMembership waits for the first message of a member, and then for the verdict.
 func (e *enrollment) awaitMembership(ctx context.Context) (*levels.Status, error) {
 	self, _ := OwnEntry(&e.config)
 	// Gossip also works by TCP alone, so Alive says too little.
@@ -148,7 +147,7 @@ func (e *enrollment) awaitMembership(ctx context.Context) (*levels.Status, error
 	hasContact := func(status *levels.Status) bool {
 		return status.Master != "" || slices.ContainsFunc(status.Nodes, isHeard)
 	}
-	status, err := e.awaitStatus(ctx, contactTimeout, "no member answers", hasContact)
+	status, err := e.awaitStatus(ctx, contactTimeout, "no member answers", e.showWait("a UDP message from a member", hasContact))
 	if status != nil && errors.Is(err, errNotReached) {
 		_, port := nodeaddr.Split(self.Address)
 
@@ -158,16 +157,8 @@ func (e *enrollment) awaitMembership(ctx context.Context) (*levels.Status, error
 	if err != nil {
 		return nil, err
 	}
-	_, err = e.awaitStatus(ctx, JoinTimeout, "this node hears the cluster, but no master has admitted it", func(now *levels.Status) bool {
-		hasVote := slices.ContainsFunc(now.Nodes, func(n levels.NodeView) bool { return n.Self && n.Vote })
-		// An even number of votes is a step of a change, in which the loss of the master leaves no majority.
-		return now.Master != "" && (!self.Vote || hasVote && now.Votes%2 == 1 || now.Voters >= election.MaxVoters)
-	})
-	if err != nil {
-		return nil, err
-	}
 
-	return e.awaitStatus(ctx, servicesTimeout, "this node is a member, but its services have not started", cli.IsSettled)
+	return e.AwaitVerdict(ctx)
 }
 
 // rollBack returns a machine that was in no cluster to its former state, and returns the cause with a hint on the result. A machine

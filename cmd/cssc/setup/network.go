@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 )
 
 // Results of tryAddress.
@@ -53,7 +54,7 @@ func ownAddresses() string {
 }
 
 func firewallHint(port uint16) string {
-	return fmt.Sprintf("open port %d for TCP and UDP in the firewalls of all nodes", port)
+	return diagnose.OpenPortAdvice("in the firewalls of all nodes", fmt.Sprintf(":%d", port))
 }
 
 // tryAnyAddress is tryAddress for a node with several addresses, of which the machine needs one. It returns that address.

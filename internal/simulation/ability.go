@@ -101,7 +101,7 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 		return false
 	}
 	for f := range m.faults {
-		isNeeded := slices.Contains(needs(own, service), unitOf(f.of))
+		isNeeded := slices.Contains(needsToStart(own, service), unitOf(f.of))
 		if f.kind == faultStuck && m.system.systemd.unit(unitOf(f.of)) != nil ||
 			isNeeded && (f.kind == faultBroken || f.kind == faultMissing || f.kind == faultBusy || f.kind == faultPlanted) {
 			return false
@@ -116,6 +116,9 @@ func (j *judge) couldServe(m *machine, c *client) bool {
 	o := &j.world.operator
 	if !j.isHealthy(m, c.service) || o.mayBePaused() || o.nodes[m.index].lock != lockClear || o.nodes[m.index].mayHaveLeft ||
 		m.system.process.hasLeft() || j.isExcused(c.service) || m.settings()["no_vote"] == m.name {
+		return false
+	}
+	if !j.wouldServeMore(m) || j.awaitsNextTry(m) {
 		return false
 	}
 	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m) || m.writes != j.ledger.writes) {
@@ -158,14 +161,19 @@ func (j *judge) couldStop(other, m *machine) bool {
 		j.always["watchdog"] && j.always["require_stopped"] && !j.ever[faultWatchdogFails] && len(j.voters()) > 2
 }
 
-// isExcused reports whether the operator has given cssc no means to see the outage, has told it not to act, or has added the service
-// by hand on some nodes only.
-func (j *judge) isExcused(service string) bool {
-	isPassive := j.ever["on_member_failure"] || j.ever["compat=recover_roles_only"] || j.ever["promote_failure=hold"] ||
+// isPassive reports whether a unit has had a fault under a policy that forbids the recovery.
+func (j *judge) isPassive() bool {
+	hasPolicy := j.ever["on_member_failure"] || j.ever["compat=recover_roles_only"] || j.ever["promote_failure=hold"] ||
 		j.ever["promote_failure=continue"] || j.ever["init_failure=continue"] || j.ever["promote_failure=retry"] ||
 		j.ever["demote_failure=hold"] || j.ever["demote_failure=retry"]
 
-	return isPassive && j.ever["unit-fault"] || j.world.find(func(m *machine) bool {
+	return hasPolicy && j.ever["unit-fault"]
+}
+
+// isExcused reports whether the operator has given cssc no means to see the outage, has told it not to act, or has added the service
+// by hand on some nodes only.
+func (j *judge) isExcused(service string) bool {
+	return j.isPassive() || j.world.find(func(m *machine) bool {
 		if !m.isRunning() {
 			return false
 		}
@@ -174,7 +182,7 @@ func (j *judge) isExcused(service string) bool {
 			return true
 		}
 
-		return u.isActive() && (u.isHung && (service != "web" || !own.Has("web_check")) ||
+		return u.isActive() && (u.isHung && (!u.isChecked() || !j.ever["passed"]) ||
 			m.has(faultNoCarrier) && (!own.Has("address") || own["compat"] == "ignore_links"))
 	}) != nil
 }
@@ -201,7 +209,7 @@ func (j *judge) candidates(service string) []*machine {
 	var best []*machine
 	for _, m := range j.world.machines {
 		switch {
-		case !j.isHealthy(m, service):
+		case !j.isHealthy(m, service) || !j.wouldServeMore(m):
 		case len(best) == 0 || m.writes > best[0].writes:
 			best = []*machine{m}
 		case m.writes == best[0].writes:

@@ -24,6 +24,8 @@ type harm struct {
 	at      time.Duration
 	machine *machine
 	by      stopper
+	// served is the number of services that worked. It is no harm to exchange one for another.
+	served int
 }
 
 // isWanted reports whether the configuration gives the service clients. One of the vice has none.
@@ -93,6 +95,12 @@ func (j *judge) ask(c *client) {
 	if !j.judgesService() {
 		return
 	}
+	if j.isGivingTime() {
+		j.noteStep()
+	}
+	if c.harm != nil && (j.countServices(j.isServed) >= c.harm.served || j.isHidden(c.service)) {
+		c.harm = nil
+	}
 	limit := j.statedTime()
 	for i, m := range w.machines {
 		switch since := &c.couldSince[i]; {
@@ -118,8 +126,9 @@ func (j *judge) noteStop(u *unit, by stopper) {
 		return
 	}
 	for _, c := range j.clients {
-		if m.serves(c.service) && slices.Contains(needs(u.system.run.settings, c.service), u.name) {
-			c.harm = &harm{now, m, by}
+		isUnavoidable := (m.hasHiddenFault(c.service) || j.isPassive()) && j.hasReasonToMove(m)
+		if m.serves(c.service) && slices.Contains(needs(u.system.run.settings, c.service), u.name) && !isUnavoidable {
+			c.harm = &harm{now, m, by, j.countWorking()}
 		}
 	}
 }
@@ -129,7 +138,7 @@ func (j *judge) noteFence(m *machine) {
 	j.noteEvent(m, "fenced")
 	for _, c := range j.clients {
 		if m.serves(c.service) && !j.world.operator.isDismissed(m) && m.agent() != nil {
-			c.harm = &harm{j.world.now(), m, byBoard}
+			c.harm = &harm{j.world.now(), m, byBoard, j.countWorking()}
 		}
 	}
 }

@@ -17,7 +17,7 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantEarlyAck, InvariantNothingLost, "settings nodes=n1,n2,n3 db=master\n+1s replica-lags vice\n+5s power-cut master"},
 		{plantOldFile, InvariantNothingLost, "settings nodes=n1\n+1s apply n1 dns=master\n+5s power-cut n1 for=1s"},
 		{plantLostVotes, InvariantServed, "settings nodes=n1,n2,n3\n+1s power-cut master"},
-		{plantFailedRestarts, InvariantNoHarm, "settings nodes=n1,n2\n+1s switchover master\n+5s switchover master"},
+		{plantFailedRestarts, InvariantNoHarm, "settings nodes=n1,n2 node_check=yes\n+15s check-fails n1 for=5s\n+20s check-fails n2"},
 		{plantHiddenEnds, InvariantTrueStatus, "settings nodes=n1,n2,n3\n+1s crash master unit=web"},
 		{plantLostCommands, InvariantAdvice, "settings nodes=n1,n2\n+1s power-cut master"},
 		{plantUnreadableVote, InvariantNoCrash, "settings nodes=n1,n2\n+1s kill-agent n1"},

@@ -43,11 +43,13 @@ type machine struct {
 type system struct {
 	*machine
 
-	bootedAt    time.Time
-	incarnation string
-	run         runFiles
-	systemd     systemd
-	guard       guard
+	// failedAsMasterAt is when a unit of the master last failed to start, or 0.
+	failedAsMasterAt time.Duration
+	bootedAt         time.Time
+	incarnation      string
+	run              runFiles
+	systemd          systemd
+	guard            guard
 	// process is nil while no agent runs.
 	process *process
 

@@ -6,7 +6,9 @@ import "github.com/cssc-ha/cssc/levels"
 // is the only kind of fault, and the master serves.
 func (j *judge) falsePortClaim(m *machine, status *levels.Status) string {
 	w := j.world
-	hasOtherFault := w.find(func(one *machine) bool { return len(one.faults) > 1 || len(one.faults) == 1 && !one.has(faultPortClosed) }) != nil
+	hasOtherFault := w.find(func(one *machine) bool {
+		return len(one.faults) > 1 || len(one.faults) == 1 && !one.has(faultPortClosed)
+	}) != nil
 	hasClosedPort := w.find(func(one *machine) bool { return one.has(faultPortClosed) }) != nil
 	for i := range status.Nodes {
 		node := &status.Nodes[i]

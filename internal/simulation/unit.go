@@ -73,6 +73,8 @@ type unit struct {
 	activeAt, answersAt time.Duration
 	// isHung reports that the program, or the resource, does not work until it is started again.
 	isHung bool
+	// isAwaited reports that clients wait for its stop because of a fault.
+	isAwaited bool
 	// hasPassed reports that a check has passed since the start.
 	hasPassed bool
 	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
@@ -158,6 +160,9 @@ func (u *unit) finishStart() {
 		u.later(100*time.Millisecond, u.finishStart)
 	case u.name == monitorUnit && !resource.recover(), u.has(faultBroken), u.has(faultMissing), u.has(faultPlanted):
 		u.system.world.judge.noteEvent(u.system.machine, "start-failed")
+		if u.isOfMaster {
+			u.system.failedAsMasterAt = u.system.world.now()
+		}
 		u.enter(unitFailed)
 	default:
 		u.activeAt = u.system.uptime()
@@ -194,6 +199,8 @@ func (u *unit) stop(by stopper) {
 		takes = max(takes, busyTime)
 	}
 	u.stoppedAt = u.system.world.now()
+	u.isAwaited = u.system.hasLease() && !u.system.world.operator.isDismissed(u.system.machine) &&
+		(u.system.hasVisibleFault() || u.isHung && u.isChecked())
 	u.enter(unitDeactivating)
 	u.later(takes, u.finishStop)
 }

@@ -1,0 +1,101 @@
+package simulation
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+// One master cannot always serve every client, and cssc cannot see every fault. This file has the cases in which docs/recovery.md
+// therefore accepts an outage of one service.
+
+// flapWindow is the default of that key.
+const flapWindow = 10 * time.Minute
+
+// countServices counts the services with clients that satisfy the condition.
+func (j *judge) countServices(is func(service string) bool) int {
+	return len(slices.DeleteFunc(history.Services(), func(service string) bool { return !isWanted(j.reference(), service) || !is(service) }))
+}
+
+// countWorking counts the services that are served, or would be but for a step of cssc.
+func (j *judge) countWorking() int {
+	return j.countServices(func(service string) bool {
+		return j.isServed(service) || slices.ContainsFunc(j.clients, func(c *client) bool { return c.service == service && c.harm != nil })
+	})
+}
+
+// wouldServeMore reports whether a change of master to the machine would be a gain. The master itself needs no change.
+func (j *judge) wouldServeMore(m *machine) bool {
+	master := j.lastMaster
+	if master == nil || master == m || !master.hasLease() {
+		return true
+	}
+
+	return j.countServices(func(service string) bool { return j.isHealthy(m, service) }) > j.countServices(master.seemsToServe)
+}
+
+// seemsToServe reports whether the machine serves, or would but for a hang that no check covers.
+func (m *machine) seemsToServe(service string) bool {
+	u := m.system.systemd.unit(unitOf(service))
+
+	return m.serves(service) || u.isActive() && u.isHung && !u.isChecked() && !m.has(faultNoCarrier)
+}
+
+func (u *unit) isChecked() bool { return u.short == "web" && u.system.run.settings.Has("web_check") }
+
+// isHidden reports whether the service seems to work on the master.
+func (j *judge) isHidden(service string) bool {
+	return j.lastMaster != nil && j.lastMaster.hasLease() && j.lastMaster.seemsToServe(service)
+}
+
+// awaitsNextTry reports whether the machine has lately failed as master, so that another try would interrupt services that work.
+func (j *judge) awaitsNextTry(m *machine) bool {
+	at, master := m.system.failedAsMasterAt, j.lastMaster
+
+	return at != 0 && j.world.now() < at+flapWindow && master != m && master.hasLease() && j.countServices(master.seemsToServe) > 0
+}
+
+// hasVisibleFault reports whether the machine has a fault that cssc can see, and for which clients wait.
+func (s *system) hasVisibleFault() bool {
+	return s.has(faultNoCarrier) && s.run.settings.Has("address") && s.run.settings["compat"] != "ignore_links" ||
+		slices.ContainsFunc(s.systemd.units, func(u *unit) bool {
+			return u.state == unitFailed && (s.systemd.isOf("master", u.name) || s.systemd.isOf("init", u.name))
+		})
+}
+
+// isGivingTime reports whether a unit uses time that is its own: to stop in a planned handover or on a standby, or to pass its first check.
+func (j *judge) isGivingTime() bool {
+	return j.world.find(func(m *machine) bool {
+		return m.isRunning() && slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool {
+			return u.state == unitDeactivating && !u.isAwaited && j.world.now() < u.stoppedAt+stopTimeout ||
+				u.isActive() && u.isHung && u.isChecked() && !u.hasPassed && m.system.uptime() < u.activeAt+stopTimeout
+		})
+	}) != nil
+}
+
+// hasReasonToMove reports whether clients could gain by a handover, or the operator has asked for one.
+func (j *judge) hasReasonToMove(m *machine) bool {
+	return !j.isAllServed() || m.system.hasVisibleFault() || m.has(faultCheckFails) || j.ever["failback"]
+}
+
+// hasHiddenFault reports whether the service would not come back on the machine, which nothing shows while it runs.
+func (m *machine) hasHiddenFault(service string) bool {
+	for f := range m.faults {
+		isFatal := f.kind == faultBroken || f.kind == faultMissing || f.kind == faultStuck
+		if isFatal && slices.Contains(needsToStart(m.settings(), service), unitOf(f.of)) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// needsToStart is needs with the resource, if the address of a higher level waits for that.
+func needsToStart(settings history.Settings, service string) []string {
+	if settings.Has("resource") && settings.Has("address") {
+		return append(needs(settings, service), resourceUnit)
+	}
+
+	return needs(settings, service)
+}

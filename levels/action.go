@@ -77,7 +77,7 @@ type (
 		// Kill sends SIGKILL without SIGTERM.
 		Kill bool
 		// Overdue, if set, begins no stop and waits for none. It kills those of the services that have been stopping for so long, and
-		// reports the ones that have stopped as OutcomeAlready.
+		// reports the ones that had stopped as OutcomeAlready, and those whose processes it has all killed as OutcomeFailed.
 		Overdue time.Duration
 	}
 )

@@ -11,11 +11,12 @@ const (
 	CheckFailing CheckState = "failing"
 )
 
-// CheckFailure says how a check has failed. It is empty if nothing has answered.
+// CheckFailure says how a check has failed. It is empty if the unit is silent.
 type CheckFailure string
 
-// The ways in which a check fails with an answer.
+// The ways in which a check fails although the process may work.
 const (
+	CheckBusy          CheckFailure = "busy"    // nothing has answered, but the unit computes
 	CheckCommandFailed CheckFailure = "command" // the command has failed, which says nothing about the process
 	CheckWrongAnswer   CheckFailure = "answer"  // the process has answered with an error
 	CheckBackendFailed CheckFailure = "backend" // a proxy has answered that the server behind it has failed

@@ -20,7 +20,7 @@ func (m *Machine) startParticipant(i int, limit time.Duration) {
 	participant := &m.state.Run.Participants[i]
 	participant.Outcome, participant.Reason, participant.Policy = OutcomeRunning, "", PolicyInherit
 	participant.Started, participant.Ended, participant.Deadline, participant.StopAttempts = m.now, 0, 0, 0
-	participant.Extended, participant.LateKills = false, 0
+	participant.Extended, participant.LateKills, participant.WasKilled = false, 0, false
 	m.setDeadline(i, limit)
 	m.setBusy(i, true)
 }

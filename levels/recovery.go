@@ -263,6 +263,7 @@ func (m *Machine) expireRecovery() {
 	m.forgetStops()
 	for i := range recovery.Restarts {
 		restart := &recovery.Restarts[i]
+		restart.IsStuck = restart.IsStuck && (m.state.Role == RoleMaster || m.hasEnded(restart.Unit)) // else the release waits for it
 		restart.IsShaky = restart.IsShaky && m.now < restart.At.Add(shakyTime)
 	}
 	if m.now >= recovery.UnsteadyUntil {

@@ -147,7 +147,8 @@ func (m *Machine) peers() []PeerState {
 // planMove returns the first move to a node that would serve better, to the best one if several are due. Without one it returns the
 // failback.
 func (m *Machine) planMove(faults []localFault) (best plannedMove) {
-	if !m.isMaster() || !m.state.MasterKnown {
+	isStuck := func(fault localFault) bool { return fault.isOfMaster() && m.isStuck(fault.unit) }
+	if !m.isMaster() || !m.state.MasterKnown || slices.ContainsFunc(faults, isStuck) {
 		return plannedMove{}
 	}
 	peers := m.peers()
@@ -265,7 +266,8 @@ func (m *Machine) needsMove(fault *localFault) bool {
 		return true
 	default:
 		return restart != nil && m.now < restart.At.Add(repairedTime) &&
-			(restart.HasFailed || restart.Attempts >= vainRestarts && m.state.Sync == nil && m.faultSince(fault) < restart.At.Add(dependentTime))
+			(restart.HasFailed || restart.IsStuck ||
+				restart.Attempts >= vainRestarts && m.state.Sync == nil && m.faultSince(fault) < restart.At.Add(dependentTime))
 	}
 }
 
@@ -375,17 +377,17 @@ func (m *Machine) noteSwitchover(ev OperationRequested) {
 	}
 	m.noteAnswer()
 	recovery.Yielded, recovery.HungUnits = !isRecoveryRequest(ev.By), nil
+	faults := m.localFaults()
+	recovery.IsUrgent = slices.ContainsFunc(faults, func(fault localFault) bool {
+		return fault.handicap.affectsClients() && m.failureAction(&fault) == FailureSwitchover
+	})
 	if ev.By != ByFailedMember {
 		return
 	}
 	if m.state.Config.Recovery.MoveLimit > 0 {
 		recovery.Moves = append(recovery.Moves, m.now)
 	}
-	faults := m.localFaults()
 	recovery.HungUnits = m.silentUnits(faults)
-	recovery.IsUrgent = slices.ContainsFunc(faults, func(fault localFault) bool {
-		return fault.handicap.affectsClients() && m.failureAction(&fault) == FailureSwitchover
-	})
 	m.noteGivingUp()
 }
 

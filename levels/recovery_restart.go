@@ -42,6 +42,8 @@ type UnitRestart struct {
 	HasFailed     bool    `json:"has_failed,omitempty"`
 	// IsUnstarted means that a run has continued without the unit.
 	IsUnstarted bool `json:"unstarted,omitempty"`
+	// IsStuck means that it has survived SIGKILL. A start or a handover would wait for it in vain.
+	IsStuck bool `json:"stuck,omitempty"`
 }
 
 // restartOf returns the restarts of a unit, or nil.
@@ -97,7 +99,7 @@ func (m *Machine) beginRestart(faults []localFault) {
 		return m.now >= r.At.Add(repairedTime) && r.StopReason == "" && !r.IsUnstarted
 	})
 	var running []string
-	limit := silentStopTimeout
+	var limit time.Duration
 	for _, fault := range faults {
 		restart := m.ensureRestart(fault.unit)
 		restart.Attempts++
@@ -111,7 +113,9 @@ func (m *Machine) beginRestart(faults []localFault) {
 			restart.StopReason, restart.StoppingSince = fault.String(), m.now
 			m.markFailed(fault.target, fault.unit, restart.StopReason)
 		}
-		if restart.StoppingSince != 0 { // also if a change of the role has interrupted the last attempt
+		if restart.IsStuck {
+			running = append(running, fault.unit)
+		} else if restart.StoppingSince != 0 { // also if a change of the role has interrupted the last attempt
 			running, limit = append(running, fault.unit), max(limit, m.restartStopTimeout(&fault)-m.now.Sub(restart.StoppingSince))
 		}
 		sync.Units, sync.Queue = append(sync.Units, fault.unit), append(sync.Queue, fault.target)
@@ -120,7 +124,7 @@ func (m *Machine) beginRestart(faults []localFault) {
 	slices.SortFunc(sync.Queue, compareSync)
 	sync.Queue, m.state.Sync = slices.Compact(sync.Queue), sync
 	if len(running) > 0 {
-		m.stopForRestart(running, limit, false)
+		m.stopForRestart(running, limit)
 	} else {
 		m.syncNext()
 	}
@@ -139,7 +143,10 @@ func (m *Machine) markFailed(target Target, unit, reason string) {
 	m.listEnded(MemberView{Unit: unit, Target: target, Outcome: OutcomeFailed, Reason: reason, Ended: true})
 }
 
-func (m *Machine) stopForRestart(units []string, limit time.Duration, kill bool) {
+// stopForRestart kills the units if they have no time.
+func (m *Machine) stopForRestart(units []string, limit time.Duration) {
+	kill := limit == 0
+	limit = cmp.Or(limit, secondAttemptLimit)
 	task := Task{ID: m.nextTask(), Units: units, Stop: true, Kill: kill, Since: m.now, Deadline: m.now.Add(limit + m.reloadTime())}
 	m.state.Sync.Task = task
 	m.emit(StopUnits{Task: task.ID, Units: units, Kill: kill})
@@ -150,13 +157,14 @@ func (m *Machine) restartStopFinished(ev TaskFinished) {
 	task := m.state.Sync.Task
 	hasFailed := ev.Err != "" || slices.ContainsFunc(ev.Members, func(member Member) bool { return !succeeded(member.Outcome) })
 	if hasFailed && !task.Kill {
-		m.stopForRestart(task.Units, secondAttemptLimit, true)
+		m.stopForRestart(task.Units, 0)
 
 		return
 	}
 	for _, unit := range task.Units {
 		restart := m.ensureRestart(unit)
-		restart.StoppingSince, restart.HasFailed = 0, hasFailed
+		restart.StoppingSince, restart.At = 0, m.now
+		restart.IsStuck = !slices.ContainsFunc(ev.Members, func(member Member) bool { return member.Unit == unit && succeeded(member.Outcome) })
 	}
 	m.syncNext()
 }
@@ -212,7 +220,7 @@ func (m *Machine) attributeStops(members []Member) []Member {
 	for i := range members {
 		member, reason := &members[i], ""
 		if restart := m.restartOf(member.Unit); restart != nil {
-			if reason = restart.StopReason; restart.StoppingSince != 0 {
+			if reason = restart.StopReason; restart.StoppingSince != 0 || restart.IsStuck {
 				member.Outcome = OutcomeDone
 			}
 		} else if !m.hasEnded(member.Unit) {

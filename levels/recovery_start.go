@@ -133,13 +133,19 @@ func (m *Machine) blocks(failed, target Target, unit string) bool {
 	return true
 }
 
-// deferBlocked leaves the blocked units to the recovery, and returns the others.
+// deferBlocked leaves the blocked and the stuck units to the recovery, and returns the others.
 func (m *Machine) deferBlocked(target Target, units []string) []string {
-	if len(m.state.Ended) == 0 || m.state.Recovery == nil {
+	if m.state.Recovery == nil {
 		return units
 	}
 
 	return slices.DeleteFunc(slices.Clone(units), func(unit string) bool {
+		if m.isStuck(unit) {
+			m.restartOf(unit).IsUnstarted = true
+			m.markFailed(target, unit, "it survives SIGKILL")
+
+			return true
+		}
 		blocker := m.blocker(target, unit)
 		if blocker != "" && m.endedIndex(target, unit) < 0 {
 			*m.ensureRestart(unit) = UnitRestart{Unit: unit, IsUnstarted: true}

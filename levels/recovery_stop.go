@@ -12,8 +12,6 @@ import (
 const (
 	// urgentStopTimeout is how long a service may take to stop while clients wait because of a fault.
 	urgentStopTimeout = 10 * time.Second
-	// silentStopTimeout is that time for a silent unit that only the master runs.
-	silentStopTimeout = 500 * time.Millisecond
 	// maxLateKills bounds the attempts after the time limit of the level.
 	maxLateKills = 2
 )
@@ -34,7 +32,7 @@ func (m *Machine) isUrgentStop(p *ParticipantState) bool {
 	}
 	op := m.operationOf(run)
 
-	return (m.state.MustReleaseRole || op != nil && op.By == ByFailedMember && m.state.Recovery.IsUrgent) &&
+	return (m.state.MustReleaseRole || op != nil && op.Kind == OperationSwitchover && m.state.Recovery.IsUrgent) &&
 		cmp.Or(config.Components[p.Name].Timeout, config.Sequences[Demote].Levels[run.level()].Timeout) == 0
 }
 
@@ -58,17 +56,34 @@ func (m *Machine) killOverdue(i int) bool {
 	return true
 }
 
-// noteKilled finishes the participants that killOverdue has found stopped, so that a failure names the right unit.
+// noteKilled applies what killOverdue has found. A unit that has stopped is not blamed for the others, but the last one waits for those
+// that stop with the members. A unit that needs a second SIGKILL will not stop.
 func (m *Machine) noteKilled(ev TaskFinished) {
-	for i := 0; m.state.Run != nil && i < len(m.state.Run.Participants); i++ {
-		p := &m.state.Run.Participants[i]
-		isLast := func() bool { // it must wait for the units that stop with the members
-			return !slices.ContainsFunc(m.state.Run.Participants, func(o ParticipantState) bool { return o.Task == p.Task && o.Busy && o.Name != p.Name })
-		}
-		if p.KillTask == ev.Task && slices.Contains(ev.Members, Member{Unit: p.Name, Outcome: OutcomeAlready}) && !isLast() {
-			m.handleMemberFinished(p.Task, Member{Unit: p.Name, Outcome: OutcomeDone})
-		}
+	run := m.state.Run
+	if run == nil || len(ev.Members) != 1 {
+		return
 	}
+	i := slices.IndexFunc(run.Participants, func(p ParticipantState) bool { return p.KillTask == ev.Task && p.Outcome == OutcomeRunning })
+	if i < 0 {
+		return
+	}
+	switch p, outcome := &run.Participants[i], ev.Members[0].Outcome; {
+	case outcome == OutcomeAlready && m.busyCount > 1:
+		m.handleMemberFinished(p.Task, Member{Unit: p.Name, Outcome: OutcomeDone})
+	case outcome == OutcomeFailed && p.WasKilled:
+		m.ensureRestart(p.Name).IsStuck = true
+		m.failParticipant(i, "it survives SIGKILL")
+		m.stopTimedOutMember(i)
+	default:
+		p.WasKilled = outcome == OutcomeFailed
+	}
+}
+
+// isStuck reports whether the unit has survived SIGKILL, and was not seen to stop since.
+func (m *Machine) isStuck(unit string) bool {
+	restart := m.restartOf(unit)
+
+	return restart != nil && restart.IsStuck
 }
 
 // silentUnits returns the units that a move kills at once. One that the vice runs too is left alone, unless the demote has to talk to it.
@@ -101,7 +116,7 @@ func (m *Machine) restartStopTimeout(fault *localFault) time.Duration {
 	case m.state.Role != RoleMaster || m.state.Config.Components[fault.unit].Timeout != 0:
 		return m.syncLimit(fault.unit)
 	case fault.isSilent() && fault.isOfMaster():
-		return silentStopTimeout
+		return 0
 	default:
 		return urgentStopTimeout
 	}

@@ -115,7 +115,7 @@ func TestSingleFaultIsBrief(t *testing.T) {
 			c.requireServed(reaction)
 			c.run(5 * time.Second)
 			c.breakUnit(c.master, unit, "hung")
-			c.requireServed(detection + silentStopTimeout + reaction)
+			c.requireServed(detection + reaction)
 			c.run(map[string]time.Duration{simService: 20 * time.Second, simProxy: 2 * time.Minute}[unit]) // a standby gives it its stop time
 		}
 	})

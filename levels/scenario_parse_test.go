@@ -338,7 +338,7 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 		switch state := named[key]; state {
 		case "falling":
 			check.State, check.Failures = CheckPassing, 1
-		case "answer", "backend", "command":
+		case "answer", "backend", "busy":
 			check.State, check.Failure = CheckFailing, CheckFailure(state)
 		case "never":
 			check.State, check.NeverPassed = CheckFailing, true

@@ -228,6 +228,8 @@ type ParticipantState struct {
 	// Extended means that its progress has moved the deadline, see progress.go.
 	Extended bool `json:"extended,omitempty"`
 	// KillTask is the last kill of its overdue stop. LateKills counts those after the time limit of the level.
+	// WasKilled means that the last one has found processes.
+	WasKilled bool   `json:"was_killed,omitempty"`
 	KillTask  TaskID `json:"kill_task,omitempty"`
 	LateKills int    `json:"late_kills,omitempty"`
 }

@@ -3,6 +3,7 @@ package units
 import (
 	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -13,6 +14,8 @@ type Activity struct {
 	LoadState, ActiveState, SubState string
 	// Age is the time since the unit last became active.
 	Age time.Duration
+	// CPUTime is that of the processes of a service, or 0 if systemd does not count it.
+	CPUTime time.Duration
 }
 
 // Activity reads the state of a unit in one call, so that its parts belong together.
@@ -32,6 +35,9 @@ func (s *System) Activity(ctx context.Context, unit string) (Activity, error) {
 	since, _ := all["ActiveEnterTimestampMonotonic"].Value().(uint64)
 	now := uint64(monotonicNow())
 	found.Age = time.Duration(now-min(since, now)) * time.Microsecond //nolint:gosec // at most the uptime
+	if used := value[uint64](session.typeProperties(ctx, unit, "CPUUsageNSec"), "CPUUsageNSec"); used <= math.MaxInt64 {
+		found.CPUTime = time.Duration(used)
+	}
 
 	return found, nil
 }

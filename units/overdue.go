@@ -24,13 +24,13 @@ func (d *Driver) killOverdue(ctx context.Context, units []string, overdue time.D
 		if err != nil {
 			return nil, fmt.Errorf("kill %s: %w", unit, err)
 		}
-		member := levels.Member{Unit: unit, Outcome: levels.OutcomeAlready}
-		if !s.killIfOverdue(ctx, unit, own, overdue) {
-			member.Outcome = levels.OutcomeRunning
-		}
+		member := levels.Member{Unit: unit, Outcome: s.killIfOverdue(ctx, unit, own, overdue)}
 		for name, st := range states {
-			if unitType(name) != "target" && !d.memberCache.contains(name) && !s.killIfOverdue(ctx, name, st, overdue) {
-				member.Outcome = levels.OutcomeRunning
+			if unitType(name) == "target" || d.memberCache.contains(name) {
+				continue
+			}
+			if s.killIfOverdue(ctx, name, st, overdue) != levels.OutcomeAlready && member.Outcome == levels.OutcomeAlready {
+				member.Outcome = levels.OutcomeWaiting
 			}
 		}
 		members = append(members, member)
@@ -39,18 +39,22 @@ func (d *Driver) killOverdue(ctx context.Context, units []string, overdue time.D
 	return members, nil
 }
 
-// killIfOverdue spares the stop commands, which may undo more than a process. It reports whether the unit had stopped cleanly.
-func (s *session) killIfOverdue(ctx context.Context, unit string, st *state, overdue time.Duration) (hasStopped bool) {
+// killIfOverdue spares the stop commands, which may undo more than a process.
+func (s *session) killIfOverdue(ctx context.Context, unit string, st *state, overdue time.Duration) levels.Outcome {
 	age := time.Duration(monotonicNow()-st.activeExit) * time.Microsecond //nolint:gosec // at most the uptime
 	switch {
 	case st.down() && !s.mayHaveProcesses(ctx, unit):
-		return st.activeState != "failed"
+		if st.activeState != "failed" { // else its stop decides whether that counts
+			return levels.OutcomeAlready
+		}
 	case unitType(unit) != "service" || isGeneratedMember(unit) || age < overdue:
 	case st.subState == "stop":
 		s.killAll(ctx, []string{unit}, "main")
 	case st.subState == "stop-sigterm" || st.subState == "final-sigterm" || st.down():
 		s.killAll(ctx, []string{unit}, "all")
+
+		return levels.OutcomeFailed
 	}
 
-	return false
+	return levels.OutcomeWaiting
 }

@@ -100,7 +100,7 @@ func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *ver
 	switch unit, err := h.unit(ctx, name); {
 	case err != nil:
 	case unit.ActiveState == "active" || unit.ActiveState == "reloading" || unit.ActiveState == "refreshing":
-		into.UnitStarted, into.IsReloading = time.Now().Add(-unit.Age), unit.ActiveState != "active"
+		into.UnitStarted, into.IsReloading, into.CPUTime = time.Now().Add(-unit.Age), unit.ActiveState != "active", unit.CPUTime
 	case strings.HasPrefix(unit.SubState, "auto-restart"):
 		into.Failure, into.UnitStarted = name+" has exited and waits for its restart", time.Time{}
 	case unit.LoadState == "not-found" && !order.IsMember:

@@ -162,10 +162,12 @@ func (k *check) attempt(s *system) (isSteady bool) {
 		next.Idle = "its unit is not active"
 	case k.passes(s, u):
 		if u != nil {
-			u.hasPassed = true
+			u.hasPassed, s.world.judge.ever["passed"] = true, true
 		}
 	case u.works():
 		next.Failure, next.Kind = "HTTP status 502", levels.CheckBackendFailed
+	case u != nil && u.has(faultBusy) && !u.isHung:
+		next.Failure, next.CPUTime = "no answer", s.uptime()
 	default:
 		next.Failure = "the attempt has failed"
 	}

@@ -142,6 +142,8 @@ func (u *unit) stopJob(action levels.StopUnits) job {
 	case action.Overdue > 0 && u.isRunning():
 		if u.state == unitDeactivating && !strings.HasPrefix(u.name, "cssc-") && u.system.world.now()-u.stoppedAt >= action.Overdue {
 			u.kill(byAgent)
+
+			return func() levels.Member { return u.result(levels.OutcomeFailed, "") }
 		}
 
 		return func() levels.Member { return u.result(levels.OutcomeWaiting, "") }

@@ -12,6 +12,9 @@ import (
 // outputInterval bounds how often the output changes while the state does not. The agent saves each change.
 const outputInterval = 30 * time.Second
 
+// busyShare is the part of a processor, one in so many, from which a unit counts as busy.
+const busyShare = 20
+
 // Attempt is the outcome of one run of a check.
 type Attempt struct {
 	At time.Time
@@ -24,6 +27,8 @@ type Attempt struct {
 	UnitStarted time.Time
 	// IsReloading means that the unit is busy with a reload, whose time systemd limits.
 	IsReloading bool
+	// CPUTime is what the unit has used so far, or 0 if that was not read.
+	CPUTime time.Duration
 }
 
 // Machine judges one order.
@@ -33,7 +38,8 @@ type Machine struct {
 	// streak counts the attempts in a row that contradict the state, otherKinds those that contradict the kind of its failure.
 	streak, otherKinds int
 	// isUp means that an attempt has passed since the unit started.
-	isUp bool
+	isUp    bool
+	cpuTime time.Duration
 	// attemptedAt and outputAt are the times of the last attempt, and of the one with the output.
 	attemptedAt, outputAt time.Time
 }
@@ -49,7 +55,10 @@ func New(order checkwire.Order) *Machine {
 // Step counts an attempt.
 func (m *Machine) Step(a Attempt) {
 	isRestarted := !m.attemptedAt.IsZero() && a.UnitStarted.After(m.attemptedAt)
-	if m.attemptedAt = a.At; a.Idle != "" {
+	if a.Kind == "" && m.cpuTime > 0 && a.CPUTime-m.cpuTime > a.At.Sub(m.attemptedAt)/busyShare {
+		a.Kind = levels.CheckBusy
+	}
+	if m.attemptedAt, m.cpuTime = a.At, a.CPUTime; a.Idle != "" {
 		m.enter(levels.CheckIdle, a.Idle)
 
 		return

@@ -80,3 +80,15 @@ func TestOutputChangesRarely(t *testing.T) {
 		t.Errorf("got %d different outputs in 90 s, want 3", len(outputs))
 	}
 }
+
+func TestUnitThatComputesIsNotSilent(t *testing.T) {
+	t.Parallel()
+	for used, want := range map[time.Duration]levels.CheckFailure{time.Millisecond: "", time.Second / 2: levels.CheckBusy} {
+		m := New(checkwire.Order{Check: config.HealthCheck{Fall: 2}, State: levels.CheckPassing})
+		m.Step(Attempt{At: time.Unix(1000, 0), Failure: "timeout", CPUTime: time.Hour})
+		m.Step(Attempt{At: time.Unix(1001, 0), Failure: "timeout", CPUTime: time.Hour + used})
+		if got := m.Result(); got.State != levels.CheckFailing || got.Failure != want {
+			t.Errorf("with %v of CPU time: %+v, want %q", used, got, want)
+		}
+	}
+}

@@ -41,7 +41,7 @@ type peerSource struct {
 // election knows at once that a node is silent.
 func (r *recoveryPart) follow(levels.Instant) {
 	view := r.View
-	if !isUnfitMaster(view) {
+	if !r.plansMove() {
 		r.Problems.Clear(problems.Switchover)
 	}
 	source := peerSource{
@@ -58,8 +58,9 @@ func (r *recoveryPart) follow(levels.Instant) {
 	r.sendPeers(peers, source)
 }
 
-func isUnfitMaster(view *levels.View) bool {
-	return view.Role == levels.RoleMaster && len(view.Faults) > 0
+func (r *recoveryPart) plansMove() bool {
+	return r.View.Role == levels.RoleMaster && len(r.View.Faults) > 0 &&
+		slices.ContainsFunc(r.Levels.RecoveryPlan(), func(item levels.RecoveryItem) bool { return item.Action == levels.RecoveryMove })
 }
 
 // recoveryPeers describes the other eligible nodes. It omits the texts of their faults, which would fill the boot log.
@@ -117,8 +118,9 @@ func (r *recoveryPart) requestSwitchover(request levels.RequestSwitchover) {
 
 // describe shows a move that flap_limit delays, with its end and the command that helps.
 func (r *recoveryPart) describe(report *host.Report) {
-	if !isUnfitMaster(&report.View) { // the status is published before follow runs
+	if !r.plansMove() { // the status is published before follow runs
 		report.Found.Clear(problems.Switchover)
+		r.describeFailedPeer(report)
 	}
 	until, target := report.Recovery.DampedUntil, report.Recovery.DampedTarget
 	if until == 0 {
@@ -128,4 +130,16 @@ func (r *recoveryPart) describe(report *host.Report) {
 	report.Found.Set("damping", levels.ProblemFlapping,
 		fmt.Sprintf("%s is fitter, but this node keeps the master role until %s, because it has reached flap_limit (%d moves within %v); "+
 			"to move now: %s", target, r.dampingEnd.Format(until, r.Clock()), limits.MoveLimit, limits.MoveWindow, switchover), switchover)
+}
+
+// describeFailedPeer says why the role does not move to a node that looks fitter.
+func (r *recoveryPart) describeFailedPeer(report *host.Report) {
+	for _, other := range r.peers {
+		if report.Role == levels.RoleMaster && other.Standing.Lacked != 0 && other.Standing.Handicap < report.Recovery.Standing.Handicap {
+			text := fmt.Sprintf("%s could not run all services either, so this node keeps those that work; after a repair there, run there: %s",
+				other.Node, problems.RetryPromote)
+			report.Found.Put("failed peer "+string(other.Node),
+				levels.NewProblem(levels.ProblemNoSuccessor, text, problems.RetryPromote).WithNode(other.Node))
+		}
+	}
 }

@@ -52,6 +52,7 @@ func textSearches() map[string]string {
 	return map[string]string{
 		"levels noTakeoverReason":       display,
 		"agent/clusterview ShortReason": display,
+		"agent/clusterview fitReason":   display,
 		"internal/diagnose whyText":     display,
 		"levels IsWarning":              "PlanWarning is a part of the bus interface",
 		"agent probeCause":              display,

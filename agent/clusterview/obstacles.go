@@ -1,7 +1,6 @@
 package clusterview
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -63,10 +62,9 @@ func DescribeLeftovers(units []string) levels.Problem {
 func DescribeLocal(view *levels.View, until func(*levels.PromoteBackoff) string, strays []string) levels.Problem {
 	switch run := view.Run; {
 	case run != nil && run.Phase == levels.PhaseHeld:
-		return gossipProblem(levels.ProblemHeld, "held: "+ShortReason(run.Reason))
+		return gossipProblem(levels.ProblemHeld, fitReason("held: ", run.Reason))
 	case view.Barred != nil:
-		return gossipProblem(levels.ProblemPromoteFailed,
-			fmt.Sprintf("promote failed, no role %s: %s", until(view.Barred), ShortReason(view.Barred.Reason)))
+		return gossipProblem(levels.ProblemPromoteFailed, fitReason("promote failed, no role "+until(view.Barred)+": ", view.Barred.Reason))
 	case len(strays) > 0:
 		return gossipProblem(levels.ProblemStrayUnits, levels.WithoutRole+strings.Join(strays, " "))
 	default:
@@ -105,6 +103,22 @@ func ShortReason(reason string) string {
 	_, name, _ := strings.Cut(who, " ")
 
 	return name + " failed: " + why
+}
+
+// fitReason appends the most informative form of a reason that fits into a gossip state. It omits a cause of which little would be left.
+func fitReason(front, reason string) string {
+	const minCauseSize = 24
+	short, room := ShortReason(reason), levels.MaxGossipProblem-len(front)
+	name, why, found := strings.Cut(short, " failed: ")
+	if !found || len(short) <= room {
+		return front + short
+	}
+	name = strings.TrimSuffix(name, ".service")
+	if len(name+": ")+min(len(why), minCauseSize) <= room {
+		return front + name + ": " + why
+	}
+
+	return front + name + " failed"
 }
 
 // truncate shortens a text to limit bytes, between characters.

@@ -2,6 +2,7 @@ package clusterview
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
@@ -52,7 +53,7 @@ func Outage(status *levels.Status, before, reported string, isReported bool) str
 	case status.State == levels.StateDown:
 		return ""
 	case status.Role == levels.RoleMaster:
-		cause, where = status.Impairment(), status.Node
+		cause, where = impairment(&status.View), status.Node
 	case isReported && reported != "":
 		return reported
 	case isReported:
@@ -63,10 +64,38 @@ func Outage(status *levels.Status, before, reported string, isReported bool) str
 	case cause != "":
 		return string(where) + ": " + cause
 	case status.Master == "" || !status.MasterReady:
-		return before
+		return formerOutage(status, before)
 	default:
 		return ""
 	}
+}
+
+// impairment adds the fix for a unit that was stopped by hand. No recovery follows, and the other nodes get only this text.
+func impairment(view *levels.View) string {
+	stopped := levels.View{EndedMembers: slices.DeleteFunc(slices.Clone(view.EndedMembers), func(member levels.MemberView) bool {
+		return member.Outcome != levels.OutcomeDone
+	})}
+	cause := view.Impairment()
+	if cause != "" && cause == stopped.Impairment() {
+		cause += syncAdvice(view.Node)
+	}
+
+	return cause
+}
+
+func syncAdvice(node levels.NodeID) string {
+	return "; to start it, run on " + string(node) + ": cssc sync"
+}
+
+// formerOutage returns what still holds of an outage that no master reports any more. Its text begins with its node.
+func formerOutage(status *levels.Status, outage string) string {
+	name, _, _ := strings.Cut(outage, ":")
+	former := levels.NodeID(name)
+	if slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return node.Node == former && !node.Alive && !node.Self }) {
+		return "no master has served since the loss of " + name
+	}
+
+	return strings.TrimSuffix(outage, syncAdvice(former))
 }
 
 // mergeMonitor gives a resource the failure of its monitor. The monitor loses its name, unless it was stopped by itself.

@@ -98,3 +98,20 @@ func TestVerdictsOutweighGossip(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// TestOutageSaysWhatStillHolds follows a unit that was stopped by hand through the end of the mastership and the loss of its node.
+func TestOutageSaysWhatStillHolds(t *testing.T) {
+	const cause = "n2: web.service was stopped, but not by the agent"
+	stopped := []levels.MemberView{{Unit: "web.service", Outcome: levels.OutcomeDone, Ended: true}}
+	master := levels.View{Node: "n2", State: levels.StateUp, Role: levels.RoleMaster, Master: "n2", EndedMembers: stopped}
+	outage := Outage(&levels.Status{View: master}, "", "", false)
+	if want := cause + "; to start it, run on n2: cssc sync"; outage != want {
+		t.Errorf("got %q, want %q", outage, want)
+	}
+	for isAlive, want := range map[bool]string{true: cause, false: "no master has served since the loss of n2"} {
+		other := &levels.Status{View: levels.View{Node: "n1", State: levels.StateUp}, Nodes: []levels.NodeView{{Node: "n2", Alive: isAlive}}}
+		if got := Outage(other, outage, "", false); got != want {
+			t.Errorf("n2 alive %t: got %q, want %q", isAlive, got, want)
+		}
+	}
+}

@@ -130,6 +130,13 @@ func isAlive(status *levels.Status, id levels.NodeID) bool {
 	return node != nil && node.Alive
 }
 
+// isSilent reports whether the node has vanished without leaving.
+func isSilent(status *levels.Status, id levels.NodeID) bool {
+	node := findNode(status, id)
+
+	return node != nil && !node.Alive && node.Problem.Kind == levels.ProblemNodeSilent
+}
+
 // isUnseen reports whether the node has sent nothing since the start of this agent.
 func isUnseen(node *levels.NodeView) bool {
 	return node.Problem.Kind == levels.ProblemNodeUnseen || node.Problem.Kind == levels.ProblemNotListed

@@ -90,6 +90,8 @@ type Machine struct {
 	electedTerm levels.Term
 	electedAt   levels.Instant
 	deadline    levels.Instant
+	// isTakeover means that one of the terms of this node since the last report was unplanned. Those after a failed promote are not.
+	isTakeover bool
 }
 
 // New returns the machine of a new alert. It reports the present problems, but not the present master.
@@ -177,6 +179,7 @@ func (m *Machine) followMaster() {
 		if m.electedTerm != status.Term {
 			m.electedTerm, m.electedAt = status.Term, m.seen.Now
 		}
+		m.isTakeover = m.isTakeover || m.seen.IsUnplanned
 		if !status.IsServing() && !m.hasPassed(m.electedAt.Add(m.seen.Filter.Delay)) {
 			return
 		}
@@ -185,7 +188,7 @@ func (m *Machine) followMaster() {
 		case previous == "":
 		case previous == status.Node:
 			notice.Text += "; it was elected again"
-		case m.seen.IsUnplanned:
+		case m.isTakeover || isSilent(status, previous):
 			notice.Text += "; it has taken over after the loss of " + string(previous)
 		default:
 			notice.IsPlanned = true
@@ -193,7 +196,7 @@ func (m *Machine) followMaster() {
 		}
 		m.report(m.complete(notice, m.electedAt))
 	}
-	m.state.Master, m.state.Term = status.Master, status.Term
+	m.state.Master, m.state.Term, m.isTakeover = status.Master, status.Term, false
 }
 
 // match gives each finding its condition. Problems can share a subject and change their text, so equal texts match first.

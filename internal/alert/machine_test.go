@@ -25,6 +25,20 @@ func TestFailoverIsReportedOnce(t *testing.T) {
 	c.want("n3: node-returned n1")
 }
 
+func TestTakeoverAfterFailedPromotesIsNoHandover(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t, 3)
+	c.cutPower("n1")
+	c.isNotReady = true
+	c.elect("n2", true)
+	c.run(tick)
+	c.isNotReady = false
+	c.elect("n2", false)
+	if got := c.want("n2: master-changed n2", "n2: node-lost n1")[0]; got.IsPlanned || !strings.Contains(got.Text, "after the loss of n1") {
+		t.Errorf("got %+v, want a takeover after the loss of n1", got.Notice)
+	}
+}
+
 func TestSwitchoverCausesOneAlert(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)

@@ -42,7 +42,7 @@ func masterProblems(status *levels.Status) []levels.Problem {
 		if why := whyText(status); why != "" {
 			text += " (" + why + ")"
 		}
-		text += ": running services continue, no new ones start"
+		text += ": the services of a master cannot start"
 		if HasSeveralVoters(status) {
 			text += "; details: " + explain
 		}
@@ -51,6 +51,12 @@ func masterProblems(status *levels.Status) []levels.Problem {
 	}
 	if status.Why != "" && slices.Contains([]string{electionForming, electionCeasing, electionRestoring}, status.Election) {
 		return []levels.Problem{levels.NewProblem(status.WhyKind, status.Why+"; details: "+explain, explain).WithNode(status.Node)}
+	}
+	if master := FindNode(status.Nodes, status.Master); master.Alive && !master.Self && problemKind(master) == levels.ProblemHeld {
+		details := explainCommand(master.Node)
+		text := fmt.Sprintf("the master %s is %s; details: %s", master.Node, reportedProblem(master).Text, details)
+
+		return []levels.Problem{levels.NewProblem(levels.ProblemHeld, text, details).WithNode(master.Node)}
 	}
 
 	return nil

@@ -19,6 +19,9 @@ func Unit(status *levels.Status, unit string) []Reason {
 			list = append(list, obstacles(status, member)...)
 		}
 	}
+	if len(list) > 0 && status.Outage != "" && status.Master != status.Node {
+		list = append(list, masterReason(status))
+	}
 	for _, check := range status.Checks {
 		if text := fmt.Sprintf("check %s is %s", check.Name, check.State); check.Unit == unit && check.State == levels.CheckFailing {
 			list = append(list, bad("fitness", levels.ProblemNodeUnfit, text+": "+orDash(check.Output)))

@@ -17,8 +17,21 @@ func outageProblems(status *levels.Status) []levels.Problem {
 		return nil
 	}
 	const explain = "cssc explain"
+	text := "the service is down: " + status.Outage + checkOutput(status) + "; details: " + explain
 
-	return []levels.Problem{levels.NewProblem(levels.ProblemServiceDown, "the service is down: "+status.Outage+"; details: "+explain, explain)}
+	return []levels.Problem{levels.NewProblem(levels.ProblemServiceDown, text, explain)}
+}
+
+// checkOutput returns the answer to the check that causes the outage. Only the master has it, and the master sends the alert.
+func checkOutput(status *levels.Status) string {
+	for _, check := range status.Checks {
+		alone := levels.View{Checks: []levels.CheckView{check}}
+		if check.Output != "" && status.Outage == string(status.Node)+": "+alone.Impairment() {
+			return " (" + check.Output + ")"
+		}
+	}
+
+	return ""
 }
 
 // fitnessProblems names the faults of the other eligible nodes, and the failing checks of this one. Its other faults have

@@ -1,0 +1,31 @@
+package diagnose
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func TestAttentionSaysWhyNoClientIsServed(t *testing.T) {
+	t.Parallel()
+	for want, change := range map[string]func(*levels.Status){
+		"no master: the services of a master cannot start; details: cssc explain": func(s *levels.Status) { s.Master, s.Headless = "", true },
+		"the master n1 is held: db failed: no disk; details: cssc explain n1": func(s *levels.Status) {
+			s.MasterReady, s.Nodes[0].Problem = false, levels.NewProblem(levels.ProblemHeld, "held: db failed: no disk")
+		},
+		"n1 is unfit: web.service has failed; details: cssc explain n1": func(s *levels.Status) {
+			s.MasterReady, s.Nodes[0].Faults = false, []levels.Fault{{Kind: levels.FaultUnit, Name: "web.service"}}
+		},
+		"the service is down: n2: check web has no verdict (status 502); details: cssc explain": func(s *levels.Status) {
+			s.Checks = []levels.CheckView{{Name: "disk", State: levels.CheckPassing, Output: "ok"}, {Name: "web", State: levels.CheckUnknown, Output: "status 502"}}
+			s.Master, s.Outage = "n2", "n2: "+s.Impairment()
+		},
+	} {
+		status := healthy()
+		change(status)
+		if got := levels.ProblemTexts(Attention(status)); !slices.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

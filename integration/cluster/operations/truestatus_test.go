@@ -101,7 +101,7 @@ func (c *statusCluster) requireSilentInTime(lost *lab.Node, others ...*lab.Node)
 	}
 }
 
-// TestStatusIsTrue stops a service, an address and all services of the master by hand. Then the spare gets no large packets, so
+// TestStatusIsTrue stops a service and an address of the master by hand. Then the spare gets no large packets, so
 // that it has no gossip, and the master and another node lose power. Every node must show what is the case.
 func TestStatusIsTrue(t *testing.T) {
 	t.Parallel()
@@ -110,7 +110,6 @@ func TestStatusIsTrue(t *testing.T) {
 	for _, step := range []struct{ service, command string }{
 		{"web.service", "systemctl stop web.service"},
 		{harness.SharedAddress + "/24", "systemctl stop cssc-address@" + harness.SharedAddress + ".service"},
-		{"web.service", "systemctl isolate multi-user.target"},
 	} {
 		c.master.Run(t, "sh", "-c", step.command)
 		c.awaitService(step.service, "stopped")

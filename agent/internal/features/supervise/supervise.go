@@ -43,6 +43,7 @@ func Add(h *host.Host, dial checker.Dialer) {
 	f.listeners.add(f)
 	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
 	h.Add(host.Hooks{Deadline: f.checks.recordDeadline, GuardStart: f.probes.resourceGate})
+	h.Add(host.Hooks{Resync: (&isolatePart{feature: f}).joinResync})
 }
 
 func (f *feature) joinResync(query *resync.Query) host.Resync {

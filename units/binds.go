@@ -25,13 +25,16 @@ const (
 
 var (
 	bindWord = regexp.MustCompile(`(?i)bind|listen`)
+	// interfaceOption matches the option of Postfix, which looks for its addresses on the interfaces. ip_nonlocal_bind does not help it.
+	interfaceOption = regexp.MustCompile(`^inet_interfaces\s*=`)
 	// freeBindWord matches the options with which a program binds an address that the node lacks.
 	freeBindWord = regexp.MustCompile(`(?i)transparent|freebind`)
 	addressWord  = regexp.MustCompile(`[0-9a-fA-F.:]+`)
 )
 
 // CheckBinds returns advice for each member below root that would bind one of the addresses while the node lacks it. It finds the
-// address on lines with "bind" or "listen": in the unit's files, and for NAME.service in /etc/NAME, /etc/NAME.conf and /etc/NAME.d.
+// address on lines with "bind", "listen" or "inet_interfaces": in the unit's files, and for NAME.service in
+// /etc/NAME, /etc/NAME.conf and /etc/NAME.d.
 func CheckBinds(root string, addresses []Address) []string {
 	return activeListed(root).CheckBinds(root, addresses)
 }
@@ -51,14 +54,18 @@ func (l Listed) CheckBinds(root string, addresses []Address) []string {
 	}
 	var out []string
 	for _, unit := range sortedUnits(targetsOf) {
-		var places map[netip.Addr]string
+		places := installed.tree.boundAddresses(unit)
 		for _, a := range addresses {
-			advice := bindAdvice(root, a, targetsOf[unit])
-			if advice != "" && places == nil {
-				places = installed.tree.boundAddresses(unit)
+			place, isBound := places[a.IP.Addr()]
+			if !isBound {
+				continue
 			}
-			if place := places[a.IP.Addr()]; advice != "" && place != "" {
-				out = append(out, fmt.Sprintf("%s binds %s (%s), %s", unit, a.IP.Addr(), place, advice))
+			advice := bindAdvice(root, a, targetsOf[unit])
+			if place.needsInterface {
+				advice = interfaceAdvice(unit, a, targetsOf[unit])
+			}
+			if advice != "" {
+				out = append(out, fmt.Sprintf("%s binds %s (%s), %s", unit, a.IP.Addr(), place.line, advice))
 			}
 		}
 	}
@@ -97,6 +104,31 @@ func bindAdvice(root string, a Address, targets []levels.Target) string {
 	}
 }
 
+// interfaceAdvice is bindAdvice for a member that starts only while the node has the address.
+func interfaceAdvice(unit string, a Address, targets []levels.Target) string {
+	const everywhere = "on every node, run: postconf inet_interfaces=all"
+	first := slices.MinFunc(targets, func(x, y levels.Target) int { return startOrder(x) - startOrder(y) })
+	switch {
+	case a.Fallback || slices.ContainsFunc(targets, func(t levels.Target) bool { return t.Group != a.Target.Group }):
+		return "and fails to start on a node without that address; " + everywhere
+	case startOrder(first) > startOrder(a.Target):
+		return ""
+	}
+	fix := fmt.Sprintf("cssc address add %s --role %s --level 0", a.IP, a.Target.Group)
+	if startOrder(first) == 0 {
+		first.Level = levels.Last
+		fix += " && " + serviceCommand(unit, first)
+	}
+
+	return "and fails at every takeover, because it starts before that address is added; run: " + fix + "; or, " + everywhere
+}
+
+// bindPlace is the file and line that makes a program bind an address.
+type bindPlace struct {
+	line           string
+	needsInterface bool
+}
+
 // startOrder returns the position of a target among those of its role.
 func startOrder(target levels.Target) int {
 	switch {
@@ -110,8 +142,8 @@ func startOrder(target levels.Target) int {
 }
 
 // boundAddresses returns the addresses that the unit seems to bind, each with a file and a line. It skips unreadable files.
-func (t *tree) boundAddresses(unit string) map[netip.Addr]string {
-	places := map[netip.Addr]string{}
+func (t *tree) boundAddresses(unit string) map[netip.Addr]bindPlace {
+	places := map[netip.Addr]bindPlace{}
 	paths := t.unitPaths(unit)
 	for _, path := range paths {
 		for _, option := range t.read(path) {
@@ -125,14 +157,28 @@ func (t *tree) boundAddresses(unit string) map[netip.Addr]string {
 			continue
 		}
 		text, _ := os.ReadFile(path)
-		for i, line := range strings.Split(string(text), "\n") {
-			for _, ip := range boundIn(line) {
-				places[ip] = firstNonEmpty(places[ip], fmt.Sprintf("%s:%d", t.systemPath(path), i+1))
-			}
-		}
+		addBindPlaces(places, t.systemPath(path), string(text))
 	}
 
 	return places
+}
+
+// addBindPlaces keeps the first place of each address, and prefers one that needs it on an interface.
+func addBindPlaces(places map[netip.Addr]bindPlace, path, text string) {
+	needsInterface := false
+	for i, line := range strings.Split(text, "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		isContinued := line == "" || line[0] == ' ' || line[0] == '\t'
+		needsInterface = needsInterface && isContinued || interfaceOption.MatchString(line)
+		if !needsInterface && (!bindWord.MatchString(line) || freeBindWord.MatchString(line)) {
+			continue
+		}
+		for _, ip := range addressesIn(line) {
+			if old, exists := places[ip]; !exists || needsInterface && !old.needsInterface {
+				places[ip] = bindPlace{fmt.Sprintf("%s:%d", path, i+1), needsInterface}
+			}
+		}
+	}
 }
 
 // settingsFiles returns the files in /etc that are named after the first word of a service, such as "redis" of redis-server.service.
@@ -160,12 +206,7 @@ func (t *tree) settingsFiles(unit string) []string {
 	return paths
 }
 
-// boundIn returns the addresses on a line that makes a program listen.
-func boundIn(line string) []netip.Addr {
-	line, _, _ = strings.Cut(line, "#")
-	if !bindWord.MatchString(line) || freeBindWord.MatchString(line) {
-		return nil
-	}
+func addressesIn(line string) []netip.Addr {
 	var found []netip.Addr
 	for _, word := range addressWord.FindAllString(line, -1) {
 		withoutPort := word[:max(strings.LastIndex(word, ":"), 0)]

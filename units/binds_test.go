@@ -66,3 +66,21 @@ func TestNonlocalBindIsRestored(t *testing.T) {
 		}
 	}
 }
+
+// TestAddressMustBeOnAnInterface checks the advice for Postfix, which ip_nonlocal_bind does not help.
+func TestAddressMustBeOnAnInterface(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	writeBelow(t, root, "etc/postfix/main.cf", "mynetworks = 192.0.2.100\ninet_interfaces = localhost,\n  192.0.2.100\n")
+	writeBelow(t, root, "proc/sys/net/ipv4/ip_nonlocal_bind", "1\n")
+	for target, want := range map[levels.Target]string{
+		levels.PlainTarget("master"):            "run: cssc address add 192.0.2.100/24 --role master --level 0;",
+		levels.PlainTarget("vice"):              "main.cf:3), and fails to start on a node without that address",
+		levels.RoleTarget(levels.RoleMaster, 0): "",
+	} {
+		address := Address{IP: netip.MustParsePrefix("192.0.2.100/24"), Target: target}
+		if got := strings.Join(listedForMaster("postfix.service").CheckBinds(root, []Address{address}), ""); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%v: got %q, want %q", target, got, want)
+		}
+	}
+}

@@ -30,6 +30,7 @@ const (
 	CompatKeepFenceTimeouts CompatKey = "keep_fence_timeouts"
 	CompatUnlistedRequests  CompatKey = "allow_unlisted_requests"
 	CompatUnlimitedARP      CompatKey = "unlimited_arp"
+	CompatIgnoreSubunits    CompatKey = "ignore_subunits"
 	CompatHashLineEnds      CompatKey = "hash_line_ends"
 	CompatDelayMoves        CompatKey = "delay_moves"
 	CompatKeepForcedMaster  CompatKey = "keep_forced_master"

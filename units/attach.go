@@ -107,6 +107,10 @@ func attachable(ctx context.Context, s *session, name string, targets []levels.T
 	if obstacle := obstacleOf(states[name]); obstacle != "" {
 		return fmt.Errorf("%w: %s", levels.ErrInvalid, obstacle)
 	}
+	if states[name].unitFileState == "generated" {
+		return fmt.Errorf("%w: its unit file is generated and cannot be enabled; name %s in the WantedBy= of its source, or run: cssc service add %s",
+			levels.ErrInvalid, listed[1], shell.Quote(name))
+	}
 	for _, target := range listed[1:] {
 		if states[target].loadState != "loaded" {
 			return fmt.Errorf("%w: there is no %s; the numbers of levels are set in %s; after a change there, run: cssc reload",
@@ -131,7 +135,7 @@ func obstacleOf(st *state) string {
 	case st.loadState != "loaded":
 		return fmt.Sprintf("its unit file is not valid (%s); see: systemd-analyze verify %s",
 			firstNonEmpty(st.loadError, st.loadState), shell.Quote(st.id))
-	case st.unitFileState == "generated" || st.unitFileState == "transient":
+	case st.unitFileState == "generated" && unitType(st.id) != "service" || st.unitFileState == "transient":
 		return fmt.Sprintf("its unit file is %s and cannot be enabled; write one to %s", st.unitFileState, systemFolder)
 	default:
 		return ""

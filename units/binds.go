@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -114,7 +115,7 @@ func interfaceAdvice(unit string, a Address, targets []levels.Target) string {
 	case startOrder(first) > startOrder(a.Target):
 		return ""
 	}
-	fix := fmt.Sprintf("cssc address add %s --role %s --level 0", a.IP, a.Target.Group)
+	fix := fmt.Sprintf("cssc address add %s --role %s --level 0", shell.Quote(a.IP.String()), a.Target.Group)
 	if startOrder(first) == 0 {
 		first.Level = levels.Last
 		fix += " && " + serviceCommand(unit, first)

@@ -27,7 +27,7 @@
 //
 // # What is not guaranteed
 //
-//   - A unit that a member pulls in, but that is no member itself, is not waited for.
+//   - A unit that a member pulls in, but that is neither a member nor PartOf= one, is not waited for.
 //   - If the bus was lost when a job ended, a failed assertion, a failed dependency and a job timeout
 //     look the same. The reason then names the alternatives.
 //   - Two tasks on one unit cancel each other's jobs, like two calls of systemctl.

@@ -37,6 +37,8 @@ type Driver struct {
 	watch       unitWatch
 	statuses    statusWatch
 	restarts    restartWatch
+	// subunitFiles has the unit file of each subunit that was seen as a key.
+	subunitFiles sync.Map
 	// progress maps a levels.TaskID to its *progressWatch.
 	progress sync.Map
 	// pollInterval is the interval at which a task reads the units' states, in case a signal was lost.
@@ -136,7 +138,7 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 			return
 		}
 		target, isTarget := ParseTargetUnit(unit)
-		isOther := !d.jobs.hasTasks() && d.memberCache.contains(unit)
+		isOther := !d.jobs.hasTasks() && (d.memberCache.contains(unit) || d.mayBeSubunit(unit))
 		if isTaskTarget := d.jobs.removed(id, unit, result); isOther || !isTaskTarget && isTarget && !target.Momentary() {
 			d.notifyChanged()
 		}

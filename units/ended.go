@@ -155,6 +155,7 @@ func (w *unitWatch) wasRead() bool {
 // while nothing holds the address.
 //
 // A unit that systemd is stopping or restarting has the outcome waiting. In a restart loop it has failed, also while it is active.
+// An active unit has the outcome of a subunit that should be active and is not.
 //
 // From the first call on, Changed also receives when one of the units ends or becomes active.
 func (d *Driver) Ended(ctx context.Context, units []string) ([]levels.Member, error) {
@@ -165,6 +166,19 @@ func (d *Driver) Ended(ctx context.Context, units []string) ([]levels.Member, er
 	if err := d.watch.resume(ctx, s); err != nil {
 		return nil, err
 	}
+	subunits, err := d.readSubunits(ctx, s, units)
+	if err != nil {
+		return nil, fmt.Errorf("read members: %w", err)
+	}
+	ended, err := d.endedUnits(ctx, s, slices.Concat(units, subunits.all()))
+	if err != nil {
+		return nil, err
+	}
+
+	return s.attributeToMembers(ctx, ended, subunits)
+}
+
+func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ []levels.Member, err error) {
 	ended, known := d.watch.watch(s.conn, units)
 	if !known {
 		var states map[string]*state

@@ -14,13 +14,22 @@ import (
 
 // generatedFile lists the members that other generators have added, such as Podman's for Quadlet. All generators run at
 // the same time, so cssc-generator cannot read what the others write. The agent records it for the next reload.
+// A line has a level target and its member, or another unit and its subunit.
 const generatedFile = "generated-members"
 
 // RecordGenerated records the members that other generators have added. It reports whether there are new ones. systemd
 // must then load its units again, which gives them the order and the condition of their levels.
 func (r RoleFiles) RecordGenerated() (isNew bool, err error) {
-	generated := openTree(r.Root, generatorPath()).levelMembers()
+	output := openTree(r.Root, generatorPath())
+	generated := output.levelMembers()
 	var lines []string
+	for _, whole := range sortedUnits(output.partOfIndex()) {
+		for _, unit := range output.partOfIndex()[whole] {
+			if mayHaveSubunits(whole) {
+				lines = append(lines, whole+" "+unit)
+			}
+		}
+	}
 	for _, target := range sortedUnits(generated) {
 		for _, unit := range generated[target] {
 			if isGeneratedMember(unit) {
@@ -55,7 +64,9 @@ func (i *Installed) addGenerated(root string) {
 	lines, _ := readLines(filepath.Join(root, names.RunDir, generatedFile))
 	for _, line := range lines {
 		target, unit, _ := strings.Cut(line, " ")
-		if _, ok := ParseTargetUnit(target); ok && hasUnitType(unit) && !slices.Contains(i.Wanted[target], unit) {
+		if _, ok := ParseTargetUnit(target); !ok && hasUnitType(unit) {
+			i.tree.addSubunit(target, unit)
+		} else if hasUnitType(unit) && !slices.Contains(i.Wanted[target], unit) {
 			i.Wanted[target] = append(i.Wanted[target], unit)
 			slices.Sort(i.Wanted[target])
 			i.generated[unit] = true

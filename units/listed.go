@@ -22,10 +22,13 @@ type Listed serviceunit.List
 // open lists the unit files below root, with the listed units as members of their targets.
 func (l Listed) open(root string, path []string) *tree {
 	t := openTree(root, path)
+	t.absent = map[string][]string{}
 	for _, entry := range l.Entries {
 		unit, target := t.canonical(entry.Unit), TargetUnit(entry.Target)
 		if !l.IsWitness || t.loadState(unit) == "loaded" {
 			t.listed[target] = appendNew(t.listed[target], unit)
+		} else {
+			t.absent[target] = appendNew(t.absent[target], unit)
 		}
 	}
 
@@ -66,9 +69,21 @@ func (l Listed) Generate(root string) (files map[string]string, masks []string) 
 			}
 		}
 	}
+	for _, entry := range l.Entries {
+		if !t.has(entry.Unit) {
+			for _, target := range bootTargets() {
+				masks = appendNew(masks, target+".wants/"+entry.Unit)
+			}
+		}
+	}
 	slices.Sort(masks)
 
 	return files, masks
+}
+
+// bootTargets are the targets at which other generators usually enable their services.
+func bootTargets() []string {
+	return []string{"default.target", "graphical.target", "multi-user.target"}
 }
 
 // linkName returns the last two parts of the path of a link, such as "multi-user.target.wants/nginx.service".
@@ -76,9 +91,22 @@ func linkName(path string) string {
 	return filepath.Join(filepath.Base(filepath.Dir(path)), filepath.Base(path))
 }
 
-// isMaskedByGenerator reports whether cssc-generator ends this way to start a member. It cannot see the links of other generators.
+// isMaskedByGenerator reports whether cssc-generator ends this way to start a member. It cannot see the links of other generators,
+// so it masks the usual ones of a unit whose file it cannot see either.
 func (t *tree) isMaskedByGenerator(member string, way starter) bool {
-	return way.kind == startedByLink && len(t.listedAt(member)) > 0 && !strings.HasPrefix(t.systemPath(way.path), normalOutput)
+	isUsual := slices.Contains(bootTargets(), strings.TrimSuffix(filepath.Dir(linkName(way.path)), ".wants")) && t.isGenerated(member)
+
+	return way.kind == startedByLink && len(t.listedAt(member)) > 0 && (isUsual || !t.isOutput(way.path))
+}
+
+// isOutput reports whether a generator has written the path.
+func (t *tree) isOutput(path string) bool { return strings.HasPrefix(t.systemPath(path), normalOutput) }
+
+// isGenerated reports whether only generators have a file for the unit.
+func (t *tree) isGenerated(unit string) bool {
+	dirs := slices.Concat(t.files[unit], t.files[template(unit)])
+
+	return len(dirs) > 0 && !slices.ContainsFunc(dirs, func(dir string) bool { return !t.isOutput(dir) })
 }
 
 // listedAt returns the targets at which a unit is listed.
@@ -133,6 +161,9 @@ func (t *tree) listedFindings() []Finding {
 	for _, unit := range slices.Compact(slices.Sorted(slices.Values(all))) {
 		if obstacle := obstacleOf(&state{id: unit, loadState: t.loadState(unit)}); obstacle != "" {
 			out = append(out, Finding{Kind: FindingMissing, Unit: unit, Text: "a [[service]] lists it, but " + obstacle})
+		}
+		for _, text := range t.unstartedSubunits(unit) {
+			out = append(out, Finding{Kind: FindingDisabled, Unit: unit, Text: text})
 		}
 		for _, text := range t.otherRoles(unit) {
 			out = append(out, Finding{Kind: FindingDouble, Unit: unit, Text: text})

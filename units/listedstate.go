@@ -52,17 +52,19 @@ func (l Listed) inspect(ctx context.Context, s *session, root string, names []st
 		unit := t.canonical(name)
 		out[name] = serviceunit.State{
 			Unit: st.id, Obstacle: obstacleOf(st), IsActive: !st.inactive(), Dependents: dependents,
-			Listed: t.listedAt(unit), Attached: t.attachedAt(unit), IsEnabled: enabled[unit],
-			Starters: append(starters.texts(unit), t.otherRoles(unit)...),
+			Listed: t.listedAt(unit), Attached: t.attachedAt(unit), IsEnabled: enabled[unit], IsGenerated: t.isGenerated(unit),
+			Starters: slices.Concat(starters.texts(unit), t.otherRoles(unit), t.unstartedSubunits(unit)),
 		}
 	}
 
 	return out, nil
 }
 
-// activeDependents returns the active units that systemd stops with a unit, without targets.
+// activeDependents returns the active units that systemd stops with a unit, without targets and the subunits that it starts.
 func (s *session) activeDependents(ctx context.Context, st *state) ([]string, error) {
-	names := slices.DeleteFunc(slices.Concat(st.requiredBy, st.consistsOf), func(name string) bool { return unitType(name) == "target" })
+	names := slices.DeleteFunc(slices.Concat(st.requiredBy, st.consistsOf), func(name string) bool {
+		return unitType(name) == "target" || slices.Contains(st.consistsOf, name) && slices.Contains(st.wants, name)
+	})
 	if st.inactive() || len(names) == 0 {
 		return nil, nil
 	}

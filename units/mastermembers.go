@@ -17,8 +17,8 @@ import (
 const (
 	// maxMasterMembers bounds the number of listed units.
 	maxMasterMembers = 4096
-	// maxNesting bounds the depth of targets within targets.
-	maxNesting = 4
+	// maxNesting bounds the depth of targets within targets, and of subunits.
+	maxNesting = 6
 )
 
 // MasterMember is a unit that must not run on a node without a lease.
@@ -40,7 +40,7 @@ type MasterMember struct {
 }
 
 // MasterMembers returns the master's targets and their members, sorted by name. It includes the
-// units that systemd stops with a member target, and those that a member socket, timer or path
+// units with PartOf= a member, and those that a member socket, timer or path
 // starts. A unit that other targets want as well is included, too.
 func (p *PrivateConn) MasterMembers(ctx context.Context) ([]MasterMember, error) {
 	return p.MasterMembersWith(ctx, nil)
@@ -125,7 +125,7 @@ func (s *state) dependents(name string) []string {
 	switch {
 	case isMasterTarget(name):
 		return append(slices.Clone(s.wants), s.consistsOf...)
-	case unitType(name) == "target":
+	case mayHaveSubunits(name):
 		return s.consistsOf
 	default:
 		return s.triggers
@@ -136,12 +136,13 @@ func (s *state) dependents(name string) []string {
 func memberProperties(name string) []string {
 	properties := []string{"ActiveState"}
 	switch unitType(name) {
-	case "target":
-		properties = append(properties, "ConsistsOf")
 	case "slice":
 		properties = append(properties, "SliceOf")
 	case "socket", "timer", "path", "automount":
 		properties = append(properties, "Triggers")
+	}
+	if isMasterTarget(name) || mayHaveSubunits(name) {
+		properties = append(properties, "ConsistsOf")
 	}
 	if isMasterTarget(name) {
 		properties = append(properties, wantKinds()...)

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -80,7 +79,13 @@ func RoleConditions(root string, installed *Installed) map[string]string {
 		return nil
 	}
 	out := map[string]string{}
-	for unit, roles := range installed.roleUnits() {
+	bound, free := installed.roleUnits()
+	for unit := range free {
+		if bound[template(unit)] != nil {
+			out[unit+".d/"+roleDropIn] = "# Made by cssc-generator: this instance does not have the role of its template.\n"
+		}
+	}
+	for unit, roles := range bound {
 		condition := "ConditionPathExists=" + filepath.Join(names.RunDir, roleFolder, roles[0].String())
 		if len(roles) > 1 {
 			condition = "ConditionPathExistsGlob=" + filepath.Join(names.RunDir, roleFolder, "*")
@@ -95,7 +100,8 @@ func RoleConditions(root string, installed *Installed) map[string]string {
 // maskedConditions finds the units whose drop-in of [RoleConditions] is masked.
 func (i *Installed) maskedConditions() []Finding {
 	var out []Finding
-	for unit := range i.roleUnits() {
+	bound, _ := i.roleUnits()
+	for unit := range bound {
 		if path := i.tree.listing(unit + ".d")[roleDropIn]; i.tree.masks(path) {
 			out = append(out, Finding{
 				Kind: FindingMasked, Unit: unit,
@@ -110,14 +116,13 @@ func (i *Installed) maskedConditions() []Finding {
 
 // roleUnits returns the units that may run only on a node with a role, and these roles. They are
 // the members of the roles' targets and what the members start: the unit of a socket, a timer or a
-// path, and the parts of a target. A unit that another level wants as well is left out.
-func (i *Installed) roleUnits() map[string][]levels.Role {
-	out := map[string][]levels.Role{}
-	free := map[string]bool{}
-	for _, unit := range sortedUnits(i.Wanted) {
+// path, and subunits. A unit that another level wants is in free instead.
+func (i *Installed) roleUnits() (out map[string][]levels.Role, free map[string]bool) {
+	out, free = map[string][]levels.Role{}, map[string]bool{}
+	for _, unit := range append(sortedUnits(i.Wanted), sortedUnits(i.tree.absent)...) {
 		target, _ := ParseTargetUnit(unit)
 		role, err := levels.ParseRole(target.Group)
-		for _, member := range i.withStarted(i.Wanted[unit]) {
+		for _, member := range i.withStarted(slices.Concat(i.Wanted[unit], i.tree.absent[unit])) {
 			switch {
 			case !mayKill(member):
 			case err != nil || !role.Leads():
@@ -131,25 +136,35 @@ func (i *Installed) roleUnits() map[string][]levels.Role {
 		delete(out, unit)
 	}
 
-	return out
+	return out, free
 }
 
-// withStarted adds to the members what systemd starts because of them.
+// withStarted adds to the members their subunits, and what systemd starts because of both.
 func (i *Installed) withStarted(members []string) []string {
 	all := slices.Clone(members)
 	for _, member := range members {
-		if started, ok := i.tree.activates(member); ok {
-			all = append(all, started)
+		all = append(all, i.tree.stoppedWithTarget(member)...)
+		own := []string{member}
+		if !i.ignoresSubunits {
+			own = append(own, slices.DeleteFunc(i.tree.subunitsOf(member), i.isMember)...)
 		}
-		if !strings.HasSuffix(member, targetSuffix) {
-			continue
-		}
-		for _, part := range i.tree.wanted(member) {
-			if slices.Contains(i.tree.partOf(part), member) {
-				all = append(all, part)
+		for _, unit := range own {
+			if started, ok := i.tree.activates(unit); ok {
+				all = append(all, started)
 			}
 		}
+		all = append(all, own[1:]...)
 	}
 
 	return all
+}
+
+func (i *Installed) isMember(unit string) bool {
+	for _, members := range i.Wanted {
+		if slices.Contains(members, unit) {
+			return true
+		}
+	}
+
+	return false
 }

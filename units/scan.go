@@ -1,12 +1,14 @@
 package units
 
 import (
+	"bytes"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/coreos/go-systemd/v22/unit"
 
@@ -34,7 +36,8 @@ type Installed struct {
 
 	tree *tree
 	// generated are the members that other generators have added.
-	generated map[string]bool
+	generated       map[string]bool
+	ignoresSubunits bool
 }
 
 // GeneratedMember is a unit that cssc-generator makes a member of a target.
@@ -166,6 +169,10 @@ type tree struct {
 	files, folders map[string][]string
 	// listed maps a level target to the members that [Listed] adds.
 	listed map[string][]string
+	// absent does the same for the listed units without a file on a witness. They are no members, but a generator may create them.
+	absent map[string][]string
+	// consistsOf is nil until partOfIndex is called.
+	consistsOf map[string][]string
 }
 
 // earlyOutput and normalOutput are two of the directories that systemd passes to generators.
@@ -363,8 +370,13 @@ func (t *tree) unitPaths(name string) []string {
 	return paths
 }
 
-// read parses a unit file. It follows absolute links below the root of the tree.
+// read parses a unit file.
 func (t *tree) read(path string) []*unit.UnitOption {
+	return parseUnitFile(bytes.NewReader(t.readText(path)))
+}
+
+// readText follows absolute links below the root of the tree. It returns nil for a file that cannot be read.
+func (t *tree) readText(path string) []byte {
 	for range 8 {
 		link, err := os.Readlink(path)
 		if err != nil {
@@ -376,7 +388,7 @@ func (t *tree) read(path string) []*unit.UnitOption {
 			path = filepath.Join(filepath.Dir(path), link)
 		}
 	}
-	file, err := os.Open(path)
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO would block
 	if err != nil {
 		return nil
 	}
@@ -384,8 +396,9 @@ func (t *tree) read(path string) []*unit.UnitOption {
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
+	text, _ := io.ReadAll(io.LimitReader(file, maxUnitFileSize))
 
-	return parseUnitFile(io.LimitReader(file, maxUnitFileSize))
+	return text
 }
 
 // parseUnitFile returns the options of a unit file. It stops at the first invalid line, while PID 1

@@ -40,12 +40,17 @@ type starting struct {
 	// resume is set as soon as an earlier attempt may have requested a job.
 	resume  bool
 	lasting bool
+	// requestedSubunits have got a job of their own.
+	requestedSubunits []string
 }
 
 func (w *starting) attempt(ctx context.Context, s *session) error {
 	requested, err := w.requestKnown(ctx, s)
 	if err == nil && !requested {
 		err = w.requestRead(ctx, s)
+	}
+	if err == nil && w.lasting { // after the request, so that no service waits for it
+		w.subunits, err = w.readSubunits(ctx, s, w.openUnits())
 	}
 	if err != nil {
 		return err
@@ -334,7 +339,14 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 		e.refused = value[string](s.typeProperties(ctx, p.unit), "Result") == "exec-condition"
 	}
 	outcome, reason := classifyStart(e)
-	w.finishPart(p, outcome, reason)
+	if (outcome == levels.OutcomeDone || outcome == levels.OutcomeAlready) && len(w.subunits[p.unit]) > 0 {
+		if ofSubunits, why := w.startSubunits(ctx, s, p.unit); ofSubunits != levels.OutcomeDone {
+			outcome, reason = ofSubunits, why
+		}
+	}
+	if outcome != levels.OutcomeWaiting {
+		w.finishPart(p, outcome, reason)
+	}
 }
 
 // activateTarget activates a lasting target whose members were started one by one. The job ignores

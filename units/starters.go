@@ -286,7 +286,11 @@ func (s *startSearch) texts(member string) []string {
 		}
 		switch way.kind {
 		case startedByLink:
-			out = append(out, "also enabled in "+way.by+", which starts it without waiting for its level; run: "+attachCommand(member, targets[:1]))
+			fix := "run: " + attachCommand(member, targets[:1])
+			if s.tree.isGenerated(member) {
+				fix = "remove that from the file that it is generated from: systemctl show -P SourcePath " + shell.Quote(member)
+			}
+			out = append(out, "also enabled in "+way.by+", which starts it without waiting for its level; "+fix)
 		case startedByBus:
 			out = append(out, "D-Bus starts it when a program calls "+way.by+", whatever its level; run: "+attachCommand(member, targets[:1]))
 		case startedByRule:

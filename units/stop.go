@@ -19,7 +19,7 @@ import (
 // the background, unless the order names units. Members that a target in Keep wants are reported as skipped,
 // except those in NotKept. An inactive unit gets no job.
 //
-// Stop also stops what a socket, a timer or a path among these units has started, unless it is a
+// Stop also stops the subunits, and what a socket, a timer or a path among these units has started, unless it is a
 // member itself.
 //
 // Processes that a service of the master leaves in its control group, as with KillMode=process, get SIGTERM. Stop waits for
@@ -104,6 +104,13 @@ func (w *stopping) attempt(ctx context.Context, s *session) error {
 	if err := w.findParts(ctx, s); err != nil {
 		return err
 	}
+	if w.subunits == nil {
+		var err error
+		if w.subunits, err = w.readSubunits(ctx, s, w.openUnits()); err != nil {
+			return err
+		}
+		w.addParts(w.subunits.all())
+	}
 	// Each attempt requests the stops again, because a repeated stop is harmless.
 	w.dropTarget()
 	for isFirst := true; ; isFirst = false {
@@ -121,6 +128,7 @@ func (w *stopping) attempt(ctx context.Context, s *session) error {
 			return err
 		}
 	}
+	w.attributeFailedStops()
 
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/names"
 )
 
-// Active returns those of the units that are active and have no job, and what they have started as a
+// Active returns those of the units that are active and have no job, their subunits, and what they have started as a
 // socket, a timer or a path. The value reports whether the unit has a condition on the file of a
 // role. Without the file, systemd would not start it again.
 func (d *Driver) Active(ctx context.Context, units []string) (map[string]bool, error) {
@@ -23,6 +23,11 @@ func (d *Driver) Active(ctx context.Context, units []string) (map[string]bool, e
 	if err != nil {
 		return nil, fmt.Errorf("find active units: %w", err)
 	}
+	subunits, err := d.readSubunits(ctx, s, units)
+	if err != nil {
+		return nil, fmt.Errorf("find active units: %w", err)
+	}
+	units = slices.Concat(units, subunits.all())
 	triggers := slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return unitType(unit) == "slice" }) // it stands for its units
 	triggered, err := s.triggeredUnits(ctx, triggers, d.memberCache.contains)
 	if err != nil {

@@ -32,6 +32,9 @@ type task struct {
 	progress *progressWatch
 	// pollInterval is that of the driver.
 	pollInterval time.Duration
+	// subunits are those of the members, from readSubunits.
+	subunits     subunitMap
+	readSubunits func(ctx context.Context, s *session, members []string) (subunitMap, error)
 	// kill makes a stop send SIGKILL every killInterval.
 	kill bool
 }
@@ -53,7 +56,7 @@ type part struct {
 
 func (d *Driver) newTask(verb, target string, only []string) *task {
 	w := &task{
-		jobTracker: d.jobs, verb: verb, target: target, only: only, since: monotonicNow(),
+		jobTracker: d.jobs, verb: verb, target: target, only: only, since: monotonicNow(), readSubunits: d.readSubunits,
 		wake: make(chan struct{}, 1), report: func(levels.Member) {}, watch: &d.watch, pollInterval: d.pollInterval,
 	}
 	d.jobs.open(w)

@@ -14,7 +14,7 @@ const (
 	FindingCycle FindingKind = "cycle"
 	// FindingDouble: something else starts a member as well, possibly before its level.
 	FindingDouble FindingKind = "double"
-	// FindingDisabled: a unit was attached to a level, but is not enabled there any more.
+	// FindingDisabled: a unit was attached to a level, but is not enabled there any more; or no level starts an enabled subunit.
 	FindingDisabled FindingKind = "disabled"
 	// FindingLevel: a unit is enabled at a level that does not exist.
 	FindingLevel FindingKind = "level"

@@ -29,6 +29,7 @@ func compatKeys() levels.Compat {
 		levels.CompatKeepConnections,
 		levels.CompatNoNonlocalBind,
 		levels.CompatUnlimitedARP,
+		levels.CompatIgnoreSubunits,
 		levels.CompatConvertNumbers,
 		levels.CompatHashLineEnds,
 		levels.CompatDelayMoves,

@@ -81,6 +81,7 @@ func run(args []string, root string, warn io.Writer) int {
 	}
 	listed := units.Listed(activeconfig.Services(&loaded))
 	ranges, installed := units.LevelRangesOf(loaded.Levels), listed.Scan(root, members...)
+	installed.SetCompat(loaded.Levels.Compat)
 	generated := units.Generate(ranges, installed)
 	for _, finding := range generated.Findings {
 		_, _ = fmt.Fprintf(warn, "cssc-generator: %s\n", finding)

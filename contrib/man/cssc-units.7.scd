@@ -148,6 +148,12 @@ without being active for a minute in between. *RestartSec=* and the start limit 
 active for twice as long as in its last run, but at least 10 s and at most a minute. For a service that exits regularly by design,
 use a timer, or set *on_failure = "continue"* in its _[[component]]_.
 
+# SUBUNITS
+
+A _subunit_ has *PartOf=* a service or target of a level, and belongs to no level itself. The level waits for its start and stop, and
+its failure is that of the service. A subunit need not run if it was never started, has an unmet condition, is started on demand, or
+has *Type=oneshot* without *RemainAfterExit=*. One that the service does not want counts only when it fails.
+
 # A STOP THAT FAILS
 
 A unit has stopped when systemd reports it as inactive, or as failed without a process. Until all units of the master have
@@ -171,7 +177,7 @@ script, a timer, a socket, D-Bus or another unit. *systemctl start* then succeed
 the journal reports an unmet condition on /run/cssc/role/master or /run/cssc/role/vice. On the node with the
 role, *systemctl restart* works as usual.
 
-The same applies to what a member socket, timer or path starts. A unit that both roles want may run in both,
+The same applies to subunits, and to what a member socket, timer or path starts. A unit that both roles want may run in both,
 and a unit that another level also wants may run on every node.
 
 A unit that needs such a service starts without it if it has only *Requires=* or *Wants=*. Use *BindsTo=* together with
@@ -277,7 +283,8 @@ Do not use BindsTo=, Requires= or PartOf= on cssc-agent.service: a restart of th
 would restart the unit.
 
 To stop the units of a level, stop the units and not the level's target. A target that is
-stopped from outside is shown as a lost level; *cssc sync* starts it again.
+stopped from outside is shown as a lost level; *cssc sync* starts it again. *systemctl isolate multi-user.target* stops all
+levels, and the agent then starts them again by itself, unless the cluster is paused.
 
 # EXAMPLES
 

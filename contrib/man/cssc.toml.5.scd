@@ -676,6 +676,9 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 *no_nonlocal_bind*
 	The agent does not enable ip_nonlocal_bind while the units of a role start. Set after 0.2.
 
+*ignore_subunits*
+	Units with *PartOf=* a service are not watched or waited for, and may start on every node. Set after 0.2 and 0.3.
+
 *unlimited_arp*
 	Without *limits.arp_rate*, there is no limit. Set after 0.2 and 0.3.
 

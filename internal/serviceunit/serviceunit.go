@@ -30,6 +30,8 @@ type State struct {
 	Listed, Attached []levels.Target
 	// IsEnabled means that a link starts the unit unless it is listed.
 	IsEnabled bool
+	// IsGenerated means that a generator writes the unit and its links, so that systemctl cannot disable it.
+	IsGenerated bool
 	// Starters describe what else starts the unit, each with the command that ends it.
 	Starters []string
 }

@@ -90,6 +90,10 @@ func (c *serviceChange) obstacle(next *config.Config) string {
 
 func (c *serviceChange) effect(status *levels.Status) serviceEffect {
 	effect := serviceEffect{Unit: c.name, StartsAtBoot: c.IsEnabled && len(c.Listed) == 0}
+	if effect.StartsAtBoot && c.IsGenerated {
+		effect.StartsAtBoot, effect.Warnings = false, []string{"it starts at the next boot whatever the role; to prevent that, " +
+			"remove WantedBy= from its Quadlet file, or for an init script run: systemctl disable " + shell.Quote(c.Unit)}
+	}
 	switch {
 	case c.isWanted && c.IsActive:
 		effect.Step = serviceKeepsRunning

@@ -1,0 +1,102 @@
+package units
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+)
+
+// subunitsOf returns the units whose files make them subunits of a member, members included. A template stands for all its instances.
+func (t *tree) subunitsOf(member string) []string {
+	found := []string{member}
+	for i := 0; i < len(found); i++ {
+		if !mayHaveSubunits(found[i]) {
+			continue
+		}
+		for _, unit := range t.partOfIndex()[found[i]] {
+			found = appendNew(found, unit)
+		}
+		_, instance, _ := strings.Cut(strings.TrimSuffix(found[i], "."+unitType(found[i])), "@")
+		for _, unit := range t.partOfIndex()[instantiate(template(found[i]), "%i")] {
+			found = appendNew(found, instantiate(unit, instance))
+		}
+	}
+
+	return found[1:]
+}
+
+// instantiate returns "foo@bar.service" for "foo@.service" and "bar".
+func instantiate(name, instance string) string {
+	return strings.Replace(name, "@.", "@"+instance+".", 1)
+}
+
+// partOfIndex maps each name in a PartOf= to the units that have it. The first call reads all unit files.
+func (t *tree) partOfIndex() map[string][]string {
+	if t.consistsOf != nil {
+		return t.consistsOf
+	}
+	t.consistsOf = map[string][]string{}
+	units := sortedUnits(t.files)
+	for _, folder := range t.folderNames() {
+		if unit, ok := strings.CutSuffix(folder, ".d"); ok && t.files[unit] == nil {
+			units = append(units, unit)
+		}
+	}
+	for _, unit := range units {
+		if hasUnitType(unit) {
+			for _, whole := range t.readPartOf(unit) {
+				t.addSubunit(whole, unit)
+			}
+		}
+	}
+
+	return t.consistsOf
+}
+
+func (t *tree) addSubunit(whole, unit string) {
+	index := t.partOfIndex()
+	whole = t.canonical(whole)
+	index[whole] = appendNew(index[whole], t.canonical(unit))
+}
+
+// readPartOf parses only the files that contain the word, because each boot waits for the generator.
+func (t *tree) readPartOf(unit string) (wholes []string) {
+	for _, path := range t.unitPaths(unit) {
+		text := t.readText(path)
+		if !bytes.Contains(text, []byte("PartOf")) {
+			continue
+		}
+		for _, option := range parseUnitFile(bytes.NewReader(text)) {
+			if option.Section == "Unit" && option.Name == "PartOf" {
+				wholes = append(wholes, strings.Fields(option.Value)...)
+			}
+		}
+	}
+
+	return wholes
+}
+
+// unstartedSubunits describes the services that are enabled for the boot, and that stop with a listed unit but do not start with it.
+func (t *tree) unstartedSubunits(member string) []string {
+	listed := t.listedAt(member)
+	if len(listed) == 0 || roleWord(listed[0]) == "all" {
+		return nil
+	}
+	subunits := t.subunitsOf(member)
+	if len(subunits) == 0 {
+		return nil
+	}
+	started := t.wanted(member)
+	for _, unit := range subunits {
+		started = append(started, t.wanted(unit)...)
+	}
+	var out []string
+	for _, unit := range sortedUnits(t.enabledUnits()) {
+		isSubunit := slices.Contains(subunits, unit) || slices.Contains(subunits, template(unit))
+		if isSubunit && unitType(unit) == "service" && !slices.Contains(started, unit) && t.listedAt(unit) == nil && t.attachedAt(unit) == nil {
+			out = append(out, unit+" is enabled and shares its role by PartOf=, but does not start with it; run: "+serviceCommand(unit, listed[0]))
+		}
+	}
+
+	return out
+}

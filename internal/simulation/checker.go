@@ -160,6 +160,10 @@ func (k *check) attempt(s *system) (isSteady bool) {
 	switch {
 	case k.Check.Unit != "" && !u.isActive():
 		next.Idle = "its unit is not active"
+	case u != nil && k.Check.Name == "wrong":
+		next.Failure = "connection refused"
+	case u.works() && u.has(faultErrors):
+		next.Failure, next.Kind = "HTTP status 500", levels.CheckWrongAnswer
 	case k.passes(s, u):
 		if u != nil {
 			u.hasPassed, s.world.judge.ever["passed"] = true, true

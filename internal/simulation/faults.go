@@ -23,6 +23,7 @@ const (
 	faultMissing       = "missing"    // a unit has no file
 	faultBusy          = "busy"       // a service computes, and answers nobody meanwhile
 	faultBackendDown   = "backend-down"
+	faultErrors        = "errors"      // a service fails its check with status 500, and serves its other pages
 	faultSlowStart     = "slow-start"  // a unit is activating for long
 	faultSlowListen    = "slow-listen" // a unit is active long before it answers
 	faultSlowStop      = "slow-stop"   // a unit outlasts SIGTERM

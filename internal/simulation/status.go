@@ -90,6 +90,6 @@ func (m *machine) runsServices() bool {
 }
 
 func (m *machine) isFlawless() bool {
-	return len(m.faults) == 0 && m.runsServices() &&
+	return len(m.faults) == 0 && !m.world.judge.ever["wrong_check"] && m.runsServices() &&
 		!slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool { return u.isHung || u.state == unitFailed })
 }

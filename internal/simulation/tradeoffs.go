@@ -76,7 +76,8 @@ func (j *judge) isGivingTime() bool {
 
 // hasReasonToMove reports whether clients could gain by a handover, or the operator has asked for one.
 func (j *judge) hasReasonToMove(m *machine) bool {
-	return !j.isAllServed() || m.system.hasVisibleFault() || m.has(faultCheckFails) || j.ever["failback"]
+	return !j.isAllServed() || m.system.hasVisibleFault() || m.has(faultCheckFails) || m.hasFor(faultErrors, "web") ||
+		j.ever["failback"]
 }
 
 // hasHiddenFault reports whether the service would not come back on the machine, which nothing shows while it runs.

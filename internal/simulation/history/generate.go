@@ -42,11 +42,12 @@ func choices() []choice {
 		{"web_check", 45, "yes"},
 		{"node_check", 30, "yes"},
 		{"alert", 10, "yes"},
+		{"wrong_check", 5, "yes"},
 		{"on_member_failure", 8, "restart|report"},
 		{"init_failure", 10, "retry|continue"},
 		{"promote_failure", 8, "retry|hold|continue"},
 		{"demote_failure", 8, "retry|hold|fence"},
-		{"compat", 12, "recover_roles_only|ignore_links|ignore_failed_stops|leave_processes|skip_probes|allow_unlisted_requests"},
+		{"compat", 12, "recover_roles_only|ignore_links|ignore_failed_stops|leave_processes|skip_probes|allow_unlisted_requests|delay_moves"},
 	}
 }
 
@@ -96,6 +97,7 @@ func faultKinds() []kind {
 		{"missing", 9, anyNode + anyUnit + lasting},
 		{"hang", 6, anyNode + anyUnit},
 		{"busy", 6, nodeOrAll + " unit=web for=1s|for=5s"},
+		{"errors", 4, nodeOrAll + " unit=web" + lasting},
 		{"backend-down", 8, nodeOrAll + " unit=web" + lasting},
 		{"slow-start", 5, nodeOrAll + anyUnit + " takes=3s|takes=25s"},
 		{"slow-listen", 7, nodeOrAll + anyUnit + " takes=3s|takes=25s"},

@@ -180,5 +180,6 @@ func (d *document) addServices() {
 	}
 	d.addSet("resource", "[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:Filesystem\"\nexclusive_disk = true")
 	d.addSet("web_check", "[[check]]\nname = \"web\"\nunit = \"web.service\"\nhttp = \"http://localhost/\"")
+	d.addSet("wrong_check", "[[check]]\nname = \"wrong\"\nunit = \"web.service\"\nhttp = \"http://localhost:81/\"")
 	d.addSet("node_check", "[[check]]\nname = \"space\"\ncommand = [\"/bin/true\"]")
 }

@@ -3,7 +3,6 @@ package levels
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 )
@@ -173,12 +172,13 @@ func (m *Machine) planMove(faults []localFault) (best plannedMove) {
 }
 
 func (m *Machine) compareMoves(a, b plannedMove) int {
+	const never = Instant(1<<63 - 1)
 	due := func(move plannedMove) Instant {
 		switch {
 		case move.to == "":
-			return math.MaxInt64
+			return never
 		case move.isDamped:
-			return math.MaxInt64 - 1
+			return never - 1
 		default:
 			return max(move.at, m.now)
 		}

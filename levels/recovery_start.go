@@ -16,10 +16,15 @@ func (m *Machine) followsDefault(p *ParticipantState) bool {
 	return !isExplicit && m.state.Recovery != nil && slices.Contains(m.state.Config.Recovery.Sequences, p.Position.Sequence)
 }
 
+// mayRestartUnits reports whether the settings let the recovery start what a run has left to it.
+func (m *Machine) mayRestartUnits() bool {
+	return m.memberFailureAction() != FailureReport && !m.state.Config.Compat.Has(CompatRecoverRolesOnly)
+}
+
 // recoversStart reports whether the recovery decides about a failure of the participant.
 func (m *Machine) recoversStart(p *ParticipantState) bool {
 	run := m.state.Run
-	if p.Stop || !m.followsDefault(p) || m.memberFailureAction() == FailureReport || m.state.Config.Compat.Has(CompatRecoverRolesOnly) {
+	if p.Stop || !m.followsDefault(p) || !m.mayRestartUnits() {
 		return false
 	}
 
@@ -103,7 +108,8 @@ func (m *Machine) blocker(target Target, unit string) string {
 		return step.Name
 	}
 	for _, below := range m.state.Ended {
-		hasCrashed := below.Ended && below.Outcome == OutcomeFailed && below.Target.Group == target.Group && !isOfAllRoles(target)
+		hasCrashed := below.Ended && below.Outcome == OutcomeFailed && below.Target.Group == target.Group && !isOfAllRoles(target) &&
+			m.mayRestartUnits()
 		if below.Unit == unit || !hasCrashed && !m.isUnstarted(below.Unit) || m.isOptional(below.Target, below.Unit) {
 			continue
 		}

@@ -54,7 +54,7 @@ func TestChecksEndWithTheirRequest(t *testing.T) {
 		}
 	}
 	exchange([]checkwire.Order{order(1, "sleep 600"), order(2, "true")}, checkwire.Result{ID: 2, State: levels.CheckPassing})
-	failed := checkwire.Result{ID: 3, State: levels.CheckFailing, Output: "exit status 1", ExitStatus: 1}
+	failed := checkwire.Result{ID: 3, State: levels.CheckFailing, Failure: levels.CheckCommandFailed, Output: "exit status 1", ExitStatus: 1}
 	exchange([]checkwire.Order{order(1, ""), order(3, "false")}, failed)
 	_ = conn.Close()
 	<-ended

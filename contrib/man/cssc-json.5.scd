@@ -24,7 +24,8 @@ problem for each text in _attention_.
 
 _services_, _checks_, _faults_ and _recovery_ describe this node, _cluster\_services_ and _cluster\_checks_ the
 whole cluster. _master\_ready_ is false while _outage_ is set. The _state_ of a node that is not _alive_ is the last
-known one.
+known one. Of two nodes, the one with the lower _handicap_ would serve better. The _failure_ of a failing check is busy, command,
+answer or backend, and missing if its unit is silent.
 
 ; schema: status
 ```

@@ -94,7 +94,8 @@ NAME is init, shut, promote, demote, disqualify or qualify.
 
 *on_failure*
 	The effect of a failed participant on the run, unless a level or a component sets
-	another one:
+	another one. While none is set, a [[service]] that fails in init is retried, a master that no node would replace with a gain keeps
+	what works, and a demote kills a service that stops too slowly and continues; see docs/levels.md.
 
 	_hold_
 		The run stays at the level until *cssc sequence retry*, *skip* or *abort*, or until
@@ -298,7 +299,8 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 	just started, passes with its first success. Default: 2, and 1 for *link*.
 
 *start_period*
-	The time after each start of *unit* in which failures do not count, unless the check has already passed. Default: "10s".
+	The time after each start of *unit* in which failures do not count, unless the check has passed since. Default: the time limit
+	of the unit's level, and "10s" for a check that has never passed on any node.
 
 *wait*
 	If true, the start of *unit*, which must be a service, ends only when the check passes. Its level waits for that, at most for the
@@ -413,13 +415,13 @@ differs from the master gets a role only after all others, and *cssc status* sho
 	nodes have answered, or after *cssc voter reset*. Nodes still compare the setting.
 
 *flap_limit*
-	How often a node hands over the master role for a fault within flap_window. After that it only restarts its units in
-	place, and *cssc status* shows until when. It never delays the election after a lost master. With two_node = "fence", no
+	How often a node hands over the master role for a fault within flap_window. After that it hands over only if clients are
+	not served and a restart in place does not help. It never delays the election after a lost master. With two_node = "fence", no
 	node is fenced after that many lost masters. 0 to 16, 0 for no limit.
 	Default: 3.
 
 *flap_window*
-	The time window of flap_limit. Default: "10m".
+	The time window of flap_limit, and the time before a node that has failed as master gets another try. Default: "10m".
 
 *failback*
 	The master hands over to a node that precedes it in the node table when that node has been fit for this long. That
@@ -534,12 +536,12 @@ NAME is master or vice. Nodes may have different values.
 	applies to every node but the master. A failing check of the node moves the role with any value.
 
 	_switchover_
-		The master hands over to a node with fewer faults. If there is none, it acts as for _restart_. Only for the master,
+		The master hands over to a node that serves better. If there is none, it acts as for _restart_. Only for the master,
 		where it is the default.
 
 	_restart_
 		The node restarts the unit: at once, then after 1, 2, 4 and 8 s, and then every 10 s. A unit whose check fails is
-		killed if it does not stop within 0.5 s, and gets 5 to 80 s to pass it. A component is only reported. Default for the vice.
+		stopped first, if docs/recovery.md expects a gain. A component is only reported. Default for the vice.
 
 	_report_
 		The failure is only reported.

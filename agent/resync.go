@@ -22,9 +22,10 @@ func (l *loop) startResync(levels.Instant) {
 	c, known := l.Config(), l.Units.Members
 	query := &resync.Query{IsFirst: !l.Startup.AcceptsRequests, Tasks: l.Units.Begun, Marker: activeconfig.Marker(c)}
 	if l.View.Run == nil && l.View.State == levels.StateUp {
-		query.Expected = l.Levels.StartedTargets()
+		query.Expected, query.Observed = l.Levels.StartedTargets(), l.Levels.ObservedUnits()
+	} else if l.View.Run != nil { // it may be stalled
+		query.Observed = l.Levels.ObservedUnits()
 	}
-	query.Observed = l.Levels.ObservedUnits()
 	var shares []host.Resync
 	if query.IsFirst {
 		shares = append(shares, l.findClients())

@@ -73,6 +73,14 @@ func (r *randomHistory) config() Config {
 		settings.Timeout = 20 * time.Second
 		if rapid.Bool().Draw(r.t, "own policy") {
 			settings.OnFailure = rapid.SampledFrom([]Policy{PolicyHold, PolicyAbort, PolicyContinue, PolicyFence}).Draw(r.t, "policy")
+		} else {
+			config.Recovery.Sequences = append(config.Recovery.Sequences, sequence)
+		}
+	}
+	config.Recovery.Listed = map[Target][]string{} // an alias stands for every member
+	for _, target := range []Target{SequenceTarget(Position{Init, 0}), RoleTarget(RoleMaster, 0), RoleTarget(RoleMaster, 1)} {
+		if rapid.Bool().Draw(r.t, "listed") {
+			config.Recovery.Listed[target] = []string{"alias.service"}
 		}
 	}
 	config.Components["a"] = ComponentConfig{Unit: "a.service", Required: []Position{{Init, 0}}}

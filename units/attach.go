@@ -108,7 +108,7 @@ func attachable(ctx context.Context, s *session, name string, targets []levels.T
 		return fmt.Errorf("%w: %s", levels.ErrInvalid, obstacle)
 	}
 	if states[name].unitFileState == "generated" {
-		return fmt.Errorf("%w: its unit file is generated and cannot be enabled; name %s in the WantedBy= of its source, or run: cssc service add %s",
+		return fmt.Errorf("%w: its unit file is generated; name %s in the WantedBy= of its source, or run: cssc service add %s",
 			levels.ErrInvalid, listed[1], shell.Quote(name))
 	}
 	for _, target := range listed[1:] {

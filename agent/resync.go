@@ -35,7 +35,7 @@ func (l *loop) startResync(levels.Instant) {
 			shares = append(shares, join(query))
 		}
 	}
-	found := resyncResult{Query: query, shares: shares, emptyTarget: l.Units.LastEmptyTarget}
+	found := resyncResult{Query: query, shares: shares, emptyTarget: l.Units.LastEmptyTarget, wasSyncing: l.View.Syncing}
 	limit := query.Limit(c, known)
 	l.Tasks.Run(limit, func(ctx context.Context) tasks.Result {
 		var beside sync.WaitGroup
@@ -65,6 +65,8 @@ type resyncResult struct {
 	shares []host.Resync
 	// emptyTarget is the newest task on an empty target that had begun before the query. The query waits for it.
 	emptyTarget chan struct{}
+	// wasSyncing reports that the query began during a sync, which may have started a lost target since.
+	wasSyncing bool
 	// mustReload and recordErr are the results of RoleFiles.RecordGenerated.
 	mustReload bool
 	recordErr  error
@@ -131,7 +133,7 @@ func (l *loop) applyMembers(found resyncResult) {
 	}
 	for _, target := range found.Lost {
 		isOutdated := l.Startup.MustResume() || found.emptyTarget != l.Units.LastEmptyTarget // Resumed starts them
-		if isOutdated && l.Units.IsEmptyPlainTarget(target) {
+		if isOutdated && l.Units.IsEmptyPlainTarget(target) || found.wasSyncing || found.Tasks != l.Units.Begun {
 			l.Resync.Within(resync.BusyInterval)
 		} else if !slices.Contains(l.View.LostTargets, target) {
 			l.Push(levels.TargetLost{Target: target})

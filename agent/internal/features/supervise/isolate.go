@@ -31,7 +31,7 @@ func (p *isolatePart) joinResync(query *resync.Query) host.Resync {
 		case !areAllLost:
 			p.isHandled = p.isHandled && query.Err != nil
 		case p.isHandled:
-		case !agentStays || !p.maySync() || query.Tasks != p.Units.Begun:
+		case !agentStays || !p.maySync() || len(p.View.LostTargets) < len(query.Lost): // a sync starts what the levels know as lost
 			p.Resync.Within(resync.BusyInterval)
 		default:
 			p.PushThen(levels.SyncRequested{}, func(err error) { p.isHandled = err == nil })

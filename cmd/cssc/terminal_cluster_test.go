@@ -66,7 +66,7 @@ needs attention
   w            silent                 not seen since the agent started
 
 needs attention
-  ! no master (no majority: 1 of 4 voters): the services of a master cannot start; details:
+  ! no master (no majority: 1 of 4 voters): the services of the master role cannot start; details:
     cssc explain
   ! no quorum: 1 of 4 voters are reachable, 3 are needed; missing: n1, n3, w
 `},

@@ -42,7 +42,7 @@ func masterProblems(status *levels.Status) []levels.Problem {
 		if why := whyText(status); why != "" {
 			text += " (" + why + ")"
 		}
-		text += ": the services of a master cannot start"
+		text += ": the services of the master role cannot start"
 		if HasSeveralVoters(status) {
 			text += "; details: " + explain
 		}

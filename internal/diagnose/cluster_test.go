@@ -10,7 +10,7 @@ import (
 func TestAttentionSaysWhyNoClientIsServed(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*levels.Status){
-		"no master: the services of a master cannot start; details: cssc explain": func(s *levels.Status) { s.Master, s.Headless = "", true },
+		"no master: the services of the master role cannot start; details: cssc explain": func(s *levels.Status) { s.Master, s.Headless = "", true },
 		"the master n1 is held: db failed: no disk; details: cssc explain n1": func(s *levels.Status) {
 			s.MasterReady, s.Nodes[0].Problem = false, levels.NewProblem(levels.ProblemHeld, "held: db failed: no disk")
 		},

@@ -135,7 +135,7 @@ func (m *Machine) forgetEnded(forget func(MemberView) bool) {
 func (m *Machine) endedMembers() []MemberView {
 	ended := slices.Clone(m.state.Ended)
 	for i := range ended {
-		ended[i].Optional = m.isOptional(ended[i].Target, ended[i].Unit)
+		ended[i].Optional, ended[i].Unstarted = m.isOptional(ended[i].Target, ended[i].Unit), m.isUnstarted(ended[i].Unit)
 	}
 
 	return append(ended, m.unwellMembers()...)

@@ -15,7 +15,7 @@ type FaultKind string
 // The kinds of faults.
 const (
 	FaultCheck     FaultKind = "check"     // a check is failing
-	FaultUnit      FaultKind = "unit"      // a unit has failed after its start
+	FaultUnit      FaultKind = "unit"      // a unit has failed
 	FaultComponent FaultKind = "component" // a component has reported that it is unhealthy
 	FaultPromote   FaultKind = "promote"   // promote has failed recently
 	FaultStopped   FaultKind = "stopped"   // an operator has stopped a unit of all nodes; the recovery leaves it alone

@@ -41,6 +41,11 @@ type localFault struct {
 	check CheckView
 }
 
+// isCertainOutage reports whether no operator can know better than the fault, as one can with a wrong check.
+func (f *localFault) isCertainOutage() bool {
+	return f.handicap.affectsClients() && (f.Kind == FaultUnit || f.Kind == FaultMissing || f.check.Kind == checkOfLink)
+}
+
 // isSilent reports whether a unit that has answered before does not.
 func (f *localFault) isSilent() bool {
 	return f.Kind == FaultCheck && f.unit != "" && f.check.Failure == "" && !f.check.NeverPassed

@@ -105,9 +105,11 @@ func (m *Machine) unwellMembers() []MemberView {
 	return members
 }
 
-// FailureText says how the member has failed after its start.
+// FailureText says how the member has failed.
 func (v *MemberView) FailureText() string {
 	switch {
+	case v.Unstarted:
+		return fmt.Sprintf("%s did not start: %s", v.Unit, v.Reason)
 	case v.Component == "":
 		return fmt.Sprintf("%s failed after its start: %s", v.Unit, v.Reason)
 	case v.Unit == "":

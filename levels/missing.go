@@ -29,7 +29,7 @@ func (m *Machine) missingFaults() []localFault {
 			}
 		}
 		if fault.handicap = m.memberHandicap(fault.target, fault.unit); m.state.Role == RoleMaster && m.runs(fault.target, fault.unit) {
-			fault.handicap = handicapMinor // clients are served, and after a stop they may not be
+			fault.handicap = handicapMinor // it serves until its next stop
 		}
 		if fault.target != (Target{}) {
 			faults = append(faults, fault)

@@ -201,7 +201,7 @@ func (m *Machine) handleFailedMembers() bool {
 // failureAction returns what may be done about a fault. The setting does not concern checks of the node.
 func (m *Machine) failureAction(fault *localFault) FailureAction {
 	switch {
-	case fault.Kind == FaultStopped, fault.Kind == FaultMissing && !fault.handicap.affectsClients():
+	case fault.Kind == FaultStopped, fault.Kind == FaultMissing && !runsOnMaster(fault.target):
 		return FailureReport
 	case fault.isOfMaster() && (fault.check.NeverPassed || fault.check.Failure == CheckBackendFailed) && !m.wantedBy(RoleVice, fault.unit):
 		return FailureReport // no other node shows that it would do better

@@ -229,7 +229,7 @@ func (m *Machine) compareFaults(peer *PeerState, faults []localFault) (causes []
 		case peer.has(fault.Kind, fault.Name):
 		case fault.isOfMaster() && (!isCause || peer.Standing.GaveUp && !m.needsMove(fault) || m.sharesDeadLink(peer)):
 			remaining = remaining.plus(fault.handicap)
-		case m.isAccepted(fault) && (!fault.handicap.affectsClients() || m.state.Config.Compat.Has(CompatKeepForcedMaster)):
+		case m.isAccepted(fault) && (!fault.isCertainOutage() || m.state.Config.Compat.Has(CompatKeepForcedMaster)):
 		case isCause:
 			causes = append(causes, fault)
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Without an explicit on_failure, a demote does not fail for a service that outlasts its time. The service is killed, and its stop job
+// Without an explicit on_failure, a change of role does not fail for a service that outlasts its time. The service is killed, and its stop job
 // then ends by itself, so that stop commands still run and the stop is still confirmed.
 
 const (
@@ -20,20 +20,23 @@ const (
 func (m *Machine) finishesStop(p *ParticipantState) bool {
 	run := m.state.Run
 
-	return p.Stop && run.Sequence == Demote && !run.LostLease && !run.Fenced && run.Phase != PhaseCancelling && !m.isForced(run) &&
+	return p.Stop && (run.Sequence == Demote || run.To == RoleMaster) &&
+		!run.LostLease && !run.Fenced && run.Phase != PhaseCancelling && !m.isForced(run) &&
 		m.followsDefault(p) && slices.ContainsFunc(m.members[p.Target], isService)
 }
 
-// isUrgentStop reports whether clients wait for the participant because of a fault, and no setting gives it a time limit.
+// isUrgentStop reports whether clients wait for the participant because of a fault or on a new master, and no setting gives it a
+// time limit.
 func (m *Machine) isUrgentStop(p *ParticipantState) bool {
 	run, config := m.state.Run, &m.state.Config
-	if !m.finishesStop(p) || run.From != RoleMaster || config.Recovery.HasStopTimeout {
+	if !m.finishesStop(p) || config.Recovery.HasStopTimeout {
 		return false
 	}
 	op := m.operationOf(run)
+	isFailover := run.From == RoleMaster && (m.state.MustReleaseRole || op != nil && op.Kind == OperationSwitchover && m.state.Recovery.IsUrgent)
 
-	return (m.state.MustReleaseRole || op != nil && op.Kind == OperationSwitchover && m.state.Recovery.IsUrgent) &&
-		cmp.Or(config.Components[p.Name].Timeout, config.Sequences[Demote].Levels[run.level()].Timeout) == 0
+	return (isFailover || run.To == RoleMaster) &&
+		cmp.Or(config.Components[p.Name].Timeout, config.Sequences[run.Sequence].Levels[run.level()].Timeout) == 0
 }
 
 // killOverdue handles the deadline of a stop by a kill and a new deadline. It returns false if the participant must fail instead.
@@ -42,7 +45,7 @@ func (m *Machine) killOverdue(i int) bool {
 	if !m.finishesStop(p) || p.LateKills == maxLateKills {
 		return false
 	}
-	if !m.isUrgentStop(p) || m.now >= p.Started.Add(m.state.Config.Sequences[Demote].Timeout) {
+	if !m.isUrgentStop(p) || m.now >= p.Started.Add(m.state.Config.Sequences[p.Position.Sequence].Timeout) {
 		p.LateKills++
 	}
 	limit := m.retryLimit(p)

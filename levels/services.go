@@ -144,6 +144,8 @@ func (v *View) ImpairmentOf(counts func(Target) bool) string {
 	for _, member := range slices.Concat(v.MissingMembers, v.EndedMembers) {
 		switch {
 		case member.Optional || !counts(member.Target):
+		case member.Unstarted && !member.Ended: // the cause says more
+			stopped = cmp.Or(stopped, member.FailureText())
 		case !member.Ended:
 			return member.Unit + " did not start"
 		case member.Outcome == OutcomeFailed:

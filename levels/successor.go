@@ -21,6 +21,8 @@ type SuccessorWait struct {
 	SuccessorTerm Term   `json:"seen_term"`
 	// VacantUntil bounds the wait for another node after Successor has lost the role.
 	VacantUntil Instant `json:"gone_until"`
+	// FirstVacancy is when that happened first. Successors that keep failing do not extend the wait.
+	FirstVacancy Instant `json:"first_vacancy,omitempty"`
 }
 
 const (
@@ -162,7 +164,8 @@ func (m *Machine) trackSuccessor(w *SuccessorWait) {
 	node, term := m.successor(w)
 	switch {
 	case node == "" && w.Successor != "" && w.VacantUntil == 0:
-		w.VacantUntil = m.now.Add(m.namingLimit(w.Role))
+		w.FirstVacancy = cmp.Or(w.FirstVacancy, m.now)
+		w.VacantUntil = w.FirstVacancy.Add(m.namingLimit(w.Role))
 	case node == "":
 	case node != w.Successor || term != w.SuccessorTerm:
 		w.Successor, w.SuccessorTerm, w.Until, w.VacantUntil = node, term, m.now.Add(m.readyLimit(w.Role)), 0

@@ -107,6 +107,8 @@ type MemberView struct {
 	Component string `json:"-"`
 	// Optional means that the failure of the member does not make the node unfit for service.
 	Optional bool `json:"-"`
+	// Unstarted means that a run has continued without the unit. With Ended its start has failed, and otherwise it waits for a lower level.
+	Unstarted bool `json:"-"`
 }
 
 // InvocationView describes an open invocation, with the data that the client received.

@@ -64,8 +64,9 @@ func (j *judge) hasMajority(m *machine) bool {
 		return true
 	}
 	voters := j.voters()
-	if len(voters) == 0 {
-		return !slices.ContainsFunc(m.settings().Nodes(), func(name string) bool { return !j.canVote(j.world.machine(name), m) })
+	if len(voters) == 0 { // nodes found a cluster only with the same file
+		return !j.ever["edit-by-hand"] &&
+			!slices.ContainsFunc(m.settings().Nodes(), func(name string) bool { return !j.canVote(j.world.machine(name), m) })
 	}
 	reached, all := 0, 0
 	for _, voter := range voters {
@@ -165,7 +166,7 @@ func (j *judge) couldStop(other, m *machine) bool {
 func (j *judge) isPassive() bool {
 	hasPolicy := j.ever["on_member_failure"] || j.ever["compat=recover_roles_only"] || j.ever["promote_failure=hold"] ||
 		j.ever["promote_failure=continue"] || j.ever["init_failure=continue"] || j.ever["promote_failure=retry"] ||
-		j.ever["demote_failure=hold"] || j.ever["demote_failure=retry"]
+		j.ever["init_failure=retry"] || j.ever["demote_failure=hold"] || j.ever["demote_failure=retry"]
 
 	return hasPolicy && j.ever["unit-fault"]
 }

@@ -76,7 +76,15 @@ func (j *judge) isGivingTime() bool {
 
 // hasReasonToMove reports whether clients could gain by a handover, or the operator has asked for one.
 func (j *judge) hasReasonToMove(m *machine) bool {
-	return !j.isAllServed() || m.system.hasVisibleFault() || m.has(faultCheckFails) || m.hasFor(faultErrors, "web") ||
+	lacksFile := func(m *machine) bool {
+		return j.countServices(func(service string) bool { return m.hasFor(faultMissing, service) }) > 0
+	}
+	isComplete := func(other *machine) bool {
+		return other.isRunning() && m.settings().IsEligible(other.name) && !lacksFile(other)
+	}
+
+	return lacksFile(m) && j.world.find(isComplete) != nil || !j.isAllServed() ||
+		m.system.hasVisibleFault() || m.has(faultCheckFails) || m.hasFor(faultErrors, "web") ||
 		j.ever["failback"]
 }
 

@@ -200,7 +200,7 @@ func (u *unit) stop(by stopper) {
 	}
 	u.stoppedAt = u.system.world.now()
 	u.isAwaited = u.system.hasLease() && !u.system.world.operator.isDismissed(u.system.machine) &&
-		(u.system.hasVisibleFault() || u.isHung && u.isChecked())
+		(u.system.hasVisibleFault() || u.isHung && u.isChecked() || u.system.systemd.isOf("vice", u.name))
 	u.enter(unitDeactivating)
 	u.later(takes, u.finishStop)
 }

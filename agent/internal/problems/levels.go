@@ -35,11 +35,13 @@ func (r *Registry) ApplyEnded(view *levels.View) {
 		names = append(names, member.Name())
 		switch {
 		case len(names) > maxNamedUnits:
+		case member.Unstarted && !member.Ended:
+			r.Put(memberTopic+member.Unit, levels.NewProblem(levels.ProblemMemberFailed, member.FailureText()).WithUnit(member.Unit))
 		case member.Component != "":
 			r.Put(memberTopic+member.Component, levels.NewProblem(levels.ProblemMemberFailed, member.FailureText()).WithUnit(member.Unit))
 		default:
 			what := "failed after its start"
-			if !member.Ended {
+			if !member.Ended || member.Unstarted {
 				what = "did not start"
 			}
 			command := "journalctl -b -u " + shell.Quote(member.Unit)

@@ -85,8 +85,10 @@ func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.Operat
 	for node, list := range obstacles {
 		obstacles[node] = slices.DeleteFunc(list, func(obstacle levels.Problem) bool {
 			isRetried := obstacle.Kind == levels.ProblemPromoteFailed && (operation.By == levels.ByFailedMember || operation.By == levels.ByFailback)
+			// This master could not start it again either. But it still runs here, so a move needs another fault as its reason.
+			isLostAnyway := broken[obstacle.Unit] != "" && (operation.By != levels.ByFailedMember || len(status.Faults) > 1)
 
-			return isRetried || broken[obstacle.Unit] != "" // this master could not start it again either
+			return isRetried || isLostAnyway
 		})
 	}
 

@@ -29,6 +29,9 @@ func (h Handicap) plus(other Handicap) (sum Handicap) {
 	return sum
 }
 
+// IsUnreachable reports whether clients do not reach the node.
+func (h Handicap) IsUnreachable() bool { return h >= handicapReach }
+
 func (h Handicap) affectsClients() bool { return h >= handicapErrors }
 
 // handicapOf adds up the faults.
@@ -117,13 +120,19 @@ func (m *Machine) servesClients() bool {
 	})
 
 	return (isReachable || !hasAddress) && m.hasMember(func(target Target, unit string) bool {
-		isSilent := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool {
-			return c.Unit == unit && c.State == CheckFailing && !c.hasAnswer() && !c.NeverPassed
-		})
-		isUnwell := slices.ContainsFunc(m.unwellMembers(), func(member MemberView) bool { return member.Unit == unit })
-		failed := m.failedStep()
-		awaitsPromote := failed != nil && (failed.Registration.Unit == unit || m.wantedBy(RoleVice, unit))
-
-		return isService(unit) && m.runs(target, unit) && !isSilent && !isUnwell && !awaitsPromote && (hasAddress || !isOfAllRoles(target))
+		return (hasAddress || !isOfAllRoles(target)) && m.serves(target, unit)
 	})
+}
+
+// serves reports whether a member is a service that runs, and nothing says that it is of no use.
+func (m *Machine) serves(target Target, unit string) bool {
+	isSilent := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool {
+		return c.Unit == unit && c.State == CheckFailing && !c.hasAnswer() && !c.NeverPassed
+	})
+	isUnwell := slices.ContainsFunc(m.unwellMembers(), func(member MemberView) bool { return member.Unit == unit })
+	failed := m.failedStep()
+	awaitsPromote := failed != nil && (failed.Registration.Unit == unit || m.wantedBy(RoleVice, unit))
+	lacksResource := !isService(m.blocker(target, unit))
+
+	return isService(unit) && m.runs(target, unit) && !isSilent && !isUnwell && !awaitsPromote && !lacksResource
 }

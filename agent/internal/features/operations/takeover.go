@@ -83,16 +83,34 @@ func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.Operat
 	}
 	requests.Wait()
 	for node, list := range obstacles {
-		obstacles[node] = slices.DeleteFunc(list, func(obstacle levels.Problem) bool {
-			isRetried := obstacle.Kind == levels.ProblemPromoteFailed && (operation.By == levels.ByFailedMember || operation.By == levels.ByFailback)
-			// This master could not start it again either. But it still runs here, so a move needs another fault as its reason.
-			isLostAnyway := broken[obstacle.Unit] != "" && (operation.By != levels.ByFailedMember || len(status.Faults) > 1)
-
-			return isRetried || isLostAnyway
-		})
+		obstacles[node] = slices.DeleteFunc(list, handover{status, cluster.Find(node), operation.By, broken}.accepts)
 	}
 
 	return obstacles, nil
+}
+
+// handover is a change of master that is requested.
+type handover struct {
+	master    *levels.Status
+	successor *roster.Node
+	by        string
+	// broken are the units that the master could not start.
+	broken map[string]string
+}
+
+// accepts reports whether an obstacle that the successor has named does not count.
+func (h handover) accepts(obstacle levels.Problem) bool {
+	isOfUnit := func(fault levels.Fault) bool { return fault.Name == obstacle.Unit }
+	switch {
+	case obstacle.Kind == levels.ProblemPromoteFailed:
+		return h.by == levels.ByFailedMember || h.by == levels.ByFailback
+	case h.by == levels.ByFailedMember && obstacle.Unit != "":
+		// The recovery has weighed the faults that it knew, and any node serves better than one that clients do not reach.
+		return slices.ContainsFunc(h.successor.Faults, isOfUnit) || h.master.Recovery.Standing.Handicap.IsUnreachable() ||
+			h.broken[obstacle.Unit] != "" && !slices.ContainsFunc(h.master.Faults, isOfUnit)
+	default:
+		return h.broken[obstacle.Unit] != "" // this master could not start it again either
+	}
 }
 
 func (f *Feature) askTakeover(ctx context.Context, node *roster.Node, by string, units map[string]levels.Target) []levels.Problem {

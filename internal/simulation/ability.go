@@ -101,6 +101,9 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 		m.has(faultNoCarrier) || !m.hasGoodDisk() || m.has(faultWatchdogFails) || m.system.isStopping {
 		return false
 	}
+	if len(slices.DeleteFunc(j.world.resolve("all"), func(one *machine) bool { return !one.has(faultPortClosed) })) > 1 {
+		return false // neither of two such nodes can open a connection to the other
+	}
 	for f := range m.faults {
 		isNeeded := slices.Contains(needsToStart(own, service), unitOf(f.of))
 		if f.kind == faultStuck && m.system.systemd.unit(unitOf(f.of)) != nil ||

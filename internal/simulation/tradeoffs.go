@@ -100,9 +100,9 @@ func (m *machine) hasHiddenFault(service string) bool {
 	return false
 }
 
-// needsToStart is needs with the resource, if the address of a higher level waits for that.
+// needsToStart is needs with the resource, for which all higher levels wait.
 func needsToStart(settings history.Settings, service string) []string {
-	if settings.Has("resource") && settings.Has("address") {
+	if settings.Has("resource") {
 		return append(needs(settings, service), resourceUnit)
 	}
 

@@ -121,6 +121,11 @@ func (f *fakeAgent) waitSteps(operation levels.OperationView) []step {
 
 	return []step{
 		waits("waiting for n2 to take over"), waits("waiting for n2 to finish promote, now at level 1"),
+		{change: func(status *levels.Status) {
+			if f.known("n2") != nil {
+				status.Nodes = append(status.Nodes, levels.NodeView{Node: "n2", Alive: true, InStep: true, Role: levels.RoleMaster})
+			}
+		}},
 		finish(operation, levels.ResultDone, ""),
 	}
 }

@@ -65,8 +65,10 @@ func TestCommandWaitsForTheVerdict(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			defer cancel()
 			var out strings.Builder
+			a := &app{}
+			a.out = &out
 			err := verdictWait{
-				progress: &progress{app: &app{out: &out}}, agent: slowMaster{until: time.Now().Add(25 * time.Second), change: c.change},
+				progress: &progress{app: a}, agent: slowMaster{until: time.Now().Add(25 * time.Second), change: c.change},
 				judge: diagnose.MasterVerdict, done: "done", failedCode: cli.Attention,
 			}.run(ctx, "n2")
 			code, hints := cli.Classify(err)

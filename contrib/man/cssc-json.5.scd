@@ -226,6 +226,14 @@ services[].state                               string
 services[].reason                              string, optional
 services[].wanted                              boolean
 services[].optional                            boolean, optional
+client_probes[]                                object, optional
+client_probes[].name                           string
+client_probes[].kind                           string
+client_probes[].target                         string
+client_probes[].unit                           string, optional
+client_probes[].state                          string
+client_probes[].failures                       number, optional
+client_probes[].output                         string, optional
 outage                                         string, optional
 recovery[]                                     object, optional
 recovery[].action                              string

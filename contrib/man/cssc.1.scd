@@ -491,6 +491,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	Add an _[[address]]_. Without _LENGTH_, it has that of this node's network. The command is refused if
 	the address is in use, or if a node that may take a role has no interface for it.
 	It exits with 6 if another node cannot connect to a checked port on the new address.
+	UDP is not tested. Bind a UDP server to the address: on 0.0.0.0 it may answer from the node's own one.
 
 	*--role* _ROLE_
 		_master_ (the default) or _vice_.

@@ -597,6 +597,7 @@ other-cluster       error    the node belongs to another cluster
 paused              warning  the cluster is paused for maintenance
 peer-rejected       warning  a host is not in the node table, or uses the name of another
 port-closed         warning  the node answers datagrams, but TCP connections to it fail
+port-unreached      warning  other nodes cannot connect to a checked port on the master's address
 probe-failed        warning  a resource cannot be probed
 promote-failed      error    promote has failed on the node
 reload-needed       warning  the configuration files differ from the active configuration

@@ -169,6 +169,7 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 		s.cluster.Term++
 		s.cluster.IsMaster = s.cluster.Master == s.config.Self && !slices.Contains(plain, "ceasing")
 		s.cluster.Ready = !slices.Contains(plain, "unready")
+		s.cluster.Unserved = map[bool]string{true: "check web fails"}[slices.Contains(plain, "unserved")]
 		s.step(ClusterObserved{s.cluster})
 	case "headless":
 		s.cluster.Master, s.cluster.IsMaster = "", false

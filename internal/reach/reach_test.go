@@ -15,13 +15,14 @@ func TestVerdict(t *testing.T) {
 		state   levels.CheckState
 		isFault bool
 	}{
-		"no tester":                        {Record{hasPassed: true}, nil, levels.CheckIdle, false},
-		"another tester connects":          {Record{hasPassed: true}, []Test{closedNow, {}}, levels.CheckPassing, false},
-		"never open":                       {Record{}, []Test{closed, closed}, levels.CheckFailing, false},
-		"the testers may be cut off":       {Record{hasPassed: true}, []Test{silent, silent}, levels.CheckFailing, false},
-		"the master has seen it open":      {Record{hasPassed: true}, []Test{silent, closed}, levels.CheckFailing, true},
-		"a tester has seen it open":        {Record{}, []Test{closedNow}, levels.CheckFailing, true},
-		"closed under the last master too": {Record{hasPassed: true, failedIn: 1}, []Test{closedNow}, levels.CheckFailing, false},
+		"no tester":                         {Record{hasPassed: true}, nil, levels.CheckIdle, false},
+		"another tester connects":           {Record{hasPassed: true}, []Test{closedNow, {}}, levels.CheckPassing, false},
+		"never open":                        {Record{}, []Test{closed, closed}, levels.CheckFailing, false},
+		"the testers may be cut off":        {Record{hasPassed: true}, []Test{silent, silent}, levels.CheckFailing, false},
+		"the master has seen it open":       {Record{hasPassed: true}, []Test{silent, closed}, levels.CheckFailing, true},
+		"a tester has seen it open":         {Record{}, []Test{closedNow}, levels.CheckFailing, true},
+		"closed under the last master too":  {Record{hasPassed: true, failedIn: 1}, []Test{closed}, levels.CheckFailing, false},
+		"only this node failed as a tester": {Record{hasPassed: true, failedIn: 1}, []Test{closedNow}, levels.CheckFailing, true},
 	} {
 		var v Verdict
 		for range fall {

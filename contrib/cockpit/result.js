@@ -9,7 +9,8 @@ const SUCCESS_TIME = 8000; // ms; an older success would hide what has happened 
 
 export class ResultLine {
 	#line = document.getElementById("result");
-	#awaited = 0; // the number of an operation that has not ended
+	#awaited = 0; // the number of the operation whose result the line shows
+	#shown = "";
 	#timer;
 
 	// follow makes update show the end of an operation.
@@ -18,14 +19,19 @@ export class ResultLine {
 		this.#awaited = operation;
 	}
 
+	// update also corrects a result, because the checks of a new master have their verdict after the operation.
 	update(status) {
-		const result = resultView(status, this.#awaited);
-		if (result.text) this.show(result);
+		const operation = this.#awaited;
+		const result = resultView(status, operation);
+		if (!result.text || result.text === this.#shown) return;
+		this.show(result);
+		this.#awaited = operation;
+		this.#shown = result.text;
 	}
 
 	// show displays a success for a moment, and a failure until the user dismisses it.
 	show(result) {
-		this.follow(0);
+		this.#clear();
 		this.#line.append(mark(result));
 		const clear = () => this.#clear();
 		if (result.tone === "good") this.#timer = setTimeout(clear, SUCCESS_TIME);
@@ -33,6 +39,8 @@ export class ResultLine {
 	}
 
 	#clear() {
+		this.#awaited = 0;
+		this.#shown = "";
 		clearTimeout(this.#timer);
 		this.#line.replaceChildren();
 	}

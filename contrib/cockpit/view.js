@@ -226,6 +226,10 @@ const operationTitle = (o) => format(_("$0 of $1"), OPERATION_NAMES[o.kind] ?? o
 // resultView tells how the operation with a number has ended; nothing while it runs.
 export function resultView(status, id) {
 	const operation = status.operations?.find((o) => o.id === id && o.result !== "running");
+	if (operation?.result === "done" && ["switchover", "disqualify"].includes(operation.kind) && status.outage) {
+		const outage = format(_("the service is down: $0"), status.outage);
+		return { text: `! ${operationTitle(operation)}: ${outage}`, tone: "warn" };
+	}
 	return operation ? endView(operationTitle(operation), operation.result, operation.error) : { text: "" };
 }
 

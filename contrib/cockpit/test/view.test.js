@@ -80,6 +80,15 @@ test("the result of an operation is told after its end, with the error", () => {
 	assert.equal(resultView(status, 0).text, "");
 });
 
+test("a switchover is no success while the new master does not serve", () => {
+	const operations = [{ id: 9, kind: "switchover", node: "n1", result: "done" }];
+	assert.deepEqual(resultView(cluster({ operations, outage: "n2: check web fails" }), 9), {
+		text: "! switchover of n1: the service is down: n2: check web fails",
+		tone: "warn",
+	});
+	assert.equal(resultView(cluster({ operations }), 9).tone, "good");
+});
+
 test("the master is not ready during an outage, and a node that was never seen has not left", () => {
 	const status = cluster({ outage: "n1: check web fails" });
 	Object.assign(status.nodes[1], { alive: false, state: "down", heard: 1, problem: { kind: "node-silent" } });

@@ -5,7 +5,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/checkwire"
 )
 
-// faultWebClosed is a firewall that drops the connections of other machines to the web server.
+// faultWebClosed is a firewall that drops the connections of other machines to the web server. The judge's clients pass it, so the
+// move that it causes must do them no lasting harm.
 const faultWebClosed = "close-web"
 
 // isProbe reports whether the order is one of the agent's probes of ports. No configuration has a check of these kinds.
@@ -24,9 +25,6 @@ func (k *check) passesProbe(from *system) bool {
 	case k.Check.Kind == config.CheckPing:
 		return true
 	default:
-		return holder.system.systemd.unit(unitOf("web")).isActive() && (holder.system == from || !holder.closes("web"))
+		return holder.system.systemd.unit(unitOf("web")).isActive() && (holder.system == from || !holder.has(faultWebClosed))
 	}
 }
-
-// closes reports whether the firewall of the machine keeps clients from the service.
-func (m *machine) closes(service string) bool { return service == "web" && m.has(faultWebClosed) }

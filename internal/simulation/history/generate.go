@@ -89,6 +89,7 @@ func faultKinds() []kind {
 		{"split", 6, anyNode + " with=vice|with=spare|with=n1|with=n3" + lasting},
 		{"lossy", 6, anyNode + " percent=10|percent=40" + lasting},
 		{"close-port", 10, anyNode + lasting},
+		{"close-web", 6, nodeOrAll + lasting},
 		{"no-carrier", 14, anyNode + lasting},
 		{"unplug", 12, anyNode + lasting},
 		{"crash", 16, nodeOrAll + anyUnit},

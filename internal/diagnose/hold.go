@@ -24,7 +24,7 @@ func Hold(status *levels.Status, node levels.NodeView) levels.Problem {
 	case node.StateLags:
 		return hold(levels.ProblemStateLags, "it does not catch up with the cluster state", "cssc status")
 	case lacksOpenMajority(status, node):
-		return hold(levels.ProblemPortClosed, "its port is closed, and so are those of the voters that it needs", "cssc status")
+		return hold(levels.ProblemPortClosed, "its port is closed, so too few voters could fetch the cluster state from it", "cssc status")
 	case serving.Node != "":
 		return hold(levels.ProblemLeftoverUnits, string(serving.Node)+" "+reportedProblem(serving).Text, explainCommand(serving.Node))
 	default:

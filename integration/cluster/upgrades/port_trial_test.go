@@ -10,7 +10,7 @@ import (
 )
 
 // TestTrialClosedPortBesideThirdRelease closes the port of an old vice, which cannot dial back. The upgraded master reports that and
-// keeps its role. The vice catches up once it is upgraded, and takes over with the vote of the old third node.
+// keeps its role. The vice catches up once it is upgraded, and can take over once the third node can fetch from it.
 func TestTrialClosedPortBesideThirdRelease(t *testing.T) {
 	u := newUpgradeCluster(t, lab.ThirdRelease, 3)
 	roles := u.WaitStable()
@@ -27,6 +27,8 @@ func TestTrialClosedPortBesideThirdRelease(t *testing.T) {
 
 	u.change(vice, u.current)
 	u.WaitSameState()
+	harness.AwaitOutput(t, master, "too few voters could fetch", "cssc", "explain", vice.Name)
+	u.change(u.Spares(roles)[0], u.current)
 	roles = u.WaitRoles()
 	u.Fault("the master loses power")
 	master.PowerCut(t)

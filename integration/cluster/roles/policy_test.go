@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/cssc-ha/cssc/integration/history"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
@@ -45,8 +44,8 @@ func newFailingCluster(t *testing.T) *harness.Cluster {
 }
 
 // TestFailuresAcrossNodes checks failures of role changes. A planned demote that fails is undone on the node.
-// A node whose promote fails releases the role to another one. If promote fails on all nodes, none is master,
-// each reports the reason, and terms rise slowly. A service that outlasts the lease is killed before another
+// A node whose promote fails releases the role to another one. If promote fails on all nodes, the last one keeps
+// what works, and each reports the reason. A service that outlasts the lease is killed before another
 // node is master.
 func TestFailuresAcrossNodes(t *testing.T) {
 	t.Parallel()
@@ -115,7 +114,8 @@ func checkFailedPromoteOfVice(c *harness.Cluster) {
 	c.WaitRoles()
 }
 
-// checkFailedPromoteOfAll checks that the nodes try in turn, and that one becomes master after the repair.
+// checkFailedPromoteOfAll checks that the nodes try in turn. The last one must keep the levels below the failure, and start the others
+// after the repair.
 func checkFailedPromoteOfAll(c *harness.Cluster) {
 	c.T.Helper()
 	before := c.WaitRoles()
@@ -124,23 +124,28 @@ func checkFailedPromoteOfAll(c *harness.Cluster) {
 		c.TouchShared(failureFile(node))
 	}
 	c.Fault("power cut of the master, promote fails everywhere")
-	began := time.Now()
 	before.Master.PowerCut(c.T)
+	c.WaitView(others[0], "the second master", func(v lab.View) bool { return v.Master != "" && v.Term >= before.Term+2 })
 	for _, node := range others {
-		c.WaitView(node, "without a master and a role", func(v lab.View) bool {
-			return v.Master == "" && v.Role == "spare" && v.Sequence == "" && v.Term >= before.Term+2
-		})
-		c.WaitStatusText(node, "frail.service", "no master")
+		c.WaitStatusText(node, "frail.service")
 	}
 	c.SleepLeases(2)
-	view := c.WaitView(others[0], "seen", func(lab.View) bool { return true })
-	// Each of the two nodes pauses for at least two seconds.
-	if limit := before.Term + 2 + uint64(time.Since(began).Seconds()); view.Term > limit {
+	view := c.WaitView(others[0], "a master", func(v lab.View) bool { return v.Master != "" })
+	// The role returns once if gossip has not told the second node of the first failure in time.
+	if limit := before.Term + 3; view.Term > limit {
 		c.T.Errorf("promote fails everywhere: term %d was reached from %d, want at most %d", view.Term, before.Term, limit)
 	}
-	c.T.Logf("promote fails everywhere: term %d, then %d", before.Term, view.Term)
+	master := harness.NodeOf(c.T, c.Member(c.T, view.Master))
+	below := master.MainPID(history.Lead + ".service")
+	if above := master.MainPID("top.service"); below == "0" || above != "0" {
+		c.T.Errorf("the services below and above the failure are the processes %s and %s, want only the first", below, above)
+	}
 	for _, node := range others {
 		c.RemoveShared(failureFile(node))
+	}
+	harness.AwaitSuccess(c.T, master.Node, "systemctl is-active top.service")
+	if now := master.MainPID(history.Lead + ".service"); now != below {
+		c.T.Errorf("the service below the failure is process %s after the repair, want %s still", now, below)
 	}
 	c.WaitRoles(others...)
 	c.Boot(c.T, before.Master)

@@ -96,7 +96,7 @@ func (w *webCluster) signal(node *lab.Node, signal string) {
 }
 
 // TestServiceReturnsWithoutAnOperator lets the service hang on the master, and then crash and hang on the other node, which must
-// restart it in place. At last promote fails on both nodes for a while.
+// restart it in place. At last another unit fails to start on both nodes for a while, which must not end the service.
 func TestServiceReturnsWithoutAnOperator(t *testing.T) {
 	t.Parallel()
 	w := newWebCluster(t, "cssc-master-1.target", "")
@@ -112,8 +112,9 @@ func TestServiceReturnsWithoutAnOperator(t *testing.T) {
 	w.n1.Run(t, "touch", mailFailure)
 	w.n2.Run(t, "cssc", "switchover", "--yes", "--no-wait")
 	for _, node := range []*lab.Node{w.n1, w.n2} {
-		awaitJournal(harness.NodeOf(t, node), "promote to master failed 2 times in a row")
+		awaitJournal(harness.NodeOf(t, node), "participant failed")
 	}
+	w.awaitServed(w.n1, w.n2)
 	w.n1.Run(t, "rm", mailFailure)
 	lab.Eventually(t, harness.SettleLimit, "a master that has sent its mail", func() error {
 		if output := w.client.Run(t, "cssc", "status", "--json"); !strings.Contains(strings.ReplaceAll(output, " ", ""), `"master_ready":true`) {
@@ -139,8 +140,10 @@ func TestAddressFollowsAHealthyProxy(t *testing.T) {
 	}
 
 	w.awaitFit()
-	w.signal(w.n1, "STOP")
+	hung := harness.MainPIDs(t, w.n1, webUnit)
+	w.n1.Run(t, "kill", "-STOP", hung)
 	w.awaitServed(w.n2)
+	w.n1.Run(t, "kill", "-CONT", hung) // the move has served the clients, so the process must still exist
 	w.awaitFit()
 	w.n2.PowerCut(t)
 	w.awaitServed(w.n1)

@@ -42,7 +42,8 @@ func (w verdictWait) run(ctx context.Context, node levels.NodeID) error {
 		}
 		switch {
 		case verdict.Failure != "":
-			return cli.Fail(w.failedCode, fmt.Errorf("%s, but %s", w.done, verdict.Failure), slices.Concat(verdict.Hints, w.hints, []string{explain})...)
+			return cli.Fail(w.failedCode, fmt.Errorf("%s, but %s", w.done, verdict.Failure),
+				slices.Concat(verdict.Hints, w.hints, []string{explain})...)
 		case verdict.Pending == "":
 			return nil
 		case err != nil && time.Since(answeredAt) > agentTimeout:

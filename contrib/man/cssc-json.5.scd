@@ -138,6 +138,9 @@ checks[].unit                                  string, optional
 checks[].state                                 string
 checks[].failures                              number, optional
 checks[].output                                string, optional
+checks[].failure                               string, optional
+checks[].since_start                           boolean, optional
+checks[].never_passed                          boolean, optional
 faults[]                                       object, optional
 faults[].kind                                  string
 faults[].name                                  string
@@ -190,6 +193,7 @@ nodes[].faults[]                               object, optional
 nodes[].faults[].kind                          string
 nodes[].faults[].name                          string
 nodes[].faults[].text                          string, optional
+nodes[].handicap                               number, optional
 nodes[].out_of_sync[]                          string, optional
 nodes[].port_closed                            boolean, optional
 nodes[].state_lags                             boolean, optional
@@ -234,6 +238,9 @@ client_probes[].unit                           string, optional
 client_probes[].state                          string
 client_probes[].failures                       number, optional
 client_probes[].output                         string, optional
+client_probes[].failure                        string, optional
+client_probes[].since_start                    boolean, optional
+client_probes[].never_passed                   boolean, optional
 outage                                         string, optional
 recovery[]                                     object, optional
 recovery[].action                              string
@@ -302,6 +309,9 @@ cluster_checks[].unit                          string, optional
 cluster_checks[].state                         string
 cluster_checks[].failures                      number, optional
 cluster_checks[].output                        string, optional
+cluster_checks[].failure                       string, optional
+cluster_checks[].since_start                   boolean, optional
+cluster_checks[].never_passed                  boolean, optional
 attention[]                                    string
 ```
 

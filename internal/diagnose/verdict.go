@@ -90,7 +90,8 @@ func checkVerdict(status *levels.Status, check levels.CheckView) Verdict {
 		return Verdict{
 			Failure: fmt.Sprintf("%s fails on %s: %s", subject, status.Node, check.Output),
 			Hints: append(journalHints(status.Node, check.Unit),
-				"if it needs longer to answer, raise start_period of the check, as with: cssc service add "+shell.Quote(check.Unit)+" --start-period 2m"),
+				"if it needs longer to answer, raise start_period of the check, as with: cssc service add "+
+					shell.Quote(check.Unit)+" --start-period 2m"),
 		}
 	case check.State == levels.CheckPassing, check.State == levels.CheckIdle && check.Output != "": // its unit has the verdict
 		return Verdict{}

@@ -46,8 +46,8 @@ func standbyProblems(status *levels.Status) (list []levels.Problem) {
 	return list
 }
 
-// lacksOpenMajority reports whether closed ports would keep the node from a majority after the loss of the master. Two nodes exchange the cluster
-// state only if one of them has an open port, and both can dial back. That is unknown of another version.
+// lacksOpenMajority reports whether closed ports would keep the node from a majority after the loss of the master. Two nodes
+// exchange the cluster state only if one of them has an open port, and both can dial back. That is unknown of another version.
 func lacksOpenMajority(status *levels.Status, node levels.NodeView) bool {
 	if !node.PortClosed || node.Node == status.Master {
 		return false

@@ -81,8 +81,7 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 	a := f.Agent.Value
 	left, all := diagnose.VotesWithout(a.Nodes, a.Votes, node.Node)
 	unsaved := diagnose.NodeNames(a.Nodes, func(n levels.NodeView) bool { return n.Node != node.Node && n.Vote && diagnose.CannotVote(n) })
-	enough := 2*left > all
-	name := string(node.Node)
+	name, enough := string(node.Node), 2*left > all
 	words := "if " + name + " is lost: "
 	if node.Node == a.Master {
 		words = "if " + name + ", the master, is lost: "

@@ -217,7 +217,7 @@ func (p *checkPart) publish(now levels.Instant) {
 			NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed,
 		}
 	}
-	views = append(views, p.clients.faults()...)
+	views = slices.Concat(views, p.clients.faults())
 	if slices.Equal(views, p.observed) && (p.isObserved || len(views) == 0) {
 		return
 	}

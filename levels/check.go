@@ -16,7 +16,7 @@ type CheckFailure string
 
 // The ways in which a check fails although the process may work.
 const (
-	CheckBusy          CheckFailure = "busy"    // nothing has answered, but the unit computes
+	CheckBusy          CheckFailure = "busy"    // nothing has answered, but the unit uses CPU time
 	CheckCommandFailed CheckFailure = "command" // the command has failed, which says nothing about the process
 	CheckWrongAnswer   CheckFailure = "answer"  // the process has answered with an error
 	CheckBackendFailed CheckFailure = "backend" // a proxy has answered that the server behind it has failed
@@ -52,4 +52,8 @@ type CheckView struct {
 // hasAnswer reports whether the failure shows that the process works.
 func (c *CheckView) hasAnswer() bool {
 	return c.Failure == CheckWrongAnswer || c.Failure == CheckBackendFailed
+}
+
+func (c *CheckView) isOfReach() bool {
+	return c.Unit == "" && (c.Kind == checkOfLink || c.Kind == checkByPing)
 }

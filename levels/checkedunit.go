@@ -32,3 +32,10 @@ func (m *Machine) StartTimeout(unit string) (limit time.Duration) {
 
 	return limit
 }
+
+// MayMoveFor reports whether the settings let a failure of the unit move the master role.
+func (m *Machine) MayMoveFor(unit string) bool {
+	_, counts := m.checkedTarget(unit)
+
+	return counts && m.memberFailureAction() == FailureSwitchover
+}

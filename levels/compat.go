@@ -63,12 +63,13 @@ func (m *Machine) skipLegacyTask(id TaskID) {
 }
 
 // orEstimate returns the handicap, or estimates it for a node of version 0.3 or earlier, which publishes only its faults.
-func (h Handicap) orEstimate(faults []Fault) Handicap {
+func (h Handicap) orEstimate(faults []Fault, checks []CheckView) Handicap {
 	if h != 0 {
 		return h
 	}
 	for _, fault := range faults {
-		if fault.Kind == FaultCheck && strings.HasPrefix(fault.Name, checkOfLink+":") {
+		isOfReach := slices.ContainsFunc(checks, func(check CheckView) bool { return check.Name == fault.Name && check.isOfReach() })
+		if fault.Kind == FaultCheck && (isOfReach || strings.HasPrefix(fault.Name, checkOfLink+":")) {
 			h = h.plus(handicapReach)
 		} else {
 			h = h.plus(handicapService)

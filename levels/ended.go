@@ -45,8 +45,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 	if !m.isAtRest() || m.state.Sync != nil {
 		return // the units may have changed since they were read
 	}
-	// Only a start tells whether a unit works that has not run yet.
-	ended := slices.DeleteFunc(slices.Clone(m.state.Ended), func(member MemberView) bool { return !m.isUnstarted(member.Unit) })
+	ended := m.stillUnstarted(ev.Members)
 	ev.Members = m.attributeStops(ev.Members)
 	for _, target := range slices.SortedFunc(maps.Keys(m.activeTargets), compareTargets) {
 		for _, member := range ev.Members {
@@ -64,6 +63,23 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 			ended = append(ended, now)
 		}
 	}
+	m.replaceEnded(ended)
+}
+
+// stillUnstarted returns the unstarted members. Only a start tells whether they work, but in a pause none follows. So one that
+// seems to run then is no longer a fault, which would move the role at the end of the pause.
+func (m *Machine) stillUnstarted(inactive []Member) (kept []MemberView) {
+	for _, old := range m.state.Ended {
+		if m.isUnstarted(old.Unit) {
+			old.Ended = old.Ended && (!m.state.IsPaused || slices.ContainsFunc(inactive, func(member Member) bool { return member.Unit == old.Unit }))
+			kept = append(kept, old)
+		}
+	}
+
+	return kept
+}
+
+func (m *Machine) replaceEnded(ended []MemberView) {
 	for _, old := range m.state.Ended {
 		if !slices.ContainsFunc(ended, func(now MemberView) bool { return now.Unit == old.Unit }) &&
 			m.outcomes[memberKey{old.Target, old.Unit}].Outcome == OutcomeFailed { // something else has started it, and it must stay observed

@@ -14,7 +14,7 @@ func (n *NodeView) IsFit() bool { return len(n.Faults) == 0 }
 func (n *NodeView) IsFitterThan(other *NodeView) bool { return n.Rank() < other.Rank() }
 
 // Rank returns the handicap of the node, or an estimate if it publishes none.
-func (n *NodeView) Rank() Handicap { return n.Handicap.orEstimate(n.Faults) }
+func (n *NodeView) Rank() Handicap { return n.Handicap.orEstimate(n.Faults, nil) }
 
 // FitnessObstacles returns one obstacle if the node is less fit than the master, and nil otherwise.
 func (n *NodeView) FitnessObstacles(master *NodeView) []Problem {
@@ -102,6 +102,9 @@ func (m *Machine) localFaults() []localFault {
 		}
 		if target, counts := m.checkedTarget(check.Unit); counts {
 			fault := Fault{Kind: FaultCheck, Name: check.Name, Text: check.Output}
+			if check.NeverPassed {
+				fault.Text += " (it has never passed, so it moves nothing)"
+			}
 			add(localFault{Fault: fault, unit: check.Unit, target: target, handicap: m.checkHandicap(&check, target), check: check})
 		}
 	}
@@ -142,7 +145,7 @@ func (m *Machine) withUnstarted(faults []localFault) []localFault {
 	for _, member := range m.endedMembers() {
 		if !member.Ended && (!member.Optional || m.isUnstarted(member.Unit)) {
 			fault := localFault{Fault: Fault{Kind: FaultUnit, Name: member.Unit, Text: member.Reason}, unit: member.Unit, target: member.Target}
-			if !m.isOnlyReported(&fault) {
+			if !m.isOnlyReported(&fault) || member.Unstarted {
 				faults = append(slices.Clip(faults), fault)
 			}
 		}

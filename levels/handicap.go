@@ -61,7 +61,7 @@ func (m *Machine) checkHandicap(check *CheckView, target Target) Handicap {
 	switch {
 	case check.NeverPassed:
 		return handicapMinor
-	case check.Unit == "" && (check.Kind == checkOfLink || check.Kind == checkByPing):
+	case check.isOfReach():
 		return handicapReach
 	case check.Kind == checkAsClient: // the node is reached, but one of its ports is not
 	case check.Unit == "":
@@ -88,8 +88,12 @@ func isGenerated(unit string) bool {
 	return isAddress(unit) || strings.HasPrefix(unit, names.ResourcePrefix) || strings.HasPrefix(unit, names.MonitorPrefix)
 }
 
+func isStorage(unit string) bool {
+	return strings.HasSuffix(unit, ".mount") || strings.HasPrefix(unit, names.ResourcePrefix)
+}
+
 // isService tells the members that clients use from those on which such members depend.
-func isService(unit string) bool { return !isGenerated(unit) && !strings.HasSuffix(unit, ".mount") }
+func isService(unit string) bool { return !isGenerated(unit) && !isStorage(unit) }
 
 // hasMember reports whether a member of a master's lasting targets satisfies the condition.
 func (m *Machine) hasMember(is func(target Target, unit string) bool) bool {

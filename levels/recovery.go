@@ -315,6 +315,9 @@ func (m *Machine) forgetRecovery() {
 
 // retryOrForget is retry. A retry of promote also ends the delays of the recovery.
 func (m *Machine) retryOrForget(sequence Sequence) error {
+	if run := m.state.Run; m.isStalled() && run.Phase == PhaseWaiting && run.Sequence == sequence {
+		return m.sync(SyncRequested{})
+	}
 	if sequence != Promote || m.state.Run != nil || !m.hasRecoveryHistory() {
 		return m.retry(sequence)
 	}

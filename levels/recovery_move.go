@@ -46,7 +46,7 @@ type Peer struct {
 // weight is the most faults that the node may turn out to have.
 func (p *Peer) weight() int { return len(p.Faults) + int(p.Standing.Doubts) }
 
-func (p *Peer) handicap() Handicap { return p.Standing.Handicap.orEstimate(p.Faults) }
+func (p *Peer) handicap() Handicap { return p.Standing.Handicap.orEstimate(p.Faults, nil) }
 
 // doubted assumes the worst about the doubts of a node that does not rank them.
 func (p *Peer) doubted() Handicap {
@@ -123,6 +123,7 @@ func (m *Machine) observePeers(ev PeersObserved) {
 	m.state.Recovery, recovery.Peers, recovery.HasPeers = recovery, nil, true
 	for _, peer := range ev.Peers {
 		old := before[peer.Node]
+		peer.Standing.Handicap = peer.Standing.Handicap.orEstimate(peer.Faults, m.state.Checks)
 		next := PeerState{Peer: peer, ImprovedAt: old.ImprovedAt}
 		if peer.weight() < old.weight() {
 			next.ImprovedAt = m.now
@@ -224,7 +225,7 @@ func (m *Machine) compareFaults(peer *PeerState, faults []localFault) (causes []
 	remaining = peer.handicap()
 	for i := range faults {
 		fault := &faults[i]
-		isCause := m.failureAction(fault) == FailureSwitchover
+		isCause := m.failureAction(fault) == FailureSwitchover && (!fault.isOfMaster() || !m.isRestarting(fault.unit))
 		switch {
 		case peer.has(fault.Kind, fault.Name):
 		case fault.isOfMaster() && (!isCause || peer.Standing.GaveUp && !m.needsMove(fault) || m.sharesDeadLink(peer)):
@@ -388,7 +389,6 @@ func (m *Machine) noteSwitchover(ev OperationRequested) {
 		recovery.Moves = append(recovery.Moves, m.now)
 	}
 	recovery.HungUnits = m.silentUnits(faults)
-	m.noteGivingUp()
 }
 
 // noteGivingUp remembers the faults that this node cannot see as a standby.
@@ -412,10 +412,14 @@ func (m *Machine) noteGivingUp() {
 	}
 }
 
-// noteMasterRun begins the run that makes this node master.
-func (m *Machine) noteMasterRun() {
-	if recovery := m.state.Recovery; recovery != nil {
+// noteRun begins or ends a mastership. A promote that has failed has called noteGivingUp already.
+func (m *Machine) noteRun(run *RunState) {
+	switch recovery := m.state.Recovery; {
+	case recovery == nil:
+	case run.To == RoleMaster:
 		recovery.MasterSince, recovery.WorksSince, recovery.HasWorked, recovery.Lacked, recovery.LackedUntil = m.now, 0, false, 0, 0
+	case run.From == RoleMaster && run.Sequence == Demote && !m.state.MustReleaseRole:
+		m.noteGivingUp()
 	}
 }
 

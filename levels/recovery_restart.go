@@ -57,12 +57,19 @@ func (m *Machine) restartOf(unit string) *UnitRestart {
 	return nil
 }
 
+// isRestarting reports whether the unit is down only because the recovery has stopped it.
+func (m *Machine) isRestarting(unit string) bool {
+	restart := m.restartOf(unit)
+
+	return m.state.Sync != nil && restart != nil && restart.StopReason != "" && !restart.HasFailed
+}
+
 // isRestartable reports whether a restart is allowed and may help. It does not if the process answers, unless that has changed since its
 // start and on this node alone.
 func (m *Machine) isRestartable(fault *localFault) bool {
 	action, check := m.failureAction(fault), &fault.check
 	if fault.unit == "" || !m.activeTargets[fault.target] || fault.Kind == FaultMissing || action == FailureReport ||
-		m.recoversRolesOnly(fault) && action != FailureRestart {
+		m.recoversRolesOnly(fault) && action != FailureRestart && !m.isUnstarted(fault.unit) {
 		return false
 	}
 	isShared := slices.ContainsFunc(m.state.Recovery.Peers, func(peer PeerState) bool { return peer.has(fault.Kind, fault.Name) })
@@ -73,7 +80,8 @@ func (m *Machine) isRestartable(fault *localFault) bool {
 // restartTime returns when the unit of the fault is restarted. Without a master, no unit of a role starts.
 func (m *Machine) restartTime(fault *localFault) (at Instant, canRestart bool) {
 	role, _ := ParseRole(fault.target.Group)
-	if !m.isRestartable(fault) || m.state.Sync != nil || role.Leads() && !m.state.MasterKnown || m.blocker(fault.target, fault.unit) != "" {
+	isBlocked := m.blocker(fault.target, fault.unit) != "" && !m.isStuck(fault.unit) // only another kill shows that it has stopped
+	if !m.isRestartable(fault) || m.state.Sync != nil || role.Leads() && !m.state.MasterKnown || isBlocked {
 		return 0, false
 	}
 	if fault.Kind == FaultCheck && m.state.Role != RoleMaster || fault.check.hasAnswer() {

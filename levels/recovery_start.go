@@ -108,13 +108,11 @@ func (m *Machine) blocker(target Target, unit string) string {
 		return step.Name
 	}
 	for _, below := range m.state.Ended {
-		hasCrashed := below.Ended && below.Outcome == OutcomeFailed && below.Target.Group == target.Group && !isOfAllRoles(target) &&
-			m.mayRestartUnits()
-		if below.Unit == unit || !hasCrashed && !m.isUnstarted(below.Unit) || m.isOptional(below.Target, below.Unit) {
+		if below.Unit == unit || !m.isNeededBy(&below, target) {
 			continue
 		}
 		// Within a level, the units of all nodes precede those of a role.
-		isMountOfLevel := !isService(below.Unit) && isOfAllRoles(below.Target) && !isOfAllRoles(target) && height(below.Target) == height(target)
+		isMountOfLevel := isStorage(below.Unit) && isOfAllRoles(below.Target) && !isOfAllRoles(target) && height(below.Target) == height(target)
 		isDeferred := isAddress(unit) && !below.Ended && m.blocker(below.Target, "") != ""
 		if isMountOfLevel || !isDeferred && m.blocks(below.Target, target, unit) {
 			return below.Unit
@@ -122,6 +120,24 @@ func (m *Machine) blocker(target Target, unit string) string {
 	}
 
 	return ""
+}
+
+// isNeededBy reports whether a member that does not run matters for a higher target. A crash of a service of all nodes does not, since
+// nothing would take over otherwise. Storage does, however it has ended.
+func (m *Machine) isNeededBy(below *MemberView, target Target) bool {
+	isSameGroup := below.Target.Group == target.Group
+	switch {
+	case m.isOptional(below.Target, below.Unit):
+		return false
+	case m.isUnstarted(below.Unit):
+		return true
+	case !m.mayRestartUnits():
+		return false
+	case isStorage(below.Unit):
+		return isSameGroup || isOfAllRoles(below.Target)
+	default:
+		return below.Ended && below.Outcome == OutcomeFailed && isSameGroup && !isOfAllRoles(target)
+	}
 }
 
 // blocks reports whether a failure at one target keeps a member of another one from starting.
@@ -153,7 +169,7 @@ func (m *Machine) deferBlocked(target Target, units []string) []string {
 			return true
 		}
 		blocker := m.blocker(target, unit)
-		if blocker != "" && m.endedIndex(target, unit) < 0 {
+		if i := m.endedIndex(target, unit); blocker != "" && (i < 0 || m.state.Ended[i].Outcome != OutcomeFailed) {
 			*m.ensureRestart(unit) = UnitRestart{Unit: unit, IsUnstarted: true}
 			m.listEnded(MemberView{Unit: unit, Target: target, Outcome: OutcomeFailed, Reason: "it waits for " + blocker})
 		}

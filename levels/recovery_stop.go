@@ -54,7 +54,7 @@ func (m *Machine) killOverdue(i int) bool {
 		task.Deadline = max(task.Deadline, p.Deadline.Add(secondAttemptLimit))
 	}
 	p.KillTask = m.nextTask()
-	m.emit(StopUnits{Task: p.KillTask, Units: []string{p.Name}, Overdue: limit / 2})
+	m.emit(StopUnits{Task: p.KillTask, Units: []string{p.Name}, Overdue: limit * 9 / 10})
 
 	return true
 }
@@ -115,12 +115,17 @@ func (m *Machine) hungUnitStages(run *RunState) []Stage {
 
 // restartStopTimeout returns how long the unit may take to stop before a restart in place kills it.
 func (m *Machine) restartStopTimeout(fault *localFault) time.Duration {
-	switch {
-	case m.state.Role != RoleMaster || m.state.Config.Components[fault.unit].Timeout != 0:
-		return m.syncLimit(fault.unit)
-	case fault.isSilent() && fault.isOfMaster():
+	config := &m.state.Config
+	var ofLevels time.Duration
+	for _, level := range config.Sequences[Demote].Levels {
+		ofLevels = max(ofLevels, level.Timeout)
+	}
+	switch own := config.Components[fault.unit].Timeout; {
+	case own == 0 && fault.isSilent() && fault.isOfMaster():
 		return 0
-	default:
+	case own == 0 && ofLevels == 0 && !config.Recovery.HasStopTimeout && m.state.Role == RoleMaster:
 		return urgentStopTimeout
+	default:
+		return cmp.Or(own, max(ofLevels, config.Sequences[Demote].Timeout))
 	}
 }

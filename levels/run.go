@@ -235,9 +235,7 @@ func (m *Machine) startRun(st planStep) {
 		m.state.Ready, m.state.StoppedUnits = false, nil
 	case Demote, Disqualify, Qualify, SequenceUnknown, MasterChange, Reconnect, NodeChange:
 	}
-	if st.to == RoleMaster {
-		m.noteMasterRun()
-	}
+	m.noteRun(run)
 	run.Info = m.info()
 	m.state.Run = run
 	m.emit(ReportSequenceStarted{Run: run.Number, Sequence: run.Sequence, Term: m.state.Term, Cause: run.Cause})

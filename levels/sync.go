@@ -16,6 +16,9 @@ func (m *Machine) sync(ev SyncRequested) error {
 		m.state.MemberFailure = nil
 	}
 	switch {
+	case m.isStalled() && m.state.Sync == nil && !ev.NewOnly:
+		m.state.Sync = &SyncState{Repeat: true, FailedOnly: true}
+		m.syncNext()
 	case m.state.Run != nil:
 		return fmt.Errorf("sync: %w: %v is in progress; repeat the command when it has ended", ErrBusy, m.state.Run.Sequence)
 	case m.state.Sync != nil:
@@ -155,6 +158,11 @@ func (m *Machine) syncFinished(ev TaskFinished) {
 
 // finishSync records the result of one member. One that did not start is listed with those that have ended.
 func (m *Machine) finishSync(target Target, member Member) {
+	hasRun := succeededToStart(m.outcomes[memberKey{target, member.Unit}].Outcome)
+	if hasRun && member.Outcome == OutcomeFailed && !m.state.Sync.FailedOnly && m.state.Recovery != nil && m.mayRestartUnits() {
+		m.ensureRestart(member.Unit).IsUnstarted = true // it is no longer merely stopped
+		m.markFailed(target, member.Unit, reasonOf(member))
+	}
 	m.setMemberOutcome(target, member)
 	if m.noteStart(member); m.isUnstarted(member.Unit) && m.wants(target, member.Unit) {
 		m.markFailed(target, member.Unit, reasonOf(member))

@@ -18,17 +18,28 @@ type Activity struct {
 	CPUTime time.Duration
 }
 
-// Activity reads the state of a unit in one call, so that its parts belong together.
+// Activity reads the state of a unit. The start, the reload and the CPU time of an active subunit count as those of the unit.
 func (s *System) Activity(ctx context.Context, unit string) (Activity, error) {
+	found, subunits, err := s.readActivity(ctx, unit)
+	for i := 0; i < len(subunits) && found.ActiveState == "active"; i++ {
+		if part, _, _ := s.readActivity(ctx, subunits[i]); (&state{activeState: part.ActiveState}).active() {
+			found.ActiveState, found.Age, found.CPUTime = part.ActiveState, min(found.Age, part.Age), found.CPUTime+part.CPUTime
+		}
+	}
+
+	return found, err
+}
+
+// readActivity reads the states in one call, so that they belong together.
+func (s *System) readActivity(ctx context.Context, unit string) (found Activity, subunits []string, err error) {
 	session, err := s.link.session(ctx)
 	var all map[string]dbus.Variant
 	if err == nil {
 		err = session.call(ctx, unitObject(unit), busName+".Properties.GetAll", unitInterface).Store(&all)
 	}
 	if err != nil {
-		return Activity{}, fmt.Errorf("read the state of %s: %w", unit, err)
+		return Activity{}, nil, fmt.Errorf("read the state of %s: %w", unit, err)
 	}
-	var found Activity
 	found.LoadState, _ = all["LoadState"].Value().(string)
 	found.ActiveState, _ = all["ActiveState"].Value().(string)
 	found.SubState, _ = all["SubState"].Value().(string)
@@ -39,5 +50,5 @@ func (s *System) Activity(ctx context.Context, unit string) (Activity, error) {
 		found.CPUTime = time.Duration(used)
 	}
 
-	return found, nil
+	return found, value[[]string](all, "ConsistsOf"), nil
 }

@@ -12,9 +12,6 @@ import (
 // outputInterval bounds how often the output changes while the state does not. The agent saves each change.
 const outputInterval = 30 * time.Second
 
-// busyShare is the part of a processor, one in so many, from which a unit counts as busy.
-const busyShare = 20
-
 // Attempt is the outcome of one run of a check.
 type Attempt struct {
 	At time.Time
@@ -37,7 +34,7 @@ type Machine struct {
 	result checkwire.Result
 	// streak counts the attempts in a row that contradict the state, otherKinds those that contradict the kind of its failure.
 	streak, otherKinds int
-	// isUp means that an attempt has passed since the unit started.
+	// isUp means that the check has been passing since the unit started.
 	isUp    bool
 	cpuTime time.Duration
 	// attemptedAt and outputAt are the times of the last attempt, and of the one with the output.
@@ -55,7 +52,7 @@ func New(order checkwire.Order) *Machine {
 // Step counts an attempt.
 func (m *Machine) Step(a Attempt) {
 	isRestarted := !m.attemptedAt.IsZero() && a.UnitStarted.After(m.attemptedAt)
-	if a.Kind == "" && m.cpuTime > 0 && a.CPUTime-m.cpuTime > a.At.Sub(m.attemptedAt)/busyShare {
+	if a.Kind == "" && m.cpuTime > 0 && a.CPUTime > m.cpuTime { // it may obey SIGTERM, and save its data
 		a.Kind = levels.CheckBusy
 	}
 	if m.attemptedAt, m.cpuTime = a.At, a.CPUTime; a.Idle != "" {
@@ -76,8 +73,8 @@ func (m *Machine) Step(a Attempt) {
 
 // pass counts a passed attempt. Only a failing check must rise, so that a start is not delayed.
 func (m *Machine) pass() {
-	m.isUp, m.order.HasPassed = true, true
 	if m.streak++; m.result.State != levels.CheckFailing || m.streak >= m.order.Check.Rise {
+		m.isUp, m.order.HasPassed = true, true
 		m.enter(levels.CheckPassing, "")
 	}
 }

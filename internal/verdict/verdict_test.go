@@ -59,8 +59,8 @@ func TestVerdict(t *testing.T) {
 
 func TestVerdictKnowsWhetherTheUnitHasWorked(t *testing.T) {
 	t.Parallel()
-	if _, last := play(checkwire.Order{}, "+S-------"); !last.SinceStart {
-		t.Errorf("after a start without a pass: %+v", last)
+	if _, last := play(checkwire.Order{}, "+S-------+"); !last.SinceStart {
+		t.Errorf("while the check rises for the first time since the start: %+v", last)
 	}
 	resumed := checkwire.Order{State: levels.CheckPassing, HasPassed: true, StartTimeout: time.Minute}
 	if got, last := play(resumed, "S---"); got != "ppf" || last.SinceStart {
@@ -83,7 +83,7 @@ func TestOutputChangesRarely(t *testing.T) {
 
 func TestUnitThatComputesIsNotSilent(t *testing.T) {
 	t.Parallel()
-	for used, want := range map[time.Duration]levels.CheckFailure{time.Millisecond: "", time.Second / 2: levels.CheckBusy} {
+	for used, want := range map[time.Duration]levels.CheckFailure{0: "", time.Millisecond: levels.CheckBusy} {
 		m := New(checkwire.Order{Check: config.HealthCheck{Fall: 2}, State: levels.CheckPassing})
 		m.Step(Attempt{At: time.Unix(1000, 0), Failure: "timeout", CPUTime: time.Hour})
 		m.Step(Attempt{At: time.Unix(1001, 0), Failure: "timeout", CPUTime: time.Hour + used})

@@ -213,8 +213,8 @@ func (p *checkPart) publish(now levels.Instant) {
 		check, result := tracked.order.Check, tracked.result
 		views[i] = levels.CheckView{
 			Name: check.Name, Kind: check.Kind, Target: cmp.Or(result.Interface, tracked.target), Unit: check.Unit,
-			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure, SinceStart: result.SinceStart,
-			NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed,
+			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure,
+			SinceStart: result.SinceStart, NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed,
 		}
 	}
 	views = slices.Concat(views, p.clients.faults())

@@ -180,7 +180,7 @@ func (p *clientPart) view(port clientPort) levels.CheckView {
 // faults returns a failing check of this node for each port that is closed by its fault.
 func (p *clientPart) faults() (views []levels.CheckView) {
 	for _, port := range p.ports {
-		if verdict := p.verdicts[port.target]; verdict != nil && verdict.IsMastersFault() {
+		if verdict := p.verdicts[port.target]; verdict != nil && verdict.IsMastersFault() && p.Levels.MayMoveFor(p.view(port).Unit) {
 			view := p.view(port)
 			view.Unit = "" // a restart would not help
 			views = append(views, view)

@@ -43,7 +43,7 @@ func TestTrialTypoInNginxLeavesDNS(t *testing.T) {
 	s := newSite(t, "nginx", "unbound")
 	s.serveUnbound()
 	s.serveNginx("master")
-	s.awaitAnswerOf(s.n1, siteMoveLimit, s.askUnbound)
+	s.awaitAnswerOf(s.n1, s.askUnbound)
 
 	before := s.CountMasterships()
 	s.runOnBoth(addNginxTypo)
@@ -64,7 +64,7 @@ func TestTrialTypoInNginxLeavesDNS(t *testing.T) {
 	other := s.Without(master, s.witness)[0]
 	s.Fault("power cut of %s", master.Name)
 	master.PowerCut(t)
-	s.awaitAnswerOf(other, siteMoveLimit, s.askUnbound)
+	s.awaitAnswerOf(other, s.askUnbound)
 
 	unbound := harness.MainPIDs(t, other, "unbound")
 	s.run(other, removeNginxTypo)

@@ -53,9 +53,9 @@ func (s *site) observeClient(length time.Duration, request func() string) []hist
 }
 
 // awaitAnswerOf repeats a request until the node answers it.
-func (s *site) awaitAnswerOf(node *lab.Node, limit time.Duration, request func() string) {
+func (s *site) awaitAnswerOf(node *lab.Node, request func() string) {
 	s.T.Helper()
-	lab.Eventually(s.T, limit, "an answer of "+node.Name, func() error {
+	lab.Eventually(s.T, siteMoveLimit, "an answer of "+node.Name, func() error {
 		if answer := request(); answer != node.Name {
 			return fmt.Errorf("the answer is %q", answer)
 		}

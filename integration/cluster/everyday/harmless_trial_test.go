@@ -69,10 +69,10 @@ func TestTrialBusyRedisKeepsItsKeys(t *testing.T) {
 
 		return strings.TrimSpace(output)
 	}
-	s.awaitAnswerOf(s.n1, siteMoveLimit, askRedis)
+	s.awaitAnswerOf(s.n1, askRedis)
 
 	busy := s.n1.Background(t, "redis-cli", "eval", script, "0")
-	s.awaitAnswerOf(s.n2, siteMoveLimit, askRedis)
+	s.awaitAnswerOf(s.n2, askRedis)
 	busy.Wait(t)
 	s.WaitCheck(0, "")
 	s.Require(s.n1, "redis-cli get node", 0, "n1")

@@ -91,19 +91,15 @@ func (s *site) runOnBoth(lines ...string) {
 	s.run(s.n2, lines...)
 }
 
-// awaitPage waits until a client gets siteURL from one of the nodes, and returns that node.
-func (s *site) awaitPage(limit time.Duration, nodes ...*lab.Node) (server *lab.Node) {
+// awaitPage waits until a client gets siteURL from one of the nodes.
+func (s *site) awaitPage(limit time.Duration, nodes ...*lab.Node) {
 	s.T.Helper()
 	lab.Eventually(s.T, limit, "the page of "+harness.Names(nodes), func() error {
 		body, ok := s.Get(s.T.Context(), siteURL)
-		at := slices.IndexFunc(nodes, func(node *lab.Node) bool { return node.Name == body })
-		if !ok || at < 0 {
+		if !ok || !slices.ContainsFunc(nodes, func(node *lab.Node) bool { return node.Name == body }) {
 			return fmt.Errorf("the page is %q", body)
 		}
-		server = nodes[at]
 
 		return nil
 	})
-
-	return server
 }

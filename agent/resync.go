@@ -21,11 +21,7 @@ func (l *loop) startResync(levels.Instant) {
 	}
 	c, known := l.Config(), l.Units.Members
 	query := &resync.Query{IsFirst: !l.Startup.AcceptsRequests, Tasks: l.Units.Begun, Marker: activeconfig.Marker(c)}
-	if l.View.Run == nil && l.View.State == levels.StateUp {
-		query.Expected, query.Observed = l.Levels.StartedTargets(), l.Levels.ObservedUnits()
-	} else if l.View.Run != nil { // it may be stalled
-		query.Observed = l.Levels.ObservedUnits()
-	}
+	query.Expected, query.Observed = l.expected()
 	var shares []host.Resync
 	if query.IsFirst {
 		shares = append(shares, l.findClients())
@@ -57,6 +53,18 @@ func (l *loop) startResync(levels.Instant) {
 
 		return func() { l.applyResync(found) }
 	})
+}
+
+// expected returns the targets and the units that should be active now.
+func (l *loop) expected() ([]levels.Target, []string) {
+	switch {
+	case l.View.Run != nil: // it may be stalled
+		return nil, l.Levels.ObservedUnits()
+	case l.View.State == levels.StateUp:
+		return l.Levels.StartedTargets(), l.Levels.ObservedUnits()
+	default:
+		return nil, nil
+	}
 }
 
 type resyncResult struct {

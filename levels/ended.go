@@ -71,7 +71,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 func (m *Machine) stillUnstarted(inactive []Member) (kept []MemberView) {
 	for _, old := range m.state.Ended {
 		if m.isUnstarted(old.Unit) {
-			old.Ended = old.Ended && (!m.state.IsPaused || slices.ContainsFunc(inactive, func(member Member) bool { return member.Unit == old.Unit }))
+			old.Ended = old.Ended && (!m.state.IsPaused || slices.ContainsFunc(inactive, func(now Member) bool { return now.Unit == old.Unit }))
 			kept = append(kept, old)
 		}
 	}

@@ -50,6 +50,8 @@ func (m *Machine) memberHandicap(target Target, unit string) Handicap {
 		return handicapMinor
 	case !isService(unit), m.isUnstarted(unit) && m.hasServiceAbove(target):
 		return handicapAllServices
+	case isOfAllRoles(target) && !m.hasAddress(): // its clients may use the other nodes
+		return handicapErrors
 	default:
 		return handicapService
 	}
@@ -106,6 +108,10 @@ func (m *Machine) hasMember(is func(target Target, unit string) bool) bool {
 	return false
 }
 
+func (m *Machine) hasAddress() bool {
+	return m.hasMember(func(_ Target, unit string) bool { return isAddress(unit) })
+}
+
 func (m *Machine) hasServiceAbove(below Target) bool {
 	return m.hasMember(func(target Target, unit string) bool { return isService(unit) && height(target) > height(below) })
 }
@@ -118,7 +124,7 @@ func (m *Machine) runs(target Target, unit string) bool {
 
 // servesClients reports whether a change of master would interrupt anything that works, or that is about to.
 func (m *Machine) servesClients() bool {
-	hasAddress := m.hasMember(func(_ Target, unit string) bool { return isAddress(unit) })
+	hasAddress := m.hasAddress()
 	isReachable := m.hasMember(func(target Target, unit string) bool {
 		return isAddress(unit) && (m.runs(target, unit) || !m.activeTargets[target] && m.blocker(target, unit) == "")
 	})

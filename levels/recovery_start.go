@@ -31,7 +31,7 @@ func (m *Machine) recoversStart(p *ParticipantState) bool {
 	return run.Sequence == Promote && run.To == RoleMaster || run.Sequence == Init && p.isLasting() && (m.isListed(p) || isGenerated(p.Name))
 }
 
-func (p *ParticipantState) isLasting() bool { return p.Kind == KindMember && !p.Target.Momentary() }
+func (p ParticipantState) isLasting() bool { return p.Kind == KindMember && !p.Target.Momentary() }
 
 // isListed reports whether a [[service]] names the participant. A name that is no member is an alias, and may be that of any member.
 func (m *Machine) isListed(p *ParticipantState) bool {

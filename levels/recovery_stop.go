@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Without an explicit on_failure, a change of role does not fail for a service that outlasts its time. The service is killed, and its stop job
-// then ends by itself, so that stop commands still run and the stop is still confirmed.
+// Without an explicit on_failure, a change of role does not fail for a service that outlasts its time. The service is killed, and its
+// stop job then ends by itself, so that stop commands still run and the stop is still confirmed.
 
 const (
 	// urgentStopTimeout is how long a service may take to stop while clients wait because of a fault.
@@ -33,7 +33,8 @@ func (m *Machine) isUrgentStop(p *ParticipantState) bool {
 		return false
 	}
 	op := m.operationOf(run)
-	isFailover := run.From == RoleMaster && (m.state.MustReleaseRole || op != nil && op.Kind == OperationSwitchover && m.state.Recovery.IsUrgent)
+	isFailover := run.From == RoleMaster &&
+		(m.state.MustReleaseRole || op != nil && op.Kind == OperationSwitchover && m.state.Recovery.IsUrgent)
 
 	return (isFailover || run.To == RoleMaster) &&
 		cmp.Or(config.Components[p.Name].Timeout, config.Sequences[run.Sequence].Levels[run.level()].Timeout) == 0

@@ -95,7 +95,7 @@ func (j *judge) ask(c *client) {
 	if !j.judgesService() {
 		return
 	}
-	if j.isGivingTime() {
+	if j.isGivingTime() && now < c.downSince+maxGivenTime {
 		j.noteStep()
 	}
 	if c.harm != nil && (j.countServices(j.isServed) >= c.harm.served || j.isHidden(c.service)) {

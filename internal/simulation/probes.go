@@ -16,7 +16,7 @@ func (k *check) isProbe() bool {
 
 // passesProbe connects to the web server on the master's address, or pings that address. No process listens outside its unit.
 func (k *check) passesProbe(from *system) bool {
-	holder := from.machine.world.find(func(m *machine) bool {
+	holder := from.world.find(func(m *machine) bool {
 		return m.isRunning() && m.system.holds(addressUnit) && (m.system == from || !m.has(faultNoCarrier) && !from.has(faultNoCarrier))
 	})
 	switch {

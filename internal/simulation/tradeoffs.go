@@ -13,6 +13,9 @@ import (
 // flapWindow is the default of that key.
 const flapWindow = 10 * time.Minute
 
+// maxGivenTime bounds the outage that slow units excuse, so that an endless series of them is a violation.
+const maxGivenTime = 5 * stopTimeout
+
 // countServices counts the services with clients that satisfy the condition.
 func (j *judge) countServices(is func(service string) bool) int {
 	return len(slices.DeleteFunc(history.Services(), func(service string) bool { return !isWanted(j.reference(), service) || !is(service) }))

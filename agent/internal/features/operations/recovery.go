@@ -147,11 +147,15 @@ func (r *recoveryPart) describeFailedPeer(report *host.Report) {
 
 // describeOnlyCopy names the last way out for a master whose unit has failed, and whose data no other node has.
 func describeOnlyCopy(report *host.Report) {
-	hasFailed := slices.ContainsFunc(report.Faults, func(f levels.Fault) bool { return f.Kind == levels.FaultUnit || f.Kind == levels.FaultMissing })
+	hasFailed := slices.ContainsFunc(report.Faults, func(f levels.Fault) bool {
+		return f.Kind == levels.FaultUnit || f.Kind == levels.FaultMissing
+	})
 	if report.Role != levels.RoleMaster || !hasFailed {
 		return
 	}
-	others := slices.DeleteFunc(slices.Clone(report.Nodes), func(n levels.NodeView) bool { return n.Node == report.Node || !n.Eligible || !n.Alive })
+	others := slices.DeleteFunc(slices.Clone(report.Nodes), func(n levels.NodeView) bool {
+		return n.Node == report.Node || !n.Eligible || !n.Alive
+	})
 	if len(others) > 0 && !slices.ContainsFunc(others, func(n levels.NodeView) bool { return len(n.OutOfSync) == 0 }) {
 		report.Found.Set("only copy", levels.ProblemNoSuccessor, fmt.Sprintf("no other node has all data, so repair this one; only if that is "+
 			"impossible, give up its last writes: cssc lock --force %s, then on %s: cssc failover --accept-data-loss", report.Node, others[0].Node))

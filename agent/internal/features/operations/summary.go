@@ -24,10 +24,11 @@ func (f *Feature) clusterSummary(request levels.OperationRequested, reported map
 				obstacles = append(obstacles, node.FitnessObstacles(&levels.NodeView{Handicap: f.View.Recovery.Standing.Handicap})...)
 				if request.By != levels.ByFailedMember { // these only protect a master that works
 					obstacles = append(obstacles, node.ReplicaObstacles...)
-				} else {
-					obstacles = slices.DeleteFunc(obstacles, isConfigObstacle)
 				}
 			}
+			obstacles = slices.DeleteFunc(obstacles, func(o levels.Problem) bool {
+				return request.By == levels.ByFailedMember && isConfigObstacle(o) // see Peer.IsLastResort
+			})
 			if len(stillServing) > 0 && node.ReportedProblem().Kind != levels.ProblemLeftoverUnits {
 				other := slices.Max(slices.Collect(maps.Keys(stillServing)))
 				obstacles = append(obstacles, levels.NewProblem(levels.ProblemLeftoverUnits,

@@ -34,8 +34,8 @@ func (s *site) serveNginx(role string) {
 // applyTables appends tables to the configuration of the cluster.
 func (s *site) applyTables(text string) {
 	s.T.Helper()
-	s.n1.WriteFile(s.T, "/root/cssc.toml", s.n1.ReadFile(s.T, harness.ConfigPath)+text)
-	s.run(s.n1, "cssc apply --yes /root/cssc.toml")
+	s.n1.WriteFile(s.T, "/var/tmp/cssc.toml", s.n1.ReadFile(s.T, harness.ConfigPath)+text)
+	s.run(s.n1, "cssc apply --yes /var/tmp/cssc.toml")
 }
 
 // observeClient repeats a request for the given time, and returns the outages. The request returns the answering node, or "".

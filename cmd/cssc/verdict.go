@@ -97,6 +97,9 @@ func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done 
 	if len(f.subjects) == 0 {
 		return nil
 	}
+	if last.status.Master == "" {
+		return cli.Fail(cli.Attention, fmt.Errorf("%s, but there is no master, so clients are not served", done), "details: cssc explain")
+	}
 
 	return f.withAgent(ctx, operationTimeout, func(ctx context.Context, agent *connection) error {
 		wait := verdictWait{progress: &progress{app: f.app}, agent: agent, done: done, failedCode: cli.Attention}

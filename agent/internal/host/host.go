@@ -51,6 +51,8 @@ type Facts struct {
 	StopsServices bool
 	// HasLeft reports that this node has left the gossip, IsLeaving that the call to do so has not returned.
 	HasLeft, IsLeaving bool
+	// TakenPorts describe the services that run here outside their units.
+	TakenPorts []levels.Problem
 }
 
 // Operations starts and describes switchovers, shutdowns and the like.

@@ -41,6 +41,7 @@ func TestTrialServiceOutsideItsUnitIsReported(t *testing.T) {
 		s.Expect(node, 0, `cssc doctor | tr -s ' \n' ' '`, `nginx.service runs outside its unit: process \d+ \(nginx\)`)
 		s.Expect(node, 1, "cssc status --json | grep 'unbound.*outside its unit'")
 	}
+	s.Expect(s.n1, 4, "cssc switchover", "outside its unit")
 
 	s.run(s.n2, "systemctl stop certbot")
 	s.WaitCheck(0, "")

@@ -104,6 +104,8 @@ func (h handover) accepts(obstacle levels.Problem) bool {
 	switch {
 	case obstacle.Kind == levels.ProblemPromoteFailed:
 		return h.by == levels.ByFailedMember || h.by == levels.ByFailback
+	case obstacle.Kind == levels.ProblemStrayUnits: // the other services may still gain
+		return h.by == levels.ByFailedMember
 	case h.by == levels.ByFailedMember && obstacle.Unit != "":
 		// The recovery has weighed the faults that it knew, and any node serves better than one that clients do not reach.
 		return slices.ContainsFunc(h.successor.Faults, isOfUnit) || h.master.Recovery.Standing.Handicap.IsUnreachable() ||
@@ -187,9 +189,10 @@ func (f *Feature) handleTakeover(ctx context.Context, _ levels.NodeID, request t
 			s.FailedPromote.Reason, problems.RetryPromote)
 		list = append(list, levels.NewProblem(levels.ProblemPromoteFailed, text, problems.RetryPromote))
 	}
-	standing, err := tasks.Get(ctx, f.Tasks, func() levels.Standing { return f.View.Recovery.Standing })
 
-	return newTakeoverResponse(list, standing), err
+	return tasks.Get(ctx, f.Tasks, func() takeoverResponse {
+		return newTakeoverResponse(append(list, f.Facts.TakenPorts...), f.View.Recovery.Standing)
+	})
 }
 
 // newTakeoverResponse omits the details if they make the response too long, because the master takes an error for consent.

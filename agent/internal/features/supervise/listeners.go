@@ -21,7 +21,6 @@ import (
 type listenerPart struct {
 	*feature
 
-	found     []levels.Problem
 	dueAt     levels.Instant
 	isRunning bool
 }
@@ -42,7 +41,7 @@ func (p *listenerPart) deadline() levels.Instant {
 
 func (p *listenerPart) follow(now levels.Instant) {
 	if !p.isWanted() {
-		p.found = nil
+		p.Facts.TakenPorts = nil
 	}
 	if now < p.deadline() {
 		return
@@ -59,7 +58,7 @@ func (p *listenerPart) follow(now levels.Instant) {
 		return !isProbed || !target.Addr().IsLoopback() || !slices.Contains(stopped, check.Unit)
 	})
 	if len(checks) == 0 {
-		p.found = nil
+		p.Facts.TakenPorts = nil
 
 		return
 	}
@@ -70,7 +69,7 @@ func (p *listenerPart) follow(now levels.Instant) {
 
 		return func() {
 			if p.isRunning = false; err == nil && !p.strays.mayChangeRole() { // the checks report a checker that fails
-				p.found = found
+				p.Facts.TakenPorts = found
 			}
 		}
 	})
@@ -109,7 +108,7 @@ func (p *listenerPart) find(ctx context.Context, checks []config.HealthCheck, ow
 
 // strayNames names the units for the other nodes.
 func (p *listenerPart) strayNames() (names []string) {
-	for _, problem := range p.found {
+	for _, problem := range p.Facts.TakenPorts {
 		names = append(names, problem.Unit+" (outside its unit)")
 	}
 
@@ -117,7 +116,7 @@ func (p *listenerPart) strayNames() (names []string) {
 }
 
 func (p *listenerPart) describe(report *host.Report) {
-	for _, problem := range p.found {
+	for _, problem := range p.Facts.TakenPorts {
 		report.Found.Put("listener "+problem.Unit, problem)
 	}
 }

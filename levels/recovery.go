@@ -90,6 +90,8 @@ type RecoveryState struct {
 	// FaultSince is when each fault began, and MasterSince when this node became a ready master.
 	FaultSince  map[string]Instant `json:"fault_since,omitempty"`
 	MasterSince Instant            `json:"master_since,omitempty"`
+	// ElectedAt is when its promote began.
+	ElectedAt Instant `json:"elected_at,omitempty"`
 	// FormerMaster is the last master other than this node.
 	FormerMaster NodeID `json:"former_master,omitempty"`
 	// Moves are the times of the moves for a fault within the window, the oldest first.
@@ -147,18 +149,21 @@ type recoveryStep struct {
 	wake Instant
 }
 
-// planRecovery decides the next step. It does nothing while a run or an operation is in progress, on a locked node, or in a pause.
+// planRecovery decides the next step. It does nothing during an operation, on a locked node, or in a pause.
 func (m *Machine) planRecovery() (step recoveryStep) {
 	recovery := m.state.Recovery
 	isIdle := m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled())
-	if recovery == nil || !isIdle || !m.state.Qualified || m.state.IsPaused {
+	if recovery == nil || !m.state.Qualified || m.state.IsPaused {
 		return step
+	}
+	if !isIdle {
+		return m.planRetreat()
 	}
 	if m.now < recovery.Request.AnswerBy {
 		return recoveryStep{wake: recovery.Request.AnswerBy}
 	}
 	faults := m.localFaults()
-	if next := m.planMove(faults); next.to != "" && !next.isDamped {
+	if next := m.planMove(faults); next.to != "" && !next.isDamped && (next.cause != nil || m.state.Run == nil) {
 		switch at := max(next.at, recovery.Request.Next); {
 		case at <= m.now:
 			return recoveryStep{move: next}
@@ -168,6 +173,12 @@ func (m *Machine) planRecovery() (step recoveryStep) {
 			step.wake = at
 		}
 	}
+
+	return m.planRestarts(faults, step.wake)
+}
+
+func (m *Machine) planRestarts(faults []localFault, wake Instant) recoveryStep {
+	step := recoveryStep{wake: wake}
 	for _, fault := range m.withUnstarted(faults) {
 		switch at, canRestart := m.restartTime(&fault); {
 		case !canRestart:
@@ -186,7 +197,7 @@ func (m *Machine) handleFailedMembers() bool {
 	m.trackFaults()
 	switch step := m.planRecovery(); {
 	case step.move.to != "" && m.state.Run != nil:
-		m.abandonRun()
+		m.abandonRun(cmp.Or(m.state.Run.Reason, step.move.cause.String()))
 	case step.move.to != "":
 		m.requestMove(step.move)
 	case len(step.restarts) > 0:

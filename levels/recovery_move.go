@@ -147,8 +147,8 @@ func (m *Machine) peers() []PeerState {
 // planMove returns the first move to a node that would serve better, to the best one if several are due. Without one it returns the
 // failback.
 func (m *Machine) planMove(faults []localFault) (best plannedMove) {
-	isStuck := func(fault localFault) bool { return fault.isOfMaster() && m.isStuck(fault.unit) }
-	if !m.isMaster() || !m.state.MasterKnown || slices.ContainsFunc(faults, isStuck) {
+	isStuck := func(r UnitRestart) bool { return r.IsStuck && m.hasEnded(r.Unit) && m.wantedBy(RoleMaster, r.Unit) }
+	if !m.isMaster() || !m.state.MasterKnown || slices.ContainsFunc(m.state.Recovery.Restarts, isStuck) {
 		return plannedMove{}
 	}
 	peers := m.peers()
@@ -281,7 +281,7 @@ func (m *Machine) sharesDeadLink(peer *PeerState) bool {
 
 // isAccepted reports whether an operator has made this node master although it had the fault.
 func (m *Machine) isAccepted(fault *localFault) bool {
-	wasKnown := m.faultSince(fault) <= m.state.Recovery.MasterSince && (!fault.isOfMaster() || !m.isUnstarted(fault.unit))
+	wasKnown := m.faultSince(fault) <= cmp.Or(m.state.Recovery.ElectedAt, m.state.Recovery.MasterSince)
 
 	return wasKnown && slices.ContainsFunc(m.state.Recovery.Peers, func(peer PeerState) bool {
 		return peer.Standing.Yielded && peer.Node == m.state.Recovery.FormerMaster
@@ -405,7 +405,9 @@ func (m *Machine) noteGivingUp() {
 		if m.state.MemberFailure = failure; fault.Kind == FaultComponent {
 			failure.Component = fault.Name
 		}
-		if fault.Kind != FaultMissing && (m.needsMove(&fault) || fault.check.hasAnswer()) {
+		restart := m.restartOf(fault.unit)
+		keepsFailing := restart != nil && restart.Attempts >= vainRestarts && m.now < restart.At.Add(steadyTime)
+		if fault.Kind != FaultMissing && (m.needsMove(&fault) || keepsFailing || fault.check.hasAnswer()) {
 			recovery.Lacked = recovery.Lacked.plus(fault.handicap)
 			recovery.LackedUntil = m.now.Add(max(m.state.Config.Recovery.MoveWindow, gaveUpTime))
 		}
@@ -417,7 +419,8 @@ func (m *Machine) noteRun(run *RunState) {
 	switch recovery := m.state.Recovery; {
 	case recovery == nil:
 	case run.To == RoleMaster:
-		recovery.MasterSince, recovery.WorksSince, recovery.HasWorked, recovery.Lacked, recovery.LackedUntil = m.now, 0, false, 0, 0
+		recovery.ElectedAt, recovery.MasterSince = m.now, m.now
+		recovery.WorksSince, recovery.HasWorked, recovery.Lacked, recovery.LackedUntil = 0, false, 0, 0
 	case run.From == RoleMaster && run.Sequence == Demote && !m.state.MustReleaseRole:
 		m.noteGivingUp()
 	}

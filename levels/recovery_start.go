@@ -28,7 +28,8 @@ func (m *Machine) recoversStart(p *ParticipantState) bool {
 		return false
 	}
 
-	return run.Sequence == Promote && run.To == RoleMaster || run.Sequence == Init && p.isLasting() && (m.isListed(p) || isGenerated(p.Name))
+	return run.Sequence == Promote && (run.To == RoleMaster || m.isListed(p)) ||
+		run.Sequence == Init && p.isLasting() && (m.isListed(p) || isGenerated(p.Name))
 }
 
 func (p ParticipantState) isLasting() bool { return p.Kind == KindMember && !p.Target.Momentary() }
@@ -51,7 +52,7 @@ func (m *Machine) recoverStart(p *ParticipantState) Policy {
 		m.markFailed(p.Target, p.Name, p.Reason)
 	}
 	isWorthKeeping := m.servesClients() || m.isListed(p) && isService(p.Name)
-	if m.state.Run.Sequence == Promote && (!isWorthKeeping || m.expectsBetterMaster()) {
+	if run := m.state.Run; run.Sequence == Promote && run.To == RoleMaster && (!isWorthKeeping || m.expectsBetterMaster()) {
 		m.noteGivingUp()
 
 		return PolicyAbort
@@ -224,7 +225,7 @@ func (m *Machine) handleStall() bool {
 	}
 	// The gate keeps the other nodes from showing what they can serve.
 	if run.Sequence == Init && run.To == RoleMaster && m.hasOtherVice() && !m.state.IsPaused && !m.servesClients() {
-		m.abandonRun()
+		m.abandonRun(run.Reason)
 
 		return true
 	}
@@ -232,12 +233,30 @@ func (m *Machine) handleStall() bool {
 	return m.handleFailedMembers()
 }
 
-// abandonRun gives the role of a stalled master back, as after a failed promote.
-func (m *Machine) abandonRun() {
+// planRetreat ends a slow promote of a master that clients do not reach, if they reach another node.
+func (m *Machine) planRetreat() (step recoveryStep) {
+	run := m.state.Run
+	if run == nil || run.Sequence != Promote || run.Phase == PhaseCancelling || run.Phase == PhaseHeld ||
+		!slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckFailing && c.isOfReach() }) {
+		return step
+	}
+	switch next := m.planMove(slices.DeleteFunc(m.localFaults(), func(f localFault) bool { return !f.handicap.IsUnreachable() })); {
+	case next.cause == nil:
+	case next.at <= m.now:
+		step.move = next
+	default:
+		step.wake = next.at
+	}
+
+	return step
+}
+
+// abandonRun gives the master role back, as after a failed promote.
+func (m *Machine) abandonRun(reason string) {
 	run := m.state.Run
 	if m.noteGivingUp(); run.Sequence == Init {
 		m.state.MustReleaseRole = true
-		m.recordPromoteFailure(RoleMaster, run.Reason)
+		m.recordPromoteFailure(RoleMaster, reason)
 	}
-	m.cancel(outcomeFailed, run.Reason)
+	m.cancel(outcomeFailed, reason)
 }

@@ -51,6 +51,9 @@ func (m *Machine) advanceOnce() bool {
 
 		return true
 	}
+	if m.state.Recovery != nil && m.planRetreat().move.to != "" && m.handleFailedMembers() {
+		return true
+	}
 	if m.busyCount > 0 || len(run.Tasks) > 0 {
 		return false
 	}

@@ -136,7 +136,8 @@ func (r *recoveryPart) describe(report *host.Report) {
 // describeFailedPeer says why the role does not move to a node that looks fitter.
 func (r *recoveryPart) describeFailedPeer(report *host.Report) {
 	for _, other := range r.peers {
-		if report.Role == levels.RoleMaster && other.Standing.Lacked != 0 && other.Standing.Handicap < report.Recovery.Standing.Handicap {
+		if report.Role == levels.RoleMaster && other.CanTakeOver && other.Standing.Lacked != 0 &&
+			other.Standing.Handicap < report.Recovery.Standing.Handicap {
 			text := fmt.Sprintf("%s could not run all services either, so this node keeps those that work; after a repair there, run there: %s",
 				other.Node, problems.RetryPromote)
 			report.Found.Put("failed peer "+string(other.Node),

@@ -85,7 +85,7 @@ important data in a cluster.
 
 A node whose _promote_ fails releases the role, and the next node tries. The failed node gets no role for ten
 seconds, after further failures for up to a minute, and for at most ten seconds while no master is ready. *cssc status*
-shows this on every node. If promote fails on every node, they try in turn until it succeeds.
+shows this on every node. If promote fails on every node, one keeps the services that work, or else they try in turn.
 
 ## The disk of a voter
 

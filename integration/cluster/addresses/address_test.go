@@ -232,7 +232,6 @@ func TestAddressThatCannotBeTaken(t *testing.T) {
 			harness.AwaitOutput(n.T, n.Node, "no interface of this node has an address in the network 203.0.113.0/24", "cssc", "verify")
 			n.WriteConfig("[[address]]\nip = \"" + harness.SharedAddress + "/24\"\n")
 			n.Run(t, "cssc", "reload")
-			n.Run(t, "cssc", "sequence", "skip")
 			harness.AwaitOutput(n.T, n.Node, harness.SharedAddress+"/32", "ip", "-br", "address")
 
 			n.WriteConfig("[[address]]\nip = \"" + harness.NextAddress + "/24\"\n")

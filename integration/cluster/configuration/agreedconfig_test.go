@@ -97,7 +97,8 @@ func repairWithoutMaster(c *harness.Cluster) {
 		node.WriteFile(c.T, "/etc/odd/start", "exit 1\n")
 	}
 	c.Fault("a resource that cannot start is applied")
-	resource := "[[resource]]\nname = \"odd\"\nagent = \"ocf:cssc:Odd\"\nparameters = { place = \"/run/odd\" }\n"
+	resource := "[[resource]]\nname = \"odd\"\nagent = \"ocf:cssc:Odd\"\nparameters = { place = \"/run/odd\" }\n" +
+		"[[component]]\nname = \"cssc-resource@odd.service\"\non_failure = \"abort\"\n" // else a master keeps its other unit
 	c.ExpectApply(locked, 6, withRuns(c, 76)+resource, "", `^`+before.Master.Name+`: failed: .*odd`)
 	_, _, _ = before.Master.Exec("cssc", "switchover", "--yes", "--no-wait") // the failed member may have ended the role already
 	harness.AwaitSuccess(c.T, before.Vice, "cssc history | grep 'promote.*failed'")

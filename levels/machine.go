@@ -332,7 +332,7 @@ func (m *Machine) applyHealth(ev Event) {
 	case PauseObserved:
 		m.state.IsPaused = ev.IsPaused
 	case SwitchoverRefused:
-		m.noteAnswer()
+		m.noteRefusal()
 	default:
 		// applyEvent handles requests.
 	}

@@ -2,7 +2,6 @@ package levels
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 )
@@ -72,11 +71,15 @@ type PeerState struct {
 	// ImprovedAt is when it last lost a fault or a doubt. SteadySince is when it became a target for a failback, or 0.
 	ImprovedAt  Instant `json:"improved_at,omitempty"`
 	SteadySince Instant `json:"steady_since,omitempty"`
+	// RefusedAt is when a move to it was last refused. Other nodes come first then, since it may not hear this one.
+	RefusedAt Instant `json:"refused_at,omitempty"`
 }
 
 // MoveRequest counts the requests for a switchover in a row.
 type MoveRequest struct {
 	Attempts int `json:"attempts,omitempty"`
+	// To is the target of the last one.
+	To NodeID `json:"to,omitempty"`
 	// AnswerBy is set while the last request has no answer. The next one waits until Next.
 	AnswerBy Instant `json:"answer_by,omitempty"`
 	Next     Instant `json:"next,omitempty"`
@@ -110,7 +113,8 @@ type plannedMove struct {
 	cause    *localFault
 	isDamped bool
 	// expected is the handicap that the target may turn out to have.
-	expected Handicap
+	expected  Handicap
+	refusedAt Instant
 }
 
 // observePeers replaces the peers. The first such event also ends the replay of an earlier release, which had no recovery.
@@ -124,7 +128,7 @@ func (m *Machine) observePeers(ev PeersObserved) {
 	for _, peer := range ev.Peers {
 		old := before[peer.Node]
 		peer.Standing.Handicap = peer.Standing.Handicap.orEstimate(peer.Faults, m.state.Checks)
-		next := PeerState{Peer: peer, ImprovedAt: old.ImprovedAt}
+		next := PeerState{Peer: peer, ImprovedAt: old.ImprovedAt, RefusedAt: old.RefusedAt}
 		if peer.weight() < old.weight() {
 			next.ImprovedAt = m.now
 		}
@@ -185,7 +189,7 @@ func (m *Machine) compareMoves(a, b plannedMove) int {
 		}
 	}
 
-	return cmp.Or(cmp.Compare(due(a), due(b)), cmp.Compare(a.expected, b.expected))
+	return cmp.Or(cmp.Compare(due(a), due(b)), cmp.Compare(a.refusedAt, b.refusedAt), cmp.Compare(a.expected, b.expected))
 }
 
 // moveTo returns the earliest move to a peer that would serve better, for a fault that it does not share.
@@ -198,7 +202,7 @@ func (m *Machine) moveTo(peer *PeerState, faults []localFault) (best plannedMove
 	remembered := known.plus(peer.Standing.Lacked)
 	for _, fault := range causes {
 		next := plannedMove{to: peer.Node, at: m.moveTime(peer, fault), cause: fault, expected: remembered.plus(peer.doubted())}
-		next.isDamped = m.isDamped() && !m.needsMove(fault)
+		next.isDamped, next.refusedAt = m.isDamped() && !m.needsMove(fault), peer.RefusedAt
 		if remembered >= own {
 			at, isWorthTrying := m.retryTime(fault)
 			if next.at = max(next.at, at); !isWorthTrying {
@@ -334,116 +338,4 @@ func (m *Machine) isDamped() bool {
 	limit := m.state.Config.Recovery.MoveLimit
 
 	return limit > 0 && len(m.state.Recovery.Moves) >= limit
-}
-
-func (m *Machine) hasGivenUp() bool {
-	return m.state.MemberFailure != nil && m.state.MemberFailure.Requested && !m.isMaster()
-}
-
-func (m *Machine) requestMove(next plannedMove) {
-	request := &m.state.Recovery.Request
-	if m.now >= request.Next.Add(gaveUpTime) {
-		request.Attempts = 0
-	}
-	request.Attempts++
-	request.AnswerBy = m.now.Add(moveAnswerTimeout)
-	request.Next = request.AnswerBy.Add(retryDelay(request.Attempts))
-	if next.cause == nil {
-		reason := fmt.Sprintf("%s is preferred and has been fit for %v", next.to, m.state.Config.Recovery.Failback)
-		m.emit(RequestSwitchover{To: next.to, By: ByFailback, Reason: reason})
-	} else {
-		m.emit(RequestSwitchover{To: next.to, By: ByFailedMember, Reason: next.cause.String()})
-	}
-}
-
-func isRecoveryRequest(by string) bool { return by == ByFailedMember || by == ByFailback }
-
-// obsoleteMoveReasons refuses a switchover of the recovery if its cause has ended since the request.
-func (m *Machine) obsoleteMoveReasons(ev OperationRequested) []Problem {
-	if !isRecoveryRequest(ev.By) || m.state.Recovery == nil {
-		return nil
-	}
-	if next := m.planMove(m.localFaults()); next.to == "" || next.isDamped || next.at > m.now || ev.To != "" && ev.To != next.to {
-		return obstacle(ProblemNoChange, "the fitness of the nodes has changed since the request")
-	}
-
-	return nil
-}
-
-// noteSwitchover records a switchover that begins.
-func (m *Machine) noteSwitchover(ev OperationRequested) {
-	recovery := m.state.Recovery
-	if recovery == nil {
-		return
-	}
-	m.noteAnswer()
-	recovery.Yielded, recovery.HungUnits = !isRecoveryRequest(ev.By), nil
-	faults := m.localFaults()
-	recovery.IsUrgent = slices.ContainsFunc(faults, func(fault localFault) bool {
-		return fault.handicap.affectsClients() && m.failureAction(&fault) == FailureSwitchover
-	})
-	if ev.By != ByFailedMember {
-		return
-	}
-	if m.state.Config.Recovery.MoveLimit > 0 {
-		recovery.Moves = append(recovery.Moves, m.now)
-	}
-	recovery.HungUnits = m.silentUnits(faults)
-}
-
-// noteGivingUp remembers the faults that this node cannot see as a standby.
-func (m *Machine) noteGivingUp() {
-	recovery := m.state.Recovery
-	recovery.Lacked, recovery.LackedUntil = 0, 0
-	for _, fault := range slices.Backward(m.localFaults()) {
-		if !fault.isOfMaster() || m.failureAction(&fault) == FailureReport {
-			continue
-		}
-		failure := &MemberFailure{
-			Attempts: 1, Next: m.now.Add(gaveUpTime), Requested: true, Term: m.state.Term, Unit: fault.unit, Reason: fault.Text,
-		}
-		if m.state.MemberFailure = failure; fault.Kind == FaultComponent {
-			failure.Component = fault.Name
-		}
-		restart := m.restartOf(fault.unit)
-		keepsFailing := restart != nil && restart.Attempts >= vainRestarts && m.now < restart.At.Add(steadyTime)
-		if fault.Kind != FaultMissing && (m.needsMove(&fault) || keepsFailing || fault.check.hasAnswer()) {
-			recovery.Lacked = recovery.Lacked.plus(fault.handicap)
-			recovery.LackedUntil = m.now.Add(max(m.state.Config.Recovery.MoveWindow, gaveUpTime))
-		}
-	}
-}
-
-// noteRun begins or ends a mastership. A promote that has failed has called noteGivingUp already.
-func (m *Machine) noteRun(run *RunState) {
-	switch recovery := m.state.Recovery; {
-	case recovery == nil:
-	case run.To == RoleMaster:
-		recovery.ElectedAt, recovery.MasterSince = m.now, m.now
-		recovery.WorksSince, recovery.HasWorked, recovery.Lacked, recovery.LackedUntil = 0, false, 0, 0
-	case run.From == RoleMaster && run.Sequence == Demote && !m.state.MustReleaseRole:
-		m.noteGivingUp()
-	}
-}
-
-// noteMasterReady begins a mastership.
-func (m *Machine) noteMasterReady() {
-	if recovery := m.state.Recovery; recovery != nil {
-		m.trackFaults()
-		recovery.MasterSince, recovery.Yielded, recovery.HungUnits = m.now, false, nil
-	}
-}
-
-// noteAnswer begins the delay of the next request, in which units are restarted.
-func (m *Machine) noteAnswer() {
-	if recovery := m.state.Recovery; recovery != nil && recovery.Request.AnswerBy != 0 {
-		recovery.Request.AnswerBy, recovery.Request.Next = 0, m.now.Add(retryDelay(recovery.Request.Attempts))
-	}
-}
-
-// noteHandover ends the delay of the requests after a switchover has succeeded.
-func (m *Machine) noteHandover() {
-	if recovery := m.state.Recovery; recovery != nil {
-		recovery.Request = MoveRequest{}
-	}
 }

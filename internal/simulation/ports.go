@@ -15,7 +15,7 @@ func (j *judge) falsePortClaim(m *machine, status *levels.Status) string {
 		other := w.machine(string(node.Node))
 		isWatched := node.Role == levels.RoleVice && status.IsServing() && m.hearsOf(other)
 		switch {
-		case node.PortClosed && !other.has(faultPortClosed):
+		case node.PortClosed && !other.has(faultPortClosed) && m.isLinked(other):
 			return "port-closed"
 		case hasOtherFault:
 		case node.StateLags && !hasClosedPort:

@@ -98,7 +98,7 @@ func (j *judge) ask(c *client) {
 	if j.isGivingTime() && now < c.downSince+maxGivenTime {
 		j.noteStep()
 	}
-	if c.harm != nil && (j.countServices(j.isServed) >= c.harm.served || j.isHidden(c.service)) {
+	if c.harm != nil && (j.countServices(j.isServed) >= c.harm.served || c.harm.by == byAgent && j.isHidden(c.service)) {
 		c.harm = nil
 	}
 	limit := j.statedTime()

@@ -49,7 +49,9 @@ func (u *unit) isChecked() bool { return u.short == "web" && u.system.run.settin
 
 // isHidden reports whether the service seems to work on the master.
 func (j *judge) isHidden(service string) bool {
-	return j.lastMaster != nil && j.lastMaster.hasLease() && j.lastMaster.seemsToServe(service)
+	m := j.lastMaster
+
+	return m != nil && m.hasLease() && (m.seemsToServe(service) || m.has(faultNoCarrier) && !m.system.hasVisibleFault())
 }
 
 // awaitsNextTry reports whether the machine has lately failed as master, so that another try would interrupt services that work.

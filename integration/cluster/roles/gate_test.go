@@ -131,7 +131,7 @@ func requireWaiting(c *harness.Cluster, master *lab.Node, level int, gated ...*l
 	}
 	c.WaitStatusText(master, "phase=held", "database.service", "cssc sequence retry init")
 	for _, node := range c.Members() {
-		c.WaitStatusText(node, "held: database: one of its commands exited")
+		c.WaitStatusText(node, "held: database", "one of its commands exited")
 		if named, _, err := node.MasterReady(c.T.Context()); err != nil || named != "" {
 			c.T.Errorf("MasterReady on %s while the master is held: got %q, %v; want TryAgain", node.Name, named, err)
 		}

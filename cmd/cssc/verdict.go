@@ -94,10 +94,10 @@ func (f *follower) finish(ctx context.Context, operation levels.OperationView) e
 
 // awaitSubjects waits for the verdict on the subjects of a change, on each node that has it. A failure is entered in the rollout.
 func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done string) error {
-	if len(f.subjects) == 0 {
+	switch {
+	case len(f.subjects) == 0:
 		return nil
-	}
-	if last.status.Master == "" {
+	case last.status.Master == "":
 		return cli.Fail(cli.Attention, fmt.Errorf("%s, but there is no master, so clients are not served", done), "details: cssc explain")
 	}
 

@@ -20,7 +20,7 @@ func TestUnlistedNodeIsToldSo(t *testing.T) {
 		time.Sleep(10 * testLease)
 		c.mustApply("n1", tableOf("", "n1", "n2"))
 		h.boot("n3")
-		status := n3.waitStatus("the rejection", isRejected)
+		status := n3.waitStatus("both rejections", func(s *levels.Status) bool { return isRejected(s) && strings.Contains(s.Why, "n1, n2") })
 		shown := fmt.Sprint(status.Why, status.Nodes, status.Diagnosis, diagnose.Explainer{}.Node(status, diagnose.FindNode(status.Nodes, "n3")))
 		for text, isWanted := range map[string]bool{
 			"not in the node table of n1, n2": true, "run on n1: cssc node add n3=n3:7946": true,

@@ -71,6 +71,7 @@ func TestFencedNodeKeepsItsNewerFile(t *testing.T) {
 		if err := c.nodes["n2"].agent.Failover(c.t.Context(), levels.FailoverRequest{Fenced: "n1", By: "test"}); err != nil {
 			c.t.Fatal(err)
 		}
+		c.waitRole("n2", levels.RoleMaster) // else it may still learn the newer text
 		h.boot("n1")
 		c.nodes["n1"].waitStatus("the copy", func(s *levels.Status) bool {
 			return slices.ContainsFunc(s.Diagnosis, func(p levels.Problem) bool { return p.Kind == levels.ProblemConfigEditSaved })

@@ -1,13 +1,16 @@
 package agent
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/store"
@@ -57,6 +60,92 @@ func TestPortsChangeWhileANodeIsOff(t *testing.T) {
 			t.Errorf("%d requests in an idle cluster, want none", requests()-count)
 		}
 	}, withFiles, withTables)
+}
+
+// withMoved gives one node of a file another port.
+func withMoved(text string, node levels.NodeID) string {
+	return strings.Replace(text, fmt.Sprintf("address = %q", node), fmt.Sprintf("address = \"%s:7001\"", node), 1)
+}
+
+func hasMoved(c *config.Config) bool {
+	return slices.ContainsFunc(c.Nodes, func(node config.Node) bool { return strings.HasSuffix(node.Address, ":7001") })
+}
+
+// losingPeers loses the responses to its requests of one method while isLosing is set.
+type losingPeers struct {
+	*fakePeers
+
+	method   string
+	isLosing atomic.Bool
+	lost     atomic.Int32
+}
+
+func (p *losingPeers) Call(ctx context.Context, node levels.NodeID, data []byte) ([]byte, error) {
+	if !p.isLosing.Load() || !strings.Contains(string(data), `"ask":"`+p.method+`"`) {
+		return p.fakePeers.Call(ctx, node, data)
+	}
+	p.lost.Add(1)
+	<-ctx.Done()
+
+	return nil, fmt.Errorf("ask %s: no answer: %w", node, context.Cause(ctx))
+}
+
+// on makes p the connection of a node.
+func (p *losingPeers) on(node election.NodeID) func(*cluster) {
+	return func(c *cluster) {
+		c.network.wrap = func(peers *fakePeers) Peers {
+			if peers.self != node {
+				return peers
+			}
+			p.fakePeers = peers
+
+			return p
+		}
+	}
+}
+
+// TestNodeThatMissesAMoveCatchesUp keeps the cluster state from n3 until the others have loaded another address. Datagrams then pass in
+// one direction only: n3 hears the master that has moved, and the master hears n3 at its old address.
+func TestNodeThatMissesAMoveCatchesUp(t *testing.T) {
+	for _, moved := range []levels.NodeID{"n1", "n3"} {
+		t.Run(string(moved), func(t *testing.T) {
+			n3 := losingPeers{method: "state-copy"}
+			runClusterTest(t, func(c *cluster) {
+				c.waitPermits()
+				n3.isLosing.Store(true)
+				result := c.applyAs("n1", withMoved(tableOf("", "n1", "n2", "n3"), moved), levels.ApplyRequest{})
+				c.holds("n1", "the new address", hasMoved)
+				n3.isLosing.Store(false)
+				begin := time.Now()
+				c.holds("n3", "the new address", hasMoved)
+				if took := time.Since(begin); took > testLease {
+					t.Errorf("n3 has caught up after %v, want a lease at most", took)
+				}
+				c.nodes["n3"].waitStatus("the state of the master", func(s *levels.Status) bool {
+					return s.Master == "n1" && s.Term == 1 && s.Generation == result.Generation && len(s.Problems) == 0
+				})
+			}, withFiles, withTables, n3.on("n3"))
+		})
+	}
+}
+
+// TestEditedNodeFollowsAMasterThatMoves has a node that cannot ask the master, at its old address, whether it has loaded the same edit.
+// The question is lost after the commit has arrived, or the commit is lost as well.
+func TestEditedNodeFollowsAMasterThatMoves(t *testing.T) {
+	for _, lost := range []string{"rollout", "state-copy"} {
+		t.Run(lost, func(t *testing.T) {
+			n3 := losingPeers{method: lost}
+			runClusterTest(t, func(c *cluster) {
+				c.waitPermits()
+				c.editAndReload("n3", fileWithRuns(71))
+				n3.isLosing.Store(true)
+				c.mustApply("n1", withMoved(tableOf("", "n1", "n2", "n3"), "n1"))
+				c.holds("n1", "the new address", hasMoved)
+				n3.isLosing.Store(false)
+				c.holds("n3", "the new address", hasMoved)
+			}, withFiles, withTables, n3.on("n3"))
+		})
+	}
 }
 
 // TestMemberJoinsAgain has a node whose old address the others cannot reach.

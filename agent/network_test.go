@@ -32,6 +32,7 @@ type network struct {
 	// wrap adds optional extensions to the connection of a node. It can be nil.
 	wrap func(*fakePeers) Peers
 	// tables are the addresses that each node has loaded. With checksTables, two nodes reach each other only if they agree on theirs.
+	// For a datagram, the address of the receiver suffices.
 	tables       map[election.NodeID]map[election.NodeID]string
 	checksTables bool
 	// old are the nodes whose messages are those of version 0.2.
@@ -87,11 +88,14 @@ func (n *network) setTable(c config.Config) {
 	n.tables[election.NodeID(c.Levels.Node)] = table
 }
 
-// isCut reports whether nothing gets from one node to another. The caller holds the lock.
+// isCut reports whether no gossip and no request gets from one node to another. The caller holds the lock.
 func (n *network) isCut(from, to election.NodeID) bool {
-	a, b := n.tables[from], n.tables[to]
+	return n.dropsDatagrams(from, to) || n.checksTables && n.tables[from][from] != n.tables[to][from]
+}
 
-	return n.cut[[2]election.NodeID{from, to}] || n.checksTables && (a[from] != b[from] || a[to] != b[to])
+// dropsDatagrams reports whether no election message gets from one node to another. The caller holds the lock.
+func (n *network) dropsDatagrams(from, to election.NodeID) bool {
+	return n.cut[[2]election.NodeID{from, to}] || n.checksTables && n.tables[from][to] != n.tables[to][to]
 }
 
 func (p *fakePeers) Reconfigure(c config.Config) error {
@@ -111,7 +115,7 @@ func (p *fakePeers) Run(ctx context.Context) error {
 func (p *fakePeers) Send(message election.Message) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.isCut(p.self, message.To) || p.boxes[message.To] == nil {
+	if p.dropsDatagrams(p.self, message.To) || p.boxes[message.To] == nil {
 		return
 	}
 	if p.old[p.self] {

@@ -19,11 +19,12 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// The register reaches a node only if that node hears another one. A node that was off while addresses or members changed may not. So
-// the master, or every node if there is none, tells silent nodes where the installed configuration is, and they fetch it.
+// The register reaches a node only if messages pass in both directions between it and another one. If it has missed a change of addresses
+// or members, they may pass in one or in none. So the master, or every node if there is none, tells such nodes where the installed
+// configuration is, and they fetch it.
 
 const (
-	// minCatchUpDelay and maxCatchUpDelay bound the delay before a round of requests. It doubles while the same nodes are silent.
+	// minCatchUpDelay and maxCatchUpDelay bound the delay before a round of requests. It doubles while the targets stay the same.
 	minCatchUpDelay = time.Second
 	maxCatchUpDelay = 8 * time.Second
 	// fileTimeout limits one request.
@@ -67,7 +68,7 @@ func (p *catchUpPart) follow(now levels.Instant) {
 		return
 	}
 	seen, isUpgrade := p.Election.Machine.View(), !p.Register.Exists()
-	nodes := p.silentNodes(&seen)
+	nodes := p.unreachedNodes(&seen)
 	if isUpgrade {
 		nodes = p.oldSources(&seen)
 	}
@@ -94,12 +95,26 @@ func (p *catchUpPart) follow(now levels.Instant) {
 	})
 }
 
-// silentNodes returns the listed nodes that this one must tell of its configuration.
-func (p *catchUpPart) silentNodes(seen *election.View) []levels.NodeID {
+// unreachedNodes returns the listed nodes that this one must tell of its configuration: the silent ones, and those that have loaded other
+// settings and lack the commit. The latter may be heard without hearing this node, or without being able to fetch from it.
+func (p *catchUpPart) unreachedNodes(seen *election.View) (nodes []levels.NodeID) {
 	if seen.Master != "" && !p.Election.HasLease() || p.files.generation() == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(p.Roster.Unheard(), func(node levels.NodeID) bool { return !p.Lists(node) })
+	for i := range seen.Peers {
+		other := &seen.Peers[i]
+		isBehind := other.Hash != p.Config().Hash && !other.OtherCluster && lacksCommit(other, seen.Stamp)
+		if node := levels.NodeID(other.Node); (!other.Alive || isBehind) && p.Lists(node) {
+			nodes = append(nodes, node)
+		}
+	}
+
+	return nodes
+}
+
+// lacksCommit reports whether a node has yet to learn that the value with this stamp is committed.
+func lacksCommit(other *election.PeerView, stamp election.Stamp) bool {
+	return !other.Outdated && (!other.Committed || !other.Stamp.IsSameWrite(stamp))
 }
 
 func (p *catchUpPart) announcement() announceRequest {
@@ -126,8 +141,9 @@ func (p *catchUpPart) addresses(nodes []levels.NodeID) []string {
 	return slices.Compact(slices.Sorted(slices.Values(all)))
 }
 
-// handleAnnounce fetches a newer configuration of this node's cluster, unless a master delivers it.
-func (f *Feature) handleAnnounce(ctx context.Context, _ levels.NodeID, request announceRequest) (struct{}, error) {
+// handleAnnounce fetches a newer configuration of this node's cluster. A node that has a master takes it only from that one, and only while
+// the register has not delivered it: the renewals of a master that has moved arrive, but requests go to its old address.
+func (f *Feature) handleAnnounce(ctx context.Context, from levels.NodeID, request announceRequest) (struct{}, error) {
 	var own peerwire.FileRequest
 	var isWanted bool
 	if err := f.Tasks.Do(ctx, func() {
@@ -135,7 +151,8 @@ func (f *Feature) handleAnnounce(ctx context.Context, _ levels.NodeID, request a
 		if fetched := f.files.fetched; fetched != nil {
 			own.Generation = max(own.Generation, fetched.Generation)
 		}
-		isWanted = !f.files.hasMaster() && own.Cluster != 0 && own.Cluster == request.Cluster && own.Generation < request.Generation
+		mayFetch := !f.files.hasMaster() || from == f.Election.Master() && !f.Election.Machine.IsCurrent()
+		isWanted = mayFetch && own.Cluster != 0 && own.Cluster == request.Cluster && own.Generation < request.Generation
 	}); err != nil || !isWanted {
 		return struct{}{}, err
 	}

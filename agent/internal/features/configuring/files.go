@@ -252,7 +252,7 @@ func (p *filePart) awaitsOthers() bool {
 	seen := p.Election.Machine.View()
 
 	return (seen.Master == "" || p.Election.HasLease()) && slices.ContainsFunc(seen.Peers, func(other election.PeerView) bool {
-		return other.Alive && !other.Outdated && (!other.Committed || !other.Stamp.IsSameWrite(seen.Stamp))
+		return other.Alive && lacksCommit(&other, seen.Stamp)
 	})
 }
 

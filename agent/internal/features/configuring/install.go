@@ -207,8 +207,19 @@ func (f *Feature) sharesEditWithMaster(ctx context.Context, work *installation) 
 		return work.mayHaveMaster
 	}
 	answer, err := f.calls.rollout.Call(ctx, work.master, rolloutRequest{})
+	if err != nil {
+		return !peer.IsUnknownRequest(err) && !work.mayMoveMaster(c)
+	}
 
-	return err != nil && !peer.IsUnknownRequest(err) || err == nil && answer.Digest == loaded && answer.Generation >= work.Generation
+	return answer.Digest == loaded && answer.Generation >= work.Generation
+}
+
+// mayMoveMaster reports whether the active configuration may have a former address of the master, at which it never answers again. A
+// text that has not come by the register has no list of addresses.
+func (i *installation) mayMoveMaster(active *config.Config) bool {
+	return len(i.Addresses) == 0 || slices.ContainsFunc(active.Nodes, func(node config.Node) bool {
+		return node.Name == i.master && slices.Index(i.Addresses[node.Name], node.Address) > 0
+	})
 }
 
 // install replaces cssc.toml, loads it, and then records the generation. An agent that has crashed in between loads the file at its

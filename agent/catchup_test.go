@@ -148,6 +148,29 @@ func TestEditedNodeFollowsAMasterThatMoves(t *testing.T) {
 	}
 }
 
+// TestLostCopyDelaysNoLaterState moves the master while the vice still waits for a response with an earlier cluster state. That is what
+// happens to a vice that has just moved itself, if the response goes to its old address.
+func TestLostCopyDelaysNoLaterState(t *testing.T) {
+	n2 := losingPeers{method: "state-copy"}
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		n2.isLosing.Store(true)
+		c.mustApply("n1", fileWithRuns(71))
+		c.nodes["n2"].waitStatus("a lost response", func(*levels.Status) bool { return n2.lost.Load() > 0 })
+		n2.isLosing.Store(false)
+		before, begin := c.nodes["n2"].serviceLog(), time.Now()
+		c.mustApply("n1", withMoved(fileWithRuns(71), "n1"))
+		c.holds("n2", "the new address", hasMoved)
+		if took := time.Since(begin); took > testLease/2 {
+			t.Errorf("n2 has the address after %v, want half a lease at most", took)
+		}
+		c.requireSingleMaster(5 * testLease)
+		if after := c.nodes["n2"].serviceLog(); after != before {
+			t.Errorf("the units of the vice saw %q after %q, want nothing new", after, before)
+		}
+	}, withFiles, withTables, n2.on("n2"))
+}
+
 // TestMemberJoinsAgain has a node whose old address the others cannot reach.
 func TestMemberJoinsAgain(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {

@@ -41,12 +41,18 @@ type Register struct {
 	waiting []waitingExchange
 	// commands counts the operators' commands that need a caretaker if there is no master.
 	commands int
-	// fetching are the nodes whose value is being fetched.
-	fetching []levels.NodeID
+	// fetching are the transfers in progress.
+	fetching []transfer
 	first    *Keeper
 
 	value  peer.Method[struct{}, valueResponse]
 	master peer.Method[exchangeRequest, exchangeResponse]
+}
+
+// transfer is a request for the value of a node, which had announced that serial.
+type transfer struct {
+	from   levels.NodeID
+	serial uint64
 }
 
 // waitingExchange is a read of the register, after a proposal if data is not empty.
@@ -114,17 +120,24 @@ func (r *Register) forget() {
 	}
 }
 
-// Fetch gets the value of another node. After a failure the election asks again.
+// Fetch gets the value of another node. After a failure the election asks again. A newer value does not wait for the transfer of an earlier
+// one, whose response may be lost: a master that moves waits less than fetchTimeout for the others.
 func (r *Register) Fetch(from levels.NodeID) {
-	if slices.Contains(r.fetching, from) {
+	wanted := transfer{from: from}
+	for _, other := range r.Election.Machine.View().Peers {
+		if levels.NodeID(other.Node) == from {
+			wanted.serial = other.Stamp.Serial
+		}
+	}
+	if slices.Contains(r.fetching, wanted) {
 		return
 	}
-	r.fetching = append(r.fetching, from)
+	r.fetching = append(r.fetching, wanted)
 	r.Tasks.Run(fetchTimeout, func(ctx context.Context) tasks.Result {
 		answer, err := r.value.Call(ctx, from, struct{}{})
 
 		return func() {
-			r.fetching = slices.DeleteFunc(r.fetching, func(node levels.NodeID) bool { return node == from })
+			r.fetching = slices.DeleteFunc(r.fetching, func(one transfer) bool { return one == wanted })
 			if err == nil {
 				_ = r.Election.Step(election.ValueFetched{
 					Cluster: election.ClusterID(answer.Cluster), Value: answer.value(), PauseLeft: answer.PauseLeft,

@@ -2,6 +2,8 @@ package dbusapi
 
 import (
 	"context"
+	"errors"
+	"strings"
 
 	"github.com/godbus/dbus/v5"
 
@@ -35,8 +37,17 @@ func (c *Client) Failover(ctx context.Context, request levels.FailoverRequest) e
 	if request.AcceptsDataLoss {
 		options[optionAcceptLoss] = dbus.MakeVariant(true)
 	}
+	if request.Force {
+		options[optionForce] = dbus.MakeVariant(true)
+	}
+	err := c.manager(ctx, "Failover", []any{string(request.Fenced), uint64(0), options})
+	if request.Force && errors.Is(err, levels.ErrInvalid) && strings.Contains(err.Error(), "unknown option "+quote(optionForce)) {
+		request.Force = false // an agent of version 0.3 asks no fence device
 
-	return c.manager(ctx, "Failover", []any{string(request.Fenced), uint64(0), options})
+		return c.Failover(ctx, request)
+	}
+
+	return err
 }
 
 // reasonOption returns the options of a request, with the reason if there is one.

@@ -21,7 +21,11 @@ type InSyncBackend interface {
 	ReportReplicas(ctx context.Context, component string, reports []levels.ReplicaReport) error
 }
 
-const optionAcceptLoss = "accept-data-loss"
+// Options of Failover.
+const (
+	optionAcceptLoss = "accept-data-loss"
+	optionForce      = "force"
+)
 
 // replicaRow is a levels.ReplicaReport on the bus.
 type replicaRow struct {
@@ -134,11 +138,12 @@ func replicaText(given string) string { return shorten(failureText(given), level
 // parseFailover reads the arguments of Failover. method.check has checked their types.
 func parseFailover(body []any) (levels.FailoverRequest, error) {
 	request := levels.FailoverRequest{Fenced: levels.NodeID(body[0].(string))}
-	values, err := decodeOptions(body[2].(map[string]dbus.Variant), []option{{"reason", "s"}, {optionAcceptLoss, "b"}})
+	values, err := decodeOptions(body[2].(map[string]dbus.Variant), []option{{"reason", "s"}, {optionAcceptLoss, "b"}, {optionForce, "b"}})
 	if err != nil {
 		return request, err
 	}
 	request.AcceptsDataLoss, _ = values[optionAcceptLoss].(bool)
+	request.Force, _ = values[optionForce].(bool)
 	request.Reason, err = checkReason(values)
 
 	return request, err

@@ -96,7 +96,7 @@ func TestInvalidInputIsRejected(t *testing.T) {
 		{"Failover", []any{"n9", uint64(0), none}, ".NoSuchNode", `"n9"`},
 		{"Failover", []any{"", uint64(0), none}, ".NoSuchNode", `""`},
 		{"Failover", []any{"n1", uint64(1), none}, "InvalidArgs", "unknown flag"},
-		{"Failover", []any{"n1", uint64(0), options("force", true)}, "InvalidArgs", "allowed: reason (s)"},
+		{"Failover", []any{"n1", uint64(0), options("hurry", true)}, "InvalidArgs", "allowed: reason (s)"},
 		{"Failover", []any{"n1", uint64(0), options("reason", "a\x1b[1m")}, "InvalidArgs", "control characters"},
 		{"Failover", []any{"n1,n9", uint64(0), none}, ".NoSuchNode", `"n9"`},
 		{"Pause", []any{uint64(0), uint64(0), none}, "InvalidArgs", "one second to 24 hours"},
@@ -206,7 +206,7 @@ func TestEveryMethodReachesTheAgent(t *testing.T) {
 	}
 	if others := strings.Join(calls[7:], ", "); others != "Retry init, Skip promote, Abort demote, Sync <nil>, Reload <nil>, "+
 		"Keys {Verb:remove Key:ffeeddccbb99 By:"+uid+"}, ResetVoter <nil>, "+
-		"Failover {Fenced:n1 Reason:fire By:"+uid+" AcceptsDataLoss:false}, "+
+		"Failover {Fenced:n1 Reason:fire By:"+uid+" AcceptsDataLoss:false Force:false}, "+
 		"ForgetCluster <nil>, Apply [limits] why true, Join 192.0.2.1 /etc/cssc/keyring false, History 2" {
 		t.Errorf("further calls: %s", others)
 	}

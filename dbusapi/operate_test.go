@@ -56,7 +56,7 @@ func TestClientMethodsCallTheAgent(t *testing.T) {
 	if got := fmt.Sprintf("%+v", views); err != nil || got != "[{Key:0011223344aa Primary:true Nodes:[n1 n2] Missing:[]} {Key:ffeeddccbb99 Primary:false Nodes:[n1] Missing:[n2]}]" {
 		t.Errorf("keys are %s, %v", got, err)
 	}
-	if err = errors.Join(client.ResetVoter(ctx), client.Failover(ctx, levels.FailoverRequest{Fenced: "n1", Reason: "r"})); err != nil {
+	if err = errors.Join(client.ResetVoter(ctx), client.Failover(ctx, levels.FailoverRequest{Fenced: "n1", Reason: "r", Force: true})); err != nil {
 		t.Error(err)
 	}
 	if err = client.Failover(ctx, levels.FailoverRequest{Fenced: "n9"}); !errors.Is(err, levels.ErrNoSuchNode) {
@@ -81,7 +81,7 @@ func TestClientMethodsCallTheAgent(t *testing.T) {
 		t.Errorf("requested %+v", requests[1])
 	}
 	if got := strings.Join(recorded.all()[3:], ", "); got != "NodeStatus n2, NodeHistory n2, History 2, History 2, Retry init, Skip shut, Abort promote, Sync <nil>, Reload <nil>, "+
-		"Keys {Verb:rotate Key: By:"+by+"}, ResetVoter <nil>, Failover {Fenced:n1 Reason:r By:"+by+" AcceptsDataLoss:false}, "+
+		"Keys {Verb:rotate Key: By:"+by+"}, ResetVoter <nil>, Failover {Fenced:n1 Reason:r By:"+by+" AcceptsDataLoss:false Force:true}, "+
 		"Apply "+large+" r false, Join a /k true, ForgetCluster <nil>" {
 		t.Errorf("calls: %s", got)
 	}

@@ -52,4 +52,6 @@ type FailoverRequest struct {
 	Reason, By string
 	// AcceptsDataLoss promotes this node once although it may not be in sync. Fenced may then be empty.
 	AcceptsDataLoss bool
+	// Force upholds the confirmation although a fence device reports that a named node has power.
+	Force bool
 }

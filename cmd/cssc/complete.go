@@ -164,5 +164,5 @@ func successor(status *levels.Status, node levels.NodeView) bool {
 
 // silentVoter reports whether cssc failover can name the node.
 func silentVoter(_ *levels.Status, node levels.NodeView) bool {
-	return node.Vote && !node.Self && !node.Alive
+	return (node.Vote || node.Eligible) && !node.Self && !node.Alive
 }

@@ -18,7 +18,7 @@ func dataLossPlan(status *levels.Status) []string {
 		}
 	}
 	if len(plan) == 0 {
-		return nil
+		plan = []string{fmt.Sprintf("%s knows of no in-sync set; if there is one, the acknowledged writes that it lacks are lost", status.Node)}
 	}
 
 	return append(plan, fmt.Sprintf("%s becomes the only node in sync; the others must take its data, also if theirs is newer", status.Node))

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -44,14 +45,16 @@ func (a *app) voterCommand() *cobra.Command {
 }
 
 func (a *app) failoverCommand() *cobra.Command {
-	var yes, acceptsLoss bool
+	var yes, acceptsLoss, force bool
 	var fenced, reason string
 	cmd := &cobra.Command{
 		Use:   "failover --fenced NODE[,NODE …]",
 		Short: "Take over from nodes that you know are off",
 		Long: "Take over from nodes that you know are off and will stay off. This is only needed without a\n" +
 			"majority; with one, the cluster fails over automatically. Name every unreachable node.\n" +
-			"If one of them is still running, there will be two masters.\n\n" +
+			"If one of them is still running, there will be two masters. The command is refused if the fence\n" +
+			"device of a silent node reports that it has power, unless --force is given.\n\n" +
+			"On the master, it takes the votes of those nodes and ends every wait for them.\n" +
 			"With require_stopped, the command also ends the wait of a new master for the last one.\n\n" +
 			"A node that may lack acknowledged writes of a replicated service needs --accept-data-loss.\n" +
 			"With a majority, that flag needs no --fenced.",
@@ -65,7 +68,7 @@ func (a *app) failoverCommand() *cobra.Command {
 			}
 
 			return a.withAgent(cmd.Context(), operationTimeout, func(ctx context.Context, agent *connection) error {
-				request := levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason, AcceptsDataLoss: acceptsLoss}
+				request := levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason, AcceptsDataLoss: acceptsLoss, Force: force}
 
 				return a.failover(ctx, agent, request, yes)
 			})
@@ -73,6 +76,7 @@ func (a *app) failoverCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&fenced, "fenced", "", "the `NODE` that is off; separate several with commas")
 	cmd.Flags().BoolVar(&acceptsLoss, "accept-data-loss", false, "promote this node once, although it may not be in sync")
+	cmd.Flags().BoolVar(&force, "force", false, "go on although a fence device reports that the node has power")
 	addReasonFlag(cmd, &reason)
 	addYesFlag(cmd, &yes)
 	setCompletion(cmd, "fenced", a.nodesThat(silentVoter))
@@ -112,37 +116,69 @@ func (a *app) failover(ctx context.Context, agent *connection, request levels.Fa
 	if err := agent.Failover(ctx, request); err != nil {
 		return cli.Prefixed("failover from "+string(request.Fenced), err)
 	}
-	verb, pronoun := "counts", "it is"
-	if len(fenced) > 1 {
-		verb, pronoun = "count", "they are"
+	if now, err := agent.Status(ctx); err == nil { // a node may have fallen silent during the question
+		fenced = cli.Map(fenced, func(node levels.NodeView) levels.NodeView {
+			node.Alive = node.Alive && diagnose.FindNode(now.Nodes, node.Node).Alive
+
+			return node
+		})
 	}
 
-	return a.printResult(actionDocument{Action: "failover", Node: string(request.Fenced)},
-		"%s %s as off until %s reachable again; new master: cssc status\n", printable(string(request.Fenced)), verb, pronoun)
+	return a.printResult(actionDocument{Action: "failover", Node: string(request.Fenced)}, "%s\n", printable(failoverResult(status, fenced)))
+}
+
+// failoverResult describes an accepted statement. A name under which a node answers then stands for an earlier installation.
+func failoverResult(status *levels.Status, fenced []levels.NodeView) string {
+	var silent, parts []string
+	for _, node := range fenced {
+		if node.Alive {
+			parts = append(parts, fmt.Sprintf("the earlier installation of %s counts as gone", node.Node))
+		} else {
+			silent = append(silent, string(node.Node))
+		}
+	}
+	switch {
+	case len(silent) == 1:
+		parts = append(parts, silent[0]+" counts as off until it is reachable again")
+	case len(silent) > 1:
+		parts = append(parts, strings.Join(silent, ",")+" count as off until they are reachable again")
+	}
+	if status.Master == status.Node {
+		return strings.Join(parts, "; ") + fmt.Sprintf("; %s stays master", status.Node)
+	}
+
+	return strings.Join(parts, "; ") + "; new master: cssc status"
 }
 
 // failoverPlan describes what the operator confirms, and the consequences.
 func (a *app) failoverPlan(status *levels.Status, fenced []levels.NodeView) []string {
-	var plan []string
-	var names []levels.NodeID
+	var plan, names []string
 	for _, node := range fenced {
-		presence := "the node is still sending messages, so it is not off; the agent will refuse"
-		if !node.Alive {
-			presence = a.explainer().SilenceText(node)
+		if node.Alive {
+			plan = append(plan, fmt.Sprintf("%s (%s) is sending messages; the agent will refuse, unless it has been reinstalled or replaced",
+				node.Node, orDash(node.Address)))
+			names = append(names, "the earlier "+string(node.Node))
+
+			continue
 		}
-		plan = append(plan, fmt.Sprintf("%s (%s) counts as off: %s", node.Node, orDash(node.Address), presence))
-		names = append(names, node.Node)
+		plan = append(plan, fmt.Sprintf("%s (%s) counts as off: %s", node.Node, orDash(node.Address), a.explainer().SilenceText(node)))
+		names = append(names, string(node.Node))
 	}
-	all, whose := joinNodes(names), "its"
+	all, whose := strings.Join(names, ", "), "its"
 	if len(names) > 1 {
 		whose = "their"
 	}
+	plan = append(plan,
+		fmt.Sprintf("you confirm that no other node is master, and that %s will not run while disconnected from this node", all))
+	if status.Master == status.Node {
+		plan = append(plan,
+			fmt.Sprintf("%s stays master, and does without %s; a node gets its vote back when it returns", status.Node, all))
+	} else {
+		plan = append(plan,
+			fmt.Sprintf("without a majority, %s becomes master as the only voter; the other nodes get their votes back when they return",
+				status.Node),
+			"the new master starts the master's services")
+	}
 
-	return append(plan,
-		fmt.Sprintf("you confirm that no other node is master, and that %s will not run while disconnected from this node", all),
-		fmt.Sprintf("without a majority, %s becomes master as the only voter; the other nodes get their votes back when they return",
-			status.Node),
-		"the new master starts the master's services",
-		fmt.Sprintf("if %s is not off, there will be two masters: cut %s power first", all, whose),
-	)
+	return append(plan, fmt.Sprintf("if %s is not off, there will be two masters: cut %s power first", all, whose))
 }

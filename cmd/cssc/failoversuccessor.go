@@ -21,6 +21,7 @@ func (a *app) endWaitForSuccessor(
 	plan := []string{
 		fmt.Sprintf("you confirm that %s is off, or has booted since its last message", name),
 		fmt.Sprintf("%s stays master, and changes no longer wait until the right of %s to take over has ended", master, name),
+		fmt.Sprintf("%s loses its vote until it returns", name),
 		fmt.Sprintf("if %s is only cut off, it may take over without those changes, and there can be two masters", name),
 	}
 	if err := a.confirmPlan(ctx, yes, "failover from "+name, plan); err != nil {

@@ -384,10 +384,16 @@ func (f *fakeAgent) ResetVoter(context.Context, string) error {
 	return nil
 }
 
-// Failover makes this node master.
+// Failover makes this node master. Two reasons choose how it treats Force.
 func (f *fakeAgent) Failover(_ context.Context, asked levels.FailoverRequest) error {
 	if err := f.refusal(); err != nil {
 		return err
+	}
+	if asked.Reason == "version 0.3" && asked.Force {
+		return fmt.Errorf(`%w: unknown option "force", allowed: reason (s), accept-data-loss (b)`, levels.ErrInvalid)
+	}
+	if asked.Reason == "has power" && !asked.Force {
+		return fmt.Errorf("%w: %s has power", levels.ErrRefused, asked.Fenced)
 	}
 	f.change(func(status *levels.Status) {
 		status.Role, status.Master, status.Term, status.Headless = levels.RoleMaster, status.Node, status.Term+1, false

@@ -650,13 +650,16 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	Make this node forget its cluster, votes and promises, so that it can join another cluster. Refused
 	while the node is master or follows one. If the listed nodes form several clusters, use *cssc merge*.
 
-*cssc failover* *--fenced* _NODE_[,_NODE_ ...]
+*cssc failover* *--fenced* _NODE_[,_NODE_ ...] [*--force*]
 	Take over from nodes that you know are off, when the remaining nodes have no majority. You confirm that
 	no other node is master, and that the named nodes will not run while disconnected from this one. You
 	must name every unreachable node. This node becomes master as the only voter; the others get their
 	votes back when they return. If a named node is still running, there will be two masters: cut its power
-	first, and leave it off until the link works. The command is refused if a named node is reachable. See
-	*cssc-safety*(7).
+	first, and leave it off until the link works. See *cssc-safety*(7).
+
+	The command is refused if a named node is reachable, unless that node has been reinstalled or replaced: the name then stands for
+	the earlier installation. It is also refused if the fence device of a silent node reports that the node has power; *--force*
+	overrides that. On the master, the command takes the votes of the named nodes and ends every wait for them.
 
 	With _require\_stopped_, the command also ends the wait of an elected master for _NODE_, and works on any node that reaches that
 	master. You then confirm only that nothing of the role runs on _NODE_; no vote changes. _NODE_ may have been removed from the

@@ -284,9 +284,11 @@
     <!-- Takes an operator's word that the fenced nodes, separated by commas, are off and stay off until
          they have heard this node. When the others cannot elect a master without them, this node
          becomes master, and every silent node must be named. When one of them is not off, there are
-         two masters. Refused when a named node is heard, and when this node may not be in sync.
-         Options: reason (s); accept-data-loss (b) promotes it nevertheless, once, and allows an empty
-         list of nodes. No flags are defined. Action: failover. -->
+         two masters. Refused when a named node is heard and was not reinstalled, when the fence device
+         of a silent one reports that it has power, and when this node may not be in sync.
+         Options: reason (s); force (b) overrides the fence device; accept-data-loss (b) promotes this
+         node although it may not be in sync, once, and allows an empty list of nodes.
+         No flags are defined. Action: failover. -->
     <method name="Failover">
       <arg name="fenced_node" type="s" direction="in"/>
       <arg name="flags" type="t" direction="in"/>

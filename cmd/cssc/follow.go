@@ -198,6 +198,8 @@ func (f *follower) poll(ctx context.Context) (over bool, err error) {
 	operation := status.Operations[index]
 	f.node, f.remote = string(operation.Node), operation.Node != status.Node
 	switch {
+	case f.remote && operation.Kind == levels.OperationRollingReboot && status.State == levels.StateLeaving:
+		return true, f.endShutdown() // the agent no longer hears the master, so its result means nothing
 	case operation.Result != levels.ResultRunning:
 		f.result = &operation
 	case f.request.Kind.OfCluster():

@@ -90,6 +90,27 @@ func TestEventsBeforeTheEndOfTheBusStillCount(t *testing.T) {
 	}
 }
 
+func TestRollingRebootSucceedsWhenThisNodeLeaves(t *testing.T) {
+	t.Parallel()
+	for state, want := range map[levels.NodeState]int{levels.StateLeaving: cli.OK, levels.StateUp: cli.Failed} {
+		port := &fakePort{answers: []func() (*levels.Status, error){func() (*levels.Status, error) {
+			status := scenarioUp()
+			status.State, status.Operations = state, []levels.OperationView{
+				{ID: 5, Kind: levels.OperationRollingReboot, Node: "n2", Result: levels.ResultFailed, Error: "n2 left the cluster"},
+			}
+
+			return status, nil
+		}}, events: make(chan event)}
+		close(port.events)
+		var shown bytes.Buffer
+		program := &app{system: fakeSystem(&shown, &shown)}
+		code := program.finish(t.Context(), program.follow(t.Context(), port, request{Kind: levels.OperationRollingReboot}))
+		if code != want || strings.Contains(shown.String(), "which continues on n2") != (want == cli.OK) {
+			t.Errorf("%v: exit status %d, want %d:\n%s", state, code, want, &shown)
+		}
+	}
+}
+
 // TestLevelWithFailureIsNoSuccess lets shut continue after a failed callback.
 func TestLevelWithFailureIsNoSuccess(t *testing.T) {
 	t.Parallel()

@@ -152,17 +152,17 @@ func (r *remoteFollower) unanswered(err error) (result levels.OperationResult, r
 	if r.silentSince.IsZero() {
 		r.silentSince = time.Now()
 	}
-	isOffline := func(state levels.GossipState) bool {
+	isOffline := slices.ContainsFunc(r.feature.GossipStates(), func(state levels.GossipState) bool {
 		return state.Node == r.feature.Self() && !state.Alive
-	}
+	})
 	switch left := r.hasLeft(); {
 	case left && (r.shown.Kind == levels.OperationShutdown || r.shown.Kind == levels.OperationClusterShutdown):
 		return levels.ResultDone, ""
-	case left:
+	case left && !isOffline: // to a node without gossip, all others seem to have left
 		return levels.ResultFailed, r.lost("left the cluster")
 	case time.Since(r.silentSince) < lostAfter:
 		return levels.ResultRunning, ""
-	case slices.ContainsFunc(r.feature.GossipStates(), isOffline): // so this node knows nothing about others
+	case isOffline:
 		return levels.ResultFailed, "this node is out of the cluster itself and follows it no more; it may go on there"
 	default:
 		return levels.ResultFailed, r.lost("was lost") + "; " + err.Error()

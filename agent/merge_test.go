@@ -46,3 +46,33 @@ func TestMergeMovesAMasterWithAHigherTerm(t *testing.T) {
 		c.has("n2")
 	})
 }
+
+func TestMergeOfAPausedNodeIsRefused(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		for _, id := range []levels.NodeID{"n1", "n2"} {
+			c.waitRole(id, levels.RoleMaster)
+			c.lives[id].end()
+			c.has(id, "n1", "n2", "n3")
+			c.lives[id] = c.nodes[id].startAgent()
+		}
+		n1, n2 := c.nodes["n1"], c.nodes["n2"]
+		for _, w := range []*testEnv{n1, n2} {
+			w.waitStatus("two clusters", func(s *levels.Status) bool { return len(s.Clusters) == 2 && s.MasterReady })
+		}
+		if _, err := n2.agent.Pause(c.t.Context(), levels.PauseRequest{Length: time.Hour}); err != nil {
+			c.t.Fatal(err)
+		}
+		for _, isDryRun := range []bool{true, false} {
+			err := n1.agent.MergeNode(c.t.Context(), levels.MergeRequest{Node: "n2", DryRun: isDryRun})
+			requireRefusal(c.t, "merge", err, "first run on n2: cssc resume")
+		}
+		c.resume("n2")
+		if err := n1.agent.MergeNode(c.t.Context(), levels.MergeRequest{Node: "n2"}); err != nil {
+			c.t.Fatal(err)
+		}
+		n2.waitStatus("n2 to follow n1", func(s *levels.Status) bool { return s.Master == "n1" && s.State == levels.StateUp })
+	}, func(c *cluster) {
+		c.has("n1")
+		c.has("n2")
+	})
+}

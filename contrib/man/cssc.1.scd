@@ -644,7 +644,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	*cssc status* names the node on which to run it, the same one on every node. It prefers a cluster with an
 	eligible node, then one with services, then the larger one, then the one with the first node name. In
 	another cluster the command is refused; *--force* keeps that cluster instead. Clusters with different
-	keys need *cssc join*.
+	keys need *cssc join*. The command is refused while one of the clusters is paused.
 
 *cssc voter forget*
 	Make this node forget its cluster, votes and promises, so that it can join another cluster. Refused

@@ -93,7 +93,10 @@ func (f *Feature) MergeNode(ctx context.Context, request levels.MergeRequest) er
 func (f *Feature) handleMerge(ctx context.Context, from levels.NodeID, request mergeRequest) (none struct{}, _ error) {
 	target, by := election.ClusterID(request.Cluster), fmt.Sprintf("%s on %s", peer.Clean(request.By), from)
 	var own, current election.ClusterID
-	if err := f.Tasks.Do(ctx, func() { own, current = f.Election.Machine.State().Cluster, f.Election.Target }); err != nil {
+	var isPaused bool
+	if err := f.Tasks.Do(ctx, func() {
+		own, current, isPaused = f.Election.Machine.State().Cluster, f.Election.Target, f.Election.Machine.IsPaused()
+	}); err != nil {
 		return none, err
 	}
 	switch {
@@ -103,6 +106,8 @@ func (f *Feature) handleMerge(ctx context.Context, from levels.NodeID, request m
 		return none, nil
 	case current != 0:
 		return none, fmt.Errorf("%w: it is moving to another cluster already", levels.ErrOperationInProgress)
+	case isPaused: // it could not forget its cluster
+		return none, fmt.Errorf("%w: its cluster is paused; first run on %s: cssc resume", levels.ErrRefused, f.Self())
 	}
 	_, _, err := f.Operations.Start(ctx, levels.OperationRequested{
 		Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: true, DryRun: request.DryRun, By: by,
@@ -129,12 +134,13 @@ func (f *Feature) moveAfterShutdown(ctx context.Context, by string) error {
 	if !f.awaitStatus(ctx, func(s *levels.Status) bool { return s.Election == diagnose.ElectionAway }) {
 		return errors.New("it has not left its cluster")
 	}
-	if err := f.ForgetCluster(ctx, by); err != nil {
-		return err
+	forgetErr := f.ForgetCluster(ctx, by)
+	if forgetErr != nil && !errors.Is(forgetErr, levels.ErrRefused) { // after a refusal the node returns to its own cluster
+		return forgetErr
 	}
 	start := levels.OperationRequested{Kind: levels.OperationStart, By: by, Reason: "join another cluster"}
-	if _, _, err := f.Operations.Start(ctx, start); err != nil {
-		return err
+	if _, _, err := f.Operations.Start(ctx, start); err != nil || forgetErr != nil {
+		return errors.Join(forgetErr, err)
 	}
 	if !f.awaitStatus(ctx, func(s *levels.Status) bool { return s.Master != "" && s.State != levels.StateDown }) {
 		return errors.New("no master of that cluster has answered")

@@ -218,6 +218,26 @@ func TestPauseRefusesAChangeOfTheNodes(t *testing.T) {
 	}, withFiles)
 }
 
+func TestPauseWithoutItsMasterRefusesAnApplyAtOnce(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.pause(time.Hour)
+		h := c.machines()
+		h.cut("n1")
+		c.nodes["n2"].waitStatus("the silence of n1", func(s *levels.Status) bool { return !s.Nodes[0].Alive })
+		begin := time.Now()
+		if _, err := c.nodes["n2"].agent.ConfigHistory(c.t.Context()); err != nil { // an edit begins with it
+			c.t.Fatal(err)
+		}
+		_, err := c.apply("n2", tableOf("[limits]\nhistory_runs = 5\n", "n1", "n2", "n3"))
+		requireRefusal(c.t, "apply", err, "cssc failover --fenced n1")
+		if took := time.Since(begin); took > 3*time.Second {
+			c.t.Errorf("the refusal took %v", took)
+		}
+		h.boot("n1")
+	}, withFiles)
+}
+
 // TestPauseNamesAnOldNode runs version 0.2 on n2, from the start or after the cluster has got its state.
 func TestPauseNamesAnOldNode(t *testing.T) {
 	for _, hasState := range []bool{false, true} {

@@ -426,7 +426,8 @@ result.
 	Keep all roles and services as they are for _TIME_, such as 30m: one hour by default, 24h at most. The master keeps
 	its services and addresses without the network and without the agents. No node takes over, faults are only
 	reported, and a switchover, a lock, a rolling reboot, fencing and a change of the voters are refused. If the
-	master dies, there is none until the pause ends, or until *cssc failover --fenced* ends it.
+	master dies, there is none until the pause ends, or until *cssc failover --fenced* ends it. Changes of the
+	configuration are refused meanwhile.
 
 	The command returns when a majority of the voters has saved the pause, and names the nodes that have missed it. In a
 	pause it sets a new end. It is refused without a master, during an operation, and while a node runs version 0.1 or 0.2.

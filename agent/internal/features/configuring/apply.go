@@ -189,6 +189,9 @@ func (r *applyRun) prepareRun(ctx context.Context) error {
 	if err := r.observe(ctx); err != nil {
 		return err
 	}
+	if err := r.checkPausedMaster(); err != nil {
+		return err
+	}
 
 	return r.checkHere(ctx)
 }

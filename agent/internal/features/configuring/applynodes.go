@@ -76,3 +76,19 @@ func (r *applyRun) checkPause(ctx context.Context) error {
 
 	return r.Election.RefuseInPause(ctx)
 }
+
+// checkPausedMaster refuses in a pause whose master is missing. No other node may change the state then, so waiting would not help.
+func (r *applyRun) checkPausedMaster() error {
+	pause := r.seen.Pause
+	switch {
+	case pause == nil, pause.Master == r.Self():
+		return nil
+	case !r.cluster.Find(pause.Master).Answers():
+		return fmt.Errorf("%w: the cluster is paused, and its master %s does not answer; bring it back, or only if it is off and stays off, "+
+			"run: cssc failover --fenced %[2]s", levels.ErrRefused, pause.Master)
+	case r.cluster.Election.Master == "":
+		return fmt.Errorf("%w: the cluster is paused, and %s is not its master now; see: cssc explain %[2]s", levels.ErrRefused, pause.Master)
+	}
+
+	return nil
+}

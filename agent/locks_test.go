@@ -29,6 +29,22 @@ func (c *cluster) settledState(id levels.NodeID) agreed.State {
 	return state
 }
 
+func TestRemovalOfANodeDeletesItsLock(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.requireDoneOn("n1", "n2", lockRequest)
+		c.requireDoneOn("n1", "n3", lockRequest)
+		c.requireDoneOn("n1", "n3", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
+		c.nodes["n1"].waitStatus("n3 to have left", func(s *levels.Status) bool { return !s.Nodes[2].Alive })
+		if _, err := c.apply("n1", tableOf("", "n1", "n2")); err != nil {
+			c.t.Fatal(err)
+		}
+		if locks := c.settledState("n1").Locks; len(locks) != 1 || !locks["n2"].IsLocked {
+			c.t.Errorf("the locks are %+v, want only that of n2", locks)
+		}
+	}, withFiles)
+}
+
 // TestLockIsSavedBeforeItIsDone requires that a lock survives a boot of its node, which starts no unit of a role, whatever that node's
 // disk has kept.
 func TestLockIsSavedBeforeItIsDone(t *testing.T) {

@@ -520,7 +520,8 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 
 *cssc node remove* _NAME_
 	Remove a _[[node]]_, its vote and its _[[fence]]_ entries. A running node is first shut down as with *cssc shutdown* _NAME_
-	*--noboot*. The command is refused for the master and for this node, and protects the majority as *cssc apply* does.
+	*--noboot*. The command is refused for the master and for this node, and protects the majority as *cssc apply* does. A new
+	machine of that name does not inherit a lock.
 
 *cssc apply* _FILE_
 	Make _FILE_ ("-" for standard input) the agreed configuration, install it as /etc/cssc/cssc.toml on

@@ -44,7 +44,7 @@ type Replacement struct {
 	Base uint64
 	// MinGeneration is the highest generation that a node has installed. It may come from a release without an agreed state.
 	MinGeneration uint64
-	// Removed are the nodes that lose their votes.
+	// Removed are the nodes that lose their votes and their entries in Locks.
 	Removed []levels.NodeID
 }
 
@@ -74,6 +74,9 @@ func (s *State) Replace(r Replacement) error {
 	if s.Configuration = next; previous.Generation != 0 {
 		previous.Addresses = nil
 		s.History = bounded(slices.Insert(s.History, 0, previous))
+	}
+	for _, node := range r.Removed { // the next machine of that name is another one
+		delete(s.Locks, node)
 	}
 	removed := slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Removed, r.Removed))))
 	s.Removed = slices.DeleteFunc(removed, func(node levels.NodeID) bool { return len(next.Addresses[node]) > 0 })

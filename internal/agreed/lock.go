@@ -2,7 +2,7 @@ package agreed
 
 import "github.com/cssc-ha/cssc/levels"
 
-// Lock says whether a node is locked. Only that node writes it, before a lock or an unlock begins.
+// Lock says whether a node is locked. Only that node writes it, before a lock or an unlock begins. Its removal deletes it.
 type Lock struct {
 	IsLocked bool `json:"locked"`
 	// Version is that of the state in which the entry last changed.

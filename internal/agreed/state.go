@@ -18,7 +18,7 @@ type State struct {
 	// Removed are the nodes that an applied configuration no longer lists, until they have lost their votes.
 	Removed []levels.NodeID `json:"removed,omitempty"`
 
-	// Locks has an entry for each node that was ever locked.
+	// Locks has an entry for each listed node that was ever locked.
 	Locks map[levels.NodeID]Lock `json:"locks,omitempty"`
 	// Left are the nodes that have left gracefully and have not returned, sorted.
 	Left []levels.NodeID `json:"left,omitempty"`

@@ -185,6 +185,38 @@ func TestClusterShutdownWithReboot(t *testing.T) {
 	})
 }
 
+func TestPlanWarnsIfTheNodeCannotLeadAgain(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitRole("n2", levels.RoleVice)
+		time.Sleep(2 * time.Second) // until the master grants permits
+		h := c.machines()
+		lastLine := func(kind levels.OperationKind) string {
+			_, plan, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: kind, Mode: levels.ModeReboot, DryRun: true})
+			if err != nil {
+				c.t.Fatal(err)
+			}
+
+			return plan[len(plan)-1]
+		}
+		if line := lastLine(levels.OperationShutdown); line != "reboot" {
+			c.t.Errorf("with the vice, the plan ends with %q", line)
+		}
+		h.cut("n2")
+		c.nodes["n1"].waitStatus("the silence of n2", func(s *levels.Status) bool { return !s.Nodes[1].Alive })
+		for _, kind := range []levels.OperationKind{levels.OperationShutdown, levels.OperationClusterShutdown} {
+			line := lastLine(kind)
+			if !strings.HasPrefix(line, "warning: n1 cannot become master") || !strings.HasSuffix(line, "first on n1: cssc failover --fenced n2") {
+				c.t.Errorf("without the vice, the plan of %v ends with %q", kind, line)
+			}
+		}
+		h.boot("n2")
+	}, func(c *cluster) {
+		for _, w := range c.nodes {
+			w.config.Nodes[2].Vote = false
+		}
+	})
+}
+
 // TestRollingReboot checks that the nodes reboot one at a time, the master last and after a switchover. The next boot
 // of the coordinator must report the operation as done.
 func TestRollingReboot(t *testing.T) {

@@ -302,6 +302,9 @@ Many of these commands take the following options:
 	no other node can take over, or if the operating system requests the shutdown (*reboot*). If the
 	time limit expires, the shutdown continues and the journal says so.
 
+	The plan warns if the node could not become master again without a voter that does not answer, and names the
+	*cssc failover --fenced* that does without it.
+
 	The shutdown is refused while a process, such as a package manager, holds a shutdown inhibitor; see
 	*systemd-inhibit*(1). *--force* ignores inhibitors.
 

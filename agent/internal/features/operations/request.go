@@ -72,6 +72,9 @@ func (f *Feature) operate(ctx context.Context, operation levels.OperationRequest
 		}
 		result, err = f.Ask(ctx, r)
 	}
+	if operation.DryRun && err == nil {
+		result.Plan = f.withReturnWarning(ctx, operation.Kind, result.Plan)
+	}
 
 	return levels.OperationID(result.ID), result.Plan, err
 }

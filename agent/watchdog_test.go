@@ -92,34 +92,70 @@ func TestWatchdogFaultsAreReportedEarly(t *testing.T) {
 	}, withWatchdogs(master, vice, spare))
 }
 
-// The node in back-off has the vote that makes the majority.
-func TestRepeatedResetsCauseBackoff(t *testing.T) {
+// bootWithResets lets a node find that it was reset twice.
+func (c *cluster) bootWithResets(id levels.NodeID, device *fakeWatchdog) {
+	device.with(func() {
+		device.budget, device.isNew = watchdog.Budget{Resets: 2, Until: c.nodes[id].now().Add(10 * time.Minute)}, true
+	})
+	for range 2 {
+		c.killAgent(id)
+		c.lives[id] = c.nodes[id].startAgent()
+		time.Sleep(testLease)
+	}
+}
+
+func TestNodeWithRepeatedResetsGoesLast(t *testing.T) {
 	t.Parallel()
 	reset := &fakeWatchdog{}
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
-		n3 := c.nodes["n3"]
-		reset.with(func() {
-			reset.budget, reset.isNew = watchdog.Budget{Resets: 2, Until: n3.now().Add(10 * time.Minute)}, true
-		})
-		for range 2 {
-			c.killAgent("n3")
-			c.lives["n3"] = n3.startAgent()
-			time.Sleep(testLease)
-		}
-		c.killAgent("n1")
-		c.waitRole("n2", levels.RoleMaster)
+		n2 := c.nodes["n2"]
+		c.bootWithResets("n2", reset)
 		time.Sleep(2 * time.Minute)
-		n3.waitStatus("the back-off", func(s *levels.Status) bool {
+		n2.waitStatus("the back-off", func(s *levels.Status) bool {
 			return s.Role == levels.RoleSpare && hasDiagnosis(s, levels.ProblemPromoteFailed, "reset with an armed watchdog, 2 times in a row")
 		})
-		if _, _, err := n3.agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationQualify}); err != nil {
+		c.killAgent("n1")
+		c.waitRole("n3", levels.RoleMaster)
+		if _, _, err := n2.agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationQualify}); err != nil {
 			t.Fatal(err)
 		}
-		c.waitRole("n3", levels.RoleVice)
-		if _, resets := reset.state(); resets != 0 || n3.now() > levels.Instant(5*time.Minute) {
-			t.Errorf("n3 has %d resets after the unlock, and is vice at %v", resets, time.Duration(n3.now()))
+		n2.waitStatus("the end of the back-off", func(s *levels.Status) bool { return len(s.Faults) == 0 })
+		if _, resets := reset.state(); resets != 0 || n2.now() > levels.Instant(5*time.Minute) {
+			t.Errorf("n2 has %d resets after the unlock, and is fit at %v", resets, time.Duration(n2.now()))
 		}
+	}, withWatchdogs(&fakeWatchdog{}, reset, &fakeWatchdog{}))
+}
+
+func TestNodeWithRepeatedResetsServesIfNoOtherCan(t *testing.T) {
+	t.Parallel()
+	reset := &fakeWatchdog{}
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.requireDoneOn("n2", "n2", lockRequest)
+		begin := time.Now()
+		c.bootWithResets("n3", reset)
+		c.killAgent("n1")
+		c.waitRole("n3", levels.RoleMaster)
+		if took := time.Since(begin); took > 30*time.Second {
+			t.Errorf("n3 is master after %v", took)
+		}
+	}, withWatchdogs(&fakeWatchdog{}, &fakeWatchdog{}, reset))
+}
+
+func TestBackoffAfterResetsEndsInTime(t *testing.T) {
+	t.Parallel()
+	reset := &fakeWatchdog{}
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		c.bootWithResets("n3", reset)
+		for _, want := range []int{1, 0} {
+			time.Sleep(9 * time.Minute)
+			if faults := c.nodes["n3"].agent.Status().Faults; len(faults) != want {
+				t.Errorf("the faults are %v, want %d", faults, want)
+			}
+		}
+		c.requireDoneOn("n1", "n1", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n3"})
 	}, withWatchdogs(&fakeWatchdog{}, &fakeWatchdog{}, reset))
 }
 

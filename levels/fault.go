@@ -47,6 +47,9 @@ func (f Fault) String() string {
 	case FaultStopped:
 		return f.Name + " is stopped"
 	case FaultPromote:
+		if f.Text == ReasonResets {
+			return f.Text
+		}
 		text = "promote has failed"
 	default:
 		text = cmp.Or(strings.TrimSpace(string(f.Kind)+" "+f.Name), "another fault")

@@ -121,7 +121,7 @@ func (m *Machine) promoteFaults() []localFault {
 	}
 	isRetrying := m.state.Role == RoleMaster && !m.state.MustReleaseRole
 	if backoff := m.state.Backoff; backoff != nil && (backoff.Active || backoff.IsRecent && !isRetrying) {
-		return []localFault{{Fault: Fault{Kind: FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason}, handicap: handicapService}}
+		return []localFault{{Fault: Fault{Kind: FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason}, handicap: backoff.handicap()}}
 	}
 
 	return nil

@@ -16,6 +16,8 @@ type PromoteBackoff struct {
 	// Since is when the back-off began. IsRecent means that the failure counts as a fault.
 	Since    Instant `json:"since,omitempty"`
 	IsRecent bool    `json:"recent,omitempty"`
+	// LastUntil is set after ResetsCounted. The node goes last until then.
+	LastUntil Instant `json:"last_until,omitempty"`
 }
 
 // Bar is the former name of PromoteBackoff.
@@ -46,7 +48,7 @@ func (m *Machine) recordPromoteFailure(role Role, reason string) {
 	if role == RoleMaster && m.state.Recovery != nil {
 		m.state.Recovery.UnsteadyUntil = m.now.Add(m.state.Config.Recovery.MoveWindow)
 	}
-	backoff.Active, backoff.IsRecent, backoff.Reason = true, true, reason
+	backoff.Active, backoff.IsRecent, backoff.Reason, backoff.LastUntil = true, true, reason, 0
 	m.state.Backoff = &backoff
 	m.restartBackoff()
 }
@@ -80,7 +82,7 @@ func (m *Machine) expireBackoff() {
 	if backoff == nil || m.isUndoingPromote() {
 		return
 	}
-	backoff.IsRecent = backoff.IsRecent && m.now < backoff.end()
+	backoff.IsRecent = backoff.IsRecent && m.now < backoff.faultEnd()
 	if !backoff.Active {
 		return
 	}
@@ -112,7 +114,7 @@ func (m *Machine) backoffWake() Instant {
 	case backoff.Active:
 		return backoff.Until
 	case backoff.IsRecent:
-		return backoff.end()
+		return backoff.faultEnd()
 	default:
 		return 0
 	}

@@ -16,7 +16,7 @@ const (
 	StableTime = time.Hour
 )
 
-// Budget counts the boots in a row that have ended with an armed watchdog. It limits candidacy, never a reset.
+// Budget counts the boots in a row that have ended with an armed watchdog. It ranks a candidate, and never prevents a reset.
 type Budget struct {
 	// Boot is the ID of the boot that has counted last.
 	Boot   string `json:"boot"`

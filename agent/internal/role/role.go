@@ -205,6 +205,12 @@ func (r *Role) Describe(view *levels.View, found *problems.Registry) {
 	r.describeLeftovers(view, found)
 	backoff := view.Barred
 	if backoff == nil {
+		if resets := view.FailedPromote; resets != nil && resets.IsRecent && resets.LastUntil != 0 && view.Role != levels.RoleMaster {
+			found.Set("promote", levels.ProblemPromoteFailed, fmt.Sprintf("%s, %d times in a row; until %s it gets a role only if no other "+
+				"node can serve; fix the cause, then run: cssc unlock",
+				resets.Reason, resets.Failures, r.backoffEnd.Format(resets.LastUntil, r.Clock())), "cssc unlock")
+		}
+
 		return
 	}
 	times := "once"

@@ -226,6 +226,6 @@ func TestTrialVMWatchdogResets(t *testing.T) {
 		t.Errorf("want about %v", vmWatchdogTimeout)
 	}
 	c.awaitStatus("reset with an armed watchdog, 2 times in a row")
-	c.vm.Run(t, "test ! -e /run/cssc/role/vice; cssc unlock")
+	c.vm.Run(t, "cssc unlock")
 	c.vm.Await(t, "test -e /run/cssc/role/vice; test ! -e /var/lib/cssc/watchdog-resets.json")
 }

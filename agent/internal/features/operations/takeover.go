@@ -184,7 +184,8 @@ func (f *Feature) handleTakeover(ctx context.Context, _ levels.NodeID, request t
 			list = append(list, levels.NewProblem(levels.ProblemUnitDetached, text, attach).WithUnit(unit))
 		}
 	}
-	if s := f.Status(); s != nil && s.FailedPromote != nil && s.Barred == nil && s.FailedPromote.Role == levels.RoleMaster {
+	if s := f.Status(); s != nil && s.FailedPromote != nil && s.Barred == nil && s.FailedPromote.Role == levels.RoleMaster &&
+		s.FailedPromote.Reason != levels.ReasonResets {
 		text := fmt.Sprintf("the last promote to master failed there: %s; fix the cause, then run there: %s",
 			s.FailedPromote.Reason, problems.RetryPromote)
 		list = append(list, levels.NewProblem(levels.ProblemPromoteFailed, text, problems.RetryPromote))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -51,7 +52,7 @@ func whileServing(s *levels.Status, result checkResult) checkResult {
 	case !result.good, s.IsServing(), s.Compat.Has(levels.CompatLocalEndpoints):
 		return result
 	case s.Outage != "":
-		return checkResult{why: fmt.Sprintf("%s is %s, and the service is down: %s", s.Node, s.Role, s.Outage)}
+		return checkResult{why: fmt.Sprintf("%s is %s, and %s", s.Node, s.Role, diagnose.OutageText(s))}
 	case s.Master == "":
 		return checkResult{why: result.why}
 	default:

@@ -54,7 +54,7 @@ func TestClusterScreens(t *testing.T) {
   web    failing  n1    http http://127.0.0.1/   [2J<b>503</b> $(id) state=passing
 
 needs attention
-  ! the service is down: n1: check web fails; details: cssc explain
+  ! a service is down: n1: check web fails; details: cssc explain
   ! n1 is unfit: check web fails: [2J<b>503</b> $(id) state=passing; details: cssc explain n1
 `},
 		{"cut off", scenarioCutOff(), cli.Attention, "status --check", `plant-7  no master · no vice · term 12 · no quorum, 1 of 4 voters

@@ -813,7 +813,7 @@ The in-sync set of a component lists the nodes that have every acknowledged writ
 	- *configuration*, *drift*: the files are valid; all nodes have loaded the same configuration
 	- *keys*: the keyring and its permissions; all nodes have the same keys
 	- *nodes*, *voters*, *quorum*: unreachable nodes; unfavorable numbers of voters; the effect of losing each node now
-	- *fitness*: whether the service is down; each unfit node with its faults, and what its recovery does next
+	- *fitness*: whether a service is down; each unfit node with its faults, and what its recovery does next
 	- *clock*: the system clocks, which do not affect leases, and the rates of the lease clocks, which do
 	- *logind*, *limits*: the time limits nest, including those of the members of levels
 	- *units*: the unit dependencies, as in *cssc verify*; for example, members that something else also starts

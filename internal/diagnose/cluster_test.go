@@ -29,3 +29,25 @@ func TestAttentionSaysWhyNoClientIsServed(t *testing.T) {
 		}
 	}
 }
+
+func TestOutageOfOneServiceAmongSeveral(t *testing.T) {
+	t.Parallel()
+	unit := func(name string) levels.ServiceView { return levels.ServiceView{Kind: levels.ServiceUnit, Unit: name} }
+	address := levels.ServiceView{Kind: levels.ServiceAddress, Unit: "cssc-address@192.0.2.100.service"}
+	for name, c := range map[string]struct {
+		services []levels.ServiceView
+		isReady  bool
+		want     string
+	}{
+		"one with a mount and an address": {[]levels.ServiceView{unit("srv.mount"), unit("web.service"), address}, true, "the service"},
+		"two":                             {[]levels.ServiceView{unit("dns.service"), unit("web.service")}, true, "a service"},
+		"two during a handover":           {[]levels.ServiceView{unit("dns.service"), unit("web.service")}, false, "the service"},
+	} {
+		status := healthy()
+		status.Services, status.MasterReady, status.Outage = c.services, c.isReady, "n1: web.service has failed"
+		want := c.want + " is down: n1: web.service has failed; details: cssc explain"
+		if got := levels.ProblemTexts(Attention(status)); !slices.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}

@@ -13,7 +13,7 @@ func masterReason(status *levels.Status) Reason {
 	switch {
 	case status.Master != "" && status.Outage != "":
 		return bad("master", levels.ProblemServiceDown,
-			fmt.Sprintf("%s is master of term %d, and the service is down: %s", status.Master, status.Term, status.Outage))
+			fmt.Sprintf("%s is master of term %d, and %s", status.Master, status.Term, OutageText(status)))
 	case status.Master != "" && status.MasterReady:
 		return good("master", fmt.Sprintf("%s is master of term %d and ready", status.Master, status.Term))
 	case status.Master != "":

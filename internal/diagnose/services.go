@@ -17,9 +17,24 @@ func outageProblems(status *levels.Status) []levels.Problem {
 		return nil
 	}
 	const explain = "cssc explain"
-	text := "the service is down: " + status.Outage + checkOutput(status) + "; details: " + explain
+	text := OutageText(status) + checkOutput(status) + "; details: " + explain
 
 	return []levels.Problem{levels.NewProblem(levels.ProblemServiceDown, text, explain)}
+}
+
+// OutageText describes Status.Outage. A ready master keeps what works, so the outage may concern only one of several services.
+func OutageText(status *levels.Status) string {
+	count := 0
+	for _, service := range status.Services {
+		if service.Kind == levels.ServiceUnit && strings.HasSuffix(service.Unit, ".service") {
+			count++
+		}
+	}
+	if count > 1 && status.Master != "" && status.MasterReady {
+		return "a service is down: " + status.Outage
+	}
+
+	return "the service is down: " + status.Outage
 }
 
 // checkOutput returns the answer to the check that causes the outage. Only the master has it, and the master sends the alert.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -12,7 +13,7 @@ func fitness(f Facts) []Result {
 	a := f.Agent.Value
 	var results []Result
 	if a.Outage != "" {
-		results = append(results, fail("the service is down: "+a.Outage, "details: cssc status").withKind(levels.ProblemServiceDown))
+		results = append(results, fail(diagnose.OutageText(&a.Status), "details: cssc status").withKind(levels.ProblemServiceDown))
 	}
 	recovery := map[levels.NodeID][]string{a.Node: a.Recovery}
 	for _, other := range f.Others {

@@ -21,6 +21,8 @@ type scenario struct {
 func scenarios() []scenario {
 	two := func(c *setup) outcome { return explore(newPair(), c) }
 	three := func(c *setup) outcome { return explore(newTrio(c), c) }
+	heir := func(c *setup) outcome { return explore(newHeirs(c), c) }
+	change := func(c *setup) outcome { return explore(newChanges(), c) }
 
 	return []scenario{
 		{
@@ -41,6 +43,37 @@ func scenarios() []scenario {
 		{
 			name: "pause", explore: three, setup: setup{terms: 3, versions: 4, pause: true, goal: resumeStep}, quick: number{2, 3},
 			flaws: []flaw{oldVoter, pauseInMemory, pauseUnordered, pauseUnanswered, resumeKeeps, lateAnswer, releaseEnds, electionEnds},
+		},
+		{
+			name: "heir", explore: heir, setup: setup{terms: 4, versions: 3, goal: inheritStep}, quick: number{3, 2},
+			flaws: []flaw{
+				masterResigns, candidateResigns, tornResigns, resignedFences, probeBeforeVote, bothInherit, probeOfMaster, otherRecord, olderStamp,
+			},
+		},
+		{
+			name: "heir and third", explore: heir, setup: setup{terms: 3, versions: 2, third: true, goal: inheritStep}, quick: number{3, 1},
+			flaws: []flaw{thirdElects, namedSuffices},
+		},
+		{
+			name: "heir and removed third", explore: heir, setup: setup{terms: 3, versions: 1, third: true, removal: true, goal: inheritStep},
+			slow: []flaw{ownFileOnly, ownTerm},
+		},
+		{
+			name: "retired holder", explore: three, setup: setup{terms: 3, holder: true, retire: true, goal: promoteStep}, quick: number{2, 0},
+			flaws: []flaw{stuckIsRetired, unsavedTerm, laterPromise},
+		},
+		{
+			name: "retired pause", explore: three, setup: setup{terms: 2, versions: 4, pause: true, retire: true, goal: retiredStep},
+			quick: number{2, 2},
+			flaws: []flaw{pausedResigns, waiverKeeps, waiverInMemory}, slow: []flaw{waiverOfAnyPause},
+		},
+		{
+			name: "retired and elected again", explore: three, setup: setup{terms: 3, versions: 2, pause: true, retire: true, goal: retiredStep},
+			slow: []flaw{laterPause},
+		},
+		{
+			name: "changes in a pause", explore: change, setup: setup{terms: 1, versions: 3, goal: returnStep}, quick: number{1, 2},
+			flaws: []flaw{changeKeeps, firstQuorum, unnamedSilent, noInquiry},
 		},
 		{
 			name: "together", explore: three,

@@ -1,15 +1,16 @@
-// Package fencing is a model of the rules of docs/internals/fencing.md: the takeover of two nodes, the holder, the watchdog and the
-// pause. It visits every state of small clusters. Then it removes one rule at a time, and must find a bad history. "make model" runs
-// all of it, and -v prints the histories.
+// Package fencing is a model of the rules of docs/internals/fencing.md: the takeover of two nodes, the holder, the watchdog, the
+// pause, and the retirement of a voter. It visits every state of small clusters. Then it removes one rule at a time, and must find a
+// bad history. "make model" runs all of it, and -v prints the histories.
 //
 // The model assumes:
 //
 //   - The arithmetic of leases. When a promise expires, every lease that rests on it has ended.
 //   - True proofs, and a guard that feeds its watchdog only with a valid lease.
+//   - True statements of an operator. A node that was named in one reaches a member that knows of it before it votes again.
 //   - A network that may lose any message. One renewal or answer at a time may be late without limit, and repeated.
 //
-// It omits the budget of resets, several networks, the agreement on features, an operator's statements, and changes among three
-// voters. Terms and versions are bounded; boots, restarts and power-offs are not. States are compared by a 64-bit hash.
+// It omits the budget of resets, several networks, and the agreement on features. Terms and versions are bounded; boots, restarts
+// and power-offs are not. States are compared by a 64-bit hash.
 package fencing
 
 import "strings"
@@ -22,9 +23,10 @@ const (
 	nodeA
 	nodeB
 	nodeC
+	nodeD
 )
 
-func (i id) String() string { return "-ABC"[i : i+1] }
+func (i id) String() string { return "-ABCD"[i : i+1] }
 
 // flaw is a removed rule. Its text begins with the number of the rule.
 type flaw string
@@ -60,6 +62,35 @@ const (
 	electionEnds    flaw = "18 the same node's next term ends the pause"
 )
 
+// The rules of retirement.
+const (
+	masterResigns    flaw = "19 a master resigns"
+	candidateResigns flaw = "19 a candidate resigns"
+	tornResigns      flaw = "19 a node resigns whose disk may have other voters"
+	resignedFences   flaw = "19 a resignation does not end the own right"
+	pausedResigns    flaw = "19 a node resigns during its own pause"
+	stuckIsRetired   flaw = "19 a node that cannot stop is retired without a power-off"
+	probeBeforeVote  flaw = "20 an answer to a probe from before the last vote counts"
+	bothInherit      flaw = "20 an answer to a probe from before the own resignation counts"
+	probeOfMaster    flaw = "20 an answer to a probe from the own mastership counts"
+	otherRecord      flaw = "20 an answer with another record counts"
+	olderStamp       flaw = "21 a node inherits with an older stamp"
+	thirdElects      flaw = "21 a node inherits although a third one can elect"
+	namedSuffices    flaw = "21 beside a third node, the name of the successor replaces its right"
+	ownFileOnly      flaw = "21 only the file of the heir must list no third node"
+	ownTerm          flaw = "21 the term of the heir is only above its own"
+	unsavedTerm      flaw = "22 a node resigns for a term that it has not saved"
+	laterPromise     flaw = "22 a retirement ends a promise for a later term"
+	laterPause       flaw = "22 a retirement ends a pause of a later term"
+	waiverKeeps      flaw = "23 a waiver is sent before the lease is short"
+	waiverInMemory   flaw = "23 a restarted agent forgets its waiver"
+	waiverOfAnyPause flaw = "23 a waiver ends a later pause"
+	changeKeeps      flaw = "24 the voters change before the lease is short"
+	firstQuorum      flaw = "24 the long lease rests on the voters with which the pause began"
+	unnamedSilent    flaw = "25 a master becomes the only voter while a quorum has power"
+	noInquiry        flaw = "26 a node votes before it has stored the answer of a member"
+)
+
 // number orders records.
 type number struct{ term, version uint8 }
 
@@ -91,10 +122,14 @@ func (v violation) String() string {
 func (f flaw) filter(v violation) violation {
 	want := v
 	switch f {
-	case anybodyFences, voteKeepsRight, changeAtOnce, replaceAtOnce, restartForgets, voteForThird, pauseInMemory:
+	case anybodyFences, voteKeepsRight, changeAtOnce, replaceAtOnce, restartForgets, voteForThird, pauseInMemory,
+		masterResigns, candidateResigns, tornResigns, resignedFences, probeBeforeVote, bothInherit, probeOfMaster, otherRecord,
+		thirdElects, namedSuffices, ownFileOnly, laterPause, waiverKeeps, waiverInMemory, waiverOfAnyPause:
 		want = twoMasters
-	case endlessRight, savedRight, commitAtOnce:
+	case endlessRight, savedRight, commitAtOnce, olderStamp:
 		want = staleMaster
+	case ownTerm:
+		want = termFalls
 	}
 	if v != want {
 		return none
@@ -117,7 +152,9 @@ func (s step) String() string {
 type setup struct {
 	terms, versions         uint8
 	holder, watchdog, pause bool
-	flaw                    flaw
+	// retire adds retirements to three voters, third a node without a vote to two. With removal, that node may leave their files.
+	retire, third, removal bool
+	flaw                   flaw
 	// goal is a step that must occur, so that a case cannot hold because nothing happens.
 	goal string
 }

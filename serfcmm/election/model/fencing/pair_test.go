@@ -183,7 +183,7 @@ func (s *pair) fencing(c *setup, i, j id, move pairMove) {
 
 func (s *pair) mastership(c *setup, i, j id, move pairMove) {
 	n := s.nodes[i]
-	mayWrite, isFree := n.record.version < c.versions && !s.isPaused, !n.hasGranted
+	mayWrite, isFree := n.record.version < c.versions, !n.hasGranted
 	name := func(successor id) func(t *pair, n, _ *pairNode) {
 		return func(t *pair, n, _ *pairNode) {
 			n.record.version, n.record.successor = n.record.version+1, successor
@@ -199,6 +199,7 @@ func (s *pair) mastership(c *setup, i, j id, move pairMove) {
 		o.isStale, o.hasAnswered = true, false
 	})
 	move(isFree || c.flaw == pauseAtOnce, "$1 confirms a pause", func(t *pair, _, _ *pairNode) { t.isPaused = true; t.endRight(i) })
+	move(s.nodes[j].isOff, "an operator tells $1 that $2 is off", func(_ *pair, n, _ *pairNode) { n.hasGranted = false })
 	move(s.isPaused, "$1 resumes", func(t *pair, _, _ *pairNode) { t.isPaused = false })
 	s.renewals(i, j, move)
 }

@@ -1,6 +1,6 @@
 package fencing
 
-// Three nodes with one vote each, rules 8 to 18. A node that is off, or whose agent is stopped, makes no move. A
+// Three nodes with one vote each, rules 8 to 19, 22 and 23. A node that is off, or whose agent is stopped, makes no move. A
 // power-off by a device or a person is a reboot. Services may run on for any time after the lease.
 
 type trioRecord struct {
@@ -16,6 +16,7 @@ type mastership struct {
 	short, long uint8 // promises for a lease, and until the end of the pause
 	isStored    bool  // a quorum has the present record
 	waited      uint8 // ticks since the election
+	hasWaived   bool  // the present pause; it outlasts the agent
 }
 
 type trioNode struct {
@@ -25,6 +26,8 @@ type trioNode struct {
 	isPaused bool // the time of the pause has not passed here
 	mastership
 	runs bool
+	// promisedTerm is the term of a promise to A.
+	promisedTerm uint8
 	// ledTerm is the last term as holder, stoppedTerm the last one for which a proof exists anywhere.
 	ledTerm, stoppedTerm uint8
 	// resetIn is the rest of the watchdog's time. mayFeed reports that the guard has checked the lease and not fed yet.
@@ -37,6 +40,7 @@ type trioMessage struct {
 	record      trioRecord
 	voter       id
 	short, long bool
+	waives      bool
 }
 
 //nolint:recvcheck // the search calls moves and check on a copy
@@ -45,13 +49,16 @@ type trio struct {
 	late  trioMessage
 	// confirmed is the record of the pause that the operator relies on, for the check.
 	confirmed trioRecord
-	broken    violation
+	// retiredTerm is the last term for which a retirement of A exists anywhere.
+	retiredTerm uint8
+	broken      violation
 }
 
 const (
 	promoteStep  = "$1 promotes"
 	watchdogStep = "$1 has waited for the watchdog and names itself as holder"
 	resumeStep   = "$1 resumes"
+	retiredStep  = "$1 learns that A is retired, and ends the pause"
 )
 
 // timeout returns the watchdog's timeout in ticks. The devices differ.
@@ -68,7 +75,7 @@ func newTrio(c *setup) trio {
 	}
 	a := &s.nodes[nodeA]
 	a.mastership, a.runs, a.ledTerm = mastership{isMaster: true, short: 1 << nodeB, isStored: true}, c.holder, record.holderTerm
-	s.nodes[nodeB].promised = nodeA
+	s.nodes[nodeB].promise(c, nodeA, 1)
 
 	return s
 }
@@ -121,7 +128,7 @@ func (s *trio) store(c *setup, i id, record trioRecord, isPaused bool) {
 func (s *trio) receive(c *setup, i id, m trioMessage) trioMessage {
 	n := &s.nodes[i]
 	if m.record.before(n.record.number) {
-		n.isPaused = n.isPaused && (c.flaw != pauseUnordered || m.long)
+		n.isPaused = n.isPaused && (c.flaw != pauseUnordered || m.long) && (c.flaw != waiverOfAnyPause || !m.waives)
 
 		return trioMessage{}
 	}
@@ -129,7 +136,8 @@ func (s *trio) receive(c *setup, i id, m trioMessage) trioMessage {
 		return trioMessage{}
 	}
 	s.store(c, i, m.record, m.long)
-	n.promised, m.voter, m.short = m.record.master, i, true
+	n.promise(c, m.record.master, m.record.term)
+	n.isPaused, m.voter, m.short, m.waives = n.isPaused && !m.waives, i, true, false
 
 	return m
 }
@@ -145,6 +153,7 @@ func (s *trio) count(c *setup, m trioMessage) {
 	}
 	isPresent := m.record == n.record
 	n.isStored = n.isStored || isPresent
+	m.long = m.long && !n.hasWaived
 	if m.long && (isPresent && n.isPaused || c.flaw == lateAnswer) {
 		n.long |= 1 << m.voter
 	}
@@ -158,6 +167,16 @@ func (n *trioNode) nextVersion(c *setup) {
 	n.record.version, n.isStored = n.record.version+1, false
 	if c.flaw != resumeKeeps {
 		n.long = 0
+	}
+}
+
+// promise notes the term only if a retirement can ask for it, which saves states.
+func (n *trioNode) promise(c *setup, to id, term uint8) {
+	if n.promised != to {
+		n.promised, n.promisedTerm = to, 0
+	}
+	if c.retire && to == nodeA {
+		n.promisedTerm = max(n.promisedTerm, term)
 	}
 }
 
@@ -185,6 +204,11 @@ func (s trio) moves(c *setup, emit func(trio, step)) {
 		s.faults(c, i, move)
 		s.holding(c, i, move)
 		s.pausing(c, i, move)
+		if c.retire && i == nodeA {
+			s.retiring(c, move)
+		} else if s.retiredTerm != 0 {
+			s.learning(c, i, move)
+		}
 		for j = nodeA; j <= nodeC; j++ {
 			if i != j {
 				s.elections(c, i, j, move)
@@ -214,7 +238,7 @@ func (s *trio) faults(c *setup, i id, move trioMove) {
 	})
 	move(n.promised != nobody, "the promise of $1 expires", func(t *trio, n *trioNode) {
 		t.nodes[n.promised].short &^= 1 << i
-		t.late.short, n.promised = t.late.short && t.late.voter != i, nobody
+		t.late.short, n.promised, n.promisedTerm = t.late.short && t.late.voter != i, nobody, 0
 	})
 	move(n.mayFeed, "the guard of $1 feeds late", func(_ *trio, n *trioNode) { n.resetIn, n.mayFeed = timeout(i), c.flaw == reopenFeeds })
 }
@@ -226,7 +250,7 @@ func (s *trio) elections(c *setup, i, j id, move trioMove) {
 	if isOlder || term > c.terms || !n.supports(i) || !o.supports(i) {
 		return
 	}
-	vote := func(t *trio, n *trioNode) { n.term, t.nodes[j].term, t.nodes[j].promised = term, term, i }
+	vote := func(t *trio, n *trioNode) { n.term, t.nodes[j].term = term, term; t.nodes[j].promise(c, i, term) }
 	move(true, "the vote of $2 for $1 is lost", vote)
 	move(true, "$1 is elected with the vote of $2", func(t *trio, n *trioNode) {
 		vote(t, n)
@@ -250,7 +274,7 @@ func (s *trio) renewals(c *setup, i, j id, move trioMove) {
 		move(true, delayed, func(t *trio, _ *trioNode) { t.late = t.receive(c, j, m) })
 	}
 	if n.isMaster {
-		m := trioMessage{record: n.record, long: n.isPaused}
+		m := trioMessage{record: n.record, long: n.isPaused && !n.hasWaived, waives: n.hasWaived}
 		exchange(m, "$2 answers a renewal of $1", "$2 receives a renewal of $1", "$2 answers $1; the answer is delayed")
 		move(true, "a renewal of $1 is delayed", func(t *trio, _ *trioNode) { t.late = m })
 	}
@@ -275,6 +299,9 @@ func (s *trio) holding(c *setup, i id, move trioMove) {
 		n.record.holder, n.record.holderTerm, n.ledTerm, n.waited = i, n.record.term, n.record.term, 0
 	}
 	stopped, wait := s.nodes[n.record.holder].stoppedTerm, 2*timeout(n.record.holder)
+	if n.record.holder == nodeA {
+		stopped = max(stopped, s.retiredTerm)
+	}
 	switch c.flaw {
 	case singleTimeout:
 		wait /= 2
@@ -297,7 +324,7 @@ func (s *trio) pausing(c *setup, i id, move trioMove) {
 	})
 	move(mayWrite && n.record.hasPause, resumeStep, func(t *trio, n *trioNode) {
 		n.nextVersion(c)
-		n.record.hasPause, n.isPaused, t.confirmed = false, false, trioRecord{}
+		n.record.hasPause, n.isPaused, n.hasWaived, t.confirmed = false, false, false, trioRecord{}
 	})
 	move(n.isPaused, "the pause expires on $1", func(t *trio, n *trioNode) {
 		n.isPaused, n.long = false, 0
@@ -310,5 +337,44 @@ func (s *trio) pausing(c *setup, i id, move trioMove) {
 		}
 	})
 	move(c.flaw == releaseEnds && n.isPaused && !s.nodes[n.record.master].isMaster, "$1 learns of the release",
+		func(_ *trio, n *trioNode) { n.isPaused = false })
+}
+
+// retiring lets A resign, or an operator name it. The retirement of another node would add states, and no new kind of history.
+func (s *trio) retiring(c *setup, move trioMove) {
+	n := &s.nodes[nodeA]
+	hasOwnPause, hasStopped := n.isPaused && n.record.master == nodeA, !n.isMaster && (!n.runs || c.flaw == stuckIsRetired)
+	resign := func(t *trio, n *trioNode) {
+		if t.retiredTerm = max(t.retiredTerm, n.record.term); c.flaw == unsavedTerm {
+			t.retiredTerm = n.term + 1
+		}
+	}
+	giveUpPause := func(t *trio) {
+		if t.confirmed.master == nodeA {
+			t.confirmed = trioRecord{}
+		}
+	}
+	move(hasStopped && (!hasOwnPause || c.flaw == pausedResigns), "A resigns", resign)
+	move(hasStopped && hasOwnPause, "A waives its pause and resigns", func(t *trio, n *trioNode) { giveUpPause(t); resign(t, n) })
+	move(n.isMaster && hasOwnPause && n.short != 0, "A waives its pause", func(t *trio, n *trioNode) {
+		giveUpPause(t)
+		if n.hasWaived = true; c.flaw != waiverKeeps {
+			n.long = 0
+		}
+	})
+	move(c.flaw == waiverInMemory, "the agent of A restarts", func(_ *trio, n *trioNode) { n.hasWaived = false })
+	move(true, "A is off, as an operator or a device confirms", func(t *trio, n *trioNode) {
+		giveUpPause(t)
+		n.mastership, n.runs = mastership{}, false
+		t.retiredTerm = max(n.record.term, t.nodes[nodeB].record.term, t.nodes[nodeC].record.term)
+	})
+}
+
+// learning lets a node hear of the retirement at any later time, directly or from another node.
+func (s *trio) learning(c *setup, i id, move trioMove) {
+	n := &s.nodes[i]
+	move(n.promised == nodeA && (s.retiredTerm >= n.promisedTerm || c.flaw == laterPromise), "$1 learns that A is retired, and ends its promise",
+		func(_ *trio, n *trioNode) { n.promised, n.promisedTerm = nobody, 0 })
+	move(n.isPaused && n.record.master == nodeA && (s.retiredTerm >= n.record.term || c.flaw == laterPause), retiredStep,
 		func(_ *trio, n *trioNode) { n.isPaused = false })
 }

@@ -23,6 +23,14 @@ type ClientOptions struct {
 	Logger *slog.Logger
 	// Interactive lets polkit ask the user for a password. It is meant for commands on a terminal.
 	Interactive bool
+	// Observer may be nil.
+	Observer CallObserver
+}
+
+// CallObserver learns of each call of the agent, so that a command can explain a slow answer.
+type CallObserver interface {
+	// BeginCall is called before the call, and its result after it.
+	BeginCall(ctx context.Context, method string) (end func())
 }
 
 // Client is a connection to the agent. It reconnects after a loss of the bus and then repeats its
@@ -31,6 +39,7 @@ type Client struct {
 	address     string
 	log         *slog.Logger
 	interactive bool
+	observer    CallObserver
 
 	// stop ends all goroutines. group waits for them.
 	stop  context.CancelFunc
@@ -78,7 +87,8 @@ func Connect(ctx context.Context, options ClientOptions) (*Client, error) {
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c := &Client{
 		address: options.Address, log: cmp.Or(options.Logger, slog.New(slog.DiscardHandler)), interactive: options.Interactive,
-		stop: stop, registrationLock: make(chan struct{}, 1), handlerQueue: newHandlerQueue(), changed: make(chan struct{}),
+		observer: options.Observer, stop: stop,
+		registrationLock: make(chan struct{}, 1), handlerQueue: newHandlerQueue(), changed: make(chan struct{}),
 		registrations: map[registrationKey]*desiredRegistration{}, unwell: map[string]string{}, openInvocations: map[levels.Tag]*openInvocation{},
 		closedTags: newClosedTags(), subscriptions: map[*subscription]bool{},
 	}
@@ -311,6 +321,9 @@ func (c *Client) manager(ctx context.Context, method string, arguments []any, re
 }
 
 func (l *clientLink) manager(ctx context.Context, method string, arguments []any, results ...any) error {
+	if l.client.observer != nil {
+		defer l.client.observer.BeginCall(ctx, method)()
+	}
 	timeout := methodTimeout(method) + lookupTimeout
 	flags := dbus.FlagNoAutoStart
 	if l.client.interactive {

@@ -58,6 +58,7 @@ func (a *app) testAlert(ctx context.Context, name string) error {
 	ctx, cancel := a.limited(ctx, 0)
 	defer cancel()
 	action := alerts[at].Action
+	defer cli.BeginWait(ctx, "the end of "+action.Service()).End()
 	if err := a.runAlert(ctx, action, alert.TestNotice(a.now(), status).Environment(name, status)); err != nil {
 		return cli.Fail(cli.Failed, fmt.Errorf("test alert %s: %w", name, err), "its output: journalctl -b -u "+shell.Quote(action.Service()))
 	}

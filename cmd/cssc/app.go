@@ -56,7 +56,8 @@ func (a *app) rootCommand() *cobra.Command {
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
 	noCompletion(root, "bus", "timeout")
 	root.SetFlagErrorFunc(flagError)
-	root.PersistentPreRunE = func(*cobra.Command, []string) error {
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		cmd.SetContext(a.withNotices(cmd))
 		if a.timeout < 0 {
 			return cli.Usagef("--timeout %s: must not be negative", a.timeout)
 		}

@@ -57,7 +57,9 @@ func (a *app) applyCommand() *cobra.Command {
 
 		ValidArgsFunction: completeConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			wait := cli.BeginWait(cmd.Context(), "the end of the input "+args[0])
 			text, err := readApplied(a.in, args[0])
+			wait.End()
 			if err != nil {
 				return err
 			}
@@ -303,7 +305,7 @@ func (a *app) stopRemoved(ctx context.Context, agent *connection, removed []leve
 		}
 		leaving, cancel := context.WithTimeout(ctx, applyTimeout)
 		defer cancel()
-		if err := cli.PollStatus(leaving, agent.Status, func(now *levels.Status) bool {
+		if err := cli.PollStatus(leaving, string(node)+" to leave the cluster", agent.Status, func(now *levels.Status) bool {
 			return !slices.ContainsFunc(now.Nodes, func(n levels.NodeView) bool { return n.Node == node && n.Alive })
 		}); err != nil {
 			return fmt.Errorf("apply: wait until %s has left: %w", node, err)

@@ -104,8 +104,10 @@ func roleTargets(word string, at []string) ([]levels.Target, error) {
 func (a *app) attachUnit(ctx context.Context, unit string, targets []levels.Target) error {
 	ctx, cancel := a.limited(ctx, reloadTimeout)
 	defer cancel()
+	wait := cli.BeginWait(ctx, awaitedReload)
 	before, _ := a.inspect(ctx, unit) // attach reports the same error
 	warnings, err := a.attach(ctx, unit, targets)
+	wait.End()
 	if err != nil {
 		return cli.Prefixed("attach "+unit, err)
 	}
@@ -163,7 +165,7 @@ func (a *app) detachCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := a.limited(cmd.Context(), reloadTimeout)
 			defer cancel()
-			if err := a.detach(ctx, args[0]); err != nil {
+			if err := cli.Await(ctx, awaitedReload, func(ctx context.Context) error { return a.detach(ctx, args[0]) }); err != nil {
 				return cli.Prefixed("detach "+args[0], err)
 			}
 			text := "%s is detached from all levels; it was not stopped\n"

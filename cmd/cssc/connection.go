@@ -48,8 +48,9 @@ const (
 )
 
 func dial(ctx context.Context, address string) (*connection, error) {
+	defer cli.BeginWait(ctx, "the message bus").End()
 	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{
-		Address: address,
+		Address: address, Observer: callWaits{},
 		// On a terminal, polkit can ask for a password.
 		Interactive: term.IsTerminal(int(os.Stdin.Fd())),
 	})

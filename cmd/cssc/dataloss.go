@@ -39,7 +39,7 @@ func (a *app) acceptDataLoss(
 	waiting, cancel := a.limited(ctx, callTimeout)
 	defer cancel()
 	var master levels.NodeID
-	err := cli.PollStatus(waiting, agent.Status, func(now *levels.Status) bool {
+	err := cli.PollStatus(waiting, "the election of this node", agent.Status, func(now *levels.Status) bool {
 		master = now.Master
 
 		return master != ""

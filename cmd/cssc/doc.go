@@ -30,6 +30,8 @@
 // A command that changes something and cannot determine the result says so and fails. Every wait is
 // limited by --timeout or by the default of the command. The exit status shows the kind of failure,
 // see package cli. Control characters in texts from the agent never reach the terminal.
+// Whatever can block runs within a cli.Wait, which says on standard error what it waits for. Calls on
+// the bus and cli.PollStatus have one already.
 //
 // # What is not guaranteed
 //

@@ -27,7 +27,9 @@ func (a *app) doctorCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := a.limited(cmd.Context(), doctorTimeout)
 			defer cancel()
-			facts := a.facts(ctx)
+			wait := cli.BeginWait(ctx, "systemd, the agent and the other nodes to answer")
+			facts := a.facts(cli.WithNotices(ctx, nil))
+			wait.End()
 			if err := ctx.Err(); err != nil {
 				return fmt.Errorf("doctor: %w", err)
 			}

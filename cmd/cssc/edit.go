@@ -46,8 +46,10 @@ func (a *app) runEdit(ctx context.Context, e edit.Edit, flags editFlags) error {
 	flags.reason = cmp.Or(flags.reason, e.Action+" "+e.Subject)
 
 	return a.withAgent(ctx, operationTimeout, func(ctx context.Context, agent *connection) error {
+		retrying := cli.BeginWait(ctx, "")
+		defer retrying.End()
 		for attempt := 1; ; attempt++ {
-			if mayRetry, err := a.attemptEdit(ctx, agent, e, flags); !mayRetry || attempt == maxEditAttempts {
+			if mayRetry, err := a.attemptEdit(ctx, agent, e, flags, retrying); !mayRetry || attempt == maxEditAttempts {
 				return err
 			}
 		}
@@ -55,7 +57,8 @@ func (a *app) runEdit(ctx context.Context, e edit.Edit, flags editFlags) error {
 }
 
 // attemptEdit plans and makes the edit once. mayRetry means that nothing has changed, and that another attempt may succeed.
-func (a *app) attemptEdit(ctx context.Context, agent *connection, e edit.Edit, flags editFlags) (mayRetry bool, _ error) {
+func (a *app) attemptEdit(ctx context.Context, agent *connection, e edit.Edit, flags editFlags, retrying *cli.Wait,
+) (mayRetry bool, _ error) {
 	base, err := agreedEntry(ctx, agent)
 	if err != nil {
 		return false, e.Wrap(err)
@@ -66,8 +69,11 @@ func (a *app) attemptEdit(ctx context.Context, agent *connection, e edit.Edit, f
 	}
 	planned, err := a.planEdit(ctx, agent, e, base, flags)
 	if cli.IsAny(err, levels.ErrTryAgain, levels.ErrBusy) {
+		retrying.Set("the cluster to accept the change: " + err.Error())
+
 		return cli.Sleep(ctx, editRetryDelay), err
 	}
+	retrying.Set("")
 	isRefused := errors.Is(err, errEditedByHand) // a node may have installed a newer text during the check
 	if err == nil {
 		flags.yes = flags.yes || !needsConfirmation(planned)

@@ -384,10 +384,15 @@ func (f *fakeAgent) ResetVoter(context.Context, string) error {
 	return nil
 }
 
-// Failover makes this node master. Two reasons choose how it treats Force.
-func (f *fakeAgent) Failover(_ context.Context, asked levels.FailoverRequest) error {
+// Failover makes this node master. Some reasons choose another answer.
+func (f *fakeAgent) Failover(ctx context.Context, asked levels.FailoverRequest) error {
 	if err := f.refusal(); err != nil {
 		return err
+	}
+	if asked.Reason == "no answer" {
+		<-ctx.Done()
+
+		return ctx.Err()
 	}
 	if asked.Reason == "version 0.3" && asked.Force {
 		return fmt.Errorf(`%w: unknown option "force", allowed: reason (s), accept-data-loss (b)`, levels.ErrInvalid)

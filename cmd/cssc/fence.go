@@ -102,11 +102,13 @@ func (a *app) listFenceDevices(ctx context.Context, checksFirst bool) error {
 				return cli.Prefixed("check the fence devices", err)
 			}
 		}
+		wait := cli.BeginWait(ctx, "the state of the fence devices")
 		devices, missing, err := readFenceDevices(ctx, agent)
 		for err == nil && checksFirst && slices.ContainsFunc(devices, func(d fenceDeviceDocument) bool { return d.IsChecking }) {
 			cli.Sleep(ctx, fencePollInterval)
 			devices, missing, err = readFenceDevices(ctx, agent)
 		}
+		wait.End()
 		if err != nil {
 			return err
 		}
@@ -223,6 +225,8 @@ func fenceTestPlan(node levels.NodeID) []string {
 
 // followAttempt prints the steps of an attempt of this node as they end, and returns the attempt after its end.
 func (a *app) followAttempt(ctx context.Context, agent *connection, id uint64) (levels.FenceAttempt, error) {
+	wait := cli.BeginWait(ctx, "the fence device")
+	defer wait.End()
 	for shown := 0; ; cli.Sleep(ctx, fencePollInterval) {
 		attempts, err := agent.FenceHistory(ctx, "", recentRuns)
 		if err != nil {
@@ -243,7 +247,16 @@ func (a *app) followAttempt(ctx context.Context, agent *connection, id uint64) (
 		if attempts[i].Outcome != levels.FenceRunning {
 			return attempts[i], nil
 		}
+		wait.Set(awaitedByAttempt(attempts[i]))
 	}
+}
+
+func awaitedByAttempt(attempt levels.FenceAttempt) string {
+	if steps := attempt.Steps; attempt.Action == levels.FenceActionTest && len(steps) > 0 && steps[len(steps)-1].State == levels.FenceOn {
+		return "the boot of " + string(attempt.Target)
+	}
+
+	return "the fence device of " + string(attempt.Target)
 }
 
 func (a *app) printAttemptResult(what string, attempt levels.FenceAttempt) error {

@@ -29,6 +29,8 @@ type follower struct {
 	agent    operationPort
 	request  request
 	progress progress
+	// wait lasts while the operation runs.
+	wait *cli.Wait
 	// isStep means that the node neither returns to a cluster nor leaves one that it should rejoin.
 	isStep bool
 
@@ -119,12 +121,16 @@ func (f *follower) run(ctx context.Context) error {
 func (f *follower) watch(ctx context.Context, events <-chan event) error {
 	ticker := time.NewTicker(redrawInterval)
 	defer ticker.Stop()
+	ctx = f.app.unlessLive(ctx)
+	f.wait = cli.BeginWait(ctx, "")
+	defer f.wait.End()
 	for {
 		if f.statusError == nil {
 			if over, err := f.poll(ctx); over || err != nil {
 				return err
 			}
 			if f.result != nil {
+				f.wait.End()
 				// Some events arrive after the status already shows the end.
 				f.printEvents(context.WithoutCancel(ctx), events, drainTimeout, func(event) bool { return false })
 
@@ -204,6 +210,7 @@ func (f *follower) poll(ctx context.Context) (over bool, err error) {
 		f.result = &operation
 	case f.request.Kind.OfCluster():
 		f.printStep("", operation)
+		f.wait.Set(operation.Kind.String() + ": " + operation.Step)
 		f.progress.drawLive(f.spinnerLine(printable(operation.Step), operation))
 	case f.remote:
 		f.printStep(f.node+"  ", operation)
@@ -227,6 +234,7 @@ func (f *follower) handleUnreachable(ctx context.Context, cause error) (over boo
 		f.statusError, f.agentLostAt = cause, f.app.now()
 	case f.agentLostAt.IsZero():
 		f.agentLostAt = f.app.now()
+		f.wait.Set("the agent to answer")
 		f.progress.printLines("the agent does not answer; waiting for it to come back")
 	case f.app.now().Sub(f.agentLostAt) > agentTimeout:
 		return true, f.unknownResult(cause)
@@ -297,6 +305,7 @@ func (f *follower) draw(status *levels.Status, operation levels.OperationView) (
 	if diagnose.IsHeld(status) {
 		return true, f.held(status)
 	}
+	f.wait.Set(awaitedByOperation(status, operation))
 	step := printable(operation.Step)
 	if operation.IsWaiting() {
 		f.printStep("", operation)

@@ -195,7 +195,7 @@ func (a *app) startStep(ctx context.Context, reason string) error {
 func (a *app) joined(ctx context.Context, before *levels.Status) (status *levels.Status, err error) {
 	ctx, cancel := context.WithTimeout(ctx, setup.JoinTimeout)
 	defer cancel()
-	err = cli.PollStatus(ctx, a.status, func(latest *levels.Status) bool {
+	err = cli.PollStatus(ctx, "the agent to restart with the configuration of the cluster", a.status, func(latest *levels.Status) bool {
 		status = latest
 
 		hearsAnother := slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return node.Alive && !node.Self })

@@ -125,7 +125,8 @@ func (a *app) checkMerge(ctx context.Context, agent *connection, status *levels.
 		(&progress{app: a}).printLines("waiting for a master of this cluster")
 		waiting, cancel := context.WithTimeout(ctx, mergeTimeout)
 		defer cancel()
-		_ = cli.PollStatus(waiting, agent.Status, func(latest *levels.Status) bool { return latest.Master != "" }) // else the agent refuses
+		hasMaster := func(latest *levels.Status) bool { return latest.Master != "" }
+		_ = cli.PollStatus(a.unlessLive(waiting), "a master of this cluster", agent.Status, hasMaster) // else the agent refuses
 	}
 	for _, node := range nodes {
 		if err := agent.MergeNode(ctx, levels.MergeRequest{Node: node, DryRun: true}); err != nil {
@@ -143,7 +144,7 @@ func (a *app) mergeNode(ctx context.Context, agent *connection, name levels.Node
 	}
 	var hasJoined bool
 	deadline := a.now().Add(mergeTimeout)
-	err = cli.PollStatus(ctx, agent.Status, func(latest *levels.Status) bool {
+	err = cli.PollStatus(ctx, string(name)+" to stop its services and join this cluster", agent.Status, func(latest *levels.Status) bool {
 		node := diagnose.FindNode(latest.Nodes, name)
 		if node.Alive && node.State == levels.StateShuttingDown {
 			deadline = a.now().Add(mergeTimeout)

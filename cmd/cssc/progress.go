@@ -30,7 +30,7 @@ func (p *progress) printLines(lines ...string) {
 
 // drawLive replaces the live lines. It does nothing without a terminal that can move its cursor.
 func (p *progress) drawLive(lines ...string) {
-	if p.app.asJSON || !p.app.terminalOut || p.app.getenv("TERM") == "dumb" {
+	if !p.app.drawsLive() {
 		return
 	}
 	p.frame++
@@ -46,6 +46,8 @@ func (p *progress) drawLive(lines ...string) {
 	p.app.printf("%s", drawn.String())
 	p.liveLines = len(lines)
 }
+
+func (a *app) drawsLive() bool { return !a.asJSON && a.terminalOut && a.getenv("TERM") != "dumb" }
 
 // clearLive removes the live lines.
 func (p *progress) clearLive() { p.app.printf("%s", p.eraseLive()) }

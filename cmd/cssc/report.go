@@ -105,9 +105,12 @@ func (a *app) report(ctx context.Context, options reportOptions, path string) er
 	b := bundle.New(file, bundle.Options{
 		Directory: name, Limits: bundle.Limits{Part: reportPart, Total: reportTotal}, Secrets: reportSecrets(), Now: a.now,
 	})
+	wait := cli.BeginWait(ctx, "the list of the parts of the report")
 	for _, part := range a.reportParts(ctx, status, options) {
+		wait.Set("the part " + part.Name + " of the report")
 		b.Add(ctx, part)
 	}
+	wait.End()
 	err = errors.Join(b.Close(about), file.Sync(), file.Close())
 	if err == nil {
 		err = interrupted.Err()

@@ -116,6 +116,8 @@ func (f *rolloutFollower) wait(ctx context.Context, generation uint64) (rollout,
 	ctx, cancel := f.limited(ctx, applyTimeout)
 	defer cancel()
 	last := rollout{generation: generation, status: f.before}
+	wait := cli.BeginWait(ctx, "the agent to answer")
+	defer wait.End()
 	for {
 		now, err := ask(ctx, f.app, callTimeout, func(ctx context.Context, agent *connection) (rollout, error) {
 			return f.observe(ctx, agent, generation)
@@ -125,6 +127,7 @@ func (f *rolloutFollower) wait(ctx context.Context, generation uint64) (rollout,
 		}
 		if err == nil {
 			last = now
+			wait.Set(now.awaited())
 			f.printProgress(now)
 			if f.isSettled(now) {
 				return last, nil
@@ -194,6 +197,18 @@ func (r rollout) hasPendingVotes() bool {
 	return slices.ContainsFunc(r.status.Nodes, func(node levels.NodeView) bool {
 		return node.Unlisted || node.VotePending && node.Alive && !node.OtherCluster
 	})
+}
+
+// awaited says what a rollout that is not settled waits for.
+func (r rollout) awaited() string {
+	switch pending := r.in(levels.RolloutPending); {
+	case len(pending) > 0:
+		return joinNodes(pending) + " to load the configuration"
+	case r.status.Master == "":
+		return "a master"
+	default:
+		return "the master to change the voters"
+	}
 }
 
 // summary returns the line of progress, which scripts may read.

@@ -133,6 +133,7 @@ func (a *app) syncCommand() *cobra.Command {
 // syncWhenIdle repeats the request while the agent is busy with a run or another sync. Every
 // change of a unit file starts a sync.
 func (c *connection) syncWhenIdle(ctx context.Context) error {
+	defer cli.BeginWait(ctx, "the end of the run or sync in progress").End()
 	err := c.Sync(ctx)
 	for errors.Is(err, levels.ErrBusy) && cli.Sleep(ctx, busyInterval) {
 		if again := c.Sync(ctx); again == nil || ctx.Err() == nil { // a timeout during the request keeps ErrBusy as the cause

@@ -57,6 +57,7 @@ func (a *app) readToken(ctx context.Context, flags joinFlags) (token.Token, erro
 		text, err = a.readSecret(ctx)
 		a.printErrorf("\n")
 	case isStandardInput:
+		defer cli.BeginWait(ctx, "the token on standard input").End()
 		text, err = untilDone(ctx, func() (string, error) { return readTokenText(a.in) })
 	case flags.tokenFile != "":
 		text, err = untilDone(ctx, func() (string, error) { return readTokenFile(flags.tokenFile) })

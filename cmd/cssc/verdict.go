@@ -35,10 +35,14 @@ func (w verdictWait) run(ctx context.Context, node levels.NodeID) error {
 	explain := "details: cssc explain " + string(node)
 	began, answeredAt, printed := time.Now(), time.Now(), ""
 	verdict := diagnose.Verdict{Pending: "the status of " + string(node)}
+	ctx = w.progress.app.unlessLive(ctx)
+	wait := cli.BeginWait(ctx, verdict.Pending)
+	defer wait.End()
 	for delay := firstVerdictDelay; ; delay = min(delay*3/2, cli.PollInterval) {
 		status, err := w.agent.NodeStatus(ctx, string(node))
 		if err == nil {
 			verdict, answeredAt = w.judge(status), time.Now()
+			wait.Set(verdict.Pending)
 		}
 		switch {
 		case verdict.Failure != "":

@@ -84,6 +84,7 @@ func notChecked(check, what string) finding {
 // verify returns all findings. It checks the operating system only for this node's own
 // configuration.
 func (a *app) verify(ctx context.Context, path string, own bool) ([]finding, []string, error) {
+	defer cli.BeginWait(ctx, "the checks of the configuration and the units").End()
 	loaded, err := loadConfig(ctx, path)
 	if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
 		return problemFindings("error", "configuration", invalid.Problems), nil, nil

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -18,6 +19,8 @@ func waitSettled(ctx context.Context, agent *connection) (*levels.Status, error)
 	}
 	ticker := time.NewTicker(time.Second) // for changes without an event
 	defer ticker.Stop()
+	wait := cli.BeginWait(ctx, "the agent to answer")
+	defer wait.End()
 	for {
 		status, err := agent.Status(ctx)
 		switch {
@@ -25,6 +28,8 @@ func waitSettled(ctx context.Context, agent *connection) (*levels.Status, error)
 			return status, nil
 		case err != nil && ctx.Err() == nil && !cli.IsTransient(err):
 			return nil, err
+		case err == nil:
+			wait.Set(cmp.Or(awaitedByNode(status), "the node, which is "+status.State.String()))
 		}
 		select {
 		case _, open := <-events:

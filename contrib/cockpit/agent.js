@@ -43,8 +43,7 @@ export function connect({ onChange }) {
 				() => [],
 			),
 		// The agent authorizes an edit, so it needs no administrative access if polkit allows it.
-		edit: async (action, values) =>
-			JSON.parse(await cockpit.spawn(["cssc", ...editArguments(action, values)], { superuser: "try", err: "message" })),
+		edit: async (action, values) => JSON.parse(await spawn(["cssc", ...editArguments(action, values)], "try")),
 		plan: async (request) => (await change("PlanOperation", operationArguments(request)))[0],
 		// An agent of an earlier release cannot tell, so the user may try.
 		isForceable: (request) =>
@@ -77,8 +76,15 @@ const completed = (status) =>
 		.then((text) => JSON.parse(text))
 		.catch(() => status);
 
+// What a command has waited for is no part of its error.
+const spawn = (args, superuser) =>
+	cockpit.spawn(args, { superuser, err: "message" }).catch((error) => {
+		error.message &&= error.message.replace(/^note: waiting for .*\n/gm, "");
+		throw error;
+	});
+
 // Units are changed by commands, not by the agent.
-const runAsRoot = (...args) => cockpit.spawn(args, { superuser: "require", err: "message" });
+const runAsRoot = (...args) => spawn(args, "require");
 
 const NOBOOT = 1;
 

@@ -19,6 +19,9 @@ with the commands that fix them.
 On a terminal, the output is formatted for reading. In a pipe or a file, it consists of plain lines
 that are stable across versions, see *PLAIN OUTPUT*. With *--json* it is JSON, see *cssc-json*(5).
 
+A command that is blocked for two seconds says why on standard error, in a line that begins with
+"note: waiting for", unless the terminal shows its progress. The wording of these lines may change.
+
 # OPTIONS
 
 These options apply to every command.

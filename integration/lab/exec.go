@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -58,13 +59,18 @@ func (n *Node) ExecAs(ctx context.Context, uid int, argv ...string) (all string,
 	err = run(process)
 	var exit *exec.ExitError
 	if errors.As(err, &exit) && exit.Exited() {
-		return output.String(), exit.ExitCode(), nil
+		return withoutNotices(&output), exit.ExitCode(), nil
 	}
 	if err != nil {
 		return output.String(), -1, fmt.Errorf("node %s: %s: %w", n.Name, strings.Join(argv, " "), err)
 	}
 
-	return output.String(), 0, nil
+	return withoutNotices(&output), 0, nil
+}
+
+// withoutNotices removes the lines in which cssc says what it waits for. They depend on the load of the machine.
+func withoutNotices(output *bytes.Buffer) string {
+	return regexp.MustCompile(`(?m)^note: waiting for .*\n`).ReplaceAllString(output.String(), "")
 }
 
 // Command returns a command that runs in all namespaces of the node with a clean environment. The caller sets
@@ -124,5 +130,5 @@ func (p *Process) Wait(t TB) (output string, code int) {
 		t.Fatalf("%s still runs after %v", p.command, runLimit)
 	}
 
-	return p.output.String(), p.command.ProcessState.ExitCode()
+	return withoutNotices(p.output), p.command.ProcessState.ExitCode()
 }

@@ -27,7 +27,11 @@ func IsTransient(err error) bool {
 const PollInterval = 250 * time.Millisecond
 
 // PollStatus reads the status until isDone accepts it, and ignores transient errors. If ctx ends first, it returns ctx.Err().
-func PollStatus(ctx context.Context, read func(context.Context) (*levels.Status, error), isDone func(*levels.Status) bool) error {
+// what is as for BeginWait.
+func PollStatus(
+	ctx context.Context, what string, read func(context.Context) (*levels.Status, error), isDone func(*levels.Status) bool,
+) error {
+	defer BeginWait(ctx, what).End()
 	for {
 		status, err := read(ctx)
 		switch {

@@ -262,7 +262,7 @@ func (f *founding) perform(ctx context.Context) error {
 	}
 	service := f.before.service
 	if f.isRenamed() {
-		err := f.Machine.Service.Stop(ctx)
+		err := f.stopService(ctx)
 		if err == nil {
 			err = errors.Join(f.Machine.forgetBoot(), f.Machine.resetVote(0))
 		}
@@ -280,14 +280,16 @@ func (f *founding) perform(ctx context.Context) error {
 			return err
 		}
 	}
-	if _, err := f.awaitStatus(ctx, servicesTimeout, "the services of this node have not started", cli.IsSettled); err != nil {
+	const services = "the services of this node"
+	if _, err := f.awaitStatus(ctx, servicesTimeout, services, services+" have not started", cli.IsSettled); err != nil {
 		return err
 	}
 	applied, err := f.Agent.Apply(ctx, levels.ApplyRequest{File: []byte(f.text), Reason: "cssc init"})
 	if err != nil {
 		return err
 	}
-	_, err = f.awaitStatus(ctx, JoinTimeout, "the agent has not become the master of the new cluster", func(now *levels.Status) bool {
+	const notMaster = "the agent has not become the master of the new cluster"
+	_, err = f.awaitStatus(ctx, JoinTimeout, "this node to become the master", notMaster, func(now *levels.Status) bool {
 		return now.Generation >= applied.Generation && len(now.Nodes) == len(f.config.Nodes) && now.Master == now.Node && cli.IsSettled(now)
 	})
 

@@ -69,6 +69,7 @@ func (e *enrollment) fetch(ctx context.Context, request peerwire.FileRequest) (p
 	if err != nil {
 		return peerwire.FileResponse{}, err
 	}
+	defer cli.BeginWait(ctx, "an answer from "+e.member).End()
 	for end := time.Now().Add(restartTimeout); ; {
 		answer, err := e.fetchOnce(ctx, data)
 		if !cli.IsAny(err, syscall.ECONNREFUSED, levels.ErrTryAgain) || time.Now().After(end) || !cli.Sleep(ctx, cli.PollInterval) {
@@ -158,6 +159,7 @@ func (e *enrollment) fetchAsNew(ctx context.Context, nodes []config.Node) (peerw
 	isSuccessor := slices.ContainsFunc(nodes, func(node config.Node) bool {
 		return node.Name == e.before.name && tryAddress(ctx, node.Address) == nil
 	})
+	defer cli.BeginWait(ctx, "the cluster to admit the name "+string(e.before.name)).End()
 	for end := time.Now().Add(contactTimeout); ; {
 		answer, err := e.fetch(ctx, peerwire.FileRequest{Joining: true})
 		code, _ := cli.Classify(err)

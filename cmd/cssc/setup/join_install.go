@@ -80,7 +80,7 @@ func (e *enrollment) stopAgent(ctx context.Context) error {
 	}
 	e.undo = append(e.undo, func() error { return e.Machine.resetVote(0) })
 
-	return e.Machine.Service.Stop(ctx)
+	return e.stopService(ctx)
 }
 
 // forgetTerms lets the agent start as after a boot, without the term and the lock of its former cluster. It would ignore a master with
@@ -147,7 +147,7 @@ func (e *enrollment) awaitMembership(ctx context.Context) (*levels.Status, error
 	hasContact := func(status *levels.Status) bool {
 		return status.Master != "" || slices.ContainsFunc(status.Nodes, isHeard)
 	}
-	status, err := e.awaitStatus(ctx, contactTimeout, "no member answers", e.showWait("a UDP message from a member", hasContact))
+	status, err := e.awaitStatus(ctx, contactTimeout, "a UDP message from a member", "no member answers", hasContact)
 	if status != nil && errors.Is(err, errNotReached) {
 		_, port := nodeaddr.Split(self.Address)
 
@@ -186,7 +186,7 @@ func (e *enrollment) rollBack(ctx context.Context, cause error) error {
 
 func (e *enrollment) restore(ctx context.Context) error {
 	m, before := e.Machine, e.before
-	if err := m.Service.Stop(ctx); err != nil {
+	if err := e.stopService(ctx); err != nil {
 		return err
 	}
 	for _, undo := range e.undo {

@@ -13,28 +13,24 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-const (
-	// portTimeout limits the wait for the master's first TCP connection. A master of this release reports a closed port sooner.
-	portTimeout = 15 * time.Second
-	// progressDelay precedes the line that names a wait, so that a quick join prints none.
-	progressDelay = 2 * time.Second
-)
+// portTimeout limits the wait for the master's first TCP connection. A master of this release reports a closed port sooner.
+const portTimeout = 15 * time.Second
 
 // AwaitVerdict waits until the members reach this node, it has its vote, and its services have started.
 func (su *Setup) AwaitVerdict(ctx context.Context) (*levels.Status, error) {
 	const notAdmitted = "this node hears the cluster, but no master has admitted it"
 	hasMaster := func(status *levels.Status) bool { return status.Master != "" }
-	if _, err := su.awaitStatus(ctx, JoinTimeout, notAdmitted, su.showWait("a master", hasMaster)); err != nil {
+	if _, err := su.awaitStatus(ctx, JoinTimeout, "a master", notAdmitted, hasMaster); err != nil {
 		return nil, err
 	}
 	if err := su.awaitPort(ctx); err != nil {
 		return nil, err
 	}
-	if _, err := su.awaitStatus(ctx, JoinTimeout, notAdmitted, su.showWait("the vote of this node", isAdmitted)); err != nil {
+	if _, err := su.awaitStatus(ctx, JoinTimeout, "the vote of this node", notAdmitted, isAdmitted); err != nil {
 		return nil, err
 	}
-	status, err := su.awaitStatus(ctx, servicesTimeout, "this node is a member, but its services have not started",
-		su.showWait("the services of this node", cli.IsSettled))
+	status, err := su.awaitStatus(ctx, servicesTimeout, "the services of this node",
+		"this node is a member, but its services have not started", cli.IsSettled)
 	if err != nil {
 		return nil, err
 	}
@@ -50,8 +46,8 @@ func (su *Setup) awaitPort(ctx context.Context) error {
 	hasVerdict := func(status *levels.Status) bool {
 		return status.Master != "" && !status.PortUnconfirmed || ownView(status).PortClosed
 	}
-	status, err := su.awaitStatus(ctx, portTimeout, "no member has connected to this node",
-		su.showWait("a TCP connection from a member", hasVerdict))
+	status, err := su.awaitStatus(ctx, portTimeout, "a TCP connection from a member",
+		"no member has connected to this node", hasVerdict)
 	isOverdue := status != nil && status.PortUnconfirmed && errors.Is(err, errNotReached) && ctx.Err() == nil
 	if !isOverdue && (err != nil || !ownView(status).PortClosed) {
 		return err
@@ -60,23 +56,6 @@ func (su *Setup) awaitPort(ctx context.Context) error {
 
 	return cli.Fail(cli.Attention, fmt.Errorf("the members cannot reach this node: TCP connections to %s fail", address),
 		diagnose.OpenPortAdvice("on this node", address), "the join then completes by itself; check it with: cssc status --check")
-}
-
-// showWait returns isDone, which also tells the operator what it waits for, once that takes a while.
-func (su *Setup) showWait(what string, isDone func(*levels.Status) bool) func(*levels.Status) bool {
-	begin, isShown := time.Now(), false
-
-	return func(status *levels.Status) bool {
-		if isDone(status) {
-			return true
-		}
-		if !isShown && time.Since(begin) >= progressDelay {
-			isShown = true
-			su.Operator.Tell("waiting for " + what)
-		}
-
-		return false
-	}
 }
 
 func ownView(status *levels.Status) levels.NodeView {

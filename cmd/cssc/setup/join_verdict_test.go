@@ -22,7 +22,7 @@ type joiningNode struct {
 }
 
 func (n *joiningNode) Status(context.Context) (*levels.Status, error) { return &n.status, nil }
-func (n *joiningNode) Tell(text string)                               { n.told = append(n.told, text) }
+func (n *joiningNode) tell(what string)                               { n.told = append(n.told, "waiting for "+what) }
 
 func TestJoinEndsWithItsVerdict(t *testing.T) {
 	for _, c := range []struct {
@@ -47,7 +47,7 @@ func TestJoinEndsWithItsVerdict(t *testing.T) {
 			}}
 			c.change(&node.status)
 			begin, code, hints := time.Now(), cli.OK, []string(nil)
-			_, err := (&Setup{Agent: node, Operator: node}).AwaitVerdict(t.Context())
+			_, err := (&Setup{Agent: node, Operator: node}).AwaitVerdict(cli.WithNotices(t.Context(), node.tell))
 			if err != nil {
 				code, hints = cli.Classify(err)
 			}

@@ -179,19 +179,20 @@ func (m Machine) read(s *machineState) error {
 
 // agentStatus returns the status of an agent that may just be starting.
 func (su *Setup) agentStatus(ctx context.Context) (*levels.Status, error) {
-	return su.awaitStatus(ctx, JoinTimeout, "the agent does not answer", func(*levels.Status) bool { return true })
+	return su.awaitStatus(ctx, JoinTimeout, "the agent to answer", "the agent does not answer", func(*levels.Status) bool { return true })
 }
 
 // errNotReached means that awaitStatus has given up.
 var errNotReached = errors.New("time limit reached")
 
 // awaitStatus returns the first status that isDone accepts. After the limit it returns the last one, or nil, and an error with the text.
-func (su *Setup) awaitStatus(ctx context.Context, limit time.Duration, text string, isDone func(*levels.Status) bool,
+// what is as for cli.BeginWait.
+func (su *Setup) awaitStatus(ctx context.Context, limit time.Duration, what, text string, isDone func(*levels.Status) bool,
 ) (*levels.Status, error) {
 	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var last *levels.Status
-	err := cli.PollStatus(waiting, su.Agent.Status, func(status *levels.Status) bool {
+	err := cli.PollStatus(waiting, what, su.Agent.Status, func(status *levels.Status) bool {
 		last = status
 
 		return isDone(status)
@@ -207,16 +208,20 @@ func (su *Setup) awaitStatus(ctx context.Context, limit time.Duration, text stri
 func (su *Setup) startAgent(ctx context.Context, state units.AgentServiceState) (*levels.Status, error) {
 	var err error
 	if !state.IsEnabled {
-		err = su.Machine.Service.Enable(ctx)
+		err = cli.Await(ctx, "systemd to enable the agent", su.Machine.Service.Enable)
 	}
 	if err == nil && !state.IsActive {
-		err = su.Machine.Service.Start(ctx)
+		err = cli.Await(ctx, "systemd to start the agent", su.Machine.Service.Start)
 	}
 	if err != nil {
 		return nil, cli.Fail(cli.Failed, err, agentJournalHint)
 	}
 
 	return su.agentStatus(ctx)
+}
+
+func (su *Setup) stopService(ctx context.Context) error {
+	return cli.Await(ctx, "systemd to stop the agent", su.Machine.Service.Stop)
 }
 
 // serviceSteps describes what startAgent does.

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const awaitedReload = "systemd to reload its units"
+
+// withNotices lets the waits of a command say on standard error what they are for. Commands that run until they are ended say nothing,
+// nor does the completion.
+func (a *app) withNotices(cmd *cobra.Command) context.Context {
+	switch cmd.Name() {
+	case "watch", "events", "run-callback", cobra.ShellCompRequestCmd:
+		return cli.WithNotices(cmd.Context(), nil)
+	default:
+		return cli.WithNotices(cmd.Context(), func(what string) {
+			a.printErrorf("%s waiting for %s\n", a.paint().dim("note:"), printable(what))
+		})
+	}
+}
+
+// unlessLive silences the waits that a terminal shows as progress. A notice would also break its live lines.
+func (a *app) unlessLive(ctx context.Context) context.Context {
+	if a.drawsLive() {
+		return cli.WithNotices(ctx, nil)
+	}
+
+	return ctx
+}
+
+// callWaits makes each call on the bus a wait.
+type callWaits struct{}
+
+// BeginCall implements dbusapi.CallObserver.
+func (callWaits) BeginCall(ctx context.Context, method string) (end func()) {
+	return cli.BeginWait(ctx, awaitedByCall(method)).End
+}
+
+// awaitedByCall says what can delay the answer to a method.
+func awaitedByCall(method string) string {
+	switch method {
+	case "PlanConfiguration":
+		return "a majority of the voters, and for the nodes to check the configuration"
+	case "Apply", "ApplyConfiguration":
+		return "the nodes to check the configuration, and for a majority of the voters to save it"
+	case "ConfigHistory", "GetInSync":
+		return "the master to confirm the cluster state"
+	case "AddInSync", "RemoveInSync", "DeleteInSync":
+		return "a majority of the voters to save the in-sync set"
+	case "RequestOperation":
+		return "the nodes concerned to answer, and for the permit of the operation"
+	case "PlanOperation", "ListObstacles":
+		return "the nodes concerned to check the operation"
+	case "Pause":
+		return "the master and the voters to save the pause"
+	case "Resume":
+		return "the master and the voters to end the pause"
+	case "Failover":
+		return "the fence devices and the remaining nodes to answer"
+	case "Keys":
+		return "every node to answer about its keys"
+	case "Join":
+		return "the member to send its configuration, and for this node to install it"
+	case "ResetVoter", "ForgetCluster":
+		return "this node to save its vote"
+	case "Reload":
+		return "the agent and systemd to load the configuration"
+	case "NodeStatus", "NodeHistory", "FenceHistory", "MergeNode", "Rollout", "Fence":
+		return "the nodes concerned to answer"
+	default:
+		return "the agent to answer"
+	}
+}
+
+// awaitedByNode says what keeps a node from being settled, or is empty.
+func awaitedByNode(status *levels.Status) string {
+	switch {
+	case status.Run != nil:
+		var running []levels.Participant
+		for _, participant := range status.Run.Participants {
+			if participant.Outcome == levels.OutcomeRunning {
+				running = append(running, participant)
+			}
+		}
+
+		return levelText(status.Run) + " on " + string(status.Node) + optional(": ", participantNames(running))
+	case status.State == levels.StateJoining && status.Master == "":
+		return "a master" + optional(": ", strings.TrimPrefix(status.Why, "no master: "))
+	case status.Syncing:
+		return "the start of missing units"
+	default:
+		return ""
+	}
+}
+
+// awaitedByOperation says what an operation waits for. status is that of its node, as far as it is known.
+func awaitedByOperation(status *levels.Status, operation levels.OperationView) string {
+	if what, isWaiting := strings.CutPrefix(operation.Step, "waiting for "); isWaiting && status.Master != "" {
+		return what
+	}
+
+	return cmp.Or(awaitedByNode(status), operation.Kind.String()+" on "+string(operation.Node)+optional(": ", operation.Step))
+}

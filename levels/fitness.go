@@ -43,7 +43,7 @@ type localFault struct {
 
 // isCertainOutage reports whether no operator can know better than the fault, as one can with a wrong check.
 func (f *localFault) isCertainOutage() bool {
-	return f.handicap.affectsClients() && (f.Kind == FaultUnit || f.Kind == FaultMissing || f.check.Kind == checkOfLink)
+	return f.handicap.AffectsClients() && (f.Kind == FaultUnit || f.Kind == FaultMissing || f.check.Kind == checkOfLink)
 }
 
 // isSilent reports whether a unit that has answered before does not.

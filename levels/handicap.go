@@ -32,7 +32,8 @@ func (h Handicap) plus(other Handicap) (sum Handicap) {
 // IsUnreachable reports whether clients do not reach the node.
 func (h Handicap) IsUnreachable() bool { return h >= handicapReach }
 
-func (h Handicap) affectsClients() bool { return h >= handicapErrors }
+// AffectsClients reports whether clients would notice a fault.
+func (h Handicap) AffectsClients() bool { return h >= handicapErrors }
 
 // handicapOf adds up the faults.
 func handicapOf(faults []localFault) (sum Handicap) {

@@ -51,7 +51,7 @@ func (m *Machine) noteSwitchover(ev OperationRequested) {
 	recovery.Yielded, recovery.HungUnits = !isRecoveryRequest(ev.By), nil
 	faults := m.localFaults()
 	recovery.IsUrgent = slices.ContainsFunc(faults, func(fault localFault) bool {
-		return fault.handicap.affectsClients() && m.failureAction(&fault) == FailureSwitchover
+		return fault.handicap.AffectsClients() && m.failureAction(&fault) == FailureSwitchover
 	})
 	if ev.By != ByFailedMember {
 		return

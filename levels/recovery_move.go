@@ -265,7 +265,7 @@ func (m *Machine) retryTime(fault *localFault) (at Instant, isWorthTrying bool) 
 // needsMove reports whether clients suffer from the fault, and a restart in place does not help them as soon as a move.
 func (m *Machine) needsMove(fault *localFault) bool {
 	switch restart := m.restartOf(fault.unit); {
-	case !fault.handicap.affectsClients():
+	case !fault.handicap.AffectsClients():
 		return false
 	case !m.isRestartable(fault), fault.Kind == FaultCheck && (fault.check.SinceStart || !fault.isOfMaster()):
 		return true

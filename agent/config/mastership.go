@@ -183,9 +183,9 @@ func (c Config) Election() election.Config {
 	}
 	if m.TwoNode == TwoNodeFence {
 		result.FenceWindow = c.Fencing.Window
-		for _, fence := range c.Fences {
-			result.Fenceable = append(result.Fenceable, election.NodeID(fence.Node))
-		}
+	}
+	for _, fence := range c.Fences {
+		result.Fenceable = append(result.Fenceable, election.NodeID(fence.Node))
 	}
 	if len(result.Nodes) == 0 {
 		result.Nodes = []election.Node{{ID: result.Self, Vote: true, Eligible: true}}

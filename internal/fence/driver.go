@@ -92,6 +92,29 @@ func (d Driver) On(ctx context.Context, methods []Method) error {
 	return joinFailures(failures)
 }
 
+// Power asks all methods at once. The node is off if all devices of one method say so, and otherwise on if any device says so.
+// The result is empty if neither is known.
+func (d Driver) Power(ctx context.Context, methods []Method) (state levels.FenceState) {
+	answers := make([][]levels.FenceStep, len(methods))
+	var runs sync.WaitGroup
+	for i, method := range methods {
+		if method.Miswired == "" {
+			runs.Go(func() { answers[i], _ = d.switchAll(ctx, method, levels.FenceActionStatus, levels.FenceOff) })
+		}
+	}
+	runs.Wait()
+	for _, steps := range answers {
+		if len(steps) > 0 && !slices.ContainsFunc(steps, func(step levels.FenceStep) bool { return step.State != levels.FenceOff }) {
+			return levels.FenceOff
+		}
+		if slices.ContainsFunc(steps, func(step levels.FenceStep) bool { return step.State == levels.FenceOn }) {
+			state = levels.FenceOn
+		}
+	}
+
+	return state
+}
+
 // Check asks the devices of a method for their state. It returns a text for Method.Miswired if all of them report that the
 // power is off while the node runs.
 func (d Driver) Check(ctx context.Context, method Method) (miswired string) {

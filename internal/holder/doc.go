@@ -4,8 +4,8 @@
 // # Model
 //
 // The cluster state names the holder: the last machine that was allowed to start the role, with its term. A new master
-// inherits that [Entry]. It replaces the entry by its own when it has a [Proof] that the holder has stopped, and starts when a
-// quorum has saved that. Without an entry, every other eligible node may have been master, and each needs a proof.
+// inherits that [Entry]. It replaces the entry by its own when the election has retired the holder, and starts when a
+// quorum has saved that. Without an entry, every other eligible node may have been master, and each must be retired.
 //
 // # Guarantees
 //

@@ -23,11 +23,8 @@ type Situation struct {
 	// Eligible are the nodes that may hold the role, Voters those of the record.
 	Eligible []election.NodeID
 	Voters   []election.Voter
-	// CanPowerOff reports that the node of Stored has a fence device, which may be used now.
-	CanPowerOff bool
-	// PoweredOff is the node whose confirmed power-off has made this node master, or empty.
-	PoweredOff    election.NodeID
-	Lease         time.Duration
+	// Retirement is that method of the election.
+	Retirement    func(election.Identity, election.Term) election.Evidence
 	DriftPermille int
 }
 
@@ -35,14 +32,12 @@ type Situation struct {
 type Plan struct {
 	// MayStart reports that the role may begin.
 	MayStart bool
-	// Waits are the machines for which a proof is missing. The owner keeps asking each of them, see NoteAnswer.
+	// Waits are the machines that are not retired. The owner passes them to the election, and keeps asking each of them, see NoteAnswer.
 	Waits []Wait
 	// Proven are those whose proof has arrived in this step.
 	Proven []Proven
 	// MustArm asks for the watchdog. The owner answers with NoteArmed.
 	MustArm bool
-	// PowerOff is the node that an attempt must power off, see NotePowerOff. When it is empty, the owner cancels the attempt.
-	PowerOff election.NodeID
 	// MustWrite reports that Next must replace Situation.Stored.
 	MustWrite bool
 	Next      Entry
@@ -52,53 +47,49 @@ type Plan struct {
 
 // Wait is a machine on which the role may still run.
 type Wait struct {
-	Node election.NodeID
-	// Term is that of its entry, or 0 if it has none.
-	Term election.Term
-	// StillRuns reports that its last answer was no proof, IsReplaced that another machine has its name.
-	StillRuns, IsReplaced bool
-	// Until is the end of the wait for its watchdog, or Forever.
-	Until election.Instant
+	election.Suspect
+
+	// StillRuns reports that its last answer was no proof.
+	StillRuns bool
+	machine   Identity
 }
+
+// HasEntry reports whether the machine is the recorded holder.
+func (w Wait) HasEntry() bool { return w.machine != Identity{} }
 
 // Proven is a machine that has stopped.
 type Proven struct {
 	Node  election.NodeID
-	Proof Proof
+	Proof election.Evidence
 }
 
 // Machine is the state of one node. Create it with New. It is not safe for concurrent use.
 type Machine struct {
-	evidence
 	mastership
+
+	// foundedIn is the term in which an operator has founded the cluster again on this node. An entry that is not newer may
+	// have been replaced by nodes that are off.
+	foundedIn election.Term
 }
 
 // mastership is what ends with a term.
 type mastership struct {
-	term election.Term
-	// since is the first step of this process in the term, which is not before the election.
-	since   election.Instant
+	term    election.Term
 	answers map[election.NodeID]Answer
 	proven  map[election.NodeID]bool
-	// powerOffAt is the time of the next attempt. poweredOff is the node that one has confirmed as off.
-	powerOffAt election.Instant
-	poweredOff election.NodeID
 	// armAt is the time of the next MustArm, or 0 before the first answer. isArming reports that the answer to the last one is outstanding.
 	armAt    election.Instant
 	isArming bool
 	watchdog time.Duration
 }
 
-// New returns a machine that knows of no proof.
-func New() *Machine { return &Machine{evidence: newEvidence()} }
+// New returns a machine that knows no term.
+func New() *Machine { return &Machine{} }
 
 // Step returns the plan for the situation.
 func (m *Machine) Step(now election.Instant, s *Situation) Plan {
 	if s.Self.Term != m.term {
-		m.mastership = mastership{
-			term: s.Self.Term, since: now, powerOffAt: now.Add(s.Lease),
-			answers: map[election.NodeID]Answer{}, proven: map[election.NodeID]bool{},
-		}
+		m.mastership = mastership{term: s.Self.Term, answers: map[election.NodeID]Answer{}, proven: map[election.NodeID]bool{}}
 	}
 	var plan Plan
 	if m.term == 0 {
@@ -108,7 +99,7 @@ func (m *Machine) Step(now election.Instant, s *Situation) Plan {
 	if isHolder { // also after a restart of the agent
 		m.watchdog = max(m.watchdog, s.Stored.Watchdog)
 	} else if !s.IsServing {
-		m.collectProofs(now, s, &plan)
+		m.collectWaits(s, &plan)
 	}
 	if s.HasWatchdogFailed {
 		m.watchdog = 0
@@ -127,37 +118,6 @@ func (m *Machine) Step(now election.Instant, s *Situation) Plan {
 	return plan
 }
 
-// collectProofs adds to the plan what is proven and what is missing.
-func (m *Machine) collectProofs(now election.Instant, s *Situation, plan *Plan) {
-	wake := election.Forever
-	for _, suspect := range m.suspects(s) {
-		if m.proven[suspect.Node] {
-			continue
-		}
-		if proof := m.proofFor(now, s, suspect); proof != ProofNone {
-			m.proven[suspect.Node], plan.Proven = true, append(plan.Proven, Proven{suspect.Node, proof})
-
-			continue
-		}
-		_, hasAnswered := m.answers[suspect.Node]
-		wait := Wait{Node: suspect.Node, IsReplaced: m.isReplaced(s, suspect), Until: m.watchdogEnd(s, suspect)}
-		wait.StillRuns, wake = hasAnswered && !wait.IsReplaced, min(wake, wait.Until)
-		if suspect == s.Stored {
-			wait.Term = suspect.Term
-		}
-		switch mayPowerOff := suspect == s.Stored && s.CanPowerOff && !wait.IsReplaced; {
-		case mayPowerOff && now >= m.powerOffAt:
-			plan.PowerOff = suspect.Node
-		case mayPowerOff:
-			wake = min(wake, m.powerOffAt)
-		}
-		plan.Waits = append(plan.Waits, wait)
-	}
-	if wake != election.Forever {
-		plan.Wake = wake
-	}
-}
-
 // armRetryDelay is the time after which a watchdog that has failed is tried again.
 const armRetryDelay = 10 * time.Second
 
@@ -168,7 +128,7 @@ func (m *Machine) arm(now election.Instant, s *Situation, plan *Plan) {
 	case !s.IsRequired || !s.HasWatchdog || m.isArming || m.watchdog != 0 && m.armAt != 0:
 	case now >= m.armAt:
 		m.isArming, plan.MustArm = true, true
-	case plan.Wake == 0 || m.armAt < plan.Wake:
+	default:
 		plan.Wake = m.armAt
 	}
 }
@@ -177,16 +137,5 @@ func (m *Machine) arm(now election.Instant, s *Situation, plan *Plan) {
 func (m *Machine) NoteArmed(now election.Instant, term election.Term, timeout time.Duration) {
 	if term == m.term && m.isArming {
 		m.watchdog, m.isArming, m.armAt = timeout, false, now.Add(armRetryDelay)
-	}
-}
-
-// NotePowerOff records the end of an attempt that began in the term. After a failure, the next one begins at retryAt.
-func (m *Machine) NotePowerOff(term election.Term, node election.NodeID, isConfirmed bool, retryAt election.Instant) {
-	switch {
-	case term != m.term:
-	case isConfirmed:
-		m.poweredOff = node
-	default:
-		m.powerOffAt = retryAt
 	}
 }

@@ -8,17 +8,14 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-const (
-	lease     = 2 * time.Second
-	electedAt = election.Instant(time.Hour)
-)
+const electedAt = election.Instant(time.Hour)
 
 // waiting returns the machine of n2, which was just elected in term 5, and its situation. n1 is the holder of term 4.
 func waiting(t *testing.T, change ...func(*Situation)) (*Machine, *Situation) {
 	t.Helper()
 	s := &Situation{
 		Self: Entry{Node: "n2", Identity: Identity{2, "boot 2"}, Term: 5}, Stored: Entry{Node: "n1", Identity: Identity{1, "boot 1"}, Term: 4},
-		IsRequired: true, IsCommitted: true, Eligible: []election.NodeID{"n1", "n2", "n3"}, Lease: lease, DriftPermille: 10,
+		IsRequired: true, IsCommitted: true, Eligible: []election.NodeID{"n1", "n2", "n3"}, DriftPermille: 10, Retirement: retired("", 0),
 	}
 	for _, apply := range change {
 		apply(s)
@@ -31,51 +28,49 @@ func waiting(t *testing.T, change ...func(*Situation)) (*Machine, *Situation) {
 	return m, s
 }
 
-func receive(m *Machine, kind election.Kind, voter election.VoterID, term election.Term, refusal election.Refusal) {
-	m.Observe(election.Received{Message: election.Message{Kind: kind, From: "n1", Voter: voter, Term: term, Refusal: refusal}}, nil)
+// retired stands for an election that has retired one node up to a term.
+func retired(node election.NodeID, upTo election.Term) func(election.Identity, election.Term) election.Evidence {
+	return func(voter election.Identity, term election.Term) election.Evidence {
+		if voter.Node != node || term > upTo {
+			return election.EvidenceNone
+		}
+
+		return election.EvidencePowerOff
+	}
 }
 
-func TestProofs(t *testing.T) {
+func TestOnlyTheRetirementOfTheHoldersTermEndsTheWait(t *testing.T) {
 	t.Parallel()
-	answer := func(voter election.VoterID, boot string, hasStopped bool) func(*Machine) {
-		return func(m *Machine) { m.NoteAnswer(5, "n1", Answer{Identity{voter, boot}, hasStopped}) }
+	for _, c := range []struct {
+		node   election.NodeID
+		upTo   election.Term
+		isFree bool
+	}{{"n1", 4, true}, {"n1", 3, false}, {"n3", 5, false}} {
+		m, s := waiting(t)
+		s.Retirement = retired(c.node, c.upTo)
+		if plan := m.Step(electedAt.Add(24*time.Hour), s); plan.MustWrite != c.isFree || plan.MayStart {
+			t.Errorf("%s is retired up to term %d: plan %+v", c.node, c.upTo, plan)
+		}
 	}
+}
+
+func TestAnswers(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
-		learn func(*Machine)
-		want  Proof
+		term    election.Term
+		answer  Answer
+		isProof bool
 	}{
-		"release":                     {func(m *Machine) { receive(m, election.KindRelease, 1, 4, 0) }, ProofMessage},
-		"release of an earlier term":  {func(m *Machine) { receive(m, election.KindRelease, 1, 3, 0) }, ProofNone},
-		"release of another machine":  {func(m *Machine) { receive(m, election.KindRelease, 9, 4, 0) }, ProofNone},
-		"vote in a later term":        {func(m *Machine) { receive(m, election.KindVoteReply, 1, 5, 0) }, ProofMessage},
-		"vote in its own term":        {func(m *Machine) { receive(m, election.KindVoteReply, 1, 4, 0) }, ProofNone},
-		"refused vote":                {func(m *Machine) { receive(m, election.KindVoteReply, 1, 5, election.RefusalServing) }, ProofNone},
-		"promise":                     {func(m *Machine) { receive(m, election.KindPromise, 1, 5, 0) }, ProofNone},
-		"answer":                      {answer(1, "boot 1", true), ProofAnswer},
-		"answer after a reboot":       {answer(1, "boot 7", true), ProofAnswer},
-		"answer without a state file": {answer(9, "boot 1", true), ProofAnswer},
-		"answer of another machine":   {answer(9, "boot 7", true), ProofNone},
-		"answer that it still runs":   {answer(1, "boot 1", false), ProofNone},
-		"answer to an earlier term":   {func(m *Machine) { m.NoteAnswer(3, "n1", Answer{Identity{1, "boot 1"}, true}) }, ProofNone},
-		"power-off":                   {func(m *Machine) { m.NotePowerOff(5, "n1", true, 0) }, ProofPowerOff},
-		"failed power-off":            {func(m *Machine) { m.NotePowerOff(5, "n1", false, 0) }, ProofNone},
-		"power-off of another term":   {func(m *Machine) { m.NotePowerOff(3, "n1", true, 0) }, ProofNone},
-		"statement":                   {func(m *Machine) { m.DeclareOff([]election.NodeID{"n1"}, 4) }, ProofOperator},
-		"statement before its term":   {func(m *Machine) { m.DeclareOff([]election.NodeID{"n1"}, 3) }, ProofNone},
-		"statement on another node":   {func(m *Machine) { m.DeclareOff([]election.NodeID{"n3"}, 5) }, ProofNone},
-		"statement in another cluster": {func(m *Machine) {
-			m.DeclareOff([]election.NodeID{"n1"}, 9)
-			m.Observe(election.ForgetRequested{}, nil)
-		}, ProofNone},
+		"answer":                      {5, Answer{Identity{1, "boot 1"}, true}, true},
+		"answer after a reboot":       {5, Answer{Identity{1, "boot 7"}, true}, true},
+		"answer without a state file": {5, Answer{Identity{9, "boot 1"}, true}, true},
+		"answer of another machine":   {5, Answer{Identity{9, "boot 7"}, true}, false},
+		"answer that it still runs":   {5, Answer{Identity{1, "boot 1"}, false}, false},
+		"answer to an earlier term":   {3, Answer{Identity{1, "boot 1"}, true}, false},
 	} {
 		m, s := waiting(t)
-		c.learn(m)
-		plan, got := m.Step(electedAt.Add(24*time.Hour), s), ProofNone
-		if len(plan.Proven) > 0 {
-			got = plan.Proven[0].Proof
-		}
-		if got != c.want || plan.MustWrite != (c.want != ProofNone) || plan.MayStart {
-			t.Errorf("%s: plan %+v, want the proof %q", name, plan, c.want)
+		if got := m.NoteAnswer(c.term, m.Step(electedAt, s).Waits[0], c.answer); got != c.isProof {
+			t.Errorf("%s: proof %t, want %t", name, got, c.isProof)
 		}
 	}
 }
@@ -83,7 +78,7 @@ func TestProofs(t *testing.T) {
 func TestStartNeedsTheCommittedEntryWithTheWatchdog(t *testing.T) {
 	t.Parallel()
 	m, s := waiting(t)
-	s.HasWatchdog, s.PoweredOff = true, "n1"
+	s.HasWatchdog, s.Retirement = true, retired("n1", 4)
 	if plan := m.Step(electedAt, s); !plan.MustArm || plan.MustWrite || m.Step(electedAt, s).MustArm {
 		t.Fatalf("plan before the watchdog is armed: %+v", plan)
 	}
@@ -121,7 +116,7 @@ func TestFailedWatchdogDelaysNothingAndIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	m, s := waiting(t, func(s *Situation) { s.HasWatchdog = true })
 	m.NoteArmed(electedAt, 5, 0)
-	s.PoweredOff = "n1"
+	s.Retirement = retired("n1", 4)
 	plan := m.Step(electedAt, s)
 	if !plan.MustWrite || plan.MustArm || plan.Next.Watchdog != 0 {
 		t.Fatalf("plan after the failure: %+v", plan)
@@ -140,7 +135,7 @@ func TestWatchdogThatFailsLaterLeavesTheEntry(t *testing.T) {
 	t.Parallel()
 	m, s := waiting(t, func(s *Situation) { s.HasWatchdog = true })
 	m.NoteArmed(electedAt, 5, 7*time.Second)
-	s.PoweredOff = "n1"
+	s.Retirement = retired("n1", 4)
 	s.Stored = m.Step(electedAt, s).Next
 	s.IsServing, s.HasWatchdogFailed = true, true
 	plan := m.Step(electedAt, s)
@@ -152,37 +147,25 @@ func TestWatchdogThatFailsLaterLeavesTheEntry(t *testing.T) {
 func TestWaitIsTwiceTheTimeoutOfTheHolder(t *testing.T) {
 	t.Parallel()
 	m, s := waiting(t, func(s *Situation) { s.Stored.Watchdog = 10 * time.Second })
-	end := electedAt.Add(20200 * time.Millisecond)
-	if plan := m.Step(end-1, s); plan.Wake != end || plan.MustWrite {
-		t.Errorf("plan just before the end: %+v", plan)
-	}
-	if plan := m.Step(end, s); !slices.Equal(plan.Proven, []Proven{{"n1", ProofWatchdog}}) {
-		t.Errorf("plan at the end: %+v", plan)
+	if wait := m.Step(electedAt, s).Waits[0]; wait.Watchdog != 20200*time.Millisecond {
+		t.Errorf("got the wait %+v", wait)
 	}
 }
 
-func TestPowerOffWaitsOneLeaseAndSparesAReplacement(t *testing.T) {
+func TestAnotherVoterUnderTheNameIsAReplacement(t *testing.T) {
 	t.Parallel()
-	m, s := waiting(t, func(s *Situation) { s.CanPowerOff = true })
-	begin := electedAt.Add(lease)
-	if plan := m.Step(begin-1, s); plan.PowerOff != "" || plan.Wake != begin || m.Step(begin, s).PowerOff != "n1" {
-		t.Errorf("plan within the first lease: %+v", plan)
-	}
-	m.NotePowerOff(5, "n1", false, begin+9)
-	if m.Step(begin+8, s).PowerOff != "" || m.Step(begin+9, s).PowerOff != "n1" {
-		t.Error("a failed attempt is not repeated at its time")
-	}
+	m, s := waiting(t)
 	s.Voters = []election.Voter{{Node: "n1", ID: 9}}
-	if plan := m.Step(begin+9, s); plan.PowerOff != "" || !plan.Waits[0].IsReplaced {
+	if plan := m.Step(electedAt, s); !plan.Waits[0].IsReplaced {
 		t.Errorf("plan when another machine has the name: %+v", plan)
 	}
 }
 
 func TestWithoutAnEntryEveryEligibleNodeNeedsAProof(t *testing.T) {
 	t.Parallel()
-	m, s := waiting(t, func(s *Situation) { s.Stored, s.CanPowerOff = Entry{}, true })
-	m.NoteAnswer(5, "n3", Answer{HasStopped: true})
-	if plan := m.Step(electedAt.Add(time.Hour), s); len(plan.Waits) != 1 || plan.Waits[0].Node != "n1" || plan.PowerOff != "" {
+	m, s := waiting(t, func(s *Situation) { s.Stored = Entry{} })
+	s.Retirement = retired("n3", 4)
+	if plan := m.Step(electedAt.Add(time.Hour), s); len(plan.Waits) != 1 || plan.Waits[0].Node != "n1" {
 		t.Errorf("plan after the answer of n3: %+v", plan)
 	}
 	s.IsServing = true
@@ -194,7 +177,7 @@ func TestWithoutAnEntryEveryEligibleNodeNeedsAProof(t *testing.T) {
 func TestMasterWithoutTheSettingHonorsAnEntryAndThenRemovesIt(t *testing.T) {
 	t.Parallel()
 	m, s := waiting(t, func(s *Situation) { s.IsRequired = false })
-	receive(m, election.KindRelease, 1, 4, 0)
+	s.Retirement = retired("n1", 4)
 	if plan := m.Step(electedAt, s); !plan.MayStart || !plan.MustWrite || plan.Next != (Entry{}) {
 		t.Errorf("plan after the proof: %+v", plan)
 	}
@@ -205,7 +188,7 @@ func TestEntryOfAnEarlierTermAllowsNoStart(t *testing.T) {
 	_, s := waiting(t)
 	s.Stored = s.Self
 	s.Stored.Term--
-	if plan := New().Step(electedAt, s); plan.MayStart || plan.Next != s.Self || !slices.Equal(plan.Proven, []Proven{{"n2", ProofSelf}}) {
+	if plan := New().Step(electedAt, s); plan.MayStart || plan.Next != s.Self || !plan.MustWrite {
 		t.Errorf("plan of a node that is elected again: %+v", plan)
 	}
 }
@@ -219,9 +202,9 @@ func TestFounderWaitsForEveryNodeThatAnswers(t *testing.T) {
 		m, s := waiting(t)
 		founder := newFounder(t, statement)
 		m.Observe(statement, founder)
-		s.Self.Term = founder.View().Term + 1
+		s.Self.Term, s.Retirement = founder.View().Term+1, founder.Retirement
 		plan := m.Step(electedAt, s)
-		if len(plan.Waits) != 1 || plan.Waits[0].Node != "n3" || !slices.Equal(plan.Proven, []Proven{{"n1", ProofOperator}}) {
+		if len(plan.Waits) != 1 || plan.Waits[0].Node != "n3" || !slices.Equal(plan.Proven, []Proven{{"n1", election.EvidenceOperator}}) {
 			t.Errorf("plan after %T: %+v", statement, plan)
 		}
 	}
@@ -230,7 +213,7 @@ func TestFounderWaitsForEveryNodeThatAnswers(t *testing.T) {
 // newFounder returns the election of n2, which has no record and hears only n3, after it has accepted the statement.
 func newFounder(t *testing.T, statement election.Event) *election.Machine {
 	t.Helper()
-	config := election.Config{Self: "n2", Lease: lease, DriftPermille: 10}
+	config := election.Config{Self: "n2", Lease: 2 * time.Second, DriftPermille: 10}
 	for _, id := range []election.NodeID{"n1", "n2", "n3"} {
 		config.Nodes = append(config.Nodes, election.Node{ID: id, Vote: true, Eligible: true})
 	}

@@ -7,8 +7,12 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// StopInterval is the time between two attempts to stop the leftovers.
-const StopInterval = time.Second
+const (
+	// StopInterval is the time between two attempts to stop the leftovers.
+	StopInterval = time.Second
+	// StuckTime is how long clients wait after a failed stop before the node asks to be powered off.
+	StuckTime = 10 * time.Second
+)
 
 // leftovers is what may still run of a mastership that this node has given up. Until systemd has stopped it, the node counts as serving:
 // it renews its lease, so that no other node starts. If the lease is lost, it keeps the record for the guard, objects to candidates, and
@@ -22,6 +26,9 @@ type leftovers struct {
 	isFirstStart bool
 	// units may still run, because a demote has not stopped them; running are those that systemd could not stop either. Both are sorted.
 	units, running []string
+	// hasFailed reports that a stop has failed, and that this node has neither stopped nor served all since. stuckAt follows from it.
+	hasFailed bool
+	stuckAt   levels.Instant
 	// isMounted reports that systemd unmounts something of the mastership only after the agent has stopped, in a shutdown.
 	isMounted bool
 	// lostTerm is the newest mastership whose demote has outlasted its lease.
@@ -64,6 +71,25 @@ func (m *Machine) HasLeftovers() bool { return m.leftovers.isUnknown || len(m.le
 // StillRunning returns the leftovers that systemd could not stop.
 func (m *Machine) StillRunning() []string { return m.leftovers.running }
 
+// followStuck reports whether a failed stop has kept clients waiting for StuckTime. A shutdown of the system has its own time limit.
+func (m *Machine) followStuck(f *Facts) bool {
+	left, view := &m.leftovers, f.View
+	isMaster := view.Role == levels.RoleMaster
+	if isMaster && view.MasterReady && !view.Recovery.Standing.Handicap.AffectsClients() || !isMaster && !m.HasLeftovers() {
+		left.hasFailed = false
+	}
+	if !left.hasFailed || f.IsLeftToSystemd {
+		left.stuckAt = 0
+	} else if left.stuckAt == 0 {
+		left.stuckAt = f.Now.Add(StuckTime)
+	}
+
+	return left.stuckAt != 0 && f.Now >= left.stuckAt
+}
+
+// StuckAt returns the time from which Stand reports a failed stop, or 0.
+func (m *Machine) StuckAt() levels.Instant { return m.leftovers.stuckAt }
+
 // HasMounts reports whether a mount of the mastership is left to a shutdown.
 func (m *Machine) HasMounts() bool { return m.leftovers.isMounted }
 
@@ -90,6 +116,7 @@ func (m *Machine) NoteAction(action levels.Action, role levels.Role) {
 	case levels.ReportSequenceFinished:
 		if action.Record.Sequence == levels.Demote && action.Record.From == levels.RoleMaster {
 			left.add(action.Record.Unstopped())
+			left.hasFailed = left.hasFailed || len(action.Record.Unstopped()) > 0
 			if left.isInterrupted && role != levels.RoleMaster {
 				left.isInterrupted, left.isUnknown = false, true
 			}
@@ -175,6 +202,7 @@ func (m *Machine) EndStop(now levels.Instant, retry, running []string) (to level
 		return "", false
 	}
 	left.isStopWanted, left.stopAt = false, now.Add(StopInterval)
+	left.hasFailed = left.hasFailed || len(running) > 0
 	left.isUnknown, left.units, left.running = false, retry, running
 	if left.release == nil {
 		return "", false

@@ -31,6 +31,8 @@ type Facts struct {
 	IsLeftToSystemd bool
 	// IsServedElsewhere reports that another live node cannot stop the units of its former mastership.
 	IsServedElsewhere bool
+	// CannotSave reports that the last save of the vote, or the last test of its disk, has failed.
+	CannotSave bool
 }
 
 // Machine holds the role of this node. The zero value is that of a new agent.

@@ -18,9 +18,11 @@ func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
 			Qualified: hasStarted && isElectable(view) && !isBarred,
 			Up:        view.State == levels.StateUp || view.State == levels.StateShuttingDown, // the vice stays one until it is demoted
 			Faults:    uint8(view.Recovery.Standing.Handicap),
+			InBackoff: hasStarted && view.Qualified && view.Barred != nil && !isBarred && !isGivingUpRole(view),
 		},
-		Yielding: isGivingUpRole(view) || f.IsServedElsewhere,
-		Leaving:  holds.Block(Vote),
+		Yielding:   isGivingUpRole(view) || f.IsServedElsewhere,
+		Leaving:    holds.Block(Vote),
+		CannotSave: f.CannotSave, CannotStop: m.followStuck(f),
 	}
 }
 

@@ -21,7 +21,7 @@ func (m *Machine) caretakerTime() Instant {
 }
 
 func (m *Machine) mayTakeCare() bool {
-	if m.isPausedAgainst(m.me()) {
+	if m.isPausedAgainst(m.me()) || m.state.ReplacedBy != "" {
 		return false
 	}
 

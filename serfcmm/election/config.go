@@ -51,7 +51,7 @@ type Config struct {
 	ViceFallback bool
 	// FallbackIfUnfit extends ViceFallback to a vice that has more faults than the master.
 	FallbackIfUnfit bool
-	// FlapLimit delays no election. It limits takeovers by a power-off, and the recovery policy applies it to moves between running nodes.
+	// FlapLimit delays no election. It delays takeovers by a power-off, and the recovery policy applies it to moves between running nodes.
 	FlapLimit int
 	// FlapWindow is how long a mastership must last to end the back-off of earlier releases without a successor.
 	FlapWindow time.Duration

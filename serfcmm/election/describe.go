@@ -54,6 +54,7 @@ func (m *Machine) flags() []string {
 	flag("handed", m.wasHandedTerm)
 	flag("successor", m.hasRight())
 	flag("fencing", m.attempt.ID != 0)
+	flag("replaced", m.state.ReplacedBy != "")
 	flag("unsaved", m.dirty)
 	flag("unqualified", !m.readiness.Qualified)
 

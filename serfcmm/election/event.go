@@ -19,6 +19,9 @@ type (
 	ReadinessChanged struct {
 		Readiness         Readiness
 		Yielding, Leaving bool
+		// CannotSave reports that the disk has failed a test. CannotStop reports that a stop of the master's services has failed, and
+		// that clients wait for this node.
+		CannotSave, CannotStop bool
 	}
 	// ProgressChanged reports the progress of this node's init. A master sends it to all nodes at once.
 	ProgressChanged struct{ Progress Progress }
@@ -71,8 +74,8 @@ type (
 		Leap Term
 		Time time.Time
 	}
-	// FencingConfirmed is an operator's statement that the nodes are off. They must stay off until they can
-	// receive messages of this node. Time is the wall clock, from which the next term follows. If it is zero or
+	// FencingConfirmed is an operator's statement that the nodes are off. They must stay off until they can reach a member.
+	// After ErrPending, repeat it. Time is the wall clock, from which the next term follows. If it is zero or
 	// implausible, the term rises by Leap, a random number.
 	FencingConfirmed struct {
 		Nodes []NodeID
@@ -96,29 +99,48 @@ type (
 	}
 	// FenceDevicesChecked reports whether this node could power off the other one of two voters. It only serves the status.
 	FenceDevicesChecked struct{ IsFailing bool }
+	// SuspectsChanged reports the voters whose retirement this master awaits before it starts. See [Machine.Retirement].
+	SuspectsChanged struct{ Suspects []Suspect }
+	// SuspectStopped reports a suspect's answer to a question of this master: nothing of the role runs there.
+	SuspectStopped struct{ Suspect Suspect }
+	// PauseWaived ends the pause of this node without a write. The other nodes stay bound until it resigns.
+	PauseWaived struct{}
+	// Rejected reports that a listed node runs and does not admit this one. The other fields describe that node, if it has told them.
+	Rejected struct {
+		By      NodeID
+		Cluster ClusterID
+		Record  RecordNumber
+		Votes   []VoteShare
+	}
 	// NodesLeft reports the nodes that have left gracefully, according to gossip.
 	NodesLeft struct{ Nodes []NodeID }
 )
 
-func (Received) event()         {}
-func (Ticked) event()           {}
-func (ReadinessChanged) event() {}
-func (ProgressChanged) event()  {}
-func (ServingChanged) event()   {}
-func (ViceStopped) event()      {}
-func (DemoteStarted) event()    {}
-func (ReleaseRequested) event() {}
-func (RestartRequested) event() {}
-func (LeaveRequested) event()   {}
-func (JoinRequested) event()    {}
-func (Configured) event()       {}
-func (PersistFailed) event()    {}
-func (ResetRequested) event()   {}
-func (FencingConfirmed) event() {}
-func (ForgetRequested) event()  {}
-func (RemovalRequested) event() {}
-func (NodesLeft) event()        {}
-func (Persisted) event()        {}
-func (Proposed) event()         {}
-func (ValueFetched) event()     {}
-func (CaretakerNeeded) event()  {}
+func (Received) event()            {}
+func (Ticked) event()              {}
+func (ReadinessChanged) event()    {}
+func (ProgressChanged) event()     {}
+func (ServingChanged) event()      {}
+func (ViceStopped) event()         {}
+func (DemoteStarted) event()       {}
+func (ReleaseRequested) event()    {}
+func (RestartRequested) event()    {}
+func (LeaveRequested) event()      {}
+func (JoinRequested) event()       {}
+func (Configured) event()          {}
+func (PersistFailed) event()       {}
+func (ResetRequested) event()      {}
+func (FencingConfirmed) event()    {}
+func (ForgetRequested) event()     {}
+func (RemovalRequested) event()    {}
+func (NodesLeft) event()           {}
+func (Persisted) event()           {}
+func (Proposed) event()            {}
+func (ValueFetched) event()        {}
+func (CaretakerNeeded) event()     {}
+func (AttemptEnded) event()        {}
+func (FenceDevicesChecked) event() {}
+func (SuspectsChanged) event()     {}
+func (SuspectStopped) event()      {}
+func (PauseWaived) event()         {}
+func (Rejected) event()            {}

@@ -234,8 +234,8 @@ func (e *exploredState) ends() []Instant {
 	return slices.Sorted(maps.Keys(ends))
 }
 
-// fork returns a copy that shares nothing that a step modifies. The voters of a record are never modified
-// in place.
+// fork returns a copy that shares nothing that a step modifies. The voters of a record, the suspects and the retirements are never
+// modified in place.
 func (m *Machine) fork() *Machine {
 	c := *m
 	c.peers = make(map[NodeID]*peer, len(m.peers))
@@ -274,8 +274,9 @@ func TestForkCopiesEveryReference(t *testing.T) {
 	}
 	walk("", reflect.TypeFor[Machine]())
 	known := []string{
-		"candidate.ballot", "follower.masterChanges", "master.answers", "master.removedUnlisted", "master.rounds", "master.values", "master.wishList",
-		"peers", "register.draft.voters", "saving.held", "saving.saved.Record.Voters", "saving.writing", "state.Record.Voters",
+		"candidate.ballot", "follower.masterChanges", "master.answers", "master.removedUnlisted", "master.rounds", "master.suspects",
+		"master.values", "master.wishList", "peers", "register.draft.voters", "retirements.retired", "saving.held",
+		"saving.saved.Record.Voters", "saving.writing", "state.Record.Voters",
 	}
 	slices.Sort(found)
 	if !slices.Equal(found, known) {

@@ -2,12 +2,11 @@ package election
 
 import (
 	"errors"
-	"slices"
 	"time"
 )
 
 // Of two voters, the master has two votes and a lease without an end. The other one, the successor, can only take over after it has
-// powered the master off (fencetakeover.go). Its right to do so is a lease from the master, with the arithmetic of lease.go:
+// powered the master off (poweroff.go). Its right to do so is a lease from the master, with the arithmetic of lease.go:
 //
 //	successor  answers a renewal ─────────── W(1−ρ) ──────────┤ may no longer take over
 //	master           receives that, says so in a renewal ─── W(1+ρ) since the receipt ───┤ the right has ended
@@ -168,8 +167,11 @@ func (m *Machine) changesVoters() bool {
 }
 
 func (m *Machine) isReadySuccessor(id NodeID) bool {
-	return m.vice == id && m.isReadyVice(id) && m.isAnswering(id)
+	return m.isAnswering(id) && m.peers[id].readiness.keepsRight()
 }
+
+// keepsRight reports whether a node is up, and may take over now or after a back-off.
+func (r Readiness) keepsRight() bool { return r.Up && (r.Qualified || r.InBackoff) }
 
 // mayExtendRight reports whether the successor has every committed value.
 func (m *Machine) mayExtendRight(s Successor) bool {
@@ -247,15 +249,4 @@ func (m *Machine) checkSuccessorOf(operation string, next Value) error {
 	m.rightGrant.isReplacing = true
 
 	return nil
-}
-
-// endRightOf applies an operator's statement to a master. It reports whether that has ended a right, which no boot outlasts.
-func (m *Machine) endRightOf(off []NodeID) bool {
-	if !m.mayHaveRight() || !slices.Contains(off, m.successor().Node) {
-		return false
-	}
-	m.rightGrant.until = 0
-	m.note(TopicFencing, "an operator has confirmed that the successor %s is off", m.successor().Node)
-
-	return true
 }

@@ -3,7 +3,6 @@ package election
 import (
 	"fmt"
 	"slices"
-	"time"
 )
 
 // Succession says whether a cluster of two voters can fail over by itself. It is zero on a node that is not one of two such voters.
@@ -26,7 +25,6 @@ const (
 	obstacleNoDevice
 	obstacleOldRelease
 	obstaclePause
-	obstacleFlapLimit
 	obstacleNotEligible
 	obstacleLeaving
 	obstacleUnqualified
@@ -50,15 +48,13 @@ func (m *Machine) successionObstacle(master, successor NodeID) obstacle {
 		return obstacleNoDevice
 	case m.IsPaused():
 		return obstaclePause
-	case m.flapLimitEnd() > m.now:
-		return obstacleFlapLimit
 	case p != nil && p.lastMessageAt == 0:
 		return obstacleNone
 	case p != nil && p.features == 0:
 		return obstacleOldRelease
 	case isLeaving:
 		return obstacleLeaving
-	case !readiness.Qualified:
+	case !readiness.Qualified && !readiness.InBackoff:
 		return obstacleUnqualified
 	case !readiness.Up:
 		return obstacleNotUp
@@ -69,7 +65,7 @@ func (m *Machine) successionObstacle(master, successor NodeID) obstacle {
 	return obstacleNone
 }
 
-// flapLimitEnd returns the time until which FlapLimit forbids another takeover. A link that keeps failing would otherwise make the
+// flapLimitEnd returns the time until which FlapLimit delays a power-off. A link that keeps failing would otherwise make the
 // nodes power each other off in turn.
 func (m *Machine) flapLimitEnd() Instant {
 	if limit := m.config.FlapLimit; limit > 0 && len(m.masterChanges) >= limit {
@@ -88,9 +84,6 @@ func (m *Machine) obstacleText(o obstacle, master, successor NodeID) string {
 		return string(successor) + " runs an earlier release; upgrade it"
 	case obstaclePause:
 		return "the cluster is paused"
-	case obstacleFlapLimit:
-		return fmt.Sprintf("the master was lost %d times within %v (flap_limit); this ends in %v at most", m.config.FlapLimit,
-			m.config.FlapWindow, (m.flapLimitEnd().Sub(m.now) + time.Minute - 1).Truncate(time.Minute))
 	case obstacleNotEligible:
 		return string(successor) + " is not eligible"
 	case obstacleLeaving:
@@ -128,7 +121,7 @@ func (m *Machine) Succession() Succession {
 	if m.away || m.Partner() == "" {
 		return Succession{}
 	}
-	s := Succession{Master: m.Partner(), Successor: m.config.Self, IsFencing: m.isFencing()}
+	s := Succession{Master: m.Partner(), Successor: m.config.Self, IsFencing: m.isFencing() && !m.isMaster()}
 	if m.masterID == m.config.Self {
 		s.Master, s.Successor = s.Successor, s.Master
 	}
@@ -138,9 +131,14 @@ func (m *Machine) Succession() Succession {
 	return s
 }
 
-// isFencing reports whether an attempt runs, or the next one follows a failed one.
+// isFencing reports whether a power-off runs, or the next one follows a failed one.
 func (m *Machine) isFencing() bool {
-	return m.attempt.ID != 0 || m.failedAttempts > 0 && m.mayFence() && !m.isPresent(m.otherVoter().Node)
+	if m.attempt.ID != 0 {
+		return !m.attempt.OnlyIfOff
+	}
+	t := m.target()
+
+	return m.failedAttempts > 0 && t.at <= m.now && !t.onlyIfOff
 }
 
 // successionText says why the successor could not take over now, or is empty.
@@ -158,6 +156,8 @@ func (m *Machine) successionText(master, successor NodeID) string {
 		return m.obstacleText(o, master, successor)
 	case state == RightNoDevice:
 		return fmt.Sprintf("the fence devices of %s have not passed their check on %s (cssc fence list)", master, successor)
+	case state == RightUnfit:
+		return fmt.Sprintf("%s would serve worse, so it does not power %s off; it takes over only if that is off already", successor, master)
 	case state == RightHeld:
 		return ""
 	}
@@ -184,24 +184,26 @@ func (m *Machine) missingRightText(master, successor NodeID) string {
 		return "upgrade and start " + joinNodes(m.nodesWithoutRegister(true), ", ") + " first"
 	case !isVoter:
 		return string(successor) + " has no vote yet"
-	case m.vice != successor:
-		return string(successor) + " is not the vice"
 	}
 
 	return fmt.Sprintf("%s has not received the right to take over from %s yet", successor, master)
 }
 
-// takeoverText explains what the successor does about a silent master, or is empty.
+// takeoverText explains what this node does about a master that is silent or stuck, or is empty.
 func (m *Machine) takeoverText() string {
-	s := m.Succession()
-	switch {
-	case s.IsFencing && m.failedAttempts > 0:
-		return fmt.Sprintf("no device has confirmed that %[1]s is off; this node tries again while its right lasts; see: cssc fence history; "+
-			"only if %[1]s is off and stays off, run: cssc failover --fenced %[1]s", s.Master)
-	case s.IsFencing:
-		return fmt.Sprintf("%s is silent; this node powers it off, and then takes over", s.Master)
-	case s.Why != "" && m.otherVoter().Node != "" && !m.isPresent(s.Master):
+	s, t := m.Succession(), m.target()
+	switch isFencing := m.isFencing(); {
+	case isFencing && m.failedAttempts > 0:
+		return fmt.Sprintf("no device has confirmed that %s is off; this node tries again while it may; see: cssc fence history%s",
+			t.voter.Node, m.wayOutText())
+	case isFencing:
+		return fmt.Sprintf("this node powers %s off, and then takes over: %s", t.voter.Node, t.cause)
+	case m.otherVoter().Node == "" || m.isPresent(s.Master):
+	case s.Why != "":
 		return "no automatic takeover: " + s.Why
+	case t.onlyIfOff:
+		return fmt.Sprintf("the master was lost %d times within %v (flap_limit), so this node waits up to %v before it powers %s off",
+			m.config.FlapLimit, m.config.FlapWindow, min(m.config.FenceWindow/2, longestDamping), s.Master)
 	}
 
 	return ""

@@ -128,8 +128,8 @@ func (p *smallCluster) takeOver(from, to election.NodeID) {
 	}
 }
 
-// Goal: a link that keeps failing makes the nodes power each other off no more than FlapLimit times, and the right returns by itself.
-func TestFlapLimitEndsTakeoversForAWhile(t *testing.T) {
+// Goal: after FlapLimit takeovers a short cut costs no node its power, and a master that stays silent is still replaced.
+func TestFlapLimitDelaysThePowerOff(t *testing.T) {
 	t.Parallel()
 	p := newFencedPair(t, 2)
 	for _, nodes := range [][2]election.NodeID{{"n1", "n2"}, {"n2", "n1"}} {
@@ -137,15 +137,18 @@ func TestFlapLimitEndsTakeoversForAWhile(t *testing.T) {
 		p.isCut = false
 		p.run(3 * pairLease)
 	}
-	p.requireSuccession("n1", "flap_limit")
-	p.requireSuccession("n2", "flap_limit")
-	p.isCut = true
-	if p.run(3 * pairLease); p.machines["n2"].Attempt().ID != 0 {
-		t.Error("n2 powers off the master a third time")
-	}
-	p.isCut = false
-	p.run(2 * time.Minute)
 	p.requireSuccession("n1", "")
+	p.isCut = true
+	p.run(2 * pairLease)
+	question := p.machines["n2"].Attempt()
+	if !question.OnlyIfOff || !strings.Contains(p.machines["n2"].View().Why, "flap_limit") {
+		t.Errorf("got the attempt %+v and %q, want a question to the device", question, p.machines["n2"].View().Why)
+	}
+	_ = p.step("n2", election.AttemptEnded{Attempt: question})
+	p.run(pairWindow / 2)
+	if attempt := p.machines["n2"].Attempt(); attempt.ID == 0 || attempt.OnlyIfOff {
+		t.Errorf("after half of the window: got the attempt %+v, want a power-off", attempt)
+	}
 }
 
 // Goal: a fenced node that boots behind the dead link neither leads nor fences, even after the wait of a sole voter, and says why.

@@ -8,6 +8,20 @@ import "slices"
 // outOfSyncHandicap exceeds every number of faults.
 const outOfSyncHandicap = 256
 
+// The ranges of Readiness.Faults, which is a levels.Handicap.
+const (
+	// minorFaults masks those that no client notices.
+	minorFaults = 3
+	// fatalFaults is the lowest number of a node that clients do not reach, or that can start no service.
+	fatalFaults = 15 << 2
+)
+
+func (r Readiness) servesAnything() bool { return r.Faults < fatalFaults }
+
+func (r Readiness) servesWorseThan(other Readiness) bool {
+	return r.Faults&^minorFaults > other.Faults&^minorFaults
+}
+
 // viceReplacement is the state of a master that replaces its vice by a fitter node.
 type viceReplacement struct {
 	// fitterSince is the time since which another node has been fitter than the vice, or 0.

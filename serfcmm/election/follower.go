@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -86,6 +87,10 @@ func (m *Machine) receive(message Message) {
 	}
 	if sender.cluster != 0 {
 		m.dropMessage(message, "it belongs to another cluster; to see what to do: cssc status")
+		m.noteOtherCluster(message.From, message.Record)
+		if message.Kind == KindProbe {
+			m.answerProbe(message)
+		}
 
 		return
 	}
@@ -104,6 +109,9 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 		if message.Leaving != sender.leaving {
 			m.renewNow() // it waits for the permission to leave
 		}
+		if s := m.successor(); replaced && message.Serial > sender.serial && s.Node == message.From && s.Voter != message.Voter {
+			m.retire(s.Identity, m.state.Record.Term, EvidenceReplacement)
+		}
 		sender.serial, sender.readiness, sender.hash, sender.leaving = message.Serial, message.Readiness, message.Hash, message.Leaving
 		sender.newestAt = m.now
 		sender.updateRegister(message)
@@ -117,7 +125,7 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 	} else if replaced {
 		return false
 	}
-	sender.lastMessageAt = m.now
+	sender.lastMessageAt, sender.isOff, m.firstContact = m.now, false, cmp.Or(m.firstContact, m.now)
 
 	return true
 }
@@ -131,7 +139,7 @@ func (p *peer) updateRegister(message Message) {
 // replaceVoter records that the node has another state file. Answers of the previous one no longer count.
 func (m *Machine) replaceVoter(sender *peer, id Identity) {
 	sender.voter, sender.reportedAt, sender.hasRecord, sender.term, sender.removed = id.Voter, 0, false, 0, false
-	sender.upgradeRound = 0
+	sender.upgradeRound, sender.resignation = 0, ResignsNot
 	delete(m.answers, id.Node)
 	if m.ballot != nil {
 		delete(m.ballot.answers, id.Node)
@@ -147,7 +155,7 @@ func (m *Machine) dispatch(message Message, sender *peer) {
 	sender.update(message)
 	m.noteNewerTerm(message)
 	m.noteStopping(message, sender)
-	m.notePause(message)
+	m.noteEvidence(message, sender)
 	switch message.Kind {
 	case KindPreVote:
 		m.handlePreVote(message)
@@ -229,6 +237,9 @@ func (m *Machine) followMaster(message Message, isNew bool) {
 	} else if !m.knowsMaster() {
 		m.awaitViceChoice()
 		m.reason = "renewal of " + string(message.From)
+	}
+	if m.isInformed = true; m.state.ReplacedBy != "" {
+		m.state.ReplacedBy, m.dirty = "", true
 	}
 	m.masterID, m.vice = message.From, message.Vice
 	m.lastMaster, m.lastVice, m.formerVice = message.From, message.Vice, message.Vice

@@ -57,41 +57,9 @@ func (m *Machine) found(why string, term Term) {
 		Voters:       []Voter{{ID: m.state.Voter, Node: m.config.Self, Votes: 1}},
 	}
 	m.state.Term, m.state.Vote, m.state.Master = max(m.state.Term, term), Identity{}, Identity{}
-	m.dirty = true
-	m.freeSince, m.inquiryUntil = m.now, 0
+	m.state.ReplacedBy, m.dirty = "", true
+	m.freeSince, m.inquiryUntil, m.isInformed = m.now, 0, true
 	m.note(TopicVoters, "this node founds a cluster: %s", why)
-}
-
-// foundAnew founds the cluster again after an operator has confirmed that no other node is or becomes
-// master. The operator must name every silent node. The term leaps above those that they may have reached (leap.go).
-func (m *Machine) foundAnew(operation string, off []NodeID, by leap) error {
-	var unnamed []string
-	m.eachNode(m.votesOrEligible, func(id NodeID) {
-		if !m.isPresent(id) && !slices.Contains(off, id) {
-			unnamed = append(unnamed, string(id))
-		}
-	})
-	switch {
-	case m.isMaster():
-		return requestError(operation, ErrNotNeeded, "this node is the master")
-	case m.knowsMaster():
-		return requestError(operation, ErrNotNeeded, "%s is the master", m.masterID)
-	case m.away || m.serving || !m.self().Vote || !m.self().Eligible || !m.readiness.Qualified:
-		return requestError(operation, ErrNotNeeded,
-			"this node cannot be the master: it must be an eligible voter, qualified, and have no services of an old mastership")
-	case m.isLastMasterStopping():
-		return requestError(operation, ErrServing, "%s; stop them, or switch that node off", m.stoppingText())
-	case len(unnamed) > 0:
-		return requestError(operation, ErrSilent, "name every node that is silent and off: %s", strings.Join(unnamed, ","))
-	case !m.mayFoundWithData():
-		return m.foundingLossError(operation, off)
-	}
-	m.abandonBallot("an operator founds the cluster again")
-	m.endPause("an operator founds the cluster again")
-	m.becomeSoleVoter("an operator has confirmed that no other node is master; off: "+joinNodes(off, ", "), m.leapTerm(by))
-	m.masterChanges = nil
-
-	return nil
 }
 
 // becomeSoleVoter founds the cluster again, because no other node is or becomes master.
@@ -110,21 +78,21 @@ func (m *Machine) resetVoter(by leap) error {
 	if m.hasRecord() {
 		return m.replaceLostVotes(operation, by)
 	}
-	var silent []NodeID
+	var silent []Identity
 	for _, node := range m.config.Nodes {
 		switch {
 		case !m.isPresent(node.ID):
-			silent = append(silent, node.ID)
+			silent = append(silent, Identity{Node: node.ID})
 		case node.ID != m.config.Self && m.peers[node.ID].hasRecord && (!node.Eligible || !node.Vote):
 			return requestError(operation, ErrNotNeeded, "%s has a record of the voters, but cannot be the master itself; "+
 				"if all eligible nodes have lost theirs, run there: cssc voter forget", node.ID)
 		case node.ID != m.config.Self && m.peers[node.ID].hasRecord:
 			return requestError(operation, ErrNotNeeded, "%s has a record of the voters and can give this node a vote as master; "+
-				"if it has no quorum, run there: cssc voter reset; or, if nodes are off: cssc failover --fenced", node.ID)
+				"if it has no quorum, run there: cssc voter reset%s", node.ID, m.wayOutText())
 		}
 	}
 	there := m.config // two nodes with the same request must not found two clusters
-	there.Nodes = slices.DeleteFunc(slices.Clone(there.Nodes), func(node Node) bool { return slices.Contains(silent, node.ID) })
+	there.Nodes = slices.DeleteFunc(slices.Clone(there.Nodes), func(node Node) bool { return !m.isPresent(node.ID) })
 	if founder := there.founder(); founder != m.config.Self {
 		return requestError(operation, ErrNotNeeded, "%s founds the cluster; run the command there", founder)
 	}
@@ -134,9 +102,8 @@ func (m *Machine) resetVoter(by leap) error {
 
 // replaceLostVotes founds the cluster again if all nodes are reachable, but cannot elect a master.
 func (m *Machine) replaceLostVotes(operation string, by leap) error {
-	isSilent := func(node Node) bool { return m.votesOrEligible(node) && !m.isPresent(node.ID) }
-	if m.isMaster() || m.knowsMaster() || m.isElectorate(m.isPresent) || slices.ContainsFunc(m.config.Nodes, isSilent) {
-		return requestError(operation, ErrNotNeeded, "its state file is valid")
+	if m.isMaster() || m.knowsMaster() || m.isElectorate(m.isPresent) || len(m.silentNodes()) > 0 {
+		return requestError(operation, ErrNotNeeded, "its state file is valid%s", m.wayOutText())
 	}
 	for _, node := range m.config.Nodes {
 		if node.ID == m.config.Self {
@@ -148,34 +115,6 @@ func (m *Machine) replaceLostVotes(operation string, by leap) error {
 	}
 
 	return m.foundAnew(operation, nil, by)
-}
-
-// confirmFencing applies an operator's statement that nodes are off. If the other nodes can elect a master,
-// it only ends the delays of their election.
-func (m *Machine) confirmFencing(off []NodeID, by leap) error {
-	const operation = "take over from a fenced node"
-	for _, id := range off {
-		switch {
-		case m.peers[id] == nil:
-			return requestError(operation, ErrUnknownNode, "%q is not another node of the table", id)
-		case m.isPresent(id):
-			return requestError(operation, ErrNotNeeded, "the last message of %s arrived %v ago, so it is not off",
-				id, m.now.Sub(m.peers[id].lastMessageAt))
-		}
-	}
-	if m.endRightOf(off) {
-		return nil
-	}
-	if m.isMaster() || m.knowsMaster() || !m.isElectorate(m.isPresent) || m.inquiryEnd() != 0 {
-		return m.foundAnew(operation, off, by)
-	}
-	m.voidPause(func(id NodeID) bool { return slices.Contains(off, id) })
-	if slices.Contains(off, m.promise.to.Node) {
-		m.forgetPromise()
-	}
-	m.resetBackoff()
-
-	return nil
 }
 
 // forgetCluster makes this node a new voter, which may join another cluster.
@@ -190,7 +129,7 @@ func (m *Machine) forgetCluster(voter VoterID, cluster ClusterID) error {
 	m.abandonBallot("this node forgets its cluster")
 	m.state = State{Voter: voter}
 	m.promise, m.newCluster, m.released, m.register, m.held = promise{}, cluster, 0, register{}, nil
-	m.fencedTerm = 0
+	m.retirements = retirements{}
 	m.repeatReports()
 	m.dirty = true
 	m.forgetMaster("this node has forgotten its cluster")

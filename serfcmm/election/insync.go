@@ -81,8 +81,8 @@ func (m *Machine) promotableTarget(to NodeID) NodeID {
 }
 
 // outOfSyncText explains why this node is no candidate.
-func (m *Machine) outOfSyncText() string {
-	const override = "if that data is gone for good, run: cssc failover --accept-data-loss"
+func (m *Machine) outOfSyncText(gone []Identity) string {
+	override := "if that data is gone for good, run: " + lossCommand(gone)
 	var others []NodeID
 	for _, member := range m.clauses().InSync.Members {
 		if p := m.peers[member.Node]; member.Node != m.config.Self && (p == nil || p.voter == 0 || p.voter == member.Voter) {
@@ -119,58 +119,58 @@ func (m *Machine) mayFoundWithData() bool {
 }
 
 // foundingLossError is the refusal for a node without mayFoundWithData.
-func (m *Machine) foundingLossError(operation string, off []NodeID) error {
-	command := "cssc failover --accept-data-loss"
-	if len(off) > 0 {
-		command += " --fenced " + joinNodes(off, ",")
-	}
+func (m *Machine) foundingLossError(operation string, gone []Identity) error {
 	why := "this node is not in sync"
-	if m.IsInSync() {
+	if !m.clauses().InSync.IsSet {
+		why = "this node has no cluster state, so it cannot know whether a replicated service has newer data elsewhere"
+	} else if m.IsInSync() {
 		why = "this node was in sync when it last heard a master, but without a majority it cannot know whether it still is"
 	}
 
 	return requestError(operation, ErrDataLoss, "%s; bring the other nodes back, or, to continue with the data of this node, run: %s",
-		why, command)
+		why, lossCommand(gone))
 }
 
-// failOver applies an operator's statement that nodes are off, or that data may be lost, or both.
-func (m *Machine) failOver(ev FencingConfirmed) error {
-	const operation = "take over"
-	isRestricted := m.clauses().InSync.IsSet && !m.knowsMaster()
-	hasVotes := m.isElectorate(m.isPresent) && m.inquiryEnd() == 0
+func lossCommand(gone []Identity) string {
+	if len(gone) == 0 {
+		return "cssc failover --accept-data-loss"
+	}
+
+	return "cssc failover --accept-data-loss --fenced " + joinVoters(gone, ",")
+}
+
+// lacksValue reports whether this node has no value although its cluster may have one.
+func (m *Machine) lacksValue() bool {
+	hasRegister := func(node Node) bool { return node.ID != m.config.Self && m.peers[node.ID].features != 0 }
+
+	return m.decoded.decode != nil && m.state.Value.Serial == 0 && !m.followsTable() &&
+		(!m.isVoter() || m.hasOtherVoters() && slices.ContainsFunc(m.config.Nodes, hasRegister))
+}
+
+// acceptLoss gives this node the permission of a statement, if it needs that. It refuses a statement that would bring no master, or
+// lose data without need.
+func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {
+	isRestricted, hasVotes, paused := m.clauses().InSync.IsSet, m.hasVotes(), m.clauses().Pause.Master
 	switch {
-	case len(ev.Nodes) == 0 && ev.AcceptsDataLoss && m.knowsMaster():
-		return requestError(operation, ErrNotNeeded, "%s is the master; if it cannot serve, first run: cssc lock --force %[1]s", m.masterID)
-	case len(ev.Nodes) == 0 && ev.AcceptsDataLoss && !isRestricted:
-		return requestError(operation, ErrNotNeeded, "no service has an in-sync set")
+	case !ev.AcceptsDataLoss && !hasVotes && m.lacksValue() && m.ownObstacle() == "" && m.requireNamed(takingOver, gone) == nil:
+		return m.foundingLossError(takingOver, gone)
+	case !isRestricted && len(gone) == 0 && ev.AcceptsDataLoss && !m.lacksValue():
+		return requestError(takingOver, ErrNotNeeded, "no service has an in-sync set")
 	case !isRestricted, hasVotes && m.IsInSync(), !ev.AcceptsDataLoss && (!hasVotes || m.presentMember() != ""):
-		return m.confirmFencing(ev.Nodes, leap{ev.Time, ev.Leap})
+		return nil
 	case !ev.AcceptsDataLoss:
-		return requestError(operation, ErrDataLoss, "this node is no candidate: %s", m.outOfSyncText())
+		return requestError(takingOver, ErrDataLoss, "this node is no candidate: %s", m.outOfSyncText(gone))
 	case hasVotes && m.presentMember() != "":
-		return requestError(operation, ErrNotNeeded, "%s is in sync and can take over without a loss", m.presentMember())
+		return requestError(takingOver, ErrNotNeeded, "%s is in sync and can take over without a loss", m.presentMember())
+	case hasVotes && m.ownObstacle() != "":
+		return requestError(takingOver, ErrNotNeeded, "this node cannot be the master: %s", m.ownObstacle())
+	case m.isPausedAgainst(m.me()) && !slices.ContainsFunc(gone, paused.is):
+		return requestError(takingOver, ErrNotNeeded, "the cluster is paused; first run: cssc resume; or, only if %s is off, run: %s",
+			paused.Node, lossCommand(append(gone, paused)))
 	}
-	before := m.loss
 	m.loss = dataLoss{acceptedUntil: m.now.Add(max(minLossTimeout, lossLeases*m.config.Lease))}
-	err := m.failOverWithLoss(ev, hasVotes)
-	if err != nil {
-		m.loss = before
-	}
 
-	return err
-}
-
-func (m *Machine) failOverWithLoss(ev FencingConfirmed, hasVotes bool) error {
-	const operation = "take over"
-	isSilent := func(node Node) bool { return m.votesOrEligible(node) && !m.isPresent(node.ID) }
-	switch {
-	case hasVotes && m.candidacyObstacle() != "":
-		return requestError(operation, ErrNotNeeded, "this node cannot be the master: %s", m.candidacyObstacle())
-	case !hasVotes && len(ev.Nodes) == 0 && !slices.ContainsFunc(m.config.Nodes, isSilent):
-		return m.replaceLostVotes(operation, leap{ev.Time, ev.Leap})
-	}
-
-	return m.confirmFencing(ev.Nodes, leap{ev.Time, ev.Leap})
+	return nil
 }
 
 // presentMember returns another node that is in sync and can be a candidate, or "".

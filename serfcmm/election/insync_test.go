@@ -174,7 +174,7 @@ func TestRefusalNamesTheMemberThatAnswers(t *testing.T) {
 	t.Parallel()
 	p := newTrio(t, "1")
 	p.lockFirst()
-	err := p.step("n2", election.FencingConfirmed{Nodes: []election.NodeID{"n3"}})
+	err := p.step("n2", election.FencingConfirmed{})
 	if !errors.Is(err, election.ErrDataLoss) || !strings.Contains(err.Error(), "cssc explain n1; only if") {
 		t.Errorf("got %v, want ErrDataLoss that points to n1", err)
 	}

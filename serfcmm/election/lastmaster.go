@@ -9,6 +9,9 @@ func (m *Machine) isStopping() bool { return m.serving && (m.ceasing || m.restor
 
 // noteStopping applies what the newest message of the last master says about its services.
 func (m *Machine) noteStopping(message Message, sender *peer) {
+	if message.Serial == sender.serial && (message.Kind == KindProbe || message.Kind == KindReport && message.Refusal != RefusalRecord) {
+		sender.isStopping = message.Refusal == RefusalServing
+	}
 	if message.From != m.state.Master.Node || message.Serial != sender.serial {
 		return
 	}
@@ -43,4 +46,18 @@ func (m *Machine) awaitsLastMaster() bool {
 
 func (m *Machine) stoppingText() string {
 	return "services of the last master " + string(m.state.Master.Node) + " have not stopped"
+}
+
+// stoppingNode returns a node that answers that services of its mastership still run, or "". This node may not know of that mastership.
+func (m *Machine) stoppingNode() NodeID {
+	for _, node := range m.config.Nodes {
+		if p := m.peers[node.ID]; p != nil && p.isStopping && m.isPresent(node.ID) {
+			return node.ID
+		}
+	}
+	if m.isLastMasterStopping() {
+		return m.state.Master.Node
+	}
+
+	return ""
 }

@@ -69,6 +69,8 @@ type Readiness struct {
 	Qualified, Up bool
 	// Faults ranks the node's faults. A node with a lower number is preferred (fitness.go).
 	Faults uint8
+	// InBackoff reports that only a back-off keeps the node from being qualified.
+	InBackoff bool
 }
 
 // Message is a message between two nodes. The kind determines which fields are used; the others are zero.
@@ -80,7 +82,7 @@ type Message struct {
 	From, To NodeID
 	// Wire is the version of the message format. A reply has that of its request. Version 1 omits Voter,
 	// Cluster, Record, Votes, Received, HasViceLease, ViceBound, Echo, Leaving, MayLeave, Features, Stamp,
-	// Committed, Caretaker, PauseLeft, MasterIsOff, Summary and Readiness.Faults.
+	// Committed, Caretaker, PauseLeft, MasterIsOff, Resignation, Summary, Readiness.Faults and Readiness.InBackoff.
 	Wire uint8
 	// Voter, Cluster and Record describe the sender.
 	Voter   VoterID
@@ -100,7 +102,7 @@ type Message struct {
 	Readiness Readiness
 
 	// Refusal is the reason of a rejection. Remaining is the time after which to try again, or Endless. A probe or
-	// report may state RefusalServing (lastmaster.go), and a report RefusalRecord (solevoter.go) or RefusalUnsaved.
+	// report may state RefusalServing (lastmaster.go), and a report RefusalRecord (inquiry.go) or RefusalUnsaved.
 	Refusal   Refusal
 	Remaining time.Duration
 	// MasterTerm is the highest elected term that the sender knows, and Master its master. In a reply to a
@@ -149,9 +151,11 @@ type Message struct {
 	Extends uint64
 	Right   RightState
 	// PauseLeft, in a promise, is how long the pause in the value of Stamp still binds the voter. In a renewal it is the rest of the
-	// master's count. MasterIsOff passes on an operator's statement about the master of Record (pause.go).
+	// master's count. MasterIsOff passes on that the master of Record is retired (retirement.go).
 	PauseLeft   time.Duration
 	MasterIsOff bool
+	// Resignation, in the answer to a probe, asks the receiver to retire the sender.
+	Resignation Resignation
 	// Summary, in a renewal, is what the master knows of its services and of the nodes. It serves only the status: the owner
 	// sets and reads it, the machine does neither. A message that would be too long for a datagram is sent without it.
 	Summary string

@@ -35,8 +35,6 @@ type pausing struct {
 	boot uint64
 	// masterPauseEnd is the end of the master's count as far as this node knows, or 0.
 	masterPauseEnd Instant
-	// fencedTerm is a term whose master is off according to an operator, or 0. That voids the pauses up to this term.
-	fencedTerm Term
 }
 
 // IsPaused reports whether this node's newest value has a pause whose time has not passed.
@@ -74,7 +72,7 @@ func (m *Machine) startPause(left time.Duration) {
 		m.endPause("the cluster has resumed")
 	}
 	m.state.Pause, m.masterPauseEnd, m.dirty = PauseTimer{ID: pause.ID}, 0, true
-	if left = min(left, pause.Length, MaxPause); left <= 0 || m.isMasterOff() {
+	if left = min(left, pause.Length, MaxPause); left <= 0 || m.isMasterRetired() {
 		return
 	}
 	m.note(TopicPause, "the cluster is paused for %v, with %s as its master", left.Round(time.Second), pause.Master.Node)
@@ -127,7 +125,7 @@ func (m *Machine) statePause(message *Message) {
 	case message.Kind == KindRenew:
 		message.PauseLeft = m.PauseLeft(m.now)
 	case message.Kind != KindPromise:
-		message.MasterIsOff = m.isMasterOff() && m.fencedTerm == message.Record.Term
+		message.MasterIsOff = m.isMasterRetired() && m.retiredTerm == message.Record.Term
 	case message.Stamp == m.state.Value.Stamp:
 		message.PauseLeft = m.config.masterLease(m.PauseLeft(m.now))
 	}
@@ -135,7 +133,7 @@ func (m *Machine) statePause(message *Message) {
 
 // followPause applies a renewal that this node has accepted. Another node can only have been elected after the pause.
 func (m *Machine) followPause(renewal Message) {
-	if m.fencedTerm = 0; m.isPausedAgainst(renewal.sender()) {
+	if m.isPausedAgainst(renewal.sender()) {
 		m.endPause(string(renewal.From) + " has been elected")
 	}
 	if m.IsPaused() && renewal.PauseLeft > 0 {
@@ -186,9 +184,10 @@ func (m *Machine) pausedLease() Instant {
 	return min(until, m.state.Pause.End)
 }
 
-// mayLosePause reports whether this node or its next process may announce a value without the present pause.
+// mayLosePause reports whether this node or its next process may announce other voters, or a value without the present pause.
 func (m *Machine) mayLosePause() bool {
-	return m.isFailing || m.draft.value.Serial != 0 && m.changesPause(m.draft.value) || m.writing != nil && m.changesPause(m.writing.Value)
+	return m.isFailing || m.draft.voters != nil || m.draft.value.Serial != 0 && m.changesPause(m.draft.value) ||
+		m.writing != nil && (m.changesPause(m.writing.Value) || m.writing.Record.Compare(m.state.Record.RecordNumber) > 0)
 }
 
 func (m *Machine) changesPause(next Value) bool {
@@ -202,7 +201,16 @@ func (m *Machine) prepareProposal(next Value) error {
 		return nil
 	case pause.ID != 0 && (m.isCaretaker || !pause.Master.is(m.me())):
 		return requestError("pause", ErrNotMaster, "the pause is for %s", pause.Master.Node)
-	case !m.isMaster() || m.state.Pause.ID == 0:
+	case m.state.Pause.ID == 0:
+		return nil
+	}
+
+	return m.shortenLease()
+}
+
+// shortenLease lets a master return to the lease that it would have without a pause.
+func (m *Machine) shortenLease() error {
+	if !m.isMaster() {
 		return nil
 	}
 	if !m.IsAnswered() {
@@ -232,38 +240,31 @@ func (m *Machine) pausedVice() NodeID {
 	return ""
 }
 
-// voidPause applies an operator's statement that nodes are off. This node's messages pass it on to the voters that it needs.
-func (m *Machine) voidPause(isOff func(NodeID) bool) {
-	if m.state.Value.Serial != 0 && isOff(m.state.Master.Node) {
-		m.fencedTerm = m.state.Record.Term
+// waivePause ends the count of this node's own pause. No voter is free before it has heard this node resign.
+func (m *Machine) waivePause() error {
+	if !m.IsPaused() || m.isPausedAgainst(m.me()) {
+		return requestError("end the pause", ErrNotMaster, "the pause is not for this node")
 	}
-	if m.isMasterOff() || isOff(m.clauses().Pause.Master.Node) {
-		m.endPause("an operator has confirmed that its master is off")
+	if err := m.shortenLease(); err != nil {
+		return err
 	}
-}
+	m.endPause("this node cannot save a resume, and gives its pause up")
 
-func (m *Machine) isMasterOff() bool { return m.fencedTerm != 0 && m.fencedTerm >= m.state.Record.Term }
-
-// notePause applies what a message of any other node means for a pause. The statement about a master does not hold for a later
-// term, in which that node may have returned. A newer record lets this node fetch a resume that it has missed.
-func (m *Machine) notePause(message Message) {
-	if message.MasterIsOff && message.Record.Term >= m.state.Record.Term && !m.knowsMaster() {
-		m.fencedTerm = message.Record.Term
-		m.endPause(string(message.From) + " reports that an operator has confirmed that its master is off")
-	}
-	if m.IsPaused() && message.Kind == KindReport && !m.isMaster() && !m.knowsMaster() && m.ballot == nil && m.isUnpromised() &&
-		m.hasNewerRecord(message) {
-		m.storeRecord(message, Identity{})
-	}
+	return nil
 }
 
 // pauseText explains why a pause keeps this node from electing another master.
 func (m *Machine) pauseText() string {
-	until := fmt.Sprintf(" for %v", m.timeLeft(m.state.Pause.End))
+	master, until := m.clauses().Pause.Master.Node, fmt.Sprintf(" for %v", m.timeLeft(m.state.Pause.End))
 	if m.otherVoter().Node != "" {
 		until = ", even after the pause"
 	}
+	switch {
+	case !m.isPresent(master):
+		return fmt.Sprintf("the cluster is paused, and %s does not answer; no other node takes over%s%s", master, until, m.wayOutText())
+	case m.IsReplaced(master):
+		return fmt.Sprintf("the cluster is paused, and %s has lost its state; no other node takes over%s%s", master, until, m.wayOutText())
+	}
 
-	return fmt.Sprintf("the cluster is paused, and %s does not answer; no other node takes over%s; "+
-		"only if %[1]s is off and stays off, run: cssc failover --fenced %[1]s", m.clauses().Pause.Master.Node, until)
+	return fmt.Sprintf("the cluster is paused, and %s does not take its role; to let another node take over, run: cssc resume", master)
 }

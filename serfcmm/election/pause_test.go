@@ -35,7 +35,8 @@ func startPausedVoter(state *election.State, boot uint64, now election.Instant) 
 	}
 
 	return pausedVoter{cluster: cluster, Machine: election.New(election.Options{
-		Config: cluster.Config, State: state, Readiness: election.Readiness{Qualified: true, Up: true}, Now: now, Boot: boot, Decode: decode,
+		KnewMaster: true,
+		Config:     cluster.Config, State: state, Readiness: election.Readiness{Qualified: true, Up: true}, Now: now, Boot: boot, Decode: decode,
 		FirstRound: 1, FirstSerial: 1,
 	})}
 }

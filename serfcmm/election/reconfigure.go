@@ -21,17 +21,18 @@ func (m *Machine) updateRecord() {
 
 		return
 	}
-	if m.IsPaused() {
-		return
-	}
 	next := nextVoters(m.state.Record.Voters, m.state.Voter, m.wishes())
 	if slices.Equal(next, m.state.Record.Voters) || len(next) > MaxVoters || !m.isStoredByQuorum() {
 		return
 	}
-	if before := m.state.Record.Voters; len(before) != len(next) {
-		if m.successor().Node != "" { // maintainRight ends its right first
-			return
-		}
+	isResized := len(next) != len(m.state.Record.Voters)
+	if isResized && m.successor().Node != "" { // maintainRight ends its right first
+		return
+	}
+	if m.IsPaused() && m.shortenLease() != nil { // the next process would keep a long lease that rests on the old voters
+		return
+	}
+	if isResized {
 		m.note(TopicVoters, "voters of record %d.%d: %v", m.state.Record.Term, m.state.Record.Version+1, Record{Voters: next})
 	}
 	m.write(draft{voters: next})
@@ -71,7 +72,7 @@ func (m *Machine) wishes() []wish {
 		w := wish{Voter: v, wanted: isUnlisted || node.Vote, answers: v.ID == m.state.Voter || m.isAnswering(v.Node)}
 		if p != nil {
 			replaced := p.voter != 0 && p.voter != v.ID // the node has a new state file
-			w.wanted = w.wanted && !replaced && !p.removed && (!p.leaving || m.isElectorate(m.stays))
+			w.wanted = w.wanted && !replaced && !p.removed && !p.isOff && (!p.leaving || m.isElectorate(m.stays))
 			w.answers = w.answers && !replaced
 		}
 		wishes = append(wishes, w)

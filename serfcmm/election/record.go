@@ -242,6 +242,9 @@ func (m *Machine) storeRecord(message Message, master Identity) {
 	if m.state.Cluster == 0 || message.Record.Version == 0 {
 		m.state.Cluster = message.Cluster
 	}
+	if master.Node == "" && message.Record.Term == m.state.Record.Term {
+		master = m.state.Master
+	}
 	m.state.Record, m.state.Master = Record{RecordNumber: message.Record, Voters: voters}, master
 	if message.Record.Term > m.state.Term {
 		m.state.Term, m.state.Vote = message.Record.Term, master

@@ -114,7 +114,9 @@ func (a *asked) ask() []election.Message {
 		a.message.To = "n2"
 	}
 	state := a.state
-	machine := election.New(election.Options{Config: askedConfig(), State: &state, Readiness: a.standing, Now: 1, FirstRound: 1, FirstSerial: 1})
+	machine := election.New(election.Options{
+		Config: askedConfig(), State: &state, Readiness: a.standing, KnewMaster: true, Now: 1, FirstRound: 1, FirstSerial: 1,
+	})
 	var answers []election.Message
 	for _, action := range machine.Step(2, election.Received{Message: a.message}).Actions {
 		if send, ok := action.(election.Send); ok && send.Message.Kind == election.KindVoteReply {
@@ -167,7 +169,8 @@ func TestNodeTableCountsAgainOnlyByAVoter(t *testing.T) {
 		state := election.Formed{Config: config}.State()
 		state.Record.Voters = state.Record.Voters[:3]
 		machine := election.New(election.Options{
-			Config: config, State: state, Readiness: election.Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1, FirstSerial: 1,
+			KnewMaster: true,
+			Config:     config, State: state, Readiness: election.Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1, FirstSerial: 1,
 		})
 		var preVote election.Message
 		for at := second; preVote.Kind != election.KindPreVote; at += second / 10 {
@@ -262,7 +265,8 @@ func TestMasterStopsAtTheEndOfItsLease(t *testing.T) {
 	config := voterConfig()
 	lease := election.Lease{Term: 5, From: second, Until: 2 * second}
 	machine := election.New(election.Options{
-		Config: config, State: election.Formed{Config: config, Term: 5, Master: "n2"}.State(),
+		KnewMaster: true,
+		Config:     config, State: election.Formed{Config: config, Term: 5, Master: "n2"}.State(),
 		Lease: lease, Serving: true, Readiness: election.Readiness{Qualified: true, Up: true}, Now: second,
 	})
 	if !machine.MayAct(2*second - 1) {
@@ -299,7 +303,8 @@ func newVoter(t *testing.T) *election.Machine {
 	state.Term, state.Vote = 5, id("n1")
 
 	return election.New(election.Options{
-		Config: voterConfig(), State: state,
+		KnewMaster: true,
+		Config:     voterConfig(), State: state,
 		Readiness: election.Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1, FirstSerial: 1,
 	})
 }

@@ -92,7 +92,7 @@ func (m *Machine) endMastership(topic Topic, how, why string) {
 	} else {
 		m.note(topic, "the mastership of term %d %s: %s", m.lease.Term, how, why)
 	}
-	m.released = m.lease.Term
+	m.released, m.askedAfter = m.lease.Term, m.round
 	m.master = master{}
 	m.dropDraft()
 	m.endOwnPromise()

@@ -76,6 +76,7 @@ func (m *Machine) persisted() {
 		return
 	}
 	m.saved, m.writing, m.isFailing, m.saveTime = *m.writing, nil, false, m.now.Sub(m.writingSince)
+	m.isRecordInDoubt = false
 	m.held = slices.DeleteFunc(m.held, func(message Message) bool {
 		if message.grantsVote() &&
 			(m.state.Term != message.Term || m.state.Promised.Node != message.To || m.state.Record.Term >= message.Term) {
@@ -105,6 +106,7 @@ func (m *Machine) persistFailed() {
 	m.dirty, m.draft = true, draft{}
 	if m.writing != nil {
 		m.saved.keepCommonPromise(m.writing)
+		m.isRecordInDoubt = m.mayHaveSavedOtherVoters()
 		m.writing, m.held, m.isFailing, m.saveAt = nil, nil, true, m.now.Add(m.probeEvery())
 	}
 	if m.isAlone() { // a full disk must not stop the only node
@@ -177,7 +179,7 @@ func (m *Machine) maySend(message Message) bool {
 		return true
 	case message.Kind == KindRelease:
 		return message.Term <= m.onDisk().Term && m.onDisk().Voter == m.state.Voter
-	case message.Refusal == RefusalUnsaved:
+	case message.Refusal == RefusalUnsaved, message.Resignation != ResignsNot:
 		return true
 	case message.grantsVote():
 		return m.isVoteSaved() && m.isPromiseSaved()

@@ -127,6 +127,7 @@ func (c *cluster) start(n *member, boot bool) {
 		Config: n.config, Lease: n.record, DemoteStarted: n.acted, Vice: n.vice, Serving: n.serving, Readiness: n.stand, Left: n.left, Now: now,
 		FirstRound: election.Round(now), FirstSerial: uint64(c.now) + 1, NewVoter: c.newVoter(), NewCluster: election.ClusterID(c.voters),
 	}
+	options.KnewMaster = !boot && n.machine != nil && n.machine.View().Master != ""
 	if n.disk != nil {
 		state := *n.disk
 		options.State = &state

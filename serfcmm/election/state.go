@@ -26,6 +26,8 @@ type State struct {
 	PromiseLength time.Duration
 	// ViceBound is the length of the longest lease that a vice may have, or 0 if that is the shortest one.
 	ViceBound time.Duration
+	// ReplacedBy is a node of the cluster that an operator has founded in place of this one, or empty.
+	ReplacedBy NodeID
 }
 
 // State returns the state in memory, which may be ahead of the disk. The caller must not change its voters.

@@ -120,6 +120,7 @@ func (m *Machine) dropOldWire(message Message, sender *peer) {
 // byTable adapts a message of version 1, whose sender counts votes by the node table.
 func (m Message) byTable() Message {
 	m.Voter, m.Cluster, m.Record, m.Votes = 0, 0, RecordNumber{}, nil
+	m.Resignation = ResignsNot
 	m.ViceBound, m.Echo, m.Features, m.Stamp, m.Committed, m.Caretaker = 0, 0, 0, Stamp{}, false, false
 	m.PauseLeft, m.MasterIsOff = 0, false
 	if m.Kind == KindRenew || m.Kind == KindPromise {

@@ -8,8 +8,11 @@ import (
 // MaxValue limits Value.Data, in bytes, so that it fits one peer request.
 const MaxValue = 180 << 10
 
-// Features is what this release states in Message.Features. 1 means that the node stores a Value and honors it when it votes.
+// Features is the least that a node states in Message.Features if it stores a Value and honors it when it votes.
 const Features uint8 = 1
+
+// featureResignation is what this release states. Such a node also honors a Resignation, and sends its record to a node without one.
+const featureResignation uint8 = 2
 
 // Stamp identifies and orders the values of the register. The zero value means that there is none.
 type Stamp struct {

@@ -159,8 +159,6 @@ func (m *Machine) isDispensable() bool {
 	switch {
 	case m.isMaster():
 		return false
-	case m.IsPaused(): // the voters stay as they are, so waiting would not help
-		return true
 	case !m.isVoter(), m.followsTable():
 		return true
 	case m.knowsMaster():
@@ -201,14 +199,18 @@ func (m *Machine) why() (Cause, string) {
 		return CauseNone, ""
 	case m.isPausedAgainst(m.me()):
 		return CauseNoMaster, "no master: " + m.pauseText()
+	case m.state.ReplacedBy != "":
+		return CauseNoMaster, "no master: " + m.replacedText() + m.wayOutText()
+	case m.attempt.ID != 0 && !m.attempt.OnlyIfOff:
+		return CauseNoMaster, "no master: " + m.takeoverText()
 	case m.isLastMasterStopping():
 		return CauseNoMaster, "no master: " + m.stoppingText() + "; run there: cssc status"
-	case m.attempt.ID != 0:
-		return CauseNoMaster, "no master: " + m.takeoverText()
 	case !m.quorate():
 		return CauseNoQuorum, "no majority of voters can be reached: " + m.missingVotesText()
 	case !m.isElectorate(m.canVote) && m.hasOtherVoters() && m.self().Eligible:
-		return CauseNoMaster, "no master: " + m.missingVotesText()
+		return CauseNoMaster, "no master: " + m.missingVotesText() + m.wayOutText()
+	case m.inquiryEnd() != 0 && m.hasOtherVoters():
+		return CauseNoMaster, "no master: " + m.inquiryText()
 	case m.longPromiseText() != "":
 		return CauseNoMaster, "no master: " + m.longPromiseText()
 	case m.candidacyObstacle() != "":
@@ -272,7 +274,7 @@ func (m *Machine) formingText() string {
 	}
 	switch founder := m.config.founder(); {
 	case slices.ContainsFunc(m.config.Nodes, func(node Node) bool { return node.ID != m.config.Self && m.peers[node.ID].hasRecord }):
-		return "this node has no vote; the next master gives it one"
+		return "this node has no vote; the next master gives it one" + m.wayOutText()
 	case missing == "" && founder != m.config.Self:
 		return "this node waits for " + string(founder) + " to found the cluster"
 	case missing == "":

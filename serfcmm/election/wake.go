@@ -27,7 +27,10 @@ func (m *Machine) considerTimers(consider func(at Instant, counts bool)) {
 	consider(m.viceDeadline, m.lastRole.Provisional)
 	consider(m.probeAt, !m.knowsMaster())
 	consider(m.right.Until, m.right.Term != 0)
-	consider(m.attemptTime(), m.right.Term != 0)
+	consider(m.attemptTime(), true)
+	for _, s := range m.suspects {
+		consider(m.watchdogEnd(s), true)
+	}
 	consider(m.nextHandoverRepeat, m.handoverRepeatsLeft > 0)
 	if m.ballot != nil {
 		consider(m.ballot.until, true)

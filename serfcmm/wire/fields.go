@@ -35,8 +35,10 @@ const (
 	tagWindow    = 19 // nanoseconds, as varint
 	tagExtends   = 20 // a serial, as varint
 	tagRight     = 21 // a number from 1 to 255, as varint
+	tagResigns   = 22 // a number from 1 to 255, as varint
+	tagBackoff   = 23 // empty
 
-	newestTag = tagRight
+	newestTag = tagBackoff
 	voteSize  = 9
 )
 
@@ -97,8 +99,13 @@ func appendLaterFields(dst []byte, m *election.Message) []byte {
 	}
 	dst = appendNumberField(dst, tagWindow, uint64(m.Window))
 	dst = appendNumberField(dst, tagExtends, m.Extends)
+	dst = appendNumberField(dst, tagRight, uint64(m.Right))
+	dst = appendNumberField(dst, tagResigns, uint64(m.Resignation))
+	if m.Readiness.InBackoff {
+		dst = append(dst, tagBackoff, 0)
+	}
 
-	return appendNumberField(dst, tagRight, uint64(m.Right))
+	return dst
 }
 
 func appendRegisterFields(dst []byte, m *election.Message) []byte {
@@ -257,6 +264,14 @@ func readRightField(r *reader, tag byte, m *election.Message) {
 			r.fail("an invalid state of a right")
 		}
 		m.Right = election.RightState(right)
+	case tagResigns:
+		resignation := r.uvarint()
+		if resignation == 0 || resignation > 1<<8-1 {
+			r.fail("an invalid resignation")
+		}
+		m.Resignation = election.Resignation(resignation)
+	case tagBackoff:
+		m.Readiness.InBackoff = true
 	}
 }
 

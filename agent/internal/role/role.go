@@ -36,8 +36,8 @@ type Role struct {
 	// alarmed are the nodes whose leftovers the journal has reported.
 	alarmed    map[levels.NodeID]string
 	backoffEnd timers.TimeOfDay
-	// checkedAt is the time of the last batch.
-	checkedAt levels.Instant
+	// checkedAt is the time of the last batch, stoodAt that of the last SendReadiness.
+	checkedAt, stoodAt levels.Instant
 }
 
 // New returns the role of a new agent.
@@ -57,6 +57,7 @@ func (r *Role) facts() *mastership.Facts {
 		Now: r.Clock(), View: r.View, HasQueuedEvents: len(r.Queue) > 0, Lease: c.Mastership.Lease,
 		HasLease: r.election.Machine != nil && r.election.HasLease(), IsAlone: c.ClusterOfOne(), IsRestored: r.Startup.IsRestored,
 		KnowsMembers: r.units.Members != nil, IsLeftToSystemd: r.units.IsLeftToSystemd, IsServedElsewhere: len(r.roster.StillServing()) > 0,
+		CannotSave: !r.Disk.CanSaveVote(),
 	}
 }
 
@@ -97,7 +98,8 @@ func (r *Role) IsMaster() bool {
 func (r *Role) Deadline() levels.Instant {
 	stopAt, isSet := r.StopAt(r.facts())
 
-	return min(timers.If(isSet, stopAt), timers.If(r.InitAt() > r.checkedAt, r.InitAt()))
+	return min(timers.If(isSet, stopAt), timers.If(r.InitAt() > r.checkedAt, r.InitAt()),
+		timers.If(r.StuckAt() > r.stoodAt, r.StuckAt()))
 }
 
 // ApplyDecision passes a decision of the election on.
@@ -137,7 +139,11 @@ func (r *Role) Send() {
 }
 
 // SendReadiness tells the election whether this node stands for a role.
-func (r *Role) SendReadiness() { r.election.SendReadiness(r.Stand(r.facts(), r.holds())) }
+func (r *Role) SendReadiness() {
+	facts := r.facts()
+	r.stoodAt = facts.Now
+	r.election.SendReadiness(r.Stand(facts, r.holds()))
+}
 
 // TellElection sends the election what has changed on this node.
 func (r *Role) TellElection() {

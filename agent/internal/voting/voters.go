@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -15,6 +16,12 @@ import (
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// A request for which the election is not ready is repeated every pendingInterval, for pendingTimeout.
+const (
+	pendingInterval = 50 * time.Millisecond
+	pendingTimeout  = 8 * time.Second
 )
 
 // HasVote reports whether the voter record lists the node.
@@ -59,15 +66,26 @@ func (e *Election) Request(ctx context.Context, event election.Event, what, by s
 	if c := e.Config(); c == nil || c.ClusterOfOne() {
 		return fmt.Errorf("%s: %w", what, core.ErrNoCluster)
 	}
-	var refusal error
-	if err := e.Tasks.Do(ctx, func() {
-		refusal = e.Step(event)
-		e.Journal.Log(journal.Election, "topic", "operator", "text", what+", asked by "+by, "error", problems.Text(refusal))
-	}); err != nil {
-		return fmt.Errorf("%s: %w", what, err)
+	for end := time.Now().Add(pendingTimeout); ; {
+		var refusal error
+		isFinal := false
+		if err := e.Tasks.Do(ctx, func() {
+			refusal = e.Step(event)
+			if isFinal = !errors.Is(refusal, election.ErrPending) || time.Now().After(end); isFinal {
+				e.LogRequest(what, by, refusal)
+			}
+		}); err != nil {
+			return fmt.Errorf("%s: %w", what, err)
+		}
+		if isFinal || !tasks.Sleep(ctx, pendingInterval) {
+			return ToLevelsError(refusal)
+		}
 	}
+}
 
-	return ToLevelsError(refusal)
+// LogRequest records an operator's request with its result.
+func (e *Election) LogRequest(what, by string, refusal error) {
+	e.Journal.Log(journal.Election, "topic", "operator", "text", what+", asked by "+by, "error", problems.Text(refusal))
 }
 
 // WaitSaved returns when the vote is on the disk. It is for tasks.

@@ -2,6 +2,8 @@ package configuring
 
 import (
 	"context"
+	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -9,21 +11,24 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 const (
 	// minAdmissionDelay and maxAdmissionDelay bound the delay before a round of questions. It doubles while the same nodes are silent.
-	minAdmissionDelay = 2 * time.Second
+	// The first round must end within the inquiry of the election.
+	minAdmissionDelay = 500 * time.Millisecond
 	maxAdmissionDelay = 16 * time.Second
 	// maxAdmissionQuestions limits the nodes that are asked in a round.
 	maxAdmissionQuestions = 8
 )
 
-// admissionPart finds out whether silent nodes reject this one as unlisted, for the status alone. They drop its messages without an
-// answer. But every release answers the first request of "cssc join", which changes nothing.
+// admissionPart finds out whether silent nodes reject this one, which may have been removed while it was away. They drop its messages
+// without an answer. But every release answers the first request of "cssc join", which changes nothing.
 type admissionPart struct {
 	*Feature
 
@@ -53,11 +58,7 @@ func (p *admissionPart) follow(now levels.Instant) {
 	p.at, p.isAsking = now.Add(p.delay), true
 	keyring := p.Config().Security.Keyring
 	p.Tasks.Run(2*fileTimeout, func(ctx context.Context) tasks.Result {
-		answers := tasks.MapParallel(silent, maxAdmissionQuestions, func(node config.Node) error {
-			_, err := p.calls.file.CallAt(ctx, keyring, node.Address, peerwire.FileRequest{Joining: true})
-
-			return err
-		})
+		answers := tasks.MapParallel(silent, maxAdmissionQuestions, func(node config.Node) error { return p.ask(ctx, keyring, node) })
 
 		return func() {
 			if p.isAsking = false; slices.Equal(silent, p.silent) {
@@ -67,15 +68,57 @@ func (p *admissionPart) follow(now levels.Instant) {
 	})
 }
 
-// silentNodes returns the nodes to ask. A node that has a master is admitted.
+// ask tells the election at once of a node that runs and rejects this one, by its table or by its keys.
+func (p *admissionPart) ask(ctx context.Context, keyring string, node config.Node) error {
+	_, err := p.calls.file.CallAt(ctx, keyring, node.Address, peerwire.FileRequest{Joining: true})
+	if errors.Is(err, levels.ErrRefused) {
+		told, _ := p.calls.voters.CallAt(ctx, keyring, node.Address, struct{}{})
+		p.Tasks.Send(ctx, func() { _ = p.Election.Step(told.rejection(node.Name)) })
+	}
+
+	return err
+}
+
+// votersResponse is the record of the voters, for a node that is no member.
+type votersResponse struct {
+	Cluster store.HexID           `json:"cluster"`
+	Term    election.Term         `json:"term"`
+	Version uint32                `json:"version"`
+	Votes   map[store.HexID]uint8 `json:"votes"`
+}
+
+func (f *Feature) handleVoters(ctx context.Context, _ levels.NodeID, _ struct{}) (votersResponse, error) {
+	seen, err := f.Election.Seen(ctx)
+	answer := votersResponse{
+		Cluster: store.HexID(seen.Cluster), Term: seen.Record.Term, Version: seen.Record.Version, Votes: map[store.HexID]uint8{},
+	}
+	for _, voter := range seen.Record.Voters {
+		answer.Votes[store.HexID(voter.ID)] = uint8(voter.Votes)
+	}
+
+	return answer, err
+}
+
+func (r votersResponse) rejection(by levels.NodeID) election.Rejected {
+	event := election.Rejected{
+		By: election.NodeID(by), Cluster: election.ClusterID(r.Cluster), Record: election.RecordNumber{Term: r.Term, Version: r.Version},
+	}
+	for _, id := range slices.Sorted(maps.Keys(r.Votes)) {
+		event.Votes = append(event.Votes, election.VoteShare{ID: election.VoterID(id), Votes: r.Votes[id]})
+	}
+
+	return event
+}
+
+// silentNodes returns the nodes to ask. A node that follows a master is admitted, but a master may be one of the past.
 func (p *admissionPart) silentNodes() (silent []config.Node) {
 	c := p.Config()
-	if c.ClusterOfOne() || !p.Peers.CanCallAt() || p.Facts.HasLeft || p.View.Master != "" {
+	if c.ClusterOfOne() || !p.Peers.CanCallAt() || p.Facts.HasLeft || p.View.Master != "" && p.View.Master != p.Self() {
 		return nil
 	}
 	unheard := p.Roster.Unheard()
 	for _, node := range c.Nodes {
-		if slices.Contains(unheard, node.Name) && len(silent) < maxAdmissionQuestions {
+		if (node.Vote || node.Eligible || p.View.Master == "") && slices.Contains(unheard, node.Name) && len(silent) < maxAdmissionQuestions {
 			silent = append(silent, node)
 		}
 	}

@@ -69,6 +69,7 @@ type calls struct {
 	probeAddresses peer.Method[addressProbeRequest, addressProbeResponse]
 	rollout        peer.Method[rolloutRequest, rolloutResponse]
 	file           peer.Method[peerwire.FileRequest, peerwire.FileResponse]
+	voters         peer.Method[struct{}, votersResponse]
 	announce       peer.Method[announceRequest, struct{}]
 	removeOld      peer.Method[removeRequest, struct{}]
 }
@@ -108,6 +109,7 @@ func (f *Feature) registerMethods() {
 		probeAddresses: peer.Register(f.Peers, job("probe-addresses"), f.runAddressProbes),
 		rollout:        peer.Register(f.Peers, peer.Spec{Name: "rollout", Access: peer.Members(), Timeout: rolloutTimeout}, f.ownRollout),
 		file:           peer.Register(f.Peers, outside(peerwire.MethodFile), f.handleFile),
+		voters:         peer.Register(f.Peers, outside("voters"), f.handleVoters),
 		announce:       peer.Register(f.Peers, outside("newer-configuration"), f.handleAnnounce),
 	}
 	f.registerOldMethods()

@@ -36,6 +36,7 @@ type Feature struct {
 	watchdog  watchdogPart
 	fence     fencePart
 	successor successorPart
+	attempts  attemptPart
 
 	boot         peer.Method[struct{}, bootResponse]
 	history      peer.Method[historyRequest, fenceHistoryResponse]
@@ -52,6 +53,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	f.watchdog = watchdogPart{Feature: f}
 	f.fence = fencePart{Feature: f, running: map[*fenceAttempt]bool{}}
 	f.successor = successorPart{Feature: f, writer: h.Register.NewKeeper("successor", successorInterval)}
+	f.attempts = attemptPart{Feature: f}
 	f.registerMethods()
 	h.Add(host.Hooks{
 		Follow: f.holder.follow, Deadline: f.holder.deadline, Hold: f.holder.hold, Elected: f.holder.noteEvent, Describe: f.holder.describe,
@@ -61,6 +63,7 @@ func New(h *host.Host, ports Ports) *Feature {
 		Start: f.fence.restore, Follow: f.fence.follow, Deadline: f.fence.deadline, Hold: f.fence.hold, Describe: f.fence.describe,
 	})
 	h.Add(host.Hooks{Follow: f.successor.follow, Deadline: f.successor.deadline, Describe: f.successor.describe})
+	h.Add(host.Hooks{Follow: f.attempts.follow, Deadline: f.attempts.deadline, Elected: f.attempts.noteEvent})
 
 	return f
 }

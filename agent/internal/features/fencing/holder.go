@@ -3,7 +3,6 @@ package fencing
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -24,13 +23,11 @@ const (
 	// the time until the next one, and until the next attempt to write the entry.
 	holderAskTimeout  = peer.ResponseTimeout
 	holderAskInterval = 250 * time.Millisecond
-	// powerOffRetryDelay is the time between two attempts to power a former master off.
-	powerOffRetryDelay = 5 * time.Second
 	// holderReportDelay keeps the wait of an ordinary handover out of the status.
 	holderReportDelay = time.Second
 )
 
-// holderPart runs the machine of require_stopped. It collects the proofs that the last holder has stopped, records this node
+// holderPart runs the machine of require_stopped. It tells the election whose retirement this master awaits, records this node
 // as the next one, and keeps it from starting until then.
 type holderPart struct {
 	*Feature
@@ -43,11 +40,6 @@ type holderPart struct {
 	obstacle error
 	// askAt is the time of the next question to each node, or timers.Never while one is outstanding.
 	askAt map[election.NodeID]levels.Instant
-	// cancelPowerOff ends the attempt in progress. powerOffErr is the result of the last one, poweredOff the node that must be
-	// switched on again.
-	cancelPowerOff func()
-	powerOffErr    error
-	poweredOff     levels.NodeID
 	// pendingSince is since when a proof or the entry is missing, or 0. isOverdue reports that the status shows it.
 	pendingSince levels.Instant
 	isOverdue    bool
@@ -79,7 +71,7 @@ func (p *holderPart) hold() mastership.Hold {
 	return hold
 }
 
-// noteEvent takes the proofs from an event of the election. It reports whether the part waits for such events.
+// noteEvent follows an event of the election. It reports whether the part waits for such events.
 func (p *holderPart) noteEvent(event election.Event, err error) bool {
 	if err == nil {
 		p.proofs.Observe(event, p.Election.Machine)
@@ -97,12 +89,13 @@ func (p *holderPart) follow(now levels.Instant) {
 	if p.situation.Self.Term == 0 && (!p.Election.HasLease() || !p.isInUse()) {
 		return
 	}
-	before := p.plan
+	before, term := p.plan, p.situation.Self.Term
 	p.step()
 	for _, proven := range p.plan.Proven {
-		if proven.Proof != holder.ProofSelf {
-			p.Journal.Log(journal.HolderStopped, "node", proven.Node, "proof", proven.Proof, "term", p.situation.Self.Term)
-		}
+		p.Journal.Log(journal.HolderStopped, "node", proven.Node, "proof", proven.Proof, "term", p.situation.Self.Term)
+	}
+	if !slices.Equal(before.Waits, p.plan.Waits) || term != p.situation.Self.Term {
+		p.reportSuspects()
 	}
 	if term := p.situation.Self.Term; p.plan.MustArm {
 		p.watchdog.arm(levels.Term(term), func(timeout time.Duration, _ error) { p.proofs.NoteArmed(p.Election.ReadClock(), term, timeout) })
@@ -111,19 +104,23 @@ func (p *holderPart) follow(now levels.Instant) {
 	if p.plan.MustWrite && p.situation.IsCommitted && (p.situation.IsServing || !p.Facts.AwaitsConfiguration) { // that may change the setting
 		p.write()
 	}
-	p.followPowerOff()
 	p.schedule(now)
-	if !slices.Equal(before.Waits, p.plan.Waits) {
-		p.Publisher.NoteChange(true)
+}
+
+func (p *holderPart) reportSuspects() {
+	var event election.SuspectsChanged
+	for _, wait := range p.plan.Waits {
+		event.Suspects = append(event.Suspects, wait.Suspect)
 	}
+	_ = p.Election.Step(event)
+	p.Publisher.NoteChange(true)
 }
 
 func (p *holderPart) step() {
 	c, e := p.Config(), p.Election.Machine
 	term, stored := e.Lease().Term, p.Register.Stored().Holder
 	if term != p.situation.Self.Term {
-		p.endPowerOff()
-		p.askAt, p.powerOffErr, p.pendingSince = map[election.NodeID]levels.Instant{}, nil, 0
+		p.askAt, p.attempts.lastErr, p.pendingSince = map[election.NodeID]levels.Instant{}, nil, 0
 	}
 	_, p.obstacle = e.Read()
 	p.situation = holder.Situation{
@@ -132,8 +129,7 @@ func (p *holderPart) step() {
 		HasWatchdogFailed: p.watchdog.hasFailed,
 		IsServing:         p.View.Role == levels.RoleMaster || p.Role.HasAccepted(levels.Term(term)),
 		Stored:            stored, IsCommitted: p.obstacle == nil, Voters: e.State().Record.Voters,
-		CanPowerOff: p.fence.hasDevice(levels.NodeID(stored.Node)) && !e.IsPaused(), PoweredOff: e.PoweredOff(),
-		Lease: c.Mastership.Lease, DriftPermille: c.Mastership.ClockErrorPermille,
+		Retirement: e.Retirement, DriftPermille: c.Mastership.ClockErrorPermille,
 	}
 	if !p.situation.IsServing {
 		for _, node := range c.Nodes {
@@ -182,7 +178,7 @@ func (p *holderPart) schedule(now levels.Instant) {
 	}
 	for _, wait := range p.plan.Waits {
 		if now >= p.askAt[wait.Node] && wait.Node != s.Self.Node {
-			p.ask(wait.Node)
+			p.ask(wait)
 		}
 	}
 	if p.plan.Wake != 0 {
@@ -193,19 +189,24 @@ func (p *holderPart) schedule(now levels.Instant) {
 	}
 }
 
-func (p *holderPart) ask(node election.NodeID) {
+func (p *holderPart) ask(wait holder.Wait) {
 	term, askAt := p.situation.Self.Term, p.askAt
-	askAt[node] = timers.Never
+	askAt[wait.Node] = timers.Never
 
 	p.Tasks.Run(holderAskTimeout, func(ctx context.Context) tasks.Result {
-		answer, err := p.hasStopped.Call(ctx, levels.NodeID(node), struct{}{})
+		answer, err := p.hasStopped.Call(ctx, levels.NodeID(wait.Node), struct{}{})
 
 		return func() {
-			if askAt[node] = p.Clock().Add(holderAskInterval); err == nil {
-				p.proofs.NoteAnswer(term, node, answer)
+			if askAt[wait.Node] = p.Clock().Add(holderAskInterval); err == nil && p.proofs.NoteAnswer(term, wait, answer) {
+				_ = p.Election.Step(election.SuspectStopped{Suspect: wait.Suspect})
 			}
 		}
 	})
+}
+
+// handleHasStopped tells a new master whether anything of the role runs here.
+func (f *Feature) handleHasStopped(ctx context.Context, _ levels.NodeID, _ struct{}) (holder.Answer, error) {
+	return tasks.Get(ctx, f.Tasks, f.holder.answer)
 }
 
 // answer says whether anything of the role may run here. A new agent knows that only after it has asked systemd.
@@ -213,33 +214,4 @@ func (p *holderPart) answer() holder.Answer {
 	mayRun := !p.Role.IsAllowed() || p.Election.Machine.Serving() || !p.Role.HasStopped(p.View)
 
 	return holder.Answer{Identity: p.identity(), HasStopped: !mayRun}
-}
-
-// followPowerOff begins or cancels the attempt, and switches the node on again after the takeover.
-func (p *holderPart) followPowerOff() {
-	node, term := p.plan.PowerOff, p.situation.Self.Term
-	if p.poweredOff != "" && (p.plan.MayStart || term == 0) {
-		p.fence.restorePower(p.poweredOff, "the takeover no longer needs it to be off")
-		p.poweredOff = ""
-	}
-	if node == "" {
-		p.endPowerOff()
-	}
-	if node == "" || p.cancelPowerOff != nil {
-		return
-	}
-	cause := fmt.Sprintf("the services of term %d are not known to have stopped", p.situation.Stored.Term)
-	p.cancelPowerOff = p.PowerOff(levels.NodeID(node), cause, func(err error) {
-		if p.cancelPowerOff, p.powerOffErr = nil, err; err == nil {
-			p.poweredOff = levels.NodeID(node)
-		}
-		p.proofs.NotePowerOff(term, node, err == nil, p.Election.ReadClock().Add(powerOffRetryDelay))
-	})
-}
-
-func (p *holderPart) endPowerOff() {
-	if cancel := p.cancelPowerOff; cancel != nil {
-		p.cancelPowerOff = nil
-		cancel()
-	}
 }

@@ -77,7 +77,7 @@ func (p *holderPart) waitProblem() levels.Problem {
 }
 
 func (p *holderPart) describeWait(wait holder.Wait) string {
-	s, text := &p.situation, string(wait.Node)
+	text := string(wait.Node)
 	switch {
 	case wait.IsReplaced:
 		text += fmt.Sprintf(" was replaced or reinstalled since it served in term %d", wait.Term)
@@ -90,18 +90,19 @@ func (p *holderPart) describeWait(wait holder.Wait) string {
 	default:
 		text += " does not answer"
 	}
-	switch {
-	case wait.Term == 0:
+	if !wait.HasEntry() {
 		text += ", and no record shows whether it was master"
-	case wait.IsReplaced || !s.CanPowerOff:
-	case p.powerOffErr != nil:
-		text += ", and its power-off has failed and is repeated (" + peer.Clean(p.powerOffErr.Error()) + ")"
+	}
+	switch {
+	case wait.IsReplaced || !p.fence.hasDevice(levels.NodeID(wait.Node)) || p.Election.Machine.IsPaused():
+	case !wait.HasEntry() && p.isAlive(wait):
+	case p.attempts.lastErr != nil:
+		text += ", and its power-off has failed and is repeated (" + peer.Clean(p.attempts.lastErr.Error()) + ")"
 	default:
 		text += ", and it is being powered off"
 	}
-	if wait.Until != election.Forever {
-		length := holder.WatchdogWait(s.Stored.Watchdog, s.DriftPermille)
-		text += fmt.Sprintf(", and the wait for its watchdog takes %v", length.Round(time.Second))
+	if wait.Watchdog > 0 {
+		text += fmt.Sprintf(", and the wait for its watchdog takes %v", wait.Watchdog.Round(time.Second))
 	}
 
 	return text

@@ -33,7 +33,7 @@ type fenceStore interface {
 	SaveFencing(log []byte) error
 }
 
-// fencePart switches other nodes off and on for the parts that decide it, records each attempt, and monitors the devices.
+// fencePart switches other nodes off and on for attemptPart and for commands, records each attempt, and monitors the devices.
 type fencePart struct {
 	*Feature
 
@@ -91,6 +91,19 @@ func (p *fencePart) powerOff(node levels.NodeID, cause string, done func(error))
 	return func() {
 		attempt.done = nil
 		p.finish(attempt, levels.FenceCanceled, nil)
+	}
+}
+
+// askPower returns the question whether the node has power, for a task.
+func (p *fencePart) askPower(node levels.NodeID) func(context.Context) levels.FenceState {
+	p.interruptCheck(node)
+	methods := p.log.Methods(p.Config(), node)
+
+	return func(ctx context.Context) levels.FenceState {
+		ctx, cancel := context.WithTimeout(ctx, powerQueryTimeout)
+		defer cancel()
+
+		return p.driver(ctx, func(levels.FenceStep) {}).Power(ctx, methods)
 	}
 }
 

@@ -32,6 +32,7 @@ type Feature struct {
 	permits    permitPart
 	remotes    remotePart
 	recovery   recoveryPart
+	unsaved    unsavedPart
 	locks      lockPart
 	presence   presencePart
 	old        oldPermits
@@ -46,7 +47,7 @@ type Feature struct {
 // New adds the feature.
 func New(h *host.Host, system System) *Feature {
 	f := &Feature{Host: h, system: system}
-	f.clusterOps.Feature, f.remotes.Feature, f.recovery.Feature = f, f, f
+	f.clusterOps.Feature, f.remotes.Feature, f.recovery.Feature, f.unsaved.Feature = f, f, f, f
 	f.permits.waiting = map[clusterops.RequestID]queuedEvent{}
 	f.locks = lockPart{Feature: f, writer: h.Register.NewKeeper("own lock and permit", register.RetryInterval)}
 	f.presence = presencePart{Feature: f, writer: h.Register.NewKeeper("left nodes", register.RetryInterval)}
@@ -66,6 +67,7 @@ func New(h *host.Host, system System) *Feature {
 		Admit: f.admit, Stepped: f.noteResult, Perform: f.perform, Gossip: f.clusterOps.publishedOperation, Describe: f.remotes.describe,
 	})
 	h.Add(host.Hooks{Follow: f.recovery.follow, Describe: f.recovery.describe})
+	h.Add(host.Hooks{Follow: f.unsaved.follow, Deadline: f.unsaved.deadline, Describe: f.unsaved.describe})
 	h.Add(host.Hooks{Follow: f.reconcileLock, Deadline: f.locks.deadline, Hold: f.locks.hold, Describe: f.locks.describe})
 	h.Add(host.Hooks{Follow: f.recordPresence, Deadline: f.presence.deadline})
 

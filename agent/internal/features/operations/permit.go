@@ -55,8 +55,11 @@ func (f *Feature) acquirePermit(id clusterops.RequestID, request levels.Operatio
 	})
 }
 
-// othersCanElect reports whether the reachable voters that can save a vote are a majority.
+// othersCanElect reports whether the reachable voters that can save a vote are a majority, or the other one of two could go on alone.
 func (f *Feature) othersCanElect() bool {
+	if f.Election.Machine.HasHeir() {
+		return true
+	}
 	observed := f.Roster.Cluster().View
 	for i := range observed.Nodes {
 		node := &observed.Nodes[i]
@@ -107,7 +110,7 @@ func (f *Feature) writePermit(ctx context.Context, request levels.OperationReque
 	defer release()
 	state, err := f.Register.Read(ctx)
 	if err == nil && (!request.Force || !request.Kind.OfCluster()) {
-		err = f.RequireOthersIdle(ctx, state.Operation)
+		err = f.requireOthersIdle(ctx, state.Operation, request.Kind == levels.OperationQualify)
 	}
 	if err != nil {
 		return agreed.State{}, err
@@ -134,12 +137,19 @@ func (f *Feature) writePermit(ctx context.Context, request levels.OperationReque
 // RequireOthersIdle returns levels.ErrOperationInProgress if another node has an operation in progress. The state and gossip may both
 // still show one that has ended, so their nodes are asked. Gossip shows those that need no permit, such as a forced shutdown.
 func (f *Feature) RequireOthersIdle(ctx context.Context, recorded agreed.Operation) error {
+	return f.requireOthersIdle(ctx, recorded, false)
+}
+
+// requireOthersIdle lets an unlock pass a start, which may be waiting for the master that the lock prevents.
+func (f *Feature) requireOthersIdle(ctx context.Context, recorded agreed.Operation, isUnlock bool) error {
 	cluster, err := f.Roster.Fetch(ctx)
 	if err != nil {
 		return err
 	}
 	suspects := cluster.Others(func(node *roster.Node) bool {
-		return node.IsPresent() && (node.Node == recorded.Owner || node.Operation() != levels.OperationUnknown)
+		isBusy := node.Operation() != levels.OperationUnknown && (!isUnlock || node.Operation() != levels.OperationStart)
+
+		return node.IsPresent() && (node.Node == recorded.Owner || isBusy)
 	})
 	for _, result := range f.busy.All(ctx, suspects, struct{}{}) {
 		text, kind := peer.Clean(result.Answer.Text), recorded.Kind

@@ -1,10 +1,12 @@
 package operations
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
@@ -121,7 +123,8 @@ func (r *recoveryPart) describe(report *host.Report) {
 	if !r.plansMove() { // the status is published before follow runs
 		report.Found.Clear(problems.Switchover)
 		r.describeFailedPeer(report)
-		describeOnlyCopy(report)
+		r.describeOnlyCopy(report)
+		describeSilentPeer(report)
 	}
 	until, target := report.Recovery.DampedUntil, report.Recovery.DampedTarget
 	if until == 0 {
@@ -146,19 +149,46 @@ func (r *recoveryPart) describeFailedPeer(report *host.Report) {
 	}
 }
 
-// describeOnlyCopy names the last way out for a master whose unit has failed, and whose data no other node has.
-func describeOnlyCopy(report *host.Report) {
+// describeOnlyCopy names the last way out for a master whose unit has failed, and whose data no node has that could run it.
+func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 	hasFailed := slices.ContainsFunc(report.Faults, func(f levels.Fault) bool {
 		return f.Kind == levels.FaultUnit || f.Kind == levels.FaultMissing
 	})
 	if report.Role != levels.RoleMaster || !hasFailed {
 		return
 	}
-	others := slices.DeleteFunc(slices.Clone(report.Nodes), func(n levels.NodeView) bool {
-		return n.Node == report.Node || !n.Eligible || !n.Alive
-	})
-	if len(others) > 0 && !slices.ContainsFunc(others, func(n levels.NodeView) bool { return len(n.OutOfSync) == 0 }) {
-		report.Found.Set("only copy", levels.ProblemNoSuccessor, fmt.Sprintf("no other node has all data, so repair this one; only if that is "+
-			"impossible, give up its last writes: cssc lock --force %s, then on %s: cssc failover --accept-data-loss", report.Node, others[0].Node))
+	locks, heir := []string{"cssc lock --force " + string(report.Node)}, levels.NodeID("")
+	for i := range report.Nodes {
+		switch node := &report.Nodes[i]; {
+		case node.Node == report.Node || !node.Eligible || !node.Alive:
+		case len(node.OutOfSync) > 0:
+			heir = cmp.Or(heir, node.Node)
+		case !node.Qualified:
+		case r.hasFailedAsMaster(node.Node):
+			locks = slices.Insert(locks, 0, "cssc lock --force "+string(node.Node))
+		default:
+			return
+		}
 	}
+	if heir != "" {
+		report.Found.Set("only copy", levels.ProblemNoSuccessor, fmt.Sprintf("no other node can run the services with all data, so repair this "+
+			"one; only if that is impossible, give up its last writes: %s, then on %s: cssc failover --accept-data-loss",
+			strings.Join(locks, ", "), heir))
+	}
+}
+
+func (r *recoveryPart) hasFailedAsMaster(node levels.NodeID) bool {
+	return slices.ContainsFunc(r.peers, func(other levels.Peer) bool {
+		return other.Node == node && (other.Standing.Lacked != 0 || other.Standing.Handicap.AffectsClients())
+	})
+}
+
+// describeSilentPeer names the way out for a master that clients do not reach, and that hears no node to hand over to.
+func describeSilentPeer(report *host.Report) {
+	others := slices.DeleteFunc(slices.Clone(report.Nodes), func(n levels.NodeView) bool { return n.Node == report.Node || !n.Eligible })
+	if report.Role != levels.RoleMaster || !report.Recovery.Standing.Handicap.IsUnreachable() || len(others) != 1 || others[0].Alive {
+		return
+	}
+	report.Found.Set("silent peer", levels.ProblemNoSuccessor, fmt.Sprintf("this node cannot hand over, because it does not hear %[1]s; "+
+		"repair the network, or switch this node off, then on %[1]s: cssc failover --fenced %[2]s", others[0].Node, report.Node))
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
@@ -14,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -49,7 +51,12 @@ type pauseFacts struct {
 	master     levels.NodeID
 	ended      uint64
 	isAnswered bool
-	operation  string
+	// mustWaive reports that the pause is for this node, which cannot save its end.
+	mustWaive bool
+	// isMasterGone reports that another voter now has the name of that master.
+	isMasterGone bool
+	wayOut       string
+	operation    string
 }
 
 func (f *Feature) readPauseFacts(ctx context.Context) (pauseFacts, error) {
@@ -59,7 +66,9 @@ func (f *Feature) readPauseFacts(ctx context.Context) (pauseFacts, error) {
 		facts := pauseFacts{seen: machine.View(), ended: f.Election.EndedPause(), isAnswered: machine.IsAnswered()}
 		facts.operation = f.Operations.OwnText()
 		if machine.IsPaused() {
-			facts.master = f.Register.Stored().Pause.Master
+			pause := &f.Register.Stored().Pause
+			facts.master, facts.mustWaive = pause.Master, pause.Voter == facts.seen.Voter && !f.Disk.CanSaveVote()
+			facts.isMasterGone, facts.wayOut = machine.IsReplaced(election.NodeID(pause.Master)), machine.WayOut()
 		}
 		reply <- facts
 	})
@@ -101,6 +110,9 @@ func (f *Feature) sendPause(ctx context.Context, request pauseRequest) (pauseRes
 	facts, err := f.readPauseFacts(ctx)
 	if err != nil {
 		return pauseResponse{}, err
+	}
+	if facts.master != "" && facts.seen.Master == "" && facts.isMasterGone {
+		return pauseResponse{}, fmt.Errorf("%w: %s", levels.ErrRefused, strings.TrimPrefix(facts.seen.Why, "no master: "))
 	}
 	master := cmp.Or(levels.NodeID(facts.seen.Master), facts.master, f.Self())
 	answer, err := f.command.Call(ctx, master, request)
@@ -153,12 +165,27 @@ func (f *Feature) awaitAnswers(ctx context.Context) (pauseFacts, error) {
 		}
 		if time.Now().After(end) || !tasks.Sleep(ctx, register.PollInterval) {
 			return facts, fmt.Errorf("%w: no majority of the voters answers, so the master would stop its services; the pause is unchanged; "+
-				"first start the other agents or repair the network; see: cssc status", levels.ErrRefused)
+				"first start the other agents or repair the network; %s", levels.ErrRefused, cmp.Or(facts.wayOut, "see: cssc status"))
 		}
 	}
 }
 
+// endPause gives the pause up if this node cannot save a resume. It may learn that only from the attempt.
 func (f *Feature) endPause(ctx context.Context, facts *pauseFacts) (wasPaused bool, err error) {
+	if !facts.mustWaive {
+		if wasPaused, err = f.saveResume(ctx, facts); err == nil {
+			return wasPaused, nil
+		}
+		if now, _ := f.readPauseFacts(context.WithoutCancel(ctx)); !now.mustWaive {
+			return wasPaused, err
+		}
+	}
+	refusal, err := tasks.Get(context.WithoutCancel(ctx), f.Tasks, func() error { return f.Election.Step(election.PauseWaived{}) })
+
+	return true, cmp.Or(err, voting.ToLevelsError(refusal))
+}
+
+func (f *Feature) saveResume(ctx context.Context, facts *pauseFacts) (wasPaused bool, err error) {
 	state, err := f.Register.Change(ctx, func(state *agreed.State) error {
 		if !state.IsPaused() {
 			return agreed.ErrUnchanged

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -27,11 +26,6 @@ type confirmOffRequest struct {
 type confirmOffResponse struct {
 	// WasWaiting is false if the master waits for no node. It has then ignored the request.
 	WasWaiting bool `json:"was_waiting"`
-}
-
-// handleHasStopped tells a new master whether anything of the role runs here.
-func (f *Feature) handleHasStopped(ctx context.Context, _ levels.NodeID, _ struct{}) (holder.Answer, error) {
-	return tasks.Get(ctx, f.Tasks, f.holder.answer)
 }
 
 func (f *Feature) handleConfirmOff(ctx context.Context, from levels.NodeID, request confirmOffRequest) (confirmOffResponse, error) {
@@ -74,31 +68,22 @@ func (f *Feature) endWaitForStop(ctx context.Context, request confirmOffRequest)
 	return answer.WasWaiting || err != nil, err
 }
 
-// confirmOff takes the statement as the proof for the named nodes, unless one of them is still heard.
+// confirmOff applies the statement to the named nodes for which this master waits.
 func (p *holderPart) confirmOff(request confirmOffRequest) (wasWaiting bool, _ error) {
 	if len(p.plan.Waits) == 0 {
 		return false, nil
 	}
-	var off []election.NodeID
-	for _, wait := range p.plan.Waits {
-		if !slices.Contains(request.Nodes, wait.Node) {
-			continue
-		}
-		if p.isAlive(wait) {
-			return true, fmt.Errorf("%w: %s still answers, so it is not off; end what keeps its services from stopping, or switch it off",
-				levels.ErrRefused, wait.Node)
-		}
-		off = append(off, wait.Node)
-	}
+	off := slices.DeleteFunc(slices.Clone(request.Nodes), func(node election.NodeID) bool {
+		return !slices.Contains(waitNodes(p.plan.Waits), levels.NodeID(node))
+	})
 	if len(off) == 0 {
 		return true, fmt.Errorf("%w: the master waits for %s; only if that is off, run: %s",
 			levels.ErrRefused, problems.Names(waitNodes(p.plan.Waits)), confirmOffCommand(p.plan.Waits))
 	}
-	p.proofs.DeclareOff(off, p.situation.Self.Term)
-	p.Journal.Log(journal.Election, "topic", "operator", "text",
-		fmt.Sprintf("failover from %s (%s), asked by %s", problems.Names(off), request.Reason, request.By))
+	err := p.Election.Step(election.FencingConfirmed{Nodes: off})
+	p.Election.LogRequest(fmt.Sprintf("failover from %s (%s)", problems.Names(off), request.Reason), request.By, err)
 
-	return true, nil
+	return true, voting.ToLevelsError(err)
 }
 
 func waitNodes(waits []holder.Wait) []levels.NodeID {
@@ -128,9 +113,40 @@ func (f *Feature) Failover(ctx context.Context, request levels.FailoverRequest) 
 	for node := range strings.FieldsFuncSeq(string(request.Fenced), func(r rune) bool { return r == ',' }) {
 		event.Nodes = append(event.Nodes, election.NodeID(strings.TrimSpace(node)))
 	}
+	if !request.Force {
+		if err := f.requireNoPower(ctx, event.Nodes); err != nil {
+			return err
+		}
+	}
 	if isHandled, err := f.endWaitForStop(ctx, confirmOffRequest{Nodes: event.Nodes, By: request.By, Reason: request.Reason}); isHandled {
 		return err
 	}
 
 	return f.Election.Request(ctx, event, fmt.Sprintf("failover from %s (%s)", request.Fenced, request.Reason), request.By)
+}
+
+// requireNoPower refuses a statement that a fence device contradicts. A node that answers is left to the election, and a device that
+// does not answer leaves the decision to the operator.
+func (f *Feature) requireNoPower(ctx context.Context, nodes []election.NodeID) error {
+	states := tasks.MapParallel(nodes, election.MaxVoters, func(id election.NodeID) levels.FenceState {
+		node := levels.NodeID(id)
+		ask, err := tasks.Get(ctx, f.Tasks, func() func(context.Context) levels.FenceState {
+			if node == f.Self() || f.Roster.IsHeard(node) {
+				return nil
+			}
+
+			return f.fence.askPower(node)
+		})
+		if err != nil || ask == nil {
+			return ""
+		}
+
+		return ask(ctx)
+	})
+	if at := slices.Index(states, levels.FenceOn); at >= 0 {
+		return fmt.Errorf("%w: the fence device of %s reports that it has power, so it may be serving; switch it off, and repeat the command; "+
+			"only if nothing of the master's role can run there, add --force", levels.ErrRefused, nodes[at])
+	}
+
+	return nil
 }

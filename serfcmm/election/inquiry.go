@@ -1,0 +1,164 @@
+package election
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// While a node was off, an operator may have retired it, together with enough others to elect a master. So a node that has known no master
+// since its start asks all listed nodes for their records, and neither votes nor is a candidate until all have answered or the time is up.
+// A voter that a newer record lacks saves that record, and elects nobody from then on.
+
+const (
+	// bootTimeout bounds the wait of a sole voter after the start of the agent. A switch port with classic spanning tree takes 30 s to
+	// forward. inquiryLeases, times the lease, bounds it on a node whose network is up already.
+	bootTimeout   = 35 * time.Second
+	inquiryLeases = 3
+	// contactTimeout, or a longer lease, bounds the wait of any other node, from its first contact with another one.
+	contactTimeout = 2 * time.Second
+)
+
+// inquiry is the state of that wait.
+type inquiry struct {
+	// inquiryUntil ends the wait of a sole voter for answers to the probes after inquiryRound.
+	inquiryUntil Instant
+	inquiryRound Round
+	// isInformed reports that this process has known a master. firstContact is the time of its first message from another node, or 0.
+	isInformed   bool
+	firstContact Instant
+	// catchUpUntil ends the time in which a node without a record takes one from a report.
+	catchUpUntil Instant
+}
+
+// inquire makes a sole voter wait for new reports of the other nodes, for the timeout or inquiryLeases, whichever is longer.
+func (m *Machine) inquire(timeout time.Duration) {
+	if !m.hasRecord() || m.hasOtherVoters() || m.isMaster() {
+		return
+	}
+	m.abandonBallot("another node may be the master")
+	m.inquiryUntil = max(m.inquiryUntil, m.now.Add(max(timeout, inquiryLeases*m.config.Lease)))
+	m.inquiryRound = m.round
+	m.eachNode(anyNode, func(id NodeID) { m.peers[id].hasNoNewerRecord = false })
+}
+
+// isAwaited reports whether this node still needs an answer of the node.
+func (m *Machine) isAwaited(node Node) bool {
+	switch p := m.peers[node.ID]; {
+	case p == nil || !m.votesOrEligible(node):
+		return false
+	case m.hasOtherVoters():
+		return p.lastMessageAt == 0 || m.isAhead(node)
+	default:
+		return !p.hasNoNewerRecord
+	}
+}
+
+// inquiryEnd returns the time until which this node waits for answers, or 0 if it does not.
+func (m *Machine) inquiryEnd() Instant {
+	end := m.inquiryUntil
+	if m.hasOtherVoters() {
+		if m.isInformed || m.firstContact == 0 || m.followsTable() {
+			return 0
+		}
+		end = m.firstContact.Add(max(contactTimeout, m.config.Lease))
+	}
+	if m.now >= end || !slices.ContainsFunc(m.config.Nodes, m.isAwaited) {
+		return 0
+	}
+
+	return end
+}
+
+// answerProbe sends the report, with the record if the sender has an older one or none.
+func (m *Machine) answerProbe(probe Message) {
+	report := Message{Kind: KindReport, Wire: probe.Wire, Round: probe.Round}
+	if m.isOlder(probe) && (probe.Record.Version > 0 || probe.Unproven && probe.Features >= featureResignation) && m.state.Record.Version > 0 {
+		report.Refusal, report.Votes = RefusalRecord, m.state.Record.shares()
+	} else if m.isFailing && !m.isStopping() && m.saved.Voter == m.state.Voter && m.saved.Cluster == m.state.Cluster {
+		report.Refusal = RefusalUnsaved
+	}
+	m.resign(&report)
+	m.sendState(report, probe.From)
+}
+
+// noteReport takes a newer record.
+func (m *Machine) noteReport(report Message, sender *peer) {
+	isFree := m.ballot == nil && !m.isMaster() && !m.knowsMaster() && m.isUnpromised()
+	switch isNewer := m.hasNewerRecord(report); {
+	case isNewer && isFree && m.needsRecord(report):
+		m.storeRecord(report, Identity{})
+	case isNewer: // the inquiry lasts until this node can take that
+		m.firstContact = m.now
+	case isFree && report.Round > m.inquiryRound && report.Round <= m.round:
+		sender.hasNoNewerRecord = true
+	}
+}
+
+// needsRecord reports whether this node takes the record of a report, because no refusal of a ballot would deliver it. A node without one
+// needs an operator's statement: it may have forgotten a promise, and with a record it could be the second node of an election.
+func (m *Machine) needsRecord(report Message) bool {
+	return m.now < m.catchUpUntil ||
+		m.hasRecord() && (m.inquiryEnd() != 0 || !m.isPromotable() || m.IsPaused() || report.Resignation != ResignsNot)
+}
+
+// noteRejection applies the answer of a node that no longer lists this one. Whatever it has told, it is not off.
+func (m *Machine) noteRejection(ev Rejected) {
+	told := Message{From: ev.By, Refusal: RefusalRecord, Cluster: ev.Cluster, Record: ev.Record, Votes: ev.Votes}
+	switch {
+	case m.peers[ev.By] == nil || !m.hasRecord() || m.away:
+		return
+	case ev.Cluster != m.state.Cluster:
+		m.noteOtherCluster(ev.By, ev.Record)
+	case ev.Record.Version > 0 && m.hasNewerRecord(told) && !m.hasOtherMaster():
+		if m.isMaster() {
+			m.loseMastership(string(ev.By) + " reports that term " + termText(ev.Record.Term) + " has begun")
+		}
+		m.abandonBallot(string(ev.By) + " has a newer record of the voters")
+		m.storeRecord(told, Identity{})
+		m.note(TopicVoters, "%s no longer lists this node; voters of record %v: %v", ev.By, ev.Record, m.state.Record)
+	}
+	m.inquire(bootTimeout)
+}
+
+// noteOtherCluster retires this node if an operator has founded the cluster of another one while this one was off. Only such a cluster
+// has a term from the wall clock.
+func (m *Machine) noteOtherCluster(of NodeID, record RecordNumber) {
+	if m.isInformed || !m.hasRecord() || m.isMaster() || m.state.ReplacedBy != "" || record.Term < max(leapEra, m.state.Record.Term+1) {
+		return
+	}
+	m.state.ReplacedBy, m.dirty = of, true
+	m.abandonBallot(m.replacedText())
+	m.note(TopicVoters, "%s", m.replacedText())
+}
+
+func (m *Machine) replacedText() string {
+	return "an operator has founded a new cluster while this node was off; to join it, run on " + string(m.state.ReplacedBy) + ": cssc merge"
+}
+
+// noteNewerTerm ends the mastership if the message, of whatever kind, proves that a later term has begun. A sole voter does not
+// elect itself while such messages arrive. Renewals and their answers have their own handlers.
+func (m *Machine) noteNewerTerm(message Message) {
+	if message.Record.Term <= m.state.Record.Term || message.Record.Version == 0 || message.Cluster != m.state.Cluster ||
+		message.Kind == KindRenew || message.Kind == KindPromise {
+		return
+	}
+	if m.isMaster() {
+		m.loseMastership(string(message.From) + " reports that term " + termText(message.Record.Term) + " has begun")
+	}
+	m.inquire(0)
+}
+
+// inquiryText explains the wait.
+func (m *Machine) inquiryText() string {
+	var awaited []NodeID
+	m.eachNode(m.isAwaited, func(id NodeID) { awaited = append(awaited, id) })
+	if m.hasOtherVoters() {
+		return fmt.Sprintf("this node waits up to %v for an answer from %s, in case another node has taken over",
+			m.timeLeft(m.inquiryEnd()), joinNodes(awaited, ", "))
+	}
+
+	return fmt.Sprintf("this node is the only voter and waits up to %v for an answer from %s, in case another node has taken over; "+
+		"only if they are off and stay off, run: cssc failover --fenced %s", m.timeLeft(m.inquiryUntil), joinNodes(awaited, ", "),
+		joinNodes(awaited, ","))
+}

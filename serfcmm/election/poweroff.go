@@ -1,0 +1,203 @@
+package election
+
+import (
+	"fmt"
+	"time"
+)
+
+// A node powers another one off for one of three reasons: it is the successor of a silent master, the last master asks for it, or it is
+// the new master and waits for a suspect.
+//
+// During an attempt a node neither votes nor is a candidate. A power-off cannot be recalled, and would hit a new master or the node on
+// whose votes that depends.
+
+const (
+	// retryDelay is the time between two attempts, unless a right is running out.
+	retryDelay = 5 * time.Second
+	// longestDamping limits how long FlapLimit delays a power-off.
+	longestDamping = 30 * time.Second
+)
+
+// Attempt is one attempt to power off a node. The zero value means none.
+type Attempt struct {
+	// ID differs from that of every other attempt of this boot.
+	ID   uint64
+	Node NodeID
+	// Cause says why, for the history of fencing.
+	Cause string
+	// OnlyIfOff forbids to cut the power of a node that has some. Its devices must first report that it is off.
+	OnlyIfOff bool
+}
+
+// powerOff is the state of this node's attempts.
+type powerOff struct {
+	attempt Attempt
+	// attemptAt is the earliest time of the next attempt. failedAttempts counts those since the last renewal.
+	attemptAt      Instant
+	failedAttempts int
+	// hasListened reports that a stall has delayed the attempt once since the last renewal.
+	hasListened bool
+	// isDeviceFailing is that of the last FenceDevicesChecked.
+	isDeviceFailing bool
+	// poweredOff is the node whose power-off has made this one the only voter. takeoverTerm is the mastership that has followed, or 0.
+	poweredOff   NodeID
+	takeoverTerm Term
+}
+
+// target is a voter that must be powered off. An attempt may begin at the time at.
+type target struct {
+	voter     Identity
+	at        Instant
+	cause     string
+	onlyIfOff bool
+}
+
+// Attempt returns the power-off that must run now. The owner cancels any other one, and reports the end with AttemptEnded.
+func (m *Machine) Attempt() Attempt { return m.attempt }
+
+// PoweredOff returns the node whose confirmed power-off has made this node the master of its present term, or "".
+func (m *Machine) PoweredOff() NodeID {
+	if m.takeoverTerm == 0 || m.takeoverTerm != m.Lease().Term {
+		return ""
+	}
+
+	return m.poweredOff
+}
+
+// target returns whom this node must power off. Its time is Forever if there is nobody.
+func (m *Machine) target() target {
+	switch {
+	case m.IsPaused() || len(m.config.Fenceable) == 0:
+	case m.isMaster():
+		return m.suspectTarget()
+	case m.knowsMaster() || m.fencingObstacle() != "":
+	case m.stuckVoter().Node != "":
+		return target{
+			voter: m.stuckVoter(), cause: "its services do not stop",
+			at: m.freeSince.Add(time.Duration(m.rank()) * m.config.Lease), // one node is enough
+		}
+	case m.hasRight() && m.config.isFenceable(m.otherVoter().Node):
+		return m.silentTarget()
+	}
+
+	return target{at: Forever}
+}
+
+// suspectTarget waits for one lease, because the answer of the suspect may be on its way. One that no entry names may be a sound standby.
+func (m *Machine) suspectTarget() target {
+	for _, s := range m.suspects {
+		if !s.IsReplaced && m.config.isFenceable(s.Node) && m.Retirement(s.Identity, s.Term) == EvidenceNone &&
+			(s.Voter != 0 || !m.isPresent(s.Node)) {
+			cause := fmt.Sprintf("the services of term %d are not known to have stopped", s.Term)
+
+			return target{voter: s.Identity, at: m.since.Add(m.config.Lease), cause: cause}
+		}
+	}
+
+	return target{at: Forever}
+}
+
+// stuckVoter returns a node that asks this one to power it off, or the zero value.
+func (m *Machine) stuckVoter() Identity {
+	for _, id := range m.config.Fenceable {
+		if m.resignationOf(id) == ResignsStuck && (m.isPresent(id) || m.attempt.Node == id) && m.readiness.servesAnything() {
+			return Identity{id, m.peers[id].voter}
+		}
+	}
+
+	return Identity{}
+}
+
+// silentTarget is the other one of two voters. One that answers can take part in an election instead. A silent one may be serving, so it
+// keeps its power if clients would lose by a takeover, and for a while after FlapLimit takeovers.
+func (m *Machine) silentTarget() target {
+	other := m.otherVoter()
+	t := target{voter: other, at: m.promise.until, cause: "the master is silent"}
+	if p := m.peers[other.Node]; !p.isReplaced(other.Voter) {
+		t.at = max(t.at, p.lastMessageAt.Add(m.config.promiseLength(m.config.Lease)))
+	}
+	isDamped := m.now < m.flapLimitEnd() && m.now < m.right.From.Add(min(m.config.FenceWindow/2, longestDamping))
+	t.onlyIfOff = isDamped || !m.servesAsWell()
+
+	return t
+}
+
+// servesAsWell reports whether clients would get from this one of two voters what they got from the other.
+func (m *Machine) servesAsWell() bool {
+	return m.readiness.servesAnything() && !m.readiness.servesWorseThan(m.peers[m.otherVoter().Node].readiness)
+}
+
+// attemptTime returns when the next attempt begins, or Forever.
+func (m *Machine) attemptTime() Instant {
+	if m.attempt.ID != 0 {
+		return Forever
+	}
+
+	return max(m.target().at, m.attemptAt)
+}
+
+// maintainPowerOff begins or cancels an attempt.
+func (m *Machine) maintainPowerOff() {
+	t := m.target()
+	if m.attempt.ID != 0 && (t.voter.Node != m.attempt.Node || t.onlyIfOff && !m.attempt.OnlyIfOff) {
+		m.cancelAttempt("it would no longer help")
+	}
+	switch at := max(t.at, m.attemptAt); {
+	case m.attempt.ID != 0 || m.now < at:
+	case m.now.Sub(at) > m.config.Lease/4 && !m.hasListened: // after a stall of this node, messages may be waiting in its socket
+		m.hasListened, m.attemptAt = true, m.now.Add(m.config.Lease/2)
+	default:
+		m.abandonBallot("this node powers off " + string(t.voter.Node))
+		m.attempt = Attempt{ID: uint64(m.nextRound()), Node: t.voter.Node, Cause: t.cause, OnlyIfOff: t.onlyIfOff}
+		if !t.onlyIfOff {
+			m.note(TopicFencing, "this node powers off %s: %s", t.voter.Node, t.cause)
+		}
+	}
+}
+
+func (m *Machine) cancelAttempt(why string) {
+	if m.attempt.ID != 0 && !m.attempt.OnlyIfOff {
+		m.note(TopicFencing, "the power-off of %s is canceled: %s", m.attempt.Node, why)
+	}
+	m.attempt = Attempt{}
+}
+
+// endAttempt retires the target of a confirmed attempt.
+func (m *Machine) endAttempt(ev AttemptEnded) {
+	if ev.Attempt.ID == 0 || ev.Attempt != m.attempt {
+		return
+	}
+	t := m.target()
+	m.attempt = Attempt{}
+	if !ev.IsConfirmed || t.voter.Node != ev.Attempt.Node {
+		m.noteFailedAttempt(ev.Attempt)
+
+		return
+	}
+	if t.voter == m.otherVoter() && m.mayInherit() {
+		m.poweredOff, m.takeoverTerm = t.voter.Node, 0
+		m.inherit(t.voter, EvidencePowerOff)
+	} else {
+		m.retire(t.voter, m.state.Record.Term, EvidencePowerOff)
+	}
+	if p := m.peers[t.voter.Node]; p != nil {
+		p.resignation = ResignsNot
+	}
+}
+
+func (m *Machine) noteFailedAttempt(failed Attempt) {
+	if m.attemptAt = m.now.Add(retryDelay); failed.OnlyIfOff {
+		return
+	}
+	if m.failedAttempts++; m.hasRight() && !m.isMaster() {
+		m.attemptAt = m.now.Add(m.config.Lease / 2)
+	}
+	m.note(TopicFencing, "the power-off of %s is not confirmed in time", failed.Node)
+}
+
+// noteTakeover records the first mastership after a confirmed power-off.
+func (m *Machine) noteTakeover() {
+	if m.poweredOff != "" && m.takeoverTerm == 0 {
+		m.takeoverTerm = m.lease.Term
+	}
+}

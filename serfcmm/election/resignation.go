@@ -1,0 +1,100 @@
+package election
+
+// A node that cannot save its vote, or cannot stop its services, blocks every election that needs it, and it is not silent. So it asks
+// to be retired, in its answers to probes. An answer counts only for a probe that the receiver has sent since its own last promise,
+// mastership and resignation. Otherwise the sender could have been elected since, or each of two nodes could retire the other.
+
+// Resignation is a node's request to be retired.
+type Resignation uint8
+
+// The requests.
+const (
+	ResignsNot     Resignation = iota
+	ResignsUnsaved             // it cannot save its state, and nothing of the role runs
+	ResignsStuck               // it cannot stop its services, so it must be powered off
+)
+
+// resigning is the state of a node that resigns, or hears others resign.
+type resigning struct {
+	// cannotSave and cannotStop are those of the last ReadinessChanged.
+	cannotSave, cannotStop bool
+	// isRecordInDoubt reports that a failed save may have left other voters on the disk than this node has announced.
+	isRecordInDoubt bool
+	// askedAfter is the last round whose answer counts as no resignation.
+	askedAfter Round
+}
+
+// isUnsaved reports whether a save has failed, or would.
+func (m *Machine) isUnsaved() bool { return m.isFailing || m.cannotSave }
+
+// mayHaveSavedOtherVoters reports whether this node could find a record after a boot that no other node knows.
+func (m *Machine) mayHaveSavedOtherVoters() bool {
+	return m.isRecordInDoubt || m.writing != nil && len(m.writing.Record.Voters) != len(m.state.Record.Voters)
+}
+
+// resign completes the answer to a probe.
+func (m *Machine) resign(report *Message) {
+	switch {
+	case m.isMaster() || m.ballot != nil || m.attempt.ID != 0 || m.state.Record.Version == 0 || m.mayHaveSavedOtherVoters():
+		return
+	case m.IsPaused() && !m.isPausedAgainst(m.me()):
+		return
+	case m.serving && m.cannotStop:
+		report.Resignation = ResignsStuck
+	case !m.serving && m.isUnsaved():
+		report.Resignation = ResignsUnsaved
+	default:
+		return
+	}
+	m.askedAfter = m.round
+	m.endRight("this node has resigned")
+}
+
+// noteResignation applies the newest message of a node.
+func (m *Machine) noteResignation(message Message, sender *peer) {
+	if message.Serial != sender.serial || message.Kind == KindProbe || message.Kind == KindRelease || message.Refusal != RefusalNone &&
+		message.Kind != KindReport {
+		return
+	}
+	sender.resignation, sender.resignedIn = message.Resignation, message.Round
+	if m.resignationOf(message.From) == ResignsUnsaved && !m.knowsMaster() {
+		m.retire(message.sender(), m.state.Record.Term, EvidenceResignation)
+	}
+}
+
+// resignationOf returns the resignation of a node, if it counts.
+func (m *Machine) resignationOf(id NodeID) Resignation {
+	p := m.peers[id]
+	if p == nil || p.resignedIn <= m.askedAfter || p.resignedIn > m.round || p.record != m.state.Record.RecordNumber {
+		return ResignsNot
+	}
+
+	return p.resignation
+}
+
+// yieldIfStuck gives up the lease of a master whose stop has failed, if another node can power it off and serve better.
+func (m *Machine) yieldIfStuck() {
+	if !m.cannotStop || m.isCaretaker || m.IsPaused() || !m.config.isFenceable(m.config.Self) {
+		return
+	}
+	servesBetter := func(id NodeID) bool {
+		if !m.isAnswering(id) || !m.mayPromote(id) {
+			return false
+		}
+		other := m.peers[id].readiness
+
+		return m.peers[id].features >= featureResignation && other.Qualified && other.servesAnything() &&
+			(!m.progress.Ready || m.readiness.servesWorseThan(other))
+	}
+	if m.anyEligible(servesBetter) {
+		m.loseMastership("its services do not stop, so it asks to be powered off")
+	}
+}
+
+// HasHeir reports whether this is one of two voters, and the other one would go on alone if this one resigned.
+func (m *Machine) HasHeir() bool {
+	other := m.otherVoter().Node
+
+	return other != "" && m.isAnswering(other) && m.peers[other].features >= featureResignation &&
+		(m.reportedRight() != RightNone || m.isPairWith(other)) && !m.mayHaveSavedOtherVoters()
+}

@@ -1,0 +1,196 @@
+package election
+
+import (
+	"slices"
+	"time"
+)
+
+// An expired lease proves that a master has stopped acting. It proves nothing about a lease without an end, a pause, a right to fence, or
+// a service that does not stop. All of those end by one decision, that their voter is retired. It concerns a state file and the terms
+// up to a given one, so the node may return and be elected again.
+
+// Evidence is the reason why a voter is retired. The zero value means that it is not.
+type Evidence uint8
+
+// The kinds of evidence.
+const (
+	EvidenceNone        Evidence = iota
+	EvidenceRelease              // ends only the term: the master of a pause may reboot
+	EvidenceResignation          //
+	EvidencePowerOff             //
+	EvidenceWatchdog             //
+	EvidenceReplacement          // ends only a right to fence: the former machine may still run
+	EvidenceOperator             //
+	EvidenceReport               //
+)
+
+// String returns a sentence about the voter.
+func (e Evidence) String() string {
+	return enumText(e, []string{
+		"", "it has released its term, or answered that nothing of the role runs", "it has resigned", "its power-off is confirmed",
+		"the time of its watchdog has passed", "its node has a new state file", "an operator has confirmed that it is off",
+		"another member reports that it is retired",
+	})
+}
+
+// Suspect is a voter on whose machine the role of an earlier term may still run. Without a Voter it is whoever has had the name.
+type Suspect struct {
+	Identity
+
+	Term Term
+	// Watchdog is the time after the election by which its watchdog has reset it, or 0.
+	Watchdog time.Duration
+	// IsReplaced reports that its name now belongs to another machine.
+	IsReplaced bool
+}
+
+// retirement is the newest evidence of one kind about a node.
+type retirement struct {
+	voter    Identity
+	term     Term
+	evidence Evidence
+}
+
+// retirements is what this process has concluded. The record of the voters is what lasts.
+type retirements struct {
+	retired []retirement
+	// retiredTerm is the newest term whose master is retired by more than its release, or 0.
+	retiredTerm Term
+}
+
+// Retirement returns why nothing of the role runs on a voter in the terms up to the given one, or EvidenceNone.
+func (m *Machine) Retirement(voter Identity, term Term) Evidence {
+	for _, r := range m.retired {
+		if r.voter.is(voter) && r.term >= term {
+			return r.evidence
+		}
+	}
+
+	return EvidenceNone
+}
+
+// retire ends what the voter has been granted in the terms up to the given one.
+func (m *Machine) retire(voter Identity, term Term, evidence Evidence) {
+	if evidence != EvidenceRelease && m.successor().is(voter) && m.mayHaveRight() {
+		m.rightGrant.until = 0
+		m.note(TopicFencing, "the right of %s has ended: %v", voter.Node, evidence)
+	}
+	if evidence == EvidenceReplacement {
+		return
+	}
+	m.remember(retirement{voter, term, evidence})
+	if evidence == EvidenceRelease {
+		return
+	}
+	if m.promise.to.is(voter) {
+		m.forgetPromise()
+	}
+	if m.state.Master.is(voter) || m.clauses().Pause.Master.is(voter) && m.IsPaused() {
+		m.retireMastership(term, string(voter.Node)+" is retired: "+evidence.String())
+	}
+}
+
+func (m *Machine) remember(next retirement) {
+	at := slices.IndexFunc(m.retired, func(r retirement) bool { return r.voter.Node == next.voter.Node && r.evidence == next.evidence })
+	switch {
+	case at < 0:
+		m.retired = append(slices.Clip(m.retired), next)
+	case m.retired[at].term <= next.term && m.retired[at] != next:
+		m.retired = slices.Clone(m.retired)
+		m.retired[at] = next
+	default:
+		return
+	}
+	if next.evidence != EvidenceRelease {
+		m.note(TopicFencing, "%s is retired up to term %d: %v", next.voter.Node, next.term, next.evidence)
+	}
+}
+
+// retireMastership ends the waits for the master of a term. This node's messages pass that on.
+func (m *Machine) retireMastership(term Term, why string) {
+	m.retiredTerm, m.stoppingUntil = max(m.retiredTerm, term), min(m.stoppingUntil, m.now)
+	m.endPause(why)
+}
+
+func (m *Machine) isMasterRetired() bool {
+	return m.retiredTerm != 0 && m.retiredTerm >= m.state.Record.Term
+}
+
+// noteEvidence takes the evidence from a message. A node releases a term or grants a vote only while nothing of the role runs.
+func (m *Machine) noteEvidence(message Message, sender *peer) {
+	switch {
+	case message.Kind == KindRelease:
+		m.retire(message.sender(), message.Term, EvidenceRelease)
+	case message.grantsVote() && message.Term > 0:
+		m.retire(message.sender(), message.Term-1, EvidenceRelease)
+	}
+	if term := message.Record.Term; message.MasterIsOff && term >= m.state.Record.Term && !m.knowsMaster() {
+		if term == m.state.Record.Term && m.state.Master.Node != "" {
+			m.remember(retirement{m.state.Master, term, EvidenceReport})
+		}
+		m.retireMastership(term, string(message.From)+" reports that its master is retired")
+	}
+	m.noteResignation(message, sender)
+}
+
+// refute drops what a renewal has proven wrong or outdated.
+func (m *Machine) refute(renewal Message) {
+	isWrong := func(r retirement) bool { return r.voter.is(renewal.sender()) && r.term >= renewal.Term }
+	if m.retiredTerm = 0; slices.ContainsFunc(m.retired, isWrong) {
+		m.retired = slices.DeleteFunc(slices.Clone(m.retired), isWrong)
+	}
+}
+
+// watchdogEnd returns when the watchdog of a suspect has reset it, or Forever.
+func (m *Machine) watchdogEnd(s Suspect) Instant {
+	if s.Watchdog <= 0 || m.Retirement(s.Identity, s.Term) != EvidenceNone {
+		return Forever
+	}
+
+	return m.since.Add(s.Watchdog)
+}
+
+// maintainRetirements does what the time or new evidence allows.
+func (m *Machine) maintainRetirements() {
+	for _, s := range m.suspects {
+		if m.now >= m.watchdogEnd(s) {
+			m.retire(s.Identity, s.Term, EvidenceWatchdog)
+		}
+	}
+	m.maintainTakeover()
+	m.maintainPowerOff()
+	if other := m.otherVoter(); !m.knowsMaster() && m.resignationOf(other.Node) == ResignsUnsaved && m.mayInherit() {
+		m.inherit(other, EvidenceResignation)
+	}
+}
+
+// mayInherit reports whether this one of two voters can go on alone once the other one is retired. It must have every committed value,
+// and the other one must need its vote even after a boot.
+func (m *Machine) mayInherit() bool {
+	other := m.otherVoter()
+	switch {
+	case other.Node == "" || m.isMaster() || m.attempt.ID != 0 || m.isUnsaved() || m.serving || m.inquiryEnd() != 0:
+		return false
+	case m.fencingObstacle() != "" && !m.mayTakeCare():
+		return false
+	case m.hasRight():
+		return true
+	}
+
+	return m.resignationOf(other.Node) != ResignsNot && m.peers[other.Node].stamp.Compare(m.state.Value.Stamp) <= 0 && m.isPairWith(other.Node)
+}
+
+// isPairWith reports whether no third node could take part in an election, by the tables of both nodes.
+func (m *Machine) isPairWith(other NodeID) bool {
+	return m.peers[other].hash == m.config.Hash && !slices.ContainsFunc(m.config.Nodes, func(node Node) bool {
+		return node.ID != m.config.Self && node.ID != other && m.votesOrEligible(node)
+	})
+}
+
+// inherit makes this node the only voter. No node can be in a later term without its vote, so the term needs no leap.
+func (m *Machine) inherit(other Identity, evidence Evidence) {
+	m.abandonBallot(string(other.Node) + " is retired")
+	m.right = fenceRight{}
+	m.becomeSoleVoter(string(other.Node)+" is retired: "+evidence.String(), m.leapTerm(leap{}))
+	m.retire(other, m.state.Record.Term, evidence)
+}

@@ -1,0 +1,253 @@
+package election
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// An operator's statement has one meaning: the voters that it names are gone. They are retired, and if the others are then no electorate,
+// this node becomes the only voter.
+
+const (
+	takingOver = "take over"
+	// catchUpTimeout is how long a node without a record takes one from other nodes after a statement.
+	catchUpTimeout = 10 * time.Second
+)
+
+// isReplaced reports whether the node answers with another state file than that of the voter.
+func (p *peer) isReplaced(voter VoterID) bool { return voter != 0 && p.voter != 0 && p.voter != voter }
+
+// formerVoter returns a voter that still counts although its name now belongs to another one, or the zero value.
+func (m *Machine) formerVoter(id NodeID) Identity {
+	if at := slices.IndexFunc(m.suspects, func(s Suspect) bool { return s.Node == id && s.IsReplaced }); at >= 0 {
+		return m.suspects[at].Identity
+	}
+	now := peer{voter: m.state.Voter}
+	if p := m.peers[id]; p != nil {
+		now.voter = p.voter
+	} else if id != m.config.Self {
+		return Identity{}
+	}
+	if paused := m.clauses().Pause.Master; m.IsPaused() && paused.Node == id && now.isReplaced(paused.Voter) {
+		return paused
+	}
+	for _, v := range m.state.Record.Voters {
+		if v.Node == id && now.isReplaced(v.ID) {
+			return Identity{id, v.ID}
+		}
+	}
+
+	return Identity{}
+}
+
+// IsReplaced reports whether a voter still counts although another one now answers under its name.
+func (m *Machine) IsReplaced(id NodeID) bool { return m.formerVoter(id).Node != "" }
+
+// goneVoters returns the voters that a statement about the nodes means. It refuses a node that answers as the same voter.
+func (m *Machine) goneVoters(names []NodeID) ([]Identity, error) {
+	var gone []Identity
+	for _, id := range names {
+		isKnown := m.peers[id] != nil || slices.ContainsFunc(m.suspects, func(s Suspect) bool { return s.Node == id })
+		switch former := m.formerVoter(id); {
+		case isKnown && !m.isPresent(id):
+			gone = append(gone, Identity{Node: id})
+		case former.Node != "":
+			gone = append(gone, former)
+		case m.resignationOf(id) == ResignsUnsaved:
+			gone = append(gone, Identity{id, m.peers[id].voter})
+		case m.peers[id] == nil:
+			return nil, requestError(takingOver, ErrUnknownNode, "%q is not another node of the table", id)
+		default:
+			return nil, requestError(takingOver, ErrNotNeeded, "%s still answers, so it is not off: its last message arrived %v ago",
+				id, m.now.Sub(m.peers[id].lastMessageAt))
+		}
+	}
+
+	return gone, nil
+}
+
+// silentNodes returns the nodes that may vote or hold a role, and do not answer.
+func (m *Machine) silentNodes() (silent []NodeID) {
+	m.eachNode(func(node Node) bool { return m.votesOrEligible(node) && !m.isPresent(node.ID) },
+		func(id NodeID) { silent = append(silent, id) })
+
+	return silent
+}
+
+// requireNamed refuses a statement that leaves a silent node out.
+func (m *Machine) requireNamed(operation string, gone []Identity) error {
+	silent := m.silentNodes()
+	if !slices.ContainsFunc(silent, func(id NodeID) bool { return !slices.Contains(gone, Identity{Node: id}) }) {
+		return nil
+	}
+
+	return requestError(operation, ErrSilent, "name every node that is silent and off: %s", joinNodes(silent, ","))
+}
+
+// hasVotes reports whether the nodes that answer could elect a master.
+func (m *Machine) hasVotes() bool {
+	return m.hasRecord() && m.state.ReplacedBy == "" && m.isElectorate(m.canVote) && (m.hasOtherVoters() || m.inquiryEnd() == 0)
+}
+
+// failOver applies an operator's statement that nodes are off, or that data may be lost, or both.
+func (m *Machine) failOver(ev FencingConfirmed) error {
+	if m.hasOtherMaster() || m.isMaster() && len(ev.Nodes) == 0 {
+		return m.masterRefusal(ev)
+	}
+	if m.catchUp() {
+		return requestError(takingOver, ErrPending, "this node fetches the cluster state from the nodes that answer")
+	}
+	gone, err := m.goneVoters(ev.Nodes)
+	if err != nil {
+		return err
+	}
+	if m.isMaster() {
+		return m.retireAsMaster(gone)
+	}
+	before := m.loss
+	if err = m.acceptLoss(ev, gone); err == nil && !m.hasVotes() {
+		err = m.foundAnew(takingOver, gone, leap{ev.Time, ev.Leap})
+	} else if err == nil {
+		m.retireAll(gone)
+		m.resetBackoff()
+	}
+	if err != nil {
+		m.loss = before
+	}
+
+	return err
+}
+
+func (m *Machine) masterRefusal(ev FencingConfirmed) error {
+	switch _, err := m.goneVoters(ev.Nodes); {
+	case err != nil:
+		return err
+	case ev.AcceptsDataLoss && m.knowsMaster():
+		return requestError(takingOver, ErrNotNeeded, "%s is the master; if it cannot serve, first run: cssc lock --force %[1]s", m.masterID)
+	case m.isMaster():
+		return requestError(takingOver, ErrNotNeeded, "this node is the master")
+	}
+
+	return requestError(takingOver, ErrNotNeeded, "%s is the master", m.masterID)
+}
+
+// catchUp reports whether a node that answers has a newer state, and begins to fetch it.
+func (m *Machine) catchUp() bool {
+	isBehind := !m.isMaster() && slices.ContainsFunc(m.config.Nodes, func(node Node) bool {
+		p := m.peers[node.ID]
+
+		return p != nil && m.isPresent(node.ID) && p.cluster == 0 && p.features >= featureResignation &&
+			(m.isAhead(node) || m.mayAdopt(p.stamp))
+	})
+	if isBehind && m.now >= m.catchUpUntil {
+		m.catchUpUntil, m.probeAt = m.now.Add(catchUpTimeout), m.now
+	}
+
+	return isBehind
+}
+
+func (m *Machine) retireAll(gone []Identity) {
+	for _, voter := range gone {
+		m.retire(voter, m.state.Record.Term, EvidenceOperator)
+	}
+}
+
+// retireAsMaster applies a statement that ends a wait of this master: for a suspect, for its successor, or for a quorum in a pause.
+func (m *Machine) retireAsMaster(gone []Identity) error {
+	isAwaited := func(s Suspect) bool { return slices.ContainsFunc(gone, s.is) }
+	switch {
+	case m.isCaretaker:
+		return requestError(takingOver, ErrPending, "this node is changing the cluster state")
+	case m.IsPaused() && !m.IsAnswered():
+		if err := m.requireNamed(takingOver, gone); err != nil {
+			return err
+		}
+		if m.isUnsaved() || m.draft.isSet() || !m.isRecordSaved() {
+			return requestError(takingOver, ErrUnsaved, "on %s", m.config.Self)
+		}
+		m.note(TopicVoters, "this node becomes the only voter")
+		m.write(draft{voters: []Voter{{ID: m.state.Voter, Node: m.config.Self, Votes: 1}}}) // the pause has kept the others from electing
+	case m.mayHaveRight() && slices.ContainsFunc(gone, m.successor().is):
+		m.peers[m.successor().Node].isOff = true
+	case !slices.ContainsFunc(m.suspects, isAwaited):
+		return requestError(takingOver, ErrNotNeeded, "this node is the master")
+	}
+	m.retireAll(gone)
+
+	return nil
+}
+
+// foundAnew founds the cluster again after an operator has confirmed that no other node is or becomes master. The term leaps above
+// those that the silent nodes may have reached (leap.go).
+func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
+	switch {
+	case m.isMaster():
+		return requestError(operation, ErrNotNeeded, "this node is the master")
+	case m.knowsMaster():
+		return requestError(operation, ErrNotNeeded, "%s is the master", m.masterID)
+	case m.ownObstacle() != "":
+		return requestError(operation, ErrNotNeeded, "this node cannot be the master: %s", m.ownObstacle())
+	case m.stoppingNode() != "":
+		return requestError(operation, ErrServing, "services of the last master %s have not stopped; stop them, or switch that node off",
+			m.stoppingNode())
+	}
+	if err := m.requireNamed(operation, gone); err != nil {
+		return err
+	}
+	if !m.mayFoundWithData() {
+		return m.foundingLossError(operation, gone)
+	}
+	m.abandonBallot("an operator founds the cluster again")
+	m.endPause("an operator founds the cluster again")
+	m.becomeSoleVoter("an operator has confirmed that no other node is master; off: "+joinVoters(gone, ", "), m.leapTerm(by))
+	m.retireAll(gone)
+	m.masterChanges = nil
+
+	return nil
+}
+
+// WayOut names the statement that brings a master or a quorum back, with its condition. It is empty if there is none that this node would accept.
+func (m *Machine) WayOut() string {
+	var gone []NodeID
+	isReplaced, hasVotes, paused := false, m.hasVotes(), m.clauses().Pause.Master
+	for _, node := range m.config.Nodes {
+		switch isPauser := m.isPausedAgainst(m.me()) && node.ID == paused.Node; {
+		case hasVotes && !isPauser, !m.votesOrEligible(node):
+		case !m.isPresent(node.ID), m.resignationOf(node.ID) == ResignsUnsaved && m.state.Record.find(Identity{node.ID, m.peers[node.ID].voter}) >= 0:
+			gone = append(gone, node.ID)
+		case m.IsReplaced(node.ID):
+			gone, isReplaced = append(gone, node.ID), true
+		}
+	}
+	if len(gone) == 0 || !hasVotes && !m.self().Eligible {
+		return ""
+	}
+	condition := joinNodes(gone, ", ") + " is off and stays off"
+	if len(gone) > 1 {
+		condition = joinNodes(gone, ", ") + " are off and stay off"
+	}
+	if isReplaced {
+		condition += ", or the same machine has lost its state"
+	}
+
+	return fmt.Sprintf("only if %s, run: cssc failover --fenced %s", condition, joinNodes(gone, ","))
+}
+
+func joinVoters(voters []Identity, separator string) string {
+	names := make([]NodeID, len(voters))
+	for i, voter := range voters {
+		names[i] = voter.Node
+	}
+
+	return joinNodes(names, separator)
+}
+
+// wayOutText is WayOut as the end of a sentence.
+func (m *Machine) wayOutText() string {
+	if way := m.WayOut(); way != "" && !m.knowsMaster() {
+		return "; " + way
+	}
+
+	return ""
+}

@@ -55,7 +55,7 @@ func (j *judge) voters() []election.Voter {
 }
 
 // hasMajority reports whether the machine reaches a majority of the votes, its own included. A node that has lost its state counts
-// again after a settled contact with a master. One that has left in a pause does not count against that master.
+// again after a settled contact with a master.
 func (j *judge) hasMajority(m *machine) bool {
 	if m.agent() == nil || m.settings() == nil {
 		return false
@@ -64,17 +64,14 @@ func (j *judge) hasMajority(m *machine) bool {
 		return true
 	}
 	voters := j.voters()
-	if len(voters) == 0 { // nodes found a cluster only with the same file
-		return !j.ever["edit-by-hand"] &&
-			!slices.ContainsFunc(m.settings().Nodes(), func(name string) bool { return !j.canVote(j.world.machine(name), m) })
+	if len(voters) == 0 {
+		return j.couldFound(m)
 	}
 	reached, all := 0, 0
 	for _, voter := range voters {
 		other := j.world.machine(string(voter.Node))
 		switch {
 		case other == nil: // the vote of a node that was replaced
-		case j.node(other).leftUnder == m.system && other.listener() == nil:
-			continue
 		case !j.canVote(other, m):
 		case other.hasLease(): // only a master has its second vote
 			reached += voter.Votes
@@ -87,6 +84,19 @@ func (j *judge) hasMajority(m *machine) bool {
 	isVoter := slices.ContainsFunc(voters, func(voter election.Voter) bool { return string(voter.Node) == m.name })
 
 	return 2*reached > all && (isVoter || m.hasLease()) && !j.node(m).isWiped
+}
+
+// couldFound reports whether all listed nodes have the same file and reach each other, as the founding of a cluster requires.
+func (j *judge) couldFound(m *machine) bool {
+	for _, a := range m.settings().Nodes() {
+		for _, b := range m.settings().Nodes() {
+			if !j.canVote(j.world.machine(a), j.world.machine(b)) {
+				return false
+			}
+		}
+	}
+
+	return !j.ever["edit-by-hand"]
 }
 
 func (j *judge) canVote(voter, candidate *machine) bool {
@@ -140,10 +150,15 @@ func (j *judge) couldServe(m *machine, c *client) bool {
 func (p *process) hasLeft() bool { return p.peers != nil && p.peers.hasLeft }
 
 // couldFenceMaster reports whether the machine is the vice of two voters with fence devices, and was in contact with the master
-// until the outage began.
+// until the outage began. A vice that lacks a service cannot know whether a silent master still serves, unless that is off.
 func (j *judge) couldFenceMaster(m *machine, c *client) bool {
 	const slack = 5 * time.Second
 	record := j.node(m)
+	lacksService := j.countServices(func(service string) bool { return !j.isHealthy(m, service) }) > 0 || m.hasFor(faultErrors, "web") ||
+		m.hasFor(faultBackendDown, "web") || m.has(faultWebClosed)
+	if lacksService && j.lastMaster != nil && j.lastMaster.system != nil {
+		return false
+	}
 
 	return j.always["two_node"] && len(j.voters()) == 2 && record.mayFence && !record.isWiped && record.contactAt+slack >= c.downSince
 }

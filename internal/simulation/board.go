@@ -64,7 +64,7 @@ func (m *machine) switchPower(action levels.FenceAction, by *machine) {
 		m.powerOn()
 	case action == levels.FenceActionOff && m.world.plant != plantLyingBoard:
 		m.world.log("%s: %s switches it off", m.name, by.name)
-		m.world.judge.noteFence(m)
+		m.world.judge.noteFence(m, by)
 		m.powerOff()
 	}
 }

@@ -133,11 +133,11 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	}
 }
 
-// noteFence precedes a power-off by a board.
-func (j *judge) noteFence(m *machine) {
+// noteFence precedes a power-off by a board. It is no harm if the other node has a fault that it cannot know of.
+func (j *judge) noteFence(m, by *machine) {
 	j.noteEvent(m, "fenced")
 	for _, c := range j.clients {
-		if m.serves(c.service) && !j.world.operator.isDismissed(m) && m.agent() != nil {
+		if m.serves(c.service) && !j.world.operator.isDismissed(m) && m.agent() != nil && !by.isUnawareOfFault(c.service) {
 			c.harm = &harm{j.world.now(), m, byBoard, j.countWorking()}
 		}
 	}

@@ -157,7 +157,9 @@ func (s shell) start(ctx context.Context) error {
 // failover pulls the plugs of the silent nodes first, unless the step has the flag unchecked.
 func (s shell) failover(ctx context.Context) error {
 	m, j := s.process.machine, &s.world.judge
-	request := levels.FailoverRequest{Fenced: s.named("fenced"), By: requester, AcceptsDataLoss: s.step.Has("accept-data-loss")}
+	request := levels.FailoverRequest{
+		Fenced: s.named("fenced"), By: requester, AcceptsDataLoss: s.step.Has("accept-data-loss"), Force: s.step.Has("force"),
+	}
 	if s.step.Option("fenced") == "off" {
 		var names []string
 		for _, name := range m.settings().Nodes() {
@@ -178,9 +180,12 @@ func (s shell) failover(ctx context.Context) error {
 		s.declareOff(m)
 	}
 	for name := range strings.SplitSeq(string(request.Fenced), ",") {
-		if named := s.world.machine(name); named != nil && named != m && named.system != nil {
-			s.hasLied = true
+		if named := s.world.machine(name); named != nil && named.system != nil {
+			s.declareGone(named, m)
 		}
+	}
+	if request.Fenced != "" && m.knowsNoSet() { // the cluster continues with the newest state of the nodes that remain
+		j.ledger.isSetLost = true
 	}
 	if request.AcceptsDataLoss {
 		j.ledger.acceptedOn, j.ledger.members = m, nil

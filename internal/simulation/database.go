@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -112,4 +113,11 @@ func (p *primary) change(ctx context.Context, verb levels.InSyncVerb, nodes []le
 	p.hasSet = true
 
 	return true
+}
+
+// knowsNoSet reports whether the machine has a cluster state from before the database's first in-sync set.
+func (m *machine) knowsNoSet() bool {
+	vote := m.state.vote
+
+	return vote != nil && vote.Value.Serial != 0 && !agreed.DecodeClauses(vote.Value.Data).InSync.IsSet
 }

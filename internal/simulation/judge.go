@@ -77,8 +77,6 @@ type nodeRecord struct {
 	isWiped bool
 	// mayFence reports that it has had a settled contact in this run of its agent, and a working board since.
 	mayFence bool
-	// leftUnder is the master in whose pause it has left gracefully. Outside a pause, the record of the voters shows a leave.
-	leftUnder *system
 	// mayBeHolder reports that the next master needs its proof under require_stopped.
 	mayBeHolder bool
 	// falseClaim is what its status has wrongly said since falseSince.
@@ -198,12 +196,7 @@ func (j *judge) noteWipe(m *machine) {
 	}
 }
 
-func (j *judge) noteLeave(m *machine) {
-	j.noteEvent(m, "left")
-	if master := j.lastMaster; master != nil && master.hasLease() && m.talksTo(master) && j.world.operator.mayBePaused() {
-		j.node(m).leftUnder = master.system
-	}
-}
+func (j *judge) noteLeave(m *machine) { j.noteEvent(m, "left") }
 
 // checkContacts records who can talk to whom.
 func (j *judge) checkContacts() {
@@ -246,14 +239,14 @@ func (j *judge) noteMaster(m *machine) {
 func (j *judge) followContact(m *machine) {
 	record, master, now := j.node(m), j.lastMaster, j.world.now()
 	isInContact := master != nil && master.hasLease() && m.talksTo(master) && m.hasGoodDisk() && master.hasGoodDisk() &&
-		m.isMemberWith(master)
+		m.isMemberWith(master) && (m == master || !m.has(faultPortClosed) || !master.has(faultPortClosed))
 	switch {
 	case !isInContact:
 		record.contactSince = 0
 	case record.contactSince == 0:
 		record.contactSince = now
 	case now-record.contactSince >= 2*j.longestLease:
-		record.contactAt, record.isWiped, record.leftUnder = now, false, nil
+		record.contactAt, record.isWiped = now, false
 		record.mayFence = m != master
 	}
 	if m.agent() == nil || j.world.operator.mayBePaused() || master != nil && !master.hasWorkingBoard() ||

@@ -36,7 +36,7 @@ type operator struct {
 	pausedUntil time.Duration
 	// edits numbers the versions of cssc.toml.
 	edits int
-	// hasLied reports that a node has run against the statement that it is off.
+	// hasLied reports a false statement that no node could have noticed.
 	hasLied bool
 	// notes are facts about the commands so far, adviceNotes about those of the present attempt to follow the status.
 	notes, adviceNotes []string
@@ -53,9 +53,8 @@ type nodeOrders struct {
 	mayHaveLeft bool
 	// dismissedAt is the time of the last command that may stop its services.
 	dismissedAt time.Duration
-	// declaredOffBy is the node that was told that this one stays off until they are in contact, which began at contactSince.
-	declaredOffBy *machine
-	contactSince  time.Duration
+	// absence is nil unless the node was declared off, and has not been in contact with a member since.
+	absence *absence
 }
 
 func (o *operator) init(w *world) { o.world = w }
@@ -87,47 +86,6 @@ func (o *operator) doubtLocks() {
 		if orders := &o.nodes[i]; orders.lockCommands > 0 {
 			orders.lock = lockUnknown
 			orders.lockCommands++
-		}
-	}
-}
-
-// pullPlugs switches off the nodes that a machine cannot reach, so that a statement about them is true.
-func (o *operator) pullPlugs(m *machine) {
-	for _, other := range o.world.machines {
-		if other != m && other.system != nil && !other.talksTo(m) {
-			o.world.judge.noteFault()
-			other.powerOff()
-		}
-	}
-}
-
-// declareOff records the statement that the nodes which the machine does not reach are off, and stay off until they reach it.
-func (o *operator) declareOff(m *machine) {
-	for _, other := range o.world.resolve("all") {
-		if other != m && !other.talksTo(m) {
-			o.nodes[other.index].declaredOffBy, o.nodes[other.index].contactSince = m, 0
-			o.world.judge.noteEvent(other, "declared-off")
-			o.hasLied = o.hasLied || other.system != nil
-		}
-	}
-	o.world.judge.forgetClusterState()
-}
-
-// checkStatements notices a node that runs although it was declared off, and cannot reach the node that was told so.
-func (o *operator) checkStatements() {
-	for _, m := range o.world.machines {
-		orders := &o.nodes[m.index]
-		switch by := orders.declaredOffBy; {
-		case by == nil:
-		case m.system == nil || m.system.process == nil:
-			orders.contactSince = 0
-		case by.agent() == nil || by.system.process.hasLeft() || !m.hasClearLink(by) || m.has(faultPortClosed) || by.has(faultPortClosed):
-			o.world.log("%s runs although it was declared off, and cannot reach %s", m.name, by.name)
-			o.hasLied, orders.declaredOffBy = true, nil
-		case orders.contactSince == 0:
-			orders.contactSince = o.world.now()
-		case o.world.now()-orders.contactSince > o.world.judge.calmTime():
-			orders.declaredOffBy = nil
 		}
 	}
 }

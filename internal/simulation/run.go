@@ -112,18 +112,14 @@ func (w *world) resolve(word string) []*machine {
 	return nil
 }
 
-// heal repairs all faults, and boots all machines. One that was declared off waits for the others.
+// heal repairs all faults, and boots all machines.
 func (w *world) heal() {
 	for _, m := range w.resolve("all") {
 		if len(m.faults) > 0 || !m.isRunning() || m.settings() == nil {
 			w.judge.noteStep()
 		}
 		m.repair()
-		if w.operator.nodes[m.index].declaredOffBy != nil {
-			w.after(bootTime/2, m.powerOn)
-		} else {
-			m.powerOn()
-		}
+		m.powerOn()
 		if m.settings() == nil {
 			w.operator.joinAfterBoot(m)
 		}

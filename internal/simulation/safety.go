@@ -33,6 +33,7 @@ func (j *judge) forgetClusterState() {
 
 // checkExclusion looks for work of the master, or an address, on two running machines.
 func (j *judge) checkExclusion() {
+	j.world.operator.checkStatements()
 	for i, a := range j.world.machines {
 		if a.hasLease() {
 			j.noteMaster(a)

@@ -105,6 +105,20 @@ func (m *machine) hasHiddenFault(service string) bool {
 	return false
 }
 
+// isUnawareOfFault reports whether a standby could not serve, for a reason that shows only when it tries, or never.
+func (m *machine) isUnawareOfFault(service string) bool {
+	if m.system == nil {
+		return false
+	}
+	isBroken := func(unit string) bool {
+		return slices.ContainsFunc(append(history.Services(), "fs"), func(name string) bool {
+			return unitOf(name) == unit && m.hasFor(faultBroken, name)
+		})
+	}
+
+	return m.has(faultNoCarrier) && !m.system.hasVisibleFault() || slices.ContainsFunc(needsToStart(m.settings(), service), isBroken)
+}
+
 // needsToStart is needs with the resource, for which all higher levels wait.
 func needsToStart(settings history.Settings, service string) []string {
 	if settings.Has("resource") {

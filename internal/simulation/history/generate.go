@@ -117,7 +117,8 @@ func faultKinds() []kind {
 func commandKinds() []kind {
 	return []kind{
 		{"switchover", 25, anyNode + " -|-|to=vice|to=spare|to=n1|to=master" + forcibly},
-		{"failover", 12, anyNode + " fenced=off|fenced=off|fenced=off|fenced=master|fenced=n2|- -|-|accept-data-loss -|-|-|-|unchecked"},
+		{"failover", 12, anyNode + " fenced=off|fenced=off|fenced=off|fenced=master|fenced=n2|- -|-|accept-data-loss -|-|-|-|unchecked" +
+			forcibly},
 		{"pause", 25, anyNode + " for=5s|for=30s|for=30s|for=2h|for=2h|for=2h"},
 		{"resume", 8, anyNode},
 		{"lock", 12, anyNode + remotely + forcibly},

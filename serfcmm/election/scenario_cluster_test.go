@@ -56,6 +56,8 @@ type member struct {
 	rate    int // error of the clock's rate in thousandths
 	offset  time.Duration
 	boots   int
+	// knewMaster reports that the last agent knew a master when it ended.
+	knewMaster bool
 	// dateWrong reports that the time of day, from which serials begin, is older than in the last process.
 	dateWrong bool
 	wake      election.Instant
@@ -127,7 +129,7 @@ func (c *cluster) start(n *member, boot bool) {
 		Config: n.config, Lease: n.record, DemoteStarted: n.acted, Vice: n.vice, Serving: n.serving, Readiness: n.stand, Left: n.left, Now: now,
 		FirstRound: election.Round(now), FirstSerial: uint64(c.now) + 1, NewVoter: c.newVoter(), NewCluster: election.ClusterID(c.voters),
 	}
-	options.KnewMaster = !boot && n.machine != nil && n.machine.View().Master != ""
+	options.KnewMaster = !boot && n.knewMaster
 	if n.disk != nil {
 		state := *n.disk
 		options.State = &state

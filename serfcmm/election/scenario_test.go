@@ -248,7 +248,7 @@ func (c *cluster) nodeLine(command string, n *member, named map[string]string) {
 		n.dateWrong = named["date"] == "wrong" // the time of day was set back
 		c.start(n, command == "boot")
 	case "kill": // only the agent
-		n.machine, n.restAt = nil, 0
+		n.machine, n.restAt, n.knewMaster = nil, 0, n.machine != nil && n.machine.View().Master != ""
 	case "power": // the whole node
 		n.machine, n.restAt, n.record, n.serving, n.acted = nil, 0, election.Lease{}, false, false
 	case "upgrade":

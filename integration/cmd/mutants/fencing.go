@@ -35,7 +35,7 @@ func rights() []mutant {
 			"a successor that lacks a committed write gets the right",
 		},
 		{
-			"two-node-voters-change-early", "reconfigure.go", `if m.successor().Node != "" {`, "if false {",
+			"two-node-voters-change-early", "reconfigure.go", `if isResized && m.successor().Node != "" {`, "if false {",
 			"the master removes a voter that may still take over",
 		},
 		{
@@ -50,11 +50,11 @@ func rights() []mutant {
 }
 
 func powerOffs() []mutant {
-	const file = "fencetakeover.go"
+	const file = "poweroff.go"
 
 	return []mutant{
 		{
-			"two-node-silence-is-off", file, "if !ev.IsConfirmed || !m.mayFence() {", "if !m.mayFence() {",
+			"two-node-silence-is-off", file, "if !ev.IsConfirmed || t.voter", "if t.voter",
 			"a failed attempt counts as a power-off",
 		},
 		{
@@ -62,15 +62,15 @@ func powerOffs() []mutant {
 			"the confirmation of a canceled attempt counts",
 		},
 		{
-			"two-node-right-has-no-end", file, "until := r.answeredAt.Add(m.config.masterLease(renewal.Window))", "until := r.answeredAt.Add(longestLease)",
+			"two-node-right-has-no-end", "successor.go", "r.answeredAt.Add(m.config.masterLease(renewal.Window))", "r.answeredAt.Add(longestLease)",
 			"a node takes over with the data of long ago",
 		},
 		{
-			"two-node-late-renewal-extends", file, "case r.answer != 0 && renewal.Extends >= r.answer &&", "case r.answer != 0 && renewal.Extends != 0 &&",
+			"two-node-late-renewal-extends", "successor.go", "renewal.Extends >= r.answer &&", "renewal.Extends != 0 &&",
 			"a late renewal revives a right that has ended",
 		},
 		{
-			"two-node-withdrawal-ignored", file, `m.endRight("the master has withdrawn it")`, "",
+			"two-node-withdrawal-ignored", "successor.go", `m.endRight("the master has withdrawn it")`, "",
 			"the successor answers a withdrawal and keeps its right",
 		},
 		{
@@ -82,11 +82,11 @@ func powerOffs() []mutant {
 			"the power-off hits the master that its sender has just elected",
 		},
 		{
-			"two-node-promise-ignored", file, "return max(silentAt, m.promise.until, m.attemptAt)", "return max(silentAt, m.attemptAt)",
+			"two-node-promise-ignored", file, "at: m.promise.until,", "at: 0,",
 			"a restarted successor powers off a master that it has promised to wait for",
 		},
 		{
-			"two-node-never-fences", "machine.go", "m.maintainTakeover()", "",
+			"two-node-never-fences", "retirement.go", "m.maintainPowerOff()", "",
 			"two nodes do not fail over",
 		},
 	}

@@ -2,7 +2,7 @@ package main
 
 // holders returns the bugs of require_stopped.
 func holders() []mutant {
-	const machine, proof, entry = holderDir + "machine.go", holderDir + "proof.go", holderDir + "entry.go"
+	const machine, suspects, entry = holderDir + "machine.go", holderDir + "suspects.go", holderDir + "entry.go"
 
 	return []mutant{
 		{
@@ -18,27 +18,19 @@ func holders() []mutant {
 			"a node starts again under the entry of a term that it has released",
 		},
 		{
-			"holder-release-of-any-term", proof, "Voter: suspect.Voter}] >= term:", "Voter: suspect.Voter}] > 0:",
-			"the release of an earlier term counts",
+			"holder-release-of-any-term", "retirement.go", "r.voter.is(voter) && r.term >= term {", "r.voter.is(voter) {",
+			"the evidence for an earlier term counts",
 		},
 		{
-			"holder-refusal-is-a-vote", proof, " && message.Refusal == election.RefusalNone", "",
+			"holder-refusal-is-a-vote", "retirement.go", "case message.grantsVote() &&", "case message.Kind == KindVoteReply &&",
 			"a holder that refuses its vote, because it still serves, counts as stopped",
 		},
 		{
-			"holder-any-answer-counts", proof, "case answer.HasStopped && ", "case answer.Boot != \"\" && ",
+			"holder-any-answer-counts", suspects, "return answer.HasStopped && (", "return (",
 			"the answer that a stop hangs counts as a proof",
 		},
 		{
-			"holder-statement-lasts", proof, "isDeclared && declared >= term:", "isDeclared && declared >= 0:",
-			"a node that was off once counts as off in its later terms",
-		},
-		{
-			"holder-failed-power-off", machine, "case isConfirmed:", "case isConfirmed, true:",
-			"a device that does not confirm counts as a power-off",
-		},
-		{
-			"holder-power-off-at-once", machine, "powerOffAt: now.Add(s.Lease)", "powerOffAt: now",
+			"holder-power-off-at-once", "poweroff.go", "at: m.since.Add(m.config.Lease)", "at: m.since",
 			"a holder loses its power before it had the time to report its stop",
 		},
 		{
@@ -46,19 +38,20 @@ func holders() []mutant {
 			"the guard feeds once more after the lease, and the next master starts before the reset",
 		},
 		{
-			"holder-no-watchdog-is-zero", proof, "if suspect.Watchdog <= 0 {", "if suspect.Watchdog < 0 {",
+			"holder-no-watchdog-is-zero", "retirement.go", "if s.Watchdog <= 0 ||", "if s.Watchdog < 0 ||",
 			"a holder without a watchdog counts as reset at once",
 		},
 		{
-			"holder-own-watchdog", proof, "WatchdogWait(suspect.Watchdog, ", "WatchdogWait(m.watchdog, ",
+			"holder-own-watchdog", suspects, "WatchdogWait(entry.Watchdog, ", "WatchdogWait(m.watchdog, ",
 			"a master waits for the timeout of its own watchdog",
 		},
 		{
-			"holder-founder-trusts-its-entry", proof, "m.foundedIn = view.Term", "_ = view",
+			"holder-founder-trusts-its-entry", suspects, "m.foundedIn = state.Record.Term", "_ = state",
 			"a founder waits only for the holder that it remembers, and another node has replaced that one",
 		},
 		{
-			"holder-reset-declares-all-off", proof, "if !peer.Alive {", "if true {",
+			"holder-reset-declares-all-off", "founding.go", "\t\tcase node.ID != m.config.Self && m.peers[node.ID].hasRecord && (",
+			"\t\tcase node.ID != m.config.Self && !m.peers[node.ID].hasRecord:\nsilent = append(silent, Identity{Node: node.ID})\n\t\tcase node.ID != m.config.Self && (",
 			"cssc voter reset counts a node that answers as off",
 		},
 		{

@@ -39,7 +39,7 @@ func inSyncSets() []mutant {
 			"the members wait for a successor that cannot be elected",
 		},
 		{
-			"insync-ignores-reports", "solevoter.go", " && m.isPromotable() ||", " ||",
+			"insync-ignores-reports", "inquiry.go", " || !m.isPromotable() ||", " ||",
 			"the only member left has missed its addition, and never becomes a candidate",
 		},
 		{

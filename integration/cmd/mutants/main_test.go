@@ -16,7 +16,9 @@ func TestEveryBugCanBePlanted(t *testing.T) {
 	for _, m := range mutants() {
 		text, err := os.ReadFile(filepath.Join("../../../serfcmm/election", m.file))
 		if err != nil {
-			t.Fatal(err)
+			t.Errorf("%s: %v", m.name, err)
+
+			continue
 		}
 		if n := strings.Count(string(text), m.old); n != 1 {
 			t.Errorf("%s: the old text occurs %d times in %s, want once: %q", m.name, n, m.file, m.old)

@@ -14,7 +14,7 @@ func pauses() []mutant {
 			"a paused voter votes for itself",
 		},
 		{
-			"pause-does-not-bind-caretakers", "caretaker.go", "if m.isPausedAgainst(m.me()) {", "if false {",
+			"pause-does-not-bind-caretakers", "caretaker.go", "m.isPausedAgainst(m.me()) || ", "",
 			"a paused voter becomes caretaker beside the master",
 		},
 		{
@@ -69,7 +69,7 @@ func pauseEnds() []mutant {
 			"an agent that starts without links loses the role",
 		},
 		{
-			"pause-changes-voters", "reconfigure.go", "if m.IsPaused() {", "if false {",
+			"pause-changes-voters", "reconfigure.go", "if m.IsPaused() && m.shortenLease() != nil {", "if false {",
 			"the long lease rests on voters that have no vote any more",
 		},
 		{
@@ -77,15 +77,15 @@ func pauseEnds() []mutant {
 			"the vice loses its role when the links fail",
 		},
 		{
-			"pause-outlasts-a-missed-resume", "pause.go", "m.storeRecord(message, Identity{})", "",
+			"pause-outlasts-a-missed-resume", "inquiry.go", " || m.IsPaused() ||", " ||",
 			"a voter that has missed a term and the resume prevents the next election",
 		},
 		{
-			"pause-voided-by-a-late-statement", "pause.go", " && message.Record.Term >= m.state.Record.Term && !m.knowsMaster()", "",
+			"pause-voided-by-a-late-statement", "retirement.go", " && term >= m.state.Record.Term && !m.knowsMaster()", "",
 			"the statement that the master is off frees its voters after it has returned",
 		},
 		{
-			"pause-voided-on-one-node", "pause.go", "message.MasterIsOff = m.isMasterOff() && m.fencedTerm == message.Record.Term", "",
+			"pause-voided-on-one-node", "pause.go", "message.MasterIsOff = m.isMasterRetired() && m.retiredTerm == message.Record.Term", "",
 			"cssc failover --fenced does not free the other voters",
 		},
 	}

@@ -130,19 +130,20 @@ func foundings() []mutant {
 			"a node that forgets its cluster founds the next one by old reports",
 		},
 		{
-			"confirmation-without-term-gap", file, "m.leapTerm(by)", "m.nextTerm()",
+			"confirmation-without-term-gap", "statement.go", "m.leapTerm(by)", "m.nextTerm()",
 			"two clusters that were founded by a wrong fencing confirmation share a term",
 		},
 		{
-			"confirmation-against-a-master", file, "case m.knowsMaster():\n\t\treturn requestError(operation, ErrNotNeeded, \"%s is the master\", m.masterID)\n", "",
-			"a fencing confirmation creates a second master while messages of the first one arrive",
+			"confirmation-against-a-master", "statement.go", "if m.hasOtherMaster() || m.isMaster() &&", "if m.isMaster() &&",
+			"a fencing confirmation retires a voter while messages of a master arrive",
 		},
 		{
-			"confirmation-without-names", file, "case len(unnamed) > 0:", "case false:",
+			"confirmation-without-names", "statement.go", "if err := m.requireNamed(operation, gone); err != nil {",
+			"if err := m.requireNamed(operation, gone); false {",
 			"a fencing confirmation founds a cluster beside a silent node that it does not name",
 		},
 		{
-			"reachable-node-fenced", file, "case m.isPresent(id):", "case false:",
+			"reachable-node-fenced", "statement.go", "case isKnown && !m.isPresent(id):", "case isKnown:",
 			"a fencing confirmation counts for a node whose messages arrive",
 		},
 	}

@@ -66,7 +66,7 @@ func votes() []mutant {
 			"terms fall",
 		},
 		{
-			"vote-without-record", file, "case !m.hasRecord():\n\t\treturn RefusalUnproven, Endless\n\tcase m.", "case m.",
+			"vote-without-record", file, `case !m.hasRecord() || m.state.ReplacedBy != "":`, `case m.state.ReplacedBy != "":`,
 			"a voter without its saved vote state votes at once",
 		},
 		{
@@ -86,7 +86,8 @@ func votes() []mutant {
 			"a voter whose own members still run votes for another node",
 		},
 		{
-			"vote-despite-promise", file, "if left := m.boundFor(message.sender()); left > 0 {\n\t\treturn RefusalPromised, left\n\t}\n\n\treturn RefusalNone, 0\n}\n\n// isOlder", "return RefusalNone, 0\n}\n\n// isOlder",
+			"vote-despite-promise", file, "left > 0 {\n\t\treturn RefusalPromised, left\n\t}\n\tisEarly",
+			"left < 0 {\n\t\treturn RefusalPromised, left\n\t}\n\tisEarly",
 			"a voter votes while its promise to the master holds",
 		},
 		{

@@ -157,7 +157,7 @@ has *Type=oneshot* without *RemainAfterExit=*. One that the service does not wan
 # A STOP THAT FAILS
 
 A unit has stopped when systemd reports it as inactive, or as failed without a process. Until all units of the master have
-stopped, no node that can reach it takes over; see *cssc-safety*(7).
+stopped, no node that can reach it takes over, unless a fence device powers it off; see *cssc-safety*(7).
 
 A service of the master must also leave its control group empty. Processes that remain there, as with *KillMode=process*, get
 SIGTERM, and the handover waits for them.

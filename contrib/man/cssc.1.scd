@@ -431,7 +431,7 @@ result.
 *cssc pause* [*--for* _TIME_] [*--reason* _WORDS_]
 	Keep all roles and services as they are for _TIME_, such as 30m: one hour by default, 24h at most. The master keeps
 	its services and addresses without the network and without the agents. No node takes over, faults are only
-	reported, and a switchover, a lock, a rolling reboot, fencing and a change of the voters are refused. If the
+	reported, and a switchover, a lock, a rolling reboot, fencing, and adding or removing a node are refused. If the
 	master dies, there is none until the pause ends, or until *cssc failover --fenced* ends it. Changes of the
 	configuration are refused meanwhile.
 
@@ -441,7 +441,8 @@ result.
 *cssc resume* [*--yes*]
 	End the pause. The command first lists failed units, stopped units and failing checks, and on a terminal asks if there are
 	any. It is refused while no majority of the voters answers the master. When the time of a pause has passed, the cluster
-	resumes in any case, and a master without a majority or without its agent loses its services.
+	resumes in any case, and a master without a majority or without its agent loses its services. A master that cannot save the
+	resume gives its pause up, and then hands over.
 
 # CHANGING THE CLUSTER
 
@@ -659,15 +660,18 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	while the node is master or follows one. If the listed nodes form several clusters, use *cssc merge*.
 
 *cssc failover* *--fenced* _NODE_[,_NODE_ ...] [*--force*]
-	Take over from nodes that you know are off, when the remaining nodes have no majority. You confirm that
-	no other node is master, and that the named nodes will not run while disconnected from this one. You
-	must name every unreachable node. This node becomes master as the only voter; the others get their
+	Retire voters that you know are gone. You confirm that the named nodes are off, and will not run while disconnected from
+	this one. That ends their pause, their right to fence, and every wait for them. If the remaining nodes have no majority, you
+	must name every unreachable node. This node then becomes master as the only voter; the others get their
 	votes back when they return. If a named node is still running, there will be two masters: cut its power
 	first, and leave it off until the link works. See *cssc-safety*(7).
 
-	The command is refused if a named node is reachable, unless that node has been reinstalled or replaced: the name then stands for
-	the earlier installation. It is also refused if the fence device of a silent node reports that the node has power; *--force*
-	overrides that. On the master, the command takes the votes of the named nodes and ends every wait for them.
+	The command is refused if a named node is reachable, unless that node cannot save its state and has resigned, or has been
+	reinstalled or replaced: the name then stands for the earlier installation. It is also refused if the fence device of a silent
+	node reports that the node has power; *--force* overrides that.
+
+	On the master, the command ends the wait for a vice that may fence, and takes its vote. A paused master without a majority
+	becomes the only voter.
 
 	With _require\_stopped_, the command also ends the wait of an elected master for _NODE_, and works on any node that reaches that
 	master. You then confirm only that nothing of the role runs on _NODE_; no vote changes. _NODE_ may have been removed from the
@@ -678,6 +682,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	in-sync set. The permission is valid for one election and is not saved. The command is refused while there is a master, or
 	if a node that is in sync can be elected. Without a majority it needs *--fenced* as above. There, a node needs this flag even
 	if it was in sync when it last heard a master, unless it is the only voter or has the right of _two\_node = "fence"_.
+	So does a node that has no cluster state, and gets none from the nodes that answer.
 
 # REPLICATION COMMANDS
 

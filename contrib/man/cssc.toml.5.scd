@@ -416,8 +416,9 @@ differs from the master gets a role only after all others, and *cssc status* sho
 
 *flap_limit*
 	How often a node hands over the master role for a fault within flap_window. After that it hands over only if clients are
-	not served and a restart in place does not help. It never delays the election after a lost master. With two_node = "fence", no
-	node is fenced after that many lost masters. 0 to 16, 0 for no limit.
+	not served and a restart in place does not help. It never delays the election after a lost master. With two_node = "fence", after
+	that many lost masters the vice waits for half of the window, at most 30 s, before it powers off one that has power.
+	0 to 16, 0 for no limit.
 	Default: 3.
 
 *flap_window*
@@ -432,12 +433,13 @@ differs from the master gets a role only after all others, and *cssc status* sho
 *two_node*
 	Without a witness, neither of two nodes can tell a dead peer from a broken link. With
 	_hold_, the default, the master continues alone if it loses the other node, and no node
-	takes over automatically from a lost master. A planned change of master works. An operator who knows
+	takes over automatically from a silent master. A planned change of master works, also from one that cannot save. An operator who knows
 	that a node is off can run *cssc failover*. A third voter with eligible = false, on
 	any small machine, is better.
 
 	With _fence_, the master continues alone as well, but the vice switches a lost master off and then takes over. Both nodes
-	need a _[[fence]]_ entry. It applies while exactly two nodes have a vote.
+	need a _[[fence]]_ entry. It applies while exactly two nodes have a vote. A vice that would serve worse takes over only from a
+	master that is off already.
 
 *require_stopped*
 	With true, a new master starts its services only after a proof that those of the previous master have stopped: that
@@ -499,7 +501,8 @@ Four times are derived from the lease and seldom need to be set:
 # [[fence]]
 
 A device that switches the power of a node: a management board, a power switch or a hypervisor. The other nodes use it
-with two_node = "fence" or require_stopped = true. A device is named after its node and its place among the entries of
+for a master that cannot stop its services, and with two_node = "fence" or require_stopped = true for a silent one.
+*cssc failover --fenced* asks it whether the node is off. A device is named after its node and its place among the entries of
 that node: n1/2 is the second entry for n1.
 
 *node*

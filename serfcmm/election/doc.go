@@ -35,6 +35,10 @@
 // next renewal L/5 after one that is answered, or L/20 after one that is not (see [AnsweredInterval]). They also contain
 // the vice and the progress of the master's init.
 //
+// What outlasts a lease ends when its voter is retired, on some [Evidence] (retirement.go). A node that cannot save or stop asks
+// for that ([Resignation]). The machine decides every power-off ([Machine.Attempt]), and its owner performs it. After a boot, a node
+// asks the others whether it was retired before it votes (inquiry.go).
+//
 // A cluster begins with one voter, the first eligible voter of the node table. It founds the cluster when
 // all listed nodes have answered that they know none. An operator can also found it (founding.go). Nodes of
 // release 1 use the node table instead of a record until all nodes are upgraded (upgrade.go).
@@ -53,13 +57,14 @@
 // # What is not guaranteed
 //
 //   - There is no master without a quorum. After the last fault there is one within three leases.
-//   - Of two nodes, the one with one vote never becomes master by itself. An operator must decide.
+//   - Of two nodes, the one with one vote becomes master only with the other's vote, or after its retirement.
 //   - There may be no master while a master that crashed during a change of the record is still down.
 //   - A clock that stops while its machine is paused, or whose error exceeds ρ, can make two masters. Storage must check the
 //     term as a fencing token.
 //   - A state file that is replaced by an older copy, or cloned, can make two masters, because the voter has forgotten its
 //     promises.
-//   - A wrong statement of an operator ([FencingConfirmed], [ResetRequested]) can make two masters.
+//   - A wrong statement of an operator ([FencingConfirmed], [ResetRequested]) can make two masters. So can retired voters that
+//     return and get no answer from a member.
 //   - The vice may lose the election. It is only a preference.
 //   - A removed node may get a vote again after a change of master, because [RemovalRequested] is not saved.
 //
@@ -75,7 +80,7 @@
 // # Testing
 //
 // testdata/scenarios holds a case for every decision, with the resulting messages. explore_test.go covers
-// the interleavings of a small cluster. Package sim simulates whole clusters with random faults. Two models
-// check the rules: model/lease.m the lease with inexact clocks, model/voters the changes of the record.
+// the interleavings of a small cluster. Package sim simulates whole clusters with random faults. Models
+// check the rules: model/lease.m the lease with inexact clocks, model/voters the changes of the record, model/fencing the retirement.
 // "make mutants" shows which test finds which planted bug.
 package election

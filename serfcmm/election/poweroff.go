@@ -116,10 +116,14 @@ func (m *Machine) silentTarget() target {
 	if p := m.peers[other.Node]; !p.isReplaced(other.Voter) {
 		t.at = max(t.at, p.lastMessageAt.Add(m.config.promiseLength(m.config.Lease)))
 	}
-	isDamped := m.now < m.flapLimitEnd() && m.now < m.right.From.Add(min(m.config.FenceWindow/2, longestDamping))
-	t.onlyIfOff = isDamped || !m.servesAsWell()
+	t.onlyIfOff = m.now < m.dampingEnd() || !m.servesAsWell()
 
 	return t
+}
+
+// dampingEnd returns the time until which FlapLimit lets a silent master keep its power.
+func (m *Machine) dampingEnd() Instant {
+	return min(m.flapLimitEnd(), m.right.From.Add(min(m.config.FenceWindow/2, longestDamping)))
 }
 
 // servesAsWell reports whether clients would get from this one of two voters what they got from the other.
@@ -187,6 +191,10 @@ func (m *Machine) endAttempt(ev AttemptEnded) {
 
 func (m *Machine) noteFailedAttempt(failed Attempt) {
 	if m.attemptAt = m.now.Add(retryDelay); failed.OnlyIfOff {
+		if m.hasRight() && m.servesAsWell() { // the right may end before the delay
+			m.attemptAt = min(m.attemptAt, max(m.now, m.dampingEnd()))
+		}
+
 		return
 	}
 	if m.failedAttempts++; m.hasRight() && !m.isMaster() {

@@ -47,7 +47,7 @@ func newRandomChanges(t *testing.T) *randomChanges {
 		r.installFiles(node)
 		r.configure(node)
 	}
-	r.watchMounts()
+	r.WatchMounts()
 	r.Boot(t)
 	r.HostAddress(t)
 	// Linux answers ARP on any interface, so the observers also see the address of a node that has lost its carrier.

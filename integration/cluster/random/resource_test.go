@@ -3,17 +3,12 @@
 package random_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-	"sync"
-	"time"
 
-	"github.com/cssc-ha/cssc/integration/history"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/internal/settings"
 	"github.com/cssc-ha/cssc/integration/lab"
@@ -51,9 +46,6 @@ monitor)
 esac
 `
 
-// mountInterval is the interval at which watchMounts asks the kernel.
-const mountInterval = 20 * time.Millisecond
-
 // installFiles installs the files that Values names, on a node that is off.
 func (r *randomChanges) installFiles(node *lab.Node) {
 	harness.NodeOf(r.T, node).InstallCallback("callback", "init:1", "promote:1")
@@ -68,39 +60,6 @@ func (r *randomChanges) installFiles(node *lab.Node) {
 	for name, text := range map[string]string{"keyring-copy": r.Key(), "secrets.toml": "password = 'example'"} {
 		if err := os.WriteFile(filepath.Join(node.Root(), "etc/cssc", name), []byte(text+"\n"), 0o600); err != nil {
 			r.T.Fatal(err)
-		}
-	}
-}
-
-// hasDataMount reports whether the kernel has the resource's file system in the node.
-func hasDataMount(node *lab.Node) bool {
-	table, _ := os.ReadFile(fmt.Sprintf("/proc/%d/mounts", node.PID())) // a node that is off has none
-
-	return node.Running() && strings.Contains(string(table), " /mnt/data ")
-}
-
-// watchMounts records in the history which nodes have the resource's file system, until the test ends.
-func (r *randomChanges) watchMounts() {
-	var watcher sync.WaitGroup
-	r.T.Cleanup(watcher.Wait)
-	watcher.Go(func() { r.recordMounts(r.T.Context()) })
-}
-
-func (r *randomChanges) recordMounts(ctx context.Context) {
-	mounted := map[*lab.Node]bool{}
-	for ticks := time.Tick(mountInterval); ctx.Err() == nil; <-ticks {
-		// The old mounts are checked after a new one was seen, so a quick handover never looks like an overlap.
-		nodes := r.Nodes()
-		next := slices.IndexFunc(nodes, func(n *lab.Node) bool { return !mounted[n] && hasDataMount(n) })
-		for node := range mounted {
-			if !hasDataMount(node) {
-				delete(mounted, node)
-				r.WriteRecord(history.Unmounted, node.Name, "")
-			}
-		}
-		if next >= 0 {
-			mounted[nodes[next]] = true
-			r.WriteRecord(history.Mounted, nodes[next].Name, "")
 		}
 	}
 }

@@ -419,6 +419,17 @@ random: RANDOM_TEST ?= TestRandomChanges
 random: lab ## SEQUENCES (200) of RANDOM_TEST (TestRandomChanges) in JOBS (4) processes, from seed FIRST (1), as root; logs in build/random
 	$(call play_sequences,$(RANDOM_TEST))
 
+.PHONY: random-boards
+random-boards: random-two random-three ## SEQUENCES (100) of faults on two nodes with boards and as many on three, in JOBS (5) processes, as root
+
+.PHONY: random-two random-three
+random-two random-three: SEQUENCES = 100
+random-two random-three: JOBS = 5
+random-two: lab
+	$(call play_sequences,TestTrialTwoNodesRandom)
+random-three: lab
+	$(call play_sequences,TestTrialThreeNodesRandom)
+
 .PHONY: random-postgresql
 random-postgresql: lab ## SEQUENCES (200) of faults of PostgreSQL in JOBS (4) processes, from seed FIRST (1), as root; logs in build/random-postgresql
 	$(call play_sequences,TestTrialPostgreSQLRandomFaults)
@@ -428,8 +439,7 @@ trials: ARCHITECTURES += arm
 trials: lab dist-deps ## what is too long for CI, as root: "make random sim simulate model test-arm", long fuzzing and all TestTrial… tests, some on virtual machines
 	$(call install_missing,qemu-system-x86_64=qemu-system-x86 qemu-arm=qemu-user mke2fs=e2fsprogs)
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
-	failed=0; make --no-print-directory -o lab -k random random-postgresql || failed=1; \
-	make --no-print-directory -o lab random RANDOM_TEST=TestTrialTwoNodesRandom SEQUENCES=100 BUILD=$(BUILD)/two-nodes || failed=1; \
+	failed=0; make --no-print-directory -o lab -k random random-boards random-postgresql || failed=1; \
 	make --no-print-directory -k fuzz-peers sim simulate model test-arm EXECUTIONS=1000000 SEEDS=250000 HISTORIES=20000 || failed=1; \
 	$(GO) test -timeout 1h ./cmd/cssc-postgresql/replica -histories 50000 || failed=1; \
 	$(GO) test -json -tags integration,trials -count=1 -p 1 -parallel 4 -timeout 3h -run '^TestTrial' ./integration/... | $(BUILD)/summary; \

@@ -3,320 +3,461 @@
 package fencing_test
 
 import (
-	"context"
+	"errors"
 	"fmt"
-	"slices"
-	"sync"
+	"regexp"
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/integration/history"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// pairSteps is the number of faults and commands in a sequence.
-const pairSteps = 3
+// randomSite plays random sequences on a site with tally.
+type randomSite struct {
+	*site
+	sequence
 
-// randomPair plays random sequences on two nodes with boards.
-type randomPair struct {
-	*twoNodes
+	// unaided counts the faults that the cluster had to survive by itself, aided the other times at which service was due during one.
+	unaided, aided int
+}
 
-	machines map[*lab.Node]*sharedMachine
-	// roles are the last ones that were ready. isReady reports that the status said so right before the present step.
-	roles   harness.Roles
-	isReady bool
-	// isDisturbed reports that a fault of this sequence lasts, isBoardDead that it is one of a board.
-	isDisturbed, isBoardDead bool
-	// excuse names the listed case by which one node may stay without a master, or is empty.
-	excuse string
+// sequence is what the steps of one sequence have done.
+type sequence struct {
+	// isIntact reports that the cluster was complete before the present step.
+	isIntact bool
+	// isLast reports that a further fault could make a statement of the operator false.
+	isLast bool
+	// removed is the node of a removal, which may have taken effect although it has failed.
+	removed *machine
 	// losses counts the steps that may cost a node its power.
 	losses int
-	// takeovers counts those that were required during a fault, excused the sequences that have needed an excuse.
-	takeovers, excused int
-}
-
-// sharedMachine lets a board and the test switch the same node.
-type sharedMachine struct {
-	lab.Machine
-
-	mutex sync.Mutex
-}
-
-func (m *sharedMachine) Start(ctx context.Context) error {
-	m.mutex.Lock()
-	defer m.mutex.Unlock()
-	if m.IsOn() {
-		return nil
-	}
-
-	return m.Machine.Start(ctx)
-}
-
-func (m *sharedMachine) Kill() {
-	m.mutex.Lock()
-	defer m.mutex.Unlock()
-	m.Machine.Kill()
 }
 
 // TestTrialTwoNodesRandom
 //
-// Goal: two nodes with boards never have two masters, do not power each other off in a loop, and have a master without an operator,
-// except in the cases of docs/two-nodes.md. When the status says that they can fail over, they do.
-// Method: CSSC_TRIALS sequences of random faults and commands, with fence_ipmilan and ipmi_sim. CSSC_SEED fixes the choices.
-func TestTrialTwoNodesRandom(t *testing.T) {
+// Goal: under any mix of faults, pauses and removals, no service runs twice, no acknowledged write is lost, and only a node that can
+// serve powers off a serving master. The service returns by itself after one fault, and otherwise by the commands that the status names.
+// Method: CSSC_TRIALS sequences, with fence_ipmilan and ipmi_sim. CSSC_SEED fixes the choices, but not the timing.
+func TestTrialTwoNodesRandom(t *testing.T) { playRandom(t, 2) }
+
+// TestTrialThreeNodesRandom is TestTrialTwoNodesRandom on three nodes.
+func TestTrialThreeNodesRandom(t *testing.T) { playRandom(t, 3) }
+
+func playRandom(t *testing.T, size int) {
 	t.Parallel()
-	r := &randomPair{twoNodes: newTwoNodes(t), machines: map[*lab.Node]*sharedMachine{}}
-	for node, board := range r.boards {
-		r.machines[node] = &sharedMachine{Machine: node.Machine()}
-		board.WireTo(r.machines[node])
-	}
-	r.Boot(t)
-	if r.roles = r.waitReady(); r.Random.IntN(2) == 0 {
-		r.T.Log("with require_stopped")
-		r.roles.Master.Run(t, "sh", "-c", "sed 's/^two_node = .*/&\\nrequire_stopped = true/' /etc/cssc/cssc.toml >/tmp/next.toml && "+
-			"cssc apply --yes /tmp/next.toml")
-	}
-	for range harness.Trials() {
+	r := &randomSite{site: newSite(t, siteConfig{size: size, hasTally: true, requiresStopped: true})}
+	for i := range harness.Trials() {
+		if r.requiresStopped && 3*i >= 2*harness.Trials() { // only once, because an apply takes seconds
+			r.requiresStopped = false
+			lab.Eventually(t, harness.SettleLimit, "the end of require_stopped", r.applyText)
+			lab.Eventually(t, harness.SettleLimit, "a complete cluster", r.checkComplete)
+		}
 		begin := time.Now()
 		r.playSequence()
-		r.Printf("a sequence has passed after %v", time.Since(begin).Round(time.Second))
+		if violations := history.Check(r.Records(), r.Rules()).Violations; t.Failed() || len(violations) > 0 {
+			t.Fatalf("sequence %d has failed", i+1)
+		}
+		r.note("sequence %d has passed after %v\n", i+1, time.Since(begin).Round(time.Second))
 	}
-	r.Printf("%s", r.roles.Master.Run(t, "cssc", "fence", "history", "--limit", "0"))
-	t.Logf("%d sequences passed, with %d takeovers during a fault; %d ended in a listed case", harness.Trials(), r.takeovers, r.excused)
+	t.Logf("%d sequences passed; served during a fault %d times without an operator and %d times with one at hand; "+
+		"%d commands accepted, %d refused; %d power-offs", harness.Trials(), r.unaided, r.aided, r.commands, r.refusals, r.allPowerOffs())
 }
 
-func (r *randomPair) playSequence() {
-	r.roles, r.excuse, r.losses = r.waitReady(), "", 0
+func (r *randomSite) playSequence() {
+	r.note("require_stopped = %t, master %s", r.requiresStopped, r.master().Name)
+	if !r.isFenced() {
+		r.recordForAll(history.Unreachable)
+		defer r.recordForAll(history.Reachable)
+	}
+	r.sequence = sequence{isIntact: true}
 	before := r.allPowerOffs()
-	steps := []func(){
-		r.cutMasterPower, r.cutLink, r.cutLink, r.cutOneWay, r.flapLink, r.freezeMaster, r.stopAgent, r.cutAnyPower, r.blackout,
-		r.hangBoard, r.restartAgent, r.killAgent, r.freezeVice, r.command, r.command, r.repair,
+	if r.Random.IntN(4) == 0 {
+		r.pause()
+		r.isIntact = false
 	}
-	for range pairSteps {
-		if !r.isDisturbed && r.Random.IntN(3) > 0 {
-			r.requireMaster()
-			r.restoreAll()
+	for steps := 2 + r.Random.IntN(2); steps > 0 && !r.isLast; steps-- {
+		for !r.drawStep()() {
 		}
-		roles, err := r.readReady()
-		if r.isReady = err == nil && !r.isDisturbed; r.isReady {
-			r.roles = roles
-		}
-		steps[r.Random.IntN(len(steps))]()
+		r.isIntact = false
 		r.SleepLeases(r.Random.Float64() * r.Random.Float64() * 1.5)
+		if steps > 1 && r.Random.IntN(3) == 0 {
+			r.requireDueService()
+		}
 	}
-	r.repair()
-	r.requireMaster()
-	r.restoreAll()
+	if r.isCut {
+		r.SleepLeases(r.Random.Float64() * 2)
+		r.healLinks()
+	}
+	r.requireDueService()
+	r.restore()
+	r.requireData()
 	if got := r.allPowerOffs() - before; got > r.losses {
-		r.T.Fatalf("the boards have cut the power %d times for %d faults", got, r.losses)
+		r.T.Errorf("the boards have cut the power %d times for %d faults", got, r.losses)
 	}
 }
 
-func (r *randomPair) allPowerOffs() int {
-	return r.powerOffs(r.Members()[0]) + r.powerOffs(r.Members()[1])
+// drawStep returns a step, which reports whether it was possible.
+func (r *randomSite) drawStep() func() bool {
+	steps := []func() bool{
+		r.cutPower, r.cutPower, r.cutPower, r.blackout, r.cutLink, r.cutLink, r.cutLink, r.pullCable, r.pullCable, r.removeUnit,
+		r.failDisk, r.failDisk, r.failDisk, r.failStop, r.failStop, r.wipe, r.wipe, r.remove, r.remove, r.remove,
+		r.returnEarly, r.returnEarly, r.returnEarly, r.returnEarly, r.pause, r.command, r.disturbAgent, r.freeze, r.hangBoard,
+	}
+
+	return steps[r.Random.IntN(len(steps))]
 }
 
-func (r *randomPair) anyNode() *lab.Node { return r.Members()[r.Random.IntN(2)] }
+// isFenced reports whether a silent master is powered off before the next one starts.
+func (r *randomSite) isFenced() bool { return r.size == 2 || r.requiresStopped }
 
-// try runs a command on a node that may lose its power at any time.
-func (r *randomPair) try(node *lab.Node, argv ...string) {
-	if !node.Running() {
+func (r *randomSite) recordForAll(word string) {
+	for _, m := range r.machines {
+		r.WriteRecord(word, m.Name, "")
+	}
+}
+
+func (r *randomSite) allPowerOffs() (count int) {
+	for _, m := range r.machines {
+		count += m.powerOffs()
+	}
+
+	return count
+}
+
+// applyText applies the configuration with all nodes.
+func (r *randomSite) applyText() error {
+	text := regexp.MustCompile(`require_stopped = \w+`).ReplaceAllString(r.Text(), fmt.Sprint("require_stopped = ", r.requiresStopped))
+	master := r.master()
+	master.setFile("/etc/cluster.toml", text)
+	_, err := master.run("cssc apply --yes /etc/cluster.toml")
+
+	return err
+}
+
+// pick returns one of the nodes with the property, or nil.
+func (r *randomSite) pick(is func(*machine) bool) *machine {
+	if some := r.where(is); len(some) > 0 {
+		return some[r.Random.IntN(len(some))]
+	}
+
+	return nil
+}
+
+// target returns the master in most cases, and otherwise any node.
+func (r *randomSite) target() *machine {
+	if r.Random.IntN(3) == 0 {
+		return r.master()
+	}
+
+	return r.machines[r.Random.IntN(r.size)]
+}
+
+// mayRequireService mostly requires that the cluster survives its only fault without an operator.
+func (r *randomSite) mayRequireService(lost *machine) bool {
+	if r.isIntact && r.Random.IntN(4) > 0 {
+		r.unaided++
+		since := time.Now()
+		lab.Eventually(r.T, harness.SettleLimit, "service without an operator", func() error {
+			if lost != nil && r.client.Last().Node == lost.Name {
+				return fmt.Errorf("no takeover from %s", lost.Name)
+			}
+
+			return r.checkServed(since)
+		})
+		r.note("served by %s", r.client.Last().Node)
+	}
+
+	return true
+}
+
+// requireDueService requires service while the faults last, as long as a sound node has all data and the links work.
+func (r *randomSite) requireDueService() {
+	r.T.Helper()
+	if r.isCut || r.has(func(m *machine) bool { return m.isDiskFrozen }) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.T.Context(), 15*time.Second)
-	defer cancel()
-	if output, code, err := node.ExecContext(ctx, argv...); code != 0 || err != nil {
-		r.Printf("%s: %q: status %d, %v: %.200s", node.Name, argv, code, err, output)
-	}
-}
-
-// loss records a fault that may cost the master. Without the right, a takeover is not promised.
-func (r *randomPair) loss(format string, args ...any) {
-	r.Fault(format, args...)
-	if r.losses++; !r.isReady {
-		r.excuse = "a second fault came before the cluster could fail over again"
-	}
-}
-
-// awaitTakeover requires the takeover during the fault, if the status has promised it.
-func (r *randomPair) awaitTakeover() {
-	if !r.isReady {
-		return
-	}
-	r.takeovers++
-	lab.Eventually(r.T, 45*time.Second, "the takeover by "+r.roles.Vice.Name, func() error { return r.CheckMaster(r.roles.Vice) })
-}
-
-func (r *randomPair) mayAwaitTakeover() {
-	if r.Random.IntN(4) > 0 {
-		r.awaitTakeover()
-	}
-}
-
-func (r *randomPair) cutMasterPower() {
-	r.loss("power cut of the master %s", r.roles.Master.Name)
-	r.machines[r.roles.Master].Kill()
-	r.mayAwaitTakeover()
-}
-
-func (r *randomPair) cutAnyPower() {
-	node := r.anyNode()
-	r.loss("short power cut of %s", node.Name)
-	r.machines[node].Kill()
-	r.SleepLeases(r.Random.Float64() * 1.5)
-	r.start(node)
-}
-
-func (r *randomPair) blackout() {
-	node := r.anyNode()
-	r.loss("blackout, and %s returns", node.Name)
-	r.excuse = "only one node has returned from a blackout"
-	for _, machine := range r.machines {
-		machine.Kill()
-	}
-	r.start(node)
-}
-
-func (r *randomPair) cutLink() {
-	r.loss("the link is cut")
-	r.Isolate(r.T, r.roles.Master)
-	r.mayAwaitTakeover()
-	r.isDisturbed = true
-}
-
-func (r *randomPair) cutOneWay() {
-	from := r.anyNode()
-	r.loss("the messages of %s are lost", from.Name)
-	if r.Cut(r.T, from, r.Without(from)[0]); from == r.roles.Master {
-		r.mayAwaitTakeover()
-	}
-	r.isDisturbed = true
-}
-
-// flapLink ends a cut at about the time of the power-off.
-func (r *randomPair) flapLink() {
-	r.loss("the link is cut for a moment")
-	r.Isolate(r.T, r.roles.Master)
-	r.SleepLeases(0.8 + r.Random.Float64())
-	r.HealNetwork()
-}
-
-func (r *randomPair) freezeMaster() {
-	if r.isReady {
-		r.loss("the master %s is frozen", r.roles.Master.Name)
-		r.roles.Master.Freeze(r.T)
-		r.awaitTakeover()
-	}
-}
-
-// freezeVice must cost no power, although the promise of the vice has expired when it continues.
-func (r *randomPair) freezeVice() {
-	if r.isReady {
-		r.Fault("the vice %s is frozen for a moment", r.roles.Vice.Name)
-		r.roles.Vice.Freeze(r.T)
-		r.SleepLeases(2)
-		r.roles.Vice.Thaw(r.T)
-	}
-}
-
-func (r *randomPair) stopAgent() {
-	node := r.anyNode()
-	r.loss("the agent of %s is stopped", node.Name)
-	r.try(node, "systemctl", "stop", "cssc-agent")
-	r.isDisturbed = true
-}
-
-// restartAgent must cost no power.
-func (r *randomPair) restartAgent() {
-	node := r.anyNode()
-	r.Fault("the agent of %s restarts", node.Name)
-	r.try(node, "systemctl", "restart", "cssc-agent")
-}
-
-func (r *randomPair) killAgent() {
-	node := r.anyNode()
-	r.loss("the agent of %s is killed", node.Name)
-	r.try(node, "systemctl", "kill", "--signal", "KILL", "--kill-whom", "main", "cssc-agent")
-}
-
-// hangBoard adds a loss that no board confirms until the repair.
-func (r *randomPair) hangBoard() {
-	r.Fault("the board of %s hangs", r.roles.Master.Name)
-	r.boards[r.roles.Master].Hang(r.T)
-	r.isDisturbed, r.isBoardDead = true, true
-	if r.Random.IntN(2) == 0 {
-		r.loss("power cut of the master %s", r.roles.Master.Name)
-		r.machines[r.roles.Master].Kill()
-	} else {
-		r.loss("the link is cut")
-		r.Isolate(r.T, r.roles.Master)
-	}
-	r.SleepLeases(1.5)
-}
-
-func (r *randomPair) command() {
-	commands := []string{
-		"cssc switchover --yes", "cssc lock --yes; cssc unlock", "cssc shutdown --yes --noboot; cssc start", "cssc pause --for 2s", "reboot",
-	}
-	node, command := r.anyNode(), commands[r.Random.IntN(len(commands))]
-	if !r.isReady && command != commands[0] {
-		return // a second half that fails would leave the node without a role
-	}
-	r.Fault("on %s: %s", node.Name, command)
-	r.try(node, "sh", "-c", command)
-}
-
-// repair ends the lasting faults, and switches no node on.
-func (r *randomPair) repair() {
-	r.HealNetwork()
-	for _, node := range r.Members() {
-		if r.isBoardDead {
-			r.boards[node].Recover(r.T)
-		}
-		if node.Running() {
-			r.try(node, "systemctl", "start", "--no-block", "cssc-agent")
-		}
-	}
-	r.isDisturbed, r.isBoardDead = false, false
-}
-
-// requireMaster requires a master among the nodes that have power, unless a listed case applies.
-func (r *randomPair) requireMaster() {
-	isOff := func(node *lab.Node) bool { return !node.Running() }
-	lab.Eventually(r.T, harness.SettleLimit, "a master without an operator", func() error {
-		running := slices.DeleteFunc(r.Members(), isOff)
-		if slices.ContainsFunc(running, func(node *lab.Node) bool { return r.CheckMaster(node) == nil }) {
-			return nil
-		}
-		if len(running) < 2 && r.excuse != "" {
-			r.Printf("no master is required: %s", r.excuse)
-			r.excused++
+	since := time.Now()
+	r.awaitWithOperator("service during the faults", func() error {
+		err := r.checkServed(since)
+		switch {
+		case err == nil:
+			r.aided++
+			r.note("served by %s", r.client.Last().Node)
+		case !r.has((*machine).isBest):
+			r.note("no sound node has all data")
 
 			return nil
-		}
-
-		return fmt.Errorf("no master among %s", harness.Names(running))
-	})
-}
-
-func (r *randomPair) start(node *lab.Node) {
-	if err := r.machines[node].Start(context.Background()); err != nil {
-		r.Printf("switch on %s: %v", node.Name, err)
-	}
-}
-
-// restoreAll switches the nodes on, also after a late power-off, and waits until the cluster can fail over.
-func (r *randomPair) restoreAll() {
-	lab.Eventually(r.T, harness.SettleLimit, "two nodes that can fail over", func() error {
-		for _, node := range r.Members() {
-			r.start(node)
-		}
-		roles, err := r.readReady()
-		if err == nil {
-			r.roles = roles
 		}
 
 		return err
 	})
-	r.excuse = ""
+}
+
+// restore ends all faults, and waits for a complete cluster.
+func (r *randomSite) restore() {
+	r.T.Helper()
+	r.fault("all faults end")
+	for _, i := range r.Random.Perm(r.size) {
+		r.machines[i].repair()
+		r.machines[i].bringBack()
+	}
+	since := time.Now()
+	switchOn := func() { // also after a late power-off
+		for _, m := range r.machines {
+			m.bringBack()
+		}
+	}
+	r.awaitWithOperator("service after the faults", func() error {
+		switchOn()
+
+		return r.checkServed(since)
+	})
+	r.note("served by %s", r.client.Last().Node)
+	_, _ = r.master().run("cssc resume --yes") // there may be no pause
+	r.awaitWithOperator("a complete cluster", func() error {
+		switchOn()
+
+		return errors.Join(r.addRemoved(), r.checkComplete())
+	})
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	r.silencedAt = 0
+	for _, m := range r.machines {
+		m.isWiped = false
+	}
+}
+
+// addRemoved lists the removed node again.
+func (r *randomSite) addRemoved() error {
+	if m := r.removed; m != nil {
+		if err := r.applyText(); err != nil {
+			return err
+		}
+		r.note("%s is listed again", m.Name)
+		m.setUnable(&m.isRemoved, false)
+		r.removed = nil
+		m.try("cssc start")
+	}
+
+	return nil
+}
+
+func (r *randomSite) cutPower() bool {
+	m := r.target()
+	if !m.Running() {
+		return false
+	}
+	r.losses++
+	r.silence("power cut of %s", m.Name)
+	if m.cutPower(); r.Random.IntN(3) > 0 {
+		return r.mayRequireService(m)
+	}
+	r.SleepLeases(r.Random.Float64() * 1.5)
+	r.note("%s has power again", m.Name)
+	m.switchOn()
+
+	return true
+}
+
+func (r *randomSite) blackout() bool {
+	m := r.pick(func(m *machine) bool { return m.declaredBy == nil })
+	r.losses++
+	r.silence("blackout, and %s returns", m.Name)
+	for _, each := range r.machines {
+		each.cutPower()
+	}
+	m.switchOn()
+
+	return true
+}
+
+func (r *randomSite) cutLink() bool {
+	m, master := r.target(), r.master()
+	r.losses++
+	switch r.Random.IntN(4) {
+	case 0:
+		r.silence("the messages of %s are lost", m.Name)
+		r.DropOutgoing(r.T, m.Node)
+		r.isCut = true
+
+		return true
+	case 1: // until about the time of the power-off
+		m.isolate()
+		r.SleepLeases(0.8 + r.Random.Float64())
+		r.healLinks()
+
+		return true
+	}
+	if m.isolate(); r.size == 2 {
+		m = master
+	}
+
+	return r.mayRequireService(m)
+}
+
+// pullCable takes the client network from a node, and often the other nodes with it. The boards remain.
+func (r *randomSite) pullCable() bool {
+	m := r.machines[r.Random.IntN(r.size)]
+	if m.pullCable(); r.Random.IntN(2) == 0 {
+		r.losses++
+		m.isolate()
+		r.SleepLeases(2)
+	}
+
+	return r.mayRequireService(m)
+}
+
+func (r *randomSite) removeUnit() bool {
+	m := r.pick(func(m *machine) bool { return m != r.master() })
+	m.removeUnit()
+
+	return r.mayRequireService(nil)
+}
+
+func (r *randomSite) failDisk() bool {
+	m := r.target()
+	r.losses++
+	switch r.Random.IntN(5) {
+	case 0:
+		r.silence("the disk of %s is frozen", m.Name)
+		m.FreezeDisk(r.T)
+		m.isDiskFrozen = true
+	case 1:
+		r.silence("the disk of %s is full", m.Name)
+		m.FillDisk(r.T)
+		m.isDiskFull = true
+	default:
+		m.loseDisk()
+		r.mayRequireService(m)
+	}
+
+	return true
+}
+
+// failStop needs a fence, without which the mount of a silent node would stay beside the next one.
+func (r *randomSite) failStop() bool {
+	m := r.master()
+	if !r.isFenced() || !m.Running() {
+		return false
+	}
+	r.losses++
+	if r.Random.IntN(3) == 0 {
+		m.failActions("stop")
+
+		return true
+	}
+	m.failActions("stop monitor")
+	r.SleepLeases(1) // until the monitor has run
+
+	return r.mayRequireService(m)
+}
+
+// wipe leaves the cluster a node that knows its state and every statement.
+func (r *randomSite) wipe() bool {
+	if r.removed != nil || r.has(func(m *machine) bool { return m.isWiped || m.declaredBy != nil }) {
+		return false
+	}
+	m := r.target()
+	r.losses++
+	m.wipe()
+	r.SleepLeases(r.Random.Float64() * r.Random.Float64() * 2)
+	m.switchOn()
+
+	return true
+}
+
+// remove prefers a node that is off, and may be refused.
+func (r *randomSite) remove() bool {
+	if r.removed != nil {
+		return false
+	}
+	r.requireDueService()
+	master := r.master()
+	m := r.pick(func(m *machine) bool { return m != master && !m.Running() })
+	if m == nil {
+		m = r.pick(func(m *machine) bool { return m != master })
+	}
+	r.fault("on %s: cssc node remove %s", master.Name, m.Name)
+	if r.removed = m; master.try("cssc node remove --yes " + m.Name) {
+		m.setUnable(&m.isRemoved, true)
+	}
+
+	return true
+}
+
+// returnEarly switches a node on while the other faults last.
+func (r *randomSite) returnEarly() bool {
+	m := r.pick(func(m *machine) bool { return !m.Running() })
+	if m == nil {
+		return false
+	}
+	r.fault("%s is switched on", m.Name)
+	r.isLast = !m.bringBack()
+
+	return true
+}
+
+func (r *randomSite) pause() bool {
+	return r.onAnyNode([]string{"cssc pause --for 1h", "cssc pause --for 1h", "cssc pause --for 4s"})
+}
+
+func (r *randomSite) command() bool {
+	return r.onAnyNode([]string{
+		"cssc switchover --yes", "cssc switchover --yes", "cssc lock --yes; cssc unlock", "cssc shutdown --yes --noboot; cssc start",
+		"cssc shutdown --yes --poweroff", "poweroff", "cssc resume --yes",
+	})
+}
+
+func (r *randomSite) onAnyNode(lines []string) bool {
+	m, line := r.pick(func(m *machine) bool { return m.Running() && !m.isRemoved }), lines[r.Random.IntN(len(lines))]
+	if m == nil {
+		return false
+	}
+	r.fault("on %s: %s", m.Name, line)
+	m.try(line)
+
+	return true
+}
+
+func (r *randomSite) disturbAgent() bool {
+	m := r.target()
+	line := []string{"restart", "stop", "kill --signal KILL --kill-whom main"}[r.Random.IntN(3)]
+	if line != "restart" {
+		r.losses++
+	}
+	r.silence("on %s: systemctl %s cssc-agent", m.Name, line)
+	m.isAgentStopped = m.try("systemctl "+line+" cssc-agent") && line == "stop" || m.isAgentStopped
+
+	return true
+}
+
+// freeze needs a fence, without which the node would answer beside the next master for a moment. A frozen standby costs no power.
+func (r *randomSite) freeze() bool {
+	m := r.target()
+	if !r.isFenced() || !m.Running() || m.isDiskFrozen {
+		return false
+	}
+	if m == r.master() || !r.isIntact {
+		r.losses++
+	}
+	r.silence("%s is frozen for two leases", m.Name)
+	m.whileStable(m.Freeze)
+	r.SleepLeases(2)
+	m.whileStable(m.Thaw)
+
+	return true
+}
+
+// hangBoard adds a loss that no board confirms until the repair.
+func (r *randomSite) hangBoard() bool {
+	m := r.master()
+	r.losses += 2 // the board executes the old commands when it recovers
+	r.silence("the board of %s hangs, and the node loses its power", m.Name)
+	m.board.Hang(r.T)
+	m.isBoardHung = true
+	m.cutPower()
+
+	return true
 }

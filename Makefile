@@ -420,14 +420,18 @@ random: lab ## SEQUENCES (200) of RANDOM_TEST (TestRandomChanges) in JOBS (4) pr
 	$(call play_sequences,$(RANDOM_TEST))
 
 .PHONY: random-boards
-random-boards: random-two random-three ## SEQUENCES (100) of faults on two nodes with boards and as many on three, in JOBS (5) processes, as root
+random-boards: random-two random-three ## both of the following, as root
 
-.PHONY: random-two random-three
-random-two random-three: SEQUENCES = 100
-random-two random-three: JOBS = 5
-random-two: lab
+.PHONY: random-two
+random-two: SEQUENCES = 100
+random-two: JOBS = 5
+random-two: lab ## SEQUENCES (100) on two nodes with boards in JOBS (5) processes, from seed FIRST (1), as root; logs in build/random-two
 	$(call play_sequences,TestTrialTwoNodesRandom)
-random-three: lab
+
+.PHONY: random-three
+random-three: SEQUENCES = 100
+random-three: JOBS = 5
+random-three: lab ## the same on three nodes; logs in build/random-three
 	$(call play_sequences,TestTrialThreeNodesRandom)
 
 .PHONY: random-postgresql

@@ -2,8 +2,6 @@ package dbusapi
 
 import (
 	"context"
-	"errors"
-	"strings"
 
 	"github.com/godbus/dbus/v5"
 
@@ -41,7 +39,7 @@ func (c *Client) Failover(ctx context.Context, request levels.FailoverRequest) e
 		options[optionForce] = dbus.MakeVariant(true)
 	}
 	err := c.manager(ctx, "Failover", []any{string(request.Fenced), uint64(0), options})
-	if request.Force && errors.Is(err, levels.ErrInvalid) && strings.Contains(err.Error(), "unknown option "+quote(optionForce)) {
+	if request.Force && isUnknownOption(err, optionForce) {
 		request.Force = false // an agent of version 0.3 asks no fence device
 
 		return c.Failover(ctx, request)

@@ -58,6 +58,7 @@ func textSearches() map[string]string {
 		"agent probeCause":              display,
 		"agent asApplyError":            "only avoids a repeated prefix",
 		"cmd/cssc/cli Prefixed":         "only avoids a repeated prefix",
+		"cmd/cssc awaitedByOperation":   "only avoids a repeated prefix",
 		"cmd/cssc refusal":              "only replaces the prefix",
 		"cmd/cssc finish":               "only replaces a text of the bus",
 		"internal/fence effectOf":       "fence agents say it only in words; with other words, a virtual machine stays off",

@@ -6,6 +6,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -20,12 +22,18 @@ type gossipLink struct {
 	version       uint64
 }
 
-// connect opens the connection to the other nodes, unless the node is alone, and answers their requests until the loop ends.
-func (l *loop) connect(c config.Config) error {
-	if l.gossip.peers = (noPeers{}); c.ClusterOfOne() {
+// connect opens the connection to the other nodes, and answers their requests until the loop ends. A node that is alone does so only to
+// tell those that it has removed, and serves even if that fails.
+func (l *loop) connect(c config.Config, vote *election.State) error {
+	if l.gossip.peers = (noPeers{}); len(c.Nodes) == 0 || c.ClusterOfOne() && !hasFormerNodes(vote) {
 		return nil
 	}
 	peers, err := l.ports.NewPeers(c)
+	if c.ClusterOfOne() && err != nil {
+		l.Problems.Check("peers", levels.ProblemTaskFailed, problems.Wrap(err, "a removed node that returns would get no answer"))
+
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -44,6 +52,15 @@ func (l *loop) connect(c config.Config) error {
 	})
 
 	return nil
+}
+
+func hasFormerNodes(vote *election.State) bool {
+	if vote == nil {
+		return false
+	}
+	state, err := agreed.Decode(vote.Value)
+
+	return err == nil && len(state.Former) > 0
 }
 
 func (l *loop) callPeer(ctx context.Context, node levels.NodeID, request []byte) ([]byte, error) {

@@ -49,7 +49,7 @@ func (l *loop) start() error {
 func (l *loop) startParts(c config.Config, vote *election.State) error {
 	l.Disk.SnapshotOrRetry(l.Clock())
 	l.Disk.NoteVote(vote)
-	if err := l.connect(c); err != nil {
+	if err := l.connect(c, vote); err != nil {
 		return fmt.Errorf("start the agent: %w", err)
 	}
 	l.Facts.HasLeft = l.Role.StartElection(vote)

@@ -53,6 +53,8 @@ type Options struct {
 	// Insecure.
 	KeyringFile string
 	Insecure    bool
+	// ListensAlone keeps the port open if the table has only this node, for the requests of AskAt. It needs a keyring or Insecure.
+	ListensAlone bool
 	// StateFile stores the last known addresses of nodes that are configured by host name. If it is empty, they
 	// are not stored.
 	StateFile string
@@ -187,4 +189,9 @@ func splitAddress(text string) (host string, port uint16, err error) {
 	}
 
 	return host, uint16(value), nil
+}
+
+// needsSession reports whether the node opens its port with such a table.
+func (o Options) needsSession(peers []Peer) bool {
+	return len(peers) > 1 || len(peers) == 1 && o.ListensAlone && (o.KeyringFile != "" || o.Insecure)
 }

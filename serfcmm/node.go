@@ -134,7 +134,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.refreshTable(ctx)
 	wantsMember := true
 	for ctx.Err() == nil {
-		if wantsMember && len(n.table.Load().peers) > 1 {
+		if wantsMember && n.options.needsSession(n.table.Load().peers) {
 			wantsMember = n.runSession(ctx)
 
 			continue
@@ -248,7 +248,7 @@ func (n *Node) serve(ctx context.Context, s *session) (wantsMember bool, left ch
 			return true, nil
 		}
 		table := n.table.Load()
-		if len(table.peers) == 1 || table.addresses[n.options.Self] != s.address {
+		if !n.options.needsSession(table.peers) || table.addresses[n.options.Self] != s.address {
 			return true, nil
 		}
 	}

@@ -47,7 +47,7 @@ func (n *node) newPeers(s settings) func(c config.Config) (agent.Peers, error) {
 		}
 		made, err := serfcmm.New(serfcmm.Options{
 			Self: c.Levels.Node, Peers: peerTable(c), Origin: serfcmm.OriginOf(string(id)),
-			KeyringFile: c.Security.Keyring, Insecure: c.Security.Insecure,
+			KeyringFile: c.Security.Keyring, Insecure: c.Security.Insecure, ListensAlone: true,
 			StateFile: filepath.Join(s.stateDir, "peers.json"), Log: n.log,
 		})
 		if err != nil {

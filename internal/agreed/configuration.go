@@ -60,6 +60,9 @@ func (s *State) CheckBase(base uint64) error {
 		"nothing was changed; see \"cssc config history\", then apply again", levels.ErrRefused, base, c.Generation, c.By)
 }
 
+// maxFormerNodes limits State.Former.
+const maxFormerNodes = 64
+
 // Replace makes a text the agreed configuration, unless its plan is stale.
 func (s *State) Replace(r Replacement) error {
 	if err := s.CheckBase(r.Base); err != nil {
@@ -79,7 +82,11 @@ func (s *State) Replace(r Replacement) error {
 		delete(s.Locks, node)
 	}
 	removed := slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Removed, r.Removed))))
-	s.Removed = slices.DeleteFunc(removed, func(node levels.NodeID) bool { return len(next.Addresses[node]) > 0 })
+	isListed := func(node levels.NodeID) bool { return len(next.Addresses[node]) > 0 }
+	s.Removed = slices.DeleteFunc(removed, isListed)
+	earlier := slices.DeleteFunc(slices.Clone(s.Former), func(node levels.NodeID) bool { return slices.Contains(r.Removed, node) })
+	s.Former = slices.DeleteFunc(slices.Concat(r.Removed, earlier), isListed)
+	s.Former = s.Former[:min(len(s.Former), maxFormerNodes)]
 
 	return nil
 }

@@ -17,6 +17,8 @@ type State struct {
 	History       []Configuration `json:"history,omitempty"`
 	// Removed are the nodes that an applied configuration no longer lists, until they have lost their votes.
 	Removed []levels.NodeID `json:"removed,omitempty"`
+	// Former are the nodes that were removed and not added again, the newest first. They may not know it.
+	Former []levels.NodeID `json:"former,omitempty"`
 
 	// Locks has an entry for each listed node that was ever locked.
 	Locks map[levels.NodeID]Lock `json:"locks,omitempty"`

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -92,9 +93,11 @@ func (o *operator) checkStatements() {
 // canTell reports whether a member knows of a later record than a node that was declared off, and can answer it. A removed node asks
 // over TCP, and needs a key.
 func (o *operator) canTell(member, m *machine, a *absence) bool {
-	if member == m || o.nodes[member.index].absence != nil || member.savedRecord().Compare(a.record) <= 0 || !m.talksTo(member) {
+	if member == m || o.nodes[member.index].absence != nil || member.savedRecord().Compare(a.record) <= 0 || member.agent() == nil ||
+		member.system.process.hasLeft() || !m.hasClearLink(member) {
 		return false
 	}
+	hasKey := len(m.etc.keys) == 0 && len(member.etc.keys) == 0 || len(m.etc.keys) > 0 && slices.Contains(member.etc.keys, m.etc.keys[0])
 
-	return member.listener().decrypts(m.etc.keys) && (member.settings().Lists(m.name) || !member.has(faultPortClosed))
+	return hasKey && (member.settings().Lists(m.name) || !member.has(faultPortClosed))
 }

@@ -186,7 +186,8 @@ func (e *enrollment) checkFile(ctx context.Context, hash string) (err error) {
 	if isListed {
 		address, err := tryAnyAddress(ctx, self)
 		_, port := nodeaddr.Split(address)
-		hasPort := e.before.status != nil && len(e.before.status.Nodes) > 1
+		isLast := len(e.before.config.Nodes) == 1 // it listens for the nodes that it has removed
+		hasPort := e.before.status != nil && (len(e.before.status.Nodes) > 1 || isLast)
 		switch {
 		case errors.Is(err, errForeignAddress):
 			return cli.Fail(cli.Refused, fmt.Errorf("the cluster lists %s at %s, but %w", self.Name, self.Address, err),

@@ -286,30 +286,33 @@ func TestTakeoverWithSlowDisks(t *testing.T) {
 	}
 }
 
-// TestVoterThatCannotSaveIsReported breaks the disk of the vice, then that of the master, while no vote is needed.
+// TestVoterThatCannotSaveIsReported breaks the disk of the vice, then that of the master, which hands over.
 func TestVoterThatCannotSaveIsReported(t *testing.T) {
 	for cause, fault := range map[string]func(*testDisk) *atomic.Bool{
 		"read-only file system": func(d *testDisk) *atomic.Bool { return &d.isReadOnly },
 		"does not return":       func(d *testDisk) *atomic.Bool { return &d.isFrozen },
 	} {
 		runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
-			for _, id := range []levels.NodeID{"n2", "n1"} {
-				fault(disks[id]).Store(true)
-				c.requireDiskProblem(id, levels.ProblemCannotVote, cause)
-				c.waitRole("n3", levels.RoleVice)
-				if id == "n2" {
-					request := levels.OperationRequested{Kind: levels.OperationSwitchover, To: id, By: "test"}
-					if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request); err == nil || !strings.Contains(err.Error(), cause) {
-						c.t.Errorf("switchover to n2 = %v, want it refused: %s", err, cause)
-					}
-				}
-				c.requireSingleMaster(5 * testLease)
-				fault(disks[id]).Store(false)
-				c.waitNoDiagnosis()
+			fault(disks["n2"]).Store(true)
+			c.requireDiskProblem("n2", levels.ProblemCannotVote, cause)
+			c.waitRole("n3", levels.RoleVice)
+			request := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", By: "test"}
+			if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request); err == nil || !strings.Contains(err.Error(), cause) {
+				c.t.Errorf("switchover to n2 = %v, want it refused: %s", err, cause)
 			}
+			c.requireSingleMaster(5 * testLease)
+			fault(disks["n2"]).Store(false)
+			c.waitNoDiagnosis()
 			if term := c.waitRole("n1", levels.RoleMaster).Term; term != 1 {
 				c.t.Errorf("term %d, want 1", term)
 			}
+
+			fault(disks["n1"]).Store(true)
+			c.requireDiskProblem("n1", levels.ProblemCannotVote, cause)
+			c.waitRole("n3", levels.RoleMaster)
+			c.requireSingleMaster(5 * testLease)
+			fault(disks["n1"]).Store(false)
+			c.waitNoDiagnosis()
 		})
 	}
 }

@@ -281,3 +281,33 @@ func TestPlanHasTheWarningsAboutFenceDevices(t *testing.T) {
 		}
 	}, withFiles)
 }
+
+func TestFailoverAsksTheFenceDeviceFirst(t *testing.T) {
+	for name, c := range map[string]struct {
+		state     levels.FenceState
+		err       error
+		force     bool
+		isRefused bool
+	}{
+		"on":        {state: levels.FenceOn, isRefused: true},
+		"forced":    {state: levels.FenceOn, force: true},
+		"off":       {state: levels.FenceOff},
+		"no answer": {err: errors.New("no answer")},
+	} {
+		runBoardTest(t, func(cluster *cluster, n2 *testEnv, board *scriptedBoard) {
+			machines := cluster.machines()
+			machines.cut("n1")
+			machines.cut("n3")
+			n2.waitStatus("no master", func(s *levels.Status) bool { return s.Headless })
+			board.set(c.state, c.err)
+			err := n2.agent.Failover(t.Context(), levels.FailoverRequest{Fenced: "n1,n3", Force: c.force})
+			if isRefused := errors.Is(err, levels.ErrRefused) && strings.Contains(err.Error(), "n3 reports that it has power"); isRefused !=
+				c.isRefused || !isRefused && err != nil {
+				t.Errorf("%s: got %v", name, err)
+			}
+			if err == nil {
+				cluster.waitRole("n2", levels.RoleMaster)
+			}
+		})
+	}
+}

@@ -178,15 +178,14 @@ func TestOneOfConcurrentOperationsBegins(t *testing.T) {
 
 // TestSwitchoverNeedsDisksOfAQuorum requires that the master keeps its role if no successor could be elected.
 func TestSwitchoverNeedsDisksOfAQuorum(t *testing.T) {
-	runClusterTest(t, func(c *cluster) {
-		c.waitPermits()
-		for _, w := range c.nodes {
-			w.set(func() { w.fail.durable = true })
+	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
+		for _, disk := range disks {
+			disk.isReadOnly.Store(true)
 		}
 		if _, err := c.requestOn("n1", "n1", levels.OperationRequested{Kind: levels.OperationSwitchover}); err == nil {
 			t.Error("the switchover has begun")
 		}
-		time.Sleep(10 * testLease)
+		time.Sleep(time.Minute)
 		if status := c.waitRole("n1", levels.RoleMaster); status.Term != 1 {
 			t.Errorf("term %d, want 1", status.Term)
 		}

@@ -35,6 +35,7 @@ const (
 	CompatDelayMoves        CompatKey = "delay_moves"
 	CompatKeepForcedMaster  CompatKey = "keep_forced_master"
 	CompatSkipClientProbes  CompatKey = "skip_client_probes"
+	CompatKeepBrokenMaster  CompatKey = "keep_broken_master"
 )
 
 // Compat lists the keys that are in effect, sorted.

@@ -30,6 +30,7 @@ func compatKeys() levels.Compat {
 		levels.CompatNoNonlocalBind,
 		levels.CompatUnlimitedARP,
 		levels.CompatIgnoreSubunits,
+		levels.CompatKeepBrokenMaster,
 		levels.CompatConvertNumbers,
 		levels.CompatHashLineEnds,
 		levels.CompatDelayMoves,

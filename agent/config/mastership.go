@@ -184,8 +184,10 @@ func (c Config) Election() election.Config {
 	if m.TwoNode == TwoNodeFence {
 		result.FenceWindow = c.Fencing.Window
 	}
-	for _, fence := range c.Fences {
-		result.Fenceable = append(result.Fenceable, election.NodeID(fence.Node))
+	if m.TwoNode == TwoNodeFence || m.RequireStopped || !c.Levels.Compat.Has(levels.CompatKeepBrokenMaster) {
+		for _, fence := range c.Fences {
+			result.Fenceable = append(result.Fenceable, election.NodeID(fence.Node))
+		}
 	}
 	if len(result.Nodes) == 0 {
 		result.Nodes = []election.Node{{ID: result.Self, Vote: true, Eligible: true}}

@@ -681,6 +681,10 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 *no_nonlocal_bind*
 	The agent does not enable ip_nonlocal_bind while the units of a role start. Set after 0.2.
 
+*keep_broken_master*
+	A master that cannot write its state file keeps its role while its services work. A stop that fails leads to a power-off only with
+	*two_node = "fence"* or *require_stopped*. Set after 0.2 and 0.3.
+
 *ignore_subunits*
 	Units with *PartOf=* a service are not watched or waited for, and may start on every node. Set after 0.2 and 0.3.
 

@@ -87,8 +87,8 @@ func (d *State) Probe(now levels.Instant) {
 	}
 }
 
-// probeSoon follows a failed write of another file.
-func (d *State) probeSoon() { d.health.probeAt = d.clock() }
+// ProbeSoon follows a hint at a fault, such as a failed write of another file.
+func (d *State) ProbeSoon() { d.health.probeAt = d.clock() }
 
 // runTest runs a write as a task, records its result and its duration, and calls then in the loop.
 func (d *State) runTest(test *diskTest, write func() error, then func(error)) {

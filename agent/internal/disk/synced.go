@@ -69,7 +69,7 @@ func (d *State) endSave(state *store.DurableState, err error) {
 		d.unsaved, d.retryAt = true, d.clock().Add(RetryInterval)
 	}
 	if err != nil && !d.problems.Has("var") {
-		d.probeSoon()
+		d.ProbeSoon()
 	}
 	d.problems.SetIf(err != nil, "var", levels.ProblemStateUnwritable,
 		fmt.Sprintf("%v; a reboot would forget term %d and qualified=%v: make /var/lib/cssc writable", err, state.Term, state.Qualified))

@@ -143,6 +143,7 @@ func compatValues() map[string]string {
 		"compat.no_nonlocal_bind":        `|true`,
 		"compat.delay_moves":             `|true`,
 		"compat.keep_forced_master":      `|true`,
+		"compat.keep_broken_master":      `|true`,
 		"compat.ignore_subunits":         `|true`,
 		"compat.keep_fence_timeouts":     `|true`,
 		"compat.skip_client_probes":      `|true`,

@@ -12,9 +12,9 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// unsavedDelay is how long the disk of a master must fail before it hands over, and the time between two attempts. It outlasts
-// a second test of the disk.
-const unsavedDelay = 6 * time.Second
+// unsavedDelay is how long the disk of a master must fail before it hands over, and the time between two attempts. The other nodes test
+// theirs meanwhile, because they may share the storage, and notice even a write that hangs.
+const unsavedDelay = 12 * time.Second
 
 // unsavedPart hands the role over when the master cannot save the cluster state. It could change neither an in-sync set nor the voters.
 type unsavedPart struct {
@@ -24,13 +24,19 @@ type unsavedPart struct {
 	moveAt levels.Instant
 	// refusal is why the last attempt has not begun.
 	refusal error
+	// gossip is the version in which this node has last looked at the master, isMasterUnsaved what it has found.
+	gossip          uint64
+	isMasterUnsaved bool
 }
 
 func (u *unsavedPart) deadline() levels.Instant { return timers.If(u.moveAt != 0, u.moveAt) }
 
 func (u *unsavedPart) follow(now levels.Instant) {
+	u.followMaster()
 	switch {
 	case u.Disk.CanSaveVote() || u.View.Role != levels.RoleMaster || u.Election.Machine.IsPaused():
+		u.moveAt, u.refusal = 0, nil
+	case u.Config().Levels.Compat.Has(levels.CompatKeepBrokenMaster) && u.Election.EndedPause() == 0: // only it can free the voters
 		u.moveAt, u.refusal = 0, nil
 	case u.moveAt == 0:
 		u.moveAt = now.Add(unsavedDelay)
@@ -39,6 +45,17 @@ func (u *unsavedPart) follow(now levels.Instant) {
 		if to := u.successor(); to != "" && u.OwnText() == "" {
 			u.handOver(to)
 		}
+	}
+}
+
+// followMaster tests the disk of this node when that of the master has failed.
+func (u *unsavedPart) followMaster() {
+	if version := u.Roster.GossipVersion(); version != u.gossip && u.View.Master != "" {
+		isUnsaved := u.GossipState(u.View.Master).ProblemKind == levels.ProblemCannotVote
+		if isUnsaved && !u.isMasterUnsaved {
+			u.Disk.ProbeSoon()
+		}
+		u.gossip, u.isMasterUnsaved = version, isUnsaved
 	}
 }
 

@@ -61,7 +61,7 @@ func (e Explainer) quorumReason(status *levels.Status) Reason {
 		return good("quorum", text)
 	}
 	r := bad("quorum", levels.ProblemNoQuorum, text, "start cssc-agent on the missing nodes, or repair the network to them")
-	silent := NodeNames(status.Nodes, func(n levels.NodeView) bool { return (n.Vote || n.Eligible) && !n.Alive })
+	silent := NodeNames(status.Nodes, func(n levels.NodeView) bool { return (n.Vote || n.VotePending || n.Eligible) && !n.Alive })
 	switch {
 	case status.Master != "" || enough:
 	case len(silent) == 0:

@@ -14,9 +14,12 @@ func pauseProblems(status *levels.Status) []levels.Problem {
 	if status.Pause == nil {
 		return nil
 	}
-	text := pauseText(status.Pause) + ": no node takes over, and faults are only reported; to end it: " + resume
+	text := pauseText(status.Pause) + ": no node takes over, and faults are only reported"
+	if status.Headless { // the reason for that names the command that works
+		return []levels.Problem{levels.NewProblem(levels.ProblemPaused, text)}
+	}
 
-	return []levels.Problem{levels.NewProblem(levels.ProblemPaused, text, resume)}
+	return []levels.Problem{levels.NewProblem(levels.ProblemPaused, text+"; to end it: "+resume, resume)}
 }
 
 func pauseReasons(status *levels.Status) []Reason {
@@ -24,6 +27,9 @@ func pauseReasons(status *levels.Status) []Reason {
 		return nil
 	}
 	text := fmt.Sprintf("%s: only %s can be master, and faults are only reported", pauseText(status.Pause), status.Pause.Master)
+	if status.Headless {
+		return []Reason{bad("pause", levels.ProblemPaused, text)}
+	}
 
 	return []Reason{bad("pause", levels.ProblemPaused, text, "when the work is done: "+resume, "to extend it: cssc pause --for 1h")}
 }

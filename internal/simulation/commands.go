@@ -173,6 +173,11 @@ func (s shell) failover(ctx context.Context) error {
 		s.pullPlugs(m)
 	}
 	err := s.call(func() error { return s.process.agent.Failover(ctx, request) })
+	if err != nil && strings.Contains(err.Error(), "has power") && !s.step.Has("unchecked") { // it says to switch that node off
+		j.noteFault()
+		s.world.machine(nodePattern.FindString(err.Error())).powerOff()
+		err = s.call(func() error { return s.process.agent.Failover(ctx, request) })
+	}
 	if hadNoEffect(err) {
 		return err
 	}

@@ -73,7 +73,7 @@ type unit struct {
 	activeAt, answersAt time.Duration
 	// isHung reports that the program, or the resource, does not work until it is started again.
 	isHung bool
-	// isAwaited reports that clients wait for its stop because of a fault.
+	// isAwaited reports that clients wait for its stop because of a fault, and that a kill could end it.
 	isAwaited bool
 	// hasPassed reports that a check has passed since the start.
 	hasPassed bool
@@ -199,7 +199,7 @@ func (u *unit) stop(by stopper) {
 		takes = max(takes, busyTime)
 	}
 	u.stoppedAt = u.system.world.now()
-	u.isAwaited = u.system.hasLease() && !u.system.world.operator.isDismissed(u.system.machine) &&
+	u.isAwaited = u.name != resourceUnit && u.system.hasLease() && !u.system.world.operator.isDismissed(u.system.machine) &&
 		(u.system.hasVisibleFault() || u.isHung && u.isChecked() || u.system.systemd.isOf("vice", u.name))
 	u.enter(unitDeactivating)
 	u.later(takes, u.finishStop)

@@ -1,7 +1,6 @@
 package election
 
 import (
-	"slices"
 	"strings"
 )
 
@@ -69,52 +68,6 @@ func (m *Machine) becomeSoleVoter(why string, term Term) {
 	m.eachNode(anyNode, func(id NodeID) { m.raiseViceBound(m.peers[id].viceBound) }) // no vote reports it
 	m.forgetMaster("founded again")
 	m.resetBackoff()
-}
-
-// resetVoter lets a node without a record found a cluster while other nodes are silent. A node with a record founds
-// it again if all nodes are reachable, but too many votes are lost with their state files.
-func (m *Machine) resetVoter(by leap) error {
-	const operation = "reset the voter"
-	if m.hasRecord() {
-		return m.replaceLostVotes(operation, by)
-	}
-	var silent []Identity
-	for _, node := range m.config.Nodes {
-		switch {
-		case !m.isPresent(node.ID):
-			silent = append(silent, Identity{Node: node.ID})
-		case node.ID != m.config.Self && m.peers[node.ID].hasRecord && (!node.Eligible || !node.Vote):
-			return requestError(operation, ErrNotNeeded, "%s has a record of the voters, but cannot be the master itself; "+
-				"if all eligible nodes have lost theirs, run there: cssc voter forget", node.ID)
-		case node.ID != m.config.Self && m.peers[node.ID].hasRecord:
-			return requestError(operation, ErrNotNeeded, "%s has a record of the voters and can give this node a vote as master; "+
-				"if it has no quorum, run there: cssc voter reset%s", node.ID, m.wayOutText())
-		}
-	}
-	there := m.config // two nodes with the same request must not found two clusters
-	there.Nodes = slices.DeleteFunc(slices.Clone(there.Nodes), func(node Node) bool { return !m.isPresent(node.ID) })
-	if founder := there.founder(); founder != m.config.Self {
-		return requestError(operation, ErrNotNeeded, "%s founds the cluster; run the command there", founder)
-	}
-
-	return m.foundAnew(operation, silent, by)
-}
-
-// replaceLostVotes founds the cluster again if all nodes are reachable, but cannot elect a master.
-func (m *Machine) replaceLostVotes(operation string, by leap) error {
-	if m.isMaster() || m.knowsMaster() || m.isElectorate(m.isPresent) || len(m.silentNodes()) > 0 {
-		return requestError(operation, ErrNotNeeded, "its state file is valid%s", m.wayOutText())
-	}
-	for _, node := range m.config.Nodes {
-		if node.ID == m.config.Self {
-			break
-		}
-		if node.Eligible && node.Vote && m.peers[node.ID].hasRecord { // two nodes with the same request must not both be master
-			return requestError(operation, ErrNotNeeded, "%s has the record of the voters, too; run the command there", node.ID)
-		}
-	}
-
-	return m.foundAnew(operation, nil, by)
 }
 
 // forgetCluster makes this node a new voter, which may join another cluster.

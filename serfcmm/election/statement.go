@@ -3,6 +3,7 @@ package election
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -82,7 +83,7 @@ func (m *Machine) requireNamed(operation string, gone []Identity) error {
 		return nil
 	}
 
-	return requestError(operation, ErrSilent, "name every node that is silent and off: %s", joinNodes(silent, ","))
+	return requestError(operation, ErrSilent, "name every node that is silent and off: %s%s", joinNodes(silent, ","), m.wayOutText())
 }
 
 // hasVotes reports whether the nodes that answer could elect a master.
@@ -207,31 +208,43 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 	return nil
 }
 
-// WayOut names the statement that brings a master or a quorum back, with its condition. It is empty if there is none that this node would accept.
+// WayOut names the statement that brings a master or a quorum back, with its condition. It is empty if there is none.
 func (m *Machine) WayOut() string {
-	var gone []NodeID
-	isReplaced, hasVotes, paused := false, m.hasVotes(), m.clauses().Pause.Master
+	var gone, off []NodeID
+	var conditions []string
+	hasVotes, paused := m.hasVotes(), m.clauses().Pause.Master
 	for _, node := range m.config.Nodes {
 		switch isPauser := m.isPausedAgainst(m.me()) && node.ID == paused.Node; {
 		case hasVotes && !isPauser, !m.votesOrEligible(node):
-		case !m.isPresent(node.ID), m.resignationOf(node.ID) == ResignsUnsaved && m.state.Record.find(Identity{node.ID, m.peers[node.ID].voter}) >= 0:
-			gone = append(gone, node.ID)
+			continue
+		case !m.isPresent(node.ID):
+			off = append(off, node.ID)
 		case m.IsReplaced(node.ID):
-			gone, isReplaced = append(gone, node.ID), true
+			conditions = append(conditions, "the former "+string(node.ID)+" is off or was reinstalled")
+		case m.resignationOf(node.ID) == ResignsUnsaved:
+			conditions = append(conditions, string(node.ID)+" stays connected")
+		default:
+			continue
 		}
+		gone = append(gone, node.ID)
 	}
-	if len(gone) == 0 || !hasVotes && !m.self().Eligible {
+	switch {
+	case len(gone) == 0:
 		return ""
+	case len(off) == 1:
+		conditions = slices.Insert(conditions, 0, string(off[0])+" is off and stays off")
+	case len(off) > 1:
+		conditions = slices.Insert(conditions, 0, joinNodes(off, ", ")+" are off and stay off")
 	}
-	condition := joinNodes(gone, ", ") + " is off and stays off"
-	if len(gone) > 1 {
-		condition = joinNodes(gone, ", ") + " are off and stay off"
-	}
-	if isReplaced {
-		condition += ", or the same machine has lost its state"
+	where := ""
+	if at := slices.IndexFunc(m.config.Nodes, m.couldFound); !hasVotes && !m.self().Eligible {
+		if at < 0 {
+			return ""
+		}
+		where = " on " + string(m.config.Nodes[at].ID)
 	}
 
-	return fmt.Sprintf("only if %s, run: cssc failover --fenced %s", condition, joinNodes(gone, ","))
+	return fmt.Sprintf("only if %s, run%s: cssc failover --fenced %s", strings.Join(conditions, " and "), where, joinNodes(gone, ","))
 }
 
 func joinVoters(voters []Identity, separator string) string {
@@ -245,7 +258,7 @@ func joinVoters(voters []Identity, separator string) string {
 
 // wayOutText is WayOut as the end of a sentence.
 func (m *Machine) wayOutText() string {
-	if way := m.WayOut(); way != "" && !m.knowsMaster() {
+	if way := m.WayOut(); way != "" && (!m.knowsMaster() || m.isMaster() && m.IsPaused()) {
 		return "; " + way
 	}
 

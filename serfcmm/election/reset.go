@@ -1,0 +1,70 @@
+package election
+
+import "slices"
+
+const resetting = "reset the voter"
+
+// resetVoter is the statement that the votes which are missing are lost for good. On a node without a record it also says that all silent
+// nodes are off. It is accepted on one node only, so that two nodes with the same request do not both become master.
+func (m *Machine) resetVoter(by leap) error {
+	var silent []Identity
+	m.eachNode(func(node Node) bool { return !m.isPresent(node.ID) }, func(id NodeID) { silent = append(silent, Identity{Node: id}) })
+	first, hadRecord := m.firstWithRecord(), m.hasRecord() && m.now >= m.catchUpUntil
+	switch {
+	case hadRecord && (m.isMaster() || m.knowsMaster() || m.hasVotes() || len(m.silentNodes()) > 0):
+		return requestError(resetting, ErrNotNeeded, "its state file is valid%s", m.wayOutText())
+	case first != "" && first != m.config.Self && m.hasRecord():
+		return requestError(resetting, ErrNotNeeded, "%s has the record of the voters, too; run the command there", first)
+	case first != "" && first != m.config.Self:
+		return requestError(resetting, ErrNotNeeded, "%s has a record of the voters and can give this node a vote as master; "+
+			"if it has no quorum, run there: cssc voter reset%s", first, m.wayOutText())
+	case !m.hasRecord() && m.presentFounder() != "" && m.presentFounder() != m.config.Self:
+		return requestError(resetting, ErrNotNeeded, "%s founds the cluster; run the command there", m.presentFounder())
+	case !m.knowsMaster() && m.ownObstacle() == "" && m.catchUp():
+		return requestError(resetting, ErrPending, "this node fetches the cluster state from the nodes that answer")
+	case !m.hasRecord() && m.keeperOfRecord() != "":
+		return requestError(resetting, ErrNotNeeded, "%s has a record of the voters, but cannot be the master itself; "+
+			"if all eligible nodes have lost theirs, run there: cssc voter forget", m.keeperOfRecord())
+	case !hadRecord && (m.hasVotes() || m.isMaster()): // the record that it has taken is enough for an election
+		return nil
+	}
+
+	return m.foundAnew(resetting, silent, by)
+}
+
+// couldFound reports whether a node answers, and would accept a statement.
+func (m *Machine) couldFound(node Node) bool {
+	p := m.peers[node.ID]
+
+	return node.Eligible && (p == nil || m.isPresent(node.ID) && p.readiness.Qualified)
+}
+
+// firstWithRecord returns the first listed voter that has a record and could found the cluster again, or "".
+func (m *Machine) firstWithRecord() NodeID {
+	for _, node := range m.config.Nodes {
+		if p := m.peers[node.ID]; node.Vote && m.couldFound(node) && (p == nil && m.hasRecord() || p != nil && p.hasRecord) {
+			return node.ID
+		}
+	}
+
+	return ""
+}
+
+// keeperOfRecord returns another node that answers and has a record, or "".
+func (m *Machine) keeperOfRecord() NodeID {
+	for _, node := range m.config.Nodes {
+		if p := m.peers[node.ID]; p != nil && p.hasRecord && m.isPresent(node.ID) {
+			return node.ID
+		}
+	}
+
+	return ""
+}
+
+// presentFounder returns the founder among this node and those that could found a cluster.
+func (m *Machine) presentFounder() NodeID {
+	there := m.config
+	there.Nodes = slices.DeleteFunc(slices.Clone(there.Nodes), func(node Node) bool { return !m.couldFound(node) })
+
+	return there.founder()
+}

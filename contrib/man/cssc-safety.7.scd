@@ -436,7 +436,7 @@ _demote after_: 600 ms by default. Above _demote after_ no election succeeds. Be
 never wait for a disk.
 
 A voter whose disk is read-only or hangs gives no vote. A full disk has that effect only on a copy-on-write file system. Each node tests its
-disk once a minute, and all nodes report one that fails or is too slow. A master that cannot save hands over after 6 s.
+disk once a minute, and all nodes report one that fails or is too slow. A master that cannot save hands over after 12 s.
 
 ## Delays, and failures that cause no takeover
 

@@ -640,10 +640,10 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	node has lost its saved votes in /var/lib/cssc. You confirm that the unreachable nodes are off and will
 	stay off: if one of them is master, there will be two masters.
 
-	The command is refused if this node or a reachable one has a record of the voters, because a master
+	The command is refused if this node, or a reachable one that could be master, has a record of the voters, because a master
 	then gives the node a vote. The exception is when all nodes are reachable and too few votes are
 	left. If several nodes are reachable, run it on the first one in the node table that votes and is
-	eligible, and that still has a record if any has; the others refuse and name that node.
+	eligible and unlocked, and that still has a record if any has; the others refuse and name that node.
 
 *cssc merge* [*--dry-run*] [*--force*] [*--yes*]
 	Make one cluster of listed nodes that form several, as they do if each has run alone before it got the

@@ -68,6 +68,9 @@ const maxWords = 20
 // helpCluster simulates an operator after the faults. Fenced nodes start again, one by one, when there is a
 // master. If no quorum is left, the operator founds the cluster again.
 func (w *simulation) helpCluster() {
+	if w.returnEarly() {
+		return
+	}
 	leader := w.leader()
 	for i := range w.nodes {
 		n := &w.nodes[i]
@@ -112,7 +115,7 @@ func (w *simulation) beginAnew(n *node) bool {
 			off = append(off, w.nodes[i].id)
 		}
 	}
-	w.applyEvents(n, election.FencingConfirmed{Nodes: off, Leap: election.Term(w.truth.words) * 10_000})
+	w.confirmFencing(n, election.FencingConfirmed{Nodes: off, Leap: election.Term(w.truth.words) * 10_000})
 	w.careful = false
 	if len(w.truth.foundings) == before {
 		w.due = max(w.due, w.t+2*int64(w.plan.Lease)+int64(w.recoveryLimit())) // the operator tries again, for example after a late message
@@ -302,7 +305,7 @@ func (w *simulation) recoveryLimit() time.Duration {
 		}
 	}
 
-	return 3*w.plan.Lease + extra + w.releaseWait() + savesPerElection*w.longestSave()
+	return 3*w.plan.Lease + extra + w.releaseWait() + w.inquiryWait() + savesPerElection*w.longestSave()
 }
 
 // releaseWait returns how long the nodes that can be elected may wait, if each of them has released the role without a successor.
@@ -336,4 +339,17 @@ const savesPerElection = 6
 // changesLimit returns the time that the saves add to giving every listed voter its vote. Master and voters save each change in turn.
 func (w *simulation) changesLimit() time.Duration {
 	return time.Duration(2*(2*w.plan.Nodes+2)) * w.longestSave()
+}
+
+// inquiryWait returns how long a node that has known no master may wait for an absent one, with the slowest clock.
+func (w *simulation) inquiryWait() time.Duration {
+	for i := range w.nodes {
+		for j := range w.nodes {
+			if n := &w.nodes[i]; w.isPresent(n) && !n.isInformed && n.knows(int8(j)) && !w.isPresent(&w.nodes[j]) {
+				return max(2*time.Second, w.longestLease) * 10 / 9
+			}
+		}
+	}
+
+	return 0
 }

@@ -215,7 +215,8 @@ func (w *simulation) checkSame(n *node, record *election.Record, writes bool) {
 			return
 		}
 	}
-	if alone := len(record.Voters) == 1 && record.Voters[0].ID == n.voter; !writes && !alone {
+	isInitial := n.founding == 0 && record.Term == 0 // that of fillDisks
+	if alone := len(record.Voters) == 1 && record.Voters[0].ID == n.voter; !writes && !alone && !isInitial {
 		w.fail("R4", "%s stores record %v, which its master has not: %v", n.id, record.RecordNumber, record)
 	}
 	w.truth.records = append(w.truth.records, recordFacts{n.founding, record.RecordNumber, sum, voters})
@@ -247,6 +248,11 @@ func votesChanged(before, after *election.Record) int {
 
 // checkStep checks R4 for a change of the record by its master.
 func (w *simulation) checkStep(n *node, before, after *election.Record) {
+	if n.goesAlone && len(after.Voters) == 1 && n.before.Pause.End != 0 {
+		w.rare.met(RarePausedAlone)
+
+		return // the operator's statement replaces the quorum
+	}
 	changed := votesChanged(before, after)
 	if after.Version != before.Version+1 || changed > 1 || changed == 0 && before.Version > 0 {
 		w.fail("R4", "%s changes the record from %v to %v", n.id, before, after)

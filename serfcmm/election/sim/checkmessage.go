@@ -21,7 +21,9 @@ func (w *simulation) checkSend(n *node, to int, message *election.Message, at in
 		w.checkVice(n, message)
 	case election.KindRelease:
 		w.checkRelease(n, message)
-	case election.KindUnknown, election.KindPreVote, election.KindPreVoteReply, election.KindProbe, election.KindReport:
+	case election.KindReport:
+		w.checkResignation(n, message)
+	case election.KindUnknown, election.KindPreVote, election.KindPreVoteReply, election.KindProbe:
 	}
 	w.noteSent(n, message)
 }

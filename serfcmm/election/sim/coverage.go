@@ -89,6 +89,8 @@ const (
 	RareOldNodes                               // the first write waits for an upgrade
 	RareCalmMaster                             // a majority has a master without the minority
 	RareCalmWrite                              // a majority without a qualified node writes
+	RareInherited                              // one of two voters goes on alone after a resignation
+	RareReturnedEarly                          // fenced nodes start together
 	// RareExceptLeft and the following are the exceptions to L4 (calm.go).
 	RareExceptLeft
 	RareExceptLost
@@ -104,6 +106,7 @@ const (
 	RarePowerOffCanceled
 	RarePowerOffLate
 	RareFencedNodeBooted
+	RareStuckPoweredOff
 	RareFinaleTakeover
 	RareFinaleDeadLink
 	RareFinaleAlone
@@ -114,6 +117,9 @@ const (
 	RarePauseInherited
 	RarePauseVoided
 	RareResumeMissed
+	RarePauseWaived
+	RarePausedVoters
+	RarePausedAlone
 	rares
 )
 
@@ -139,13 +145,16 @@ func rareNames() [rares]string {
 		"failed or interrupted save on disk", "saved draft withdrawn", "saved draft resumed", "answer waits for a save", "caretaker elected",
 		"write committed", "write committed by a later master", "replicated write buried", "proposal too late", "older value refused",
 		"first write waits for an upgrade", "master without the minority", "write without a qualified node",
+		"heir of a resigned voter", "fenced nodes return early",
 		"no master: votes returned at a graceful leave", "no master: votes lost with their state files",
 		"no master: master lost during a change of the voters", "no master: listed voters not added yet",
 		"no master: votes of nodes that are no listed voters", "no master: no eligible node", "no master: cluster not founded",
 		"no master: upgrade not complete",
 		"takeover after a power-off", "power-off canceled", "power cut after the cancellation", "fenced node boots before the takeover",
+		"stuck node powered off",
 		"takeover in time", "both boot behind a dead link", "write without the successor", "restart without a power-off",
 		"pause committed", "role kept by a pause", "master elected again in its pause", "pause voided by an operator", "resume missed",
+		"pause waived", "voters change in a pause", "paused master goes on alone",
 	}
 }
 

@@ -19,9 +19,9 @@
 // After every event the invariants of check.go are checked. If no quorum is left after the faults, for one of the
 // reasons that calm.go names, a simulated operator founds the cluster again (agreement.go).
 //
-// The features of the agent are left to internal/simulation, which runs their real code. Only the pause (pause.go) and the takeover
-// of two voters (fencing.go) are here too, because the machine itself times them, and their safety depends on wrong clock rates and
-// replayed messages, which that simulation lacks.
+// The features of the agent are left to internal/simulation, which runs their real code. Only the pause (pause.go), the takeover
+// of two voters (fencing.go) and the resignation (retirement.go) are here too, because the machine itself times them, and their safety
+// depends on wrong clock rates and replayed messages, which that simulation lacks.
 //
 // # Guarantees
 //
@@ -35,6 +35,7 @@
 //     (groundtruth.go).
 //   - Release 1 is simulated by this machine without messages of version 2, and version 0.2 by this machine without
 //     the fields of the register.
+//   - No node is rejected by another one, and no master waits for a suspect. A statement on a master is always true.
 //   - What a process has read from its state file survives a power failure.
 //   - When a frozen node continues, its guard runs before its members.
 //   - Messages are lost, delayed, repeated and replayed, but not forged.

@@ -11,7 +11,7 @@ import (
 //
 //	F1  only a node without the role begins a power-off, never two nodes, and not during a pause or a promise to its target
 //	F2  a takeover follows a confirmation of the same process, and its master has every committed write (S1)
-//	F3  the master has received a message of the successor within the window before the takeover
+//	F3  the master has received a message of the successor within the window before the takeover, unless it is stuck
 //	F4  a node neither votes nor is a candidate while its power-off runs
 //	L6  after the faults the successor gets its right again, and the status says so
 //	L7  what follows from one more fault then (finale.go)
@@ -48,6 +48,8 @@ type powerJob struct {
 	process int64
 	// isMute reports that the device does not confirm, wasOff that the target has had no power since the start of the job.
 	isMute, wasOff, isCanceled bool
+	// isAsked reports that the target has resigned because it is stuck.
+	isAsked bool
 }
 
 // Steps of a job, in timedEvent.gen.
@@ -141,7 +143,7 @@ func (w *simulation) beginPowerOff(n *node) {
 	n.job = len(w.fencing.jobs)
 	w.fencing.jobs = append(w.fencing.jobs, powerJob{
 		from: n, target: target, attempt: n.attempt, process: n.startedAt, sentAt: w.t + int64(randomUpTo(&n.rand, cuts)),
-		isMute: isFaulty && fate != 0,
+		isMute: isFaulty && fate != 0, isAsked: n.heard[target.index].isStuck,
 	})
 	if !isFaulty || fate != 1 {
 		w.scheduleJob(n.job, jobCutsPower, cuts)
@@ -159,7 +161,7 @@ func (w *simulation) runJob(m timedEvent) {
 	w.fencing.pending--
 	job := &w.fencing.jobs[m.arg]
 	switch n := job.from; {
-	case m.gen == jobCutsPower && !job.isCanceled:
+	case m.gen == jobCutsPower && !job.isCanceled && (job.target.off || !job.attempt.OnlyIfOff):
 		job.wasOff = true
 		w.switchOff(job)
 	case m.gen == jobEnds && n.paused && n.startedAt == job.process: // else the process would begin the same attempt again
@@ -199,17 +201,24 @@ func (w *simulation) powerOn(n *node, delay time.Duration) {
 	}
 }
 
-// tookOver checks F2 and F3, and records the founding. Unlike that of an operator, it inherits the committed writes.
+// tookOver checks F2 and F3.
 func (w *simulation) tookOver(n *node, ended election.AttemptEnded) {
 	switch job, age := &w.fencing.jobs[n.job], time.Duration(w.t-n.heardAt); {
 	case job.attempt != ended.Attempt || job.process != n.startedAt || !job.wasOff:
 		w.fail("F2", "%s takes over without a confirmation of its present attempt", n.id)
+	case job.isAsked:
+		w.rare.met(RareStuckPoweredOff)
 	case age > w.plan.Fence:
 		w.fail("F3", "%s takes over, and no master has heard it for %v", n.id, age)
 	case !job.target.off:
 		w.rare.met(RareFencedNodeBooted)
 	}
 	w.rare.met(RareTakeover)
+	w.succeed(n)
+}
+
+// succeed records the founding by one of two voters. Unlike that of an operator, it inherits the committed writes.
+func (w *simulation) succeed(n *node) {
 	before := w.truth.foundings[n.founding]
 	if n.mem.Record.Term <= before.newest && !before.careless {
 		w.fail("I2", "%s takes over in term %d after a mastership of term %d", n.id, n.mem.Record.Term, before.newest)

@@ -91,6 +91,9 @@ func (w *simulation) loseMaster(fault uint64) {
 	f.powerOffs++
 	promise := max(w.plan.Lease, f.successor.mem.PromiseLength)
 	limit := (promise+f.successor.loaded.Stagger*2)*5/4 + w.plan.deviceTime() + 2*w.longestSave() + w.net.air.MaxDelay
+	if w.plan.FlapLimit > 0 {
+		limit += w.plan.Fence * 5 / 9
+	}
 	w.await("the successor is master", limit, w.when(func() bool { return w.leader() == f.successor.index }, func() {
 		w.rare.met(RareFinaleTakeover)
 		if w.plan.Nodes == 2 && w.plan.Lease >= 2*time.Second && w.plan.Seed%3 == 0 {

@@ -83,6 +83,7 @@ func Generate(seed uint64) Plan {
 	g.clients()
 	g.plan.Calm = pick(&g, CalmNone, CalmNone, CalmOff, CalmOff, CalmCut, CalmLocked)
 	g.addPauses()
+	g.addBrokenNodes()
 
 	return g.plan
 }

@@ -50,6 +50,7 @@ func generateFencing(seed uint64) Plan {
 	g.disks()
 	g.clients()
 	p.HasValue, p.Release2 = true, 0
+	g.addBrokenNodes()
 
 	return g.plan
 }

@@ -26,7 +26,7 @@ func (w *simulation) heal() {
 	w.upgradeRest()
 	for i := range w.nodes {
 		n := &w.nodes[i]
-		n.midway, n.unsaved, n.slowSave = midStepFault{}, 0, 0
+		n.midway, n.unsaved, n.slowSave, n.failedTests, n.isStuck = midStepFault{}, 0, 0, 0, false
 		if n.writing != nil && n.machine != nil {
 			w.scheduleSave(n)
 		}

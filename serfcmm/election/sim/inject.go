@@ -222,7 +222,7 @@ func (w *simulation) die(n *node, f *Fault) {
 			n.record.Term = 0 // the guard has its own copy
 		}
 		if f.NoState && n.disk != nil {
-			n.record.Term, n.leftovers = 0, true
+			n.record.Term, n.leftovers, n.master = 0, true, ""
 			n.leading, n.lost, n.acted = false, false, false
 		}
 

@@ -30,6 +30,7 @@ type node struct {
 	voter      election.VoterID
 	storage
 	fencer
+	resigner
 	// founding and diskFounding are the foundings of the records in mem and on disk, leads that of the
 	// newest mastership. founds reports that the current step has founded a cluster.
 	founding, diskFounding, leads int
@@ -223,10 +224,12 @@ func (w *simulation) start(n *node) {
 		Config: n.config, Lease: n.record, DemoteStarted: n.acted && n.record.Term != 0,
 		Vice: n.namedVice, ViceLease: n.viceRecord, FenceRight: n.right, Serving: n.told, Readiness: n.standing,
 		Left: n.left, Now: now, FirstRound: election.Round(now), FirstSerial: uint64(w.t) + 1, NewCluster: w.truth.newCluster(),
-		Decode: decodeClauses, Boot: uint64(n.boot),
+		Decode: decodeClauses, Boot: uint64(n.boot), KnewMaster: n.master != "",
 	}
 	w.restoreState(n, &options)
 	w.restoreStorage(n, &options)
+	options.KnewMaster = options.KnewMaster || n.old || n.isRelease2 // which have no inquiry
+	n.isInformed = options.KnewMaster
 	w.printf("%s starts at its %v: state %+v, lease %v, serving %v, disk %v",
 		n.id, now, options.State, options.Lease, options.Serving, n.disk != nil)
 	n.machine, n.loaded = election.New(options), n.config
@@ -301,7 +304,7 @@ func (w *simulation) powerOff(n *node) {
 	w.stop(n)
 	n.off, n.serving, n.told, n.record, n.armed = true, false, false, election.Lease{}, false
 	n.viceRecord, n.viceEnd, n.right = election.Lease{}, 0, election.Lease{}
-	n.leading, n.lost, n.acted, n.leftovers = false, false, false, false
+	n.leading, n.lost, n.acted, n.leftovers, n.master, n.isStuck = false, false, false, false, "", false
 }
 
 // settle performs what the guard would have done until now.

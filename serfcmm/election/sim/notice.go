@@ -12,11 +12,13 @@ type lastMessage struct {
 	fresh    bool
 	// hasRegister reports that its release can store a value.
 	hasRegister bool
-	voter       election.VoterID
-	hash        string
-	serial      uint64
-	at          election.Instant
-	true        int64
+	// isStuck reports that one of its messages to this process has asked for a power-off.
+	isStuck bool
+	voter   election.VoterID
+	hash    string
+	serial  uint64
+	at      election.Instant
+	true    int64
 }
 
 func (w *simulation) noteStart(n *node, options election.Options) {
@@ -75,6 +77,7 @@ func (w *simulation) noteSender(n *node, l *packet) {
 	if isNewest && hasVoter {
 		h.voter = m.Voter
 	}
+	h.isStuck = h.isStuck || m.Resignation == election.ResignsStuck
 	h.fresh = m.Unproven || m.Cluster != 0 && n.mem.Cluster != 0 && m.Cluster != n.mem.Cluster
 	silent := w.t - h.true
 	if !hasVoter || m.Voter == h.voter {

@@ -149,7 +149,7 @@ func (w *simulation) index(id election.NodeID) int {
 
 // roleDecided starts the members or their demote, as package levels does.
 func (w *simulation) roleDecided(n *node, d election.RoleDecided) {
-	n.master = d.Master
+	n.master, n.isInformed = d.Master, n.isInformed || d.Master != ""
 	switch {
 	case d.Role == election.RoleMaster && !d.Lost:
 		if n.lost && n.term == d.Term {
@@ -236,7 +236,10 @@ func (w *simulation) finishDemoteIn(n *node, most time.Duration) {
 
 // demoteFinished handles the end of a demote and continues the operation.
 func (w *simulation) demoteFinished(n *node) {
-	if n.paused {
+	if n.isStuck && !n.leaving {
+		w.applyEvents(n, n.readiness())
+	}
+	if n.paused || n.isStuck {
 		w.after(n, w.plan.Lease/16, eventRested, n.restGen)
 
 		return
@@ -319,6 +322,7 @@ func (w *simulation) accepted(n *node, event election.Event) {
 	switch event := event.(type) {
 	case election.FencingConfirmed:
 		w.rare.met(RareFenced)
+		w.noteStatement(n)
 		promises := &w.truth.voters[n.voter].promises
 		for i := range w.nodes {
 			if !n.founds && !slices.Contains(event.Nodes, w.nodes[i].id) {
@@ -341,6 +345,7 @@ func (w *simulation) accepted(n *node, event election.Event) {
 		w.restartEnd = n.clock.when(n.clock.read(w.t).Add(max(n.loaded.RestartGrace, n.loaded.Lease)))
 	case election.LeaveRequested:
 		w.rare.met(RareLeft)
+		n.isInformed = false
 	case election.ForgetRequested:
 		w.rare.met(RareForgot)
 		w.truth.loseVoter(n.voter, w.t)

@@ -11,8 +11,8 @@ import (
 // The invariants of a pause. I6 also accepts a voter that a pause binds, and is checked again whenever one gets free:
 //
 //	M1  no other node is elected while a committed pause lasts, unless an operator has made a statement
-//	M2  the lease covers a pause as soon as that is committed, and gets no shorter during it, not even in a new process
-//	M3  vice and voters stay as they are
+//	M2  the lease covers a pause as soon as that is committed, and gets shorter only for a write, not even in a new process
+//	M3  the vice stays, and the master returns to the short lease before it saves other voters
 //	M4  after the faults a pause ends in time. Until then only its master is required, and a node that has missed its end gets free
 
 // FirstPauseSeed begins the 10¹² seeds whose plans have pauses.
@@ -122,7 +122,7 @@ func (w *simulation) isBoundByPause(id int, master *node, until int64) bool {
 }
 
 // checkPause checks I6, M2 and M3 after a step.
-func (w *simulation) checkPause(n *node, event election.Event, before election.Lease) {
+func (w *simulation) checkPause(n *node, event election.Event, before election.Lease, persist *election.State) {
 	if w.truth.pause.longest == 0 {
 		return
 	}
@@ -134,11 +134,16 @@ func (w *simulation) checkPause(n *node, event election.Event, before election.L
 	if !n.machine.IsPaused() || n.before.Pause.ID != n.mem.Pause.ID || after.Term == 0 || after.Term != before.Term {
 		return
 	}
-	if after.Until < before.Until && !isProposal {
+	savesVoters := persist != nil && votesChanged(&n.mem.Record, &persist.Record) != 0
+	mayChangeVoters := savesVoters || n.writing != nil || n.hasFailed || n.before.Record.RecordNumber != n.mem.Record.RecordNumber
+	if after.Until < before.Until && !isProposal && !mayChangeVoters {
 		w.fail("M2", "%s shortens its lease from %v to %v in a pause", n.id, before, after)
 	}
-	if votesChanged(&n.before.Record, &n.mem.Record) != 0 {
-		w.fail("M3", "%s changes the voters from %v to %v in a pause", n.id, n.before.Record, n.mem.Record)
+	if savesVoters && !n.goesAlone {
+		w.rare.met(RarePausedVoters)
+		if after.Until != election.Forever && after.Until.Sub(n.clock.read(w.t)) > max(3*w.longestLease, w.plan.Grace) {
+			w.fail("M3", "%s saves the voters %v in a pause, with the lease %v", n.id, persist.Record, after)
+		}
 	}
 	if !n.serving || len(n.mem.Record.Voters) < 3 || n.clock.read(w.t) < after.From.Add(2*w.longestLease) {
 		return
@@ -177,6 +182,9 @@ func (w *simulation) notePauseEvent(n *node, event election.Event) {
 		w.notePauseStatement(n, slices.ContainsFunc(event.Nodes, isOn))
 	case election.ResetRequested:
 		w.notePauseStatement(n, false)
+	case election.PauseWaived:
+		w.rare.met(RarePauseWaived)
+		facts.until = min(facts.until, w.t)
 	}
 }
 
@@ -204,8 +212,11 @@ func (w *simulation) checkPauseCommitted(n *node) {
 	}
 	facts.isCommitted = true
 	w.rare.met(RarePaused)
-	if lease := n.machine.Lease(); lease.Term != 0 && !n.hasFailed && n.held == nil && w.longestLease == w.plan.Lease && n.drifted == 0 &&
-		n.clock.when(lease.Until) < facts.until-int64(w.plan.Lease)*4 {
+	_, all := w.votesIn(&n.mem.Record, n.index, func(int) bool { return false })
+	changesVoters := all%2 == 0 || n.writing != nil && votesChanged(&n.mem.Record, &n.writing.Record) != 0 ||
+		votesChanged(&n.before.Record, &n.mem.Record) != 0
+	if lease := n.machine.Lease(); lease.Term != 0 && !n.hasFailed && !changesVoters && n.held == nil && w.longestLease == w.plan.Lease &&
+		n.drifted == 0 && n.clock.when(lease.Until) < facts.until-int64(w.plan.Lease)*4 {
 		w.fail("M2", "%s reports a pause until true time %v as committed, with the lease %v", n.id, time.Duration(facts.until), lease)
 	}
 }

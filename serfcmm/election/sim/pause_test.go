@@ -14,7 +14,7 @@ func TestHistoriesWithPauses(t *testing.T) {
 	for _, failure := range report.Failures {
 		t.Errorf("seed %d: %v\nfor a smaller plan and a transcript, run: go run ./integration/cmd/sim -seed %[1]d", failure.Seed, failure.Violation)
 	}
-	for _, state := range []sim.RareState{sim.RarePaused, sim.RarePauseKept, sim.RarePauseInherited, sim.RarePauseVoided, sim.RareResumeMissed} {
+	for state := sim.RarePaused; state <= sim.RarePausedVoters; state++ {
 		if report.Rare[state] == 0 && len(report.Failures) == 0 {
 			t.Errorf("never reached: %v", state)
 		}

@@ -99,12 +99,12 @@ const (
 	KindCrash         // the power fails; Disk is the state of the disk afterwards
 	KindClock         // the clock's error becomes ClockError
 	KindDrift         // the node has another configuration
-	KindLock          // the node is not qualified
+	KindLock          // the node is not qualified; with Record no stop of its members ends
 	KindDown          // the node's init is not complete; with Record, the node has a fault instead
 	KindHandover      // the master demotes, then releases its term to Other
 	KindRestart       // a planned restart of the agent; with Record it does not happen
 	KindLeave         // the node leaves gracefully, and joins after For
-	KindUnsaved       // the state file cannot be written
+	KindUnsaved       // the state file cannot be written; with Record a test of the disk shows that
 	KindReset         // an operator lets a node without a record found the cluster
 	KindFence         // an operator confirms that the silent nodes are off
 	KindTable         // each node receives the node table From at a random time within For

@@ -56,7 +56,7 @@ func (w *simulation) sayFenced(n *node, f *Fault) {
 		return // release 1 has other requests
 	}
 	off, careful := w.silentNodes(n)
-	if !careful && !f.Careless {
+	if !careful && (!f.Careless || n.machine.Lease().Term != 0) { // a master that wrongly goes on alone keeps its term
 		return
 	}
 	w.careful = careful
@@ -65,7 +65,7 @@ func (w *simulation) sayFenced(n *node, f *Fault) {
 	if f.Kind == KindReset {
 		w.applyEvents(n, election.ResetRequested{Leap: leap})
 	} else {
-		w.applyEvents(n, election.FencingConfirmed{Nodes: off, Leap: leap})
+		w.confirmFencing(n, election.FencingConfirmed{Nodes: off, Leap: leap})
 	}
 	w.careful = false
 	for i := range w.nodes {
@@ -161,12 +161,15 @@ func (w *simulation) setNode(n *node, f *Fault, begin bool) {
 		event = election.Configured{Config: n.config}
 	case KindLock, KindDown:
 		n.setStanding(f, begin)
-		event = election.ReadinessChanged{Readiness: n.standing}
+		event = n.readiness()
 		if begin && f.Kind == KindLock && n.leading && !n.lost && !n.planned && n.machine != nil {
 			w.handOver(n, NodeNone)
 		}
 	case KindUnsaved:
-		n.unsaved += delta(begin)
+		if n.unsaved += delta(begin); f.Record {
+			n.failedTests += delta(begin)
+			event = n.readiness()
+		}
 	case KindSlow:
 		if n.slowSave = 0; begin {
 			n.slowSave = f.Every
@@ -184,12 +187,15 @@ func (w *simulation) setNode(n *node, f *Fault, begin bool) {
 			w.applyEvents(n, event)
 		}
 	}
+	if begin && f.Kind == KindUnsaved && f.Record {
+		w.failDiskTest(n)
+	}
 }
 
 func (n *node) setStanding(f *Fault, begin bool) {
 	switch {
 	case f.Kind == KindLock:
-		n.standing.Qualified = !begin
+		n.standing.Qualified, n.isStuck = !begin, begin && f.Record
 	case !f.Record:
 		n.standing.Up = !begin
 	case begin:

@@ -49,7 +49,7 @@ func (w *simulation) step(n *node, event election.Event) {
 	if err := n.machine.Check(); err != nil {
 		w.fail("check", "%s: %v", n.id, err)
 	}
-	if result.Err != nil {
+	if n.refusal = result.Err; result.Err != nil {
 		w.refused(n, event, result.Err)
 		event = election.Ticked{} // the request was rejected
 	}
@@ -66,7 +66,7 @@ func (w *simulation) step(n *node, event election.Event) {
 	w.checkLease(n, before, n.machine.Lease())
 	w.checkNewTerm(n, before.Term, wasTerm)
 	w.checkChanges(n, result.Persist)
-	w.checkPause(n, event, before)
+	w.checkPause(n, event, before, result.Persist)
 	w.checkRenewing(n, now)
 	w.checkFencer(n)
 	n.qualified = isQualified
@@ -114,11 +114,16 @@ func (w *simulation) trackRecord(n *node, event election.Event) {
 	_, forgot := event.(election.ForgetRequested)
 	alone := len(state.Record.Voters) == 1 && state.Record.Voters[0].ID == state.Voter
 	ended, isAttempt := event.(election.AttemptEnded)
+	target := election.Identity{Node: ended.Attempt.Node}
+	isHeir := alone && len(before.Record.Voters) == 2 && state.Record.Term > before.Record.Term && state.Master.Node == "" &&
+		(n.question == nil || n.question.message.Record != state.Record.RecordNumber)
 	switch {
-	case alone && isAttempt:
+	case isHeir && isAttempt && n.machine.Retirement(target, state.Record.Term) == election.EvidencePowerOff:
 		w.tookOver(n, ended)
 	case alone && (fenced || reset || forgot || len(before.Record.Voters) == 0):
 		w.found(n, fenced || reset)
+	case isHeir:
+		w.inherited(n)
 	case n.question != nil && n.machine.Lease().Term != state.Record.Term:
 		n.founding = n.question.founding
 	}

@@ -77,6 +77,7 @@ type simulation struct {
 	table         uint8 // the newest node table
 	careful       bool  // the current statement of an operator is true
 	spoiled       bool  // a wrong statement has ended a promise, so two nodes may be master with the same record
+	fencedBy      *node // the node that has accepted the last true statement as a founder
 	lastWord      int64 // time of an operator's last statement after the faults
 	hashes        [128]string
 	// longestLease is the longest lease that a node has loaded.

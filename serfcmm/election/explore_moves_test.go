@@ -373,6 +373,8 @@ func ignored(name string) bool {
 	case "config", "result", "serial", "dropped", "stale", "reason", "noMasterReason", "Reason", "values", "wishList", "firstRound", "now", "flapLoggedAt", "newCluster", "answer",
 		"echo", "decoded":
 		return true
+	case "firstContact", "askedAfter", "resignedIn", "retired": // here no node resigns, and none asks for evidence
+		return true
 	default:
 		return false
 	}

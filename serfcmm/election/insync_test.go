@@ -48,29 +48,11 @@ func (p *smallCluster) setInSync(digits string) {
 	p.run(3 * pairLease)
 }
 
-func (p *smallCluster) mustStep(id election.NodeID, event election.Event) {
-	p.t.Helper()
-	if err := p.step(id, event); err != nil {
-		p.t.Fatalf("%s refuses %T: %v", id, event, err)
-	}
-}
-
 // lockFirst boots n1 as a node that votes, but takes no role.
 func (p *smallCluster) lockFirst() {
 	p.boot("n1")
 	p.mustStep("n1", election.ReadinessChanged{})
 	p.run(5 * pairLease)
-}
-
-// requireMaster runs for the time, and checks which node has a lease then. An empty name means none.
-func (p *smallCluster) requireMaster(want election.NodeID, after time.Duration) {
-	p.t.Helper()
-	p.run(after)
-	for id, m := range p.machines {
-		if m.MayAct(p.now) != (id == want) {
-			p.t.Fatalf("want the master %q, but %s is:\n%s", want, id, m.Describe())
-		}
-	}
 }
 
 // Goal: only a member of the set is elected, and no loss is accepted while one can take over.

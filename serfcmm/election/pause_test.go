@@ -127,3 +127,52 @@ func TestMissedResumeIsFetched(t *testing.T) {
 		t.Error("the voter is still paused")
 	}
 }
+
+func (p *smallCluster) requireLongLease(want bool) {
+	p.t.Helper()
+	if left := p.machines["n1"].Lease().Until.Sub(p.now); left <= 0 || left > pairLease != want {
+		p.t.Fatalf("the lease lasts for %v, want a long one: %t", left, want)
+	}
+}
+
+// Goal: a master that waives its pause returns to the short lease at once, and its voters stay bound until it has resigned.
+func TestWaivedPauseEndsWithTheResignation(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, false, "n2", "n3")
+	p.write(pauseMark)
+	p.failing, p.isCut = "n1", true
+	p.run(2 * pairLease)
+	p.requireRefusal("n1", election.PauseWaived{}, election.ErrPending)
+	p.isCut = false
+	p.run(pairLease)
+	p.requireRefusal("n2", election.PauseWaived{}, election.ErrNotMaster)
+	p.requireLongLease(true)
+	p.mustStep("n1", election.PauseWaived{})
+	p.requireLongLease(false)
+	if p.run(2 * pairLease); !p.machines["n2"].IsPaused() {
+		t.Error("n2 is free before the resignation")
+	}
+	p.giveUp()
+	p.requireMaster("n2", 2*pairLease)
+}
+
+// Goal: the voters change in a pause, and the lease is short from before their save until the new ones have answered.
+func TestVotersChangeInAPause(t *testing.T) {
+	t.Parallel()
+	for _, before := range []time.Duration{0, time.Minute} { // then a save of the count hangs already
+		p := newSavingCluster(t, false, "n2", "n3")
+		p.write(pauseMark)
+		p.requireLongLease(true)
+		p.hanging = "n1"
+		p.run(before)
+		p.reinstall("n3")
+		p.run(2 * pairLease)
+		p.requireLongLease(false)
+		p.hanging = ""
+		p.run(2 * pairLease)
+		p.requireLongLease(true)
+		if view := p.machines["n3"].View(); !view.MayVote {
+			t.Errorf("n3 has no vote in %v", view.Record)
+		}
+	}
+}

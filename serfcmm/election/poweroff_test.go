@@ -2,131 +2,12 @@ package election_test
 
 import (
 	"errors"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
-
-const (
-	pairLease  = time.Second
-	pairWindow = 10 * time.Second
-	pairTick   = 10 * time.Millisecond
-)
-
-// smallCluster is two or three machines with one clock, links without delay, and an owner that writes the successor.
-type smallCluster struct {
-	t        *testing.T
-	now      election.Instant
-	config   election.Config
-	machines map[election.NodeID]*election.Machine
-	isCut    bool
-	stalled  election.NodeID
-	// suffix follows the successor in each value.
-	suffix string
-}
-
-// decodeSuccessor reads the data "NODE VOTER", which other text may follow.
-func decodeSuccessor(data string) (c election.Clauses) {
-	words := strings.Fields(data)
-	c.InSync = decodeInSync(data)
-	if voter, err := strconv.ParseUint(words[1], 10, 64); err == nil && voter != 0 {
-		c.Successor = election.Successor{
-			Identity: election.Identity{Node: election.NodeID(words[0]), Voter: election.VoterID(voter)}, Window: pairWindow,
-		}
-	}
-
-	return c
-}
-
-// newFencedPair returns the master n1 with its successor n2.
-func newFencedPair(t *testing.T, flapLimit int) *smallCluster {
-	t.Helper()
-	p := &smallCluster{t: t, now: 1, machines: map[election.NodeID]*election.Machine{}, config: election.Config{
-		Nodes: []election.Node{{ID: "n1", Vote: true, Eligible: true}, {ID: "n2", Vote: true, Eligible: true}},
-		Lease: pairLease, DriftPermille: 10, FenceWindow: pairWindow, Fenceable: []election.NodeID{"n1", "n2"},
-		FlapLimit: flapLimit, FlapWindow: 2 * time.Minute,
-	}.DefaultTimes()}
-	p.start("n1", election.Options{NewVoter: 1, NewCluster: 7})
-	p.start("n2", election.Options{NewVoter: 2, NewCluster: 8})
-	p.run(3 * pairLease)
-	p.requireSuccession("n1", "")
-
-	return p
-}
-
-func (p *smallCluster) start(id election.NodeID, options election.Options) {
-	options.Config, options.Now, options.Decode = p.config, p.now, decodeSuccessor
-	options.Config.Self, options.Readiness = id, election.Readiness{Qualified: true, Up: true}
-	options.FirstRound, options.FirstSerial = election.Round(p.now), uint64(p.now)
-	p.machines[id] = election.New(options)
-}
-
-// boot starts a node with nothing but its state file.
-func (p *smallCluster) boot(id election.NodeID) {
-	p.start(id, election.Options{State: new(p.machines[id].State())})
-}
-
-func (p *smallCluster) step(id election.NodeID, event election.Event) error {
-	result := p.machines[id].Step(p.now, event)
-	for _, action := range result.Actions {
-		switch action := action.(type) {
-		case election.Send:
-			if !p.isCut && action.Message.To != p.stalled {
-				_ = p.step(action.Message.To, election.Received(action))
-			}
-		case election.FetchValue:
-			source := p.machines[action.From]
-			_ = p.step(id, election.ValueFetched{Cluster: source.State().Cluster, Value: source.Value()})
-		}
-	}
-
-	return result.Err
-}
-
-func (p *smallCluster) run(length time.Duration) {
-	for end := p.now.Add(length); p.now < end; p.now = p.now.Add(pairTick) {
-		for _, node := range p.config.Nodes {
-			id := node.ID
-			if id == p.stalled {
-				continue
-			}
-			m := p.machines[id]
-			_ = p.step(id, election.Ticked{})
-			if s, isDue := m.SuccessorChange(); isDue || m.Lease().Term != 0 && m.Value().Serial == 0 {
-				data := "- 0"
-				if s.Node != "" {
-					data = string(s.Node) + " " + strconv.FormatUint(uint64(s.Voter), 10)
-				}
-				_ = p.step(id, election.Proposed{Base: m.Value().Stamp, Data: data + p.suffix})
-			}
-		}
-	}
-}
-
-// requireSuccession checks the status of a node. An empty text means that the cluster can fail over.
-func (p *smallCluster) requireSuccession(id election.NodeID, why string) {
-	p.t.Helper()
-	if s := p.machines[id].Succession(); s.IsReady != (why == "") || !strings.Contains(s.Why, why) {
-		p.t.Fatalf("%s: got %+v, want the obstacle %q", id, s, why)
-	}
-}
-
-// takeOver cuts the link, confirms the power-off, and boots the old master behind the dead link.
-func (p *smallCluster) takeOver(from, to election.NodeID) {
-	p.t.Helper()
-	p.isCut = true
-	p.run(pairLease + 2*pairTick)
-	attempt := p.machines[to].Attempt()
-	p.boot(from)
-	_ = p.step(to, election.AttemptEnded{Attempt: attempt, IsConfirmed: true})
-	p.run(2 * pairTick)
-	if got := p.machines[to].PoweredOff(); got != from {
-		p.t.Fatalf("%s has taken over from %q, want %s:\n%s", to, got, from, p.machines[to].Describe())
-	}
-}
 
 // Goal: after FlapLimit takeovers a short cut costs no node its power, and a master that stays silent is still replaced.
 func TestFlapLimitDelaysThePowerOff(t *testing.T) {
@@ -255,4 +136,121 @@ func TestSuccessionNamesTheObstacle(t *testing.T) {
 		p.requireSuccession("n1", why)
 		p.requireSuccession("n2", why)
 	}
+}
+
+// Goal: a successor that would serve worse keeps its right, but takes over only from a master that is off already.
+func TestUnfitSuccessorOnlyAsksTheDevice(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		master, successor uint8
+		onlyIfOff         bool
+	}{{0, 3, false}, {0, 4, true}, {4, 4, false}, {unreachable, unreachable, true}} {
+		p := newSavingCluster(t, true, "n2")
+		p.setFaults("n1", c.master)
+		p.setFaults("n2", c.successor)
+		p.run(pairLease)
+		p.isCut = true
+		p.run(2 * pairLease)
+		if attempt := p.machines["n2"].Attempt(); attempt.OnlyIfOff != c.onlyIfOff {
+			t.Errorf("%+v: got the attempt %+v", c, attempt)
+		}
+		p.confirmPowerOff()
+		p.requireMaster("n2", pairLease)
+	}
+}
+
+// Goal: a power-off is canceled when its sender becomes unfit.
+func TestPowerOffBecomesAQuestion(t *testing.T) {
+	t.Parallel()
+	p := newFencedPair(t, 0)
+	p.isCut = true
+	p.run(2 * pairLease)
+	before := p.machines["n2"].Attempt()
+	p.setFaults("n2", unreachable)
+	p.mustStep("n2", election.AttemptEnded{Attempt: before, IsConfirmed: true})
+	p.requireMaster("n1", pairLease)
+	if attempt := p.machines["n2"].Attempt(); !attempt.OnlyIfOff {
+		t.Errorf("got the attempt %+v, want a question to the device", attempt)
+	}
+}
+
+// Goal: a successor keeps its right during a back-off, and uses it afterwards.
+func TestSuccessorKeepsItsRightInABackOff(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, true, "n2")
+	p.mustStep("n2", election.ReadinessChanged{Readiness: election.Readiness{Up: true, InBackoff: true}})
+	p.run(2 * pairWindow)
+	p.switchOff("n1")
+	if p.run(2 * pairLease); p.machines["n2"].Attempt().ID != 0 {
+		t.Error("n2 powers off the master although it may take no role")
+	}
+	p.setFaults("n2", 0)
+	p.run(pairLease)
+	p.confirmPowerOff()
+	p.requireMaster("n2", pairLease)
+}
+
+// Goal: a master that has lost its state file counts as silent, although its node answers.
+func TestReplacedMasterIsPoweredOff(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, true, "n2")
+	p.reinstall("n1")
+	p.run(2 * pairLease)
+	p.confirmPowerOff()
+	p.requireMaster("n2", pairLease)
+}
+
+// Goal: a new master powers a suspect off after one lease, and only a confirmation retires that.
+func TestSuspectIsPoweredOff(t *testing.T) {
+	t.Parallel()
+	p, suspect := newSuspicion(t, true, election.Suspect{})
+	if p.run(pairLease / 2); p.machines["n2"].Attempt().ID != 0 {
+		t.Error("n2 does not wait for the answer of n1")
+	}
+	p.run(pairLease)
+	p.mustStep("n2", election.AttemptEnded{Attempt: p.machines["n2"].Attempt()})
+	p.requireEvidence(suspect, election.EvidenceNone)
+	p.run(6 * time.Second)
+	p.confirmPowerOff()
+	p.requireEvidence(suspect, election.EvidencePowerOff)
+	if p.run(6 * time.Second); p.machines["n2"].Attempt().ID != 0 {
+		t.Error("n2 powers off n1 again")
+	}
+}
+
+// Goal: the device of a name that now belongs to another machine is not used.
+func TestReplacedSuspectIsNotPoweredOff(t *testing.T) {
+	t.Parallel()
+	p, _ := newSuspicion(t, true, election.Suspect{IsReplaced: true})
+	if p.run(3 * pairLease); p.machines["n2"].Attempt().ID != 0 {
+		t.Errorf("got the attempt %+v", p.machines["n2"].Attempt())
+	}
+}
+
+// Goal: a successor whose agent restarts still waits for the end of the master's planned restart.
+func TestRestartedSuccessorKeepsItsPromise(t *testing.T) {
+	t.Parallel()
+	p := newFencedPair(t, 0)
+	p.configure("n1", func(c *election.Config) { c.RestartGrace = 5 * pairLease })
+	p.mustStep("n1", election.RestartRequested{})
+	p.stalled = "n1"
+	before := p.machines["n2"]
+	p.start("n2", election.Options{State: new(before.State()), FenceRight: before.FenceRight()})
+	if p.run(4 * pairLease); p.machines["n2"].Attempt().ID != 0 {
+		t.Error("n2 powers off the master during its planned restart")
+	}
+	p.run(2 * pairLease)
+	p.confirmPowerOff()
+}
+
+// Goal: a silent successor keeps its vote until its right has ended.
+func TestSuccessorIsRemovedAfterItsRight(t *testing.T) {
+	t.Parallel()
+	p := newFencedPair(t, 0)
+	p.stalled = "n2"
+	p.mustStep("n1", election.RemovalRequested{Nodes: []election.NodeID{"n2"}})
+	p.run(pairWindow / 2)
+	p.requireVoters("n1", "n1:2 n2")
+	p.run(pairWindow)
+	p.requireVoters("n1", "n1")
 }

@@ -50,8 +50,8 @@ func holders() []mutant {
 			"a founder waits only for the holder that it remembers, and another node has replaced that one",
 		},
 		{
-			"holder-reset-declares-all-off", "founding.go", "\t\tcase node.ID != m.config.Self && m.peers[node.ID].hasRecord && (",
-			"\t\tcase node.ID != m.config.Self && !m.peers[node.ID].hasRecord:\nsilent = append(silent, Identity{Node: node.ID})\n\t\tcase node.ID != m.config.Self && (",
+			"holder-reset-declares-all-off", "reset.go", "bool { return !m.isPresent(node.ID) }, func(id NodeID) { silent",
+			"bool { return true }, func(id NodeID) { silent",
 			"cssc voter reset counts a node that answers as off",
 		},
 		{

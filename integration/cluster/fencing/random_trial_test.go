@@ -102,7 +102,7 @@ func (r *randomSite) playSequence() {
 func (r *randomSite) drawStep() func() bool {
 	steps := []func() bool{
 		r.cutPower, r.cutPower, r.cutPower, r.blackout, r.cutLink, r.cutLink, r.cutLink, r.pullCable, r.pullCable, r.removeUnit,
-		r.failDisk, r.failDisk, r.failDisk, r.failStop, r.failStop, r.wipe, r.wipe, r.remove, r.remove, r.remove,
+		r.failDisk, r.failDisk, r.failDisk, r.failStop, r.failStop, r.wipe, r.wipe, r.remove, r.remove,
 		r.returnEarly, r.returnEarly, r.returnEarly, r.returnEarly, r.pause, r.command, r.disturbAgent, r.freeze, r.hangBoard,
 	}
 

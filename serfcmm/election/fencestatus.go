@@ -194,8 +194,7 @@ func (m *Machine) takeoverText() string {
 	s, t := m.Succession(), m.target()
 	switch isFencing := m.isFencing(); {
 	case isFencing && m.failedAttempts > 0:
-		return fmt.Sprintf("no device has confirmed that %s is off; this node tries again while it may; see: cssc fence history%s",
-			t.voter.Node, m.wayOutText())
+		return fmt.Sprintf("no device has confirmed that %s is off; this node tries again while it may; see: cssc fence history", t.voter.Node)
 	case isFencing:
 		return fmt.Sprintf("this node powers %s off, and then takes over: %s", t.voter.Node, t.cause)
 	case m.otherVoter().Node == "" || m.isPresent(s.Master):

@@ -147,6 +147,18 @@ func (m *Machine) lacksValue() bool {
 		(!m.isVoter() || m.hasOtherVoters() && slices.ContainsFunc(m.config.Nodes, hasRegister))
 }
 
+// mustAcceptLoss reports whether a statement on this node needs an accepted loss, and no node that answers is a better choice.
+func (m *Machine) mustAcceptLoss() bool {
+	switch {
+	case m.isMaster():
+		return false
+	case !m.IsInSync():
+		return m.presentMember() == ""
+	}
+
+	return !m.hasVotes() && (!m.mayFoundWithData() || m.lacksValue() && m.keeperOfRecord() == "")
+}
+
 // acceptLoss gives this node the permission of a statement, if it needs that. It refuses a statement that would bring no master, or
 // lose data without need.
 func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {

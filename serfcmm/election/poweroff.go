@@ -67,7 +67,7 @@ func (m *Machine) PoweredOff() NodeID {
 // target returns whom this node must power off. Its time is Forever if there is nobody.
 func (m *Machine) target() target {
 	switch {
-	case m.IsPaused() || len(m.config.Fenceable) == 0:
+	case m.IsPaused() || len(m.config.Fenceable) == 0 || m.isUnsaved():
 	case m.isMaster():
 		return m.suspectTarget()
 	case m.knowsMaster() || m.fencingObstacle() != "":
@@ -133,11 +133,12 @@ func (m *Machine) servesAsWell() bool {
 
 // attemptTime returns when the next attempt begins, or Forever.
 func (m *Machine) attemptTime() Instant {
-	if m.attempt.ID != 0 {
+	at := max(m.target().at, m.attemptAt)
+	if m.attempt.ID != 0 || at <= m.now && m.writing != nil { // the end of that save is the next step
 		return Forever
 	}
 
-	return max(m.target().at, m.attemptAt)
+	return at
 }
 
 // maintainPowerOff begins or cancels an attempt.
@@ -150,7 +151,7 @@ func (m *Machine) maintainPowerOff() {
 	case m.attempt.ID != 0 || m.now < at:
 	case m.now.Sub(at) > m.config.Lease/4 && !m.hasListened: // after a stall of this node, messages may be waiting in its socket
 		m.hasListened, m.attemptAt = true, m.now.Add(m.config.Lease/2)
-	default:
+	case m.proveDisk():
 		m.abandonBallot("this node powers off " + string(t.voter.Node))
 		m.attempt = Attempt{ID: uint64(m.nextRound()), Node: t.voter.Node, Cause: t.cause, OnlyIfOff: t.onlyIfOff}
 		if !t.onlyIfOff {

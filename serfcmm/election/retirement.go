@@ -159,7 +159,7 @@ func (m *Machine) maintainRetirements() {
 	}
 	m.maintainTakeover()
 	m.maintainPowerOff()
-	if other := m.otherVoter(); !m.knowsMaster() && m.resignationOf(other.Node) == ResignsUnsaved && m.mayInherit() {
+	if other := m.otherVoter(); !m.knowsMaster() && m.resignationOf(other.Node) == ResignsUnsaved && m.mayInherit() && m.proveDisk() {
 		m.inherit(other, EvidenceResignation)
 	}
 }

@@ -25,6 +25,8 @@ type saving struct {
 	// writingSince is the start of the newest save, saveTime the duration of the last successful one.
 	writingSince Instant
 	saveTime     time.Duration
+	// provenUntil ends the time for which that save shows that the disk works.
+	provenUntil Instant
 	// isFailing reports that the last save has failed. The next one begins at saveAt.
 	isFailing bool
 	saveAt    Instant
@@ -76,7 +78,7 @@ func (m *Machine) persisted() {
 		return
 	}
 	m.saved, m.writing, m.isFailing, m.saveTime = *m.writing, nil, false, m.now.Sub(m.writingSince)
-	m.isRecordInDoubt = false
+	m.isRecordInDoubt, m.provenUntil = false, m.now.Add(m.config.Lease/2)
 	m.held = slices.DeleteFunc(m.held, func(message Message) bool {
 		if message.grantsVote() &&
 			(m.state.Term != message.Term || m.state.Promised.Node != message.To || m.state.Record.Term >= message.Term) {
@@ -90,6 +92,16 @@ func (m *Machine) persisted() {
 		return isFree
 	})
 	m.answerRenewal()
+}
+
+func (m *Machine) isDiskProven() bool { return !m.inBackground || m.now < m.provenUntil }
+
+// proveDisk reports whether a save has just succeeded, and otherwise begins one. A voter saves nothing between elections, so its disk
+// may have failed unnoticed. It must not retire another node and then be unable to take over.
+func (m *Machine) proveDisk() bool {
+	m.dirty = m.dirty || !m.isDiskProven() && m.writing == nil
+
+	return m.isDiskProven()
 }
 
 // isCandidacySaved reports whether the disk covers a request for votes. A withdrawn draft must have left it, too.

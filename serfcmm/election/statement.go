@@ -243,8 +243,12 @@ func (m *Machine) WayOut() string {
 		}
 		where = " on " + string(m.config.Nodes[at].ID)
 	}
+	flag := ""
+	if where == "" && m.mustAcceptLoss() {
+		conditions, flag = append(conditions, "you accept that acknowledged writes may be lost"), " --accept-data-loss"
+	}
 
-	return fmt.Sprintf("only if %s, run%s: cssc failover --fenced %s", strings.Join(conditions, " and "), where, joinNodes(gone, ","))
+	return fmt.Sprintf("only if %s, run%s: cssc failover%s --fenced %s", strings.Join(conditions, " and "), where, flag, joinNodes(gone, ","))
 }
 
 func joinVoters(voters []Identity, separator string) string {
@@ -258,7 +262,8 @@ func joinVoters(voters []Identity, separator string) string {
 
 // wayOutText is WayOut as the end of a sentence.
 func (m *Machine) wayOutText() string {
-	if way := m.WayOut(); way != "" && (!m.knowsMaster() || m.isMaster() && m.IsPaused()) {
+	if way := m.WayOut(); way != "" && (!m.knowsMaster() || m.isMaster() && m.IsPaused()) &&
+		(m.attempt.ID == 0 || m.attempt.OnlyIfOff || m.failedAttempts > 0) {
 		return "; " + way
 	}
 

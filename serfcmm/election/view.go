@@ -207,11 +207,11 @@ func (m *Machine) why() (Cause, string) {
 	case m.state.ReplacedBy != "":
 		return CauseNoMaster, "no master: " + m.replacedText() + m.wayOutText()
 	case m.attempt.ID != 0 && !m.attempt.OnlyIfOff:
-		return CauseNoMaster, "no master: " + m.takeoverText()
+		return CauseNoMaster, "no master: " + m.takeoverText() + m.wayOutText()
 	case m.isLastMasterStopping():
 		return CauseNoMaster, "no master: " + m.stoppingText() + "; run there: cssc status"
 	case !m.quorate():
-		return CauseNoQuorum, "no majority of voters can be reached: " + m.missingVotesText()
+		return CauseNoQuorum, "no majority of voters can be reached: " + m.missingVotesText() + m.wayOutText()
 	case !m.isElectorate(m.canVote) && m.hasOtherVoters() && m.self().Eligible:
 		return CauseNoMaster, "no master: " + m.missingVotesText() + m.wayOutText()
 	case m.inquiryEnd() != 0 && m.hasOtherVoters():

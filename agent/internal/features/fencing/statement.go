@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
@@ -131,7 +132,7 @@ func (f *Feature) requireNoPower(ctx context.Context, nodes []election.NodeID) e
 	states := tasks.MapParallel(nodes, election.MaxVoters, func(id election.NodeID) levels.FenceState {
 		node := levels.NodeID(id)
 		ask, err := tasks.Get(ctx, f.Tasks, func() func(context.Context) levels.FenceState {
-			if node == f.Self() || f.Roster.IsHeard(node) {
+			if node == f.Self() || f.Roster.IsHeard(node) || !f.fence.hasDevice(node) {
 				return nil
 			}
 
@@ -140,8 +141,13 @@ func (f *Feature) requireNoPower(ctx context.Context, nodes []election.NodeID) e
 		if err != nil || ask == nil {
 			return ""
 		}
+		state := ask(ctx)
+		if state == "" {
+			f.Journal.Log(journal.Election, "topic", "operator", "text",
+				fmt.Sprintf("no fence device of %s has answered within %v, so only the operator says that it is off", node, powerQueryTimeout))
+		}
 
-		return ask(ctx)
+		return state
 	})
 	if at := slices.Index(states, levels.FenceOn); at >= 0 {
 		return fmt.Errorf("%w: the fence device of %s reports that it has power, so it may be serving; switch it off, and repeat the command; "+

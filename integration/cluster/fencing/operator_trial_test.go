@@ -18,7 +18,7 @@ const patience = 3 * time.Second
 
 // advised matches the commands that an operator copies from a message, with the node that it names for them.
 var advised = regexp.MustCompile(`(?:on (n\d): )?(cssc (?:failover(?: --fenced n\d(?:,n\d)*| --accept-data-loss)+|resume|start|sync|merge|` +
-	`voter reset|unlock(?: n\d)?|lock --force n\d|sequence retry promote|switchover(?: --to n\d)?))`)
+	`voter reset|unlock(?: n\d)?|lock --force n\d|sequence retry (?:promote|init)|switchover(?: --to n\d)?))`)
 
 var nodeName = regexp.MustCompile(`n\d`)
 

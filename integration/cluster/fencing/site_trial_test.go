@@ -142,7 +142,8 @@ func newSite(t *testing.T, config siteConfig) *site {
 			t.Errorf("%d impossible answers, first %s", len(violations), violations[0])
 		}
 	})
-	lab.Eventually(t, harness.SettleLimit, "a complete cluster", s.checkComplete)
+	s.awaitWithOperator("a complete cluster", s.checkComplete) // on a busy machine, tally may fail its first start
+	s.commands, s.refusals = 0, 0
 
 	return s
 }

@@ -11,10 +11,10 @@ import (
 )
 
 // whyPaused explains a missing master if the master of the pause is another node that answers, and is empty otherwise. The election
-// knows only that its renewals have ended, and takes it for silent.
+// knows only that its renewals have ended, or that it has lost its state.
 func (b *builder) whyPaused(nodes []levels.NodeView) string {
 	i := slices.IndexFunc(nodes, func(node levels.NodeView) bool { return node.Node == b.PausedMaster && node.Alive && !node.Self })
-	if i < 0 || b.Election.Cause != election.CauseNoMaster {
+	if i < 0 || b.Election.Cause != election.CauseNoMaster || b.peer(b.PausedMaster).IsReplaced {
 		return ""
 	}
 	switch node := &nodes[i]; {

@@ -173,9 +173,7 @@ func (s shell) failover(ctx context.Context) error {
 		s.pullPlugs(m)
 	}
 	err := s.call(func() error { return s.process.agent.Failover(ctx, request) })
-	if err != nil && strings.Contains(err.Error(), "has power") && !s.step.Has("unchecked") { // it says to switch that node off
-		j.noteFault()
-		s.world.machine(nodePattern.FindString(err.Error())).powerOff()
+	if err != nil && !s.step.Has("unchecked") && s.switchOffAsTold(ctx, err) {
 		err = s.call(func() error { return s.process.agent.Failover(ctx, request) })
 	}
 	if hadNoEffect(err) {

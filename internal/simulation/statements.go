@@ -1,7 +1,9 @@
 package simulation
 
 import (
+	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -100,4 +102,16 @@ func (o *operator) canTell(member, m *machine, a *absence) bool {
 	hasKey := len(m.etc.keys) == 0 && len(member.etc.keys) == 0 || len(m.etc.keys) > 0 && slices.Contains(member.etc.keys, m.etc.keys[0])
 
 	return hasKey && (member.settings().Lists(m.name) || !member.has(faultPortClosed))
+}
+
+// switchOffAsTold follows the refusal of a statement that says to switch a node off, if that has power without answering or a dead disk.
+func (o *operator) switchOffAsTold(ctx context.Context, refusal error) bool {
+	m := o.world.machine(nodePattern.FindString(refusal.Error()))
+	if m == nil || !strings.Contains(refusal.Error(), "switch it off") || !strings.Contains(refusal.Error(), "has power") && m.hasGoodDisk() {
+		return false
+	}
+	o.world.judge.noteFault()
+	m.powerOff()
+
+	return o.world.sleep(ctx, o.world.judge.calmTime())
 }

@@ -80,7 +80,7 @@ func (m *Machine) otherVoter() Identity {
 func (m *Machine) includesSuccessor(passes func(NodeID) bool) bool {
 	id := m.successor().Node
 
-	return id == "" || id == m.config.Self || m.peers[id] != nil && passes(id)
+	return id == "" || id == m.config.Self || m.peers[id] != nil && m.peers[id].hasRecord && passes(id)
 }
 
 // mayHaveRight reports whether the right that this master has granted may still last.

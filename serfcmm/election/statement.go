@@ -60,7 +60,8 @@ func (m *Machine) goneVoters(names []NodeID) ([]Identity, error) {
 		case m.peers[id] == nil:
 			return nil, requestError(takingOver, ErrUnknownNode, "%q is not another node of the table", id)
 		default:
-			return nil, requestError(takingOver, ErrNotNeeded, "%s still answers, so it is not off: its last message arrived %v ago",
+			return nil, requestError(takingOver, ErrNotNeeded, "%s still answers, so it is not off: its last message arrived %v ago; "+
+				"if it does not hand over, switch it off first",
 				id, m.now.Sub(m.peers[id].lastMessageAt))
 		}
 	}
@@ -125,7 +126,8 @@ func (m *Machine) masterRefusal(ev FencingConfirmed) error {
 	case err != nil:
 		return err
 	case ev.AcceptsDataLoss && m.knowsMaster():
-		return requestError(takingOver, ErrNotNeeded, "%s is the master; if it cannot serve, first run: cssc lock --force %[1]s", m.masterID)
+		return requestError(takingOver, ErrNotNeeded, "%s is the master; if it cannot serve, first run: cssc lock --force %[1]s; "+
+			"if that is refused, switch it off", m.masterID)
 	case m.isMaster():
 		return requestError(takingOver, ErrNotNeeded, "this node is the master")
 	}

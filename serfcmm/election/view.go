@@ -121,6 +121,8 @@ type PeerView struct {
 	Committed bool
 	// Outdated reports that the cluster has a value and the node's release cannot store it. It cannot be elected.
 	Outdated bool
+	// IsReplaced reports that a former voter of that name still counts.
+	IsReplaced bool
 }
 
 // View returns a copy of the state.
@@ -146,7 +148,7 @@ func (m *Machine) View() View {
 		v.Peers = append(v.Peers, PeerView{
 			Node: id, LastMessageAt: p.lastMessageAt, Readiness: p.readiness, Hash: p.hash, Alive: m.alive(id, 3*m.config.Lease),
 			IsVoter: m.state.Record.find(Identity{id, p.voter}) >= 0, OtherCluster: p.cluster != 0,
-			Stamp: p.stamp, Committed: p.isCommitted, Outdated: m.isOutdated(p),
+			Stamp: p.stamp, Committed: p.isCommitted, Outdated: m.isOutdated(p), IsReplaced: m.IsReplaced(id),
 		})
 	})
 

@@ -170,11 +170,15 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 			return
 		}
 	}
-	if heir != "" {
-		report.Found.Set("only copy", levels.ProblemNoSuccessor, fmt.Sprintf("no other node can run the services with all data, so repair this "+
-			"one; only if that is impossible, give up its last writes: %s, then on %s: cssc failover --accept-data-loss",
-			strings.Join(locks, ", "), heir))
+	if heir == "" {
+		return
 	}
+	steps := fmt.Sprintf("%s, then on %s: cssc failover --accept-data-loss", strings.Join(locks, ", "), heir)
+	if !r.Disk.CanSaveVote() { // so it cannot save a lock
+		steps = fmt.Sprintf("switch it off, then on %s: cssc failover --accept-data-loss --fenced %s", heir, report.Node)
+	}
+	report.Found.Set("only copy", levels.ProblemNoSuccessor,
+		"no other node can run the services with all data, so repair this one; only if that is impossible, give up its last writes: "+steps)
 }
 
 func (r *recoveryPart) hasFailedAsMaster(node levels.NodeID) bool {

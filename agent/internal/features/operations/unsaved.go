@@ -72,7 +72,8 @@ func (u *unsavedPart) handOver(to levels.NodeID) {
 
 func (u *unsavedPart) describe(report *host.Report) {
 	if u.refusal != nil {
-		report.Found.Set("unsaved master", levels.ProblemNoSuccessor, "no other node takes over from this one: "+u.refusal.Error())
+		report.Found.Set("unsaved master", levels.ProblemNoSuccessor, "no other node takes over from this one: "+u.refusal.Error()+
+			"; if clients wait and the disk cannot be repaired, switch this node off")
 	}
 }
 

@@ -192,6 +192,6 @@ func splitAddress(text string) (host string, port uint16, err error) {
 }
 
 // needsSession reports whether the node opens its port with such a table.
-func (o Options) needsSession(peers []Peer) bool {
+func (o *Options) needsSession(peers []Peer) bool {
 	return len(peers) > 1 || len(peers) == 1 && o.ListensAlone && (o.KeyringFile != "" || o.Insecure)
 }

@@ -216,7 +216,7 @@ Only a node that could be master uses a _[[fence]]_ entry, and never in a pause.
 - *A silent master of two*, with *two_node = "fence"*. Only the vice has the right to do that, so there is no fence race. The right ends with
   its boot, or one _window_ of _[fencing]_ after their last contact. A vice that knows that it would serve worse takes over only from a
   master that is off already.
-- *A master that cannot stop.* It asks for that 10 s after a stop has failed, unless it serves again. It gives up its lease for that only
+- *A master that cannot stop.* It asks for that 10 s after a stop has timed out, unless it serves again. It gives up its lease for that only
   if another node would serve better.
 - *The last master*, with *require_stopped*, one lease after the next election.
 

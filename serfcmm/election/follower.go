@@ -109,9 +109,7 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 		if message.Leaving != sender.leaving {
 			m.renewNow() // it waits for the permission to leave
 		}
-		if s := m.successor(); replaced && message.Serial > sender.serial && s.Node == message.From && s.Voter != message.Voter {
-			m.retire(s.Identity, m.state.Record.Term, EvidenceReplacement)
-		}
+		m.noteReplacement(&message, sender)
 		sender.serial, sender.readiness, sender.hash, sender.leaving = message.Serial, message.Readiness, message.Hash, message.Leaving
 		sender.newestAt = m.now
 		sender.updateRegister(message)

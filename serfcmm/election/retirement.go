@@ -133,6 +133,16 @@ func (m *Machine) noteEvidence(message Message, sender *peer) {
 	m.noteResignation(message, sender)
 }
 
+// noteReplacement retires a successor whose node has a new state file. A late message of an earlier one must not count.
+func (m *Machine) noteReplacement(message *Message, sender *peer) {
+	if message.Voter == 0 || message.Voter == sender.voter || message.Serial <= sender.serial {
+		return
+	}
+	if s := m.successor(); s.Node == message.From && s.Voter != message.Voter {
+		m.retire(s.Identity, m.state.Record.Term, EvidenceReplacement)
+	}
+}
+
 // refute drops what a renewal has proven wrong or outdated.
 func (m *Machine) refute(renewal Message) {
 	isWrong := func(r retirement) bool { return r.voter.is(renewal.sender()) && r.term >= renewal.Term }

@@ -69,7 +69,7 @@ func (m *Machine) keepsVice() bool {
 		return m.now < m.since.Add(m.config.Lease)
 	}
 	if p, changed := m.peers[m.vice], m.transition.changedAt; p != nil && p.lastMessageAt < changed && m.now < changed.Add(m.config.Lease) {
-		return true // by a shorter lease, the pause between two of the old renewals would count as silence
+		return p.readiness.Qualified // by a shorter lease, the pause between two of the old renewals would count as silence
 	}
 
 	return m.isReadyVice(m.vice) || m.isCurrentPeer(m.vice) && (m.isJointInit() || m.now < m.viceSince.Add(minViceLeases*m.config.Lease))

@@ -90,7 +90,7 @@ func (j *judge) hasReasonToMove(m *machine) bool {
 
 	return lacksFile(m) && j.world.find(isComplete) != nil || !j.isAllServed() ||
 		m.system.hasVisibleFault() || m.has(faultCheckFails) || m.hasFor(faultErrors, "web") ||
-		m.has(faultWebClosed) || j.ever["failback"]
+		m.has(faultWebClosed) || m.has(faultDiskReadOnly) || j.ever["failback"]
 }
 
 // hasHiddenFault reports whether the service would not come back on the machine, which nothing shows while it runs.

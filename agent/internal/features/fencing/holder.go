@@ -64,11 +64,26 @@ func (p *holderPart) hold() mastership.Hold {
 	if p.isInUse() && (!isCurrent || !p.plan.MayStart) {
 		hold.Blocks |= mastership.Start
 	}
+	if isCurrent && p.othersCanFence() {
+		hold.Yields = mastership.YieldsNow
+	}
 	if p.Role.HasMounts() && (p.isInUse() || p.Config().Mastership.Watchdog != "") {
 		hold.Blocks |= mastership.Rest
 	}
 
 	return hold
+}
+
+// othersCanFence reports whether this master waits for a node that it has failed to power off, and its vice reports no fault, so that
+// its devices work. A new term would begin the wait for a watchdog again.
+func (p *holderPart) othersCanFence() bool {
+	isOutOfReach := func(wait holder.Wait) bool { return wait.Watchdog == 0 && !p.fence.canFence(levels.NodeID(wait.Node)) }
+	if p.attempts.lastErr == nil || !slices.ContainsFunc(p.plan.Waits, isOutOfReach) {
+		return false
+	}
+	vice := p.Roster.Cluster().Find(p.Role.Decision().Vice)
+
+	return vice.Answers() && len(vice.TakeoverObstacles()) == 0 && vice.TroubleKind == "" && vice.IsFit()
 }
 
 // noteEvent follows an event of the election. It reports whether the part waits for such events.

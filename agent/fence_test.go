@@ -300,7 +300,7 @@ func TestFailoverAsksTheFenceDeviceFirst(t *testing.T) {
 			machines.cut("n3")
 			n2.waitStatus("no master", func(s *levels.Status) bool { return s.Headless })
 			board.set(c.state, c.err)
-			err := n2.agent.Failover(t.Context(), levels.FailoverRequest{Fenced: "n1,n3", Force: c.force})
+			err := n2.agent.Failover(cluster.t.Context(), levels.FailoverRequest{Fenced: "n1,n3", Force: c.force})
 			if isRefused := errors.Is(err, levels.ErrRefused) && strings.Contains(err.Error(), "n3 reports that it has power"); isRefused !=
 				c.isRefused || !isRefused && err != nil {
 				t.Errorf("%s: got %v", name, err)

@@ -223,3 +223,22 @@ func TestRequireStoppedIsNotInEffectWithAnOldNode(t *testing.T) {
 		c.waitNoDiagnosis()
 	}, requireStoppedEverywhere, func(c *cluster) { c.network.old = map[election.NodeID]bool{"n3": true} })
 }
+
+func TestMasterThatCannotPowerTheHolderOffYieldsToItsVice(t *testing.T) {
+	boards := map[levels.NodeID]*scriptedBoard{"n1": {}, "n2": {}, "n3": {}}
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.waitHolder("n1")
+		boards["n2"].set(levels.FenceOn, errors.New("wrong password"))
+		c.machines().cut("n1")
+		c.waitHolder("n3")
+		if boards["n2"].count(levels.FenceActionOff) == 0 || boards["n3"].count(levels.FenceActionOff) != 1 {
+			t.Errorf("n2 has asked its board for %v, and n3 for %v", boards["n2"].calls, boards["n3"].calls)
+		}
+	}, func(c *cluster) {
+		for id, w := range c.nodes {
+			boards[id].status, w.fence = levels.FenceOn, boards[id]
+			w.write(tableOf(requireStopped+"[[fence]]\nnode = \"n1\"\nagent = \"fence_x\"\n", "n1", "n2", "n3"))
+		}
+	})
+}

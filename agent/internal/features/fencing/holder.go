@@ -40,6 +40,8 @@ type holderPart struct {
 	obstacle error
 	// askAt is the time of the next question to each node, or timers.Never while one is outstanding.
 	askAt map[election.NodeID]levels.Instant
+	// mustYield is the last result of othersCanFence, which hold cannot ask: the roster asks for the holds.
+	mustYield bool
 	// pendingSince is since when a proof or the entry is missing, or 0. isOverdue reports that the status shows it.
 	pendingSince levels.Instant
 	isOverdue    bool
@@ -64,7 +66,7 @@ func (p *holderPart) hold() mastership.Hold {
 	if p.isInUse() && (!isCurrent || !p.plan.MayStart) {
 		hold.Blocks |= mastership.Start
 	}
-	if isCurrent && p.othersCanFence() {
+	if isCurrent && p.mustYield {
 		hold.Yields = mastership.YieldsNow
 	}
 	if p.Role.HasMounts() && (p.isInUse() || p.Config().Mastership.Watchdog != "") {
@@ -119,6 +121,7 @@ func (p *holderPart) follow(now levels.Instant) {
 	if p.plan.MustWrite && p.situation.IsCommitted && (p.situation.IsServing || !p.Facts.AwaitsConfiguration) { // that may change the setting
 		p.write()
 	}
+	p.mustYield = p.othersCanFence()
 	p.schedule(now)
 }
 

@@ -18,7 +18,7 @@ import (
 const maxAdvice = 16
 
 // commandPattern finds the commands in a text that change something, each with the words that say where to run it.
-var commandPattern = regexp.MustCompile(`(?:(on n\d|there|on one that has not): )?` +
+var commandPattern = regexp.MustCompile(`(?:(on n\d|there|on one that has not|with the best copy of the data): )?` +
 	`cssc (failover|resume|start|sync|unlock|sequence retry|voter reset|voter forget|switchover|lock --force|fence on|join|merge)` +
 	`((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --to n\d| n\d)*)`)
 
@@ -69,6 +69,8 @@ func (o *operator) place(words, text string) *machine {
 	switch words {
 	case "there":
 		return o.world.machine(nodePattern.FindString(text))
+	case "with the best copy of the data":
+		return o.world.find(func(m *machine) bool { return slices.Contains(o.world.judge.candidates(database), m) })
 	case "on one that has not":
 		return o.world.find(func(m *machine) bool { return m.agent() != nil && !o.world.judge.node(m).isWiped })
 	default:

@@ -90,7 +90,8 @@ func (m *Machine) outOfSyncText(gone []Identity) string {
 		}
 	}
 	if len(others) == 0 {
-		return "it is not in sync, and the nodes that were have lost their state files; " + override
+		return "it is not in sync, and the nodes that were have lost their state files; " +
+			"run on the node with the best copy of the data: " + lossCommand(gone)
 	}
 
 	text := "it is not in sync: acknowledged writes may be only on " + joinNodes(others, ", ") + "; "

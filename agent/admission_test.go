@@ -34,3 +34,27 @@ func TestUnlistedNodeIsToldSo(t *testing.T) {
 		n3.waitStatus("the admission", func(s *levels.Status) bool { return s.Master == "n1" && !isRejected(s) })
 	}, withFiles, withTables)
 }
+
+// The last node cannot rotate its key, so it tells a node that has the key nothing but its removal.
+func TestClusterOfOneOnlyTellsARemovedNode(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		h, n3 := c.machines(), c.nodes["n3"]
+		h.cut("n2")
+		h.cut("n3")
+		c.nodes["n1"].waitStatus("no master", func(s *levels.Status) bool { return s.Headless })
+		time.Sleep(10 * testLease)
+		if err := c.confirmOff("n1", "n2,n3"); err != nil {
+			c.t.Fatal(err)
+		}
+		term := c.waitRole("n1", levels.RoleMaster).Term
+		c.mustApply("n1", tableOf("# a secret\n", "n1"))
+		h.boot("n2", "n3")
+		n3.waitStatus("the rejection", func(s *levels.Status) bool { return hasDiagnosis(s, levels.ProblemNotListed, "") })
+		c.requireSingleMaster(time.Minute)
+		if status := n3.agent.Status(); status.Master != "" || status.ConfigHash == c.nodes["n1"].agent.Status().ConfigHash ||
+			c.waitRole("n1", levels.RoleMaster).Term != term {
+			c.t.Errorf("n3 has the master %q and the configuration %s", status.Master, status.ConfigHash)
+		}
+	}, withFiles, withTables)
+}

@@ -15,6 +15,8 @@ type Access struct {
 	// needs returns the values that security.remote_operations must have for a request.
 	needs           func(peerwire.Request) []string
 	admitsOutsiders bool
+	// isOpenAlone admits them on a cluster of one, too.
+	isOpenAlone bool
 	// advice replaces the reference to the configuration in a refusal.
 	advice string
 }
@@ -24,6 +26,11 @@ func Members() Access { return Needs() }
 
 // KeyHolders also admits a sender that has the key and is no member.
 func KeyHolders() Access { return Access{needs: Members().needs, admitsOutsiders: true} }
+
+// FormerMembers is KeyHolders, and the only access that a cluster of one grants. It cannot rotate the key that those nodes have.
+func FormerMembers() Access {
+	return Access{needs: Members().needs, admitsOutsiders: true, isOpenAlone: true}
+}
 
 // Needs admits members if security.remote_operations has all of the values.
 func Needs(values ...string) Access {

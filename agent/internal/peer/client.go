@@ -102,6 +102,10 @@ func (c *Client) Answer(ctx context.Context, request Request) []byte {
 
 		return EncodeResponse(nil, levels.Refuse(levels.NewProblem(levels.ProblemUnknownRequest, text)))
 	}
+	if request.Outside && c.options.Config().ClusterOfOne() && !method.access.isOpenAlone {
+		return EncodeResponse(nil, levels.Refuse(levels.NewProblem(levels.ProblemNotListed,
+			"its node table has no other node; run there: cssc node add NODE=ADDRESS; then join again")))
+	}
 	if err := c.Permit(received, request.Outside, c.options.Config().Security); err != nil {
 		return EncodeResponse(nil, err)
 	}

@@ -170,9 +170,13 @@ func RemoveNode(name levels.NodeID) Edit {
 		if err := checkRemovable(status, name); err != nil {
 			return nil, err
 		}
+		when := "afterwards"
+		if len(text.Entries("node")) == 1 {
+			when = "when you have added a node again,"
+		}
 
 		return append(VoterWarnings(status, Voters(text)),
-			string(name)+" keeps the key of the cluster, and with it root access to every node; afterwards run: cssc keys rotate"), nil
+			string(name)+" keeps the key of the cluster, and with it root access to every node; "+when+" run: cssc keys rotate"), nil
 	}
 	// A node that was removed from the files by hand keeps its vote until an apply.
 	e.isUnfinished = func(status *levels.Status) bool {

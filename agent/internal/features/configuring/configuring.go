@@ -109,7 +109,7 @@ func (f *Feature) registerMethods() {
 		probeAddresses: peer.Register(f.Peers, job("probe-addresses"), f.runAddressProbes),
 		rollout:        peer.Register(f.Peers, peer.Spec{Name: "rollout", Access: peer.Members(), Timeout: rolloutTimeout}, f.ownRollout),
 		file:           peer.Register(f.Peers, outside(peerwire.MethodFile), f.handleFile),
-		voters:         peer.Register(f.Peers, outside("voters"), f.handleVoters),
+		voters:         peer.Register(f.Peers, peer.Spec{Name: "voters", Access: peer.FormerMembers(), Timeout: fileTimeout}, f.handleVoters),
 		announce:       peer.Register(f.Peers, outside("newer-configuration"), f.handleAnnounce),
 	}
 	f.registerOldMethods()

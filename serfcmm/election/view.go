@@ -203,9 +203,6 @@ func (m *Machine) why() (Cause, string) {
 		return CauseNone, ""
 	case m.isPausedAgainst(m.me()):
 		return CauseNoMaster, "no master: " + m.pauseText()
-	case m.IsPaused() && m.ownObstacle() != "":
-		return CauseNoMaster, "no master: the cluster is paused for this node, but " + m.ownObstacle() +
-			"; to let another node take over, run: cssc resume"
 	case m.state.ReplacedBy != "":
 		return CauseNoMaster, "no master: " + m.replacedText() + m.wayOutText()
 	case m.attempt.ID != 0 && !m.attempt.OnlyIfOff:

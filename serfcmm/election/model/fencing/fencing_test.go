@@ -65,7 +65,7 @@ func scenarios() []scenario {
 		{
 			name: "retired pause", explore: three, setup: setup{terms: 2, versions: 4, pause: true, retire: true, goal: retiredStep},
 			quick: number{2, 2},
-			flaws: []flaw{pausedResigns, waiverKeeps, waiverInMemory}, slow: []flaw{waiverOfAnyPause},
+			flaws: []flaw{pausedResigns},
 		},
 		{
 			name: "retired and elected again", explore: three, setup: setup{terms: 3, versions: 2, pause: true, retire: true, goal: retiredStep},

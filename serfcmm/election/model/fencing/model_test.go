@@ -82,9 +82,6 @@ const (
 	unsavedTerm      flaw = "22 a node resigns for a term that it has not saved"
 	laterPromise     flaw = "22 a retirement ends a promise for a later term"
 	laterPause       flaw = "22 a retirement ends a pause of a later term"
-	waiverKeeps      flaw = "23 a waiver is sent before the lease is short"
-	waiverInMemory   flaw = "23 a restarted agent forgets its waiver"
-	waiverOfAnyPause flaw = "23 a waiver ends a later pause"
 	changeKeeps      flaw = "24 the voters change before the lease is short"
 	firstQuorum      flaw = "24 the long lease rests on the voters with which the pause began"
 	unnamedSilent    flaw = "25 a master becomes the only voter while a quorum has power"
@@ -124,7 +121,7 @@ func (f flaw) filter(v violation) violation {
 	switch f {
 	case anybodyFences, voteKeepsRight, changeAtOnce, replaceAtOnce, restartForgets, voteForThird, pauseInMemory,
 		masterResigns, candidateResigns, tornResigns, resignedFences, probeBeforeVote, bothInherit, probeOfMaster, otherRecord,
-		thirdElects, namedSuffices, ownFileOnly, laterPause, waiverKeeps, waiverInMemory, waiverOfAnyPause:
+		thirdElects, namedSuffices, ownFileOnly, laterPause:
 		want = twoMasters
 	case endlessRight, savedRight, commitAtOnce, olderStamp:
 		want = staleMaster

@@ -16,7 +16,7 @@ type mastership struct {
 	short, long uint8 // promises for a lease, and until the end of the pause
 	isStored    bool  // a quorum has the present record
 	waited      uint8 // ticks since the election
-	hasWaived   bool  // the present pause; it outlasts the agent
+	hasWaived   bool  // the present pause, in memory; no other node learns of it
 }
 
 type trioNode struct {
@@ -40,7 +40,6 @@ type trioMessage struct {
 	record      trioRecord
 	voter       id
 	short, long bool
-	waives      bool
 }
 
 //nolint:recvcheck // the search calls moves and check on a copy
@@ -128,7 +127,7 @@ func (s *trio) store(c *setup, i id, record trioRecord, isPaused bool) {
 func (s *trio) receive(c *setup, i id, m trioMessage) trioMessage {
 	n := &s.nodes[i]
 	if m.record.before(n.record.number) {
-		n.isPaused = n.isPaused && (c.flaw != pauseUnordered || m.long) && (c.flaw != waiverOfAnyPause || !m.waives)
+		n.isPaused = n.isPaused && (c.flaw != pauseUnordered || m.long)
 
 		return trioMessage{}
 	}
@@ -137,7 +136,7 @@ func (s *trio) receive(c *setup, i id, m trioMessage) trioMessage {
 	}
 	s.store(c, i, m.record, m.long)
 	n.promise(c, m.record.master, m.record.term)
-	n.isPaused, m.voter, m.short, m.waives = n.isPaused && !m.waives, i, true, false
+	m.voter, m.short = i, true
 
 	return m
 }
@@ -274,7 +273,7 @@ func (s *trio) renewals(c *setup, i, j id, move trioMove) {
 		move(true, delayed, func(t *trio, _ *trioNode) { t.late = t.receive(c, j, m) })
 	}
 	if n.isMaster {
-		m := trioMessage{record: n.record, long: n.isPaused && !n.hasWaived, waives: n.hasWaived}
+		m := trioMessage{record: n.record, long: n.isPaused && !n.hasWaived}
 		exchange(m, "$2 answers a renewal of $1", "$2 receives a renewal of $1", "$2 answers $1; the answer is delayed")
 		move(true, "a renewal of $1 is delayed", func(t *trio, _ *trioNode) { t.late = m })
 	}
@@ -358,11 +357,9 @@ func (s *trio) retiring(c *setup, move trioMove) {
 	move(hasStopped && hasOwnPause, "A waives its pause and resigns", func(t *trio, n *trioNode) { giveUpPause(t); resign(t, n) })
 	move(n.isMaster && hasOwnPause && n.short != 0, "A waives its pause", func(t *trio, n *trioNode) {
 		giveUpPause(t)
-		if n.hasWaived = true; c.flaw != waiverKeeps {
-			n.long = 0
-		}
+		n.hasWaived, n.long = true, 0
 	})
-	move(c.flaw == waiverInMemory, "the agent of A restarts", func(_ *trio, n *trioNode) { n.hasWaived = false })
+	move(n.hasWaived, "the agent of A restarts", func(_ *trio, n *trioNode) { n.hasWaived = false })
 	move(true, "A is off, as an operator or a device confirms", func(t *trio, n *trioNode) {
 		giveUpPause(t)
 		n.mastership, n.runs = mastership{}, false

@@ -92,11 +92,11 @@ func (o *operator) checkStatements() {
 	}
 }
 
-// canTell reports whether a member knows of a later record than a node that was declared off, and can answer it. A removed node asks
-// over TCP, and needs a key.
+// canTell reports whether a member knows of a later record than a node that was declared off, and can answer it. That asks only the nodes
+// in its table, and needs a key. If it was removed, it asks over TCP.
 func (o *operator) canTell(member, m *machine, a *absence) bool {
 	if member == m || o.nodes[member.index].absence != nil || member.savedRecord().Compare(a.record) <= 0 || member.agent() == nil ||
-		member.system.process.hasLeft() || !m.hasClearLink(member) {
+		member.system.process.hasLeft() || !m.hasClearLink(member) || !m.settings().Lists(member.name) {
 		return false
 	}
 	hasKey := len(m.etc.keys) == 0 && len(member.etc.keys) == 0 || len(m.etc.keys) > 0 && slices.Contains(member.etc.keys, m.etc.keys[0])

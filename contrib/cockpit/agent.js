@@ -76,12 +76,15 @@ const completed = (status) =>
 		.then((text) => JSON.parse(text))
 		.catch(() => status);
 
-// What a command has waited for is no part of its error.
-const spawn = (args, superuser) =>
-	cockpit.spawn(args, { superuser, err: "message" }).catch((error) => {
+// What a command has waited for is no part of its error. Cockpit's own promises do not reject when a handler throws.
+async function spawn(args, superuser) {
+	try {
+		return await cockpit.spawn(args, { superuser, err: "message" });
+	} catch (error) {
 		error.message &&= error.message.replace(/^note: waiting for .*\n/gm, "");
 		throw error;
-	});
+	}
+}
 
 // Units are changed by commands, not by the agent.
 const runAsRoot = (...args) => spawn(args, "require");

@@ -15,8 +15,9 @@ import (
 func TestMethodWithoutAccessIsRefusedToOthers(t *testing.T) {
 	t.Parallel()
 	var c *Client
+	cfg := &config.Config{Levels: levels.Config{Node: "n1"}}
 	c = New(Options{
-		Config: func() *config.Config { return &config.Config{Levels: levels.Config{Node: "n1"}} },
+		Config: func() *config.Config { return cfg },
 		Call: func(ctx context.Context, node levels.NodeID, data []byte) ([]byte, error) {
 			return c.Answer(ctx, Request{From: "n1", Outside: node == "outside", Data: data}), nil
 		},
@@ -24,8 +25,17 @@ func TestMethodWithoutAccessIsRefusedToOthers(t *testing.T) {
 	echo := func(_ context.Context, _ levels.NodeID, text string) (string, error) { return text, nil }
 	for i, one := range []struct {
 		access Access
+		nodes  int
 		want   string
-	}{{Access{}, "n1"}, {Needs(config.RemotePause), "n1"}, {Members(), "n1 n2"}, {KeyHolders(), "n1 n2 outside"}} {
+	}{
+		{Access{}, 2, "n1"},
+		{Needs(config.RemotePause), 2, "n1"},
+		{Members(), 2, "n1 n2"},
+		{KeyHolders(), 2, "n1 n2 outside"},
+		{KeyHolders(), 1, "n1 n2"},
+		{FormerMembers(), 1, "n1 n2 outside"},
+	} {
+		cfg.Nodes = make([]config.Node, one.nodes)
 		var answered []string
 		method := Register(c, Spec{Name: strconv.Itoa(i), Access: one.access, Timeout: time.Minute}, echo)
 		for _, result := range method.All(t.Context(), []levels.NodeID{"n1", "n2", "outside"}, "hello") {

@@ -294,12 +294,12 @@ func (m *Machine) probe() {
 	switch {
 	case m.isFounder():
 		passes = m.mustProbe
-	case m.inquiryEnd() != 0 && !m.knowsMaster(): // a node that is ahead prolongs the wait until it has delivered its record
-		passes = func(node Node) bool { return m.votesOrEligible(node) || m.isAhead(node) }
 	case m.knowsMaster():
 		passes = func(node Node) bool {
 			return m.votesOrEligible(node) && m.state.Record.find(Identity{node.ID, m.peers[node.ID].voter}) < 0
 		}
+	case m.inquiryEnd() != 0, m.now < m.catchUpUntil: // both wait for the state of a node that is ahead, even if it has no vote
+		passes = func(node Node) bool { return m.votesOrEligible(node) || m.knowsMore(node) }
 	}
 	m.eachNode(passes, func(id NodeID) { m.sendState(Message{Kind: KindProbe, Round: round}, id) })
 }

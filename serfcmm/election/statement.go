@@ -140,14 +140,20 @@ func (m *Machine) catchUp() bool {
 	isBehind := !m.isMaster() && slices.ContainsFunc(m.config.Nodes, func(node Node) bool {
 		p := m.peers[node.ID]
 
-		return p != nil && m.isPresent(node.ID) && p.cluster == 0 && p.features >= featureResignation &&
-			(m.isAhead(node) || m.mayAdopt(p.stamp))
+		return p != nil && m.isPresent(node.ID) && p.cluster == 0 && p.features >= featureResignation && m.knowsMore(node)
 	})
 	if isBehind && m.now >= m.catchUpUntil {
 		m.catchUpUntil, m.probeAt = m.now.Add(catchUpTimeout), m.now
 	}
 
 	return isBehind
+}
+
+// knowsMore reports whether another node has reported a newer record or register.
+func (m *Machine) knowsMore(node Node) bool {
+	p := m.peers[node.ID]
+
+	return p != nil && (m.isAhead(node) || m.mayAdopt(p.stamp))
 }
 
 func (m *Machine) retireAll(gone []Identity) {

@@ -126,7 +126,7 @@ func (j *judge) noteStop(u *unit, by stopper) {
 		return
 	}
 	for _, c := range j.clients {
-		isUnavoidable := (m.hasHiddenFault(c.service) || j.isPassive()) && j.hasReasonToMove(m)
+		isUnavoidable := (m.hasHiddenFault(c.service) || j.isPassive()) && j.hasReasonToMove(m) || j.isBlindHandover(m, c.service)
 		if m.serves(c.service) && slices.Contains(needs(u.system.run.settings, c.service), u.name) && !isUnavoidable {
 			c.harm = &harm{now, m, by, j.countWorking()}
 		}

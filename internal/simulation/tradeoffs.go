@@ -93,6 +93,13 @@ func (j *judge) hasReasonToMove(m *machine) bool {
 		m.has(faultWebClosed) || m.has(faultDiskReadOnly) || j.ever["failback"]
 }
 
+// isBlindHandover reports whether a master that cannot save, and so cannot take the role back, has a successor with a fault that nothing shows.
+func (j *judge) isBlindHandover(m *machine, service string) bool {
+	isUnaware := func(other *machine) bool { return other != m && other.isRunning() && other.isUnawareOfFault(service) }
+
+	return m.has(faultDiskReadOnly) && j.world.find(isUnaware) != nil
+}
+
 // hasHiddenFault reports whether the service would not come back on the machine, which nothing shows while it runs.
 func (m *machine) hasHiddenFault(service string) bool {
 	for f := range m.faults {

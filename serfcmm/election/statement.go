@@ -89,7 +89,17 @@ func (m *Machine) requireNamed(operation string, gone []Identity) error {
 
 // hasVotes reports whether the nodes that answer could elect a master.
 func (m *Machine) hasVotes() bool {
-	return m.hasRecord() && m.state.ReplacedBy == "" && m.isElectorate(m.canVote) && (m.hasOtherVoters() || m.inquiryEnd() == 0)
+	return m.hasRecord() && m.state.ReplacedBy == "" && m.isElectorate(m.canVote) && (m.hasOtherVoters() || m.inquiryEnd() == 0) &&
+		!m.isReplacedInPair()
+}
+
+// isReplacedInPair reports whether the record has this node's former state file and the only other voter. That one has no second node for
+// an election, whatever its votes.
+func (m *Machine) isReplacedInPair() bool {
+	others := 0
+	m.eachNode(func(node Node) bool { return node.Vote }, func(NodeID) { others++ })
+
+	return others == 1 && m.self().Vote && len(m.state.Record.Voters) == 2 && m.state.Record.find(m.me()) < 0
 }
 
 // failOver applies an operator's statement that nodes are off, or that data may be lost, or both.

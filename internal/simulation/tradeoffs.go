@@ -93,7 +93,8 @@ func (j *judge) hasReasonToMove(m *machine) bool {
 		m.has(faultWebClosed) || m.has(faultDiskReadOnly) || j.ever["failback"]
 }
 
-// isBlindHandover reports whether a master that cannot save, and so cannot take the role back, has a successor with a fault that nothing shows.
+// isBlindHandover reports whether a master that cannot save, and so cannot take the role back, has a successor with a fault that
+// nothing shows.
 func (j *judge) isBlindHandover(m *machine, service string) bool {
 	isUnaware := func(other *machine) bool { return other != m && other.isRunning() && other.isUnawareOfFault(service) }
 

@@ -137,7 +137,7 @@ func (p *peer) updateRegister(message Message) {
 // replaceVoter records that the node has another state file. Answers of the previous one no longer count.
 func (m *Machine) replaceVoter(sender *peer, id Identity) {
 	sender.voter, sender.reportedAt, sender.hasRecord, sender.term, sender.removed = id.Voter, 0, false, 0, false
-	sender.upgradeRound, sender.resignation = 0, ResignsNot
+	sender.upgradeRound, sender.resignation, sender.hasSeenMaster = 0, ResignsNot, false
 	delete(m.answers, id.Node)
 	if m.ballot != nil {
 		delete(m.ballot.answers, id.Node)
@@ -214,6 +214,7 @@ func (p *peer) update(message Message) {
 	}
 	if message.Kind == KindProbe || message.Kind == KindReport {
 		p.term, p.viceBound = max(p.term, message.Term), max(p.viceBound, message.ViceBound)
+		p.hasSeenMaster = p.hasSeenMaster || message.Master != ""
 	}
 }
 

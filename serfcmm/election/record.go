@@ -217,14 +217,14 @@ func (m *Machine) isQuorum(votes int) bool { return 2*votes > m.allVotes() }
 
 // isElectorate reports whether the nodes that pass can elect a master. They must be a quorum. If there are
 // other voters, the votes of this node alone are not enough. A listed voter that has returned its vote can be the second one: it
-// has a record, so it would know of a takeover as well as they would. One with a new state file cannot: its record may be a copy
-// of the candidate's, and it has forgotten its own takeover.
+// has a record, so it would know of a takeover as well as they would. One with a new state file must have seen a master: otherwise
+// its record is a copy of the candidate's, and it may have forgotten its own takeover.
 func (m *Machine) isElectorate(passes func(NodeID) bool) bool {
 	votes := m.sumVotes(passes)
 	isWitness := func(node Node) bool {
 		p := m.peers[node.ID]
 
-		return p != nil && node.Vote && p.hasRecord && p.cluster == 0 && passes(node.ID) && !m.IsReplaced(node.ID)
+		return p != nil && node.Vote && p.hasRecord && p.cluster == 0 && passes(node.ID) && (p.hasSeenMaster || !m.IsReplaced(node.ID))
 	}
 
 	return m.isQuorum(votes) && m.includesSuccessor(passes) &&

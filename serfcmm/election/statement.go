@@ -93,13 +93,13 @@ func (m *Machine) hasVotes() bool {
 		!m.isReplacedInPair()
 }
 
-// isReplacedInPair reports whether the record has this node's former state file and the only other voter. That one has no second node for
-// an election, whatever its votes.
+// isReplacedInPair reports whether the record has this node's former state file and the only other voter. Unless this node has seen a
+// master, that one has no second node for an election, whatever its votes.
 func (m *Machine) isReplacedInPair() bool {
 	others := 0
 	m.eachNode(func(node Node) bool { return node.Vote }, func(NodeID) { others++ })
 
-	return others == 1 && m.self().Vote && len(m.state.Record.Voters) == 2 && m.state.Record.find(m.me()) < 0
+	return others == 1 && m.self().Vote && len(m.state.Record.Voters) == 2 && m.state.Record.find(m.me()) < 0 && m.state.Master.Node == ""
 }
 
 // failOver applies an operator's statement that nodes are off, or that data may be lost, or both.

@@ -35,6 +35,8 @@ const (
 
 // shared holds the settings that are the same on all nodes. The token carries them.
 type shared struct {
+	transport
+
 	Version          int           `json:"v" toml:"version"`
 	Port             int           `json:"p" toml:"port"`
 	SystemIdentifier string        `json:"i" toml:"system_identifier"`
@@ -114,7 +116,7 @@ func (s *shared) check() error {
 	case s.StandbyTimeout < minTimeout || s.HangTimeout < minTimeout:
 		return fmt.Errorf(`standby_timeout is %v and hang_timeout %v, want at least "1s" each`, s.StandbyTimeout, s.HangTimeout)
 	default:
-		return nil
+		return s.validate()
 	}
 }
 

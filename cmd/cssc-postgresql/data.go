@@ -24,6 +24,8 @@ type installation struct {
 	owner    owner
 	password string
 	log      *slog.Logger
+	// environment is what the unit sets for the server.
+	environment []string
 }
 
 func (i *installation) path(names ...string) string {

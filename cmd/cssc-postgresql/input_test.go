@@ -90,6 +90,7 @@ func TestAccessRulesFollowTheNodes(t *testing.T) {
 	t.Parallel()
 	const own = "# mine\r\nhost shop all 0.0.0.0/0 reject"
 	hosts := map[string]string{"n1": "192.0.2.1", "n2": "2001:db8::2", "n3": "db.example"}
+	withAccessRules := new(transport).withAccessRules
 	got := withAccessRules(withAccessRules(own, map[string]string{"gone": "192.0.2.9"}), hosts)
 	for _, want := range []string{" 192.0.2.1/32 ", " 2001:db8::2/128 ", ` "db.example" `} {
 		if !strings.Contains(got, want) {

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,7 +18,9 @@ import (
 // debianDirectory has a directory VERSION/NAME with the configuration of each database cluster.
 const debianDirectory = "/etc/postgresql"
 
-// location is what the user says about the local installation. All of it is optional on Debian.
+var errNoServer = errors.New("found no server")
+
+// location is what the user says about the local installation. All of it is optional with the packages of a distribution.
 type location struct {
 	version                                 int
 	name, dataDirectory, configFile, binDir string
@@ -25,7 +28,7 @@ type location struct {
 
 func (l *location) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&l.name, "name", "main", "the name of Debian's database cluster")
-	flags.StringVar(&l.dataDirectory, "data-directory", "", "the data directory (default: that of Debian's database cluster)")
+	flags.StringVar(&l.dataDirectory, "data-directory", "", "the data directory (default: that of the distribution's server)")
 	flags.StringVar(&l.configFile, "config-file", "", "postgresql.conf, if it is not in the directory of --data-directory")
 	flags.StringVar(&l.binDir, "bin-directory", "", "the directory of postgres and pg_rewind (default: that of the version's package)")
 }
@@ -42,7 +45,8 @@ func (l *location) findDebianCluster(root string) (path string, version int, err
 		return "", 0, fmt.Errorf("--name %q: %w", l.name, err)
 	}
 	if len(found) == 0 {
-		return "", 0, fmt.Errorf("no file matches %s; install PostgreSQL, or give --data-directory", pattern)
+		return "", 0, fmt.Errorf("%w: no file matches %s, and no unit sets PGDATA; install PostgreSQL, or give --data-directory",
+			errNoServer, pattern)
 	}
 	candidates := slices.DeleteFunc(slices.Clone(found), func(path string) bool {
 		text, _ := os.ReadFile(filepath.Join(filepath.Dir(path), "start.conf"))
@@ -66,7 +70,7 @@ func (l *location) locate(ctx context.Context) (*installation, error) {
 	i := &installation{owner: o, log: newLogger()}
 	i.Version, i.DataDirectory, i.ConfigFile = l.version, l.dataDirectory, l.configFile
 	if l.dataDirectory == "" && l.configFile == "" {
-		if i.ConfigFile, i.Version, err = l.findDebianCluster(debianDirectory); err != nil {
+		if err = l.findPackaged(ctx, i); err != nil {
 			return nil, err
 		}
 	}
@@ -90,6 +94,20 @@ func (l *location) locate(ctx context.Context) (*installation, error) {
 	}
 
 	return i, nil
+}
+
+// findPackaged finds the server that a package has set up.
+func (l *location) findPackaged(ctx context.Context, i *installation) (err error) {
+	if i.ConfigFile, i.Version, err = l.findDebianCluster(debianDirectory); !errors.Is(err, errNoServer) {
+		return err
+	}
+	directory, rpmErr := chooseRPMServer(listRPMServers(ctx), l.version)
+	if directory == "" {
+		return cmp.Or(rpmErr, err)
+	}
+	i.DataDirectory, i.Version = directory, l.version
+
+	return nil
 }
 
 func (l *location) findPrograms(ctx context.Context, i *installation) (string, error) {

@@ -25,7 +25,7 @@ var errOtherDatabase = errors.New("it is another database")
 // connectRemote connects to the server of another node. A replication connection works even if clients use all others.
 func (i *installation) connectRemote(ctx context.Context, host string, isReplication bool) (*pgconn.PgConn, error) {
 	settings, err := pgconn.ParseConfig(fmt.Sprintf("host=%s port=%d user=%s dbname=postgres connect_timeout=5",
-		quote(host), i.Port, roleName))
+		quote(host), i.Port, roleName) + i.parameters())
 	if err != nil {
 		return nil, err
 	}
@@ -33,8 +33,12 @@ func (i *installation) connectRemote(ctx context.Context, host string, isReplica
 	settings.RuntimeParams = map[string]string{
 		"application_name": "cssc-postgresql", "replication": strconv.FormatBool(isReplication), "statement_timeout": "0",
 	}
+	connection, err := pgconn.ConnectConfig(ctx, settings)
+	if failure, ok := errors.AsType[*pgconn.ConnectError](err); ok { // its long beginning would push the cause out of the status
+		err = failure.Unwrap()
+	}
 
-	return pgconn.ConnectConfig(ctx, settings)
+	return connection, err
 }
 
 // askRemote runs statements on a new connection to another node.

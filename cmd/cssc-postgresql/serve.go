@@ -73,6 +73,7 @@ func serve(ctx context.Context, isSpare bool) error {
 	if err != nil {
 		return err
 	}
+	installed.environment = takeEnvironment()
 	lock, err := lockNode(ctx)
 	if err != nil {
 		return err

@@ -118,9 +118,11 @@ func (s *server) start(ctx context.Context, isStandby bool, settings replica.Set
 		return err
 	}
 	command := s.tool(context.WithoutCancel(ctx), "postgres", args...)
+	if err := s.addEnvironment(command); err != nil {
+		return err
+	}
 	command.Env = append(command.Env, stale...)
 	command.Stdout, command.Stderr = os.Stdout, os.Stderr
-	command.Env = append(command.Env, "LC_ALL=", "LANG="+os.Getenv("LANG"), "PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj")
 	if err := command.Start(); err != nil {
 		return err
 	}
@@ -198,7 +200,7 @@ func (s *server) editUserFiles() (hasChanged bool, err error) {
 	err = s.owner.do(func() error {
 		s.autoConfigTime = s.readAutoConfigTime()
 		hasSettings, err := editFile(s.path(autoConfigName), func(text string) string { return withoutSettings(text, enforced) })
-		hasRules, rulesErr := editFile(s.configuredValues["hba_file"], func(text string) string { return withAccessRules(text, hosts) })
+		hasRules, rulesErr := editFile(s.configuredValues["hba_file"], func(text string) string { return s.withAccessRules(text, hosts) })
 		hasChanged = hasSettings || hasRules
 
 		return errors.Join(err, rulesErr)

@@ -84,7 +84,7 @@ func quote(value string) string {
 // connectionString leads to the server of another node. The keepalives notice a silent loss of that node.
 func (c *config) connectionString(host string) string {
 	return fmt.Sprintf("host=%s port=%d user=%s dbname=postgres passfile=%s connect_timeout=5 "+
-		"keepalives_idle=5 keepalives_interval=2 keepalives_count=5", quote(host), c.Port, roleName, passfilePath)
+		"keepalives_idle=5 keepalives_interval=2 keepalives_count=5", quote(host), c.Port, roleName, passfilePath) + c.parameters()
 }
 
 // enforcedSettings returns what follows the user's file. The keys depend only on the version.
@@ -145,16 +145,20 @@ func withoutSettings(text string, listed map[string]string) string {
 }
 
 // withAccessRules puts the rules for this program and the other nodes at the top of pg_hba.conf, in place of earlier ones.
-func withAccessRules(text string, hosts map[string]string) string {
+func (t *transport) withAccessRules(text string, hosts map[string]string) string {
 	const mark = " # managed by cssc-postgresql"
 	var result strings.Builder
 	result.WriteString("local postgres,replication " + ownerName + " peer" + mark + "\n")
+	var addresses []string
 	for _, node := range slices.Sorted(maps.Keys(hosts)) {
 		host := `"` + cmp.Or(hosts[node], "localhost") + `"`
 		if address, err := netip.ParseAddr(hosts[node]); err == nil {
 			host = netip.PrefixFrom(address, address.BitLen()).String()
 		}
-		result.WriteString("host postgres,replication " + roleName + " " + host + " scram-sha-256" + mark + "\n")
+		addresses = append(addresses, host)
+	}
+	for _, rule := range t.accessRules(addresses) {
+		result.WriteString(rule + mark + "\n")
 	}
 	for line := range strings.Lines(text) {
 		if !strings.HasSuffix(strings.TrimSpace(line), mark) {

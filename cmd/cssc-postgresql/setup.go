@@ -45,6 +45,7 @@ func initCommand() *cobra.Command {
 	}
 	flags := command.Flags()
 	where.addFlags(flags)
+	settings.addFlags(flags)
 	flags.IntVar(&where.version, "pg-version", 0, "the major version of PostgreSQL, if several are installed")
 	flags.IntVar(&settings.Port, "port", 0, "the port on all nodes (default: that of postgresql.conf)")
 	flags.StringVar((*string)(&settings.Mode), "mode", string(settings.Mode), "synchronous, strict or asynchronous")
@@ -150,7 +151,7 @@ func (s *setup) initialize(ctx context.Context, where *location, settings shared
 	if slices.ContainsFunc(members, func(member levels.NodeID) bool { return member != self }) {
 		return errors.New("the cluster already runs PostgreSQL; to add a standby, run cssc-postgresql token here and join there")
 	}
-	if err = i.checkStoppable(); err != nil {
+	if err = errors.Join(i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {
 		return err
 	}
 	if _, err = s.client.AddInSync(ctx, component, s.status.Term); err != nil {
@@ -215,7 +216,7 @@ func (s *setup) join(ctx context.Context, where *location, t *token) error {
 		return err
 	}
 	i.shared, i.password = t.shared, t.Password
-	if err = i.checkStoppable(); err != nil {
+	if err = errors.Join(i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {
 		return err
 	}
 	if err = s.reachPrimary(ctx, i); err != nil {
@@ -257,7 +258,7 @@ func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 		case ctx.Err() != nil || time.Now().After(end):
 			cause, _, _ := strings.Cut(strings.TrimSpace(strings.ReplaceAll(err.Error(), ":\n\t", ": ")), "\n")
 
-			return fmt.Errorf("the primary on %s cannot be reached: %s; check listen_addresses and the firewall there", master, cause)
+			return fmt.Errorf("the primary on %s cannot be reached: %s; check listen_addresses, ssl and the firewall there", master, cause)
 		}
 	}
 }
@@ -287,13 +288,13 @@ func (i *installation) keepForeignData(ctx context.Context) error {
 }
 
 // checkStoppable refuses a running server whose unit this program does not know.
-func (i *installation) checkStoppable() error {
+func (i *installation) checkStoppable(ctx context.Context) error {
 	pid := i.runningServer()
 	if pid == 0 {
 		return nil
 	}
 	group, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup")
-	for _, unit := range append(exampleUnits(), mainUnit, spareUnit, i.debianUnit()) {
+	for _, unit := range append(exampleUnits(), mainUnit, spareUnit, i.formerUnit(ctx)) {
 		if unit != "" && strings.Contains(string(group), "/"+unit) {
 			return nil
 		}
@@ -315,9 +316,12 @@ func (i *installation) stopOtherUnits(ctx context.Context) error {
 			return err
 		}
 	}
-	unit := i.debianUnit()
+	unit := i.formerUnit(ctx)
 	if unit == "" {
 		return nil
+	}
+	if i.debianUnit() == "" {
+		return systemctl(ctx, "disable", "--now", unit)
 	}
 	if err := systemctl(ctx, "stop", unit); err != nil {
 		return err
@@ -342,7 +346,7 @@ func (s *setup) activate(ctx context.Context, i *installation) error {
 	if err := replaceFile(componentPath, []byte(componentText), publicMode, true); err != nil {
 		return err
 	}
-	if err := i.requireMounts(); err != nil {
+	if err := errors.Join(i.requireMounts(), i.keepEnvironment(ctx)); err != nil {
 		return err
 	}
 	if err := systemctl(ctx, "enable", mainUnit, spareUnit); err != nil {
@@ -364,17 +368,12 @@ func (i *installation) requireMounts() error {
 	if err != nil {
 		return err
 	}
-	text := []byte("# Written by cssc-postgresql(8).\n[Unit]\n")
+	text := []byte("[Unit]\n")
 	for _, path := range append(i.places(r.WALDirectory, nil), i.ConfigFile) {
-		text = fmt.Appendf(text, "RequiresMountsFor=%q\n", strings.ReplaceAll(path, "%", "%%"))
-	}
-	for _, unit := range []string{mainUnit, spareUnit} {
-		if err := replaceFile("/etc/systemd/system/"+unit+".d/50-mounts.conf", text, publicMode, true); err != nil {
-			return err
-		}
+		text = fmt.Appendf(text, "RequiresMountsFor=%q\n", path)
 	}
 
-	return nil
+	return writeDropIns("50-mounts.conf", string(text))
 }
 
 // await shows the state of this node until it runs the primary or is in sync.

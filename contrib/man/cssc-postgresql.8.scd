@@ -29,8 +29,8 @@ All commands need root. *init* and *join* can be repeated after an interruption.
 
 *init*
 	Lets the cluster run the database of this node, which must be the master. It creates the in-sync set, stops and disables the
-	server of Debian or of the script pg-cssc, and starts it again in cssc-postgresql.service. On other distributions, stop and
-	disable the server first. It prints the token for the standbys.
+	server of the distribution or of the script pg-cssc, and starts it again in cssc-postgresql.service. Stop and disable any other
+	server first. It prints the token for the standbys.
 
 *join*
 	Runs a standby on this node, and waits until that is in sync. It changes nothing unless the primary accepts the token. A standby
@@ -55,7 +55,8 @@ For *init* and *join*:
 	The name of Debian's database cluster. Default: main.
 
 *--data-directory* _DIRECTORY_
-	The data directory. Default: that of Debian's database cluster. The user postgres must be able to write to its parent.
+	The data directory. Default: that of Debian's database cluster, or else PGDATA of postgresql.service or
+	postgresql-_VERSION_.service, the units of RPM packages. The user postgres must be able to write to its parent.
 
 *--config-file* _FILE_
 	postgresql.conf, if it is not in the directory of *--data-directory*.
@@ -73,6 +74,9 @@ For *init*:
 
 *--mode* _MODE_, *--max-lag* _BYTES_
 	The first values of *mode* and *max_lag*, see below.
+
+*--sslmode* _MODE_, *--sslrootcert* _FILE_, *--sslcert* _FILE_, *--sslkey* _FILE_
+	The first values of the keys with these names, see below. The token carries the paths, but not the files.
 
 For *join*:
 
@@ -98,6 +102,15 @@ effect when the unit restarts.
 
 *hang_timeout*
 	How long the server may give no answer, or take to shut down, before it is killed. Default: "15s".
+
+*sslmode*, *sslrootcert*
+	_require_, _verify-ca_ or _verify-full_, as in libpq. The servers then connect to each other only with TLS, and reject the role
+	_cssc_ without it. The last two check the primary's certificate against the authority in the file *sslrootcert*. By default, TLS
+	is used if the primary offers it. Version 0.3 does not start with these keys.
+
+*sslcert*, *sslkey*
+	The files of a certificate and its key, which this node shows to the primary. As a primary, it then requires one that the
+	server's ssl_ca_file has signed, beside the password.
 
 *version*, *port*, *system_identifier*
 	The database. Data with another system identifier are neither started nor changed.
@@ -142,8 +155,8 @@ cssc\_ belong to the program. Once a second the primary writes an empty logical 
 
 # ENVIRONMENT
 
-*LANG*
-	Passed on to the server.
+The server gets the variables of the unit, such as *LANG*, and those of Debian's file environment beside postgresql.conf. Set others
+in a drop-in of both units.
 
 # FILES
 
@@ -155,6 +168,9 @@ cssc\_ belong to the program. Once a second the primary writes an empty logical 
 
 /etc/systemd/system/cssc-postgresql\*.service.d/50-mounts.conf
 	Makes the units wait for the file systems that held the data at *init* or *join*. Add later ones with *RequiresMountsFor=*.
+
+/etc/systemd/system/cssc-postgresql\*.service.d/50-environment.conf
+	*Environment=* and *EnvironmentFile=* of the distribution's unit at *init* or *join*.
 
 /var/lib/cssc-postgresql/record.json
 	Where the data came from, and whether a rewind or a copy is unfinished. It matches the file cssc_copy_id in the data

@@ -64,6 +64,9 @@ const (
 
 	WithFencedPostgreSQL Extra = "with-postgresql-fence-agents" // both; only on Trixie
 
+	WithBackups        Extra = "with-postgresql-pgbackrest" // PostgreSQL and pgBackRest
+	WithTwoPostgreSQLs Extra = "with-postgresql-15-17"      // only on Trixie: the same, and PostgreSQL 15 of Bookworm
+
 	WithAllFenceAgents Extra = "with-all-fence-agents" // every fence agent of the suite, but not the libraries of the clouds
 )
 
@@ -82,6 +85,10 @@ func (e Extra) debianPackages() []string {
 		return append(WithPolkit.debianPackages(), WithPython.debianPackages()...)
 	case WithPostgreSQL:
 		return []string{"postgresql"}
+	case WithBackups:
+		return []string{"postgresql", "pgbackrest"}
+	case WithTwoPostgreSQLs:
+		return []string{"postgresql-15", "postgresql-17", "pgbackrest"}
 	case WithPatroni:
 		return []string{"postgresql", "patroni", "python3-etcd", "etcd-server"}
 	case WithAgents:
@@ -184,6 +191,11 @@ func makeBase(ctx context.Context, suite, into string) error {
 func makeExtra(ctx context.Context, base, into string, extra Extra) error {
 	if err := command(ctx, "cp", "-a", base, into); err != nil {
 		return err
+	}
+	if extra == WithTwoPostgreSQLs {
+		if err := command(ctx, "sed", "-i", "p; s/"+Trixie+"/"+Bookworm+"/", filepath.Join(into, "etc/apt/sources.list")); err != nil {
+			return err
+		}
 	}
 	if err := installPackages(ctx, into, extra.debianPackages()); err != nil || extra != WithAllFenceAgents {
 		return err

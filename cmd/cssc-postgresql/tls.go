@@ -1,0 +1,107 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+)
+
+// transport says how the connections between the servers are protected. The keys are those of libpq. They are saved only if set,
+// because version 0.3 refuses a file that has them.
+type transport struct {
+	SSLMode     string `json:"tm,omitempty" toml:"sslmode,omitempty"`
+	SSLRootCert string `json:"tr,omitempty" toml:"sslrootcert,omitempty"`
+	SSLCert     string `json:"tc,omitempty" toml:"sslcert,omitempty"`
+	SSLKey      string `json:"tk,omitempty" toml:"sslkey,omitempty"`
+}
+
+func (t *transport) addFlags(flags *pflag.FlagSet) {
+	flags.StringVar(&t.SSLMode, "sslmode", "", "require TLS between the servers: require, verify-ca or verify-full")
+	flags.StringVar(&t.SSLRootCert, "sslrootcert", "", "the file with the authority that has signed the servers' certificates")
+	flags.StringVar(&t.SSLCert, "sslcert", "", "the file with the certificate that a standby must show")
+	flags.StringVar(&t.SSLKey, "sslkey", "", "the file with the key of --sslcert")
+}
+
+func (t *transport) files() []string {
+	return slices.DeleteFunc([]string{t.SSLRootCert, t.SSLCert, t.SSLKey}, func(path string) bool { return path == "" })
+}
+
+func (t *transport) validate() error {
+	for _, path := range t.files() {
+		if !filepath.IsAbs(path) || strings.ContainsAny(path, "\n\r") {
+			return fmt.Errorf("sslrootcert, sslcert and sslkey must be absolute paths, but one is %q", path)
+		}
+	}
+	switch {
+	case *t == transport{}:
+		return nil
+	case !slices.Contains([]string{"require", "verify-ca", "verify-full"}, t.SSLMode):
+		return fmt.Errorf("sslmode is %q, want require, verify-ca or verify-full", t.SSLMode)
+	case t.SSLMode != "require" && t.SSLRootCert == "":
+		return fmt.Errorf("sslmode %s needs sslrootcert, the file of the authority", t.SSLMode)
+	case (t.SSLCert == "") != (t.SSLKey == ""):
+		return errors.New("sslcert and sslkey need each other")
+	default:
+		return nil
+	}
+}
+
+// parameters returns the end of a connection string.
+func (t *transport) parameters() (text string) {
+	for _, pair := range [][2]string{{"sslmode", t.SSLMode}, {"sslrootcert", t.SSLRootCert}, {"sslcert", t.SSLCert}, {"sslkey", t.SSLKey}} {
+		if pair[1] != "" {
+			text += " " + pair[0] + "=" + quote(pair[1])
+		}
+	}
+
+	return text
+}
+
+// accessRules returns the lines of pg_hba.conf for the role. With TLS, the last one keeps the user's rules from admitting it without.
+func (t *transport) accessRules(addresses []string) []string {
+	kind, method := "host", "scram-sha-256"
+	if t.SSLMode != "" {
+		kind = "hostssl"
+	}
+	if t.SSLCert != "" {
+		method += " clientcert=verify-ca"
+	}
+	var rules []string
+	for _, address := range addresses {
+		rules = append(rules, kind+" postgres,replication "+roleName+" "+address+" "+method)
+	}
+	if t.SSLMode != "" {
+		rules = append(rules, "host all,replication "+roleName+" all reject")
+	}
+
+	return rules
+}
+
+// checkTLS refuses a set-up in which this node could not follow another one, or not be followed.
+func (i *installation) checkTLS(ctx context.Context) error {
+	for _, path := range i.files() {
+		if _, err := output(i.owner.command(ctx, "test", "-r", path)); err != nil {
+			return fmt.Errorf("the user %s cannot read %s; install that file on each server", ownerName, path)
+		}
+	}
+	if _, err := os.Stat(i.ConfigFile); i.SSLMode == "" || errors.Is(err, os.ErrNotExist) { // the file may come with the copy
+		return nil
+	}
+	if hasData, err := i.hasData(); !hasData { // postgres reads no setting without a data directory
+		return err
+	}
+	if value, err := i.configured(ctx, "ssl"); err != nil || value != "on" {
+		return errors.Join(fmt.Errorf("sslmode %s needs ssl = on in %s", i.SSLMode, i.ConfigFile), err)
+	}
+	if value, err := i.configured(ctx, "ssl_ca_file"); err != nil || value == "" && i.SSLCert != "" {
+		return errors.Join(fmt.Errorf("sslcert needs ssl_ca_file in %s, the authority of the standbys' certificates", i.ConfigFile), err)
+	}
+
+	return nil
+}

@@ -57,8 +57,12 @@ func (m *Machine) noteResignation(message Message, sender *peer) {
 		return
 	}
 	sender.resignation, sender.resignedIn = message.Resignation, message.Round
-	if m.resignationOf(message.From) == ResignsUnsaved && !m.knowsMaster() {
+	switch resignation := m.resignationOf(message.From); {
+	case m.knowsMaster():
+	case resignation == ResignsUnsaved:
 		m.retire(message.sender(), m.state.Record.Term, EvidenceResignation)
+	case resignation == ResignsStuck && m.clauses().Pause.Master.is(message.sender()): // no node is powered off in a pause
+		m.endPause(string(message.From) + " has given it up, and cannot stop its services")
 	}
 }
 

@@ -169,3 +169,20 @@ func TestOneNodePowersOffAStuckMaster(t *testing.T) {
 	p.confirmPowerOff()
 	p.requireMaster("n2", pairLease/2)
 }
+
+// Goal: a stuck master that has waived its pause is powered off, although the others still have that pause.
+func TestStuckMasterIsPoweredOffAfterItsWaiver(t *testing.T) {
+	t.Parallel()
+	for _, others := range [][]string{{"n2"}, {"n2", "n3"}} {
+		p := newSavingCluster(t, true, others...)
+		p.write(pauseMark)
+		p.run(pairLease)
+		p.failing = "n1"
+		p.mustStep("n1", election.ReadinessChanged{Readiness: fit(), CannotSave: true, CannotStop: true})
+		p.requireMaster("n1", 3*pairLease)
+		p.mustStep("n1", election.PauseWaived{})
+		p.requireMaster("", 3*pairLease/2)
+		p.confirmPowerOff()
+		p.requireMaster("n2", pairLease)
+	}
+}

@@ -51,7 +51,7 @@ type pauseFacts struct {
 	master     levels.NodeID
 	ended      uint64
 	isAnswered bool
-	// mustWaive reports that the pause is for this node, which cannot save its end.
+	// mustWaive reports that the pause is for this node, which cannot write its end: its disk fails, or its services do not stop.
 	mustWaive bool
 	// isMasterGone reports that another voter now has the name of that master.
 	isMasterGone bool
@@ -67,7 +67,8 @@ func (f *Feature) readPauseFacts(ctx context.Context) (pauseFacts, error) {
 		facts.operation = f.Operations.OwnText()
 		if machine.IsPaused() {
 			pause := &f.Register.Stored().Pause
-			facts.master, facts.mustWaive = pause.Master, pause.Voter == facts.seen.Voter && !f.Disk.CanSaveVote()
+			cannotWrite := !f.Disk.CanSaveVote() || facts.seen.Phase == election.PhaseRestoring
+			facts.master, facts.mustWaive = pause.Master, pause.Voter == facts.seen.Voter && cannotWrite
 			facts.isMasterGone, facts.wayOut = machine.IsReplaced(election.NodeID(pause.Master)), machine.WayOut()
 		}
 		reply <- facts

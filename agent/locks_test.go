@@ -176,7 +176,7 @@ func TestOneOfConcurrentOperationsBegins(t *testing.T) {
 	})
 }
 
-// TestSwitchoverNeedsDisksOfAQuorum requires that the master keeps its role if no successor could be elected.
+// TestSwitchoverNeedsDisksOfAQuorum requires that the master keeps its role if no successor could be elected, and says so.
 func TestSwitchoverNeedsDisksOfAQuorum(t *testing.T) {
 	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
 		for _, disk := range disks {
@@ -189,6 +189,9 @@ func TestSwitchoverNeedsDisksOfAQuorum(t *testing.T) {
 		if status := c.waitRole("n1", levels.RoleMaster); status.Term != 1 {
 			t.Errorf("term %d, want 1", status.Term)
 		}
+		c.nodes["n1"].waitStatus("the way out", func(s *levels.Status) bool {
+			return strings.Contains(strings.Join(levels.ProblemTexts(s.Diagnosis), "\n"), "switch this node off")
+		})
 	})
 }
 

@@ -41,11 +41,23 @@ func (s *site) awaitWithOperator(what string, check func() error) {
 func (s *site) operate() {
 	for _, i := range s.Random.Perm(s.size) {
 		if m := s.machines[i]; !m.isRemoved {
-			if text, _ := m.run("cssc status; cssc explain"); s.follow(m, text, map[string]bool{}) {
+			if text, _ := m.run("cssc status; cssc explain"); s.follow(m, text, map[string]bool{}) || s.giveUp(m, text) {
 				return
 			}
 		}
 	}
+}
+
+// giveUp switches a node off if its status advises that for a broken disk, and another node has all data.
+func (s *site) giveUp(m *machine, text string) bool {
+	if !strings.Contains(text, "the disk cannot be repaired, switch this node off") || !m.isDiskFull || !s.has((*machine).isBest) {
+		return false
+	}
+	s.silence("the operator cuts the power of %s", m.Name)
+	m.cutPower()
+	s.commands++
+
+	return true
 }
 
 // follow runs the commands of a text whose conditions hold, and those that a refusal names. It reports whether one was accepted.

@@ -2,6 +2,7 @@ package operations
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -42,7 +43,9 @@ func (u *unsavedPart) follow(now levels.Instant) {
 		u.moveAt = now.Add(unsavedDelay)
 	case now >= u.moveAt:
 		u.moveAt = now.Add(unsavedDelay)
-		if to := u.successor(); to != "" && u.OwnText() == "" {
+		if to := u.successor(); to == "" {
+			u.refusal = errors.New("none is up, in sync and as fit")
+		} else if u.OwnText() == "" {
 			u.handOver(to)
 		}
 	}

@@ -9,6 +9,8 @@ type Membership struct {
 	IsEligible, HasServices bool
 	// IsMaster means that it is the master of that cluster.
 	IsMaster bool
+	// IsReplaced means that an operator has founded another cluster in place of that one, so that the node elects nobody.
+	IsReplaced bool
 	// HasOtherKey means that the node shares no key with this one, so that nothing here is authenticated. The receiver sets it.
 	HasOtherKey bool
 }

@@ -20,7 +20,10 @@ func TestNodesWithOtherKeysLearnTheirClusters(t *testing.T) {
 		c.must(keyring.Ring{keyring.NewKey()}.Save(ring))
 		c.startAll()
 		own := []levels.Membership{
-			{Cluster: 0xffffffff, IsEligible: true, IsMaster: true}, {Cluster: 0xffffffff, HasServices: true}, {Cluster: 7, IsMaster: true},
+			{Cluster: 0xffffffff, IsEligible: true, IsMaster: true},
+			{Cluster: 0xffffffff, HasServices: true},
+			{Cluster: 7, IsMaster: true},
+			{Cluster: 7, IsReplaced: true},
 		}
 		for i, membership := range own {
 			c.members[nodeName(i)].PublishState(levels.GossipState{State: levels.StateUp, Membership: membership})

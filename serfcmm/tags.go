@@ -50,7 +50,7 @@ const (
 	tagOverhead   = 4
 	standingFlags = "gyu"
 	// membershipFlags are no hexadecimal digits.
-	membershipFlags = "rsm"
+	membershipFlags = "rsmx"
 	// minFaultsLength is enough for the number of the faults.
 	minFaultsLength = 3
 )
@@ -230,7 +230,7 @@ func flagLetters(letters string, flags ...bool) string {
 
 // membershipTag encodes the cluster and a letter for each flag, such as "1f03a9c7rm".
 func membershipTag(m levels.Membership) string {
-	return strconv.FormatUint(uint64(m.Cluster), 16) + flagLetters(membershipFlags, m.IsEligible, m.HasServices, m.IsMaster)
+	return strconv.FormatUint(uint64(m.Cluster), 16) + flagLetters(membershipFlags, m.IsEligible, m.HasServices, m.IsMaster, m.IsReplaced)
 }
 
 // readMembership inverts membershipTag. It ignores the flags of later versions.
@@ -242,7 +242,7 @@ func readMembership(text string) levels.Membership {
 	}
 	has := func(i int) bool { return strings.Contains(flags, membershipFlags[i:i+1]) }
 
-	return levels.Membership{Cluster: uint32(cluster), IsEligible: has(0), HasServices: has(1), IsMaster: has(2)}
+	return levels.Membership{Cluster: uint32(cluster), IsEligible: has(0), HasServices: has(1), IsMaster: has(2), IsReplaced: has(3)}
 }
 
 // readStanding inverts standingTag. It ignores the flags of later versions.

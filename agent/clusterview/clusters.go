@@ -56,7 +56,7 @@ func (b *builder) clusters() []levels.ClusterView {
 
 func (c *cluster) add(node levels.NodeID, member levels.Membership) {
 	c.Nodes = append(c.Nodes, node)
-	c.hasEligible = c.hasEligible || member.IsEligible
+	c.hasEligible = c.hasEligible || member.IsEligible && !member.IsReplaced
 	c.HasServices = c.HasServices || member.IsEligible && member.HasServices
 	c.HasOtherKey = c.HasOtherKey && member.HasOtherKey
 	if member.IsMaster {

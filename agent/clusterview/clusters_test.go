@@ -52,6 +52,7 @@ func TestClusterToKeepComesFirst(t *testing.T) {
 		"equals":                     {[]levels.Membership{node(9), node(5), node(7)}, "[[n1] [n2] [n3]]"},
 		"more nodes":                 {[]levels.Membership{serving(1), serving(2), node(2)}, "[[n2 n3] [n1]]"},
 		"services before size":       {[]levels.Membership{node(1), node(1), serving(2)}, "[[n3] [n1 n2]]"},
+		"a replaced one never wins":  {[]levels.Membership{{Cluster: 1, IsEligible: true, IsReplaced: true}, node(2)}, "[[n2] [n1]]"},
 		"witnesses never win":        {[]levels.Membership{{Cluster: 1, HasServices: true}, {Cluster: 1}, node(2)}, "[[n3] [n1 n2]]"},
 	} {
 		var got [][]levels.NodeID

@@ -129,6 +129,7 @@ func (m *Machine) noteOtherCluster(of NodeID, record RecordNumber) {
 	}
 	m.state.ReplacedBy, m.dirty = of, true
 	m.abandonBallot(m.replacedText())
+	m.endPause("an operator has founded a new cluster")
 	m.note(TopicVoters, "%s", m.replacedText())
 }
 

@@ -130,3 +130,17 @@ func TestNodeOfAReplacedClusterRetires(t *testing.T) {
 		}
 	}
 }
+
+// Goal: the pause of a replaced cluster ends, because it would prevent the merge, and no master is left to resume it.
+func TestPauseOfAReplacedClusterEnds(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, false, "n2")
+	p.write(pauseMark)
+	p.switchOff("n1")
+	p.boot("n2")
+	p.mustStep("n2", election.Rejected{By: "n1", Cluster: 99, Record: election.RecordNumber{Term: 1 << 31, Version: 1}})
+	if n2 := p.machines["n2"]; n2.IsPaused() || !strings.Contains(n2.View().Why, "run on n1: cssc merge") {
+		t.Errorf("n2 is paused: %t, and says %q", n2.IsPaused(), n2.View().Why)
+	}
+	p.requireMaster("", 5*pairLease)
+}

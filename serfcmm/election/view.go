@@ -203,6 +203,8 @@ func (m *Machine) why() (Cause, string) {
 		return CauseNone, ""
 	case m.isPausedAgainst(m.me()):
 		return CauseNoMaster, "no master: " + m.pauseText()
+	case m.isPresent(m.state.ReplacedBy): // a statement here would make a second master
+		return CauseNoMaster, "no master: " + m.replacedText()
 	case m.state.ReplacedBy != "":
 		return CauseNoMaster, "no master: " + m.replacedText() + m.wayOutText()
 	case m.attempt.ID != 0 && !m.attempt.OnlyIfOff:

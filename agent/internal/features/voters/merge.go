@@ -33,14 +33,15 @@ type mergeRequest struct {
 
 // membership returns what this node publishes about its cluster.
 func (f *Feature) membership(view *levels.View) levels.Membership {
-	cluster := uint32(f.Election.Machine.State().Cluster)
+	state := f.Election.Machine.State()
+	cluster := uint32(state.Cluster)
 	if cluster == 0 {
 		return levels.Membership{}
 	}
 
 	return levels.Membership{
 		Cluster: cluster, IsEligible: f.Config().Levels.Eligible, IsMaster: view.Role == levels.RoleMaster,
-		HasServices: len(view.Members)+len(view.Registrations) > 0,
+		HasServices: len(view.Members)+len(view.Registrations) > 0, IsReplaced: state.ReplacedBy != "",
 	}
 }
 

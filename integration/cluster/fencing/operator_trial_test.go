@@ -99,6 +99,8 @@ func (s *site) follow(reader *machine, text string, tried map[string]bool) (isAc
 // broken node.
 func (s *site) makeTrue(m *machine, line string) bool {
 	switch {
+	case strings.HasPrefix(line, "cssc voter reset") && m.isWiped && s.size > 2:
+		return false // the advice there holds only if another node never returns, or if most nodes are wiped
 	case strings.HasPrefix(line, "cssc voter reset"):
 		return m.isBest() && !s.isCut && !s.has(func(other *machine) bool { return !other.Running() || other.isAgentStopped })
 	case strings.HasPrefix(line, "cssc lock"):

@@ -102,17 +102,17 @@ func (i *installation) keepEnvironment(ctx context.Context) error {
 
 // environmentSection returns the lines for a unit. Each file is a path, and whether it may be missing.
 func environmentSection(variables []string, files [][2]any) string {
-	text := "[Service]\n"
+	text := []byte("[Service]\n")
 	for _, variable := range variables {
 		if isPassedOn(variable) {
-			text += fmt.Sprintf("Environment=%q\n", variable)
+			text = fmt.Appendf(text, "Environment=%q\n", variable)
 		}
 	}
 	for _, file := range files {
-		text += fmt.Sprintf("EnvironmentFile=%s%s\n", map[any]string{true: "-"}[file[1]], file[0])
+		text = fmt.Appendf(text, "EnvironmentFile=%s%s\n", map[any]string{true: "-"}[file[1]], file[0])
 	}
 
-	return text
+	return string(text)
 }
 
 // writeDropIns writes a file for both units. systemd expands no specifier in its text.

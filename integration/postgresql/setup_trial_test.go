@@ -89,7 +89,7 @@ func requireTLS(t *testing.T, d *database.Database, master, vice *lab.Node) {
 
 // refuseClearText turns TLS off on the primary, whose last rule admits everybody.
 func refuseClearText(t *testing.T, d *database.Database, master, vice *lab.Node) {
-	removeRule := addLine(t, master, settingsFile(d, "pg_hba.conf"), "host all,replication all all trust")
+	removeRule := addLine(t, master, settingsFile(d, "pg_hba.conf"), "host all,replication all 0.0.0.0/0 trust")
 	repair := addLine(t, master, settingsFile(d, "postgresql.conf"), "ssl = off")
 	master.Run(t, "systemctl", "restart", database.Unit)
 	d.AwaitWrites("without TLS")

@@ -21,9 +21,8 @@ func TestNodesWithOtherKeysLearnTheirClusters(t *testing.T) {
 		c.startAll()
 		own := []levels.Membership{
 			{Cluster: 0xffffffff, IsEligible: true, IsMaster: true},
-			{Cluster: 0xffffffff, HasServices: true},
+			{Cluster: 0xffffffff, HasServices: true, IsReplaced: true},
 			{Cluster: 7, IsMaster: true},
-			{Cluster: 7, IsReplaced: true},
 		}
 		for i, membership := range own {
 			c.members[nodeName(i)].PublishState(levels.GossipState{State: levels.StateUp, Membership: membership})

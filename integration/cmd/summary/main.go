@@ -39,11 +39,16 @@ type summary struct {
 	failures []string
 }
 
-// failureLine matches a test's message. The summary repeats it for each failed test at the end.
-var failureLine = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: .*(\n {8}.*){0,40}`)
+// failureLine matches a test's message, or the start of a crash. The summary repeats it for each failed test at the end.
+var failureLine = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: .*(\n {8}.*){0,40}|^(panic|fatal error): .*(\n.*){0,20}`)
 
 // isJournal reports whether a message is the end of a journal, which the lab prints for each node of a failed test.
 func isJournal(message string) bool { return strings.HasPrefix(strings.TrimSpace(message), "lab.go:") }
+
+// isWaiting reports whether a parallel test has not begun. A crash leaves hundreds of those, which would hide its cause.
+func isWaiting(output string) bool {
+	return strings.Contains(output, "=== PAUSE") && !strings.Contains(output, "=== CONT")
+}
 
 const (
 	repeated     = 4
@@ -117,7 +122,7 @@ func (s *summary) pkg(r record, key test) {
 	if r.Action == "fail" {
 		// A package can fail without a failed test, by its build, a panic or a timeout.
 		for other, output := range s.output {
-			if other.pkg == r.Package && other.name != "" {
+			if other.pkg == r.Package && other.name != "" && !isWaiting(output.String()) {
 				s.line("UNFINISHED %s %s", other.pkg, other.name)
 				s.text(output)
 				s.keep(other)

@@ -40,3 +40,17 @@ func TestSummaryFailsWithoutAnyTest(t *testing.T) {
 		}
 	}
 }
+
+// TestSummaryEndsWithTheCauseOfACrash checks that the tests which had not begun do not hide it.
+func TestSummaryEndsWithTheCauseOfACrash(t *testing.T) {
+	t.Parallel()
+	in := `{"Action":"output","Package":"p","Test":"TestWaits","Output":"=== PAUSE TestWaits\n"}
+{"Action":"output","Package":"p","Test":"TestCrashes","Output":"=== PAUSE TestCrashes\n=== CONT  TestCrashes\npanic: nil map\n"}
+{"Action":"fail","Package":"p"}
+`
+	var out strings.Builder
+	run(strings.NewReader(in), &out)
+	if got := out.String(); strings.Contains(got, "TestWaits") || !strings.Contains(got, "failed:\n  p TestCrashes\n  panic: nil map") {
+		t.Errorf("output: got\n%s\nwant the panic among the failures, and nothing of TestWaits", got)
+	}
+}

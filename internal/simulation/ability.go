@@ -20,6 +20,11 @@ func (m *machine) hasClearLink(other *machine) bool {
 	return m == other || m.isLinked(other) && !m.has(faultLossy) && !other.has(faultLossy)
 }
 
+// connectsTo reports whether one of two machines has an open TCP port.
+func (m *machine) connectsTo(other *machine) bool {
+	return m == other || !m.has(faultPortClosed) || !other.has(faultPortClosed)
+}
+
 // talksTo reports whether both agents run in a cluster, and datagrams get through. Keys and node tables are cssc's own business.
 func (m *machine) talksTo(other *machine) bool {
 	return m.agent() != nil && other.agent() != nil && (m == other || m.listener() != nil && other.listener() != nil) && m.hasClearLink(other)
@@ -100,8 +105,8 @@ func (j *judge) couldFound(m *machine) bool {
 }
 
 func (j *judge) canVote(voter, candidate *machine) bool {
-	return voter.talksTo(candidate) && voter.hasGoodDisk() && !j.node(voter).isWiped && voter.settings().Lists(candidate.name) &&
-		candidate.settings().Lists(voter.name) && !j.world.operator.nodes[voter.index].mayHaveLeft
+	return voter.talksTo(candidate) && voter.connectsTo(candidate) && voter.hasGoodDisk() && !j.node(voter).isWiped &&
+		voter.settings().Lists(candidate.name) && candidate.settings().Lists(voter.name) && !j.world.operator.nodes[voter.index].mayHaveLeft
 }
 
 // isHealthy reports whether the machine has all that it needs to run a service.

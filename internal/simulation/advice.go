@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // maxAdvice is the number of commands that the operator tries.
@@ -126,22 +127,27 @@ type session struct {
 
 	service    string
 	candidates []*machine
-	// tried are the commands so far, each with its result.
+	// tried are the commands so far, each with its result. done has the term in which each accepted one was given.
 	tried []string
+	done  map[string]election.Term
+	// isWayOutNamed reports a command that does more than to start something again.
+	isWayOutNamed bool
 }
 
 // followAdvice gives the commands that the status names, and those that their refusals name. If the service is not back within the
 // stated time, it reads the status once more. While a fault lasts, the status need not name a command.
 func (o *operator) followAdvice() {
 	w, j := o.world, &o.world.judge
-	s := &session{operator: o, service: j.helpless()}
+	s := &session{operator: o, service: j.helpless(), done: map[string]election.Term{}}
 	defer func() { o.adviceNotes = nil }()
 	for round := range 2 {
 		s.candidates = j.candidates(s.service)
+		s.giveUpMaster()
 		if isAccepted := s.tryCommands(); !isAccepted && round > 0 {
 			break
 		}
-		if len(s.tried) == 0 && w.find(func(m *machine) bool { return m.boots > 0 && (len(m.faults) > 0 || !m.isRunning()) }) != nil {
+		isFaulty := w.find(func(m *machine) bool { return m.boots > 0 && (len(m.faults) > 0 || !m.isRunning()) }) != nil
+		if !s.isWayOutNamed && isFaulty || j.awaitsDisk() {
 			return
 		}
 		for j.judgesService() && !j.isServed(s.service) && w.now()-j.lastStep <= j.statedTime()+2*time.Second {
@@ -159,7 +165,22 @@ func (o *operator) followAdvice() {
 	}
 }
 
-// tryCommands reports whether a command was accepted. It repeats no accepted command, and a refused one only after another's success.
+// giveUpMaster switches off a master with a dead disk if its status says so.
+func (s *session) giveUpMaster() {
+	m := s.world.judge.lastMaster
+	if m == nil || m.hasGoodDisk() || !m.hasLease() {
+		return
+	}
+	status := m.freshStatus(context.Background())
+	if status != nil && slices.ContainsFunc(status.Problems, func(text string) bool { return strings.Contains(text, "switch this node off") }) {
+		s.world.judge.noteFault()
+		m.powerOff()
+		s.world.awaitService(s.world.judge.calmTime())
+	}
+}
+
+// tryCommands reports whether a command was accepted. It repeats an accepted command only under another master, and a refused one only
+// after another's success.
 func (s *session) tryCommands() (isAccepted bool) {
 	j := &s.world.judge
 	var fromRefusals []advice
@@ -167,12 +188,16 @@ func (s *session) tryCommands() (isAccepted bool) {
 	for range maxAdvice {
 		list := slices.Concat(fromRefusals, s.readStatuses(s.candidates))
 		i := slices.IndexFunc(list, func(a advice) bool {
-			return a.machine.agent() != nil && !slices.Contains(refused, a.String()) && !slices.Contains(s.tried, a.String()+": done")
+			term, isDone := s.done[a.String()]
+
+			return a.machine.agent() != nil && !slices.Contains(refused, a.String()) &&
+				(!isDone || a.step.Kind == "failover" && term != a.machine.savedRecord().Term)
 		})
 		if i < 0 || j.isServed(s.service) {
 			break
 		}
-		next, lastStep := list[i], j.lastStep
+		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
+		s.isWayOutNamed = s.isWayOutNamed || next.step.Kind != "sync" && next.step.Kind != "start"
 		s.adviceNotes = append(s.adviceNotes, "named:"+next.label())
 		if err := s.run(next.machine, next.step); err != nil {
 			if hadNoEffect(err) {
@@ -185,6 +210,7 @@ func (s *session) tryCommands() (isAccepted bool) {
 			continue
 		}
 		s.tried, fromRefusals, refused, isAccepted = append(s.tried, next.String()+": done"), nil, nil, true
+		s.done[next.String()] = term
 		if s.world.awaitService(j.calmTime()) {
 			break
 		}

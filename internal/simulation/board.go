@@ -22,12 +22,12 @@ func (f fencePort) Run(ctx context.Context, request fence.Request) (result fence
 		if target.has(faultBoardFails) {
 			return cmp.Or(f.p.sleep(ctx, boardTime), errors.New("unable to obtain correct plug status"))
 		}
-		takes := cmp.Or(target.faults[fault{kind: faultBoardSlow}], boardTime)
+		takes, askedAt := cmp.Or(target.faults[fault{kind: faultBoardSlow}], boardTime), w.now()
 		w.after(takes, func() {
 			if request.Action == levels.FenceActionOff && ctx.Err() != nil {
 				w.judge.noteEvent(target, "fenced-late")
 			}
-			target.switchPower(request.Action, f.p.machine)
+			target.switchPower(request.Action, f.p.machine, askedAt)
 		})
 		wasOn := target.system != nil
 		if err := f.p.sleep(ctx, min(takes, request.Device.Timeout)); err != nil || takes > request.Device.Timeout {
@@ -58,13 +58,13 @@ func boardResult(action levels.FenceAction, wasOn, isOn bool) fence.Result {
 }
 
 // switchPower is what the board does, even if the node that has asked no longer waits.
-func (m *machine) switchPower(action levels.FenceAction, by *machine) {
+func (m *machine) switchPower(action levels.FenceAction, by *machine, askedAt time.Duration) {
 	switch {
 	case action == levels.FenceActionOn:
 		m.powerOn()
 	case action == levels.FenceActionOff && m.world.plant != plantLyingBoard:
 		m.world.log("%s: %s switches it off", m.name, by.name)
-		m.world.judge.noteFence(m, by)
+		m.world.judge.noteFence(m, by, askedAt)
 		m.powerOff()
 	}
 }

@@ -122,23 +122,35 @@ func (j *judge) ask(c *client) {
 // noteStop precedes the stop of a unit. It is no harm if the operator has asked for it, or the lease has required it.
 func (j *judge) noteStop(u *unit, by stopper) {
 	m, now := u.system.machine, j.world.now()
+	for _, c := range j.clients {
+		if m.serves(c.service) { // it may have returned since the last request
+			c.harm = nil
+		}
+	}
 	if by == bySystem || j.world.operator.isDismissed(m) || now-j.node(m).lostMajorityAt < j.calmTime() {
 		return
 	}
 	for _, c := range j.clients {
 		isUnavoidable := (m.hasHiddenFault(c.service) || j.isPassive()) && j.hasReasonToMove(m) || j.isBlindHandover(m, c.service)
 		if m.serves(c.service) && slices.Contains(needs(u.system.run.settings, c.service), u.name) && !isUnavoidable {
-			c.harm = &harm{now, m, by, j.countWorking()}
+			c.harm = &harm{now, m, by, j.countWorking(m)}
 		}
 	}
 }
 
-// noteFence precedes a power-off by a board. It is no harm if the other node has a fault that it cannot know of.
-func (j *judge) noteFence(m, by *machine) {
-	j.noteEvent(m, "fenced")
+// noteFence precedes a power-off by a board. It is no harm if the other node has a fault that it cannot know of, or if a fault has
+// followed the request, which cannot be recalled.
+func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
+	if j.noteEvent(m, "fenced"); j.lastFault >= askedAt {
+		return
+	}
+	at := j.world.now()
+	if !m.hasWorkingBoard() { // the other node awaits a confirmation while its right lasts, and only then switches the power on
+		at += fenceWindow
+	}
 	for _, c := range j.clients {
 		if m.serves(c.service) && !j.world.operator.isDismissed(m) && m.agent() != nil && !by.isUnawareOfFault(c.service) {
-			c.harm = &harm{j.world.now(), m, byBoard, j.countWorking()}
+			c.harm = &harm{at, m, byBoard, j.countWorking(m)}
 		}
 	}
 }

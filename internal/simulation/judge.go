@@ -48,8 +48,8 @@ type judge struct {
 	world      *world
 	initial    history.Settings
 	violations []Violation
-	// lastStep is the time of the last fault, repair or command. lastOutage is when a client was last not served.
-	lastStep, lastOutage time.Duration
+	// lastStep is the time of the last fault, repair or command, lastFault that of the last fault. lastOutage is when a client was last not served.
+	lastStep, lastFault, lastOutage time.Duration
 	// manyVotersAt is when the record or the configuration last had more than two voters.
 	manyVotersAt time.Duration
 	// lastMaster is the last machine that got a lease, masterChanges how often that was another one.
@@ -156,7 +156,7 @@ func (j *judge) noteStep() { j.lastStep = j.world.now() }
 
 // noteFault is noteStep for a step after which nobody knows what doing nothing would have brought.
 func (j *judge) noteFault() {
-	j.noteStep()
+	j.lastStep, j.lastFault = j.world.now(), j.world.now()
 	for _, c := range j.clients {
 		c.harm = nil
 	}
@@ -235,18 +235,18 @@ func (j *judge) noteMaster(m *machine) {
 	j.lastMaster, j.node(m).mayBeHolder = m, true
 }
 
-// followContact notes when a machine has been in contact with a master for long enough to get a vote and a right.
+// followContact notes when a machine has been in contact with a master for long enough to get a vote and a right. A vote takes a quorum.
 func (j *judge) followContact(m *machine) {
 	record, master, now := j.node(m), j.lastMaster, j.world.now()
 	isInContact := master != nil && master.hasLease() && m.talksTo(master) && m.hasGoodDisk() && master.hasGoodDisk() &&
-		m.isMemberWith(master) && (m == master || !m.has(faultPortClosed) || !master.has(faultPortClosed))
+		m.isMemberWith(master) && m.connectsTo(master)
 	switch {
 	case !isInContact:
 		record.contactSince = 0
 	case record.contactSince == 0:
 		record.contactSince = now
 	case now-record.contactSince >= 2*j.longestLease:
-		record.contactAt, record.isWiped = now, false
+		record.contactAt, record.isWiped = now, record.isWiped && m != master && !j.hasMajority(master)
 		record.mayFence = m != master
 	}
 	if m.agent() == nil || j.world.operator.mayBePaused() || master != nil && !master.hasWorkingBoard() ||

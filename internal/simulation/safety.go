@@ -91,7 +91,7 @@ func (j *judge) noteStart(u *unit) {
 	}
 	j.checkExclusion()
 	for i := range j.nodes {
-		j.nodes[i].mayBeHolder = i == m.index
+		j.nodes[i].mayBeHolder = i == m.index || m.settings()["nodes"] == m.name // a cluster of one records no holder
 	}
 	if j.world.operator.nodes[m.index].lock == lockSet {
 		text := fmt.Sprintf("%s starts %s although its lock was acknowledged", m.name, u.name)

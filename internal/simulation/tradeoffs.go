@@ -10,8 +10,11 @@ import (
 // One master cannot always serve every client, and cssc cannot see every fault. This file has the cases in which docs/recovery.md
 // therefore accepts an outage of one service.
 
-// flapWindow is the default of that key.
-const flapWindow = 10 * time.Minute
+// The defaults of mastership.flap_window and fencing.window.
+const (
+	flapWindow  = 10 * time.Minute
+	fenceWindow = time.Minute
+)
 
 // maxGivenTime bounds the outage that slow units excuse, so that an endless series of them is a violation.
 const maxGivenTime = 5 * stopTimeout
@@ -21,9 +24,13 @@ func (j *judge) countServices(is func(service string) bool) int {
 	return len(slices.DeleteFunc(history.Services(), func(service string) bool { return !isWanted(j.reference(), service) || !is(service) }))
 }
 
-// countWorking counts the services that are served, or would be but for a step of cssc.
-func (j *judge) countWorking() int {
+// countWorking counts the services that the machine serves, or would but for a step of cssc. One behind a firewall does not count.
+func (j *judge) countWorking(m *machine) int {
 	return j.countServices(func(service string) bool {
+		if service == "web" && m.has(faultWebClosed) {
+			return false
+		}
+
 		return j.isServed(service) || slices.ContainsFunc(j.clients, func(c *client) bool { return c.service == service && c.harm != nil })
 	})
 }
@@ -134,4 +141,13 @@ func needsToStart(settings history.Settings, service string) []string {
 	}
 
 	return needs(settings, service)
+}
+
+// awaitsDisk reports whether a master has its lease from a voter whose disk is read-only, and no majority without it. It can save nothing
+// then, and the status names the disk.
+func (j *judge) awaitsDisk() bool {
+	m := j.lastMaster
+
+	return m != nil && m.hasLease() && m.hasGoodDisk() && !j.hasMajority(m) &&
+		j.world.find(func(other *machine) bool { return other.talksTo(m) && other.has(faultDiskReadOnly) }) != nil
 }

@@ -41,6 +41,13 @@ func (m *Machine) release(to NodeID) error {
 	return nil
 }
 
+// HasCandidate reports whether another node that has answered within a lease could follow this master.
+func (m *Machine) HasCandidate() bool {
+	return m.anyEligible(func(id NodeID) bool {
+		return id != m.config.Self && m.alive(id, m.config.Lease) && m.peers[id].readiness.Qualified
+	})
+}
+
 // releaseTerm ends a mastership whose services have stopped, and ends the promises of its voters.
 func (m *Machine) releaseTerm(to NodeID, why string) {
 	term, to := m.lease.Term, m.promotableTarget(to)

@@ -188,11 +188,22 @@ func (r *Role) GiveBack(to levels.NodeID) {
 
 		return
 	}
+	if r.isSwitchingOver() && r.election.HasLease() && !r.election.Machine.HasCandidate() { // the cluster might not elect this node again
+		r.Push(levels.RoleReleased{Err: "no other node can take over any more"})
+
+		return
+	}
 	if r.View.Role != levels.RoleMaster {
 		r.election.SendServing(false)
 	}
 	err := r.election.Step(election.ReleaseRequested{To: election.NodeID(to)})
 	r.Push(levels.RoleReleased{Err: problems.Text(err)})
+}
+
+func (r *Role) isSwitchingOver() bool {
+	return slices.ContainsFunc(r.View.Operations, func(o levels.OperationView) bool {
+		return o.Kind == levels.OperationSwitchover && core.IsRunning(o)
+	})
 }
 
 // LeaveElection ends the part of this node in the election.

@@ -43,6 +43,7 @@ type Feature struct {
 	checkDevices peer.Method[struct{}, struct{}]
 	findings     peer.Method[findingsRequest, struct{}]
 	hasStopped   peer.Method[struct{}, holder.Answer]
+	askHolder    peer.Method[askHolderRequest, holder.Answer]
 	declareOff   peer.Method[confirmOffRequest, confirmOffResponse]
 }
 
@@ -79,6 +80,8 @@ func (f *Feature) registerMethods() {
 	f.findings = peer.Register(f.Peers, usual("fence-findings", peer.Members()), f.handleFenceFindings)
 	spec := peer.Spec{Name: "has-stopped", Access: peer.Members(), Timeout: holderAskTimeout}
 	f.hasStopped = peer.Register(f.Peers, spec, f.handleHasStopped)
+	spec.Name = "ask-holder"
+	f.askHolder = peer.Register(f.Peers, spec, f.handleAskHolder)
 	spec = peer.Spec{Name: "confirm-off", Access: peer.Needs(config.RemoteFailover), Timeout: peer.RequestTimeout}
 	f.declareOff = peer.Register(f.Peers, spec, f.handleConfirmOff)
 }

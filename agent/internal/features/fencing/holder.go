@@ -207,12 +207,17 @@ func (p *holderPart) schedule(now levels.Instant) {
 	}
 }
 
+// ask asks a suspect. If that fails, the vice asks it, because only the link to this node may be cut.
 func (p *holderPart) ask(wait holder.Wait) {
-	term, askAt := p.situation.Self.Term, p.askAt
+	term, askAt, node, vice := p.situation.Self.Term, p.askAt, levels.NodeID(wait.Node), p.Role.Decision().Vice
 	askAt[wait.Node] = timers.Never
+	isRelayed := vice != "" && vice != node && !p.Roster.IsHeard(node)
 
-	p.Tasks.Run(holderAskTimeout, func(ctx context.Context) tasks.Result {
-		answer, err := p.hasStopped.Call(ctx, levels.NodeID(wait.Node), struct{}{})
+	p.Tasks.Run(2*holderAskTimeout, func(ctx context.Context) tasks.Result {
+		answer, err := p.hasStopped.Call(ctx, node, struct{}{})
+		if err != nil && isRelayed {
+			answer, err = p.askHolder.Call(ctx, vice, askHolderRequest{Node: node})
+		}
 
 		return func() {
 			if askAt[wait.Node] = p.Clock().Add(holderAskInterval); err == nil && p.proofs.NoteAnswer(term, wait, answer) {
@@ -225,6 +230,15 @@ func (p *holderPart) ask(wait holder.Wait) {
 // handleHasStopped tells a new master whether anything of the role runs here.
 func (f *Feature) handleHasStopped(ctx context.Context, _ levels.NodeID, _ struct{}) (holder.Answer, error) {
 	return tasks.Get(ctx, f.Tasks, f.holder.answer)
+}
+
+type askHolderRequest struct {
+	Node levels.NodeID `json:"node"`
+}
+
+// handleAskHolder passes on the question of a new master, and the answer.
+func (f *Feature) handleAskHolder(ctx context.Context, _ levels.NodeID, request askHolderRequest) (holder.Answer, error) {
+	return f.hasStopped.Call(ctx, request.Node, struct{}{})
 }
 
 // answer says whether anything of the role may run here. A new agent knows that only after it has asked systemd.

@@ -87,7 +87,7 @@ func (d *State) Probe(now levels.Instant) {
 	}
 }
 
-// ProbeSoon follows a hint at a fault, such as a failed write of another file.
+// ProbeSoon follows a hint at a fault or a repair, such as the result of another write.
 func (d *State) ProbeSoon() { d.health.probeAt = d.clock() }
 
 // runTest runs a write as a task, records its result and its duration, and calls then in the loop.

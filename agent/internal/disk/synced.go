@@ -17,6 +17,9 @@ func (d *State) SaveVote(state *election.State, then func(error)) {
 		if err == nil {
 			d.NoteVote(state)
 		}
+		if err == nil && d.health.probe.err != nil {
+			d.ProbeSoon()
+		}
 		then(err)
 	})
 }

@@ -47,7 +47,7 @@ func (p *PrivateConn) MasterMembers(ctx context.Context) ([]MasterMember, error)
 }
 
 // MasterMembersWith is [PrivateConn.MasterMembers] with units that have been members. It omits those that have stopped and cannot
-// start again.
+// start again, and those that have moved to init.
 func (p *PrivateConn) MasterMembersWith(ctx context.Context, former []string) ([]MasterMember, error) {
 	s, err := p.session(ctx)
 	if err != nil {
@@ -94,8 +94,34 @@ func (s *session) addFormerStates(ctx context.Context, found map[string]*state, 
 
 		return states[name].inactive() && (isConnection || addressunit.Is(name) || states[name].loadState == "not-found")
 	})
+	if former, err = s.withoutInitMembers(ctx, former); err != nil {
+		return err
+	}
 
 	return s.addMemberStates(ctx, found, former[:min(len(former), max(maxMasterMembers-len(found), 0))])
+}
+
+// withoutInitMembers drops the former members that now run on all nodes, and what belongs to them.
+func (s *session) withoutInitMembers(ctx context.Context, former []string) ([]string, error) {
+	if len(former) == 0 {
+		return nil, nil
+	}
+	targets, err := s.loadedUnits(ctx, []string{names.UnitPrefix + levels.Init.String() + "-*" + targetSuffix})
+	if err != nil {
+		return nil, err
+	}
+	states, err := s.readSome(ctx, targets, func(string) []string { return wantKinds() })
+	if err != nil {
+		return nil, err
+	}
+	var moved []string
+	for _, target := range states {
+		moved = append(moved, slices.DeleteFunc(target.wants, func(name string) bool { return !slices.Contains(former, name) })...)
+	}
+	spared := map[string]*state{}
+	err = s.addMemberStates(ctx, spared, moved)
+
+	return slices.DeleteFunc(former, func(name string) bool { return spared[name] != nil }), err
 }
 
 // masterTargets returns the loaded targets of the master role.

@@ -20,6 +20,23 @@ func newPrivateConn(t *testing.T, f *fake) *PrivateConn {
 	return d
 }
 
+// TestFormerMemberOfAllNodesIsSpared moves one former member to init, and drops another one.
+func TestFormerMemberOfAllNodesIsSpared(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target("cssc-init-last.target", map[string]*fakeUnit{
+		"web.service": {state: state{activeState: "active", consistsOf: []string{"worker.service"}}},
+	})
+	f.set(func() {
+		f.add("worker.service", &fakeUnit{state: state{activeState: "active"}})
+		f.add("db.service", &fakeUnit{state: state{activeState: "active"}})
+	})
+	got, err := newPrivateConn(t, f).MasterMembersWith(limited(t), []string{"db.service", "web.service", "worker.service"})
+	if err != nil || len(got) != 1 || got[0].Unit != "db.service" {
+		t.Errorf("got %+v, %v; want only db.service", got, err)
+	}
+}
+
 // TestMasterMembers checks that members of all master targets are listed, with
 // the units that stop with a member target and those that a member socket starts. Units of other
 // roles, units of cssc and slices must be missing.

@@ -32,7 +32,8 @@ it. If the lease is not renewed, then half a kill margin before its end the guar
 If the agent shortens or ends the lease, for example because it has learned of a newer term, the guard acts on the new end at once.
 
 Units that another role also wants are killed, too. So is every unit that has been a member since this node became
-master, even if a *systemctl daemon-reload* has removed it from the targets and the guard was restarted since.
+master, even if a *systemctl daemon-reload* has removed it from the targets and the guard was restarted since. Only a unit that
+has moved to _init_ is spared, because it now runs on all nodes.
 
 The stop command of a resource (*cssc-resource*(8)) and its children are spared, so that a stop in progress does not start
 over; the other processes of the resource are killed. The stop commands of other units (ExecStop=, ExecStopPost=) are

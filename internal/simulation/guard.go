@@ -42,7 +42,7 @@ func (g *guard) inspect() {
 	}
 }
 
-// noteStart records a unit of the master, which stays the guard's business if a reload removes it from its target.
+// noteStart records a unit of the master, which stays the guard's business if a reload drops it.
 func (g *guard) noteStart(u *unit) {
 	if g.system.systemd.isOf("master", u.name) && !slices.Contains(g.members, u) {
 		g.members = append(g.members, u)
@@ -76,7 +76,9 @@ func (g *guard) enforce(record lease.Record) {
 }
 
 func (g *guard) isMember(u *unit) bool {
-	return slices.Contains(g.members, u) || g.system.systemd.isOf("master", u.name)
+	d := &g.system.systemd
+
+	return slices.Contains(g.members, u) && !d.isOf("init", u.name) || d.isOf("master", u.name)
 }
 
 func (g *guard) hasSurvivors() bool {

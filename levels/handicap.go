@@ -109,8 +109,9 @@ func (m *Machine) hasMember(is func(target Target, unit string) bool) bool {
 	return false
 }
 
+// hasAddress reports whether the master has an address of its own. That of the vice, which it may hold as a fallback, does not count.
 func (m *Machine) hasAddress() bool {
-	return m.hasMember(func(_ Target, unit string) bool { return isAddress(unit) })
+	return m.hasMember(func(_ Target, unit string) bool { return isAddress(unit) && !m.wantedBy(RoleVice, unit) })
 }
 
 func (m *Machine) hasServiceAbove(below Target) bool {

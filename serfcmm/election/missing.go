@@ -7,7 +7,9 @@ import (
 )
 
 // canVote reports whether another node answers and can save a vote.
-func (m *Machine) canVote(id NodeID) bool { return m.isPresent(id) && !m.peers[id].cannotSave }
+func (m *Machine) canVote(id NodeID) bool {
+	return m.isPresent(id) && !m.peers[id].cannotSave && m.resignationOf(id) != ResignsUnsaved
+}
 
 // missingVotesText names the voters for which an election waits, and says why it needs them.
 func (m *Machine) missingVotesText() string {
@@ -58,7 +60,7 @@ func (m *Machine) missingVoterText(v Voter) string {
 	case p == nil:
 		facts = append(facts, "not in the node table")
 	case !m.isPresent(v.Node):
-	case p.cannotSave:
+	case !m.canVote(v.Node):
 		facts = append(facts, "cannot write its state file")
 	default:
 		return ""

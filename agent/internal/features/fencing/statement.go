@@ -45,18 +45,19 @@ func (f *Feature) handleConfirmOff(ctx context.Context, from levels.NodeID, requ
 // endWaitForStop passes an operator's statement to a master that waits for a proof. isHandled is false if there is none.
 func (f *Feature) endWaitForStop(ctx context.Context, request confirmOffRequest) (isHandled bool, _ error) {
 	master, err := tasks.Query(ctx, f.Tasks, func(reply chan<- levels.NodeID) {
-		if f.holder.isInUse() {
-			reply <- f.Election.Master()
-		} else {
-			reply <- ""
+		master := f.Election.Master()
+		isLost := master != f.Self() && slices.Contains(request.Nodes, election.NodeID(master)) && !f.Roster.IsHeard(master)
+		if !f.holder.isInUse() || isLost { // a lost master stays known during a long promise
+			master = ""
 		}
+		reply <- master
 	})
 	var answer confirmOffResponse
 	switch {
 	case err != nil, master == "", len(request.Nodes) == 0:
 	case master == f.Self():
 		answer, err = f.declareOff.Call(ctx, master, request)
-	case !slices.Contains(request.Nodes, election.NodeID(master)): // a lost master stays known during a long promise
+	default:
 		answer, err = f.declareOff.Call(ctx, master, request)
 		if peer.IsUnknownRequest(err) {
 			return false, nil
@@ -80,6 +81,9 @@ func (p *holderPart) confirmOff(request confirmOffRequest) (wasWaiting bool, _ e
 	if len(off) == 0 {
 		return true, fmt.Errorf("%w: the master waits for %s; only if that is off, run: %s",
 			levels.ErrRefused, problems.Names(waitNodes(p.plan.Waits)), confirmOffCommand(p.plan.Waits))
+	}
+	if e := p.Election.Machine; e.IsPaused() && !e.IsAnswered() { // the statement must also name the nodes that the quorum lacks
+		off = request.Nodes
 	}
 	err := p.Election.Step(election.FencingConfirmed{Nodes: off})
 	p.Election.LogRequest(fmt.Sprintf("failover from %s (%s)", problems.Names(off), request.Reason), request.By, err)

@@ -60,7 +60,11 @@ func (p *lockPart) saveAhead(kind levels.OperationKind, then func(error)) {
 		return
 	}
 	p.isSavedAhead = true
-	p.Disk.ChangeDurable(func(s *store.DurableState) { s.Qualified = kind == levels.OperationQualify })
+	p.Disk.ChangeDurable(func(s *store.DurableState) {
+		if s.Qualified = kind == levels.OperationQualify; s.Qualified { // or the stored entry would lock the node again
+			s.LockVersion = max(s.LockVersion, p.Register.Stored().Locks[p.Self()].Version)
+		}
+	})
 	p.Disk.AfterSave(func(err error) {
 		if err != nil && kind == levels.OperationDisqualify {
 			then(fmt.Errorf("%v: %w: a reboot would forget the lock: %s; make /var/lib/cssc writable", kind, levels.ErrRefused, err.Error()))
@@ -152,10 +156,13 @@ func (p *lockPart) writeEntries(ended agreed.Operation, local agreed.LocalLock, 
 	}, func() {
 		p.writer.Delay()
 		p.newest, p.newestTerm = state.Version, p.View.Term
-		if entry := state.Locks[self]; err == nil && entry.Overrides(p.local()) && p.local() == local {
+		switch entry := state.Locks[self]; {
+		case err == nil && entry.Overrides(p.local()) && p.local() == local:
 			p.follow(entry)
-		} else if err == nil {
+		case err == nil:
 			p.writer.Allow()
+		case needsCaretaker && p.isForgotten(): // it keeps the node from a role already; now the status shows it, and an unlock ends it
+			p.follow(p.Register.Stored().Locks[self])
 		}
 	})
 }

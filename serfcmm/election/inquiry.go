@@ -159,7 +159,12 @@ func (m *Machine) inquiryText() string {
 			m.timeLeft(m.inquiryEnd()), joinNodes(awaited, ", "))
 	}
 
+	condition, flag := "", ""
+	if !m.mayFoundWithData() {
+		condition, flag = " and have no newer data", " --accept-data-loss"
+	}
+
 	return fmt.Sprintf("this node is the only voter and waits up to %v for an answer from %s, in case another node has taken over; "+
-		"only if they are off and stay off, run: cssc failover --fenced %s", m.timeLeft(m.inquiryUntil), joinNodes(awaited, ", "),
-		joinNodes(awaited, ","))
+		"only if they are off and stay off%s, run: cssc failover%s --fenced %s", m.timeLeft(m.inquiryUntil), joinNodes(awaited, ", "),
+		condition, flag, joinNodes(awaited, ","))
 }

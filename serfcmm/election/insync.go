@@ -113,18 +113,21 @@ func (m *Machine) useAcceptedLoss() {
 	}
 }
 
-// mayFoundWithData reports whether this node can found the cluster anew without an unnoticed loss of data. A sole voter has every
-// committed value, and so has a successor with its right.
+// mayFoundWithData reports whether this node can found the cluster anew without an unnoticed loss of data. A successor with its right
+// has every committed value. A sole voter that asks the others has not: an operator may have continued on one of them meanwhile.
 func (m *Machine) mayFoundWithData() bool {
-	return !m.clauses().InSync.IsSet || m.loss.acceptedUntil != 0 || m.IsInSync() && (!m.hasOtherVoters() || m.hasRight())
+	return !m.clauses().InSync.IsSet || m.loss.acceptedUntil != 0 || m.IsInSync() && m.hasRight()
 }
 
 // foundingLossError is the refusal for a node without mayFoundWithData.
 func (m *Machine) foundingLossError(operation string, gone []Identity) error {
 	why := "this node is not in sync"
-	if !m.clauses().InSync.IsSet {
+	switch {
+	case !m.clauses().InSync.IsSet:
 		why = "this node has no cluster state, so it cannot know whether a replicated service has newer data elsewhere"
-	} else if m.IsInSync() {
+	case m.IsInSync() && !m.hasOtherVoters():
+		why = "this node cannot know whether an operator has continued on another one while it was off"
+	case m.IsInSync():
 		why = "this node was in sync when it last heard a master, but without a majority it cannot know whether it still is"
 	}
 

@@ -229,7 +229,7 @@ func (r *reader) checkFences() {
 	if c.Mastership.TwoNode == TwoNodeFence {
 		r.checkTwoNodeFences()
 		r.checkFenceWindow(slowest)
-	} else if len(c.Fences) > 0 && !c.Mastership.RequireStopped {
+	} else if len(c.Fences) > 0 && !c.Mastership.RequireStopped && c.Levels.Compat.Has(levels.CompatKeepBrokenMaster) {
 		r.warnAt(r.fences[0], `no node is ever fenced; set two_node = "fence" or require_stopped = true in [mastership]`)
 	}
 }

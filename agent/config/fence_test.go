@@ -89,13 +89,16 @@ func TestInvalidFences(t *testing.T) {
 func TestFenceWarnings(t *testing.T) {
 	const board = "options = { ip = \"b\" }\n"
 	for text, want := range map[string]string{
-		twoNodes + fenceN1:                                         "no node is ever fenced",
-		fenced + fenceN1 + board + fenceN2 + board:                 "both would switch one machine",
-		fenced + fenceN1 + fenceN2 + "[fencing]\nwindow = \"20s\"": "20s may end before every method was tried; set it to 43s",
+		twoNodes + fenceN1 + "[compat]\nkeep_broken_master = true\n": "no node is ever fenced",
+		fenced + fenceN1 + board + fenceN2 + board:                   "both would switch one machine",
+		fenced + fenceN1 + fenceN2 + "[fencing]\nwindow = \"20s\"":   "20s may end before every method was tried; set it to 43s",
 	} {
 		if got := fmt.Sprint(loaded(t, text).Warnings); !strings.Contains(got, want) {
 			t.Errorf("warnings %s, want %q", got, want)
 		}
+	}
+	if got := loaded(t, twoNodes+fenceN1).Warnings; len(got) > 0 {
+		t.Errorf("warnings %v for a device that ends a failed stop, want none", got)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
+	"syscall"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -62,6 +64,9 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 			return "alive"
 		}
 	}
+	if !m.has(faultDiskReadOnly) && slices.ContainsFunc(status.Problems, blamesOwnDisk) {
+		return "unwritable"
+	}
 	named, master := j.world.machine(string(status.Master)), j.lastMaster
 	switch {
 	case status.IsServing() && !named.runsServices() && !j.isExcused("web"):
@@ -72,6 +77,10 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	default:
 		return j.falsePortClaim(m, status)
 	}
+}
+
+func blamesOwnDisk(problem string) bool {
+	return strings.Contains(problem, syscall.EROFS.Error()) && !nodePattern.MatchString(problem)
 }
 
 // isMemberWith reports whether two machines list each other, and their disks name no different clusters.

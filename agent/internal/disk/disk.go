@@ -4,6 +4,8 @@ package disk
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -58,12 +60,15 @@ type State struct {
 	// logErr is why the boot log lacks events, or nil.
 	logErr  error
 	retryAt levels.Instant
-	health  health
+	// failed repeats the other writes that have failed, by the topic of their problem. failedAt is the time of the first failure.
+	failed   map[string]func()
+	failedAt levels.Instant
+	health   health
 }
 
 // New returns the state of a boot.
 func New(to Store, clock func() levels.Instant, registry *problems.Registry, runner *tasks.Runner, incarnation string) *State {
-	return &State{store: to, clock: clock, problems: registry, tasks: runner, incarnation: incarnation}
+	return &State{store: to, clock: clock, problems: registry, tasks: runner, incarnation: incarnation, failed: map[string]func(){}}
 }
 
 // Durable returns the state that survives a boot.
@@ -151,7 +156,11 @@ func (d *State) runProblem(err error) {
 
 // Deadline is the time of the next Retry.
 func (d *State) Deadline() levels.Instant {
-	return timers.If(d.logErr != nil || d.unsaved && d.writing == nil, d.retryAt)
+	return min(timers.If(d.logErr != nil || d.unsaved && d.writing == nil, d.retryAt), d.repeatDeadline())
+}
+
+func (d *State) repeatDeadline() levels.Instant {
+	return timers.If(len(d.failed) > 0, d.failedAt.Add(recheckInterval))
 }
 
 // Retry repeats failed writes.
@@ -160,7 +169,24 @@ func (d *State) Retry(now levels.Instant) {
 	if d.logErr != nil {
 		d.SnapshotOrRetry(now)
 	}
-	d.Flush()
+	if d.Flush(); now >= d.repeatDeadline() {
+		due := d.failed
+		d.failed = map[string]func(){}
+		for _, topic := range slices.Sorted(maps.Keys(due)) {
+			due[topic]()
+		}
+	}
+}
+
+// NoteWrite records the result of a write of another file. A failure is a problem until a later write succeeds, which Retry begins by again.
+func (d *State) NoteWrite(topic string, err error, again func()) {
+	d.problems.Check(topic, levels.ProblemStateUnwritable, err)
+	if delete(d.failed, topic); err != nil {
+		if len(d.failed) == 0 {
+			d.failedAt = d.clock()
+		}
+		d.failed[topic] = again
+	}
 }
 
 // AppendHistory adds a finished run to the history, with the time of day.
@@ -170,7 +196,7 @@ func (d *State) AppendHistory(record levels.RunRecord) {
 		RunRecord: record, Incarnation: d.incarnation,
 		StartedAt: wall.Add(-now.Sub(record.Started)), EndedAt: wall.Add(-now.Sub(record.Ended)),
 	})
-	d.problems.Check("history", levels.ProblemStateUnwritable, err)
+	d.NoteWrite("history", err, func() { d.AppendHistory(record) })
 	if record.Run > d.durable.Run {
 		d.durable.Run, d.unsaved, d.runUnsaved = record.Run, true, true
 	}

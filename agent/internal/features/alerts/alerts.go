@@ -164,14 +164,11 @@ func (f *feature) save() {
 		f.saving.Lock()
 		defer f.saving.Unlock()
 		err := f.store.SaveAlerts(*f.unsaved.Swap(nil))
-		f.Tasks.Send(ctx, func() { f.noteSaved(err) })
+		f.Tasks.Send(ctx, func() { f.Disk.NoteWrite(alertStateTopic, err, f.saveAgain) })
 	})
 }
 
-// noteSaved repeats a failed save after a delay.
-func (f *feature) noteSaved(err error) {
-	const retryDelay = 10 * time.Second
-	if f.Problems.Check(alertStateTopic, levels.ProblemStateUnwritable, err); err != nil {
-		f.saved, f.wake = nil, min(f.wake, f.Clock().Add(retryDelay))
-	}
+func (f *feature) saveAgain() {
+	f.saved = nil
+	f.save()
 }

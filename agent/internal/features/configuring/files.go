@@ -30,9 +30,10 @@ const (
 	// holdTimeout bounds the time for which an elected master waits for its configuration.
 	holdTimeout = 30 * time.Second
 
-	topicInstall = "agreed configuration"
-	applyAgreed  = "cssc config show | cssc apply -"
-	applyOwnFile = "cssc apply /etc/cssc/cssc.toml"
+	topicInstall   = "agreed configuration"
+	topicInstalled = "installed configuration"
+	applyAgreed    = "cssc config show | cssc apply -"
+	applyOwnFile   = "cssc apply /etc/cssc/cssc.toml"
 )
 
 // filePart makes the newest committed configuration the active one of this node.
@@ -281,14 +282,31 @@ func (p *filePart) noteInstalled(work *installation, before *config.Config) {
 
 func (p *filePart) end(work *installation, err error) {
 	p.isRunning, p.triedWith, p.isDeferred = false, p.Config(), errors.Is(err, errDeferred)
-	if p.installed == work.record() { // after an error, the next agent process repeats the installation
-		p.Problems.Check("installed configuration", levels.ProblemStateUnwritable, err)
+	if p.installed == work.record() {
+		p.Disk.NoteWrite(topicInstalled, err, p.saveAgain)
 	} else if !errors.Is(err, errRestarting) {
 		p.err, p.retryAt, p.retryDelay = err, p.Clock().Add(p.retryDelay), min(2*p.retryDelay, maxInstallDelay)
 	}
 	if p.isDeferred {
 		p.err = nil
 	}
+}
+
+// saveAgain repeats the last step of an installation. One that runs meanwhile may be of a newer generation, and goes first.
+func (p *filePart) saveAgain() {
+	p.Tasks.Go(func(ctx context.Context) {
+		select {
+		case p.installing <- struct{}{}:
+			defer func() { <-p.installing }()
+		case <-ctx.Done():
+			return
+		}
+		installed, err := tasks.Get(ctx, p.Tasks, func() store.AppliedState { return p.installed })
+		if err == nil {
+			err = p.ports.Store.SaveApplied(installed)
+		}
+		p.Tasks.Send(ctx, func() { p.Disk.NoteWrite(topicInstalled, err, p.saveAgain) })
+	})
 }
 
 // noteUnits records that a resync has read the members of the configuration with that marker.

@@ -267,7 +267,7 @@ func (p *fencePart) save() {
 	}
 	p.Tasks.Go(func(ctx context.Context) {
 		err := p.flush()
-		p.Tasks.Send(ctx, func() { p.Problems.Check(fenceStateTopic, levels.ProblemStateUnwritable, err) })
+		p.Tasks.Send(ctx, func() { p.Disk.NoteWrite(fenceStateTopic, err, p.save) })
 	})
 }
 

@@ -68,6 +68,11 @@ func scenarios() []scenario {
 			flaws: []flaw{pausedResigns},
 		},
 		{
+			name: "stuck in a pause", explore: three,
+			setup: setup{terms: 2, versions: 2, holder: true, pause: true, retire: true, goal: stuckStep},
+			flaws: []flaw{stuckMasterResigns},
+		},
+		{
 			name: "retired and elected again", explore: three, setup: setup{terms: 3, versions: 2, pause: true, retire: true, goal: retiredStep},
 			slow: []flaw{laterPause},
 		},

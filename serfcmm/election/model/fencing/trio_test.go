@@ -50,7 +50,9 @@ type trio struct {
 	confirmed trioRecord
 	// retiredTerm is the last term for which a retirement of A exists anywhere.
 	retiredTerm uint8
-	broken      violation
+	// stuckTerm is the last term for which A has resigned as stuck. That ends its pause, and nothing else.
+	stuckTerm uint8
+	broken    violation
 }
 
 const (
@@ -58,6 +60,7 @@ const (
 	watchdogStep = "$1 has waited for the watchdog and names itself as holder"
 	resumeStep   = "$1 resumes"
 	retiredStep  = "$1 learns that A is retired, and ends the pause"
+	stuckStep    = "$1 learns that A is stuck, and ends the pause"
 )
 
 // timeout returns the watchdog's timeout in ticks. The devices differ.
@@ -205,7 +208,7 @@ func (s trio) moves(c *setup, emit func(trio, step)) {
 		s.pausing(c, i, move)
 		if c.retire && i == nodeA {
 			s.retiring(c, move)
-		} else if s.retiredTerm != 0 {
+		} else if s.retiredTerm|s.stuckTerm != 0 {
 			s.learning(c, i, move)
 		}
 		for j = nodeA; j <= nodeC; j++ {
@@ -355,6 +358,8 @@ func (s *trio) retiring(c *setup, move trioMove) {
 	}
 	move(hasStopped && (!hasOwnPause || c.flaw == pausedResigns), "A resigns", resign)
 	move(hasStopped && hasOwnPause, "A waives its pause and resigns", func(t *trio, n *trioNode) { giveUpPause(t); resign(t, n) })
+	move(c.pause && n.runs && (!n.isMaster || c.flaw == stuckMasterResigns), "A waives its pause and resigns as stuck",
+		func(t *trio, n *trioNode) { giveUpPause(t); t.stuckTerm = max(t.stuckTerm, n.record.term) })
 	move(n.isMaster && hasOwnPause && n.short != 0, "A waives its pause", func(t *trio, n *trioNode) {
 		giveUpPause(t)
 		n.hasWaived, n.long = true, 0
@@ -370,6 +375,10 @@ func (s *trio) retiring(c *setup, move trioMove) {
 // learning lets a node hear of the retirement at any later time, directly or from another node.
 func (s *trio) learning(c *setup, i id, move trioMove) {
 	n := &s.nodes[i]
+	move(n.isPaused && n.record.master == nodeA && s.stuckTerm >= n.record.term, stuckStep, func(_ *trio, n *trioNode) { n.isPaused = false })
+	if s.retiredTerm == 0 {
+		return
+	}
 	move(n.promised == nodeA && (s.retiredTerm >= n.promisedTerm || c.flaw == laterPromise), "$1 learns that A is retired, and ends its promise",
 		func(_ *trio, n *trioNode) { n.promised, n.promisedTerm = nobody, 0 })
 	move(n.isPaused && n.record.master == nodeA && (s.retiredTerm >= n.record.term || c.flaw == laterPause), retiredStep,

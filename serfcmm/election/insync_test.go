@@ -190,3 +190,40 @@ func TestUnusedAcceptedLossExpires(t *testing.T) {
 		}
 	}
 }
+
+// Goal: a sole voter that has booted takes a statement only with an accepted loss, because an operator may have continued elsewhere.
+func TestSoleVoterMustAcceptALoss(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, true, "n2")
+	p.write(inSyncMark + "12")
+	p.takeOver("n1", "n2")
+	p.switchOff("n1")
+	p.boot("n2")
+	p.requireMaster("", pairLease)
+	statement := election.FencingConfirmed{Nodes: []election.NodeID{"n1"}}
+	p.requireRefusal("n2", statement, election.ErrDataLoss)
+	if why := p.machines["n2"].View().Why; !strings.Contains(why, "cssc failover --accept-data-loss --fenced n1") {
+		t.Errorf("n2 says %q, want the command with the flag", why)
+	}
+	statement.AcceptsDataLoss = true
+	p.mustStep("n2", statement)
+	p.requireMaster("n2", pairLease)
+}
+
+// Goal: a master that has lost its state does not help to elect the node that it has fenced, even after a statement has fetched the
+// record of that node. It can still go on with its own data.
+func TestWipedMasterDoesNotElectTheNodeThatItHasFenced(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, true, "n2")
+	p.write(inSyncMark + "1")
+	p.write("2")
+	p.takeOver("n1", "n2")
+	p.reinstall("n2")
+	p.isCut = false
+	p.requireMaster("", 2*pairLease)
+	statement := election.FencingConfirmed{AcceptsDataLoss: true}
+	p.requireRefusal("n2", statement, election.ErrPending)
+	p.requireMaster("", 5*pairLease)
+	p.mustStep("n2", statement)
+	p.requireMaster("n2", 2*pairLease)
+}

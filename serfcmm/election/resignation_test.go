@@ -1,6 +1,7 @@
 package election_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -184,5 +185,18 @@ func TestStuckMasterIsPoweredOffAfterItsWaiver(t *testing.T) {
 		p.requireMaster("", 3*pairLease/2)
 		p.confirmPowerOff()
 		p.requireMaster("n2", pairLease)
+	}
+}
+
+// Goal: a voter that has resigned counts as missing, although none of its saves has failed yet, and the status names the way out.
+func TestResignedVoterIsMissing(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, false, "n2", "n3")
+	p.switchOff("n1")
+	p.lock("n2")
+	p.mustStep("n3", election.ReadinessChanged{CannotSave: true})
+	p.requireMaster("", 3*pairLease)
+	if way := p.machines["n2"].WayOut(); !strings.HasSuffix(way, "--fenced n1,n3") {
+		t.Errorf("the way out is %q, want a statement about n1 and n3", way)
 	}
 }

@@ -44,6 +44,10 @@ func inquiries() []mutant {
 			"nodes of a replaced cluster elect a second master",
 		},
 		{
+			"inquiry-replaced-node-stays-paused", file, `m.endPause("an operator has founded a new cluster")`, "",
+			"the pause of a replaced cluster prevents the merge",
+		},
+		{
 			"inquiry-replaced-node-stands", "candidate.go", `case m.state.ReplacedBy != "":`, "case false:",
 			"a node of a replaced cluster is elected",
 		},
@@ -119,6 +123,10 @@ func resignations() []mutant {
 		{
 			"stuck-for-any-successor", file, "(!m.progress.Ready || m.readiness.servesWorseThan(other))", "true",
 			"a master that serves loses its power for no gain",
+		},
+		{
+			"stuck-keeps-the-pause", file, "case resignation == ResignsStuck && m.clauses().Pause.Master.is(message.sender()):", "case false:",
+			"the voters stay paused, and nobody powers off the master that has given its pause up",
 		},
 		{
 			"stuck-fenced-by-all", "poweroff.go", "time.Duration(m.rank()) * m.config.Lease", "0",
@@ -252,6 +260,22 @@ func statements() []mutant {
 		{
 			"statement-without-catch-up", file, "if m.catchUp() {", "if false {",
 			"a new installation takes over without the cluster state of the witness",
+		},
+		{
+			"statement-trusts-a-sole-voter", "insync.go", "&& m.hasRight()", "&& (!m.hasOtherVoters() || m.hasRight())",
+			"a sole voter that was declared off is promoted without the writes made meanwhile",
+		},
+		{
+			"statement-counts-a-resigned-voter", "missing.go", " && m.resignationOf(id) != ResignsUnsaved", "",
+			"a statement is refused as not needed, although no election can succeed",
+		},
+		{
+			"statement-makes-a-witness", "record.go", " && (p.hasSeenMaster || !m.IsReplaced(node.ID))", "",
+			"a wiped master elects the node that it has fenced",
+		},
+		{
+			"statement-refused-in-a-pair", file, "!m.isReplacedInPair()", "true",
+			"a wiped master with the only good copy cannot be promoted",
 		},
 		{
 			"statement-without-value", "insync.go", "!hasVotes && m.lacksValue() &&", "false &&",

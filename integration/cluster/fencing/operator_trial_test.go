@@ -20,7 +20,10 @@ const patience = 3 * time.Second
 var advised = regexp.MustCompile(`(?:on (n\d): )?(cssc (?:failover(?: --fenced n\d(?:,n\d)*| --accept-data-loss)+|resume|start|sync|merge|` +
 	`voter reset|unlock(?: n\d)?|lock --force n\d|sequence retry (?:promote|init)|switchover(?: --to n\d)?))`)
 
-var nodeName = regexp.MustCompile(`n\d`)
+var (
+	nodeName = regexp.MustCompile(`n\d`)
+	hasPower = regexp.MustCompile(`the fence device of (n\d) reports that it has power`)
+)
 
 // awaitWithOperator waits for a state, and meanwhile runs the commands that "cssc status" and "cssc explain" name.
 func (s *site) awaitWithOperator(what string, check func() error) {
@@ -41,7 +44,7 @@ func (s *site) awaitWithOperator(what string, check func() error) {
 func (s *site) operate() {
 	for _, i := range s.Random.Perm(s.size) {
 		if m := s.machines[i]; !m.isRemoved {
-			if text, _ := m.run("cssc status; cssc explain"); s.follow(m, text, map[string]bool{}) || s.giveUp(m, text) {
+			if text, _ := m.run("cssc status; cssc explain"); s.giveUp(m, text) || s.follow(m, text, map[string]bool{}) {
 				return
 			}
 		}
@@ -56,6 +59,17 @@ func (s *site) giveUp(m *machine, text string) bool {
 	s.silence("the operator cuts the power of %s", m.Name)
 	m.cutPower()
 	s.commands++
+
+	return true
+}
+
+// switchOffAsTold follows the refusal of a statement about a broken node that still has power.
+func (s *site) switchOffAsTold(by *machine, refusal string) bool {
+	match := hasPower.FindStringSubmatch(strings.Join(strings.Fields(refusal), " "))
+	if match == nil || s.named(match[1]).isSound() || !by.isBest() {
+		return false
+	}
+	s.named(match[1]).declareOff(by)
 
 	return true
 }
@@ -80,6 +94,9 @@ func (s *site) follow(reader *machine, text string, tried map[string]bool) (isAc
 		}
 		s.fault("the operator on %s: %s", m.Name, line)
 		output, err := m.run(line)
+		if err != nil && s.switchOffAsTold(m, output) {
+			output, err = m.run(line)
+		}
 		if err != nil {
 			s.refusals++
 			s.note("refused: %.600v", err)

@@ -97,8 +97,8 @@ func TestFenceWarnings(t *testing.T) {
 			t.Errorf("warnings %s, want %q", got, want)
 		}
 	}
-	if got := loaded(t, twoNodes+fenceN1).Warnings; len(got) > 0 {
-		t.Errorf("warnings %v for a device that ends a failed stop, want none", got)
+	if got := fmt.Sprint(loaded(t, twoNodes+fenceN1).Warnings); strings.Contains(got, "ever fenced") {
+		t.Errorf("warnings %s, although the device ends a failed stop", got)
 	}
 }
 

@@ -34,10 +34,7 @@ func (e Explainer) roleReason(status *levels.Status, node levels.NodeView) Reaso
 		return bad("role", levels.ProblemConfigDiffers,
 			name+" takes a role only if no other node can: its configuration differs from this node's")
 	case node.Self && status.Election == electionForming:
-		return bad("role", levels.ProblemNoVote, name+" does not vote and cannot become master: "+orDash(status.Why),
-			"start the missing nodes; this node then votes again automatically",
-			"if one of them never returns: wait longer than the lease and restart_grace, then run: cssc voter reset",
-		)
+		return noVoteReason(status, name)
 	case node.Self && status.Election == ElectionAway:
 		return bad("role", levels.ProblemNodeLeft,
 			name+" is not in the cluster: it does not vote and cannot become master", "cssc start")
@@ -106,4 +103,17 @@ func (e Explainer) masterOwnReason(status *levels.Status, node levels.NodeView) 
 	}
 
 	return good("role", text)
+}
+
+// noVoteReason is for a node without a record of the voters. If no node is missing, the election's reason names the way out.
+func noVoteReason(status *levels.Status, name string) Reason {
+	r := bad("role", levels.ProblemNoVote, name+" does not vote and cannot become master: "+orDash(status.Why))
+	if len(NodeNames(status.Nodes, func(n levels.NodeView) bool { return !n.Alive })) > 0 {
+		r.Do = []string{
+			"start the missing nodes; this node then votes again automatically",
+			"if one of them never returns: wait longer than the lease and restart_grace, then run: cssc voter reset",
+		}
+	}
+
+	return r
 }

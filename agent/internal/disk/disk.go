@@ -63,6 +63,7 @@ type State struct {
 	// failed repeats the other writes that have failed, by the topic of their problem. failedAt is the time of the first failure.
 	failed   map[string]func()
 	failedAt levels.Instant
+	history  historyQueue
 	health   health
 }
 
@@ -186,19 +187,6 @@ func (d *State) NoteWrite(topic string, err error, again func()) {
 			d.failedAt = d.clock()
 		}
 		d.failed[topic] = again
-	}
-}
-
-// AppendHistory adds a finished run to the history, with the time of day.
-func (d *State) AppendHistory(record levels.RunRecord) {
-	now, wall := d.clock(), time.Now()
-	err := d.store.AppendHistory(store.HistoryEntry{
-		RunRecord: record, Incarnation: d.incarnation,
-		StartedAt: wall.Add(-now.Sub(record.Started)), EndedAt: wall.Add(-now.Sub(record.Ended)),
-	})
-	d.NoteWrite("history", err, func() { d.AppendHistory(record) })
-	if record.Run > d.durable.Run {
-		d.durable.Run, d.unsaved, d.runUnsaved = record.Run, true, true
 	}
 }
 

@@ -84,8 +84,9 @@ func (d *State) endSave(state *store.DurableState, err error) {
 	}
 }
 
-// Close waits until the durable state is on disk. The loop calls it last.
+// Close waits until the history and the durable state are on disk. The loop calls it last.
 func (d *State) Close() error {
+	d.closeHistory()
 	if d.writing != nil {
 		<-d.writing
 	}

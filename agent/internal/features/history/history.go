@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -51,7 +53,7 @@ func (f *Feature) NodeHistory(ctx context.Context, node levels.NodeID, limit int
 	case err != nil:
 		return nil, fmt.Errorf("history of a node: %w", err)
 	case here:
-		return f.store.HistoryDocuments(limit)
+		return f.read(ctx, limit)
 	}
 	answer, err := f.method.Call(ctx, node, historyRequest{Limit: limit})
 	if err != nil {
@@ -65,9 +67,25 @@ func (f *Feature) NodeHistory(ctx context.Context, node levels.NodeID, limit int
 	return records, nil
 }
 
+// read first waits for the runs that have just ended, unless their disk hangs.
+func (f *Feature) read(ctx context.Context, limit int) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	for {
+		written, err := tasks.Get(ctx, f.Tasks, f.Disk.HistoryWritten)
+		if err != nil || written == nil || ctx.Err() != nil {
+			return f.store.HistoryDocuments(limit)
+		}
+		select {
+		case <-written:
+		case <-ctx.Done():
+		}
+	}
+}
+
 // handleHistory returns the newest runs that fit into a response.
-func (f *Feature) handleHistory(_ context.Context, _ levels.NodeID, request historyRequest) (historyResponse, error) {
-	records, err := f.store.HistoryDocuments(max(0, request.Limit))
+func (f *Feature) handleHistory(ctx context.Context, _ levels.NodeID, request historyRequest) (historyResponse, error) {
+	records, err := f.read(ctx, max(0, request.Limit))
 	if err != nil {
 		return historyResponse{}, err
 	}

@@ -11,7 +11,7 @@ func (m *Machine) resetVoter(by leap) error {
 	m.eachNode(func(node Node) bool { return !m.isPresent(node.ID) }, func(id NodeID) { silent = append(silent, Identity{Node: id}) })
 	first, hadRecord := m.firstWithRecord(), m.hasRecord() && m.now >= m.catchUpUntil
 	switch {
-	case hadRecord && (m.isMaster() || m.knowsMaster() || m.hasVotes() || len(m.silentNodes()) > 0):
+	case hadRecord && (m.isMaster() || m.knowsMaster() || m.hasVotes() || len(m.SilentNodes()) > 0):
 		return requestError(resetting, ErrNotNeeded, "its state file is valid%s", m.wayOutText())
 	case first != "" && first != m.config.Self && m.hasRecord():
 		return requestError(resetting, ErrNotNeeded, "%s has the record of the voters, too; run the command there", first)

@@ -69,8 +69,8 @@ func (m *Machine) goneVoters(names []NodeID) ([]Identity, error) {
 	return gone, nil
 }
 
-// silentNodes returns the nodes that may vote or hold a role, and do not answer.
-func (m *Machine) silentNodes() (silent []NodeID) {
+// SilentNodes returns the nodes that may vote or hold a role, and do not answer.
+func (m *Machine) SilentNodes() (silent []NodeID) {
 	m.eachNode(func(node Node) bool { return m.votesOrEligible(node) && !m.isPresent(node.ID) },
 		func(id NodeID) { silent = append(silent, id) })
 
@@ -79,7 +79,7 @@ func (m *Machine) silentNodes() (silent []NodeID) {
 
 // requireNamed refuses a statement that leaves a silent node out.
 func (m *Machine) requireNamed(operation string, gone []Identity) error {
-	silent := m.silentNodes()
+	silent := m.SilentNodes()
 	if !slices.ContainsFunc(silent, func(id NodeID) bool { return !slices.Contains(gone, Identity{Node: id}) }) {
 		return nil
 	}
@@ -205,6 +205,8 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 		return requestError(operation, ErrNotNeeded, "this node is the master")
 	case m.knowsMaster():
 		return requestError(operation, ErrNotNeeded, "%s is the master", m.masterID)
+	case m.ownObstacle() == notQualified:
+		return requestError(operation, ErrNotNeeded, "this node cannot be the master: %s; if it is locked, first run: cssc unlock", notQualified)
 	case m.ownObstacle() != "":
 		return requestError(operation, ErrNotNeeded, "this node cannot be the master: %s", m.ownObstacle())
 	case m.stoppingNode() != "":

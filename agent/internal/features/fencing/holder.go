@@ -38,8 +38,10 @@ type holderPart struct {
 	plan      holder.Plan
 	// obstacle is why the last read or write of the cluster state has failed.
 	obstacle error
-	// askAt is the time of the next question to each node, or timers.Never while one is outstanding.
-	askAt map[election.NodeID]levels.Instant
+	// askAt is the time of the next question on each route, or timers.Never while one is outstanding.
+	askAt map[route]levels.Instant
+	// answeredAt is the time of the last answer of each suspect.
+	answeredAt map[election.NodeID]levels.Instant
 	// mustYield is the last result of othersCanFence, which hold cannot ask: the roster asks for the holds.
 	mustYield bool
 	// pendingSince is since when a proof or the entry is missing, or 0. isOverdue reports that the status shows it.
@@ -47,6 +49,9 @@ type holderPart struct {
 	isOverdue    bool
 	stepAt       levels.Instant
 }
+
+// route leads to a suspect, directly or through another node.
+type route struct{ to, via levels.NodeID }
 
 // isConfigured reports whether the setting applies. A single node has no other master to wait for.
 func (p *holderPart) isConfigured() bool {
@@ -138,7 +143,8 @@ func (p *holderPart) step() {
 	c, e := p.Config(), p.Election.Machine
 	term, stored := e.Lease().Term, p.Register.Stored().Holder
 	if term != p.situation.Self.Term {
-		p.askAt, p.attempts.lastErr, p.pendingSince = map[election.NodeID]levels.Instant{}, nil, 0
+		p.askAt, p.answeredAt = map[route]levels.Instant{}, map[election.NodeID]levels.Instant{}
+		p.attempts.lastErr, p.pendingSince = nil, 0
 	}
 	_, p.obstacle = e.Read()
 	p.situation = holder.Situation{
@@ -195,8 +201,10 @@ func (p *holderPart) schedule(now levels.Instant) {
 		p.Publisher.NoteChange(true)
 	}
 	for _, wait := range p.plan.Waits {
-		if now >= p.askAt[wait.Node] && wait.Node != s.Self.Node {
-			p.ask(wait)
+		for _, way := range p.routesTo(levels.NodeID(wait.Node)) {
+			if now >= p.askAt[way] {
+				p.ask(wait, way)
+			}
 		}
 	}
 	if p.plan.Wake != 0 {
@@ -207,24 +215,51 @@ func (p *holderPart) schedule(now levels.Instant) {
 	}
 }
 
-// ask asks a suspect. If that fails, the vice asks it, because only the link to this node may be cut.
-func (p *holderPart) ask(wait holder.Wait) {
-	term, askAt, node, vice := p.situation.Self.Term, p.askAt, levels.NodeID(wait.Node), p.Role.Decision().Vice
-	askAt[wait.Node] = timers.Never
-	isRelayed := vice != "" && vice != node && !p.Roster.IsHeard(node)
+// routesTo adds the other voters for a suspect that this node does not hear, because only the link between the two may be cut.
+func (p *holderPart) routesTo(node levels.NodeID) []route {
+	if node == p.Self() {
+		return nil
+	}
+	routes := []route{{to: node}}
+	for _, voter := range p.situation.Voters {
+		if via := levels.NodeID(voter.Node); !p.Roster.IsHeard(node) && p.Roster.IsHeard(via) {
+			routes = append(routes, route{node, via})
+		}
+	}
 
-	p.Tasks.Run(2*holderAskTimeout, func(ctx context.Context) tasks.Result {
-		answer, err := p.hasStopped.Call(ctx, node, struct{}{})
-		if err != nil && isRelayed {
-			answer, err = p.askHolder.Call(ctx, vice, askHolderRequest{Node: node})
+	return routes
+}
+
+func (p *holderPart) ask(wait holder.Wait, way route) {
+	term, askAt, answeredAt := p.situation.Self.Term, p.askAt, p.answeredAt
+	askAt[way] = timers.Never
+
+	p.Tasks.Run(holderAskTimeout, func(ctx context.Context) tasks.Result {
+		var answer holder.Answer
+		var err error
+		if way.via == "" {
+			answer, err = p.hasStopped.Call(ctx, way.to, struct{}{})
+		} else {
+			answer, err = p.askHolder.Call(ctx, way.via, askHolderRequest{Node: way.to})
 		}
 
 		return func() {
-			if askAt[wait.Node] = p.Clock().Add(holderAskInterval); err == nil && p.proofs.NoteAnswer(term, wait, answer) {
+			if askAt[way] = p.Clock().Add(holderAskInterval); err != nil {
+				return
+			}
+			if answeredAt[wait.Node] = p.Clock(); p.proofs.NoteAnswer(term, wait, answer) {
 				_ = p.Election.Step(election.SuspectStopped{Suspect: wait.Suspect})
 			}
 		}
 	})
+}
+
+// isRelayed reports whether a suspect answers only through other nodes, so that the election takes it for silent.
+func (p *holderPart) isRelayed(wait holder.Wait) bool {
+	at, hasAnswered := p.answeredAt[wait.Node]
+
+	return hasAnswered && p.Clock().Sub(at) < max(p.Config().Mastership.Lease, holderReportDelay) && !wait.IsReplaced &&
+		!p.Roster.IsHeard(levels.NodeID(wait.Node))
 }
 
 // handleHasStopped tells a new master whether anything of the role runs here.

@@ -71,9 +71,9 @@ func (p *holderPart) waitProblem() levels.Problem {
 	if len(silent) == 0 {
 		return levels.NewProblem(levels.ProblemAwaitsStop, text)
 	}
-	command := confirmOffCommand(silent)
+	condition, command := p.statement(silent)
 
-	return levels.NewProblem(levels.ProblemAwaitsStop, text+"; "+offCondition(silent)+", run: "+command, command)
+	return levels.NewProblem(levels.ProblemAwaitsStop, text+"; "+condition+", run: "+command, command)
 }
 
 func (p *holderPart) describeWait(wait holder.Wait) string {
@@ -115,7 +115,20 @@ func (p *holderPart) silentWaits(waits []holder.Wait) []holder.Wait {
 
 // isAlive reports whether the machine for which this master waits is known to have power.
 func (p *holderPart) isAlive(wait holder.Wait) bool {
-	return !wait.IsReplaced && p.Roster.IsHeard(levels.NodeID(wait.Node))
+	return !wait.IsReplaced && p.Roster.IsHeard(levels.NodeID(wait.Node)) || p.isRelayed(wait)
+}
+
+// statement returns the command that ends the waits, and its condition. In a pause without a quorum it must name every silent node.
+func (p *holderPart) statement(silent []holder.Wait) (condition, command string) {
+	if e := p.Election.Machine; e.IsPaused() && !e.IsAnswered() {
+		for _, node := range e.SilentNodes() {
+			if !slices.Contains(waitNodes(silent), levels.NodeID(node)) {
+				silent = append(silent, holder.Wait{Suspect: election.Suspect{Identity: election.Identity{Node: node}}})
+			}
+		}
+	}
+
+	return offCondition(silent), confirmOffCommand(silent)
 }
 
 func offCondition(silent []holder.Wait) string {
@@ -149,7 +162,8 @@ func (p *holderPart) describe(report *host.Report) {
 	report.Wait = string(p.situation.Self.Node) + " " + p.peerProblem().Text
 	report.WaitElsewhere = report.Wait
 	if silent := p.silentWaits(p.plan.Waits); len(silent) > 0 { // this node has the command in its problem
-		report.WaitElsewhere += "; " + offCondition(silent) + ": " + confirmOffCommand(silent)
+		condition, command := p.statement(silent)
+		report.WaitElsewhere += "; " + condition + ": " + command
 	}
 }
 

@@ -82,6 +82,12 @@ func (p *holderPart) confirmOff(request confirmOffRequest) (wasWaiting bool, _ e
 		return true, fmt.Errorf("%w: the master waits for %s; only if that is off, run: %s",
 			levels.ErrRefused, problems.Names(waitNodes(p.plan.Waits)), confirmOffCommand(p.plan.Waits))
 	}
+	for _, wait := range p.plan.Waits {
+		if slices.Contains(off, wait.Node) && p.isRelayed(wait) {
+			return true, fmt.Errorf("%w: %s still answers another node, so it is not off; stop its services, or switch it off first",
+				levels.ErrRefused, wait.Node)
+		}
+	}
 	if e := p.Election.Machine; e.IsPaused() && !e.IsAnswered() { // the statement must also name the nodes that the quorum lacks
 		off = request.Nodes
 	}

@@ -86,7 +86,7 @@ func (r *Report) lock(process Process, processes []Process, paused map[string][]
 	r.violated("the lock was taken at %s by a process that still existed, when %v began", clock(process.lockTakenAt), process)
 }
 
-// terms checks that terms rise strictly from start to start.
+// terms checks that terms rise from start to start. Only the same node may repeat one, after a failed handover.
 func (r *Report) terms(processes []Process) {
 	var last Process
 	for _, process := range processes {
@@ -99,7 +99,7 @@ func (r *Report) terms(processes []Process) {
 
 			continue
 		}
-		if process.Term <= last.Term {
+		if process.Term < last.Term || process.Term == last.Term && process.Node != last.Node {
 			r.violated("term %d after term %d: %v after %v", process.Term, last.Term, process, last)
 		}
 		last = process

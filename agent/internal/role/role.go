@@ -188,7 +188,7 @@ func (r *Role) GiveBack(to levels.NodeID) {
 
 		return
 	}
-	if r.isSwitchingOver() && r.election.HasLease() && !r.election.Machine.HasCandidate() { // the cluster might not elect this node again
+	if r.election.HasLease() && !r.election.Machine.HasCandidate() && r.needsSuccessor() { // the cluster might not elect this node again
 		r.Push(levels.RoleReleased{Err: "no other node can take over any more"})
 
 		return
@@ -200,10 +200,11 @@ func (r *Role) GiveBack(to levels.NodeID) {
 	r.Push(levels.RoleReleased{Err: problems.Text(err)})
 }
 
-func (r *Role) isSwitchingOver() bool {
-	return slices.ContainsFunc(r.View.Operations, func(o levels.OperationView) bool {
-		return o.Kind == levels.OperationSwitchover && core.IsRunning(o)
-	})
+// needsSuccessor reports whether the operation in progress was accepted because another node could take over.
+func (r *Role) needsSuccessor() bool {
+	op := r.Levels.Save().Operation
+
+	return op != nil && (op.Kind == levels.OperationSwitchover || op.Kind == levels.OperationDisqualify && op.HadTakeoverTarget && !op.Forced)
 }
 
 // LeaveElection ends the part of this node in the election.

@@ -85,6 +85,9 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 		text = "this node has no vote yet, and has not heard from " + JoinNodes(unseen, ", ")
 	} else if enough && status.WhyKind == levels.ProblemNoVote {
 		text = "this node has no vote; if most nodes have lost theirs, run on one that has not: cssc voter reset"
+		if FindNode(status.Nodes, status.Node).Eligible {
+			text += "; if it has the only good copy of replicated data, run here instead: cssc failover --accept-data-loss"
+		}
 	} else if enough {
 		text = fmt.Sprintf("%d of %d voters are alive but do not answer vote requests; to find the cause: cssc doctor",
 			status.VotersHeard, status.Voters)

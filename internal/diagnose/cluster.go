@@ -84,10 +84,7 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 	} else if unseen := NodeNames(status.Nodes, IsUnseen); enough && status.WhyKind == levels.ProblemNoVote && len(unseen) > 0 {
 		text = "this node has no vote yet, and has not heard from " + JoinNodes(unseen, ", ")
 	} else if enough && status.WhyKind == levels.ProblemNoVote {
-		text = "this node has no vote; if most nodes have lost theirs, run on one that has not: cssc voter reset"
-		if FindNode(status.Nodes, status.Node).Eligible {
-			text += "; if it has the only good copy of replicated data, run here instead: cssc failover --accept-data-loss"
-		}
+		text = "this node has no vote; if most nodes have lost theirs, run on one that has not: cssc voter reset" + onlyCopyAdvice(status)
 	} else if enough {
 		text = fmt.Sprintf("%d of %d voters are alive but do not answer vote requests; to find the cause: cssc doctor",
 			status.VotersHeard, status.Voters)
@@ -173,4 +170,13 @@ func driftProblems(status *levels.Status) []levels.Problem {
 	}
 
 	return list
+}
+
+// onlyCopyAdvice is for a node that has lost its cluster state, and so cannot know whether it was the only one in sync.
+func onlyCopyAdvice(status *levels.Status) string {
+	if !FindNode(status.Nodes, status.Node).Eligible {
+		return ""
+	}
+
+	return "; if it has the only good copy of replicated data, run here instead: cssc failover --accept-data-loss"
 }

@@ -172,7 +172,7 @@ func (s *session) giveUpMaster() {
 		return
 	}
 	status := m.freshStatus(context.Background())
-	if status != nil && slices.ContainsFunc(status.Problems, func(text string) bool { return strings.Contains(text, "switch this node off") }) {
+	if status != nil && strings.Contains(strings.Join(status.Problems, "\n"), "switch this node off") {
 		s.world.judge.noteFault()
 		m.powerOff()
 		s.world.awaitService(s.world.judge.calmTime())

@@ -48,7 +48,8 @@ type judge struct {
 	world      *world
 	initial    history.Settings
 	violations []Violation
-	// lastStep is the time of the last fault, repair or command, lastFault that of the last fault. lastOutage is when a client was last not served.
+	// lastStep is the time of the last fault, repair or command, lastFault that of the last fault.
+	// lastOutage is when a client was last not served.
 	lastStep, lastFault, lastOutage time.Duration
 	// manyVotersAt is when the record or the configuration last had more than two voters.
 	manyVotersAt time.Duration

@@ -179,7 +179,7 @@ func (d *State) Retry(now levels.Instant) {
 	}
 }
 
-// NoteWrite records the result of a write of another file. A failure is a problem until a later write succeeds, which Retry begins by again.
+// NoteWrite records the result of a write of another file. A failure is a problem until a write succeeds; Retry calls again for that.
 func (d *State) NoteWrite(topic string, err error, again func()) {
 	d.problems.Check(topic, levels.ProblemStateUnwritable, err)
 	if delete(d.failed, topic); err != nil {

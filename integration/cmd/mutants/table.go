@@ -390,7 +390,7 @@ func candidates() []mutant {
 			"a node that may hold no role becomes master",
 		},
 		{
-			"locked-node-is-candidate", file, "case !m.readiness.Qualified:\n\t\treturn \"it is not qualified\"\n", "",
+			"locked-node-is-candidate", file, "case !m.readiness.Qualified:\n\t\treturn notQualified\n", "",
 			"a locked node is a candidate, and terms rise",
 		},
 		{

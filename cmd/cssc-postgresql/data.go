@@ -153,6 +153,9 @@ func (i *installation) inspect(ctx context.Context) (replica.Data, error) {
 	if hasData, err := i.hasData(); !hasData {
 		return data, err
 	}
+	if isBackup, _ := exists(i.path(recoverySignal)); isBackup && !r.MayRecover {
+		return data, errNotAdopted
+	}
 	c, err := i.control(ctx)
 	if err != nil {
 		return data, err

@@ -31,6 +31,8 @@ type record struct {
 	Copy string `json:"copy,omitempty"`
 	// IsIncomplete is set while a rewind or a copy changes the data.
 	IsIncomplete bool `json:"incomplete,omitempty"`
+	// MayRecover is set from an adoption until its server is a primary. Otherwise data with recovery.signal are refused.
+	MayRecover bool `json:"may_recover,omitempty"`
 	// WALDirectory is the target of pg_wal, if that is a link.
 	WALDirectory string `json:"wal_directory,omitempty"`
 	// Tablespaces are the directories of those that had files.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/pbkdf2"
@@ -9,8 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -25,7 +28,13 @@ const (
 	stateQuery = `select pg_is_in_recovery(),
   case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end, pg_last_wal_receive_lsn(),
   exists (select from pg_stat_wal_receiver where status = 'streaming'),
-  case when pg_is_in_recovery() then pg_get_wal_replay_pause_state() end`
+  case when pg_is_in_recovery() then pg_get_wal_replay_pause_state() end,
+  exists (select from pg_stat_activity where backend_type = 'startup' and
+    (wait_event_type in ('Lock', 'BufferPin') or
+     wait_event in ('BufferCleanup', 'RecoveryConflictSnapshot', 'RecoveryConflictTablespace'))),
+  exists (select from pg_stat_activity where wait_event = 'ArchiveCommand')`
+	endReadersStatement = `select pg_terminate_backend(pid) from pg_stat_activity
+  where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid()`
 	// A standby on an abandoned timeline reports positions that it did not get from this primary, hence the limit.
 	standbysQuery = `select slot_name, application_name, least(flush_lsn, sent_lsn), least(coalesce(replay_lsn, '0/0'), sent_lsn)
   from pg_stat_replication join pg_replication_slots on active_pid = pid
@@ -37,16 +46,12 @@ const (
   if not exists (select from pg_roles where rolname = 'cssc') then create role cssc; end if;
 end $$;
 alter role cssc login replication password '%s';
-grant pg_checkpoint to cssc;
+grant pg_checkpoint, pg_read_all_settings to cssc;
 grant connect on database postgres to cssc;
 grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean),
   pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) to cssc`
 	roleQuery = `select rolpassword from pg_authid
   where rolname = 'cssc' and rolcanlogin and rolreplication and has_database_privilege(oid, 'postgres', 'connect')`
-	reserveStatement = `select pg_create_physical_replication_slot(name, true) from unnest('{%s}'::text[]) name
-  where name not in (select slot_name from pg_replication_slots)`
-	slotsStatement = `select slot_name, pg_drop_replication_slot(slot_name) from pg_replication_slots
-  where slot_type = 'physical' and starts_with(slot_name, 'cssc_') and not active and (wal_status = 'lost' or slot_name <> all ('{%s}'))`
 )
 
 var errNoData = errors.New("the data directory has lost its files")
@@ -137,7 +142,7 @@ func (s *server) connect(ctx context.Context) error {
 		s.connection = connection
 	case err == nil:
 		closeConnection(connection)
-	case isBusy(err):
+	case isBusy(err) || isLoginRefused(err): // clients may have other rules
 		err = nil
 	}
 	if err == nil {
@@ -153,6 +158,20 @@ func isBusy(err error) bool {
 	refusal, ok := errors.AsType[*pgconn.PgError](err)
 
 	return ok && (refusal.Code == cannotConnectNow || refusal.Code == tooManyConnections)
+}
+
+// isRefused reports whether the server has answered with any other error.
+func isRefused(err error) bool {
+	_, isAnswer := errors.AsType[*pgconn.PgError](err)
+
+	return isAnswer && !isBusy(err)
+}
+
+func isLoginRefused(err error) bool {
+	const invalidAuthorization = "28"
+	refusal, ok := errors.AsType[*pgconn.PgError](err)
+
+	return ok && strings.HasPrefix(refusal.Code, invalidAuthorization)
 }
 
 func (s *server) execute(ctx context.Context, statements string) ([][]string, error) {
@@ -194,33 +213,33 @@ func (s *server) checkStorage(isPrimary bool) (fault string, err error) {
 	}
 }
 
-// tendFiles only logs its failures, because they say nothing about the health of the server.
-func (s *server) tendFiles(ctx context.Context) {
-	var err error
-	if !s.readAutoConfigTime().Equal(s.autoConfigTime) {
-		err = s.refreshUserFiles()
-	}
-	if err = errors.Join(err, s.checkUserFiles(ctx)); err != nil && ctx.Err() == nil {
-		s.log.WarnContext(ctx, "cannot check the configuration files", "error", err)
-	}
-}
-
 func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error) {
-	const columns = 5
+	const columns = 7
 	var sample replica.Sample
+	if s.readFileTimes() != s.fileTimes { // the login may depend on it
+		s.refreshUserFiles(ctx)
+	}
 	if err := s.connect(ctx); err != nil {
 		return sample, err
 	}
-	s.tendFiles(ctx)
+	if err := errors.Join(s.checkUserFiles(ctx), s.checkRisks(ctx)); err != nil && ctx.Err() == nil { // no fault of the server
+		s.log.WarnContext(ctx, "cannot check the configuration files", "error", err)
+	}
 	row, err := queryRow(ctx, s.connection, stateQuery, columns)
 	if err != nil {
 		return sample, err
 	}
-	sample = replica.Sample{IsPrimary: row[0] == "f", Position: parseLSN(row[1]), IsStreaming: row[3] == "t"}
+	sample = replica.Sample{IsPrimary: row[0] == "f", Position: parseLSN(row[1]), IsStreaming: row[3] == "t", Note: s.risks.note}
 	if !sample.IsPrimary {
-		sample.NeedsRestart = row[4] == "paused" && s.needsHigherLimits(ctx)
+		sample.NeedsRestart, sample.IsBlocked = row[4] == "paused" && s.needsHigherLimits(ctx), row[5] == "t"
+		sample.Note = cmp.Or(s.differences, sample.Note)
 		sample.Obstacle, err = s.unreadySlot(ctx)
 
+		return sample, err
+	}
+	sample.Obstacle, sample.WaitsForReplay, sample.Archive = s.risks.ofPrimary, s.risks.waitsForReplay, s.risks.archive
+	sample.Archive.IsBusy = row[6] == "t"
+	if sample.IsShortOfSpace, err = s.isShortOfSpace(ctx); err != nil {
 		return sample, err
 	}
 	if sample.Standbys, err = s.standbys(ctx); err == nil && writes {
@@ -228,19 +247,6 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	}
 
 	return sample, err
-}
-
-// unreadySlot describes a failover slot of which a standby has only a temporary copy.
-func (s *server) unreadySlot(ctx context.Context) (string, error) {
-	if s.enforced["sync_replication_slots"] != "true" {
-		return "", nil
-	}
-	rows, err := query(ctx, s.connection, "select slot_name from pg_replication_slots where synced and temporary order by 1 limit 1")
-	if len(rows) == 0 {
-		return "", err
-	}
-
-	return "the logical slot " + rows[0][0] + " would be lost; let its consumer read from the primary, or drop it", nil
 }
 
 func (s *server) standbys(ctx context.Context) (map[string]replica.Standby, error) {
@@ -293,22 +299,16 @@ func (i *installation) barrier(ctx context.Context, settings replica.Settings) (
 	return parseLSN(row[0]), nil
 }
 
+// promote does what pg_ctl does, which needs no session.
 func (s *server) promote(ctx context.Context, followers []string) error {
 	if _, err := s.execute(ctx, fmt.Sprintf(reserveStatement, slotList(followers))); err != nil {
 		s.log.WarnContext(ctx, "cannot keep the log for the other nodes, so they may need a new copy", "error", err)
 	}
-	_, err := s.execute(ctx, "select pg_promote(false)")
-
-	return err
-}
-
-func slotList(nodes []string) string {
-	var slots []string
-	for _, node := range nodes {
-		slots = append(slots, slotName(node))
+	if err := s.owner.do(func() error { return os.WriteFile(s.path("promote"), nil, privateMode) }); err != nil {
+		return err
 	}
 
-	return strings.Join(slots, ",")
+	return s.process.Signal(syscall.SIGUSR1)
 }
 
 // maintainRole creates the role, and undoes a change of its password or its right to connect.
@@ -331,12 +331,9 @@ func (s *server) maintain(ctx context.Context, peers []string) error {
 	if err := s.maintainRole(ctx); err != nil {
 		return fmt.Errorf("create the role %s: %w", roleName, err)
 	}
-	dropped, err := s.execute(ctx, fmt.Sprintf(slotsStatement, slotList(peers)))
-	for _, row := range dropped {
-		s.log.InfoContext(ctx, "dropped a slot that has exceeded max_slot_wal_keep_size or has no node", "slot", row[0])
-	}
+	s.refreshUserFiles(ctx)
 
-	return errors.Join(err, s.refreshUserFiles())
+	return errors.Join(s.dropUnusedSlots(ctx, peers), changeRecord(func(r *record) { r.MayRecover = false }))
 }
 
 // scramVerifier returns the form in which the server stores a password (RFC 5803), so that no statement contains the password.

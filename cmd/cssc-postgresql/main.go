@@ -45,7 +45,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		},
 	}
 	root.SetVersionTemplate("cssc-postgresql {{.Version}}\n")
-	root.AddCommand(initCommand(), joinCommand(), tokenCommand(), reloadCommand(), serveCommand())
+	root.AddCommand(initCommand(), joinCommand(), adoptCommand(), copyCommand(), tokenCommand(), reloadCommand(), serveCommand())
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,8 +23,17 @@ const (
 
 var errOtherDatabase = errors.New("it is another database")
 
-// connectRemote connects to the server of another node. A replication connection works even if clients use all others.
-func (i *installation) connectRemote(ctx context.Context, host string, isReplication bool) (*pgconn.PgConn, error) {
+// connectionKind is the parameter "replication". Only ordinary connections count against those that clients may have used up.
+type connectionKind string
+
+const (
+	ordinary      connectionKind = "false"
+	forCommands   connectionKind = "true"
+	forStatements connectionKind = "database"
+)
+
+// connectRemote connects to the server of another node.
+func (i *installation) connectRemote(ctx context.Context, host string, kind connectionKind) (*pgconn.PgConn, error) {
 	settings, err := pgconn.ParseConfig(fmt.Sprintf("host=%s port=%d user=%s dbname=postgres connect_timeout=5",
 		quote(host), i.Port, roleName) + i.parameters())
 	if err != nil {
@@ -31,7 +41,7 @@ func (i *installation) connectRemote(ctx context.Context, host string, isReplica
 	}
 	settings.Password = i.password
 	settings.RuntimeParams = map[string]string{
-		"application_name": "cssc-postgresql", "replication": strconv.FormatBool(isReplication), "statement_timeout": "0",
+		"application_name": "cssc-postgresql", "replication": string(kind), "statement_timeout": "0",
 	}
 	connection, err := pgconn.ConnectConfig(ctx, settings)
 	if failure, ok := errors.AsType[*pgconn.ConnectError](err); ok { // its long beginning would push the cause out of the status
@@ -43,7 +53,7 @@ func (i *installation) connectRemote(ctx context.Context, host string, isReplica
 
 // askRemote runs statements on a new connection to another node.
 func (s *server) askRemote(ctx context.Context, node, statements string) ([][]string, error) {
-	connection, err := s.connectRemote(ctx, s.agent.HostOf(node), false)
+	connection, err := s.connectRemote(ctx, s.agent.HostOf(node), forStatements)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +81,7 @@ func (i *installation) identify(ctx context.Context, connection *pgconn.PgConn) 
 func (i *installation) confirm(ctx context.Context, host string) (replica.LSN, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	connection, err := i.connectRemote(ctx, host, true)
+	connection, err := i.connectRemote(ctx, host, forCommands)
 	if err != nil {
 		return 0, err
 	}
@@ -90,8 +100,11 @@ func (s *server) probe(ctx context.Context, node string) (replica.Source, error)
 		return source, fmt.Errorf("ask the primary on %s: %w", node, err)
 	}
 	if source.Local.Timeline == 0 {
+		source.Obstacle = cmp.Or(s.missingTablespace(ctx, node), s.missingLibrary(ctx))
+
 		return source, nil
 	}
+	s.differences = s.compareSettings(ctx, node)
 	if rows, err := s.askRemote(ctx, node, oldestQuery); err == nil && len(rows) == 1 {
 		source.Oldest = segmentStart(rows[0][0], rows[0][1])
 	}
@@ -126,7 +139,7 @@ func (s *server) localPosition(ctx context.Context) (replayed replica.Position, 
 
 func (s *server) readSource(ctx context.Context, node string, source *replica.Source) error {
 	const historyColumns = 2
-	connection, err := s.connectRemote(ctx, s.agent.HostOf(node), true)
+	connection, err := s.connectRemote(ctx, s.agent.HostOf(node), forCommands)
 	if err != nil {
 		return err
 	}
@@ -137,6 +150,9 @@ func (s *server) readSource(ctx context.Context, node string, source *replica.So
 	}
 	if _, err = fmt.Sscanf(row[0], identityFormat, &source.Term, &source.Origin.Overrides, &source.Origin.IsAsynchronous); err != nil {
 		return errors.New("it has not been promoted yet")
+	}
+	if fields := strings.Fields(row[0]); len(fields) > strings.Count(identityFormat, "%") {
+		source.Origin.Adoption = fields[strings.Count(identityFormat, "%")]
 	}
 	if source.Position, err = s.identify(ctx, connection); err != nil {
 		return err

@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -33,6 +32,9 @@ func (p *progress) suffix() string {
 	return ""
 }
 
+// errUnchanged marks a failure before the first report of progress, which precedes all writes of pg_rewind.
+var errUnchanged = errors.New("nothing was copied")
+
 // runWithProgress runs pg_rewind or pg_basebackup, and logs their other messages.
 func (s *server) runWithProgress(command *exec.Cmd) error {
 	defer s.progress.percent.Store(nil)
@@ -43,9 +45,11 @@ func (s *server) runWithProgress(command *exec.Cmd) error {
 	if err != nil {
 		return err
 	}
-	pattern, failure := regexp.MustCompile(`kB \((\d+)%\)`), ""
+	pattern, failure, hasBegun := regexp.MustCompile(`kB \((\d+)%\)`), "", false
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
+		hasBegun = hasBegun || strings.Contains(lines.Text(), "need to copy")
 		if match := pattern.FindStringSubmatch(lines.Text()); match != nil {
+			hasBegun = true
 			s.progress.percent.Store(&match[1])
 
 			continue
@@ -55,11 +59,14 @@ func (s *server) runWithProgress(command *exec.Cmd) error {
 			failure = lines.Text()
 		}
 	}
-	if err = command.Wait(); err != nil {
-		return fmt.Errorf("%s: %w: %s", filepath.Base(command.Path), err, failure)
+	if err = command.Wait(); err == nil {
+		return nil
+	}
+	if command.ProcessState.Exited() && !hasBegun {
+		err = errUnchanged
 	}
 
-	return nil
+	return fmt.Errorf("%s: %w: %s", filepath.Base(command.Path), err, failure)
 }
 
 func (s *server) primaryConnectionString(node string) string {
@@ -72,7 +79,7 @@ func (s *server) rewind(ctx context.Context, task *replica.Action) error {
 		return fmt.Errorf("make a checkpoint on %s: %w", task.Node, err)
 	}
 	// pg_rewind completes a crash recovery with these settings.
-	if err := s.readConfigured(ctx, []string{"hba_file", "wal_level"}); err != nil {
+	if err := errors.Join(s.readConfigured(ctx, []string{"hba_file", "wal_level"}), s.spoolUnarchived(ctx, task.Fork)); err != nil {
 		return err
 	}
 	if err := s.writeSettings(replica.Settings{MayCommitAlone: true}); err != nil {
@@ -89,10 +96,12 @@ func (s *server) rewind(ctx context.Context, task *replica.Action) error {
 	command := s.tool(context.WithoutCancel(ctx), "pg_rewind", "--target-pgdata", s.DataDirectory,
 		"--config-file", settingsPath, "--source-server", s.primaryConnectionString(task.Node), "--progress")
 	command.Env = append(command.Env, stale...)
-	if err = s.runWithProgress(command); err != nil {
+	if err = s.runWithProgress(command); errors.Is(err, errUnchanged) {
+		return errors.Join(err, changeRecord(func(r *record) { r.IsIncomplete = false }))
+	} else if err != nil {
 		return err
 	}
-	if err = s.checkFork(context.WithoutCancel(ctx), task.Fork); err != nil {
+	if err = errors.Join(s.checkFork(context.WithoutCancel(ctx), task.Fork), s.disownUnarchived()); err != nil {
 		return err
 	}
 
@@ -110,11 +119,10 @@ func (s *server) checkFork(ctx context.Context, fork replica.Position) error {
 	if err != nil {
 		return err
 	}
-	const timelineDigits, nameLength = 8, 24
 	size := c["Bytes per WAL segment"]
 	length, _ := strconv.ParseUint(size, 10, 64)
 	for _, file := range files {
-		if name := file.Name(); len(name) == nameLength && name[:timelineDigits] > fmt.Sprintf("%08X", fork.Timeline) {
+		if name := file.Name(); isSegment(name) && name[:timelineDigits] > fmt.Sprintf("%08X", fork.Timeline) {
 			if start := segmentStart(name[timelineDigits:], size); start <= fork.LSN && fork.LSN < start+replica.LSN(length) {
 				return nil
 			}
@@ -132,6 +140,11 @@ func (s *server) copyData(ctx context.Context, task *replica.Action) error {
 	}
 	if err = s.checkSpace(); err != nil {
 		return err
+	}
+	if task.Fork.LSN != 0 {
+		if err = s.spoolUnarchived(ctx, task.Fork); err != nil {
+			return err
+		}
 	}
 	if err = s.clear(ctx, slices.Concat(rows...), task.Keep); err != nil {
 		return fmt.Errorf("set the old data aside: %w", err)
@@ -166,8 +179,8 @@ func (s *server) completeRepair(task *replica.Action) error {
 	if err := s.makeStandby(); err != nil {
 		return err
 	}
-	id := rand.Text()
-	if err := s.owner.do(func() error { return replaceFile(s.path(copyIDName), []byte(id), privateMode, true) }); err != nil {
+	id, err := s.writeCopyID()
+	if err != nil {
 		return err
 	}
 

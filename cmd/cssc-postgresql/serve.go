@@ -83,7 +83,7 @@ func serve(ctx context.Context, isSpare bool) error {
 		return err
 	}
 	s := &supervisor{
-		machine: replica.New(installed.machineConfig()), isSpare: isSpare, log: installed.log,
+		machine: replica.New(installed.machineConfig()), isSpare: isSpare, log: installed.log, spooler: &spooler{installation: installed},
 		events: make(chan replica.Event), changed: make(chan struct{}, 1), start: time.Now(),
 	}
 	s.report.Store(&report{})
@@ -103,6 +103,7 @@ func serve(ctx context.Context, isSpare bool) error {
 		return err
 	}
 	s.workers.Go(func() { s.agent.Watch(ctx) })
+	s.workers.Go(func() { s.spooler.run(ctx) })
 	s.workers.Go(func() { s.agent.Publish(ctx, s.newestReport, s.changed) })
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady)
 	s.loop(ctx)
@@ -148,6 +149,7 @@ type supervisor struct {
 	machine *replica.Machine
 	agent   *replicated.Agent
 	server  *server
+	spooler *spooler
 	log     *slog.Logger
 	isSpare bool
 	start   time.Time
@@ -220,6 +222,7 @@ func (s *supervisor) newestReport() replicated.Report {
 	if r.rows = slices.Clone(r.rows); len(r.rows) > 0 {
 		r.rows[0].State += s.server.progress.suffix()
 		r.rows[0].Obstacle = cmp.Or(r.rows[0].Obstacle, s.server.files.problem())
+		s.spooler.describe(&r.rows[0])
 	}
 
 	return r.forAgent()
@@ -246,7 +249,7 @@ func (s *supervisor) perform(ctx context.Context, action replica.Action) {
 			result := replica.Finished{Kind: action.Kind}
 			if err := s.server.perform(taskCtx, &action, &result); err != nil {
 				result.Failure = strings.Join(strings.Fields(err.Error()), " ")
-				result.IsBusy, result.IsBroken = isBusy(err), errors.Is(err, errNoData)
+				result.IsBusy, result.IsRefused, result.IsBroken = isBusy(err), isRefused(err), errors.Is(err, errNoData)
 			}
 			s.send(result)
 		})
@@ -271,6 +274,10 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		err = s.configure(bounded, task.Settings)
 	case replica.Promote:
 		err = s.promote(bounded, task.Nodes)
+	case replica.EndReaders:
+		_, err = s.execute(bounded, endReadersStatement)
+	case replica.FreeLog:
+		err = s.freeLog(bounded)
 	case replica.Add:
 		err = s.agent.AddInSync(ctx, levels.Term(task.Term), convert[levels.NodeID](task.Nodes)...)
 	case replica.Remove:

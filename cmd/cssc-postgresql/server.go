@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"strconv"
@@ -19,6 +20,8 @@ import (
 )
 
 const (
+	// consumerTimeout is how long a shutdown waits for logical consumers.
+	consumerTimeout = time.Second
 	// quitTimeout is how long an immediate shutdown may take before the processes are killed.
 	quitTimeout = 500 * time.Millisecond
 	// sweepInterval separates the attempts to empty the control group.
@@ -47,8 +50,13 @@ type server struct {
 	// enforced is what the main configuration file has for settings.
 	enforced map[string]string
 	files    userFiles
-	// autoConfigTime is the modification time of postgresql.auto.conf when it was last cleaned.
-	autoConfigTime time.Time
+	// fileTimes is the result of readFileTimes at the last edit of those files.
+	fileTimes [2]int64
+	// isRecovering is set for a run that begins with the recovery of a backup.
+	isRecovering bool
+	risks        risks
+	// differences is the last result of compareSettings.
+	differences string
 
 	// connection stays open, so that clients cannot use up the connections that this program needs.
 	connection *pgconn.PgConn
@@ -101,15 +109,15 @@ func (s *server) start(ctx context.Context, isStandby bool, settings replica.Set
 	if s.configuredValues["unix_socket_directories"] == "" {
 		return errors.New("cssc-postgresql needs a Unix socket; set unix_socket_directories in " + s.ConfigFile)
 	}
-	args := []string{"-D", s.DataDirectory, "-c", "config_file=" + settingsPath}
-	if isStandby {
-		limits, err := s.prepareStandby(ctx)
-		if err != nil {
-			return err
-		}
-		args = append(args, limits...)
+	args, err := s.prepareData(ctx, isStandby)
+	if err != nil {
+		return err
 	}
-	if err := s.writeSettings(settings); err != nil {
+	s.risks, s.differences = risks{}, ""
+	if err = s.writeSettings(settings); err == nil {
+		_, err = s.editUserFiles(ctx)
+	}
+	if err != nil {
 		return err
 	}
 	s.disconnect()
@@ -117,7 +125,7 @@ func (s *server) start(ctx context.Context, isStandby bool, settings replica.Set
 	if err != nil {
 		return err
 	}
-	command := s.tool(context.WithoutCancel(ctx), "postgres", args...)
+	command := s.tool(context.WithoutCancel(ctx), "postgres", append(args, "-D", s.DataDirectory, "-c", "config_file="+settingsPath)...)
 	if err := s.addEnvironment(command); err != nil {
 		return err
 	}
@@ -153,6 +161,21 @@ func (s *server) wait(command *exec.Cmd) replica.Exited {
 	return exit
 }
 
+// prepareData returns the arguments that the data need.
+func (s *server) prepareData(ctx context.Context, isStandby bool) (args []string, err error) {
+	if err = s.dropFutureTwoPhaseFiles(ctx); err != nil {
+		return nil, err
+	}
+	if s.isRecovering = false; isStandby {
+		return s.prepareStandby(ctx)
+	}
+	if s.isRecovering, err = exists(s.path(recoverySignal)); s.isRecovering {
+		args = []string{"-c", "recovery_target_action=promote"}
+	}
+
+	return args, err
+}
+
 // prepareStandby returns the arguments that raise settings to the primary's values.
 func (s *server) prepareStandby(ctx context.Context) ([]string, error) {
 	c, err := s.control(ctx)
@@ -170,11 +193,14 @@ func (s *server) prepareStandby(ctx context.Context) ([]string, error) {
 			args = append(args, "-c", name+"="+c[field])
 		}
 	}
+	if err = s.spoolUnarchived(ctx, replica.Position{}); err != nil {
+		return nil, err
+	}
 
 	return args, s.makeStandby()
 }
 
-// writeSettings writes all files that the server reads at a reload.
+// writeSettings writes the main configuration file.
 func (s *server) writeSettings(settings replica.Settings) error {
 	if settings.Term != 0 || settings.Upstream != "" {
 		if err := changeRecord(func(r *record) { r.Origin = settings.Origin }); err != nil {
@@ -183,52 +209,31 @@ func (s *server) writeSettings(settings replica.Settings) error {
 	}
 	self, hosts := s.agent.Hosts()
 	isLogical := s.Version >= slotSyncVersion && s.configuredValues["wal_level"] == "logical"
-	enforced := s.enforcedSettings(&settings, self, hosts[settings.Upstream], isLogical)
+	enforced := s.exceptTarget(s.enforcedSettings(&settings, self, hosts[settings.Upstream], isLogical))
 	if err := replaceFile(settingsPath, []byte(settingsText(s.userSettings(), enforced, isLogical)), publicMode, false); err != nil {
 		return err
 	}
 	s.settings, s.enforced = settings, enforced
-	_, err := s.editUserFiles()
 
-	return err
+	return nil
 }
 
-// editUserFiles keeps the access rules current and undoes an ALTER SYSTEM of enforced settings. It reports whether it changed a file.
-func (s *server) editUserFiles() (hasChanged bool, err error) {
-	_, hosts := s.agent.Hosts()
-	enforced := s.enforcedSettings(&replica.Settings{}, "", "", false)
-	err = s.owner.do(func() error {
-		s.autoConfigTime = s.readAutoConfigTime()
-		hasSettings, err := editFile(s.path(autoConfigName), func(text string) string { return withoutSettings(text, enforced) })
-		hasRules, rulesErr := editFile(s.configuredValues["hba_file"], func(text string) string { return s.withAccessRules(text, hosts) })
-		hasChanged = hasSettings || hasRules
-
-		return errors.Join(err, rulesErr)
-	})
-
-	return hasChanged, err
-}
-
-func (s *server) readAutoConfigTime() time.Time {
-	info, err := os.Stat(s.path(autoConfigName))
-	if err != nil {
-		return time.Time{}
+// exceptTarget leaves the target of an adopted backup to the user.
+func (s *server) exceptTarget(enforced map[string]string) map[string]string {
+	maps.DeleteFunc(enforced, func(name, _ string) bool { return s.isRecovering && strings.HasPrefix(name, "recovery_target") })
+	if s.isRecovering { // a server that answered before its target would be promoted
+		enforced["hot_standby"] = "off"
 	}
 
-	return info.ModTime()
-}
-
-func (s *server) refreshUserFiles() error {
-	if hasChanged, err := s.editUserFiles(); !hasChanged || err != nil {
-		return err
-	}
-
-	return s.process.Signal(syscall.SIGHUP)
+	return enforced
 }
 
 func (s *server) configure(ctx context.Context, settings replica.Settings) error {
 	if err := s.writeSettings(settings); err != nil {
 		return err
+	}
+	if _, err := s.editUserFiles(ctx); err != nil { // a server that serves must not be killed for it
+		s.log.WarnContext(ctx, "cannot edit the configuration files", "error", err)
 	}
 	// SIGHUP would kill a postmaster that has not yet written its lock file.
 	for s.connection == nil && s.runningServer() != s.process.Pid {
@@ -250,6 +255,10 @@ func (s *server) stop(timeout time.Duration) {
 	if s.process == nil {
 		return
 	}
+	if timeout > 0 {
+		senders := s.logicalSenders()
+		defer time.AfterFunc(consumerTimeout, func() { s.terminate(senders) }).Stop()
+	}
 	s.disconnect()
 	for _, step := range []struct {
 		signal  syscall.Signal
@@ -268,6 +277,15 @@ func (s *server) stop(timeout time.Duration) {
 	}
 	_ = s.process.Kill()
 	<-s.exited
+}
+
+// terminate ends the processes in the first column of the rows.
+func (s *server) terminate(rows [][]string) {
+	for _, row := range rows {
+		if pid, _ := strconv.Atoi(row[0]); pid > 0 {
+			_ = s.owner.do(func() error { return syscall.Kill(pid, syscall.SIGTERM) }) // it may have ended
+		}
+	}
 }
 
 // sweep kills all other processes of the unit and waits for their end. Backends outlive a killed postmaster, and each has

@@ -25,7 +25,7 @@ const (
 
 	roleName   = "cssc"
 	slotPrefix = "cssc_"
-	// identityFormat is the value of cssc.primary: term, overrides, and whether the mode is asynchronous.
+	// identityFormat begins the value of cssc.primary: term, overrides, and whether the mode is asynchronous. The adoption may follow.
 	identityFormat = "%d %d %t"
 	// noStandby is a name that no standby has, so commits that wait for it never end.
 	noStandby = "(no standby)"
@@ -50,14 +50,18 @@ func slotName(node string) string {
 	return slotPrefix + name
 }
 
-// standbyName returns the node's application_name. It changes with each override, so that a standby counts only after it has
-// compared its data with the new primary's.
+// standbyName returns the node's application_name. It changes with each override and adoption, so that a standby counts only after it
+// has compared its data with the new primary's.
 func standbyName(node string, origin replica.Origin) string {
-	if origin.Overrides == 0 {
-		return slotName(node)
+	name := slotName(node)
+	if origin.Overrides != 0 {
+		name += "." + strconv.FormatUint(origin.Overrides, 10)
+	}
+	if origin.Adoption != "" {
+		name += "-" + origin.Adoption
 	}
 
-	return slotName(node) + "." + strconv.FormatUint(origin.Overrides, 10)
+	return name
 }
 
 // standbyNames returns the value of synchronous_standby_names.
@@ -87,18 +91,22 @@ func (c *config) connectionString(host string) string {
 		"keepalives_idle=5 keepalives_interval=2 keepalives_count=5", quote(host), c.Port, roleName, passfilePath) + c.parameters()
 }
 
-// enforcedSettings returns what follows the user's file. The keys depend only on the version.
+// enforcedSettings returns what follows the user's file. The keys depend only on the version, except in a handover.
 func (c *config) enforcedSettings(s *replica.Settings, self, upstreamHost string, isLogical bool) map[string]string {
 	all := map[string]string{
 		"data_directory": c.DataDirectory, "port": strconv.Itoa(c.Port),
 		"hot_standby": "on", "wal_log_hints": "on", "full_page_writes": "on", "restart_after_crash": "off",
 		"recovery_target_timeline": "latest", "synchronous_standby_names": standbyNames(s),
-		"primary_conninfo": "", "primary_slot_name": slotName(self), "cssc.primary": "",
+		"primary_conninfo": "", "primary_slot_name": slotName(self), "cssc.primary": "", "cssc.mode": string(c.Mode),
 		// With a target, a standby would confirm commits that it never replays.
 		"recovery_target": "", "recovery_target_lsn": "", "recovery_target_name": "", "recovery_target_time": "", "recovery_target_xid": "",
 	}
 	if s.Term != 0 {
-		all["cssc.primary"] = fmt.Sprintf(identityFormat, s.Term, s.Origin.Overrides, s.Origin.IsAsynchronous)
+		all["cssc.primary"] = strings.TrimSpace(
+			fmt.Sprintf(identityFormat+" %s", s.Term, s.Origin.Overrides, s.Origin.IsAsynchronous, s.Origin.Adoption))
+	}
+	if s.HoldsArchive {
+		all["archive_command"] = ""
 	}
 	if s.Upstream != "" {
 		// Without tcp_user_timeout, a sender that is told to end blocks on a full socket, and with it the checkpointer.
@@ -132,16 +140,18 @@ func settingsText(userSettings string, enforced map[string]string, isLogical boo
 }
 
 // withoutSettings removes the named settings from the text of postgresql.auto.conf, which would override them.
-func withoutSettings(text string, listed map[string]string) string {
+func withoutSettings(text string, listed map[string]string) (rest string, removed []string) {
 	var kept strings.Builder
 	for line := range strings.Lines(text) {
 		name, _, _ := strings.Cut(line, "=")
 		if _, isNamed := listed[strings.ToLower(strings.TrimSpace(name))]; !isNamed {
 			kept.WriteString(line)
+		} else {
+			removed = append(removed, strings.TrimSpace(name))
 		}
 	}
 
-	return kept.String()
+	return kept.String(), removed
 }
 
 // withAccessRules puts the rules for this program and the other nodes at the top of pg_hba.conf, in place of earlier ones.

@@ -109,7 +109,7 @@ func readToken(in io.Reader) (text string) {
 	return text
 }
 
-// setup is one run of init or join. Both can be repeated after an interruption.
+// setup is one run of a command that changes this node. Each can be repeated after an interruption.
 type setup struct {
 	command *cobra.Command
 	client  *dbusapi.Client
@@ -141,7 +141,7 @@ func (s *setup) initialize(ctx context.Context, where *location, settings shared
 	if err != nil {
 		return err
 	}
-	if err = i.adopt(ctx, settings); err != nil {
+	if err = i.complete(ctx, settings); err != nil {
 		return err
 	}
 	members, err := s.client.InSync(ctx, component)
@@ -171,8 +171,8 @@ func (s *setup) initialize(ctx context.Context, where *location, settings shared
 	return err
 }
 
-// adopt completes the configuration from the local data, and changes nothing. A repeated init keeps the password.
-func (i *installation) adopt(ctx context.Context, settings shared) error {
+// complete fills in the configuration from the local data, and changes nothing. A repeated init keeps the password.
+func (i *installation) complete(ctx context.Context, settings shared) error {
 	c, err := i.control(ctx)
 	if err != nil {
 		return fmt.Errorf("no usable data in %s: %w", i.DataDirectory, err)
@@ -359,7 +359,7 @@ func (s *setup) activate(ctx context.Context, i *installation) error {
 		return fmt.Errorf("start %s: %w; try again", mainUnit, err)
 	}
 
-	return s.await(ctx)
+	return s.await(ctx, func() bool { return true })
 }
 
 // requireMounts keeps the units from taking an empty mount point for lost data.
@@ -376,8 +376,8 @@ func (i *installation) requireMounts() error {
 	return writeDropIns("50-mounts.conf", string(text))
 }
 
-// await shows the state of this node until it runs the primary or is in sync.
-func (s *setup) await(ctx context.Context) error {
+// await shows the state of this node until it runs the primary or is in sync. Reports count only once isCurrent holds.
+func (s *setup) await(ctx context.Context, isCurrent func() bool) error {
 	for shown := ""; ; {
 		select {
 		case <-ctx.Done():
@@ -394,7 +394,7 @@ func (s *setup) await(ctx context.Context) error {
 			return errors.New("this node is no longer eligible; see: cssc status")
 		}
 		own := replicas[index]
-		if own.InSync && (strings.HasPrefix(own.State, "primary") || own.State == "streaming") {
+		if own.InSync && (strings.HasPrefix(own.State, "primary") || strings.HasPrefix(own.State, "streaming")) && isCurrent() {
 			return nil
 		}
 		if fault := slices.IndexFunc(status.Faults, isOwnFault); fault >= 0 {

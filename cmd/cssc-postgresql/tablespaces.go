@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -44,4 +45,16 @@ func tablespaceLinks(dataDirectory string) []string {
 	}
 
 	return links
+}
+
+// missingTablespace describes a directory that the primary on a node uses, and that this node lacks.
+func (s *server) missingTablespace(ctx context.Context, node string) string {
+	rows, _ := s.askRemote(ctx, node, tablespacesQuery) // a copy asks again
+	for _, row := range rows {
+		if isAbsent(row[0]) && !strings.HasPrefix(row[0], s.DataDirectory+"/") { // it may be a mount point, so this creates none
+			return "the directory " + row[0] + " of a tablespace is missing; create it for the user " + ownerName
+		}
+	}
+
+	return ""
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,9 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 )
 
 // The server rejects a whole reload if one line of the user's files has an error, and with it this program's settings. Commits
@@ -31,13 +35,15 @@ type userFiles struct {
 	// lastValid holds their settings as lines, or is nil before the first check without an error.
 	lastValid  *string
 	isReplaced bool
-	checkedAt  time.Time
+	// missingLibrary is that of the last valid settings.
+	missingLibrary string
+	checkedAt      time.Time
 	// failure is the error that would prevent a start of the server. Safe for concurrent use.
 	failure atomic.Pointer[string]
 }
 
 func (u *userFiles) reset() {
-	u.lastValid, u.isReplaced, u.checkedAt = nil, false, time.Time{}
+	u.lastValid, u.isReplaced, u.missingLibrary, u.checkedAt = nil, false, "", time.Time{}
 	u.failure.Store(nil)
 }
 
@@ -58,6 +64,53 @@ func (s *server) userSettings() string {
 	return "include " + quote(s.ConfigFile) + "\n"
 }
 
+// editUserFiles keeps the access rules current and undoes an ALTER SYSTEM of enforced settings. It reports whether it changed a file.
+func (s *server) editUserFiles(ctx context.Context) (hasChanged bool, err error) {
+	_, hosts := s.agent.Hosts()
+	enforced := s.exceptTarget(s.enforcedSettings(&replica.Settings{}, "", "", false))
+	clean := func(text string) string {
+		kept, removed := withoutSettings(text, enforced)
+		if len(removed) > 0 {
+			s.log.WarnContext(ctx, "remove settings that this program controls", "file", autoConfigName, "settings", removed)
+		}
+
+		return kept
+	}
+	s.fileTimes = s.readFileTimes()
+	err = s.owner.do(func() error {
+		hasSettings, err := editFile(s.path(autoConfigName), clean)
+		hasRules, rulesErr := editFile(s.configuredValues["hba_file"], func(text string) string { return s.withAccessRules(text, hosts) })
+		hasChanged = hasSettings || hasRules
+
+		return errors.Join(err, rulesErr)
+	})
+
+	return hasChanged, err
+}
+
+// readFileTimes returns when the files that editUserFiles edits were last changed or replaced.
+func (s *server) readFileTimes() (times [2]int64) {
+	for index, path := range []string{s.path(autoConfigName), s.configuredValues["hba_file"]} {
+		var info unix.Stat_t
+		if unix.Stat(path, &info) == nil {
+			times[index] = info.Ctim.Nano()
+		}
+	}
+
+	return times
+}
+
+// refreshUserFiles only logs its failures, because they say nothing about the health of the server.
+func (s *server) refreshUserFiles(ctx context.Context) {
+	hasChanged, err := s.editUserFiles(ctx)
+	if hasChanged && s.runningServer() == s.process.Pid { // before its lock file, SIGHUP would kill it
+		err = errors.Join(err, s.process.Signal(syscall.SIGHUP))
+	}
+	if err != nil {
+		s.log.WarnContext(ctx, "cannot edit the configuration files", "error", err)
+	}
+}
+
 // checkUserFiles looks for errors when that is due, and repeats a reload that has not taken effect.
 func (s *server) checkUserFiles(ctx context.Context) error {
 	if time.Since(s.files.checkedAt) < fileCheckInterval {
@@ -70,7 +123,7 @@ func (s *server) checkUserFiles(ctx context.Context) error {
 	}
 	mustReplace := problem != "" && s.files.lastValid != nil
 	if problem == "" {
-		problem = s.checkAccessRules(ctx)
+		problem = cmp.Or(s.checkAccessRules(ctx), s.files.missingLibrary)
 	}
 	isLoaded, err := s.hasLoadedSettings(ctx)
 	if err != nil {
@@ -96,14 +149,14 @@ func (s *server) checkSettings(ctx context.Context) (problem string, err error) 
 	}
 	text, isLoadable := ownLines(rows)
 	isIncluded := isLoadable && !s.files.isReplaced
-	if isIncluded && s.files.lastValid != nil && text == *s.files.lastValid {
+	if isIncluded && s.files.lastValid != nil && text == *s.files.lastValid && s.files.missingLibrary == "" {
 		return "", nil
 	}
 	if _, err = s.configured(ctx, "wal_level"); errors.Is(err, errInvalidSettings) {
 		return err.Error(), nil
 	}
 	if err == nil && isIncluded {
-		s.files.lastValid = &text
+		s.files.lastValid, s.files.missingLibrary = &text, s.missingLibrary(ctx)
 	}
 
 	return "", err
@@ -161,6 +214,9 @@ func reloadCommand() *cobra.Command {
 			}
 			if _, err = i.configured(command.Context(), "wal_level"); err != nil {
 				return fmt.Errorf("%w; repair it, and reload again", err)
+			}
+			if missing := i.missingLibrary(command.Context()); missing != "" {
+				return errors.New(missing + ", and reload again")
 			}
 			pid := i.runningServer()
 			if pid == 0 { // the next server reads the files

@@ -10,6 +10,10 @@ cssc-postgresql, cssc-postgresql.service, cssc-postgresql-spare.service - run Po
 
 *cssc-postgresql* *join* [*--token* _TOKEN_] [_OPTIONS_]
 
+*cssc-postgresql* *adopt* [_OPTIONS_]
+
+*cssc-postgresql* *copy*
+
 *cssc-postgresql* *token*
 
 *cssc-postgresql* *reload*
@@ -36,6 +40,14 @@ All commands need root. *init* and *join* can be repeated after an interruption.
 	Runs a standby on this node, and waits until that is in sync. It changes nothing unless the primary accepts the token. A standby
 	of the same database stays in use. Another database is moved to _DIRECTORY_.kept-_TIME_.
 
+*adopt*
+	Continues with data that you have restored or upgraded on the master, while its unit was stopped. This node becomes the only one in
+	sync, and a recovery runs up to its target. Each standby keeps its old data in _DIRECTORY_.kept-_TIME_ and makes a new copy; after an
+	upgrade it needs *join* with the token that *adopt* prints. /usr/share/doc/cssc/docs/postgresql-backups.md has both procedures.
+
+*copy*
+	Replaces the data of this standby by a new copy, and waits until it is in sync. The old data are deleted when that is complete.
+
 *token*
 	Prints the token. It contains the shared settings and the password of the database role _cssc_.
 
@@ -49,7 +61,7 @@ All commands need root. *init* and *join* can be repeated after an interruption.
 
 # OPTIONS
 
-For *init* and *join*:
+For *init*, *join* and *adopt*; without any, *adopt* keeps the present paths:
 
 *--name* _NAME_
 	The name of Debian's database cluster. Default: main.
@@ -67,7 +79,7 @@ For *init* and *join*:
 For *init*:
 
 *--pg-version* _VERSION_
-	The major version, if several are installed.
+	The major version, if several are installed. *adopt* takes it, too.
 
 *--port* _PORT_
 	The port on all nodes. Default: that of postgresql.conf.
@@ -134,13 +146,15 @@ hot_standby_feedback = on    # from version 17, with wal_level = logical
 cssc-postgresql sets the following itself, and removes them from postgresql.auto.conf: data_directory, port, hot_standby,
 wal_log_hints, full_page_writes, restart_after_crash, recovery_target_timeline, the recovery targets, synchronous_standby_names,
 primary_conninfo, primary_slot_name, and from version 17 synchronized_standby_slots and sync_replication_slots.
+The run that follows *adopt* keeps the recovery target. During a switchover, archive_command is empty.
 
 While *config_file* has an error, the generated file holds the settings that were last valid instead. The server would
 otherwise reject each reload.
 
 It keeps marked lines at the top of pg_hba.conf, which admit the role _cssc_ from the addresses of the eligible nodes, and
 postgres on the local socket. The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with
-cssc\_ belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres.
+cssc\_ belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres;
+with archive_timeout, only while a standby is in doubt.
 
 # EXIT STATUS
 
@@ -174,7 +188,10 @@ in a drop-in of both units.
 
 /var/lib/cssc-postgresql/record.json
 	Where the data came from, and whether a rewind or a copy is unfinished. It matches the file cssc_copy_id in the data
-	directory. Delete it to make the node use other data, such as a backup.
+	directory.
+
+_DIRECTORY_.archive
+	The log files that this node has yet to archive from its time as primary.
 
 /run/cssc-postgresql/postgresql.conf
 	The generated configuration of the server.

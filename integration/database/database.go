@@ -48,6 +48,9 @@ type Config struct {
 	UsesScript bool
 	// UsesPackages installs the Debian packages instead of the files.
 	UsesPackages bool
+	// Extra replaces lab.WithPostgreSQL, and Version the major version of the suite.
+	Extra   lab.Extra
+	Version string
 }
 
 // Packages are those that the page asks for.
@@ -70,10 +73,16 @@ type Database struct {
 // New sets up three nodes by the commands of the page, and starts the clients.
 func New(t lab.TB, config Config) *Database {
 	t.Helper()
-	d := &Database{Lab: lab.New(t), t: t, port: cmp.Or(config.Port, defaultPort), Version: versionOf(config.Suite)}
+	d := &Database{Lab: lab.New(t), t: t, port: cmp.Or(config.Port, defaultPort), Version: cmp.Or(config.Version, versionOf(config.Suite))}
 	d.Data = "/var/lib/postgresql/" + d.Version + "/main"
 	d.boot(config)
 	d.Servers = d.Nodes()[:2]
+	for _, node := range d.Servers {
+		if d.Version != versionOf(config.Suite) {
+			node.Run(t, "sh", "-ec", "pg_dropcluster --stop $0 main; pg_createcluster --start $1 main",
+				versionOf(config.Suite), d.Version)
+		}
+	}
 	t.Cleanup(d.printJournals)
 	if config.UsesScript {
 		manual.Open(t, d.Lab, "contrib/examples/postgresql/README.md").TypeRest()
@@ -107,7 +116,7 @@ func NewFenced(t lab.TB) *Database {
 
 func (d *Database) boot(config Config) {
 	d.t.Helper()
-	server := lab.NodeConfig{Suite: config.Suite, Extra: lab.WithPostgreSQL}
+	server := lab.NodeConfig{Suite: config.Suite, Extra: cmp.Or(config.Extra, lab.WithPostgreSQL)}
 	nodes := []lab.NodeConfig{server, server, server}
 	if !config.UsesPackages {
 		manual.Boot(d.t, d.Lab, nodes)
@@ -273,7 +282,7 @@ func (d *Database) Settle(when string) (master, vice *lab.Node) {
 
 func (d *Database) checkServer(master, server *lab.Node) error {
 	replica, err := d.Replica(master, server)
-	if err != nil || !replica.InSync || replica.LagBytes < 0 || server != master && replica.State != "streaming" {
+	if err != nil || !replica.InSync || replica.LagBytes < 0 || server != master && !strings.HasPrefix(replica.State, "streaming") {
 		return errors.Join(fmt.Errorf("%+v", replica), err)
 	}
 	if output, code, err := server.Exec("cssc", "status", "--check"); code != 0 || err != nil {
@@ -286,10 +295,24 @@ func (d *Database) checkServer(master, server *lab.Node) error {
 	return nil
 }
 
+// Client returns the command line of a program that connects as the superuser to the clients' database, on a node itself.
+func (d *Database) Client(program string, args ...string) []string {
+	return append([]string{
+		"setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "env", "-C", "/",
+		"/usr/lib/postgresql/" + d.Version + "/bin/" + program, "-p", strconv.Itoa(d.port), "-d", "shop",
+	}, args...)
+}
+
+// KeepOpen runs statements in a transaction, and returns when that only waits. It lasts until its session is ended.
+func (d *Database) KeepOpen(node *lab.Node, statements string) {
+	d.t.Helper()
+	node.Background(d.t, d.Client("psql", "-Xq", "-c", "begin; "+statements+"; select pg_sleep(1000)")...)
+	d.AwaitQuery(node, "select count(*) > 0 from pg_stat_activity where wait_event = 'PgSleep'", "t")
+}
+
 // TryQuery runs a statement as the superuser in the clients' database, on a node itself.
 func (d *Database) TryQuery(node *lab.Node, statement string) (string, error) {
-	text, code, err := node.Exec("setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "env", "-C", "/",
-		"/usr/lib/postgresql/"+d.Version+"/bin/psql", "-XAtq", "-p", strconv.Itoa(d.port), "-d", "shop", "-c", statement)
+	text, code, err := node.Exec(d.Client("psql", "-XAtq", "-c", statement)...)
 	if err == nil && code != 0 {
 		err = fmt.Errorf("%s on %s: %s", statement, node.Name, text)
 	}

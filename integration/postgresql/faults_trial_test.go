@@ -208,18 +208,24 @@ func cutAllPower(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	vice.Boot(t)
 }
 
-func useAllConnections(t *testing.T, d *database.Database, master, vice *lab.Node) {
+// takeAllConnections holds them until the context ends.
+func takeAllConnections(ctx context.Context, t *testing.T, d *database.Database) {
+	t.Helper()
 	lab.Eventually(t, harness.SettleLimit, "all connections to be in use", func() error {
 		for {
-			connection, err := d.Writers.Connect(t.Context(), 0)
+			connection, err := d.Writers.Connect(ctx, 0)
 			if err != nil && strings.Contains(err.Error(), "53300") {
 				return nil
 			} else if err != nil {
 				return err
 			}
-			t.Cleanup(func() { _ = connection.Close(context.Background()) })
+			context.AfterFunc(ctx, func() { _ = connection.Close(context.WithoutCancel(ctx)) })
 		}
 	})
+}
+
+func useAllConnections(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	takeAllConnections(t.Context(), t, d)
 	d.Hold(20*time.Second, "the standby in the set", func() bool {
 		replica, err := d.Replica(master, vice)
 

@@ -4,10 +4,14 @@ import "time"
 
 const (
 	probeInterval = 200 * time.Millisecond
+	// reviewInterval separates the probes of a standby that streams. Its primary may have adopted other data in the same term.
+	reviewInterval = 10 * time.Second
 	// gapDelay is how long the replay must stand still before a gap in the log counts. A restore_command may fill it.
 	gapDelay = 3 * time.Second
 	// maxFailedStarts is the number of starts after which the data of a standby count as damaged.
 	maxFailedStarts = 4
+	// maxFailedRewinds is the number of rewinds that fail without a change of the data, before a copy is tried. They take half a minute.
+	maxFailedRewinds = 4
 )
 
 // follower is the state of a node that does not lead.
@@ -20,8 +24,10 @@ type follower struct {
 	replayed   LSN
 	replayedAt time.Duration
 	// hasRewound and hasCopied are set until the node is in sync again, so that a repair that does not help is not repeated.
-	hasRewound, hasCopied bool
-	failedStarts          int
+	hasRewound, hasCopied       bool
+	failedStarts, failedRewinds int
+	// obstacle is that of the last answer of the primary.
+	obstacle string
 	// repairFailure is that of the last rewind or copy, and repairDelay the delay that has followed it.
 	repairFailure string
 	repairDelay   time.Duration
@@ -44,7 +50,7 @@ func (m *Machine) follow() {
 		m.stop("the primary has higher settings, which a standby must match")
 	case m.configure(f.plan.Settings):
 	case m.observe(Observe, false):
-	case f.plan.Kind == 0 || s.sample == nil || !s.sample.IsStreaming:
+	case f.plan.Kind == 0 || s.sample == nil || !s.sample.IsStreaming || m.now >= f.probeAt+reviewInterval:
 		m.probe()
 	}
 }
@@ -85,6 +91,9 @@ func (m *Machine) sampledStandby() {
 	if sample.Position != f.replayed || f.replayedAt == 0 {
 		f.replayed, f.replayedAt = sample.Position, m.now
 	}
+	if sample.IsStreaming {
+		f.obstacle = ""
+	}
 	if sample.IsStreaming && m.isMember(m.view.Self) {
 		f.hasRewound, f.hasCopied, f.repairFailure, f.repairDelay = false, false, "", 0
 	}
@@ -95,9 +104,16 @@ func (m *Machine) probed(task Action, result Finished) {
 	if result.Failure != "" || result.Source.Term != task.Term || m.data == nil {
 		return
 	}
+	if m.follower.obstacle != "" || result.Source.Obstacle != "" { // it explains the failed starts
+		m.follower.failedStarts = 0
+	}
+	m.follower.obstacle = result.Source.Obstacle
 	plan := m.compare(&result.Source)
 	isStarting := m.server != nil && result.Source.Local.Timeline == 0 && m.now < m.server.busySince+m.config.HangTimeout
 	if plan.Kind == Copy && !plan.Keep && isStarting { // its answer may allow a rewind
+		return
+	}
+	if plan.Kind != StartStandby && m.follower.obstacle != "" && m.data.State != DataMissing {
 		return
 	}
 	plan.Node, plan.Term = task.Node, task.Term
@@ -124,6 +140,8 @@ func (m *Machine) compare(source *Source) Action {
 		return Action{Kind: Copy, Keep: isOverridden || data.Origin.IsAsynchronous, Reason: "this node has no complete data"}
 	case isOverridden:
 		return Action{Kind: Copy, Keep: true, Reason: "the primary was promoted with --accept-data-loss"}
+	case data.Origin.Adoption != source.Origin.Adoption:
+		return Action{Kind: Copy, Keep: true, Reason: "the primary has adopted other data"}
 	case !isAncestor && !isCurrent, isCurrent && isAnswer && at.LSN > source.Position.LSN:
 		return Action{Kind: Copy, Keep: true, Reason: "this node has transactions that are unknown to the primary"}
 	case m.server == nil && data.State == DataPrimary:
@@ -158,23 +176,26 @@ func (m *Machine) discard(mayRewind bool, fork Position) Action {
 	const reason = "this node may have transactions that the primary lacks"
 	switch {
 	case m.data.Origin.IsAsynchronous:
-		return Action{Kind: Copy, Keep: true, Reason: reason}
-	case mayRewind && !m.follower.hasRewound:
+		return Action{Kind: Copy, Keep: true, Fork: fork, Reason: reason}
+	case mayRewind && !m.follower.hasRewound && m.follower.failedRewinds < maxFailedRewinds:
 		return Action{Kind: Rewind, Fork: fork, Reason: reason + "; none of them was acknowledged"}
 	default:
-		return Action{Kind: Copy, Reason: reason + ", and cannot be rewound"}
+		return Action{Kind: Copy, Fork: fork, Reason: reason + ", and cannot be rewound"}
 	}
 }
 
 func (m *Machine) repaired(task Action, failure string) {
 	f := &m.follower
 	m.data, f.replayedAt, f.repairFailure = nil, 0, failure
+	if failure != "" && task.Kind == Rewind {
+		f.failedRewinds++
+	}
 	if failure != "" {
 		f.repairDelay = min(max(2*f.repairDelay, minRepairDelay), maxRepairDelay)
 		f.plan, f.probeAt = Action{}, m.now+f.repairDelay
 
 		return
 	}
-	f.plan.Kind, f.failedStarts, f.repairDelay = StartStandby, 0, 0
+	f.plan.Kind, f.failedStarts, f.failedRewinds, f.repairDelay = StartStandby, 0, 0, 0
 	f.hasRewound, f.hasCopied = task.Kind == Rewind, task.Kind == Copy
 }

@@ -2,8 +2,13 @@ package replica
 
 import "time"
 
-// handoverTimeout is how long a successor may need to replay the primary's log, or to confirm its last record.
-const handoverTimeout = 5 * time.Second
+const (
+	// handoverTimeout is how long a successor may need to replay the primary's log, or to confirm its last record, and the archiver to
+	// finish its file.
+	handoverTimeout = 5 * time.Second
+	// holdTimeout ends the hold of the archive if no demote follows.
+	holdTimeout = time.Minute
+)
 
 // handover is the state of a planned demote.
 type handover struct {
@@ -17,6 +22,8 @@ type handover struct {
 	successor string
 	confirmed LSN
 	stoppedAt time.Duration
+	// holdUntil is the end of the hold of the archive. The files that are left are archived after the stop.
+	holdUntil time.Duration
 }
 
 // prepareHandover refuses a successor that does not follow. A primary that has failed hands over in any case.
@@ -28,18 +35,24 @@ func (m *Machine) prepareHandover() {
 
 		return
 	}
-	const advice = "; the primary keeps running, see: cssc insync list"
+	refuse := func(why string) {
+		h.holdUntil = 0
+		m.answer("the standby on " + name + why + "; the primary keeps running, see: cssc insync list")
+	}
+	isArchiving := m.server.sample != nil && m.server.sample.Archive.IsBusy
 	switch {
 	case !p.mayBeMember && h.required == 0: // the node shuts down without a successor
 		m.answer("")
 	case !p.mayBeMember || p.isLost:
-		m.answer("the standby on " + name + " does not receive the log" + advice)
+		refuse(" does not receive the log")
 	case h.required == 0:
+		h.holdUntil = m.now + holdTimeout
+	case isArchiving && !m.isDue(h.requiredAt+handoverTimeout):
 	case p.isConnected && p.Replayed >= h.required:
 		h.successor = name
 		m.answer("")
 	case m.isDue(h.requiredAt + handoverTimeout):
-		m.answer("the standby on " + name + " has not replayed the log within " + handoverTimeout.String() + advice)
+		refuse(" has not replayed the log within " + handoverTimeout.String())
 	}
 }
 

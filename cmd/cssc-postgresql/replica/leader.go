@@ -14,6 +14,9 @@ const (
 	// viewDelay is how long the view may differ from the set that this machine has written.
 	viewDelay        = 3 * time.Second
 	maintainInterval = 10 * time.Second
+	// sessionDelay is how long after its start a standby that admits no session is promoted without one. Its recovery may still fail
+	// before, and the other members should stay for that.
+	sessionDelay = 3 * time.Second
 )
 
 // leader is the state of one term as master.
@@ -25,8 +28,8 @@ type leader struct {
 	// formerMembers leave the set for a promotion, and will need the log from there.
 	formerMembers []string
 	// position is that of the last sample, or 0.
-	position                LSN
-	heartbeatAt, maintainAt time.Duration
+	position                        LSN
+	heartbeatAt, maintainAt, freeAt time.Duration
 	// hasBarrier is set while a barrier runs, which may be one of an earlier term.
 	hasBarrier bool
 }
@@ -56,10 +59,25 @@ type link struct {
 	// unreplayed is what it had flushed at unreplayedAt, and has not replayed yet.
 	unreplayed   LSN
 	unreplayedAt time.Duration
+	// confirmed is how far commits no longer wait for it. awaited is the primary's position at awaitedAt, which it has yet to confirm.
+	confirmed, awaited LSN
+	awaitedAt          time.Duration
 }
 
-func (l *link) update(standby Standby, now time.Duration) {
-	l.Standby, l.wasConnected = standby, true
+// confirmed returns the position up to which the commits of a primary no longer wait for a standby.
+func (s *Sample) confirmed(standby Standby) LSN {
+	if s.WaitsForReplay {
+		return standby.Replayed
+	}
+
+	return standby.Flushed
+}
+
+func (l *link) update(standby Standby, sample *Sample, now time.Duration) {
+	l.Standby, l.confirmed, l.wasConnected = standby, sample.confirmed(standby), true
+	if l.confirmed >= l.awaited {
+		l.awaited, l.awaitedAt = sample.Position, now
+	}
 	if standby.Replayed >= l.unreplayed {
 		l.unreplayed, l.unreplayedAt = standby.Flushed, now
 	}
@@ -75,7 +93,7 @@ func (l *leader) forgetServer() {
 // forgetDoubts keeps a fault of the primary from counting against the standbys.
 func (l *leader) forgetDoubts() {
 	for _, p := range l.peers {
-		p.doubtedAt = 0
+		p.doubtedAt, p.awaited = 0, 0
 	}
 }
 
@@ -117,7 +135,7 @@ func (m *Machine) lead() {
 	if m.leader.term != m.view.Term {
 		m.leader = leader{term: m.view.Term, since: m.now, hasBarrier: m.leader.hasBarrier}
 		m.leader.formerMembers = slices.DeleteFunc(slices.Clone(m.view.Members), func(name string) bool { return name == m.view.Self })
-		m.follower = follower{}
+		m.follower, m.handover.holdUntil = follower{}, 0
 	}
 	m.updatePeers()
 	switch s := m.server; {
@@ -133,9 +151,21 @@ func (m *Machine) lead() {
 		m.start(StartStandby, Settings{})
 	case s == nil:
 		m.inspectAgain()
+	default:
+		m.awaitPrimary(s)
+	}
+}
+
+// awaitPrimary makes a primary of the running server. A standby may never admit a session, as during many subtransactions.
+func (m *Machine) awaitPrimary(s *server) {
+	isMute := s.wasStandby && s.admitsNoSession && m.now >= s.busySince+sessionDelay
+	switch {
 	case s.sample != nil && s.sample.NeedsRestart && !s.mayBePrimary:
 		m.stop("the standby needs higher settings")
-	case s.sample == nil || m.leader.isPromoting:
+	case s.sample != nil && s.sample.IsBlocked && m.leader.isPromoting:
+		s.sample.IsBlocked = false
+		m.run(Action{Kind: EndReaders})
+	case s.sample == nil && !isMute || m.leader.isPromoting:
 		m.observe(Observe, true)
 	default:
 		m.promote()
@@ -209,21 +239,32 @@ func (m *Machine) replicate() {
 	m.beginBarrier()
 	lost := l.names(func(p *peer) bool { return p.mayBeMember && p.isLost })
 	proven := l.names(m.isProven)
-	hasDoubts := slices.ContainsFunc(l.peers, func(p *peer) bool { return p.doubtedAt != 0 && (p.mayBeMember || p.isJoining) })
 	switch {
 	case m.mayRemove(lost):
 		m.remove(lost, "no connection, no progress or too much lag")
 	case len(proven) > 0:
 		l.peer(proven[0]).mayBeMember = true
 		m.run(Action{Kind: Add, Term: l.term, Nodes: proven[:1], Reason: "caught up"})
+	case m.server.sample.IsShortOfSpace && m.now >= l.freeAt:
+		l.freeAt = m.now + heartbeatInterval
+		m.run(Action{Kind: FreeLog})
 	case m.now >= l.maintainAt:
 		l.maintainAt = m.now + maintainInterval
 		m.run(Action{Kind: Maintain, Nodes: m.view.Peers})
-	case hasDoubts || m.now >= l.heartbeatAt:
+	case m.needsHeartbeat():
 		m.observe(Heartbeat, false)
 	default:
 		m.observe(Observe, m.call == CallPrepare)
 	}
+}
+
+// needsHeartbeat spares a primary whose archive is timed the heartbeats that no removal needs. Each would cost a file when it is idle.
+func (m *Machine) needsHeartbeat() bool {
+	isDue := m.now >= m.leader.heartbeatAt
+
+	return isDue && !m.server.sample.Archive.IsTimed || slices.ContainsFunc(m.leader.peers, func(p *peer) bool {
+		return (p.mayBeMember || p.isJoining) && (p.doubtedAt != 0 || isDue && (p.isLost || m.hasFallenBehind(p)))
+	})
 }
 
 // mayRemove reports whether lost standbys may be removed now: the primary has just proven that it can write.
@@ -242,8 +283,9 @@ func (m *Machine) isProven(p *peer) bool {
 func (m *Machine) primarySettings() Settings {
 	settings := Settings{
 		Term:           m.leader.term,
-		Origin:         Origin{Overrides: m.view.Overrides, IsAsynchronous: m.config.Mode == Asynchronous},
+		Origin:         Origin{Overrides: m.view.Overrides, IsAsynchronous: m.config.Mode == Asynchronous, Adoption: m.data.Origin.Adoption},
 		MayCommitAlone: m.config.Mode != Strict,
+		HoldsArchive:   m.server.sample.Archive.IsOn && m.now < m.handover.holdUntil,
 	}
 	if m.config.Mode != Asynchronous {
 		settings.WaitFor = m.leader.names(func(p *peer) bool { return p.mayBeMember || p.isJoining })
@@ -292,20 +334,22 @@ func (m *Machine) sampledPrimary(hasWritten bool) {
 	}
 	for _, p := range l.peers {
 		standby, isConnected := sample.Standbys[p.name]
-		switch {
-		case isConnected && (standby.Flushed != p.Flushed || standby.Flushed >= sample.Position):
+		switch confirmed := sample.confirmed(standby); {
+		case isConnected && (confirmed != p.confirmed || confirmed >= sample.Position):
 			p.doubtedAt = 0
 		case p.doubtedAt == 0:
 			p.doubtedAt = m.now
 		}
 		if isConnected {
-			p.update(standby, m.now)
+			p.update(standby, sample, m.now)
 		}
 		p.isConnected = isConnected
+	}
+	for _, p := range l.peers {
 		switch {
 		case hasWritten && m.hasFallenBehind(p) && !m.isLastStandby(p):
 			p.isLost, p.isJoining, p.isInBarrier, p.required = p.mayBeMember, false, false, 0
-		case isConnected && !p.isLost && l.position != 0 && standby.Flushed >= l.position && !m.hasFallenBehind(p):
+		case p.isConnected && !p.isLost && l.position != 0 && p.confirmed >= l.position && !m.hasFallenBehind(p):
 			p.isJoining = true
 		}
 	}
@@ -321,7 +365,16 @@ func (m *Machine) hasFallenBehind(p *peer) bool {
 		return true
 	}
 
-	return p.doubtedAt != 0 && m.now-p.doubtedAt >= timeout
+	return p.doubtedAt != 0 && m.now-p.doubtedAt >= timeout || m.delaysCommits(p)
+}
+
+// delaysCommits reports whether commits have waited too long for a standby, although another member has them. Without one, its removal
+// would leave the primary alone for a load that may be the cause.
+func (m *Machine) delaysCommits(p *peer) bool {
+	return m.config.Mode != Asynchronous && p.confirmed < p.awaited && m.now-p.awaitedAt >= m.config.StandbyTimeout &&
+		slices.ContainsFunc(m.leader.peers, func(other *peer) bool {
+			return other.isMember && !other.isLost && other.isJoining && other.isConnected && other.confirmed >= p.awaited
+		})
 }
 
 // isLastStandby reports whether the strict mode keeps a lost standby in the set. Its removal would let no commit continue.

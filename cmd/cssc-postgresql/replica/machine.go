@@ -64,7 +64,10 @@ type Machine struct {
 type server struct {
 	// mayBePrimary is set from the start as a primary or the request to promote.
 	mayBePrimary bool
+	wasStandby   bool
 	isStopping   bool
+	// admitsNoSession is set if it has refused the last sample.
+	admitsNoSession bool
 	// killReason is set if the server must be killed.
 	killReason string
 	// settings is nil after a failed change.
@@ -75,8 +78,9 @@ type server struct {
 	fault string
 	// busySince is the start or the promotion, answeredAt the last sign of life.
 	busySince, answeredAt, sampledAt time.Duration
-	// upSince is the time of the first sample, failingSince that of the first failed change in a row. Both may be Never.
-	upSince, failingSince time.Duration
+	// upSince is the time of the first sample, failingSince that of the first failed change in a row, and refusedSince that of the
+	// first refusal in a row. All may be Never.
+	upSince, failingSince, refusedSince time.Duration
 }
 
 // New returns a machine that waits for its first View.
@@ -124,7 +128,7 @@ func (m *Machine) called(event Called) {
 			m.data = nil
 		}
 		if m.server != nil && !m.server.mayBePrimary {
-			m.server.sample, m.server.sampledAt = nil, 0
+			m.server.sample, m.server.sampledAt, m.server.admitsNoSession = nil, 0, false
 		}
 	case CallPrepare:
 		m.handover = handover{}
@@ -145,7 +149,7 @@ func (m *Machine) isObsolete() bool {
 	switch m.task.Kind { //nolint:exhaustive // the others are short, or must not be interrupted
 	case Probe, Copy:
 		return m.view.Master != "" && m.view.Master != m.task.Node
-	case Observe, Heartbeat, Add, Remove, Maintain:
+	case Observe, Heartbeat, Add, Remove, Maintain, FreeLog:
 		return m.server != nil && m.server.mayBePrimary && !m.leads()
 	default:
 		return false
@@ -204,7 +208,8 @@ func (m *Machine) answer(failure string) {
 
 func (m *Machine) start(kind Kind, settings Settings) {
 	m.server = &server{
-		mayBePrimary: kind == StartPrimary, settings: &settings, busySince: m.now, answeredAt: m.now, upSince: Never, failingSince: Never,
+		mayBePrimary: kind == StartPrimary, wasStandby: kind == StartStandby, settings: &settings,
+		busySince: m.now, answeredAt: m.now, upSince: Never, failingSince: Never, refusedSince: Never,
 	}
 	m.leader.forgetServer()
 	m.run(Action{Kind: kind, Settings: settings})
@@ -218,7 +223,7 @@ func (m *Machine) stop(reason string) {
 // configure applies the settings if they differ, and reports whether it has begun that.
 func (m *Machine) configure(settings Settings) bool {
 	if s := m.server.settings; s != nil && s.Term == settings.Term && s.Upstream == settings.Upstream && s.Origin == settings.Origin &&
-		s.MayCommitAlone == settings.MayCommitAlone && slices.Equal(s.WaitFor, settings.WaitFor) {
+		s.MayCommitAlone == settings.MayCommitAlone && s.HoldsArchive == settings.HoldsArchive && slices.Equal(s.WaitFor, settings.WaitFor) {
 		return false
 	}
 	m.server.settings = nil
@@ -294,6 +299,8 @@ func (m *Machine) applyResult(task Action, result Finished) {
 	case StartPrimary, StartStandby:
 		if hasFailed {
 			m.exited(Exited{Reason: result.Failure, IsBeforeRecovery: true})
+		} else if m.server != nil { // the preparations may have taken long
+			m.server.busySince, m.server.answeredAt = m.now, m.now
 		}
 	case Configure, Promote:
 		m.changedServer(task, result.Failure)
@@ -308,7 +315,7 @@ func (m *Machine) applyResult(task Action, result Finished) {
 	}
 }
 
-// changedServer kills a server that keeps refusing a change, like one that gives no answer.
+// changedServer kills a server whose settings cannot be changed, like one that gives no answer.
 func (m *Machine) changedServer(task Action, failure string) {
 	s := m.server
 	switch {
@@ -330,9 +337,14 @@ func (m *Machine) sampled(kind Kind, result Finished) {
 	if s == nil || m.isCanceled {
 		return
 	}
-	s.sampledAt, s.sample = m.now, nil
-	if result.Failure == "" || result.IsBusy {
+	s.sampledAt, s.sample, s.admitsNoSession = m.now, nil, result.IsBusy || result.IsRefused
+	if result.Failure == "" || s.admitsNoSession {
 		s.answeredAt = m.now
+	}
+	if s.refusedSince = min(s.refusedSince, m.now); !result.IsRefused {
+		s.refusedSince = Never
+	} else if m.now-s.refusedSince >= m.config.HangTimeout {
+		s.fault = "the server refuses this program: " + result.Failure
 	}
 	switch {
 	case result.IsBroken:

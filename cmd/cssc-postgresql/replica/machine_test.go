@@ -108,3 +108,33 @@ func TestFailingCopyIsShownAndBacksOff(t *testing.T) {
 		}
 	}
 }
+
+func TestServerThatRefusesIsNotKilled(t *testing.T) {
+	t.Parallel()
+	d := newDriver(t, "n1", replica.Data{State: replica.DataPrimary})
+	d.finish(replica.StartPrimary, replica.Finished{})
+	for d.now < time.Minute {
+		if d.task.Kind == 0 {
+			d.now = d.Wake()
+			d.step(replica.Tick{})
+		}
+		if d.task.Kind != replica.Observe {
+			t.Fatalf("at %v: task %+v, want only samples", d.now, d.task)
+		}
+		d.task = replica.Action{}
+		d.step(replica.Finished{Kind: replica.Observe, Failure: "no entry in pg_hba.conf", IsRefused: true})
+	}
+	if problem := d.Problem(); !strings.Contains(problem, "no entry in pg_hba.conf") {
+		t.Errorf("problem %q, want the refusal", problem)
+	}
+}
+
+func TestStandbyKeepsItsDataAfterAnAdoption(t *testing.T) {
+	t.Parallel()
+	at := replica.Position{Timeline: 1, LSN: 100}
+	d := newDriver(t, "n2", replica.Data{State: replica.DataPrimary, IsClean: true, Position: at})
+	d.finish(replica.Probe, replica.Finished{Source: replica.Source{Term: 2, Position: at, Origin: replica.Origin{Adoption: "abcde"}}})
+	if task := d.next(); task.Kind != replica.Copy || !task.Keep || task.Settings.Origin.Adoption != "abcde" {
+		t.Errorf("task %+v, want a copy that keeps the data and inherits the adoption", task)
+	}
+}

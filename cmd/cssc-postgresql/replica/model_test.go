@@ -32,6 +32,8 @@ type commit struct {
 // postgres is a running server.
 type postgres struct {
 	isPrimary, isHung bool
+	// isMute is set while a standby admits no session, hasReader while its replay waits for one.
+	isMute, hasReader bool
 	upAt, promoteAt   time.Duration
 	// written are the settings in the file. They become effective at reloadAt.
 	written, effective replica.Settings
@@ -81,10 +83,14 @@ func (w *world) runServer(n *node) {
 	if w.now >= s.reloadAt {
 		s.effective = s.written
 	}
+	if w.now > faultsEnd && n != w.master {
+		s.isMute = false
+	}
 	switch {
 	case s.isPrimary:
 		w.runPrimary(n)
-	case s.promoteAt != 0 && w.now >= s.promoteAt:
+	case s.promoteAt != 0 && w.now >= s.promoteAt && !s.hasReader:
+		s.isMute = false
 		n.ends = maps.Clone(n.ends)
 		maps.DeleteFunc(n.ends, func(timeline uint32, _ replica.LSN) bool { return timeline > n.timeline })
 		n.ends[n.timeline] = n.end()
@@ -215,13 +221,10 @@ func (w *world) finish(n *node, j *job, result *replica.Finished) bool {
 	case replica.Stop, replica.Kill:
 		w.stop(n, j.Kind == replica.Stop && isUp)
 	case replica.Observe, replica.Heartbeat:
-		result.IsBroken, result.IsBusy = n.isMissing, s != nil && !s.isHung && !isUp
-		if !isUp || n.isMissing || j.Reason == canceled {
-			return false
-		}
-		result.Sample = n.sample()
-		if j.Kind == replica.Heartbeat && s.isPrimary {
-			w.record(n)
+		return w.observe(n, j, isUp, result)
+	case replica.EndReaders:
+		if s != nil {
+			s.hasReader = false
 		}
 	case replica.Configure:
 		if s == nil || w.random.IntN(50) == 0 {
@@ -238,7 +241,7 @@ func (w *world) finish(n *node, j *job, result *replica.Finished) bool {
 	case replica.Add, replica.Remove:
 		return w.changeSet(n, j)
 	case replica.Probe:
-		return w.probe(n, w.node(j.Node), isUp, &result.Source) && j.Reason != canceled
+		return w.probe(n, w.node(j.Node), isUp && !s.isMute, &result.Source) && j.Reason != canceled
 	case replica.Rewind, replica.Copy:
 		return w.repair(n, j)
 	case replica.Confirm:
@@ -250,6 +253,21 @@ func (w *world) finish(n *node, j *job, result *replica.Finished) bool {
 			return false
 		}
 		result.Position = w.record(n).at
+	}
+
+	return true
+}
+
+func (w *world) observe(n *node, j *job, isUp bool, result *replica.Finished) bool {
+	s := n.server
+	result.IsBroken, result.IsBusy = n.isMissing, s != nil && !s.isHung && (!isUp || s.isMute)
+	if !isUp || s.isMute || n.isMissing || j.Reason == canceled {
+		return false
+	}
+	result.Sample = n.sample()
+	result.Sample.Archive = w.archive
+	if j.Kind == replica.Heartbeat && s.isPrimary {
+		w.record(n)
 	}
 
 	return true
@@ -278,6 +296,7 @@ func (n *node) inspect() replica.Data {
 func (n *node) sample() replica.Sample {
 	sample := replica.Sample{
 		IsPrimary: n.server.isPrimary, Position: n.end(), IsStreaming: n.server.isStreaming, Standbys: map[string]replica.Standby{},
+		IsBlocked: n.server.hasReader,
 	}
 	for name, at := range n.server.flushed {
 		sample.Standbys[name] = replica.Standby{Flushed: at, Replayed: at}

@@ -11,7 +11,7 @@ type Row struct {
 	State string
 	// Lag is in bytes, or negative if it is unknown.
 	Lag int64
-	// Obstacle says why a switchover to a standby would be refused, or why commits wait on the primary.
+	// Obstacle says why a switchover to a standby would be refused, or what is wrong on the primary.
 	Obstacle string
 }
 
@@ -41,9 +41,12 @@ func (m *Machine) Rows() []Row {
 		return []Row{{Node: m.view.Self, State: m.state(), Lag: -1}}
 	}
 	if !s.sample.IsPrimary {
-		return []Row{{Node: m.view.Self, State: m.state(), Lag: -1, Obstacle: s.sample.Obstacle}}
+		return []Row{{Node: m.view.Self, State: withNote(m.state(), s.sample.Note), Lag: -1, Obstacle: s.sample.Obstacle}}
 	}
-	rows := []Row{{Node: m.view.Self, State: "primary, " + string(m.config.Mode), Obstacle: m.waitingCommits()}}
+	rows := []Row{{
+		Node: m.view.Self, State: withNote("primary, "+string(m.config.Mode), s.sample.Note),
+		Obstacle: cmp.Or(m.waitingCommits(), s.sample.Obstacle),
+	}}
 	for _, name := range m.view.Peers {
 		row := Row{Node: name, State: "not connected", Lag: -1}
 		if standby, ok := s.sample.Standbys[name]; ok {
@@ -57,6 +60,8 @@ func (m *Machine) Rows() []Row {
 
 	return rows
 }
+
+func withNote(state, note string) string { return strings.TrimSuffix(state+"; "+note, "; ") }
 
 // waitingCommits says why the primary acknowledges nothing, or is empty.
 func (m *Machine) waitingCommits() string {
@@ -77,6 +82,8 @@ func (m *Machine) state() string {
 		return "copying"
 	case m.task.Kind == Rewind:
 		return "rewinding"
+	case m.follower.obstacle != "":
+		return m.follower.obstacle
 	case s == nil && m.follower.repairFailure != "" && m.lastFailure == "":
 		return m.follower.repairFailure
 	case m.Problem() != "":
@@ -108,6 +115,10 @@ func (a *Action) Describe() string {
 		return a.Settings.describe()
 	case Promote:
 		return "promote the standby"
+	case EndReaders:
+		return "end the transactions that hold up the promotion"
+	case FreeLog:
+		return "drop the slots that would fill the disk"
 	case Add:
 		return "add " + nodes + " to the in-sync set: " + a.Reason
 	case Remove:
@@ -127,6 +138,8 @@ func (s *Settings) describe() string {
 	switch {
 	case s.Term == 0:
 		return "follow " + cmp.Or(s.Upstream, "no primary")
+	case s.HoldsArchive:
+		return "hold the archive for the handover"
 	case len(s.WaitFor) > 0:
 		return "commits wait for " + strings.Join(s.WaitFor, ", ")
 	case s.MayCommitAlone:

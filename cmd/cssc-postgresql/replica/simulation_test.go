@@ -26,10 +26,11 @@ const (
 
 // world is a cluster whose core keeps its promises: it elects only members, and changes the set only for the present master.
 type world struct {
-	random *rand.Rand
-	config replica.Config
-	now    time.Duration
-	nodes  []*node
+	random  *rand.Rand
+	config  replica.Config
+	archive replica.Archive
+	now     time.Duration
+	nodes   []*node
 
 	term, overrides   uint64
 	master, successor *node
@@ -69,6 +70,7 @@ func newWorld(seed uint64) *world {
 	w := &world{random: rand.New(rand.NewPCG(seed, 0)), members: []string{"n1"}, config: replica.Config{
 		Mode: modes[seed%4], MaxLag: 20, StandbyTimeout: time.Second, HangTimeout: 3 * time.Second,
 	}}
+	w.archive = replica.Archive{IsOn: seed%3 > 0, IsTimed: seed%3 == 2}
 	for i := range 2 + w.random.IntN(2) {
 		w.nodes = append(w.nodes, &node{name: fmt.Sprint("n", i+1), disk: disk{isMissing: true}})
 	}
@@ -321,7 +323,7 @@ func (w *world) injectFault() {
 	}
 	faults := []string{
 		"power cut", "unit killed", "server killed", "server hangs", "replication cut", "slow link", "switchover", "lease lost",
-		"log removed", "data lost", "override",
+		"log removed", "data lost", "override", "no session", "long reader",
 	}
 	fault := faults[w.random.IntN(len(faults))]
 	w.tell("FAULT on %s: %s", n.name, fault)
@@ -335,6 +337,10 @@ func (w *world) injectFault() {
 		w.stop(n, false)
 	case fault == "server hangs" && n.server != nil:
 		n.server.isHung = true
+	case fault == "no session" || fault == "long reader":
+		if s := n.server; s != nil && s.isStreaming && !s.isMute && !s.hasReader && s.promoteAt == 0 {
+			s.isMute, s.hasReader = fault == "no session", fault == "long reader"
+		}
 	case fault == "replication cut":
 		n.cutUntil = w.now + w.upTo(4*time.Second)
 	case fault == "slow link":

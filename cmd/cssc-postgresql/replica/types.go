@@ -70,6 +70,8 @@ type Origin struct {
 	Overrides uint64 `json:"overrides"`
 	// IsAsynchronous means that the set may lack commits that it acknowledged.
 	IsAsynchronous bool `json:"asynchronous"`
+	// Adoption identifies the last restored or upgraded data from which these descend. It is empty if there were none.
+	Adoption string `json:"adoption,omitempty"`
 }
 
 // Data describes the data directory of a stopped server.
@@ -95,9 +97,21 @@ type Sample struct {
 	NeedsRestart bool
 	// Fault says why clients fail although the server answers.
 	Fault string
-	// Obstacle says what a promotion of this standby would lose, other than transactions.
+	// Obstacle says what a promotion of a standby would lose, other than transactions, or what puts the data of a primary at risk.
 	Obstacle string
+	// Note is for operators, and prevents nothing.
+	Note string
+	// IsBlocked means that the replay of a standby waits for readers.
+	IsBlocked bool
+	// WaitsForReplay means that commits of a primary wait until the standbys have replayed them.
+	WaitsForReplay bool
+	// IsShortOfSpace means that a slot keeps log files on a disk that is almost full.
+	IsShortOfSpace bool
+	Archive        Archive
 }
+
+// Archive is the state of a primary's archiver. IsTimed means that any record causes a new file after some time.
+type Archive struct{ IsOn, IsTimed, IsBusy bool }
 
 // Standby is what a primary knows of one standby.
 type Standby struct{ Flushed, Replayed LSN }
@@ -116,6 +130,8 @@ type Source struct {
 	// if it gave no answer.
 	Local    Position
 	Received LSN
+	// Obstacle says what this node lacks to hold the primary's data. A new copy would not help.
+	Obstacle string
 }
 
 // Settings are the server's settings that change while it runs.
@@ -129,6 +145,8 @@ type Settings struct {
 	// WaitFor lists the standbys that each commit waits for. If it is empty, commits wait forever unless MayCommitAlone is set.
 	WaitFor        []string
 	MayCommitAlone bool
+	// HoldsArchive keeps the archiver from beginning another file, for which a shutdown would wait.
+	HoldsArchive bool
 }
 
 // Kind is the kind of an action.
@@ -152,8 +170,12 @@ const (
 	Heartbeat
 	// Configure applies Settings. They take effect some time after its end.
 	Configure
-	// Promote asks the standby to become a primary. Before, it creates slots that keep the log for Nodes.
+	// Promote asks the standby to become a primary, which needs no session. Before, it tries to create slots that keep the log for Nodes.
 	Promote
+	// EndReaders ends the sessions of a standby that have a transaction.
+	EndReaders
+	// FreeLog drops the slots that keep more of the log than the server would by itself.
+	FreeLog
 	// Add adds Nodes to the in-sync set, in Term. After an error the outcome is unknown.
 	Add
 	// Remove removes Nodes from the in-sync set, in Term. After an error the outcome is unknown.
@@ -162,7 +184,8 @@ const (
 	Maintain
 	// Probe asks Node for a Source, and creates this node's slot there.
 	Probe
-	// Rewind discards what Node does not have. Data are missing until it succeeds. It fails if Node no longer has the log from Fork.
+	// Rewind discards what Node does not have. Data are missing from its first change until it succeeds. It fails if Node no longer has
+	// the log from Fork.
 	Rewind
 	// Copy sets the data aside and copies those of Node. It then deletes the old ones, unless Keep is set.
 	Copy
@@ -227,10 +250,12 @@ type Finished struct {
 	Kind Kind
 	// Failure is empty after a success.
 	Failure string
-	// IsBusy means that the server has refused a sample because it is starting or full. IsBroken means that its data are gone.
-	IsBusy, IsBroken bool
-	Data             Data
-	Sample           Sample
-	Source           Source
-	Position         LSN
+	// IsBusy means that the server has refused a sample because it is starting or full, and IsRefused for another reason.
+	IsBusy, IsRefused bool
+	// IsBroken means that its data are gone.
+	IsBroken bool
+	Data     Data
+	Sample   Sample
+	Source   Source
+	Position LSN
 }

@@ -1,0 +1,218 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+)
+
+// A standby archives nothing, and a new primary only its own files. So before a former primary gives up its log, it copies what it has
+// not archived to a spool, and runs archive_command for those files itself.
+
+const (
+	// spoolLink leads to the spool by a path that is safe in a command.
+	spoolLink     = runDirectory + "/archive"
+	spoolInterval = time.Second
+	// spoolRetryDelay follows a failed command.
+	spoolRetryDelay = 5 * time.Second
+
+	timelineDigits = 8
+	partSuffix     = ".cssc-new"
+)
+
+func isSegment(name string) bool { return regexp.MustCompile(`^[0-9A-F]{24}$`).MatchString(name) }
+
+func (i *installation) spoolDirectory() string { return i.DataDirectory + ".archive" }
+
+// archiveCommand is empty if the server archives nothing, or by a library.
+func (i *installation) archiveCommand(ctx context.Context) (string, error) {
+	command, err := i.configured(ctx, "archive_command")
+	if command == "(disabled)" {
+		command = ""
+	}
+
+	return command, err
+}
+
+// spoolUnarchived does nothing on a standby. fork is where the present history leaves that of the data, or zero if it has all of it.
+func (i *installation) spoolUnarchived(ctx context.Context, fork replica.Position) error {
+	if isStandby, err := exists(i.path("standby.signal")); isStandby || err != nil {
+		return err
+	}
+	if command, err := i.archiveCommand(ctx); command == "" || err != nil {
+		return err
+	}
+	err := i.owner.do(func() error {
+		files, err := os.ReadDir(i.path("pg_wal"))
+		for _, file := range files {
+			if err == nil && i.needsArchive(file, fork) {
+				err = i.spool(file.Name())
+			}
+		}
+
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("keep the log that is not archived in %s: %w; make room there", i.spoolDirectory(), err)
+	}
+
+	return nil
+}
+
+func (i *installation) archiveStatus(name string) string {
+	return i.path("pg_wal", "archive_status", name)
+}
+
+// needsArchive also accepts a complete segment without a status, because a power cut can lose that.
+func (i *installation) needsArchive(file fs.DirEntry, fork replica.Position) bool {
+	name := file.Name()
+	isReady, _ := exists(i.archiveStatus(name + ".ready"))
+	info, err := file.Info()
+	if fork.LSN == 0 || !isSegment(name) || err != nil {
+		return isReady
+	}
+	isDone, _ := exists(i.archiveStatus(name + ".done"))
+	start := segmentStart(name[timelineDigits:], strconv.FormatInt(info.Size(), 10))
+	isComplete := name[:timelineDigits] == fmt.Sprintf("%08X", fork.Timeline) && start+replica.LSN(info.Size()) <= fork.LSN
+
+	return isReady && start < fork.LSN || isComplete && !isDone
+}
+
+// spool makes a copy, because the server would overwrite a linked file.
+func (i *installation) spool(name string) error {
+	if err := os.MkdirAll(i.spoolDirectory(), privateDirectoryMode); err != nil {
+		return err
+	}
+	target := filepath.Join(i.spoolDirectory(), name)
+	if err := copyFile(i.path("pg_wal", name), target+partSuffix); err != nil {
+		return errors.Join(err, os.RemoveAll(target+partSuffix))
+	}
+	err := errors.Join(os.Rename(target+partSuffix, target), syncPath(i.spoolDirectory()), syncPath(filepath.Dir(i.DataDirectory)))
+	if err != nil {
+		return err
+	}
+
+	return i.markArchived(name)
+}
+
+func (i *installation) markArchived(name string) error {
+	return errors.Join(os.WriteFile(i.archiveStatus(name+".done"), nil, privateMode), os.RemoveAll(i.archiveStatus(name+".ready")))
+}
+
+// disownUnarchived follows a rewind, which brings the status of the files that the primary has yet to archive.
+func (i *installation) disownUnarchived() error {
+	return i.owner.do(func() error {
+		files, err := os.ReadDir(i.archiveStatus(""))
+		for _, file := range files {
+			if name, isReady := strings.CutSuffix(file.Name(), ".ready"); isReady {
+				err = errors.Join(err, i.markArchived(name))
+			}
+		}
+
+		return err
+	})
+}
+
+func copyFile(from, to string) error {
+	source, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }()
+	target, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, privateMode)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(target, source)
+
+	return errors.Join(err, target.Sync(), target.Close())
+}
+
+func syncPath(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+
+	return errors.Join(file.Sync(), file.Close())
+}
+
+// spooler archives the files of the spool, in any role.
+type spooler struct {
+	*installation
+
+	waiting atomic.Int64
+	// failure is that of the last command.
+	failure atomic.Pointer[string]
+}
+
+// describe adds the state of the spool to the row of this node.
+func (s *spooler) describe(row *replica.Row) {
+	if count := s.waiting.Load(); count > 0 {
+		row.State += fmt.Sprintf("; log files to archive: %d", count)
+	}
+	if failure := s.failure.Load(); failure != nil && row.Obstacle == "" {
+		row.Obstacle = *failure
+	}
+}
+
+func (s *spooler) run(ctx context.Context) {
+	for delay := spoolInterval; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(delay):
+		}
+		files, _ := os.ReadDir(s.spoolDirectory()) // it exists only after its first use
+		files = slices.DeleteFunc(files, func(file fs.DirEntry) bool { return strings.HasSuffix(file.Name(), partSuffix) })
+		if s.waiting.Store(int64(len(files))); len(files) == 0 {
+			s.failure.Store(nil)
+			delay = spoolInterval
+
+			continue
+		}
+		if err := s.archive(ctx, files[0].Name()); err == nil {
+			s.failure.Store(nil)
+			delay = 0
+		} else if ctx.Err() == nil {
+			s.log.WarnContext(ctx, "cannot archive the log of the former primary", "file", files[0].Name(), "error", err)
+			s.failure.Store(new("archive_command fails for " + files[0].Name() + "; see: journalctl -u 'cssc-postgresql*'"))
+			delay = spoolRetryDelay
+		}
+	}
+}
+
+func (s *spooler) archive(ctx context.Context, name string) error {
+	text, err := s.archiveCommand(ctx)
+	if err != nil {
+		return err
+	}
+	if text == "" {
+		return errors.New("archive_command is not set; set it, or empty " + s.spoolDirectory())
+	}
+	if err = errors.Join(os.RemoveAll(spoolLink), os.Symlink(s.spoolDirectory(), spoolLink)); err != nil {
+		return err
+	}
+	command := s.owner.command(ctx, "/bin/sh", "-c", strings.NewReplacer("%p", spoolLink+"/"+name, "%f", name, "%%", "%").Replace(text))
+	command.Dir, command.Stdout, command.Stderr = s.DataDirectory, os.Stdout, os.Stderr
+	if err = s.addEnvironment(command); err != nil {
+		return err
+	}
+	if err = command.Run(); err != nil {
+		return err
+	}
+
+	return s.owner.do(func() error { return os.Remove(filepath.Join(s.spoolDirectory(), name)) })
+}

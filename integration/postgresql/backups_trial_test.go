@@ -1,0 +1,169 @@
+//go:build integration && trials
+
+package postgresql_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/integration/database"
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/integration/manual"
+)
+
+const (
+	backupsPage    = "docs/postgresql-backups.md"
+	restoreHeading = "Restore to a point in time"
+	upgradeHeading = "A new major version"
+	slowArchive    = "sleep 2; cp %p /lab/archive/%f"
+)
+
+// TestTrialPostgreSQLArchive checks that a change of the primary leaves no hole in a slow archive, and that a failing one is reported.
+func TestTrialPostgreSQLArchive(t *testing.T) {
+	t.Parallel()
+	playDatabaseCases(t, database.Config{},
+		databaseCase{"switchover", switchOverWithSlowArchive},
+		databaseCase{"failover", failOverWithSlowArchive},
+		databaseCase{"failing-command", failArchive},
+	)
+}
+
+// switchSegments returns the names of the files that it has completed.
+func switchSegments(d *database.Database, primary *lab.Node) (names []string) {
+	for range 12 {
+		names = append(names, d.Query(primary, "select pg_walfile_name(pg_switch_wal()) from pg_logical_emit_message(true, 'test', '')"))
+	}
+
+	return names
+}
+
+func awaitArchived(t *testing.T, d *database.Database, names []string) {
+	t.Helper()
+	for _, name := range names {
+		lab.Eventually(t, harness.SettleLimit, name+" in the archive", func() error {
+			info, err := os.Stat(filepath.Join(d.Shared(), "archive", name))
+			if err == nil && info.Size() != 16<<20 {
+				err = fmt.Errorf("it has %d bytes", info.Size())
+			}
+
+			return err
+		})
+	}
+}
+
+func switchOverWithSlowArchive(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	master.Run(t, "install", "-d", "-o", "postgres", "/lab/archive")
+	configure(t, d, "archive_command", slowArchive)
+	configure(t, d, "archive_mode", "on", vice, master)
+	master, vice = d.Settle("with the archive")
+	names := switchSegments(d, master)
+	master.Run(t, "cssc", "switchover", "--yes")
+	awaitReport(t, d, vice, master, "log files to archive")
+	awaitArchived(t, d, names)
+	requireCleanStops(t, master)
+}
+
+func failOverWithSlowArchive(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	names := switchSegments(d, master)
+	d.AwaitWrites("after the last file")
+	master.PowerCut(t)
+	if err := os.Remove(filepath.Join(master.Root(), d.Data, "pg_wal/archive_status", names[len(names)-1]+".ready")); err != nil {
+		t.Fatal(err) // the server does not sync these files
+	}
+	d.AwaitWrites("after the power cut")
+	master.Boot(t)
+	awaitArchived(t, d, append(names, switchSegments(d, vice)[0]))
+}
+
+func failArchive(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	master.Run(t, "chown", "root", "/lab/archive")
+	names := switchSegments(d, master)[:2]
+	harness.AwaitSuccess(t, vice, "cssc status | grep '^attention.*the archiving of [0-9A-F]* fails'")
+	master.Run(t, "cssc", "switchover", "--yes")
+	awaitReport(t, d, vice, master, "archive_command fails for")
+	master.Run(t, "chown", "postgres", "/lab/archive")
+	awaitArchived(t, d, names)
+}
+
+// lockClientsOut lasts until "alter role shop login".
+func lockClientsOut(d *database.Database, primary *lab.Node) {
+	d.Query(primary, "alter role shop nologin")
+	d.AwaitQuery(primary, "select count(pg_terminate_backend(pid)) from pg_stat_activity where usename = 'shop'", "0")
+}
+
+// TestTrialPostgreSQLIdleArchive checks that an idle primary with archive_timeout begins no file, and still notices a lost standby.
+func TestTrialPostgreSQLIdleArchive(t *testing.T) {
+	t.Parallel()
+	playDatabaseCases(t, database.Config{}, databaseCase{"idle", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
+		configure(t, d, "archive_command", "true")
+		configure(t, d, "autovacuum", "off")
+		configure(t, d, "archive_timeout", "1s")
+		configure(t, d, "archive_mode", "on", vice, master)
+		master, vice = d.Settle("with the archive")
+		lockClientsOut(d, master)
+		const current = "select pg_walfile_name(pg_current_wal_insert_lsn())"
+		var name string
+		var since time.Time
+		lab.Eventually(t, harness.SettleLimit, "one file for five timeouts", func() error {
+			if now := d.Query(master, current); now != name {
+				name, since = now, time.Now()
+			}
+			if time.Since(since) < 5*time.Second {
+				return fmt.Errorf("%s is new", name)
+			}
+
+			return nil
+		})
+		vice.PowerCut(t)
+		d.AwaitInSync(master, vice, false)
+		d.Query(master, "alter role shop login")
+		vice.Boot(t)
+	}})
+}
+
+// TestTrialPostgreSQLRestore types the page. The restore must undo a mistake, with every row that was acknowledged before its target.
+func TestTrialPostgreSQLRestore(t *testing.T) {
+	t.Parallel()
+	playDatabaseCases(t, database.Config{Extra: lab.WithBackups}, databaseCase{"point-in-time", restoreToPoint})
+}
+
+func restoreToPoint(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	master.Run(t, "install", "-d", "-o", "postgres", "/lab/backup")
+	reader := manual.Open(t, d.Lab, backupsPage, "both# apt-get install -y pgbackrest\n", "", "/srv/backup", "/lab/backup",
+		"/17/main >", "/"+d.Version+"/main >", "pg_conftool 17", "pg_conftool "+d.Version,
+		"n1# cssc-postgresql adopt\n", "n1# systemctl start cssc-postgresql\n"+
+			"n1# timeout 60 sh -c 'until cssc status | grep \"a restored backup\"; do :; done'\nn1# cssc-postgresql adopt\n")
+	reader.TypeUntil(restoreHeading)
+	d.Query(master, "create table precious as select 'kept'")
+	cutPowerOfMaster(t, d, master, vice)
+	vice.Run(t, "cssc", "switchover", "--yes")
+	d.Settle("on the third timeline")
+	lockClientsOut(d, master)
+	d.Query(master, "select pg_create_restore_point('good')")
+	d.Query(master, "drop table precious; create table afterwards as select 'irreplaceable'")
+	reader.TypeUntil(upgradeHeading)
+	d.Query(master, "alter role shop login")
+	d.Settle("after the restore")
+	d.AwaitQuery(vice, "select *, to_regclass('afterwards') is null from precious", "kept|t")
+	vice.Run(t, "sh", "-c", "grep -rq irreplaceable "+d.Data+".kept-*/")
+	cutPowerOfMaster(t, d, master, vice)
+}
+
+// TestTrialPostgreSQLUpgrade types the page, from 15 to 17.
+func TestTrialPostgreSQLUpgrade(t *testing.T) {
+	t.Parallel()
+	d := database.New(t, database.Config{Suite: lab.Trixie, Extra: lab.WithTwoPostgreSQLs, Version: "15"})
+	master, vice := d.Settle("at the beginning")
+	reader := manual.Open(t, d.Lab, backupsPage)
+	reader.SkipUntil(upgradeHeading)
+	reader.TypeRest()
+	d.Version, d.Data = "17", strings.Replace(d.Data, "15", "17", 1)
+	d.Settle("after the upgrade")
+	d.AwaitQuery(vice, "select current_setting('server_version_num')::int / 10000", "17")
+	cutPowerOfMaster(t, d, master, vice)
+}

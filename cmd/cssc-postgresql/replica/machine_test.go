@@ -117,6 +117,8 @@ func TestServerThatRefusesIsNotKilled(t *testing.T) {
 		if d.task.Kind == 0 {
 			d.now = d.Wake()
 			d.step(replica.Tick{})
+
+			continue
 		}
 		if d.task.Kind != replica.Observe {
 			t.Fatalf("at %v: task %+v, want only samples", d.now, d.task)

@@ -112,10 +112,7 @@ func resignations() []mutant {
 			"m.retire(message.sender(), max(message.Term, m.state.Record.Term),",
 			"a node restarts and wins a term that counts as retired",
 		},
-		{
-			"stuck-master-stays", "machine.go", "m.yieldIfStuck()", "",
-			"a master that cannot stop is never replaced",
-		},
+		{"stuck-master-stays", "machine.go", "m.yieldIfStuck()", "", "a master that cannot stop is never replaced"},
 		{
 			"stuck-without-device", file, " || !m.config.isFenceable(m.config.Self)", "",
 			"a master gives up its lease, and nobody can power it off",

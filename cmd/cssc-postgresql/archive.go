@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
 )
 
 // A standby archives nothing, and a new primary only its own files. So before a former primary gives up its log, it copies what it has
@@ -99,7 +100,8 @@ func (i *installation) spool(name string) error {
 	if err := copyFile(i.path("pg_wal", name), target+partSuffix); err != nil {
 		return errors.Join(err, os.RemoveAll(target+partSuffix))
 	}
-	err := errors.Join(os.Rename(target+partSuffix, target), syncPath(i.spoolDirectory()), syncPath(filepath.Dir(i.DataDirectory)))
+	err := errors.Join(os.Rename(target+partSuffix, target), atomicfile.Sync(i.spoolDirectory()),
+		atomicfile.Sync(filepath.Dir(i.DataDirectory)))
 	if err != nil {
 		return err
 	}
@@ -138,15 +140,6 @@ func copyFile(from, to string) error {
 	_, err = io.Copy(target, source)
 
 	return errors.Join(err, target.Sync(), target.Close())
-}
-
-func syncPath(path string) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-
-	return errors.Join(file.Sync(), file.Close())
 }
 
 // spooler archives the files of the spool, in any role.

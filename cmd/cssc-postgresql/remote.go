@@ -23,11 +23,10 @@ const (
 
 var errOtherDatabase = errors.New("it is another database")
 
-// connectionKind is the parameter "replication". Only ordinary connections count against those that clients may have used up.
+// connectionKind is the parameter "replication". Neither kind counts against the connections that clients may have used up.
 type connectionKind string
 
 const (
-	ordinary      connectionKind = "false"
 	forCommands   connectionKind = "true"
 	forStatements connectionKind = "database"
 )

@@ -107,6 +107,25 @@ func TestReadOnlyVar(t *testing.T) {
 	})
 }
 
+// TestFrozenHistory checks that sequences go on while the history cannot be written, and that it gets them afterwards.
+func TestFrozenHistory(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		thaw := make(chan struct{})
+		w.set(func() { w.fail.thaw = thaw })
+		r := w.startAgent()
+		w.waitUp()
+		if _, _, err := r.agent.Operation(w.t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, Force: true}); err != nil {
+			w.t.Error(err)
+		}
+		w.waitStatus("a lock", func(s *levels.Status) bool { return !s.Qualified && s.Run == nil })
+		close(thaw)
+		r.end()
+		if runs, err := w.newStore().History(10); err != nil || len(runs) < 2 {
+			w.t.Errorf("got %d runs and %v, want init and those of the lock", len(runs), err)
+		}
+	})
+}
+
 // TestDamagedFilesAreReported flips a bit in each state file between two processes of the agent.
 func TestDamagedFilesAreReported(t *testing.T) {
 	for _, name := range []string{"run/events.log", "run/snapshot.json", "var/state.json"} {

@@ -88,6 +88,30 @@ func TestNewMasterWaitsForAHungStop(t *testing.T) {
 	})
 }
 
+// TestHolderAnswersThroughAWitness leaves only n3 between the holder and the new master, which then has no vice.
+func TestHolderAnswersThroughAWitness(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		n1 := c.nodes["n1"]
+		c.waitHolder("n1")
+		time.Sleep(2 * time.Second) // for the permits
+		c.isolateBusyMaster(n1)
+		c.network.heal()
+		c.network.cutLink("n1", "n2")
+		c.network.cutLink("n2", "n1")
+		c.requireWait("n1 answers that they may still run", "n2 waits for the stop of the services on n1; details")
+		if err := c.confirmOff("n3", "n1"); !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "not off") {
+			t.Errorf("failover from a node that answers the witness: %v", err)
+		}
+		c.requireSingleMaster(2 * testLease)
+		n1.set(func() { clear(n1.busy) })
+		c.waitHolder("n2")
+	}, func(c *cluster) {
+		for _, w := range c.nodes {
+			w.write(tableOf(requireStopped, "n1", "n2", "n3") + "eligible = false\n")
+		}
+	})
+}
+
 // TestHolderOutlastsAWaitingMaster lets n2 wait, restart its agent, and be locked. n3 must then wait for n1, too.
 func TestHolderOutlastsAWaitingMaster(t *testing.T) {
 	withHolder(t, func(c *cluster, n1 *testEnv) {

@@ -127,7 +127,11 @@ type testEnv struct {
 }
 
 // diskFailure selects the writes that fail.
-type diskFailure struct{ boot, durable, roleFiles, environment bool }
+type diskFailure struct {
+	boot, durable, roleFiles, environment bool
+	// thaw blocks each write of the history until it is closed.
+	thaw chan struct{}
+}
 
 // component is a client of the bus with its registrations.
 type component struct {
@@ -285,6 +289,14 @@ func (s *faultyStore) SaveVote(state *election.State) error {
 	}
 
 	return err
+}
+
+func (s *faultyStore) AppendHistory(entry store.HistoryEntry) error {
+	if thaw := s.failing().thaw; thaw != nil {
+		<-thaw
+	}
+
+	return s.Store.AppendHistory(entry)
 }
 
 func (s *faultyStore) failing() diskFailure {

@@ -254,6 +254,8 @@ result of the other. No master is needed. A change whose outcome is unknown (exi
 
 - Of two voters, the master alone is a majority. With *two_node = "fence"*, a change also needs the vice while that may take over.
 - A cssc.toml that a person has edited, and that its node has loaded, stays active there until the next apply. *cssc status* reports that.
+- While a file is pending on a node, its guard knows the units of the previous one. If that master's agent hangs, a service that the
+  file moves from all nodes to the master keeps running there.
 - A change is refused while the master cannot save, or the last one has services that have not stopped.
 - Until all nodes are upgraded from 0.1 or 0.2 there is no cluster state. *cssc apply* and changes of keys are then refused, and a lock is
   saved on its node alone.

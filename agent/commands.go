@@ -113,6 +113,11 @@ func (a *Agent) ReportReplicas(ctx context.Context, component string, reports []
 	return a.loop.features.replication.ReportReplicas(ctx, component, reports)
 }
 
+// ReportStandby replaces a service's verdict on the copy of this node.
+func (a *Agent) ReportStandby(ctx context.Context, component string, report levels.StandbyReport) error {
+	return a.loop.features.replication.ReportStandby(ctx, component, report)
+}
+
 // Failover records an operator's statement that nodes are off and stay off.
 func (a *Agent) Failover(ctx context.Context, request levels.FailoverRequest) error {
 	return a.loop.features.fencing.Failover(ctx, request)

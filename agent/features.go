@@ -37,7 +37,7 @@ func addFeatures(h *host.Host, options *Options) (f features) {
 	f.configuring = configuring.New(h, configuring.Ports{
 		Files: ports.Files, Dial: ports.DialChecker, Store: ports.Store, System: ports.System, Load: options.Load, Digest: options.Digest,
 	})
-	f.replication = replication.New(h)
+	f.replication = replication.New(h, ports.Store)
 	f.fencing = fencing.New(h, fencing.Ports{Fence: ports.Fence, Watchdog: ports.Watchdog, Store: ports.Store})
 	f.operations = operations.New(h, ports.System)
 	f.keys = keys.New(h)

@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -34,5 +36,49 @@ func TestAdditionIsShownOnlyWhenCommitted(t *testing.T) {
 		if <-added; members() != 2 {
 			c.t.Errorf("%d members after the commit, want 2", members())
 		}
+	}, withFiles)
+}
+
+func (c *cluster) addInSync(nodes ...levels.NodeID) {
+	c.t.Helper()
+	change := levels.InSyncChange{Verb: levels.InSyncAdd, Component: "db", Term: 1, Nodes: nodes, By: "test"}
+	if _, err := c.nodes["n1"].agent.ChangeInSync(c.t.Context(), change); err != nil {
+		c.t.Error(err)
+	}
+}
+
+// TestIneligibleNodeLeavesTheSet checks that a node cannot return as a member after a time in which no service has waited for it.
+func TestIneligibleNodeLeavesTheSet(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.addInSync("n2", "n3")
+		c.mustApply("n1", tableOf("", "n1", "n2", "n3")+"eligible = false\n")
+		c.mustApply("n1", tableOf("", "n1", "n2", "n3"))
+		if got, err := c.nodes["n1"].agent.InSync(c.t.Context(), "db"); err != nil || !slices.Equal(got, []levels.NodeID{"n1", "n2"}) {
+			c.t.Errorf("got the members %v and %v, want n1 and n2", got, err)
+		}
+	}, withFiles)
+}
+
+// TestVerdictOfAStandby checks that a verdict reaches all nodes, outlasts the agent, and expires.
+func TestVerdictOfAStandby(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.addInSync("n2")
+		n3 := c.nodes["n3"].agent
+		err := errors.Join(n3.ReportReplicas(c.t.Context(), "db", []levels.ReplicaReport{{Node: "n3", State: "streaming"}}),
+			n3.ReportStandby(c.t.Context(), "db", levels.StandbyReport{CurrentFor: 10 * time.Second, IsExcluded: true}))
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		await := func(want levels.Freshness) {
+			c.nodes["n1"].waitStatus(string(want), func(s *levels.Status) bool { return s.ReplicationOf("db").Replicas[2].Freshness == want })
+		}
+		await(levels.FreshnessCurrent)
+		c.waitNoDiagnosis()
+		c.killAgent("n3")
+		c.lives["n3"] = c.nodes["n3"].startAgent()
+		c.nodes["n3"].waitStatus("the verdict", func(s *levels.Status) bool { return len(s.OwnCopies(levels.FreshnessCurrent)) == 1 })
+		await(levels.FreshnessStale)
 	}, withFiles)
 }

@@ -147,6 +147,8 @@ func (m *method) definedFlags() uint64 {
 		return FlagNoboot
 	case "Apply", "MergeNode", "Fence", "ApplyConfiguration", "Join":
 		return FlagDryRun
+	case "ReportStandby":
+		return flagExcluded
 	case "Done": // a tag, not flags
 		return math.MaxUint64
 	default:

@@ -27,6 +27,7 @@ func (s *Server) managerMethods() []method {
 		{m, "RemoveInSync", "stast", "as", s.withInSyncBackend(prepareInSyncChange(levels.InSyncRemove))},
 		{m, "DeleteInSync", "stt", "", s.withInSyncBackend(prepareDeleteInSync)},
 		{m, "ReportReplicas", "sa(sxss)t", "", s.withInSyncBackend(prepareReportReplicas)},
+		{m, "ReportStandby", "stt", "", s.prepareReportStandby},
 		{m, "GetPendingCallbacks", "", "a(tsosita{sv})", s.reading(pendingRows)},
 		{m, "SubscribeCancellation", "t", "", s.prepareSubscribe},
 		{m, "RequestOperation", "ssta{sv}", "o", s.prepareRequest},

@@ -75,6 +75,7 @@ func permissions() map[string]permission {
 		m + "AddInSync":             needs(actionRegister),
 		m + "RemoveInSync":          needs(actionRegister),
 		m + "ReportReplicas":        needs(actionRegister),
+		m + "ReportStandby":         needs(actionRegister),
 		m + "UnregisterCallback":    own,
 		m + "Done":                  own,
 		m + "ReportHealth":          own,

@@ -48,6 +48,7 @@ func changing() []sampleCall {
 		{"AddInSync", []any{"db", uint64(3), []string{"n2"}, zero}, "register"},
 		{"RemoveInSync", []any{"db", uint64(3), []string{"n2"}, zero}, "register"},
 		{"ReportReplicas", []any{"db", []replicaRow{}, zero}, "register"},
+		{"ReportStandby", []any{"db", zero, zero}, "register"},
 		{"DeleteInSync", []any{"db", uint64(3), zero}, "failover"},
 		{"PlanOperation", []any{"shutdown", "", zero, none}, "shutdown"},
 		{"ListObstacles", []any{"shutdown", "", zero, none}, "shutdown"},

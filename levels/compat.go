@@ -36,6 +36,7 @@ const (
 	CompatKeepForcedMaster  CompatKey = "keep_forced_master"
 	CompatSkipClientProbes  CompatKey = "skip_client_probes"
 	CompatKeepBrokenMaster  CompatKey = "keep_broken_master"
+	CompatKeepStaleVice     CompatKey = "keep_stale_vice"
 )
 
 // Compat lists the keys that are in effect, sorted.

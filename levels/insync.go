@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Limits of the in-sync sets and of the reports about them.
@@ -14,6 +15,8 @@ const (
 	MaxReplicaReports = 32
 	// MaxReplicaText bounds the state and the obstacle of a report, in bytes. The rest is cut off.
 	MaxReplicaText = 200
+	// MaxCurrentFor bounds StandbyReport.CurrentFor.
+	MaxCurrentFor = 30 * time.Second
 )
 
 // LagUnknown is the lag of a replica that the service cannot measure.
@@ -53,11 +56,31 @@ type ReplicaReport struct {
 	// Obstacle, if it is not empty, says why no switchover should go to the node. It does not prevent a failover.
 	// On the master it says what impairs the service.
 	Obstacle string `json:"obstacle,omitempty"`
+	// Freshness and IsExcluded show the node's StandbyReport. The agent sets them.
+	Freshness  Freshness `json:"freshness,omitempty"`
+	IsExcluded bool      `json:"excluded,omitempty"`
+}
+
+// Freshness says whether a standby may serve readers. It is empty on the master, and if the service does not say.
+type Freshness string
+
+// The values of Freshness.
+const (
+	FreshnessCurrent Freshness = "current"
+	FreshnessStale   Freshness = "stale"
+)
+
+// StandbyReport is a service's verdict on the copy of its own node. It counts while the component has an in-sync set.
+type StandbyReport struct {
+	// CurrentFor is how long from now the copy is recent enough for readers. Afterwards it is stale, until the next report.
+	CurrentFor time.Duration
+	// IsExcluded means that the copy is never to join the set, so nothing waits for that.
+	IsExcluded bool
 }
 
 // IsReported reports whether the service has said anything about the copy.
 func (r ReplicaReport) IsReported() bool {
-	return r != ReplicaReport{Node: r.Node, LagBytes: LagUnknown}
+	return r.LagBytes != LagUnknown || r.State != "" || r.Obstacle != ""
 }
 
 // ReplicationView is the replication of one component.
@@ -97,6 +120,17 @@ func (s *Status) ReplicationOf(component string) *ReplicationView {
 	}
 
 	return nil
+}
+
+// OwnCopies returns the components whose copy on this node has that freshness.
+func (s *Status) OwnCopies(freshness Freshness) (components []string) {
+	for _, view := range s.Replication {
+		if slices.ContainsFunc(view.Replicas, func(r ReplicaView) bool { return r.Node == s.Node && r.Freshness == freshness }) {
+			components = append(components, view.Component)
+		}
+	}
+
+	return components
 }
 
 // syncObstacles returns the obstacle of a node that is outside an in-sync set.

@@ -36,6 +36,7 @@ func compatKeys() levels.Compat {
 		levels.CompatDelayMoves,
 		levels.CompatKeepForcedMaster,
 		levels.CompatSkipClientProbes,
+		levels.CompatKeepStaleVice,
 	}
 }
 

@@ -3,6 +3,7 @@ package endpoints
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
@@ -15,7 +16,7 @@ type checkResult struct {
 	why string
 }
 
-// check returns the result of /master, /vice, /ready or /node for the published status. leased is the
+// check returns the result of a health check other than /live for the published status. leased is the
 // result of the lease check for /master and is valid only now.
 func check(path string, s *levels.Status, leased bool) checkResult {
 	switch {
@@ -25,6 +26,8 @@ func check(path string, s *levels.Status, leased bool) checkResult {
 		return checkMaster(s, leased)
 	case path == pathVice:
 		return whileServing(s, checkVice(s))
+	case path == pathReplica:
+		return checkReplica(s)
 	case path == pathReady:
 		return whileServing(s, checkNode(s, judged(s, levels.Init.String())))
 	default:
@@ -88,8 +91,24 @@ func checkVice(s *levels.Status) checkResult {
 		return checkResult{why: fmt.Sprintf("%s is vice and not ready for service: %s", s.Node, runningText(s))}
 	case failed != "":
 		return checkResult{why: fmt.Sprintf("%s is vice and not ready for service: %s", s.Node, failed)}
+	case len(s.OwnCopies(levels.FreshnessStale)) > 0 && !s.Compat.Has(levels.CompatKeepStaleVice):
+		return checkReplica(s)
 	default:
 		return checkResult{good: true, why: fmt.Sprintf("%s is vice: %s", s.Node, masterText(s))}
+	}
+}
+
+// checkReplica requires a standby whose copies are all current. It needs no master, so readers outlast a short change of that.
+func checkReplica(s *levels.Status) checkResult {
+	switch stale, current := s.OwnCopies(levels.FreshnessStale), s.OwnCopies(levels.FreshnessCurrent); {
+	case len(stale) > 0:
+		return checkResult{why: fmt.Sprintf("%s is %s, and too old for the readers of %s", s.Node, s.Role, strings.Join(stale, ", "))}
+	case len(current) == 0:
+		return checkResult{why: fmt.Sprintf("%s is %s, and no service reports a standby here", s.Node, s.Role)}
+	case s.State != levels.StateUp:
+		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.State, runningText(s))}
+	default:
+		return checkResult{good: true, why: fmt.Sprintf("%s is %s, with a current copy of %s", s.Node, s.Role, strings.Join(current, ", "))}
 	}
 }
 

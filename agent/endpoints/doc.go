@@ -7,7 +7,7 @@
 //	                   └── checks the lease again before it sends ─────┘
 //
 // checks.go has the rules. /master needs a valid lease and a master whose services are ready. The lease is
-// checked in the same way as before every action that only a master may perform. /vice, /ready and /node use
+// checked in the same way as before every action that only a master may perform. The other checks use
 // only the published status. /live checks that the agent's event loop responds.
 //
 // [Server.Run] listens on the address given by [Server.Listen]. If the address is not available, the server

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 const (
 	pathMaster  = "/master"
 	pathVice    = "/vice"
+	pathReplica = "/replica"
 	pathReady   = "/ready"
 	pathNode    = "/node"
 	pathLive    = "/live"
@@ -29,6 +31,10 @@ const (
 	liveSlots    = 8
 	metricsSlots = 2
 )
+
+func isServed(path string) bool {
+	return slices.Contains([]string{pathMaster, pathVice, pathReplica, pathReady, pathNode, pathLive, pathMetrics}, path)
+}
 
 // handler answers the requests. Safe for concurrent use.
 type handler struct {
@@ -48,8 +54,8 @@ func newHandler(source Source, m *metricSet) *handler {
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	path := r.URL.Path
 	switch {
-	case path != pathMaster && path != pathVice && path != pathReady && path != pathNode && path != pathLive && path != pathMetrics:
-		h.answer(w, r, http.StatusNotFound, "the paths are /master, /vice, /ready, /node, /live and /metrics")
+	case !isServed(path):
+		h.answer(w, r, http.StatusNotFound, "the paths are /master, /vice, /replica, /ready, /node, /live and /metrics")
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		w.Header().Set("Allow", "GET, HEAD")
 		h.answer(w, r, http.StatusMethodNotAllowed, "only GET and HEAD are allowed")

@@ -127,7 +127,7 @@ func (m *metricSet) serve(w http.ResponseWriter, r *http.Request) {
 func (m *metricSet) count(path string, code int) {
 	endpoint := "other"
 	switch path {
-	case pathMaster, pathVice, pathReady, pathNode, pathLive, pathMetrics:
+	case pathMaster, pathVice, pathReplica, pathReady, pathNode, pathLive, pathMetrics:
 		endpoint = path[1:]
 	}
 	m.requests.WithLabelValues(endpoint, strconv.Itoa(code)).Inc()

@@ -142,8 +142,8 @@ func TestResponses(t *testing.T) {
 		{"GET", "/ready", 200, "n1 is up, master: the master is n1, term 5\n"},
 		{"GET", "/live", 200, "the agent's event loop responds\n"},
 		{"POST", "/master", 405, "only GET and HEAD are allowed\n"},
-		{"GET", "/", 404, "the paths are /master, /vice, /ready, /node, /live and /metrics\n"},
-		{"GET", "/master/", 404, "the paths are /master, /vice, /ready, /node, /live and /metrics\n"},
+		{"GET", "/", 404, "the paths are /master, /vice, /replica, /ready, /node, /live and /metrics\n"},
+		{"GET", "/master/", 404, "the paths are /master, /vice, /replica, /ready, /node, /live and /metrics\n"},
 	}
 	for _, c := range cases {
 		got := ask(t, c.method, "http://"+address+c.path)

@@ -60,8 +60,13 @@ func (a *app) replicationGrid(views []levels.ReplicationView) *grid {
 			switch {
 			case replica.InSync:
 				inSync = p.good("yes")
+			case replica.IsExcluded:
+				inSync = "excluded"
 			case view.HasSet:
 				inSync = p.warn("no")
+			}
+			if replica.Freshness == levels.FreshnessStale && replica.IsReported() {
+				state = strings.TrimPrefix(state+"; too old for readers", "; ")
 			}
 			if replica.Obstacle != "" {
 				state = strings.TrimPrefix(state+"; warning: "+replica.Obstacle, "; ")
@@ -178,6 +183,7 @@ func (a *app) inSyncChangeCommand(verb levels.InSyncVerb, cmd *cobra.Command) *c
 
 func (a *app) inSyncReportCommand() *cobra.Command {
 	var report levels.ReplicaReport
+	var standby levels.StandbyReport
 	cmd := &cobra.Command{
 		Use:   "report COMPONENT",
 		Short: "Report the lag and the state of this node's copy",
@@ -193,7 +199,11 @@ func (a *app) inSyncReportCommand() *cobra.Command {
 					return err
 				}
 				report.Node = status.Node
-				if err = agent.ReportReplicas(ctx, args[0], report); err != nil {
+				err = agent.ReportReplicas(ctx, args[0], report)
+				if err == nil && (cmd.Flags().Changed("current-for") || standby.IsExcluded) {
+					err = agent.ReportStandby(ctx, args[0], standby)
+				}
+				if err != nil {
 					return err
 				}
 
@@ -204,7 +214,9 @@ func (a *app) inSyncReportCommand() *cobra.Command {
 	cmd.Flags().Int64Var(&report.LagBytes, "lag", levels.LagUnknown, "how many `BYTES` the copy is behind the master's; -1 is unknown")
 	cmd.Flags().StringVar(&report.State, "state", "", "a short `TEXT`, such as \"streaming\"")
 	cmd.Flags().StringVar(&report.Obstacle, "obstacle", "", "refuse a switchover to this node with this `TEXT`")
-	noCompletion(cmd, "lag", "state", "obstacle")
+	cmd.Flags().DurationVar(&standby.CurrentFor, "current-for", 0, "the copy may serve readers for this `TIME`, at most 30s")
+	cmd.Flags().BoolVar(&standby.IsExcluded, "excluded", false, "the copy is never to join the set")
+	noCompletion(cmd, "lag", "state", "obstacle", "current-for")
 
 	return cmd
 }

@@ -16,8 +16,18 @@ export function lagText(bytes) {
 
 function membership(view, replica) {
 	if (!view.has_set) return { text: "–" };
+	if (replica.excluded && !replica.in_sync) return { text: _("excluded") };
 	return replica.in_sync ? { text: _("in sync"), tone: "good" } : { text: _("not in sync"), tone: "warn" };
 }
+
+const stateText = (replica) =>
+	[
+		replica.state,
+		replica.freshness === "stale" && _("too old for readers"),
+		replica.obstacle && format(_("warning: $0"), replica.obstacle),
+	]
+		.filter(Boolean)
+		.join("; ");
 
 // replicaRows has one row for each component and eligible node.
 export const replicaRows = (status) =>
@@ -27,6 +37,6 @@ export const replicaRows = (status) =>
 			node: replica.node,
 			membership: membership(view, replica),
 			lag: lagText(replica.lag_bytes),
-			state: [replica.state, replica.obstacle && format(_("warning: $0"), replica.obstacle)].filter(Boolean).join("; "),
+			state: stateText(replica),
 		})),
 	);

@@ -117,7 +117,11 @@ listens.
 	isolated or starved of CPU time answers no, or not at all. While promote or demote runs, the answer is no.
 
 */vice*
-	Yes: this node is the vice, promote is complete, all its units run, none of its checks fails, and the master is ready.
+	Yes: this node is the vice, promote is complete, all its units run, none of its checks fails, no copy of replicated data on it is too
+	old for readers, and the master is ready.
+
+*/replica*
+	Yes: this node is not the master, and its replicated services report that their copies are recent enough for readers.
 
 */ready*
 	Yes: /node answers yes, and the master is ready: its units run and none of its checks fails.

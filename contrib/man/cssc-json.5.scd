@@ -258,6 +258,8 @@ replication[].replicas[].node                  string
 replication[].replicas[].lag_bytes             number
 replication[].replicas[].state                 string, optional
 replication[].replicas[].obstacle              string, optional
+replication[].replicas[].freshness             string, optional
+replication[].replicas[].excluded              boolean, optional
 replication[].replicas[].in_sync               boolean
 fence_devices[]                                object, optional
 fence_devices[].name                           string

@@ -94,6 +94,9 @@ process are also available.
 *cssc_replica_lag_bytes*{component,replica}
 	How far that node's copy is behind the master's, as the service reports it. An unknown lag has no series.
 
+*cssc_replica_stale*{component,replica}
+	1 if that standby's copy is too old for readers. A service that does not say has no series.
+
 *cssc_diagnosis*{kind,severity}
 	Number of problems of a kind, including a held run and the problems of the cluster; *cssc status*
 	lists them with node and unit. A kind without a problem has no series. The severity is warning

@@ -685,6 +685,9 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 	A master that cannot write its state file keeps its role while its services work. A stop that fails leads to a power-off only with
 	*two_node = "fence"* or *require_stopped*. Set after 0.2 and 0.3.
 
+*keep_stale_vice*
+	A vice whose replica is too old for readers keeps its addresses, and _/vice_ answers 200. Set after 0.3.
+
 *ignore_subunits*
 	Units with *PartOf=* a service are not watched or waited for, and may start on every node. Set after 0.2 and 0.3.
 

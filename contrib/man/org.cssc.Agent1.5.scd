@@ -83,6 +83,9 @@ The node and its agent, on the object /org/cssc/Agent1.
 *ReportReplicas(s component, a(sxss) replicas, t flags)*
 	Replaces what this node's service has reported about the copies of its data: node, lag in bytes or -1, state, and obstacle. The master's service may report on up to 32 nodes, any other one on its own node. An obstacle that is not empty refuses a switchover to that node. Texts are cut off at 200 bytes, and a report expires after 30 seconds. No flags are defined. Action: register.
 
+*ReportStandby(s component, t current_usec, t flags)*
+	Says for how long from now this node's copy is recent enough for readers; more than 30 seconds count as 30. Afterwards the copy is stale until the next call, and a vice has no addresses. Flag 1 means that the copy is excluded from the in-sync set for good. The report counts while the component has a set, and until the node reboots. Action: register.
+
 *GetPendingCallbacks(out a(tsosita{sv}) invocations)*
 	Lists the open invocations of the calling connection: tag, component, registration, sequence, level, flags and info as in the Callback signal. Call it after the owner of the agent's name has changed: invocations that are not listed were canceled, and listed ones that the client does not know were missed.
 

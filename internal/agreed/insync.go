@@ -48,11 +48,11 @@ func (s InSyncSets) Lacking(node levels.NodeID, identityOf IdentityFunc) []strin
 	return components
 }
 
-// HasReplaced reports whether a member has another state file by now.
-func (s InSyncSets) HasReplaced(identityOf IdentityFunc) bool {
+// HasMember reports whether a member of any set matches.
+func (s InSyncSets) HasMember(matches func(InSyncSet, levels.NodeID) bool) bool {
 	for _, set := range s {
 		for node := range set.Members {
-			if !set.Has(node, identityOf) {
+			if matches(set, node) {
 				return true
 			}
 		}
@@ -61,11 +61,16 @@ func (s InSyncSets) HasReplaced(identityOf IdentityFunc) bool {
 	return false
 }
 
+// DropMembers removes the members that match.
+func (s InSyncSets) DropMembers(matches func(InSyncSet, levels.NodeID) bool) {
+	for _, set := range s {
+		maps.DeleteFunc(set.Members, func(node levels.NodeID, _ election.VoterID) bool { return matches(set, node) })
+	}
+}
+
 // DropReplaced removes the members that have another state file by now.
 func (s InSyncSets) DropReplaced(identityOf IdentityFunc) {
-	for _, set := range s {
-		maps.DeleteFunc(set.Members, func(node levels.NodeID, _ election.VoterID) bool { return !set.Has(node, identityOf) })
-	}
+	s.DropMembers(func(set InSyncSet, node levels.NodeID) bool { return !set.Has(node, identityOf) })
 }
 
 // Reset makes a node the only member of every set.

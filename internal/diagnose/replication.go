@@ -15,7 +15,7 @@ func replicationProblems(status *levels.Status) []levels.Problem {
 	for _, view := range status.Replication {
 		for _, replica := range view.Replicas {
 			node := FindNode(status.Nodes, replica.Node)
-			hasCopy := node.Node == status.Vice || replica.IsReported() || status.Master == ""
+			hasCopy := node.Node == status.Vice || replica.IsReported() && !replica.IsExcluded || status.Master == ""
 			switch {
 			case !node.Alive || !node.Qualified:
 			case view.HasSet && !replica.InSync && hasCopy:
@@ -24,9 +24,12 @@ func replicationProblems(status *levels.Status) []levels.Problem {
 			case replica.Obstacle != "" && node.Node == status.Master:
 				text := fmt.Sprintf("%s on the master %s reports: %s; details: %s", view.Component, node.Node, replica.Obstacle, listSets)
 				list = append(list, levels.NewProblem(levels.ProblemReplicaUnfit, text, listSets).WithNode(node.Node))
-			case replica.Obstacle != "":
+			case replica.Obstacle != "" && !replica.IsExcluded:
 				text := fmt.Sprintf("%s refuses a switchover to %s: %s; details: %s", view.Component, node.Node, replica.Obstacle, listSets)
 				list = append(list, levels.NewProblem(levels.ProblemReplicaUnfit, text, listSets).WithNode(node.Node))
+			case replica.Freshness == levels.FreshnessStale && replica.IsReported() && status.IsServing() && node.Node != status.Master:
+				text := fmt.Sprintf("the copy of %s on %s is too old for readers; details: %s", view.Component, node.Node, listSets)
+				list = append(list, levels.NewProblem(levels.ProblemReplicaStale, text, listSets).WithNode(node.Node))
 			}
 		}
 	}

@@ -25,6 +25,8 @@ const (
 	Serve
 	// Rest: it counts as serving, so that no other node takes its silence for a stop.
 	Rest
+	// Read: as vice, it has no lease, and so no address.
+	Read
 )
 
 // Keeps names the role that a hold on Stand leaves to a node that has it.

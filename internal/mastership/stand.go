@@ -19,6 +19,7 @@ func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
 			Up:        view.State == levels.StateUp || view.State == levels.StateShuttingDown, // the vice stays one until it is demoted
 			Faults:    uint8(view.Recovery.Standing.Handicap),
 			InBackoff: hasStarted && view.Qualified && view.Barred != nil && !isBarred && !isGivingUpRole(view),
+			IsStale:   holds.Block(Read),
 		},
 		Yielding:   isGivingUpRole(view) || f.IsServedElsewhere,
 		Leaving:    holds.Block(Vote),

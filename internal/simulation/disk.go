@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"io/fs"
+	"maps"
 	"slices"
 	"syscall"
 	"time"
@@ -63,7 +64,8 @@ type runFiles struct {
 	// roles are the files of the roles; nil before their folder exists.
 	roles map[levels.Role]bool
 	// term is CSSC_TERM in the environment file.
-	term levels.Term
+	term    levels.Term
+	standby map[string]store.Standby
 }
 
 // storePort keeps the files of package store in memory.
@@ -231,6 +233,14 @@ func (s storePort) LoadAlerts() ([]byte, bool, error)  { return s.readFile(&s.p.
 func (s storePort) SaveAlerts(data []byte) error       { return s.writeAtOnce(&s.p.state.alerts, data) }
 func (s storePort) LoadFencing() ([]byte, bool, error) { return s.readFile(&s.p.state.fencing) }
 func (s storePort) SaveFencing(data []byte) error      { return s.writeAtOnce(&s.p.state.fencing, data) }
+
+func (s storePort) LoadStandby() (map[string]store.Standby, error) {
+	return read(s.p, func() map[string]store.Standby { return maps.Clone(s.p.run.standby) })
+}
+
+func (s storePort) SaveStandby(components map[string]store.Standby) error {
+	return s.write(func(run *runFiles) { run.standby = maps.Clone(components) })
+}
 
 // No decision reads the history of runs, so it is not kept.
 func (storePort) AppendHistory(store.HistoryEntry) error    { return nil }

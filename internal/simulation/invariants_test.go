@@ -20,6 +20,7 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantFailedRestarts, InvariantNoHarm, "settings nodes=n1,n2 node_check=yes\n+15s check-fails n1 for=5s\n+20s check-fails n2"},
 		{plantHiddenEnds, InvariantTrueStatus, "settings nodes=n1,n2,n3\n+1s crash master unit=web"},
 		{plantLostCommands, InvariantAdvice, "settings nodes=n1,n2\n+1s power-cut master"},
+		{plantAlwaysCurrent, InvariantCurrentData, "settings nodes=n1,n2 db=master vice_address=yes\n+9s replica-lags n2\n+20s kill-agent n2"},
 		{plantUnreadableVote, InvariantNoCrash, "settings nodes=n1,n2\n+1s kill-agent n1"},
 	} {
 		t.Run(string(test.plant), func(t *testing.T) {

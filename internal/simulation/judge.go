@@ -20,6 +20,7 @@ const (
 	InvariantNoHarm      Invariant = "no-harm"      // no step of cssc leaves clients worse off for longer than that
 	InvariantTrueStatus  Invariant = "true-status"  // the status is true
 	InvariantAdvice      Invariant = "advice"       // the command that the status names brings the service back
+	InvariantCurrentData Invariant = "current-data" // readers get current data or none
 	InvariantNoCrash     Invariant = "no-crash"     // no agent exits with an error
 )
 
@@ -80,6 +81,8 @@ type nodeRecord struct {
 	mayFence bool
 	// mayBeHolder reports that the next master needs its proof under require_stopped.
 	mayBeHolder bool
+	// readableAt is when it was last excused from the age of its data.
+	readableAt time.Duration
 	// falseClaim is what its status has wrongly said since falseSince.
 	falseClaim string
 	falseSince time.Duration
@@ -145,6 +148,7 @@ func (j *judge) watch(ctx context.Context) {
 		j.checkContacts()
 		j.checkExclusion()
 		j.checkConfiguration()
+		j.checkReaders()
 		for _, c := range j.clients {
 			j.ask(c)
 		}

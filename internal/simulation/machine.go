@@ -56,6 +56,9 @@ type system struct {
 	// electedAt is the world's time at which the machine got its last term.
 	electedAt time.Duration
 
+	// hasReported is set once the standby has given a verdict.
+	hasReported bool
+
 	isFrozen bool
 	// postponed is the work that became due while the machine was frozen.
 	postponed []func()
@@ -107,6 +110,7 @@ func (m *machine) powerOn() {
 	s.after(bootTime, func() {
 		s.systemd.generate()
 		s.startAgent()
+		s.startStandby()
 	})
 }
 

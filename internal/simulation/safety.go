@@ -12,6 +12,8 @@ import (
 type ledger struct {
 	// writes numbers the last acknowledged write of the database. A copy is complete if it has that one.
 	writes int
+	// writtenAt has the time of each.
+	writtenAt []time.Duration
 	// mayHaveSet reports that the database has asked for an in-sync set. members are certainly in it.
 	mayHaveSet bool
 	members    []*machine
@@ -119,7 +121,7 @@ func (j *judge) acknowledgeWrite(m *machine) {
 	if l.acceptedOn == m {
 		l.acceptedOn = nil
 	}
-	l.writes++
+	l.writes, l.writtenAt = l.writes+1, append(l.writtenAt, j.world.now())
 	m.writes, l.isSetLost = l.writes, false
 }
 

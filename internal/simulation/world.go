@@ -47,6 +47,7 @@ const (
 	plantLostCommands   plant = "commands do not reach the agent"
 	plantOldFile        plant = "a boot restores the first cssc.toml and loses the cluster state"
 	plantFailedRestarts plant = "the second start of a unit fails"
+	plantAlwaysCurrent  plant = "a standby always says that it is current"
 	plantUnreadableVote plant = "a saved vote cannot be read"
 )
 

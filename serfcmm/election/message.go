@@ -71,6 +71,8 @@ type Readiness struct {
 	Faults uint8
 	// InBackoff reports that only a back-off keeps the node from being qualified.
 	InBackoff bool
+	// IsStale reports that the node's data are too old for readers, so that it declines the lease of the vice.
+	IsStale bool
 }
 
 // Message is a message between two nodes. The kind determines which fields are used; the others are zero.
@@ -82,7 +84,7 @@ type Message struct {
 	From, To NodeID
 	// Wire is the version of the message format. A reply has that of its request. Version 1 omits Voter,
 	// Cluster, Record, Votes, Received, HasViceLease, ViceBound, Echo, Leaving, MayLeave, Features, Stamp,
-	// Committed, Caretaker, PauseLeft, MasterIsOff, Resignation, Summary, Readiness.Faults and Readiness.InBackoff.
+	// Committed, Caretaker, PauseLeft, MasterIsOff, Resignation, Summary, and all of Readiness but Qualified and Up.
 	Wire uint8
 	// Voter, Cluster and Record describe the sender.
 	Voter   VoterID

@@ -16,6 +16,8 @@ import "time"
 //
 // With ViceFallback, a master without a vice that is up grants the lease to itself, by the same rules. A vice that is elected keeps
 // its lease, because what it covers stays active on the master.
+//
+// A stale vice ends its lease at once. The master still waits for the end of its grant before it stands in.
 
 // minViceLease is the shortest lease of a vice. The kernel can enforce it for an address, without the guard.
 const minViceLease = 2 * time.Second
@@ -49,10 +51,10 @@ func (m *Machine) ViceLease() Lease { return m.viceLease.Lease }
 // extendViceLease applies a renewal. If the master has received an answer, the lease counts from before that answer was sent.
 func (m *Machine) extendViceLease(message Message) {
 	l := &m.viceLease
-	if message.Vice != "" && message.Vice != m.config.Self {
+	if message.Vice != "" && message.Vice != m.config.Self || m.readiness.IsStale {
 		*l = viceLease{}
 	}
-	if message.Vice != m.config.Self {
+	if message.Vice != m.config.Self || m.readiness.IsStale {
 		return
 	}
 	if l.answer != 0 && message.Received >= l.answer && message.Received <= m.serial { // a higher one is from another process
@@ -110,7 +112,7 @@ func (m *Machine) isViceBoundSaved() bool {
 // standsInForVice reports whether the master itself is to have the lease of the vice.
 func (m *Machine) standsInForVice() bool {
 	return m.config.ViceFallback && (m.vice == "" || !m.isReadyVice(m.vice) || !m.alive(m.vice, m.config.Lease) ||
-		m.config.FallbackIfUnfit && m.peers[m.vice].readiness.Faults > m.readiness.Faults)
+		m.peers[m.vice].readiness.IsStale || m.config.FallbackIfUnfit && m.peers[m.vice].readiness.Faults > m.readiness.Faults)
 }
 
 // holdViceLease extends the master's own lease of the vice if no other node can have one.

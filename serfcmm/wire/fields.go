@@ -37,8 +37,9 @@ const (
 	tagRight     = 21 // a number from 1 to 255, as varint
 	tagResigns   = 22 // a number from 1 to 255, as varint
 	tagBackoff   = 23 // empty
+	tagStale     = 24 // empty
 
-	newestTag = tagBackoff
+	newestTag = tagStale
 	voteSize  = 9
 )
 
@@ -103,6 +104,9 @@ func appendLaterFields(dst []byte, m *election.Message) []byte {
 	dst = appendNumberField(dst, tagResigns, uint64(m.Resignation))
 	if m.Readiness.InBackoff {
 		dst = append(dst, tagBackoff, 0)
+	}
+	if m.Readiness.IsStale {
+		dst = append(dst, tagStale, 0)
 	}
 
 	return dst
@@ -272,6 +276,8 @@ func readRightField(r *reader, tag byte, m *election.Message) {
 		m.Resignation = election.Resignation(resignation)
 	case tagBackoff:
 		m.Readiness.InBackoff = true
+	case tagStale:
+		m.Readiness.IsStale = true
 	}
 }
 

@@ -20,7 +20,7 @@ func full() Envelope {
 		Origin: Origin{1, 2, 3, 4, 5, 6, 7, 8},
 		Message: election.Message{
 			Kind: election.KindRenew, From: "n1", To: "n2", Term: 7, Round: 300, Serial: 9, Hash: "abcd",
-			Readiness: election.Readiness{Qualified: true, Up: true, Faults: 2, InBackoff: true}, Refusal: election.RefusalPromised,
+			Readiness: election.Readiness{Qualified: true, Up: true, Faults: 2, InBackoff: true, IsStale: true}, Refusal: election.RefusalPromised,
 			Remaining: 1500 * time.Millisecond, MasterTerm: 6, Master: "n1", Unproven: true, Lease: 2 * time.Second,
 			Released: 5, Target: "n3", Vice: "n2",
 			Progress:      election.Progress{Reached: 3, Started: true, Complete: true, Ready: true},
@@ -42,7 +42,7 @@ func release1(envelope Envelope) Envelope {
 	m.Received, m.HasViceLease, m.ViceBound, m.Echo, m.Summary = 0, false, 0, 0, ""
 	m.Features, m.Stamp, m.Committed, m.Caretaker, m.Readiness.Faults = 0, election.Stamp{}, false, false, 0
 	m.PauseLeft, m.MasterIsOff, m.Window, m.Extends, m.Right = 0, false, 0, 0, 0
-	m.Resignation, m.Readiness.InBackoff = 0, false
+	m.Resignation, m.Readiness.InBackoff, m.Readiness.IsStale = 0, false, false
 
 	return envelope
 }

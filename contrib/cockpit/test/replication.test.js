@@ -11,6 +11,7 @@ test("each replica has a row, and only a set says who is in sync", () => {
 	const replicas = [
 		{ node: "n1", in_sync: true, lag_bytes: -1 },
 		{ node: "n2", in_sync: false, lag_bytes: 1500, state: "copying", obstacle: "disk full" },
+		{ node: "n3", in_sync: false, lag_bytes: 0, excluded: true, freshness: "stale" },
 	];
 	const texts = (view) =>
 		replicaRows({ replication: [{ component: "db", replicas, ...view }] }).map((row) => [
@@ -20,6 +21,7 @@ test("each replica has a row, and only a set says who is in sync", () => {
 	assert.deepEqual(texts({ has_set: true }), [
 		["in sync", ""],
 		["not in sync", "copying; warning: disk full"],
+		["excluded", "too old for readers"],
 	]);
 	assert.equal(texts({ has_set: false })[1][0], "–");
 	assert.deepEqual(replicaRows({}), []);

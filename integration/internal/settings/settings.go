@@ -144,6 +144,7 @@ func compatValues() map[string]string {
 		"compat.delay_moves":             `|true`,
 		"compat.keep_forced_master":      `|true`,
 		"compat.keep_broken_master":      `|true`,
+		"compat.keep_stale_vice":         `|true`,
 		"compat.ignore_subunits":         `|true`,
 		"compat.keep_fence_timeouts":     `|true`,
 		"compat.skip_client_probes":      `|true`,

@@ -118,7 +118,7 @@ func (w *simulation) deliver(i int32) {
 // stripRegister removes the fields that version 0.2 neither sends nor reads.
 func stripRegister(m *election.Message) {
 	m.Features, m.Stamp, m.Committed, m.Caretaker, m.Readiness.Faults = 0, election.Stamp{}, false, false, 0
-	m.Resignation, m.MasterIsOff, m.Readiness.InBackoff = election.ResignsNot, false, false
+	m.Resignation, m.MasterIsOff, m.Readiness.InBackoff, m.Readiness.IsStale = election.ResignsNot, false, false, false
 }
 
 // transfer returns how long a request of the peer protocol takes from one node to another, or false if it is lost.

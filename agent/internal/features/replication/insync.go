@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
@@ -180,9 +181,15 @@ func (p *inSyncPart) serve(levels.Instant) {
 	}
 }
 
-// addOwnWrite resets the sets after an accepted loss of data, and removes the nodes that were reinstalled.
+// addOwnWrite resets the sets after an accepted loss of data, and removes the nodes that were reinstalled or are no longer eligible.
+// No service waits for those, so they would be stale members if they returned.
 func (p *inSyncPart) addOwnWrite() {
 	term, identityOf := p.term(), p.Election.Machine.IdentityOf
+	isGone := func(set agreed.InSyncSet, node levels.NodeID) bool {
+		isBarred := func(n config.Node) bool { return n.Name == node && !n.Eligible && node != p.Self() }
+
+		return !set.Has(node, identityOf) || slices.ContainsFunc(p.Config().Nodes, isBarred)
+	}
 	switch {
 	case p.mustReset():
 		p.add(term, nil, func(_ agreed.State, err error) {
@@ -195,13 +202,13 @@ func (p *inSyncPart) addOwnWrite() {
 
 			return nil
 		}
-	case p.Election.Machine.IsInSync() && p.Register.Stored().InSync.HasReplaced(identityOf):
+	case p.Election.Machine.IsInSync() && p.Register.Stored().InSync.HasMember(isGone):
 		p.add(term, nil, func(_ agreed.State, err error) {
 			if err == nil {
-				p.log("a node with a new state file is no longer a member")
+				p.log("a node that has a new state file or is not eligible is no longer a member")
 			}
 		}).Edit = func(state *agreed.State) error {
-			state.InSync.DropReplaced(identityOf)
+			state.InSync.DropMembers(isGone)
 
 			return nil
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -64,6 +65,7 @@ func (f *Feature) handleReplicas(ctx context.Context, from levels.NodeID, reques
 		for i := range reports {
 			r := &reports[i]
 			r.LagBytes, r.State, r.Obstacle = max(r.LagBytes, levels.LagUnknown), text(r.State), text(r.Obstacle)
+			r.Freshness = levels.Freshness(text(string(r.Freshness)))
 		}
 	}
 
@@ -83,8 +85,9 @@ func (p *replicaPart) setOwn(component string, reports []levels.ReplicaReport) e
 		return fmt.Errorf("report the replicas of %s: %w: this node reports on %d components, which is the limit",
 			component, levels.ErrBusy, len(own))
 	}
-	p.hasChanged = p.hasChanged || !slices.Equal(own[component], reports)
-	p.set(clusterview.ReplicaSource{Node: c.Levels.Node, Component: component}, reports)
+	source := clusterview.ReplicaSource{Node: c.Levels.Node, Component: component}
+	p.hasChanged = p.hasChanged || !slices.Equal(p.reports[source], reports)
+	p.set(source, reports)
 
 	return nil
 }
@@ -114,9 +117,24 @@ func (p *replicaPart) replace(node levels.NodeID, reports map[string][]levels.Re
 	}
 }
 
+// all returns the reports of all nodes, with the verdicts of this one.
+func (p *replicaPart) all() map[clusterview.ReplicaSource][]levels.ReplicaReport {
+	if len(p.standby.verdicts) == 0 {
+		return p.reports
+	}
+	all := map[clusterview.ReplicaSource][]levels.ReplicaReport{}
+	maps.Copy(all, p.reports)
+	for component := range p.standby.verdicts {
+		source := clusterview.ReplicaSource{Node: p.Self(), Component: component}
+		all[source] = p.standby.mark(component, all[source])
+	}
+
+	return all
+}
+
 func (p *replicaPart) own() map[string][]levels.ReplicaReport {
 	own, self := map[string][]levels.ReplicaReport{}, p.Self()
-	for source, reports := range p.reports {
+	for source, reports := range p.all() {
 		if source.Node == self {
 			own[source.Component] = reports
 		}
@@ -130,7 +148,9 @@ func (p *replicaPart) sendDeadline() levels.Instant {
 		return timers.If(!p.Tasks.IsRunning(callReplicas), p.sentAt.Add(replicaMinInterval))
 	}
 
-	return timers.If(len(p.reports) > 0 && len(p.own()) > 0 && !p.Tasks.IsRunning(callReplicas), p.sentAt.Add(replicaInterval))
+	hasOwn := len(p.standby.verdicts) > 0 || len(p.reports) > 0 && len(p.own()) > 0
+
+	return timers.If(hasOwn && !p.Tasks.IsRunning(callReplicas), p.sentAt.Add(replicaInterval))
 }
 
 func (p *replicaPart) deadline() levels.Instant {
@@ -186,14 +206,14 @@ func (f *Feature) sendReplicas(ctx context.Context, request replicasRequest) {
 	}
 }
 
-// isReported reports whether a service whose set lacks the node has a copy there.
-func (p *replicaPart) isReported(node levels.NodeView) bool {
+// isCatchingUp reports whether a service whose set lacks the node has a copy there that is to join it.
+func (p *replicaPart) isCatchingUp(node levels.NodeView) bool {
 	return slices.ContainsFunc(p.replication([]levels.NodeView{node}), func(view levels.ReplicationView) bool {
-		return slices.Contains(node.OutOfSync, view.Component) && view.Replicas[0].IsReported()
+		return slices.Contains(node.OutOfSync, view.Component) && view.Replicas[0].IsReported() && !view.Replicas[0].IsExcluded
 	})
 }
 
 // replication returns Status.Replication. The nodes must have their OutOfSync.
 func (p *replicaPart) replication(nodes []levels.NodeView) []levels.ReplicationView {
-	return clusterview.Replication(nodes, p.View.Master, p.Register.Stored().InSync.Losses(), p.reports)
+	return clusterview.Replication(nodes, p.View.Master, p.Register.Stored().InSync.Losses(), p.all())
 }

@@ -1,5 +1,5 @@
 // Package replication serves services that replicate their data: it writes their in-sync sets, keeps a node without the data from
-// starting as master, and passes on what they report about their copies.
+// starting as master, keeps readers from a stale one, and passes on what they report about their copies.
 package replication
 
 import (
@@ -16,16 +16,19 @@ type Feature struct {
 
 	inSync   inSyncPart
 	replicas replicaPart
+	standby  standbyPart
 	report   peer.Method[replicasRequest, struct{}]
 }
 
-// New adds the feature.
-func New(h *host.Host) *Feature {
+// New adds the feature. saved is agent.Store.
+func New(h *host.Host, saved any) *Feature {
 	f := &Feature{Host: h}
-	f.inSync.Feature, f.replicas.Feature = f, f
+	f.inSync.Feature, f.replicas.Feature, f.standby.Feature = f, f, f
+	f.standby.store, _ = saved.(standbyStore)
 	spec := peer.Spec{Name: "replicas", Access: peer.Members(), Timeout: replicaMinInterval}
 	f.report = peer.Register(h.Peers, spec, f.handleReplicas)
 	h.Add(host.Hooks{Follow: f.inSync.serve, Hold: f.inSync.hold, Elected: func(election.Event, error) bool { return f.inSync.isWaiting() }})
+	h.Add(host.Hooks{Start: f.standby.restore, Follow: f.standby.follow, Deadline: f.standby.deadline, Hold: f.standby.hold})
 	h.Add(host.Hooks{Follow: f.replicas.follow, Deadline: f.replicas.deadline, Describe: f.describe, Annotate: f.annotate})
 
 	return f
@@ -43,7 +46,7 @@ func (f *Feature) annotate(cluster *roster.Cluster) {
 	for i := range nodes {
 		node := &cluster.Nodes[i]
 		node.OutOfSync, node.Shown.OutOfSync = nodes[i].OutOfSync, nodes[i].OutOfSync
-		node.HasReplica = len(node.OutOfSync) > 0 && f.replicas.isReported(nodes[i])
+		node.HasReplica = len(node.OutOfSync) > 0 && f.replicas.isCatchingUp(nodes[i])
 		node.ReplicaObstacles = clusterview.ReplicaObstacles(replication, node.Node)
 	}
 }

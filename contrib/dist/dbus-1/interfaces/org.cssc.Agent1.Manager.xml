@@ -87,6 +87,14 @@
       <arg name="replicas" type="a(sxss)" direction="in"/>
       <arg name="flags" type="t" direction="in"/>
     </method>
+    <!-- Says for how many microseconds from now this node's copy is recent enough for readers, at most
+         30 seconds. Afterwards it is stale until the next call. Flag 1: the copy is excluded from the
+         in-sync set for good. Action: register. -->
+    <method name="ReportStandby">
+      <arg name="component" type="s" direction="in"/>
+      <arg name="current_usec" type="t" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+    </method>
     <!-- Lists the open invocations of the calling connection: tag, component, registration,
          sequence, level, flags and info as in the Callback signal. Call it after the agent's name
          changed hands: what is not listed is void, what is listed and unknown was missed. -->

@@ -1,0 +1,130 @@
+package replication
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// standbyStore is an optional extension of agent.Store. Without it, a restarted agent knows of no stale copy until the next report.
+type standbyStore interface {
+	LoadStandby() (map[string]store.Standby, error)
+	SaveStandby(components map[string]store.Standby) error
+}
+
+// standbyPart holds the verdicts of this node's services on their own copies, and keeps readers from a stale one.
+type standbyPart struct {
+	*Feature
+
+	// store can be nil.
+	store   standbyStore
+	reports map[string]store.Standby
+	// verdicts are those of the reports that count now.
+	verdicts map[string]verdict
+}
+
+type verdict struct {
+	freshness  levels.Freshness
+	isExcluded bool
+}
+
+// ReportStandby is agent.Agent.ReportStandby.
+func (f *Feature) ReportStandby(ctx context.Context, component string, report levels.StandbyReport) error {
+	refusal, err := tasks.Query(ctx, f.Tasks, func(reply chan<- error) { reply <- f.standby.set(component, report) })
+	if err != nil {
+		return err
+	}
+
+	return refusal
+}
+
+func (p *standbyPart) restore() {
+	p.reports = map[string]store.Standby{}
+	if p.store == nil {
+		return
+	}
+	saved, err := p.store.LoadStandby()
+	if err != nil {
+		p.Journal.Log(journal.StateDamaged, "file", "standby.json", "error", err.Error())
+	}
+	maps.Copy(p.reports, saved)
+	p.follow(p.Clock())
+}
+
+func (p *standbyPart) hasSet(component string) bool {
+	_, exists := p.Register.Stored().InSync[component]
+
+	return exists
+}
+
+func (p *standbyPart) set(component string, report levels.StandbyReport) error {
+	if _, isKnown := p.reports[component]; !isKnown && len(p.reports) >= levels.MaxInSyncSets {
+		maps.DeleteFunc(p.reports, func(other string, _ store.Standby) bool { return !p.hasSet(other) })
+		if len(p.reports) >= levels.MaxInSyncSets {
+			return fmt.Errorf("report the standby of %s: %w: this node reports on %d components, which is the limit",
+				component, levels.ErrBusy, len(p.reports))
+		}
+	}
+	p.reports[component] = store.Standby{CurrentUntil: p.Clock().Add(report.CurrentFor), IsExcluded: report.IsExcluded}
+	if p.store != nil {
+		_ = p.store.SaveStandby(p.reports) // the boot log reports a full /run, and an older verdict only expires
+	}
+
+	return nil
+}
+
+func (p *standbyPart) follow(now levels.Instant) {
+	verdicts := map[string]verdict{}
+	for component, report := range p.reports {
+		switch {
+		case !p.hasSet(component), p.View.Role == levels.RoleMaster:
+		case now < report.CurrentUntil:
+			verdicts[component] = verdict{levels.FreshnessCurrent, report.IsExcluded}
+		default:
+			verdicts[component] = verdict{levels.FreshnessStale, report.IsExcluded}
+		}
+	}
+	if !maps.Equal(verdicts, p.verdicts) {
+		p.verdicts, p.replicas.hasChanged = verdicts, true
+		p.Publisher.NoteChange(true)
+	}
+}
+
+func (p *standbyPart) deadline() levels.Instant {
+	deadline := timers.Never
+	for component, v := range p.verdicts {
+		deadline = min(deadline, timers.If(v.freshness == levels.FreshnessCurrent, p.reports[component].CurrentUntil))
+	}
+
+	return deadline
+}
+
+func (p *standbyPart) hold() (hold mastership.Hold) {
+	for _, v := range p.verdicts {
+		if v.freshness == levels.FreshnessStale && !p.Config().Levels.Compat.Has(levels.CompatKeepStaleVice) {
+			hold.Blocks = mastership.Read
+		}
+	}
+
+	return hold
+}
+
+// mark returns a copy of this node's reports on a component, with its verdict.
+func (p *standbyPart) mark(component string, reports []levels.ReplicaReport) []levels.ReplicaReport {
+	reports = slices.Clone(reports)
+	i := slices.IndexFunc(reports, func(r levels.ReplicaReport) bool { return r.Node == p.Self() })
+	if i < 0 {
+		i, reports = len(reports), append(reports, levels.ReplicaReport{Node: p.Self(), LagBytes: levels.LagUnknown})
+	}
+	reports[i].Freshness, reports[i].IsExcluded = p.verdicts[component].freshness, p.verdicts[component].isExcluded
+
+	return reports
+}

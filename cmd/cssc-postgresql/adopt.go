@@ -103,7 +103,7 @@ func (i *installation) successor(ctx context.Context, where *location, isMoved b
 			return nil, err
 		}
 		version := next.Version
-		next.shared, next.password = i.shared, i.password
+		next.shared, next.standbyOptions, next.password = i.shared, i.standbyOptions, i.password
 		next.Version = version
 	}
 	c, err := next.control(ctx)

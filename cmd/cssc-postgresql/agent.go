@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
@@ -70,10 +71,14 @@ func convert[To, From ~string](names []From) []To {
 type report struct {
 	problem string
 	rows    []replica.Row
+	// currentUntil is replica.Machine.CurrentUntil.
+	currentUntil time.Time
 }
 
-func (r report) forAgent() replicated.Report {
-	out := replicated.Report{Problem: r.problem}
+func (r report) forAgent(isExcluded bool) replicated.Report {
+	// A verdict outlasts a restart of the agent, but soon ends if this program hangs.
+	currentFor := min(max(0, time.Until(r.currentUntil)), defaultMaxReadLag)
+	out := replicated.Report{Problem: r.problem, Standby: levels.StandbyReport{CurrentFor: currentFor, IsExcluded: isExcluded}}
 	for _, row := range r.rows {
 		if row.Node != "" {
 			out.Replicas = append(out.Replicas,

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -31,6 +32,8 @@ const (
 	defaultStandbyTimeout = 2 * time.Second
 	defaultHangTimeout    = 15 * time.Second
 	minTimeout            = time.Second
+	defaultMaxReadLag     = 5 * time.Second
+	minReadLag            = 2 * time.Second
 )
 
 // shared holds the settings that are the same on all nodes. The token carries them.
@@ -46,9 +49,24 @@ type shared struct {
 	HangTimeout      time.Duration `json:"h" toml:"hang_timeout"`
 }
 
+// standbyOptions hold for one node. The file omits their defaults, so that version 0.3 reads it.
+type standbyOptions struct {
+	IsExcluded bool          `toml:"excluded,omitempty"`
+	MaxReadLag time.Duration `toml:"max_read_lag,omitzero"`
+}
+
+func (o *standbyOptions) validateLag() error {
+	if o.MaxReadLag != 0 && o.MaxReadLag < minReadLag {
+		return fmt.Errorf(`max_read_lag is %v, want at least "%v"`, o.MaxReadLag, minReadLag)
+	}
+
+	return nil
+}
+
 // config is the content of config.toml.
 type config struct {
 	shared
+	standbyOptions
 
 	DataDirectory string `toml:"data_directory"`
 	ConfigFile    string `toml:"config_file"`
@@ -98,7 +116,7 @@ func parseConfig(data []byte) (config, error) {
 	}
 	c.DataDirectory = filepath.Clean(c.DataDirectory)
 
-	return c, c.check()
+	return c, cmp.Or(c.check(), c.validateLag())
 }
 
 func (s *shared) check() error {
@@ -136,6 +154,9 @@ func saveConfig(c config, password string) error {
 	return replaceFile(configPath, append([]byte("# See cssc-postgresql(8).\n"), text...), publicMode, true)
 }
 
-func (s *shared) machineConfig() replica.Config {
-	return replica.Config{Mode: s.Mode, MaxLag: replica.LSN(s.MaxLag), StandbyTimeout: s.StandbyTimeout, HangTimeout: s.HangTimeout}
+func (c *config) machineConfig() replica.Config {
+	return replica.Config{
+		Mode: c.Mode, MaxLag: replica.LSN(c.MaxLag), StandbyTimeout: c.StandbyTimeout, HangTimeout: c.HangTimeout,
+		MaxReadLag: cmp.Or(c.MaxReadLag, defaultMaxReadLag), IsExcluded: c.IsExcluded,
+	}
 }

@@ -32,7 +32,8 @@ const (
   exists (select from pg_stat_activity where backend_type = 'startup' and
     (wait_event_type in ('Lock', 'BufferPin') or
      wait_event in ('BufferCleanup', 'RecoveryConflictSnapshot', 'RecoveryConflictTablespace'))),
-  exists (select from pg_stat_activity where wait_event = 'ArchiveCommand')`
+  exists (select from pg_stat_activity where wait_event = 'ArchiveCommand'),
+  exists (select from pg_stat_activity where backend_type = 'startup' and wait_event = 'RecoveryWalStream')`
 	endReadersStatement = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid()`
 	// A standby on an abandoned timeline reports positions that it did not get from this primary, hence the limit.
@@ -214,7 +215,7 @@ func (s *server) checkStorage(isPrimary bool) (fault string, err error) {
 }
 
 func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error) {
-	const columns = 7
+	const columns, pageSize = 8, 8192
 	var sample replica.Sample
 	if s.readFileTimes() != s.fileTimes { // the login may depend on it
 		s.refreshUserFiles(ctx)
@@ -232,6 +233,10 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	sample = replica.Sample{IsPrimary: row[0] == "f", Position: parseLSN(row[1]), IsStreaming: row[3] == "t", Note: s.risks.note}
 	if !sample.IsPrimary {
 		sample.NeedsRestart, sample.IsBlocked = row[4] == "paused" && s.needsHigherLimits(ctx), row[5] == "t"
+		// A primary also flushes whole pages, whose last record is incomplete. It may stay so while the primary is idle.
+		if sample.Visible = sample.Position; row[7] == "t" && parseLSN(row[2])%pageSize == 0 {
+			sample.Visible = max(sample.Position, parseLSN(row[2]))
+		}
 		sample.Note = cmp.Or(s.differences, sample.Note)
 		sample.Obstacle, err = s.unreadySlot(ctx)
 

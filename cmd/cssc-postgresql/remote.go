@@ -136,13 +136,23 @@ func (s *server) localPosition(ctx context.Context) (replayed replica.Position, 
 	return replica.Position{Timeline: at.Timeline, LSN: parseLSN(row[1])}, parseLSN(row[2])
 }
 
-func (s *server) readSource(ctx context.Context, node string, source *replica.Source) error {
-	const historyColumns = 2
+func (s *server) peek(ctx context.Context, node string) (source replica.Source, err error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
 	connection, err := s.connectRemote(ctx, s.agent.HostOf(node), forCommands)
-	if err != nil {
-		return err
+	if err == nil {
+		defer closeConnection(connection)
+		err = s.readIdentity(ctx, connection, &source)
 	}
-	defer closeConnection(connection)
+	if err != nil {
+		err = fmt.Errorf("ask the primary on %s: %w", node, err)
+	}
+
+	return source, err
+}
+
+// readIdentity reads the term, the origin and the position.
+func (s *server) readIdentity(ctx context.Context, connection *pgconn.PgConn, source *replica.Source) error {
 	row, err := queryRow(ctx, connection, "SHOW cssc.primary", 1)
 	if err != nil {
 		return err
@@ -153,9 +163,22 @@ func (s *server) readSource(ctx context.Context, node string, source *replica.So
 	if fields := strings.Fields(row[0]); len(fields) > strings.Count(identityFormat, "%") {
 		source.Origin.Adoption = fields[strings.Count(identityFormat, "%")]
 	}
-	if source.Position, err = s.identify(ctx, connection); err != nil {
+	source.Position, err = s.identify(ctx, connection)
+
+	return err
+}
+
+func (s *server) readSource(ctx context.Context, node string, source *replica.Source) error {
+	const historyColumns = 2
+	connection, err := s.connectRemote(ctx, s.agent.HostOf(node), forCommands)
+	if err != nil {
 		return err
 	}
+	defer closeConnection(connection)
+	if err = s.readIdentity(ctx, connection, source); err != nil {
+		return err
+	}
+	var row []string
 	if source.Position.Timeline > 1 {
 		if row, err = queryRow(ctx, connection, fmt.Sprint("TIMELINE_HISTORY ", source.Position.Timeline), historyColumns); err != nil {
 			return err

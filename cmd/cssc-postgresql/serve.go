@@ -165,7 +165,7 @@ type supervisor struct {
 	loggedFailure, loggedAction string
 
 	report atomic.Pointer[report]
-	// changed has room for one signal that the problem in report has changed.
+	// changed has room for one signal that the problem or the verdict in report has changed.
 	changed chan struct{}
 }
 
@@ -205,9 +205,9 @@ func (s *supervisor) step(ctx context.Context, event replica.Event) {
 	for _, action := range s.machine.Step(time.Since(s.start)+time.Nanosecond, event) {
 		s.perform(ctx, action)
 	}
-	next := &report{problem: s.machine.Problem(), rows: s.machine.Rows()}
-	if last := s.report.Swap(next); last.problem != next.problem {
-		if next.problem != "" {
+	next := &report{problem: s.machine.Problem(), rows: s.machine.Rows(), currentUntil: s.start.Add(s.machine.CurrentUntil())}
+	if last := s.report.Swap(next); last.problem != next.problem || !last.currentUntil.Equal(next.currentUntil) {
+		if next.problem != "" && next.problem != last.problem {
 			s.log.ErrorContext(ctx, "this node is unhealthy", "reason", next.problem)
 		}
 		select {
@@ -225,7 +225,7 @@ func (s *supervisor) newestReport() replicated.Report {
 		s.spooler.describe(&r.rows[0])
 	}
 
-	return r.forAgent()
+	return r.forAgent(s.server.IsExcluded)
 }
 
 func (s *supervisor) perform(ctx context.Context, action replica.Action) {
@@ -286,6 +286,8 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		err = s.maintain(bounded, task.Nodes)
 	case replica.Probe:
 		result.Source, err = s.probe(ctx, task.Node)
+	case replica.Peek:
+		result.Source, err = s.peek(ctx, task.Node)
 	case replica.Rewind:
 		err = s.rewind(ctx, task)
 	case replica.Copy:

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// consumerTimeout is how long a shutdown waits for logical consumers.
+	// consumerTimeout is how long a shutdown waits for the receivers of the log that cannot take over.
 	consumerTimeout = time.Second
 	// quitTimeout is how long an immediate shutdown may take before the processes are killed.
 	quitTimeout = 500 * time.Millisecond
@@ -256,7 +256,7 @@ func (s *server) stop(timeout time.Duration) {
 		return
 	}
 	if timeout > 0 {
-		senders := s.logicalSenders()
+		senders := s.optionalSenders()
 		defer time.AfterFunc(consumerTimeout, func() { s.terminate(senders) }).Stop()
 	}
 	s.disconnect()

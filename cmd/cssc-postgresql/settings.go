@@ -64,6 +64,17 @@ func standbyName(node string, origin replica.Origin) string {
 	return name
 }
 
+// excludedName is the name of every excluded standby. No primary waits for it, or adds it to the set.
+const excludedName = "excluded"
+
+func (c *config) ownName(self string, origin replica.Origin) string {
+	if c.IsExcluded {
+		return excludedName
+	}
+
+	return standbyName(self, origin)
+}
+
 // standbyNames returns the value of synchronous_standby_names.
 func standbyNames(s *replica.Settings) string {
 	var listed []string
@@ -110,7 +121,7 @@ func (c *config) enforcedSettings(s *replica.Settings, self, upstreamHost string
 	}
 	if s.Upstream != "" {
 		// Without tcp_user_timeout, a sender that is told to end blocks on a full socket, and with it the checkpointer.
-		all["primary_conninfo"] = c.connectionString(upstreamHost) + " application_name=" + standbyName(self, s.Origin) +
+		all["primary_conninfo"] = c.connectionString(upstreamHost) + " application_name=" + c.ownName(self, s.Origin) +
 			" options='-c wal_sender_timeout=5s -c tcp_user_timeout=5000'"
 	}
 	if c.Version >= slotSyncVersion {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -57,6 +58,7 @@ func initCommand() *cobra.Command {
 func joinCommand() *cobra.Command {
 	var where location
 	var text string
+	var options standbyOptions
 	command := &cobra.Command{
 		Use: "join", Short: "Run a standby on this node", Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
@@ -68,10 +70,12 @@ func joinCommand() *cobra.Command {
 				return err
 			}
 
-			return withSetup(command, func(s *setup) error { return s.join(command.Context(), &where, &t) })
+			return withSetup(command, func(s *setup) error { return s.join(command.Context(), &where, &t, options) })
 		},
 	}
 	where.addFlags(command.Flags())
+	command.Flags().BoolVar(&options.IsExcluded, "excluded", false, "never join the in-sync set: no commit waits for this standby")
+	command.Flags().DurationVar(&options.MaxReadLag, "max-read-lag", 0, "the age at which its data are too old for readers (default 5s)")
 	command.Flags().StringVar(&text, "token", "", "the token that init has printed (default: read it from standard input)")
 
 	return command
@@ -193,7 +197,7 @@ func (i *installation) complete(ctx context.Context, settings shared) error {
 	}
 	i.shared, i.password = settings, rand.Text()
 	if old, password, err := loadConfig(); err == nil {
-		if old != i.config {
+		if i.standbyOptions = old.standbyOptions; old != i.config {
 			return fmt.Errorf("this node is set up with other settings; edit %s instead", configPath)
 		}
 		i.password = password
@@ -202,7 +206,7 @@ func (i *installation) complete(ctx context.Context, settings shared) error {
 	return i.check()
 }
 
-func (s *setup) join(ctx context.Context, where *location, t *token) error {
+func (s *setup) join(ctx context.Context, where *location, t *token, options standbyOptions) error {
 	self := s.status.Node
 	if set := s.status.ReplicationOf(component); set == nil || !set.HasSet {
 		return errors.New("the cluster runs no PostgreSQL; on the node with the data, run: cssc-postgresql init")
@@ -215,8 +219,8 @@ func (s *setup) join(ctx context.Context, where *location, t *token) error {
 	if err != nil {
 		return err
 	}
-	i.shared, i.password = t.shared, t.Password
-	if err = errors.Join(i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {
+	i.shared, i.standbyOptions, i.password = t.shared, s.keepOptions(options), t.Password
+	if err = errors.Join(i.validateLag(), i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {
 		return err
 	}
 	if err = s.reachPrimary(ctx, i); err != nil {
@@ -234,9 +238,24 @@ func (s *setup) join(ctx context.Context, where *location, t *token) error {
 	if err = s.activate(ctx, i); err != nil {
 		return err
 	}
-	say(s.command, "%s is in sync.", self)
+	if i.IsExcluded {
+		say(s.command, "%s is current, and excluded from the in-sync set.", self)
+	} else {
+		say(s.command, "%s is in sync.", self)
+	}
 
 	return nil
+}
+
+// keepOptions returns the saved options for those that a repeated join does not name.
+func (s *setup) keepOptions(options standbyOptions) standbyOptions {
+	old, _, _ := loadConfig() // the first join has none
+	if !s.command.Flags().Changed("excluded") {
+		options.IsExcluded = old.IsExcluded
+	}
+	options.MaxReadLag = cmp.Or(options.MaxReadLag, old.MaxReadLag)
+
+	return options
 }
 
 // reachPrimary tries the token before anything changes. The primary admits a new node within admissionTimeout.
@@ -376,7 +395,7 @@ func (i *installation) requireMounts() error {
 	return writeDropIns("50-mounts.conf", string(text))
 }
 
-// await shows the state of this node until it runs the primary or is in sync. Reports count only once isCurrent holds.
+// await shows the state of this node until it runs the primary, or a standby that has caught up. Reports count only once isCurrent holds.
 func (s *setup) await(ctx context.Context, isCurrent func() bool) error {
 	for shown := ""; ; {
 		select {
@@ -394,7 +413,8 @@ func (s *setup) await(ctx context.Context, isCurrent func() bool) error {
 			return errors.New("this node is no longer eligible; see: cssc status")
 		}
 		own := replicas[index]
-		if own.InSync && (strings.HasPrefix(own.State, "primary") || strings.HasPrefix(own.State, "streaming")) && isCurrent() {
+		hasCaughtUp := own.InSync != own.IsExcluded && own.Freshness != levels.FreshnessStale && strings.HasPrefix(own.State, "streaming")
+		if (hasCaughtUp || own.InSync && strings.HasPrefix(own.State, "primary")) && isCurrent() {
 			return nil
 		}
 		if fault := slices.IndexFunc(status.Faults, isOwnFault); fault >= 0 {

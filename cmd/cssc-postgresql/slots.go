@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 )
 
 const (
@@ -13,6 +15,8 @@ const (
   where name not in (select slot_name from pg_replication_slots)`
 	slotsStatement = `select slot_name, pg_drop_replication_slot(slot_name) from pg_replication_slots
   where slot_type = 'physical' and starts_with(slot_name, 'cssc_') and not active and (wal_status = 'lost' or slot_name <> all ('{%s}'))`
+	optionalSendersQuery = `select pid from pg_stat_replication join pg_replication_slots on active_pid = pid
+  where slot_type = 'logical' or application_name = '%s' or %t and sync_priority = 0`
 
 	// costlySlots keep more of the log than the server would without them.
 	costlySlots = ` from pg_replication_slots where slot_type = 'physical' and starts_with(slot_name, 'cssc_') and
@@ -79,15 +83,16 @@ func (s *server) unreadySlot(ctx context.Context) (string, error) {
 	return "the logical slot " + rows[0][0] + " would be lost; let its consumer read from the primary, or drop it", nil
 }
 
-// logicalSenders returns the processes that serve logical consumers. A shutdown waits until each of those has confirmed all.
-func (s *server) logicalSenders() [][]string {
-	if s.connection == nil || s.configuredValues["wal_level"] != "logical" {
+// optionalSenders returns the processes that serve logical consumers, and standbys that cannot take over. A shutdown waits until
+// each of those has confirmed all.
+func (s *server) optionalSenders() [][]string {
+	if s.connection == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), quitTimeout)
 	defer cancel()
-	rows, _ := query(ctx, s.connection, // a server that does not answer is killed anyway
-		"select pid from pg_stat_replication join pg_replication_slots on active_pid = pid where slot_type = 'logical'")
+	// A server that does not answer is killed anyway.
+	rows, _ := query(ctx, s.connection, fmt.Sprintf(optionalSendersQuery, excludedName, s.Mode != replica.Asynchronous))
 
 	return rows
 }

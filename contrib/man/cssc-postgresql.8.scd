@@ -95,11 +95,14 @@ For *join*:
 *--token* _TOKEN_
 	What *init* has printed. Without this option, *join* reads it from standard input.
 
+*--excluded*, *--max-read-lag* _TIME_
+	The values of *excluded* and *max_read_lag*, see below. A repeated *join* keeps those that it does not name.
+
 Without a command, *--help* lists the commands and *--version* prints the version.
 
 # CONFIGURATION
 
-*init* and *join* write /etc/cssc-postgresql/config.toml. Keep all keys but the paths the same on all nodes. A change takes
+*init* and *join* write /etc/cssc-postgresql/config.toml. Keep all keys but the paths, *excluded* and *max_read_lag* the same on all nodes. A change takes
 effect when the unit restarts.
 
 *mode*
@@ -114,6 +117,13 @@ effect when the unit restarts.
 
 *hang_timeout*
 	How long the server may give no answer, or take to shut down, before it is killed. Default: "15s".
+
+*max_read_lag*
+	The age beyond which the data of this standby are too old for readers, at least "2s". It asks the primary five times in that time, and
+	serves them again at half the age. Default: "5s".
+
+*excluded*
+	If true, this standby never joins the in-sync set. Version 0.3 does not start with this key or the previous one.
 
 *sslmode*, *sslrootcert*
 	_require_, _verify-ca_ or _verify-full_, as in libpq. The servers then connect to each other only with TLS, and reject the role

@@ -13,20 +13,14 @@ type Report struct {
 	// Problem, unless empty, makes the node unfit.
 	Problem  string
 	Replicas []levels.ReplicaReport
+	Standby  levels.StandbyReport
 }
 
-// Publish passes on the newest report until ctx ends: once a second, and at once after a signal on changed.
+// Publish passes on the newest report until ctx ends: at once, after each signal on changed, and otherwise once a second.
 func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-chan struct{}) {
-	ticker := time.NewTicker(refreshInterval)
-	defer ticker.Stop()
-	for reported := ""; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		case <-changed:
-		}
+	for reported := ""; ctx.Err() == nil; {
 		r := newest()
+		_ = a.client.ReportStandby(ctx, a.service.Component, r.Standby) // else the last one expires
 		var problem error
 		if r.Problem != "" {
 			problem = errors.New(r.Problem)
@@ -35,6 +29,11 @@ func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-cha
 			reported = r.Problem
 		}
 		_ = a.client.ReportReplicas(ctx, a.service.Component, r.Replicas...) // the next report replaces it
+		select {
+		case <-ctx.Done():
+		case <-changed:
+		case <-time.After(refreshInterval):
+		}
 	}
 }
 
@@ -42,5 +41,6 @@ func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-cha
 func (a *Agent) WithdrawReport(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()
-	_ = a.client.ReportReplicas(ctx, a.service.Component) // else it expires
+	_ = errors.Join( // else they expire
+		a.client.ReportStandby(ctx, a.service.Component, levels.StandbyReport{}), a.client.ReportReplicas(ctx, a.service.Component))
 }

@@ -52,6 +52,8 @@ func (m *Machine) follow() {
 	case m.observe(Observe, false):
 	case f.plan.Kind == 0 || s.sample == nil || !s.sample.IsStreaming || m.now >= f.probeAt+reviewInterval:
 		m.probe()
+	default:
+		m.peek()
 	}
 }
 
@@ -80,7 +82,9 @@ func (m *Machine) probe() bool {
 	if m.view.Master == "" || m.view.Master == m.view.Self || !m.isDue(m.follower.probeAt) {
 		return false
 	}
-	m.follower.probeAt = m.now + probeInterval
+	if m.follower.probeAt = m.now + probeInterval; m.server != nil {
+		m.server.askedAt = m.now
+	}
 	m.run(Action{Kind: Probe, Node: m.view.Master, Term: m.view.Term})
 
 	return true
@@ -91,10 +95,11 @@ func (m *Machine) sampledStandby() {
 	if sample.Position != f.replayed || f.replayedAt == 0 {
 		f.replayed, f.replayedAt = sample.Position, m.now
 	}
+	m.judgeFreshness()
 	if sample.IsStreaming {
 		f.obstacle = ""
 	}
-	if sample.IsStreaming && m.isMember(m.view.Self) {
+	if sample.IsStreaming && (m.isMember(m.view.Self) || m.config.IsExcluded && m.now < m.server.until) {
 		f.hasRewound, f.hasCopied, f.repairFailure, f.repairDelay = false, false, "", 0
 	}
 }
@@ -178,7 +183,7 @@ func (m *Machine) discard(mayRewind bool, fork Position) Action {
 	case m.data.Origin.IsAsynchronous:
 		return Action{Kind: Copy, Keep: true, Fork: fork, Reason: reason}
 	case mayRewind && !m.follower.hasRewound && m.follower.failedRewinds < maxFailedRewinds:
-		return Action{Kind: Rewind, Fork: fork, Reason: reason + "; none of them was acknowledged"}
+		return Action{Kind: Rewind, Fork: fork, Reason: reason + "; only commits that waited for no standby can be among them"}
 	default:
 		return Action{Kind: Copy, Fork: fork, Reason: reason + ", and cannot be rewound"}
 	}

@@ -81,6 +81,7 @@ type server struct {
 	// upSince is the time of the first sample, failingSince that of the first failed change in a row, and refusedSince that of the
 	// first refusal in a row. All may be Never.
 	upSince, failingSince, refusedSince time.Duration
+	freshness
 }
 
 // New returns a machine that waits for its first View.
@@ -147,7 +148,7 @@ func (m *Machine) isMember(node string) bool { return slices.Contains(m.view.Mem
 // isObsolete reports whether the task would delay more important work.
 func (m *Machine) isObsolete() bool {
 	switch m.task.Kind { //nolint:exhaustive // the others are short, or must not be interrupted
-	case Probe, Copy:
+	case Probe, Peek, Copy:
 		return m.view.Master != "" && m.view.Master != m.task.Node
 	case Observe, Heartbeat, Add, Remove, Maintain, FreeLog:
 		return m.server != nil && m.server.mayBePrimary && !m.leads()
@@ -281,7 +282,7 @@ func (m *Machine) finished(result Finished) {
 		return
 	}
 	m.lastFailure = result.Failure
-	if result.Failure != "" && !m.isCanceled && task.Kind != Probe {
+	if result.Failure != "" && !m.isCanceled && task.Kind != Probe && task.Kind != Peek {
 		m.retryAt = max(m.retryAt, m.now+retryDelay)
 	}
 	m.applyResult(task, result)
@@ -306,8 +307,13 @@ func (m *Machine) applyResult(task Action, result Finished) {
 		m.changedServer(task, result.Failure)
 	case Add, Remove:
 		m.leader.written(task, hasFailed, m.now)
-	case Probe:
-		m.probed(task, result)
+	case Probe, Peek:
+		if task.Kind == Probe {
+			m.probed(task, result)
+		}
+		if !hasFailed {
+			m.notePosition(task, &result.Source)
+		}
 	case Rewind, Copy:
 		m.repaired(task, result.Failure)
 	case Confirm:

@@ -27,6 +27,8 @@ func (d *disk) has(c commit) bool { return c.at <= d.end() && d.log[c.at-1] == c
 type commit struct {
 	id int
 	at replica.LSN
+	// acknowledgedAt is 0 until then.
+	acknowledgedAt time.Duration
 }
 
 // postgres is a running server.
@@ -53,7 +55,8 @@ type job struct {
 }
 
 type node struct {
-	name string
+	name       string
+	isExcluded bool
 	disk
 	server *postgres
 	// machine is nil until bootAt.
@@ -71,7 +74,7 @@ func (w *world) record(n *node) commit {
 	w.records++
 	n.log = append(n.log, w.records)
 
-	return commit{w.records, n.end()}
+	return commit{id: w.records, at: n.end()}
 }
 
 // runServer does what PostgreSQL does in one tick.
@@ -166,7 +169,7 @@ func (w *world) stream(n *node) {
 		}
 		n.timeline = next
 	}
-	if s.effective.Origin.Overrides == source.server.written.Origin.Overrides {
+	if s.effective.Origin.Overrides == source.server.written.Origin.Overrides && !n.isExcluded {
 		source.server.flushed[n.name] = n.end()
 	}
 }
@@ -240,8 +243,8 @@ func (w *world) finish(n *node, j *job, result *replica.Finished) bool {
 		return isUp
 	case replica.Add, replica.Remove:
 		return w.changeSet(n, j)
-	case replica.Probe:
-		return w.probe(n, w.node(j.Node), isUp && !s.isMute, &result.Source) && j.Reason != canceled
+	case replica.Probe, replica.Peek:
+		return w.probe(n, w.node(j.Node), isUp && !s.isMute && j.Kind == replica.Probe, &result.Source) && j.Reason != canceled
 	case replica.Rewind, replica.Copy:
 		return w.repair(n, j)
 	case replica.Confirm:
@@ -295,7 +298,7 @@ func (n *node) inspect() replica.Data {
 
 func (n *node) sample() replica.Sample {
 	sample := replica.Sample{
-		IsPrimary: n.server.isPrimary, Position: n.end(), IsStreaming: n.server.isStreaming, Standbys: map[string]replica.Standby{},
+		IsPrimary: n.server.isPrimary, Position: n.end(), Visible: n.end(), IsStreaming: n.server.isStreaming, Standbys: map[string]replica.Standby{},
 		IsBlocked: n.server.hasReader,
 	}
 	for name, at := range n.server.flushed {

@@ -41,7 +41,12 @@ func (m *Machine) Rows() []Row {
 		return []Row{{Node: m.view.Self, State: m.state(), Lag: -1}}
 	}
 	if !s.sample.IsPrimary {
-		return []Row{{Node: m.view.Self, State: withNote(m.state(), s.sample.Note), Lag: -1, Obstacle: s.sample.Obstacle}}
+		row := Row{Node: m.view.Self, State: withNote(m.state(), s.sample.Note), Lag: -1, Obstacle: s.sample.Obstacle}
+		if m.config.IsExcluded && s.sample.IsStreaming { // the primary does not count it
+			row.Lag = int64(s.lag)
+		}
+
+		return []Row{row}
 	}
 	rows := []Row{{
 		Node: m.view.Self, State: withNote("primary, "+string(m.config.Mode), s.sample.Note),

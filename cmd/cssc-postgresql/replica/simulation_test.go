@@ -68,11 +68,14 @@ func TestSimulation(t *testing.T) {
 func newWorld(seed uint64) *world {
 	modes := []replica.Mode{replica.Synchronous, replica.Strict, replica.Asynchronous, replica.Synchronous}
 	w := &world{random: rand.New(rand.NewPCG(seed, 0)), members: []string{"n1"}, config: replica.Config{
-		Mode: modes[seed%4], MaxLag: 20, StandbyTimeout: time.Second, HangTimeout: 3 * time.Second,
+		Mode: modes[seed%4], MaxLag: 20, StandbyTimeout: time.Second, HangTimeout: 3 * time.Second, MaxReadLag: 2 * time.Second,
 	}}
 	w.archive = replica.Archive{IsOn: seed%3 > 0, IsTimed: seed%3 == 2}
 	for i := range 2 + w.random.IntN(2) {
 		w.nodes = append(w.nodes, &node{name: fmt.Sprint("n", i+1), disk: disk{isMissing: true}})
+	}
+	if seed%5 == 0 {
+		w.nodes = append(w.nodes, &node{name: "far", isExcluded: true, disk: disk{isMissing: true}})
 	}
 	w.nodes[0].disk = disk{log: []int{0}, timeline: 1, newest: 1, ends: map[uint32]replica.LSN{}}
 
@@ -88,8 +91,9 @@ func (w *world) play() {
 		for _, n := range w.nodes {
 			w.runNode(n)
 			w.runServer(n)
+			w.checkReaders(n)
 		}
-		if w.now > faultsEnd+5*time.Second && len(w.members) == len(w.nodes) && w.acknowledgedAt == w.now {
+		if w.now > faultsEnd+5*time.Second && !slices.ContainsFunc(w.nodes, w.isBehind) && w.acknowledgedAt == w.now {
 			w.checkMembers(w.safe...)
 
 			return
@@ -168,7 +172,9 @@ func (w *world) runNode(n *node) {
 		w.kill(n, 0)
 	}
 	if n.machine == nil && w.now >= n.bootAt {
-		n.machine = replica.New(w.config)
+		config := w.config
+		config.IsExcluded = n.isExcluded
+		n.machine = replica.New(config)
 	}
 	if n.machine == nil {
 		return
@@ -269,6 +275,7 @@ func (w *world) changeSet(n *node, j *job) bool {
 	}
 	w.members = slices.DeleteFunc(w.members, func(name string) bool { return slices.Contains(j.Nodes, name) })
 	if j.Kind == replica.Add {
+		w.require(!w.node(j.Nodes[0]).isExcluded, "an excluded standby is added")
 		w.members = append(w.members, j.Nodes...)
 		w.checkMembers(w.safe...)
 	}
@@ -277,7 +284,7 @@ func (w *world) changeSet(n *node, j *job) bool {
 }
 
 func (w *world) acknowledge(c commit) {
-	w.acknowledgedAt = w.now
+	w.acknowledgedAt, c.acknowledgedAt = w.now, w.now
 	if w.config.Mode == replica.Asynchronous {
 		w.exposed = append(w.exposed, c)
 
@@ -295,6 +302,32 @@ func (w *world) checkMembers(commits ...commit) {
 	for _, n := range w.nodes {
 		if w.isMember(n) && !n.isMissing {
 			w.require(!slices.ContainsFunc(commits, func(c commit) bool { return !n.has(c) }), "the member %s lacks an acknowledged commit", n.name)
+		}
+	}
+}
+
+func (w *world) servesReaders(n *node) bool {
+	return n.machine != nil && w.now < n.machine.CurrentUntil()
+}
+
+func (w *world) isBehind(n *node) bool {
+	return !w.isMember(n) && !n.isExcluded || n != w.master && !w.servesReaders(n)
+}
+
+// checkReaders requires that a standby which serves them has the last commit of that age, unless the primary has lost it.
+func (w *world) checkReaders(n *node) {
+	if !w.servesReaders(n) || w.master == nil {
+		return
+	}
+	commits := w.safe
+	if w.config.Mode == replica.Asynchronous {
+		commits = w.exposed
+	}
+	for _, c := range slices.Backward(commits) {
+		if c.acknowledgedAt <= w.now-w.config.MaxReadLag {
+			w.require(n.has(c) || !w.master.has(c), "%s serves readers without a commit of %v", n.name, c.acknowledgedAt)
+
+			return
 		}
 	}
 }
@@ -357,7 +390,7 @@ func (w *world) injectFault() {
 		n.oldest = n.end() - min(n.end(), 5)
 	case fault == "data lost" && !w.hasHadFault && len(w.members) == len(w.nodes) && w.isQuiet():
 		n.isMissing = true
-	case fault == "override" && !w.isMember(n) && !n.isMissing && n.machine != nil && n.killAt == 0 && w.isQuiet():
+	case fault == "override" && !w.isMember(n) && !n.isExcluded && !n.isMissing && n.machine != nil && n.killAt == 0 && w.isQuiet():
 		w.override(n)
 	}
 	w.hasHadFault = true

@@ -27,6 +27,10 @@ type Config struct {
 	StandbyTimeout time.Duration
 	// HangTimeout is how long the server may give no answer before it is killed.
 	HangTimeout time.Duration
+	// MaxReadLag is the age beyond which the data of a standby are too old for readers.
+	MaxReadLag time.Duration
+	// IsExcluded means that this node's standby streams under a name for which no primary waits.
+	IsExcluded bool
 }
 
 // View is the cluster as the local agent shows it. It may be out of date.
@@ -89,6 +93,8 @@ type Sample struct {
 	IsPrimary bool
 	// Position is the flushed position of a primary, or the replayed one of a standby.
 	Position LSN
+	// Visible is the position up to which the readers of a standby see all commits.
+	Visible LSN
 	// Standbys are the nodes that stream from a primary through their slots.
 	Standbys map[string]Standby
 	// IsStreaming means that a standby is connected to a primary.
@@ -184,6 +190,8 @@ const (
 	Maintain
 	// Probe asks Node for a Source, and creates this node's slot there.
 	Probe
+	// Peek asks Node only for the Term, Origin and Position of a Source.
+	Peek
 	// Rewind discards what Node does not have. Data are missing from its first change until it succeeds. It fails if Node no longer has
 	// the log from Fork.
 	Rewind

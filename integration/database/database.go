@@ -253,7 +253,7 @@ func (d *Database) AwaitWrites(when string) (master *lab.Node) {
 	return master
 }
 
-// Settle is AwaitWrites with every server in sync, and only one primary. It returns the master and the vice.
+// Settle is AwaitWrites with every server in sync or excluded, and only one primary. It returns the master and the vice.
 func (d *Database) Settle(when string) (master, vice *lab.Node) {
 	d.t.Helper()
 	d.AwaitWrites(when)
@@ -282,7 +282,7 @@ func (d *Database) Settle(when string) (master, vice *lab.Node) {
 
 func (d *Database) checkServer(master, server *lab.Node) error {
 	replica, err := d.Replica(master, server)
-	if err != nil || !replica.InSync || replica.LagBytes < 0 || server != master && !strings.HasPrefix(replica.State, "streaming") {
+	if err != nil || replica.InSync == replica.IsExcluded || replica.LagBytes < 0 || server != master && !strings.HasPrefix(replica.State, "streaming") {
 		return errors.Join(fmt.Errorf("%+v", replica), err)
 	}
 	if output, code, err := server.Exec("cssc", "status", "--check"); code != 0 || err != nil {

@@ -39,6 +39,8 @@ type Writers struct {
 	lock    sync.Mutex
 	numbers []int64
 	times   []time.Time
+	// prepared are the numbers whose transactions were prepared.
+	prepared []int64
 }
 
 // StartWriters starts the clients of the database shop. They try the hosts in turn, and end with the test.
@@ -66,8 +68,12 @@ func StartWriters(t lab.TB, l *lab.Lab, port int, hosts ...string) *Writers {
 
 // Connect returns a connection to a server that takes writes. attempt selects the host.
 func (w *Writers) Connect(ctx context.Context, attempt int) (*pgconn.PgConn, error) {
+	return w.connect(ctx, w.hosts[attempt%len(w.hosts)], "read-write")
+}
+
+func (w *Writers) connect(ctx context.Context, host, kind string) (*pgconn.PgConn, error) {
 	config, err := pgconn.ParseConfig(fmt.Sprintf("host=%s port=%d user=shop password='change me' dbname=shop sslmode=disable "+
-		"target_session_attrs=read-write", w.hosts[attempt%len(w.hosts)], w.port))
+		"target_session_attrs=%s", host, w.port, kind))
 	if err != nil {
 		return nil, err
 	}
@@ -156,9 +162,11 @@ func (w *Writers) LongestPause(since time.Time) time.Duration {
 // Verify returns ErrLost if the primary lacks an acknowledged number.
 func (w *Writers) Verify() error {
 	w.lock.Lock()
-	missing := slices.Clone(w.numbers)
+	missing := slices.Concat(w.numbers, w.prepared)
 	w.lock.Unlock()
-	rows, err := w.Query("select number from numbers")
+	// A commit between the two statements moves a number from the first result to the second.
+	rows, err := w.Query("select set_config('test.prepared', coalesce(string_agg(gid, ' '), ''), false) from pg_prepared_xacts; " +
+		"select number::text from numbers union all select string_to_table(current_setting('test.prepared'), ' ')")
 	if err != nil {
 		return err
 	}
@@ -178,7 +186,7 @@ func (w *Writers) Verify() error {
 func (w *Writers) Forget() {
 	w.lock.Lock()
 	defer w.lock.Unlock()
-	w.numbers, w.times = nil, nil
+	w.numbers, w.times, w.prepared = nil, nil, nil
 }
 
 // Await waits until writes are acknowledged, and ends the test if an earlier one is missing.

@@ -28,30 +28,77 @@ type databaseSequence struct {
 	repairs []func()
 	// operations run in the background, so that faults hit them.
 	operations sync.WaitGroup
+	// hasLostLog is set if the primary's files were deleted before they were archived. That needs a new backup.
+	hasLostLog bool
 }
 
 // TestTrialPostgreSQLRandomFaults
 //
 // Goal: no sequence of faults loses an acknowledged row. Writes return without an operator as soon as a member of the set and a
-// quorum run, and all servers get in sync when all faults have ended.
+// quorum run, and all servers get in sync when all faults have ended. No reader gets old data, and a restore from a slow archive has
+// every row.
 // Method: each sequence has four steps, up to 3 s apart, and most faults last until its end. CSSC_TRIALS is the number of
 // sequences, at least five. CSSC_SEED fixes the choices, among them PostgreSQL 15 or 17, and a witness or a third server.
 func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 	t.Parallel()
 	seed, count := harness.Seed(t), max(5, harness.Trials())
-	d := database.New(t, database.Config{Suite: lab.Suites()[seed%2], HasThreeServers: seed/2%2 == 1})
+	d := database.New(t, database.Config{Suite: lab.Suites()[seed%2], HasThreeServers: seed/2%2 == 1, Extra: lab.WithBackups})
 	// The default would keep the role on a broken master after three handovers in ten minutes.
 	for _, node := range d.Nodes() {
 		node.WriteFile(t, "/etc/cssc/conf.d/trial.toml", "[mastership]\nflap_limit = 0\n")
 		node.Run(t, "cssc", "reload")
 	}
 	master, _ := d.Settle("at the beginning")
+	d.Query(master, "create table side (); alter table side owner to shop")
+	reader := serveReaders(t, d, master)
+	master = setUpArchive(t, d)
+	d.Writers.StartPreparing(t)
 	for number := range count {
 		s := &databaseSequence{t: t, d: d, random: rand.New(rand.NewPCG(seed, uint64(number)))}
 		s.play(master)
 		master, _ = d.Settle(fmt.Sprintf("after sequence %d", number+1))
+		if s.hasLostLog {
+			master.Run(t, "su", "-", "postgres", "-c", backupCommand)
+		}
 	}
-	t.Logf("%d sequences passed, with %d acknowledged rows", count, d.Writers.Count())
+	reads, _ := reader.Answers()
+	restoreAll(t, d, master)
+	t.Logf("%d sequences passed, with %d acknowledged rows and %d reads from a standby", count, d.Writers.Count(), reads)
+}
+
+const backupCommand = "pgbackrest --stanza=main --start-fast --compress-type=lz4 backup"
+
+// setUpArchive returns the master.
+func setUpArchive(t *testing.T, d *database.Database) *lab.Node {
+	t.Helper()
+	d.Servers[0].Run(t, "install", "-d", "-o", "postgres", "/lab/backup")
+	for _, node := range d.Servers {
+		node.WriteFile(t, "/etc/pgbackrest.conf", "[global]\nrepo1-path=/lab/backup\n[main]\npg1-path="+d.Data+"\n")
+		node.Run(t, "sh", "-ec", `set="pg_conftool $0 main set"; $set archive_mode on; $set max_prepared_transactions 100
+			$set archive_command 'sleep 1; pgbackrest --stanza=main --compress-type=lz4 archive-push %p'`, d.Version)
+	}
+	master, _ := d.Settle("before the archive")
+	master.Run(t, "su", "-", "postgres", "-c", "pgbackrest --stanza=main stanza-create")
+	for _, node := range d.Servers {
+		node.Run(t, "systemctl", "try-restart", database.Unit, database.SpareUnit)
+		master, _ = d.Settle("after the restart of " + node.Name)
+	}
+	master.Run(t, "su", "-", "postgres", "-c", backupCommand)
+
+	return master
+}
+
+// restoreAll replaces the data by the last backup and the whole archive.
+func restoreAll(t *testing.T, d *database.Database, master *lab.Node) {
+	t.Helper()
+	lockClientsOut(d, master)
+	last := d.Query(master, "select pg_create_restore_point('end'); select pg_walfile_name(pg_switch_wal())")
+	d.AwaitQuery(master, "select last_archived_wal >= '"+last[len(last)-24:]+"' from pg_stat_archiver", "t")
+	harness.AwaitSuccess(t, master, "cssc insync list >/run/list && ! grep archive /run/list")
+	master.Run(t, "sh", "-ec", "cssc pause; systemctl stop cssc-postgresql; rm -r "+d.Data+"/*; "+
+		"su - postgres -c 'pgbackrest --stanza=main --type=name --target=end restore'; cssc-postgresql adopt; cssc resume --yes")
+	d.Query(master, "alter role shop login")
+	d.Settle("after the restore")
 }
 
 func (s *databaseSequence) play(master *lab.Node) {
@@ -60,7 +107,8 @@ func (s *databaseSequence) play(master *lab.Node) {
 		if s.random.IntN(3) == 0 {
 			node = master
 		}
-		s.step(node, step == 0)
+		s.load(master)
+		s.step(node, step == 0, node == master)
 		s.d.Hold(time.Duration(s.random.Int64N(int64(3*time.Second))>>s.random.IntN(4)), "nothing", func() bool { return true })
 	}
 	for _, repair := range s.repairs {
@@ -116,7 +164,41 @@ func (s *databaseSequence) operate(node *lab.Node, script string) {
 	})
 }
 
-func (s *databaseSequence) step(node *lab.Node, isFirst bool) {
+// load starts work that a fault may then interrupt.
+func (s *databaseSequence) load(master *lab.Node) {
+	const (
+		switchLog       = "select pg_logical_emit_message(true, 'test', ''), pg_switch_wal()"
+		subtransactions = "do $$ begin for i in 1..100 loop begin insert into side default values; exception when others then end; end loop; " +
+			"perform pg_sleep(6); end $$"
+	)
+	run := func(node *lab.Node, statements ...string) {
+		args := []string{"-Xq"}
+		for _, statement := range statements {
+			args = append(args, "-c", statement)
+		}
+		s.operations.Go(func() {
+			ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
+			defer cancel()
+			_, _, _ = node.ExecContext(ctx, s.d.Client("psql", args...)...) // a fault may make it fail
+		})
+	}
+	switch s.random.IntN(6) {
+	case 0:
+		run(master, switchLog, switchLog, switchLog)
+	case 1:
+		run(master, subtransactions)
+		run(master, "select pg_sleep(0.2)", "checkpoint")
+	case 2: // the replay waits for the readers
+		for _, node := range s.d.Servers {
+			if node != master {
+				run(node, "select pg_sleep(4), count(*) from side")
+			}
+		}
+		run(master, "select pg_sleep(0.2)", "truncate side")
+	}
+}
+
+func (s *databaseSequence) step(node *lab.Node, isFirst, isMaster bool) {
 	t, d := s.t, s.d
 	kill := func(processes string) func() { return func() { database.Signal(node, processes, syscall.SIGKILL) } }
 	hang := func(processes string) func() {
@@ -152,7 +234,7 @@ func (s *databaseSequence) step(node *lab.Node, isFirst bool) {
 			{"unit restarted", func() { s.operate(node, "systemctl try-restart "+database.Unit) }},
 		}...)
 		if isFirst { // later, the node may be the only member
-			emptied := fault{"data directory emptied", func() { d.EmptyData(node) }}
+			emptied := fault{"data directory emptied", func() { d.EmptyData(node); s.hasLostLog = isMaster }}
 			faults = append(faults, emptied, emptied, emptied)
 		}
 	}

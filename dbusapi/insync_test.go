@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -34,7 +35,15 @@ func (a *fakeAgent) ChangeInSync(_ context.Context, change levels.InSyncChange) 
 }
 
 func (a *fakeAgent) ReportReplicas(_ context.Context, component string, reports []levels.ReplicaReport) error {
-	a.health <- fmt.Sprint(component, " ", reports)
+	a.health <- fmt.Sprint(component, " ", convert(reports, func(r levels.ReplicaReport) replicaRow {
+		return replicaRow{string(r.Node), r.LagBytes, r.State, r.Obstacle}
+	}))
+
+	return nil
+}
+
+func (a *fakeAgent) ReportStandby(_ context.Context, component string, report levels.StandbyReport) error {
+	a.health <- fmt.Sprint(component, " ", report)
 
 	return nil
 }
@@ -67,6 +76,10 @@ func TestClientChangesInSyncSets(t *testing.T) {
 		t.Fatal(err)
 	}
 	requireRequest(t, server.agent, "db [{n2 7 a b?"+strings.Repeat("x", levels.MaxReplicaText-len("a b?…"))+"… }]")
+	if err = client.ReportStandby(ctx, "db", levels.StandbyReport{CurrentFor: time.Hour, IsExcluded: true}); err != nil {
+		t.Fatal(err)
+	}
+	requireRequest(t, server.agent, "db {30s true}")
 
 	errorOf := func(_ []levels.NodeID, err error) error { return err }
 	for name, c := range map[string]struct{ got, want error }{

@@ -707,9 +707,9 @@ The in-sync set of a component lists the nodes that have every acknowledged writ
 *cssc insync report* _COMPONENT_ [*--lag* _BYTES_] [*--state* _TEXT_] [*--obstacle* _TEXT_] [*--current-for* _TIME_] [*--excluded*]
 	Report on this node's copy for status and metrics. The report expires after 30 seconds. An obstacle refuses a switchover to
 	this node without *--force*; it prevents neither a failover nor the handover of a master that has failed.
-
 	With *--current-for*, the copy may serve readers for that _TIME_, at most 30 seconds. Afterwards a vice has no addresses until the
-	next report. *--excluded* says that the copy is never to join the set, so that no rolling reboot waits for it.
+	next report.
+	*--excluded* says that the copy is never to join the set, so that no rolling reboot waits for it.
 
 *cssc insync delete* _COMPONENT_ [*--yes*]
 	On the master: delete the set of a service that the cluster no longer runs. It is refused while the service reports on a node.

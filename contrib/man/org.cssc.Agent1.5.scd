@@ -604,6 +604,7 @@ port-unreached      warning  other nodes cannot connect to a checked port on the
 probe-failed        warning  a resource cannot be probed
 promote-failed      error    promote has failed on the node
 reload-needed       warning  the configuration files differ from the active configuration
+replica-stale       warning  the node's copy is too old for readers
 replica-unfit       warning  a replicated service reports an obstacle on the node
 role-given-up       error    a node of version 0.2 has given up the master role for a failed member
 service-down        error    a service of the master does not run, or a check of the master fails

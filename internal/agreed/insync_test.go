@@ -64,11 +64,12 @@ func TestOnlyMembersOfAllSetsAreAdmitted(t *testing.T) {
 func TestReplacedMemberIsDropped(t *testing.T) {
 	t.Parallel()
 	state, known := &agreed.State{}, voters{"n1": 1, "n2": 2, "n3": 3}
-	if err := known.change(state, levels.InSyncAdd, "db", "n2", "n3"); err != nil || state.InSync.HasReplaced(known.identity) {
+	isReplaced := func(set agreed.InSyncSet, node levels.NodeID) bool { return !set.Has(node, known.identity) }
+	if err := known.change(state, levels.InSyncAdd, "db", "n2", "n3"); err != nil || state.InSync.HasMember(isReplaced) {
 		t.Fatalf("got %v, %v", state.InSync, err)
 	}
 	known = voters{"n1": 1, "n2": 22} // n3 is silent
-	if !state.InSync.HasReplaced(known.identity) {
+	if !state.InSync.HasMember(isReplaced) {
 		t.Error("the new state file of n2 is not noticed")
 	}
 	state.InSync.DropReplaced(known.identity)

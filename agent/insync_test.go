@@ -82,3 +82,29 @@ func TestVerdictOfAStandby(t *testing.T) {
 		await(levels.FreshnessStale)
 	}, withFiles)
 }
+
+// TestStalledRemovalIsShown leaves the master a majority that renews its lease, but cannot save.
+func TestStalledRemovalIsShown(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.addInSync("n2", "n3")
+		master, full := c.nodes["n1"], c.nodes["n2"]
+		full.set(func() { full.fail.durable = true })
+		c.machines().cut("n3")
+		removed := make(chan struct{})
+		go func() {
+			defer close(removed)
+			change := levels.InSyncChange{Verb: levels.InSyncRemove, Component: "db", Term: 1, Nodes: []levels.NodeID{"n3"}, By: "test"}
+			for err := levels.ErrTryAgain; errors.Is(err, levels.ErrTryAgain); {
+				_, err = master.agent.ChangeInSync(c.t.Context(), change)
+			}
+		}()
+		isStalled := func(s *levels.Status) bool {
+			return slices.ContainsFunc(s.Diagnosis, func(p levels.Problem) bool { return p.Kind == levels.ProblemSetStalled })
+		}
+		master.waitStatus("the stall", isStalled)
+		full.set(func() { full.fail.durable = false })
+		<-removed
+		master.waitStatus("its end", func(s *levels.Status) bool { return !isStalled(s) })
+	}, withFiles)
+}

@@ -29,6 +29,7 @@ const (
 	ProblemUnitStopped    ProblemKind = "unit-stopped"    // a unit was stopped, but not by the agent
 	ProblemNotInSync      ProblemKind = "not-in-sync"     // the node is outside an in-sync set, so it is not promoted
 	ProblemReplicaUnfit   ProblemKind = "replica-unfit"   // a replicated service reports an obstacle on the node
+	ProblemSetStalled     ProblemKind = "insync-stalled"  // no majority saves a change of an in-sync set, so writes may wait
 	ProblemReplicaStale   ProblemKind = "replica-stale"   // the node's copy is too old for readers
 )
 

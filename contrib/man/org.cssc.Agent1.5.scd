@@ -565,6 +565,7 @@ guard-stopped       error    cssc-guard.service does not run
 held                error    a run is held and waits for an operator
 holder-unrecorded   warning  require_stopped is set, and the cluster state does not name the master
 inhibited           warning  a process holds a shutdown inhibitor
+insync-stalled      warning  no majority saves a change of an in-sync set, so writes may wait
 keys-differ         warning  another host uses different keys
 keys-incomplete     warning  a change of keys has not reached all nodes
 leftover-units      error    units of an ended mastership could not be stopped

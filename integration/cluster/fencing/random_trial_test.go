@@ -189,6 +189,11 @@ func (r *randomSite) requireDueService() {
 			r.note("no sound node has all data")
 
 			return nil
+		case 2*len(r.where(func(m *machine) bool { return m.Running() && !m.isDiskFull })) < r.size &&
+			r.master().try("cssc status | grep -q 'in-sync sets cannot be changed'"):
+			r.note("no majority can save")
+
+			return nil
 		}
 
 		return err

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
@@ -26,6 +27,8 @@ type inSyncPart struct {
 	queue []*inSyncWrite
 	// delay is why the last write that had to wait did so.
 	delay error
+	// pendingSince is since when no write has been confirmed, although callers may have given up and repeated theirs. It is 0 otherwise.
+	pendingSince levels.Instant
 	// isSettled reports that no earlier proposal can still take effect, not even one of the last process.
 	isSettled bool
 	// resetTerm is the term in which this node has made itself the only member, after an accepted loss of data.
@@ -226,7 +229,9 @@ func (p *inSyncPart) attempt(w *inSyncWrite) bool {
 	_, awaitsSuccessor := errors.AsType[*election.SuccessorError](err)
 	switch {
 	case errors.Is(err, election.ErrPending), awaitsSuccessor:
-		p.delay = err
+		if p.delay = err; p.pendingSince == 0 {
+			p.pendingSince = p.Clock()
+		}
 
 		return false
 	case err == nil:
@@ -240,6 +245,7 @@ func (p *inSyncPart) attempt(w *inSyncWrite) bool {
 	case errors.Is(err, election.ErrNotMaster):
 		err = fmt.Errorf("%w: %w", levels.ErrRefused, err)
 	}
+	p.pendingSince = 0
 	w.done(state, register.WriteError(err))
 
 	return true
@@ -277,6 +283,13 @@ func (p *inSyncPart) hold() (hold mastership.Hold) {
 	}
 
 	return hold
+}
+
+// describeStall reports a master that has a lease, and cannot change the sets. Its services then acknowledge nothing.
+func (p *inSyncPart) describeStall(report *host.Report) {
+	isStalled := p.isWaiting() && errors.Is(p.delay, election.ErrPending) && p.Clock().Sub(p.pendingSince) >= register.Timeout
+	report.Found.SetIf(isStalled && p.pendingSince != 0, "in-sync sets", levels.ProblemSetStalled, "the in-sync sets cannot be changed, "+
+		"so writes may wait; a majority of the voters must be up and able to save, see: cssc doctor", "cssc doctor")
 }
 
 // markNodes sets NodeView.OutOfSync. The master shows an addition only when it is committed, because its loss could undo it.

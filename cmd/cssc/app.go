@@ -37,10 +37,8 @@ const (
 
 func (a *app) rootCommand() *cobra.Command {
 	root := &cobra.Command{
-		Use:   "cssc",
-		Short: "Show and control the services of a cluster",
-		Long: "cssc shows and controls the services of a cluster.\n" +
-			"It talks to the agent of this node. Start with: cssc status",
+		Use:               "cssc",
+		Short:             "Show and control the services of a cluster",
 		Args:              groupArgs,
 		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SilenceErrors:     true,
@@ -71,13 +69,14 @@ func (a *app) rootCommand() *cobra.Command {
 		a.shutdownCommand(), a.rebootCommand(), a.startCommand(), a.switchoverCommand(),
 		a.roleCommand("lock", "Prevent a node from holding a role until it is unlocked", levels.OperationDisqualify),
 		a.roleCommand("unlock", "Allow a node to hold a role again", levels.OperationQualify),
-		a.serviceCommand(), a.addressCommand(), a.nodeCommand(),
+		a.serviceCommand(), a.addressCommand(), a.nodeCommand(), a.checkCommand(),
 		a.attachCommand(), a.detachCommand(), a.syncCommand(),
 		a.initCommand(), a.tokenCommand(),
 		a.applyCommand(), a.configCommand(), a.joinCommand(), a.keysCommand(), a.voterCommand(), a.failoverCommand(), a.alertCommand(),
 		a.mergeCommand(), a.fenceCommand(), a.inSyncCommand(), a.pauseCommand(), a.resumeCommand(),
 		a.runCallbackCommand(), a.verifyCommand(), a.doctorCommand(), a.reportCommand(), a.reloadCommand(), a.versionCommand(),
 	)
+	addHelp(root)
 
 	return root
 }
@@ -145,7 +144,7 @@ func groupArgs(cmd *cobra.Command, args []string) error {
 		return nil
 	}
 	cmd.SuggestionsMinimumDistance = 2
-	hints := []string{"all commands: " + cmd.CommandPath() + " --help"}
+	hints := []string{"the commands: " + cmd.CommandPath() + " --help"}
 	if expected := expectedCommand(args[0]); expected != "" && !cmd.HasParent() {
 		hints = []string{expected}
 	} else if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
@@ -182,7 +181,9 @@ func expectedCommand(name string) string {
 	case "disable", "remove":
 		return "remove from the cluster: cssc service remove, cssc address remove, cssc node remove; on this node: cssc detach UNIT"
 	case "list", "ls", "ps", "units":
-		return "list the units: cssc members; list the nodes: cssc nodes"
+		return "list one kind: cssc service list, cssc address list, cssc node list, cssc check list"
+	case "services", "addresses", "checks":
+		return "did you mean: cssc " + map[string]string{"services": "service", "addresses": "address", "checks": "check"}[name] + " list"
 	default:
 		return ""
 	}

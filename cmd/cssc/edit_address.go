@@ -10,8 +10,8 @@ import (
 )
 
 func (a *app) addressCommand() *cobra.Command {
-	return groupCommand("address", "Add an IP address that follows the master or the vice, or remove it",
-		a.addressAddCommand(), a.addressRemoveCommand())
+	return groupCommand("address", "List, add or remove IP addresses that follow the master",
+		a.addressListCommand(), a.addressAddCommand(), a.addressRemoveCommand())
 }
 
 func (a *app) addressAddCommand() *cobra.Command {

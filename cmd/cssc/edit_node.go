@@ -10,7 +10,7 @@ import (
 )
 
 func (a *app) nodeCommand() *cobra.Command {
-	return groupCommand("node", "Add a node to the cluster, or remove it; cssc nodes lists them", a.nodeAddCommand(), a.nodeRemoveCommand())
+	return groupCommand("node", "List, add or remove nodes", a.nodeListCommand(), a.nodeAddCommand(), a.nodeRemoveCommand())
 }
 
 func (a *app) nodeAddCommand() *cobra.Command {

@@ -9,7 +9,7 @@ import (
 )
 
 func (a *app) serviceCommand() *cobra.Command {
-	return groupCommand("service", "Add a service to the whole cluster, or remove it", a.serviceAddCommand(), a.serviceRemoveCommand())
+	return groupCommand("service", "List, add or remove services", a.serviceListCommand(), a.serviceAddCommand(), a.serviceRemoveCommand())
 }
 
 func (a *app) serviceAddCommand() *cobra.Command {

@@ -150,7 +150,11 @@ the same command again.
 	*--wait*
 		Wait until the agent answers and no run is in progress, or one is held.
 
-*cssc nodes* [_NODE_ ...]
+*cssc service list*, *cssc address list*, *cssc check list*
+	List the services and resources, the addresses, or the checks of the whole cluster, with a row for each node. With *--json*, print the
+	elements of _cluster_services_ or _cluster_checks_ of *cssc-json*(5).
+
+*cssc nodes* [_NODE_ ...], *cssc node list* [_NODE_ ...]
 	List the nodes as this node sees them: role, state, level, vote, time of the last message, and
 	whether the configuration is the same. Like *cssc registrations*, *cssc members* and
 	*cssc operations*, it lists only the named entries if any are given.
@@ -911,7 +915,10 @@ The in-sync set of a component lists the nodes that have every acknowledged writ
 	none are offered.
 
 *cssc help* [_COMMAND_]
-	Show the usage of the command.
+	Show the usage of the command, or list the common commands.
+
+	*--all*
+		List all commands, in groups by task.
 
 # EXIT STATUS
 

@@ -1,0 +1,84 @@
+package main
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// firstHelp has the commands of an operator's first year. It must fit a screen of 80 by 30, with the prompt.
+const firstHelp = `Usage: cssc COMMAND [--json]          Start with: cssc status
+
+Set up
+  init            Found a cluster on this machine
+  join            Add this machine to a cluster
+  service         List, add or remove services
+  address         List, add or remove IP addresses that follow the master
+  node            List, add or remove nodes
+  apply           Replace the whole configuration with a file
+
+Look
+  status          Show what runs where, and what needs attention
+  explain         Say why a node or a service is as it is, and what to do
+  events          Show what has happened
+  doctor          Check the set-up, and show how to fix it
+
+Operate
+  switchover      Move the master role to another node
+  lock, unlock    Take a node out for maintenance, and back in
+  pause, resume   Keep everything as it is, without a failover
+  shutdown        Stop a node in order, and reboot or power off
+  reboot          Reboot all nodes, one at a time
+
+Repair
+  sync            Start the services that should run on this node
+  failover        Take over from nodes that you know are off
+
+One command: cssc COMMAND --help      All commands: cssc help --all
+`
+
+// commandGroups has the commands of "cssc help --all", in their order.
+func commandGroups() []struct{ title, commands string } {
+	return []struct{ title, commands string }{
+		{"Set up", "init join token service address node apply config verify keys"},
+		{"Look", "status watch explain events check nodes doctor report version"},
+		{"Operate", "switchover lock unlock pause resume shutdown start reboot fence alert insync"},
+		{"Repair", "sync sequence failover merge voter"},
+		{"Levels and their runs", "members registrations operations history plot blame"},
+		{"For packages and programs", "attach detach reload run-callback completion help"},
+	}
+}
+
+// addHelp replaces the list of all commands by firstHelp.
+func addHelp(root *cobra.Command) {
+	var showsAll bool
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"})
+	help.Short, help.Example = "Show the usage of a command", "  cssc help switchover\n  cssc help --all"
+	help.Flags().BoolVar(&showsAll, "all", false, "list all commands")
+	ofCommand := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		switch {
+		case cmd.HasParent():
+			ofCommand(cmd, args)
+		case showsAll:
+			printAllCommands(root)
+		default:
+			cmd.Print(firstHelp)
+		}
+	})
+}
+
+func printAllCommands(root *cobra.Command) {
+	for _, group := range commandGroups() {
+		root.Println(group.title)
+		for name := range strings.FieldsSeq(group.commands) {
+			if i := slices.IndexFunc(root.Commands(), func(cmd *cobra.Command) bool { return cmd.Name() == name }); i >= 0 {
+				root.Printf("  %-14s %s\n", name, root.Commands()[i].Short)
+			}
+		}
+		root.Println()
+	}
+	root.Print("Flags\n", root.LocalFlags().FlagUsages())
+}

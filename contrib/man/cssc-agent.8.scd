@@ -46,7 +46,8 @@ reloads systemd and starts the guard itself.
 Restarting or upgrading the agent stops no service and changes no role; the agent continues a run where it stopped.
 But a master whose agent stays down loses its lease: after _restart_grace_ (10 s) if the agent was stopped, within one
 lease (2 s) if it was killed. *cssc-guard*(8) then kills the services of the role, and the vice takes over. Services that
-only have callbacks get no _demote_. The lease does not end in a cluster of one or two voters.
+only have callbacks get no _demote_. The lease does not end in a cluster of one or two voters, but with
+_two_node = "fence"_ the vice *powers the master off* after the same time. Run *cssc pause* before work on the agent.
 
 To take the node out of the cluster, use *cssc shutdown*.
 

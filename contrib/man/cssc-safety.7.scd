@@ -247,7 +247,8 @@ rejects it. *cssc explain* shows the wait.
 
 # CHANGES OF THE CLUSTER
 
-The configuration, the locks, the fingerprints of the keys and the operation in progress form the *cluster state*. A change succeeds only
+The configuration, the locks, the fingerprints of the keys, the operation in progress, a pause and the in-sync sets are part of the
+*cluster state*. A change succeeds only
 when a majority of the votes has saved it, and every later master has it before it starts anything. Of two concurrent changes, one sees the
 result of the other. No master is needed. A change whose outcome is unknown (exit status 5) takes effect on all nodes or on none;
 *cssc config show* under a master sees which.

@@ -144,7 +144,7 @@ the same command again.
 		Exit with 6, too, if something needs attention: a pause, a held run, a unit or level of this node that
 		was stopped outside the agent, no quorum, an unreachable node, a fault of an eligible node,
 		differing configurations, a configuration change that is not loaded yet, or any other problem of
-		this node. A cluster with two eligible nodes and three voters, or more, also fails the check
+		this node. A cluster that should take over by itself also fails the check
 		while it would not survive the loss of its master.
 
 	*--wait*

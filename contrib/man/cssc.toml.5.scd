@@ -17,7 +17,8 @@ these files. Without any file, the node is a cluster of one, named after the hos
 
 The files are read in the order above, those in conf.d alphabetically. Tables
 are merged key by key, and a later file wins; entries such as _[[node]]_, _[[service]]_ and _[[address]]_
-accumulate. The files must be identical on every node, except for the table _[local]_.
+accumulate. Keep the files the same on every node, except for the table _[local]_ and the keys for which this page allows
+different values.
 
 The format is TOML. A time is a string with a unit, such as "90s", "5m" or "1h30m". An
 unknown key, a wrong type or contradictory settings are errors, and are reported with

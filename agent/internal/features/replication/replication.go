@@ -37,6 +37,7 @@ func New(h *host.Host, saved any) *Feature {
 func (f *Feature) describe(report *host.Report) {
 	f.inSync.markNodes(report.Nodes)
 	f.inSync.describeStall(report)
+	f.standby.describe(report)
 	report.Replication = f.replicas.replication(report.Nodes)
 }
 

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
@@ -115,6 +116,17 @@ func (p *standbyPart) hold() (hold mastership.Hold) {
 	}
 
 	return hold
+}
+
+// describe corrects the addresses of a stale vice, whose units stay active.
+func (p *standbyPart) describe(report *host.Report) {
+	for i := range report.Services {
+		s := &report.Services[i]
+		if s.Kind == levels.ServiceAddress && s.Target.Group == levels.RoleVice.String() && s.State == levels.ServiceRunning &&
+			p.hold().Blocks != 0 {
+			s.State, s.Reason = levels.ServiceStopped, "the data of the vice are too old for readers"
+		}
+	}
 }
 
 // mark returns a copy of this node's reports on a component, with its verdict.

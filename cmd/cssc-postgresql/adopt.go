@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,6 +20,8 @@ const (
 	recoverySignal = "recovery.signal"
 	// adoptionLength keeps the name of a standby within the server's 63 bytes.
 	adoptionLength = 5
+	// firstUserOID is beyond all objects that initdb creates.
+	firstUserOID = 16384
 )
 
 var errNotAdopted = errors.New(
@@ -53,7 +57,7 @@ func (s *setup) adopt(ctx context.Context, where *location, isMoved bool) error 
 		return fmt.Errorf("adopt takes the data of the master, which %s is not; restore them on the master, in a pause", self)
 	}
 	old, err := loadInstallation()
-	if err != nil {
+	if err = cmp.Or(err, s.checkStandbyVersions()); err != nil {
 		return err
 	}
 	i, err := old.successor(ctx, where, isMoved)
@@ -67,14 +71,14 @@ func (s *setup) adopt(ctx context.Context, where *location, isMoved bool) error 
 	if err = errors.Join(systemctl(ctx, "stop", mainUnit), i.stopOtherUnits(ctx)); err != nil {
 		return err
 	}
-	if err = i.recordAdoption(); err != nil {
+	if err = i.recordAdoption(i.SystemIdentifier == old.SystemIdentifier); err != nil {
 		return err
 	}
 	if err = s.activate(ctx, i); err != nil {
 		return err
 	}
 	say(s.command, "PostgreSQL %d runs on %s with the adopted data.", i.Version, self)
-	if i.SystemIdentifier == old.SystemIdentifier {
+	if i.SystemIdentifier == old.SystemIdentifier && !isMoved { // an interrupted run may have saved the new identifier
 		say(s.command, "Each standby keeps its old data, and makes a new copy.")
 
 		return nil
@@ -83,6 +87,21 @@ func (s *setup) adopt(ctx context.Context, where *location, isMoved bool) error 
 	say(s.command, "On each standby, run:\n  cssc-postgresql join --token %s", text)
 
 	return err
+}
+
+// checkStandbyVersions refuses a standby of version 0.3, which gives no verdict. It would rewind its data instead of keeping them.
+func (s *setup) checkStandbyVersions() error {
+	set := s.status.ReplicationOf(component)
+	if set == nil {
+		return nil
+	}
+	for _, r := range set.Replicas {
+		if r.Node != s.status.Node && r.IsReported() && r.Freshness == "" && r.State != "not connected" {
+			return fmt.Errorf("%s runs version 0.3, which would discard its old data; upgrade and restart it first, or stop its unit", r.Node)
+		}
+	}
+
+	return nil
 }
 
 func (s *setup) members() []levels.NodeID {
@@ -113,20 +132,26 @@ func (i *installation) successor(ctx context.Context, where *location, isMoved b
 	if isStandby, err := exists(next.path("standby.signal")); isStandby || err != nil {
 		return nil, errors.Join(fmt.Errorf("%s holds a standby; restore it without standby.signal", next.DataDirectory), err)
 	}
+	if oid, err := strconv.Atoi(c["Latest checkpoint's NextOID"]); err == nil && oid < firstUserOID {
+		return nil, fmt.Errorf("%s holds a new, empty database; run pg_upgrade first", next.DataDirectory)
+	}
 	next.SystemIdentifier = c[systemIdentifierField]
 
 	return next, errors.Join(next.check(), next.checkTLS(ctx), next.checkStoppable(ctx))
 }
 
-func (i *installation) recordAdoption() error {
+// recordAdoption lets a snapshot begin a new timeline, as the recovery of a backup does by itself.
+func (i *installation) recordAdoption(isSameDatabase bool) error {
 	id, err := i.writeCopyID()
-	if err != nil {
+	hasSignal, signalErr := exists(i.path(recoverySignal))
+	if err = errors.Join(err, signalErr); err != nil {
 		return err
 	}
+	isBackup := hasSignal && string(i.readFile(recoverySignal)) != branchMark
 
 	return changeRecord(func(r *record) {
 		origin := replica.Origin{Overrides: r.Origin.Overrides, Adoption: strings.ToLower(id[:adoptionLength])}
-		*r = record{Origin: origin, Copy: id, MayRecover: true}
+		*r = record{Origin: origin, Copy: id, MayRecover: true, MustBranch: isSameDatabase && !isBackup}
 	})
 }
 

@@ -39,12 +39,11 @@ func (i *installation) spoolDirectory() string { return i.DataDirectory + ".arch
 
 // archiveCommand is empty if the server archives nothing, or by a library.
 func (i *installation) archiveCommand(ctx context.Context) (string, error) {
-	command, err := i.configured(ctx, "archive_command")
-	if command == "(disabled)" {
-		command = ""
+	if mode, err := i.configured(ctx, "archive_mode"); mode == "off" || err != nil {
+		return "", err
 	}
 
-	return command, err
+	return i.configured(ctx, "archive_command")
 }
 
 // spoolUnarchived does nothing on a standby. fork is where the present history leaves that of the data, or zero if it has all of it.
@@ -169,7 +168,7 @@ func (s *spooler) run(ctx context.Context) {
 		case <-time.After(delay):
 		}
 		files, _ := os.ReadDir(s.spoolDirectory()) // it exists only after its first use
-		files = slices.DeleteFunc(files, func(file fs.DirEntry) bool { return strings.HasSuffix(file.Name(), partSuffix) })
+		files = slices.DeleteFunc(files, func(file fs.DirEntry) bool { return file.IsDir() || strings.HasSuffix(file.Name(), partSuffix) })
 		if s.waiting.Store(int64(len(files))); len(files) == 0 {
 			s.failure.Store(nil)
 			delay = spoolInterval
@@ -193,7 +192,7 @@ func (s *spooler) archive(ctx context.Context, name string) error {
 		return err
 	}
 	if text == "" {
-		return errors.New("archive_command is not set; set it, or empty " + s.spoolDirectory())
+		return errors.New("the archive is off; set archive_mode and archive_command, or empty " + s.spoolDirectory())
 	}
 	if err = errors.Join(os.RemoveAll(spoolLink), os.Symlink(s.spoolDirectory(), spoolLink)); err != nil {
 		return err
@@ -203,9 +202,19 @@ func (s *spooler) archive(ctx context.Context, name string) error {
 	if err = s.addEnvironment(command); err != nil {
 		return err
 	}
-	if err = command.Run(); err != nil {
+	// An asynchronous archiver, such as that of pgBackRest, takes only the files with this mark.
+	mark := filepath.Join(s.spoolDirectory(), "archive_status", name+".ready")
+	err = s.owner.do(func() error {
+		return errors.Join(os.MkdirAll(filepath.Dir(mark), privateDirectoryMode), os.WriteFile(mark, nil, privateMode))
+	})
+	if err == nil {
+		err = command.Run()
+	}
+	if err != nil {
 		return err
 	}
 
-	return s.owner.do(func() error { return os.Remove(filepath.Join(s.spoolDirectory(), name)) })
+	return s.owner.do(func() error {
+		return errors.Join(os.RemoveAll(mark), os.Remove(filepath.Join(s.spoolDirectory(), name)))
+	})
 }

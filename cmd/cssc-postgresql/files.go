@@ -33,6 +33,8 @@ type record struct {
 	IsIncomplete bool `json:"incomplete,omitempty"`
 	// MayRecover is set from an adoption until its server is a primary. Otherwise data with recovery.signal are refused.
 	MayRecover bool `json:"may_recover,omitempty"`
+	// MustBranch is set until the data have begun a new timeline, without a recovery from the archive.
+	MustBranch bool `json:"must_branch,omitempty"`
 	// WALDirectory is the target of pg_wal, if that is a link.
 	WALDirectory string `json:"wal_directory,omitempty"`
 	// Tablespaces are the directories of those that had files.

@@ -151,6 +151,21 @@ func (s *server) peek(ctx context.Context, node string) (source replica.Source, 
 	return source, err
 }
 
+// vouch reads the position last, so it covers the commits that have waited for this node as a member.
+func (s *server) vouch(ctx context.Context) (replica.LSN, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if isMember, err := s.agent.IsInSync(ctx); !isMember {
+		return 0, err
+	}
+	rows, err := s.execute(ctx, "select pg_last_wal_receive_lsn()")
+	if len(rows) != 1 {
+		return 0, err
+	}
+
+	return parseLSN(rows[0][0]), nil
+}
+
 // readIdentity reads the term, the origin and the position.
 func (s *server) readIdentity(ctx context.Context, connection *pgconn.PgConn, source *replica.Source) error {
 	row, err := queryRow(ctx, connection, "SHOW cssc.primary", 1)

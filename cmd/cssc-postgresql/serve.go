@@ -263,7 +263,7 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	case replica.Inspect:
 		result.Data, err = s.inspect(bounded)
 	case replica.StartPrimary, replica.StartStandby:
-		err = s.start(bounded, task.Kind == replica.StartStandby, task.Settings)
+		err = s.start(bounded, task)
 	case replica.Stop:
 		s.stop(s.HangTimeout)
 	case replica.Kill:
@@ -288,6 +288,8 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		result.Source, err = s.probe(ctx, task.Node)
 	case replica.Peek:
 		result.Source, err = s.peek(ctx, task.Node)
+	case replica.Vouch:
+		result.Position, err = s.vouch(ctx)
 	case replica.Rewind:
 		err = s.rewind(ctx, task)
 	case replica.Copy:

@@ -96,7 +96,8 @@ func (s *server) readConfigured(ctx context.Context, names []string) error {
 	return nil
 }
 
-func (s *server) start(ctx context.Context, isStandby bool, settings replica.Settings) error {
+func (s *server) start(ctx context.Context, task *replica.Action) error {
+	isStandby := task.Kind == replica.StartStandby
 	names := []string{"hba_file", "wal_level", "unix_socket_directories"}
 	for name := range matchedSettings() {
 		if isStandby {
@@ -109,12 +110,12 @@ func (s *server) start(ctx context.Context, isStandby bool, settings replica.Set
 	if s.configuredValues["unix_socket_directories"] == "" {
 		return errors.New("cssc-postgresql needs a Unix socket; set unix_socket_directories in " + s.ConfigFile)
 	}
-	args, err := s.prepareData(ctx, isStandby)
+	args, err := s.prepareData(ctx, task)
 	if err != nil {
 		return err
 	}
 	s.risks, s.differences = risks{}, ""
-	if err = s.writeSettings(settings); err == nil {
+	if err = s.writeSettings(task.Settings); err == nil {
 		_, err = s.editUserFiles(ctx)
 	}
 	if err != nil {
@@ -162,18 +163,27 @@ func (s *server) wait(command *exec.Cmd) replica.Exited {
 }
 
 // prepareData returns the arguments that the data need.
-func (s *server) prepareData(ctx context.Context, isStandby bool) (args []string, err error) {
+func (s *server) prepareData(ctx context.Context, task *replica.Action) (args []string, err error) {
 	if err = s.dropFutureTwoPhaseFiles(ctx); err != nil {
 		return nil, err
 	}
-	if s.isRecovering = false; isStandby {
+	if s.isRecovering = false; task.Kind == replica.StartStandby {
 		return s.prepareStandby(ctx)
 	}
-	if s.isRecovering, err = exists(s.path(recoverySignal)); s.isRecovering {
-		args = []string{"-c", "recovery_target_action=promote"}
-	}
+	r, err := loadRecord()
+	hasSignal, signalErr := exists(s.path(recoverySignal))
+	switch {
+	case err != nil || signalErr != nil:
+		return nil, errors.Join(err, signalErr)
+	case hasSignal && !r.MustBranch:
+		s.isRecovering = true
 
-	return args, err
+		return []string{"-c", "recovery_target_action=promote"}, nil
+	case r.MustBranch || task.MustBranch:
+		return s.branchArguments(ctx)
+	default:
+		return nil, nil
+	}
 }
 
 // prepareStandby returns the arguments that raise settings to the primary's values.

@@ -21,6 +21,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
@@ -220,7 +221,7 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 		return err
 	}
 	i.shared, i.standbyOptions, i.password = t.shared, s.keepOptions(options), t.Password
-	if err = errors.Join(i.validateLag(), i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {
+	if err = errors.Join(i.validateLag(), s.checkExclusion(i), i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {
 		return err
 	}
 	if err = s.reachPrimary(ctx, i); err != nil {
@@ -242,6 +243,16 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 		say(s.command, "%s is current, and excluded from the in-sync set.", self)
 	} else {
 		say(s.command, "%s is in sync.", self)
+	}
+
+	return nil
+}
+
+// checkExclusion keeps the last standby of the strict mode, for which all commits would wait.
+func (s *setup) checkExclusion(i *installation) error {
+	isOther := func(member levels.NodeID) bool { return member != s.status.Node && member != s.status.Master }
+	if i.IsExcluded && i.Mode == replica.Strict && slices.Contains(s.members(), s.status.Node) && !slices.ContainsFunc(s.members(), isOther) {
+		return fmt.Errorf("the strict mode needs a standby in sync, and %s is the only one; join another one first", s.status.Node)
 	}
 
 	return nil

@@ -129,7 +129,61 @@ func TestTrialPostgreSQLIdleArchive(t *testing.T) {
 // TestTrialPostgreSQLRestore types the page. The restore must undo a mistake, with every row that was acknowledged before its target.
 func TestTrialPostgreSQLRestore(t *testing.T) {
 	t.Parallel()
-	playDatabaseCases(t, database.Config{Extra: lab.WithBackups}, databaseCase{"point-in-time", restoreToPoint})
+	playDatabaseCases(t, database.Config{Extra: lab.WithBackups},
+		databaseCase{"point-in-time", restoreToPoint},
+		databaseCase{"asynchronous-archiver", switchOverWithAsynchronousArchiver},
+		databaseCase{"snapshot", adoptSnapshot},
+		databaseCase{"accepted-loss", abandonTimeline},
+	)
+}
+
+// awaitBackedUp completes a log file, and waits until pgBackRest has it.
+func awaitBackedUp(t *testing.T, d *database.Database, primary *lab.Node) (name string) {
+	t.Helper()
+	name = d.Query(primary, "select pg_walfile_name(pg_switch_wal()) from pg_logical_emit_message(true, 'test', '')")
+	harness.AwaitSuccess(t, primary, "ls /lab/backup/archive/main/*/*/"+name+"-*")
+
+	return name
+}
+
+func switchOverWithAsynchronousArchiver(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	master.Run(t, "sed", "-i", "1a archive-async=y", "/etc/pgbackrest.conf")
+	master.Run(t, "mv", "/lab/backup/archive", "/lab/backup/away")
+	name := d.Query(master, "select pg_walfile_name(pg_switch_wal()) from pg_logical_emit_message(true, 'test', '')")
+	master.Run(t, "cssc", "switchover", "--yes")
+	master.Run(t, "mv", "-T", "/lab/backup/away", "/lab/backup/archive")
+	harness.AwaitSuccess(t, vice, "ls /lab/backup/archive/main/*/*/"+name+"-*")
+	master.Run(t, "sed", "-i", "/archive-async/d", "/etc/pgbackrest.conf")
+}
+
+// adoptSnapshot checks that old data are neither brought up to date from the archive, nor reuse the names of its files.
+func adoptSnapshot(t *testing.T, d *database.Database, master, _ *lab.Node) {
+	lockClientsOut(d, master)
+	master.Run(t, "sh", "-ec", "cssc pause; systemctl stop cssc-postgresql; cp -a $0 $0.snapshot; systemctl start cssc-postgresql", d.Data)
+	d.AwaitQuery(master, "create table undone (); select 1", "1")
+	before := awaitBackedUp(t, d, master)
+	master.Run(t, "sh", "-ec", "systemctl stop cssc-postgresql; rm -r $0; mv $0.snapshot $0; cssc-postgresql adopt; cssc resume --yes", d.Data)
+	d.AwaitQuery(master, "select to_regclass('undone') is null", "t")
+	d.Query(master, "alter role shop login")
+	if after := awaitBackedUp(t, d, master); after[:8] <= before[:8] {
+		t.Errorf("the file %s follows %s, want a later timeline", after, before)
+	}
+}
+
+// abandonTimeline returns to a former primary. A restore from the backup before that must lead to its new timeline.
+func abandonTimeline(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	master.Run(t, "su", "-", "postgres", "-c", backupCommand)
+	master.PowerCut(t)
+	d.AwaitWrites("after the power cut")
+	awaitBackedUp(t, d, vice)
+	vice.PowerCut(t)
+	d.Writers.Forget()
+	master.Boot(t)
+	harness.AwaitSuccess(t, master, "cssc failover --accept-data-loss --yes")
+	d.AwaitWrites("after the accepted loss")
+	vice.Boot(t)
+	d.Settle("with the standby")
+	restoreAll(t, d, master)
 }
 
 func restoreToPoint(t *testing.T, d *database.Database, master, vice *lab.Node) {
@@ -161,6 +215,10 @@ func TestTrialPostgreSQLUpgrade(t *testing.T) {
 	master, vice := d.Settle("at the beginning")
 	reader := manual.Open(t, d.Lab, backupsPage)
 	reader.SkipUntil(upgradeHeading)
+	master.Run(t, "sh", "-ec", "pg_createcluster 17 empty --start-conf=disabled; cssc pause; systemctl stop cssc-postgresql")
+	requireRefusal(t, master, "cssc-postgresql adopt --pg-version 17 --name empty", "empty database")
+	master.Run(t, "sh", "-ec", "pg_dropcluster 17 empty; systemctl start cssc-postgresql; cssc resume --yes")
+	d.Settle("after the refusal")
 	reader.TypeRest()
 	d.Version, d.Data = "17", strings.Replace(d.Data, "15", "17", 1)
 	d.Settle("after the upgrade")

@@ -92,6 +92,14 @@ func TestTrialPostgreSQLReaders(t *testing.T) {
 			d.Settle("after the repair")
 		}
 		awaitReads(t, reader, true)
+		master.Run(t, "sh", "-ec", "cssc pause; systemctl stop cssc-postgresql")
+		d.Hold(8*time.Second, "a current member beside a stopped primary", func() bool {
+			_, ok := d.Get(t.Context(), "http://"+vice.Address+":7947/replica")
+
+			return ok
+		})
+		awaitReads(t, reader, true)
+		master.Run(t, "sh", "-ec", "systemctl start cssc-postgresql; cssc resume --yes")
 	}})
 }
 

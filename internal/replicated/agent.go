@@ -134,6 +134,13 @@ func HostsOf(status *levels.Status) map[string]string {
 	return hosts
 }
 
+// IsInSync reports whether the master confirms that this node is in the set.
+func (a *Agent) IsInSync(ctx context.Context) (bool, error) {
+	members, err := a.writer.InSync(ctx, a.service.Component)
+
+	return slices.Contains(members, a.status.Load().Node), err
+}
+
 // AddInSync adds nodes to the in-sync set, as the master of the term. After an error they may be members all the same.
 func (a *Agent) AddInSync(ctx context.Context, term levels.Term, nodes ...levels.NodeID) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)

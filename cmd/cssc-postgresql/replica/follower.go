@@ -49,7 +49,7 @@ func (m *Machine) follow() {
 	case s.sample != nil && s.sample.NeedsRestart:
 		m.stop("the primary has higher settings, which a standby must match")
 	case m.configure(f.plan.Settings):
-	case m.observe(Observe, false):
+	case m.observe(Observe, false), m.vouch():
 	case f.plan.Kind == 0 || s.sample == nil || !s.sample.IsStreaming || m.now >= f.probeAt+reviewInterval:
 		m.probe()
 	default:

@@ -14,8 +14,8 @@ type freshness struct {
 	// marks are the answers in term that the standby has yet to replay, the oldest first.
 	marks []mark
 	// term is the one in which the standby has been seen on the primary's timeline. Only then do their positions compare.
-	term    uint64
-	askedAt time.Duration
+	term               uint64
+	askedAt, vouchedAt time.Duration
 	// until is the time at which the data become too old.
 	until time.Duration
 	// lag is how far the last sample was behind the last answer.
@@ -52,6 +52,26 @@ func (m *Machine) peek() {
 	}
 	s.askedAt = m.now
 	m.run(Action{Kind: Peek, Node: m.view.Master, Term: m.view.Term})
+}
+
+// vouch keeps a member current while no primary answers, as during work on that. It reports whether it has begun a task.
+func (m *Machine) vouch() bool {
+	s := m.server
+	if s.sample == nil || s.sample.IsStreaming || m.data == nil || s.term != m.view.Term || m.view.Master == "" || !m.isMember(m.view.Self) ||
+		m.data.Origin.IsAsynchronous || !m.isDue(s.vouchedAt+min(m.config.MaxReadLag/peeksPerLag, time.Second)) {
+		return false
+	}
+	s.vouchedAt = m.now
+	m.run(Action{Kind: Vouch, Node: m.view.Master, Term: m.view.Term})
+
+	return true
+}
+
+func (m *Machine) vouched(task Action, received LSN) {
+	if s := m.server; s != nil && received != 0 && s.term == task.Term {
+		s.marks = append(s.marks, mark{s.vouchedAt, received})
+		m.judgeFreshness()
+	}
 }
 
 // notePosition applies the answer to a Probe or a Peek.

@@ -148,7 +148,7 @@ func (m *Machine) isMember(node string) bool { return slices.Contains(m.view.Mem
 // isObsolete reports whether the task would delay more important work.
 func (m *Machine) isObsolete() bool {
 	switch m.task.Kind { //nolint:exhaustive // the others are short, or must not be interrupted
-	case Probe, Peek, Copy:
+	case Probe, Peek, Vouch, Copy:
 		return m.view.Master != "" && m.view.Master != m.task.Node
 	case Observe, Heartbeat, Add, Remove, Maintain, FreeLog:
 		return m.server != nil && m.server.mayBePrimary && !m.leads()
@@ -213,7 +213,8 @@ func (m *Machine) start(kind Kind, settings Settings) {
 		busySince: m.now, answeredAt: m.now, upSince: Never, failingSince: Never, refusedSince: Never,
 	}
 	m.leader.forgetServer()
-	m.run(Action{Kind: kind, Settings: settings})
+	// After an accepted loss of data, the archive may have timelines that these data lack.
+	m.run(Action{Kind: kind, Settings: settings, MustBranch: kind == StartPrimary && m.data.Origin.Overrides != m.view.Overrides})
 }
 
 func (m *Machine) stop(reason string) {
@@ -282,7 +283,7 @@ func (m *Machine) finished(result Finished) {
 		return
 	}
 	m.lastFailure = result.Failure
-	if result.Failure != "" && !m.isCanceled && task.Kind != Probe && task.Kind != Peek {
+	if result.Failure != "" && !m.isCanceled && !slices.Contains([]Kind{Probe, Peek, Vouch}, task.Kind) {
 		m.retryAt = max(m.retryAt, m.now+retryDelay)
 	}
 	m.applyResult(task, result)
@@ -314,6 +315,8 @@ func (m *Machine) applyResult(task Action, result Finished) {
 		if !hasFailed {
 			m.notePosition(task, &result.Source)
 		}
+	case Vouch:
+		m.vouched(task, result.Position)
 	case Rewind, Copy:
 		m.repaired(task, result.Failure)
 	case Confirm:

@@ -93,17 +93,21 @@ func (w *world) runServer(n *node) {
 	case s.isPrimary:
 		w.runPrimary(n)
 	case s.promoteAt != 0 && w.now >= s.promoteAt && !s.hasReader:
-		s.isMute = false
-		n.ends = maps.Clone(n.ends)
-		maps.DeleteFunc(n.ends, func(timeline uint32, _ replica.LSN) bool { return timeline > n.timeline })
-		n.ends[n.timeline] = n.end()
-		n.newest++
-		n.timeline, n.isStandby, s.isPrimary, s.isStreaming = n.newest, false, true, false
-		w.record(n)
+		s.isMute, n.isStandby, s.isPrimary, s.isStreaming = false, false, true, false
+		w.beginTimeline(n)
 		w.checkNewPrimary(n)
 	default:
 		w.stream(n)
 	}
+}
+
+func (w *world) beginTimeline(n *node) {
+	n.ends = maps.Clone(n.ends)
+	maps.DeleteFunc(n.ends, func(timeline uint32, _ replica.LSN) bool { return timeline > n.timeline })
+	n.ends[n.timeline] = n.end()
+	n.newest++
+	n.timeline = n.newest
+	w.record(n)
 }
 
 func (w *world) runPrimary(n *node) {
@@ -245,6 +249,10 @@ func (w *world) finish(n *node, j *job, result *replica.Finished) bool {
 		return w.changeSet(n, j)
 	case replica.Probe, replica.Peek:
 		return w.probe(n, w.node(j.Node), isUp && !s.isMute && j.Kind == replica.Probe, &result.Source) && j.Reason != canceled
+	case replica.Vouch:
+		if isUp && w.master != nil && w.isMember(n) {
+			result.Position = n.end()
+		}
 	case replica.Rewind, replica.Copy:
 		return w.repair(n, j)
 	case replica.Confirm:
@@ -316,6 +324,9 @@ func (w *world) start(n *node, j *job) bool {
 	n.noteOrigin(j.Settings)
 	n.server = &postgres{
 		isPrimary: !n.isStandby, upAt: w.now + w.delay(), written: j.Settings, effective: j.Settings, flushed: map[string]replica.LSN{},
+	}
+	if j.MustBranch {
+		w.beginTimeline(n)
 	}
 	if n.server.isPrimary {
 		w.checkNewPrimary(n)

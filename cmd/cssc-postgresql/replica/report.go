@@ -20,7 +20,7 @@ func (m *Machine) Problem() string {
 	isStopped := m.server == nil && m.data != nil
 	switch {
 	case isStopped && m.data.State == DataForeign:
-		return "the data directory holds another database; move it away, and this node copies the primary's data"
+		return "the data directory holds another database; after an upgrade, run: cssc-postgresql join; otherwise move it away"
 	case isStopped && m.data.State == DataMissing && m.leads():
 		return "this node has no complete data; restore them, or let another node take over: cssc insync list"
 	case m.failures >= maxFailures && m.fault != "":

@@ -192,6 +192,8 @@ const (
 	Probe
 	// Peek asks Node only for the Term, Origin and Position of a Source.
 	Peek
+	// Vouch lets the master confirm that this node is a member, and then reads how far it has received the log. Otherwise that is 0.
+	Vouch
 	// Rewind discards what Node does not have. Data are missing from its first change until it succeeds. It fails if Node no longer has
 	// the log from Fork.
 	Rewind
@@ -217,6 +219,8 @@ type Action struct {
 	Nodes    []string
 	Keep     bool
 	Fork     Position
+	// MustBranch makes StartPrimary begin a new timeline.
+	MustBranch bool
 	// Reason is a text for the log, Failure one for the caller.
 	Reason, Failure string
 }

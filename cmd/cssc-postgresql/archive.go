@@ -23,8 +23,10 @@ import (
 // not archived to a spool, and runs archive_command for those files itself.
 
 const (
-	// spoolLink leads to the spool by a path that is safe in a command.
-	spoolLink     = runDirectory + "/archive"
+	// The links lead to the spool by a path that is safe in a command. Archivers expect one within the data directory, where backups
+	// skip this one. The other serves while there are no data.
+	innerLink     = "pg_stat_tmp/cssc_archive"
+	outerLink     = runDirectory + "/archive"
 	spoolInterval = time.Second
 	// spoolRetryDelay follows a failed command.
 	spoolRetryDelay = 5 * time.Second
@@ -186,6 +188,15 @@ func (s *spooler) run(ctx context.Context) {
 	}
 }
 
+func (s *spooler) link() (string, error) {
+	relink := func(path string) error { return errors.Join(os.RemoveAll(path), os.Symlink(s.spoolDirectory(), path)) }
+	if s.owner.do(func() error { return relink(s.path(innerLink)) }) == nil {
+		return innerLink, nil
+	}
+
+	return outerLink, relink(outerLink)
+}
+
 func (s *spooler) archive(ctx context.Context, name string) error {
 	text, err := s.archiveCommand(ctx)
 	if err != nil {
@@ -194,10 +205,12 @@ func (s *spooler) archive(ctx context.Context, name string) error {
 	if text == "" {
 		return errors.New("the archive is off; set archive_mode and archive_command, or empty " + s.spoolDirectory())
 	}
-	if err = errors.Join(os.RemoveAll(spoolLink), os.Symlink(s.spoolDirectory(), spoolLink)); err != nil {
+	link, err := s.link()
+	if err != nil {
 		return err
 	}
-	command := s.owner.command(ctx, "/bin/sh", "-c", strings.NewReplacer("%p", spoolLink+"/"+name, "%f", name, "%%", "%").Replace(text))
+	defer func() { _ = s.owner.do(func() error { return os.Remove(s.path(innerLink)) }) }() // the next file replaces it
+	command := s.owner.command(ctx, "/bin/sh", "-c", strings.NewReplacer("%p", link+"/"+name, "%f", name, "%%", "%").Replace(text))
 	command.Dir, command.Stdout, command.Stderr = s.DataDirectory, os.Stdout, os.Stderr
 	if err = s.addEnvironment(command); err != nil {
 		return err

@@ -171,8 +171,13 @@ func (s *session) giveUpMaster() {
 	if m == nil || m.hasGoodDisk() || !m.hasLease() {
 		return
 	}
-	status := m.freshStatus(context.Background())
-	if status != nil && strings.Contains(strings.Join(status.Problems, "\n"), "switch this node off") {
+	if status := m.freshStatus(context.Background()); status != nil {
+		s.switchOffIfTold(m, strings.Join(status.Problems, "\n"))
+	}
+}
+
+func (s *session) switchOffIfTold(m *machine, text string) {
+	if !m.hasGoodDisk() && strings.Contains(text, "switch this node off") {
 		s.world.judge.noteFault()
 		m.powerOff()
 		s.world.awaitService(s.world.judge.calmTime())
@@ -206,6 +211,7 @@ func (s *session) tryCommands() (isAccepted bool) {
 			s.tried, refused = append(s.tried, next.String()+": refused"), append(refused, next.String())
 			s.adviceNotes = append(s.adviceNotes, "refused:"+next.label(), "refused:"+next.label()+":"+reasonOf(err))
 			fromRefusals = append(fromRefusals, s.onBestCopy(s.adviceIn(err.Error(), next.machine))...)
+			s.switchOffIfTold(next.machine, err.Error())
 
 			continue
 		}

@@ -205,6 +205,9 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 		return requestError(operation, ErrNotNeeded, "this node is the master")
 	case m.knowsMaster():
 		return requestError(operation, ErrNotNeeded, "%s is the master", m.masterID)
+	case m.ownObstacle() != "" && m.isUnsaved():
+		return requestError(operation, ErrNotNeeded, "this node cannot save its state; make /var/lib/cssc writable, "+
+			"or if the disk cannot be repaired, switch this node off")
 	case m.ownObstacle() == notQualified:
 		return requestError(operation, ErrNotNeeded, "this node cannot be the master: %s; if it is locked, first run: cssc unlock", notQualified)
 	case m.ownObstacle() != "":

@@ -16,7 +16,7 @@ func TestDebianEnvironmentIsRead(t *testing.T) {
 
 func TestEnvironmentStaysText(t *testing.T) {
 	t.Parallel()
-	got := environmentSection([]string{"A=\"x\"\nUser=y", "HOME=/", "PG_OOM_ADJUST_VALUE=0"}, [][]any{{"/etc/a b", true}, {"/etc/c", false}})
+	got := environmentSection([]string{"A=\"x\"\nUser=y", "HOME=/", "PG_OOM_ADJUST_VALUE=0"}, [][2]any{{"/etc/a b", true}, {"/etc/c", false}})
 	if want := "[Service]\n" + `Environment="A=\"x\"\nUser=y"` + "\nEnvironmentFile=-/etc/a b\nEnvironmentFile=/etc/c\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,8 +12,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	systemd "github.com/coreos/go-systemd/v22/dbus"
 )
 
 // isPassedOn reports whether a variable is one for the server, and not one that describes this process or its user.
@@ -65,19 +64,22 @@ func parseDebianEnvironment(text string) []string {
 	return variables
 }
 
-func serviceProperty[Value any](ctx context.Context, unit, name string) (value Value, err error) {
-	manager, err := systemd.NewSystemConnectionContext(ctx)
-	if err != nil {
-		return value, fmt.Errorf("connect to systemd: %w", err)
+// serviceProperty reads a property of a service as JSON, because systemctl prints values ambiguously.
+func serviceProperty[Value any](ctx context.Context, unit, name string) (Value, error) {
+	var reply struct {
+		Data Value `json:"data"`
 	}
-	defer manager.Close()
-	property, err := manager.GetServicePropertyContext(ctx, unit, name)
-	if err != nil {
-		return value, fmt.Errorf("read %s= of %s: %w", name, unit, err)
+	object := regexp.MustCompile(`[^A-Za-z0-9]`).ReplaceAllStringFunc(unit, func(text string) string { return fmt.Sprintf("_%x", text) })
+	text, err := output(exec.CommandContext(ctx, "busctl", "--json=short", "get-property", "org.freedesktop.systemd1",
+		"/org/freedesktop/systemd1/unit/"+object, "org.freedesktop.systemd1.Service", name))
+	if err == nil {
+		err = json.Unmarshal([]byte(text), &reply)
 	}
-	value, _ = property.Value.Value().(Value) // systemd fixes the type
+	if err != nil {
+		return reply.Data, fmt.Errorf("read %s= of %s: %w", name, unit, err)
+	}
 
-	return value, nil
+	return reply.Data, nil
 }
 
 // keepEnvironment gives the units the variables of the distribution's unit.
@@ -90,7 +92,7 @@ func (i *installation) keepEnvironment(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	files, err := serviceProperty[[][]any](ctx, unit, "EnvironmentFiles")
+	files, err := serviceProperty[[][2]any](ctx, unit, "EnvironmentFiles")
 	if err != nil {
 		return err
 	}
@@ -99,7 +101,7 @@ func (i *installation) keepEnvironment(ctx context.Context) error {
 }
 
 // environmentSection returns the lines for a unit. Each file is a path, and whether it may be missing.
-func environmentSection(variables []string, files [][]any) string {
+func environmentSection(variables []string, files [][2]any) string {
 	text := []byte("[Service]\n")
 	for _, variable := range variables {
 		if isPassedOn(variable) {

@@ -80,7 +80,8 @@ func (r *Reader) Answers() (fromStandby, fromPrimary int64) {
 }
 
 // StartReader starts a Reader.
-func (w *Writers) StartReader(t testing.TB) *Reader {
+func (w *Writers) StartReader(t *testing.T) *Reader {
+	t.Helper()
 	r := &Reader{}
 	connect := func(ctx context.Context) (*pgconn.PgConn, error) { return w.connect(ctx, ReaderAddress, "any") }
 	w.repeat(t, connect, func(ctx context.Context, connection *pgconn.PgConn) error {

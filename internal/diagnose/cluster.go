@@ -80,7 +80,7 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 	}
 	text, enough := votesText(status)
 	if disks := BadDisks(status.Nodes); enough && len(disks) > 0 {
-		text = "votes are not saved in time on " + JoinNodes(disks, ", ")
+		text = "votes are not saved in time on " + JoinNodes(disks, ", ") + deadDiskAdvice(status)
 	} else if unseen := NodeNames(status.Nodes, IsUnseen); enough && status.WhyKind == levels.ProblemNoVote && len(unseen) > 0 {
 		text = "this node has no vote yet, and has not heard from " + JoinNodes(unseen, ", ")
 	} else if enough && status.WhyKind == levels.ProblemNoVote {
@@ -170,6 +170,15 @@ func driftProblems(status *levels.Status) []levels.Problem {
 	}
 
 	return list
+}
+
+// deadDiskAdvice is for a node without a vote. It can found the cluster again only when those with a record are off.
+func deadDiskAdvice(status *levels.Status) string {
+	if status.WhyKind != levels.ProblemNoVote || status.Master != "" {
+		return ""
+	}
+
+	return "; if a disk cannot be repaired, switch that node off"
 }
 
 // onlyCopyAdvice is for a node that has lost its cluster state, and so cannot know whether it was the only one in sync.

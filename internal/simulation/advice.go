@@ -143,6 +143,7 @@ func (o *operator) followAdvice() {
 	for round := range 2 {
 		s.candidates = j.candidates(s.service)
 		s.giveUpMaster()
+		s.giveUpVoters()
 		if isAccepted := s.tryCommands(); !isAccepted && round > 0 {
 			break
 		}
@@ -176,12 +177,30 @@ func (s *session) giveUpMaster() {
 	}
 }
 
+// giveUpVoters switches off the nodes with a dead disk if the status of a healthy one says so.
+func (s *session) giveUpVoters() {
+	for _, reader := range s.candidates {
+		if status := reader.freshStatus(context.Background()); status != nil {
+			text := strings.Join(levels.ProblemTexts(diagnose.Attention(status)), "\n")
+			for _, m := range s.world.machines {
+				if m.isRunning() && m.has(faultDiskReadOnly) && strings.Contains(text, "switch that node off") {
+					s.switchOff(m)
+				}
+			}
+		}
+	}
+}
+
 func (s *session) switchOffIfTold(m *machine, text string) {
 	if !m.hasGoodDisk() && strings.Contains(text, "switch this node off") {
-		s.world.judge.noteFault()
-		m.powerOff()
-		s.world.awaitService(s.world.judge.calmTime())
+		s.switchOff(m)
 	}
+}
+
+func (s *session) switchOff(m *machine) {
+	s.world.judge.noteFault()
+	m.powerOff()
+	s.world.awaitService(s.world.judge.calmTime())
 }
 
 // tryCommands reports whether a command was accepted. It repeats an accepted command only under another master, and a refused one only
@@ -202,7 +221,7 @@ func (s *session) tryCommands() (isAccepted bool) {
 			break
 		}
 		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
-		s.isWayOutNamed = s.isWayOutNamed || next.step.Kind != "sync" && next.step.Kind != "start"
+		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "unlock"}, next.step.Kind)
 		s.adviceNotes = append(s.adviceNotes, "named:"+next.label())
 		if err := s.run(next.machine, next.step); err != nil {
 			if hadNoEffect(err) {

@@ -93,7 +93,6 @@ func TestHolderAnswersThroughAWitness(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		n1 := c.nodes["n1"]
 		c.waitHolder("n1")
-		time.Sleep(2 * time.Second) // for the permits
 		c.isolateBusyMaster(n1)
 		c.network.heal()
 		c.network.cutLink("n1", "n2")

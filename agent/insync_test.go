@@ -14,19 +14,13 @@ func TestAdditionIsShownOnlyWhenCommitted(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		master := c.nodes["n1"]
-		add := func(nodes ...levels.NodeID) {
-			change := levels.InSyncChange{Verb: levels.InSyncAdd, Component: "db", Term: 1, Nodes: nodes, By: "test"}
-			if _, err := master.agent.ChangeInSync(c.t.Context(), change); err != nil {
-				c.t.Error(err)
-			}
-		}
 		members := func() int { return len(master.agent.Status().ReplicationOf("db").Members()) }
-		add()
+		c.addInSync()
 		c.network.isolate("n1")
 		added := make(chan struct{})
 		go func() {
 			defer close(added)
-			add("n2")
+			c.addInSync("n2")
 		}()
 		time.Sleep(testLease / 8)
 		if got := members(); got != 1 {

@@ -1,5 +1,5 @@
 // Package dbusapi implements the bus interface org.cssc.Agent1: the server in the agent, and the
-// client for services and commands. See docs/bus.md for the rules, docs/internals/bus.md for the design
+// client for services and commands. See docs/levels.md for the rules, docs/internals/bus.md for the design
 // and org.cssc.Agent1(5) for the interface.
 //
 // A service calls [Connect] and [Client.Register]. Its [Handler] gets each invocation and answers with

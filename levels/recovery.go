@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The recovery acts on the faults of this node until they are gone; docs/recovery.md has its table. It takes a step only if
+// The recovery acts on the faults of this node until they are gone; docs/services.md has its table. It takes a step only if
 // clients gain by it. A master moves the role to a node with a lower Handicap (recovery_move.go). Otherwise a node restarts its units in
 // place (recovery_restart.go). recovery_start.go and recovery_stop.go decide about a start that fails and a stop that lasts.
 

@@ -158,7 +158,7 @@ Installing the package _cssc-agent_ starts and enables nothing; *cssc init* and 
 
 An upgrade restarts the guard and the agent without affecting roles or services. Once all nodes are upgraded, you can go
 back to version 0.2 only with *cssc-agent downgrade*, and not to version 0.1. Removing the package takes the node out of the cluster like *cssc shutdown --noboot*; purging it also
-deletes the keyring and the saved votes. The steps are in /usr/share/doc/cssc/docs/packages.md, in the package _cssc-doc_.
+deletes the keyring and the saved votes. The steps are in _upgrade.md_ and _packages.md_ under /usr/share/doc/cssc/docs, in the package _cssc-doc_.
 
 # OPTIONS
 

@@ -400,7 +400,7 @@ first node that reaches no other founds a second cluster. So can different node 
 *cssc join* start the agent of a new or replaced machine, or copy one file to all.
 
 *An attacker with the key.* A host that has the key and reaches the port can forge votes, and run commands as root on every node. So can root
-on any node, a witness included, and with *insecure = true* every host. See /usr/share/doc/cssc/docs/trust.md.
+on any node, a witness included, and with *insecure = true* every host. See /usr/share/doc/cssc/docs/operations.md.
 
 *Agent and guard fail together.* A node takes no role without a running guard, and a master gives up its role after 5 s without one. Until
 then only _demote_ and the agent stop services.

@@ -545,7 +545,7 @@ NAME is master or vice. Nodes may have different values.
 
 	_restart_
 		The node restarts the unit: at once, then after 1, 2, 4 and 8 s, and then every 10 s. A unit whose check fails is
-		stopped first, if docs/recovery.md expects a gain. A component is only reported. Default for the vice.
+		stopped first, if docs/services.md expects a gain. A component is only reported. Default for the vice.
 
 	_report_
 		The failure is only reported.

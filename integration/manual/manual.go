@@ -45,6 +45,18 @@ func Open(t lab.TB, l *lab.Lab, page string, replacements ...string) *Reader {
 	return &Reader{t: t, lab: l, commands: commands}
 }
 
+// OpenSection is like [Open], but the reader has only the commands of the section with this heading, and of its subsections.
+func OpenSection(t lab.TB, l *lab.Lab, page, section string, replacements ...string) *Reader {
+	t.Helper()
+	r := Open(t, l, page, replacements...)
+	r.commands = slices.DeleteFunc(r.commands, func(c command) bool { return c.section != section })
+	if len(r.commands) == 0 {
+		t.Fatalf("%s has no commands in the section %q", page, section)
+	}
+
+	return r
+}
+
 // Boot boots nodes on which cssc is installed but not enabled.
 func Boot(t lab.TB, l *lab.Lab, nodes []lab.NodeConfig) {
 	t.Helper()

@@ -17,7 +17,8 @@ const client = "client"
 // command is a command of a page with its documented output.
 type command struct {
 	place   string // file and line
-	heading string // the last one before the command
+	section string // the last heading of the second level before the command
+	heading string // the last one of any level before the command
 	node    string // "all" means each node, "both" n1 and n2
 	command string
 	claims  []string
@@ -64,7 +65,7 @@ func Block(t lab.TB, page, language string) string {
 func parseCommands(page, text string) []command {
 	prompt := regexp.MustCompile(`^(n[0-9]+#|all#|both#|` + client + `\$) (.*)$`)
 	var all []command
-	inside, until, heading := false, "", ""
+	inside, until, section, heading := false, "", "", ""
 	for number, line := range strings.Split(text, "\n") {
 		last := len(all) - 1
 		switch begin := prompt.FindStringSubmatch(line); {
@@ -72,6 +73,8 @@ func parseCommands(page, text string) []command {
 			inside = line == "```console"
 		case !inside:
 			if title, isHeading := strings.CutPrefix(line, "## "); isHeading {
+				section, heading = title, title
+			} else if title, isHeading := strings.CutPrefix(line, "### "); isHeading {
 				heading = title
 			}
 		case until != "":
@@ -81,7 +84,8 @@ func parseCommands(page, text string) []command {
 			}
 		case begin != nil:
 			place := fmt.Sprintf("%s:%d", page, number+1)
-			all = append(all, command{place: place, heading: heading, node: strings.TrimRight(begin[1], "#$"), command: begin[2]})
+			node := strings.TrimRight(begin[1], "#$")
+			all = append(all, command{place: place, section: section, heading: heading, node: node, command: begin[2]})
 			if document := regexp.MustCompile(`<<'(\w+)'$`).FindStringSubmatch(line); document != nil {
 				until = document[1]
 			}

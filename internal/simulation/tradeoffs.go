@@ -7,7 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 )
 
-// One master cannot always serve every client, and cssc cannot see every fault. This file has the cases in which docs/recovery.md
+// One master cannot always serve every client, and cssc cannot see every fault. This file has the cases in which docs/services.md
 // therefore accepts an outage of one service.
 
 // The defaults of mastership.flap_window and fencing.window.

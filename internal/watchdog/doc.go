@@ -1,4 +1,4 @@
-// Package watchdog decides when cssc-guard arms, feeds and disarms a hardware watchdog. See docs/watchdog.md.
+// Package watchdog decides when cssc-guard arms, feeds and disarms a hardware watchdog. See docs/fencing.md.
 //
 // # Model
 //

@@ -25,6 +25,6 @@ reads_vote() {
 	else
 		echo "To go back, run this with the newer version installed, on the master first: cssc-agent downgrade" >&2
 	fi
-	echo "See \"Downgrade\" in /usr/share/doc/cssc/docs/packages.md (package cssc-doc)." >&2
+	echo "See \"Downgrade\" in /usr/share/doc/cssc/docs/upgrade.md (package cssc-doc)." >&2
 	return 1
 }

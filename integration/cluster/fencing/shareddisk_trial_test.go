@@ -16,15 +16,16 @@ import (
 	"github.com/cssc-ha/cssc/integration/manual"
 )
 
-// TestTrialSharedDiskPage types docs/shared-disk.md. A container cannot mount a disk, so a bind mount takes its place.
+// TestTrialSharedDiskPage types the section "Shared disk" of docs/fencing.md. A container cannot mount a disk, so a bind
+// mount takes its place.
 func TestTrialSharedDiskPage(t *testing.T) {
 	t.Parallel()
 	const disk = "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
 	l := lab.New(t)
 	manual.Boot(t, l, []lab.NodeConfig{{Extra: lab.WithAgents}, {Extra: lab.WithAgents}, {}})
 	n1, n2 := l.Nodes()[0], l.Nodes()[1]
-	reader := manual.Open(t, l, "docs/shared-disk.md", "n1# mkfs.ext4 -q "+disk, "both# mkdir /srv/disk", disk, "/srv/disk",
-		`fstype = "ext4"`, `fstype = "none", options = "bind"`)
+	reader := manual.OpenSection(t, l, "docs/fencing.md", "Shared disk", "n1# mkfs.ext4 -q "+disk, "both# mkdir /srv/disk",
+		disk, "/srv/disk", `fstype = "ext4"`, `fstype = "none", options = "bind"`)
 	reader.TypeUntil("When the master is lost")
 	n2.PowerCut(t)
 	reader.TypeRest()

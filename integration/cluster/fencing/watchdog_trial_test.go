@@ -123,12 +123,12 @@ func (c *watchdogCluster) awaitReset(n int) time.Time {
 	return c.vm.WatchdogResets()[n-1]
 }
 
-// documentedSetup returns the commands of docs/watchdog.md that keep systemd away from the device.
+// documentedSetup returns the commands of docs/fencing.md that keep systemd away from the device.
 func documentedSetup(t *testing.T) string {
-	page, err := os.ReadFile(harness.SourcePath(t, "docs/watchdog.md"))
+	page, err := os.ReadFile(harness.SourcePath(t, "docs/fencing.md"))
 	commands := regexp.MustCompile(`(?s)mkdir -p /etc/systemd/system.conf.d.*?daemon-reexec`).Find(page)
 	if commands == nil {
-		t.Fatalf("docs/watchdog.md lacks the commands: %v", err)
+		t.Fatalf("docs/fencing.md lacks the commands: %v", err)
 	}
 
 	return string(commands)

@@ -12,28 +12,24 @@ cssc.toml - configuration of the cluster's agents
 
 # DESCRIPTION
 
-The agent *cssc-agent*(8), the generator of the level targets and *cssc verify* read
-these files. Without any file, the node is a cluster of one, named after the host.
+These files configure *cssc-agent*(8). Without any, the node is a cluster of one, named after the host. They are read in the order
+above, those in conf.d alphabetically. Tables are merged key by key, and a later file wins; entries such as _[[node]]_ accumulate.
 
-The files are read in the order above, those in conf.d alphabetically. Tables
-are merged key by key, and a later file wins; entries such as _[[node]]_, _[[service]]_ and _[[address]]_
-accumulate. Keep the files the same on every node, except for the table _[local]_ and the keys for which this page allows
-different values.
+The format is TOML, in any spelling, such as _service = [{ unit = "web" }]_ for _[[service]]_. A time is a string with a unit, such
+as "90s" or "1h30m". Files are UTF-8. A byte-order mark, UTF-16 with one, and Windows line ends are accepted, also in secrets
+files and the keyring. A line end inside a string is always "\\n". An unknown key, a wrong type and contradictory settings are errors.
+The agent does not start with an invalid configuration.
 
-The format is TOML. A time is a string with a unit, such as "90s", "5m" or "1h30m". An
-unknown key, a wrong type or contradictory settings are errors, and are reported with
-file, line, column and the allowed values. The agent does not start with an invalid
-configuration; on *cssc reload* it keeps the loaded one.
+Change the configuration with *cssc apply* _FILE_, which installs the file as cssc.toml on every node. _[local]_ and conf.d are never
+replaced; after an edit of those, run *cssc verify* and *cssc reload* on that node. An edited cssc.toml that all reachable nodes have
+loaded also becomes the agreed one. If the agreed text replaces an edited file, that file is kept beside it, and *cssc status* names it.
 
-*cssc apply* _FILE_ checks a file, installs it as cssc.toml on every node and loads it. To change
-the files of one node by hand, check them with *cssc verify* and load them with *cssc reload*.
-A cssc.toml that all reachable nodes have loaded becomes the agreed one, which *cssc config show*
-prints and which a returning node installs. If the agreed text replaces an edited file, that file is
-kept beside it, and *cssc status* names it. _[local]_ and conf.d are never replaced.
+The following settings must be the same on all nodes. *cssc status* shows differences, and a node that differs from the master gets
+a role only after all others.
 
-Files are UTF-8. A byte-order mark, UTF-16 with one, and Windows line ends are accepted, also in secrets
-files and the keyring. A line end inside a string is always "\\n". Any TOML spelling of the same data is
-accepted, such as _service = [{ unit = "web" }]_ for an entry _[[service]]_.
+- *name* and *gate_vice* of _[cluster]_, and *levels* of each sequence;
+- _[[node]]_, _[[service]]_, _[[address]]_, _[[resource]]_, _[[check]]_ and _[[fence]]_;
+- _[mastership]_, except for *failback*, *stray*, *watchdog* and *watchdog_timeout*.
 
 # [cluster]
 
@@ -49,11 +45,8 @@ accepted, such as _service = [{ unit = "web" }]_ for an entry _[[service]]_.
 
 # [[node]]
 
-The nodes of the cluster, in the order of preference for roles. Without entries, the
-cluster is this node. Nodes that are not listed are rejected.
-
-A majority of the nodes with a vote elects the master. Three voters survive the loss
-of one, five the loss of two. Four survive the loss of two unless one of them is the master. With two, see *two_node*.
+The nodes of the cluster, in order of preference for roles. Nodes that are not listed are rejected. Without entries, the
+cluster is this node. *cssc-safety*(7) says how many voters survive which loss.
 
 *name*
 	The node's name. Required.
@@ -75,28 +68,26 @@ of one, five the loss of two. Four survive the loss of two unless one of them is
 	witness. Default: true.
 
 *vote*
-	Whether the node's vote counts for the quorum. Default: true. At most 29 nodes get a vote. There may be hundreds of nodes
-	with both vote and eligible set to false: they follow the master, run init and report their
-	state. Above 50 nodes, gossip slows down and takes longer to detect a failed node,
-	about half a minute with 300 nodes. Takeovers are not affected.
+	Whether the node's vote counts for the quorum. Default: true. Hundreds of nodes may have neither a vote nor a role: they
+	follow the master, run init and report their state. Above 50 nodes, gossip takes longer to detect a failed node, about half a
+	minute with 300. Takeovers are not affected.
 
 # [sequence.NAME]
 
 NAME is init, shut, promote, demote, disqualify or qualify.
 
 *levels*
-	The highest numbered level N, 0 to 99; the level _last_ comes after it. Must be the
-	same on every node. Default: 10. If you lower it, callbacks that are registered
-	at higher levels are still called until their programs restart.
+	The highest numbered level N, 0 to 99; the level _last_ comes after it. If you lower it, callbacks at higher levels are still
+	called until their programs restart. Default: 10.
 
 *timeout*
 	The time limit of one participant of a level, unless a level or a component sets
 	another one. A service that makes progress can extend it: *cssc-units*(7). Default: "90s".
 
 *on_failure*
-	The effect of a failed participant on the run, unless a level or a component sets
-	another one. While none is set, a [[service]] that fails in init is retried, a master that no node would replace with a gain keeps
-	what works, and a demote kills a service that stops too slowly and continues; see docs/levels.md.
+	The effect of a failed participant on the run, unless a level or a component sets another one. While none is set, the
+	defaults below have three exceptions. A _[[service]]_ that fails in init is retried. A master keeps the services that work if no
+	other node would serve better. A demote kills a service that stops too slowly, and continues.
 
 	_hold_
 		The run stays at the level until *cssc sequence retry*, *skip* or *abort*, or until
@@ -115,7 +106,7 @@ NAME is init, shut, promote, demote, disqualify or qualify.
 		shut.
 
 	_fence_
-		Members are stopped by force, because the node must stop serving. This is the effect of _abort_,
+		Units are stopped by force, because the node must stop serving. This is the effect of _abort_,
 		and the default, for a demote after the lease was lost.
 
 # [sequence.NAME.level.LEVEL]
@@ -125,8 +116,7 @@ sequence for one level.
 
 # [[component]]
 
-Settings of one component. For callbacks, the name is that of the registration; for a
-unit of a level, that of the unit.
+Settings of one component: the name under which a service registers callbacks, or a unit of a level.
 
 *name*
 	The component. Required.
@@ -152,12 +142,12 @@ unit of a level, that of the unit.
 
 # [[service]]
 
-An installed unit that is attached to a level on every node, as by *cssc attach*, but without a change in /etc. Its links, such as the one
-in multi-user.target.wants, have no effect while it is listed. *cssc service add* and *cssc service remove* edit these entries.
+An installed unit that the cluster runs, see *cssc-units*(7). Its links, such as the one in multi-user.target.wants, have no effect
+while it is listed. *cssc service add* and *cssc service remove* edit these entries.
 
 When a node loads a new or changed entry, the unit keeps running if the node has the role, and is stopped otherwise. The unit of a removed
 entry is stopped, and its links start it again at the next boot. *cssc apply* refuses a unit that is missing or masked on an eligible node. A
-node that lacks it later is unfit. See also *cssc-units*(7).
+node that lacks it later is unfit.
 
 *unit*
 	The name of the unit, such as "nginx.service", "postgresql@15-main.service", "backup.timer" or "srv-data.mount". ".service" may be
@@ -172,9 +162,8 @@ node that lacks it later is unfit. See also *cssc-units*(7).
 
 # [[address]]
 
-An IP address for clients, held only by the master or only by the vice. The kernel removes it if that node hangs, see *cssc-address*(8). Its
-unit, cssc-address@_IP_.service, is a member of the role's targets. *cssc apply* and *cssc reload* add new addresses, remove old ones, and
-move those whose interface has changed. A changed level takes effect with the next start or stop.
+An IP address for clients, on the master or on the vice, see *cssc-address*(8). *cssc apply* adds new addresses, removes old ones, and
+moves those whose interface has changed. A changed level takes effect with the next start or stop.
 
 *ip*
 	The address with its prefix length, as in "192.0.2.100/24" or "2001:db8::100/64". It must not
@@ -197,18 +186,17 @@ move those whose interface has changed. A changed level takes effect with the ne
 
 # [[resource]]
 
-Something that an OCF resource agent starts, monitors and stops on the node with a role, such as a file system, see
-*cssc-resource*(8). Resources of the same role and level start in the order of the files, each only after the one before it, and stop in
-reverse. *cssc apply* and *cssc reload* start new resources and stop removed ones. Other changes take effect at the next start, for
-example after *cssc switchover*.
+Something that an OCF resource agent runs on the node with a role, such as a file system, see *cssc-resource*(8). Resources of the same
+role and level start one after another in the order of the files, and stop in reverse. *cssc apply* starts new resources and stops
+removed ones. Other changes take effect at the next start.
 
-*cssc apply* checks the resources on every eligible node. It refuses a missing agent, an unusable secrets file, and parameters that
-contradict the agent's description. It then runs the agent's own check (validate-all at level 10) for each new or changed resource and
-for the first one of each role, for at most 5 s, plus 2 s for each further changed one. Failures appear in the plan as warnings and do not stop the apply, because the agent may
-need something that only exists on the node with the role. Read them first with *cssc apply --dry-run*.
+On every eligible node, *cssc apply* refuses a missing agent, an unusable secrets file, and parameters that contradict the agent's
+metadata. It then runs validate-all at level 10 for each new or changed resource and for the first one of each role, for at most 5 s,
+plus 2 s for each further changed one. Failures are only warnings, because the agent may need something that exists only on the node
+with the role. Read them first with *cssc apply --dry-run*.
 
 *name*
-	The name of the resource. Its units are cssc-resource@_NAME_.service and cssc-monitor@_NAME_.service. Required.
+	The name of the resource. Required.
 
 *agent*
 	The agent, as in "ocf:heartbeat:Filesystem". It must be installed on every node that can have the role. Required.
@@ -216,12 +204,12 @@ need something that only exists on the node with the role. Read them first with 
 *parameters*
 	A table with the parameters of the agent. Its man page lists them, for example *ocf_heartbeat_Filesystem*(7).
 
-	The agent receives text. Numbers keep their digits: 1.10 is passed as 1.10, 0x1F as 0x1F, and 0o750 as 0750. Version 0.2
-	converts such numbers, so quote them. Write booleans as true and false; agents read "Yes" and "On" as false, so *cssc apply* refuses those.
+	The agent receives text. Numbers keep their digits: 1.10 is passed as 1.10, 0x1F as 0x1F, and 0o750 as 0750 (but see
+	*convert_numbers*). Write booleans as true and false; agents read "Yes" and "On" as false, so *cssc apply* refuses those.
 
-	*cssc* logs no parameter values, and *cssc report* removes them from the configuration. From an agent's output, cssc removes
-	values of at least four bytes that come from *secrets_file* or have a name like password. It cannot filter what an agent encodes, or
-	sends to syslog or a file itself. By default every user can read cssc.toml, so put passwords into *secrets_file*.
+	By default every user can read cssc.toml, so put passwords into *secrets_file*. cssc logs no parameter values. From an agent's
+	output, it removes values of at least four bytes that come from *secrets_file* or have a name like password. It cannot filter what
+	an agent encodes, or sends to syslog or a file itself.
 
 *secrets_file*
 	The absolute path of a file with more parameters, one on each line in the form name = 'value'. It is TOML with strings only; within
@@ -230,10 +218,11 @@ need something that only exists on the node with the role. Read them first with 
 	effect at the next start of the resource. Default: none.
 
 *exclusive_disk*
-	*cssc verify*, *cssc doctor* and *cssc apply* warn about a file system, volume group, RAID array or ZFS pool that two nodes could
-	write to after a lost lease, see *cssc-safety*(7). Network and cluster file systems, bind mounts, DRBD, and ext4 with multi-mount
-	protection cause no warning, and *require_stopped* ends all of them. Set this key to true if each node has its own disk, or if the storage admits one node at a time. It only
-	silences the warning and protects nothing. For a mount unit of a role, use the mount option x-cssc.exclusive. Default: false.
+	Set this to true if each node has its own disk, or if the storage admits one node at a time. It protects nothing, and only
+	silences a warning of *cssc verify*, *cssc doctor* and *cssc apply*: that two nodes could write to a file system, volume group,
+	RAID array or ZFS pool after a lost lease, see *cssc-safety*(7). There is no warning with *require_stopped*, nor for network and
+	cluster file systems, bind mounts, DRBD, and ext4 with multi-mount protection. For a mount unit of a role, use the mount option
+	x-cssc.exclusive. Default: false.
 
 *role*
 	_master_ or _vice_. Two nodes may be vice for a moment when the network is cut, so a resource that must not run twice belongs
@@ -252,12 +241,11 @@ need something that only exists on the node with the role. Read them first with 
 
 # [[check]]
 
-A test of whether a service answers or the node can serve, run by *cssc-check*(8). A failing check is a fault of its node. A file may have
-64 checks. The interface of each _[[address]]_ is checked on every eligible node without an entry; a check of the node with that
-interface as its *link* replaces this implicit check.
+A test of whether a service answers or the node can serve, run by *cssc-check*(8). A failing check is a fault of its node. The interface
+of each _[[address]]_ has an implicit check on every eligible node; a check of the node with that *link* replaces it.
 
-*cssc apply* first tries each new or changed check on the nodes on which it would run now. It refuses a check that fails on a node
-without a fault, unless *--force* is given.
+*cssc apply* first tries each new or changed check on the nodes on which it would run now, also with *--dry-run*. Without *--force*, it
+refuses a check that fails on a node without a fault. A check without a verdict after about a minute is reported as not tried.
 
 Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *command*.
 
@@ -282,7 +270,7 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 	status shows only the program.
 
 *unit*
-	The unit that the check belongs to. The check of a member of a level runs only where and while that unit must run. That of any
+	The unit that the check belongs to. The check of a unit of a level runs only where and while that unit must run. That of any
 	other unit runs on all eligible nodes, is idle while the unit is inactive, and fails if the unit has failed or does not exist.
 	Default: none, so that the check belongs to the node and runs on all eligible nodes.
 
@@ -333,9 +321,9 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 
 # [[alert]]
 
-A command or a unit that runs when the master changes, a node is lost or returns, or a problem begins or ends. At most 16 entries are
-allowed. Each node reports its own problems, and the master reports on the cluster. Without a master, the first live node of the node
-table does. Every node therefore needs the program. Try it with *cssc alert test* _NAME_.
+A command or a unit that runs when the master changes, a node is lost or returns, or a problem begins or ends. Each node reports its own
+problems, and the master reports on the cluster. Without a master, the first live node of the node table does. Every node therefore
+needs the program. Try it with *cssc alert test* _NAME_.
 
 An alert runs outside the agent, for one event at a time, and no sequence waits for it. It runs at most 10 times in a row and then once a
 minute. One _summary_ replaces the events that were suppressed or have failed. A failure is the problem _alert-failed_, which causes no alert.
@@ -391,36 +379,29 @@ CSSC_STATUS           master, absent nodes and problems now, one on each line
 
 # [mastership]
 
-No effect in a cluster of one. The settings must be the same on every node. A node that
-differs from the master gets a role only after all others, and *cssc status* shows the differences.
+These settings have no effect in a cluster of one. *cssc-safety*(7) explains them, and which to choose.
 
 *profile*
 	_default_ (a lease of 2 s), _fast_ (560 ms), _floor_ (250 ms) or _wide_ (10 s).
 
 *lease*
-	The time for which the master may act without a response from a majority, instead of the profile's;
-	"250ms" to "10m". A lost master is replaced soon after this time. A shorter lease also
-	makes it more likely that a busy machine or network costs a healthy master its role.
+	The time for which the master may act without a response from a majority, instead of the profile's; "250ms" to "10m".
 
 *clock_error_permille*
-	The maximum error of the rate of any node's clock, in permille, 0 to 100. The
-	master shortens its lease by it, a voter extends its promise. A clock with a
-	larger error may cause two masters. Default: 10.
+	The maximum error of the rate of any node's clock, in permille, 0 to 100. A larger error may cause two masters. Default: 10.
 
 *restart_grace*
 	The longer promise that the agent requests before its planned restart. At least
 	the lease, or "0s" for none. Default: "10s", or the lease when that is longer.
 
 *formation_timeout*
-	No effect; accepted for older files. A new cluster has its first master when all
-	nodes have answered, or after *cssc voter reset*. Nodes still compare the setting.
+	No effect, but nodes still compare it; accepted for older files.
 
 *flap_limit*
-	How often a node hands over the master role for a fault within flap_window. After that it hands over only if clients are
-	not served and a restart in place does not help. It never delays the election after a lost master. With two_node = "fence", after
-	that many lost masters the vice waits for half of the window, at most 30 s, before it powers off one that has power.
-	0 to 16, 0 for no limit.
-	Default: 3.
+	How often a node hands over the master role for a fault within flap_window; 0 to 16, 0 for no limit. After that it hands over
+	only if clients are not served and a restart in place does not help. The election after a lost master is never delayed. But with
+	two_node = "fence", after that many lost masters, the vice waits half of the window, at most 30 s, before it powers off one that
+	has power. Default: 3.
 
 *flap_window*
 	The time window of flap_limit, and the time before a node that has failed as master gets another try. Default: "10m".
@@ -428,52 +409,42 @@ differs from the master gets a role only after all others, and *cssc status* sho
 *failback*
 	The master hands over to a node that precedes it in the node table when that node has been fit for this long. That
 	excludes a node from which an operator has moved the role with *cssc switchover*, and one that has reached flap_limit or
-	whose promote has failed within flap_window; *cssc sequence retry promote* on it, or a boot, ends that. Nodes may
-	have different values. Default: "0s", never.
+	whose promote has failed within flap_window; *cssc sequence retry promote* on it, or a boot, ends that. Default: "0s", never.
 
 *two_node*
-	Without a witness, neither of two nodes can tell a dead peer from a broken link. With
-	_hold_, the default, the master continues alone if it loses the other node, and no node
-	takes over automatically from a silent master. A planned change of master works, also from one that cannot save. An operator who knows
-	that a node is off can run *cssc failover*. A third voter with eligible = false, on
-	any small machine, is better.
+	What happens if exactly two nodes have a vote. With either value, the master continues alone if it loses the other node.
 
-	With _fence_, the master continues alone as well, but the vice switches a lost master off and then takes over. Both nodes
-	need a _[[fence]]_ entry. It applies while exactly two nodes have a vote. A vice that would serve worse takes over only from a
-	master that is off already.
+	With _hold_, the default, a takeover from a silent master needs *cssc failover --fenced*. A planned change of master works, also
+	from one that cannot save its state. With _fence_, the vice powers a lost master off and takes over. Both nodes then need a
+	_[[fence]]_ entry. A vice that would serve worse takes over only from a master that is off already.
 
 *require_stopped*
 	With true, a new master starts its services only after a proof that those of the previous master have stopped: that
 	node's own report, a confirmed power-off, the timeout of its watchdog, or *cssc failover --fenced*. Set it if the
 	nodes share a disk. Without a _[[fence]]_ entry or a watchdog, the loss of a master then needs an operator. The key can change
-	in a running cluster; turning it off does not end a wait in progress. See *cssc-safety*(7). Default: false.
+	in a running cluster; turning it off does not end a wait in progress. Default: false.
 
 *watchdog*
 	The hardware watchdog that resets a master whose services outlast its lease, such as "/dev/watchdog0", see
-	*cssc-guard*(8). Nodes may have different values. Default: none.
+	*cssc-guard*(8). Default: none.
 
 *watchdog_timeout*
-	The timeout to request from the driver of the watchdog, in whole seconds from "1s" to "10m". Nodes may have different
-	values. Default: "10s".
+	The timeout to request from the driver of the watchdog, in whole seconds from "1s" to "10m". Default: "10s".
 
 *self_fence*
 	_off_ or _reboot_: what a node does if it cannot stop the services of a lost role.
 	Default: _off_.
 
 *stray*
-	_stop_ or _report_: what the agent does with a unit that runs on this node without its role. Every node shows
-	it as a problem in both cases. The agent never stops a unit whose condition is masked, see *cssc-units*(7), nor
-	while it knows no master, unless it was master itself and has given up the role. Nodes may have different values.
-	It also applies to a _[[resource]]_ that a probe finds. With either value, other nodes do not start that resource until it is
-	stopped, see *cssc-resource*(8). Default: _stop_.
+	_stop_ or _report_: what the agent does with a unit or a resource that runs on this node without its role. Every node shows it as a
+	problem in both cases. The agent never stops a unit whose condition is masked, see *cssc-units*(7). While it knows no master, it
+	stops nothing unless it was master itself and has given up the role. Default: _stop_.
 
 Four times are derived from the lease and seldom need to be set:
 
 *renew_every*
-	Base interval for lease renewals. After an answered renewal, the next one follows at 1.6 times this interval;
-	if that is under 62.5 ms, the factor rises to at most 2. After an unanswered one, the factor is 0.4 or less. At least two
-	intervals must fit into cease_after.
-	Default: an eighth of the lease.
+	Sets how often the master renews its lease, see *cssc-safety*(7): by default 1.6 times this interval after an answered renewal.
+	At least two intervals must fit into cease_after. Default: an eighth of the lease.
 
 *cease_after*
 	After this time without a response from a majority, the master begins to release the role.
@@ -501,10 +472,8 @@ Four times are derived from the lease and seldom need to be set:
 
 # [[fence]]
 
-A device that switches the power of a node: a management board, a power switch or a hypervisor. The other nodes use it
-for a master that cannot stop its services, and with two_node = "fence" or require_stopped = true for a silent one.
-*cssc failover --fenced* asks it whether the node is off. A device is named after its node and its place among the entries of
-that node: n1/2 is the second entry for n1.
+A device that switches the power of a node: a management board, a power switch or a hypervisor. *cssc-safety*(7) says which nodes are
+powered off. A device is named after its node and its place among the entries of that node: n1/2 is the second entry for n1.
 
 *node*
 	The node that the device switches. Required.
@@ -544,8 +513,9 @@ NAME is master or vice. Nodes may have different values.
 		where it is the default.
 
 	_restart_
-		The node restarts the unit: at once, then after 1, 2, 4 and 8 s, and then every 10 s. A unit whose check fails is
-		stopped first, if docs/services.md expects a gain. A component is only reported. Default for the vice.
+		The node restarts the unit: at once, then after 1, 2, 4 and 8 s, and then every 10 s. It also restarts a unit whose check
+		fails, unless the unit answers an HTTP check with 502 or 504, or with an error since its start or on other nodes too. A
+		component is only reported. Default for the vice.
 
 	_report_
 		The failure is only reported.
@@ -611,9 +581,7 @@ and InhibitDelayMaxSec=. *cssc verify* reports a time that does not fit.
 
 # [endpoints]
 
-HTTP endpoints for load balancers and monitoring, see *cssc-agent*(8) and
-*cssc-metrics*(7). They are off unless *listen* is set. *cssc reload* applies a
-change.
+HTTP endpoints for load balancers and monitoring, see *cssc-agent*(8) and *cssc-metrics*(7).
 
 *listen*
 	_ip:port_, like "127.0.0.1:7947" or "[::1]:7947"; 0.0.0.0 and [::] are all addresses of
@@ -659,7 +627,7 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 
 *lenient_status_check*
 	*cssc status --check* ignores handovers, units that were stopped by hand or have failed on another node, closed ports,
-	lagging cluster states, and the lack of a successor. Set after 0.1 and 0.2.
+	lagging cluster states, and that no node could take over. Set after 0.1 and 0.2.
 
 *allow_unlisted_requests*
 	A *remote_operations* that is not empty, and names none of pause, keys, fence and failover, allows all four. Set after 0.1, 0.2 and 0.3.
@@ -674,7 +642,7 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 	After *cssc switchover --force*, the role stays on the new master although clients are not served there. Set after 0.3.
 
 *refuse_repeated_join*
-	*cssc join* on a member exits with status 4. Set after 0.2.
+	*cssc join* on a node of the cluster exits with status 4. Set after 0.2.
 
 *keep_connections*
 	The stop of an address's unit does not reset the TCP connections to it. Set after 0.2.
@@ -738,8 +706,8 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 # FILES
 
 /etc/cssc/cssc.toml, /etc/cssc/conf.d/\*.toml
-	Read in this order. A package can install a file in conf.d, for example with the components of its service.
-	*cssc apply* keeps the mode of each node's cssc.toml. With mode 0600, *cssc doctor* skips the checks that need the file unless root runs it.
+	A package can install a file in conf.d, for example with the components of its service. *cssc apply* keeps the mode of each
+	node's cssc.toml. With mode 0600, *cssc doctor* needs root for the checks of that file.
 
 /etc/cssc/keyring
 	The default file of *cssc keys generate*.
@@ -776,10 +744,6 @@ profile = "fast"
 Levels and a component:
 
 ```
-[sequence.init]
-levels = 10
-timeout = "90s"
-
 [sequence.init.level.3]
 timeout = "5m"
 
@@ -787,26 +751,6 @@ timeout = "5m"
 name = "naming"
 required = ["init:0", "shut:last"]
 on_failure = "hold"
-```
-
-One address for the clients of the master, and one to read from the vice:
-
-```
-[[address]]
-ip = "192.0.2.100/24"
-
-[[address]]
-ip = "192.0.2.101/24"
-role = "vice"
-```
-
-A file system of the master:
-
-```
-[[resource]]
-name = "data"
-agent = "ocf:heartbeat:Filesystem"
-parameters = { device = "/dev/vg0/data", directory = "/srv/data", fstype = "ext4" }
 ```
 
 A resource whose password only root can read:
@@ -817,30 +761,6 @@ name = "db"
 agent = "ocf:heartbeat:pgsql"
 parameters = { monitor_user = "monitor" }
 secrets_file = "/etc/cssc/secrets/db.toml"  # has the line: monitor_password = 'example'
-```
-
-One of many nodes without a vote or a role, in a separate file:
-
-```
-[[node]]
-name = "edge-001"
-address = "edge-001.example"
-vote = false
-eligible = false
-```
-
-Limit the operations from other nodes, and the time of a shutdown:
-
-```
-[security]
-keyring = "/etc/cssc/keyring"
-remote_operations = ["switchover", "qualify", "disqualify"]
-
-[sequence.shut]
-timeout = "20s"
-
-[shutdown]
-timeout = "10m"
 ```
 
 # SEE ALSO

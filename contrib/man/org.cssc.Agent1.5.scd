@@ -19,7 +19,7 @@ org.cssc.Agent1 - the D-Bus interface of cssc-agent
 
 In _NAME_, a leading digit and every byte other than a letter or a digit is escaped as an underscore and two hexadecimal digits.
 
-No method waits for an operation to end. Undefined flags and options are rejected. The last argument of every signal is a dictionary; later versions may add keys, so ignore unknown ones. Properties change before the signals that explain the change. A client that connects late can read the current state from the properties.
+No method waits for an operation to end. The argument _flags_ must be 0 unless the method defines a flag, and unknown options are rejected. The last argument of every signal is a dictionary; later versions may add keys, so ignore unknown ones. Properties are read-only, and change before the signals that explain the change. *ACCESS* lists the polkit action of each method.
 
 ## Callbacks at levels
 
@@ -31,9 +31,9 @@ The agent may restart at any time. Registrations and open invocations survive th
 
 The info of an invocation contains the role and the term as of the start of the run. The term is a fencing token: send it with every message, and reject messages with an older one.
 
-There are two cases without a callback. A component that registers late is not called for levels that have already passed; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_ or _reconnect_. _contrib/examples/tally_ in the source tree is a pair of services that does all of this.
+There are two cases without a callback. A component that registers late is not called for levels that have already passed; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_ or _reconnect_.
 
-There are clients for C (*libcssc*(3)), Python (module _cssc_), Go (package _dbusapi_ in the source) and shells (*cssc run-callback*, see *cssc*(1)). A service that only has to run at a level needs no client, see *cssc-units*(7). _contrib/examples/porter_ in the source tree implements the same service in all four languages.
+There are clients for C (*libcssc*(3)), Python (module _cssc_), Go (package _dbusapi_) and shells (*cssc run-callback*). The source tree has examples in _contrib/examples_: _porter_ in all four languages, and _tally_, a replicated service. A service that only has to run at a level needs no client, see *cssc-units*(7).
 
 # NOTIFICATIONS
 
@@ -57,159 +57,157 @@ The node and its agent, on the object /org/cssc/Agent1.
 ## Methods
 
 *RegisterCallback(s component, s sequence, i level, a{sv} options, out o registration)*
-	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify or qualify; level is 0 to N, or -1 for last. For master-change, reconnect and node-change, see *NOTIFICATIONS*. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry) override the configuration. A component can register for each level of each sequence only once; a second call fails with AlreadyRegistered. The signal may arrive before the reply: be ready to receive it before calling. The registration ends with the connection. Action: register.
+	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify or qualify, or a name under *NOTIFICATIONS*; level is 0 to N, or -1 for last. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry) override the configuration. A second registration of a component for the same level fails with AlreadyRegistered. The signal may arrive before the reply.
 
 *UnregisterCallback(o registration)*
-	Removes one registration of the calling connection. Action: register.
+	Removes one registration of the calling connection.
 
 *Done(t tag, i status, s message)*
-	Answers an invocation. Status 0 means success, and -1 a failure that message explains. The message is joined into one line and truncated to 1024 bytes. Only the connection that was invoked may answer, and only once; a second answer, or one after a cancellation, fails with NoSuchInvocation. Action: register.
+	Answers an invocation. Status 0 means success, and -1 a failure that message explains in one line. Only the connection that was invoked may answer, and only once; a second answer, or one after a cancellation, fails with NoSuchInvocation.
 
 *ReportHealth(s component, b healthy, s reason)*
-	Reports that a component is unhealthy, with the reason (at most 1024 bytes), or healthy again. Fails with NoSuchRegistration unless the calling connection has registered the component. An unhealthy component that is registered for promote or demote is treated like a failed unit of the node's role, so a master hands over; any other one also makes the node not ready. The report is cleared when the component's registrations end. Action: register.
+	Reports that a component is unhealthy, with the reason, or healthy again. Fails with NoSuchRegistration unless the calling connection has registered the component. An unhealthy component that is registered for promote or demote is treated like a failed unit of the node's role, so a master hands over; any other one also makes the node not ready. The report is cleared when the component's registrations end.
 
 *GetInSync(s component, t flags, out as members)*
-	Lists the members of a component's in-sync set: the nodes that have every acknowledged write. The list is empty if there is no set. The master confirms the answer, so the call fails without one. No flags are defined.
+	Lists the in-sync set of a component: the nodes that have every acknowledged write. The list is empty if there is no set. The master confirms the answer, so the call fails without one.
 
 *AddInSync(s component, t term, as nodes, t flags, out as members)*
-	Adds nodes to the in-sync set of a component, and lists the members. The first change creates the set with the master as a member; from then on only members are promoted. Refused unless this node is the master of the term. From the start of the call, whatever its result, the service must acknowledge no write without these nodes. No flags are defined. Action: register.
+	Adds nodes to the in-sync set of a component, and lists the set. The first change creates the set with the master in it; from then on only nodes in sync are promoted. Refused unless this node is the master of the term. From the start of the call, whatever its result, the service must acknowledge no write without these nodes.
 
 *RemoveInSync(s component, t term, as nodes, t flags, out as members)*
-	Removes nodes from the in-sync set, and lists the members. It returns when these nodes can no longer be promoted; only then may the service acknowledge writes without them. After an error the outcome is unknown, and the call may be repeated. Refused like AddInSync, and for the master itself. No flags are defined. Action: register.
+	Removes nodes from the in-sync set, and lists the set. It returns when these nodes can no longer be promoted; only then may the service acknowledge writes without them. After an error the outcome is unknown, and the call may be repeated. Refused like AddInSync, and for the master itself.
 
 *DeleteInSync(s component, t term, t flags)*
-	Deletes the in-sync set of a service that the cluster no longer runs. Refused like AddInSync. No flags are defined. Action: failover.
+	Deletes the in-sync set of a service that the cluster no longer runs. Refused like AddInSync.
 
 *ReportReplicas(s component, a(sxss) replicas, t flags)*
-	Replaces what this node's service has reported about the copies of its data: node, lag in bytes or -1, state, and obstacle. The master's service may report on up to 32 nodes, any other one on its own node. An obstacle that is not empty refuses a switchover to that node. Texts are cut off at 200 bytes, and a report expires after 30 seconds. No flags are defined. Action: register.
+	Replaces what this node's service has reported about the copies of its data: node, lag in bytes or -1, state, and obstacle. The master's service may report on up to 32 nodes, any other one on its own node. An obstacle that is not empty refuses a switchover to that node. Texts are cut off at 200 bytes, and a report expires after 30 seconds.
 
 *ReportStandby(s component, t current_usec, t flags)*
-	Says for how long from now this node's copy is recent enough for readers; more than 30 seconds count as 30. Afterwards the copy is stale until the next call, and a vice has no addresses. Flag 1 means that the copy is excluded from the in-sync set for good. The report counts while the component has a set, and until the node reboots. Action: register.
+	Says for how long from now this node's copy is recent enough for readers; more than 30 seconds count as 30. Afterwards the copy is stale until the next call, and a vice has no addresses. Flag 1 means that the copy is excluded from the in-sync set for good. The report counts while the component has a set, and until the node reboots.
 
 *GetPendingCallbacks(out a(tsosita{sv}) invocations)*
 	Lists the open invocations of the calling connection: tag, component, registration, sequence, level, flags and info as in the Callback signal. Call it after the owner of the agent's name has changed: invocations that are not listed were canceled, and listed ones that the client does not know were missed.
 
 *SubscribeCancellation(t flags)*
-	Subscribes to the SequenceCanceled signal. A second call on the same connection fails with AlreadyRegistered. No flags are defined. Action: register. If polkit denies it, as a rule for one component does, the call succeeds and takes effect with the first registration of the connection.
+	Subscribes to the SequenceCanceled signal. A second call on the same connection fails with AlreadyRegistered. If polkit denies it, as a rule for one component does, the call succeeds and takes effect with the first registration of the connection.
 
 *RequestOperation(s operation, s node, t flags, a{sv} options, out o operation\_path)*
-	Starts an operation and returns immediately. Operation is disqualify, qualify, shutdown, switchover or start (rejoin after a shutdown with noboot); or, for the whole cluster, cluster-shutdown (all nodes in order, the master last) or rolling-reboot (one node at a time). An empty node means this node, or the master for a switchover or a cluster-wide operation. OperationRemoved and the properties of the operation's object report the result. Action: that of the operation.
-
-	Only one operation that affects the cluster runs at a time. A second one fails with OperationInProgress, which names the first; a shutdown with force does not wait.
-
-	Another node must allow the operation in its security.remote\_operations. An operation on another node also has a local object, with a number above 1000000, until it ends there or fails because the node is lost. If this agent restarts, the operation continues but is no longer tracked.
+	Starts an operation and returns immediately. Operation is disqualify (lock), qualify (unlock), shutdown, switchover or start; or, for the whole cluster, cluster-shutdown or rolling-reboot. *cssc*(1) describes them, and what applies to other nodes. An empty node means this node, or the master for a switchover or a cluster-wide operation. OperationRemoved and the properties of the operation's object report the result. An operation on another node also has a local object, with a number above 1000000. While one runs, a second one fails with OperationInProgress, except for a shutdown with force.
 
 	Flag 1 is noboot: the shutdown is not followed by a reboot. Options: mode (s: reboot, poweroff, halt, noboot, standalone, soft-reboot; for shutdown and cluster-shutdown only, except that rolling-reboot accepts soft-reboot), to (s: the node that should take over; switchover only), force (b), reason (s), callbacks-only (b: leave the units to systemd, which is already stopping them; only for a shutdown of this node).
 
 *PlanOperation(s operation, s node, t flags, a{sv} options, out as steps)*
-	Checks an operation and returns its steps as text, one per line; changes nothing. Arguments, errors and action as for RequestOperation.
+	Checks an operation and returns its steps as text, one per line; changes nothing. Arguments and errors as for RequestOperation.
 
 *ListObstacles(s operation, s node, t flags, a{sv} options, out a(sssssasb) obstacles)*
-	Lists why the operation would be refused, see *PROBLEMS*; the list is empty if it would start. Changes nothing. Arguments, action and all errors except Refused as for RequestOperation.
+	Lists why the operation would be refused, see *PROBLEMS*; the list is empty if it would start. Changes nothing. Arguments and all errors except Refused as for RequestOperation.
 
 *Shutdown(s mode, out o operation\_path)*
-	Shuts this node down. Mode is reboot, poweroff, halt, noboot, standalone or soft-reboot; it has no default. Shutdown, Switchover, Lock and Unlock are short forms of RequestOperation, with its result and errors. The operation continues when the connection ends. Action: shutdown.
+	Shuts this node down. Mode is as for RequestOperation, and has no default. Shutdown, Switchover, Lock and Unlock are short forms of RequestOperation, with its result and errors. The operation continues when the connection ends.
 
 *Switchover(s to, out o operation\_path)*
-	Hands the master role over to a node; an empty name means the vice. Action: switchover.
+	Hands the master role over to a node; an empty name means the vice.
 
 *Lock(s node, out o operation\_path)*
-	Takes a node out of service until Unlock; an empty name means this node. A master first hands over. Action: disqualify.
+	Takes a node out of service until Unlock; an empty name means this node. A master first hands over.
 
 *Unlock(s node, out o operation\_path)*
-	Lets a node hold a role again; an empty name means this node. Action: qualify.
+	Lets a node hold a role again; an empty name means this node.
 
 *MasterReady(out s node, out t term)*
 	Returns the master and its term, or fails with TryAgain while no master is ready for service.
 
 *GetConfig(s key, out v value)*
-	Returns one configuration value: channel, event.master-ready, event.disqualified, event.qualified (how to subscribe to the events), levels.SEQUENCE (the highest numbered level), and further keys of the agent's configuration.
+	Returns one value, see *CONFIGURATION KEYS*.
 
 *GetStatus(t flags, out s json)*
-	Returns all properties and lists as one JSON document. No flags are defined.
+	Returns all properties and lists as one JSON document, see *STATUS DOCUMENT*.
 
 *ListNodes(t flags, out a(ssstbbbsso) nodes)*
-	Lists the nodes of the cluster as this node sees them: node, state, role, term, eligible, qualified, alive, why (the reason for a missing role, or another problem), address, object. No flags are defined.
+	Lists the nodes of the cluster as this node sees them: node, state, role, term, eligible, qualified, alive, why (the reason for a missing role, or another problem), address, object.
 
 *ListRegistrations(t flags, out a(tssisstso) registrations)*
-	Lists the registrations: number, component, sequence, level, connection, unit, time limit in microseconds (0 = as configured), failure policy, object. No flags are defined.
+	Lists the registrations: number, component, sequence, level, connection, unit, time limit in microseconds (0 = as configured), failure policy, object.
 
 *ListOperations(t flags, out a(tsssssto) operations)*
-	Lists running and recent operations, including those on other nodes that were requested here: number, operation, node, requester, step, result (running, done, failed, canceled), start on the boot-time clock in microseconds, object. No flags are defined.
+	Lists running and recent operations, including those on other nodes that were requested here: number, operation, node, requester, step, result (running, done, failed, canceled), start on the boot-time clock in microseconds, object.
 
 *ListMembers(t flags, out a(ssss) members)*
-	Lists the units that the level targets want: unit, target, outcome of the last task, reason. No flags are defined.
+	Lists the units that the level targets want: unit, target, outcome of the last task, reason.
 
 *History(u limit, t flags, out as records)*
-	Returns the newest run records, newest first, each as a JSON document; limit 0 means all. No flags are defined.
+	Returns the newest run records, newest first, each as a JSON document; limit 0 means all.
 
 *NodeStatus(s node, t flags, out s json)*
-	Returns the document of GetStatus from the agent of any node, with a reading of its clocks; an empty name is this node. Fails with Unreachable if the node is unreachable. Lists that are too long for a message are omitted, and the problems say so. Before any list is omitted, diagnosis and the per-node problems are reduced to those of the responding node. No flags are defined.
+	Returns the document of GetStatus from the agent of any node, with a reading of its clocks; an empty name is this node. Fails with Unreachable if the node is unreachable. Lists that are too long for a message are omitted, and the problems say so. Before any list is omitted, diagnosis and the per-node problems are reduced to those of the responding node.
 
 *NodeHistory(s node, u limit, t flags, out as records)*
-	Like History, but for any node; an empty name is this node. Returns the newest runs that fit into one response. Fails with Unreachable if the node is unreachable. No flags are defined.
+	Like History, but for any node; an empty name is this node. Returns the newest runs that fit into one response. Fails with Unreachable if the node is unreachable.
 
 *Retry(s sequence, t flags)*
-	Retries the failed participants of the held run; fails with NotHeld if no run is held. No flags are defined. Action: sequence.
+	Retries the failed participants of the held run; fails with NotHeld if no run is held.
 
 *Skip(s sequence, t flags)*
-	Continues the held run without the failed participants; fails with NotHeld if no run is held. No flags are defined. Action: sequence.
+	Continues the held run without the failed participants; fails with NotHeld if no run is held.
 
 *Abort(s sequence, t flags)*
-	Ends the held run as failed; fails with NotHeld if no run is held. No flags are defined. Action: sequence.
+	Ends the held run as failed; fails with NotHeld if no run is held.
 
 *Sync(t flags)*
-	Starts missing units of levels that are already reached, in level order; fails with Busy while a run is in progress. No flags are defined. Action: sequence.
+	Starts missing units of levels that are already reached, in level order; fails with Busy while a run is in progress.
 
 *Reload(t flags)*
-	Reloads the configuration. An invalid one is rejected with InvalidArgs, and the previous one stays active. After 3 minutes the call fails with TryAgain, and the reload continues. No flags are defined. Action: reload.
+	Reloads the configuration. An invalid one is rejected with InvalidArgs, and the previous one stays active. After 3 minutes the call fails with TryAgain, and the reload continues.
 
 *Keys(s verb, s key, t flags, out a(sbasas) keys)*
-	Performs verb, then asks every node for the keys that encrypt gossip and votes. The verb list changes nothing. The verb rotate creates a new key, distributes it to every node, switches to it, and then removes the other keys from every node. The verb remove removes the named key, which must not be in use, from every node; only remove uses the argument key.
+	Performs the verb list, rotate or remove as *cssc keys* does, and then lists the keys of all nodes. Only remove uses the argument key. Each entry has an identifier of 12 hexadecimal digits, whether the key is the primary one, the nodes that have it, and the configured nodes that lack it or have not answered. The key itself is never returned.
 
-	A key is identified by 12 hexadecimal digits. The key itself is never returned. Each entry holds the identifier, whether the key is the primary one, the nodes that have it, and the configured nodes that lack it or have not answered. The call may take several seconds. It is refused in a cluster of one. Rotate and remove are also refused if a node does not answer; the previous key then stays in use, and the call can be repeated. They are also refused during an upgrade from version 0.1 or 0.2, and if another such call comes in between. No flags are defined. Action: keys.
+	The call may take several seconds, and is refused in a cluster of one. If a node does not answer, rotate and remove are refused; the previous key stays in use, and the call can be repeated.
 
 *ResetVoter(t flags)*
-	Forms the cluster without the unreachable nodes, if neither this node nor a reachable one has a record of the voters. The caller confirms that those nodes are off and will stay off; otherwise there may be two masters. No flags are defined. Action: voter.
+	Does what *cssc voter reset* does. The caller confirms that the unreachable nodes are off and will stay off; otherwise there may be two masters.
 
 *Failover(s fenced\_node, t flags, a{sv} options)*
-	Confirms that the fenced nodes, separated by commas, are off and will not run while disconnected from this node. If the others cannot elect a master without them, this node becomes master, and every unreachable node must be named. If one of them is still running, there will be two masters. On the master, it takes their votes and ends every wait for them. Refused if a named node is reachable and has not been reinstalled, if the fence device of a silent one reports that it has power, and if this node may not be in sync. Options: reason (s); force (b) overrides the fence device; accept-data-loss (b) promotes this node although it may not be in sync, once, and allows an empty list of nodes. No flags are defined. Action: failover.
+	Does what *cssc failover* does. The caller confirms that the fenced nodes, separated by commas, are off and will not run while disconnected from this node; otherwise there will be two masters. Options: reason (s); force (b) overrides a fence device that reports power; accept-data-loss (b) promotes this node although it may not be in sync, once, and allows an empty list of nodes.
 
 *Pause(t usec, t flags, a{sv} options, out t until\_usec, out as missed)*
-	Keeps all roles and services as they are for usec microseconds, from one second to 24 hours, or sets a new end for a pause. Returns when a quorum has stored it, with the end in microseconds since the epoch and the voters and eligible nodes that have not confirmed it. Refused without a master, during an operation, and while a node runs version 0.1 or 0.2. Options: reason (s). No flags are defined. Action: pause.
+	Does what *cssc pause* does, for usec microseconds, from one second to 24 hours. Returns the end in microseconds since the epoch, and the voters and eligible nodes that have not confirmed the pause. Options: reason (s).
 
 *Resume(t flags, out b was\_paused)*
-	Ends the pause, and returns whether there was one. Resume and a further Pause are refused while no majority of the voters answers the master. No flags are defined. Action: pause.
+	Ends the pause, and returns whether there was one. Resume and a further Pause are refused while no majority of the voters answers the master.
 
 *ForgetCluster(t flags)*
-	Makes this node forget its cluster, votes and promises, so that it can join another cluster. Refused while the node is master or follows one. No flags are defined. Action: voter.
+	Does what *cssc voter forget* does.
 
 *MergeNode(s node, t flags)*
-	Makes a listed node that belongs to another cluster stop its services, forget that cluster, and join the one of this node. Returns when the node has begun; a node of this cluster does nothing. Refused if this cluster has no master, or if that node's security.remote\_operations lacks shutdown or start. Flag 1 only checks. Action: voter.
+	Makes a listed node that belongs to another cluster stop its services, forget that cluster, and join the one of this node. Returns when the node has begun; a node of this cluster does nothing. Refused if this cluster has no master, or if that node's security.remote\_operations lacks shutdown or start. Flag 1 only checks.
 
 *Fence(s node, s action, u method, t flags, out t attempt)*
-	Begins one of three actions with the fence devices. The action status makes every node check the devices of the others, and needs no node; GetStatus shows the results. The action test switches a locked node off and on with each method, or with the given one unless that is 0, and checks that this node boots. The action on switches a node on. Returns the ID of the attempt in FenceHistory, or 0. Flag 1 only checks. Action: fence.
+	Begins an action with the fence devices: status, test or on, as for *cssc fence check*, *cssc fence test* and *cssc fence on*. The action status needs no node, and GetStatus shows its results. Method 0 tests every method. Returns the ID of the attempt in FenceHistory, or 0. Flag 1 only checks.
 
 *FenceHistory(s node, u limit, t flags, out as attempts)*
-	The attempts that a node has made to switch another one, newest first, as JSON documents. An empty name means this node, and limit 0 all that fit into one response. No flags are defined.
+	The attempts that a node has made to switch another one, newest first, as JSON documents. An empty name means this node, and limit 0 all that fit into one response.
 
 *Apply(ay file, t flags, a{sv} options, out as plan)*
-	Replaces cssc.toml on every node. File is its text, plain or compressed with gzip. Every reachable node checks it first; if any node rejects it, nothing changes. Returns the changes and the steps as soon as a quorum has saved the text; the nodes then load it on their own. Flag 1 only checks, and appends the nodes' warnings about resources to the steps. Options: reason (s). Action: apply.
+	Replaces cssc.toml on every node, as *cssc apply* does. File is its text, plain or compressed with gzip. Returns the changes and the steps as soon as a quorum has saved the text; the nodes then load it on their own. Flag 1 only checks, and appends the nodes' warnings about resources to the steps. Options: reason (s).
+
+	Apply, ApplyConfiguration and Join take up to 10 minutes for the nodes' checks, which is longer than the default timeout of most D-Bus libraries. After the error Timeout, ConfigHistory tells the outcome.
 
 *ApplyConfiguration(ay file, t flags, a{sv} options, out as plan, out t base, out t generation)*
-	Like Apply, and also returns the generation that the plan was made for and the one that a quorum has saved. They are equal after flag 1 or an empty plan. Options: reason (s); base (t), which refuses the call unless it is the agreed generation; force (b), which accepts a new or changed check that fails, and a removal that leaves the master without a successor. Pass the base of a checked plan, so that a stale plan is refused. The call takes as long as the nodes need for their checks, at most 10 minutes, like Apply and Join. That is longer than the default timeout of most D-Bus libraries. After the error Timeout the outcome is unknown; ConfigHistory tells it. Action: apply.
+	Like Apply, and also returns the generation that the plan was made for and the one that a quorum has saved. They are equal after flag 1 or an empty plan. Options: reason (s); force (b), as for *cssc apply*; base (t), which refuses the call unless it is the agreed generation. Pass the base of a checked plan, so that a stale plan is refused.
 
 *PlanConfiguration(ay file, t flags, a{sv} options, out a(sass) steps, out t base)*
-	Like ApplyConfiguration with flag 1, and returns each line of the plan as kind, nodes and text. The kinds are _stop-nodes_ (these nodes run and are no longer listed; shut them down before the change), _replace-edit_ (the change replaces a cssc.toml that was edited on these nodes), _trial_ (a result of the trial of a check) and the empty one. No flags are defined. Action: apply.
+	Like ApplyConfiguration with flag 1, and returns each line of the plan as kind, nodes and text. The kinds are _stop-nodes_ (these nodes run and are no longer listed; shut them down before the change), _replace-edit_ (the change replaces a cssc.toml that was edited on these nodes), _trial_ (a result of the trial of a check) and the empty one.
 
 *ConfigHistory(t flags, out a(ttsssas) entries, out b confirmed)*
-	The agreed cssc.toml and the earlier ones that the cluster keeps, the newest first: generation, time in microseconds since 1970, requester, reason, text without [local], and the changes against the entry before. Confirmed is false if no master with a quorum answered; the entries are then this node's copy and may be outdated. The texts contain the parameters of resources, so the call needs authorization. No flags are defined. Action: apply.
+	The agreed cssc.toml and the earlier ones that the cluster keeps, the newest first: generation, time in microseconds since 1970, requester, reason, text without [local], and the changes against the entry before. Confirmed is false if no master with a quorum answered; the entries are then this node's copy and may be outdated.
 
 *Rollout(t generation, t flags, out a(ssts) nodes)*
-	How far each node is with a generation: name, state, the generation that is active there or 0, and details. The states are _active_ (it has loaded that generation or a later one, and started what that adds), _pending_, _away_ (it is unreachable) and _failed_. No flags are defined.
+	How far each node is with a generation: name, state, the generation that is active there or 0, and details. The states are _active_ (it has loaded that generation or a later one, and started what that adds), _pending_, _away_ (it is unreachable) and _failed_.
 
 *Join(s address, t flags, a{sv} options, out as plan)*
-	Fetches the cluster configuration from the node at the address, and restarts the agent. A new node discards its votes, and is refused while its services are running. A member that has missed a change of ports or addresses catches up. Flag 1 only checks. Options: keyring (s), the file with the cluster's keys, or empty for a cluster without encryption; the default is /etc/cssc/keyring. Action: apply.
+	Fetches the cluster configuration from the node at the address, and restarts the agent. A new node discards its votes, and is refused while its services are running. A node of the cluster that has missed a change of ports or addresses catches up. Flag 1 only checks. Options: keyring (s), the file with the cluster's keys, or empty for a cluster without encryption; the default is /etc/cssc/keyring.
 
 ## Signals
 
@@ -250,7 +248,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	A run has ended: completed, failed or canceled. Info: reason, cause, role (s), term (t).
 
 *ComponentFailed(s component, s sequence, i level, s reason, a{sv} info)*
-	A participant has failed; sent once. Info: kind (s: callback or member), policy (s), run (t), target (s, members only).
+	A participant has failed; sent once. Info: kind (s: callback, or member for a unit), policy (s), run (t), target (s, units only).
 	A unit that fails after its start, while no run waits for it, has after\_start (b) instead of policy and run; the level
 	is the one that starts it. So does an unhealthy component; the level is then that of its registration.
 
@@ -261,8 +259,6 @@ The node and its agent, on the object /org/cssc/Agent1.
 	An operation has ended: done, failed or canceled. Its properties are updated first. Info: operation, by, mode, to, reason, error (s).
 
 ## Properties
-
-All are read-only.
 
 *Node s*
 	Name of this node.
@@ -364,8 +360,6 @@ One node of the cluster, as this node sees it, on /org/cssc/Agent1/node/NAME.
 
 ## Properties
 
-All are read-only.
-
 *Name s*
 	Name of the node. Never changes.
 
@@ -427,28 +421,28 @@ One operation, on /org/cssc/Agent1/operation/NUMBER, while it runs and for a whi
 
 ## Properties
 
-All are read-only.
+Only Step, Result, Error and EndedUSec change.
 
 *Id t*
-	Number of the operation. Never changes.
+	Number of the operation.
 
 *Kind s*
-	Operation: disqualify, qualify, shutdown, switchover, start, cluster-shutdown, rolling-reboot. Never changes.
+	Operation: disqualify, qualify, shutdown, switchover, start, cluster-shutdown, rolling-reboot.
 
 *Node s*
-	Node it acts on. Never changes.
+	Node it acts on.
 
 *Mode s*
-	Ending of a shutdown; none for other operations. Never changes.
+	Mode of a shutdown; none for other operations.
 
 *To s*
-	Node that takes over; empty if none was requested. Never changes.
+	Node that takes over; empty if none was requested.
 
 *By s*
-	User who requested it. Never changes.
+	User who requested it.
 
 *RequestReason s*
-	Reason that the requester gave. Never changes.
+	Reason that the requester gave.
 
 *Step s*
 	Current step: a level, or the node that it is waiting for.
@@ -460,7 +454,7 @@ All are read-only.
 	Why it failed; empty otherwise.
 
 *StartedUSec t*
-	Start on the boot-time clock in microseconds. Never changes.
+	Start on the boot-time clock in microseconds.
 
 *EndedUSec t*
 	End on the boot-time clock in microseconds; 0 while it runs.
@@ -471,41 +465,38 @@ One registration, on /org/cssc/Agent1/registration/NUMBER.
 
 ## Properties
 
-All are read-only.
+None of them changes.
 
 *Id t*
-	Number of the registration; unique within a boot. Never changes.
+	Number of the registration; unique within a boot.
 
 *Component s*
-	Component that registered. Never changes.
+	Component that registered.
 
 *Sequence s*
-	Sequence in which it is called. Never changes.
+	Sequence in which it is called.
 
 *Level i*
-	Level at which it is called, -1 for last. Never changes.
+	Level at which it is called, -1 for last.
 
 *Client s*
-	Connection that is called. Never changes.
+	Connection that is called.
 
 *Unit s*
-	Unit in which the connection's process runs; empty when unknown. Never changes.
+	Unit in which the connection's process runs; empty when unknown.
 
 *TimeoutUSec t*
-	Time limit in microseconds; 0 = as configured. Never changes.
+	Time limit in microseconds; 0 = as configured.
 
 *OnFailure s*
-	Failure policy; inherit = as configured. Never changes.
+	Failure policy; inherit = as configured.
 
 # STATUS DOCUMENT
 
-_GetStatus_ returns one JSON object, whose fields *cssc-json*(5) lists. Times are nanoseconds on the boot-time clock, durations are nanoseconds unless the name says otherwise, and levels are the strings "0" to "99" and "last". Keys are only ever added.
-
-node, cluster, version, state, role, term, master, vice, qualified, ready, master\_ready, quorate, headless, lease\_remaining\_usec, config\_hash, need\_reload, problems, election, why, voters, voters\_heard
-	As the properties of the Manager.
+_GetStatus_ returns one JSON object, whose fields and types *cssc-json*(5) lists. Keys are only ever added. Most fields are the properties and lists above, in snake case. The others are:
 
 diagnosis, why\_kind
-	As the properties of the Manager, see *PROBLEMS*. The status of an earlier release has no diagnosis. In the list nodes, problem is the problem that why describes.
+	See *PROBLEMS*. The status of an earlier release has no diagnosis. In the list nodes, problem is the problem that why describes.
 
 reached, reached\_any
 	Highest init level reached; valid only if reached\_any is true.
@@ -514,10 +505,7 @@ syncing
 	Whether missing participants of reached levels are being started; omitted if false.
 
 run
-	The run in progress, omitted if there is none: run, sequence, level, top, phase, reason, cause, term, started, participants.
-
-registrations, members, operations, pending, nodes, lost\_targets
-	Lists with the fields of the objects above.
+	The run in progress, omitted if there is none.
 
 notifications
 	The lists registrations and pending for reconnect and node-change, which clients of earlier releases could not decode in the lists above; omitted if empty. *cssc status --json* merges them.
@@ -661,7 +649,7 @@ The keys of GetConfig. Values are strings unless a type is given:
 
 # ERRORS
 
-Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _org.freedesktop.DBus.Error_. The text names the operation, the cause and what is allowed.
+Short names have the prefix _org.freedesktop.DBus.Error_. The text names the operation, the cause and what is allowed.
 
 *InvalidArgs*
 	An argument is out of range, unknown or of the wrong type.
@@ -684,34 +672,34 @@ Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _o
 *UnknownMethod*, *UnknownInterface*, *UnknownObject*, *UnknownProperty*, *PropertyReadOnly*
 	As in the D-Bus specification.
 
-*.AlreadyRegistered* (org.cssc.Agent1.Error.AlreadyRegistered)
+*org.cssc.Agent1.Error.AlreadyRegistered*
 	The component is already registered for this level of this sequence, or the connection has already subscribed.
 
-*.OperationInProgress* (org.cssc.Agent1.Error.OperationInProgress)
+*org.cssc.Agent1.Error.OperationInProgress*
 	Only one operation runs at a time; the text names the running one.
 
-*.NoSuchRegistration* (org.cssc.Agent1.Error.NoSuchRegistration)
+*org.cssc.Agent1.Error.NoSuchRegistration*
 	The registration does not exist, or has ended.
 
-*.NoSuchInvocation* (org.cssc.Agent1.Error.NoSuchInvocation)
+*org.cssc.Agent1.Error.NoSuchInvocation*
 	The tag is not open: answered, canceled or unknown. This says nothing about the result of the work.
 
-*.NoSuchNode* (org.cssc.Agent1.Error.NoSuchNode)
+*org.cssc.Agent1.Error.NoSuchNode*
 	No node of that name is in the node table.
 
-*.Unreachable* (org.cssc.Agent1.Error.Unreachable)
+*org.cssc.Agent1.Error.Unreachable*
 	Another node is unreachable; nothing has changed there.
 
-*.Refused* (org.cssc.Agent1.Error.Refused)
+*org.cssc.Agent1.Error.Refused*
 	A precondition of the operation does not hold; the text names it, and ListObstacles returns it as data.
 
-*.NotHeld* (org.cssc.Agent1.Error.NotHeld)
+*org.cssc.Agent1.Error.NotHeld*
 	There is no held run of that sequence.
 
-*.TryAgain* (org.cssc.Agent1.Error.TryAgain)
+*org.cssc.Agent1.Error.TryAgain*
 	The value is not known yet, or the agent is starting; wait for the next signal.
 
-*.Busy* (org.cssc.Agent1.Error.Busy)
+*org.cssc.Agent1.Error.Busy*
 	A limit is reached and the call was not accepted; wait for outstanding replies and try again.
 
 # LIMITS
@@ -745,20 +733,45 @@ Names that begin with a dot stand for _org.cssc.Agent1.Error_, the others for _o
 |  authorisation with interaction
 :  120 s
 |  registrations
-:  as configured; by default 1024 per connection and 4096 per node
+:  see _[limits]_ in *cssc.toml*(5)
 
 File descriptors are not accepted. Calls on one connection are processed in order; connections are served round-robin.
 
 # ACCESS
 
-Reading is open to every local user, except for the keys and the text of the configuration. Everything else is restricted to root and to users that polkit authorizes; without polkit, to root alone. The actions are _org.cssc.agent1.register_ (RegisterCallback, UnregisterCallback, Done, ReportHealth, AddInSync, RemoveInSync, ReportReplicas, SubscribeCancellation), _org.cssc.agent1.disqualify_, _.qualify_, _.shutdown_, _.switchover_, _.start_, _.cluster-shutdown_, _.rolling-reboot_ (RequestOperation, its short forms, and PlanOperation), _org.cssc.agent1.sequence_ (Retry, Skip, Abort, Sync), _org.cssc.agent1.reload_ (Reload), _org.cssc.agent1.keys_ (Keys), _org.cssc.agent1.voter_ (ResetVoter, ForgetCluster, MergeNode), _org.cssc.agent1.fence_ (Fence), _org.cssc.agent1.pause_ (Pause, Resume), _org.cssc.agent1.failover_ (DeleteInSync, Failover) and _org.cssc.agent1.apply_ (Apply, ApplyConfiguration, ConfigHistory, Join). Rules may look up the details operation, node, mode, to, component and sequence. The action apply amounts to root on every node.
+The methods below need root, or a polkit authorization for their action; without polkit, they need root. Every local user can call the other methods.
+
+[[ *action*
+:< *methods*
+|  _org.cssc.agent1.register_
+:  RegisterCallback, UnregisterCallback, Done, ReportHealth, SubscribeCancellation, AddInSync, RemoveInSync, ReportReplicas, ReportStandby
+|  _.disqualify_, _.qualify_, _.shutdown_, _.switchover_, _.start_, _.cluster-shutdown_, _.rolling-reboot_
+:  RequestOperation, its short forms, PlanOperation and ListObstacles, for the operation of that name
+|  _.sequence_
+:  Retry, Skip, Abort, Sync
+|  _.reload_
+:  Reload
+|  _.keys_
+:  Keys
+|  _.voter_
+:  ResetVoter, ForgetCluster, MergeNode
+|  _.fence_
+:  Fence
+|  _.pause_
+:  Pause, Resume
+|  _.failover_
+:  Failover, DeleteInSync
+|  _.apply_
+:  Apply, ApplyConfiguration, PlanConfiguration, ConfigHistory, Join
+
+Rules may look up the details operation, node, mode, to, component and sequence. The action apply amounts to root on every node.
 
 For the action register, a connection keeps each answer yes for the same details, and its later calls wait for polkit. A connection that has registered a component may call UnregisterCallback, Done, ReportHealth and SubscribeCancellation without polkit; the agent accepts them only for its own registrations.
 
 # FILES
 
 _/usr/share/dbus-1/interfaces/org.cssc.Agent1.\*.xml_
-	The introspection data, with the documentation above.
+	The introspection data.
 
 _/usr/share/dbus-1/system.d/org.cssc.Agent1.conf_
 	The bus policy.
@@ -790,7 +803,7 @@ busctl call org.cssc.Agent1 /org/cssc/Agent1 org.cssc.Agent1.Manager \
     RequestOperation 'ssta{sv}' switchover '' 0 1 reason s 'new memory'
 ```
 
-Allow the members of a group to request switchovers, in
+Allow the users of a group to request switchovers, in
 /etc/polkit-1/rules.d/50-cssc.rules:
 
 ```

@@ -92,7 +92,7 @@ answered:
 :  The master releases the role: _demote_ runs, with the policy _fence_. If a majority answers
    before demote level 0 has begun, the master continues unaffected.
 |  1780 ms
-:  The agent sends SIGKILL to the control groups of all members of the master's targets that still run.
+:  The agent sends SIGKILL to the control groups of all units of the master's targets that still run.
 |  1880 ms
 :  *cssc-guard*(8) does the same if the agent has not, for example because it was killed, stopped or starved of CPU time.
 |  1980 ms
@@ -229,7 +229,7 @@ other eligible node. The setting takes effect when the running master has record
 
 ## The operator's statement
 
-*cssc failover --fenced* _NODE_,... states that these voters are gone: each is off and stays off until it can reach a member, or has been
+*cssc failover --fenced* _NODE_,... states that these voters are gone: each is off and stays off until it can reach a node of the cluster, or has been
 reinstalled. If the others are no majority, name every silent node; this node then becomes the sole voter, and adds the others when they
 answer. The command is refused if a named voter answers, or its fence device reports power. Nothing else can be verified, and *a wrong
 statement can produce two masters*. *cssc voter reset* states the same of all silent nodes, in a cluster that has never had a master.
@@ -239,7 +239,7 @@ both off. Add a witness, or set *two_node = "fence"*.
 
 ## A node that returns
 
-After a boot, a node asks the listed nodes for a newer record before it votes or stands. Every member answers, also to a node that was
+After a boot, a node asks the listed nodes for a newer record before it votes or stands. Every node of the cluster answers, also to a node that was
 removed, or whose cluster *cssc voter reset* has replaced. A retired voter saves the answer, and elects nobody from then on.
 
 A silent node delays that by 2 s, or one lease if that is longer. A sole voter waits 35 s, or three leases, and for as long as a listed node
@@ -247,8 +247,8 @@ rejects it. *cssc explain* shows the wait.
 
 # CHANGES OF THE CLUSTER
 
-The configuration, the locks, the fingerprints of the keys, the operation in progress, a pause and the in-sync sets are part of the
-*cluster state*. A change succeeds only
+The configuration, the locks, the fingerprints of the keys, the operation in progress, a pause, the in-sync sets, the holder and the vice
+that may fence are part of the *cluster state*. A change succeeds only
 when a majority of the votes has saved it, and every later master has it before it starts anything. Of two concurrent changes, one sees the
 result of the other. No master is needed. A change whose outcome is unknown (exit status 5) takes effect on all nodes or on none;
 *cssc config show* under a master sees which.
@@ -278,7 +278,7 @@ result of the other. No master is needed. A change whose outcome is unknown (exi
 |  3
 :  2
 :  1
-:  The smallest cluster that fails over automatically; the third may be a witness.
+:  The smallest cluster that fails over without fence devices; the third may be a witness.
 |  4
 :  3
 :  1
@@ -318,7 +318,7 @@ Neither can tell a dead peer from a broken link, so no timeout lets a node becom
 Five layers stop the services of a master that may no longer act. Each covers the failure of those before it.
 
 . _demote_ lets services stop cleanly.
-. The agent kills the remaining members before the lease ends.
+. The agent kills the remaining units before the lease ends.
 . *cssc-guard*(8) kills them if the agent does not. It works without the agent, the bus and systemd.
 . *self_fence = "reboot"* reboots the node by force if a process survives SIGKILL, unless the stop makes progress.
 . With *watchdog*, the hardware resets a node on which anything of the role outlasts the lease, even if the guard or the kernel hangs.
@@ -334,8 +334,8 @@ vice has a lease from the master, so it is on at most one node, too.
 
 # WHAT IS NOT GUARANTEED
 
-*A retired node that can ask no member.* Nodes that were declared off still elect a master if they return with a majority of their old
-record and get no answer: the link is dead, all members are off, or the keys were rotated meanwhile. A sole voter does so after 35 s,
+*A retired node that can ask no other.* Nodes that were declared off still elect a master if they return with a majority of their old
+record and get no answer: the link is dead, all other nodes are off, or the keys were rotated meanwhile. A sole voter does so after 35 s,
 except after a rotation. Nodes of 0.3 do not ask, except a sole voter that is still listed. _Do:_ keep them off until the link works, or
 empty their /var/lib/cssc.
 
@@ -384,7 +384,7 @@ counts as a check. If *cssc-address*(8) and the guard both fail, the address can
 frozen node keeps it for 1.25 s after the last renewal. The next master waits if it can reach the node. A virtual machine that resumes may
 answer queued ARP requests; the master's next announcement, within 2 s, brings those clients back.
 
-*Processes that are not members.* Only the control groups of the master's units are killed. That excludes a service that only registers
+*Processes outside the master's units.* Only the control groups of the master's units are killed. That excludes a service that only registers
 callbacks, a user's session, a job on another machine, and what a resource agent starts through systemd, libvirt, a container engine or a
 second *su*. Nothing keeps a user from running a program directly, calling *mount*(8), or masking a unit's condition. A _[[resource]]_ that
 is started by hand can run for two minutes before a probe finds it, and the master does not wait for the probes of unreachable nodes.
@@ -446,14 +446,14 @@ disk once a minute, and all nodes report one that fails or is too slow. A master
 - A unit of the vice that does not stop delays that node's takeover until the timeout of its level, 90 s by default.
 - systemd does not restart the agent while a unit with After=cssc-agent.service is stopping. _Do:_ give such units a short TimeoutStopSec=.
 - A service hangs, or the master loses the route to its clients, and no _[[check]]_ covers that. Nothing reports it. _Do:_ add a check.
-- A member was stopped with *systemctl stop*. That is only reported. _Do:_ run *cssc sync*.
+- A unit was stopped with *systemctl stop*. That is only reported. _Do:_ run *cssc sync*.
 
 # WHAT A SERVICE MUST DO
 
 - Act in the role only between _promote_ (or _init_ in the role) and _demote_. Answer a
   demote only when the service has stopped acting.
 - Survive being killed and start correctly afterwards: SIGKILL is part of the protocol.
-- Be a member of the master's targets, so that it can be killed.
+- Belong to the master's targets, so that it can be killed.
 - Send the term with every request, and refuse requests with an older one. Asking for the master before a
   write is no substitute: the answer may be outdated when it is used.
 - Tolerate a second call for the same term, sequence and level.

@@ -22,52 +22,53 @@ cssc-address.service
 
 # DESCRIPTION
 
-Clients reach the master at one address. Each _[[address]]_ in *cssc.toml*(5) has its own unit, such as
-cssc-address@192.0.2.100.service. *cssc-generator*(8) makes the unit a member of the master's targets, so it starts
-and stops at its level and is shown like every other unit. With _role = "vice"_ it is a member of the vice's targets, and the
-master gives the vice a lease for it, of 2 s or more. On this page, "the lease" means that of the address's role. The
-unit's start waits up to 10 s for that lease; after that, the address is added as soon as the lease is granted.
+Each _[[address]]_ in *cssc.toml*(5) has its own unit, such as cssc-address@192.0.2.100.service. The unit belongs to the targets of the
+address's role, and can be masked, ordered and given drop-ins like any other.
 
-With _fallback = true_ the unit is a member of the targets of both roles, and its start does not wait for the lease. The master keeps the
-lease of the vice while no vice is up, and only the node with that lease has the address.
+## The lease
 
-One process, cssc-address.service, holds the addresses of all active units. The unit of an address has no process while it is
-active. Its start completes when the address is on the interface, and its stop when the address is gone, even if the holder
-is dead or frozen. It can be masked, ordered and given drop-ins like any other unit. systemd restarts the holder while an address
-unit is active, and a holder that is back within 0.75 s loses no address. If it is not back after 5 s, or if the request of an active
-unit is removed, the agent counts the unit as failed, although systemd still shows it as active. A unit that is masked while it is
-active loses its stop command, so the holder removes its address up to 0.25 s after the stop.
+An address of the master ends with the master's lease. For an address of the vice, the master gives the vice a lease of 2 s or more. The
+unit's start waits up to 10 s for the lease; after that, the address is added as soon as the lease is granted.
 
-The program adds the address with a lifetime of one second, and renews it four times a second while the
-lease lasts. If the program, the agent and the guard are killed, stopped or starved of CPU time, the kernel itself
-removes the address, 1.0 to 1.25 seconds after the last renewal. With a lease of 1.8 s or more, that happens before another node can
-become master. With a shorter lease, this program and *cssc-guard*(8) remove the address before the lease ends. *cssc-safety*(7) has the
-exceptions.
+With _fallback = true_ the unit belongs to both roles, and its start does not wait. The master keeps the lease of the vice while no vice
+is up, and only the node with that lease has the address.
 
-Before it adds the address, the program probes by ARP or neighbor discovery whether another machine uses it. This
-takes 10 ms, or 2 ms if a known neighbor answers at once. It waits as long as another machine answers, which the previous master may do
-for a second after its process was killed. If one still answers after 3 s, the unit fails, and *cssc status* shows its hardware address.
+The address has a lifetime of one second, and is renewed four times a second while the lease lasts. So the kernel removes it even if this
+program, the agent and the guard all fail. *cssc-safety*(7) has the times and the exceptions.
 
-A switch may answer from its cache, so the program confirms an answer by unicast, and ignores it after 0.1 s if the machine is silent.
-If the switch answers unicast probes too, conflicts cannot be detected. The program then waits 2 s, logs a warning and adds the address.
+## The service
 
-The program announces the address five times within a second, and then every 2 s. For IPv6, announcements have the router flag if the
-interface forwards packets, and the interface needs no link-local address. Only Ethernet interfaces, including bonds, bridges and VLANs, get
-probes and announcements.
+One process, cssc-address.service, keeps the addresses of all active units, which have no process of their own. A unit has started when
+its address is on the interface. It has stopped when the address is gone, even if the service is dead or frozen. A unit that is masked
+while it is active loses its stop command, so its address may stay for 0.25 s after the stop.
 
-All probes and announcements of an interface stay within _arp_rate_. The first announcement of each address has precedence, and
-the others become rarer. An address that cannot be probed within 2 s is added without a probe.
+systemd restarts the service while an address unit is active; no address is lost if it is back within 0.75 s. If it is not back after
+5 s, or if the request file of an active unit is removed, the agent counts the unit as failed, although systemd shows it as active.
 
-It listens for other machines that claim the address, and probes every 10 s. In a conflict the address stays, because clients use it. The
-program announces it five more times, at most once in 10 s. *cssc status* and the journal name the other machine until it no longer answers.
+The address is added again at once if it is deleted, for example by *networkctl reload* or NetworkManager, and when the interface comes
+back up. If that fails for 5 s, the unit fails; in a pause, the 5 s count from its end. Loss of carrier does not fail the unit.
 
-The address is added again at once if it is deleted, if *networkctl reload* or NetworkManager removes it, and when
-the interface comes back up. If that fails for 5 s, for example because the interface was removed, the unit fails. By default the
-master then hands over to another node, see _on_member_failure_ in *cssc.toml*(5). Loss of carrier does not fail the unit.
-In a pause the holder keeps trying, and the 5 s count from its end.
+## Conflicts and announcements
+
+Before it adds the address, the program asks by ARP or neighbor discovery whether another machine uses it. This conflict test takes
+10 ms, or 2 ms if a known neighbor answers at once. The program waits while another machine answers, as the previous master may for a
+second. After 3 s the unit fails, and *cssc status* shows that machine's hardware address.
+
+A switch may answer from its cache, so the program confirms an answer by unicast, and ignores it after 0.1 s of silence. If the switch
+answers those requests too, conflicts cannot be detected. The program then waits 2 s, logs a warning and adds the address.
+
+The program announces the address five times within a second, and then every 2 s. It listens for other machines that claim the address,
+and repeats the conflict test every 10 s. In a conflict the address stays, and is announced five more times, at most once in 10 s.
+*cssc status* and the journal name the other machine until it no longer answers.
+
+All tests and announcements of an interface stay within _arp_rate_. The first announcement of each address has precedence. An address
+that cannot be tested within 2 s is added without a test. Only Ethernet interfaces, including bonds, bridges and VLANs, get tests and
+announcements. For IPv6 the interface needs no link-local address, and announcements have the router flag if it forwards packets.
+
+## Routes
 
 The address is added with prefix length 32 or 128, and uses the network that the interface already has. If the interface has
-no address of its own in that network, the program also adds a route to the network, with metric 4096. The kernel removes that
+no address in that network, the program also adds a route to it, with metric 4096. The kernel removes that
 route with an IPv4 address, and 2 s after the last renewal of an IPv6 address. An IPv6 address is marked as
 deprecated, so that the node's outgoing connections use its own address.
 
@@ -93,7 +94,7 @@ Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program kee
 	_arp_rate_ in *cssc.toml*(5) in a unit, otherwise 12.
 
 *--detach*
-	Give each address a process of its own, without removing it or restarting its unit, and stop the holder. Units keep that form
+	Give each address a process of its own, without removing it or restarting its unit, and stop cssc-address.service. Units keep that form
 	until the agent has restarted and systemd has reloaded. *cssc-agent downgrade* runs this. Each unit then runs it with its _IP_.
 
 *--early*
@@ -121,14 +122,14 @@ Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program kee
 	The role that has the address, _master_, _vice_, or _vice-or-master_ for an address with fallback. Default: _master_.
 
 *--serve*
-	Hold the addresses that are requested with *--start*. cssc-address.service runs this.
+	Keep the addresses that are requested with *--start*. cssc-address.service runs this.
 
 *--start*
-	Request the address from the holder, and exit when it has been added. The unit of the address runs this.
+	Request the address from cssc-address.service, and exit when it has been added. The unit of the address runs this.
 
 *--stop*
 	Withdraw the request, reset the TCP connections to the address, and remove it.
-	If the holder has given the address up, report why and exit with status 1.
+	If cssc-address.service has given the address up, report why and exit with status 1.
 
 *--version*
 	Print the version.
@@ -164,26 +165,19 @@ Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program kee
 	The end of a pause, in the same format.
 
 /run/cssc-address/socket
-	The socket on which *--start* waits for the holder.
+	The socket on which *--start* waits for cssc-address.service.
 
 /run/cssc-address/rate-\*
 	The recent packets of all addresses on an interface.
 
 /run/cssc-address/_IP_/request
-	The request of an active unit. A restarted holder reads these files.
+	The request of an active unit. cssc-address.service reads these files after a restart.
 
 # DIAGNOSTICS
 
 *cssc status* shows why an address could not be added. *journalctl -u 'cssc-address\*'* also shows each repair.
 
 # EXAMPLES
-
-An address for the clients of a database, which is added when all services of the master run:
-
-```
-[[address]]
-ip = "192.0.2.100/24"
-```
 
 An address on an interface that has no address of its own:
 

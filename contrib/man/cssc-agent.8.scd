@@ -19,14 +19,9 @@ cssc-agent.service
 
 # DESCRIPTION
 
-One agent runs on each node. It runs six sequences of levels: _init_, _shut_, _promote_, _demote_,
-_disqualify_ and _qualify_. At each level it starts the units of the level and invokes the callbacks that
-services registered, all at the same time. The next level begins when all of them are done. The agent
-does not decide what a service does or where it runs.
-
-Units join levels through ordinary systemd dependencies, see *cssc-units*(7). Services that need more information
-register callbacks over D-Bus, see *org.cssc.Agent1*(5), or with *cssc run-callback*. Operators use
-*cssc*(1).
+One agent runs on each node. The agents elect a master, see *cssc-safety*(7). Each one runs six sequences of levels: _init_, _shut_,
+_promote_, _demote_, _disqualify_ and _qualify_. At each level it starts the level's units (*cssc-units*(7)) and invokes the registered
+callbacks (*org.cssc.Agent1*(5)), all at the same time. The next level begins when all of them are done. Operators use *cssc*(1).
 
 ## Start
 
@@ -35,8 +30,8 @@ shows when init is complete; units that must wait for that belong in cssc-ready.
 
 ## The active configuration
 
-The agent loads /etc/cssc when it starts, and at *systemctl reload cssc-agent*, *cssc reload* and *cssc apply*. Targets, guard, addresses
-and resources follow what it has loaded; an edit and *systemctl daemon-reload* alone change nothing.
+The agent loads /etc/cssc when it starts, and at *cssc apply* and *cssc reload*. Targets, guard, addresses and resources follow what it
+has loaded; an edit and *systemctl daemon-reload* alone change nothing.
 
 A node takes no role until systemd's units match that configuration and, in a cluster of several nodes, *cssc-guard*(8) runs. The agent
 reloads systemd and starts the guard itself.
@@ -47,9 +42,8 @@ Restarting or upgrading the agent stops no service and changes no role; the agen
 But a master whose agent stays down loses its lease: after _restart_grace_ (10 s) if the agent was stopped, within one
 lease (2 s) if it was killed. *cssc-guard*(8) then kills the services of the role, and the vice takes over. Services that
 only have callbacks get no _demote_. The lease does not end in a cluster of one or two voters, but with
-_two_node = "fence"_ the vice *powers the master off* after the same time. Run *cssc pause* before work on the agent.
-
-To take the node out of the cluster, use *cssc shutdown*.
+_two_node = "fence"_ the vice *powers the master off* after the same time. Run *cssc pause* before work on the agent,
+and *cssc lock* before work on the node.
 
 ## Shutdown of the node
 
@@ -62,45 +56,30 @@ Shutdowns that bypass logind, such as *systemctl start reboot.target* or Ctrl-Al
 *cssc-leave.service*. It calls the callbacks, and systemd stops the units of the levels in reverse order. If the master has a
 mount unit, the takeover then waits for _restart_grace_, because systemd unmounts only after the agent has stopped.
 
-## Clusters of several nodes
+## The first election
 
-Run *cssc init* on the first node, and the *cssc join* that it prints on the others. Alternatively, install the same
-cssc.toml and keyring on all nodes and start their agents. The first election then waits until all nodes have answered, or
-until *cssc voter reset*. After that, a majority of the voters elects the master.
+*cssc init* and *cssc join* form a cluster. If you instead install the same cssc.toml and keyring on all nodes and start their agents,
+the first election waits until all nodes have answered, or until *cssc voter reset*.
 
-A master may act only while a majority of voters has recently promised to support no other node: this is its
-lease. Without a connection to a majority, the master releases the role before the lease ends, and stops or kills
-the services of the role. Only after the lease can another node become master. Services without a role keep
-running. *cssc status* shows the reachable nodes, and *cssc explain* why a node has its role.
+## A promote that fails
 
-Before a planned restart, the agent requests a longer promise from the voters, so that no role changes while it
-is down. Each node saves its promises in /var/lib/cssc before it gives them. A node that lost this record is
-a new voter: it votes again when the master has given it a vote.
-
-With two voters, neither can tell a dead peer from a broken link. The master then continues alone, and
-only an operator can let the other node take over, with *cssc failover*. For an automatic takeover, add a third voter with
-eligible = false, on any small machine, or set two_node = "fence".
-
-*cssc-safety*(7) explains why there is at most one master, and the limits of that guarantee. Read it before you store
-important data in a cluster.
-
-A node whose _promote_ fails releases the role, and the next node tries. The failed node gets no role for ten
-seconds, after further failures for up to a minute, and for at most ten seconds while no master is ready. *cssc status*
-shows this on every node. If promote fails on every node, one keeps the services that work, or else they try in turn.
+The node releases the role, and the next node tries. The failed node gets no role for ten seconds, after further failures for up to a
+minute, and for at most ten seconds while no master is ready. If promote fails on every node, one keeps the services that work, or else
+they try in turn.
 
 ## The disk of a voter
 
-A vote takes one *fdatasync*(2) into reserved space, so it works on a full disk. Copy-on-write file systems such as Btrfs and
-ZFS need free space even for that. While nodes of version 0.1 or 0.2 remain, a vote takes two syncs.
+Each node saves its votes and promises in /var/lib/cssc before it gives them. It writes into reserved space, so that works on a full
+disk, except with copy-on-write file systems such as Btrfs and ZFS.
 
 In a cluster of several nodes, the agent writes and syncs one block every minute. All nodes report the result in *cssc status*:
 
 *cannot-vote*
-	A save or this test has failed, or has not returned for ten seconds. The node gets no new role; a master keeps its role.
+	A save or this test has failed, or has not returned for ten seconds. The node gets no new role. A master that cannot save hands
+	over, see *cssc-safety*(7).
 
 *disk-slow*
-	Three writes in a row took longer than half of _cease_after_, which is 600 ms with the default lease. Elections may fail, and
-	above _cease_after_ they do. Use a faster disk or a longer lease.
+	Three writes in a row took longer than half of _cease_after_. Elections may fail. Use a faster disk or a longer lease.
 
 The vote belongs to the *machine-id*(5), so that a clone does not inherit it. To keep the vote with a new ID, restart the agent
 after the change and before the next boot, and keep the node's name. Otherwise the node becomes a new voter.
@@ -112,10 +91,8 @@ body contains the reason and the master, as JSON for clients that accept _applic
 listens.
 
 */master*
-	Yes: this node may act as master now, promote, or init in the role, is complete, all its units run, and none of its
-	checks fails. A unit whose failed start is ignored (*on_failure = "continue"*) does not count. The agent checks its
-	lease at the time of the response, as it does before every action of a master. An agent that is stopped,
-	isolated or starved of CPU time answers no, or not at all. While promote or demote runs, the answer is no.
+	Yes: this node's lease is valid at the time of the response, it has completed promote (or init in the role) and not begun demote,
+	all its units run, and none of its checks fails. A unit whose failed start is ignored (*on_failure = "continue"*) does not count.
 
 */vice*
 	Yes: this node is the vice, promote is complete, all its units run, none of its checks fails, no copy of replicated data on it is too
@@ -132,15 +109,13 @@ listens.
 	shutdown has begun, with any role and with or without a master.
 
 */live*
-	Yes: the agent's event loop has responded within a second. systemd restarts a hanging agent by itself, so
-	load balancers do not need this endpoint.
+	Yes: the agent's event loop has responded within a second. Load balancers do not need this, because systemd restarts a hanging agent.
 
 */metrics*
 	Metrics for Prometheus, *cssc-metrics*(7).
 
-A 200 from /master was true when it was sent, and carries the header _Cssc-Term_. Once you have seen a term, no later
-request gets a 200 with a lower one. Use the answer to route clients, not as a fence, because it may be outdated on
-arrival. A service must refuse requests while it is not primary, and send the term with every write.
+A 200 from /master carries the header _Cssc-Term_. Once you have seen a term, no later request gets a 200 with a lower one. Use the
+answer to route clients, not as a fence, because it may be outdated on arrival.
 
 Each connection carries one request. At most 128 connections are open and 500 per second are accepted; a request must
 arrive within two seconds. Further connections, and more than eight simultaneous requests for /live, are refused and
@@ -154,11 +129,10 @@ cluster at the following boot. The word _cssc.standalone_ on the kernel command 
 
 ## Packages
 
-Installing the package _cssc-agent_ starts and enables nothing; *cssc init* and *cssc join* do that.
-
-An upgrade restarts the guard and the agent without affecting roles or services. Once all nodes are upgraded, you can go
-back to version 0.2 only with *cssc-agent downgrade*, and not to version 0.1. Removing the package takes the node out of the cluster like *cssc shutdown --noboot*; purging it also
-deletes the keyring and the saved votes. The steps are in _upgrade.md_ and _packages.md_ under /usr/share/doc/cssc/docs, in the package _cssc-doc_.
+Installing the package _cssc-agent_ starts and enables nothing; *cssc init* and *cssc join* do that. An upgrade restarts the guard and
+the agent without affecting roles or services. Removing the package takes the node out of the cluster like *cssc shutdown --noboot*;
+purging it also deletes the keyring and the saved votes. See _upgrade.md_ and _packages.md_ under /usr/share/doc/cssc/docs, in the
+package _cssc-doc_.
 
 # OPTIONS
 
@@ -229,9 +203,6 @@ deletes the keyring and the saved votes. The steps are in _upgrade.md_ and _pack
 	checksums and change atomically. A damaged file is renamed, reported and never used. Never restore this directory from a backup,
 	see *cssc-safety*(7).
 
-/usr/lib/systemd/system-generators/cssc-generator
-	Creates the targets of the levels at boot and at *systemctl daemon-reload*, see *cssc-generator*(8).
-
 /usr/lib/systemd/logind.conf.d/zz-cssc.conf
 	Makes logind wait long enough for a shutdown with the default time limits.
 
@@ -244,8 +215,7 @@ Every kind of message has a MESSAGE_ID. *journalctl -x -u cssc-agent* explains w
 and which command helps. Journal fields begin with CSSC_: *journalctl CSSC_COMPONENT=web.service* finds the messages of a
 component, *journalctl CSSC_RUN=7* those of a run.
 
-*systemctl status cssc-agent* shows role, level and master in one line. *cssc status* lists problems, *cssc explain* explains
-them, and *cssc verify* finds errors in the configuration early.
+*systemctl status cssc-agent* shows role, level and master in one line.
 
 # SIGNALS
 
@@ -267,12 +237,6 @@ Find out why a boot took long, and what the agent logged before it was killed:
 
 	# *cssc blame*++
 # *journalctl -b -x -u cssc-agent*
-
-Restart the agent without a change of role, as the packages do at an upgrade:
-
-	# *systemctl restart cssc-agent.service*
-
-To boot once without the cluster, add the word _cssc.standalone_ to the kernel command line in the boot loader.
 
 # SEE ALSO
 

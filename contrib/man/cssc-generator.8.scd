@@ -18,7 +18,7 @@ the active configuration and the unit files, and writes into the first of the th
 - a target for every level of every sequence, and the plain targets such as cssc-ready.target, see
   *cssc-units*(7); *cssc.toml*(5) sets the numbers of levels;
 - for each of them the Before= and After= lines that let systemd, even without the agent, stop
-  members in the reverse order of their levels;
+  units in the reverse order of their levels;
 - the dependencies that add the unit of each _[[service]]_ to its target; a node that is not eligible gets them only for
   the units of a role that it has installed;
 - for each unit that only a role's targets start, the condition that keeps it from starting on a node
@@ -29,25 +29,21 @@ the active configuration and the unit files, and writes into the first of the th
   WatchdogSec=, and its order;
 - with *watchdog* in *cssc.toml*(5), the guard's access to watchdog devices;
 - cssc-agent-order.target and cssc-guard-order.target, which make agent and guard stop after the levels at shutdown, but
-  still let them restart while a member is stopping;
+  still let them restart while a unit is stopping;
 - last, the empty unit cssc-config-_DIGEST_.target, whose name identifies the configuration.
 
 Into the second directory, which takes precedence over /etc/systemd/system, it writes a link to /dev/null for each link that would
 start the unit of a _[[service]]_ outside of its level, such as multi-user.target.wants/nginx.service.
 
-The active configuration is the one that *cssc-agent*(8) has loaded. An edit of /etc/cssc, valid or not, changes no
-unit until the agent loads it. Only before the first start of the agent in a boot does the generator read /etc/cssc.
-If systemd's units are those of another configuration, the agent reloads systemd, and takes no role until they match.
+The active configuration is the one that *cssc-agent*(8) has loaded. The generator reads /etc/cssc only before the first start of the
+agent in a boot.
 
 All generators run at the same time, so this one does not see units from the others, such as those for Podman's .container
 files. The agent records these in /run/cssc/generated-members and reloads systemd once.
 
-It starts and stops nothing, needs no bus and no network, and takes a few milliseconds.
-
 A configuration with an error does not block the boot. The generator then creates the targets for the
 default numbers of levels and reports the error; *cssc-agent*(8) does not start. The units of the _[[service]]_ entries that
-can still be read stay attached, and so do not start.
-The host name need not be set yet when the generator runs.
+can still be read stay in their targets, and so do not start.
 
 A unit of a low level that is ordered After= one of a higher level contradicts the levels. The generator omits the line
 that would close the cycle, so that systemd drops no job, and names the two units. It reads at most 1024 unit files; if
@@ -94,10 +90,6 @@ In a container without /dev/kmsg they appear only on its console.
 *cssc verify* reports the same errors before a boot.
 
 # EXAMPLES
-
-Apply a new number of levels:
-
-	# *cssc verify && systemctl reload cssc-agent*
 
 Create the targets in another directory, to inspect them:
 

@@ -12,28 +12,25 @@ cssc-guard.service
 
 # DESCRIPTION
 
-A master may act until its lease ends, and the agent stops its services before that time.
-The guard does so if the agent cannot, because it was killed, stopped, or starved of CPU time.
-It is a small separate process that reads the end of the lease from a
-page of shared memory. The agent writes each renewal there before it acts on
-it. If the lease is not renewed, then half a kill margin before its end the guard
+The agent stops the master's services before its lease ends. The guard does so if the agent cannot, because it was killed, stopped, or
+starved of CPU time. It reads the end of the lease from shared memory, where the agent writes each renewal before it acts on it. Half a
+kill margin before that end, the guard
 
 . removes /run/cssc/role/master, without which systemd starts no unit of the master;
 . kills the control groups of all units that cssc-master-\*.target and
-  cssc-master.target want or stop along with themselves, and of the units that member sockets, timers
+  cssc-master.target want or stop along with themselves, and of the units that their sockets, timers
   and paths have started;
 . removes the addresses of *cssc-address*(8);
 . asks systemd to stop those units and targets, so that Restart= starts none of them again and
   units without a process, such as mounts and addresses, are stopped too;
 . asks systemd to kill what it cannot kill itself;
-. reports a member that survives (see SURVIVORS), and with
+. reports a unit that survives (see SURVIVORS), and with
   *self_fence = "reboot"* in *cssc.toml*(5) reboots the node by force.
 
 If the agent shortens or ends the lease, for example because it has learned of a newer term, the guard acts on the new end at once.
 
-Units that another role also wants are killed, too. So is every unit that has been a member since this node became
-master, even if a *systemctl daemon-reload* has removed it from the targets and the guard was restarted since. Only a unit that
-has moved to _init_ is spared, because it now runs on all nodes.
+Units that another role also wants are killed, too. So is every unit that has belonged to those targets since this node became master,
+even after a *systemctl daemon-reload* and a restart of the guard. Only a unit that has moved to _init_ is spared.
 
 The stop command of a resource (*cssc-resource*(8)) and its children are spared, so that a stop in progress does not start
 over; the other processes of the resource are killed. The stop commands of other units (ExecStop=, ExecStopPost=) are
@@ -47,31 +44,27 @@ to kill. It requests a real-time priority and locked memory, and continues
 if it does not get them; *systemctl status* shows the result. The slower the machine, the longer the guard
 pauses between its checks and requests, so that systemd has CPU time for the stop jobs.
 
-*cssc-generator* makes the agent start the guard on every eligible node of a larger
-cluster. It runs there permanently, because starting it for each mastership would take too
-long, and does nothing while no lease is held. At shutdown it stops after all
-members of the master's targets. The generator also sets WatchdogSec= to a third of the
-lease (but at least 250 ms) and TimeoutAbortSec= to a sixteenth
-(at least 50 ms): systemd kills and restarts a guard that is stopped or hangs, and the new one
-checks the lease immediately. With the default lease it runs before the lease ends. With a lease below 1.6 s it may be too late if the
-agent was stopped at the same moment. The guard ignores WatchdogSignal=, so that it can do its work after a pause of the machine.
+On every eligible node of a cluster of several nodes, the guard starts with the agent, and is idle while the node has no lease. At
+shutdown it stops after all units of the master.
 
-When the lease changes, the running guard sets the watchdog timeout to a third of the new one, unless WatchdogSec= is 0.
-TimeoutAbortSec= follows with the next daemon-reload.
+systemd restarts a guard that is stopped or hangs, and the new one checks the lease immediately. WatchdogSec= is a third of the lease
+(at least 250 ms), and TimeoutAbortSec= a sixteenth (at least 50 ms). With a lease below 1.6 s, the new guard may be too late if the
+agent was stopped at the same moment. When the lease changes, the watchdog timeout follows at once unless WatchdogSec= is 0, and
+TimeoutAbortSec= at the next daemon-reload. The guard ignores WatchdogSignal=, so that it can do its work after a pause of the machine.
 
 # SURVIVORS
 
-A member counts as a survivor in these cases. Here "a lease" is limited to between 1 s and 30 s.
+A unit counts as a survivor in these cases. Here "a lease" is limited to between 1 s and 30 s.
 
 - A killed process is still blocked in a system call at the end of the lease, usually by a disk or a network file
   system. If the agent has ended the lease early, it gets a twentieth of the lease, but at least 250 ms.
 - A killed process is blocked during its exit for a lease, or has not exited after two minutes. Until then it may
   free its memory or wait for a CPU: it no longer executes its program.
 - A stop command still runs, or a unit that holds something without a process, such as a mount or a resource, is still
-  active, and no member has made progress in stopping for a lease. Targets, timers and finished services without a stop
+  active, and no unit has made progress in stopping for a lease. Targets, timers and finished services without a stop
   command do not count.
 - systemd has been silent for a lease while the guard needs an answer. A systemd that is only slow gets 30 s more.
-- A member has been started again more than 20 times.
+- A unit has been started again more than 20 times.
 
 The next master does not wait for these times. A mount whose stop job waits for a slow exit stays mounted that long, also
 with *self_fence*.
@@ -82,7 +75,7 @@ for at most a quarter of the lease (100 ms to 1 s); with a frozen or full disk t
 # HARDWARE WATCHDOG
 
 With *watchdog* in *cssc.toml*(5), the guard holds that device open, arms it while the node is master, and stops it when the
-agent has given up the role. It feeds an armed device only while the lease is valid, or while no member runs or is mounted and
+agent has given up the role. It feeds an armed device only while the lease is valid, or while no unit of the master runs or is mounted and
 systemd refuses to start them. Otherwise the device resets the node. *Stopping agent and guard on a master therefore resets the node.*
 A restart of the guard does not: the descriptor stays in systemd's file descriptor store.
 
@@ -98,16 +91,13 @@ restarts itself.
 
 # WHAT IS NOT GUARANTEED
 
-- Processes that a service has moved out of its control group, for example into a user's session, are not found.
-- A process that waits in the kernel for a disk exits only when the disk responds. Without *self_fence* it may then finish its write.
-- A machine whose clocks stop, such as a paused virtual machine, cannot know that the lease has ended.
-- The guard lists the members about 200 ms after a lease begins or the members change (later on a slow machine), and every five
-  minutes while the lease is held. It may miss new members while systemd does not answer.
+*cssc-safety*(7) has the general limits, such as paused machines and processes outside the control groups. In addition:
+
+- The guard lists the units about 200 ms after a lease begins or the units change (later on a slow machine), and every five
+  minutes while the lease is held. It may miss new units while systemd does not answer.
 - The guard stops at most 4096 units; *cssc verify* warns if there are more.
 - If the guard is killed while it keeps a process paused, a few milliseconds after the end of a lease, systemd 257 may keep waiting
   for that process. Stopping the guard does not have this effect.
-- A virtual watchdog pauses with its machine, and softdog does not reset a kernel that hangs.
-- While cssc-guard.service is stopped, only the agent enforces the lease.
 
 # OPTIONS
 
@@ -148,7 +138,7 @@ restarts itself.
 	The lease, written by *cssc-agent*(8), readable by root.
 
 /run/cssc/guard-members
-	The last list of members and their control groups, for a restarted guard that has no time
+	The last list of units and their control groups, for a restarted guard that has no time
 	to request a new one.
 
 /run/cssc/guard.socket, /run/cssc/guard-watchdog
@@ -173,13 +163,6 @@ list from systemd, and what systemd refused.
 Check that the guard runs, and its priority:
 
 	# *systemctl status cssc-guard.service*
-
-Reboot a node whose services survive SIGKILL. Set this on every node, then reload:
-
-```
-[mastership]
-self_fence = "reboot"
-```
 
 After a forced reboot, find the unit that caused it:
 

@@ -320,7 +320,8 @@ attention[]                                    string
 ## cssc nodes, registrations, members, operations
 
 These commands print the arrays _nodes_, _registrations_, _members_ and _operations_ of the status.
-*cssc sequence show* prints _run_ of the status, or null.
+*cssc sequence show* prints _run_ of the status, or null. *cssc service list* and *cssc address list* print elements of
+_cluster\_services_, and *cssc check list* those of _cluster\_checks_.
 
 ## cssc history
 
@@ -729,8 +730,7 @@ unit                                           string
 
 ## cssc fence list, cssc fence check
 
-A list with one entry for each device and each node that would use it (from). The state is unknown, on, off, reachable,
-failed or miswired.
+A list with one entry for each device and each node that would use it (from). *cssc*(1) lists the states.
 
 ; schema: fencelist
 ```

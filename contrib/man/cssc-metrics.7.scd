@@ -187,7 +187,7 @@ process are also available.
 	Histogram of the duration of reached levels, excluding empty ones.
 
 *cssc_participants_total*{kind,sequence,outcome}
-	Callbacks and members of the levels by their outcome at the end of the run: done,
+	Callbacks and units of the levels by their outcome at the end of the run: done,
 	already, skipped, failed, passed, waiting or running.
 
 *cssc_participant_duration_seconds*{kind,sequence}
@@ -213,13 +213,13 @@ process are also available.
 	Requests from other nodes refused because of a full queue.
 
 *cssc_gossip_refused_total*
-	Gossip members refused because they are not in the node table.
+	Gossip peers refused because they are not in the node table.
 
 *cssc_gossip_lost_total*
 	Gossip packets dropped because of a full queue.
 
 *cssc_gossip_member_events_total*{event}
-	Membership changes of other nodes: join, left, failed, update, flap.
+	Gossip events about other nodes: join, left, failed, update, flap.
 
 *cssc_gossip_messages_total*{kind}
 	Gossip messages about the state of nodes: alive, suspect, dead.
@@ -243,12 +243,12 @@ process are also available.
 	The health of this node as measured by gossip: 0 is healthy; higher values mean a slower node.
 
 *cssc_gossip_probe_seconds*
-	Histogram of the duration of gossip probes of other nodes.
+	Histogram of the duration of gossip pings of other nodes.
 
 # ENDPOINT METRICS
 
 *cssc_endpoint_requests_total*{endpoint,code}
-	Responses by endpoint and HTTP status. The endpoint is master, vice, ready, node, live, metrics, or
+	Responses by endpoint and HTTP status. The endpoint is master, vice, replica, ready, node, live, metrics, or
 	other for unknown paths.
 
 *cssc_endpoint_shed_total*

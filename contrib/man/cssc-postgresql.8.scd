@@ -103,7 +103,7 @@ Without a command, *--help* lists the commands and *--version* prints the versio
 # CONFIGURATION
 
 *init* and *join* write /etc/cssc-postgresql/config.toml. Keep all keys but the paths, *excluded* and *max_read_lag* the same on all nodes. A change takes
-effect when the unit restarts.
+effect when the unit restarts. *max_read_lag*, *excluded* and the TLS keys were added after version 0.3, which does not start with them.
 
 *mode*
 	_synchronous_ (default): commits wait for all standbys in the set, and continue alone without them. _strict_: no commit is
@@ -123,12 +123,12 @@ effect when the unit restarts.
 	serves them again at half the age. Default: "5s".
 
 *excluded*
-	If true, this standby never joins the in-sync set. Version 0.3 does not start with this key or the previous one.
+	If true, this standby never joins the in-sync set.
 
 *sslmode*, *sslrootcert*
 	_require_, _verify-ca_ or _verify-full_, as in libpq. The servers then connect to each other only with TLS, and reject the role
 	_cssc_ without it. The last two check the primary's certificate against the authority in the file *sslrootcert*. By default, TLS
-	is used if the primary offers it. Version 0.3 does not start with these keys.
+	is used if the primary offers it.
 
 *sslcert*, *sslkey*
 	The files of a certificate and its key, which this node shows to the primary. As a primary, it then requires one that the

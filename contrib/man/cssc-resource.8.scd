@@ -13,8 +13,7 @@ cssc-resource@_NAME_.service, cssc-monitor@_NAME_.service, cssc-probe@_NAME_.ser
 # DESCRIPTION
 
 Each _[[resource]]_ in *cssc.toml*(5) is started, monitored and stopped by its resource agent, a third-party program in
-/usr/lib/ocf/resource.d. It has two units, which *cssc-generator*(8) makes members of the targets of its role. So it starts and stops
-at its level, and is shown like every other unit.
+/usr/lib/ocf/resource.d. It has two units, which belong to the targets of its role.
 
 cssc-resource@_NAME_.service starts and stops the resource and holds its daemons.
 cssc-monitor@_NAME_.service asks the agent at intervals whether the resource runs, and fails if it does not. By default the
@@ -120,8 +119,7 @@ to create a session. That is harmless as long as the module is _optional_ in /et
 # DIAGNOSTICS
 
 *cssc status* shows why a resource has failed, with the exit status of the agent and its reason. *journalctl -u 'cssc-\*@NAME.service'*
-has the agent's output, without the values of secret parameters. cssc cannot filter what an agent encodes, or sends to syslog or a
-file itself.
+has the agent's output; see _parameters_ in *cssc.toml*(5) for the secrets that are removed from it.
 
 # EXAMPLES
 

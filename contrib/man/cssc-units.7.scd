@@ -6,32 +6,20 @@ cssc-units - systemd units in the levels of a cluster
 
 # DESCRIPTION
 
-A generator creates a systemd target for every level of every sequence. A unit belongs to a level
-if the level's target wants it. It needs nothing else from *cssc*.
+*cssc-generator*(8) creates a systemd target for every level of every sequence. A unit belongs to a level if the level's target wants it.
+There are three ways to arrange that:
 
-```
-[Unit]
-Description=Name service
+*cssc service add* _UNIT_
+	The usual way. It adds a _[[service]]_ to *cssc.toml*(5), and so acts on all nodes. The generator masks the unit's other links, and
+	nothing in /etc/systemd changes. D-Bus activation stays.
 
-[Service]
-Type=notify
-ExecStart=/usr/sbin/named
+*WantedBy=* in the section [Install]
+	For a unit that is written for cssc. It reaches every target below, on the nodes where the unit is enabled.
 
-[Install]
-WantedBy=cssc-init-3.target
-```
-
-Then run *systemctl enable named.service*. For a packaged unit, whose file you should not
-edit, run *cssc attach named.service --init 3*.
-
-*cssc attach* makes the level the only thing that starts the unit. It removes links such as
-multi-user.target.wants/named.service, masks those of packages and generators, and disables the unit's D-Bus
-activation. The drop-in /etc/systemd/system/named.service.d/50-cssc.conf lists what it
-changed, and *cssc detach* restores it. After *cssc attach*, do not use *systemctl disable* or
-*systemctl reenable* for the unit: both remove it from its level. *cssc verify* reports that.
-
-To attach a unit on all nodes at once, run *cssc service add named --role all --level 3*, which adds a _[[service]]_ to
-*cssc.toml*(5). The generator then masks the unit's links, and nothing in /etc/systemd changes. Its D-Bus activation stays.
+*cssc attach* _UNIT_
+	The same for a unit whose file you should not edit, on one node. It removes links such as the one in multi-user.target.wants, masks
+	those of packages and generators, and disables D-Bus activation; *cssc detach* restores all that. Afterwards, *systemctl disable*
+	and *systemctl reenable* remove the unit from its level, which *cssc verify* reports.
 
 Units of every type are supported. A level is reached when all of its units are done, so Type=
 matters: _notify_ and _oneshot_ report when they are done, _simple_ counts as done immediately.
@@ -76,8 +64,7 @@ the generator writes the Before= lines for that.
 A service that a socket, a timer or a path of a level has started stops together with that unit, connections of a socket
 with Accept=yes included. If it belongs to a level itself, it stops with its own level.
 
-A unit of a low level that is ordered After= one of a higher level contradicts this. The
-generator omits the line and warns; *cssc verify* names the units.
+A unit of a low level must not be ordered After= one of a higher level; *cssc verify* names such units.
 
 # WHAT COUNTS AS DONE
 
@@ -100,8 +87,7 @@ generator omits the line and warns; *cssc verify* names the units.
 
 StartLimitBurst= does not apply to the agent's starts, because it resets each unit's counter first.
 
-*on_failure* in *cssc.toml*(5) sets the effect of a failure on the run. *cssc status* shows the
-unit with its reason, and the commands that help.
+*on_failure* in *cssc.toml*(5) sets the effect of a failure on the run.
 
 # SLOW STARTS AND STOPS
 
@@ -135,13 +121,11 @@ systemd does not restart it, whether systemd marks it as failed or its main proc
 - a service that has a socket, a timer or a path unit exits with status 0
 - a service that states no *Type=* exits with status 0 within the time limit of its level
 
-*cssc status*, *cssc status --check*, the endpoints of *cssc-agent*(8), the signal _ComponentFailed_ of
-*org.cssc.Agent1*(5) and the journal report the failure at once. The master hands over, or the agent restarts the unit; see
-*on_member_failure* in *cssc.toml*(5). *cssc sync* restarts all units that have ended,
-including those that were stopped. While a run is in progress, failures are reported at its end.
+The last case is a finished script, and the journal warns that its level did not wait for it. Give a script *Type=oneshot*. Give a daemon
+any other type, even *Type=simple*, so that every exit counts as a failure.
 
-The last case is a finished script. The journal warns about it, because its level did not wait for it to finish. Give a script
-*Type=oneshot*. Give a daemon any other type, even *Type=simple*, so that every exit counts as a failure.
+A failure is reported at once, or at the end of a run in progress. The master then hands over, or the agent restarts the unit; see
+*on_member_failure* in *cssc.toml*(5). *cssc sync* restarts all units that have ended, including those that were stopped.
 
 A unit does not count as running while systemd restarts it. It is in a _restart loop_, and has failed, when it has exited three times
 without being active for a minute in between. *RestartSec=* and the start limit do not matter. The failure ends when the unit has been
@@ -156,15 +140,10 @@ has *Type=oneshot* without *RemainAfterExit=*. One that the service does not wan
 
 # A STOP THAT FAILS
 
-A unit has stopped when systemd reports it as inactive, or as failed without a process. Until all units of the master have
-stopped, no node that can reach it takes over, unless a fence device powers it off; see *cssc-safety*(7).
-
-A service of the master must also leave its control group empty. Processes that remain there, as with *KillMode=process*, get
-SIGTERM, and the handover waits for them.
-
-If the *ExecStop=* of a master's oneshot service fails, a planned _demote_ fails, and the node starts the service again. But systemd does not
-repeat the command: after a lost lease, or if that start fails, a service counts as stopped once its processes are gone.
-For anything that outlasts its processes, use a mount unit or a _[[resource]]_: their stop is repeated until it succeeds.
+A unit has stopped when systemd reports it as inactive, or as failed without a process. A service of the master must also leave its
+control group empty. Processes that remain there, as with *KillMode=process*, get SIGTERM, and the handover waits for them.
+*cssc-safety*(7) says what follows if a unit does not stop, or if its *ExecStop=* fails. For anything that outlasts its processes, use a
+mount unit or a _[[resource]]_: their stop is repeated until it succeeds.
 
 When the agent first starts on a node of a cluster, it stops the running units of the master as *systemctl stop* would. The
 elected master starts them again.
@@ -177,16 +156,14 @@ script, a timer, a socket, D-Bus or another unit. *systemctl start* then succeed
 the journal reports an unmet condition on /run/cssc/role/master or /run/cssc/role/vice. On the node with the
 role, *systemctl restart* works as usual.
 
-The same applies to subunits, and to what a member socket, timer or path starts. A unit that both roles want may run in both,
+The same applies to subunits, and to what a socket, timer or path of the role starts. A unit that both roles want may run in both,
 and a unit that another level also wants may run on every node.
 
 A unit that needs such a service starts without it if it has only *Requires=* or *Wants=*. Use *BindsTo=* together with
-*After=*, or attach that unit to the role as well. Attach a socket together with its service: on other nodes it would fail
+*After=*, or add that unit to the role as well. Add a socket together with its service: on other nodes it would fail
 at the first connection.
 
-Such a unit can still run on another node: it was running when it was attached, for example, or *mount*(8) has mounted
-it. *cssc status* then shows the problem on every node, and the agent stops the unit. With *stray = "report"* in
-*cssc.toml*(5) it only reports it.
+A unit of a role can still run on another node, for example after *mount*(8). The agent then stops it; see *stray* in *cssc.toml*(5).
 
 To start a service deliberately without the role, for example for a repair, first make sure that it runs on no
 other node. Then mask its condition until the next reboot:
@@ -233,7 +210,7 @@ Without a master, CSSC_MASTER and its address are empty, and CSSC_TERM keeps its
 without a cluster file has no address. Before the node has joined, and after *cssc shutdown --noboot*, the role is also unknown.
 
 While the agent is stopped, the file keeps its last values, even if another node has become master. It is therefore no proof of
-the role: attach a unit to the role instead, and use the term as a fencing token. The file does not exist before the agent's first
+the role: add the unit to the role instead, and use the term as a fencing token. The file does not exist before the agent's first
 start in a boot, or if the agent cannot write it; *cssc status* then shows the error. A unit that needs it fails to start, unless
 it has *EnvironmentFile=-/run/cssc/role.env*.
 
@@ -264,20 +241,17 @@ WantedBy=cssc-master-0.target
 *cssc verify* reports services of a role that use such a command without a slice. A container that
 the Docker daemon restarts by itself needs the restart policy _no_.
 
-# DO
+# DEPENDENCIES
 
 Give a service that registers callbacks *After=dbus.service*. Otherwise the bus may stop
 at a shutdown before the service is called, because services are ordered only after the bus's socket.
-
-# DO NOT
 
 Do not let anything else start a unit of a level: systemd would start it before its level, or on a
 node without its role. *cssc verify* finds the links in multi-user.target and others, Wants=,
 Requires=, BindsTo=, Upholds= and OnFailure= of other units, sockets, timers, paths, automounts, D-Bus
 activation and SYSTEMD_WANTS of udev, and names the command that removes each of them. A mount unit is also
 started by each unit that needs a path on it, for example by RequiresMountsFor=, WorkingDirectory= or
-StateDirectory=. For the unit's own socket or timer, that command is *cssc attach* with the
-unit's level.
+StateDirectory=.
 
 Do not use BindsTo=, Requires= or PartOf= on cssc-agent.service: a restart of the agent
 would restart the unit.
@@ -291,10 +265,9 @@ levels, and the agent then starts them again by itself, unless the cluster is pa
 A database only on the master, a cache on master and vice, monitoring on every node. The cache keeps
 running when the vice becomes master:
 
-	# *cssc attach postgresql.service --role master --level 3*++
-# *cssc attach cache.service --role vice*++
-# *cssc attach cache.service --role master*++
-# *cssc attach monitor.service --ready*
+	# *cssc service add postgresql --level 3*++
+# *cssc service add cache --role master,vice*++
+# *cssc service add monitor --role all*
 
 A oneshot unit that copies remaining data before the node releases the mastership:
 

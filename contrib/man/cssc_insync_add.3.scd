@@ -14,14 +14,14 @@ cssc_error_t cssc_insync_add(const char *component_name, uint64_t term, const ch
 
 # DESCRIPTION
 
-*cssc_insync_add*() adds a node to the in-sync set of a component. Only members of that set are promoted. The node must have every acknowledged write. From the start of the call, whatever its result, the service must acknowledge no write without that node, until *cssc_insync_remove*(3) has succeeded.
+*cssc_insync_add*() adds a node to the in-sync set of a component. Only nodes in that set are promoted. The node must have every acknowledged write. From the start of the call, whatever its result, the service must acknowledge no write without that node, until *cssc_insync_remove*(3) has succeeded.
 
-Only the service on the master changes the set. _term_ is that in which it was promoted, from *cssc_node_info_t*. The first change creates the set with the master as a member; a _node_ of NULL does only that. The call may take 10 seconds, during which other threads wait for the library. It is not repeated.
+Only the service on the master changes the set. _term_ is that in which it was promoted, from *cssc_node_info_t*. The first change creates the set with the master in it; a _node_ of NULL does only that. The call may take 10 seconds, during which other threads wait for the library. It is not repeated.
 
 # RETURN VALUE
 
 *CSSC_OK*
-	The node is a member.
+	The node is in the set.
 
 *CSSC_EACCES*
 	The caller is neither root nor allowed by polkit (action org.cssc.agent1.register), or the process was forked from the one that uses the library.

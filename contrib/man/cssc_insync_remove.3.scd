@@ -14,9 +14,9 @@ cssc_error_t cssc_insync_remove(const char *component_name, uint64_t term, const
 
 # DESCRIPTION
 
-*cssc_insync_remove*() removes a node from the in-sync set of a component. Only after it has succeeded may the service acknowledge writes without that node. A node that is no member is no error.
+*cssc_insync_remove*() removes a node from the in-sync set of a component. Only after it has succeeded may the service acknowledge writes without that node. It is no error if the node is not in the set.
 
-Only the service on the master changes the set. _term_ is that in which it was promoted, from *cssc_node_info_t*. The first change creates the set with the master as a member; a _node_ of NULL does only that. The call may take 10 seconds, during which other threads wait for the library. It is not repeated.
+*cssc_insync_add*(3) says who may change the set, what _term_ and a _node_ of NULL mean, and how long the call may take.
 
 # RETURN VALUE
 

@@ -107,7 +107,7 @@ When the *message bus* restarts, registrations and invocations are lost. The lib
 
 A callback may be repeated: its work must be idempotent by term, sequence and level. If the agent no longer knows an operation, its result is *CSSC_RES_UNKNOWN*. After *CSSC_EAGAIN* of *cssc_op_request*(3), the operation may still have begun.
 
-The library does not stop a service when its node loses its role. The agent does that through demote, and kills the members of the master's targets before the lease ends. A service that is not a member must check the term itself.
+The library does not stop a service when its node loses its role. The agent does that through demote, and kills the units of the master's targets before the lease ends. Any other service must check the term itself.
 
 # ERRORS
 

@@ -123,9 +123,8 @@ default. If another change comes first, the command edits the new text, so that 
 refused if the entry is in this node's conf.d or in a list of inline tables, and without *--force* if a
 node's cssc.toml has an edit that the cluster has not agreed on.
 
-*cssc service list*, *cssc address list*, *cssc node list* [_NODE_ ...]
-	List the services and resources, or the addresses, of the whole cluster, with a row for each node; or the nodes, as
-	*cssc nodes* does.
+*cssc service list*, *cssc address list*
+	List the services and resources, or the addresses, of the whole cluster, with a row for each node.
 
 *cssc service add* _UNIT_
 	Let the cluster run a unit: add a _[[service]]_. ".service" may be left out, and a path stands for its

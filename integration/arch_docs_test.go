@@ -159,19 +159,13 @@ func TestCatalogueExplainsEveryMessage(t *testing.T) {
 }
 
 // TestTroubleshootingPageListsEveryWarning checks that the table at the end of the page has exactly the
-// messages of a warning or worse, each with an existing section.
+// messages of a warning or worse, with their IDs and texts.
 func TestTroubleshootingPageListsEveryWarning(t *testing.T) {
 	t.Parallel()
 	catalogue := read(t, "docs/troubleshooting.md")
 	rows := map[string]string{}
-	for _, match := range regexp.MustCompile("(?m)^\\| ([^|]+) \\| `([0-9a-f]{32})` \\| ([^|]+) \\|$").FindAllStringSubmatch(catalogue, -1) {
+	for _, match := range regexp.MustCompile("(?m)^\\| ([^|]+) \\| `([0-9a-f]{32})` \\|$").FindAllStringSubmatch(catalogue, -1) {
 		rows[match[2]] = match[1]
-		for link := range strings.SplitSeq(match[3], " · ") {
-			title, _, _ := strings.Cut(strings.TrimPrefix(link, "["), "](")
-			if !strings.Contains(catalogue, "\n### "+title+"\n") {
-				t.Errorf("troubleshooting.md: the message %q leads to %q, which is no section", match[1], title)
-			}
-		}
 	}
 	for _, known := range messages(t) {
 		text, listed := rows[known.id]

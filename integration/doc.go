@@ -1,5 +1,5 @@
 // Package integration checks the source tree. Its folders test cssc on nodes with a real systemd, system bus and
-// logind (package lab), one subject each; docs/internals/testing.md lists them.
+// logind (package lab), one subject each; see docs/internals/testing.md.
 //
 // # Model
 //

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"io/fs"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -10,91 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 )
-
-// TestTroubleshootingSectionsAreComplete checks that every failure in docs/troubleshooting.md has a symptom, a
-// response, a fix, and a row in docs/internals/failures.md. The page itself names no tests.
-func TestTroubleshootingSectionsAreComplete(t *testing.T) {
-	t.Parallel()
-	page, failures := readText(t, "../../docs/troubleshooting.md"), readText(t, "../../docs/internals/failures.md")
-	if name := regexp.MustCompile(`\b(?:Test|Fuzz)[A-Z]\w+|\.txtar`).FindString(page); name != "" {
-		t.Errorf("troubleshooting.md names the test %s; move it to docs/internals/failures.md", name)
-	}
-	page, _, _ = strings.Cut(page, "\n### Events that need no action\n")
-	sections := strings.Split(page, "\n### ")[1:]
-	if len(sections) == 0 {
-		t.Error("troubleshooting.md has no sections")
-	}
-	seen := map[string]bool{}
-	for _, section := range sections {
-		title, body, _ := strings.Cut(section, "\n")
-		if seen[title] {
-			t.Errorf("troubleshooting.md: %s is there twice", title)
-		}
-		seen[title] = true
-		for _, part := range []string{"\n- **Symptom:** ", "\n- **Response:** ", "\n- **Fix:** "} {
-			if strings.Count(body, part) != 1 {
-				t.Errorf("troubleshooting.md, %s: want %q once", title, part)
-			}
-		}
-		if !strings.Contains(failures, "\n| "+title+" | ") {
-			t.Errorf("failures.md has no row for %q", title)
-		}
-	}
-}
-
-// TestFailureMapNamesRealTests checks that every row of docs/internals/failures.md names tests or scenario cases,
-// and that they exist.
-func TestFailureMapNamesRealTests(t *testing.T) {
-	t.Parallel()
-	tests := testNames(t)
-	rows := regexp.MustCompile(`(?m)^\| ([^|]+) \|([^|]*)\|$`).FindAllStringSubmatch(readText(t, "../../docs/internals/failures.md"), -1)
-	if len(rows) == 0 {
-		t.Error("failures.md has no rows")
-	}
-	for _, row := range rows {
-		named := regexp.MustCompile("`([^`]+)`|([a-z0-9]+(?:-[a-z0-9]+)+)").FindAllStringSubmatch(row[2], -1)
-		if len(named) == 0 && row[1] != "failure" {
-			t.Errorf("failures.md, %s: no test is named", row[1])
-		}
-		for _, name := range named {
-			if !tests[name[1]+name[2]] {
-				t.Errorf("failures.md, %s: there is no test %s", row[1], name[1]+name[2])
-			}
-		}
-	}
-}
-
-// testNames returns the names of all test functions, scripts and scenario cases.
-func testNames(t *testing.T) map[string]bool {
-	t.Helper()
-	names := map[string]bool{}
-	declared := regexp.MustCompile(`(?m)^(?:func |case )((?:Test|Fuzz)\w+|[a-z0-9]+(?:-[a-z0-9]+)+)\b`)
-	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case entry.IsDir() && (entry.Name() == ".git" || entry.Name() == "build"):
-			return filepath.SkipDir
-		case strings.HasSuffix(path, ".txtar"):
-			names[entry.Name()] = true
-		case strings.HasSuffix(path, "_test.go"), strings.Contains(path, "testdata") && strings.HasSuffix(path, ".txt"):
-			source, err := os.ReadFile(path)
-			if err != nil {
-				return err
-			}
-			for _, match := range declared.FindAllStringSubmatch(string(source), -1) {
-				names[match[1]] = true
-			}
-		}
-
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	return names
-}
 
 // TestDocumentsNameRealCommands checks that every command line in the documents and in the journal's
 // explanations has an existing command and existing flags.

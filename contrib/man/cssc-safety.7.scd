@@ -478,7 +478,7 @@ n1 becomes master. New machines with these names and an empty /var/lib/cssc get 
 # HOW THIS IS CHECKED
 
 By models (*make model*), simulations (*make sim*, *make simulate*), planted bugs (*make mutants*), and on real nodes.
-_docs/internals/failures.md_ lists the tests for each failure.
+_docs/internals/testing.md_ describes them.
 
 # SEE ALSO
 

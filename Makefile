@@ -441,7 +441,8 @@ random-postgresql: lab ## SEQUENCES (200) of faults of PostgreSQL in JOBS (4) pr
 .PHONY: trials
 trials: ARCHITECTURES += arm
 trials: lab dist-deps ## what is too long for CI, as root: "make random sim simulate model test-arm", long fuzzing and all TestTrial… tests, some on virtual machines
-	$(call install_missing,qemu-system-x86_64=qemu-system-x86 qemu-arm=qemu-user mke2fs=e2fsprogs)
+	$(call install_missing,qemu-system-x86_64=qemu-system-x86 qemu-arm=qemu-user mke2fs=e2fsprogs \
+	  ansible-playbook=ansible-core ssh=openssh-client)
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
 	failed=0; make --no-print-directory -o lab -k random random-boards random-postgresql || failed=1; \
 	make --no-print-directory -k fuzz-peers sim simulate model test-arm EXECUTIONS=1000000 SEEDS=250000 HISTORIES=20000 || failed=1; \

@@ -59,6 +59,8 @@ const (
 
 	WithPolkitPython Extra = "with-polkit-python" // for a Python client that is not root
 
+	WithNginxSSH Extra = "with-nginx-ssh" // with sudo and Python, as a host for Ansible
+
 	WithNginxKeepalived Extra = "with-nginx-keepalived" // a cluster to migrate from
 	WithNginxPacemaker  Extra = "with-nginx-pacemaker"  // another one
 
@@ -75,10 +77,8 @@ func (e Extra) debianPackages() []string {
 	switch e {
 	case WithPolkit:
 		return []string{"polkitd"}
-	case WithHAProxy:
-		return []string{"haproxy"}
-	case WithKeepalived:
-		return []string{"keepalived"}
+	case WithHAProxy, WithKeepalived:
+		return []string{strings.TrimPrefix(string(e), "with-")}
 	case WithPython:
 		return []string{"python3-dbus", "python3-gi"}
 	case WithPolkitPython:
@@ -105,6 +105,8 @@ func (e Extra) debianPackages() []string {
 		return []string{"nginx"}
 	case WithServices:
 		return []string{"nginx", "unbound", "redis-server", "postfix", "curl", "nftables"}
+	case WithNginxSSH:
+		return []string{"nginx", "openssh-server", "sudo", "python3-apt"}
 	case WithNginxKeepalived:
 		return []string{"nginx", "keepalived", "curl"}
 	case WithNginxPacemaker:

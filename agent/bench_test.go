@@ -157,7 +157,7 @@ func startEcho(tb testing.TB) (bus *echoBus, register func(name string, level le
 
 // TestCallbackOfAChainCostsFewAllocations counts the memory allocations of the agent for one callback on each level.
 // Goal: callbacks stay cheap, on any machine. Method: an init with a chain of callbacks that are answered at once; the limit is
-// a third above the present count.
+// a fifth above the present count.
 func TestCallbackOfAChainCostsFewAllocations(t *testing.T) { //nolint:paralleltest // counts the allocations of the process
 	const chain = 90
 	bus, register, stop := startEcho(t)

@@ -50,10 +50,13 @@ func New(e *voting.Election, units *unitwork.Units, nodes *roster.Roster, files 
 	}
 }
 
-func (r *Role) facts() *mastership.Facts {
+// facts is small enough to be inlined, which keeps its result off the heap. Each batch needs it seven times.
+func (r *Role) facts() *mastership.Facts { return new(r.readFacts()) }
+
+func (r *Role) readFacts() mastership.Facts {
 	c := r.Config()
 
-	return &mastership.Facts{
+	return mastership.Facts{
 		Now: r.Clock(), View: r.View, HasQueuedEvents: len(r.Queue) > 0, Lease: c.Mastership.Lease,
 		HasLease: r.election.Machine != nil && r.election.HasLease(), IsAlone: c.ClusterOfOne(), IsRestored: r.Startup.IsRestored,
 		KnowsMembers: r.units.Members != nil, IsLeftToSystemd: r.units.IsLeftToSystemd, IsServedElsewhere: len(r.roster.StillServing()) > 0,

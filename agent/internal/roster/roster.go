@@ -94,7 +94,13 @@ func (r *Roster) leftTimes(gossip []levels.GossipState) map[levels.NodeID]electi
 }
 
 // Left returns the nodes that have left the cluster, sorted.
-func (r *Roster) Left() []levels.NodeID { return slices.Sorted(maps.Keys(r.leftAt)) }
+func (r *Roster) Left() []levels.NodeID {
+	if len(r.leftAt) == 0 { // each batch asks, and an iterator allocates
+		return nil
+	}
+
+	return slices.Sorted(maps.Keys(r.leftAt))
+}
 
 // StillServing returns the other live nodes that cannot stop the units of a mastership, with their problems. Callers must not change it.
 func (r *Roster) StillServing() map[levels.NodeID]string { return r.stillServing }

@@ -83,6 +83,9 @@ func (p *standbyPart) set(component string, report levels.StandbyReport) error {
 }
 
 func (p *standbyPart) follow(now levels.Instant) {
+	if len(p.reports)+len(p.verdicts) == 0 {
+		return
+	}
 	verdicts := map[string]verdict{}
 	for component, report := range p.reports {
 		switch {

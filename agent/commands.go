@@ -140,6 +140,17 @@ func (a *Agent) NodeHistory(ctx context.Context, node levels.NodeID, limit int) 
 	return a.loop.features.history.NodeHistory(ctx, node, limit)
 }
 
+// NodeLog returns the newest entries of a node's log first, as JSON documents of levels.LogEntry. An empty name means this node, and a
+// limit of 0 all that fit into one response.
+func (a *Agent) NodeLog(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
+	return a.loop.features.eventlog.NodeLog(ctx, node, limit)
+}
+
+// StartService starts or restarts a unit on a node that runs it in its role. It returns when the status of that node shows the result.
+func (a *Agent) StartService(ctx context.Context, request levels.ServiceRequest) error {
+	return a.loop.features.services.Start(ctx, request)
+}
+
 // NodeStatus returns the document of GetStatus of a node. An empty name means this node.
 func (a *Agent) NodeStatus(ctx context.Context, node levels.NodeID) (string, error) {
 	return a.loop.NodeStatus(ctx, node)

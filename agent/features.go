@@ -3,6 +3,7 @@ package agent
 import (
 	"github.com/cssc-ha/cssc/agent/internal/features/alerts"
 	"github.com/cssc-ha/cssc/agent/internal/features/configuring"
+	"github.com/cssc-ha/cssc/agent/internal/features/eventlog"
 	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
 	"github.com/cssc-ha/cssc/agent/internal/features/history"
 	"github.com/cssc-ha/cssc/agent/internal/features/keys"
@@ -11,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/features/operations"
 	"github.com/cssc-ha/cssc/agent/internal/features/pausing"
 	"github.com/cssc-ha/cssc/agent/internal/features/replication"
+	"github.com/cssc-ha/cssc/agent/internal/features/services"
 	"github.com/cssc-ha/cssc/agent/internal/features/standbys"
 	"github.com/cssc-ha/cssc/agent/internal/features/supervise"
 	"github.com/cssc-ha/cssc/agent/internal/features/voters"
@@ -28,6 +30,8 @@ type features struct {
 	voters      *voters.Feature
 	history     *history.Feature
 	lifecycle   *lifecycle.Feature
+	services    *services.Feature
+	eventlog    *eventlog.Feature
 }
 
 // addFeatures is the list of the features. The loop calls their hooks in this order, so each sees the host.Facts of those above it.
@@ -44,10 +48,12 @@ func addFeatures(h *host.Host, options *Options) (f features) {
 	f.voters = voters.New(h)
 	f.history = history.New(h, ports.Store)
 	f.lifecycle = lifecycle.New(h, lifecycle.Ports{System: ports.System, Store: ports.Store})
+	f.services = services.New(h)
 	supervise.Add(h, ports.DialChecker)
 	alerts.Add(h, ports.Alerts, ports.Store)
 	nodewatch.Add(h)
 	standbys.Add(h)
+	f.eventlog = eventlog.New(h, ports.Store)
 
 	return f
 }

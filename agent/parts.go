@@ -66,7 +66,7 @@ func (l *loop) newCore() *core.Core {
 	options, ports := &l.options, &l.ports
 	c := &core.Core{
 		Version: options.Version, Incarnation: options.Incarnation, Clock: ports.Clock, LeaseClock: ports.LeaseClock,
-		Journal: journal.Writer{Handler: options.Journal}, Problems: problems.New(),
+		Journal: journal.Writer{Handler: options.Journal, Notes: &journal.Notes{}}, Problems: problems.New(),
 		Inbox: make(chan core.Request, core.InboxSize), Codec: store.NewCodec(),
 	}
 	c.Shared.IsStale.Store(true) // the first status is not published yet

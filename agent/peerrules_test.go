@@ -43,7 +43,7 @@ func TestRemoteOperationsCoverEveryChange(t *testing.T) {
 	const apply = `"apply", "shutdown", "start"`
 	for list, want := range map[string]string{
 		``: "check-configuration check-fence-devices confirm-keys confirm-off merge operation pause probe-addresses remove-voters " +
-			"try-checks validate-configuration",
+			"start-service try-checks validate-configuration",
 		apply:                           "check-fence-devices confirm-keys confirm-off pause",
 		apply + `, "pause", "keys"`:     "check-fence-devices confirm-off",
 		apply + `, "fence", "failover"`: "confirm-keys pause",

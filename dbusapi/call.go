@@ -149,6 +149,8 @@ func (m *method) definedFlags() uint64 {
 		return FlagDryRun
 	case "ReportStandby":
 		return flagExcluded
+	case "StartService":
+		return flagRestart
 	case "Done": // a tag, not flags
 		return math.MaxUint64
 	default:
@@ -159,7 +161,7 @@ func (m *method) definedFlags() uint64 {
 // methodTimeout returns the time that the agent has for a call.
 func methodTimeout(name string) time.Duration {
 	switch name {
-	case "Apply", "ApplyConfiguration", "PlanConfiguration", "Join":
+	case "Apply", "ApplyConfiguration", "PlanConfiguration", "Join", "StartService":
 		return applyTimeout
 	case "Reload":
 		return levels.ReloadTimeout

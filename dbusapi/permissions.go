@@ -68,6 +68,7 @@ func permissions() map[string]permission {
 		m + "History":             read,
 		m + "NodeStatus":          read,
 		m + "NodeHistory":         read,
+		m + "NodeLog":             read,
 		m + "FenceHistory":        read,
 		m + "Rollout":             read,
 
@@ -108,6 +109,7 @@ func permissions() map[string]permission {
 		m + "ApplyConfiguration": needs(actionApply),
 		m + "PlanConfiguration":  needs(actionApply),
 		m + "ConfigHistory":      needs(actionApply), // the texts may contain passwords
+		m + "StartService":       needs(actionApply), // an apply can stop and start a service too
 		m + "Join":               logged(actionApply),
 	}
 }

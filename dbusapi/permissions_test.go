@@ -25,6 +25,12 @@ func (*fakeAgent) FenceHistory(context.Context, levels.NodeID, int) ([]string, e
 	return nil, nil
 }
 
+func (*fakeAgent) NodeLog(context.Context, levels.NodeID, int) ([]string, error) { return nil, nil }
+
+func (a *fakeAgent) StartService(_ context.Context, request levels.ServiceRequest) error {
+	return a.recordCall("StartService", request)
+}
+
 func (a *fakeAgent) MergeNode(_ context.Context, request levels.MergeRequest) error {
 	return a.recordCall("MergeNode", request)
 }
@@ -74,6 +80,7 @@ func changing() []sampleCall {
 		{"ApplyConfiguration", []any{[]byte("x"), zero, none}, "apply"},
 		{"PlanConfiguration", []any{[]byte("x"), zero, none}, "apply"},
 		{"ConfigHistory", []any{zero}, "apply"},
+		{"StartService", []any{"n2", "web.service", flagRestart}, "apply"},
 		{"Join", []any{"192.0.2.1", zero, none}, "apply"},
 	}
 	for _, operation := range []string{"disqualify", "qualify", "shutdown", "switchover", "start", "cluster-shutdown", "rolling-reboot"} {
@@ -97,7 +104,7 @@ func reading() map[string][]any {
 		m + "MasterReady":            nil, m + "GetConfig": {"channel"}, m + "GetStatus": {zero}, m + "GetInSync": {"db", zero},
 		m + "GetPendingCallbacks": nil, m + "ListNodes": {zero}, m + "ListRegistrations": {zero}, m + "ListOperations": {zero},
 		m + "ListMembers": {zero}, m + "History": {uint32(0), zero}, m + "NodeStatus": {"", zero}, m + "NodeHistory": {"", uint32(0), zero},
-		m + "FenceHistory": {"", uint32(0), zero}, m + "Rollout": {uint64(1), zero},
+		m + "FenceHistory": {"", uint32(0), zero}, m + "Rollout": {uint64(1), zero}, m + "NodeLog": {"", uint32(0), zero},
 	}
 }
 

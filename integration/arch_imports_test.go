@@ -59,8 +59,8 @@ func rules() map[string]rule {
 	ofAgent := []string{
 		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
-		"internal/diagnose", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership", "internal/peerwire",
-		"internal/reach", "internal/serviceunit", "internal/standby", "internal/watchdog", "x/sys",
+		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
+		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/watchdog", "x/sys",
 	}
 
 	return map[string]rule{
@@ -82,7 +82,7 @@ func rules() map[string]rule {
 		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
 		"internal/replicated":   {imports: []string{"levels", "dbusapi"}},
 		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
-		"internal/serviceunit":  {imports: []string{"levels"}},
+		"internal/serviceunit":  {std: pure, imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},
 		"internal/textfile":     {imports: []string{}},
 		"internal/tomltext":     {imports: []string{"toml"}},
@@ -97,7 +97,8 @@ func rules() map[string]rule {
 			imports: []string{"levels", "internal/holder", "serfcmm/election"},
 		},
 		"internal/alert":      {std: slices.Concat(pure, []string{"math", "unicode"}), imports: []string{"levels"}},
-		"internal/diagnose":   {std: pure, imports: []string{"levels", "internal/mastership"}},
+		"internal/diagnose":   {std: pure, imports: []string{"levels", "internal/mastership", "internal/serviceunit"}},
+		"internal/eventlog":   {std: slices.Concat(pure, []string{"math"}), imports: []string{"levels"}},
 		"internal/reach":      {std: pure, imports: []string{"levels"}},
 		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
 		"internal/standby":    {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels"}},
@@ -139,7 +140,7 @@ func rules() map[string]rule {
 		"cmd/cssc/cli":      {imports: []string{"levels", "dbusapi", "units"}},
 		"cmd/cssc/nodeaddr": {imports: []string{"agent/config", "cmd/cssc/cli"}},
 		"cmd/cssc/edit": {imports: []string{
-			"levels", "units", "agent/config", "cmd/cssc/cli", "cmd/cssc/nodeaddr", "internal/diagnose", "internal/tomltext",
+			"levels", "units", "agent/config", "cmd/cssc/cli", "cmd/cssc/nodeaddr", "internal/diagnose", "internal/serviceunit", "internal/tomltext",
 		}},
 		"cmd/cssc/setup": {imports: []string{
 			"levels", "units", "serfcmm", "serfcmm/election", "serfcmm/keyring", "agent/config", "agent/store", "cmd/cssc/cli", "cmd/cssc/nodeaddr",

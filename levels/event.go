@@ -168,6 +168,8 @@ type (
 	SyncRequested struct {
 		// NewOnly leaves out the members that have ended after their start.
 		NewOnly bool `json:",omitempty"`
+		// Unit, unless empty, is the only member to start. Such a request also gets ErrBusy during a sync.
+		Unit string `json:",omitempty"`
 	}
 )
 

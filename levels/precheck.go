@@ -222,7 +222,7 @@ func (m *Machine) switchReasons(ev OperationRequested) []Problem {
 		reasons = obstacle(ProblemNoSuccessor, "no other node can take over"+m.noTakeoverReason(ev)+"; unlock, repair or add a node")
 	case ev.ClusterSummary == nil:
 	case !known:
-		reasons = obstacle(ProblemUnknownNode, fmt.Sprintf("%s is not in the node table; to list the nodes, run: cssc nodes", to), "cssc nodes")
+		reasons = obstacle(ProblemUnknownNode, string(to)+" is not in the node table; to list the nodes, run: cssc node list", "cssc node list")
 	default:
 		reasons = candidate.obstacles()
 	}

@@ -27,6 +27,7 @@ const (
 	ProblemNodeUnfit      ProblemKind = "node-unfit"      // the node has a fault
 	ProblemPaused         ProblemKind = "paused"          // the cluster is paused for maintenance
 	ProblemUnitStopped    ProblemKind = "unit-stopped"    // a unit was stopped, but not by the agent
+	ProblemServiceStopped ProblemKind = "service-stopped" // a service is stopped on all nodes by "cssc service stop"
 	ProblemNotInSync      ProblemKind = "not-in-sync"     // the node is outside an in-sync set, so it is not promoted
 	ProblemReplicaUnfit   ProblemKind = "replica-unfit"   // a replicated service reports an obstacle on the node
 	ProblemSetStalled     ProblemKind = "insync-stalled"  // no majority saves a change of an in-sync set, so writes may wait

@@ -44,6 +44,8 @@ type ServiceView struct {
 	// Wanted means that the service should run on the node now, Optional that the node serves without it.
 	Wanted   bool `json:"wanted"`
 	Optional bool `json:"optional,omitempty"`
+	// KeptStopped means that the configuration lets no node run the service.
+	KeptStopped bool `json:"kept_stopped,omitempty"`
 }
 
 // Services describes the services of this node, in the order of their targets. A unit of several targets occurs once.
@@ -173,4 +175,15 @@ func (v *View) ImpairmentOf(counts func(Target) bool) string {
 	}
 
 	return doubt
+}
+
+// ServiceRequest asks a node to start one of its units.
+type ServiceRequest struct {
+	// Node is empty for the node that is asked.
+	Node NodeID
+	Unit string
+	// Restart also restarts a unit that runs.
+	Restart bool
+	// By is the user or program that requests it.
+	By string
 }

@@ -264,8 +264,10 @@ type SyncState struct {
 	// FailedOnly starts only the members that have failed after their start, and of them only Units if that is set.
 	FailedOnly bool     `json:"failed_only,omitempty"`
 	Units      []string `json:"units,omitempty"`
-	Queue      []Target `json:"queue"`
-	Task       Task     `json:"work"`
+	// Only, unless empty, is the one member that this sync starts.
+	Only  string   `json:"only,omitempty"`
+	Queue []Target `json:"queue"`
+	Task  Task     `json:"work"`
 }
 
 // OperationState is the state of the operation in progress.

@@ -12,6 +12,9 @@ import (
 // sync starts the missing units of levels that have been reached, one target after the other. A
 // request during a sync causes another one after it.
 func (m *Machine) sync(ev SyncRequested) error {
+	if ev.Unit != "" {
+		return m.syncUnit(ev.Unit)
+	}
 	if m.state.Run == nil && !ev.NewOnly {
 		m.state.MemberFailure = nil
 	}
@@ -23,11 +26,26 @@ func (m *Machine) sync(ev SyncRequested) error {
 		return fmt.Errorf("sync: %w: %v is in progress; repeat the command when it has ended", ErrBusy, m.state.Run.Sequence)
 	case m.state.Sync != nil:
 		m.state.Sync.Repeat = true
+		if m.state.Sync.Only != "" { // its only start has been ordered
+			m.state.Sync.Only, m.state.Sync.Queue, m.state.Sync.NewOnly = "", nil, true
+		}
 		m.state.Sync.NewOnly, m.state.Sync.FailedOnly = m.state.Sync.NewOnly && ev.NewOnly, false
 	default:
 		m.state.Sync = &SyncState{Repeat: true, NewOnly: ev.NewOnly}
 		m.syncNext()
 	}
+
+	return nil
+}
+
+// syncUnit starts one unit, and leaves alone what else an operator has stopped.
+func (m *Machine) syncUnit(unit string) error {
+	if !m.isAtRest() || m.state.Sync != nil {
+		return fmt.Errorf("start %s: %w: the node is starting or stopping units; repeat the command when that has ended", unit, ErrBusy)
+	}
+	queue := slices.DeleteFunc(slices.SortedFunc(maps.Keys(m.activeTargets), compareSync), func(t Target) bool { return !m.wants(t, unit) })
+	m.state.Sync = &SyncState{Only: unit, FailedOnly: m.isStalled(), Queue: queue}
+	m.syncNext()
 
 	return nil
 }
@@ -73,9 +91,12 @@ func (m *Machine) syncNext() {
 		target := sync.Queue[0]
 		sync.Queue = sync.Queue[1:]
 		missing, all := m.missingMembers(target)
+		if sync.Only != "" {
+			missing, all = slices.DeleteFunc(slices.Clone(missing), func(unit string) bool { return unit != sync.Only }), false
+		}
 		units := m.deferBlocked(target, missing)
 		if len(units) == 0 {
-			if m.lostTargets[target] && target.Plain {
+			if m.lostTargets[target] && target.Plain && sync.Only == "" {
 				m.startPlain(target)
 			}
 

@@ -97,6 +97,34 @@ func RoleConditions(root string, installed *Installed) map[string]string {
 	return out
 }
 
+// StopConditions renders the drop-ins that keep stopped services from starting, with keys as in [Generated]. No level guards such a
+// unit, so neither its own link nor another unit's Requires= may start it.
+func StopConditions(installed *Installed, stopped []string) map[string]string {
+	out := map[string]string{}
+	if len(stopped) == 0 {
+		return out
+	}
+	var needed []string
+	for _, members := range installed.Wanted {
+		needed = append(needed, installed.withStarted(members)...)
+	}
+	for _, name := range stopped {
+		service := installed.tree.canonical(name)
+		for _, unit := range installed.withStarted([]string{service}) {
+			isNeeded := func(other string) bool { return other == unit || template(other) == unit }
+			if unit == service || mayKill(unit) && !slices.ContainsFunc(needed, isNeeded) {
+				out[unit+".d/"+stoppedDropIn] = "# Made by cssc-generator: this service is stopped on all nodes, see cssc-units(7).\n" +
+					"[Unit]\nConditionPathExists=" + filepath.Join(names.RunDir, "cssc-service-start") + "\n"
+			}
+		}
+	}
+
+	return out
+}
+
+// stoppedDropIn has a condition that never holds. systemctl status shows its path, which names the command that ends it.
+const stoppedDropIn = "50-cssc-stopped.conf"
+
 // maskedConditions finds the units whose drop-in of [RoleConditions] is masked.
 func (i *Installed) maskedConditions() []Finding {
 	var out []Finding

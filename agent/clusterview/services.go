@@ -11,6 +11,7 @@ import (
 // NameServices gives the services of addresses and resources their kinds and names, in place. The monitor of a resource is
 // not listed, but its failure is that of the resource.
 func NameServices(services []levels.ServiceView, c *config.Config, hasViceLease bool) []levels.ServiceView {
+	services = withStopped(services, c)
 	if len(c.Addresses)+len(c.Resources) == 0 {
 		return services
 	}
@@ -44,6 +45,20 @@ func NameServices(services []levels.ServiceView, c *config.Config, hasViceLease 
 	return slices.DeleteFunc(services, func(service levels.ServiceView) bool { return service.Name == "" })
 }
 
+// withStopped adds the stopped services, which belong to no level.
+func withStopped(services []levels.ServiceView, c *config.Config) []levels.ServiceView {
+	for _, s := range c.Services {
+		if s.Stopped {
+			services = append(slices.DeleteFunc(services, func(other levels.ServiceView) bool { return other.Unit == s.Unit }), levels.ServiceView{
+				Name: s.Unit, Kind: levels.ServiceUnit, Unit: s.Unit, Node: c.Levels.Node, Target: s.Target,
+				State: levels.ServiceStopped, Reason: "by cssc service stop", KeptStopped: true,
+			})
+		}
+	}
+
+	return services
+}
+
 // Outage returns Status.Outage. before is that of the last status: an outage lasts until a master serves again, and so
 // through the demote and the promote that follow it. reported is what the renewals of another master say, if isReported.
 func Outage(status *levels.Status, before, reported string, isReported bool) string {
@@ -53,7 +68,7 @@ func Outage(status *levels.Status, before, reported string, isReported bool) str
 	case status.State == levels.StateDown:
 		return ""
 	case status.Role == levels.RoleMaster:
-		cause, where = impairment(&status.View), status.Node
+		cause, where = status.Impairment(), status.Node
 	case isReported && reported != "":
 		return reported
 	case isReported:
@@ -70,23 +85,6 @@ func Outage(status *levels.Status, before, reported string, isReported bool) str
 	}
 }
 
-// impairment adds the fix for a unit that was stopped by hand. No recovery follows, and the other nodes get only this text.
-func impairment(view *levels.View) string {
-	stopped := levels.View{EndedMembers: slices.DeleteFunc(slices.Clone(view.EndedMembers), func(member levels.MemberView) bool {
-		return member.Outcome != levels.OutcomeDone
-	})}
-	cause := view.Impairment()
-	if cause != "" && cause == stopped.Impairment() {
-		cause += syncAdvice(view.Node)
-	}
-
-	return cause
-}
-
-func syncAdvice(node levels.NodeID) string {
-	return "; to start it, run on " + string(node) + ": cssc sync"
-}
-
 // formerOutage returns what still holds of an outage that no master reports any more. Its text begins with its node.
 func formerOutage(status *levels.Status, outage string) string {
 	name, _, _ := strings.Cut(outage, ":")
@@ -95,7 +93,7 @@ func formerOutage(status *levels.Status, outage string) string {
 		return "no master has served since the loss of " + name
 	}
 
-	return strings.TrimSuffix(outage, syncAdvice(former))
+	return outage
 }
 
 // mergeMonitor gives a resource the failure of its monitor. The monitor loses its name, unless it was stopped by itself.

@@ -105,8 +105,8 @@ func TestOutageSaysWhatStillHolds(t *testing.T) {
 	stopped := []levels.MemberView{{Unit: "web.service", Outcome: levels.OutcomeDone, Ended: true}}
 	master := levels.View{Node: "n2", State: levels.StateUp, Role: levels.RoleMaster, Master: "n2", EndedMembers: stopped}
 	outage := Outage(&levels.Status{View: master}, "", "", false)
-	if want := cause + "; to start it, run on n2: cssc sync"; outage != want {
-		t.Errorf("got %q, want %q", outage, want)
+	if outage != cause {
+		t.Errorf("got %q, want %q", outage, cause)
 	}
 	for isAlive, want := range map[bool]string{true: cause, false: "no master has served since the loss of n2"} {
 		other := &levels.Status{View: levels.View{Node: "n1", State: levels.StateUp}, Nodes: []levels.NodeView{{Node: "n2", Alive: isAlive}}}

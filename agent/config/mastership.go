@@ -130,6 +130,9 @@ func (r *reader) deriveRecovery() {
 		}
 	}
 	for _, service := range sortedServices(c.Services) {
+		if service.Stopped {
+			continue
+		}
 		if recovery.Listed == nil {
 			recovery.Listed = map[levels.Target][]string{}
 		}

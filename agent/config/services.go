@@ -29,6 +29,22 @@ type Service struct {
 	Unit string
 	// Target wants the unit. For [RoleAll] it is a level of init.
 	Target levels.Target
+	// Stopped means that the unit runs on no node. All entries of a unit have the same value.
+	Stopped bool `json:",omitempty"`
+}
+
+// String returns the form that released versions hash. A key that they do not know counts only if it is set.
+func (s Service) String() string {
+	if s.Stopped {
+		return fmt.Sprintf("{%s %v stopped}", s.Unit, s.Target)
+	}
+
+	return fmt.Sprintf("{%s %v}", s.Unit, s.Target)
+}
+
+// IsStopped reports whether a unit is listed as stopped.
+func IsStopped(services []Service, unit string) bool {
+	return slices.ContainsFunc(services, func(s Service) bool { return s.Unit == unit && s.Stopped })
 }
 
 // ServiceRoles returns the values of the key role. The first one is the default.
@@ -55,8 +71,8 @@ func (s Service) Place() string {
 	return fmt.Sprintf("%s (level %s)", place[s.Role()], s.Target.Level)
 }
 
-// NodeServices returns the services that are attached on this node. A node that is not eligible leaves those of all nodes
-// alone. It has the others so that they do not run there.
+// NodeServices returns the services of this node, stopped ones included. A node that is not eligible leaves those of all
+// nodes alone. It has the others so that they do not run there.
 func (c Config) NodeServices() []Service {
 	return slices.DeleteFunc(slices.Clone(c.Services), func(s Service) bool { return s.Role() == RoleAll && !c.Levels.Eligible })
 }
@@ -66,7 +82,7 @@ func ServicesOf(services []Service, unit string) []Service {
 	return sortedServices(slices.DeleteFunc(slices.Clone(services), func(s Service) bool { return s.Unit != unit }))
 }
 
-// ChangedServices returns the units that are added, removed, or get another role or level, sorted.
+// ChangedServices returns the units that are added, removed, stopped or started, or get another role or level, sorted.
 func ChangedServices(now, next []Service) []string {
 	var units []string
 	for _, s := range slices.Concat(now, next) {
@@ -91,6 +107,12 @@ func serviceChanges(from, to []Service) []string {
 	var lines []string
 	for _, unit := range ChangedServices(from, to) {
 		switch before, after := places(ServicesOf(from, unit)), places(ServicesOf(to, unit)); {
+		case before == after && IsStopped(to, unit):
+			lines = append(lines, fmt.Sprintf("service %s is stopped", unit))
+		case before == after:
+			lines = append(lines, fmt.Sprintf("service %s is started", unit))
+		case before == "" && IsStopped(to, unit):
+			lines = append(lines, fmt.Sprintf("service %s is added, and stopped", unit))
 		case before == "":
 			lines = append(lines, fmt.Sprintf("service %s is added: runs on %s", unit, after))
 		case after == "":
@@ -160,6 +182,7 @@ func (r *reader) service(t *table) {
 			t.problem("unit", "%v", err)
 		}
 	}
+	t.flag("stopped", &entry.Stopped)
 	if entry.Target = t.serviceTarget(); entry.Unit == "" {
 		return
 	}
@@ -171,6 +194,8 @@ func (r *reader) service(t *table) {
 		first := r.services[r.config.Services[twin]]
 		t.problem("unit", "%s is listed twice, first at %s:%d for %s; remove one",
 			entry.Unit, first.File, first.Line, r.config.Services[twin].Place())
+	case slices.ContainsFunc(r.config.Services, func(s Service) bool { return s.Unit == entry.Unit && s.Stopped != entry.Stopped }):
+		t.problem("stopped", "%s is stopped for only one of its roles; set the same value in each of its entries", entry.Unit)
 	case len(r.config.Services) == maxServices:
 		t.problem("unit", "more than %d services; let one target want several, and list that target", maxServices)
 	default:
@@ -196,7 +221,7 @@ func (t *table) serviceTarget() levels.Target {
 	return target
 }
 
-// checkServices checks the levels of the services.
+// checkServices checks the levels of the services, and that none would run without its file system.
 func (r *reader) checkServices() {
 	sequences := &r.config.Levels.Sequences
 	for _, s := range r.config.Services {
@@ -208,7 +233,21 @@ func (r *reader) checkServices() {
 			place := r.services[s]
 			r.relation(place, place.Key, "level %s does not exist, %s levels = %d", level, which, top)
 		}
+		if i := slices.IndexFunc(r.config.Services, s.mayStoreFor); s.Stopped && i >= 0 {
+			place, user := r.services[s], r.config.Services[i].Unit
+			r.relation(place, place.Key, "%s cannot be stopped while %s runs, which would then write below the mount point; "+
+				"stop the services before the mount, and start them after it", s.Unit, user)
+		}
 	}
+}
+
+// mayStoreFor reports whether the entry is a mount that starts before a running service, or with it.
+func (s Service) mayStoreFor(other Service) bool {
+	isBefore := other.Target.Plain || other.Target.Level == levels.Last ||
+		s.Target.Level != levels.Last && s.Target.Level <= other.Target.Level
+
+	return strings.HasSuffix(s.Unit, ".mount") && !strings.HasSuffix(other.Unit, ".mount") && !other.Stopped && isBefore &&
+		(s.Role() == other.Role() || s.Role() == RoleAll)
 }
 
 var (

@@ -1,4 +1,4 @@
-// Package store keeps the state of an agent in files, in the formats that docs/internals/architecture.md lists.
+// Package store keeps the state of an agent in files, in the formats that docs/internals/files.md lists.
 //
 // /run/cssc holds the state of this boot: a snapshot of the machine and the events since. /var/lib/cssc holds
 // what must survive a boot; those files are synced before Save returns. A damaged file is renamed, and the loader

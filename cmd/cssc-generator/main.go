@@ -89,6 +89,7 @@ func run(args []string, root string, warn io.Writer) int {
 	services, masks := listed.Generate(root)
 	maps.Copy(generated.Files, services)
 	maps.Copy(generated.Files, units.RoleConditions(root, installed))
+	maps.Copy(generated.Files, units.StopConditions(installed, listed.Stopped))
 	maps.Copy(generated.Files, units.GenerateAddresses(addresses))
 	maps.Copy(generated.Files, units.GenerateAddressSettings(loaded.ARPRate(), loaded.Levels.Compat.Has(levels.CompatKeepConnections)))
 	processes, unneeded := installed.GenerateAddressProcesses(addresses)

@@ -57,7 +57,7 @@ func addYesFlag(cmd *cobra.Command, yes *bool) {
 }
 
 func addReasonFlag(cmd *cobra.Command, reason *string) {
-	cmd.Flags().StringVar(reason, "reason", "", "record these `WORDS` as the reason in the journal and the history")
+	cmd.Flags().StringVar(reason, "reason", "", "record these `WORDS` as the reason in the log")
 	noCompletion(cmd, "reason")
 }
 
@@ -69,7 +69,7 @@ func (a *app) confirmPlan(ctx context.Context, yes bool, what string, plan []str
 	if !a.asksFirst(yes) {
 		return nil
 	}
-	a.printf("%s will do this:\n%sContinue? [y/N] ", a.paint().strong(printable(what)), planText("  ", plan))
+	a.printf("%s will do this:\n%sContinue? [y/N] ", a.paint().strong(printable(what)), a.planText("  ", plan))
 	line, err := untilDone(ctx, func() (string, error) { return bufio.NewReader(a.in).ReadString('\n') })
 	switch answer := strings.ToLower(strings.TrimSpace(line)); {
 	case answer == "y", answer == "yes":
@@ -84,6 +84,8 @@ func (a *app) confirmPlan(ctx context.Context, yes bool, what string, plan []str
 }
 
 // planText formats the steps of a plan, one per line.
-func planText(indent string, plan []string) string {
-	return strings.Join(cli.Map(plan, func(step string) string { return indent + printable(step) + "\n" }), "")
+func (a *app) planText(indent string, plan []string) string {
+	return strings.Join(cli.Map(plan, func(step string) string {
+		return indent + wrapped(printable(step), len(indent)+2, a.width()) + "\n"
+	}), "")
 }

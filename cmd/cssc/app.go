@@ -20,9 +20,10 @@ import (
 type app struct {
 	system
 
-	asJSON  bool
-	address string
-	timeout time.Duration
+	asJSON    bool
+	isVerbose bool
+	address   string
+	timeout   time.Duration
 }
 
 // Default time limits, which --timeout replaces.
@@ -49,6 +50,7 @@ func (a *app) rootCommand() *cobra.Command {
 	root.SetVersionTemplate("cssc {{.Version}}\n")
 	root.Flags().Bool("version", false, "print the version of cssc")
 	root.PersistentFlags().BoolVar(&a.asJSON, "json", false, "print JSON, as described in cssc-json(5)")
+	root.PersistentFlags().BoolVarP(&a.isVerbose, "verbose", "v", false, "on a terminal, also print each step of a change")
 	root.PersistentFlags().StringVar(&a.address, "bus", "", "connect to this D-Bus `ADDRESS` instead of the system bus")
 	root.PersistentFlags().DurationVar(&a.timeout, "timeout", 0, "give up after this time, such as 90s or 10m")
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
@@ -65,7 +67,7 @@ func (a *app) rootCommand() *cobra.Command {
 	root.AddCommand(
 		a.statusCommand(), a.nodesCommand(), a.registrationsCommand(), a.membersCommand(),
 		a.operationsCommand(), a.historyCommand(), a.plotCommand(), a.blameCommand(),
-		a.eventsCommand(), a.watchCommand(), a.explainCommand(), a.sequenceCommand(),
+		a.logCommand(), a.eventsCommand(), a.watchCommand(), a.explainCommand(), a.sequenceCommand(),
 		a.shutdownCommand(), a.rebootCommand(), a.startCommand(), a.switchoverCommand(),
 		a.roleCommand("lock", "Prevent a node from holding a role until it is unlocked", levels.OperationDisqualify),
 		a.roleCommand("unlock", "Allow a node to hold a role again", levels.OperationQualify),
@@ -158,28 +160,32 @@ func groupArgs(cmd *cobra.Command, args []string) error {
 // least disruptive command.
 func expectedCommand(name string) string {
 	switch name {
-	case "stop", "leave", "down":
+	case "stop":
+		return "stop one service: cssc service stop UNIT; all services of this node: cssc shutdown --noboot"
+	case "leave", "down":
 		return "stop the services of this node until cssc start: cssc shutdown --noboot"
 	case "setup", "create", "bootstrap":
 		return "found a cluster on this machine: " + setup.InitUsage
 	case "restart":
-		return "stop the services of this node in order and reboot: cssc shutdown --reboot"
+		return "restart a service: cssc service restart UNIT"
 	case "poweroff", "halt":
 		return "stop the services of this node in order first: cssc shutdown --" + name
-	case "log", "logs", "journal":
-		return "past events: cssc events, cssc history; the agent's journal: journalctl -b -u cssc-agent"
+	case "logs", "journal", "why", "last":
+		return "what has happened in the cluster: cssc log"
+	case "replace":
+		return "replace a dead node, on any other: cssc node remove NODE, then: cssc node add NODE=ADDRESS"
 	case "promote", "demote", "handover", "move", "migrate":
 		return "hand over the master role: cssc switchover --to NODE"
 	case "maintenance", "freeze", "unmanage":
-		return "keep all roles and services as they are: cssc pause; prevent a node from holding a role: cssc lock NODE"
+		return "take a node out for maintenance: cssc lock NODE; keep all roles and services as they are: cssc pause"
 	case "standby", "drain", "disqualify":
 		return "prevent a node from holding a role: cssc lock NODE"
 	case "qualify":
 		return "allow a node to hold a role again: cssc unlock NODE"
 	case "enable", "add":
-		return "add to the cluster: cssc service add, cssc address add, cssc node add; add a unit on this node: cssc attach UNIT --init 3"
+		return "add to the cluster: cssc service add, cssc address add, cssc node add"
 	case "disable", "remove":
-		return "remove from the cluster: cssc service remove, cssc address remove, cssc node remove; on this node: cssc detach UNIT"
+		return "remove from the cluster: cssc service remove, cssc address remove, cssc node remove"
 	case "list", "ls", "ps", "units":
 		return "list one kind: cssc service list, cssc address list, cssc node list, cssc check list"
 	case "services", "addresses", "checks":

@@ -28,6 +28,15 @@ const applyTimeout = 2*time.Minute + levels.ReloadTimeout
 
 const noChanges = "no changes: the cluster already has this configuration\n"
 
+// beforeChange rewords an interruption that has come before the request.
+func beforeChange(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return cli.Fail(cli.Interrupted, errors.New("interrupted; nothing was changed"))
+	}
+
+	return err
+}
+
 // configChange is a text to apply.
 type configChange struct {
 	// action is "apply" or "rollback". source names the text in messages.
@@ -37,6 +46,8 @@ type configChange struct {
 	base *uint64
 	// isEdit means that a command has made the text, so that the user cannot look up a position in it.
 	isEdit bool
+	// isQuiet means that even the plain output has no steps.
+	isQuiet bool
 }
 
 func (a *app) applyCommand() *cobra.Command {
@@ -140,7 +151,7 @@ func (a *app) apply(ctx context.Context, agent *connection, change configChange,
 	}
 	planned, err := a.planChange(ctx, agent, change, flags, before)
 	if err != nil {
-		return err
+		return beforeChange(err)
 	}
 	if len(planned.plan.Steps) > 0 {
 		for _, warning := range edit.VoterWarnings(before, listedVoters(string(change.text), edit.ReadDropIns(names.ConfigDir))) {
@@ -174,6 +185,7 @@ func listedVoters(text string, dropIns []edit.DropIn) (voters []levels.NodeID) {
 func (a *app) planChange(ctx context.Context, agent *connection, change configChange, flags operationFlags, before *levels.Status,
 ) (*plannedChange, error) {
 	p := &plannedChange{configChange: change, follower: rolloutFollower{app: a, action: change.action, before: before}}
+	p.follower.isQuiet = change.isQuiet || a.isBrief()
 	p.request = levels.ApplyRequest{File: change.text, Reason: flags.reason, DryRun: true, Base: change.base, Force: flags.force}
 	var err error
 	if p.plan, err = agent.PlanConfiguration(ctx, p.request); errors.Is(err, dbusapi.ErrUnknownCall) {
@@ -201,7 +213,7 @@ func (a *app) carryOut(ctx context.Context, agent *connection, p *plannedChange,
 		return p.follower.reportUnchanged(ctx, document, flags.noWait)
 	}
 	if !a.asksFirst(flags.yes) && !a.asJSON {
-		a.printf("%s", planText("", document.Plan))
+		a.printf("%s", a.planText("", a.shownSteps(p)))
 	}
 	if err := a.confirmPlan(ctx, flags.yes, p.action+" "+p.source, document.Plan); err != nil {
 		return err
@@ -215,6 +227,17 @@ func (a *app) carryOut(ctx context.Context, agent *connection, p *plannedChange,
 	document.Plan = withWarnings(applied.Plan, document.Plan)
 
 	return p.follower.report(ctx, document, flags.noWait)
+}
+
+// shownSteps returns the lines of a plan that is carried out without a question. The user of an edit knows what it changes.
+func (a *app) shownSteps(p *plannedChange) (lines []string) {
+	for _, step := range p.plan.Steps {
+		if !a.isBrief() && !p.isQuiet || step.IsWarning() && step.Kind != levels.ConfigStepTrial {
+			lines = append(lines, step.Text)
+		}
+	}
+
+	return lines
 }
 
 // commit stops the nodes that the change removes, and sends the request. A request without a base is for an agent of version 0.2.
@@ -287,7 +310,7 @@ func (e *rewordedError) Error() string { return e.text }
 func (e *rewordedError) Unwrap() error { return e.cause }
 
 func (a *app) showApplied(document applyDocument) error {
-	text := cmp.Or(planText("", document.Plan), noChanges)
+	text := cmp.Or(a.planText("", document.Plan), noChanges)
 
 	return a.printResult(document, "%s", text)
 }

@@ -210,7 +210,7 @@ func (a *app) printConfigHistory(history levels.ConfigHistory) error {
 		}
 		table.add(decimal(entry.Generation), at, by, reason, printable(strings.Join(entry.Changes, "; ")))
 		blocks.WriteString(a.paint().strong("generation "+decimal(entry.Generation)) + optional(", ", at) + optional(", by ", by) +
-			optional(": ", reason) + "\n" + planText("  ", entry.Changes))
+			optional(": ", reason) + "\n" + a.planText("  ", entry.Changes))
 	}
 	if a.terminalOut && !a.asJSON && len(history.Entries) > 0 {
 		return a.write(blocks.String())

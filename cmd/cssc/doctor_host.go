@@ -70,7 +70,9 @@ func readHost(ctx context.Context, members []levels.MemberView, address string) 
 	firewall, err := system.UnitProperties(ctx, "firewalld.service")
 	host.Firewalld = doctor.FactOf(firewall.Text("ActiveState") == "active", err)
 	agent, err := system.UnitProperties(ctx, names.AgentUnit)
-	host.AgentWatchdog = doctor.FactOf(agent.Span("WatchdogUSec"), err)
+	if host.AgentWatchdog = doctor.FactOf(agent.Span("WatchdogUSec"), err); err == nil && agent.Text("ActiveState") != "active" {
+		host.AgentWatchdog.Why = doctor.NoAgent // systemd shows the time only after a start
+	}
 	guard, err := system.UnitProperties(ctx, names.GuardUnit)
 	host.GuardWatchdog, host.GuardActive = doctor.FactOf(guard.Span("WatchdogUSec"), err), doctor.FactOf(guard.Text("ActiveState"), err)
 

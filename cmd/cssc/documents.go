@@ -5,6 +5,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/timeline"
 )
 
 // JSON documents. cssc-json(5) lists their fields; a test compares them.
@@ -53,14 +54,15 @@ type (
 	}
 	// transitionDocument is the output of cssc plot.
 	transitionDocument struct {
-		Title     string        `json:"title"`
-		Cause     string        `json:"cause"`
-		FirstTerm levels.Term   `json:"first_term"`
-		LastTerm  levels.Term   `json:"last_term"`
-		StartedAt string        `json:"started_at"`
-		EndedAt   string        `json:"ended_at"`
-		NotShown  []missingNode `json:"not_shown"`
-		Runs      []record      `json:"runs"`
+		Title     string         `json:"title"`
+		Cause     string         `json:"cause"`
+		FirstTerm levels.Term    `json:"first_term"`
+		LastTerm  levels.Term    `json:"last_term"`
+		StartedAt string         `json:"started_at"`
+		EndedAt   string         `json:"ended_at"`
+		NotShown  []missingNode  `json:"not_shown"`
+		Runs      []record       `json:"runs"`
+		Loss      *timeline.Loss `json:"loss,omitempty"`
 	}
 	// blameDocument is one participant in the output of cssc blame.
 	blameDocument struct {

@@ -61,7 +61,7 @@ func (a *app) attemptEdit(ctx context.Context, agent *connection, e edit.Edit, f
 ) (mayRetry bool, _ error) {
 	base, err := agreedEntry(ctx, agent)
 	if err != nil {
-		return false, e.Wrap(err)
+		return false, beforeChange(e.Wrap(err))
 	}
 	if flags.base != nil && *flags.base > base.Generation {
 		return false, cli.Fail(cli.Refused, e.Wrap(fmt.Errorf("--base %d: the newest known generation is %d", *flags.base, base.Generation)),
@@ -78,6 +78,8 @@ func (a *app) attemptEdit(ctx context.Context, agent *connection, e edit.Edit, f
 	if err == nil {
 		flags.yes = flags.yes || !needsConfirmation(planned)
 		err = a.carryOut(ctx, agent, planned, flags.operationFlags)
+	} else {
+		err = beforeChange(err)
 	}
 	if mayRetry = (isRefused || errors.Is(err, levels.ErrRefused)) && flags.base == nil && isOvertaken(ctx, agent, base); mayRetry {
 		a.printErrorf("the configuration has changed meanwhile; planning again\n")
@@ -121,6 +123,7 @@ func (a *app) planEdit(ctx context.Context, agent *connection, e edit.Edit, base
 		return nil, e.Wrap(err)
 	}
 	change := configChange{action: e.Action, source: e.Subject, text: []byte(text.String()), base: &base.Generation, isEdit: true}
+	change.isQuiet = e.IsQuiet && !a.isVerbose
 	if flags.base != nil && *flags.base < base.Generation {
 		change.base = flags.base // the agent refuses it, unless the same text has got its first number since
 	}

@@ -9,7 +9,8 @@ import (
 )
 
 func (a *app) serviceCommand() *cobra.Command {
-	return groupCommand("service", "List, add or remove services", a.serviceListCommand(), a.serviceAddCommand(), a.serviceRemoveCommand())
+	return groupCommand("service", "List, add, remove, restart, stop or start services", a.serviceListCommand(), a.serviceAddCommand(),
+		a.serviceRemoveCommand(), a.serviceRestartCommand(), a.serviceStopCommand(), a.serviceStartCommand())
 }
 
 func (a *app) serviceAddCommand() *cobra.Command {

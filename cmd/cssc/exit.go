@@ -47,14 +47,19 @@ func (a *app) finish(ctx context.Context, err error) int {
 
 func (a *app) printError(text string, hints ...string) {
 	painter := a.paint()
-	a.printErrorf("%s %s\n", painter.bad("cssc:"), printable(text))
+	a.printErrorf("%s %s\n", painter.bad("cssc:"), a.labeled("cssc:", text))
 	for _, hint := range hints {
-		a.printErrorf("%s %s\n", painter.dim("hint:"), printable(hint))
+		a.printErrorf("%s %s\n", painter.dim("hint:"), a.labeled("hint:", hint))
 	}
 }
 
 func (a *app) printWarning(text string) {
-	a.printErrorf("%s %s\n", a.paint().warn("warning:"), printable(text))
+	a.printErrorf("%s %s\n", a.paint().warn("warning:"), a.labeled("warning:", text))
+}
+
+// labeled formats a message that follows a label and a space.
+func (a *app) labeled(label, text string) string {
+	return wrapped(printable(text), len(label)+1, a.width())
 }
 
 func printable(text string) string { return plaintext.ForTerminal(text) }

@@ -97,7 +97,7 @@ func (a *app) explainUnit(status *levels.Status, name string, notNode error) err
 		return nil
 	case unit == name:
 		return cli.Fail(cli.Refused, fmt.Errorf("unit %q: belongs to no level of this node", name),
-			"list the units: cssc members", "add it: cssc attach "+shell.Quote(name)+" --init 3")
+			"list the services: cssc service list", "add it: cssc service add "+shell.Quote(name))
 	default:
 		return notNode
 	}

@@ -263,18 +263,19 @@ func (f *follower) printEvent(happened event) {
 	sequence, level := field(happened, "sequence"), field(happened, "level")
 	switch happened.Name {
 	case "SequenceStarted":
-		f.progress.printLines(p.strong(sequence) + " begins")
+		f.progress.printSteps(p.strong(sequence) + " begins")
 	case "LevelReached":
 		if field(happened, "node") == "" { // a node that starts also learns of the levels of the others
-			f.progress.printLines(f.reachedLine(sequence + " level " + level))
+			f.progress.printSteps(f.reachedLine(sequence + " level " + level))
 		}
 	case "ComponentFailed":
 		f.failed[sequence+" level "+level] = append(f.failed[sequence+" level "+level], field(happened, "component"))
 		f.progress.printLines(fmt.Sprintf("%s %s level %s: %s failed: %s", p.bad("✗"), sequence, level,
 			field(happened, "component"), p.bad(field(happened, "reason"))))
 	case "SequenceFinished":
-		outcome := field(happened, "outcome")
-		f.progress.printLines(runMark(p, outcome) + " " + p.strong(sequence) + " " + outcome + optional(": ", field(happened, "reason")))
+		if outcome := field(happened, "outcome"); outcome != "completed" || !f.app.isBrief() {
+			f.progress.printLines(runMark(p, outcome) + " " + p.strong(sequence) + " " + outcome + optional(": ", field(happened, "reason")))
+		}
 	}
 }
 
@@ -325,8 +326,10 @@ func (f *follower) draw(status *levels.Status, operation levels.OperationView) (
 
 // printStep prints the step of the operation if it is a new one.
 func (f *follower) printStep(prefix string, operation levels.OperationView) {
-	if operation.Step != f.step {
-		f.step = operation.Step
+	if operation.Step == f.step {
+		return
+	}
+	if f.step = operation.Step; f.request.Kind.OfCluster() || !f.app.isBrief() { // an operation on all nodes lasts for minutes
 		f.progress.printLines("  " + prefix + printable(f.step))
 	}
 }

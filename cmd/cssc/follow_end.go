@@ -59,10 +59,7 @@ func (f *follower) ended(operation levels.OperationView) error {
 	if err := f.document(operation.Result, operation.Error); err != nil {
 		return err
 	}
-	hint := "details: cssc history; cssc status"
-	if f.remote {
-		hint = "details: cssc status " + f.node + "; on " + f.node + ": cssc history"
-	}
+	hint := "details: cssc status; cssc log"
 
 	return cli.Fail(cli.Failed, fmt.Errorf("%s: %s: %s", requestText(f.request), operation.Result, orDash(operation.Error)), hint)
 }
@@ -102,7 +99,7 @@ func (f *follower) doneText(operation levels.OperationView) string {
 
 // handleUnknownOperation stops tracking an operation that the agent no longer lists.
 func (f *follower) handleUnknownOperation() error {
-	hint := "see the result with: cssc status; cssc history"
+	hint := "see the result with: cssc status; cssc log"
 	if f.remote {
 		hint = "the local agent was restarted and no longer tracks the operation, which continues: cssc status " + f.node
 	}
@@ -164,7 +161,7 @@ func (f *follower) unknownResult(cause error) error {
 
 // succeed prints the last line of a command that has succeeded.
 func (f *follower) succeed(result levels.OperationResult, text string) error {
-	f.progress.printLines(f.app.paint().good("✓") + " " + printable(text))
+	f.progress.printLines(f.app.doneLine(text))
 
 	return f.document(result, "")
 }

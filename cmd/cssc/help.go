@@ -13,7 +13,7 @@ const firstHelp = `Usage: cssc COMMAND [--json]          Start with: cssc status
 Set up
   init            Found a cluster on this machine
   join            Add this machine to a cluster
-  service         List, add or remove services
+  service         List, add, remove, restart, stop or start services
   address         List, add or remove IP addresses that follow the master
   node            List, add or remove nodes
   apply           Replace the whole configuration with a file
@@ -21,7 +21,7 @@ Set up
 Look
   status          Show what runs where, and what needs attention
   explain         Say why a node or a service is as it is, and what to do
-  events          Show what has happened
+  log             Show failovers, outages, and who changed what
   doctor          Check the set-up, and show how to fix it
 
 Operate
@@ -32,8 +32,8 @@ Operate
   reboot          Reboot all nodes, one at a time
 
 Repair
-  sync            Start the services that should run on this node
   failover        Take over from nodes that you know are off
+  report          Collect the state and the logs for a bug report
 
 One command: cssc COMMAND --help      All commands: cssc help --all
 `
@@ -42,10 +42,10 @@ One command: cssc COMMAND --help      All commands: cssc help --all
 func commandGroups() []struct{ title, commands string } {
 	return []struct{ title, commands string }{
 		{"Set up", "init join token service address node apply config verify keys"},
-		{"Look", "status watch explain events check nodes doctor report version"},
+		{"Look", "status watch explain log check nodes doctor report version"},
 		{"Operate", "switchover lock unlock pause resume shutdown start reboot fence alert insync"},
 		{"Repair", "sync sequence failover merge voter"},
-		{"Levels and their runs", "members registrations operations history plot blame"},
+		{"Levels and their runs", "members registrations operations events history plot blame"},
 		{"For packages and programs", "attach detach reload run-callback completion help"},
 	}
 }

@@ -56,7 +56,7 @@ func (a *app) showInit(result setup.InitResult, isPlan bool) error {
 	case !document.Changed:
 		text = fmt.Sprintf("nothing to change: %s is a member of the cluster %s\n", document.Node, document.Cluster)
 	case isPlan:
-		text = planText("", document.Plan)
+		text = a.planText("", document.Plan)
 	case !result.IsNew:
 		text = fmt.Sprintf("%s is a member of the cluster %s; its agent is now enabled and runs\n", document.Node, document.Cluster)
 	}

@@ -125,7 +125,7 @@ func (a *app) showJoin(document setup.JoinDocument, isPlan bool) error {
 	case !document.Changed:
 		return a.printResult(document, "nothing to change: %s is a member of the cluster %s\n", node, cluster)
 	case isPlan:
-		return a.printResult(document, "%s", planText("", document.Plan))
+		return a.printResult(document, "%s", a.planText("", document.Plan))
 	default:
 		return a.printResult(document, "%s has joined the cluster %s; details: cssc nodes\n", node, cluster)
 	}

@@ -113,7 +113,7 @@ func (a *app) registrationsCommand() *cobra.Command {
 func (a *app) membersCommand() *cobra.Command {
 	return listCommand(a, listing[levels.MemberView]{
 		noun: "unit", name: "members", short: "List the systemd units of the levels on this node",
-		empty:       "no units; add one with: cssc attach UNIT --init 3",
+		empty:       "no units; add one with: cssc service add UNIT",
 		entries:     func(status *levels.Status) []levels.MemberView { return status.Members },
 		nameOf:      func(member levels.MemberView) string { return member.Unit },
 		completions: memberOffers,

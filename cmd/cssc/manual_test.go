@@ -59,6 +59,7 @@ func TestManualExplainsFlagsWithTheirCommand(t *testing.T) {
 	for _, group := range []string{"service", "address", "node"} {
 		sections["cssc "+group+" add"], sections["cssc "+group+" remove"] = edits, edits
 	}
+	sections["cssc service stop"], sections["cssc service start"] = edits, edits
 	for _, part := range strings.Split(text, "\n*cssc ")[1:] {
 		heading, body, _ := strings.Cut(part, "\n")
 		name, _, _ := strings.Cut(heading, "*")

@@ -66,7 +66,7 @@ func (a *app) merge(ctx context.Context, agent *connection, flags operationFlags
 		return err
 	}
 	if flags.dryRun {
-		return a.printResult(document, "%s", planText("", document.Plan))
+		return a.printResult(document, "%s", a.planText("", document.Plan))
 	}
 	if err := a.confirmPlan(ctx, flags.yes, "merge", document.Plan); err != nil {
 		return err

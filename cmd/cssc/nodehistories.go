@@ -97,6 +97,7 @@ type transition struct {
 	timeline.Transition
 
 	missing []missingNode
+	loss    *timeline.Loss
 }
 
 // findTransition returns the selected run, by default the newest of this node. If whole is set, it
@@ -137,7 +138,7 @@ func findTransition(ctx context.Context, agent *connection, choice runChoice, wh
 func (n *nodeHistories) transitionOf(chosen record, status *levels.Status) transition {
 	runs := timeline.TransitionOf(chosen.timed(), cli.Map(n.records, record.timed))
 
-	return transition{runs, slices.Concat(n.missing, incompleteNodes(status, n.records, runs.Begin()))}
+	return transition{Transition: runs, missing: slices.Concat(n.missing, incompleteNodes(status, n.records, runs.Begin()))}
 }
 
 // incompleteNodes returns the nodes whose history starts after the given time although they had

@@ -72,7 +72,9 @@ func awaitedByCall(method string) string {
 		return "this node to save its vote"
 	case "Reload":
 		return "the agent and systemd to load the configuration"
-	case "NodeStatus", "NodeHistory", "FenceHistory", "MergeNode", "Rollout", "Fence":
+	case "StartService":
+		return "systemd to start the unit"
+	case "NodeStatus", "NodeLog", "NodeHistory", "FenceHistory", "MergeNode", "Rollout", "Fence":
 		return "the nodes concerned to answer"
 	default:
 		return "the agent to answer"

@@ -173,32 +173,6 @@ func (g *grid) render(p painter, width int) string {
 	return strings.Join(lines, "\n")
 }
 
-// wrapped breaks text into lines of at most width columns; 0 = no line breaks. All lines but the
-// first are indented; the first follows existing text of that length.
-func wrapped(words string, indent, width int) string {
-	if width <= indent {
-		return words
-	}
-	var out strings.Builder
-	column := indent
-	for i, word := range strings.Fields(words) {
-		length := len([]rune(word))
-		switch {
-		case i == 0:
-		case column+1+length > width:
-			out.WriteString("\n" + strings.Repeat(" ", indent))
-			column = indent
-		default:
-			out.WriteString(" ")
-			column++
-		}
-		out.WriteString(word)
-		column += length
-	}
-
-	return out.String()
-}
-
 // orDash returns "-" for an empty cell.
 func orDash(cell string) string { return cmp.Or(cell, "-") }
 

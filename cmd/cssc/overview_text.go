@@ -63,7 +63,7 @@ func (a *app) overviewScreens(overview diagnose.Overview) []string {
 		screens = append(screens, a.overviewTable(services, "  SERVICE", "LEVEL"))
 	}
 	if more := running - maxRunningRows; more > 0 {
-		screens[0] += a.paint().dim(fmt.Sprintf("  and %d more that are running; to list all: cssc status | grep ^service", more)) + "\n"
+		screens[0] += a.paint().dim(fmt.Sprintf("  and %d more that are running; to list all: cssc service list", more)) + "\n"
 	}
 	if len(checks) > 0 {
 		screens = append(screens, a.overviewTable(checks, "  CHECK", "TARGET"))

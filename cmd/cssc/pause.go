@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -110,7 +111,7 @@ func (a *app) resume(ctx context.Context, agent *connection, yes bool) error {
 	}
 	warnings := ""
 	if !a.asksFirst(yes) {
-		warnings = planText("warning: ", document.Warnings)
+		warnings = a.planText("warning: ", document.Warnings)
 	}
 
 	return a.printResult(document, "%sthe cluster has resumed\n", warnings)
@@ -127,7 +128,8 @@ func resumeWarnings(overview diagnose.Overview) []string {
 			warnings = append(warnings, fmt.Sprintf(recovers, service.Name+" has failed", service.Node, optional(": ", service.Reason)))
 		case service.State == levels.ServiceStopped:
 			warnings = append(warnings,
-				fmt.Sprintf("%s is stopped on %s and stays stopped; to start it, run there: cssc sync", service.Name, service.Node))
+				fmt.Sprintf("%s is stopped on %s and stays stopped; to start it, run there: %s",
+					service.Name, service.Node, serviceunit.StartCommand(service.Unit)))
 		}
 	}
 	for _, check := range overview.Checks {

@@ -34,6 +34,9 @@ func (a *app) plotCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if log, err := ask(cmd.Context(), a, historyTimeout, readLog); err == nil && whole { // an earlier release has none
+				found.loss = timeline.FindLoss(found.Transition, log.Entries)
+			}
 			text, err := a.renderTransition(found, asText || a.terminalOut && file == "")
 			if err != nil {
 				return err
@@ -84,6 +87,7 @@ func (a *app) renderTransition(found transition, asText bool) (string, error) {
 	if a.asJSON {
 		return indented(transitionDocumentOf(found))
 	}
+	found.Loss = found.loss // it would move the start in the document
 	chart := timeline.NewChart(found.Transition, cli.Map(found.missing, missingNode.String))
 	if !asText {
 		return chart.SVG(), nil
@@ -98,7 +102,7 @@ func transitionDocumentOf(found transition) transitionDocument {
 	return transitionDocument{
 		Title: found.Title(), Cause: found.Cause(), FirstTerm: first, LastTerm: last,
 		StartedAt: found.Begin().Format(time.RFC3339Nano), EndedAt: found.End().Format(time.RFC3339Nano),
-		NotShown: found.missing, Runs: cli.Map(found.Runs, func(run timeline.Run) record {
+		Loss: found.loss, NotShown: found.missing, Runs: cli.Map(found.Runs, func(run timeline.Run) record {
 			return record{
 				RunRecord: run.RunRecord, Incarnation: run.Incarnation,
 				StartedAt: run.Begin.Format(time.RFC3339Nano), EndedAt: run.End.Format(time.RFC3339Nano),

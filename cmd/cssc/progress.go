@@ -28,6 +28,21 @@ func (p *progress) printLines(lines ...string) {
 	}
 }
 
+// printSteps prints lines that say how a change proceeds. A terminal shows that in its live lines, unless --verbose is given.
+func (p *progress) printSteps(lines ...string) {
+	if !p.app.isBrief() {
+		p.printLines(lines...)
+	}
+}
+
+// isBrief reports whether a change prints only its warnings and its result. The plain output is stable, and keeps all steps.
+func (a *app) isBrief() bool { return a.drawsLive() && !a.isVerbose }
+
+// doneLine formats the result of a change.
+func (a *app) doneLine(text string) string {
+	return a.paint().good("✓") + " " + wrapped(printable(text), 2, a.width())
+}
+
 // drawLive replaces the live lines. It does nothing without a terminal that can move its cursor.
 func (p *progress) drawLive(lines ...string) {
 	if !p.app.drawsLive() {

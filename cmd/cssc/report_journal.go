@@ -32,7 +32,7 @@ func journalParts(options reportOptions, now time.Time) []bundle.Part {
 }
 
 // journalPart is the journal of some units. It runs journalctl, because the journal's file format
-// is internal to systemd and its library needs a C compiler (docs/internals/architecture.md). A unit name is
+// is internal to systemd and its library needs a C compiler (docs/internals/changing.md). A unit name is
 // always part of an option's value, so it cannot add options.
 func journalPart(name string, options reportOptions, now time.Time, names ...string) bundle.Part {
 	args := []string{"--no-pager", "--quiet", "--output=short-iso-precise", "--lines=" + strconv.Itoa(journalLines)}

@@ -28,6 +28,8 @@ type rolloutFollower struct {
 	isOldAgent bool
 	// isUnchanged is set if the cluster already had the text. A complete rollout then prints nothing.
 	isUnchanged bool
+	// isQuiet leaves out the lines of progress.
+	isQuiet bool
 	// outcome, unless empty, is the last line after a complete rollout.
 	outcome string
 	// subjects are the units and IP addresses that must work after the change.
@@ -75,11 +77,11 @@ func (f *rolloutFollower) report(ctx context.Context, document applyDocument, no
 	last, err := f.wait(ctx, document.Generation)
 	document.Generation, document.Nodes = last.generation, last.nodes
 	failed, saved := last.in(levels.RolloutFailed), fmt.Sprintf("%s: configuration %d was accepted", f.action, last.generation)
-	text := planText("", last.notes())
+	text := f.planText("", last.notes())
 	var unserved error
 	if err == nil && len(failed) == 0 {
-		if unserved = f.awaitSubjects(ctx, last, saved); unserved == nil && f.outcome != "" && document.Changed {
-			text += f.paint().good("✓") + " " + printable(f.outcome) + "\n"
+		if unserved = f.awaitSubjects(ctx, last, saved); unserved == nil && document.Changed {
+			text += f.resultLine(last)
 		}
 	}
 	if printErr := f.printDocument(document, text); printErr != nil {
@@ -92,11 +94,22 @@ func (f *rolloutFollower) report(ctx context.Context, document applyDocument, no
 	case errors.Is(err, context.DeadlineExceeded):
 		return cli.Fail(cli.Timeout,
 			fmt.Errorf("%s: the file was accepted, but not every node has loaded it yet: %s", f.action, last.summary()),
-			"watch the remaining nodes load it: cssc nodes", "see what a node is waiting for: cssc explain NODE")
+			"watch the remaining nodes load it: cssc node list", "see what a node is waiting for: cssc explain NODE")
 	case err != nil:
 		return fmt.Errorf("%s, but it is not known where it is active: %w", saved, err)
 	default:
 		return unserved
+	}
+}
+
+func (f *rolloutFollower) resultLine(last rollout) string {
+	switch {
+	case f.outcome != "":
+		return f.doneLine(f.outcome) + "\n"
+	case f.isQuiet:
+		return f.doneLine(fmt.Sprintf("configuration %d is active on %s", last.generation, joinNodes(last.in(levels.RolloutActive)))) + "\n"
+	default:
+		return ""
 	}
 }
 
@@ -140,7 +153,7 @@ func (f *rolloutFollower) wait(ctx context.Context, generation uint64) (rollout,
 }
 
 func (f *rolloutFollower) printProgress(now rollout) {
-	isSilent := f.asJSON || f.isUnchanged && f.printed == "" && len(now.in(levels.RolloutActive)) == len(now.nodes)
+	isSilent := f.asJSON || f.isQuiet || f.isUnchanged && f.printed == "" && len(now.in(levels.RolloutActive)) == len(now.nodes)
 	if summary := now.summary(); summary != f.printed && !isSilent {
 		f.printf("%s\n", printable(summary))
 		f.printed = summary

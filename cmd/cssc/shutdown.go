@@ -218,7 +218,7 @@ func (a *app) operate(ctx context.Context, flags operationFlags, wanted request)
 				return cli.Prefixed(requestText(wanted), err)
 			}
 			if flags.dryRun {
-				return a.printResult(planDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan}, "%s", planText("", plan))
+				return a.printResult(planDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan}, "%s", a.planText("", plan))
 			}
 			if err := a.confirmPlan(ctx, flags.yes, requestText(wanted), plan); err != nil {
 				return err

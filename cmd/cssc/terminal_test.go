@@ -64,7 +64,7 @@ func (r *terminalRun) step() {
 // success.
 func TestShutdownShowsProgress(t *testing.T) {
 	t.Parallel()
-	r := onTerminal(t, scenarioUp(), nil, "shutdown", "--poweroff")
+	r := onTerminal(t, scenarioUp(), nil, "shutdown", "--poweroff", "--verbose")
 	r.WaitOutput(`shut n1: levels 0 to last`)
 	r.WaitOutput(`Continue\? \[y/N\] $`)
 	r.Type("y\r")

@@ -20,8 +20,9 @@ const (
 	minReadInterval = 50 * time.Millisecond
 	// maxOtherRuns is the number of other nodes whose runs are shown.
 	maxOtherRuns = 3
-	// initialRuns is the number of past runs whose events are shown at the start.
-	initialRuns = 5
+	// initialEntries is the number of entries of the log that are shown at the start. An agent of version 0.3 has no log, so the events of
+	// initialRuns past runs replace them.
+	initialEntries, initialRuns = 30, 5
 )
 
 // fullScreen implements cssc watch on a terminal. One goroutine owns all fields except latest.
@@ -124,7 +125,16 @@ func (f *fullScreen) subscribe(ctx context.Context) {
 	if f.events, err = f.agent.Events(ctx); err != nil || f.latest.Load() != nil {
 		return
 	}
-	records, _ := f.agent.NodeHistory(ctx, "", initialRuns) // the past events are optional
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+	defer cancel()
+	log, _ := readLog(ctx, f.agent) // the past is optional
+	for _, entry := range log.Entries[max(0, len(log.Entries)-initialEntries):] {
+		f.screen.Log(f.app.logLine(entry, 0))
+	}
+	if len(log.Entries) > 0 {
+		return
+	}
+	records, _ := f.agent.NodeHistory(ctx, "", initialRuns)
 	for _, happened := range pastEvents(records) {
 		f.screen.Log(f.app.eventLine(happened))
 	}

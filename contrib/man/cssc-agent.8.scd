@@ -199,7 +199,7 @@ package _cssc-doc_.
 
 /var/lib/cssc
 	The persistent state: the term, the votes, the promises and the cluster state (_vote.json_, _vote.data_, _vote.spare_), the lock and
-	cluster-wide operations (_state.json_), the history, the addresses of the other nodes, and _standalone_, see above. The files have
+	cluster-wide operations (_state.json_), the history, the log, the addresses of the other nodes, and _standalone_, see above. The files have
 	checksums and change atomically. A damaged file is renamed, reported and never used. Never restore this directory from a backup,
 	see *cssc-safety*(7).
 

@@ -230,6 +230,7 @@ services[].state                               string
 services[].reason                              string, optional
 services[].wanted                              boolean
 services[].optional                            boolean, optional
+services[].kept_stopped                        boolean, optional
 client_probes[]                                object, optional
 client_probes[].name                           string
 client_probes[].kind                           string
@@ -302,6 +303,7 @@ cluster_services[].state                       string
 cluster_services[].reason                      string, optional
 cluster_services[].wanted                      boolean
 cluster_services[].optional                    boolean, optional
+cluster_services[].kept_stopped                boolean, optional
 cluster_checks[]                               object
 cluster_checks[].node                          string, optional
 cluster_checks[].name                          string
@@ -322,6 +324,32 @@ attention[]                                    string
 These commands print the arrays _nodes_, _registrations_, _members_ and _operations_ of the status.
 *cssc sequence show* prints _run_ of the status, or null. *cssc service list* and *cssc address list* print elements of
 _cluster\_services_, and *cssc check list* those of _cluster\_checks_.
+
+## cssc log
+
+*entries* has the oldest first. *kind* is _master_, _no-master_, _outage_, _serving_, _node-lost_, _node-left_, _node-back_, _boot_,
+_failure_, _recovery_, _fence_, _in-sync_, _operation_, _configuration_ or _command_; later versions may add kinds. *time* is by the
+clock of the first node in *seen_by*. *lost* is the master whose loss has caused an election, and *since* the time when the services
+were last known to work. *not_shown* has the nodes that did not answer.
+
+; schema: log
+```
+entries[]                                      object
+entries[].time                                 string
+entries[].kind                                 string
+entries[].text                                 string
+entries[].by                                   string, optional
+entries[].node                                 string, optional
+entries[].unit                                 string, optional
+entries[].term                                 number, optional
+entries[].generation                           number, optional
+entries[].lost                                 string, optional
+entries[].since                                string, optional
+entries[].seen_by[]                            string
+not_shown[]                                    object
+not_shown[].node                               string
+not_shown[].reason                             string
+```
 
 ## cssc history
 
@@ -375,6 +403,9 @@ shortened                                      boolean, optional
 ```
 
 ## cssc plot
+
+*loss* describes the lost master of a failover: when the services were last known to work, when the next master was elected, and
+when its services worked.
 
 ; schema: transition
 ```
@@ -430,6 +461,11 @@ runs[].incarnation                             string, optional
 runs[].started_at                              string, optional
 runs[].ended_at                                string, optional
 runs[].shortened                               boolean, optional
+loss                                           object, optional
+loss.node                                      string
+loss.at                                        string
+loss.elected_at                                string
+loss.served_at                                 string, optional
 ```
 
 ## cssc blame
@@ -570,14 +606,15 @@ token                                          string
 command                                        string
 ```
 
-## cssc apply, config rollback, and add or remove of service, address and node
+## cssc apply, config rollback, and the changes of service, address and node
 
 *action* is the command, such as _apply_ or _service add_. *changed* says whether it has changed anything, or with *--dry-run*
 whether it would. *join* is the command for the node of *cssc node add*; it contains the key of the cluster.
 
 *generation* is the agreed generation after the command, and *base* the one that the plan was made for. *nodes* is empty
 after *--dry-run* and *--no-wait*. The state of a node is _active_, _pending_, _away_ or _failed_. Once the change is
-accepted, the document is also printed if the exit status is not 0.
+accepted, the document is also printed if the exit status is not 0. If *cssc service restart* or *cssc service start* leaves
+the configuration as it is, the generations are 0, and *nodes* has those that run the unit.
 
 ; schema: apply
 ```

@@ -176,6 +176,9 @@ other node. Then mask its condition until the next reboot:
 The agent reports the service, but lets it run as long as the condition is masked. Afterwards stop the service, remove the
 link, and run *systemctl daemon-reload* again. Until then, *cssc verify* reports the unit as _masked_.
 
+After *cssc service stop*, the drop-in _50-cssc-stopped.conf_ gives the unit, and the units that only it starts, a condition that never
+holds. The journal names the path /run/cssc/cssc-service-start.
+
 # ROLE AND MASTER IN THE ENVIRONMENT
 
 On every node the agent keeps /run/cssc/role.env up to date. Every user can read it. A unit loads it with *EnvironmentFile=*,

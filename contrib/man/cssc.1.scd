@@ -24,6 +24,9 @@ begins with "note: waiting for"; the rest of its wording may change.
 *--json*
 	Print JSON instead of text, see *cssc-json*(5).
 
+*-v*, *--verbose*
+	On a terminal, print each step of a change, and not only its warnings and its result. The plain output always has the steps.
+
 *--version*
 	Print the version of *cssc* and exit.
 
@@ -110,7 +113,7 @@ These commands need root and no running agent. A refusal changes nothing. When r
 
 # CHANGING THE CLUSTER
 
-The commands *add* and *remove* edit the agreed cssc.toml, keep its comments and its order, and apply it with the plan,
+The commands *add*, *remove*, *service stop* and *service start* edit the agreed cssc.toml, keep its comments and its order, and apply it with the plan,
 output and exit status of *cssc apply*. They ask for confirmation only on a terminal, and only if the plan stops a node
 or has a warning other than about a check. They share these options:
 
@@ -151,6 +154,20 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 *cssc service remove* _UNIT_
 	Remove the _[[service]]_ entries of the unit, and all its checks. The unit stops. Where it is still
 	enabled, it starts at the next boot; the plan names these nodes.
+
+*cssc service restart* _UNIT_
+	Restart the unit where it runs, and wait until its checks pass. Several nodes take turns, the master last, and the first failure
+	ends the command. The restart is no fault and moves no role, but a unit that does not start again is recovered like any other.
+
+	*--node* _NODE_
+		Restart it only there.
+
+*cssc service stop* _UNIT_
+	Set *stopped* in its _[[service]]_, see *cssc.toml*(5).
+
+*cssc service start* _UNIT_
+	Remove *stopped*. If it is not set, start the unit where it should run and has
+	failed or was stopped with *systemctl*. The command waits until the checks pass.
 
 *cssc address add* _IP_[/_LENGTH_]
 	Add an _[[address]]_. Without _LENGTH_, it has that of this node's network. The command is refused if
@@ -334,17 +351,17 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	For a unit of a level on this node, show where it belongs, its last result, and what keeps it
 	from starting.
 
-*cssc events*
-	List past events from the history of runs, one per line.
+*cssc log*
+	Show what has happened in the cluster, the oldest first: changes of master, lost nodes, failures, outages and their length, and who
+	changed what. Each node records what it sees, up to 512 KiB, and the command joins the logs of those that answer. It needs no
+	majority. Times come from each node's own clock. A power cut can lose that node's entries of the last half minute. A fault that
+	repeats gets at most 20 entries an hour.
 
-	*-f*, *--follow*
-		Keep printing new events until interrupted or until *--timeout* expires. _AgentLost_ and
-		_AgentFound_ refer to the connection to the agent. _Missed_ means that events arrived faster
-		than they were read. _LevelReached_ with a node name refers to init on that node, and
-		comes from gossip.
+	*-n*, *--limit* _COUNT_
+		Show the newest _COUNT_ entries; 0 shows all. Default: 40.
 
-	*-n*, *--limit* _RUNS_
-		Start with the events of the last _RUNS_ runs. Default: 10; 0 omits past events.
+	*--since* _TIME_
+		Show all entries since then: an age such as _12h_ or _7d_, _today_, _yesterday_, or a local time such as _"2026-03-01 22:00"_.
 
 *cssc check list*
 	List the checks of the whole cluster, with a row for each node.
@@ -667,6 +684,18 @@ Many commands take the following options:
 	List running and recent operations: those of this node, and those that were requested
 	here for other nodes. The latter have numbers above 1000000.
 
+*cssc events*
+	List past events from the history of runs, one per line.
+
+	*-f*, *--follow*
+		Keep printing new events until interrupted or until *--timeout* expires. _AgentLost_ and
+		_AgentFound_ refer to the connection to the agent. _Missed_ means that events arrived faster
+		than they were read. _LevelReached_ with a node name refers to init on that node, and
+		comes from gossip.
+
+	*-n*, *--limit* _RUNS_
+		Start with the events of the last _RUNS_ runs. Default: 10; 0 omits past events.
+
 *cssc history* [_NODE_] [_RUN_]
 	List the runs of sequences on this node or on _NODE_, newest first. With _RUN_, a number from
 	the first column, show that run with its levels, participants, times and waits. The table also has the node's
@@ -686,6 +715,7 @@ Many commands take the following options:
 
 	Each node is a lane, each level a column, and each participant a bar. Waits are hatched, canceled runs grey, and failures red,
 	with their reasons below the chart. Nodes that do not answer are named and omitted. Times come from each node's own clock.
+	A failover also shows the lost master and the gap in the service.
 	A run is drawn only after it has ended. A terminal gets a text chart, a file or a pipe a self-contained SVG.
 
 	*--node* _NODE_
@@ -839,7 +869,7 @@ result.
 # NODES OF EARLIER RELEASES
 
 While a node runs version 0.1 or 0.2, *cssc apply*, *cssc pause* and changes of the keys are refused. A node of version 0.3
-has 8 s to check a file for *cssc apply*.
+has 8 s to check a file for *cssc apply*. It keeps no log, and cannot stop, start or restart a single service.
 
 # EXIT STATUS
 

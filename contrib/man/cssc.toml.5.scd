@@ -160,6 +160,11 @@ node that lacks it later is unfit.
 	The level at which the unit starts, a number or "last": that of the role's targets, or of init for _all_. _spare_ and _offline_ have
 	no levels. Default: "last", which is after the default level of resources and before that of addresses.
 
+*stopped*
+	If true, the unit runs on no node, and its checks rest. Nothing can start it, also after a failover or a reboot. The other services
+	and the addresses stay, and so does a socket or timer that has its own entry. All entries of a unit need the same value. A mount
+	cannot be stopped while a service of its level or a later one runs, which would write below the mount point. Default: false.
+
 # [[address]]
 
 An IP address for clients, on the master or on the vice, see *cssc-address*(8). *cssc apply* adds new addresses, removes old ones, and
@@ -539,7 +544,7 @@ NAME is master or vice. Nodes may have different values.
 
 	- disqualify, qualify, shutdown, switchover, start: the operations. *cssc merge* needs shutdown and start.
 	- cluster-shutdown, rolling-reboot: asked of the master, which then requests shutdown on every node.
-	- apply: replace cssc.toml here, and try its checks and resources first.
+	- apply: replace cssc.toml here, and try its checks and resources first. Start and restart a service.
 	- pause, failover: asked of the master, by *cssc pause* and *cssc resume*, and by *cssc failover --fenced* while it waits for a stop.
 	- keys: *cssc keys rotate* and *cssc keys remove*, which every other node must allow.
 	- fence: check the devices for *cssc fence check*.
@@ -677,7 +682,7 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 # [local]
 
 *node*
-	The name of this node. Default: the host's name.
+	The name of this node. Default: the host's name. *cssc init* and *cssc join* set it if only the part before the first dot is listed.
 
 *log_level*
 	_debug_, _info_, _warn_ or _error_. Default: _info_.

@@ -145,6 +145,12 @@ The node and its agent, on the object /org/cssc/Agent1.
 *NodeHistory(s node, u limit, t flags, out as records)*
 	Like History, but for any node; an empty name is this node. Returns the newest runs that fit into one response. Fails with Unreachable if the node is unreachable.
 
+*NodeLog(s node, u limit, t flags, out as entries)*
+	Returns what a node has seen happen, newest first, as the entries of *cssc log* in *cssc-json*(5). An empty name is this node, and limit 0 means all that fit into one response.
+
+*StartService(s node, s unit, t flags)*
+	Starts a unit on a node that runs it in its role. Flag 1 also restarts a unit that runs. Returns when the status of that node shows the result, which can take 10 minutes. Fails with Busy while the node starts or stops units.
+
 *Retry(s sequence, t flags)*
 	Retries the failed participants of the held run; fails with NotHeld if no run is held.
 
@@ -597,6 +603,7 @@ replica-stale       warning  the node's copy is too old for readers
 replica-unfit       warning  a replicated service reports an obstacle on the node
 role-given-up       error    a node of version 0.2 has given up the master role for a failed member
 service-down        error    a service of the master does not run, or a check of the master fails
+service-stopped     warning  a service is stopped on all nodes by "cssc service stop"
 shutdown-canceled   error    the operating system canceled its shutdown after the node had left
 start-blocked       error    a start waits until a resource has stopped on another node
 state-damaged       warning  a state file was damaged and is not used
@@ -762,7 +769,7 @@ The methods below need root, or a polkit authorization for their action; without
 |  _.failover_
 :  Failover, DeleteInSync
 |  _.apply_
-:  Apply, ApplyConfiguration, PlanConfiguration, ConfigHistory, Join
+:  Apply, ApplyConfiguration, PlanConfiguration, ConfigHistory, Join, StartService
 
 Rules may look up the details operation, node, mode, to, component and sequence. The action apply amounts to root on every node.
 

@@ -38,7 +38,11 @@ func NeedsGuard(c *config.Config) bool { return c.Levels.Eligible && !c.ClusterO
 func Services(c *config.Config) serviceunit.List {
 	list := serviceunit.List{IsWitness: !c.Levels.Eligible}
 	for _, service := range c.NodeServices() {
-		list.Entries = append(list.Entries, serviceunit.Entry(service))
+		if service.Stopped {
+			list.Stopped = append(list.Stopped, service.Unit)
+		} else {
+			list.Entries = append(list.Entries, serviceunit.Entry{Unit: service.Unit, Target: service.Target})
+		}
 	}
 
 	return list

@@ -117,7 +117,7 @@ func voterProblems(status *levels.Status) []levels.Problem {
 		case node.OtherCluster:
 			add(levels.ProblemOtherCluster,
 				"belongs to another cluster, which may have its own master; to let it join this one, run on "+name, joinFromOther)
-		case hasNotJoined(node):
+		case HasNotJoined(node):
 			add(levels.ProblemNotJoined, "is configured but has not joined, or is off; if it is new, run on "+name,
 				"cssc join "+shell.Quote(memberAddress(status)))
 		}
@@ -133,7 +133,7 @@ func voterProblems(status *levels.Status) []levels.Problem {
 
 // silenceProblems names the missing nodes that no other problem names.
 func silenceProblems(status *levels.Status, skipVoters bool) []levels.Problem {
-	names := NodeNames(status.Nodes, func(n levels.NodeView) bool { return IsSilent(n) && (!skipVoters || !n.Vote) && !hasNotJoined(n) })
+	names := NodeNames(status.Nodes, func(n levels.NodeView) bool { return IsSilent(n) && (!skipVoters || !n.Vote) && !HasNotJoined(n) })
 	switch front := "no messages from " + JoinNodes(names, ", "); len(names) {
 	case 0:
 		return nil

@@ -51,7 +51,7 @@ func TestAttentionHasKindsAndCommands(t *testing.T) {
 				{Unit: "db.service", State: levels.ServiceStopped},
 				{Unit: "log.service", State: levels.ServiceStopped, Wanted: true, Optional: true},
 			}
-		}, []string{`unit-stopped warning n2 web.service ["cssc sync"]`}},
+		}, []string{`unit-stopped warning n2 web.service ["cssc service start web"]`}},
 		"one standby unfit": {func(s *levels.Status) { s.Nodes[2].Faults = faults }, []string{`node-unfit warning n3  ["cssc explain n3"]`}},
 		"witness unfit":     {func(s *levels.Status) { s.Nodes[2].Faults, s.Nodes[2].Eligible = faults, false }, nil},
 		"no fit successor": {

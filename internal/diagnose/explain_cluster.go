@@ -12,15 +12,19 @@ import (
 func masterReason(status *levels.Status) Reason {
 	switch {
 	case status.Master != "" && status.Outage != "":
-		return bad("master", levels.ProblemServiceDown,
-			fmt.Sprintf("%s is master of term %d, and %s", status.Master, status.Term, OutageText(status)))
+		text := fmt.Sprintf("%s is master of term %d, and %s", status.Master, status.Term, OutageText(status))
+		if _, advice := outageFix(status); advice != "" {
+			return bad("master", levels.ProblemServiceDown, text, advice)
+		}
+
+		return bad("master", levels.ProblemServiceDown, text)
 	case status.Master != "" && status.MasterReady:
 		return good("master", fmt.Sprintf("%s is master of term %d and ready", status.Master, status.Term))
 	case status.Master != "":
 		return good("master", fmt.Sprintf("%s is master of term %d and not ready yet", status.Master, status.Term))
 	case status.WhyKind == levels.ProblemFlapping:
 		return bad("master", levels.ProblemFlapping, "no master: "+status.Why,
-			"find out why masters are lost: cssc history; journalctl -b -u cssc-agent, on every node",
+			"find out why masters are lost: cssc log",
 			"elections resume automatically when the oldest change is older than mastership.flap_window",
 		)
 	case whyText(status) != "":
@@ -110,7 +114,7 @@ func voteReason(status *levels.Status, node levels.NodeView) []Reason {
 	case node.OtherCluster:
 		return []Reason{bad("voter", levels.ProblemOtherCluster,
 			name+" has no vote: it belongs to another cluster", "on "+name+": "+joinFromOther)}
-	case hasNotJoined(node):
+	case HasNotJoined(node):
 		return []Reason{bad("voter", levels.ProblemNotJoined,
 			name+" has no vote: it has not joined", "on "+name+": cssc join "+shell.Quote(memberAddress(status)))}
 	case node.VotePending && status.Master == "":

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -17,6 +18,11 @@ func Unit(status *levels.Status, unit string) []Reason {
 		if member.Unit == unit {
 			list = append(list, good("unit", unit+" belongs to "+placeText(member.Target)), resultReason(member))
 			list = append(list, obstacles(status, member)...)
+		}
+	}
+	for _, problem := range stoppedProblems(status) {
+		if problem.Kind == levels.ProblemServiceStopped && problem.Unit == unit {
+			list = append(list, bad("waits", problem.Kind, unit+" is stopped on all nodes", problem.Commands...))
 		}
 	}
 	if len(list) > 0 && status.Outage != "" && status.Master != status.Node {
@@ -59,6 +65,12 @@ func placeText(target levels.Target) string {
 
 func resultReason(member levels.MemberView) Reason {
 	text := "last result: " + member.Outcome.String()
+	switch {
+	case member.Ended && member.Outcome == levels.OutcomeDone:
+		text = "it has stopped"
+	case member.Outcome == levels.OutcomeAlready:
+		text = "last result: nothing to do, it was in that state already"
+	}
 	if member.Reason != "" {
 		text += ": " + member.Reason
 	}
@@ -84,13 +96,15 @@ func obstacles(status *levels.Status, member levels.MemberView) []Reason {
 	case slices.ContainsFunc(status.RecoveryPlan, func(item levels.RecoveryItem) bool { return item.Unit == member.Unit }):
 		return []Reason{good("waits", "the agent restarts it, or moves the master role to a fitter node", "cssc explain")}
 	case member.Ended, member.Outcome == levels.OutcomeFailed && status.Run == nil:
-		return []Reason{bad("waits", levels.ProblemMemberFailed, "it will not be restarted automatically", "after fixing the cause: cssc sync")}
+		return []Reason{bad("waits", levels.ProblemMemberFailed, "it will not be restarted automatically",
+			"to start it: "+serviceunit.StartCommand(member.Unit))}
 	case member.Outcome != levels.OutcomeWaiting && member.Outcome != levels.OutcomeFailed:
 		return nil
 	case status.State == levels.StateDown:
 		return []Reason{bad("waits", levels.ProblemNodeLeft, string(status.Node)+" is not in the cluster", "cssc start")}
 	case status.Run == nil && status.State == levels.StateUp:
-		return []Reason{bad("waits", levels.ProblemOther, "its level is reached, but it has not been started", "cssc sync")}
+		return []Reason{bad("waits", levels.ProblemOther, "its level is reached, but it has not been started",
+			serviceunit.StartCommand(member.Unit))}
 	default:
 		return runReasons(status)
 	}

@@ -115,8 +115,8 @@ func Differences(node levels.NodeView) string {
 	return cmp.Or(strings.Join(node.Differs, ", "), "settings unknown")
 }
 
-// hasNotJoined reports whether a configured voter has no vote and never sent a message.
-func hasNotJoined(node levels.NodeView) bool {
+// HasNotJoined reports whether a configured voter has no vote and never sent a message.
+func HasNotJoined(node levels.NodeView) bool {
 	return node.VotePending && !node.Alive && node.Heard == 0 && !node.Self
 }
 

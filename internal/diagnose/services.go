@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -15,6 +16,9 @@ func IsHealthy(status *levels.Status) bool { return status.IsServing() && len(At
 func outageProblems(status *levels.Status) []levels.Problem {
 	if status.Outage == "" {
 		return nil
+	}
+	if command, advice := outageFix(status); command != "" {
+		return []levels.Problem{levels.NewProblem(levels.ProblemServiceDown, OutageText(status)+"; "+advice, command)}
 	}
 	const explain = "cssc explain"
 	text := OutageText(status) + checkOutput(status) + "; details: " + explain
@@ -70,29 +74,48 @@ func fitnessProblems(status *levels.Status) []levels.Problem {
 	return list
 }
 
-// stoppedProblems reports the units of this node that should run and were stopped by another program.
-func stoppedProblems(status *levels.Status) []levels.Problem {
+// stoppedProblems reports the services that are stopped on all nodes, and the units of this node that should run and were stopped by
+// another program.
+func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 	const named = 3
 	var units []string
 	for _, service := range status.Services {
-		if service.Wanted && !service.Optional && service.State == levels.ServiceStopped {
+		if command := serviceunit.StartCommand(service.Unit); service.KeptStopped {
+			text := service.Unit + " is stopped on all nodes; to start it: " + command
+			list = append(list, levels.NewProblem(levels.ProblemServiceStopped, text, command).WithUnit(service.Unit))
+		} else if service.Wanted && !service.Optional && service.State == levels.ServiceStopped {
 			units = append(units, service.Unit)
 		}
 	}
-	if len(units) == 0 {
-		return nil
-	}
-	problem := levels.NewProblem(levels.ProblemUnitStopped, "", "cssc sync").WithNode(status.Node)
-	if len(units) == 1 {
-		problem.Unit, problem.Text = units[0], units[0]+" was stopped, but not by the agent; start it again with: cssc sync"
+	if len(units) > named {
+		text := fmt.Sprintf("%s and %d more were stopped, but not by the agent; start them again with: cssc sync",
+			strings.Join(units[:named], ", "), len(units)-named)
 
-		return []levels.Problem{problem}
+		return append(list, levels.NewProblem(levels.ProblemUnitStopped, text, "cssc sync").WithNode(status.Node))
 	}
-	names := strings.Join(units[:min(len(units), named)], ", ")
-	if more := len(units) - named; more > 0 {
-		names += fmt.Sprintf(" and %d more", more)
+	for _, unit := range units {
+		command := serviceunit.StartCommand(unit)
+		text := unit + stoppedByHand + "; start it again with: " + command
+		list = append(list, levels.NewProblem(levels.ProblemUnitStopped, text, command).WithNode(status.Node).WithUnit(unit))
 	}
-	problem.Text = names + " were stopped, but not by the agent; start them again with: cssc sync"
 
-	return []levels.Problem{problem}
+	return list
+}
+
+// stoppedByHand follows the name of a unit in levels.View.Impairment.
+const stoppedByHand = " was stopped, but not by the agent"
+
+// outageFix returns the command that ends an outage from which no recovery follows, and its description. The other nodes get only the
+// text of the outage.
+func outageFix(status *levels.Status) (command, advice string) {
+	unit, isOfMaster := strings.CutPrefix(status.Outage, string(status.Master)+": ")
+	unit, _, isStopped := strings.Cut(unit, stoppedByHand)
+	switch command = serviceunit.StartCommand(unit); {
+	case !isOfMaster || !isStopped:
+		return "", ""
+	case command == serviceunit.SyncCommand:
+		return command, "to start it, run on " + string(status.Master) + ": " + command
+	default:
+		return command, "to start it: " + command
+	}
 }

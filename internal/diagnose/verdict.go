@@ -107,5 +107,10 @@ func journalHints(node levels.NodeID, unit string) []string {
 		return nil
 	}
 
-	return []string{fmt.Sprintf("to find the cause, run on %s: journalctl -b -u %s", node, shell.Quote(unit))}
+	return []string{JournalHint(node, unit)}
+}
+
+// JournalHint says where to find why a unit has failed.
+func JournalHint(node levels.NodeID, unit string) string {
+	return fmt.Sprintf("to find the cause, run on %s: journalctl -b -u %s", node, shell.Quote(unit))
 }

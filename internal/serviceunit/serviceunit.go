@@ -2,7 +2,28 @@
 // [[service]] entries.
 package serviceunit
 
-import "github.com/cssc-ha/cssc/levels"
+import (
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// SyncCommand starts all missing units of the node on which it runs.
+const SyncCommand = "cssc sync"
+
+// StartCommand returns the command that starts a unit of a level. The units of addresses and resources are no services.
+func StartCommand(unit string) string {
+	if strings.HasPrefix(unit, names.UnitPrefix) {
+		return SyncCommand
+	}
+	if short := strings.TrimSuffix(unit, ".service"); !strings.Contains(short, ".") {
+		unit = short
+	}
+
+	return "cssc service start " + shell.Quote(unit)
+}
 
 // Entry attaches a unit to a target.
 type Entry struct {
@@ -13,6 +34,8 @@ type Entry struct {
 // List is what a configuration attaches on one node.
 type List struct {
 	Entries []Entry
+	// Stopped are the listed units that must not start. They have no entry.
+	Stopped []string
 	// IsWitness means that the node is not eligible. It need not have the units.
 	IsWitness bool
 }

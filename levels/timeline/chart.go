@@ -91,6 +91,9 @@ func NewChart(t Transition, notes []string) Chart {
 	for _, node := range t.Nodes() {
 		chart.lanes = append(chart.lanes, newLane(t, node, &chart.failures))
 	}
+	if t.Loss != nil {
+		addLoss(&chart, t)
+	}
 
 	return sanitizeChart(chart)
 }

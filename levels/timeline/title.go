@@ -11,8 +11,14 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// Begin returns the start of the first run.
-func (t Transition) Begin() time.Time { return t.Runs[0].Begin }
+// Begin returns the start of the first run, or the time of the loss.
+func (t Transition) Begin() time.Time {
+	if t.Loss != nil && t.Loss.At.Before(t.Runs[0].Begin) {
+		return t.Loss.At.In(t.Runs[0].Begin.Location())
+	}
+
+	return t.Runs[0].Begin
+}
 
 // End returns the end of the last run.
 func (t Transition) End() time.Time {
@@ -102,6 +108,9 @@ func (t Transition) masters() (old, successor levels.NodeID) {
 		case run.makesMaster() && run.Sequence == levels.Promote:
 			successor = run.Node
 		}
+	}
+	if t.Loss != nil {
+		old = t.Loss.Node
 	}
 
 	return old, successor

@@ -19,6 +19,8 @@ const (
 // Transition is a group of linked runs, in the order of their start. Only the zero value is empty.
 type Transition struct {
 	Runs []Run
+	// Loss is nil unless the caller has added it, see [FindLoss].
+	Loss *Loss
 }
 
 // SingleRun returns a transition that contains only the given run.

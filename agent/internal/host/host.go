@@ -51,6 +51,8 @@ type Facts struct {
 	StopsServices bool
 	// HasLeft reports that this node has left the gossip, IsLeaving that the call to do so has not returned.
 	HasLeft, IsLeaving bool
+	// Restarting is the unit that is being restarted for an operator, or empty.
+	Restarting string
 	// TakenPorts describe the services that run here outside their units.
 	TakenPorts []levels.Problem
 }

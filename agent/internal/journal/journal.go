@@ -15,7 +15,11 @@ import (
 const IDKey = "message_id"
 
 // Writer writes messages to a handler. It is safe for concurrent use.
-type Writer struct{ Handler slog.Handler }
+type Writer struct {
+	Handler slog.Handler
+	// Notes can be nil.
+	Notes *Notes
+}
 
 // Log writes one message; fields are pairs of key and value as slog takes them.
 func (w Writer) Log(message Message, fields ...any) {

@@ -111,7 +111,7 @@ func runJob[A any](ctx context.Context, c *Client, node levels.NodeID, request [
 		case err != nil && ctx.Err() != nil && isSlow:
 			return none, fmt.Errorf("%w: %s answers, but has not finished in time; look at its load", levels.ErrTryAgain, node)
 		case errors.Is(err, context.DeadlineExceeded), errors.Is(err, levels.ErrUnreachable):
-			return none, fmt.Errorf("%w: %s does not answer; see: cssc explain %s; if it is off, wait until \"cssc nodes\" shows it as silent",
+			return none, fmt.Errorf("%w: %s does not answer; see: cssc explain %s; if it is off, wait until \"cssc node list\" shows it as silent",
 				levels.ErrTryAgain, node, node)
 		case err != nil:
 			return none, err

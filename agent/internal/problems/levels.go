@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -44,10 +45,10 @@ func (r *Registry) ApplyEnded(view *levels.View) {
 			if !member.Ended || member.Unstarted {
 				what = "did not start"
 			}
-			command := "journalctl -b -u " + shell.Quote(member.Unit)
-			text := fmt.Sprintf("%s of %s %s: %s; to find the cause: %s; to start it again: cssc sync",
-				member.Unit, member.Target, what, member.Reason, command)
-			r.Put(memberTopic+member.Unit, levels.NewProblem(levels.ProblemMemberFailed, text, command, "cssc sync").WithUnit(member.Unit))
+			command, start := "journalctl -b -u "+shell.Quote(member.Unit), serviceunit.StartCommand(member.Unit)
+			text := fmt.Sprintf("%s of %s %s: %s; to find the cause: %s; to start it again: %s",
+				member.Unit, member.Target, what, member.Reason, command, start)
+			r.Put(memberTopic+member.Unit, levels.NewProblem(levels.ProblemMemberFailed, text, command, start).WithUnit(member.Unit))
 		}
 	}
 	if more := len(names) - maxNamedUnits; more > 0 {

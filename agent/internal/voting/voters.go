@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -86,6 +87,9 @@ func (e *Election) Request(ctx context.Context, event election.Event, what, by s
 // LogRequest records an operator's request with its result.
 func (e *Election) LogRequest(what, by string, refusal error) {
 	e.Journal.Log(journal.Election, "topic", "operator", "text", what+", asked by "+by, "error", problems.Text(refusal))
+	if refusal == nil {
+		e.Journal.NoteCommand(by, strings.TrimSuffix(what, " ()"))
+	}
 }
 
 // WaitSaved returns when the vote is on the disk. It is for tasks.

@@ -65,9 +65,7 @@ func Classify(err error) (code int, hints []string) {
 	case errors.Is(err, dbusapi.ErrNoAgent):
 		return Unreachable, []string{
 			"on a new machine: cssc init, or the cssc join that it prints",
-			"otherwise " + StartAgentHint,
-			"details: systemctl status cssc-agent; journalctl -b -u cssc-agent",
-			"check the whole node: cssc doctor",
+			"otherwise: systemctl start cssc-agent; if that fails: cssc doctor",
 		}
 	case IsAny(err, dbusapi.ErrAccessDenied, dbusapi.ErrInteractionNeeded):
 		return Refused, []string{"run it as root: sudo cssc …"}
@@ -78,10 +76,10 @@ func Classify(err error) (code int, hints []string) {
 	case IsAny(err, levels.ErrBusy, levels.ErrTryAgain):
 		return Refused, []string{"try again in a moment"}
 	case errors.Is(err, levels.ErrNoSuchNode):
-		return Refused, []string{"list the nodes: cssc nodes"}
+		return Refused, []string{"list the nodes: cssc node list"}
 	case errors.Is(err, levels.ErrUnreachable):
 		return Unreachable, []string{
-			"state of the nodes: cssc nodes",
+			"state of the nodes: cssc node list",
 			"on that node: systemctl status cssc-agent; journalctl -b -u cssc-agent",
 		}
 	case errors.Is(err, dbusapi.ErrUnknownCall):

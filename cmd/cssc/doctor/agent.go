@@ -130,6 +130,9 @@ func silentNodes(f Facts) []Result {
 		case node.Self:
 		case node.Alive:
 			present = append(present, node.Node)
+		case diagnose.HasNotJoined(node):
+			results = append(results, warn(fmt.Sprintf("%s has not joined, or is off", node.Node),
+				fmt.Sprintf("if it is new, run on %s the command that this prints: cssc token", node.Node)))
 		case diagnose.HasLeft(node):
 			results = append(results, warn(fmt.Sprintf("%s has left the cluster", node.Node),
 				fmt.Sprintf("on %s: cssc start, or boot it", node.Node)))

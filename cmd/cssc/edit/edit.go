@@ -26,6 +26,8 @@ type Edit struct {
 	Invites bool
 	// Starts means that the subject is a unit or an address that must work afterwards.
 	Starts bool
+	// IsQuiet means that the command prints only its warnings and its result.
+	IsQuiet bool
 
 	// array is the array of tables with the entries for which isSubject returns true.
 	array     string

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
@@ -52,6 +53,33 @@ func RemoveService(name string) (Edit, error) {
 	return e, err
 }
 
+// StopService returns the edit that keeps a service stopped on all nodes, or with stops false the one that ends that.
+func StopService(name string, stops bool) (Edit, error) {
+	e, err := serviceEdit(map[bool]string{true: "service stop", false: "service start"}[stops], name)
+	e.Starts, e.IsQuiet = !stops, true
+	e.change = func(text *tomltext.Document, found []int) error {
+		if len(found) == 0 {
+			return cli.Fail(cli.Refused, errors.New("the cluster has no such [[service]]"), "list the services: cssc service list")
+		}
+		for i := range found {
+			if err := putEntry(text, ServiceArray, found[i:], unlessEmpty("stopped", stops)); err != nil {
+				return err
+			}
+		}
+
+		return nil
+	}
+	e.outcome = func([]tomltext.Entry) string {
+		if stops {
+			return e.Subject + " is stopped on all nodes, until you run: " + serviceunit.StartCommand(e.Subject)
+		}
+
+		return e.Subject + " is started"
+	}
+
+	return e, err
+}
+
 // serviceOptions are the wanted settings of a service. What is not given keeps its value.
 type serviceOptions struct {
 	unit  string
@@ -81,6 +109,10 @@ func serviceEdit(action, name string) (Edit, error) {
 	e.outcome = func(entries []tomltext.Entry) string {
 		if len(entries) == 0 {
 			return unit + " is removed from the cluster"
+		}
+
+		if entries[0]["stopped"] == true {
+			return unit + " is a service of the cluster, and stopped until you run: " + serviceunit.StartCommand(unit)
 		}
 
 		return fmt.Sprintf("%s is a service of the cluster, role %s; its state: cssc status", unit, strings.Join(cli.Map(entries, RoleOf), ","))
@@ -176,7 +208,8 @@ func (o *serviceOptions) put(text *tomltext.Document, found []int) error {
 		case len(unwanted) > 0:
 			unwanted = unwanted[1:]
 		default:
-			fields = slices.Insert(fields, 0, setting("unit", o.unit))
+			isStopped := len(found) > 0 && entries[found[0]]["stopped"] == true
+			fields = append(slices.Insert(fields, 0, setting("unit", o.unit)), unlessEmpty("stopped", isStopped))
 		}
 		if err := putEntry(text, ServiceArray, target, append(fields, o.levelOf(role)...)...); err != nil {
 			return err

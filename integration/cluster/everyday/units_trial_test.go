@@ -99,7 +99,7 @@ func TestTrialDaemonInASubunit(t *testing.T) {
 	t.Log("a stop on request moves nothing")
 	c.Require(c.master, "systemctl stop postfix@-", 0)
 	c.AwaitOutput(c.vice, "cssc status", "postfix.service was stopped")
-	c.Require(c.master, "cssc sync", 0)
+	c.Require(c.vice, "cssc service start postfix", 0)
 	c.awaitMail(c.master)
 	c.awaitHealthy()
 
@@ -219,11 +219,11 @@ func TestTrialServiceStoppedByHand(t *testing.T) {
 	c.Require(c.master, "systemctl stop nginx", 0)
 	for _, node := range c.Members() {
 		for _, command := range []string{"cssc status", "cssc explain", "cssc status --json"} { // Cockpit shows the last
-			c.AwaitOutput(node, command, "run on "+c.master.Name+": cssc sync")
+			c.AwaitOutput(node, command, "cssc service start nginx")
 		}
 	}
-	c.AwaitOutput(c.vice, "cssc explain nginx", "run on "+c.master.Name+": cssc sync")
-	c.Require(c.master, "cssc sync", 0)
+	c.AwaitOutput(c.vice, "cssc explain nginx", "cssc service start nginx")
+	c.Require(c.witness, "cssc service start nginx", 0)
 	c.awaitPage("80", "nginx")
 
 	for range lab.Suites() {

@@ -38,9 +38,10 @@ func Values() map[string]string {
 
 		"component.restart_on_demote": `|true`,
 
-		"service.unit":  `"listed"|"listed@a.service"`,
-		"service.role":  `|"vice"|"spare"|"offline"|"all"`,
-		"service.level": `|1|"last"`,
+		"service.unit":    `"listed"|"listed@a.service"`,
+		"service.role":    `|"vice"|"spare"|"offline"|"all"`,
+		"service.level":   `|1|"last"`,
+		"service.stopped": `|true`,
 
 		"address.ip":        `"198.51.100.100/24"|"198.51.100.100/32"|"198.51.100.101/24"`,
 		"address.interface": `|"client0"`,

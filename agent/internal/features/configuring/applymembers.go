@@ -82,15 +82,38 @@ func (r *applyRun) checkMembers(ctx context.Context) error {
 	if err := r.checkNetworks(); err != nil {
 		return err
 	}
-	var errs []error
+	var refusals []peer.Result[checkResponse]
 	for _, result := range r.calls.check.All(ctx, r.members, checkRequest{[]byte(r.text)}) {
 		r.checks = append(r.checks, result.Answer)
-		if err := r.judgeMember(result.Node, result.Answer, result.Err); err != nil {
-			errs = append(errs, err)
+		if result.Err = r.judgeMember(result.Node, result.Answer, result.Err); result.Err != nil {
+			refusals = append(refusals, result)
 		}
 	}
 
-	return firstOf(errs)
+	return firstOf(joinEqual(refusals))
+}
+
+// joinEqual returns the errors, with one for all nodes that give the same reason.
+func joinEqual(refusals []peer.Result[checkResponse]) (errs []error) {
+	reasonOf := func(r peer.Result[checkResponse]) string {
+		return strings.TrimPrefix(r.Err.Error(), string(r.Node)+": ")
+	}
+	for len(refusals) > 0 {
+		first, others := refusals[0], []levels.NodeID(nil)
+		refusals = slices.DeleteFunc(refusals[1:], func(other peer.Result[checkResponse]) bool {
+			if reasonOf(other) == reasonOf(first) {
+				others = append(others, other.Node)
+			}
+
+			return reasonOf(other) == reasonOf(first)
+		})
+		if len(others) > 0 {
+			first.Err = fmt.Errorf("%w; the same on %s", first.Err, sortedNames(others))
+		}
+		errs = append(errs, first.Err)
+	}
+
+	return errs
 }
 
 func (r *applyRun) judgeMember(node levels.NodeID, answer checkResponse, err error) error {

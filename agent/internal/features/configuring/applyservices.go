@@ -79,7 +79,7 @@ func (f *Feature) checkAliases(ctx context.Context, next *config.Config) error {
 // obstacle says why the next configuration cannot have the service on this node, or returns "".
 func (c *serviceChange) obstacle(next *config.Config) string {
 	switch _, err := config.ServiceUnit(c.Unit); {
-	case !next.Levels.Eligible || len(config.ServicesOf(next.Services, c.name)) == 0:
+	case !next.Levels.Eligible || len(config.ServicesOf(next.Services, c.name)) == 0 || c.isStopped:
 		return ""
 	case err != nil:
 		return "it is an alias, and " + err.Error()
@@ -89,7 +89,7 @@ func (c *serviceChange) obstacle(next *config.Config) string {
 }
 
 func (c *serviceChange) effect(status *levels.Status) serviceEffect {
-	effect := serviceEffect{Unit: c.name, StartsAtBoot: c.IsEnabled && len(c.Listed) == 0}
+	effect := serviceEffect{Unit: c.name, StartsAtBoot: c.IsEnabled && len(c.Listed) == 0 && !c.isStopped}
 	if effect.StartsAtBoot && c.IsGenerated {
 		effect.StartsAtBoot, effect.Warnings = false, []string{"it starts at the next boot whatever the role; to prevent that, " +
 			"remove WantedBy= from its Quadlet file, or for an init script run: systemctl disable " + shell.Quote(c.Unit)}
@@ -107,7 +107,7 @@ func (c *serviceChange) effect(status *levels.Status) serviceEffect {
 	}
 	if len(c.Listed) > 0 {
 		effect.Warnings = append(effect.Warnings, c.Starters...)
-	} else if len(c.Attached) > 0 {
+	} else if len(c.Attached) > 0 && !c.isStopped {
 		effect.Warnings = append(effect.Warnings,
 			fmt.Sprintf("it stays attached to %s; to end that, run: cssc detach %s", c.Attached[0], shell.Quote(c.Unit)))
 	}
@@ -163,7 +163,7 @@ func (r *applyRun) serviceLines() (steps, warnings []string, isDisruptive bool) 
 		isDisruptive = isDisruptive || len(stopping) > 0
 		// Stopping the copies on the standbys is the purpose of a new entry.
 		isAdoption := isNew && len(p.nodesOf[serviceKeepsRunning]) > 0 && !slices.Contains(stopping, r.seen.Master)
-		if len(stopping) == 0 || isAdoption {
+		if len(stopping) == 0 || isAdoption || config.IsStopped(r.next.Services, p.unit) {
 			steps = append(steps, p.summary())
 		} else {
 			warnings = append(warnings, p.summary())

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/activeconfig"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/eventlog"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/levels"
@@ -273,6 +274,7 @@ func (p *filePart) noteInstalled(work *installation, before *config.Config) {
 	p.installed, p.err = work.record(), nil
 	p.Journal.Log(journal.ConfigApplied, "generation", work.Generation, "by", work.By, "reason", work.Reason,
 		"changes", strings.Join(work.Changes, "; "))
+	p.Journal.Note(eventlog.OfConfiguration(work.Generation, work.By, work.Reason, work.Changes))
 	if p.Config() != before {
 		p.awaitsUnits = true
 		p.Resync.Request()

@@ -21,8 +21,8 @@ type serviceChange struct {
 	// name is the unit as the entries spell it. level is its level in the old configuration, or else in the new one.
 	name  string
 	level levels.Level
-	// isWanted reports that the node runs the unit in its present role.
-	isWanted bool
+	// isWanted reports that the node runs the unit in its present role, isStopped that the new configuration lets no node run it.
+	isWanted, isStopped bool
 }
 
 // changedServices returns the units whose entries change on this node.
@@ -50,9 +50,9 @@ func (f *Feature) serviceChanges(ctx context.Context, now, next *config.Config) 
 	for i, name := range names {
 		state, entries := states[name], append(config.ServicesOf(now.Services, name), config.ServicesOf(next.Services, name)...)
 		changes[i] = serviceChange{State: state, name: name, level: entries[0].Target.Level}
-		changes[i].isWanted = slices.ContainsFunc(slices.Concat(state.Listed, state.Attached), func(target levels.Target) bool {
-			return runsTarget(status, target)
-		})
+		changes[i].isStopped = config.IsStopped(next.NodeServices(), name)
+		changes[i].isWanted = !changes[i].isStopped &&
+			slices.ContainsFunc(slices.Concat(state.Listed, state.Attached), func(target levels.Target) bool { return runsTarget(status, target) })
 	}
 
 	return changes, nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -186,6 +187,8 @@ func (p *fencePart) finish(attempt *fenceAttempt, outcome levels.FenceOutcome, e
 		message = journal.FenceFailed
 	}
 	p.Journal.Log(message, fields...)
+	text := fmt.Sprintf("fence %s of %s (%s): %s: %s", record.Action, record.Target, record.Cause, outcome, record.Error)
+	p.Journal.Note(levels.LogEntry{Kind: levels.LogFence, Node: record.Target, Text: strings.TrimSuffix(text, ": ")})
 	if outcome == levels.FenceConfirmed && record.Action == levels.FenceActionOff {
 		_, isLeftOff := p.log.Restorable(p.Config(), record.Target)
 		p.log.SetLeftOff(record.Target, isLeftOff)

@@ -211,7 +211,7 @@ func (p *fencePart) testObstacle(target levels.NodeID, nodes []levels.NodeView) 
 	case node.TroubleKind == levels.ProblemLeftoverUnits:
 		return fmt.Errorf("%w: %s still runs services of the master; to find the cause: cssc explain %[2]s", levels.ErrRefused, target)
 	case 2*(reachable-node.Votes()) <= all:
-		return fmt.Errorf("%w: without %s the cluster has no quorum; first bring the other voters back, see: cssc nodes",
+		return fmt.Errorf("%w: without %s the cluster has no quorum; first bring the other voters back, see: cssc node list",
 			levels.ErrRefused, target)
 	default:
 		return nil

@@ -62,6 +62,7 @@ func (f *Feature) Keys(ctx context.Context, request levels.KeyRequest) ([]levels
 		if err := f.changeKeys(peer.WithRequester(ctx, cmp.Or(request.By, "an unknown user"), ""), keyring, request); err != nil {
 			return nil, err
 		}
+		f.Journal.NoteCommand(request.By, fmt.Sprintf("keys %s", request.Verb))
 		request = levels.KeyRequest{Verb: levels.KeysList, By: request.By}
 	}
 

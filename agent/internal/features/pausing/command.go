@@ -153,6 +153,9 @@ func (f *Feature) changePause(ctx context.Context, from levels.NodeID, request p
 		answer, err = f.beginPause(ctx, &facts, request)
 	}
 	f.Journal.Log(journal.Election, "topic", "operator", "text", what+", asked by "+request.By, "error", problems.Text(err))
+	if err == nil && (request.Length > 0 || answer.WasPaused) {
+		f.Journal.NoteCommand(request.By, what)
+	}
 
 	return answer, err
 }

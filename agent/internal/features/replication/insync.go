@@ -149,7 +149,7 @@ func (p *inSyncPart) checkAdded(change levels.InSyncChange) error {
 		id := election.NodeID(node)
 		switch at := slices.IndexFunc(table, func(n election.Node) bool { return n.ID == id }); {
 		case at < 0:
-			return fmt.Errorf("%w: %q; to list the nodes: cssc nodes", levels.ErrNoSuchNode, node)
+			return fmt.Errorf("%w: %q; to list the nodes: cssc node list", levels.ErrNoSuchNode, node)
 		case !table[at].Eligible:
 			return fmt.Errorf("%w: %s is not eligible by its configuration", levels.ErrInvalid, node)
 		case slices.ContainsFunc(peers, func(other election.PeerView) bool { return other.Node == id && other.Outdated }):
@@ -172,6 +172,7 @@ func (p *inSyncPart) isWaiting() bool { return len(p.queue) > 0 }
 
 func (p *inSyncPart) log(text string) {
 	p.Journal.Log(journal.Election, "topic", "in-sync", "text", text)
+	p.Journal.Note(levels.LogEntry{Kind: levels.LogInSync, Text: "in-sync set: " + text})
 }
 
 // serve continues the writes as far as the register allows now.

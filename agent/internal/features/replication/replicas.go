@@ -77,7 +77,7 @@ func (p *replicaPart) setOwn(component string, reports []levels.ReplicaReport) e
 	for _, report := range reports {
 		isNamed := func(node config.Node) bool { return node.Name == report.Node }
 		if report.Node != c.Levels.Node && !slices.ContainsFunc(c.Nodes, isNamed) {
-			return fmt.Errorf("report the replicas of %s: %w: %q; to list the nodes: cssc nodes", component, levels.ErrNoSuchNode, report.Node)
+			return fmt.Errorf("report the replicas of %s: %w: %q; to list the nodes: cssc node list", component, levels.ErrNoSuchNode, report.Node)
 		}
 	}
 	own := p.own()

@@ -110,7 +110,7 @@ func (p *checkPart) track(c *config.Config) {
 func (p *checkPart) updateOrder(check *trackedCheck) {
 	isMember, mustRun := checker.MustRun(p.Units, check.order.Check, p.source)
 	switch {
-	case !mustRun:
+	case !mustRun, isMember && check.order.Check.Unit == p.Facts.Restarting:
 		check.order.ID, check.result = 0, checkwire.Result{State: levels.CheckIdle}
 	case check.order.ID == 0 || check.order.IsMember != isMember:
 		p.lastID++

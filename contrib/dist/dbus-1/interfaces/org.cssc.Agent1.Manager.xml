@@ -242,6 +242,21 @@
       <arg name="flags" type="t" direction="in"/>
       <arg name="records" type="as" direction="out"/>
     </method>
+    <!-- What a node has seen happen in the cluster, newest first, as JSON documents. An empty name means
+         this node, and limit 0 all that fit into one response. No flags are defined. -->
+    <method name="NodeLog">
+      <arg name="node" type="s" direction="in"/>
+      <arg name="limit" type="u" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+      <arg name="entries" type="as" direction="out"/>
+    </method>
+    <!-- Starts a unit on a node that runs it in its role. Flag 1 also restarts a unit that runs. Returns
+         when the status of that node shows the result. Action: apply. -->
+    <method name="StartService">
+      <arg name="node" type="s" direction="in"/>
+      <arg name="unit" type="s" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+    </method>
     <!-- Invokes the failed participants of the held run again, else NotHeld. No flags are defined.
          Action: sequence. -->
     <method name="Retry">

@@ -1,0 +1,195 @@
+// Package eventlog keeps this node's part of "cssc log", and returns that of any node.
+package eventlog
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/eventlog"
+	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// maxUnwritten bounds the entries that wait for a disk that fails or hangs. The oldest are dropped.
+	maxUnwritten = 500
+	maxText      = 400
+)
+
+// logStore is an optional extension of agent.Store. Without it, the log ends with the agent.
+type logStore interface {
+	AppendLog(documents []string) error
+	LogDocuments() ([]string, error)
+}
+
+// Feature is safe for concurrent use.
+type Feature struct {
+	*host.Host
+
+	// store can be nil.
+	store  logStore
+	method peer.Method[logRequest, logResponse]
+
+	observer   eventlog.Observer
+	limiter    eventlog.Limiter
+	seenStatus *levels.Status
+	// unwritten has the oldest entry first. isWriting reports that a task uses the store.
+	unwritten []string
+	isWriting bool
+}
+
+type logRequest struct {
+	// Limit is the maximum number of entries; 0 means all that fit.
+	Limit int `json:"limit"`
+}
+
+type logResponse struct {
+	// Entries has the newest first.
+	Entries []json.RawMessage `json:"entries"`
+}
+
+// New adds the feature. saved is agent.Store.
+func New(h *host.Host, saved any) *Feature {
+	f := &Feature{Host: h}
+	f.store, _ = saved.(logStore)
+	spec := peer.Spec{Name: "log", Access: peer.Members(), Timeout: peer.RequestTimeout, SkipsAbsent: true}
+	f.method = peer.Register(h.Peers, spec, f.handle)
+	h.Add(host.Hooks{Start: f.noteStart, Perform: f.noteAction, Follow: f.follow, Deadline: f.observer.Deadline})
+
+	return f
+}
+
+// noteStart finds out how the last boot has ended, before anything is added to the file.
+func (f *Feature) noteStart() {
+	at, isSameBoot := time.Now(), f.Startup.IsRestored
+	f.isWriting = true
+	f.Tasks.Go(func(ctx context.Context) {
+		documents, _ := f.readFile() // a reader gets the error
+		earlier := make([]levels.LogEntry, len(documents))
+		for i, document := range documents {
+			_ = json.Unmarshal([]byte(document), &earlier[i])
+		}
+		entry := eventlog.OfStart(f.Self(), isSameBoot, earlier)
+		entry.Time = at
+		f.Tasks.Send(ctx, func() {
+			later := f.unwritten
+			f.unwritten = nil
+			f.add(entry)
+			f.unwritten, f.isWriting = append(f.unwritten, later...), false
+			f.write()
+		})
+	})
+}
+
+func (f *Feature) noteAction(_ levels.Instant, action levels.Action) {
+	if entry, exists := eventlog.OfAction(f.Self(), action); exists {
+		f.Journal.Note(entry)
+	}
+}
+
+func (f *Feature) follow(now levels.Instant) {
+	entries := f.Journal.Notes.Take()
+	if status := f.Status(); status != nil && (status != f.seenStatus || now >= f.observer.Deadline()) {
+		f.seenStatus = status
+		entries = append(entries, f.observer.Step(eventlog.Observation{
+			Now: f.Clock(), Calendar: time.Now(), Status: status, IsUnplanned: f.Role.Decision().Unplanned, Lease: f.Config().Mastership.Lease,
+		})...)
+	}
+	for _, entry := range entries {
+		f.add(entry)
+	}
+	if len(entries) > 0 {
+		f.write()
+	}
+}
+
+func (f *Feature) add(entry levels.LogEntry) {
+	entry.Text, entry.SeenBy = plaintext.Shorten(entry.Text, maxText, plaintext.Ellipsis), []levels.NodeID{f.Self()}
+	if !f.limiter.Admit(f.Clock(), &entry) {
+		return
+	}
+	if document, err := json.Marshal(entry); err == nil {
+		f.unwritten = append(f.unwritten[max(0, len(f.unwritten)+1-maxUnwritten):], string(document))
+	}
+}
+
+// write passes the unwritten entries to a task. After a failure they wait for the next entry; the vote reports such a disk.
+func (f *Feature) write() {
+	if f.isWriting || f.store == nil || len(f.unwritten) == 0 {
+		return
+	}
+	documents := slices.Clone(f.unwritten)
+	f.isWriting = true
+	f.Tasks.Go(func(ctx context.Context) {
+		err := f.store.AppendLog(documents)
+		f.Tasks.Send(ctx, func() {
+			if f.isWriting = false; err == nil {
+				f.unwritten = slices.DeleteFunc(f.unwritten, func(document string) bool { return slices.Contains(documents, document) })
+				f.write()
+			}
+		})
+	})
+}
+
+func (f *Feature) readFile() ([]string, error) {
+	if f.store == nil {
+		return nil, nil
+	}
+
+	return f.store.LogDocuments()
+}
+
+// NodeLog is agent.Agent.NodeLog.
+func (f *Feature) NodeLog(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
+	isLocal, err := f.IsLocal(node)
+	if err != nil {
+		return nil, fmt.Errorf("log of a node: %w", err)
+	}
+	if isLocal {
+		node = f.Self()
+	}
+	answer, err := f.method.Call(ctx, node, logRequest{Limit: limit})
+	if err != nil {
+		return nil, fmt.Errorf("log of %s: %w", node, err)
+	}
+	entries := make([]string, len(answer.Entries))
+	for i, entry := range answer.Entries {
+		entries[i] = strings.ToValidUTF8(string(entry), "?")
+	}
+
+	return entries, nil
+}
+
+// handle returns the newest entries that fit into a response.
+func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request logRequest) (logResponse, error) {
+	unwritten, err := tasks.Get(ctx, f.Tasks, func() []string {
+		f.follow(f.Clock())
+
+		return slices.Clone(f.unwritten)
+	})
+	if err != nil {
+		return logResponse{}, err
+	}
+	written, err := f.readFile()
+	if err != nil {
+		return logResponse{}, err
+	}
+	slices.Reverse(unwritten)
+	written = slices.DeleteFunc(written, func(document string) bool { return slices.Contains(unwritten, document) })
+	answer, size := logResponse{Entries: []json.RawMessage{}}, len(`{"entries":[]}`)
+	for _, document := range append(unwritten, written...) {
+		if size += len(document) + 1; size > peer.ResponseLimit || request.Limit > 0 && len(answer.Entries) == request.Limit {
+			break
+		}
+		answer.Entries = append(answer.Entries, json.RawMessage(document))
+	}
+
+	return answer, nil
+}

@@ -1,0 +1,155 @@
+// Package services starts and restarts a unit of a level for an operator on any node. A stop is a change of the configuration.
+package services
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// restarter is an optional extension of agent.Units.
+type restarter interface {
+	Restart(ctx context.Context, unit string) error
+}
+
+// Feature is safe for concurrent use.
+type Feature struct {
+	*host.Host
+
+	method peer.Method[startRequest, struct{}]
+	// readers wait for a resync that begins after their request.
+	readers []chan<- struct{}
+}
+
+type startRequest struct {
+	Unit    string `json:"unit"`
+	Restart bool   `json:"restart,omitempty"`
+}
+
+// New adds the feature.
+func New(h *host.Host) *Feature {
+	f := &Feature{Host: h}
+	f.method = peer.Register(h.Peers, peer.Spec{
+		Name: "start-service", Access: peer.Needs(config.RemoteApply), IsJob: true, SkipsAbsent: true, // an apply can do the same
+	}, f.handle)
+	h.Add(host.Hooks{Resync: f.joinResync})
+
+	return f
+}
+
+// Start is agent.Agent.StartService.
+func (f *Feature) Start(ctx context.Context, request levels.ServiceRequest) error {
+	isLocal, err := f.IsLocal(request.Node)
+	if err != nil {
+		return err
+	}
+	if isLocal {
+		request.Node = f.Self()
+	}
+	_, err = f.method.Call(peer.WithRequester(ctx, request.By, ""), request.Node, startRequest{request.Unit, request.Restart})
+
+	return err
+}
+
+func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request startRequest) (none struct{}, _ error) {
+	if err := f.readUnits(ctx); err != nil {
+		return none, err
+	}
+	result, err := tasks.Query(ctx, f.Tasks, func(reply chan<- error) { f.begin(ctx, request, reply) })
+	_ = f.Tasks.Do(ctx, func() {}) // returns after the batch of the last change
+	f.WaitPublished(ctx)
+
+	return none, cmp.Or(err, result)
+}
+
+// begin answers a request, or starts a task that does. The task outlasts a requester that has gone.
+func (f *Feature) begin(requester context.Context, request startRequest, reply chan<- error) {
+	isWanted := slices.ContainsFunc(f.Levels.Services(), func(s levels.ServiceView) bool { return s.Unit == request.Unit && s.Wanted })
+	_, isRunning := f.Levels.Expects(request.Unit)
+	what, do := "start", f.start
+	switch {
+	case f.View.Run != nil && (isRunning || !isWanted), f.View.Syncing, f.Facts.Restarting != "", f.Facts.IsReloading.Load():
+		reply <- fmt.Errorf("%w: %s is starting or stopping units; repeat the command when that has ended", levels.ErrBusy, f.Self())
+
+		return
+	case !isWanted:
+		reply <- fmt.Errorf("%w: %s does not run %.80q in its role; see: cssc service list", levels.ErrRefused, f.Self(), request.Unit)
+
+		return
+	case isRunning && !request.Restart:
+		reply <- nil
+
+		return
+	case isRunning:
+		what, do, f.Facts.Restarting = "restart", f.restart, request.Unit
+	}
+	f.LogRun(requester, what+" of a unit", "unit", request.Unit)
+	f.Journal.NoteCommand(peer.Requester(requester, f.Self()), fmt.Sprintf("%s of %s on %s", what, request.Unit, f.Self()))
+	f.Tasks.Go(func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, f.Units.TaskTimeout())
+		defer cancel()
+		reply <- do(ctx, request.Unit)
+	})
+}
+
+// restart leaves the order to systemd. To the levels it is a restart by systemctl: no fault, unless the unit fails. The checks of the
+// unit rest meanwhile, so that their next verdict is on the new process.
+func (f *Feature) restart(ctx context.Context, unit string) error {
+	err := fmt.Errorf("%w: this agent cannot restart units", levels.ErrRefused)
+	if port, canRestart := f.Units.Port.(restarter); canRestart {
+		err = port.Restart(ctx, unit)
+	}
+	_ = f.readUnits(ctx) // else the next resync shows the result
+
+	return cmp.Or(f.Tasks.Do(context.WithoutCancel(ctx), func() { f.Facts.Restarting = "" }), err)
+}
+
+// start returns when the levels have tried to start the unit. The status has the result.
+func (f *Feature) start(ctx context.Context, unit string) error {
+	if _, err := f.Ask(ctx, core.Request{Event: levels.SyncRequested{Unit: unit}}); err != nil {
+		return err
+	}
+	for {
+		isSyncing, err := tasks.Get(ctx, f.Tasks, func() bool { return f.View.Syncing })
+		if err != nil {
+			return err
+		}
+		if !isSyncing {
+			return f.readUnits(ctx)
+		}
+		tasks.Sleep(ctx, pollInterval)
+	}
+}
+
+const pollInterval = 50 * time.Millisecond
+
+// readUnits returns when the levels know the present state of their units.
+func (f *Feature) readUnits(ctx context.Context) error {
+	_, err := tasks.Query(ctx, f.Tasks, func(reply chan<- struct{}) {
+		f.readers = append(f.readers, reply)
+		f.Resync.Request()
+	})
+
+	return err
+}
+
+func (f *Feature) joinResync(*resync.Query) host.Resync {
+	readers := f.readers
+	f.readers = nil
+
+	return host.Resync{Apply: func() {
+		for _, reader := range readers {
+			close(reader)
+		}
+	}}
+}

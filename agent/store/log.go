@@ -1,0 +1,50 @@
+package store
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// maxClusterLogSize is the size at which the log replaces log.1.
+const maxClusterLogSize = 256 << 10
+
+func (s *Store) clusterLogPath() string { return filepath.Join(s.stateDir, "log") }
+
+// AppendLog adds JSON documents to the log. It does not sync, so that it cannot delay the vote on the same disk. Calls must not overlap.
+func (s *Store) AppendLog(documents []string) error {
+	var text []byte
+	for _, document := range documents {
+		text = appendRecord(text, []byte(document))
+	}
+	err := os.MkdirAll(s.stateDir, 0o755)
+	if info, statErr := os.Stat(s.clusterLogPath()); statErr == nil && info.Size() >= maxClusterLogSize {
+		err = os.Rename(s.clusterLogPath(), s.clusterLogPath()+".1")
+	}
+	if err == nil {
+		err = appendFile(s.clusterLogPath(), text)
+	}
+
+	return wrap("add to the log", err)
+}
+
+// LogDocuments returns the valid entries of the log, the newest first. It may be called from any goroutine.
+func (s *Store) LogDocuments() (documents []string, _ error) {
+	for _, path := range []string{s.clusterLogPath() + ".1", s.clusterLogPath()} {
+		text, err := os.ReadFile(path)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, wrap("read the log", err)
+		}
+		for line := range bytes.Lines(text) {
+			if body, _, err := nextRecord(line); err == nil {
+				documents = append(documents, string(body))
+			}
+		}
+	}
+	slices.Reverse(documents)
+
+	return documents, nil
+}

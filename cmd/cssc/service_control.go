@@ -1,0 +1,200 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/edit"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// busyNodeTimeout limits the wait for a node that is starting or stopping other units.
+const busyNodeTimeout = 30 * time.Second
+
+func (a *app) serviceRestartCommand() *cobra.Command {
+	var node string
+	cmd := &cobra.Command{
+		Use:   "restart UNIT",
+		Short: "Restart a service where it runs, without a failover",
+		Long: "Restart a service where it runs, and wait until its checks pass. If it runs on several nodes,\n" +
+			"they take turns, the master last, and the first failure ends the command. A unit that does\n" +
+			"not start again has failed like any other, so the cluster may then move the master role.",
+		Example: "  cssc service restart nginx\n  cssc service restart haproxy --node n2",
+		Args:    arguments(1, "UNIT"),
+
+		ValidArgsFunction: a.completeEntries(edit.ServiceArray, "unit"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e, err := edit.StopService(args[0], false)
+			if err != nil {
+				return err
+			}
+			control := serviceControl{app: a, action: "service restart", unit: e.Subject, isRestart: true, only: levels.NodeID(node)}
+
+			return control.run(cmd.Context())
+		},
+	}
+	cmd.Flags().StringVar(&node, "node", "", "restart it only on this `NODE`")
+	setCompletion(cmd, "node", a.nodesThat(anyNode))
+
+	return cmd
+}
+
+func (a *app) serviceStopCommand() *cobra.Command {
+	var flags editFlags
+	cmd := &cobra.Command{
+		Use:   "stop UNIT",
+		Short: "Stop a service on all nodes, without a failover",
+		Long: "Stop a service, and keep it stopped until cssc service start, also after a failover or a reboot.\n" +
+			"The addresses and the other services stay. This sets stopped = true in its [[service]].",
+		Example: "  cssc service stop nginx --reason 'new certificates'",
+		Args:    arguments(1, "UNIT"),
+
+		ValidArgsFunction: a.completeEntries(edit.ServiceArray, "unit"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e, err := edit.StopService(args[0], true)
+			if err != nil {
+				return err
+			}
+
+			return a.runEdit(cmd.Context(), e, flags)
+		},
+	}
+	a.addEditFlags(cmd, &flags, "")
+
+	return cmd
+}
+
+func (a *app) serviceStartCommand() *cobra.Command {
+	var flags editFlags
+	cmd := &cobra.Command{
+		Use:     "start UNIT",
+		Short:   "Start a service that was stopped, by cssc or by systemctl, or that has failed",
+		Example: "  cssc service start nginx",
+		Args:    arguments(1, "UNIT"),
+
+		ValidArgsFunction: a.completeEntries(edit.ServiceArray, "unit"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e, err := edit.StopService(args[0], false)
+			if err != nil {
+				return err
+			}
+			err = serviceControl{app: a, action: e.Action, unit: e.Subject, isDryRun: flags.dryRun}.run(cmd.Context())
+			if errors.Is(err, errKeptStopped) {
+				return a.runEdit(cmd.Context(), e, flags)
+			}
+
+			return err
+		},
+	}
+	a.addEditFlags(cmd, &flags, "")
+
+	return cmd
+}
+
+var errKeptStopped = errors.New("it is stopped on all nodes")
+
+// serviceControl starts or restarts a unit on the nodes that should run it, one after the other.
+type serviceControl struct {
+	*app
+
+	action, unit        string
+	isRestart, isDryRun bool
+	// only, unless empty, is the one node to act on.
+	only levels.NodeID
+}
+
+func (c serviceControl) run(ctx context.Context) error {
+	return c.withAgent(ctx, operationTimeout, func(ctx context.Context, agent *connection) error {
+		nodes, err := c.findNodes(ctx, agent)
+		if err != nil {
+			return c.wrap(err)
+		}
+		where := fmt.Sprintf("%s on %s", c.unit, diagnose.JoinNodes(nodes, ", "))
+		document := applyDocument{Action: c.action, Changed: true, Plan: []string{"start " + where + ", unless it runs"}}
+		if c.isRestart {
+			document.Plan[0] = "restart " + where
+		}
+		if c.isDryRun {
+			return c.showApplied(document)
+		}
+		for _, node := range nodes {
+			if err := c.runOn(ctx, agent, node); err != nil {
+				return err
+			}
+			document.Nodes = append(document.Nodes, levels.NodeRollout{Node: node, State: levels.RolloutActive})
+		}
+		verb := map[bool]string{true: "is restarted", false: "runs"}[c.isRestart]
+
+		return c.printResult(document, "%s\n", c.doneLine(fmt.Sprintf("%s %s on %s", c.unit, verb, diagnose.JoinNodes(nodes, ", "))))
+	})
+}
+
+func (c serviceControl) wrap(err error) error { return fmt.Errorf("%s %s: %w", c.action, c.unit, err) }
+
+// findNodes returns the nodes that should run the unit now, the master last.
+func (c serviceControl) findNodes(ctx context.Context, agent *connection) (nodes []levels.NodeID, _ error) {
+	status, err := agent.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var isKnown bool
+	for _, node := range diagnose.NodeNames(status.Nodes, func(node levels.NodeView) bool { return node.Alive || node.Self }) {
+		there, err := agent.NodeStatus(ctx, string(node))
+		if err != nil {
+			return nil, err
+		}
+		at := slices.IndexFunc(there.Services, func(s levels.ServiceView) bool { return s.Unit == c.unit })
+		switch isKnown = isKnown || at >= 0; {
+		case at < 0:
+		case there.Services[at].KeptStopped:
+			return nil, cli.Fail(cli.Refused, errKeptStopped, "start it: "+serviceunit.StartCommand(c.unit))
+		case there.Services[at].Wanted && (c.only == "" || c.only == node):
+			nodes = append(nodes, node)
+		}
+	}
+	switch at := slices.Index(nodes, status.Master); {
+	case at >= 0:
+		return append(slices.Delete(nodes, at, at+1), status.Master), nil
+	case len(nodes) > 0:
+		return nodes, nil
+	case !isKnown:
+		return nil, cli.Fail(cli.Refused, errors.New("the cluster has no such service"), "list the services: cssc service list")
+	case c.only != "":
+		return nil, cli.Fail(cli.Refused, fmt.Errorf("it does not run on %.80q", c.only), "see where it runs: cssc service list")
+	default:
+		return nil, cli.Fail(cli.Refused, errors.New("no reachable node has its role now"), "find out why: cssc explain")
+	}
+}
+
+// runOn waits until the unit works on a node, or has failed.
+func (c serviceControl) runOn(ctx context.Context, agent *connection, node levels.NodeID) error {
+	request := levels.ServiceRequest{Node: node, Unit: c.unit, Restart: c.isRestart}
+	err := agent.StartService(ctx, request)
+	for end := time.Now().Add(busyNodeTimeout); errors.Is(err, levels.ErrBusy) && time.Now().Before(end) && cli.Sleep(ctx, cli.PollInterval); {
+		err = agent.StartService(ctx, request)
+	}
+	if code, _ := cli.Classify(err); err != nil && code == cli.Failed && ctx.Err() == nil {
+		return cli.Fail(code, c.wrap(err), diagnose.JournalHint(node, c.unit), "see what the cluster has done about it: cssc status")
+	} else if err != nil {
+		return c.wrap(err)
+	}
+	wait := verdictWait{progress: &progress{app: c.app}, agent: agent, failedCode: cli.Failed}
+	wait.done = fmt.Sprintf("%s %s: systemd was asked to start it", c.action, c.unit)
+	wait.judge = func(status *levels.Status) diagnose.Verdict {
+		if !slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return s.Unit == c.unit && s.Wanted }) {
+			return diagnose.Verdict{Failure: string(node) + " has given up its role meanwhile", Hints: []string{"find out why: cssc log"}}
+		}
+
+		return diagnose.ServiceVerdict(status, func(subject string) bool { return subject == c.unit })
+	}
+
+	return wait.run(ctx, node)
+}

@@ -1,0 +1,56 @@
+package dbusapi
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// flagRestart makes StartService restart a unit that runs.
+const flagRestart uint64 = 1
+
+// maxUnitName is the limit of systemd.
+const maxUnitName = 255
+
+// ServiceBackend is the optional part of a Backend that starts single units. Without it, StartService returns ErrUnknownCall, as an
+// agent of version 0.3 does.
+type ServiceBackend interface {
+	// StartService returns when the status of the node shows the result.
+	StartService(ctx context.Context, request levels.ServiceRequest) error
+}
+
+func (s *Server) prepareStartService(c *call) (preparedCall, error) {
+	backend, ok := s.backend.(ServiceBackend)
+	if !ok {
+		return preparedCall{}, fmt.Errorf("call %s: %w: this agent cannot start single units", c.member, ErrUnknownCall)
+	}
+	request := levels.ServiceRequest{Unit: c.body[1].(string), Restart: c.body[2].(uint64)&flagRestart != 0}
+	var err error
+	if request.Node, err = parseNode(c.body[0].(string)); err != nil {
+		return preparedCall{}, fmt.Errorf("call %s: %w", c.member, err)
+	}
+	if request.Unit == "" || len(request.Unit) > maxUnitName {
+		return preparedCall{}, fmt.Errorf("call %s: %w: %s is not a unit name", c.member, levels.ErrInvalid, quote(request.Unit))
+	}
+
+	return preparedCall{
+		details: map[string]string{"operation": "start-service", "node": string(request.Node), "unit": request.Unit},
+		run: func(ctx context.Context) ([]any, error) {
+			request.By = callerText(ctx)
+
+			return nil, backend.StartService(ctx, request)
+		},
+	}, nil
+}
+
+// StartService starts or restarts a unit on a node that runs it in its role. It returns when the status of that node shows the result.
+// The field By of the request is not sent.
+func (c *Client) StartService(ctx context.Context, request levels.ServiceRequest) error {
+	var flags uint64
+	if request.Restart {
+		flags = flagRestart
+	}
+
+	return c.manager(ctx, "StartService", []any{string(request.Node), request.Unit, flags})
+}

@@ -1,0 +1,53 @@
+package eventlog
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// sameEventWindow covers the difference between the clocks of two nodes, and between the times at which they notice an event.
+const sameEventWindow = 10 * time.Second
+
+// Merge sorts the entries of several nodes, the oldest first, and joins those that describe one event.
+func Merge(entries []levels.LogEntry) (merged []levels.LogEntry) {
+	for _, entry := range sorted(slices.Clone(entries)) {
+		at := len(merged) - 1
+		for at >= 0 && !isSame(&merged[at], &entry) {
+			if at--; entry.Generation == 0 && at >= 0 && entry.Time.Sub(merged[at].Time) > sameEventWindow {
+				at = -1
+			}
+		}
+		if at < 0 {
+			merged = append(merged, entry)
+
+			continue
+		}
+		seenBy := slices.Concat(merged[at].SeenBy, entry.SeenBy)
+		if entry.Kind == levels.LogMaster && slices.Contains(entry.SeenBy, entry.Node) { // the master knows best why it was elected
+			merged[at], seenBy = entry, slices.Concat(entry.SeenBy, merged[at].SeenBy)
+		}
+		merged[at].SeenBy = seenBy
+	}
+
+	return sorted(merged)
+}
+
+func sorted(entries []levels.LogEntry) []levels.LogEntry {
+	slices.SortStableFunc(entries, func(a, b levels.LogEntry) int { return a.Time.Compare(b.Time) })
+
+	return entries
+}
+
+// isSame reports whether another node's entry describes the event of the first.
+func isSame(first, other *levels.LogEntry) bool {
+	if first.Kind != other.Kind || slices.ContainsFunc(other.SeenBy, func(n levels.NodeID) bool { return slices.Contains(first.SeenBy, n) }) {
+		return false
+	}
+	if first.Kind == levels.LogMaster {
+		return first.Node == other.Node && first.Term == other.Term
+	}
+
+	return first.Text == other.Text
+}

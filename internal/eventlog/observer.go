@@ -1,0 +1,274 @@
+package eventlog
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// noMasterDelay keeps an ordinary election out of the log.
+	noMasterDelay = 5 * time.Second
+	// heardLeases bounds the age of a last message that tells when its sender was lost. Followers rarely hear each other.
+	heardLeases = 3
+)
+
+// Observation is the input of a step.
+type Observation struct {
+	Now levels.Instant
+	// Calendar is Now on the calendar clock.
+	Calendar time.Time
+	Status   *levels.Status
+	// IsUnplanned means that the master was elected because the former one was lost.
+	IsUnplanned bool
+	Lease       time.Duration
+}
+
+// Observer compares successive statuses. The zero value has seen none.
+type Observer struct {
+	seen    Observation
+	entries []levels.LogEntry
+
+	hasLeft bool
+	// alive has the nodes that were seen alive, with their last state.
+	alive map[levels.NodeID]bool
+	// master and term name the newest mastership.
+	master levels.NodeID
+	term   levels.Term
+	// noMasterAt is when a missing master gets its entry, or 0. lacksMaster reports that it has got it.
+	noMasterAt  levels.Instant
+	lacksMaster bool
+
+	outage    string
+	isServing bool
+	// downSince is the end of the last service, in servedTerm. It is 0 if this node has seen none. wasCutOff reports that it has
+	// lacked a master for some time since, so that it may have missed one.
+	downSince  levels.Instant
+	servedTerm levels.Term
+	wasCutOff  bool
+
+	failing  map[string]bool
+	problems []levels.Problem
+}
+
+// Deadline returns the time of the next step, unless the status changes earlier.
+func (o *Observer) Deadline() levels.Instant { return cmp.Or(o.noMasterAt, math.MaxInt64) }
+
+// Step returns the entries for what has changed.
+func (o *Observer) Step(seen Observation) []levels.LogEntry {
+	status, isFirst := seen.Status, o.seen.Status == nil
+	if hasLeft := status.State.HasLeft(); hasLeft != o.hasLeft {
+		*o = Observer{seen: seen, hasLeft: hasLeft} // what happens meanwhile is unknown
+		if !isFirst {
+			o.addPresence(status.Node, !hasLeft, true, seen.Now)
+		}
+	}
+	if o.seen = seen; !o.hasLeft {
+		o.followNodes()
+		o.followChecks()
+		o.followProblems()
+		o.followEnd()
+		o.followMaster()
+		o.followService()
+	}
+	entries := o.entries
+	o.entries = nil
+
+	return entries
+}
+
+func (o *Observer) calendar(at levels.Instant) time.Time {
+	return o.seen.Calendar.Add(at.Sub(o.seen.Now))
+}
+
+func (o *Observer) add(entry levels.LogEntry) {
+	entry.Time = cmp.Or(entry.Time, o.seen.Calendar)
+	o.entries = append(o.entries, entry)
+}
+
+// lastHeard returns when a node that is silent now sent its last message, or else the present.
+func (o *Observer) lastHeard(id levels.NodeID) levels.Instant {
+	for i := range o.seen.Status.Nodes {
+		if node := &o.seen.Status.Nodes[i]; node.Node == id && node.Heard != 0 && o.seen.Now.Sub(node.Heard) < heardLeases*o.seen.Lease {
+			return node.Heard
+		}
+	}
+
+	return o.seen.Now
+}
+
+func (o *Observer) followNodes() {
+	if o.alive == nil {
+		o.alive = map[levels.NodeID]bool{}
+	}
+	for i := range o.seen.Status.Nodes {
+		node := &o.seen.Status.Nodes[i]
+		wasAlive, isKnown := o.alive[node.Node]
+		switch {
+		case node.Self, node.Alive == wasAlive:
+			continue
+		case wasAlive && node.Problem.Kind != levels.ProblemNodeLeft:
+			o.addPresence(node.Node, false, false, o.lastHeard(node.Node))
+		case isKnown:
+			o.addPresence(node.Node, node.Alive, true, o.seen.Now)
+		}
+		o.alive[node.Node] = node.Alive
+	}
+}
+
+func (o *Observer) addPresence(node levels.NodeID, isPresent, isPlanned bool, at levels.Instant) {
+	kind, text := levels.LogNodeLost, " is down or unreachable"
+	if isPresent {
+		kind, text = levels.LogNodeBack, " is back in the cluster"
+	} else if isPlanned {
+		kind, text = levels.LogNodeLeft, " has left the cluster"
+	}
+	o.add(levels.LogEntry{Time: o.calendar(at), Kind: kind, Node: node, Text: string(node) + text})
+}
+
+func (o *Observer) followChecks() {
+	status := o.seen.Status
+	for _, check := range status.Checks {
+		entry := levels.LogEntry{Kind: levels.LogFailure, Node: status.Node, Unit: check.Unit}
+		switch wasFailing := o.failing[check.Name]; {
+		case check.State == levels.CheckFailing && !wasFailing:
+			if o.failing == nil {
+				o.failing = map[string]bool{}
+			}
+			o.failing[check.Name], entry.Text = true, fmt.Sprintf("check %s fails on %s: %s", check.Name, status.Node, check.Output)
+			o.add(entry)
+		case check.State == levels.CheckPassing && wasFailing:
+			entry.Kind, entry.Text = levels.LogRecovery, fmt.Sprintf("check %s passes again on %s", check.Name, status.Node)
+			o.add(entry)
+
+			fallthrough
+		case check.State == levels.CheckIdle:
+			delete(o.failing, check.Name)
+		}
+	}
+}
+
+// followProblems records the errors of this node for which there is no other entry.
+func (o *Observer) followProblems() {
+	status, before := o.seen.Status, o.problems
+	o.problems = nil
+	for _, problem := range status.Diagnosis {
+		isCovered := slices.Contains([]levels.ProblemKind{
+			levels.ProblemNoMaster, levels.ProblemNoQuorum, levels.ProblemMemberFailed, levels.ProblemServiceDown, levels.ProblemAwaitsStop,
+			levels.ProblemMastershipLost,
+		}, problem.Kind)
+		if problem.Node != status.Node || problem.Severity != levels.SeverityError || isCovered {
+			continue
+		}
+		o.problems = append(o.problems, problem)
+		if !slices.ContainsFunc(before, func(old levels.Problem) bool { return old.Kind == problem.Kind && old.Unit == problem.Unit }) {
+			text := string(status.Node) + ": " + fact(problem.Text)
+			o.add(levels.LogEntry{Kind: levels.LogFailure, Node: status.Node, Unit: problem.Unit, Text: text})
+		}
+	}
+}
+
+// followEnd notes when the services have stopped working, and why.
+func (o *Observer) followEnd() {
+	status := o.seen.Status
+	if o.isServing && (!status.IsServing() || status.Term != o.servedTerm) {
+		o.isServing, o.downSince, o.wasCutOff = false, o.seen.Now, false
+	}
+	if isAlive, isKnown := o.alive[o.master]; o.downSince != 0 && isKnown && !isAlive && o.term == o.servedTerm {
+		o.downSince = min(o.downSince, o.lastHeard(o.master))
+	}
+	if outage := fact(status.Outage); outage != o.outage && outage != "" && status.Master != "" {
+		o.add(levels.LogEntry{Kind: levels.LogOutage, Text: "outage: " + outage})
+	}
+	o.outage = fact(status.Outage)
+}
+
+// since returns when the services were last known to work, or zero if another master may have served unseen.
+func (o *Observer) since() time.Time {
+	if o.downSince == 0 || o.wasCutOff && o.seen.Status.Term > o.servedTerm+1 {
+		return time.Time{}
+	}
+
+	return o.calendar(o.downSince)
+}
+
+func (o *Observer) followMaster() {
+	status := o.seen.Status
+	if status.Master == "" {
+		o.followNoMaster()
+
+		return
+	}
+	entry := levels.LogEntry{Kind: levels.LogMaster, Node: status.Master, Term: status.Term}
+	entry.Text = fmt.Sprintf("%s is master (term %d)", status.Master, status.Term)
+	isSelf := status.Master == status.Node
+	isAlive, isKnown := o.alive[o.master]
+	switch {
+	case o.lacksMaster && !isSelf: // the election may have been long ago
+		text := fmt.Sprintf("%s follows the master %s", status.Node, status.Master)
+		o.add(levels.LogEntry{Kind: levels.LogNodeBack, Node: status.Node, Text: text})
+	case status.Master == o.master && status.Term == o.term:
+	case o.master == "" && (!isSelf || status.Ready): // it was master before this agent started
+	case o.master == "", o.master == status.Master:
+		o.add(entry)
+	case o.seen.IsUnplanned, isKnown && !isAlive && !hasLeft(status, o.master):
+		entry.Lost, entry.Since, entry.Text = o.master, o.since(), entry.Text+", after the loss of "+string(o.master)
+		o.add(entry)
+	default:
+		entry.Text += ", after " + string(o.master)
+		o.add(entry)
+	}
+	o.master, o.term, o.noMasterAt, o.lacksMaster = status.Master, status.Term, 0, false
+}
+
+func hasLeft(status *levels.Status, id levels.NodeID) bool {
+	return slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == id && n.Problem.Kind == levels.ProblemNodeLeft })
+}
+
+func (o *Observer) followNoMaster() {
+	status := o.seen.Status
+	if o.lacksMaster {
+		return
+	}
+	if o.noMasterAt = cmp.Or(o.noMasterAt, o.seen.Now.Add(noMasterDelay)); o.seen.Now < o.noMasterAt {
+		return
+	}
+	entry := levels.LogEntry{Time: o.calendar(o.noMasterAt.Add(-noMasterDelay)), Kind: levels.LogNoMaster, Node: status.Node}
+	if entry.Text = string(status.Node) + " knows no master"; status.Why != "" {
+		entry.Text += ": " + fact(status.Why)
+	}
+	o.add(entry)
+	o.noMasterAt, o.lacksMaster, o.wasCutOff = 0, true, true
+}
+
+// followService records the end of an outage. Only the master does, because another node cannot tell one from its own isolation.
+func (o *Observer) followService() {
+	status := o.seen.Status
+	if o.isServing || !status.IsServing() {
+		return
+	}
+	if status.Master == status.Node && o.downSince != 0 {
+		entry := levels.LogEntry{Kind: levels.LogServing, Node: status.Node, Term: status.Term, Since: o.since()}
+		if entry.Text = string(status.Node) + " serves"; !entry.Since.IsZero() {
+			entry.Text += ", after a gap of " + gapText(o.seen.Calendar.Sub(entry.Since))
+		}
+		o.add(entry)
+	}
+	o.isServing, o.downSince, o.servedTerm = true, 0, status.Term
+}
+
+// gapText rounds, because the start of a gap is known only to a renewal or an attempt of a check.
+func gapText(gap time.Duration) string {
+	switch {
+	case gap < 100*time.Millisecond:
+		return "under 0.1s"
+	case gap < time.Minute:
+		return fmt.Sprintf("%.1fs", gap.Seconds())
+	default:
+		return gap.Round(time.Second).String()
+	}
+}

@@ -17,6 +17,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -75,6 +77,7 @@ func (su *Setup) found(ctx context.Context, wanted NewCluster, dryRun bool) (Ini
 		return InitResult{}, err
 	}
 	defer unlock()
+	before.shortenName(wanted.nodes)
 	f := &founding{Setup: su, wanted: wanted, before: before, config: before.config}
 	if len(before.config.Nodes) > 0 || before.isMember() || before.configErr != nil {
 		err = f.checkRepetition()
@@ -257,6 +260,13 @@ func (f *founding) warnings() (texts []string) {
 func (f *founding) perform(ctx context.Context) error {
 	if f.needsKey {
 		if err := WriteNewKey(f.config.Security.Keyring, false); err != nil {
+			return err
+		}
+	}
+	if f.before.isShortened {
+		path := f.Machine.configFile()
+		options := atomicfile.Options{Mode: nodecheck.JoinedMode(path, 0o644), IgnoreUmask: true, Durability: atomicfile.Whole}
+		if err := atomicfile.Write(path, []byte(f.before.text), options); err != nil {
 			return err
 		}
 	}

@@ -98,7 +98,7 @@ func (e *enrollment) fetchOnce(ctx context.Context, request []byte) (peerwire.Fi
 			fmt.Errorf("%s %w, which is from another cluster or was replaced by cssc keys rotate", e.member, errWrongKey), TokenHint)
 	case cli.IsAny(err, serfcmm.ErrUnreached, context.DeadlineExceeded):
 		return peerwire.FileResponse{}, cli.Fail(cli.Unreachable, fmt.Errorf("%s does not answer: %w", e.member, rootCause(err)),
-			"check on that node that it is in a cluster and has this address: cssc nodes", firewallHint(port))
+			"check on that node that it is in a cluster and has this address: cssc node list", firewallHint(port))
 	case err != nil:
 		return peerwire.FileResponse{}, cli.Fail(cli.Usage, err, TokenHint)
 	case response.Refusal == nil:
@@ -124,6 +124,7 @@ func rootCause(err error) error {
 
 // checkListed refuses a file that does not list this machine.
 func (e *enrollment) checkListed(text []byte) error {
+	e.before.shortenName(listedNodes(text))
 	name := e.before.name
 	if names := config.NodeNames(string(text)); len(names) == 0 || slices.Contains(names, name) {
 		return nil

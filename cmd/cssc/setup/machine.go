@@ -9,6 +9,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -75,8 +77,10 @@ func (m Machine) forgetBoot() error { return errors.Join(cli.Map(m.bootFiles(), 
 
 // machineState is a machine before init or join has changed it.
 type machineState struct {
-	name    levels.NodeID
-	service units.AgentServiceState
+	name levels.NodeID
+	// isShortened reports that text has got the short name of the host, which the file does not have yet.
+	isShortened bool
+	service     units.AgentServiceState
 	// status is nil unless the agent runs.
 	status *levels.Status
 	// text is cssc.toml, and config the result of all files unless there is a configErr.
@@ -95,6 +99,19 @@ type machineState struct {
 // isMember reports whether the machine has a vote record of a cluster that lists other nodes.
 func (s *machineState) isMember() bool {
 	return s.voters > 1 || s.voters > 0 && (!s.config.ClusterOfOne() || s.status != nil && len(s.status.Nodes) > 1)
+}
+
+// shortenName adopts the first label of the host name if only that is listed. The name goes into [local], so that it does not depend on
+// the node table.
+func (s *machineState) shortenName(nodes []config.Node) {
+	isListed := func(name string) bool {
+		return slices.ContainsFunc(nodes, func(n config.Node) bool { return string(n.Name) == name })
+	}
+	short, _, _ := strings.Cut(string(s.name), ".")
+	shared, local := config.SplitLocal(s.text)
+	if !isListed(string(s.name)) && isListed(short) && !strings.Contains(local, string(s.name)) {
+		s.name, s.isShortened, s.text = levels.NodeID(short), true, config.JoinLocal(shared, fmt.Sprintf("node = %q\n", short)+local)
+	}
 }
 
 // inspectMachine reads the state of the machine, and keeps other runs of init and join out until unlock is called.

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -75,6 +76,7 @@ func newRecorder(folder, duty string) (*recorder, error) {
 	if err != nil {
 		return nil, err
 	}
+	node, _, _ = strings.Cut(node, ".")
 	id := make([]byte, 6)
 	for i := range id {
 		id[i] = byte(rand.Uint32())

@@ -25,9 +25,11 @@ func TestTransitions(t *testing.T) {
 	scenario.Run(t, "testdata", ".txt", 30, func(t *testing.T, d *datadriven.TestData) string {
 		t.Helper()
 		name := d.CmdArgs[0].Key
-		runs := parseRuns(t, d.Input)
+		input, log, _ := strings.Cut(d.Input, "\nlog\n")
+		runs := parseRuns(t, input)
 		transition := TransitionOf(runs[0], runs)
 		checkMutual(t, transition, runs)
+		transition.Loss = FindLoss(transition, parseLog(t, log))
 		var notes []string
 		for _, arg := range d.CmdArgs[1:] {
 			if arg.Key == "not-shown" {
@@ -121,6 +123,24 @@ func parseRuns(t *testing.T, text string) []Run {
 	}
 
 	return runs
+}
+
+// parseLog parses the lines after "log", which are "KIND NODE term=… at=… [since=…] [lost=NODE]".
+func parseLog(t *testing.T, text string) (log []levels.LogEntry) {
+	t.Helper()
+	for _, line := range scenario.Lines(text) {
+		p := parseLine(t, line)
+		entry := levels.LogEntry{
+			Kind: levels.LogKind(p.plain[0]), Node: levels.NodeID(p.plain[1]), Term: levels.Term(p.number(p.named["term"])),
+			Time: epoch().Add(p.span("at")), Lost: levels.NodeID(p.named["lost"]),
+		}
+		if p.named["since"] != "" {
+			entry.Since = epoch().Add(p.span("since"))
+		}
+		log = append(log, entry)
+	}
+
+	return log
 }
 
 // scenarioLine is a parsed line of a case.

@@ -1,0 +1,43 @@
+package eventlog
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func TestLimiterAdmitsTwentyRepeatsAnHour(t *testing.T) {
+	t.Parallel()
+	var l Limiter
+	for second := range 3700 {
+		entry := levels.LogEntry{Kind: levels.LogFailure, Node: "n1", Unit: "web.service"}
+		isAdmitted, nth := l.Admit(instant(float64(second)), &entry), second%3600+1
+		if isAdmitted != (nth <= 20) || strings.Contains(entry.Text, "left out") != (nth == 20) {
+			t.Fatalf("second %d: admitted %v with the text %q", second, isAdmitted, entry.Text)
+		}
+	}
+}
+
+func TestRepeatsHideNothingElse(t *testing.T) {
+	t.Parallel()
+	flapping := levels.LogEntry{Kind: levels.LogFailure, Node: "n1", Unit: "web.service"}
+	elected, boot := levels.LogEntry{Kind: levels.LogMaster, Node: "n1"}, levels.LogEntry{Kind: levels.LogBoot, Node: "n1"}
+	request := levels.LogEntry{Kind: levels.LogCommand, By: "ada"}
+	for name, c := range map[string]struct{ repeated, next levels.LogEntry }{
+		"another unit": {flapping, levels.LogEntry{Kind: levels.LogFailure, Node: "n1", Unit: "db.service"}},
+		"another node": {flapping, levels.LogEntry{Kind: levels.LogFailure, Node: "n2", Unit: "web.service"}},
+		"another kind": {flapping, levels.LogEntry{Kind: levels.LogRecovery, Node: "n1", Unit: "web.service"}},
+		"elections":    {elected, elected},
+		"boots":        {boot, boot},
+		"requests":     {request, request},
+	} {
+		var l Limiter
+		for range 100 {
+			l.Admit(instant(0), &c.repeated)
+		}
+		if !l.Admit(instant(0), &c.next) {
+			t.Errorf("%s: the entry is left out", name)
+		}
+	}
+}

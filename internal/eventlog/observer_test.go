@@ -1,0 +1,211 @@
+package eventlog
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+var epoch = time.Date(2026, 3, 1, 22, 0, 0, 0, time.UTC)
+
+func instant(seconds float64) levels.Instant {
+	return levels.Instant(time.Hour).Add(time.Duration(seconds * float64(time.Second)))
+}
+
+func calendar(seconds float64) time.Time { return epoch.Add(instant(seconds).Sub(instant(0))) }
+
+type change func(*Observation)
+
+// steps has the changes of the status by the second in which they happen.
+type steps []struct {
+	second  float64
+	changes []change
+}
+
+func at(second float64, changes ...change) steps { return steps{{second, changes}} }
+
+func master(node levels.NodeID, term levels.Term) change {
+	return func(o *Observation) { o.Status.Master, o.Status.Term, o.Status.MasterReady = node, term, false }
+}
+
+func serves(o *Observation)    { o.Status.MasterReady, o.Status.Outage = true, "" }
+func unplanned(o *Observation) { o.IsUnplanned = true }
+
+func noMaster(why string) change {
+	return func(o *Observation) { o.Status.Master, o.Status.MasterReady, o.Status.Why = "", false, why }
+}
+
+func peer(view levels.NodeView) change {
+	return func(o *Observation) {
+		o.Status.Nodes[slices.IndexFunc(o.Status.Nodes, func(n levels.NodeView) bool { return n.Node == view.Node })] = view
+	}
+}
+
+func silent(node levels.NodeID, heard float64) change {
+	return peer(levels.NodeView{Node: node, Heard: instant(heard)})
+}
+
+func left(node levels.NodeID) change {
+	return peer(levels.NodeView{Node: node, Problem: levels.Problem{Kind: levels.ProblemNodeLeft}})
+}
+
+func alive(node levels.NodeID) change   { return peer(levels.NodeView{Node: node, Alive: true}) }
+func outage(text string) change         { return func(o *Observation) { o.Status.Outage = text } }
+func state(now levels.NodeState) change { return func(o *Observation) { o.Status.State = now } }
+
+func check(now levels.CheckState) change {
+	return func(o *Observation) { o.Status.Checks = []levels.CheckView{{Name: "web", State: now, Output: "503"}} }
+}
+
+func problems(list ...levels.Problem) change {
+	return func(o *Observation) { o.Status.Diagnosis = list }
+}
+
+// observe returns what n2 records. At second 0 it is one of three nodes, of which n1 serves in term 1. The lease is one second.
+func observe(o *Observer, story ...steps) (entries []levels.LogEntry) {
+	seen := Observation{Lease: time.Second, Status: &levels.Status{
+		View:  levels.View{Node: "n2", State: levels.StateUp, Master: "n1", Term: 1, Ready: true, MasterReady: true},
+		Nodes: []levels.NodeView{{Node: "n1", Alive: true}, {Node: "n2", Alive: true, Self: true}, {Node: "n3", Alive: true}},
+	}}
+	for _, step := range slices.Concat(at(0), slices.Concat(story...)) {
+		next := *seen.Status
+		next.Nodes = slices.Clone(next.Nodes)
+		seen.Status, seen.Now, seen.Calendar = &next, instant(step.second), calendar(step.second)
+		for _, apply := range step.changes {
+			apply(&seen)
+		}
+		entries = append(entries, o.Step(seen)...)
+	}
+
+	return entries
+}
+
+func lineOf(entry levels.LogEntry) string {
+	return entry.Time.Sub(epoch).String() + " [" + string(entry.Kind) + "] " + entry.Text
+}
+
+func requireLines(t *testing.T, name string, entries []levels.LogEntry, line func(levels.LogEntry) string, want []string) {
+	t.Helper()
+	var got []string
+	for _, entry := range entries {
+		got = append(got, line(entry))
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("%s: got\n%s\nwant\n%s", name, strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestObserverRecordsEachChangeOnce(t *testing.T) {
+	t.Parallel()
+	disk := levels.Problem{Kind: levels.ProblemNodeUnfit, Node: "n2", Severity: levels.SeverityError, Text: "the disk is full; free some space"}
+	other, warning, covered := disk, disk, disk
+	other.Node, warning.Severity, covered.Kind = "n3", levels.SeverityWarning, levels.ProblemNoQuorum
+	for name, c := range map[string]struct {
+		story []steps
+		want  []string
+	}{
+		"nothing happens": {[]steps{at(10), at(20)}, nil},
+		"failover to this node": {
+			[]steps{at(11, silent("n1", 10), noMaster("")), at(12, master("n2", 2)), at(12.5, serves), at(20)},
+			[]string{
+				"10s [node-lost] n1 is down or unreachable", "12s [master] n2 is master (term 2), after the loss of n1",
+				"12.5s [serving] n2 serves, after a gap of 2.5s",
+			},
+		},
+		"failover to another node": {
+			[]steps{at(11, silent("n1", 10), master("n3", 2)), at(12, serves)},
+			[]string{"10s [node-lost] n1 is down or unreachable", "11s [master] n3 is master (term 2), after the loss of n1"},
+		},
+		"election before the master counts as lost": {
+			[]steps{at(11, master("n2", 2), unplanned), at(12, silent("n1", 10))},
+			[]string{"11s [master] n2 is master (term 2), after the loss of n1", "10s [node-lost] n1 is down or unreachable"},
+		},
+		"switchover": {
+			[]steps{at(10, master("n2", 2)), at(10.05, serves)},
+			[]string{"10s [master] n2 is master (term 2), after n1", "10.05s [serving] n2 serves, after a gap of under 0.1s"},
+		},
+		"the master shuts down": {
+			[]steps{at(10, left("n1"), master("n3", 2))},
+			[]string{"10s [node-left] n1 has left the cluster", "10s [master] n3 is master (term 2), after n1"},
+		},
+		"the master is elected again": {[]steps{at(10, master("n1", 2))}, []string{"10s [master] n1 is master (term 2)"}},
+		"a node is lost and returns": {
+			[]steps{at(11, silent("n3", 9)), at(12), at(30, alive("n3")), at(31)},
+			[]string{"9s [node-lost] n3 is down or unreachable", "30s [node-back] n3 is back in the cluster"},
+		},
+		"an old message does not date a loss": {[]steps{at(50, silent("n3", 10))}, []string{"50s [node-lost] n3 is down or unreachable"}},
+		"this node is cut off": {
+			[]steps{at(10, noMaster("no master: no majority; start a node")), at(15), at(30), at(40, master("n3", 5), serves)},
+			[]string{"10s [no-master] n2 knows no master: no majority", "40s [node-back] n2 follows the master n3"},
+		},
+		"a long time without a master": {
+			[]steps{at(10, noMaster("")), at(15), at(100, master("n2", 2), serves)},
+			[]string{"10s [no-master] n2 knows no master", "1m40s [master] n2 is master (term 2), after n1", "1m40s [serving] n2 serves, after a gap of 1m30s"},
+		},
+		"no gap is claimed if another master may have served": {
+			[]steps{at(10, noMaster("")), at(15), at(100, master("n2", 3), serves)},
+			[]string{"10s [no-master] n2 knows no master", "1m40s [master] n2 is master (term 3), after n1", "1m40s [serving] n2 serves"},
+		},
+		"outage of another master": {
+			[]steps{at(10, outage("n1: check web fails; restart in 4s")), at(11, outage("n1: check web fails; restart in 3s")), at(14, serves)},
+			[]string{"10s [outage] outage: n1: check web fails"},
+		},
+		"outage of this master": {
+			[]steps{at(1, master("n2", 2)), at(2, serves), at(10, outage("n2: web has failed")), at(14, serves)},
+			[]string{
+				"1s [master] n2 is master (term 2), after n1", "2s [serving] n2 serves, after a gap of 1.0s",
+				"10s [outage] outage: n2: web has failed", "14s [serving] n2 serves, after a gap of 4.0s",
+			},
+		},
+		"this node leaves, and claims nothing about that time": {
+			[]steps{
+				at(10, state(levels.StateLeaving)), at(11, state(levels.StateDown), silent("n1", 10), noMaster("")), at(20),
+				at(30, state(levels.StateUp), alive("n1"), master("n3", 4), serves),
+			},
+			[]string{"10s [node-left] n2 has left the cluster", "30s [node-back] n2 is back in the cluster"},
+		},
+		"a check fails and passes": {
+			[]steps{at(1, check(levels.CheckPassing)), at(2, check(levels.CheckFailing)), at(3), at(4, check(levels.CheckPassing)), at(5)},
+			[]string{"2s [failure] check web fails on n2: 503", "4s [recovery] check web passes again on n2"},
+		},
+		"an error returns": {
+			[]steps{at(1, problems(disk)), at(2), at(3, problems()), at(4, problems(disk))},
+			[]string{"1s [failure] n2: the disk is full", "4s [failure] n2: the disk is full"},
+		},
+		"problems that are no news": {[]steps{at(1, problems(other, warning, covered))}, nil},
+	} {
+		requireLines(t, name, observe(&Observer{}, c.story...), lineOf, c.want)
+	}
+}
+
+// TestFailoverNamesTheLostMaster covers the fields from which cssc plot draws the gap.
+func TestFailoverNamesTheLostMaster(t *testing.T) {
+	t.Parallel()
+	entries := observe(&Observer{}, at(11, silent("n1", 10), master("n2", 2)), at(12, serves))
+	if len(entries) != 3 {
+		t.Fatalf("got %+v, want the loss, the election and the service", entries)
+	}
+	if got := entries[1]; got.Node != "n2" || got.Term != 2 || got.Lost != "n1" || !got.Since.Equal(calendar(10)) || !entries[2].Since.Equal(got.Since) {
+		t.Errorf("got %+v, want n1 lost since second 10", entries[1:])
+	}
+}
+
+// TestObserverWakesForAMissingMaster matters because the status of an isolated node need not change again.
+func TestObserverWakesForAMissingMaster(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		later steps
+		want  levels.Instant
+	}{
+		"waiting": {at(12), instant(15)}, "recorded": {at(15), math.MaxInt64}, "elected": {at(12, master("n3", 2)), math.MaxInt64},
+	} {
+		var o Observer
+		if observe(&o, at(10, noMaster("")), c.later); o.Deadline() != c.want {
+			t.Errorf("%s: deadline %v, want %v", name, o.Deadline(), c.want)
+		}
+	}
+}

@@ -215,7 +215,7 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 			"retry": RetryRequested{sequence}, "skip": SkipRequested{sequence}, "abort": AbortRequested{sequence},
 		}[command])
 	case "sync":
-		s.step(SyncRequested{NewOnly: first == "new-only"})
+		s.step(SyncRequested{NewOnly: first == "new-only", Unit: named["unit"]})
 	case "released":
 		s.releases = 0
 		s.step(RoleReleased{Err: named["err"] + named["blocked"], Blocked: named["blocked"] != ""})

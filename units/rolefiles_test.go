@@ -55,6 +55,38 @@ func TestRoleConditions(t *testing.T) {
 	}
 }
 
+// TestStopConditions covers a stopped unit with what it starts, except for the units that a level still needs.
+func TestStopConditions(t *testing.T) {
+	t.Parallel()
+	root := writeTree(t, map[string]string{
+		"db.service": "", "real.service": "", "alias.service": "-> real.service", "i@.service": "",
+		"job.timer": "[Timer]\nOnCalendar=daily\n", "job.service": "", "dump.timer": "[Timer]\nOnCalendar=daily\nUnit=db.service\n",
+		"web.socket": "[Socket]\nListenStream=80\n", "web.service": "",
+		"group.target": "[Unit]\nWants=part.service shared.service\n", "part.service": "[Unit]\nPartOf=group.target\n", "shared.service": "",
+		"cssc-master-3.target.wants/db.service": "-> ../db.service", "cssc-master-3.target.wants/web.socket": "-> ../web.socket",
+	})
+	for stopped, want := range map[string]string{
+		"":              "",
+		"alias.service": "real.service",
+		"i@x.service":   "i@x.service",
+		"job.timer":     "job.service job.timer",
+		"group.target":  "group.target part.service",
+		"dump.timer":    "dump.timer",
+		"web.service":   "web.service",
+	} {
+		var got []string
+		for path, text := range StopConditions(Scan(root), strings.Fields(stopped)) {
+			got = append(got, strings.TrimSuffix(path, ".d/50-cssc-stopped.conf"))
+			if !strings.HasSuffix(text, "\n[Unit]\nConditionPathExists=/run/cssc/cssc-service-start\n") {
+				t.Errorf("%s: %s", path, text)
+			}
+		}
+		if slices.Sort(got); strings.Join(got, " ") != want {
+			t.Errorf("%q is stopped: conditions for %q, want %q", stopped, got, want)
+		}
+	}
+}
+
 // TestMembersOfOtherGenerators
 //
 // Goal: a unit of another generator, such as Podman's for Quadlet, gets the order and the condition of its level.

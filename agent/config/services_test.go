@@ -1,6 +1,7 @@
 package config
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -123,5 +124,82 @@ func TestServicesAreSalvaged(t *testing.T) {
 	got := fmt.Sprint(SalvageServices(write(t, "cssc.toml", text, "conf.d/f.toml", "[[service]]\nunit = \"f\"\nlvl = 1")))
 	if want := "[{a.service master-last} {b.service init-last} {f.service master-last}]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// TestStoppedServices
+//
+// Goal: a service is stopped for all its roles or for none, and no service runs without the mount below it.
+// Method: entries that are accepted, and one for each refusal.
+func TestStoppedServices(t *testing.T) {
+	t.Parallel()
+	const mount, refused = `unit = "srv.mount"; stopped = true; `, "srv.mount cannot be stopped while a.service runs"
+	for _, c := range []struct {
+		entries []string
+		want    string
+	}{
+		{[]string{`unit = "a"; stopped = true`, `unit = "b"; stopped = false`}, "[{a.service master-last stopped} {b.service master-last}]"},
+		{[]string{`unit = "a"; stopped = true`, `unit = "a"; role = "vice"; stopped = true`}, "[{a.service master-last stopped} {a.service vice-last stopped}]"},
+		{[]string{`unit = "a"; stopped = true`, `unit = "a"; role = "vice"`}, "a.service is stopped for only one of its roles"},
+		{[]string{`unit = "a"; stopped = "yes"`}, "service[1].stopped: "},
+		{[]string{mount, `unit = "a"`}, refused},
+		{[]string{mount + `level = 2`, `unit = "a"; level = 2`}, refused},
+		{[]string{mount + `role = "all"; level = 1`, `unit = "a"; level = 2`}, refused},
+		{[]string{mount, `unit = "a"; stopped = true`}, "[{srv.mount master-last stopped} {a.service master-last stopped}]"},
+		{[]string{mount + `level = 3`, `unit = "a"; level = 2`}, "[{srv.mount master-3 stopped} {a.service master-2}]"},
+		{[]string{mount, `unit = "a"; role = "vice"`}, "[{srv.mount master-last stopped} {a.service vice-last}]"},
+	} {
+		loaded, err := withServices(t, c.entries...)
+		got := fmt.Sprint(loaded.Services)
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%q: got %s, want %s", c.entries, got, c.want)
+		}
+	}
+}
+
+// TestStoppingIsAChange
+//
+// Goal: a stop or a start changes the hash and is named in the plan, and the recovery does not expect a stopped unit.
+// Method: compare pairs of files.
+func TestStoppingIsAChange(t *testing.T) {
+	t.Parallel()
+	const runs, stopped = `unit = "a"`, `unit = "a"; stopped = true`
+	for _, c := range []struct{ from, to, want string }{
+		{runs, stopped, "service a.service is stopped"},
+		{stopped, runs, "service a.service is started"},
+		{runs, runs + `; stopped = false`, ""},
+		{runs, runs + `; [[service]]; unit = "b"; stopped = true`, "service b.service is added, and stopped"},
+	} {
+		from, err1 := withServices(t, c.from)
+		to, err2 := withServices(t, c.to)
+		if err := errors.Join(err1, err2); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(Changes(from, to), "\n"); got != c.want || (from.Hash == to.Hash) != (c.want == "") {
+			t.Errorf("%s → %s: changes %q, hashes %s and %s; want %q", c.from, c.to, got, from.Hash, to.Hash, c.want)
+		}
+		if listed := fmt.Sprint(to.Levels.Recovery.Listed); strings.Contains(listed, "a.service") == (c.to == stopped) {
+			t.Errorf("%s: the recovery expects %s", c.to, listed)
+		}
+	}
+}
+
+// TestStoppedSurvivesARoundTrip
+//
+// Goal: a stopped service stays stopped in a saved configuration, and if the file has a mistake. Other services do not get the key.
+// Method: encode and decode the entries, and salvage them from a broken file.
+func TestStoppedSurvivesARoundTrip(t *testing.T) {
+	t.Parallel()
+	services := SalvageServices(write(t, "cssc.toml", "[cluster\n[[service]]\nunit = \"a\"\nstopped = true\n[[service]]\nunit = \"b\"\n"))
+	text, err := json.Marshal(services)
+	var decoded []Service
+	if err = errors.Join(err, json.Unmarshal(text, &decoded)); err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(decoded, services) || !IsStopped(decoded, "a.service") || strings.Count(string(text), "Stopped") != 1 {
+		t.Errorf("got %v from %s, want the key only for a.service", decoded, text)
 	}
 }

@@ -226,3 +226,28 @@ func TestAddressSettings(t *testing.T) {
 		}
 	}
 }
+
+// TestStoppedServiceCannotStart checks that a level wants a listed unit, or a drop-in keeps it from starting, but never both.
+func TestStoppedServiceCannotStart(t *testing.T) {
+	t.Parallel()
+	for _, isStopped := range []bool{false, true} {
+		root, out := t.TempDir(), t.TempDir()
+		if err := errors.Join(
+			write(filepath.Join(root, "etc/cssc/cssc.toml"), fmt.Sprintf("[[service]]\nunit = \"web\"\nstopped = %v\n", isStopped)),
+			write(filepath.Join(root, "etc/systemd/system/web.service"), "[Service]\nExecStart=/bin/true\n"),
+		); err != nil {
+			t.Fatal(err)
+		}
+		code := run([]string{out, "", ""}, root, t.Output())
+		_, err := os.Stat(filepath.Join(out, "web.service.d/50-cssc-stopped.conf"))
+		isWanted := false
+		paths, _ := filepath.Glob(filepath.Join(out, "cssc-master-last.target.*", "*"))
+		for _, path := range paths {
+			text, _ := os.ReadFile(path)
+			isWanted = isWanted || strings.Contains(filepath.Base(path)+string(text), "web.service")
+		}
+		if code != 0 || (err == nil) != isStopped || isWanted == isStopped {
+			t.Errorf("stopped = %v: exit %d, drop-in: %v, wanted by its level: %v", isStopped, code, err, isWanted)
+		}
+	}
+}

@@ -50,6 +50,14 @@ func TestSettingsNameFileAndLine(t *testing.T) {
 	requireFindings(t, dir, Settings(directory(t, map[string]string{"cssc.toml": "["}), V03), "the configuration is not valid")
 }
 
+func TestEarlierReleasesCannotStopAService(t *testing.T) {
+	t.Parallel()
+	const service = "[[service]]\nunit = \"web\"\n"
+	dir := directory(t, map[string]string{"cssc.toml": service + "stopped = true\n"})
+	requireFindings(t, dir, Settings(dir, V03), "cssc.toml:3: service.stopped is unknown")
+	requireFindings(t, dir, Settings(directory(t, map[string]string{"cssc.toml": service}), V03))
+}
+
 func TestWindowsLineEndsInAString(t *testing.T) {
 	t.Parallel()
 	files := map[string]string{"cssc.toml": "[[check]]\r\nname = \"a\"\r\ncommand = \"\"\"\r\ntrue\r\ntrue\"\"\"\r\n"}

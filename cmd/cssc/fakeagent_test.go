@@ -37,6 +37,11 @@ type fakeAgent struct {
 	there map[levels.NodeID]*levels.RunView
 	// config is nil for an agent that keeps no agreed configuration.
 	config *fakeConfig
+	// logs has the oldest entry of each node first. It is nil for an agent that keeps no log.
+	logs map[levels.NodeID][]string
+	// starts has the requests for single units. startErrors has the error of the next one on a node.
+	starts      []string
+	startErrors map[levels.NodeID]error
 	// refuse is the error of every request, or nil.
 	refuse error
 }
@@ -270,6 +275,7 @@ func (f *fakeAgent) NodeStatus(_ context.Context, node levels.NodeID) (string, e
 	}
 	there.Run = f.there[node]
 	describeServices(&there)
+	f.markStopped(there.Services)
 	text, err := json.Marshal(there)
 
 	return string(text), err

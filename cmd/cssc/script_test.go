@@ -62,6 +62,8 @@ func TestScripts(t *testing.T) {
 			"subscribed": scriptSubscribed,
 			"ended":      scriptEnded,
 			"agreed":     scriptAgreed,
+			"logged":     scriptLogged,
+			"starts":     scriptStarts,
 			"mute":       scriptMute,
 		},
 	})

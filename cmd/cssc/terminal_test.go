@@ -24,6 +24,13 @@ type terminalRun struct {
 // onTerminal starts cssc on a pseudo-terminal.
 func onTerminal(t *testing.T, status *levels.Status, environment []string, args ...string) *terminalRun {
 	t.Helper()
+
+	return onTerminalWith(t, newFakeAgent(status), environment, args...)
+}
+
+// onTerminalWith is onTerminal for an agent that the test has prepared.
+func onTerminalWith(t *testing.T, agent *fakeAgent, environment []string, args ...string) *terminalRun {
+	t.Helper()
 	dir := t.TempDir()
 	s := &scriptEnv{}
 	t.Cleanup(s.close)
@@ -31,7 +38,7 @@ func onTerminal(t *testing.T, status *levels.Status, environment []string, args 
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.agent = newFakeAgent(status)
+	s.agent = agent
 	s.agent.history = fakeHistory()
 	s.agent.stepped = true
 	s.agent.vanish = s.stopBus

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// StartService records the request.
+func (f *fakeAgent) StartService(_ context.Context, asked levels.ServiceRequest) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.refuse != nil {
+		return f.refuse
+	}
+	f.starts = append(f.starts, map[bool]string{false: "start:", true: "restart:"}[asked.Restart]+asked.Unit+"@"+string(asked.Node))
+	defer delete(f.startErrors, asked.Node)
+
+	return f.startErrors[asked.Node]
+}
+
+// markStopped marks the services whose entry in the agreed text has the key stopped.
+func (f *fakeAgent) markStopped(services []levels.ServiceView) {
+	if f.config == nil || len(f.config.history.Entries) == 0 {
+		return
+	}
+	for entry := range strings.SplitSeq(f.config.history.Entries[0].Text, "[[") {
+		for i := range services {
+			if s := &services[i]; strings.Contains(entry, `"`+s.Unit+`"`) && strings.Contains(entry, "stopped = true") {
+				s.State, s.Wanted, s.KeptStopped = levels.ServiceStopped, false, true
+			}
+		}
+	}
+}
+
+// scriptStarts is "starts fail NODE" or "starts busy NODE", which decide the next request there, or "starts were [REQUEST…]", which
+// compares the requests since its last use.
+func scriptStarts(ts *testscript.TestScript, _ bool, args []string) {
+	f := scriptEnvOf(ts).agent
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch args[0] {
+	case "fail":
+		f.startErrors = map[levels.NodeID]error{levels.NodeID(args[1]): errors.New("it has not started again: exit status 1")}
+	case "busy":
+		f.startErrors = map[levels.NodeID]error{levels.NodeID(args[1]): fmt.Errorf("%w: it is starting units", levels.ErrBusy)}
+	case "were":
+		if got, want := strings.Join(f.starts, " "), strings.Join(args[1:], " "); got != want {
+			ts.Fatalf("the requests were %q, want %q", got, want)
+		}
+		f.starts = nil
+	default:
+		ts.Fatalf("starts %s?", args[0])
+	}
+}

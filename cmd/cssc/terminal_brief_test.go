@@ -1,0 +1,50 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// TestStepsNeedVerbose runs each change on a terminal with and without --verbose. Results, warnings and failures always appear.
+func TestStepsNeedVerbose(t *testing.T) {
+	t.Parallel()
+	const text = "# a step\n# warning: a risk\n[[service]]\nunit = \"web.service\"\n"
+	file := filepath.Join(t.TempDir(), "cssc.toml")
+	if err := os.WriteFile(file, []byte(text+"level = 3\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ args, always, steps []string }{
+		{[]string{"apply", file}, []string{"warning: a risk", "✓ configuration 2 is active on n1"}, []string{"a step", "configuration 2: active"}},
+		{[]string{"service", "stop", "web"}, []string{"warning: a risk", "✓ web.service is stopped"}, []string{"a step", "configuration 2: active"}},
+		{[]string{"shutdown", "--noboot"}, []string{"naming failed", "n1 has left"}, []string{"shut begins", "shut completed"}},
+	} {
+		for _, isVerbose := range []bool{false, true} {
+			agent := newFakeAgent(scenarioUp())
+			agent.config = &fakeConfig{history: levels.ConfigHistory{Confirmed: true}, hasSteps: true}
+			agent.config.add(text, "ada", "")
+			r := onTerminalWith(t, agent, []string{"NO_COLOR=1"}, append(c.args, "--yes", "--verbose="+strconv.FormatBool(isVerbose))...)
+			if c.args[0] == "shutdown" {
+				r.step()
+				r.WaitOutput(`shut level 3, running`)
+				agent.runSteps()
+			}
+			r.WaitExit(cli.OK)
+			for _, part := range slices.Concat(c.always, c.steps) {
+				want := isVerbose || slices.Contains(c.always, part)
+				if isVerbose && strings.HasPrefix(part, "✓ configuration") {
+					continue // the last step says the same
+				}
+				if strings.Contains(r.Output(), part) != want {
+					t.Errorf("%s, verbose %v: %q is shown: %v, want %v:\n%s", c.args, isVerbose, part, !want, want, r.Output())
+				}
+			}
+		}
+	}
+}

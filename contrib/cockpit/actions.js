@@ -3,7 +3,7 @@
 
 import { EDITS } from "./edits.js";
 import { PAUSE } from "./pause.js";
-import { translate as _, format, quote } from "./text.js";
+import { translate as _, format } from "./text.js";
 
 const named = (status, fits) => status.nodes.filter(fits).map((node) => node.node);
 const lockable = (node) => node.eligible && node.qualified;
@@ -17,12 +17,6 @@ const MODES = {
 	poweroff: _("power off"),
 	reboot: _("reboot"),
 	noboot: _("stay up without the cluster"),
-};
-
-const PLACES = {
-	init: _("always"),
-	master: _("while this node is master"),
-	vice: _("while this node is vice"),
 };
 
 const ROOT = "administrator"; // no action of polkit: needs administrative access
@@ -115,16 +109,6 @@ export const ACTIONS = {
 	},
 	reload: { label: _("Reload"), access: "reload", steps: () => _("load the configuration again") },
 	"start-agent": { label: _("Start the agent"), access: ROOT }, // needs no plan
-	attach: {
-		label: _("Attach unit on this node"),
-		access: ROOT,
-		fields: [
-			{ name: "unit", label: _("Unit") },
-			{ name: "place", label: _("Runs"), options: Object.entries(PLACES) },
-			{ name: "level", label: _("Level") },
-		],
-		steps: (_action, values) => quote("cssc", ...attachArguments(values)),
-	},
 	detach: {
 		label: _("Detach"),
 		access: ROOT,
@@ -175,14 +159,6 @@ export function choices({ kind, node }, status) {
 		fields.push({ name: "mode", label: _("Then"), options: action.modes.map((mode) => [mode, MODES[mode]]) });
 	return fields;
 }
-
-// attachArguments returns the arguments of cssc for the chosen values.
-export const attachArguments = ({ unit, place, level }) => [
-	"attach",
-	...(place === "init" ? ["--init", level] : ["--role", place, "--level", level]),
-	"--",
-	unit,
-];
 
 // operationOf returns the request to the agent for an action with the chosen values.
 export function operationOf({ kind, node }, values) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The connection to the agent: org.cssc.Agent1(5) has the methods.
 
-import { attachArguments } from "./actions.js";
 import { editArguments } from "./edits.js";
 
 const cockpit = globalThis.cockpit;
@@ -61,7 +60,6 @@ export function connect({ onChange }) {
 		resume: () => change("Resume", [0]),
 		sync: () => change("Sync", [0]),
 		reload: () => change("Reload", [0]),
-		attach: (_action, values) => runAsRoot("cssc", ...attachArguments(values)),
 		start: () => runAsRoot("systemctl", "start", "cssc-agent.service"),
 		detach: ({ unit }) => runAsRoot("cssc", "detach", "--", unit),
 	};

@@ -27,7 +27,6 @@ globalThis.cockpit.locale({
 	"Add address": [null, "Adresse hinzufügen"],
 	"Add service": [null, "Dienst hinzufügen"],
 	Address: [null, "Adresse"],
-	"Attach unit on this node": [null, "Unit auf diesem Knoten zuordnen"],
 	Cancel: [null, "Schließen"],
 	Cause: [null, "Anlass"],
 	Check: [null, "Prüfung"],
@@ -117,7 +116,6 @@ globalThis.cockpit.locale({
 	Why: [null, "Warum"],
 	"With its prefix length, for example 192.0.2.100/24.": [null, "Mit Präfixlänge, zum Beispiel 192.0.2.100/24."],
 	address: [null, "Adresse"],
-	always: [null, "immer"],
 	callback: [null, "Callback"],
 	canceled: [null, "abgebrochen"],
 	done: [null, "erledigt"],
@@ -175,6 +173,4 @@ globalThis.cockpit.locale({
 	"too old for readers": [null, "zu alt für Leser"],
 	unknown: [null, "unbekannt"],
 	"vice $0": [null, "Vice $0"],
-	"while this node is master": [null, "solange dieser Knoten Master ist"],
-	"while this node is vice": [null, "solange dieser Knoten Vice ist"],
 });

@@ -13,7 +13,7 @@ export function showServices(status, statuses, origins, act) {
 	const hasActions = rows.some((row) => row.remedies.length > 0);
 	const names = statuses.map(({ node }) => node);
 	const section = document.getElementById("services");
-	const additions = ["add-service", "add-address", "attach"].map((kind) => ({ kind })).filter(act.offers);
+	const additions = ["add-service", "add-address"].map((kind) => ({ kind })).filter(act.offers);
 	update(document.getElementById("additions"), additions, (list) => list.map(act.button));
 	document.getElementById("no-services").hidden = rows.length > 0;
 	update(section.querySelector("table"), { rows, names }, () =>

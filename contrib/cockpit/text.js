@@ -8,7 +8,3 @@ export const translate = (text) => (cockpit ? cockpit.gettext(text) : text);
 
 // format replaces $0, $1, … by the arguments.
 export const format = (text, ...args) => text.replace(/\$(\d)/g, (_match, index) => args[index] ?? "");
-
-// quote returns the words as a shell reads them back. It follows the package internal/shell.
-export const quote = (...words) =>
-	words.map((word) => (/^(?!=)[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");

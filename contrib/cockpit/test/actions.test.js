@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ACTIONS, attachArguments, choices, nodeActions, operationOf, toolbar } from "../actions.js";
+import { choices, nodeActions, operationOf, toolbar } from "../actions.js";
 import { cluster } from "./status.js";
 
 const kinds = (status, may = () => true) => toolbar(status, may).map((action) => action.kind);
@@ -54,17 +54,4 @@ test("requests have the names of the bus interface", () => {
 		to: "n3",
 		force: true,
 	});
-});
-
-test("attach has the arguments of the command", () => {
-	const chosen = { unit: "web.service", place: "master", level: "3" };
-	assert.deepEqual(attachArguments(chosen), ["attach", "--role", "master", "--level", "3", "--", "web.service"]);
-	assert.deepEqual(attachArguments({ ...chosen, place: "init" }), ["attach", "--init", "3", "--", "web.service"]);
-});
-
-test("the command that attaches a unit can be pasted", () => {
-	const shown = (unit) => ACTIONS.attach.steps({}, { unit, place: "init", level: "3" });
-	assert.equal(shown("web@a.service"), "cssc attach --init 3 -- web@a.service");
-	assert.equal(shown("my\\x2ddata.mount"), "cssc attach --init 3 -- 'my\\x2ddata.mount'");
-	assert.equal(shown("it's"), "cssc attach --init 3 -- 'it'\\''s'");
 });

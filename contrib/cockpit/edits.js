@@ -41,6 +41,8 @@ export const EDITS = {
 			},
 		],
 	},
+	"start-service": { label: _("Start"), access: "apply", command: ["service", "start"] },
+	"stop-service": { label: _("Stop"), access: "apply", command: ["service", "stop"], danger: true },
 	"remove-service": { label: _("Remove"), access: "apply", command: ["service", "remove"], danger: true },
 	"remove-address": { label: _("Remove"), access: "apply", command: ["address", "remove"], danger: true },
 };

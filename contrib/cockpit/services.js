@@ -2,14 +2,15 @@
 // Units and callbacks by level, and checks, of all nodes side by side.
 
 import { element, mark, rowButtons, table, update } from "./dom.js";
-import { checkRows, removals, serviceRows } from "./serviceview.js";
+import { checkRows, controls, removals, serviceRows } from "./serviceview.js";
 import { translate as _, format } from "./text.js";
 
 const cockpit = globalThis.cockpit;
 
 // showServices draws the table from the status of this node and of all that answer. Origins is that of removals.
 export function showServices(status, statuses, origins, act) {
-	const rows = act.offered(serviceRows(status, statuses).map((row) => ({ ...row, remedies: removals(row, origins) })));
+	const withActions = (row) => ({ ...row, remedies: [...controls(row, origins), ...removals(row, origins)] });
+	const rows = act.offered(serviceRows(status, statuses).map(withActions));
 	const hasActions = rows.some((row) => row.remedies.length > 0);
 	const names = statuses.map(({ node }) => node);
 	const section = document.getElementById("services");

@@ -55,14 +55,21 @@ function memberEntry(member, status) {
 	if (!service || !LASTING.includes(at.name))
 		return { ...entry, result: idle(at, member.outcome, status.role) ? IDLE : outcome(progress(member, status.run)) };
 	const named = { ...entry, kind: service.kind, name: service.kind === "unit" ? member.unit : service.name };
-	if (service.target !== member.target || (service.state === "stopped" && !service.wanted))
+	if (service.target !== member.target || (service.state === "stopped" && !service.wanted && !service.kept_stopped))
 		return { ...named, result: IDLE, reason: "" };
-	return { ...named, result: health(service.state), reason: service.reason ?? "" };
+	return { ...named, service, result: health(service.state), reason: service.reason ?? "" };
+}
+
+// unitEntries adds the services that are kept stopped, which are members of no level.
+function unitEntries(status) {
+	const kept = (status.services ?? []).filter((service) => service.kept_stopped);
+	const members = (status.members ?? []).filter((member) => !kept.some(({ unit }) => unit === member.unit));
+	return [...members, ...kept].map((member) => memberEntry(member, status));
 }
 
 // entriesOf lists the units and the callbacks of a node.
 const entriesOf = (status) => [
-	...(status.members ?? []).map((member) => memberEntry(member, status)),
+	...unitEntries(status),
 	...[...(status.registrations ?? []), ...(status.notifications?.registrations ?? [])].map((r) => ({
 		name: r.component,
 		unit: r.unit ?? "",
@@ -79,10 +86,11 @@ export function serviceRows(here, statuses) {
 	const eligible = new Set(here.nodes.filter((node) => node.eligible).map((node) => node.node));
 	const rows = new Map();
 	for (const status of statuses) {
-		for (const { name, unit, kind, place, result, reason } of entriesOf(status)) {
+		for (const { name, unit, kind, place, service, result, reason } of entriesOf(status)) {
 			const key = [rank(place), place.name, name, kind].join(" ");
-			if (!rows.has(key)) rows.set(key, { name, unit, kind, place, rank: rank(place), nodes: {} });
+			if (!rows.has(key)) rows.set(key, { name, unit, kind, place, rank: rank(place), nodes: {}, services: [] });
 			rows.get(key).nodes[status.node] = { result, reason };
+			if (service) rows.get(key).services.push(service);
 		}
 	}
 	return [...rows.values()]
@@ -93,10 +101,26 @@ export function serviceRows(here, statuses) {
 			kind: row.kind,
 			place: `${row.place.name} ${row.place.level}`.trim(),
 			here: here.node in row.nodes,
+			isKeptStopped: row.services.some((service) => service.kept_stopped),
+			wantedStates: row.services.filter((service) => service.wanted).map((service) => service.state),
 			nodes: statuses.map(
 				({ node, silent }) => row.nodes[node] ?? (silent ? UNKNOWN : { missing: eligible.has(node) }),
 			),
 		}));
+}
+
+const UNIT_PREFIX = "cssc-"; // names.UnitPrefix: "cssc service" refuses these units
+
+// controls returns the actions of "cssc service" that fit the state of a row. Only a [[service]] can be kept stopped.
+// A failed unit may have ended, or run with a check that fails, so it can be started and restarted.
+export function controls({ kind, name, isKeptStopped, wantedStates }, { configured }) {
+	if (kind !== "unit" || name.startsWith(UNIT_PREFIX)) return [];
+	if (isKeptStopped) return [{ kind: "start-service", name }];
+	return [
+		wantedStates.some((state) => ["stopped", "failed"].includes(state)) && { kind: "start-service", name },
+		wantedStates.some((state) => state !== "stopped") && { kind: "restart-service", name },
+		configured.includes(name) && { kind: "stop-service", name },
+	].filter(Boolean);
 }
 
 // removals returns the actions that take a service out of the cluster. Configured has the units of [[service]], and

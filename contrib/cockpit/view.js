@@ -122,18 +122,22 @@ export function attention(status) {
 		.map((problem) => ({ text: problem.text, remedies: remedies(problem, status) }));
 }
 
-// remedies returns an action for each command of a problem that the page can perform. Only unlock and resume reach other nodes.
-function remedies({ node, commands = [] } = {}, status) {
-	return commands.flatMap((command) => {
-		const [program, verb, ...operands] = command.split(" ");
-		if (program !== "cssc") return [];
-		if (verb === "unlock") return [{ kind: "qualify", node: operands[0] }]; // without a node, the dialog asks for one
-		if (verb === "resume") return [{ kind: verb }];
-		if (node !== status.node) return [];
-		if (verb === "sequence" && SEQUENCE_VERBS.includes(operands[0]))
-			return [{ kind: operands[0], sequence: operands[1] }];
-		return PLAIN_VERBS.includes(verb) ? [{ kind: verb }] : [];
-	});
+// remedies returns an action for each command of a problem that the page can perform.
+const remedies = ({ node, commands = [] } = {}, status) =>
+	commands.flatMap((command) => remedy(command, node === status.node));
+
+// Only unlock, resume and service start reach other nodes.
+function remedy(command, isHere) {
+	const [program, verb, ...operands] = command.split(" ");
+	if (program !== "cssc") return [];
+	if (verb === "unlock") return [{ kind: "qualify", node: operands[0] }]; // without a node, the dialog asks for one
+	if (verb === "resume") return [{ kind: verb }];
+	if (verb === "service" && operands[0] === "start")
+		return [{ kind: "start-service", name: operands[1].replaceAll("'", "") }]; // a name with \ is quoted
+	if (!isHere) return [];
+	if (verb === "sequence" && SEQUENCE_VERBS.includes(operands[0]))
+		return [{ kind: operands[0], sequence: operands[1] }];
+	return PLAIN_VERBS.includes(verb) ? [{ kind: verb }] : [];
 }
 
 const SEQUENCE_VERBS = ["retry", "skip", "abort"];

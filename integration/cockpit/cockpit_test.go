@@ -66,8 +66,20 @@ func TestCockpitShowsAndControlsTheCluster(t *testing.T) {
 		for _, p := range both {
 			p.see(t, "#headline", "master %s not serving", leader.Name)
 			p.see(t, "#services tr", "^database.service.*stopped")
+			p.see(t, "#attention li", "cssc service start database")
 		}
-		leader.Run(t, "cssc", "sync")
+		guest.requireNoButtons(t)
+		remote := admin // on a node that does not run the unit
+		if leader == others[1] {
+			remote = b.login(t, others[0], "root")
+		}
+		remote.press(t, "Start: database")
+		remote.see(t, "#steps li", "start database.service on %s", leader.Name)
+		remote.confirm(t, "Start")
+		leader.Run(t, "systemctl", "is-active", "database.service")
+		if remote != admin {
+			remote.run(t, `await page.close()`)
+		}
 		admin.see(t, "#headline", "master %s ready", leader.Name)
 		master.WriteFile(t, "/etc/fault", output)
 		guest.see(t, "#checks tr", "^fault.*failing.*%s", regexp.QuoteMeta(output))

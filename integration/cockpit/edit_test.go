@@ -53,6 +53,7 @@ func checkCockpitEdits(t *testing.T, c *lab.Cluster, admin, guest *tab) {
 	guest.see(t, "#limited-edits:visible", "administrative access")
 	guest.requireNoButtons(t)
 	admin.shoot(t, "cluster", 1100, "light")
+	checkCockpitControls(t, master, admin, guest)
 
 	for _, name := range []string{address + "/24", "web.service"} {
 		admin.press(t, "Remove: "+name)
@@ -61,6 +62,33 @@ func checkCockpitEdits(t *testing.T, c *lab.Cluster, admin, guest *tab) {
 	}
 	requireOn(nil)
 	admin.run(t, `await app.locator("#services tr", {hasText: "web.service"}).waitFor({state: "detached"})`)
+}
+
+// checkCockpitControls restarts, stops and starts web.service in its row. systemd on the master judges it.
+func checkCockpitControls(t *testing.T, master *lab.Node, admin, guest *tab) {
+	t.Helper()
+	show := func(property string) string {
+		return strings.TrimSpace(master.Run(t, "systemctl", "show", "--value", "--property", property, "web.service"))
+	}
+	for _, step := range []struct{ button, state, row string }{
+		{"Restart", "active", "✓ running"},
+		{"Stop", "inactive", "■ stopped by cssc service stop"},
+		{"Start", "active", "✓ running"},
+	} {
+		before := show("MainPID")
+		admin.press(t, step.button+": web.service")
+		admin.see(t, "#steps li", "web.service")
+		admin.confirm(t, step.button)
+		if state, pid := show("ActiveState"), show("MainPID"); state != step.state || pid == before {
+			t.Fatalf("after %s: %s with process %s, want %s and not process %s", step.button, state, pid, step.state, before)
+		}
+		for _, p := range []*tab{admin, guest} {
+			p.see(t, "#services tr", "^web.service.*%s", step.row)
+		}
+		admin.see(t, "#services tr", "^web.service.*Remove")
+		admin.see(t, "#headline", "master %s ready", master.Name)
+		admin.shoot(t, "after-"+strings.ToLower(step.button), 1100, "light")
+	}
 }
 
 // press clicks the button with a name.

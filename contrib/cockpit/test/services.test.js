@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkRows, isUnsettled, removals, serviceRows } from "../serviceview.js";
+import { checkRows, controls, isUnsettled, removals, serviceRows } from "../serviceview.js";
 import { cluster } from "./status.js";
 
 const member = (unit, target, result = "done") => ({ unit, target, outcome: result });
@@ -60,6 +60,39 @@ test("a unit is shown by its state, and is unknown on a node that does not answe
 	assert.deepEqual(ways(db, ["db.service"], []), ["remove-service"]);
 	assert.deepEqual(ways(db, [], ["db.service"]), ["detach"]);
 	assert.deepEqual(ways(db, [], []), [], "a unit with WantedBy= stays");
+});
+
+const web = { name: "web.service", kind: "unit", unit: "web.service", target: "master-last" };
+const verbs = (row, configured) => controls(row, { configured }).map(({ kind }) => kind.replace("-service", ""));
+
+test("a service that is kept stopped has one row, and can only be started", () => {
+	const services = [{ ...web, state: "stopped", reason: "by cssc service stop", wanted: false, kept_stopped: true }];
+	for (const members of [[], [member(web.unit, "init-1")]]) {
+		const here = cluster({ members, services });
+		const [row, ...others] = serviceRows(here, [here]);
+		assert.deepEqual(others, []);
+		assert.equal(
+			`${row.place}: ${row.nodes[0].result.text} ${row.nodes[0].reason}`,
+			"master last: ■ stopped by cssc service stop",
+		);
+		assert.deepEqual(verbs(row, [web.unit]), ["start"]);
+	}
+});
+
+test("the buttons of a service follow its state where it should run", () => {
+	const offered = (more, configured = [web.unit]) => {
+		const service = { ...web, wanted: true, ...more };
+		const members = [member(service.unit, web.target)];
+		const vice = cluster({ node: "n2", members, services: [{ ...service, state: "stopped", wanted: false }] });
+		return verbs(serviceRows(vice, [cluster({ members, services: [service] }), vice])[0], configured);
+	};
+	assert.deepEqual(offered({ state: "running" }), ["restart", "stop"]);
+	assert.deepEqual(offered({ state: "stopped" }), ["start", "stop"]);
+	assert.deepEqual(offered({ state: "failed" }), ["start", "restart", "stop"]);
+	assert.deepEqual(offered({ state: "stopped", wanted: false }), ["stop"]);
+	assert.deepEqual(offered({ state: "running" }, []), ["restart"], "a unit with WantedBy= cannot be kept stopped");
+	assert.deepEqual(offered({ state: "failed", kind: "address" }), []);
+	assert.deepEqual(offered({ state: "failed", unit: "cssc-own.service" }), []);
 });
 
 test("a check shows its output unless it passes", () => {

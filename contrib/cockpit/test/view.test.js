@@ -43,6 +43,14 @@ test("each problem has the buttons of its commands, whatever its text says", () 
 	assert.deepEqual(offered(["cssc start", "cssc unlock n2"], "n2"), [{ kind: "qualify", node: "n2" }]);
 });
 
+test("a service can be started from every node", () => {
+	const offered = (command, node) => attention(cluster({ diagnosis: [{ node, commands: [command] }] }))[0].remedies;
+	for (const node of [undefined, "n1", "n2"])
+		assert.deepEqual(offered("cssc service start web", node), [{ kind: "start-service", name: "web" }]);
+	assert.equal(offered("cssc service start 'my\\x2ddata.mount'")[0].name, "my\\x2ddata.mount");
+	assert.deepEqual(offered("cssc service list"), []);
+});
+
 test("attention omits that this node has left, and shows the texts of an agent without a diagnosis", () => {
 	assert.deepEqual(attention(cluster({ election: "away", diagnosis: [{ kind: "node-left", text: "gone" }] })), []);
 	assert.deepEqual(attention(cluster({ diagnosis: undefined, problems: ["a"] })), [{ text: "a", remedies: [] }]);

@@ -14,12 +14,13 @@ const sameEventWindow = 10 * time.Second
 func Merge(entries []levels.LogEntry) (merged []levels.LogEntry) {
 	for _, entry := range sorted(slices.Clone(entries)) {
 		at := len(merged) - 1
-		for at >= 0 && !isSame(&merged[at], &entry) {
-			if at--; entry.Generation == 0 && at >= 0 && entry.Time.Sub(merged[at].Time) > sameEventWindow {
-				at = -1
-			}
+		isNear := func() bool {
+			return at >= 0 && (entry.Generation != 0 || entry.Time.Sub(merged[at].Time) <= sameEventWindow)
 		}
-		if at < 0 {
+		for isNear() && !isSame(&merged[at], &entry) {
+			at--
+		}
+		if !isNear() {
 			merged = append(merged, entry)
 
 			continue

@@ -34,6 +34,10 @@ func TestMergeShowsEachEventOnce(t *testing.T) {
 			log{seen("n1", 1, lost), seen("n1", 2, back), seen("n2", 30, lost)},
 			[]string{"1s lost [n1]", "2s back [n1]", "30s lost [n2]"},
 		},
+		"the same text a day later, with nothing between": {
+			log{seen("n1", 1, lost), seen("n2", 86401, lost)},
+			[]string{"1s lost [n1]", "24h0m1s lost [n2]"},
+		},
 		"a configuration reaches a node late": {
 			log{seen("n1", 1, applied), seen("n1", 2, back), seen("n2", 9000, applied)},
 			[]string{"1s applied [n1 n2]", "2s back [n1]"},

@@ -45,9 +45,10 @@ type Observer struct {
 
 	outage    string
 	isServing bool
-	// downSince is the end of the last service, in servedTerm. It is 0 if this node has seen none. wasCutOff reports that it has
-	// lacked a master for some time since, so that it may have missed one.
+	// downSince is the end of the last service, by servedBy in servedTerm. It is 0 if this node has seen none. wasCutOff reports that
+	// it has lacked a master for some time since, so that it may have missed one.
 	downSince  levels.Instant
+	servedBy   levels.NodeID
 	servedTerm levels.Term
 	wasCutOff  bool
 
@@ -178,8 +179,9 @@ func (o *Observer) followEnd() {
 	if o.isServing && (!status.IsServing() || status.Term != o.servedTerm) {
 		o.isServing, o.downSince, o.wasCutOff = false, o.seen.Now, false
 	}
-	if isAlive, isKnown := o.alive[o.master]; o.downSince != 0 && isKnown && !isAlive && o.term == o.servedTerm {
-		o.downSince = min(o.downSince, o.lastHeard(o.master))
+	isReplaced := o.seen.IsUnplanned && status.Term != o.servedTerm // the election can come before the master counts as lost
+	if isAlive, isKnown := o.alive[o.servedBy]; o.downSince != 0 && isKnown && (!isAlive || isReplaced) {
+		o.downSince = min(o.downSince, o.lastHeard(o.servedBy))
 	}
 	if outage := fact(status.Outage); outage != o.outage && outage != "" && status.Master != "" {
 		o.add(levels.LogEntry{Kind: levels.LogOutage, Text: "outage: " + outage})
@@ -258,7 +260,7 @@ func (o *Observer) followService() {
 		}
 		o.add(entry)
 	}
-	o.isServing, o.downSince, o.servedTerm = true, 0, status.Term
+	o.isServing, o.downSince, o.servedBy, o.servedTerm = true, 0, status.Master, status.Term
 }
 
 // gapText rounds, because the start of a gap is known only to a renewal or an attempt of a check.

@@ -194,6 +194,19 @@ func TestFailoverNamesTheLostMaster(t *testing.T) {
 	}
 }
 
+func TestGapBeginsBeforeAnEarlyElection(t *testing.T) {
+	t.Parallel()
+	heard := peer(levels.NodeView{Node: "n1", Alive: true, Heard: instant(10)})
+	entries := observe(&Observer{}, at(10, heard), at(11, master("n2", 2), unplanned), at(12, silent("n1", 10)), at(13, serves))
+	requireLines(t, "entries", entries, lineOf, []string{
+		"11s [master] n2 is master (term 2), after the loss of n1", "10s [node-lost] n1 is down or unreachable",
+		"13s [serving] n2 serves, after a gap of 3.0s",
+	})
+	if len(entries) > 0 && !entries[0].Since.Equal(calendar(10)) {
+		t.Errorf("got %+v, want n1 lost since second 10", entries[0])
+	}
+}
+
 // TestObserverWakesForAMissingMaster matters because the status of an isolated node need not change again.
 func TestObserverWakesForAMissingMaster(t *testing.T) {
 	t.Parallel()

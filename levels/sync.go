@@ -111,7 +111,9 @@ func (m *Machine) syncNext() {
 			limit = max(limit, m.syncLimit(unit)+secondAttemptLimit)
 		}
 		sync.Task = Task{ID: m.nextTask(), Target: target, Units: named, Since: m.now, Deadline: m.now.Add(limit + m.reloadTime())}
-		m.markActive(target)
+		if sync.Only == "" { // else a lost target stays lost, so that a later sync starts its other units
+			m.markActive(target)
+		}
 		m.emit(StartUnits{Task: sync.Task.ID, Target: target, Units: named, Since: m.now})
 
 		return

@@ -96,10 +96,10 @@ chart: cssc plot 7   by duration: cssc blame 7   current state: cssc explain
 		{"plot", scenarioUp(), cli.OK, "plot 7", `init of n1
 Ns · term 4 · 2026-11-23 01:00:00.000 UTC
 cause: boot
-                                                        ╷Ns        ╷500ms     ╷Ns        ╷1.Ns
+                                                          ╷Ns       ╷500ms     ╷Ns       ╷1.Ns
 n1  master
-  init        ✗ failed after Ns · aborted by an opera…  ━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━
-   level 3    ✗ web.service Ns failed: exit status 1    ██████████████████████
+  init        ✗ failed after Ns · aborted by an operator  ━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━
+   level 3    ✗ web.service Ns failed: exit status 1      █████████████████████
 
 Failures:
   n1, init: aborted by an operator

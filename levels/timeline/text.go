@@ -53,9 +53,9 @@ func (c Chart) longestLabel() int {
 	longest := 0
 	for _, b := range c.lanes {
 		for _, s := range b.runs {
-			longest = max(longest, runes(s.head.label))
+			longest = max(longest, runes(s.head.markedLabel()))
 			for _, r := range s.rows {
-				longest = max(longest, runes(r.label))
+				longest = max(longest, runes(r.markedLabel()))
 			}
 		}
 	}
@@ -92,16 +92,21 @@ func (t *textChart) axis() {
 	t.add(string(line))
 }
 
-func (t *textChart) row(r row) {
-	label := r.label
+// markedLabel returns the label, with a mark if the row has failed.
+func (r row) markedLabel() string {
 	if r.style == BarFailed || r.style == BarFailedRun {
-		label = "✗ " + label
+		return "✗ " + r.label
 	}
+
+	return r.label
+}
+
+func (t *textChart) row(r row) {
 	gutter := "  " + r.gutter
 	if strings.HasPrefix(r.gutter, "level ") {
 		gutter = "   " + r.gutter
 	}
-	t.add(pad(gutter, gutterColumns) + t.paint(r.style, pad(label, t.label)) + "  " + t.bar(r))
+	t.add(pad(gutter, gutterColumns) + t.paint(r.style, pad(r.markedLabel(), t.label)) + "  " + t.bar(r))
 }
 
 // bar begins at a whole column and ends at an eighth of a column.

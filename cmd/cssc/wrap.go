@@ -6,8 +6,12 @@ import (
 	"unicode/utf8"
 )
 
-// wrapToken matches a command after a colon, up to the end of its clause, or else a word.
-var wrapToken = regexp.MustCompile(`\S+: (cssc|systemctl|journalctl|hostnamectl|firewall-cmd) [^;]*;?|\S+`)
+const wrapProgram = `(?:cssc|systemctl|journalctl|hostnamectl|firewall-cmd) `
+
+// wrapToken matches a command up to the end of its clause, or else a word. A command follows a colon or sudo, or begins the line,
+// unless it introduces a message as in "cssc log: ...". The first group is the word with the colon, and the second the command after it.
+var wrapToken = regexp.MustCompile(`(\S+:) ((?:sudo )?` + wrapProgram + `[^;]*;?)|sudo ` + wrapProgram + `[^;]*;?|^` +
+	wrapProgram + `(?:[^;:]|:[^ ;])*(?:;|$)|\S+`)
 
 // wrapped breaks each line of a text that is longer than width columns; 0 = no line breaks. The text follows indent columns, and its
 // further lines get as many. It does not break within a command, which must stay fit to be copied.
@@ -25,8 +29,12 @@ func wrapped(text string, indent, width int) string {
 func wrappedLine(line string, indent, width int) string {
 	var out strings.Builder
 	column := indent
-	for _, token := range wrapToken.FindAllString(line, -1) {
-		for _, word := range strings.SplitN(token, " ", 2) {
+	for _, match := range wrapToken.FindAllStringSubmatch(line, -1) {
+		words := match[:1]
+		if match[1] != "" {
+			words = match[1:]
+		}
+		for _, word := range words {
 			length := utf8.RuneCountInString(word)
 			switch {
 			case out.Len() == 0:

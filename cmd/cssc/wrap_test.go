@@ -20,6 +20,12 @@ func TestTextWrapsButCommandsDoNot(t *testing.T) {
 		{"to start it: cssc service start web", 2, 20, "to start it:\n  cssc service start web"},
 		{"run: systemctl start a; or else wait a bit", 0, 16, "run:\nsystemctl start a;\nor else wait a\nbit"},
 		{"why: journalctl -u 'a  b'", 0, 10, "why:\njournalctl -u 'a  b'"},
+		{"cssc service add web --check http://localhost/", 2, 30, "cssc service add web --check http://localhost/"},
+		{"systemctl restart cssc-agent.service; then wait", 2, 30, "systemctl restart cssc-agent.service;\n  then wait"},
+		{"sudo cssc service restart postgresql", 2, 30, "sudo cssc service restart postgresql"},
+		{"run it as root: sudo cssc service restart web", 2, 30, "run it as root:\n  sudo cssc service restart web"},
+		{"or else try sudo cssc service restart web", 2, 30, "or else try\n  sudo cssc service restart web"},
+		{"cssc log: the limit must not be negative", 2, 30, "cssc log: the limit must not\n  be negative"},
 		{"note: the cssc agent waits", 0, 14, "note: the cssc\nagent waits"},
 	} {
 		if got := wrapped(c.text, c.indent, c.width); got != c.want {

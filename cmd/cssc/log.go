@@ -63,29 +63,37 @@ func (a *app) logCommand() *cobra.Command {
 	return cmd
 }
 
-// parseSince reads an age or a local time. An empty text is the zero time.
+// parseSince reads an age or a local time. A time of day is its latest occurrence. An empty text is the zero time.
 func parseSince(text string, now time.Time) (time.Time, error) {
 	text, now = strings.TrimSpace(text), now.Local()
 	midnight := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.Local)
 	if named, isNamed := map[string]time.Time{"": {}, "today": midnight, "yesterday": midnight.AddDate(0, 0, -1)}[text]; isNamed {
 		return named, nil
 	}
-	age, factor := strings.TrimPrefix(text, "-"), 1
-	if days, isDays := strings.CutSuffix(age, "d"); isDays {
-		age, factor = days+"h", 24
-	}
-	if length, err := time.ParseDuration(age); err == nil && length >= 0 && length < 100_000*time.Hour {
-		return now.Add(-length * time.Duration(factor)), nil
+	if age, isAge := parseAge(strings.TrimPrefix(text, "-")); isAge {
+		return now.Add(-age), nil
 	}
 	for _, layout := range []string{time.RFC3339, time.DateTime, "2006-01-02 15:04", time.DateOnly} {
-		for _, prefix := range []string{"", midnight.Format(time.DateOnly) + " "} {
-			if at, err := time.ParseInLocation(layout, prefix+text, time.Local); err == nil {
+		for _, day := range []string{"", now.Format("2006-01-02 "), now.AddDate(0, 0, -1).Format("2006-01-02 ")} {
+			if at, err := time.ParseInLocation(layout, day+text, time.Local); err == nil && (day == "" || !at.After(now)) {
 				return at, nil
 			}
 		}
 	}
 
 	return time.Time{}, cli.Usagef("cssc log: --since %.40q: want an age or a time, like 12h, 7d, yesterday or '2026-03-01 22:00'", text)
+}
+
+// parseAge reads a duration that may begin with days, like 1d12h.
+func parseAge(text string) (age time.Duration, isAge bool) {
+	days := "0"
+	if before, after, hasDays := strings.Cut(text, "d"); hasDays && strings.Trim(before, "0123456789.") == "" {
+		days, text = before, "0s"+after
+	}
+	daysAsHours, daysErr := time.ParseDuration(days + "h")
+	rest, err := time.ParseDuration(text)
+
+	return 24*daysAsHours + rest, daysErr == nil && err == nil && rest >= 0 && max(daysAsHours, rest) < 100_000*time.Hour
 }
 
 // readLog joins the logs of all nodes that answer. It fails only without that of this node.

@@ -361,7 +361,8 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 		Show the newest _COUNT_ entries; 0 shows all. Default: 40.
 
 	*--since* _TIME_
-		Show all entries since then: an age such as _12h_ or _7d_, _today_, _yesterday_, or a local time such as _"2026-03-01 22:00"_.
+		Show all entries since then: an age such as _12h_, _7d_ or _1d12h_, _today_, _yesterday_, or a local time such as
+		_"2026-03-01 22:00"_. A time without a date, such as _22:00_, is the last one that has passed.
 
 *cssc check list*
 	List the checks of the whole cluster, with a row for each node.

@@ -183,3 +183,21 @@ func TestMissingServiceUnit(t *testing.T) {
 		c.nodes["n2"].waitStatus("the end of the fault", func(s *levels.Status) bool { return len(s.Faults) == 0 })
 	}, withWeb)
 }
+
+func TestReasonOfAStartReachesTheLog(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.applyWeb(webService)
+		master, other := c.nodes["n1"], c.nodes["n2"].agent
+		master.set(func() { master.ended = map[string]string{webUnit: "stopped"} })
+		request := levels.ServiceRequest{Node: "n1", Unit: webUnit, By: "test", Reason: "stopped by mistake"}
+		if err := other.StartService(c.t.Context(), request); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		log, err := other.NodeLog(c.t.Context(), "n1", 0)
+		if err != nil || !strings.Contains(strings.Join(log, "\n"), "start of web.service on n1: stopped by mistake") {
+			t.Errorf("got %q, %v; want the start with its reason", log, err)
+		}
+	}, withWeb)
+}

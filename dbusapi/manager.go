@@ -48,7 +48,7 @@ func (s *Server) managerMethods() []method {
 		{m, "NodeStatus", "st", "s", s.prepareNodeStatus},
 		{m, "NodeHistory", "sut", "as", s.prepareNodeHistory},
 		{m, "NodeLog", "sut", "as", s.prepareNodeLog},
-		{m, "StartService", "sst", "", s.prepareStartService},
+		{m, "StartService", "ssta{sv}", "", s.prepareStartService},
 		{m, "Retry", "st", "", prepareHeld(s.backend.Retry)},
 		{m, "Skip", "st", "", prepareHeld(s.backend.Skip)},
 		{m, "Abort", "st", "", prepareHeld(s.backend.Abort)},

@@ -80,7 +80,7 @@ func changing() []sampleCall {
 		{"ApplyConfiguration", []any{[]byte("x"), zero, none}, "apply"},
 		{"PlanConfiguration", []any{[]byte("x"), zero, none}, "apply"},
 		{"ConfigHistory", []any{zero}, "apply"},
-		{"StartService", []any{"n2", "web.service", flagRestart}, "apply"},
+		{"StartService", []any{"n2", "web.service", flagRestart, reasonOption("new certificates")}, "apply"},
 		{"Join", []any{"192.0.2.1", zero, none}, "apply"},
 	}
 	for _, operation := range []string{"disqualify", "qualify", "shutdown", "switchover", "start", "cluster-shutdown", "rolling-reboot"} {

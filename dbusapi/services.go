@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/godbus/dbus/v5"
+
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -26,8 +28,14 @@ func (s *Server) prepareStartService(c *call) (preparedCall, error) {
 		return preparedCall{}, fmt.Errorf("call %s: %w: this agent cannot start single units", c.member, ErrUnknownCall)
 	}
 	request := levels.ServiceRequest{Unit: c.body[1].(string), Restart: c.body[2].(uint64)&flagRestart != 0}
-	var err error
-	if request.Node, err = parseNode(c.body[0].(string)); err != nil {
+	values, err := decodeOptions(c.body[3].(map[string]dbus.Variant), []option{{"reason", "s"}})
+	if err == nil {
+		request.Reason, err = checkReason(values)
+	}
+	if err == nil {
+		request.Node, err = parseNode(c.body[0].(string))
+	}
+	if err != nil {
 		return preparedCall{}, fmt.Errorf("call %s: %w", c.member, err)
 	}
 	if request.Unit == "" || len(request.Unit) > maxUnitName {
@@ -52,5 +60,5 @@ func (c *Client) StartService(ctx context.Context, request levels.ServiceRequest
 		flags = flagRestart
 	}
 
-	return c.manager(ctx, "StartService", []any{string(request.Node), request.Unit, flags})
+	return c.manager(ctx, "StartService", []any{string(request.Node), request.Unit, flags, reasonOption(request.Reason)})
 }

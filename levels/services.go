@@ -186,4 +186,6 @@ type ServiceRequest struct {
 	Restart bool
 	// By is the user or program that requests it.
 	By string
+	// Reason is recorded in the log. It may be empty.
+	Reason string
 }

@@ -18,7 +18,8 @@ func (f *fakeAgent) StartService(_ context.Context, asked levels.ServiceRequest)
 	if f.refuse != nil {
 		return f.refuse
 	}
-	f.starts = append(f.starts, map[bool]string{false: "start:", true: "restart:"}[asked.Restart]+asked.Unit+"@"+string(asked.Node))
+	verb := map[bool]string{false: "start:", true: "restart:"}[asked.Restart]
+	f.starts = append(f.starts, verb+asked.Unit+"@"+string(asked.Node)+optional(":", asked.Reason))
 	defer delete(f.startErrors, asked.Node)
 
 	return f.startErrors[asked.Node]

@@ -21,6 +21,7 @@ const busyNodeTimeout = 30 * time.Second
 
 func (a *app) serviceRestartCommand() *cobra.Command {
 	var node string
+	control := serviceControl{app: a, action: "service restart", isRestart: true}
 	cmd := &cobra.Command{
 		Use:   "restart UNIT",
 		Short: "Restart a service where it runs, without a failover",
@@ -36,12 +37,14 @@ func (a *app) serviceRestartCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			control := serviceControl{app: a, action: "service restart", unit: e.Subject, isRestart: true, only: levels.NodeID(node)}
+			control.unit, control.only = e.Subject, levels.NodeID(node)
 
 			return control.run(cmd.Context())
 		},
 	}
 	cmd.Flags().StringVar(&node, "node", "", "restart it only on this `NODE`")
+	cmd.Flags().BoolVar(&control.isDryRun, "dry-run", false, "print the plan and do nothing")
+	addReasonFlag(cmd, &control.reason)
 	setCompletion(cmd, "node", a.nodesThat(anyNode))
 
 	return cmd
@@ -86,7 +89,7 @@ func (a *app) serviceStartCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			err = serviceControl{app: a, action: e.Action, unit: e.Subject, isDryRun: flags.dryRun}.run(cmd.Context())
+			err = serviceControl{app: a, action: e.Action, unit: e.Subject, reason: flags.reason, isDryRun: flags.dryRun}.run(cmd.Context())
 			if errors.Is(err, errKeptStopped) {
 				return a.runEdit(cmd.Context(), e, flags)
 			}
@@ -105,8 +108,8 @@ var errKeptStopped = errors.New("it is stopped on all nodes")
 type serviceControl struct {
 	*app
 
-	action, unit        string
-	isRestart, isDryRun bool
+	action, unit, reason string
+	isRestart, isDryRun  bool
 	// only, unless empty, is the one node to act on.
 	only levels.NodeID
 }
@@ -120,7 +123,7 @@ func (c serviceControl) run(ctx context.Context) error {
 		where := fmt.Sprintf("%s on %s", c.unit, diagnose.JoinNodes(nodes, ", "))
 		document := applyDocument{Action: c.action, Changed: true, Plan: []string{"start " + where + ", unless it runs"}}
 		if c.isRestart {
-			document.Plan[0] = "restart " + where
+			document.Plan = []string{"restart " + where, levels.PlanWarning + "if it does not start again, the cluster may move the master role"}
 		}
 		if c.isDryRun {
 			return c.showApplied(document)
@@ -176,7 +179,7 @@ func (c serviceControl) findNodes(ctx context.Context, agent *connection) (nodes
 
 // runOn waits until the unit works on a node, or has failed.
 func (c serviceControl) runOn(ctx context.Context, agent *connection, node levels.NodeID) error {
-	request := levels.ServiceRequest{Node: node, Unit: c.unit, Restart: c.isRestart}
+	request := levels.ServiceRequest{Node: node, Unit: c.unit, Restart: c.isRestart, Reason: c.reason}
 	err := agent.StartService(ctx, request)
 	for end := time.Now().Add(busyNodeTimeout); errors.Is(err, levels.ErrBusy) && time.Now().Before(end) && cli.Sleep(ctx, cli.PollInterval); {
 		err = agent.StartService(ctx, request)

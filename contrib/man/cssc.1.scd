@@ -162,6 +162,12 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	*--node* _NODE_
 		Restart it only there.
 
+	*--dry-run*
+		Print the plan and do nothing.
+
+	*--reason* _WORDS_
+		Record the reason in *cssc log*.
+
 *cssc service stop* _UNIT_
 	Set *stopped* in its _[[service]]_, see *cssc.toml*(5).
 

@@ -34,6 +34,7 @@ type Feature struct {
 type startRequest struct {
 	Unit    string `json:"unit"`
 	Restart bool   `json:"restart,omitempty"`
+	Reason  string `json:"reason,omitempty"`
 }
 
 // New adds the feature.
@@ -56,7 +57,7 @@ func (f *Feature) Start(ctx context.Context, request levels.ServiceRequest) erro
 	if isLocal {
 		request.Node = f.Self()
 	}
-	_, err = f.method.Call(peer.WithRequester(ctx, request.By, ""), request.Node, startRequest{request.Unit, request.Restart})
+	_, err = f.method.Call(peer.WithRequester(ctx, request.By, ""), request.Node, startRequest{request.Unit, request.Restart, request.Reason})
 
 	return err
 }
@@ -94,7 +95,11 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 		what, do, f.Facts.Restarting = "restart", f.restart, request.Unit
 	}
 	f.LogRun(requester, what+" of a unit", "unit", request.Unit)
-	f.Journal.NoteCommand(peer.Requester(requester, f.Self()), fmt.Sprintf("%s of %s on %s", what, request.Unit, f.Self()))
+	text := fmt.Sprintf("%s of %s on %s", what, request.Unit, f.Self())
+	if request.Reason != "" {
+		text += ": " + peer.Clean(request.Reason)
+	}
+	f.Journal.NoteCommand(peer.Requester(requester, f.Self()), text)
 	f.Tasks.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, f.Units.TaskTimeout())
 		defer cancel()

@@ -251,11 +251,12 @@
       <arg name="entries" type="as" direction="out"/>
     </method>
     <!-- Starts a unit on a node that runs it in its role. Flag 1 also restarts a unit that runs. Returns
-         when the status of that node shows the result. Action: apply. -->
+         when the status of that node shows the result. Options: reason (s). Action: apply. -->
     <method name="StartService">
       <arg name="node" type="s" direction="in"/>
       <arg name="unit" type="s" direction="in"/>
       <arg name="flags" type="t" direction="in"/>
+      <arg name="options" type="a{sv}" direction="in"/>
     </method>
     <!-- Invokes the failed participants of the held run again, else NotHeld. No flags are defined.
          Action: sequence. -->

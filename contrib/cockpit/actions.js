@@ -109,15 +109,6 @@ export const ACTIONS = {
 	},
 	reload: { label: _("Reload"), access: "reload", steps: () => _("load the configuration again") },
 	"start-agent": { label: _("Start the agent"), access: ROOT }, // needs no plan
-	"restart-service": {
-		label: _("Restart"),
-		access: "apply",
-		steps: ({ name }) => [
-			format(_("restart $0 on each node that runs it, the master last, and wait until its checks pass"), name),
-			`warning: ${_("if it does not start again, the cluster may move the master role")}`,
-		],
-		danger: true,
-	},
 	detach: {
 		label: _("Detach"),
 		access: ROOT,

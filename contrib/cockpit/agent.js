@@ -60,7 +60,6 @@ export function connect({ onChange }) {
 		resume: () => change("Resume", [0]),
 		sync: () => change("Sync", [0]),
 		reload: () => change("Reload", [0]),
-		"restart-service": ({ name }) => spawn(["cssc", "service", "restart", "--", name], "try"),
 		start: () => runAsRoot("systemctl", "start", "cssc-agent.service"),
 		detach: ({ unit }) => runAsRoot("cssc", "detach", "--", unit),
 	};

@@ -42,6 +42,7 @@ export const EDITS = {
 		],
 	},
 	"start-service": { label: _("Start"), access: "apply", command: ["service", "start"] },
+	"restart-service": { label: _("Restart"), access: "apply", command: ["service", "restart"], danger: true },
 	"stop-service": { label: _("Stop"), access: "apply", command: ["service", "stop"], danger: true },
 	"remove-service": { label: _("Remove"), access: "apply", command: ["service", "remove"], danger: true },
 	"remove-address": { label: _("Remove"), access: "apply", command: ["address", "remove"], danger: true },
@@ -49,6 +50,7 @@ export const EDITS = {
 
 // editArguments returns the arguments of cssc. No value can become another flag, and empty ones are left out.
 export function editArguments({ kind, name: subject }, { name = subject, ...values }) {
+	if (kind === "restart-service") values.base = values.yes = undefined; // it leaves the configuration as it is
 	const flags = Object.entries(values)
 		.map(([flag, value]) => [flag, value === true ? value : String(value ?? "").trim()])
 		.filter(([, value]) => value)

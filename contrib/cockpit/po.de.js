@@ -128,10 +128,6 @@ globalThis.cockpit.locale({
 	excluded: [null, "ausgeschlossen"],
 	failed: [null, "fehlgeschlagen"],
 	"held: $0 failed": [null, "angehalten: $0 fehlgeschlagen"],
-	"if it does not start again, the cluster may move the master role": [
-		null,
-		"startet die Unit nicht wieder, kann der Cluster die Master-Rolle verlegen",
-	],
 	"in sync": [null, "synchron"],
 	"init $0": [null, "init $0"],
 	"init complete": [null, "init vollständig"],
@@ -167,10 +163,6 @@ globalThis.cockpit.locale({
 	],
 	"requested by $0": [null, "angefordert von $0"],
 	resource: [null, "Ressource"],
-	"restart $0 on each node that runs it, the master last, and wait until its checks pass": [
-		null,
-		"$0 auf jedem Knoten neu starten, auf dem die Unit läuft, zuletzt auf dem Master, und warten, bis ihre Prüfungen bestehen",
-	],
 	"run $0, $1": [null, "Lauf $0, $1"],
 	silent: [null, "stumm"],
 	"start the missing units of the levels that are reached": [null, "die fehlenden Units der erreichten Stufen starten"],

@@ -16,6 +16,13 @@ test("an edit trims pasted values, omits empty ones, and takes none for a flag",
 	);
 });
 
+test("a restart has a reason, but not the flags of a change of the configuration", () => {
+	assert.equal(
+		editArguments({ kind: "restart-service", name: "web" }, { reason: "leak", base: 0, yes: true }).join(" "),
+		"service restart --json --reason=leak -- web",
+	);
+});
+
 test("details and warnings of a plan are not steps", () => {
 	assert.deepEqual(outline(["demote", "  level 0: stop a", "  level 1: stop b", "warning: a stops", "release"]), {
 		steps: [

@@ -194,8 +194,8 @@ func (j *judge) isPassive() bool {
 	return hasPolicy && j.ever["unit-fault"]
 }
 
-// isExcused reports whether the operator has given cssc no means to see the outage, has told it not to act, or has added the service
-// by hand on some nodes only.
+// isExcused reports whether the operator has given cssc no means to see the outage, has told it not to act, has added the service
+// by hand on some nodes only, or waits for the stop of a restart, which only systemd limits.
 func (j *judge) isExcused(service string) bool {
 	return j.isPassive() || j.world.find(func(m *machine) bool {
 		if !m.isRunning() {
@@ -206,7 +206,7 @@ func (j *judge) isExcused(service string) bool {
 			return true
 		}
 
-		return u.isActive() && (u.isHung && (!u.isChecked() || !j.ever["passed"]) ||
+		return u.isRunning() && u.isRestarting || u.isActive() && (u.isHung && (!u.isChecked() || !j.ever["passed"]) ||
 			m.has(faultNoCarrier) && (!own.Has("address") || own["compat"] == "ignore_links"))
 	}) != nil
 }

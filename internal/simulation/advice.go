@@ -20,7 +20,7 @@ const maxAdvice = 16
 
 // commandPattern finds the commands in a text that change something, each with the words that say where to run it.
 var commandPattern = regexp.MustCompile(`(?:(on n\d|there|on one that has not|with the best copy of the data): )?` +
-	`cssc (failover|resume|start|sync|unlock|sequence retry|voter reset|voter forget|switchover|lock --force|fence on|join|merge)` +
+	`cssc (failover|resume|start|sync|service start \w+|unlock|sequence retry|voter reset|voter forget|switchover|lock --force|fence on|join|merge)` +
 	`((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --to n\d| n\d)*)`)
 
 var nodePattern = regexp.MustCompile(`\bn\d\b`)
@@ -47,7 +47,8 @@ func (o *operator) adviceIn(text string, m *machine) []advice {
 	var list []advice
 	for _, match := range commandPattern.FindAllStringSubmatch(text, -1) {
 		next := advice{machine: cmp.Or(o.place(match[1], text), m)}
-		toStep := strings.NewReplacer("--fenced ", "fenced=", "--to ", "to=", " n", " on=n", "--", "", "voter ", "voter-")
+		toStep := strings.NewReplacer("--fenced ", "fenced=", "--to ", "to=", " n", " on=n", "--", "", "voter ", "voter-",
+			"service start ", "service-start unit=")
 		words := toStep.Replace(match[2] + match[3])
 		if strings.HasPrefix(words, "fence on") {
 			words = strings.Replace(words, "on=", "node=", 1)
@@ -221,7 +222,7 @@ func (s *session) tryCommands() (isAccepted bool) {
 			break
 		}
 		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
-		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "unlock"}, next.step.Kind)
+		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "service-start", "unlock"}, next.step.Kind)
 		s.adviceNotes = append(s.adviceNotes, "named:"+next.label())
 		if err := s.run(next.machine, next.step); err != nil {
 			if hadNoEffect(err) {

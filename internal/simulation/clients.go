@@ -28,11 +28,11 @@ type harm struct {
 	served int
 }
 
-// isWanted reports whether the configuration gives the service clients. One of the vice has none.
+// isWanted reports whether the configuration gives the service clients. One of the vice has none, nor has a stopped one.
 func isWanted(settings history.Settings, service string) bool {
 	role := settings.Role(service)
 
-	return role == "master" || role == "all"
+	return (role == "master" || role == "all") && settings["stopped"] != service
 }
 
 // needs returns the units without which a client of the service is not served.

@@ -21,6 +21,7 @@ func commands() map[string]func(shell, context.Context) error {
 		"rolling-reboot": shell.rollingReboot, "start": shell.start, "sync": shell.sync, "sequence": shell.sequence,
 		"insync": shell.inSync, "fence": shell.fence, "merge": shell.merge, "voter-reset": shell.voterReset,
 		"voter-forget": shell.voterForget, "keys-rotate": shell.rotateKeys,
+		"service-restart": shell.startService, "service-start": shell.startService, "service-stop": shell.stopService,
 		"apply": shell.apply, "edit": shell.edit, "node-add": shell.addNode, "node-remove": shell.removeNode, "join": shell.join,
 	}
 }
@@ -254,6 +255,21 @@ func (s shell) resume(ctx context.Context) error {
 
 func (s shell) sync(ctx context.Context) error {
 	return s.call(func() error { return s.process.agent.Sync(ctx) })
+}
+
+func (s shell) stopService(ctx context.Context) error {
+	return s.applyChanges(ctx, "stopped="+s.step.Option("unit"))
+}
+
+// startService starts or restarts a unit on one node. The start of a stopped service is a change of the configuration.
+func (s shell) startService(ctx context.Context) error {
+	name := s.step.Option("unit")
+	request := levels.ServiceRequest{Node: s.subject().id(), Unit: unitOf(name), Restart: s.step.Kind == "service-restart", By: requester}
+	if !request.Restart && s.process.settings()["stopped"] == name {
+		return s.applyChanges(ctx, "stopped=")
+	}
+
+	return s.call(func() error { return s.process.agent.StartService(ctx, request) })
 }
 
 // sequence retries, skips or aborts the run of the node. A skip leaves a unit to the operator, as on_failure = "continue" does.

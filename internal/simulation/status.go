@@ -67,6 +67,9 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	if !m.has(faultDiskReadOnly) && slices.ContainsFunc(status.Problems, blamesOwnDisk) {
 		return "unwritable"
 	}
+	if stopped := m.system.run.settings["stopped"]; m.system.systemd.unit(unitOf(stopped)).isActive() && !j.world.operator.mayBePaused() {
+		return "stopped"
+	}
 	named, master := j.world.machine(string(status.Master)), j.lastMaster
 	switch {
 	case status.IsServing() && !named.runsServices() && !j.isExcused("web"):

@@ -19,9 +19,10 @@ type systemd struct {
 	system *system
 	// units are all that were ever loaded in this boot.
 	units []*unit
-	// marker and members are the output of the generator.
+	// marker, members and stopped are the output of the generator.
 	marker  string
 	members map[levels.Target][]string
+	stopped []string
 	// changed is closed at the next change of a unit. It is nil while nothing waits.
 	changed chan struct{}
 	// isWatched reports that the agent hears of changes of units. A task suspends that, and tells the agent at its end.
@@ -70,7 +71,7 @@ func (d *systemd) generate() {
 		loaded, _ := d.system.parse(d.system.etc.text) // an invalid file gives no units
 		c = &loaded
 	}
-	d.marker, d.members = activeconfig.Marker(c), map[levels.Target][]string{}
+	d.marker, d.members, d.stopped = activeconfig.Marker(c), map[levels.Target][]string{}, nil
 	if c.Levels.Eligible {
 		d.addMembers(c)
 	}
@@ -89,7 +90,11 @@ func (d *systemd) addMembers(c *config.Config) {
 		add(resource.Target, resource.Monitor())
 	}
 	for _, service := range c.NodeServices() {
-		add(service.Target, service.Unit)
+		if service.Stopped {
+			d.stopped = append(d.stopped, d.load(service.Unit).name)
+		} else {
+			add(service.Target, service.Unit)
+		}
 	}
 	for _, address := range c.Addresses {
 		for _, target := range address.Targets() {
@@ -113,7 +118,7 @@ func (d *systemd) isOf(group, name string) bool {
 func (d *systemd) mayStart(name string) bool {
 	ofMaster, ofVice, roles := d.isOf("master", name), d.isOf("vice", name), d.system.run.roles
 
-	return !ofMaster && !ofVice || ofMaster && roles[levels.RoleMaster] || ofVice && roles[levels.RoleVice]
+	return !ofMaster && !ofVice && !slices.Contains(d.stopped, name) || ofMaster && roles[levels.RoleMaster] || ofVice && roles[levels.RoleVice]
 }
 
 // noteChange wakes all that wait for a unit.

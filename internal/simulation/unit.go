@@ -80,6 +80,8 @@ type unit struct {
 	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
 	isOverdue bool
 	isKilled  bool
+	// isRestarting reports that a start follows its stop.
+	isRestarting bool
 	// isOfMaster reports that the unit was started as work that only the master may do.
 	isOfMaster bool
 	// startedAt and stoppedAt are the world's times at which its last start and stop began.
@@ -185,6 +187,7 @@ func (u *unit) recover() bool {
 
 // stop is SIGTERM.
 func (u *unit) stop(by stopper) {
+	u.isRestarting = false
 	if u.stops++; !u.isRunning() || u.state == unitDeactivating {
 		return
 	}
@@ -221,7 +224,10 @@ func (u *unit) kill(by stopper) {
 
 func (u *unit) finishStop() {
 	if !u.has(faultStuck) {
-		u.enter(unitInactive)
+		if u.enter(unitInactive); u.isRestarting && u.hasFile() && u.system.systemd.mayStart(u.name) && !u.system.isStopping {
+			u.start()
+		}
+		u.isRestarting = false
 	} else if !u.isOverdue {
 		u.isOverdue = true
 		u.system.systemd.noteChange()

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -168,6 +169,27 @@ func (u *unit) stopJob(action levels.StopUnits) job {
 		}
 	}
 }
+
+// Restart is try-restart: systemd finishes it without the agent, and any stop replaces it.
+func (f unitsPort) Restart(ctx context.Context, name string) error {
+	return f.p.do(func() (err error) {
+		u := f.p.systemd.load(name)
+		if u.isActive() {
+			u.stop(bySystem)
+			u.isRestarting = true
+		}
+		for err == nil && u.isRunning() && !u.isActive() {
+			err = f.p.systemd.wait(ctx, f.p)
+		}
+		if err == nil && !u.isActive() {
+			return errNotRestarted
+		}
+
+		return err
+	})
+}
+
+var errNotRestarted = errors.New("it has not started again")
 
 func (f unitsPort) Unstartable(ctx context.Context, names []string) (map[string]string, error) {
 	problems, err := f.TypedUnstartable(ctx, names)

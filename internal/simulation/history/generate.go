@@ -36,6 +36,7 @@ func choices() []choice {
 		{"web", 30, "all"},
 		{"dns", 40, "master|master|master|all|vice"},
 		{"db", 35, "master"},
+		{"stopped", 4, "web|web|dns|db"},
 		{"address", 65, "yes"},
 		{"vice_address", 15, "yes|fallback"},
 		{"resource", 25, "yes"},
@@ -134,6 +135,9 @@ func commandKinds() []kind {
 		{"rolling-reboot", 7, anyNode + forcibly},
 		{"start", 6, anyNode},
 		{"sync", 4, anyNode},
+		{"service-restart", 14, anyNode + anyUnit + " on=master|on=master|on=master|on=vice|on=spare"},
+		{"service-stop", 10, anyNode + " SERVICE"},
+		{"service-start", 10, anyNode + anyUnit + " on=master|on=master|on=master|on=vice|on=spare"},
 		{"sequence", 5, anyNode + " retry|skip|abort"},
 		{"insync", 3, anyNode + " remove node=vice|node=spare|node=master"},
 		{"fence", 4, anyNode + " on|status|test node=off|node=vice|node=spare|node=master"},
@@ -214,6 +218,8 @@ func (d dice) step(k kind, s Settings) Step {
 			step.Node = word
 		case word == "UNIT":
 			step.Words = append(step.Words, "unit="+d.unit(s))
+		case word == "SERVICE":
+			step.Words = append(step.Words, "unit="+d.unit(s.With("resource=")))
 		case word == "SETTING":
 			step.Words = append(step.Words, d.change())
 		case word != "-":

@@ -170,7 +170,7 @@ func (d *document) addNodes() {
 func (d *document) addServices() {
 	for _, service := range Services() {
 		if role := d.settings.Role(service); role != "" {
-			d.add("[[service]]\nunit = %q\nrole = %q", service, role)
+			d.add("[[service]]\nunit = %q\nrole = %q\nstopped = %t", service, role, d.settings["stopped"] == service)
 		}
 	}
 	d.addSet("address", "[[address]]\nip = \""+MasterAddress+"/24\"\ninterface = \"eth0\"")

@@ -375,8 +375,8 @@ check the term, or revoke the old node's access in _promote_.
 with its machine, and softdog stops with its kernel. A hypervisor calls a suspended machine off, and someone may resume it.
 _Do:_ run *cssc fence test* and *cssc doctor*; fence virtual machines through their hypervisor; discard the saved state of a former master.
 
-*A power-off of a healthy node.* A power-off cannot be recalled, so it may arrive after the node has recovered, even in a pause. Of two
-nodes, the vice also powers off a healthy master if it reaches only that node's device, or if the master's agent is stopped for longer than
+*A power-off of a healthy node.* A power-off cannot be recalled, so it may arrive after the node has recovered, even in a pause. With
+_power_on = false_ that node stays off, and the other one may need an operator. Of two nodes, the vice also powers off a healthy master if it reaches only that node's device, or if the master's agent is stopped for longer than
 _restart_grace_. That makes no second master. _Do:_ add a second network; run *cssc pause* before you stop an agent.
 
 *An address that the kernel removes late.* The kernel checks lifetimes at most once a second, and any change of an address

@@ -215,7 +215,7 @@ func (s *session) tryCommands() (isAccepted bool) {
 		i := slices.IndexFunc(list, func(a advice) bool {
 			term, isDone := s.done[a.String()]
 
-			return a.machine.agent() != nil && !slices.Contains(refused, a.String()) &&
+			return !s.undoesLock(a) && a.machine.agent() != nil && !slices.Contains(refused, a.String()) &&
 				(!isDone || a.step.Kind == "failover" && term != a.machine.savedRecord().Term)
 		})
 		if i < 0 || j.isServed(s.service) {
@@ -243,6 +243,13 @@ func (s *session) tryCommands() (isAccepted bool) {
 	}
 
 	return isAccepted
+}
+
+// undoesLock reports an unlock of a node that the operator has just locked, as one of several steps that a status has named.
+func (s *session) undoesLock(a advice) bool {
+	return a.step.Kind == "unlock" && slices.ContainsFunc(s.tried, func(tried string) bool {
+		return strings.HasSuffix(tried, "force on="+a.step.Option("on")+": done")
+	})
 }
 
 // onBestCopy moves each acceptance of a loss to a node with the best copy of the data, as docs/replication.md says.

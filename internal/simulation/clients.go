@@ -154,3 +154,11 @@ func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
 		}
 	}
 }
+
+// noteLateFence precedes a power-off that was canceled. With power_on = false it is a fault: the node stays off, and the right may be gone.
+func (j *judge) noteLateFence(m, by *machine) {
+	if j.noteEvent(m, "fenced-late"); j.ever["power_on"] {
+		j.noteFault()
+		j.node(by).mayFence = false
+	}
+}

@@ -71,12 +71,18 @@ func (d *systemd) generate() {
 		loaded, _ := d.system.parse(d.system.etc.text) // an invalid file gives no units
 		c = &loaded
 	}
+	before := d.members
 	d.marker, d.members, d.stopped = activeconfig.Marker(c), map[levels.Target][]string{}, nil
 	if c.Levels.Eligible {
 		d.addMembers(c)
 	}
 	for _, u := range d.units { // an apply may give a running unit another role
 		u.isOfMaster = u.isOfMaster && !d.isOf("init", u.name) && !d.isOf("vice", u.name)
+	}
+	for target, names := range d.members {
+		for _, name := range names {
+			d.load(name).isNew = d.load(name).isNew || before != nil && !slices.Contains(before[target], name)
+		}
 	}
 	d.noteFiles()
 }

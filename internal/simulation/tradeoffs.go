@@ -45,11 +45,12 @@ func (j *judge) wouldServeMore(m *machine) bool {
 	return j.countServices(func(service string) bool { return j.isHealthy(m, service) }) > j.countServices(master.seemsToServe)
 }
 
-// seemsToServe reports whether the machine serves, or would but for a hang that no check covers.
+// seemsToServe reports whether the machine serves, or would but for a hang that no check covers or a new unit that does not start.
 func (m *machine) seemsToServe(service string) bool {
 	u := m.system.systemd.unit(unitOf(service))
 
-	return m.serves(service) || u.isActive() && u.isHung && !u.isChecked() && !m.has(faultNoCarrier)
+	return m.serves(service) || u.isActive() && u.isHung && !u.isChecked() && !m.has(faultNoCarrier) ||
+		u != nil && u.isNew && u.has(faultBroken)
 }
 
 func (u *unit) isChecked() bool { return u.short == "web" && u.system.run.settings.Has("web_check") }

@@ -80,6 +80,8 @@ type unit struct {
 	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
 	isOverdue bool
 	isKilled  bool
+	// isNew reports that an apply has added it to a target of a running node, and that it has not been active since.
+	isNew bool
 	// isRestarting reports that a start follows its stop.
 	isRestarting bool
 	// isOfMaster reports that the unit was started as work that only the master may do.
@@ -167,7 +169,7 @@ func (u *unit) finishStart() {
 		}
 		u.enter(unitFailed)
 	default:
-		u.activeAt = u.system.uptime()
+		u.activeAt, u.isNew = u.system.uptime(), false
 		u.answersAt = u.activeAt + u.delay(faultSlowListen)
 		if u.enter(unitActive); u.short == "db" {
 			startPrimary(u)

@@ -20,7 +20,8 @@ const maxAdvice = 16
 
 // commandPattern finds the commands in a text that change something, each with the words that say where to run it.
 var commandPattern = regexp.MustCompile(`(?:(on n\d|there|on one that has not|with the best copy of the data): )?` +
-	`cssc (failover|resume|start|sync|service start \w+|unlock|sequence retry|voter reset|voter forget|switchover|lock --force|fence on|join|merge)` +
+	`cssc (failover|resume|start|sync|service start \w+|unlock|sequence retry|voter reset|voter forget|switchover|lock --force|` +
+	`fence on|join|merge)` +
 	`((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --to n\d| n\d)*)`)
 
 var nodePattern = regexp.MustCompile(`\bn\d\b`)

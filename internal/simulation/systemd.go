@@ -124,7 +124,8 @@ func (d *systemd) isOf(group, name string) bool {
 func (d *systemd) mayStart(name string) bool {
 	ofMaster, ofVice, roles := d.isOf("master", name), d.isOf("vice", name), d.system.run.roles
 
-	return !ofMaster && !ofVice && !slices.Contains(d.stopped, name) || ofMaster && roles[levels.RoleMaster] || ofVice && roles[levels.RoleVice]
+	return !ofMaster && !ofVice && !slices.Contains(d.stopped, name) ||
+		ofMaster && roles[levels.RoleMaster] || ofVice && roles[levels.RoleVice]
 }
 
 // noteChange wakes all that wait for a unit.

@@ -67,8 +67,14 @@ func (a *app) logCommand() *cobra.Command {
 func parseSince(text string, now time.Time) (time.Time, error) {
 	text, now = strings.TrimSpace(text), now.Local()
 	midnight := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.Local)
-	if named, isNamed := map[string]time.Time{"": {}, "today": midnight, "yesterday": midnight.AddDate(0, 0, -1)}[text]; isNamed {
+	days := map[string]time.Time{"": {}, "today": midnight, "yesterday": midnight.AddDate(0, 0, -1)}
+	if named, isNamed := days[text]; isNamed {
 		return named, nil
+	}
+	if day, clock, hasClock := strings.Cut(text, " "); hasClock && !days[day].IsZero() {
+		if at, err := parseSince(days[day].Format("2006-01-02 ")+strings.TrimSpace(clock), now); err == nil {
+			return at, nil
+		}
 	}
 	if age, isAge := parseAge(strings.TrimPrefix(text, "-")); isAge {
 		return now.Add(-age), nil

@@ -361,14 +361,20 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	Show what has happened in the cluster, the oldest first: changes of master, lost nodes, failures, outages and their length, and who
 	changed what. Each node records what it sees, up to 512 KiB, and the command joins the logs of those that answer. It needs no
 	majority. Times come from each node's own clock. A power cut can lose that node's entries of the last half minute. A fault that
-	repeats gets at most 20 entries an hour.
+	repeats gets at most 20 entries an hour, counted for each unit or check. The end of a recorded outage is never left out.
+
+	An outage ends with "_NODE_ serves". The master records that whenever it begins to serve. Another node does when its agent first
+	sees a master serve, and after an outage that it has recorded, provided that the service lasts a lease. Only the master adds the
+	length of the gap, and only if its agent saw the gap begin: not after a restart of that agent or a power cut of all nodes. If *cssc service stop* has ended the outage, the entry
+	names the stopped service instead. A check without a verdict begins no outage. At a change of master, each node adds the operation and
+	the faults that it last saw on the old master; the *--reason* of an operation is only in the log of the node that ran it.
 
 	*-n*, *--limit* _COUNT_
 		Show the newest _COUNT_ entries; 0 shows all. Default: 40.
 
 	*--since* _TIME_
 		Show all entries since then: an age such as _12h_, _7d_ or _1d12h_, _today_, _yesterday_, or a local time such as
-		_"2026-03-01 22:00"_. A time without a date, such as _22:00_, is the last one that has passed.
+		_"2026-03-01 22:00"_ or _"yesterday 22:00"_. A time without a date, such as _22:00_, is the last one that has passed.
 
 *cssc check list*
 	List the checks of the whole cluster, with a row for each node.

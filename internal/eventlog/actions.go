@@ -92,6 +92,11 @@ func OfConfiguration(generation uint64, by, reason string, changes []string) lev
 	return levels.LogEntry{Kind: levels.LogConfiguration, Generation: generation, By: by, Text: text}
 }
 
+// OfAdoption is OfConfiguration for one that nobody has applied, as in a new cluster.
+func OfAdoption(generation uint64) levels.LogEntry {
+	return OfConfiguration(generation, "", "taken from the files of the nodes", nil)
+}
+
 // OfStart returns the entry for the start of an agent, without its time. earlier has the entries of that node, the newest first.
 func OfStart(node levels.NodeID, isSameBoot bool, earlier []levels.LogEntry) levels.LogEntry {
 	entry := levels.LogEntry{Kind: levels.LogBoot, Node: node, Text: string(node) + " has booted"}

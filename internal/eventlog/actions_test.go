@@ -62,6 +62,14 @@ func TestEntriesOfConfigurationsNameNoValues(t *testing.T) {
 	}
 }
 
+func TestAdoptedConfigurationHasNoUser(t *testing.T) {
+	t.Parallel()
+	got := OfAdoption(1)
+	if got.By != "" || got.Text != "configuration 1: taken from the files of the nodes" {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestStartTellsHowTheLastBootEnded(t *testing.T) {
 	t.Parallel()
 	const started, booted = "the agent of n1 has started", "n1 has booted"

@@ -2,6 +2,7 @@ package eventlog
 
 import (
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -14,7 +15,11 @@ const (
 )
 
 // Limiter drops the entries of a fault that repeats. The zero value has seen none.
-type Limiter struct{ counts map[subject]count }
+type Limiter struct {
+	counts map[subject]count
+	// awaitsEnd reports that the start of an outage was admitted, and its end not yet.
+	awaitsEnd bool
+}
 
 type subject struct {
 	kind levels.LogKind
@@ -27,24 +32,58 @@ type count struct {
 	until   levels.Instant
 }
 
-// Admit reports whether an entry is recorded. The last one before a pause says so. Changes of master and requests always are.
+// Admit reports whether an entry is recorded. The last one before a pause says so. Changes of master, requests and the end of a
+// recorded outage always are.
 func (l *Limiter) Admit(now levels.Instant, entry *levels.LogEntry) bool {
-	if entry.By != "" || entry.Kind == levels.LogMaster || entry.Kind == levels.LogBoot {
+	if entry.Kind == levels.LogMaster || entry.Kind == levels.LogBoot {
+		l.awaitsEnd = true
+
 		return true
 	}
+	if entry.By != "" || entry.Kind == levels.LogConfiguration {
+		return true
+	}
+	entries := l.count(now, subjectOf(entry))
+	switch {
+	case entry.Kind == levels.LogServing && l.awaitsEnd:
+		l.awaitsEnd = false
+
+		return true
+	case entries > maxRepeats:
+		return false
+	case entries == maxRepeats:
+		entry.Text += "; further entries like this are left out for up to an hour"
+	}
+	l.awaitsEnd = l.awaitsEnd || entry.Kind == levels.LogOutage || entry.Kind == levels.LogNoMaster
+
+	return true
+}
+
+// count adds an entry, and returns how many the subject has had in its window.
+func (l *Limiter) count(now levels.Instant, about subject) int {
 	if l.counts == nil {
 		l.counts = map[subject]count{}
 	}
 	maps.DeleteFunc(l.counts, func(_ subject, c count) bool { return now >= c.until })
-	about := subject{entry.Kind, entry.Node, entry.Unit}
 	c, isKnown := l.counts[about]
 	if !isKnown {
 		c.until = now.Add(repeatWindow)
 	}
-	if c.entries++; c.entries == maxRepeats {
-		entry.Text += "; further entries like this are left out for up to an hour"
-	}
+	c.entries++
 	l.counts[about] = c
 
-	return c.entries <= maxRepeats
+	return c.entries
+}
+
+// subjectOf takes the subject of an outage from its text, because the other nodes get nothing else from the master:
+// "outage: NODE: UNIT ...", "outage: NODE: check NAME ..." or "outage: NODE: component NAME ...".
+func subjectOf(entry *levels.LogEntry) subject {
+	about := subject{entry.Kind, entry.Node, entry.Unit}
+	if words := strings.Fields(entry.Text); entry.Kind == levels.LogOutage && len(words) > 3 {
+		if about.unit = words[1] + words[2]; words[2] == "check" || words[2] == "component" {
+			about.unit += " " + words[3]
+		}
+	}
+
+	return about
 }

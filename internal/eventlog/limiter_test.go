@@ -41,3 +41,22 @@ func TestRepeatsHideNothingElse(t *testing.T) {
 		}
 	}
 }
+
+func TestOutagesHaveTheirOwnBudgetsAndEnds(t *testing.T) {
+	t.Parallel()
+	for repeated, next := range map[string]string{"db.service is not active": "web.service was stopped", "check db fails": "check web fails"} {
+		var l Limiter
+		record := func(text string) (hasStart, hasEnd bool) {
+			return l.Admit(instant(0), &levels.LogEntry{Kind: levels.LogOutage, Text: "outage: n1: " + text}),
+				l.Admit(instant(0), &levels.LogEntry{Kind: levels.LogServing, Node: "n1"})
+		}
+		for i := range 30 {
+			if hasStart, hasEnd := record(repeated); hasStart != (i < 20) || hasEnd != hasStart {
+				t.Errorf("%s, time %d: start %v, end %v", repeated, i+1, hasStart, hasEnd)
+			}
+		}
+		if hasStart, hasEnd := record(next); !hasStart || !hasEnd {
+			t.Errorf("%s: start %v, end %v", next, hasStart, hasEnd)
+		}
+	}
+}

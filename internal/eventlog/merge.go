@@ -26,7 +26,7 @@ func Merge(entries []levels.LogEntry) (merged []levels.LogEntry) {
 			continue
 		}
 		seenBy := slices.Concat(merged[at].SeenBy, entry.SeenBy)
-		if entry.Kind == levels.LogMaster && slices.Contains(entry.SeenBy, entry.Node) { // the master knows best why it was elected
+		if isOfMastership(&entry) && slices.Contains(entry.SeenBy, entry.Node) { // the master knows best why it was elected, and the gap
 			merged[at], seenBy = entry, slices.Concat(entry.SeenBy, merged[at].SeenBy)
 		}
 		merged[at].SeenBy = seenBy
@@ -41,12 +41,16 @@ func sorted(entries []levels.LogEntry) []levels.LogEntry {
 	return entries
 }
 
+func isOfMastership(entry *levels.LogEntry) bool {
+	return entry.Kind == levels.LogMaster || entry.Kind == levels.LogServing
+}
+
 // isSame reports whether another node's entry describes the event of the first.
 func isSame(first, other *levels.LogEntry) bool {
 	if first.Kind != other.Kind || slices.ContainsFunc(other.SeenBy, func(n levels.NodeID) bool { return slices.Contains(first.SeenBy, n) }) {
 		return false
 	}
-	if first.Kind == levels.LogMaster {
+	if isOfMastership(first) {
 		return first.Node == other.Node && first.Term == other.Term
 	}
 

@@ -46,6 +46,13 @@ func TestMergeShowsEachEventOnce(t *testing.T) {
 			log{seen("n3", 1, elected(2, "guess")), seen("n3", 2, lost), seen("n2", 3, elected(2, "cause")), seen("n1", 4, elected(2, "guess"))},
 			[]string{"2s lost [n3]", "3s cause [n2 n3 n1]"},
 		},
+		"the master knows the gap": {
+			log{
+				seen("n3", 1, levels.LogEntry{Kind: levels.LogServing, Node: "n2", Text: "serves"}),
+				seen("n2", 2, levels.LogEntry{Kind: levels.LogServing, Node: "n2", Text: "gap"}),
+			},
+			[]string{"2s gap [n2 n3]"},
+		},
 		"two terms": {log{seen("n1", 1, elected(2, "n2")), seen("n3", 2, elected(3, "n2"))}, []string{"1s n2 [n1]", "2s n2 [n3]"}},
 	} {
 		requireLines(t, name, Merge(c.entries), func(e levels.LogEntry) string { return fmt.Sprint(e.Time.Sub(epoch), " ", e.Text, " ", e.SeenBy) }, c.want)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -26,6 +27,7 @@ type Observation struct {
 	// IsUnplanned means that the master was elected because the former one was lost.
 	IsUnplanned bool
 	Lease       time.Duration
+	Gossip      []levels.GossipState
 }
 
 // Observer compares successive statuses. The zero value has seen none.
@@ -42,9 +44,19 @@ type Observer struct {
 	// noMasterAt is when a missing master gets its entry, or 0. lacksMaster reports that it has got it.
 	noMasterAt  levels.Instant
 	lacksMaster bool
+	// operation and faults are the last that the master has shown since it served without any.
+	operation levels.OperationKind
+	faults    string
 
 	outage    string
 	isServing bool
+	// awaitsEnd reports that an entry for the next service is due.
+	awaitsEnd bool
+	// end is the entry for the service of another master. It is recorded at endAt, unless that is 0.
+	end   levels.LogEntry
+	endAt levels.Instant
+	// stopped has the services that an operator has kept stopped ever since the last service.
+	stopped []string
 	// downSince is the end of the last service, by servedBy in servedTerm. It is 0 if this node has seen none. wasCutOff reports that
 	// it has lacked a master for some time since, so that it may have missed one.
 	downSince  levels.Instant
@@ -57,7 +69,7 @@ type Observer struct {
 }
 
 // Deadline returns the time of the next step, unless the status changes earlier.
-func (o *Observer) Deadline() levels.Instant { return cmp.Or(o.noMasterAt, math.MaxInt64) }
+func (o *Observer) Deadline() levels.Instant { return cmp.Or(o.noMasterAt, o.endAt, math.MaxInt64) }
 
 // Step returns the entries for what has changed.
 func (o *Observer) Step(seen Observation) []levels.LogEntry {
@@ -73,7 +85,9 @@ func (o *Observer) Step(seen Observation) []levels.LogEntry {
 		o.followChecks()
 		o.followProblems()
 		o.followEnd()
+		o.followCause()
 		o.followMaster()
+		o.confirmEnd()
 		o.followService()
 	}
 	entries := o.entries
@@ -176,17 +190,29 @@ func (o *Observer) followProblems() {
 // followEnd notes when the services have stopped working, and why.
 func (o *Observer) followEnd() {
 	status := o.seen.Status
-	if o.isServing && (!status.IsServing() || status.Term != o.servedTerm) {
+	isInDoubt := isDoubt(status.Outage) // as a new check is; that neither begins nor ends an outage
+	if o.isServing && (!status.IsServing() && !isInDoubt || !status.MasterReady || status.Term != o.servedTerm) {
 		o.isServing, o.downSince, o.wasCutOff = false, o.seen.Now, false
 	}
 	isReplaced := o.seen.IsUnplanned && status.Term != o.servedTerm // the election can come before the master counts as lost
 	if isAlive, isKnown := o.alive[o.servedBy]; o.downSince != 0 && isKnown && (!isAlive || isReplaced) {
 		o.downSince = min(o.downSince, o.lastHeard(o.servedBy))
 	}
-	if outage := fact(status.Outage); outage != o.outage && outage != "" && status.Master != "" {
+	if outage := fact(status.Outage); outage != o.outage && outage != "" && status.Master != "" && !isInDoubt {
 		o.add(levels.LogEntry{Kind: levels.LogOutage, Text: "outage: " + outage})
+		o.awaitsEnd = true
 	}
 	o.outage = fact(status.Outage)
+}
+
+// isDoubt reports whether an outage is only a check without a verdict. The other nodes get nothing but its text, so it is compared
+// with the one that the levels give for such a check.
+func isDoubt(outage string) bool {
+	const name = "\x00"
+	sample := levels.View{Checks: []levels.CheckView{{Name: name, State: levels.CheckUnknown, Output: name}}}
+	before, after, _ := strings.Cut(sample.Impairment(), name)
+
+	return strings.Contains(outage, before) && strings.HasSuffix(outage, after)
 }
 
 // since returns when the services were last known to work, or zero if another master may have served unseen.
@@ -196,6 +222,43 @@ func (o *Observer) since() time.Time {
 	}
 
 	return o.calendar(o.downSince)
+}
+
+// followCause notes why the master may hand over. Its own entry about that can be lost with it.
+func (o *Observer) followCause() {
+	status := o.seen.Status
+	if status.IsServing() && status.Term == o.term {
+		o.operation, o.faults = levels.OperationUnknown, ""
+	}
+	for i := range o.seen.Gossip {
+		if state := &o.seen.Gossip[i]; state.Node == o.master {
+			o.operation = cmp.Or(state.Operation, o.operation)
+		}
+	}
+	for i := range status.Nodes {
+		if node := &status.Nodes[i]; node.Node == o.master {
+			o.faults = cmp.Or(levels.DescribeFaults(node.Faults), o.faults)
+			if node.TroubleKind == levels.ProblemCannotVote {
+				o.faults = cmp.Or(o.faults, fact(node.Trouble))
+			}
+		}
+	}
+}
+
+// cause returns what followCause has noted, for the end of a text.
+func (o *Observer) cause() string {
+	var parts []string
+	if o.operation != levels.OperationUnknown {
+		parts = append(parts, operationText(o.master, levels.OperationView{Kind: o.operation}))
+	}
+	if o.faults != "" {
+		parts = append(parts, o.faults)
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+
+	return " (" + strings.Join(parts, ": ") + ")"
 }
 
 func (o *Observer) followMaster() {
@@ -218,11 +281,14 @@ func (o *Observer) followMaster() {
 	case o.master == "", o.master == status.Master:
 		o.add(entry)
 	case o.seen.IsUnplanned, isKnown && !isAlive && !hasLeft(status, o.master):
-		entry.Lost, entry.Since, entry.Text = o.master, o.since(), entry.Text+", after the loss of "+string(o.master)
+		entry.Lost, entry.Since, entry.Text = o.master, o.since(), entry.Text+", after the loss of "+string(o.master)+o.cause()
 		o.add(entry)
 	default:
-		entry.Text += ", after " + string(o.master)
+		entry.Text += ", after " + string(o.master) + o.cause()
 		o.add(entry)
+	}
+	if status.Term != o.term {
+		o.operation, o.faults = levels.OperationUnknown, ""
 	}
 	o.master, o.term, o.noMasterAt, o.lacksMaster = status.Master, status.Term, 0, false
 }
@@ -247,20 +313,48 @@ func (o *Observer) followNoMaster() {
 	o.noMasterAt, o.lacksMaster, o.wasCutOff = 0, true, true
 }
 
-// followService records the end of an outage. Only the master does, because another node cannot tell one from its own isolation.
+// confirmEnd records the service of another master when it has lasted a lease: the first renewals of a restarted agent lack its outage.
+func (o *Observer) confirmEnd() {
+	switch {
+	case !o.isServing:
+		o.endAt = 0
+	case o.endAt != 0 && o.seen.Now >= o.endAt:
+		o.add(o.end)
+		o.endAt, o.awaitsEnd = 0, false
+	}
+}
+
+// followService records that the master serves. Another node does so only the first time and after an outage, and names no gap,
+// because it cannot tell one from its own isolation.
 func (o *Observer) followService() {
 	status := o.seen.Status
-	if o.isServing || !status.IsServing() {
+	var stopped, newlyStopped []string
+	for i := range status.Services {
+		if service := &status.Services[i]; service.KeptStopped && (o.isServing || slices.Contains(o.stopped, service.Name)) {
+			stopped = append(stopped, service.Name)
+		} else if service.KeptStopped {
+			newlyStopped = append(newlyStopped, service.Name)
+		}
+	}
+	if o.stopped = stopped; o.isServing || !status.IsServing() {
 		return
 	}
-	if status.Master == status.Node && o.downSince != 0 {
-		entry := levels.LogEntry{Kind: levels.LogServing, Node: status.Node, Term: status.Term, Since: o.since()}
-		if entry.Text = string(status.Node) + " serves"; !entry.Since.IsZero() {
-			entry.Text += ", after a gap of " + gapText(o.seen.Calendar.Sub(entry.Since))
-		}
+	entry := levels.LogEntry{Kind: levels.LogServing, Node: status.Master, Term: status.Term, Text: string(status.Master) + " serves"}
+	isSelf := status.Master == status.Node
+	if len(newlyStopped) > 0 { // the gap has not ended for these
+		entry.Text += ", except for what is stopped: " + strings.Join(newlyStopped, ", ")
+	} else if since := o.since(); isSelf && !since.IsZero() {
+		entry.Since, entry.Text = since, entry.Text+", after a gap of "+gapText(o.seen.Calendar.Sub(since))
+	}
+	if isSelf {
 		o.add(entry)
+		o.awaitsEnd = false
+	} else if o.servedBy == "" || o.awaitsEnd {
+		entry.Time = o.seen.Calendar
+		o.end, o.endAt, o.awaitsEnd = entry, o.seen.Now.Add(o.seen.Lease), true
 	}
 	o.isServing, o.downSince, o.servedBy, o.servedTerm = true, 0, status.Master, status.Term
+	o.stopped = append(stopped, newlyStopped...)
 }
 
 // gapText rounds, because the start of a gap is known only to a renewal or an attempt of a check.

@@ -65,7 +65,20 @@ func problems(list ...levels.Problem) change {
 	return func(o *Observation) { o.Status.Diagnosis = list }
 }
 
-// observe returns what n2 records. At second 0 it is one of three nodes, of which n1 serves in term 1. The lease is one second.
+func keptStopped(units ...string) change {
+	return func(o *Observation) {
+		o.Status.Services = nil
+		for _, unit := range units {
+			o.Status.Services = append(o.Status.Services, levels.ServiceView{Name: unit, KeptStopped: true})
+		}
+	}
+}
+
+func operation(node levels.NodeID, kind levels.OperationKind) change {
+	return func(o *Observation) { o.Gossip = []levels.GossipState{{Node: node, Operation: kind}} }
+}
+
+// observe returns what n2 records after second 0. Then it is one of three nodes, of which n1 serves in term 1. The lease is one second.
 func observe(o *Observer, story ...steps) (entries []levels.LogEntry) {
 	seen := Observation{Lease: time.Second, Status: &levels.Status{
 		View:  levels.View{Node: "n2", State: levels.StateUp, Master: "n1", Term: 1, Ready: true, MasterReady: true},
@@ -78,7 +91,7 @@ func observe(o *Observer, story ...steps) (entries []levels.LogEntry) {
 		for _, apply := range step.changes {
 			apply(&seen)
 		}
-		entries = append(entries, o.Step(seen)...)
+		entries = append(entries, slices.DeleteFunc(o.Step(seen), func(e levels.LogEntry) bool { return e.Time.Equal(epoch) })...)
 	}
 
 	return entries
@@ -151,8 +164,42 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 			[]string{"10s [no-master] n2 knows no master", "1m40s [master] n2 is master (term 3), after n1", "1m40s [serving] n2 serves"},
 		},
 		"outage of another master": {
-			[]steps{at(10, outage("n1: check web fails; restart in 4s")), at(11, outage("n1: check web fails; restart in 3s")), at(14, serves)},
-			[]string{"10s [outage] outage: n1: check web fails"},
+			[]steps{at(10, outage("n1: check web fails; restart in 4s")), at(11, outage("n1: check web fails; restart in 3s")), at(14, serves), at(15)},
+			[]string{"10s [outage] outage: n1: check web fails", "14s [serving] n1 serves"},
+		},
+		"a new check has no verdict": {
+			[]steps{at(1, master("n2", 2), serves), at(10, outage("n2: check web has no verdict")), at(11, serves)},
+			[]string{"1s [master] n2 is master (term 2), after n1", "1s [serving] n2 serves, after a gap of under 0.1s"},
+		},
+		"an operator stops the failed service": {
+			[]steps{at(1, keptStopped("db")), at(2), at(10, outage("n1: web has failed")), at(14, keptStopped("db", "web"), serves), at(15)},
+			[]string{"10s [outage] outage: n1: web has failed", "14s [serving] n1 serves, except for what is stopped: web"},
+		},
+		"the master hands over for a fault": {
+			[]steps{
+				at(9, peer(levels.NodeView{Node: "n1", Alive: true, Faults: []levels.Fault{{Kind: levels.FaultUnit, Name: "web"}}})),
+				at(10, operation("n1", levels.OperationSwitchover), noMaster("")),
+				at(11, operation("n1", levels.OperationUnknown), alive("n1"), master("n3", 2)), at(12, master("n1", 3)),
+			},
+			[]string{"11s [master] n3 is master (term 2), after n1 (switchover from n1: web has failed)", "12s [master] n1 is master (term 3), after n3"},
+		},
+		"the master hands over for its disk": {
+			[]steps{
+				at(9, peer(levels.NodeView{Node: "n1", Alive: true, Trouble: "cannot save a vote", TroubleKind: levels.ProblemCannotVote})),
+				at(11, master("n3", 2)),
+			},
+			[]string{"11s [master] n3 is master (term 2), after n1 (cannot save a vote)"},
+		},
+		"the restart of the master's agent ends no outage": {
+			[]steps{at(10, outage("n1: web has failed")), at(12, serves), at(12.2, outage("n1: web has failed")), at(20, serves), at(21), at(22)},
+			[]string{"10s [outage] outage: n1: web has failed", "12.2s [outage] outage: n1: web has failed", "20s [serving] n1 serves"},
+		},
+		"a fault that has passed is no cause": {
+			[]steps{
+				at(9, peer(levels.NodeView{Node: "n1", Alive: true, Faults: []levels.Fault{{Kind: levels.FaultUnit, Name: "web"}}})),
+				at(10, alive("n1")), at(11, master("n3", 2)),
+			},
+			[]string{"11s [master] n3 is master (term 2), after n1"},
 		},
 		"outage of this master": {
 			[]steps{at(1, master("n2", 2)), at(2, serves), at(10, outage("n2: web has failed")), at(14, serves)},
@@ -164,9 +211,9 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 		"this node leaves, and claims nothing about that time": {
 			[]steps{
 				at(10, state(levels.StateLeaving)), at(11, state(levels.StateDown), silent("n1", 10), noMaster("")), at(20),
-				at(30, state(levels.StateUp), alive("n1"), master("n3", 4), serves),
+				at(30, state(levels.StateUp), alive("n1"), master("n3", 4), serves), at(31),
 			},
-			[]string{"10s [node-left] n2 has left the cluster", "30s [node-back] n2 is back in the cluster"},
+			[]string{"10s [node-left] n2 has left the cluster", "30s [node-back] n2 is back in the cluster", "30s [serving] n3 serves"},
 		},
 		"a check fails and passes": {
 			[]steps{at(1, check(levels.CheckPassing)), at(2, check(levels.CheckFailing)), at(3), at(4, check(levels.CheckPassing)), at(5)},
@@ -179,6 +226,18 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 		"problems that are no news": {[]steps{at(1, problems(other, warning, covered))}, nil},
 	} {
 		requireLines(t, name, observe(&Observer{}, c.story...), lineOf, c.want)
+	}
+}
+
+// TestNewAgentRecordsTheFirstService covers an outage that began before the agent did.
+func TestNewAgentRecordsTheFirstService(t *testing.T) {
+	t.Parallel()
+	for _, node := range []levels.NodeID{"n1", "n2"} {
+		status := &levels.Status{View: levels.View{Node: node, State: levels.StateUp, Master: "n1", Term: 1, Ready: true, MasterReady: true}}
+		var o Observer
+		entries := o.Step(Observation{Now: instant(0), Calendar: epoch, Status: status, Lease: time.Second})
+		entries = append(entries, o.Step(Observation{Now: o.Deadline(), Calendar: calendar(1), Status: status})...)
+		requireLines(t, string(node), entries, lineOf, []string{"0s [serving] n1 serves"})
 	}
 }
 

@@ -100,14 +100,26 @@ func (f *Feature) follow(now levels.Instant) {
 		f.seenStatus = status
 		entries = append(entries, f.observer.Step(eventlog.Observation{
 			Now: f.Clock(), Calendar: time.Now(), Status: status, IsUnplanned: f.Role.Decision().Unplanned, Lease: f.Config().Mastership.Lease,
+			Gossip: f.GossipStates(),
 		})...)
 	}
 	for _, entry := range entries {
+		if entry.Kind == levels.LogConfiguration && f.isAdopted(entry.Generation) {
+			at := entry.Time
+			entry = eventlog.OfAdoption(entry.Generation)
+			entry.Time = at
+		}
 		f.add(entry)
 	}
 	if len(entries) > 0 {
 		f.write()
 	}
+}
+
+func (f *Feature) isAdopted(generation uint64) bool {
+	agreed := &f.Register.Stored().Configuration
+
+	return agreed.IsAdopted && agreed.Generation == generation
 }
 
 func (f *Feature) add(entry levels.LogEntry) {

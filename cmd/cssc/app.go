@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -147,7 +148,7 @@ func groupArgs(cmd *cobra.Command, args []string) error {
 	}
 	cmd.SuggestionsMinimumDistance = 2
 	hints := []string{"the commands: " + cmd.CommandPath() + " --help"}
-	if expected := expectedCommand(args[0]); expected != "" && !cmd.HasParent() {
+	if expected := expectedCommand(args[0]); expected != "" && (!cmd.HasParent() || cmd.Name()+" "+args[0] == "node replace") {
 		hints = []string{expected}
 	} else if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 		hints = []string{"did you mean: " + cmd.CommandPath() + " " + strings.Join(near, ", ")}
@@ -173,7 +174,7 @@ func expectedCommand(name string) string {
 	case "logs", "journal", "why", "last":
 		return "what has happened in the cluster: cssc log"
 	case "replace":
-		return "replace a dead node, on any other: cssc node remove NODE, then: cssc node add NODE=ADDRESS"
+		return "replace a dead node, on any other: " + diagnose.ReplaceSteps("NODE")
 	case "promote", "demote", "handover", "move", "migrate":
 		return "hand over the master role: cssc switchover --to NODE"
 	case "maintenance", "freeze", "unmanage":

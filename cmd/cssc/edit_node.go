@@ -6,11 +6,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/edit"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 func (a *app) nodeCommand() *cobra.Command {
-	return groupCommand("node", "List, add or remove nodes", a.nodeListCommand(), a.nodeAddCommand(), a.nodeRemoveCommand())
+	cmd := groupCommand("node", "List, add or remove nodes", a.nodeListCommand(), a.nodeAddCommand(), a.nodeRemoveCommand())
+	cmd.Long = cmd.Short + ". To replace a dead node, run on any other:\n  " + strings.ReplaceAll(diagnose.ReplaceSteps("NODE"), "; ", "\n  ")
+
+	return cmd
 }
 
 func (a *app) nodeAddCommand() *cobra.Command {

@@ -127,7 +127,7 @@ func (a *app) showJoin(document setup.JoinDocument, isPlan bool) error {
 	case isPlan:
 		return a.printResult(document, "%s", a.planText("", document.Plan))
 	default:
-		return a.printResult(document, "%s has joined the cluster %s; details: cssc nodes\n", node, cluster)
+		return a.printResult(document, "%s has joined the cluster %s; details: cssc node list\n", node, cluster)
 	}
 }
 

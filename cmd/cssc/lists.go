@@ -57,8 +57,24 @@ func (a *app) narrowNodeTable(status *levels.Status, nodes []levels.NodeView) *g
 		g.add(p.name(node.Node), roleText(p, node), presence(p, status, node), reachedLevel(node.Reached, node.ReachedAny), voteText(p, node),
 			a.lastHeardText(node), config, printable(node.Version), printable(node.Address))
 	}
+	if g.render(p, a.width()) != g.render(p, 0) {
+		a.moveVersions(g, nodes)
+	}
 
 	return g
+}
+
+// moveVersions replaces the column VERSION by a line for each version below the table.
+func (a *app) moveVersions(g *grid, nodes []levels.NodeView) {
+	at := slices.Index(g.header, "VERSION")
+	g.header = slices.Delete(g.header, at, at+1)
+	for i, node := range nodes {
+		g.rows[i] = slices.Delete(g.rows[i], at, at+1)
+		names := diagnose.NodeNames(nodes, func(other levels.NodeView) bool { return other.Version == node.Version })
+		if node.Version != "" && names[0] == node.Node {
+			g.notes = append(g.notes, wrapped(printable("version "+node.Version+": "+diagnose.JoinNodes(names, ", ")), 2, a.width()))
+		}
+	}
 }
 
 // voteText describes the vote of a node as the voters have agreed on it.

@@ -139,6 +139,8 @@ func copyWithEmptyLists(value reflect.Value) reflect.Value {
 type grid struct {
 	header []string
 	rows   [][]string
+	// notes follow the table on a terminal.
+	notes []string
 }
 
 func (g *grid) add(cells ...string) { g.rows = append(g.rows, cells) }
@@ -170,7 +172,7 @@ func (g *grid) render(p painter, width int) string {
 		lines = cli.Map(lines, func(line string) string { return screen.Cut(line, width) })
 	}
 
-	return strings.Join(lines, "\n")
+	return strings.Join(append(lines, g.notes...), "\n")
 }
 
 // orDash returns "-" for an empty cell.

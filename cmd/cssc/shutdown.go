@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -30,7 +31,11 @@ func (o *operationFlags) add(cmd *cobra.Command, dangerous bool) {
 	addReasonFlag(cmd, &o.reason)
 	if dangerous {
 		addYesFlag(cmd, &o.yes)
-		flags.BoolVar(&o.force, "force", false, "proceed even if no other node can take over; with --all, skip nodes that fail")
+		help := "proceed even if no other node can take over"
+		if strings.Contains(cmd.Use, "--all") {
+			help += "; with --all, skip nodes that fail"
+		}
+		flags.BoolVar(&o.force, "force", false, help)
 	}
 }
 
@@ -140,7 +145,14 @@ func (a *app) startCommand() *cobra.Command {
 		Use:     "start",
 		Short:   "Bring this node back into the cluster after cssc shutdown --noboot",
 		Example: "  cssc start",
-		Args:    arguments(0),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return cli.Fail(cli.Usage, fmt.Errorf("%s: unexpected argument %q", cmd.CommandPath(), args[0]),
+					"start a service: cssc service start UNIT; bring this node back into the cluster: cssc start")
+			}
+
+			return nil
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.operate(cmd.Context(), flags, request{Kind: levels.OperationStart})
 		},
@@ -189,7 +201,7 @@ func (a *app) roleCommand(name, short string, kind levels.OperationKind) *cobra.
 		Use:     name + " [NODE]",
 		Short:   short,
 		Long:    short + ". NODE defaults to this node.",
-		Example: "  cssc " + name + "\n  cssc " + name + " --dry-run",
+		Example: "  cssc " + name + " n2\n  cssc " + name + " --dry-run",
 		Args:    arguments(0, "NODE"),
 
 		ValidArgsFunction: completeFirst(a.nodesThat(fit)),
@@ -220,7 +232,7 @@ func (a *app) operate(ctx context.Context, flags operationFlags, wanted request)
 			if flags.dryRun {
 				return a.printResult(planDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan}, "%s", a.planText("", plan))
 			}
-			if err := a.confirmPlan(ctx, flags.yes, requestText(wanted), plan); err != nil {
+			if err := a.confirmOperation(ctx, flags.yes, wanted, plan); err != nil {
 				return err
 			}
 		}
@@ -238,6 +250,35 @@ func (a *app) operate(ctx context.Context, flags operationFlags, wanted request)
 
 		return nil
 	})
+}
+
+// confirmOperation is confirmPlan with the name of the command.
+func (a *app) confirmOperation(ctx context.Context, yes bool, wanted request, plan []string) error {
+	if wanted.Kind != levels.OperationDisqualify {
+		return a.confirmPlan(ctx, yes, requestText(wanted), plan)
+	}
+	if !a.isVerbose {
+		plan = lockPlan(plan)
+	}
+
+	return a.confirmPlan(ctx, yes, "lock"+optional(" ", string(wanted.Node)), plan)
+}
+
+// lockPlan says the plan of a lock without its sequences and levels.
+func lockPlan(plan []string) (brief []string) {
+	for _, step := range plan {
+		switch {
+		case strings.HasPrefix(step, " "): // the levels of a sequence are indented
+		case strings.HasPrefix(step, levels.Demote.String()):
+			brief = append(brief, "stop the services of its role")
+		case strings.HasPrefix(step, levels.Disqualify.String()):
+			brief = append(brief, "take no role until cssc unlock")
+		default:
+			brief = append(brief, step)
+		}
+	}
+
+	return brief
 }
 
 // requestText describes a request, such as "shutdown n1 (reboot)".

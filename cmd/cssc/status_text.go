@@ -33,6 +33,9 @@ func (a *app) attentionScreen(status *levels.Status) string {
 	var screen strings.Builder
 	p := a.paint()
 	for _, item := range diagnose.Standing(status) {
+		if item.Kind == levels.ProblemNodeSilent {
+			item.Text += "; to repair or replace: cssc explain " + cmp.Or(string(item.Node), "NODE")
+		}
 		fmt.Fprintf(&screen, "  %s %s\n", p.warn("!"), wrapped(printable(item.Text), 4, a.width()))
 	}
 

@@ -48,3 +48,36 @@ func TestStepsNeedVerbose(t *testing.T) {
 		}
 	}
 }
+
+func TestLockSpeaksOfLock(t *testing.T) {
+	t.Parallel()
+	r := onTerminalWith(t, newFakeAgent(scenarioDrift()), []string{"NO_COLOR=1"}, "lock", "n1")
+	r.WaitOutput(`lock n1 will do this:`)
+	got := lockPlan([]string{"demote (master → spare)", "  level 3: stop web.service", "release the role", "disqualify (spare → offline)"})
+	if want := []string{"stop the services of its role", "release the role", "take no role until cssc unlock"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestLongVersionsFollowTheNodeList(t *testing.T) {
+	t.Parallel()
+	status, version := scenarioDrift(), "0.4.0~git20260301220000."+strings.Repeat("f", 40)
+	for i := range status.Nodes {
+		status.Nodes[i].Version = version
+	}
+	r := onTerminalWith(t, newFakeAgent(status), []string{"NO_COLOR=1"}, "node", "list")
+	r.WaitExit(cli.OK)
+	if got := r.Output(); strings.Contains(got, "…") || strings.Count(got, version) != 1 || !strings.Contains(got, "192.0.2.4:7946") {
+		t.Errorf("got\n%s", got)
+	}
+}
+
+func TestDeadNodeLeadsToItsReplacement(t *testing.T) {
+	t.Parallel()
+	for args, want := range map[string]string{"status": "or replace: cssc explain n3", "explain n3": "replace it: cssc node remove n3;"} {
+		status := scenarioDrift()
+		status.Nodes[2].Alive = false
+		r := onTerminalWith(t, newFakeAgent(status), []string{"NO_COLOR=1"}, strings.Fields(args)...)
+		r.WaitOutput(strings.ReplaceAll(want, " ", `\s+`))
+	}
+}

@@ -102,6 +102,7 @@ func (e Explainer) presenceReason(status *levels.Status, node levels.NodeView) R
 			fmt.Sprintf("%s is down or unreachable: %s", node.Node, e.SilenceText(node)),
 			"on "+string(node.Node)+": systemctl status cssc-agent; journalctl -b -u cssc-agent",
 			"check that "+orDash(node.Address)+" is reachable from this node, and that both have the same keys",
+			"if it is dead, replace it: "+ReplaceSteps(string(node.Node)),
 		)
 	}
 	text := fmt.Sprintf("%s is %s", node.Node, node.State)

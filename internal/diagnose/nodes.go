@@ -69,6 +69,11 @@ func IsSilent(node levels.NodeView) bool {
 	return !node.Alive && !HasLeft(node) && !node.Self && !node.OtherCluster
 }
 
+// ReplaceSteps returns the commands that replace a dead node.
+func ReplaceSteps(name string) string {
+	return fmt.Sprintf("cssc node remove %[1]s; then: cssc node add %[1]s=ADDRESS; on the new machine, run the join that it prints", name)
+}
+
 // NodeNames returns the names of the nodes that match.
 func NodeNames(nodes []levels.NodeView, matches func(levels.NodeView) bool) []levels.NodeID {
 	var names []levels.NodeID

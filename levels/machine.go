@@ -294,6 +294,7 @@ func (m *Machine) applyObservation(ev Event) {
 	case MemberSettled:
 		m.handleMemberFinished(ev.Task, ev.Member)
 	case TaskFinished:
+		m.prolongInterruption()
 		m.skipLegacyTask(ev.Task)
 		m.finishTask(ev)
 	case TaskProgressed:
@@ -305,6 +306,7 @@ func (m *Machine) applyObservation(ev Event) {
 	case ReloadObserved:
 		m.observeReload(ev)
 	case Configured:
+		m.noteReleasedServices(&ev.Config.Recovery)
 		m.state.Config = ev.Config
 		m.indexConfig()
 	case RoleReleased:
@@ -312,6 +314,7 @@ func (m *Machine) applyObservation(ev Event) {
 	case Ticked:
 		m.tick()
 	case Resumed:
+		m.observeInterruption(InterruptionObserved{}) // the process that would report its end is gone
 		m.resume()
 	default:
 		m.applyHealth(ev)
@@ -331,6 +334,8 @@ func (m *Machine) applyHealth(ev Event) {
 		m.backOffAfterResets(ev)
 	case PauseObserved:
 		m.state.IsPaused = ev.IsPaused
+	case InterruptionObserved:
+		m.observeInterruption(ev)
 	case SwitchoverRefused:
 		m.noteRefusal()
 	default:

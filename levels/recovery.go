@@ -42,6 +42,8 @@ type RecoveryConfig struct {
 	HasStopTimeout bool       `json:",omitempty"`
 	// Listed are the units of the [[service]] entries.
 	Listed map[Target][]string `json:",omitempty"`
+	// Stopped are the services that no node may run. They are not in Listed.
+	Stopped []string `json:",omitempty"`
 }
 
 // CheckTiming says how much later than this node another one may notice the same change.
@@ -111,12 +113,15 @@ type RecoveryState struct {
 	// WorksSince is since when all services of this master work, or 0. HasWorked means that they did for steadyTime in this term.
 	WorksSince Instant `json:"works_since,omitempty"`
 	HasWorked  bool    `json:"has_worked,omitempty"`
+
+	Interruption Interruption `json:"interruption,omitzero"`
 }
 
 func (r *RecoveryState) clone() *RecoveryState {
 	if r = clone(r); r != nil {
 		r.Peers, r.FaultSince, r.Moves = slices.Clone(r.Peers), maps.Clone(r.FaultSince), slices.Clone(r.Moves)
 		r.Restarts, r.HungUnits = slices.Clone(r.Restarts), slices.Clone(r.HungUnits)
+		r.Interruption.Units = slices.Clone(r.Interruption.Units)
 	}
 
 	return r
@@ -216,6 +221,8 @@ func (m *Machine) failureAction(fault *localFault) FailureAction {
 		return FailureReport
 	case fault.isOfMaster() && (fault.check.NeverPassed || fault.check.Failure == CheckBackendFailed) && !m.wantedBy(RoleVice, fault.unit):
 		return FailureReport // no other node shows that it would do better
+	case m.staysInPlace(fault) && (m.isUnstarted(fault.unit) || m.memberFailureAction() == FailureSwitchover):
+		return FailureRestart
 	case fault.Kind == FaultCheck && fault.unit == "", fault.Kind == FaultPromote, m.isUnstarted(fault.unit):
 		return FailureSwitchover
 	default:
@@ -272,6 +279,7 @@ func (m *Machine) expireRecovery() {
 	}
 	recovery.Moves = slices.DeleteFunc(recovery.Moves, func(at Instant) bool { return m.now >= at.Add(m.state.Config.Recovery.MoveWindow) })
 	m.forgetStops()
+	m.expireInterruption()
 	for i := range recovery.Restarts {
 		restart := &recovery.Restarts[i]
 		restart.IsStuck = restart.IsStuck && (m.state.Role == RoleMaster || m.hasEnded(restart.Unit)) // else the release waits for it
@@ -304,7 +312,7 @@ func (m *Machine) recoveryWake() Instant {
 		at = at.Earlier(recovery.Moves[0].Add(m.state.Config.Recovery.MoveWindow))
 	}
 
-	return at.Earlier(recovery.UnsteadyUntil).Earlier(recovery.LackedUntil).Earlier(m.planRecovery().wake)
+	return at.Earlier(recovery.UnsteadyUntil).Earlier(recovery.LackedUntil).Earlier(recovery.Interruption.Until).Earlier(m.planRecovery().wake)
 }
 
 // hasRecoveryHistory reports whether forgetRecovery would change what the node does.

@@ -111,6 +111,7 @@ func (m *Machine) beginRestart(faults []localFault) {
 	for _, fault := range faults {
 		restart := m.ensureRestart(fault.unit)
 		restart.Attempts++
+		recovery.Interruption.forget(fault.unit)
 		restart.IsShaky = restart.Attempts > 1 && m.now < restart.At.Add(shakyTime)
 		if restart.HasPassed {
 			restart.WarmUps = 0
@@ -204,6 +205,7 @@ func (m *Machine) hasEnded(unit string) bool {
 
 // observeChecks replaces the checks, and records which restarted units pass theirs.
 func (m *Machine) observeChecks(ev ChecksObserved) {
+	m.prolongInterruption()
 	m.state.Checks = slices.Clone(ev.Checks)
 	for _, check := range ev.Checks {
 		if restart := m.restartOf(check.Unit); restart != nil && restart.StopReason == "" && !restart.HasPassed {

@@ -52,7 +52,8 @@ func (m *Machine) recoverStart(p *ParticipantState) Policy {
 		m.markFailed(p.Target, p.Name, p.Reason)
 	}
 	isWorthKeeping := m.servesClients() || m.isListed(p) && isService(p.Name)
-	if run := m.state.Run; run.Sequence == Promote && run.To == RoleMaster && (!isWorthKeeping || m.expectsBetterMaster()) {
+	failsAnywhere := m.isInterrupted() && p.isLasting() && isService(p.Name)
+	if run := m.state.Run; run.Sequence == Promote && run.To == RoleMaster && !failsAnywhere && (!isWorthKeeping || m.expectsBetterMaster()) {
 		m.noteGivingUp()
 
 		return PolicyAbort

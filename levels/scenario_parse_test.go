@@ -32,6 +32,8 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 	case "defaults": // no on_failure is set, and the value is a listed service of master-last or init-0
 		s.config.Recovery.Sequences = []Sequence{Init, Promote, Demote}
 		s.config.Recovery.Listed = map[Target][]string{RoleTarget(RoleMaster, Last): {value}, {Group: "init", Level: 0}: {value}}
+	case "stopped":
+		s.config.Recovery.Stopped = strings.Fields(value)
 	case "flap_limit":
 		s.config.Recovery.MoveLimit = s.number(value)
 	case "failback":

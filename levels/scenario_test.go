@@ -185,6 +185,8 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 		s.step(nodesOf(plain, named))
 	case "checks":
 		s.step(checksOf(named))
+	case "interruption": // with units it begins, without them it ends
+		s.step(InterruptionObserved{Active: len(plain) > 0, Units: plain})
 	case "refused":
 		s.step(SwitchoverRefused{})
 	case "faults":

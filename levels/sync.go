@@ -45,6 +45,7 @@ func (m *Machine) syncUnit(unit string) error {
 	}
 	queue := slices.DeleteFunc(slices.SortedFunc(maps.Keys(m.activeTargets), compareSync), func(t Target) bool { return !m.wants(t, unit) })
 	m.state.Sync = &SyncState{Only: unit, FailedOnly: m.isStalled(), Queue: queue}
+	m.noteInterruption(unit)
 	m.syncNext()
 
 	return nil

@@ -123,7 +123,7 @@ func (r *reader) deriveRecovery() {
 
 		return found
 	}
-	recovery.HasStopTimeout, recovery.Sequences, recovery.Listed = isSet("sequence.demote.timeout"), nil, nil
+	recovery.HasStopTimeout, recovery.Sequences, recovery.Listed, recovery.Stopped = isSet("sequence.demote.timeout"), nil, nil, nil
 	for _, sequence := range []levels.Sequence{levels.Init, levels.Promote, levels.Demote} {
 		if !isSet("sequence." + sequence.String() + ".on_failure") {
 			recovery.Sequences = append(recovery.Sequences, sequence)
@@ -131,6 +131,8 @@ func (r *reader) deriveRecovery() {
 	}
 	for _, service := range sortedServices(c.Services) {
 		if service.Stopped {
+			recovery.Stopped = append(recovery.Stopped, service.Unit)
+
 			continue
 		}
 		if recovery.Listed == nil {

@@ -42,6 +42,7 @@ func eventNames() map[string]levels.Event {
 		"NodesObserved":          levels.NodesObserved{},
 		"ResetsCounted":          levels.ResetsCounted{},
 		"PauseObserved":          levels.PauseObserved{},
+		"InterruptionObserved":   levels.InterruptionObserved{},
 		"SwitchoverRefused":      levels.SwitchoverRefused{},
 		"Ticked":                 levels.Ticked{},
 		"Resumed":                levels.Resumed{},

@@ -56,7 +56,8 @@ func (a *app) serviceStopCommand() *cobra.Command {
 		Use:   "stop UNIT",
 		Short: "Stop a service on all nodes, without a failover",
 		Long: "Stop a service, and keep it stopped until cssc service start, also after a failover or a reboot.\n" +
-			"The addresses and the other services stay. This sets stopped = true in its [[service]].",
+			"The addresses and the other services stay. One that fails meanwhile is restarted in place and\n" +
+			"causes no failover. This sets stopped = true in its [[service]].",
 		Example: "  cssc service stop nginx --reason 'new certificates'",
 		Args:    arguments(1, "UNIT"),
 
@@ -123,7 +124,10 @@ func (c serviceControl) run(ctx context.Context) error {
 		where := fmt.Sprintf("%s on %s", c.unit, diagnose.JoinNodes(nodes, ", "))
 		document := applyDocument{Action: c.action, Changed: true, Plan: []string{"start " + where + ", unless it runs"}}
 		if c.isRestart {
-			document.Plan = []string{"restart " + where, levels.PlanWarning + "if it does not start again, the cluster may move the master role"}
+			document.Plan = []string{
+				"restart " + where, "until shortly after that, a failed service is restarted in place and causes no failover",
+				levels.PlanWarning + "if it does not start again, the cluster may then move the master role",
+			}
 		}
 		if c.isDryRun {
 			return c.showApplied(document)

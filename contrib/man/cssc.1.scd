@@ -157,7 +157,8 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 
 *cssc service restart* _UNIT_
 	Restart the unit where it runs, and wait until its checks pass. Several nodes take turns, the master last, and the first failure
-	ends the command. The restart is no fault and moves no role, but a unit that does not start again is recovered like any other.
+	ends the command. Until 15 s after the restart, a failed service is restarted in place and moves no role. A unit that still
+	does not work then is recovered like any other.
 
 	*--node* _NODE_
 		Restart it only there.

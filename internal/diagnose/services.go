@@ -81,7 +81,7 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 	var units []string
 	for _, service := range status.Services {
 		if command := serviceunit.StartCommand(service.Unit); service.KeptStopped {
-			text := service.Unit + " is stopped on all nodes; to start it: " + command
+			text := service.Unit + " is stopped on all nodes, so a failed service causes no failover; to start it: " + command
 			list = append(list, levels.NewProblem(levels.ProblemServiceStopped, text, command).WithUnit(service.Unit))
 		} else if service.Wanted && !service.Optional && service.State == levels.ServiceStopped {
 			units = append(units, service.Unit)

@@ -191,7 +191,23 @@ func (j *judge) isPassive() bool {
 		j.ever["promote_failure=continue"] || j.ever["init_failure=continue"] || j.ever["promote_failure=retry"] ||
 		j.ever["init_failure=retry"] || j.ever["demote_failure=hold"] || j.ever["demote_failure=retry"]
 
-	return hasPolicy && j.ever["unit-fault"]
+	return hasPolicy && j.ever["unit-fault"] || j.repairsInPlace()
+}
+
+// repairsInPlace reports whether the master keeps its role although a service has a fault there, because another one is kept stopped.
+// A fault of the node ends that.
+func (j *judge) repairsInPlace() bool {
+	m := j.lastMaster
+	if m == nil || !m.hasLease() || m.system.run.settings["stopped"] == "" || m.has(faultNoCarrier) {
+		return false
+	}
+	for f := range m.faults {
+		if slices.Contains(history.Services(), f.of) && f.kind != faultMissing {
+			return true
+		}
+	}
+
+	return false
 }
 
 // isExcused reports whether the operator has given cssc no means to see the outage, has told it not to act, has added the service

@@ -78,6 +78,10 @@ func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) er
 	if err != nil {
 		return fmt.Errorf("reload: change the services: %w", err)
 	}
+	if slices.ContainsFunc(changes, func(c serviceChange) bool { return c.isStopped && c.IsActive }) { // the levels get next only afterwards
+		f.reportInterruption(ctx, true)
+		defer f.reportInterruption(ctx, false)
+	}
 	byRank := map[levels.Level][]string{}
 	for _, change := range changes {
 		if rank := change.level; !change.isWanted && change.IsActive {
@@ -94,4 +98,8 @@ func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) er
 	}
 
 	return nil
+}
+
+func (f *Feature) reportInterruption(ctx context.Context, isActive bool) {
+	_ = f.Tasks.Do(context.WithoutCancel(ctx), func() { f.Push(levels.InterruptionObserved{Active: isActive}) }) // fails only at the exit
 }

@@ -93,6 +93,7 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 		return
 	case isRunning:
 		what, do, f.Facts.Restarting = "restart", f.restart, request.Unit
+		f.Push(levels.InterruptionObserved{Active: true, Units: []string{request.Unit}})
 	}
 	f.LogRun(requester, what+" of a unit", "unit", request.Unit)
 	text := fmt.Sprintf("%s of %s on %s", what, request.Unit, f.Self())
@@ -116,7 +117,10 @@ func (f *Feature) restart(ctx context.Context, unit string) error {
 	}
 	_ = f.readUnits(ctx) // else the next resync shows the result
 
-	return cmp.Or(f.Tasks.Do(context.WithoutCancel(ctx), func() { f.Facts.Restarting = "" }), err)
+	return cmp.Or(f.Tasks.Do(context.WithoutCancel(ctx), func() {
+		f.Facts.Restarting = ""
+		f.Push(levels.InterruptionObserved{})
+	}), err)
 }
 
 // start returns when the levels have tried to start the unit. The status has the result.

@@ -201,3 +201,21 @@ func TestReasonOfAStartReachesTheLog(t *testing.T) {
 		}
 	}, withWeb)
 }
+
+func TestStorageIsNotRestartedBelowAService(t *testing.T) {
+	for _, unit := range []string{"srv-data.mount", "cssc-resource@data.service"} {
+		runClusterTest(t, func(c *cluster) {
+			c.waitPermits()
+			c.applyWeb(webService)
+			err := c.nodes["n2"].agent.StartService(c.t.Context(), levels.ServiceRequest{Node: "n1", Unit: unit, Restart: true, By: "test"})
+			if !errors.Is(err, levels.ErrRefused) || !strings.HasSuffix(err.Error(), ": cssc service stop web") {
+				t.Errorf("%s: got %v, want a refusal that names web", unit, err)
+			}
+		}, withWeb, func(c *cluster) {
+			for _, w := range c.nodes {
+				target := levels.RoleTarget(levels.RoleMaster, 0)
+				w.members[target] = append(w.members[target], unit)
+			}
+		})
+	}
+}

@@ -241,13 +241,25 @@ func (r *reader) checkServices() {
 	}
 }
 
-// mayStoreFor reports whether the entry is a mount that starts before a running service, or with it.
+// StorageUser returns a running service that may keep its data on a mount or a resource of the target, or "".
+func (c Config) StorageUser(unit string, target levels.Target) string {
+	if i := slices.IndexFunc(c.Services, Service{Unit: unit, Target: target}.mayStoreFor); i >= 0 {
+		return c.Services[i].Unit
+	}
+
+	return ""
+}
+
+func isStorage(unit string) bool {
+	return strings.HasSuffix(unit, ".mount") || strings.HasPrefix(unit, names.ResourcePrefix)
+}
+
+// mayStoreFor reports whether the entry is a mount or a resource that starts before a running service, or with it.
 func (s Service) mayStoreFor(other Service) bool {
 	isBefore := other.Target.Plain || other.Target.Level == levels.Last ||
 		s.Target.Level != levels.Last && s.Target.Level <= other.Target.Level
 
-	return strings.HasSuffix(s.Unit, ".mount") && !strings.HasSuffix(other.Unit, ".mount") && !other.Stopped && isBefore &&
-		(s.Role() == other.Role() || s.Role() == RoleAll)
+	return isStorage(s.Unit) && !isStorage(other.Unit) && !other.Stopped && isBefore && (s.Role() == other.Role() || s.Role() == RoleAll)
 }
 
 var (

@@ -149,7 +149,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Returns what a node has seen happen, newest first, as the entries of *cssc log* in *cssc-json*(5). An empty name is this node, and limit 0 means all that fit into one response.
 
 *StartService(s node, s unit, t flags, a{sv} options)*
-	Starts a unit on a node that runs it in its role. Flag 1 also restarts a unit that runs. Returns when the status of that node shows the result, which can take 10 minutes. Fails with Busy while the node starts or stops units. Options: reason (s).
+	Starts a unit on a node that runs it in its role. Flag 1 also restarts a unit that runs. Returns when the status of that node shows the result, which can take 10 minutes. Fails with Busy while the node starts or stops units. The restart of a mount or a resource is refused while a service of its level or a later one is not stopped. Options: reason (s).
 
 *Retry(s sequence, t flags)*
 	Retries the failed participants of the held run; fails with NotHeld if no run is held.

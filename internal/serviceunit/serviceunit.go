@@ -18,11 +18,19 @@ func StartCommand(unit string) string {
 	if strings.HasPrefix(unit, names.UnitPrefix) {
 		return SyncCommand
 	}
+
+	return "cssc service start " + argument(unit)
+}
+
+// StopCommand returns the command that stops a service on all nodes.
+func StopCommand(unit string) string { return "cssc service stop " + argument(unit) }
+
+func argument(unit string) string {
 	if short := strings.TrimSuffix(unit, ".service"); !strings.Contains(short, ".") {
 		unit = short
 	}
 
-	return "cssc service start " + shell.Quote(unit)
+	return shell.Quote(unit)
 }
 
 // Entry attaches a unit to a target.

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -75,7 +76,12 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request startRequ
 
 // begin answers a request, or starts a task that does. The task outlasts a requester that has gone.
 func (f *Feature) begin(requester context.Context, request startRequest, reply chan<- error) {
-	isWanted := slices.ContainsFunc(f.Levels.Services(), func(s levels.ServiceView) bool { return s.Unit == request.Unit && s.Wanted })
+	services, user := f.Levels.Services(), ""
+	at := slices.IndexFunc(services, func(s levels.ServiceView) bool { return s.Unit == request.Unit && s.Wanted })
+	isWanted := at >= 0
+	if isWanted {
+		user = f.Config().StorageUser(request.Unit, services[at].Target)
+	}
 	_, isRunning := f.Levels.Expects(request.Unit)
 	what, do := "start", f.start
 	switch {
@@ -89,6 +95,11 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 		return
 	case isRunning && !request.Restart:
 		reply <- nil
+
+		return
+	case isRunning && user != "":
+		reply <- fmt.Errorf("%w: it cannot be restarted while %s runs, which could then write below the mount point; "+
+			"stop that first, and start it afterwards: %s", levels.ErrRefused, user, serviceunit.StopCommand(user))
 
 		return
 	case isRunning:

@@ -32,6 +32,9 @@ func (f *fakeUnits) InspectServices(ctx context.Context, list serviceunit.List, 
 	for _, name := range names {
 		state := serviceunit.State{Unit: name, Obstacle: f.unstartable[name], IsEnabled: true}
 		_, state.IsActive = f.active[name]
+		if name == "app.service" {
+			state.Needs = []string{webUnit}
+		}
 		for _, entry := range list.Entries {
 			if entry.Unit == name {
 				state.Listed = append(state.Listed, entry.Target)
@@ -55,7 +58,9 @@ func withWeb(c *cluster) {
 			}
 			saved, err := w.newStore().LoadConfig()
 			for _, service := range saved.NodeServices() {
-				w.members[service.Target] = append(w.members[service.Target], service.Unit)
+				if service.Unit == webUnit && !service.Stopped {
+					w.members[service.Target] = append(w.members[service.Target], service.Unit)
+				}
 			}
 
 			return err
@@ -218,4 +223,24 @@ func TestStorageIsNotRestartedBelowAService(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestServiceDoesNotRunWithoutTheOneThatItNeeds(t *testing.T) {
+	const app, stopped = "[[service]]\nunit = \"app\"\n", "stopped = true\n"
+	runClusterTest(t, func(c *cluster) {
+		requireRefusal := func(want string) {
+			_, err := c.apply("n1", tableOf("", "n1", "n2", "n3")+webService+stopped+app)
+			if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want a refusal with %q", err, want)
+			}
+		}
+		c.waitPermits()
+		c.applyWeb(webService + app)
+		requireRefusal("app.service needs web.service; stop it first: cssc service stop app")
+		c.applyWeb(webService + app + stopped)
+		if plan, _ := c.applyWeb(webService + stopped + app + stopped); !strings.Contains(plan, "causes no failover") {
+			t.Errorf("the plan does not say what the stop means for the recovery:\n%s", plan)
+		}
+		requireRefusal("start that first: cssc service start web")
+	}, withWeb)
 }

@@ -51,7 +51,7 @@ func (l Listed) inspect(ctx context.Context, s *session, root string, names []st
 		}
 		unit := t.canonical(name)
 		out[name] = serviceunit.State{
-			Unit: st.id, Obstacle: obstacleOf(st), IsActive: !st.inactive(), Dependents: dependents,
+			Unit: st.id, Obstacle: obstacleOf(st), IsActive: !st.inactive(), Dependents: dependents, Needs: st.needs,
 			Listed: t.listedAt(unit), Attached: t.attachedAt(unit), IsEnabled: enabled[unit], IsGenerated: t.isGenerated(unit),
 			Starters: slices.Concat(starters.texts(unit), t.otherRoles(unit), t.unstartedSubunits(unit)),
 		}

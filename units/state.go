@@ -49,6 +49,7 @@ type state struct {
 	triggers                 []string // what a socket, timer or path starts, and the units in a slice
 	consistsOf               []string // units with PartOf= this one, which stop with it
 	requiredBy               []string // units with Requires= or BindsTo= this one, which also stop with it
+	needs                    []string // Requires, BindsTo and PartOf together: it stops with each of them
 	unitFileState            string
 }
 
@@ -291,6 +292,9 @@ func parseState(properties map[string]dbus.Variant) *state {
 		consistsOf:    value[[]string](properties, "ConsistsOf"),
 		requiredBy:    slices.Concat(value[[]string](properties, "RequiredBy"), value[[]string](properties, "BoundBy")),
 		unitFileState: value[string](properties, "UnitFileState"),
+	}
+	for _, kind := range []string{"Requires", "BindsTo", "PartOf"} {
+		s.needs = append(s.needs, value[[]string](properties, kind)...)
 	}
 	if job := value[[]any](properties, "Job"); len(job) > 0 {
 		s.job, _ = job[0].(uint32)

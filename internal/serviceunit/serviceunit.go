@@ -57,6 +57,8 @@ type State struct {
 	// IsActive means that the unit runs or starts. Dependents are the active units that stop with it.
 	IsActive   bool
 	Dependents []string
+	// Needs are the units with which it stops, by Requires=, BindsTo= or PartOf=.
+	Needs []string
 	// Listed are the targets that the list gives the unit, and Attached those that cssc attach or WantedBy= give it.
 	Listed, Attached []levels.Target
 	// IsEnabled means that a link starts the unit unless it is listed.

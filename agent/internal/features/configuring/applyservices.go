@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -51,7 +52,40 @@ func (f *Feature) checkServices(ctx context.Context, next *config.Config) ([]ser
 		return nil, fmt.Errorf("%w: %w", levels.ErrRefused, firstOf(refusals))
 	}
 
+	if err := f.checkNeeds(ctx, next); err != nil {
+		return nil, err
+	}
+
 	return effects, f.checkAliases(ctx, next)
+}
+
+// checkNeeds refuses a change after which a service would run although it needs a stopped one. systemd would stop it too, and later start
+// it alone. Two units that need each other are exempt, because neither could be stopped first.
+func (f *Feature) checkNeeds(ctx context.Context, next *config.Config) error {
+	services, changed := next.NodeServices(), changedServices(f.Config(), next)
+	stopped := slices.DeleteFunc(slices.Clone(services), func(s config.Service) bool { return !s.Stopped })
+	if len(changed) == 0 || len(stopped) == 0 {
+		return nil
+	}
+	states, err := resync.InspectServices(ctx, f.Units.Port, next, config.ChangedServices(nil, services))
+	if err != nil {
+		return err
+	}
+	needs := func(a, b config.Service) bool { return slices.Contains(states[a.Unit].Needs, states[b.Unit].Unit) }
+	for _, needed := range stopped {
+		for _, user := range services {
+			switch {
+			case user.Stopped || !needs(user, needed) || needs(needed, user):
+			case slices.Contains(changed, needed.Unit):
+				return fmt.Errorf("%w: %s needs %s; stop it first: %s", levels.ErrRefused, user.Unit, needed.Unit, serviceunit.StopCommand(user.Unit))
+			case slices.Contains(changed, user.Unit):
+				return fmt.Errorf("%w: %s needs %s, which is stopped; start that first: %s",
+					levels.ErrRefused, user.Unit, needed.Unit, serviceunit.StartCommand(needed.Unit))
+			}
+		}
+	}
+
+	return nil
 }
 
 // checkAliases refuses a check of a service that is listed by an alias. It would never run, because members have their own names.

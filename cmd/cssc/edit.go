@@ -145,6 +145,7 @@ func (a *app) planEdit(ctx context.Context, agent *connection, e edit.Edit, base
 	if e.Starts && !flags.force {
 		p.follower.subjects = []string{e.Subject}
 	}
+	p.follower.partialOutcome = e.PartialOutcome
 	if p.follower.outcome = e.Outcome(text); e.Invites { // also if the node was listed before, so that a repeated playbook gets it
 		p.follower.joinCommand = a.joinCommandLine
 	}

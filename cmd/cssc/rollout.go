@@ -32,6 +32,8 @@ type rolloutFollower struct {
 	isQuiet bool
 	// outcome, unless empty, is the last line after a complete rollout.
 	outcome string
+	// partialOutcome, unless empty, replaces it while a node is away.
+	partialOutcome string
 	// subjects are the units and IP addresses that must work after the change.
 	subjects []string
 	// joinCommand, unless nil, returns the command for a new node. It needs the new configuration.
@@ -103,7 +105,10 @@ func (f *rolloutFollower) report(ctx context.Context, document applyDocument, no
 }
 
 func (f *rolloutFollower) resultLine(last rollout) string {
-	switch {
+	switch away := last.in(levels.RolloutAway); {
+	case f.partialOutcome != "" && len(away) > 0:
+		return f.planText("", []string{levels.PlanWarning + "not done on " + joinNodes(away) + ", where it may still run"}) +
+			f.doneLine(f.partialOutcome) + "\n"
 	case f.outcome != "":
 		return f.doneLine(f.outcome) + "\n"
 	case f.isQuiet:

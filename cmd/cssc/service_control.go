@@ -33,11 +33,11 @@ func (a *app) serviceRestartCommand() *cobra.Command {
 
 		ValidArgsFunction: a.completeEntries(edit.ServiceArray, "unit"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := edit.StopService(args[0], false)
+			unit, err := edit.ServiceUnit(control.action, args[0])
 			if err != nil {
 				return err
 			}
-			control.unit, control.only = e.Subject, levels.NodeID(node)
+			control.unit, control.only = unit, levels.NodeID(node)
 
 			return control.run(cmd.Context())
 		},
@@ -117,7 +117,7 @@ type serviceControl struct {
 
 func (c serviceControl) run(ctx context.Context) error {
 	return c.withAgent(ctx, operationTimeout, func(ctx context.Context, agent *connection) error {
-		nodes, err := c.findNodes(ctx, agent)
+		nodes, away, err := c.findNodes(ctx, agent)
 		if err != nil {
 			return c.wrap(err)
 		}
@@ -129,7 +129,11 @@ func (c serviceControl) run(ctx context.Context) error {
 				levels.PlanWarning + "if it does not start again, the cluster may then move the master role",
 			}
 		}
-		if c.isDryRun {
+		var notDone []string
+		if len(away) > 0 {
+			notDone = []string{levels.PlanWarning + "not done on " + diagnose.JoinNodes(away, ", ") + ", which cannot be reached"}
+		}
+		if document.Plan = append(document.Plan, notDone...); c.isDryRun {
 			return c.showApplied(document)
 		}
 		for _, node := range nodes {
@@ -138,65 +142,97 @@ func (c serviceControl) run(ctx context.Context) error {
 			}
 			document.Nodes = append(document.Nodes, levels.NodeRollout{Node: node, State: levels.RolloutActive})
 		}
+		for _, node := range away {
+			document.Nodes = append(document.Nodes, levels.NodeRollout{Node: node, State: levels.RolloutAway})
+		}
 		verb := map[bool]string{true: "is restarted", false: "runs"}[c.isRestart]
 
-		return c.printResult(document, "%s\n", c.doneLine(fmt.Sprintf("%s %s on %s", c.unit, verb, diagnose.JoinNodes(nodes, ", "))))
+		return c.printResult(document, "%s%s\n", c.planText("", notDone),
+			c.doneLine(fmt.Sprintf("%s %s on %s", c.unit, verb, diagnose.JoinNodes(nodes, ", "))))
 	})
 }
 
 func (c serviceControl) wrap(err error) error { return fmt.Errorf("%s %s: %w", c.action, c.unit, err) }
 
-// findNodes returns the nodes that should run the unit now, the master last.
-func (c serviceControl) findNodes(ctx context.Context, agent *connection) (nodes []levels.NodeID, _ error) {
+// findNodes returns the nodes that should run the unit now, the master last. away are those that may run it and are unreachable.
+func (c serviceControl) findNodes(ctx context.Context, agent *connection) (nodes, away []levels.NodeID, _ error) {
 	status, err := agent.Status(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var isKnown bool
 	for _, node := range diagnose.NodeNames(status.Nodes, func(node levels.NodeView) bool { return node.Alive || node.Self }) {
 		there, err := agent.NodeStatus(ctx, string(node))
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		at := slices.IndexFunc(there.Services, func(s levels.ServiceView) bool { return s.Unit == c.unit })
 		switch isKnown = isKnown || at >= 0; {
 		case at < 0:
 		case there.Services[at].KeptStopped:
-			return nil, cli.Fail(cli.Refused, errKeptStopped, "start it: "+serviceunit.StartCommand(c.unit))
-		case there.Services[at].Wanted && (c.only == "" || c.only == node):
-			nodes = append(nodes, node)
+			return nil, nil, cli.Fail(cli.Refused, errKeptStopped, "start it: "+serviceunit.StartCommand(c.unit))
+		default:
+			if away = c.awayNodes(status, there.Services[at].Target); there.Services[at].Wanted && (c.only == "" || c.only == node) {
+				nodes = append(nodes, node)
+			}
 		}
 	}
 	switch at := slices.Index(nodes, status.Master); {
 	case at >= 0:
-		return append(slices.Delete(nodes, at, at+1), status.Master), nil
+		return append(slices.Delete(nodes, at, at+1), status.Master), away, nil
 	case len(nodes) > 0:
-		return nodes, nil
+		return nodes, away, nil
 	case !isKnown:
-		return nil, cli.Fail(cli.Refused, errors.New("the cluster has no such service"), "list the services: cssc service list")
+		return nil, nil, cli.Fail(cli.Refused, errors.New("the cluster has no such service"), "list the services: cssc service list")
+	case len(away) > 0:
+		return nil, nil, cli.Fail(cli.Unreachable, fmt.Errorf("%s cannot be reached", diagnose.JoinNodes(away, ", ")),
+			"find out why: cssc explain")
 	case c.only != "":
-		return nil, cli.Fail(cli.Refused, fmt.Errorf("it does not run on %.80q", c.only), "see where it runs: cssc service list")
+		return nil, nil, cli.Fail(cli.Refused, fmt.Errorf("it does not run on %.80q", c.only), "see where it runs: cssc service list")
 	default:
-		return nil, cli.Fail(cli.Refused, errors.New("no reachable node has its role now"), "find out why: cssc explain")
+		return nil, nil, cli.Fail(cli.Refused, errors.New("no reachable node has its role now"), "find out why: cssc explain")
 	}
+}
+
+// awayNodes returns the unreachable nodes that may still run the units of a target. Those of the master and the vice end with the lease.
+func (c serviceControl) awayNodes(status *levels.Status, target levels.Target) []levels.NodeID {
+	role, err := levels.ParseRole(target.Group)
+
+	return diagnose.NodeNames(status.Nodes, func(node levels.NodeView) bool {
+		return !node.Alive && !node.Self && node.Eligible && !node.State.HasLeft() && (err != nil || !role.Leads()) &&
+			(c.only == "" || c.only == node.Node)
+	})
 }
 
 // runOn waits until the unit works on a node, or has failed.
 func (c serviceControl) runOn(ctx context.Context, agent *connection, node levels.NodeID) error {
+	before, err := agent.NodeStatus(ctx, string(node))
+	if err != nil {
+		return c.wrap(err)
+	}
 	request := levels.ServiceRequest{Node: node, Unit: c.unit, Restart: c.isRestart, Reason: c.reason}
-	err := agent.StartService(ctx, request)
+	err = agent.StartService(ctx, request)
 	for end := time.Now().Add(busyNodeTimeout); errors.Is(err, levels.ErrBusy) && time.Now().Before(end) && cli.Sleep(ctx, cli.PollInterval); {
 		err = agent.StartService(ctx, request)
 	}
 	if code, _ := cli.Classify(err); err != nil && code == cli.Failed && ctx.Err() == nil {
+		if status, readErr := agent.NodeStatus(ctx, string(node)); readErr == nil && isGivingUp(status, c.unit) {
+			return cli.Fail(code, c.wrap(fmt.Errorf("a change of role on %s has overtaken it", node)),
+				"see where it runs now: cssc service list", "find out why: cssc log")
+		}
+
 		return cli.Fail(code, c.wrap(err), diagnose.JournalHint(node, c.unit), "see what the cluster has done about it: cssc status")
 	} else if err != nil {
 		return c.wrap(err)
 	}
 	wait := verdictWait{progress: &progress{app: c.app}, agent: agent, failedCode: cli.Failed}
 	wait.done = fmt.Sprintf("%s %s: systemd was asked to start it", c.action, c.unit)
+	if !c.isRestart && hasProcess(before, c.unit) {
+		wait.done = fmt.Sprintf("%s %s: it runs already", c.action, c.unit)
+		wait.hints = []string{"restart it: " + serviceunit.RestartCommand(c.unit)}
+	}
 	wait.judge = func(status *levels.Status) diagnose.Verdict {
-		if !slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return s.Unit == c.unit && s.Wanted }) {
+		if isGivingUp(status, c.unit) {
 			return diagnose.Verdict{Failure: string(node) + " has given up its role meanwhile", Hints: []string{"find out why: cssc log"}}
 		}
 
@@ -204,4 +240,19 @@ func (c serviceControl) runOn(ctx context.Context, agent *connection, node level
 	}
 
 	return wait.run(ctx, node)
+}
+
+// isGivingUp reports whether the node has left the role in which it ran the unit, or is leaving it.
+func isGivingUp(status *levels.Status, unit string) bool {
+	isDemoting := status.Run != nil && status.Run.Sequence == levels.Demote && status.Run.Phase != levels.PhaseFinished
+
+	return !slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool {
+		return s.Unit == unit && s.Wanted && (!isDemoting || s.Target.Group != status.Role.String())
+	})
+}
+
+// hasProcess reports whether the unit runs, as far as its checks tell.
+func hasProcess(status *levels.Status, unit string) bool {
+	return slices.ContainsFunc(status.Checks, func(c levels.CheckView) bool { return c.Unit == unit && c.State != levels.CheckIdle }) &&
+		!slices.ContainsFunc(status.EndedMembers, func(m levels.MemberView) bool { return m.Unit == unit })
 }

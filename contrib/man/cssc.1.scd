@@ -158,7 +158,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 *cssc service restart* _UNIT_
 	Restart the unit where it runs, and wait until its checks pass. Several nodes take turns, the master last, and the first failure
 	ends the command. Until 15 s after the restart, a failed service is restarted in place and moves no role. A unit that still
-	does not work then is recovered like any other.
+	does not work then is recovered like any other. A warning names the unreachable nodes that may run the unit.
 
 	*--node* _NODE_
 		Restart it only there.

@@ -25,6 +25,9 @@ func StartCommand(unit string) string {
 // StopCommand returns the command that stops a service on all nodes.
 func StopCommand(unit string) string { return "cssc service stop " + argument(unit) }
 
+// RestartCommand returns the command that restarts a service.
+func RestartCommand(unit string) string { return "cssc service restart " + argument(unit) }
+
 func argument(unit string) string {
 	if short := strings.TrimSuffix(unit, ".service"); !strings.Contains(short, ".") {
 		unit = short

@@ -28,6 +28,8 @@ type Edit struct {
 	Starts bool
 	// IsQuiet means that the command prints only its warnings and its result.
 	IsQuiet bool
+	// PartialOutcome, unless empty, replaces the outcome while a node is away.
+	PartialOutcome string
 
 	// array is the array of tables with the entries for which isSubject returns true.
 	array     string

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
@@ -56,10 +57,14 @@ func RemoveService(name string) (Edit, error) {
 // StopService returns the edit that keeps a service stopped on all nodes, or with stops false the one that ends that.
 func StopService(name string, stops bool) (Edit, error) {
 	e, err := serviceEdit(map[bool]string{true: "service stop", false: "service start"}[stops], name)
-	e.Starts, e.IsQuiet = !stops, true
+	if e.Starts, e.IsQuiet = !stops, true; stops {
+		e.PartialOutcome = e.Subject + " is stopped on the reachable nodes, until you run: " + serviceunit.StartCommand(e.Subject)
+	}
 	e.change = func(text *tomltext.Document, found []int) error {
 		if len(found) == 0 {
-			return cli.Fail(cli.Refused, errors.New("the cluster has no such [[service]]"), "list the services: cssc service list")
+			return cli.Fail(cli.Refused, errors.New("the cluster has no such [[service]]"),
+				"if the unit is only attached to a level, add it first, with its --role and --level: cssc service add "+shell.Quote(e.Subject),
+				"list the services: cssc service list")
 		}
 		for i := range found {
 			if err := putEntry(text, ServiceArray, found[i:], unlessEmpty("stopped", stops)); err != nil {
@@ -89,6 +94,13 @@ type serviceOptions struct {
 	check *tomltext.Field
 	// startPeriod is for all checks of the unit, or nil.
 	startPeriod *tomltext.Field
+}
+
+// ServiceUnit returns the unit that the argument of a command names.
+func ServiceUnit(action, name string) (string, error) {
+	e, err := serviceEdit(action, name)
+
+	return e.Subject, err
 }
 
 func serviceEdit(action, name string) (Edit, error) {

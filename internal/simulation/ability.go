@@ -228,8 +228,9 @@ func (j *judge) isExcused(service string) bool {
 }
 
 // helpless returns a service that is down, and that an operator could bring back on a healthy node. It is empty if there is none.
+// The database goes first, because its data decide which node may be master.
 func (j *judge) helpless() string {
-	for _, c := range j.clients {
+	for _, c := range slices.Backward(j.clients) {
 		if !j.isServed(c.service) && len(j.candidates(c.service)) > 0 {
 			return c.service
 		}

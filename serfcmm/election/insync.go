@@ -177,7 +177,8 @@ func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {
 	case !ev.AcceptsDataLoss:
 		return requestError(takingOver, ErrDataLoss, "this node is no candidate: %s", m.outOfSyncText(gone))
 	case hasVotes && m.presentMember() != "":
-		return requestError(takingOver, ErrNotNeeded, "%s is in sync and can take over without a loss", m.presentMember())
+		return requestError(takingOver, ErrNotNeeded, "%s is in sync and can take over without a loss; if it does not, run there: cssc status",
+			m.presentMember())
 	case hasVotes && m.ownObstacle() != "":
 		return requestError(takingOver, ErrNotNeeded, "this node cannot be the master: %s", m.ownObstacle())
 	case m.isPausedAgainst(m.me()) && !slices.ContainsFunc(gone, paused.is):

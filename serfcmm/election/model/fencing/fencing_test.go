@@ -23,8 +23,15 @@ func scenarios() []scenario {
 	three := func(c *setup) outcome { return explore(newTrio(c), c) }
 	heir := func(c *setup) outcome { return explore(newHeirs(c), c) }
 	change := func(c *setup) outcome { return explore(newChanges(), c) }
+	vacancy := func(c *setup) outcome { return explore(newClaimants(), c) }
 
 	return []scenario{
+		{
+			name: "vacancy", explore: vacancy, setup: setup{terms: 3, versions: 3, goal: claimStep}, quick: number{2, 2},
+			flaws: []flaw{
+				claimsBlindly, aloneByVotes, unprovenProbe, nobodyYields, bothYield, sharedTerms, changeAlone, higherTermWins, nextGeneration,
+			},
+		},
 		{
 			name: "pair", explore: two, setup: setup{terms: 4, versions: 4, goal: takeoverStep}, quick: number{2, 3},
 			flaws: []flaw{

@@ -1,6 +1,7 @@
 // Package fencing is a model of the rules of docs/internals/fencing.md: the takeover of two nodes, the holder, the watchdog, the
-// pause, and the retirement of a voter. It visits every state of small clusters. Then it removes one rule at a time, and must find a
-// bad history. "make model" runs all of it, and -v prints the histories.
+// pause, the retirement of a voter, and the takeover of a vacant address.
+// It visits every state of small clusters. Then it removes one rule at a time, and must find a bad history.
+// "make model" runs all of it, and -v prints the histories.
 //
 // The model assumes:
 //
@@ -107,12 +108,16 @@ const (
 	staleMaster
 	termFalls
 	pauseBroken
+	sharedTerm
+	notOneRemains
+	changeLost
 )
 
 func (v violation) String() string {
 	return []string{
 		"holds", "two masters", "services on two nodes", "both fence", "a stale node takes over",
-		"the term does not rise", "takeover or fencing in a pause",
+		"the term does not rise", "takeover or fencing in a pause", "two masters of one term", "not exactly one master remains",
+		"an acknowledged change is lost",
 	}[v]
 }
 

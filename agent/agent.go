@@ -45,6 +45,8 @@ type Ports struct {
 	Fence fenceRunner
 	// Watchdog can be nil. Then no hardware watchdog is armed.
 	Watchdog watchdogPort
+	// Addresses can be nil. Then no node takes over by a probe.
+	Addresses addressProber
 	// Notify can be nil.
 	Notify Notifier
 	Clock  Clock

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/features/services"
 	"github.com/cssc-ha/cssc/agent/internal/features/standbys"
 	"github.com/cssc-ha/cssc/agent/internal/features/supervise"
+	"github.com/cssc-ha/cssc/agent/internal/features/twins"
 	"github.com/cssc-ha/cssc/agent/internal/features/voters"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 )
@@ -49,6 +50,7 @@ func addFeatures(h *host.Host, options *Options) (f features) {
 	f.history = history.New(h, ports.Store)
 	f.lifecycle = lifecycle.New(h, lifecycle.Ports{System: ports.System, Store: ports.Store})
 	f.services = services.New(h)
+	twins.Add(h, ports.Addresses) // after fencing, whose report it completes
 	supervise.Add(h, ports.DialChecker)
 	alerts.Add(h, ports.Alerts, ports.Store)
 	nodewatch.Add(h)

@@ -7,6 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/alert"
 	"github.com/cssc-ha/cssc/internal/fence"
 	"github.com/cssc-ha/cssc/internal/watchdog"
@@ -203,4 +204,9 @@ type Endpoints interface {
 	Listen(address string)
 	// Problem returns why the address cannot be used, and what to do. It is empty without a problem.
 	Problem() string
+}
+
+// addressProber asks cssc-address.service who has the master's addresses.
+type addressProber interface {
+	Probe(ctx context.Context, request addressunit.ProbeRequest) addressunit.ProbeResult
 }

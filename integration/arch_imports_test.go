@@ -60,7 +60,7 @@ func rules() map[string]rule {
 		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
-		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/watchdog", "x/sys",
+		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/vacancy", "internal/watchdog", "x/sys",
 	}
 
 	return map[string]rule{
@@ -102,6 +102,7 @@ func rules() map[string]rule {
 		"internal/reach":      {std: pure, imports: []string{"levels"}},
 		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
 		"internal/standby":    {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels"}},
+		"internal/vacancy":    {std: pure, imports: []string{"internal/addressunit", "internal/agreed", "serfcmm/election"}},
 		"internal/shell":      {std: pure},
 		"internal/names":      {std: []string{}},
 		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode"})},

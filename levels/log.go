@@ -9,6 +9,7 @@ type LogKind string
 const (
 	LogMaster        LogKind = "master"        // Node is the master of Term
 	LogNoMaster      LogKind = "no-master"     // Node has known no master for some seconds
+	LogTwoMasters    LogKind = "two-masters"   // both nodes were master, and Node has given up
 	LogOutage        LogKind = "outage"        // a service of the master cannot be used
 	LogServing       LogKind = "serving"       // all services of the master, Node, can be used
 	LogNodeLost      LogKind = "node-lost"     // Node is down or unreachable

@@ -57,7 +57,7 @@ type Status struct {
 	Replication []ReplicationView `json:"replication,omitempty"`
 	// FenceDevices are the devices with which this node would fence the others.
 	FenceDevices []FenceDevice `json:"fence_devices,omitempty"`
-	// Succession is set on two voters with two_node = "fence".
+	// Succession is set on two voters with two_node = "fence" or "available".
 	Succession *Succession `json:"succession,omitempty"`
 	// Pause is nil unless the cluster is paused.
 	Pause *PauseView `json:"pause,omitempty"`

@@ -1,6 +1,6 @@
 package levels
 
-// Succession says whether two voters with two_node = "fence" can fail over by themselves.
+// Succession says whether two voters with two_node = "fence" or "available" can fail over by themselves.
 type Succession struct {
 	// Master is the master, or without one the other voter. Successor is the node that would power it off and take over.
 	Master    NodeID `json:"master"`
@@ -8,6 +8,8 @@ type Succession struct {
 	// Ready reports that the successor has the right to do so, and a working device. Otherwise Why says what is missing.
 	Ready bool   `json:"ready"`
 	Why   string `json:"why,omitempty"`
+	// ByProbe reports two_node = "available": Successor powers nothing off, and takes over if nobody answers for the master's address.
+	ByProbe bool `json:"by_probe,omitempty"`
 	// Fencing reports that this node is trying to power off Master.
 	Fencing bool `json:"fencing,omitempty"`
 }

@@ -25,6 +25,7 @@ func (r *reader) check() {
 	r.checkAddresses()
 	r.checkResources()
 	r.checkServices()
+	r.checkAvailable()
 	core := &r.config.Levels
 	if core.MaxRegistrationsPerClient > core.MaxRegistrations {
 		if place, set := r.places["limits.registrations_per_client"]; set {

@@ -122,8 +122,8 @@ type Mastership struct {
 	FlapLimit int
 	// FlapWindow is the period for FlapLimit. The default is 10 min.
 	FlapWindow time.Duration
-	// TwoNode is "hold" or "fence". With both, the master of two voters continues alone. With "fence", the other node
-	// switches a lost master off and takes over.
+	// TwoNode is "hold", "fence" or "available". With each, the master of two voters continues alone. With "fence", the other node
+	// switches a lost master off and takes over. With "available", it takes over if nobody answers for the master's addresses.
 	TwoNode string
 	// SelfFence is "off" or "reboot".
 	SelfFence string

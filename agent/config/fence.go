@@ -16,8 +16,9 @@ import (
 
 // The values of two_node.
 const (
-	TwoNodeHold  = "hold"
-	TwoNodeFence = "fence"
+	TwoNodeHold      = "hold"
+	TwoNodeFence     = "fence"
+	TwoNodeAvailable = "available"
 )
 
 const (

@@ -26,7 +26,7 @@ const (
 // others.
 func (r *reader) mastership(t *table) {
 	m := &r.config.Mastership
-	profile := m.Profile
+	profile, twoNode := m.Profile, m.TwoNode
 	t.choice("profile", []string{"default", "fast", "floor", "wide"}, &profile)
 	if profile != m.Profile {
 		m.Profile, m.Lease = profile, profileLease(profile)
@@ -45,7 +45,10 @@ func (r *reader) mastership(t *table) {
 	t.integer("flap_limit", 0, election.MaxChanges, &m.FlapLimit)
 	t.duration("flap_window", time.Second, maxDuration, &m.FlapWindow)
 	t.duration("failback", 0, maxDuration, &r.config.Levels.Recovery.Failback)
-	t.choice("two_node", []string{TwoNodeHold, TwoNodeFence}, &m.TwoNode)
+	t.choice("two_node", []string{TwoNodeHold, TwoNodeFence, TwoNodeAvailable}, &m.TwoNode)
+	if m.TwoNode != twoNode {
+		t.recordPlace("two_node")
+	}
 	t.flag("require_stopped", &m.RequireStopped)
 	if t.text("watchdog", &m.Watchdog) && m.Watchdog != "" && !regexp.MustCompile(`^/dev(/\w[\w.:+-]*)+$`).MatchString(m.Watchdog) {
 		t.problem("watchdog", `%.80q is not the path of a device, like "/dev/watchdog0"`, m.Watchdog)
@@ -181,7 +184,7 @@ func (c Config) Election() election.Config {
 		RenewEvery: m.RenewEvery, AnsweredEvery: election.AnsweredInterval(m.RenewEvery, m.CeaseAfter),
 		CeaseAfter: m.CeaseAfter, KillMargin: m.KillMargin, Stagger: m.Stagger, RestartGrace: m.RestartGrace,
 		ViceFallback: c.HasFallbackAddress(), FallbackIfUnfit: c.allViceAddressesFallBack(),
-		TwoNodeHold: m.TwoNode == TwoNodeHold || m.TwoNode == TwoNodeFence, FlapLimit: m.FlapLimit, FlapWindow: m.FlapWindow,
+		TwoNodeHold: m.TwoNode != "", Available: c.IsAvailable(), FlapLimit: m.FlapLimit, FlapWindow: m.FlapWindow,
 	}
 	for _, node := range c.Nodes {
 		result.Nodes = append(result.Nodes, election.Node{ID: election.NodeID(node.Name), Vote: node.Vote, Eligible: node.Eligible})

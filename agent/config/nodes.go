@@ -154,7 +154,7 @@ func (r *reader) checkVoters(nodes []Node) {
 	voters := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return !n.Vote })
 	count := len(voters)
 	switch {
-	case count == 0, count == 2 && r.config.Mastership.TwoNode == TwoNodeFence:
+	case count == 0, count == 2 && r.config.Mastership.TwoNode != TwoNodeHold:
 	case count == 1:
 		r.warn(r.nodes[voters[0].Name],
 			"only node %q has a vote: without it no other node can become master; remove vote = false from at least two more", voters[0].Name)

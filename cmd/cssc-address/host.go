@@ -27,6 +27,7 @@ type systemHost struct {
 	request request
 	address config.Address
 	kernel  *kernel
+	sockets *socketTable
 	record  *lease.Follower
 	timer   *lease.Timer
 	// end ends the work on the address, and isEnding reports that it was ended.
@@ -44,13 +45,13 @@ type systemHost struct {
 
 // hold keeps an address until ctx ends or its request is withdrawn.
 func (k *kernel) hold(ctx context.Context, r request, unit unitPort) error {
-	return k.withHost(ctx, r, unit, func(ctx context.Context, host host) error {
+	return k.withHost(ctx, r, unit, &k.packets, func(ctx context.Context, host host) error {
 		return (&holder{host: host, role: r.Role, force: r.Force, fallback: r.Fallback}).run(ctx)
 	})
 }
 
 // withHost calls work with the access to the node for one address.
-func (k *kernel) withHost(ctx context.Context, r request, unit unitPort, work func(context.Context, host) error) error {
+func (k *kernel) withHost(ctx context.Context, r request, unit unitPort, sockets *socketTable, work func(context.Context, host) error) error {
 	timer, err := lease.NewTimer()
 	if err != nil {
 		return err
@@ -62,7 +63,7 @@ func (k *kernel) withHost(ctx context.Context, r request, unit unitPort, work fu
 	record := lease.NewFollower(cmp.Or(r.Record, recordOf(r.Role)))
 	defer record.Close()
 	s := &systemHost{
-		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, record: record, timer: timer,
+		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, sockets: sockets, record: record, timer: timer,
 		request: r, end: cancel, wokeAt: k.clock.Now() - int64(retryInterval), link: r.Link, heldOn: r.Link,
 		isEnding: func() bool { return ctx.Err() != nil },
 	}
@@ -210,7 +211,7 @@ func (s *systemHost) follow(link *netlink.LinkAttrs) (err error) {
 	s.leave()
 	if len(link.HardwareAddr) == hardwareLength && link.Flags&net.FlagLoopback == 0 {
 		on := &net.Interface{Index: link.Index, Name: link.Name, HardwareAddr: link.HardwareAddr}
-		s.near, err = s.kernel.packets.join(on, s.address.IP.Addr(), pacer{rate: s.request.Rate, now: s.now})
+		s.near, err = s.sockets.join(on, s.address.IP.Addr(), pacer{rate: s.request.Rate, now: s.now})
 	}
 
 	return err

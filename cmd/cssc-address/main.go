@@ -146,7 +146,7 @@ func (c *command) execute(ctx context.Context) error {
 		return stop(addressunit.RunDir, c.IP.Addr(), k.release)
 	}
 	if c.probe {
-		return k.withHost(ctx, c.request, unitPort{}, probeUnused)
+		return k.withHost(ctx, c.request, unitPort{}, &k.packets, probeUnused)
 	}
 	lease.LockProgram()
 	if c.serve {

@@ -20,7 +20,6 @@ import (
 )
 
 const (
-	socketName = "socket"
 	// invocationPrefix and the name of a unit form a link to its invocation ID, which exists until the unit is inactive.
 	invocationPrefix = "/run/systemd/units/invocation:"
 	// holderTimeout bounds the wait for a holder that does not run.
@@ -122,7 +121,7 @@ func start(ctx context.Context, dir string, r request) error {
 }
 
 func askHolder(ctx context.Context, dir string, ip netip.Addr) (string, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "unix", filepath.Join(dir, socketName))
+	conn, err := new(net.Dialer).DialContext(ctx, "unix", filepath.Join(dir, addressunit.SocketName))
 	if err != nil {
 		return "", err
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -26,6 +27,8 @@ type server struct {
 	dir string
 	// hold keeps the address of a request until ctx ends or the request is withdrawn.
 	hold func(ctx context.Context, r request, unit unitPort) error
+	// probe answers a question of the agent.
+	probe func(context.Context, addressunit.ProbeRequest) addressunit.ProbeResult
 	// stopUnit asks systemd to stop a unit, and returns when the request may be repeated.
 	stopUnit func(ctx context.Context, unit string)
 
@@ -52,10 +55,10 @@ type unitPort struct {
 // serve runs the holder. It returns only with an error.
 func serve(ctx context.Context, k *kernel) error {
 	s := &server{
-		dir: addressunit.RunDir, hold: k.hold, stopUnit: newStopper().stop,
+		dir: addressunit.RunDir, hold: k.hold, probe: k.probeAll, stopUnit: newStopper().stop,
 		tasks: map[netip.Addr]*task{}, problems: map[netip.Addr]string{},
 	}
-	path := filepath.Join(s.dir, socketName)
+	path := filepath.Join(s.dir, addressunit.SocketName)
 	_ = os.Remove(path) // that of the last process
 	listener, err := new(net.ListenConfig).Listen(ctx, "unix", path)
 	if err != nil {
@@ -107,9 +110,14 @@ func (s *server) accept(ctx context.Context, conn net.Conn) {
 	_, _ = fmt.Fscanln(conn, &text)
 	if ip, err := netip.ParseAddr(text); err == nil {
 		s.begin(ctx, ip, conn)
-	} else {
-		_ = conn.Close()
+
+		return
 	}
+	var asked addressunit.ProbeRequest
+	if json.Unmarshal([]byte(text), &asked) == nil {
+		_ = json.NewEncoder(conn).Encode(s.probe(ctx, asked)) //nolint:errchkjson // the agent notices a missing answer
+	}
+	_ = conn.Close()
 }
 
 // begin replaces the task of an address. client waits for the answer, or is nil.

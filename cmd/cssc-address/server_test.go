@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
 )
 
 // heldAddress is one call of server.hold, which the test controls.
@@ -43,7 +45,7 @@ func (s *testServer) ip() netip.Addr { return s.request.IP.Addr() }
 // run starts a holder. exit ends it.
 func (s *testServer) run() (exit func()) {
 	s.t.Helper()
-	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "unix", filepath.Join(s.dir, socketName))
+	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "unix", filepath.Join(s.dir, addressunit.SocketName))
 	if err != nil {
 		s.t.Fatal(err)
 	}

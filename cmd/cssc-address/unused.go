@@ -36,17 +36,29 @@ func findUser(host host) (string, error) {
 	}
 	user, err := host.user()
 	if errors.Is(err, errThrottled) || err == nil && user == "" { // no client waits, so a slow machine gets more time than before a takeover
-		for err = host.ask(everybody, ofFirstProbe); errors.Is(err, errThrottled); err = host.ask(everybody, ofFirstProbe) {
-			host.wait(nextMultiple(host.now(), renewInterval/2))
-		}
-		for end := host.now() + int64(probes*answerTimeout); host.now() < end; {
-			host.wait(end)
-		}
-		user = host.heard().user
+		user, err = askEverybody(host)
 	}
 	if err != nil || user == "" {
 		return "", err
 	}
+
+	return confirmUser(host, user)
+}
+
+// askEverybody sends one probe, and returns the hardware address in a claim, or "".
+func askEverybody(host host) (user string, err error) {
+	for err = host.ask(everybody, ofFirstProbe); errors.Is(err, errThrottled); err = host.ask(everybody, ofFirstProbe) {
+		host.wait(nextMultiple(host.now(), renewInterval/2))
+	}
+	for end := host.now() + int64(probes*answerTimeout); host.now() < end; {
+		host.wait(end)
+	}
+
+	return host.heard().user, err
+}
+
+// confirmUser returns the hardware address if that machine answers itself, or else "".
+func confirmUser(host host, user string) (string, error) {
 	for question := newInquiry(user); ; host.wait(max(question.due, host.now()+int64(probeInterval))) {
 		switch result, err := question.step(host, ofInquiry); {
 		case err != nil, result == unused:

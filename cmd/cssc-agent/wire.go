@@ -23,6 +23,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/sdnotify"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
@@ -165,7 +166,8 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Files: validatingFiles{configFiles{s.configDir, n.peerNode.Load}, n.system, s.runDir}, AskAt: askAt, DialChecker: dialChecker,
 			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer, Pause: pause,
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
-			Watchdog: watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
+			Addresses: addressunit.Prober{Dir: addressunit.RunDir},
+			Watchdog:  watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
 		},
 		Journal: handler, Version: version, Incarnation: incarnation,
 		Load: load, Digest: func() string { return config.Digest(s.configDir) },

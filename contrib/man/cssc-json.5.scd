@@ -276,6 +276,7 @@ succession.master                              string
 succession.successor                           string
 succession.ready                               boolean
 succession.why                                 string, optional
+succession.by_probe                            boolean, optional
 succession.fencing                             boolean, optional
 pause                                          object, optional
 pause.master                                   string

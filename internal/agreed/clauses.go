@@ -18,5 +18,6 @@ func (s *State) Clauses() election.Clauses {
 		Pause:     s.Pause.clause(),
 		InSync:    s.InSync.clause(),
 		Successor: s.Successor.clause(),
+		Probe:     s.Probe.clause(),
 	}
 }

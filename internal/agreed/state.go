@@ -31,6 +31,9 @@ type State struct {
 
 	Successor Successor `json:"successor,omitzero"`
 
+	Probe Probe `json:"probe,omitzero"`
+	Split Split `json:"split,omitzero"`
+
 	// Holder is the last machine that was allowed to start the master's role under require_stopped.
 	Holder holder.Entry `json:"holder,omitzero"`
 

@@ -11,6 +11,8 @@ type Clauses struct {
 	InSync InSync
 	// Successor may get the right to power off the master of two voters, see fenceright.go.
 	Successor Successor
+	// Probe says whether a probe for the master's addresses proves anything, see vacancy.go.
+	Probe ProbeVerdict
 }
 
 // Pause is a long promise to one node. The zero value means none.

@@ -43,6 +43,8 @@ type Config struct {
 	RestartGrace time.Duration
 	// TwoNodeHold lets the master of two voters continue alone. The other one never becomes master by itself.
 	TwoNodeHold bool
+	// Available lets one of two nodes take over from a silent other one if nobody answers for the master's addresses (vacancy.go).
+	Available bool
 	// FenceWindow, unless it is 0, lets the other one of two voters power off a silent master and take over. It is the length of
 	// that right (fenceright.go). Fenceable are the nodes that have a fence device.
 	FenceWindow time.Duration

@@ -97,6 +97,15 @@ type (
 		Attempt     Attempt
 		IsConfirmed bool
 	}
+	// AddressProbed reports the end of a [Machine.AddressProbe]. HasAddress means that this node has one of the addresses itself. Leap and
+	// Time are those of FencingConfirmed.
+	AddressProbed struct {
+		ID         uint64
+		Finding    Finding
+		HasAddress bool
+		Leap       Term
+		Time       time.Time
+	}
 	// FenceDevicesChecked reports whether this node could power off the other one of two voters. It only serves the status.
 	FenceDevicesChecked struct{ IsFailing bool }
 	// SuspectsChanged reports the voters whose retirement this master awaits before it starts. See [Machine.Retirement].
@@ -138,6 +147,7 @@ func (Persisted) event()           {}
 func (Proposed) event()            {}
 func (ValueFetched) event()        {}
 func (CaretakerNeeded) event()     {}
+func (AddressProbed) event()       {}
 func (AttemptEnded) event()        {}
 func (FenceDevicesChecked) event() {}
 func (SuspectsChanged) event()     {}

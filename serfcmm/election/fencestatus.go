@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -14,6 +15,8 @@ type Succession struct {
 	Why     string
 	// IsFencing reports that this node is trying to power off Master.
 	IsFencing bool
+	// ByProbe reports that the takeover rests on a probe for the master's addresses, and not on a power-off.
+	ByProbe bool
 }
 
 // obstacle is what forbids the right of a successor.
@@ -118,10 +121,11 @@ func (m *Machine) Partner() NodeID {
 
 // Succession returns whether the cluster can fail over by itself, as of the last step.
 func (m *Machine) Succession() Succession {
-	if m.away || m.Partner() == "" {
+	other := cmp.Or(m.Twin(), m.Partner())
+	if m.away || other == "" {
 		return Succession{}
 	}
-	s := Succession{Master: m.Partner(), Successor: m.config.Self, IsFencing: m.isFencing() && !m.isMaster()}
+	s := Succession{Master: other, Successor: m.config.Self, IsFencing: m.isFencing() && !m.isMaster(), ByProbe: m.Twin() != ""}
 	if m.masterID == m.config.Self {
 		s.Master, s.Successor = s.Successor, s.Master
 	}
@@ -143,6 +147,9 @@ func (m *Machine) isFencing() bool {
 
 // successionText says why the successor could not take over now, or is empty.
 func (m *Machine) successionText(master, successor NodeID) string {
+	if m.Twin() != "" {
+		return m.vacancyObstacle(successor)
+	}
 	isMaster, state := master == m.config.Self, m.rightState()
 	if isMaster {
 		state = m.reportedRight()
@@ -198,6 +205,8 @@ func (m *Machine) takeoverText() string {
 	case isFencing:
 		return fmt.Sprintf("this node powers %s off, and then takes over: %s", t.voter.Node, t.cause)
 	case m.otherVoter().Node == "" || m.isPresent(s.Master):
+	case s.ByProbe:
+		return m.vacancyText()
 	case s.Why != "":
 		return "no automatic takeover: " + s.Why
 	case t.onlyIfOff:

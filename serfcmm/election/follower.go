@@ -260,6 +260,7 @@ func (m *Machine) followMaster(message Message, isNew bool) {
 		m.masterChanges = append(m.masterChanges, m.now-Instant(max(0, age)))
 	}
 	m.unplanned = m.unplanned && !isNew || len(m.masterChanges) > 0 && m.masterChanges[0] > newestChange
+	m.noteOverlap()
 	if drift := message.Hash; drift != m.config.Hash && drift != m.loggedHash {
 		m.note(TopicDrift, "the master %s has another configuration (%s, here %s): this node gets a role only after all others",
 			message.From, drift, m.config.Hash)

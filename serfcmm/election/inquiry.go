@@ -56,6 +56,9 @@ func (m *Machine) isAwaited(node Node) bool {
 
 // inquiryEnd returns the time until which this node waits for answers, or 0 if it does not.
 func (m *Machine) inquiryEnd() Instant {
+	if m.awaitsVacancy() {
+		return Forever
+	}
 	end := m.inquiryUntil
 	if m.hasOtherVoters() {
 		if m.isInformed || m.firstContact == 0 || m.followsTable() {
@@ -152,6 +155,9 @@ func (m *Machine) noteNewerTerm(message Message) {
 
 // inquiryText explains the wait.
 func (m *Machine) inquiryText() string {
+	if m.awaitsVacancy() {
+		return m.vacancyText() + m.wayOutText()
+	}
 	var awaited []NodeID
 	m.eachNode(m.isAwaited, func(id NodeID) { awaited = append(awaited, id) })
 	if m.hasOtherVoters() {

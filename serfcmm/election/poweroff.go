@@ -181,7 +181,7 @@ func (m *Machine) endAttempt(ev AttemptEnded) {
 	}
 	if t.voter == m.otherVoter() && m.mayInherit() {
 		m.poweredOff, m.takeoverTerm = t.voter.Node, 0
-		m.inherit(t.voter, EvidencePowerOff)
+		m.inherit(t.voter, EvidencePowerOff, leap{})
 	} else {
 		m.retire(t.voter, m.state.Record.Term, EvidencePowerOff)
 	}

@@ -84,6 +84,7 @@ func (m *Machine) loseMastership(why string) {
 	if !m.killIssued && m.serving {
 		m.emit(KillMembers{Term: m.lease.Term, Reason: why})
 	}
+	m.noteLoss()
 	m.endMastership(TopicLost, "is lost", why)
 	m.restoring = m.serving
 }
@@ -99,7 +100,7 @@ func (m *Machine) endMastership(topic Topic, how, why string) {
 	} else {
 		m.note(topic, "the mastership of term %d %s: %s", m.lease.Term, how, why)
 	}
-	m.released, m.askedAfter = m.lease.Term, m.round
+	m.released, m.askedAfter, m.occupiedAt = m.lease.Term, m.round, m.now
 	m.master = master{}
 	m.dropDraft()
 	m.endOwnPromise()

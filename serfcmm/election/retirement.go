@@ -22,6 +22,7 @@ const (
 	EvidenceReplacement          // ends only a right to fence: the former machine may still run
 	EvidenceOperator             //
 	EvidenceReport               //
+	EvidenceVacancy              // false while the network of the clients is split
 )
 
 // String returns a sentence about the voter.
@@ -29,7 +30,7 @@ func (e Evidence) String() string {
 	return enumText(e, []string{
 		"", "it has released its term, or answered that nothing of the role runs", "it has resigned", "its power-off is confirmed",
 		"the time of its watchdog has passed", "its node has a new state file", "an operator has confirmed that it is off",
-		"another member reports that it is retired",
+		"another member reports that it is retired", "it is silent, and nobody answers for the master's addresses",
 	})
 }
 
@@ -169,8 +170,9 @@ func (m *Machine) maintainRetirements() {
 	}
 	m.maintainTakeover()
 	m.maintainPowerOff()
+	m.maintainVacancy()
 	if other := m.otherVoter(); !m.knowsMaster() && m.resignationOf(other.Node) == ResignsUnsaved && m.mayInherit() && m.proveDisk() {
-		m.inherit(other, EvidenceResignation)
+		m.inherit(other, EvidenceResignation, leap{})
 	}
 }
 
@@ -197,10 +199,10 @@ func (m *Machine) isPairWith(other NodeID) bool {
 	})
 }
 
-// inherit makes this node the only voter. No node can be in a later term without its vote, so the term needs no leap.
-func (m *Machine) inherit(other Identity, evidence Evidence) {
+// inherit makes this node the only voter. The term needs a leap only if the other node can be in a later one without this one's vote.
+func (m *Machine) inherit(other Identity, evidence Evidence, by leap) {
 	m.abandonBallot(string(other.Node) + " is retired")
 	m.right = fenceRight{}
-	m.becomeSoleVoter(string(other.Node)+" is retired: "+evidence.String(), m.leapTerm(leap{}))
+	m.becomeSoleVoter(string(other.Node)+" is retired: "+evidence.String(), m.leapTerm(by))
 	m.retire(other, m.state.Record.Term, evidence)
 }

@@ -169,10 +169,13 @@ func (m *Machine) knowsMore(node Node) bool {
 func (m *Machine) retireAll(gone []Identity) {
 	for _, voter := range gone {
 		m.retire(voter, m.state.Record.Term, EvidenceOperator)
+		if voter.Node == m.Twin() {
+			m.peers[voter.Node].isOff = true
+		}
 	}
 }
 
-// retireAsMaster applies a statement that ends a wait of this master: for a suspect, for its successor, or for a quorum in a pause.
+// retireAsMaster applies a statement that ends a wait of this master: for a suspect, its successor or its twin, or for a quorum in a pause.
 func (m *Machine) retireAsMaster(gone []Identity) error {
 	isAwaited := func(s Suspect) bool { return slices.ContainsFunc(gone, s.is) }
 	switch {
@@ -189,6 +192,7 @@ func (m *Machine) retireAsMaster(gone []Identity) error {
 		m.write(draft{voters: []Voter{{ID: m.state.Voter, Node: m.config.Self, Votes: 1}}}) // the pause has kept the others from electing
 	case m.mayHaveRight() && slices.ContainsFunc(gone, m.successor().is):
 		m.peers[m.successor().Node].isOff = true
+	case slices.Contains(gone, Identity{Node: m.Twin()}):
 	case !slices.ContainsFunc(m.suspects, isAwaited):
 		return requestError(takingOver, ErrNotNeeded, "this node is the master")
 	}

@@ -28,6 +28,7 @@ func (m *Machine) considerTimers(consider func(at Instant, counts bool)) {
 	consider(m.probeAt, !m.knowsMaster())
 	consider(m.right.Until, m.right.Term != 0)
 	consider(m.attemptTime(), true)
+	consider(m.addressProbeTime(), true)
 	for _, s := range m.suspects {
 		consider(m.watchdogEnd(s), true)
 	}

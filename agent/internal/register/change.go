@@ -29,6 +29,8 @@ var ErrCannotSave = errors.New("the master cannot write its state file")
 // errNoQuorum means that nothing was changed, because neither a master nor a quorum can be reached.
 var errNoQuorum = errors.New("no master is known, and no majority of the voters answers")
 
+var errNeedsBoth = errors.New(`with two_node = "available" this change needs both nodes`)
+
 // Read returns the newest committed state for an operator's command. Errors are those of Change.
 func (r *Register) Read(ctx context.Context) (agreed.State, error) {
 	return r.Change(ctx, func(*agreed.State) error { return agreed.ErrUnchanged })
@@ -46,6 +48,17 @@ func (r *Register) Change(ctx context.Context, edit func(*agreed.State) error) (
 	return r.Update(ctx, edit)
 }
 
+// ChangeForGood is Change for what a takeover must not lose. With two_node = "available" it needs both nodes, or an operator's statement.
+func (r *Register) ChangeForGood(ctx context.Context, edit func(*agreed.State) error) (agreed.State, error) {
+	release, err := r.AllowCaretaker(ctx)
+	if err != nil {
+		return agreed.State{}, err
+	}
+	defer release()
+
+	return r.UpdateForGood(ctx, edit)
+}
+
 // ReadUnderMaster is Read without a caretaker, so it never causes an election.
 func (r *Register) ReadUnderMaster(ctx context.Context) (agreed.State, error) {
 	return r.Update(ctx, func(*agreed.State) error { return agreed.ErrUnchanged })
@@ -60,12 +73,31 @@ func (r *Register) AllowCaretaker(ctx context.Context) (release func(), err erro
 
 // Update is Change for the agent's own changes, which wait for a master.
 func (r *Register) Update(ctx context.Context, edit func(*agreed.State) error) (agreed.State, error) {
+	return r.update(ctx, edit, r.exchange)
+}
+
+// UpdateForGood is to Update what ChangeForGood is to Change. A value counts only when both nodes have it, before and after the change.
+func (r *Register) UpdateForGood(ctx context.Context, edit func(*agreed.State) error) (agreed.State, error) {
+	return r.update(ctx, edit, func(ctx context.Context, request exchangeRequest) (exchangeResponse, error) {
+		answer, err := r.exchange(ctx, request)
+		if err == nil && answer.LaggingTwin != "" {
+			err = fmt.Errorf("%w, and %[2]s has not saved the cluster state; bring it back, or only if %[2]s is off and stays off until it "+
+				"reaches this cluster, run on the master: cssc failover --fenced %[2]s", errNeedsBoth, peer.Clean(answer.LaggingTwin))
+		}
+
+		return answer, err
+	})
+}
+
+func (r *Register) update(
+	ctx context.Context, edit func(*agreed.State) error, exchange func(context.Context, exchangeRequest) (exchangeResponse, error),
+) (agreed.State, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	write, begin := NewWrite(edit), time.Now()
 	var request exchangeRequest
 	for {
-		answer, err := r.exchange(ctx, request)
+		answer, err := exchange(ctx, request)
 		request = exchangeRequest{}
 		if err == nil {
 			value, wasInDoubt := answer.value(), write.IsInDoubt()
@@ -82,7 +114,7 @@ func (r *Register) Update(ctx context.Context, edit func(*agreed.State) error) (
 
 			continue
 		}
-		isFinal := errors.Is(err, ErrOldNodes) || errors.Is(err, errNoQuorum) && time.Since(begin) > QuorumTimeout
+		isFinal := errors.Is(err, ErrOldNodes) || (errors.Is(err, errNoQuorum) || errors.Is(err, errNeedsBoth)) && time.Since(begin) > QuorumTimeout
 		if isFinal && !write.IsInDoubt() || errors.Is(err, tasks.ErrStopped) || !tasks.Sleep(ctx, PollInterval) {
 			return agreed.State{}, ExchangeError(err, write.IsInDoubt())
 		}
@@ -107,7 +139,7 @@ func ExchangeError(last error, isInDoubt bool) error {
 	case isInDoubt:
 		return fmt.Errorf("%w: %w: %s; check the result with \"cssc status\" before you repeat the command",
 			levels.ErrTryAgain, agreed.ErrUnknownOutcome, last.Error())
-	case errors.Is(last, ErrOldNodes), errors.Is(last, ErrCannotSave):
+	case errors.Is(last, ErrOldNodes), errors.Is(last, ErrCannotSave), errors.Is(last, errNeedsBoth):
 		return fmt.Errorf("%w: %w", levels.ErrRefused, last)
 	case errors.Is(last, errNoQuorum):
 		return fmt.Errorf("%w: %w; see: cssc explain", levels.ErrRefused, last)

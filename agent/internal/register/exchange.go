@@ -48,6 +48,8 @@ type exchangeResponse struct {
 	CannotSave string `json:"cannot_save,omitempty"`
 	// SilentSuccessor says why a proposal would be rejected while the successor of two voters may take over.
 	SilentSuccessor string `json:"silent_successor,omitempty"`
+	// LaggingTwin names the other one of two nodes if it may take over without this value.
+	LaggingTwin string `json:"lagging_twin,omitempty"`
 }
 
 // exchange makes one attempt on the master, or on this node if it knows no other master.
@@ -98,7 +100,7 @@ func (r *Register) exchangeHere(ctx context.Context, request exchangeRequest) (a
 	if answer.valueResponse = newValueResponse(result.value); result.cannotSave {
 		answer.CannotSave = string(r.Self())
 	}
-	if result.successor != nil {
+	if answer.LaggingTwin = string(result.laggingTwin); result.successor != nil {
 		answer.SilentSuccessor = result.successor.Error()
 	}
 

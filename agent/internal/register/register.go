@@ -70,7 +70,9 @@ type exchangeResult struct {
 	cannotSave bool
 	// successor is set if a proposal would be rejected for it.
 	successor *election.SuccessorError
-	err       error
+	// laggingTwin is that of election.Machine.TwinWithoutValue.
+	laggingTwin election.NodeID
+	err         error
 }
 
 // New returns the register of an election.
@@ -183,6 +185,7 @@ func (r *Register) serve() {
 			return false
 		}
 		result.cannotSave, result.successor = !r.Disk.CanSaveVote(), r.Election.Machine.SilentSuccessor()
+		result.laggingTwin = r.Election.Machine.TwinWithoutValue()
 		w.reply <- result
 
 		return true

@@ -2,6 +2,7 @@ package configuring
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -20,7 +21,7 @@ const (
 )
 
 // adoptionPart makes the master's own changes to the agreed configuration. It adopts a text that all reachable nodes have loaded, and
-// takes the votes of removed nodes.
+// takes the votes of removed nodes. Any node restores a configuration that a takeover has missed.
 type adoptionPart struct {
 	*Feature
 
@@ -42,15 +43,33 @@ func (p *adoptionPart) follow(now levels.Instant) {
 	if p.settledAt == 0 {
 		p.settledAt = now.Add(max(minSettleTime, 3*c.Mastership.Lease))
 	}
-	if state == nil || !p.Election.HasLease() && !c.ClusterOfOne() || p.Restart.IsPlanned() {
-		return
-	}
-	write := p.removeVoters(state)
-	if write == nil && p.files.loadedDigest() != state.Configuration.Digest {
-		write = p.propose(now, c, state)
+	var write func(context.Context)
+	switch {
+	case state == nil || p.Restart.IsPlanned():
+	case p.files.isAheadOf(&state.Configuration):
+		write = p.restore(c, state)
+	case p.Election.HasLease() || c.ClusterOfOne():
+		if write = p.removeVoters(state); write == nil && p.files.loadedDigest() != state.Configuration.Digest {
+			write = p.propose(now, c, state)
+		}
 	}
 	if p.isDue = write != nil; now >= p.writer.Deadline(p.isDue) {
 		p.writer.Run(write, nil)
+	}
+}
+
+// restore returns the write that brings back this node's configuration, which the other one of two has lacked when it took over. It
+// is nil while this copy of the state may be outdated.
+func (p *adoptionPart) restore(c *config.Config, state *agreed.State) func(context.Context) {
+	if !p.files.hasMaster() || !p.Election.Machine.IsCurrent() {
+		return nil
+	}
+	change := agreed.Replacement{Next: describeFile(sharedFile(c), c), Base: state.Configuration.Generation, MinGeneration: p.files.generation()}
+	change.Next.By, change.Next.Reason = string(p.Self()), fmt.Sprintf("a takeover had missed generation %d", change.MinGeneration)
+
+	return func(ctx context.Context) {
+		change.Next.Changes = config.Changes(p.agreedConfig(ctx, state), withoutUnlisted(*c))
+		_, _ = p.Register.Update(ctx, func(next *agreed.State) error { return next.Replace(change) })
 	}
 }
 
@@ -117,7 +136,7 @@ func (f *Feature) adopt(ctx context.Context, c *config.Config, state *agreed.Sta
 	if state.Configuration.Generation != 0 {
 		change.Next.Changes = config.Changes(f.agreedConfig(ctx, state), withoutUnlisted(*c))
 	}
-	_, _ = f.Register.Update(ctx, func(next *agreed.State) error {
+	_, _ = f.Register.UpdateForGood(ctx, func(next *agreed.State) error {
 		if next.Configuration.Generation != change.Base {
 			return levels.ErrTryAgain
 		}

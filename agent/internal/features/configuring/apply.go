@@ -255,14 +255,20 @@ func (r *applyRun) write(ctx context.Context) (uint64, error) {
 		change.MinGeneration = max(change.MinGeneration, answer.Generation)
 	}
 	first.MinGeneration = change.MinGeneration
+	if active.IsAvailable() && len(r.members) < len(active.Nodes) && r.state.Probe.IsProven {
+		change.MinGeneration = max(change.MinGeneration, change.Base+1) // the absent node may have a change that nobody has acknowledged
+	}
 	if err := r.Tasks.Do(ctx, func() {
 		r.files.noteOwnApply(change.Next.Digest)
 		r.rollout.expect(r.members)
 	}); err != nil {
 		return 0, err
 	}
-	state, err := r.Register.Change(ctx, func(state *agreed.State) error {
+	state, err := r.Register.ChangeForGood(ctx, func(state *agreed.State) error {
 		if err := r.checkIdle(state); err != nil {
+			return err
+		}
+		if err := state.SetAvailable(r.next.IsAvailable()); err != nil {
 			return err
 		}
 		if state.Configuration.Generation == 0 && first.Next.Digest != change.Next.Digest && len(active.Main) <= config.MaxSize {

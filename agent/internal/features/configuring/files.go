@@ -105,6 +105,12 @@ func (p *filePart) isBehind(c *agreed.Configuration) bool {
 		!p.isAddedByHand(c)
 }
 
+// isAheadOf reports whether this node runs a later generation than the agreed one, which must not replace it. With two_node = "available",
+// the higher term does not prove the newer state.
+func (p *filePart) isAheadOf(c *agreed.Configuration) bool {
+	return p.generation() > c.Generation && p.Register.Stored().Probe.IsProven && p.installed.Digest == p.loadedDigest()
+}
+
 // isAddedByHand reports whether this node is new to its cluster, and the agreed text does not list it yet. Its own file is then the
 // newer one.
 func (p *filePart) isAddedByHand(c *agreed.Configuration) bool {
@@ -117,7 +123,8 @@ func (p *filePart) isAddedByHand(c *agreed.Configuration) bool {
 // target returns the committed configuration that this node must install, or nil.
 func (p *filePart) target() *agreed.Configuration {
 	var best *agreed.Configuration
-	if state := p.Register.Committed(); state != nil && p.Register.Exists() && p.isBehind(&state.Configuration) {
+	if state := p.Register.Committed(); state != nil && p.Register.Exists() && p.isBehind(&state.Configuration) &&
+		!p.isAheadOf(&state.Configuration) {
 		// The generation falls only if an operator has founded the cluster again. Otherwise this copy of the register is outdated.
 		if c := &state.Configuration; c.Generation > p.generation() || p.Election.Machine.IsCurrent() && p.hasMaster() {
 			best = c

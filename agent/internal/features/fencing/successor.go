@@ -62,5 +62,6 @@ func (p *successorPart) describe(report *host.Report) {
 	}
 	report.Succession = &levels.Succession{
 		Master: levels.NodeID(s.Master), Successor: levels.NodeID(s.Successor), Ready: s.IsReady, Why: s.Why, Fencing: s.IsFencing,
+		ByProbe: s.ByProbe,
 	}
 }

@@ -1,0 +1,55 @@
+package config
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// maxProbedAddresses keeps the probes of a silent master within the default limits.arp_rate.
+const maxProbedAddresses = 3
+
+// IsAvailable reports whether two_node = "available" is set.
+func (c Config) IsAvailable() bool { return c.Mastership.TwoNode == TwoNodeAvailable }
+
+// ProbedAddresses returns the master's addresses whose answers prevent a takeover. The first one of each network goes before the others.
+func (c Config) ProbedAddresses() []Address {
+	var first, others []Address
+	for _, address := range c.Addresses {
+		switch isSameNetwork := func(a Address) bool { return a.IP.Masked() == address.IP.Masked() }; {
+		case address.Target.Group != levels.RoleMaster.String():
+		case slices.ContainsFunc(first, isSameNetwork):
+			others = append(others, address)
+		default:
+			first = append(first, address)
+		}
+	}
+
+	return append(first, others...)[:min(len(first)+len(others), maxProbedAddresses)]
+}
+
+// checkAvailable refuses what a second master would damage, and what the probe cannot serve. A new cluster has no address yet.
+func (r *reader) checkAvailable() {
+	c := &r.config
+	if !c.IsAvailable() {
+		return
+	}
+	refuse := func(format string, args ...any) {
+		r.reportMastership([]string{"two_node"}, `"available" `+format, args...)
+	}
+	const instead = `; for data, set two_node = "hold" and add a witness, or set two_node = "fence"`
+	mount := slices.IndexFunc(c.Services, func(s Service) bool { return s.Role() != RoleAll && strings.HasSuffix(s.Unit, ".mount") })
+	switch {
+	case len(c.Nodes) > 2, slices.ContainsFunc(c.Nodes, func(node Node) bool { return !node.Vote || !node.Eligible }):
+		refuse(`is for two nodes that vote and are eligible; for a third one or a witness, set two_node = "hold"`)
+	case len(c.Resources) > 0:
+		refuse("allows two masters in a split network, so it cannot protect the resource %s"+instead, c.Resources[0].Name)
+	case mount >= 0:
+		refuse("allows two masters in a split network, so it cannot protect %s"+instead, c.Services[mount].Unit)
+	case c.Mastership.RequireStopped:
+		refuse("allows two masters in a split network, which require_stopped forbids" + instead)
+	case len(c.ProbedAddresses()) == 0 && (len(c.Services) > 0 || len(c.Addresses) > 0):
+		refuse("needs an address of the master, for which the other node can probe; first add one: cssc address add ADDRESS/LENGTH")
+	}
+}

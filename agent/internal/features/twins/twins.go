@@ -1,0 +1,160 @@
+// Package twins serves two nodes with two_node = "available". It runs the probes that the election asks for, tests the probe while both
+// nodes are healthy, and reports a time with two masters.
+package twins
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/vacancy"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+const probeTimeout = 5 * time.Second
+
+// Prober is agent.Ports.Addresses.
+type Prober interface {
+	Probe(ctx context.Context, request addressunit.ProbeRequest) addressunit.ProbeResult
+}
+
+type feature struct {
+	*host.Host
+
+	prober Prober
+	// probe is the ID of the election's last probe.
+	probe uint64
+
+	test   vacancy.Test
+	tester *register.Keeper
+	// testedTerm is the term whose master serves in touch with the other node, or 0. testAt is the time of the next test.
+	testedTerm levels.Term
+	testAt     levels.Instant
+}
+
+// Add adds the feature. Without a prober no node takes over.
+func Add(h *host.Host, prober Prober) {
+	if prober == nil {
+		return
+	}
+	f := &feature{Host: h, prober: prober, tester: h.Register.NewKeeper("test of the probe", vacancy.RetryInterval)}
+	h.Add(host.Hooks{
+		Follow: f.follow, Deadline: f.deadline, Describe: f.describe, Configured: func() { f.testAt = 0 },
+		Elected: func(election.Event, error) bool { return f.Election.Machine.AddressProbe() != f.probe },
+	})
+	addSplits(h)
+}
+
+func (f *feature) deadline() levels.Instant {
+	return max(f.tester.Deadline(f.testedTerm != 0), timers.If(f.testedTerm != 0, f.testAt))
+}
+
+func (f *feature) follow(now levels.Instant) {
+	if id := f.Election.Machine.AddressProbe(); id != f.probe {
+		if f.probe = id; id != 0 {
+			f.runProbe(id)
+		}
+	}
+	if term := f.healthyTerm(); term != f.testedTerm {
+		f.testedTerm, f.test, f.testAt = term, vacancy.Test{}, now
+	}
+	if now >= f.deadline() {
+		f.runTest()
+	}
+}
+
+// newProbe returns a probe for a task. A mount that only a unit's link attaches escapes the check of the configuration.
+func (f *feature) newProbe() func(context.Context) addressunit.ProbeResult {
+	request := addressunit.ProbeRequest{Rate: f.Config().ARPRate()}
+	for _, address := range f.Config().ProbedAddresses() {
+		request.Addresses = append(request.Addresses, addressunit.ProbedAddress{IP: address.IP, Interface: address.Interface})
+	}
+	services := f.Levels.Services()
+	mount := slices.IndexFunc(services, func(s levels.ServiceView) bool {
+		return s.Target.Group == levels.RoleMaster.String() && strings.HasSuffix(s.Unit, ".mount")
+	})
+
+	return func(ctx context.Context) addressunit.ProbeResult {
+		switch {
+		case len(request.Addresses) == 0:
+			return addressunit.ProbeResult{Doubt: "the master has no address"}
+		case mount >= 0:
+			return addressunit.ProbeResult{Doubt: "two masters could both mount " + services[mount].Unit}
+		default:
+			return f.prober.Probe(ctx, request)
+		}
+	}
+}
+
+func (f *feature) runProbe(id uint64) {
+	probe := f.newProbe()
+	f.Tasks.Run(probeTimeout, func(ctx context.Context) tasks.Result {
+		result := probe(ctx)
+
+		return func() {
+			_ = f.Election.Step(election.AddressProbed{
+				ID: id, Finding: vacancy.FindingOf(result), HasAddress: result.IsHeld, Leap: voting.Leap(), Time: time.Now(),
+			})
+		}
+	})
+}
+
+// healthyTerm returns the term of a master that serves, if both nodes are in touch, and 0 otherwise.
+func (f *feature) healthyTerm() levels.Term {
+	twin := levels.NodeID(f.Election.Machine.Twin())
+	if twin == "" || !f.View.MasterReady || f.Election.Master() == "" || !f.Roster.IsHeard(twin) || !f.Register.Exists() ||
+		len(f.Config().ProbedAddresses()) == 0 {
+		return 0
+	}
+
+	return f.View.Term
+}
+
+func (f *feature) runTest() {
+	probe, term := f.newProbe(), f.testedTerm
+	f.tester.Run(func(ctx context.Context) {
+		result := probe(ctx)
+		var known, next agreed.Probe
+		err := f.Tasks.Do(ctx, func() {
+			if f.healthyTerm() == term {
+				var delay time.Duration
+				known = f.Register.Stored().Probe
+				next, delay = f.test.Note(known, f.Election.HasLease(), result)
+				f.testAt = f.Clock().Add(delay)
+			}
+		})
+		if err != nil || next == known {
+			return
+		}
+		_, _ = f.Register.Update(ctx, func(state *agreed.State) error { // the next test repeats a write that has failed
+			if state.Probe != known {
+				return agreed.ErrUnchanged
+			}
+			state.Probe = next
+
+			return nil
+		})
+	}, nil)
+}
+
+// describe adds the reasons that the election does not know.
+func (f *feature) describe(report *host.Report) {
+	s := report.Succession
+	if s == nil || !s.ByProbe {
+		return
+	}
+	if why := vacancy.Explain(f.Register.Stored().Probe); len(f.Config().ProbedAddresses()) == 0 {
+		s.Ready, s.Why = false, "the master has no address to probe; add one: cssc address add ADDRESS/LENGTH"
+	} else if why != "" {
+		s.Ready, s.Why = false, why
+	}
+}

@@ -1,0 +1,52 @@
+package agreed
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// Probe is what two nodes with two_node = "available" have found out about the probe for the master's addresses.
+type Probe struct {
+	// IsProven reports that a probe has once found the master. It stays set while two_node does.
+	IsProven bool `json:"proven,omitempty"`
+	// Flaw says why the other node does not find the master now. Stranger is a third machine that answers the master's own probes.
+	Flaw     string `json:"flaw,omitempty"`
+	Stranger string `json:"stranger,omitempty"`
+}
+
+func (p Probe) clause() election.ProbeVerdict {
+	switch {
+	case !p.IsProven:
+		return election.ProbeUntested
+	case p.Flaw != "" || p.Stranger != "":
+		return election.ProbeBlind
+	default:
+		return election.ProbeWorks
+	}
+}
+
+// Split is the last time in which both of two such nodes may have been master.
+type Split struct {
+	// Node has given up at the time End.
+	Node   levels.NodeID `json:"node"`
+	End    time.Time     `json:"end"`
+	Length time.Duration `json:"length"`
+}
+
+// ErrSetOfTwins refuses an in-sync set together with two_node = "available".
+var ErrSetOfTwins = errors.New(`two_node = "available" allows two masters in a split network, so it cannot keep an in-sync set`)
+
+// SetAvailable accompanies a new configuration, which has two_node = "available" or not.
+func (s *State) SetAvailable(isAvailable bool) error {
+	if !isAvailable {
+		s.Probe = Probe{}
+	} else if len(s.InSync) > 0 {
+		return fmt.Errorf("%w: %w; if its service is gone: cssc insync delete COMPONENT", levels.ErrRefused, ErrSetOfTwins)
+	}
+
+	return nil
+}

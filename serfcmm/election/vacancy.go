@@ -1,0 +1,233 @@
+package election
+
+import (
+	"fmt"
+	"time"
+)
+
+// With Config.Available, one of two nodes retires a silent other one when nobody answers for the master's addresses. That evidence is
+// false while the clients' network separates the nodes, so two masters can result. They keep probing, and one of them gives up as soon
+// as they share that network again. The rules are in docs/internals/fencing.md.
+
+// minProbePause keeps the probes within the packets that a switch with ARP inspection allows.
+const minProbePause = 250 * time.Millisecond
+
+// ProbeVerdict is what the nodes have found out about the probe while both were healthy.
+type ProbeVerdict uint8
+
+// The verdicts. No node has taken over by a probe while the verdict is ProbeUntested.
+const (
+	ProbeUntested ProbeVerdict = iota
+	ProbeWorks
+	ProbeBlind
+)
+
+// Finding is the result of one probe for the master's addresses.
+type Finding uint8
+
+// The findings.
+const (
+	FoundNothingSure Finding = iota // the probe has failed, or the network answers for any machine
+	FoundVacant                     // no other machine answers
+	FoundOccupied                   // another machine answers for one of them
+	FoundNoLink                     // none of their interfaces has a carrier
+)
+
+// Overlap is a time in which both nodes may have been master. The one that has given up knows of it.
+type Overlap struct{ From, Until Instant }
+
+// vacancy is the state of this node's probes.
+type vacancy struct {
+	// addressProbe is the ID of the probe that runs, or 0. The last one began at probeBegin, and ended at probeEnd with finding.
+	addressProbe         uint64
+	probeBegin, probeEnd Instant
+	finding              Finding
+	// occupiedAt is the last time at which the addresses were not known to be vacant.
+	occupiedAt Instant
+	// claimedUntil ends the time in which this node may be elected without the other one.
+	claimedUntil Instant
+	// alone is the end of a lost mastership in which the other node was silent. The next renewal turns it into overlap.
+	alone, overlap Overlap
+}
+
+// AddressProbe returns the ID of the probe that must run now, or 0. The owner reports its end with AddressProbed.
+func (m *Machine) AddressProbe() uint64 { return m.addressProbe }
+
+// Overlap returns the newest one of this process, or the zero value.
+func (m *Machine) Overlap() Overlap { return m.overlap }
+
+// Twin returns the other one of two nodes with Config.Available, or "".
+func (m *Machine) Twin() NodeID {
+	if nodes := m.config.Nodes; m.config.Available && len(nodes) == 2 {
+		return nodes[1-m.position(m.config.Self)].ID
+	}
+
+	return ""
+}
+
+// trustsProbe reports whether a probe can replace the vote of the other node.
+func (m *Machine) trustsProbe() bool {
+	if m.Twin() == "" || m.state.Record.Version == 0 {
+		return false
+	}
+	clauses := m.clauses()
+
+	return clauses.Probe == ProbeWorks && !clauses.InSync.IsSet
+}
+
+// awaitsVacancy reports whether this sole voter must not be elected, because the other node may have taken over.
+func (m *Machine) awaitsVacancy() bool {
+	return m.trustsProbe() && !m.isMaster() && !m.hasOtherVoters() && m.now >= m.claimedUntil && !m.hasReported(m.Twin())
+}
+
+// claimTime returns the time from which a probe that finds nobody lets this node take over.
+func (m *Machine) claimTime() Instant {
+	at := max(m.peers[m.Twin()].lastMessageAt, m.occupiedAt).Add(m.config.promiseLength(m.config.Lease))
+	if !m.isUnpromised() {
+		at = max(at, m.promise.until)
+	}
+
+	return max(at, m.notBefore, m.claimedUntil)
+}
+
+// addressProbeTime returns when the next probe begins, or Forever.
+func (m *Machine) addressProbeTime() Instant {
+	if m.addressProbe != 0 || !m.trustsProbe() || m.IsPaused() || m.isCaretaker {
+		return Forever
+	}
+	at := Instant(0)
+	if m.probeEnd != 0 {
+		at = m.probeEnd.Add(max(m.config.Lease/4, minProbePause))
+	}
+	if claim := m.claimTime(); !m.isMaster() && m.finding == FoundVacant && claim > m.probeBegin {
+		at = min(at, claim)
+	}
+	if heard := m.peers[m.Twin()].lastMessageAt; heard != 0 {
+		at = max(at, heard.Add(m.config.Lease/2))
+	}
+
+	return at
+}
+
+func (m *Machine) maintainVacancy() {
+	if m.now >= m.addressProbeTime() {
+		m.addressProbe, m.probeBegin = uint64(m.nextRound()), m.now
+	}
+}
+
+// endAddressProbe applies a finding, unless the other node has been heard since the probe began.
+func (m *Machine) endAddressProbe(ev AddressProbed) {
+	if ev.ID == 0 || ev.ID != m.addressProbe {
+		return
+	}
+	wasVacant := m.finding == FoundVacant
+	m.addressProbe, m.probeEnd, m.finding = 0, m.now, FoundNothingSure
+	if !m.trustsProbe() || m.IsPaused() || m.away || m.peers[m.Twin()].lastMessageAt >= m.probeBegin {
+		return
+	}
+	if m.finding = ev.Finding; ev.Finding != FoundVacant {
+		m.occupiedAt = m.now
+	}
+	switch {
+	case m.isMaster():
+		m.yieldAddress(ev)
+	case wasVacant && ev.Finding == FoundVacant && m.probeBegin >= m.claimTime() && m.claimObstacle() == "":
+		m.inherit(Identity{Node: m.Twin()}, EvidenceVacancy, leap{ev.Time, ev.Leap})
+	}
+}
+
+// yieldAddress ends the mastership if the other node may have the addresses. Of two that have them, the first of the table stays.
+func (m *Machine) yieldAddress(ev AddressProbed) {
+	switch twin := string(m.Twin()); {
+	case ev.Finding == FoundNoLink:
+		m.loseMastership("its addresses have no link, and " + twin + " is silent")
+	case ev.Finding == FoundOccupied && (!ev.HasAddress || m.position(m.config.Self) > 0):
+		m.loseMastership("another machine answers for its address, and " + twin + " is silent")
+	}
+}
+
+// claimObstacle returns why this node does not take vacant addresses, or "".
+func (m *Machine) claimObstacle() string {
+	switch {
+	case m.candidacyObstacle() != "":
+		return m.candidacyObstacle()
+	case m.isUnsaved():
+		return "it cannot write its state file"
+	case m.attempt.ID != 0 || m.ballot != nil && !m.ballot.isPreVote:
+		return "an election is in progress"
+	case !m.readiness.servesAnything():
+		return "its link, a check of its network, or all of its services have failed"
+	}
+
+	return ""
+}
+
+// noteLoss precedes the unplanned end of a mastership.
+func (m *Machine) noteLoss() {
+	if twin := m.Twin(); twin != "" && !m.isCaretaker {
+		m.alone = Overlap{From: max(m.since, m.answers[twin].from.Add(m.config.Lease)), Until: m.now}
+	}
+}
+
+// noteOverlap follows a renewal, which tells when its sender has taken over.
+func (m *Machine) noteOverlap() {
+	if len(m.masterChanges) > 0 {
+		m.alone.From = max(m.alone.From, m.masterChanges[0])
+	}
+	if m.alone.Until != 0 && m.alone.From < m.alone.Until {
+		m.overlap = m.alone
+	}
+	m.alone, m.finding = Overlap{}, FoundNothingSure
+}
+
+// TwinWithoutValue returns the other node if it may take over and does not have this node's value on its disk, or "". A change that must
+// not be lost waits for it, or for an operator's statement.
+func (m *Machine) TwinWithoutValue() NodeID {
+	twin := m.Twin()
+	if twin == "" || m.clauses().Probe == ProbeUntested || m.peers[twin].isOff || m.isAnswering(twin) && m.hasValue(twin) {
+		return ""
+	}
+
+	return twin
+}
+
+// vacancyObstacle says why one of two nodes would not take over by a probe, or is empty.
+func (m *Machine) vacancyObstacle(successor NodeID) string {
+	p := m.peers[successor]
+	switch {
+	case m.clauses().InSync.IsSet:
+		return "the cluster has an in-sync set"
+	case m.clauses().Probe == ProbeUntested:
+		return "no probe has found an address of the master yet"
+	case m.clauses().Probe == ProbeBlind:
+		return "the probe for the master's address proves nothing in this network"
+	case m.IsPaused():
+		return "the cluster is paused"
+	case p == nil && m.claimObstacle() != "":
+		return string(successor) + " cannot be master: " + m.claimObstacle()
+	case p == nil:
+	case !m.alive(successor, m.config.Lease):
+		return string(successor) + " does not answer"
+	case !p.readiness.Qualified || !p.readiness.servesAnything():
+		return string(successor) + " cannot be master"
+	}
+
+	return ""
+}
+
+// vacancyText explains why this node has not taken over from the other one, which is silent.
+func (m *Machine) vacancyText() string {
+	if why := m.vacancyObstacle(m.config.Self); why != "" {
+		return "no automatic takeover: " + why
+	}
+	switch m.finding {
+	case FoundOccupied:
+		return fmt.Sprintf("%s is silent, but the master's address answers, so it is probably serving; check the link and the firewall "+
+			"between the nodes", m.Twin())
+	case FoundNoLink:
+		return "no automatic takeover: the interface of the master's address has no link"
+	case FoundNothingSure, FoundVacant:
+	}
+
+	return fmt.Sprintf("this node takes over when probes have shown for %v that nobody has the master's address", m.config.Lease)
+}

@@ -68,6 +68,9 @@ func (j *judge) hasMajority(m *machine) bool {
 	if m.settings()["nodes"] == m.name {
 		return true
 	}
+	if j.ever["available"] && !m.hasLease() && j.world.find(func(other *machine) bool { return other != m && other.talksTo(m) }) == nil {
+		return false // even a sole voter needs a probe
+	}
 	voters := j.voters()
 	if len(voters) == 0 {
 		return j.couldFound(m)
@@ -148,7 +151,7 @@ func (j *judge) couldServe(m *machine, c *client) bool {
 		return false // it cannot speak for its former self
 	}
 
-	return (j.hasMajority(m) || j.couldFenceMaster(m, c)) &&
+	return (j.hasMajority(m) || j.couldFenceMaster(m, c) || j.couldClaim(m)) &&
 		j.world.find(func(other *machine) bool { return other != m && !j.couldStop(other, m) }) == nil
 }
 

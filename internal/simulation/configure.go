@@ -44,11 +44,12 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 }
 
 // edit changes the file of one node by hand, and loads it. The voters stay, because cssc-safety(7) leaves those to "cssc apply".
+// So does two_node = "available", which most edits would make invalid.
 func (s shell) edit(ctx context.Context) error {
 	if s.process.settings() == nil {
 		return errNoFile
 	}
-	if s.step.Option("witness")+s.step.Option("no_vote") != "" {
+	if s.step.Option("witness")+s.step.Option("no_vote")+s.step.Option("available")+s.process.settings()["available"] != "" {
 		return s.apply(ctx)
 	}
 	s.dismissAll()

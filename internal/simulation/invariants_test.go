@@ -21,6 +21,8 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantHiddenEnds, InvariantTrueStatus, "settings nodes=n1,n2,n3\n+1s crash master unit=web"},
 		{plantLostCommands, InvariantAdvice, "settings nodes=n1,n2\n+1s power-cut master"},
 		{plantAlwaysCurrent, InvariantCurrentData, "settings nodes=n1,n2 db=master vice_address=yes\n+9s replica-lags n2\n+20s kill-agent n2"},
+		{plantDeafProbe, InvariantOnePlace, "settings nodes=n1,n2 address=yes available=yes\n+10s cut n1 from=n2\n+30s settle"},
+		{plantFalseAnswer, InvariantServed, "settings nodes=n1,n2 address=yes available=yes\n+10s power-cut master"},
 		{plantUnreadableVote, InvariantNoCrash, "settings nodes=n1,n2\n+1s kill-agent n1"},
 	} {
 		t.Run(string(test.plant), func(t *testing.T) {

@@ -59,6 +59,8 @@ type judge struct {
 	masterChanges int
 	// ever and always are the keys that some, and all, versions of cssc.toml have had.
 	ever, always map[string]bool
+	// hiddenAt is when a probe could last have missed a master.
+	hiddenAt time.Duration
 	// longestLease is the longest of any version.
 	longestLease time.Duration
 
@@ -79,6 +81,9 @@ type nodeRecord struct {
 	isWiped bool
 	// mayFence reports that it has had a settled contact in this run of its agent, and a working board since.
 	mayFence bool
+	// trustsProbe reports that it knows of a test of the probe, which takes the time after testedSince.
+	trustsProbe bool
+	testedSince time.Duration
 	// mayBeHolder reports that the next master needs its proof under require_stopped.
 	mayBeHolder bool
 	// readableAt is when it was last excused from the age of its data.
@@ -185,7 +190,7 @@ func (j *judge) noteFile(m *machine) {
 
 func (j *judge) noteWipe(m *machine) {
 	j.noteEvent(m, "wiped")
-	j.node(m).isWiped, j.node(m).contactSince = true, 0
+	j.node(m).isWiped, j.node(m).contactSince, j.node(m).trustsProbe = true, 0, false
 	j.ledger.members = slices.DeleteFunc(j.ledger.members, func(member *machine) bool { return member == m })
 	kept := 0
 	for _, other := range j.world.machines {
@@ -230,6 +235,7 @@ func (j *judge) checkContacts() {
 			record.lostMajorityAt = w.now()
 		}
 		j.followContact(m)
+		j.followTrust(m)
 	}
 }
 

@@ -175,7 +175,7 @@ func (p *process) options() agent.Options {
 	options := agent.Options{
 		Ports: agent.Ports{
 			Units: unitsPort{p}, RoleFiles: roleFilesPort{p}, System: systemPort{p}, Bus: busPort{}, Store: storePort{p},
-			Files: filesPort{p}, Alerts: alertPort{p}, Fence: fencePort{p}, Watchdog: watchdogPort{p},
+			Files: filesPort{p}, Alerts: alertPort{p}, Fence: fencePort{p}, Watchdog: watchdogPort{p}, Addresses: proberPort{p},
 			NewPeers: p.newPeers, AskAt: p.askAt, DialChecker: p.dialChecker,
 			Lease: leasePort{p, &p.run.lease}, ViceLease: leasePort{p, &p.run.viceLease},
 			FenceRight: leasePort{p, &p.run.fenceRight}, Pause: leasePort{p, &p.run.pause},

@@ -40,6 +40,9 @@ func (j *judge) checkExclusion() {
 		if a.hasLease() {
 			j.noteMaster(a)
 		}
+		if a.boots > 0 && j.ever["available"] {
+			j.followVacancy(a)
+		}
 		for _, b := range j.world.machines[:i] {
 			if a.isRunning() && b.isRunning() {
 				j.checkPair(a.system, b.system)
@@ -49,12 +52,13 @@ func (j *judge) checkExclusion() {
 }
 
 func (j *judge) checkPair(a, b *system) {
-	if a.holds(viceAddressUnit) && b.holds(viceAddressUnit) {
+	isExcused := j.ever["available"] && j.excusesTwoMasters(a.machine, b.machine)
+	if a.holds(viceAddressUnit) && b.holds(viceAddressUnit) && !isExcused {
 		text := fmt.Sprintf("%s and %s both have the address of the vice", b.name, a.name)
 		j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: []string{"vice-address"}}, a.machine, "")
 	}
 	first, second := j.masterWork(a), j.masterWork(b)
-	if first == nil || second == nil {
+	if first == nil || second == nil || isExcused {
 		return
 	}
 	if first.startedAt > second.startedAt {

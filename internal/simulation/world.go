@@ -48,6 +48,8 @@ const (
 	plantOldFile        plant = "a boot restores the first cssc.toml and loses the cluster state"
 	plantFailedRestarts plant = "the second start of a unit fails"
 	plantAlwaysCurrent  plant = "a standby always says that it is current"
+	plantDeafProbe      plant = "a probe that has worked finds nobody"
+	plantFalseAnswer    plant = "a probe always finds somebody on a node that is not master"
 	plantUnreadableVote plant = "a saved vote cannot be read"
 )
 

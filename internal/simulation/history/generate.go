@@ -201,6 +201,10 @@ func (d dice) settings() Settings {
 			s[c.key] = d.pick(c.values)
 		}
 	}
+	if d.chance(12) { // few of the other settings fit it
+		s = s.With("available=yes", "nodes=n1,n2", "address=yes", "blind="+d.pick("|||||||yes"),
+			"two_node=", "witness=", "no_vote=", "resource=", "db=", "require_stopped=")
+	}
 
 	return s
 }
@@ -244,6 +248,7 @@ func (d dice) unit(s Settings) string {
 // each node.
 func (d dice) change() string {
 	all := slices.DeleteFunc(choices(), func(c choice) bool { return c.key == "keyring" || c.key == "db" || c.key == "cold" })
+	all = append(all, choice{key: "available", values: "yes"})
 	c := all[d.IntN(len(all))]
 
 	return fmt.Sprintf("%s=%s", c.key, d.pick(c.values+"|"))

@@ -149,6 +149,7 @@ func (d *document) addMastership() {
 	for _, key := range []string{"lease", "two_node", "failback", "self_fence", "stray", "restart_grace"} {
 		d.addSet(key, key+` = "$"`)
 	}
+	d.addSet("available", `two_node = "available"`)
 	d.addSet("flap_limit", "flap_limit = $")
 	d.addSet("require_stopped", "require_stopped = true")
 	d.addSet("watchdog", `watchdog = "/dev/watchdog0"`)

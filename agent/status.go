@@ -16,7 +16,7 @@ func (l *loop) nextStatus() *levels.Status {
 	l.Roster.ReportOutage(cmp.Or(report.WaitElsewhere, report.Outage))
 	report.Outage = cmp.Or(report.Wait, report.Outage)
 	diagnose.DropSplitEffects(report.Status)
-	report.Diagnosis = diagnose.Attention(report.Status)
+	report.Diagnosis, report.Guarantee = diagnose.Attention(report.Status), diagnose.GuaranteeOf(report.Status)
 
 	return report.Status
 }

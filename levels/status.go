@@ -59,6 +59,8 @@ type Status struct {
 	FenceDevices []FenceDevice `json:"fence_devices,omitempty"`
 	// Succession is set on two voters with two_node = "fence" or "available".
 	Succession *Succession `json:"succession,omitempty"`
+	// Guarantee is zero if this node cannot tell, such as after it has left the cluster.
+	Guarantee Guarantee `json:"guarantee,omitzero"`
 	// Pause is nil unless the cluster is paused.
 	Pause *PauseView `json:"pause,omitempty"`
 	// Holder is set while require_stopped applies.

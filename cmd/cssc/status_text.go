@@ -13,7 +13,7 @@ import (
 
 // statusScreen formats the status for a terminal, the most important first.
 func (a *app) statusScreen(status *levels.Status, overview diagnose.Overview) string {
-	blocks := []string{a.clusterText(status) + "\n", a.nodeGrid(status).render(a.paint(), a.width()) + "\n"}
+	blocks := []string{a.clusterText(status) + "\n" + a.guaranteeText(status), a.nodeGrid(status).render(a.paint(), a.width()) + "\n"}
 	blocks = append(blocks, a.overviewScreens(overview)...)
 	if len(status.Replication) > 0 {
 		blocks = append(blocks, a.replicationGrid(status.Replication).render(a.paint(), a.width())+"\n")
@@ -82,6 +82,16 @@ func (a *app) clusterText(status *levels.Status) string {
 
 	return name + strings.Join(parts, p.dim(" · ")) +
 		optional(p.dim(" · "), a.pauseHeadline(status))
+}
+
+// guaranteeText is the line below the cluster's, or empty.
+func (a *app) guaranteeText(status *levels.Status) string {
+	const label = "guarantee: "
+	if status.Guarantee.Kind == "" {
+		return ""
+	}
+
+	return a.paint().dim(label+wrapped(printable(status.Guarantee.Text), len(label), a.width())) + "\n"
 }
 
 // quorumText describes the quorum for the cluster line.
@@ -322,6 +332,9 @@ func (a *app) statusLines(status *levels.Status, overview diagnose.Overview) str
 		}
 		fmt.Fprintf(&lines, " why=%s vote=%s alive=%s in_step=%s\n", quoted(nodeWhy(node, status)),
 			yesNo(node.Vote), yesNo(node.Alive), yesNo(node.InStep))
+	}
+	if g := status.Guarantee; g.Kind != "" {
+		fmt.Fprintf(&lines, "guarantee %s text=%s\n", quoted(string(g.Kind)), quoted(g.Text))
 	}
 	lines.WriteString(a.pauseLine(status))
 	lines.WriteString(overviewLines(overview))

@@ -5,7 +5,7 @@ import { nodeActions } from "./actions.js";
 import { element, mark, rowButtons, table, update } from "./dom.js";
 import { journalLink } from "./services.js";
 import { translate as _, format } from "./text.js";
-import { attention, headline, nodeRows, operationViews, runView, worstTone } from "./view.js";
+import { attention, guarantee, headline, nodeRows, operationViews, runView, worstTone } from "./view.js";
 
 const byId = (id) => document.getElementById(id);
 
@@ -15,6 +15,7 @@ export function showOverview(status, others, act) {
 	byId("cluster").textContent = status.cluster || _("Cluster");
 	byId("summary").dataset.tone = worstTone(parts);
 	update(byId("headline"), parts, () => parts.map(mark));
+	update(byId("guarantee"), guarantee(status), (text) => [text]);
 	showAttention(attention(status), act);
 	showRuns([status, ...others].map((one, index) => runView(one, index === 0)).filter(Boolean), operationViews(status));
 	const rows = nodeRows(status, others).map((row) => {

@@ -127,6 +127,7 @@ globalThis.cockpit.locale({
 	done: [null, "erledigt"],
 	excluded: [null, "ausgeschlossen"],
 	failed: [null, "fehlgeschlagen"],
+	"guarantee: $0": [null, "Garantie: $0"],
 	"held: $0 failed": [null, "angehalten: $0 fehlgeschlagen"],
 	"in sync": [null, "synchron"],
 	"init $0": [null, "init $0"],

@@ -34,6 +34,9 @@ export function headline(status) {
 	return parts;
 }
 
+// guarantee is empty for an agent of an earlier release.
+export const guarantee = (status) => (status.guarantee ? format(_("guarantee: $0"), status.guarantee.text) : "");
+
 const hasError = (status) => status.diagnosis?.some(({ severity }) => severity === "error");
 
 function quorumTone(status) {

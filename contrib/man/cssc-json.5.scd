@@ -27,6 +27,12 @@ whole cluster. _master\_ready_ is false while _outage_ is set. The _state_ of a 
 known one. Of two nodes, the one with the lower _handicap_ would serve better. The _failure_ of a failing check is busy, command,
 answer or backend, and missing if its unit is silent.
 
+_guarantee.kind_ says what a takeover needs now: a _majority_, a power-off (_fence_), a vacant address (_available_), proof that the
+last master has stopped (_require-stopped_), or an operator (_hold_). There is no takeover with _single_ and _paused_, and _none_ means that the
+nodes form several clusters. Later versions may add kinds. The field is missing on an agent of an earlier release, on a node outside the
+cluster, and on a node without a vote beside two voters. _succession.probe_ is _untested_, _works_ or _blind_; the kind is _available_ only
+with _works_.
+
 ; schema: status
 ```
 node                                           string
@@ -277,7 +283,11 @@ succession.successor                           string
 succession.ready                               boolean
 succession.why                                 string, optional
 succession.by_probe                            boolean, optional
+succession.probe                               string, optional
 succession.fencing                             boolean, optional
+guarantee                                      object, optional
+guarantee.kind                                 string
+guarantee.text                                 string
 pause                                          object, optional
 pause.master                                   string
 pause.by                                       string
@@ -328,9 +338,9 @@ _cluster\_services_, and *cssc check list* those of _cluster\_checks_.
 
 ## cssc log
 
-*entries* has the oldest first. *kind* is _master_, _no-master_, _outage_, _serving_, _node-lost_, _node-left_, _node-back_, _boot_,
-_failure_, _recovery_, _fence_, _in-sync_, _operation_, _configuration_ or _command_; later versions may add kinds. *time* is by the
-clock of the first node in *seen_by*. *lost* is the master whose loss has caused an election, and *since* the time when the services
+*entries* has the oldest first. *kind* is _master_, _no-master_, _two-masters_, _outage_, _serving_, _node-lost_, _node-left_,
+_node-back_, _boot_, _failure_, _recovery_, _fence_, _in-sync_, _operation_, _configuration_ or _command_; later versions may add kinds.
+*time* is by the clock of the first node in *seen_by*. *lost* is the master whose loss has caused an election, and *since* the time when the services
 were last known to work. *not_shown* has the nodes that did not answer.
 
 ; schema: log

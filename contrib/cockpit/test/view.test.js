@@ -1,7 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { attention, busyNodes, firstRun, headline, isBusy, nodeRows, resultView, runView, worstTone } from "../view.js";
+import {
+	attention,
+	busyNodes,
+	firstRun,
+	guarantee,
+	headline,
+	isBusy,
+	nodeRows,
+	resultView,
+	runView,
+	worstTone,
+} from "../view.js";
 import { cluster, heldRun } from "./status.js";
 
 const texts = (parts) => parts.map((part) => part.text);
@@ -13,6 +24,11 @@ test("the headline names master, vice, term and quorum in the words of cssc stat
 	assert.equal(headline({ ...cutOff, election: "forming" })[3].text, "no quorum, no vote yet");
 	assert.equal(headline({ ...cutOff, votes: 3, nodes: cutOff.nodes.slice(0, 1) })[3].text, "no quorum, 1 of 3 votes");
 	assert.deepEqual(headline(cluster({ election: "away" })), []);
+});
+
+test("the guarantee has the words of the agent, if that states one", () => {
+	assert.equal(guarantee(cluster({ guarantee: { kind: "hold", text: "one master" } })), "guarantee: one master");
+	assert.equal(guarantee(cluster()), "");
 });
 
 test("a node shows its level and why, from its own document while it is busy", () => {

@@ -64,4 +64,18 @@ func (p *successorPart) describe(report *host.Report) {
 		Master: levels.NodeID(s.Master), Successor: levels.NodeID(s.Successor), Ready: s.IsReady, Why: s.Why, Fencing: s.IsFencing,
 		ByProbe: s.ByProbe,
 	}
+	if s.ByProbe {
+		report.Succession.Probe = p.probeState()
+	}
+}
+
+func (p *successorPart) probeState() levels.ProbeState {
+	switch probe := p.Register.Stored().Probe; {
+	case probe.Flaw != "" || probe.Stranger != "":
+		return levels.ProbeBlind
+	case !probe.IsProven || len(p.Config().ProbedAddresses()) == 0:
+		return levels.ProbeUntested
+	default:
+		return levels.ProbeWorks
+	}
 }

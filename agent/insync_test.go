@@ -4,9 +4,13 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // TestAdditionIsShownOnlyWhenCommitted delays the commit. If the master died meanwhile, the added node could not take over.
@@ -101,4 +105,32 @@ func TestStalledRemovalIsShown(t *testing.T) {
 		<-removed
 		master.waitStatus("its end", func(s *levels.Status) bool { return !isStalled(s) })
 	}, withFiles)
+}
+
+// TestAvailablePairCanDeleteASet covers a set that was there when a reload set two_node. No probe has run, so the guarantee is that of "hold".
+func TestAvailablePairCanDeleteASet(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &cluster{t: t, network: newNetwork(), nodes: map[levels.NodeID]*testEnv{}, lives: map[levels.NodeID]*agentProcess{}}
+		machines := c.machines()
+		machines.off["n3"] = true
+		for _, id := range []levels.NodeID{"n1", "n2"} {
+			w := c.newNode(id)
+			w.config.Nodes, w.config.Mastership.TwoNode = w.config.Nodes[:2], config.TwoNodeAvailable
+			c.nodes[id], c.network.boxes[election.NodeID(id)] = w, make(chan election.Message, 1024)
+		}
+		machines.boot("n1", "n2")
+		defer c.end()
+		master := c.nodes["n1"].agent
+		machines.run("n1 serves", func() bool { return master.Status() != nil && master.Status().IsServing() })
+		status := master.Status()
+		if status.Guarantee.Kind != levels.GuaranteeHold || status.Succession.Probe != levels.ProbeUntested {
+			t.Errorf("got %+v and %+v, want an untested probe", status.Guarantee, status.Succession)
+		}
+		for verb, isRefused := range map[levels.InSyncVerb]bool{levels.InSyncAdd: true, levels.InSyncDelete: false} {
+			_, err := master.ChangeInSync(t.Context(), levels.InSyncChange{Verb: verb, Component: "db", Term: status.Term, By: "test"})
+			if errors.Is(err, agreed.ErrSetOfTwins) != isRefused {
+				t.Errorf("%v: got %v, want a refusal: %t", verb, err, isRefused)
+			}
+		}
+	})
 }

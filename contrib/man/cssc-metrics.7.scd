@@ -39,7 +39,7 @@ process are also available.
 *cssc_lease_remaining_seconds*
 	How long the node may still act as master without renewing its lease, at the time of the scrape.
 	It is 0 without a lease, and +Inf in a cluster of one or while the master of two nodes continues
-	alone (_two_node = "hold"_).
+	alone.
 
 *cssc_term*
 	The current mastership term, as known to this node.
@@ -130,7 +130,7 @@ process are also available.
 
 *cssc_failover_expected*
 	Whether the configuration lets the cluster survive the loss of its master: it has at least two
-	eligible nodes, and three voters or two with _two_node = "fence"_.
+	eligible nodes, and three voters or two with _two_node = "fence"_ or _"available"_.
 
 *cssc_failover_possible*
 	Whether a fit node would take over if the master were lost now. It is 0 without a master, and
@@ -275,7 +275,8 @@ cssc_diagnosis{severity="error"} > 0                            # for 1m
 ```
 
 Nodes are never scraped at exactly the same moment, so two nodes that report a lease within the same
-minute do not indicate two masters.
+minute do not indicate two masters. With _two_node = "available"_, *cssc_diagnosis* has the kind two-masters
+for an hour after a split has healed.
 
 # SEE ALSO
 

@@ -170,3 +170,18 @@ tests:
         exp_alerts:
           - exp_labels: {job: cssc, cluster: shop, instance: n1, kind: held, severity: critical}
             exp_annotations: {summary: "n1 reports the error held. Run there: cssc status"}
+
+  - name: two masters are reported at once, and only once
+    interval: 30s
+    input_series:
+      - {series: 'cssc_diagnosis{job="cssc", cluster="shop", instance="n1", kind="two-masters", severity="warning"}', values: "1x30"}
+      - {series: 'cssc_diagnosis{job="cssc", cluster="shop", instance="n2", kind="two-masters", severity="warning"}', values: "1x30"}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 30s
+        exp_samples:
+          - {labels: '{alertname="CsscTwoMasters", cluster="shop"}', value: 1}
+      - expr: *firing
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="CsscTwoMasters", cluster="shop"}', value: 1}

@@ -79,6 +79,13 @@ groups:
         annotations:
           summary: "The master has changed more than three times in 15 minutes. Run: cssc events"
 
+      # Only with two_node = "available". The problem begins when one master has given up, and lasts for an hour.
+      - alert: CsscTwoMasters
+        expr: max by (job, cluster) (cssc_diagnosis{kind="two-masters"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Both nodes were master while the network separated them. Run: cssc log"
+
       # The kinds that are left out have their own rules above.
       - alert: CsscError
         expr: cssc_diagnosis{severity="error", kind!~"no-master|no-quorum|service-down"} > 0
@@ -88,7 +95,7 @@ groups:
           summary: "{{ $labels.instance }} reports the error {{ $labels.kind }}. Run there: cssc status"
 
       - alert: CsscWarning
-        expr: cssc_diagnosis{severity="warning", kind!~"node-silent|node-unfit|no-failover"} > 0
+        expr: cssc_diagnosis{severity="warning", kind!~"node-silent|node-unfit|no-failover|two-masters"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:

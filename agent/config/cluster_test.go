@@ -137,7 +137,7 @@ func TestInvalidMastershipSettings(t *testing.T) {
 		},
 		{
 			"two node", "two_node = \"promote\"",
-			`3:1: mastership.two_node: unknown value "promote"; valid choices: fence, hold`,
+			`3:1: mastership.two_node: unknown value "promote"; valid choices: available, fence, hold`,
 		},
 	}
 	for _, c := range cases {
@@ -203,7 +203,7 @@ func TestNodeTables(t *testing.T) {
 		{
 			"two voters", three + "vote = false\n",
 			`8:1: node: two voters cannot distinguish a failed node from a broken link: the master continues alone when the other is lost, ` +
-				`and no node takes over from a lost master (two_node = "hold"); add a third with eligible = false as witness`,
+				`and no node takes over from a lost master (two_node = "hold"); add a third with eligible = false as witness, or see two_node in cssc.toml(5)`,
 		},
 		{
 			"one voter", strings.ReplaceAll(three, "[[node]]\nname = \"n", "[[node]]\nvote = false\nname = \"n") + "[[node]]\nname = \"n4\"\naddress = \"n4\"\n",

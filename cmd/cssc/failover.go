@@ -178,6 +178,9 @@ func (a *app) failoverPlan(status *levels.Status, fenced []levels.NodeView) []st
 			fmt.Sprintf("without a majority, %s becomes master as the only voter; the other nodes get their votes back when they return",
 				status.Node),
 			"the new master starts the master's services")
+		if s := status.Succession; s != nil && s.ByProbe {
+			plan = append(plan, "it does not wait for a probe to show that nobody has the master's address")
+		}
 	}
 
 	return append(plan, fmt.Sprintf("if %s is not off, there will be two masters: cut %s power first", all, whose))

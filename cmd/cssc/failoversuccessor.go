@@ -24,6 +24,16 @@ func (a *app) endWaitForSuccessor(
 		fmt.Sprintf("%s loses its vote until it returns", name),
 		fmt.Sprintf("if %s is only cut off, it may take over without those changes, and there can be two masters", name),
 	}
+	result := fmt.Sprintf("%s no longer waits for %s", master, name)
+	if status.Succession.ByProbe {
+		result = fmt.Sprintf("%s accepts changes alone until it hears %s or its agent restarts", master, name)
+		plan = []string{
+			fmt.Sprintf("you confirm that %s is off, and stays off until it can reach %s", name, master),
+			result,
+			fmt.Sprintf("%s loses its vote until it returns", name),
+			fmt.Sprintf("if %s runs while %s is off or cut off, it may serve without those changes", name, master),
+		}
+	}
 	if err := a.confirmPlan(ctx, yes, "failover from "+name, plan); err != nil {
 		return err
 	}
@@ -31,5 +41,5 @@ func (a *app) endWaitForSuccessor(
 		return cli.Prefixed("failover from "+name, err)
 	}
 
-	return a.printResult(actionDocument{Action: "failover", Node: string(request.Fenced)}, "%s no longer waits for %s\n", master, name)
+	return a.printResult(actionDocument{Action: "failover", Node: string(request.Fenced)}, "%s\n", result)
 }

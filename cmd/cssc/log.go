@@ -175,7 +175,7 @@ func (a *app) logLine(entry levels.LogEntry, width int) string {
 	}
 	text = wrapped(logCell(text), len(at)+2, width)
 	switch entry.Kind { //nolint:exhaustive // the others have no color
-	case levels.LogNodeLost, levels.LogNoMaster, levels.LogOutage, levels.LogFailure:
+	case levels.LogNodeLost, levels.LogNoMaster, levels.LogTwoMasters, levels.LogOutage, levels.LogFailure:
 		text = p.bad(text)
 	case levels.LogMaster:
 		text = p.strong(text)

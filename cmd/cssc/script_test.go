@@ -166,7 +166,8 @@ func scriptAgent(ts *testscript.TestScript, _ bool, args []string) {
 		scenarios := map[string]func() *levels.Status{
 			"up": scenarioUp, "held": scenarioHeld, "trouble": scenarioTrouble, "empty": scenarioEmpty, "joining": scenarioJoining,
 			"holder": scenarioHolder, "awaits-stop": scenarioAwaitsStop, "pair": scenarioPair, "pair-alone": scenarioPairAlone,
-			"cluster": scenarioCluster, "cut-off": scenarioCutOff, "drift": scenarioDrift, "barred": scenarioInBackoff, "unproven": scenarioUnproven, "two": scenarioTwo, "odd": scenarioOdd, "last": scenarioLast, "left": scenarioLeft,
+			"available": scenarioAvailable,
+			"cluster":   scenarioCluster, "cut-off": scenarioCutOff, "drift": scenarioDrift, "barred": scenarioInBackoff, "unproven": scenarioUnproven, "two": scenarioTwo, "odd": scenarioOdd, "last": scenarioLast, "left": scenarioLeft,
 			"delayed": scenarioDelayed, "tight": scenarioTight, "serving": scenarioServing, "failing": scenarioFailing,
 			"fence": scenarioFence, "unseen": scenarioUnseen, "split": scenarioSplit, "split-loser": scenarioSplitLoser,
 		}

@@ -1,6 +1,12 @@
 package main
 
-import "github.com/cssc-ha/cssc/levels"
+import (
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/levels"
+)
 
 // scenarioPair is the master of two voters with fence devices.
 func scenarioPair() *levels.Status {
@@ -19,4 +25,26 @@ func scenarioPairAlone() *levels.Status {
 	status.Succession.Ready, status.Succession.Why = false, "n2 does not answer"
 
 	return status
+}
+
+// scenarioAvailable is the master of two nodes with two_node = "available".
+func scenarioAvailable() *levels.Status {
+	status := scenarioPair()
+	status.Succession.ByProbe, status.Succession.Probe, status.LeaseRemaining = true, levels.ProbeWorks, 0
+	status.Guarantee = diagnose.GuaranteeOf(status)
+
+	return status
+}
+
+func TestAvailablePairOnATerminal(t *testing.T) {
+	t.Parallel()
+	a, status := &app{system: system{size: func() (int, int) { return 80, 24 }, boot: bootClock}}, scenarioAvailable()
+	const want = "can fail over\nguarantee: two masters only while the clients' network separates the nodes\n\n"
+	if got := a.statusScreen(status, diagnose.Overview{}); !strings.Contains(got, want) {
+		t.Errorf("got\n%s\nwant %q in it", got, want)
+	}
+	status.Master = ""
+	if plan := strings.Join(a.failoverPlan(status, status.Nodes[1:]), "\n"); !strings.Contains(plan, "does not wait for a probe") {
+		t.Errorf("the plan without a master does not name the probe:\n%s", plan)
+	}
 }

@@ -96,6 +96,8 @@ func (e Explainer) masterOwnReason(status *levels.Status, node levels.NodeView) 
 			text+", and is giving up the role: it cannot reach a majority of the voters", "see the quorum below")
 	case status.LeaseRemaining > 0:
 		text += "; a majority renews its lease, which lasts " + e.Duration(time.Duration(status.LeaseRemaining)*time.Microsecond) + " from now"
+	case status.Succession != nil && status.Succession.ByProbe:
+		text += " without a time limit: the other node takes over only if nobody answers for the master's address"
 	case status.Succession != nil:
 		text += " without a time limit: another node must power it off to take over"
 	case HasSeveralVoters(status):

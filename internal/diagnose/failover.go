@@ -8,7 +8,7 @@ import (
 )
 
 // ShouldSurviveMasterLoss reports whether the configuration lets another node take over without an operator. That takes two
-// eligible nodes, and three voters or two with fence devices. With require_stopped, the master needs a device or a watchdog.
+// eligible nodes, and three voters or two with fence devices or a probe. With require_stopped, the master needs a device or a watchdog.
 func ShouldSurviveMasterLoss(status *levels.Status) bool {
 	return shouldElectSuccessor(status) && !status.Holder.NeedsOperator()
 }

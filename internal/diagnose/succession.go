@@ -6,8 +6,8 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// SuccessionObstacle says why the successor of two voters with fence devices would not take over, or is empty. The election does not
-// know the cause of a hold.
+// SuccessionObstacle says why the successor of two voters would not take over, or is empty. The election does not know the
+// cause of a hold.
 func SuccessionObstacle(status *levels.Status) string {
 	s := status.Succession
 	switch hold := Hold(status, FindNode(status.Nodes, s.Successor)); {
@@ -20,7 +20,7 @@ func SuccessionObstacle(status *levels.Status) string {
 	}
 }
 
-// successionReason says whether two voters with fence devices can fail over now. Without a master, Status.Why has the answer.
+// successionReason says whether two voters with fence devices or a probe can fail over now. Without a master, Status.Why has the answer.
 func successionReason(status *levels.Status) []Reason {
 	s := status.Succession
 	if s == nil || status.Master == "" || !ShouldSurviveMasterLoss(status) {
@@ -30,6 +30,9 @@ func successionReason(status *levels.Status) []Reason {
 		text := fmt.Sprintf("%s would not take over from %s: %s", s.Successor, s.Master, obstacle)
 
 		return []Reason{bad("failover", levels.ProblemNoFailover, text)}
+	}
+	if s.ByProbe {
+		return []Reason{good("failover", fmt.Sprintf("if %s falls silent and nobody answers for its address, %s takes over", s.Master, s.Successor))}
 	}
 
 	return []Reason{good("failover", fmt.Sprintf("if %s falls silent, %s powers it off and takes over", s.Master, s.Successor))}

@@ -111,6 +111,16 @@ func TestHealthyClusterPasses(t *testing.T) {
 	}
 }
 
+func TestProbePowersNothingOff(t *testing.T) {
+	t.Parallel()
+	var f Facts
+	a := &f.Agent.Value
+	a.Master, a.Succession = "n1", &levels.Succession{Master: "n1", Successor: "n2", Ready: true, ByProbe: true}
+	if got := checkLossOfTwo(f, levels.NodeView{Node: "n1"}, "").Text; got != "n2 takes over when nobody answers for the master's address" {
+		t.Errorf("got %q", got)
+	}
+}
+
 // faultCase is a fault, and the prefixes of all expected results other than a pass.
 type faultCase struct {
 	name string
@@ -264,6 +274,12 @@ func faultCases() []faultCase {
 		{"UDP from there is lost", func(f *Facts) { suspect(f, 2) }, []string{
 			"nodes fail the master n1 does not hear n3, although it is reachable over TCP: the election uses UDP",
 		}},
+		{"address that answers for a silent master", func(f *Facts) {
+			silence(f, "n1")
+			a := &f.Agent.Value
+			a.Nodes, a.Master, a.Quorate, a.Why, f.Others = a.Nodes[:2], "", false, "the master's address answers", nil
+			a.Succession = &levels.Succession{Master: "n1", Successor: "n2", ByProbe: true}
+		}, []string{"drift skip", "nodes fail", "quorum fail no master: the master's address answers"}},
 		{"holder without a device", func(f *Facts) { f.Agent.Value.Holder = &levels.HolderView{Node: "n1"} }, []string{
 			"quorum warn if n1, the master, is lost: quorum 2 of 3, n2 is elected, but starts nothing until n1 answers",
 		}},

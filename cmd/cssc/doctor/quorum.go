@@ -94,7 +94,7 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 			"add a witness: a third node with eligible = false, on any small machine")
 	case !enough && a.Voters == 2:
 		return warn(words+"no node takes over automatically", "when you are sure that it is off: cssc failover --fenced "+name,
-			"add a witness: a third node with eligible = false, on any small machine")
+			"add a witness: a third node with eligible = false, on any small machine", "or see two_node in cssc.toml(5)")
 	case !enough && a.VotersHeard == a.Voters && slices.ContainsFunc(a.Nodes, func(n levels.NodeView) bool { return n.StateLags }):
 		return warn(words+fmt.Sprintf("no quorum, %d of %d: a change of the voters waits for nodes that lack the cluster state", left, all),
 			"details: cssc status")
@@ -198,7 +198,9 @@ func successorHints(a Agent, lost levels.NodeID) []string {
 
 // noQuorum explains a missing quorum. hasUnheard means that a node answers over TCP, but not in the election.
 func noQuorum(f Facts, reachable, all int, hasUnheard bool) Result {
-	switch need := all/2 + 1; {
+	switch a, need := f.Agent.Value, all/2+1; {
+	case a.Succession != nil && a.Succession.ByProbe && a.Master == "" && a.Why != "" && !hasUnheard:
+		return fail("no master: "+a.Why, "details: cssc explain")
 	case reachable < need:
 		return fail(fmt.Sprintf("no quorum: %d of %d votes are reachable, %d are needed", reachable, all, need),
 			"start the agent on the missing nodes, or repair the network to them", "details: cssc explain")

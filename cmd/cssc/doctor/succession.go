@@ -5,7 +5,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// checkLossOfTwo is checkLoss for two voters with fence devices. words is the start of the text.
+// checkLossOfTwo is checkLoss for two voters with fence devices or a probe. words is the start of the text.
 func checkLossOfTwo(f Facts, node levels.NodeView, words string) Result {
 	a := f.Agent.Value
 	switch s, obstacle := a.Succession, diagnose.SuccessionObstacle(&a.Status); {
@@ -16,6 +16,8 @@ func checkLossOfTwo(f Facts, node levels.NodeView, words string) Result {
 			"when you are sure that it is off: cssc failover --fenced "+string(node.Node))
 	case len(nodeOf(f, s.Successor).Faults) > 0:
 		return warn(words+string(s.Successor)+" takes over, but it is unfit", "cssc explain "+string(s.Successor))
+	case s.ByProbe:
+		return pass("%s%s takes over when nobody answers for the master's address", words, s.Successor)
 	default:
 		return pass("%s%s powers it off and takes over", words, s.Successor)
 	}

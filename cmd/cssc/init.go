@@ -9,11 +9,18 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 )
 
+// twoNodeChoices follows the warning that two nodes do not fail over.
+const twoNodeChoices = `  without data:      two_node = "available"; a split network gives two masters
+  a third machine:   cssc node add NODE=ADDRESS --witness
+  fence devices:     two_node = "fence"; the vice powers a lost master off
+`
+
 func (a *app) initCommand() *cobra.Command {
 	var (
 		dryRun    bool
 		witnesses []string
 		port      uint16
+		twoNode   string
 	)
 	cmd := &cobra.Command{
 		Use:   "init CLUSTER NODE=ADDRESS …",
@@ -23,11 +30,15 @@ func (a *app) initCommand() *cobra.Command {
 			"NODE is a host name. List the nodes in order of preference for roles, this machine first.\n" +
 			"For several networks, give each node its addresses with commas between them.",
 		Example: "  cssc init web n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3\n" +
+			"  cssc init web n1=192.0.2.1 n2=192.0.2.2 --two-node available\n" +
 			"  cssc init db n1=192.0.2.1 n2=192.0.2.2 pi=192.0.2.3 --witness pi\n" +
 			"  cssc init db n1=192.0.2.1,198.51.100.1 n2=192.0.2.2,198.51.100.2",
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			wanted, err := setup.ParseNewCluster(args, witnesses, port)
+			if err == nil && cmd.Flags().Changed("two-node") {
+				err = wanted.SetTwoNode(twoNode)
+			}
 			if err != nil {
 				return err
 			}
@@ -44,7 +55,10 @@ func (a *app) initCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print the plan and do nothing")
 	cmd.Flags().StringSliceVar(&witnesses, "witness", nil, "this `NODE` only votes, and runs no services")
 	cmd.Flags().Uint16Var(&port, "port", config.DefaultPort, "the `PORT` for cluster traffic, TCP and UDP")
+	cmd.Flags().StringVar(&twoNode, "two-node", "", "`MODE` of two nodes: hold (default), or available to fail over without data")
 	noCompletion(cmd, "witness", "port")
+	modes := []string{config.TwoNodeAvailable, config.TwoNodeHold}
+	setCompletion(cmd, "two-node", cobra.FixedCompletions(modes, cobra.ShellCompDirectiveNoFileComp))
 
 	return cmd
 }
@@ -71,11 +85,17 @@ func (a *app) showInit(result setup.InitResult, isPlan bool) error {
 	if document.Token != "" {
 		text += "Keep the token secret: it contains the key of the cluster. To print it again: cssc token\n"
 	}
+	if result.NeedsAddress && !isPlan {
+		text += "After the join, add the clients' address before any service: cssc address add ADDRESS/LENGTH\n"
+	}
 	if err := a.printResult(document, "%s", text); err != nil || a.asJSON {
 		return err
 	}
 	for _, warning := range document.Warnings {
 		a.printWarning(warning)
+	}
+	if result.NeedsChoice {
+		a.printErrorf("%s", twoNodeChoices)
 	}
 
 	return nil

@@ -22,7 +22,11 @@ func TestInitRefusesBadInput(t *testing.T) {
 		"init web --witness n3" + self:          `--witness n3: no such node`,
 		"init web n1=127.0.0.256" + self:        `"127.0.0.256" is neither an IP address nor a host name`,
 		"init web n1=127.0.0.2 --port 0" + self: `port "0" is not a number`,
-		`init we"b` + self:                      `"we\\"b" is not a name`,
+		"init web --two-node available" + self:  `exactly two nodes`,
+		"init web --two-node available --witness n1 n1=127.0.0.2" + self: `neither is a witness`,
+		"init web --two-node yes n1=127.0.0.2" + self:                    `want available or hold`,
+		"init web --two-node fence n1=127.0.0.2" + self:                  `needs a fence device first.*without --two-node.*fencing.md`,
+		`init we"b` + self: `"we\\"b" is not a name`,
 	} {
 		m.expectNoChange(cli.Usage, line, pattern)
 	}
@@ -45,12 +49,24 @@ func TestInitRefusesBadInput(t *testing.T) {
 	m.expectNoChange(cli.Refused, "init old"+self, `only root.*sudo cssc init`)
 }
 
+func TestInitOfAnAvailablePair(t *testing.T) {
+	t.Parallel()
+	m := newTestMachine(t)
+	line := "init web --dry-run --two-node available n2=" + m.address + " n1=127.0.0.2:1"
+	m.expectNoChange(cli.OK, line, `the only voter until others join\n$`)
+	m.write("etc/cssc.toml", "[mastership]\nrequire_stopped = true\n")
+	m.expectNoChange(cli.Refused, line, `require_stopped forbids.*without --two-node`)
+}
+
 func TestInitOnAMember(t *testing.T) {
 	t.Parallel()
 	m := newTestMachine(t)
 	m.makeMember(7)
 	nodes := " n2=" + m.address + " n1=127.0.0.2 --port 7950"
 	m.expectNoChange(cli.OK, "init web --dry-run"+nodes, `^enable cssc-agent.service\nstart cssc-agent.service\nwarning: two nodes`)
+	m.expectNoChange(cli.OK, "init web --dry-run"+nodes, `two-nodes.md\n[^\n]*"available"[^\n]*\n[^\n]*witness[^\n]*\n[^\n]*"fence"[^\n]*\n$`)
+	m.expectNoChange(cli.OK, "init web --dry-run --two-node hold"+nodes, `two-nodes.md\n$`)
+	m.expectNoChange(cli.Refused, "init web --two-node available"+nodes, `exists already, with two_node = "hold".*cssc apply cluster.toml`)
 	for _, other := range []string{"db" + nodes, "web n3=127.0.0.3" + nodes, "web --witness n1" + nodes} {
 		m.expectNoChange(cli.Refused, "init "+other, `n2 is already a member of the cluster web.*cssc node add`)
 	}

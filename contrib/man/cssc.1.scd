@@ -62,6 +62,10 @@ These commands need root and no running agent. A refusal changes nothing. When r
 	*--witness* _NODE_
 		This listed node only votes, and holds no role. Can be repeated.
 
+	*--two-node* _MODE_
+		For exactly two nodes: set *two_node* in *cssc.toml*(5) to _hold_, the default, or _available_. With _available_, add an address
+		before any service. _fence_ needs fence devices, so set it later with *cssc apply*.
+
 	*--port* _PORT_
 		The port of every _ADDRESS_ without one. It must be open between all nodes, for TCP and UDP. Default: 7946.
 
@@ -204,6 +208,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	no comma, and are removed by a final comma.
 
 	To change the address of a node, add the new one to the machine, run this command, and remove the old one from the machine.
+	With _two\_node = "available"_, a third node or a witness is refused; first set _hold_ with *cssc apply*.
 
 	*--witness*
 		The node votes, but never takes a role.
@@ -316,6 +321,9 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	participants; and problems with suggested commands. With _NODE_, show that node, its services,
 	its run and its problems as its own agent reports them. If that agent does not answer, show
 	what this node knows, with exit status 3.
+
+	The _guarantee_ says how many masters the cluster can have now, and what a takeover needs. *cssc-json*(5) lists its kinds.
+	If no node is fit for a takeover, that is a problem, and the guarantee stays the same.
 
 	The master is _ready_ while its services run and none of its checks fails, and _not serving_
 	otherwise. A node is _silent_ within one lease after it has stopped answering, and _unknown_
@@ -642,7 +650,8 @@ Many commands take the following options:
 
 	If the remaining nodes have no majority, name every unreachable node. This node, even a paused master, then becomes master as
 	the only voter; the others get their votes back when they return. On the master, the command also ends the wait for a vice that
-	may fence, and takes its vote.
+	may fence, and takes its vote. With _two\_node = "available"_, the master then accepts changes alone, until it hears the other
+	node or its agent restarts.
 
 	The command is refused if a named node is reachable, unless that node cannot save its state and has resigned, or has been
 	reinstalled or replaced: the name then stands for the earlier installation. It is also refused if the fence device of a silent
@@ -927,6 +936,8 @@ end of a line, and new kinds of lines.
 	*cluster* _NAME_ *master=* *master_ready=* *vice=* *term=* *quorate=* *headless=* *election=* *voters=* *voters_heard=* *why=*
 
 	*node* _NAME_ *self=* *role=* *state=* *eligible=* *qualified=* [*ready=*] *level=* *why=* *vote=* *alive=* *in_step=*
+
+	*guarantee* _KIND_ *text=*
 
 	*pause* _MASTER_ *since=* *until=* *seconds_left=* *by=* *reason=*
 

@@ -45,11 +45,26 @@ func AddNode(argument string, isWitness *bool) (Edit, error) {
 			return nil, cli.Fail(cli.Refused, errors.New("this machine runs alone, and has founded no cluster"),
 				fmt.Sprintf("found one: cssc init CLUSTER %s=ADDRESS %s", status.Node, shell.Quote(options.name+"="+options.address)))
 		}
+		if len(text.Entries(nodeArray)) > 2 || isWitness != nil && *isWitness {
+			if err := CheckNotAvailable(status); err != nil {
+				return nil, err
+			}
+		}
 
 		return VoterWarnings(status, Voters(text)), nil
 	}
 
 	return e, nil
+}
+
+// CheckNotAvailable refuses a third node or a witness beside two_node = "available".
+func CheckNotAvailable(status *levels.Status) error {
+	if s := status.Succession; s == nil || !s.ByProbe {
+		return nil
+	}
+
+	return cli.Fail(cli.Refused, errors.New(`two_node = "available" allows no third node and no witness; three voters fail over without it`),
+		append(cli.TwoNodeHints(config.TwoNodeHold), "then repeat this command")...)
 }
 
 func nodeEdit(action, name string) Edit {
@@ -147,7 +162,7 @@ func VoterWarnings(status *levels.Status, voters []levels.NodeID) []string {
 	const minVoters = 3
 	if len(voters) > 0 && len(voters) < minVoters && status.Voters >= minVoters {
 		return []string{"only " + diagnose.JoinNodes(voters, " ") + " will vote, so no node takes over from a lost master " +
-			"unless two voters have two_node = \"fence\"; to add a third voter: cssc node add NAME=ADDRESS --witness"}
+			"unless two voters have two_node = \"fence\" or \"available\"; to add a third voter: cssc node add NAME=ADDRESS --witness"}
 	}
 
 	return nil

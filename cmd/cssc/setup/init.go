@@ -62,6 +62,9 @@ type InitResult struct {
 	// IsNew is false if the file of this machine had the cluster already. Others lists the other nodes.
 	IsNew  bool
 	Others string
+	// NeedsChoice reports two nodes that do not fail over, unless --two-node has asked for that. NeedsAddress reports two that need
+	// an address to do so.
+	NeedsChoice, NeedsAddress bool
 }
 
 // Init founds the cluster, or completes an earlier attempt.
@@ -90,6 +93,8 @@ func (su *Setup) found(ctx context.Context, wanted NewCluster, dryRun bool) (Ini
 	document := InitDocument{Action: "init", Cluster: wanted.name, Node: before.name, Plan: f.plan(), Warnings: f.warnings()}
 	document.Changed = len(document.Plan) > 0
 	result := InitResult{Document: document, IsNew: f.text != "", Others: f.nodeNames(before.name)}
+	result.NeedsChoice = wanted.isPair() && wanted.twoNode == "" && f.config.Mastership.TwoNode == config.TwoNodeHold
+	result.NeedsAddress = f.config.IsAvailable() && len(f.config.ProbedAddresses()) == 0
 	if dryRun {
 		return result, nil
 	}
@@ -112,7 +117,11 @@ func (f *founding) checkRepetition() error {
 	case len(c.Nodes) == 0:
 		return cli.Fail(cli.Refused, errors.New("this machine is a member of a cluster, but its cssc.toml lists no node"),
 			"fetch the file again: cssc join ADDRESS")
-	case c.Levels.Cluster == f.wanted.name && f.wanted.hasNodes(c.Nodes):
+	case c.Levels.Cluster != f.wanted.name || !f.wanted.hasNodes(c.Nodes):
+	case f.wanted.twoNode != "" && f.wanted.twoNode != c.Mastership.TwoNode:
+		return cli.Fail(cli.Refused, fmt.Errorf("the cluster %s exists already, with two_node = %q", f.wanted.name, c.Mastership.TwoNode),
+			cli.TwoNodeHints(f.wanted.twoNode)...)
+	default:
 		return nil
 	}
 	names := cli.Map(c.Nodes, func(node config.Node) string { return string(node.Name) + "=" + node.AddressesText() })
@@ -158,7 +167,13 @@ func (f *founding) explainInvalid(err error) error {
 		return cli.Fail(cli.Usage, errors.New(invalid.Problems[0].Text), "usage: "+InitUsage)
 	}
 
-	return cli.Fail(cli.Refused, fmt.Errorf("the cluster does not fit the settings in %s: %w", f.Machine.configFile(), err),
+	err = fmt.Errorf("the cluster does not fit the settings in %s: %w", f.Machine.configFile(), err)
+	plain := NewCluster{name: f.wanted.name, nodes: f.wanted.nodes}.appendTo(f.before.text, &f.before.config, "/keyring")
+	if _, without := config.Check(f.Machine.ConfigDir, plain); without == nil {
+		return cli.Fail(cli.Refused, err, "correct that, or run the command without --two-node")
+	}
+
+	return cli.Fail(cli.Refused, err,
 		"remove [cluster] and [security] from that file, or add the nodes by hand and run: cssc apply "+shell.Quote(f.Machine.configFile()))
 }
 
@@ -245,6 +260,8 @@ func (f *founding) warnings() (texts []string) {
 	for _, warning := range f.config.Warnings {
 		switch count := len(f.config.Nodes); {
 		case warning.Key != "node" && warning.Key != config.MoreAddressesKey:
+		case warning.Key == "node" && f.wanted.isPair():
+			texts = append(texts, "two nodes do not fail over automatically; the choices: "+cli.TwoNodesPage)
 		case warning.Key == "node" && count == 2:
 			texts = append(texts, "two nodes do not fail over automatically; add a third: cssc node add NODE=ADDRESS --witness")
 		default:

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,8 @@ import (
 type NewCluster struct {
 	name  string
 	nodes []config.Node
+	// twoNode is empty without --two-node.
+	twoNode string
 }
 
 // ParseNewCluster reads the arguments of cssc init. The check of the resulting file finds the remaining mistakes.
@@ -62,6 +65,30 @@ func ParseNewCluster(args, witnesses []string, port uint16) (NewCluster, error) 
 	}
 
 	return c, nil
+}
+
+// SetTwoNode takes the value of --two-node.
+func (c *NewCluster) SetTwoNode(value string) error {
+	wrong := func(cause string, hints ...string) error {
+		return cli.Fail(cli.Usage, fmt.Errorf("cssc init: --two-node %.40q: %s", value, cause), hints...)
+	}
+	switch {
+	case value != config.TwoNodeHold && value != config.TwoNodeAvailable && value != config.TwoNodeFence:
+		return wrong("want available or hold", "the choices: "+cli.TwoNodesPage)
+	case !c.isPair():
+		return wrong("it is for exactly two nodes, of which neither is a witness", "run the command without --two-node")
+	case value == config.TwoNodeFence:
+		return wrong("each node needs a fence device first", "run the command without --two-node, and let the other node join",
+			`then add two_node = "fence" and the devices: /usr/share/doc/cssc/docs/fencing.md`)
+	}
+	c.twoNode = value
+
+	return nil
+}
+
+// isPair reports whether the cluster has two nodes, and both can be master.
+func (c NewCluster) isPair() bool {
+	return len(c.nodes) == 2 && c.nodes[0].Eligible && c.nodes[1].Eligible
 }
 
 // normalAddress spells host:port as the configuration does.
@@ -114,6 +141,13 @@ func (c NewCluster) checkFirst(name levels.NodeID) error {
 // appendTo adds the cluster to the text of a machine that has run alone. now is the configuration of that text.
 func (c NewCluster) appendTo(text string, now *config.Config, keyringFile string) string {
 	var b strings.Builder
+	twoNode := ""
+	if c.twoNode != "" && c.twoNode != now.Mastership.TwoNode {
+		twoNode = fmt.Sprintf("two_node = %q\n", c.twoNode)
+	}
+	if header := regexp.MustCompile(`(?m)^[ \t]*\[mastership\].*\n`).FindStringIndex(text + "\n"); header != nil {
+		text, twoNode = (text + "\n")[:header[1]]+twoNode+(text + "\n")[header[1]:], ""
+	}
 	if text = strings.TrimRight(text, " \t\r\n"); text != "" {
 		b.WriteString(text + "\n\n")
 	}
@@ -124,6 +158,9 @@ func (c NewCluster) appendTo(text string, now *config.Config, keyringFile string
 	}
 	if now.Security.Keyring == "" && !now.Security.Insecure {
 		fmt.Fprintf(&b, "\n[security]\nkeyring = %q  # encrypts the traffic between the nodes\n", keyringFile)
+	}
+	if twoNode != "" {
+		b.WriteString("\n[mastership]\n" + twoNode)
 	}
 	b.WriteString("\n# The nodes by their host names, in order of preference for roles.\n")
 	for _, node := range c.nodes {

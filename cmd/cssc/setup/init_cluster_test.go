@@ -68,3 +68,17 @@ func TestInitTakesSeveralAddresses(t *testing.T) {
 		t.Error("a comma between two nodes is accepted")
 	}
 }
+
+func TestInitWritesTwoNode(t *testing.T) {
+	t.Parallel()
+	c, err := ParseNewCluster([]string{"web", "n1=192.0.2.1", "n2=192.0.2.2"}, nil, config.DefaultPort)
+	if err != nil || c.SetTwoNode(config.TwoNodeAvailable) != nil {
+		t.Fatalf("two nodes are refused: %v", err)
+	}
+	for _, before := range []string{"", "[mastership]", "[mastership] # ours\r\nlease = \"3s\"\r\n[limits]\r\nhistory_runs = 7"} {
+		text := c.appendTo(before, &config.Config{}, "/etc/cssc/keyring")
+		if loaded, err := config.Check(t.TempDir(), config.JoinLocal(text, "node = \"n1\"\n")); err != nil || !loaded.IsAvailable() {
+			t.Errorf("two_node is %q, %v, in:\n%s", loaded.Mastership.TwoNode, err, text)
+		}
+	}
+}

@@ -65,6 +65,13 @@ All tests and announcements of an interface stay within _arp_rate_. The first an
 that cannot be tested within 2 s is added without a test. Only Ethernet interfaces, including bonds, bridges and VLANs, get tests and
 announcements. For IPv6 the interface needs no link-local address, and announcements have the router flag if it forwards packets.
 
+## Probes for a takeover
+
+With _two_node = "available"_, the agent asks cssc-address.service whether another machine answers for the master's addresses. It asks
+repeatedly while the other node is silent, and once a minute otherwise. A probe covers at most three addresses, beginning with the
+first of each network. It stays within _arp_rate_, and confirms an answer as above. A probe that fails, or that a switch answers in place of
+any machine, permits no takeover. *--force* does not change that.
+
 ## Routes
 
 The address is added with prefix length 32 or 128, and uses the network that the interface already has. If the interface has
@@ -165,7 +172,7 @@ Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program kee
 	The end of a pause, in the same format.
 
 /run/cssc-address/socket
-	The socket on which *--start* waits for cssc-address.service.
+	The socket on which *--start* waits for cssc-address.service, and the agent asks for probes.
 
 /run/cssc-address/rate-\*
 	The recent packets of all addresses on an interface.

@@ -8,11 +8,12 @@ cssc-safety - why a cluster has at most one master, and the limits of that guara
 
 The guarantee: *at any moment at most one node acts as master*. Acting as master means running the units that
 cssc-master-\*.target and cssc-master.target want, and the services in them from _init_ or _promote_ until _demote_. The guarantee needs no
-setup. It holds while nodes fail and return, while links are cut, and while *cssc apply* changes nodes or settings.
+setup. It holds while nodes fail and return, while links are cut, and while *cssc apply* changes nodes or settings. Only
+*two_node = "available"* weakens it: two nodes then have *two masters while the clients' network separates them*.
 
 It rests on two rules. A master acts only during its *lease*. Whatever outlasts a lease ends by one decision, the *retirement* of that voter.
 
-The exception: *a stop that outlasts a lost lease on an unreachable node*. By default the next master starts when the lease has ended. With
+The exception by default: *a stop that outlasts a lost lease on an unreachable node*. The next master starts when the lease has ended. With
 *require_stopped = true* it waits for the retirement instead.
 
 The price: a master that loses contact with the majority stops serving within one lease, even if it is healthy.
@@ -30,6 +31,9 @@ The rows can be combined. *cssc.toml*(5) describes the keys.
 |  two nodes
 :  nothing
 :  A takeover from a silent master needs an operator.
+|  two nodes without data
+:  two_node = "available"
+:  The vice takes over if nobody answers for the master's address. Two masters are possible.
 |  two nodes with fence devices
 :  two_node = "fence", [[fence]]
 :  The vice powers a silent master off, and takes over.
@@ -202,6 +206,9 @@ Silence is no evidence; these are:
 |  its replacement
 :  Its node answers with a new state file.
 :  only its right and vote, since the former machine may still run
+|  a vacant address
+:  With two_node = "available", it is silent, and for one lease nobody has answered for the master's addresses.
+:  its mastership; this evidence is false in a split network
 |  an operator
 :  *cssc failover --fenced* names it.
 :  everything
@@ -235,7 +242,7 @@ answer. The command is refused if a named voter answers, or its fence device rep
 statement can produce two masters*. *cssc voter reset* states the same of all silent nodes, in a cluster that has never had a master.
 
 Do not let a script power-cycle the peer and make that statement. Behind a cut link, each node does so in turn, and both end as masters or
-both off. Add a witness, or set *two_node = "fence"*.
+both off. Add a witness, or set *two_node* to _fence_ or _available_.
 
 ## A node that returns
 
@@ -254,6 +261,7 @@ result of the other. No master is needed. A change whose outcome is unknown (exi
 *cssc config show* under a master sees which.
 
 - Of two voters, the master alone is a majority. With *two_node = "fence"*, a change also needs the vice while that may take over.
+  With _available_, a change of the configuration and a pause need both nodes, or the operator's statement.
 - A cssc.toml that a person has edited, and that its node has loaded, stays active there until the next apply. *cssc status* reports that.
 - While a file is pending on a node, its guard knows the units of the previous one. If that master's agent hangs, a service that the
   file moves from all nodes to the master keeps running there.
@@ -312,6 +320,23 @@ Neither can tell a dead peer from a broken link, so no timeout lets a node becom
 - The master continues indefinitely without the other node, because it has two of the three votes.
 - The other node is headless until the master returns or is retired.
 - A node that boots while the other is off does not become master, even if it was before, unless it is the sole voter.
+
+## Two nodes with two_node = "available"
+
+A node becomes master without the other's vote when that node is silent, and probes by ARP or neighbor discovery have found nobody with the
+master's addresses for one lease. It needs a link, and no fault that cuts it off from clients. Probes count only after one has found the healthy
+master, and while the tests of both nodes pass. A master keeps probing while the other node is silent. It gives up if it has no link, or
+if another machine answers, unless it has the address and is listed first. The limits:
+
+- Both nodes are master while the clients' network separates them and they do not hear each other.
+- A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
+  services too, until one of them gives up.
+- A node without a running agent cannot give up.
+- At most three addresses are probed, beginning with the first of each network.
+- The term of a takeover rises by the wall clock, as after *cssc failover --fenced*.
+- A lock or a resume that only one node has saved can be undone when a split heals.
+- A node that was declared off, and later serves alone, lacks the changes since then. The other node restores its configuration when it
+  returns.
 
 # HOW SERVICES ARE STOPPED
 

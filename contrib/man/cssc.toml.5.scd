@@ -417,11 +417,16 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) explains the
 	whose promote has failed within flap_window; *cssc sequence retry promote* on it, or a boot, ends that. Default: "0s", never.
 
 *two_node*
-	What happens if exactly two nodes have a vote. With either value, the master continues alone if it loses the other node.
+	What happens if exactly two nodes have a vote. With every value, the master continues alone if it loses the other node.
 
 	With _hold_, the default, a takeover from a silent master needs *cssc failover --fenced*. A planned change of master works, also
 	from one that cannot save its state. With _fence_, the vice powers a lost master off and takes over. Both nodes then need a
 	_[[fence]]_ entry. A vice that would serve worse takes over only from a master that is off already.
+
+	With _available_, a node takes over when the other one is silent and nobody answers ARP or neighbor discovery for the master's
+	addresses. *Both nodes are master while the clients' network separates them*, see *cssc-safety*(7). A change of the configuration
+	needs both nodes. The value is refused with a third node or a witness, a _[[resource]]_, a mount unit of a role, an in-sync set or
+	require_stopped. It is also refused with services or addresses, unless the master has an _[[address]]_.
 
 *require_stopped*
 	With true, a new master starts its services only after a proof that those of the previous master have stopped: that

@@ -37,7 +37,7 @@ func (a *app) initCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			wanted, err := setup.ParseNewCluster(args, witnesses, port)
 			if err == nil && cmd.Flags().Changed("two-node") {
-				err = wanted.SetTwoNode(twoNode)
+				wanted, err = wanted.WithTwoNode(twoNode)
 			}
 			if err != nil {
 				return err

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/setup"
 )
 
 func TestInitRefusesBadInput(t *testing.T) {
@@ -56,6 +57,15 @@ func TestInitOfAnAvailablePair(t *testing.T) {
 	m.expectNoChange(cli.OK, line, `the only voter until others join\n$`)
 	m.write("etc/cssc.toml", "[mastership]\nrequire_stopped = true\n")
 	m.expectNoChange(cli.Refused, line, `require_stopped forbids.*without --two-node`)
+}
+
+func TestInitNamesTheAddressAsTheNextStep(t *testing.T) {
+	t.Parallel()
+	var out strings.Builder
+	a := &app{system: system{out: &out, size: func() (int, int) { return 0, 0 }}}
+	if err := a.showInit(setup.InitResult{NeedsAddress: true}, false); err != nil || !strings.Contains(out.String(), "cssc address add") {
+		t.Errorf("got %q, %v; want the command that adds an address", out.String(), err)
+	}
 }
 
 func TestInitOnAMember(t *testing.T) {

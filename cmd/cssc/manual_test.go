@@ -94,6 +94,7 @@ func TestManualListsThePlainStatus(t *testing.T) {
 	held := scenarioHeld()
 	held.Operations = []levels.OperationView{{ID: 7, Kind: levels.OperationShutdown, Node: "n1", Result: levels.ResultRunning, Step: "shut level 3"}}
 	held.Pause = &levels.PauseView{Master: "n1"}
+	held.Guarantee = diagnose.GuaranteeOf(held)
 	held.Replication = []levels.ReplicationView{{Component: "db", Replicas: []levels.ReplicaView{{}}}}
 	for _, status := range []*levels.Status{held, scenarioTrouble(), scenarioCluster(), scenarioDrift(), scenarioCutOff(), scenarioFailing()} {
 		for line := range strings.Lines((&app{system: system{boot: bootClock, now: time.Now}}).statusLines(status, diagnose.NewOverview(status, nil))) {

@@ -340,8 +340,8 @@ _cluster\_services_, and *cssc check list* those of _cluster\_checks_.
 
 *entries* has the oldest first. *kind* is _master_, _no-master_, _two-masters_, _outage_, _serving_, _node-lost_, _node-left_,
 _node-back_, _boot_, _failure_, _recovery_, _fence_, _in-sync_, _operation_, _configuration_ or _command_; later versions may add kinds.
-*time* is by the clock of the first node in *seen_by*. *lost* is the master whose loss has caused an election, and *since* the time when the services
-were last known to work. *not_shown* has the nodes that did not answer.
+*time* is by the clock of the first node in *seen_by*. *lost* is the master whose loss has caused an election, and *since* the time
+when the services were last known to work. *not_shown* has the nodes that did not answer.
 
 ; schema: log
 ```

@@ -10,7 +10,9 @@ import (
 func TestGuaranteeOf(t *testing.T) {
 	t.Parallel()
 	type status = levels.Status
-	probe := func(state levels.ProbeState) *levels.Succession { return &levels.Succession{ByProbe: true, Probe: state} }
+	probe := func(state levels.ProbeState) *levels.Succession {
+		return &levels.Succession{ByProbe: true, Probe: state}
+	}
 	// Each letter of nodes is a node: v votes and is eligible, w only votes, and e is only eligible. The first one is this node.
 	for _, c := range []struct {
 		nodes  string

@@ -67,10 +67,10 @@ func ParseNewCluster(args, witnesses []string, port uint16) (NewCluster, error) 
 	return c, nil
 }
 
-// SetTwoNode takes the value of --two-node.
-func (c *NewCluster) SetTwoNode(value string) error {
-	wrong := func(cause string, hints ...string) error {
-		return cli.Fail(cli.Usage, fmt.Errorf("cssc init: --two-node %.40q: %s", value, cause), hints...)
+// WithTwoNode returns the cluster with the value of --two-node.
+func (c NewCluster) WithTwoNode(value string) (NewCluster, error) {
+	wrong := func(cause string, hints ...string) (NewCluster, error) {
+		return c, cli.Fail(cli.Usage, fmt.Errorf("cssc init: --two-node %.40q: %s", value, cause), hints...)
 	}
 	switch {
 	case value != config.TwoNodeHold && value != config.TwoNodeAvailable && value != config.TwoNodeFence:
@@ -83,7 +83,7 @@ func (c *NewCluster) SetTwoNode(value string) error {
 	}
 	c.twoNode = value
 
-	return nil
+	return c, nil
 }
 
 // isPair reports whether the cluster has two nodes, and both can be master.

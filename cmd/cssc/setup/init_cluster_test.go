@@ -72,7 +72,10 @@ func TestInitTakesSeveralAddresses(t *testing.T) {
 func TestInitWritesTwoNode(t *testing.T) {
 	t.Parallel()
 	c, err := ParseNewCluster([]string{"web", "n1=192.0.2.1", "n2=192.0.2.2"}, nil, config.DefaultPort)
-	if err != nil || c.SetTwoNode(config.TwoNodeAvailable) != nil {
+	if err == nil {
+		c, err = c.WithTwoNode(config.TwoNodeAvailable)
+	}
+	if err != nil {
 		t.Fatalf("two nodes are refused: %v", err)
 	}
 	for _, before := range []string{"", "[mastership]", "[mastership] # ours\r\nlease = \"3s\"\r\n[limits]\r\nhistory_runs = 7"} {

@@ -73,7 +73,8 @@ func (f *Feature) InSync(ctx context.Context, component string) ([]levels.NodeID
 // ChangeInSync is agent.Agent.ChangeInSync.
 func (f *Feature) ChangeInSync(ctx context.Context, change levels.InSyncChange) ([]levels.NodeID, error) {
 	if c := f.Config(); c != nil && c.IsAvailable() && change.Verb != levels.InSyncDelete {
-		return nil, fmt.Errorf(`%w: %w; set two_node = "hold" and add a witness, or set two_node = "fence"`, levels.ErrRefused, agreed.ErrSetOfTwins)
+		return nil, fmt.Errorf(`%w: %w; set two_node = "hold" and add a witness, or set two_node = "fence"`,
+			levels.ErrRefused, agreed.ErrSetOfTwins)
 	}
 	waiting, cancel := context.WithTimeout(ctx, register.Timeout)
 	defer cancel()

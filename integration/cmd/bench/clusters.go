@@ -38,6 +38,7 @@ func clusterBenches() []clusterBench {
 	return []clusterBench{
 		{"takeover", benchTakeover},
 		{"two-nodes", benchTwoNodes},
+		{"available", benchAvailable},
 		{"postgresql", benchPostgreSQL},
 		{"address", benchAddress},
 		{"service", benchService},

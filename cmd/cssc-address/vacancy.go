@@ -28,8 +28,9 @@ func probeVacancy(host host, result *addressunit.ProbeResult) error {
 	if _, isUsed := errors.AsType[*inUseError](err); isUsed {
 		return err
 	}
-	result.IsHeld, result.HasLink = result.IsHeld || state.present, result.HasLink || state.connected
-	if !state.connected || result.User != "" {
+	hasLink := err == nil && state.connected
+	result.IsHeld, result.HasLink = result.IsHeld || state.present, result.HasLink || hasLink
+	if !hasLink || result.User != "" {
 		return nil
 	}
 	user, err := askEverybody(host)

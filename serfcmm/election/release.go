@@ -100,7 +100,8 @@ func (m *Machine) endMastership(topic Topic, how, why string) {
 	} else {
 		m.note(topic, "the mastership of term %d %s: %s", m.lease.Term, how, why)
 	}
-	m.released, m.askedAfter, m.occupiedAt = m.lease.Term, m.round, m.now
+	m.released, m.askedAfter = m.lease.Term, m.round
+	m.occupiedAt = m.now
 	m.master = master{}
 	m.dropDraft()
 	m.endOwnPromise()

@@ -44,6 +44,9 @@ func decodeSuccessor(data string) (c election.Clauses) {
 	if c.InSync = decodeInSync(data); strings.Contains(data, pauseMark) {
 		c.Pause = election.Pause{ID: 7, Master: election.Identity{Node: "n1", Voter: 1}, Length: time.Hour}
 	}
+	if strings.Contains(data, provenMark) {
+		c.Probe = election.ProbeWorks
+	}
 	if voter, err := strconv.ParseUint(words[1], 10, 64); err == nil && voter != 0 {
 		c.Successor = election.Successor{
 			Identity: election.Identity{Node: election.NodeID(words[0]), Voter: election.VoterID(voter)}, Window: pairWindow,

@@ -1,0 +1,40 @@
+package vacancy
+
+import (
+	"testing"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/agreed"
+)
+
+func TestVerdictFollowsOnlyRepeatedFailures(t *testing.T) {
+	t.Parallel()
+	answered, vacant := addressunit.ProbeResult{HasLink: true, User: "02:00:00:00:00:01"}, addressunit.ProbeResult{HasLink: true}
+	for _, c := range []struct {
+		name        string
+		isMaster    bool
+		good, wrong addressunit.ProbeResult
+	}{
+		{"no answer", false, answered, vacant},
+		{"an answer for any machine", false, answered, addressunit.ProbeResult{HasLink: true, Doubt: "proxied"}},
+		{"proxy ARP", true, vacant, answered},
+	} {
+		var test Test
+		known, _ := test.Note(agreed.Probe{}, false, answered)
+		note := func(result addressunit.ProbeResult, times int, wantsFlaw bool) {
+			t.Helper()
+			for range times {
+				known, _ = test.Note(known, c.isMaster, result)
+			}
+			if !known.IsProven || (Explain(known) != "") != wantsFlaw {
+				t.Errorf("%s: after %d times %+v: %+v, want a flaw: %t", c.name, times, result, known, wantsFlaw)
+			}
+		}
+		note(c.wrong, failuresForFlaw-1, false)
+		note(c.good, 1, false)
+		note(addressunit.ProbeResult{}, failuresForFlaw, false) // without a link
+		note(c.wrong, failuresForFlaw-1, false)
+		note(c.wrong, 1, true)
+		note(c.good, 1, false)
+	}
+}

@@ -1,0 +1,148 @@
+package election_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// provenMark, in the data, says that the probe works.
+const provenMark = " proven"
+
+// twins is a pair with Config.Available, whose probes return what the test sets.
+type twins struct{ *smallCluster }
+
+func newTwins(t *testing.T, suffix string) *twins {
+	t.Helper()
+	p := &twins{smallCluster: &smallCluster{
+		t: t, now: 1, suffix: suffix, machines: map[election.NodeID]*election.Machine{}, config: election.Config{
+			Nodes: []election.Node{{ID: "n1", Vote: true, Eligible: true}, {ID: "n2", Vote: true, Eligible: true}},
+			Lease: pairLease, DriftPermille: 10, Available: true, FlapLimit: 1, FlapWindow: time.Hour,
+		}.DefaultTimes(),
+	}}
+	p.start("n1", election.Options{NewVoter: 1, NewCluster: 7})
+	p.start("n2", election.Options{NewVoter: 2, NewCluster: 8})
+	p.run(3 * pairLease)
+
+	return p
+}
+
+// probe lets the time pass with these findings. Services stop at once.
+func (p *twins) probe(length time.Duration, first, second election.Finding) {
+	for end := p.now.Add(length); p.now < end; p.run(pairTick) {
+		for id, finding := range map[election.NodeID]election.Finding{"n1": first, "n2": second} {
+			m := p.machines[id]
+			_ = p.step(id, election.AddressProbed{
+				ID: m.AddressProbe(), Finding: finding, HasAddress: m.Lease().Term != 0,
+				Time: time.Date(2027, 1, 1, 0, 0, 0, int(p.now), time.UTC),
+			})
+			_ = p.step(id, election.ServingChanged{Serving: m.Lease().Term != 0})
+		}
+	}
+}
+
+func (p *twins) requireMasters(want string) {
+	p.t.Helper()
+	var got []string
+	for _, node := range p.config.Nodes {
+		if p.machines[node.ID].Lease().Term != 0 {
+			got = append(got, string(node.ID))
+		}
+	}
+	if strings.Join(got, " ") != want {
+		p.t.Fatalf("the masters are %q, want %q:\n%s\n%s", got, want, p.machines["n1"].Describe(), p.machines["n2"].Describe())
+	}
+}
+
+func TestOnlyAProvenVacancyAllowsATakeover(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		suffix  string
+		finding election.Finding
+		want    string
+	}{
+		{provenMark, election.FoundVacant, "n1 n2"},
+		{provenMark, election.FoundOccupied, "n1"},
+		{provenMark, election.FoundNothingSure, "n1"},
+		{provenMark, election.FoundNoLink, "n1"},
+		{provenMark + pauseMark, election.FoundVacant, "n1"},
+		{"", election.FoundVacant, "n1"},
+	} {
+		p := newTwins(t, c.suffix)
+		p.isCut = true
+		p.probe(pairLease/2, election.FoundVacant, c.finding)
+		p.requireMasters("n1")
+		p.probe(pairLease, election.FoundVacant, c.finding)
+		p.requireMasters(c.want)
+	}
+}
+
+func TestOneAnswerBeginsTheWaitAnew(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.isCut = true
+	for range 5 {
+		p.probe(pairLease/2, election.FoundVacant, election.FoundOccupied)
+		p.probe(pairLease/2, election.FoundVacant, election.FoundVacant)
+	}
+	p.requireMasters("n1")
+}
+
+func TestSoleVoterNeedsAProbeForEachTerm(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.isCut = true
+	p.probe(2*pairLease, election.FoundNoLink, election.FoundVacant)
+	p.requireMasters("n2")
+	first := p.machines["n2"].Lease().Term
+	p.probe(2*pairLease, election.FoundVacant, election.FoundNoLink) // flap_limit holds nothing back
+	p.requireMasters("n1")
+	if second := p.machines["n1"].Lease().Term; second <= first {
+		t.Errorf("the term %d follows %d", second, first)
+	}
+	p.boot("n2")
+	p.probe(time.Minute, election.FoundVacant, election.FoundOccupied)
+	p.requireMasters("n1")
+}
+
+func TestOneMasterRemainsAfterASplit(t *testing.T) {
+	t.Parallel()
+	for healsCluster, want := range map[bool]string{true: "n2", false: "n1"} {
+		p := newTwins(t, provenMark)
+		p.isCut = true
+		p.probe(10*pairLease, election.FoundVacant, election.FoundVacant)
+		if p.isCut = !healsCluster; healsCluster {
+			p.probe(pairLease, election.FoundVacant, election.FoundVacant)
+		} else {
+			p.probe(pairLease, election.FoundOccupied, election.FoundOccupied)
+		}
+		p.requireMasters(want)
+		overlap := p.machines["n1"].Overlap()
+		if length := overlap.Until.Sub(overlap.From); healsCluster && (length < 8*pairLease || length > 10*pairLease) {
+			t.Errorf("two masters for %v, want about 9 leases", length)
+		}
+	}
+}
+
+func TestChangeNeedsTheTwinOrAStatement(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	require := func(want election.NodeID) {
+		t.Helper()
+		if got := p.machines["n1"].TwinWithoutValue(); got != want {
+			t.Fatalf("n1 waits for %q, want %q", got, want)
+		}
+	}
+	require("")
+	p.isCut = true
+	p.probe(2*pairLease, election.FoundVacant, election.FoundOccupied)
+	require("n2")
+	p.mustStep("n1", election.FencingConfirmed{Nodes: []election.NodeID{"n2"}})
+	require("")
+	p.isCut, p.losesValues = false, true
+	p.mustStep("n1", election.Proposed{Base: p.machines["n1"].Value().Stamp, Data: "- 0 changed" + provenMark})
+	p.run(pairLease)
+	require("n2")
+}

@@ -51,7 +51,9 @@ func (k *kernel) hold(ctx context.Context, r request, unit unitPort) error {
 }
 
 // withHost calls work with the access to the node for one address.
-func (k *kernel) withHost(ctx context.Context, r request, unit unitPort, sockets *socketTable, work func(context.Context, host) error) error {
+func (k *kernel) withHost(
+	ctx context.Context, r request, unit unitPort, sockets *socketTable, work func(context.Context, host) error,
+) error {
 	timer, err := lease.NewTimer()
 	if err != nil {
 		return err

@@ -114,7 +114,8 @@ func (r *Register) update(
 
 			continue
 		}
-		isFinal := errors.Is(err, ErrOldNodes) || (errors.Is(err, errNoQuorum) || errors.Is(err, errNeedsBoth)) && time.Since(begin) > QuorumTimeout
+		lacksNodes := errors.Is(err, errNoQuorum) || errors.Is(err, errNeedsBoth)
+		isFinal := errors.Is(err, ErrOldNodes) || lacksNodes && time.Since(begin) > QuorumTimeout
 		if isFinal && !write.IsInDoubt() || errors.Is(err, tasks.ErrStopped) || !tasks.Sleep(ctx, PollInterval) {
 			return agreed.State{}, ExchangeError(err, write.IsInDoubt())
 		}

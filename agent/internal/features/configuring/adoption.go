@@ -64,7 +64,8 @@ func (p *adoptionPart) restore(c *config.Config, state *agreed.State) func(conte
 	if !p.files.hasMaster() || !p.Election.Machine.IsCurrent() {
 		return nil
 	}
-	change := agreed.Replacement{Next: describeFile(sharedFile(c), c), Base: state.Configuration.Generation, MinGeneration: p.files.generation()}
+	change := agreed.Replacement{Next: describeFile(sharedFile(c), c), Base: state.Configuration.Generation}
+	change.MinGeneration = p.files.generation()
 	change.Next.By, change.Next.Reason = string(p.Self()), fmt.Sprintf("a takeover had missed generation %d", change.MinGeneration)
 
 	return func(ctx context.Context) {

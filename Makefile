@@ -14,7 +14,7 @@ TRIALS   ?= 1
 GO      ?= go
 
 BUILD    := build
-PROGRAMS := cssc cssc-agent cssc-guard cssc-generator cssc-address cssc-resource cssc-check cssc-postgresql
+PROGRAMS := cssc cssc-agent cssc-guard cssc-generator cssc-address cssc-resource cssc-check cssc-postgresql cssc-witness
 TOOL     := $(GO) tool -modfile=contrib/tools/go.mod
 LINT     := $(TOOL) golangci-lint
 INTEGRATION := ./integration/... ./units/...
@@ -88,6 +88,12 @@ build: ## build the programs into build/bin, with their completions, and the lic
 	  $(BUILD)/$(if $(CROSS),host,bin)/cssc completion "$${shell%%:*}" >"$(BUILD)/completions/$${shell##*:}"; done
 	@contrib/packages/notices.sh $(PROGRAMS:%=./cmd/%) >$(BUILD)/THIRD-PARTY-NOTICES
 
+.PHONY: witness
+witness: ## only cssc-witness, as static programs for amd64, arm64 and arm, into build/witness
+	@for goarch in amd64 arm64 arm; do \
+	  GOARCH=$$goarch $(GO_BUILD) -o $(BUILD)/witness/cssc-witness-$(VERSION)-linux-$$goarch ./cmd/cssc-witness; done
+	@ls $(BUILD)/witness/*
+
 # Only when missing, so that "make build" and then "sudo make install" needs no Go for root.
 $(BUILD)/bin/cssc-agent:
 	$(MAKE) build
@@ -111,6 +117,7 @@ COCKPIT := $(filter-out %.config.js %.test.js,$(wildcard $(addprefix contrib/coc
 install: $(BUILD)/bin/cssc-agent ## install what "make build" (and "make docs", "make libcssc") made into $(DESTDIR)$(PREFIX)
 	@usr=$(DESTDIR)$(PREFIX); lib=$$usr/lib/systemd; \
 	install -D -m 0755 $(BUILD)/bin/cssc $$usr/bin/cssc; \
+	install -D -m 0755 $(BUILD)/bin/cssc-witness $$usr/bin/cssc-witness; \
 	install -D -m 0755 $(BUILD)/bin/cssc-agent $$usr/sbin/cssc-agent; \
 	install -D -m 0755 $(BUILD)/bin/cssc-guard $$usr/sbin/cssc-guard; \
 	install -D -m 0755 $(BUILD)/bin/cssc-address $$usr/sbin/cssc-address; \
@@ -270,7 +277,7 @@ mutants: ## plant bugs in the election, one at a time, and show which layer of i
 	$(GO) run ./integration/cmd/mutants
 
 # What other nodes can say: no execution of a million may be believed, loop or panic.
-FUZZ_PEERS := ./serfcmm/wire:FuzzDecode ./serfcmm/election:FuzzReceived ./serfcmm/keyring:FuzzKeyring
+FUZZ_PEERS := ./serfcmm/wire:FuzzDecode ./serfcmm/election:FuzzReceived ./serfcmm/keyring:FuzzKeyring ./internal/witness:FuzzFrames
 
 # $(call fuzz_each,PAIRS,EXECUTIONS) bounds each target by a count, which a busy machine does not reduce.
 define fuzz_each

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -47,6 +48,8 @@ type Ports struct {
 	Watchdog watchdogPort
 	// Addresses can be nil. Then no node takes over by a probe.
 	Addresses addressProber
+	// Witness can be nil. Then a [[witness]] never answers.
+	Witness witness.Link
 	// Notify can be nil.
 	Notify Notifier
 	Clock  Clock

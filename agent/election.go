@@ -43,7 +43,11 @@ func (l *loop) performElection(action election.Action) {
 	switch action := action.(type) {
 	case election.Send:
 		l.eventful = l.Roster.NoteSent(&action.Message) || l.eventful
-		l.gossip.peers.Send(action.Message)
+		if l.features.witness.Is(action.Message.To) {
+			l.features.witness.Send(action.Message)
+		} else {
+			l.gossip.peers.Send(action.Message)
+		}
 
 		return
 	case election.RoleDecided:
@@ -61,7 +65,11 @@ func (l *loop) performElection(action election.Action) {
 			l.Journal.Log(journal.RestartGranted, "until", until)
 		}
 	case election.FetchValue:
-		l.Register.Fetch(levels.NodeID(action.From))
+		if l.features.witness.Is(action.From) {
+			l.features.witness.Fetch()
+		} else {
+			l.Register.Fetch(levels.NodeID(action.From))
+		}
 	case election.ValueCommitted:
 		l.Register.Commit()
 	case election.Log:

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/features/supervise"
 	"github.com/cssc-ha/cssc/agent/internal/features/twins"
 	"github.com/cssc-ha/cssc/agent/internal/features/voters"
+	"github.com/cssc-ha/cssc/agent/internal/features/witnessing"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 )
 
@@ -33,6 +34,7 @@ type features struct {
 	lifecycle   *lifecycle.Feature
 	services    *services.Feature
 	eventlog    *eventlog.Feature
+	witness     *witnessing.Feature
 }
 
 // addFeatures is the list of the features. The loop calls their hooks in this order, so each sees the host.Facts of those above it.
@@ -55,6 +57,7 @@ func addFeatures(h *host.Host, options *Options) (f features) {
 	alerts.Add(h, ports.Alerts, ports.Store)
 	nodewatch.Add(h)
 	standbys.Add(h)
+	f.witness = witnessing.New(h, ports.Witness)
 	f.eventlog = eventlog.New(h, ports.Store)
 
 	return f

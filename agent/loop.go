@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -74,6 +75,9 @@ func (l *loop) wait(ctx context.Context) bool {
 	case message := <-l.gossip.peers.Received():
 		l.eventful, l.now = false, l.Clock()
 		_ = l.stepElection(election.Received{Message: message})
+	case event := <-l.features.witness.Events():
+		l.eventful, l.now = false, l.Clock()
+		l.handleWitness(&event)
 	case <-ready:
 		l.isConnected = true
 		l.Resync.Enable()
@@ -113,9 +117,17 @@ func (l *loop) drain(queue <-chan core.Request) {
 			result()
 		case message := <-l.gossip.peers.Received():
 			_ = l.stepElection(election.Received{Message: message})
+		case event := <-l.features.witness.Events():
+			l.handleWitness(&event)
 		default:
 			return
 		}
+	}
+}
+
+func (l *loop) handleWitness(event *witness.Event) {
+	if l.features.witness.Handle(event) {
+		l.eventful = true
 	}
 }
 

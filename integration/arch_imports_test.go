@@ -60,7 +60,8 @@ func rules() map[string]rule {
 		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
-		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/vacancy", "internal/watchdog", "x/sys",
+		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/vacancy", "internal/watchdog",
+		"internal/witness", "x/sys",
 	}
 
 	return map[string]rule{
@@ -109,6 +110,15 @@ func rules() map[string]rule {
 		"internal/atomicfile": {imports: []string{}},
 		"internal/release":    {imports: []string{}},
 
+		"internal/witness": {
+			std: slices.Concat(pure, []string{
+				"bytes", "crypto/aes", "crypto/cipher", "crypto/ed25519", "crypto/hkdf", "crypto/hmac", "crypto/rand", "crypto/sha256",
+				"encoding/base32", "encoding/binary", "encoding/hex", "encoding/json", "hash/crc32",
+			}),
+			imports: []string{"serfcmm/election", "serfcmm/wire"},
+		},
+		"internal/witness/link": {imports: []string{"internal/witness", "internal/atomicfile", "serfcmm/keyring"}},
+
 		"serfcmm/election":     {std: slices.Concat(pure, []string{"hash/fnv"})},
 		"serfcmm/election/sim": {imports: []string{"serfcmm/election"}},
 		"serfcmm/serfcmmtest":  {imports: []string{"serfcmm", "memberlist"}},
@@ -142,6 +152,7 @@ func rules() map[string]rule {
 		"cmd/cssc/nodeaddr": {imports: []string{"agent/config", "cmd/cssc/cli"}},
 		"cmd/cssc/edit": {imports: []string{
 			"levels", "units", "agent/config", "cmd/cssc/cli", "cmd/cssc/nodeaddr", "internal/diagnose", "internal/serviceunit", "internal/tomltext",
+			"internal/witness",
 		}},
 		"cmd/cssc/setup": {imports: []string{
 			"levels", "units", "serfcmm", "serfcmm/election", "serfcmm/keyring", "agent/config", "agent/store", "cmd/cssc/cli", "cmd/cssc/nodeaddr",

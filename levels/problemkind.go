@@ -33,6 +33,7 @@ const (
 	ProblemReplicaUnfit   ProblemKind = "replica-unfit"   // a replicated service reports an obstacle on the node
 	ProblemSetStalled     ProblemKind = "insync-stalled"  // no majority saves a change of an in-sync set, so writes may wait
 	ProblemReplicaStale   ProblemKind = "replica-stale"   // the node's copy is too old for readers
+	ProblemWitnessToken   ProblemKind = "witness-token"   // the witness has no token for this cluster, or a wrong one
 )
 
 // Problems that a node also publishes by gossip. Their names have at most 16 bytes, so that all tags fit.
@@ -47,6 +48,7 @@ const (
 	ProblemUnitsOutdated ProblemKind = "units-outdated" // the generated units do not match the active configuration
 	ProblemPortUnreached ProblemKind = "port-unreached" // other nodes cannot connect to a checked port on the master's address
 	ProblemFenceDevice   ProblemKind = "fence-device"   // a node cannot use a fence device
+	ProblemNoWitness     ProblemKind = "no-witness"     // a node does not reach the witness, although another one does
 )
 
 // Problems of the units, the configuration and the host of a node.

@@ -192,6 +192,8 @@ type NodeView struct {
 	Networks []NetworkView `json:"networks,omitempty"`
 	// Vote means that the node is a voter. A voter that is not eligible is a witness.
 	Vote bool `json:"vote"`
+	// Witness means that it is a cssc-witness and no node: it has no agent, and accepts no request.
+	Witness bool `json:"witness,omitempty"`
 	// SecondVote means that it has two votes, as the master of an even number of voters has.
 	SecondVote bool `json:"second_vote,omitempty"`
 	// VotePending means that it is configured as a voter but has no vote yet, Unlisted that it has a vote but is not configured.

@@ -41,7 +41,7 @@ func (b *builder) nodes() []levels.NodeView {
 	b.describeFindings(list)
 	b.explain(list)
 
-	return list
+	return b.withWitness(list)
 }
 
 // describeSelf describes this node by its own machine.

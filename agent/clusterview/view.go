@@ -28,6 +28,8 @@ type Input struct {
 	Problem levels.Problem
 	// LocalProblem is a text that stands in for Problem if that is not set.
 	LocalProblem string
+	// DescribeWitness completes the entry of the witness, of which gossip knows nothing. It can be nil.
+	DescribeWitness func(*levels.NodeView)
 	// PausedMaster is the master of the pause that is in effect, or empty.
 	PausedMaster levels.NodeID
 	// Now and LeaseNow are the same moment on the two clocks.

@@ -37,7 +37,7 @@ func settings(c *Config) []setting {
 	list := []setting{
 		{name: "cluster.name", value: c.Levels.Cluster},
 		{name: "cluster.gate_vice", value: fmt.Sprint(c.Levels.GateVice)},
-		{name: "node.name", value: nodeSettings(c, func(n Node) any { return n.Name })},
+		{name: "node.name", value: nodeSettings(c, func(n Node) any { return n.Name }) + c.Witness.ID},
 		{name: "node.address", value: nodeSettings(c, func(n Node) any { return n.AddressesText() })},
 		{name: "node.eligible", value: nodeSettings(c, func(n Node) any { return n.Eligible })},
 		{name: "node.vote", value: nodeSettings(c, func(n Node) any { return n.Vote })},
@@ -84,10 +84,11 @@ func resourceSettings(c *Config) string {
 	return fmt.Sprint(entries)
 }
 
-// nodeSettings returns one key of all [[node]] entries in their order.
+// nodeSettings returns one key of all [[node]] entries in their order. The witness counts as one, so that a fingerprint keeps
+// the length that version 0.3 compares.
 func nodeSettings(c *Config, key func(Node) any) string {
 	var text strings.Builder
-	for _, node := range c.Nodes {
+	for _, node := range c.NodesAndWitness() {
 		fmt.Fprintf(&text, "%q\n", fmt.Sprint(key(node)))
 	}
 

@@ -15,6 +15,7 @@ func (r *reader) check() {
 	r.checkLevels()
 	r.checkComponents()
 	r.checkNodes()
+	r.checkWitness()
 	r.checkMastership()
 	r.checkFences()
 	r.checkRequireStopped()

@@ -14,6 +14,7 @@ type Config struct {
 	// Nodes are the configured nodes in order of preference for roles. It is empty in a cluster of
 	// one without a node table.
 	Nodes      []Node
+	Witness    Witness `json:",omitzero"`
 	Mastership Mastership
 	Security   Security
 	Local      Local
@@ -61,10 +62,15 @@ func (c Config) WithVoters(before Config, votes func(levels.NodeID) bool) Config
 	}
 	c.Nodes = slices.Clone(c.Nodes)
 	for _, node := range before.Nodes {
-		if votes(node.Name) && !slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name == node.Name }) {
+		if votes(node.Name) && !slices.ContainsFunc(c.NodesAndWitness(), func(n Node) bool { return n.Name == node.Name }) {
 			node.Eligible, node.Vote, node.Unlisted = false, true, true
 			c.Nodes = append(c.Nodes, node)
 		}
+	}
+	isNode := slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name == before.Witness.Name })
+	if c.Witness.Name == "" && before.Witness.Name != "" && votes(before.Witness.Name) && !isNode {
+		c.Witness = before.Witness
+		c.Witness.Unlisted = true
 	}
 
 	return c

@@ -186,7 +186,7 @@ func (c Config) Election() election.Config {
 		ViceFallback: c.HasFallbackAddress(), FallbackIfUnfit: c.allViceAddressesFallBack(),
 		TwoNodeHold: m.TwoNode != "", Available: c.IsAvailable(), FlapLimit: m.FlapLimit, FlapWindow: m.FlapWindow,
 	}
-	for _, node := range c.Nodes {
+	for _, node := range c.NodesAndWitness() {
 		result.Nodes = append(result.Nodes, election.Node{ID: election.NodeID(node.Name), Vote: node.Vote, Eligible: node.Eligible})
 	}
 	if m.TwoNode == TwoNodeFence {

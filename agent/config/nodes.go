@@ -114,7 +114,7 @@ func (r *reader) checkNodes() {
 	if len(nodes) > 1 {
 		r.checkCluster(nodes)
 		r.checkNetworks(nodes)
-		r.checkVoters(nodes)
+		r.checkVoters(r.config.NodesAndWitness())
 	}
 }
 
@@ -174,6 +174,9 @@ func (r *reader) checkVoters(nodes []Node) {
 
 // warn adds a warning about a node of the table.
 func (r *reader) warn(place Problem, format string, args ...any) {
+	if place.File == "" { // the last voter is the witness
+		place = r.witnessPlace
+	}
 	place.Key, place.Text = "node", fmt.Sprintf(format, args...)
 	r.config.Warnings = append(r.config.Warnings, place)
 }

@@ -38,6 +38,8 @@ type reader struct {
 	checks map[string]Problem
 	// fences holds the position of each of config.Fences.
 	fences []Problem
+	// witnessPlace is the position of the name of the witness.
+	witnessPlace Problem
 	// early means that the host may not have its name yet.
 	early bool
 	// host is the default name of this node.
@@ -62,6 +64,7 @@ func (r *reader) report(problem Problem) {
 func (r *reader) root(t *table) {
 	t.sub("cluster", r.cluster)
 	t.forEachEntry("node", r.node)
+	t.forEachEntry("witness", r.witness)
 	t.sub("sequence", r.sequences)
 	t.forEachEntry("component", r.component)
 	t.forEachEntry("service", r.service)

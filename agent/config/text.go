@@ -121,7 +121,7 @@ func flatten(into map[string]string, path string, values map[string]any) {
 				if full == "address" {
 					name, named = entry["ip"].(string)
 				}
-				if named && full != "node" {
+				if named && full != "node" && full != "witness" {
 					flatten(into, keyPath(full, name), entry)
 				}
 			}
@@ -136,7 +136,8 @@ func flatten(into map[string]string, path string, values map[string]any) {
 // Changes returns the differences of two configurations, one on each line, nodes first. It leaves out what may have a
 // password: resource parameters, commands, and parts of URLs.
 func Changes(from, to Config) []string {
-	lines := slices.Concat(nodeChanges(from.Nodes, to.Nodes), serviceChanges(from.Services, to.Services), fenceChanges(from.Fences, to.Fences))
+	lines := slices.Concat(nodeChanges(from.Nodes, to.Nodes), witnessChanges(from.Witness, to.Witness),
+		serviceChanges(from.Services, to.Services), fenceChanges(from.Fences, to.Fences))
 	keys := slices.Concat(sortedKeys(from.Settings), sortedKeys(to.Settings))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {

@@ -90,9 +90,10 @@ func exportNode(to exporter, s *levels.Status) {
 	to.flag("cssc_quorate", "Whether a majority of the voters is reachable.", s.Quorate)
 	to.gauge("cssc_voters", "Nodes whose vote counts for the quorum.", float64(s.Voters))
 	to.gauge("cssc_voters_heard", "Voters that are reachable, including this node.", float64(s.VotersHeard))
-	to.gauge("cssc_nodes", "Nodes of the node table.", float64(len(s.Nodes)))
+	to.gauge("cssc_nodes", "Nodes of the node table.", counted(s.Nodes, func(n *levels.NodeView) bool { return !n.Witness }))
 	to.gauge("cssc_nodes_alive", "Nodes of the node table that are alive, including this one.",
-		counted(s.Nodes, func(n *levels.NodeView) bool { return n.Alive }))
+		counted(s.Nodes, func(n *levels.NodeView) bool { return n.Alive && !n.Witness }))
+	exportWitness(to, s)
 	to.gauge("cssc_nodes_out_of_step", "Nodes whose configuration differs from this node's.",
 		counted(s.Nodes, func(n *levels.NodeView) bool { return !n.InStep }))
 	exportPause(to, s.Pause)

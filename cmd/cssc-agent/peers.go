@@ -19,7 +19,11 @@ import (
 )
 
 // peers implements agent.Peers with a serfcmm.Node.
-type peers struct{ *serfcmm.Node }
+type peers struct {
+	*serfcmm.Node
+
+	witness witnessKeys
+}
 
 var (
 	_ agent.PortProber   = peers{}
@@ -55,8 +59,10 @@ func (n *node) newPeers(s settings) func(c config.Config) (agent.Peers, error) {
 		}
 
 		n.peerNode.Store(made)
+		keys := witnessKeys{n.witness, c.Security.Keyring}
+		keys.load(nil)
 
-		return peers{made}, nil
+		return peers{made, keys}, nil
 	}
 }
 
@@ -115,6 +121,8 @@ func (p peers) ChangeKeyring(secret string, plan func(keys []string, offered str
 	keys, err := p.Node.ChangeKeyring(offered, plan)
 	if errors.Is(err, serfcmm.ErrAway) {
 		err = fmt.Errorf("%w: %s", levels.ErrUnreachable, err.Error())
+	} else if err == nil {
+		p.witness.load(keys)
 	}
 
 	return keys, err

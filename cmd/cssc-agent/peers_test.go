@@ -43,7 +43,7 @@ func TestPeerErrorsAreMapped(t *testing.T) {
 		size int
 		want error
 	}{{"n9", 1, levels.ErrNoSuchNode}, {"n2", serfcmm.MaxRequest + 1, levels.ErrInvalid}, {"n2", 1, levels.ErrUnreachable}} {
-		if _, err := (peers{node}).Call(t.Context(), row.node, make([]byte, row.size)); !errors.Is(err, row.want) {
+		if _, err := (peers{Node: node}).Call(t.Context(), row.node, make([]byte, row.size)); !errors.Is(err, row.want) {
 			t.Errorf("Ask(%s, %d bytes) = %v, want %v", row.node, row.size, err, row.want)
 		}
 	}

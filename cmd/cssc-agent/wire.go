@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -25,7 +26,9 @@ import (
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/watchdog"
+	"github.com/cssc-ha/cssc/internal/witness/link"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/units"
@@ -87,6 +90,8 @@ type node struct {
 	records []*lease.Writer
 	// peerNode is the connection to the other nodes; nil in a cluster of one.
 	peerNode atomic.Pointer[serfcmm.Node]
+	// witness connects to a cssc-witness, if the configuration has one.
+	witness *link.Link
 	// endpointServer serves HTTP, if the configuration enables it.
 	endpointServer *endpoints.Server
 }
@@ -156,6 +161,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 		return nil, err
 	}
 	backend := &backend{}
+	n.witness = link.New(filepath.Join(s.stateDir, names.WitnessKeysName), n.log)
 	n.server = dbusapi.New(dbusapi.Options{Backend: backend, Logger: n.log, Address: s.bus})
 	n.endpointServer = endpoints.New(endpoints.Options{Source: endpointSource{backend, n.peerNode.Load}, Log: n.log})
 	n.agent = agent.New(agent.Options{
@@ -166,8 +172,8 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Files: validatingFiles{configFiles{s.configDir, n.peerNode.Load}, n.system, s.runDir}, AskAt: askAt, DialChecker: dialChecker,
 			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer, Pause: pause,
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
-			Addresses: addressunit.Prober{Dir: addressunit.RunDir},
-			Watchdog:  watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
+			Addresses: addressunit.Prober{Dir: addressunit.RunDir}, Witness: n.witness,
+			Watchdog: watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
 		},
 		Journal: handler, Version: version, Incarnation: incarnation,
 		Load: load, Digest: func() string { return config.Digest(s.configDir) },
@@ -181,6 +187,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 // run returns when the agent has stopped or a required component has failed.
 func (n *node) run() error {
 	n.start("serve the bus", n.server.Run)
+	n.start("talk to the witness", n.witness.Run)
 	n.start("serve the HTTP endpoints", n.endpointServer.Run)
 	err := n.agent.Run(n.ctx)
 	if failed, ok := errors.AsType[*partError](context.Cause(n.ctx)); ok && err == nil {

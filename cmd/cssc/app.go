@@ -72,7 +72,7 @@ func (a *app) rootCommand() *cobra.Command {
 		a.shutdownCommand(), a.rebootCommand(), a.startCommand(), a.switchoverCommand(),
 		a.roleCommand("lock", "Prevent a node from holding a role until it is unlocked", levels.OperationDisqualify),
 		a.roleCommand("unlock", "Allow a node to hold a role again", levels.OperationQualify),
-		a.serviceCommand(), a.addressCommand(), a.nodeCommand(), a.checkCommand(),
+		a.serviceCommand(), a.addressCommand(), a.nodeCommand(), a.witnessCommand(), a.checkCommand(),
 		a.attachCommand(), a.detachCommand(), a.syncCommand(),
 		a.initCommand(), a.tokenCommand(),
 		a.applyCommand(), a.configCommand(), a.joinCommand(), a.keysCommand(), a.voterCommand(), a.failoverCommand(), a.alertCommand(),

@@ -159,7 +159,7 @@ func (a *app) readOtherNodes(ctx context.Context, agent *connection, status *lev
 	first := map[levels.NodeID]reading{}
 	begun := a.boot()
 	for _, node := range status.Nodes {
-		if !node.Self && node.MayAnswer() {
+		if !node.Self && !node.Witness && node.MayAnswer() {
 			first[node.Node] = a.read(ctx, agent, node.Node)
 		}
 	}

@@ -148,6 +148,8 @@ func (a *app) planEdit(ctx context.Context, agent *connection, e edit.Edit, base
 	p.follower.partialOutcome = e.PartialOutcome
 	if p.follower.outcome = e.Outcome(text); e.Invites { // also if the node was listed before, so that a repeated playbook gets it
 		p.follower.joinCommand = a.joinCommandLine
+	} else if e.InvitesWitness {
+		p.follower.joinCommand, p.follower.isForWitness = func() string { return a.witnessCommandLine(edit.WitnessOf(text)) }, true
 	}
 
 	return p, nil

@@ -48,7 +48,7 @@ func (a *app) explain(ctx context.Context, args []string) error {
 	if err != nil {
 		return a.explainUnit(status, name, err)
 	}
-	if !node.Self && node.Alive { // an unreachable node is explained from here
+	if !node.Self && !node.Witness && node.Alive { // an unreachable node is explained from here
 		return a.explainOther(ctx, status, node)
 	}
 	reasons := a.checkVice(ctx, status, node, a.explainer().Node(status, node))

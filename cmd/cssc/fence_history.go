@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -68,7 +69,7 @@ func (c *connection) FenceHistory(ctx context.Context, node string, limit int) (
 func readFenceAttempts(ctx context.Context, agent *connection, status *levels.Status, limit int) ([]levels.FenceAttempt, []missingNode) {
 	var all []levels.FenceAttempt
 	var missing []missingNode
-	for _, node := range status.Nodes {
+	for _, node := range diagnose.Agents(status) {
 		attempts, err := agent.FenceHistory(ctx, string(node.Node), limit)
 		if all = append(all, attempts...); err != nil {
 			missing = append(missing, missingNode{string(node.Node), err.Error()})

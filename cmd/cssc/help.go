@@ -15,7 +15,7 @@ Set up
   join            Add this machine to a cluster
   service         List, add, remove, restart, stop or start services
   address         List, add or remove IP addresses that follow the master
-  node            List, add or remove nodes
+  node, witness   Add or remove nodes, or a small third voter
   apply           Replace the whole configuration with a file
 
 Look
@@ -41,7 +41,7 @@ One command: cssc COMMAND --help      All commands: cssc help --all
 // commandGroups has the commands of "cssc help --all", in their order.
 func commandGroups() []struct{ title, commands string } {
 	return []struct{ title, commands string }{
-		{"Set up", "init join token service address node apply config verify keys"},
+		{"Set up", "init join token service address node witness apply config verify keys"},
 		{"Look", "status watch explain log check nodes doctor report version"},
 		{"Operate", "switchover lock unlock pause resume shutdown start reboot fence alert insync"},
 		{"Repair", "sync sequence failover merge voter"},

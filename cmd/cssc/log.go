@@ -108,7 +108,7 @@ func readLog(ctx context.Context, agent *connection) (found logDocument, _ error
 	if err != nil {
 		return found, err
 	}
-	for _, node := range status.Nodes {
+	for _, node := range diagnose.Agents(status) {
 		texts, err := []string(nil), errors.New("down or unreachable")
 		if node.Self || !diagnose.IsSilent(node) && !diagnose.HasLeft(node) {
 			texts, err = agent.NodeLog(ctx, node.Node, 0)

@@ -56,10 +56,10 @@ func TestManualExplainsFlagsWithTheirCommand(t *testing.T) {
 	_, edits, _ := strings.Cut(text, "\n# CHANGING THE CLUSTER\n")
 	edits, _, _ = strings.Cut(edits, "\n*cssc service add* _")
 	sections := map[string]string{}
-	for _, group := range []string{"service", "address", "node"} {
+	for _, group := range []string{"service", "address", "node", "witness"} {
 		sections["cssc "+group+" add"], sections["cssc "+group+" remove"] = edits, edits
 	}
-	sections["cssc service stop"], sections["cssc service start"] = edits, edits
+	sections["cssc service stop"], sections["cssc service start"], sections["cssc witness replace"] = edits, edits, edits
 	for _, part := range strings.Split(text, "\n*cssc ")[1:] {
 		heading, body, _ := strings.Cut(part, "\n")
 		name, _, _ := strings.Cut(heading, "*")

@@ -36,7 +36,7 @@ func (m missingNode) String() string { return m.Node + ": " + m.Reason }
 // sends as many as it can.
 func readHistories(ctx context.Context, agent *connection, status *levels.Status, limit int) nodeHistories {
 	var found nodeHistories
-	for _, node := range status.Nodes {
+	for _, node := range diagnose.Agents(status) {
 		if diagnose.IsSilent(node) || diagnose.HasLeft(node) {
 			found.missing = append(found.missing, missingNode{string(node.Node), "down or unreachable"})
 

@@ -195,7 +195,7 @@ func (a *app) reportParts(ctx context.Context, status *levels.Status, options re
 	}
 	if options.all && status != nil {
 		for _, node := range status.Nodes {
-			if !node.Self {
+			if !node.Self && !node.Witness {
 				parts = append(parts, a.nodeParts(string(node.Node))...)
 			}
 		}

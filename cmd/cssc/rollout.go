@@ -38,6 +38,8 @@ type rolloutFollower struct {
 	subjects []string
 	// joinCommand, unless nil, returns the command for a new node. It needs the new configuration.
 	joinCommand func() string
+	// isForWitness means that the command is for cssc-witness.
+	isForWitness bool
 
 	// printed is the last line of progress. masterLostAt is when the master was first found missing.
 	printed      string
@@ -122,7 +124,9 @@ func (f *rolloutFollower) printDocument(document applyDocument, text string) err
 	if f.joinCommand != nil {
 		document.Join = f.joinCommand()
 	}
-	if document.Join != "" {
+	if document.Join != "" && f.isForWitness {
+		text += "to let the witness vote, run there, with the --state of its server:\n  " + printable(document.Join) + "\n"
+	} else if document.Join != "" {
 		text += "to let the node join, run there:\n  " + printable(document.Join) + "\n"
 	}
 

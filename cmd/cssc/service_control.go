@@ -161,7 +161,7 @@ func (c serviceControl) findNodes(ctx context.Context, agent *connection) (nodes
 		return nil, nil, err
 	}
 	var isKnown bool
-	for _, node := range diagnose.NodeNames(status.Nodes, func(node levels.NodeView) bool { return node.Alive || node.Self }) {
+	for _, node := range diagnose.NodeNames(diagnose.Agents(status), func(node levels.NodeView) bool { return node.Alive || node.Self }) {
 		there, err := agent.NodeStatus(ctx, string(node))
 		if err != nil {
 			return nil, nil, err

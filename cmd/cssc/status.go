@@ -67,7 +67,7 @@ func (a *app) statusOf(ctx context.Context, here *levels.Status, name string) (s
 		return nil, nil, err
 	}
 	known := []levels.NodeView{node}
-	if node.Self {
+	if node.Self || node.Witness {
 		here.Nodes = known
 
 		return here, nil, nil

@@ -118,7 +118,7 @@ func (a *app) nodeGrid(status *levels.Status) *grid {
 		case node.Self:
 			mark = stateMark(p, status) + " "
 			level = reachedText(status)
-		case status.Election == diagnose.ElectionAway:
+		case status.Election == diagnose.ElectionAway, node.Witness:
 		case diagnose.IsSilent(node) && node.Heard != 0:
 			why = "no messages for " + a.since(node.Heard)
 		}

@@ -173,6 +173,7 @@ nodes[].networks[].network                     number
 nodes[].networks[].address                     string
 nodes[].networks[].silent[]                    string, optional
 nodes[].vote                                   boolean
+nodes[].witness                                boolean, optional
 nodes[].second_vote                            boolean, optional
 nodes[].vote_pending                           boolean, optional
 nodes[].unlisted                               boolean, optional
@@ -617,10 +618,22 @@ token                                          string
 command                                        string
 ```
 
-## cssc apply, config rollback, and the changes of service, address and node
+## cssc witness token
+
+*command* is the line to run on the machine of the witness.
+
+; schema: witness-token
+```
+name                                           string
+token                                          string
+command                                        string
+```
+
+## cssc apply, config rollback, and the changes of service, address, node and witness
 
 *action* is the command, such as _apply_ or _service add_. *changed* says whether it has changed anything, or with *--dry-run*
 whether it would. *join* is the command for the node of *cssc node add*; it contains the key of the cluster.
+After *cssc witness add* or *replace*, it is the command for the witness.
 
 *generation* is the agreed generation after the command, and *base* the one that the plan was made for. *nodes* is empty
 after *--dry-run* and *--no-wait*. The state of a node is _active_, _pending_, _away_ or _failed_. Once the change is

@@ -59,6 +59,12 @@ process are also available.
 *cssc_nodes_alive*
 	Nodes that are alive, including this node.
 
+*cssc_witness*
+	1 if the cluster has a *cssc-witness*(8). It counts as a voter, and not as a node.
+
+*cssc_witness_usable*
+	1 if this node reaches the witness, and that has a vote and no problem.
+
 *cssc_nodes_out_of_step*
 	Nodes whose configuration differs from this node's in settings that must match.
 

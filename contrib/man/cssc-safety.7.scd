@@ -310,7 +310,7 @@ The master of an even number of voters has two votes. Nodes with vote = false do
 fail. Nodes without a majority are headless: services without a role keep running, and no new ones start. They elect a master when a
 majority is back. *cssc doctor* shows what losing each node would do.
 
-A *witness* is a voter with eligible = false. It needs a reliable disk and clock, and must not fail together with another voter, so do not
+A *witness* is a *cssc-witness*(8), or a node with eligible = false. It needs a reliable disk and clock, and must not fail together with another voter, so do not
 place it on the same host or behind the same switch as one.
 
 ## Two nodes
@@ -425,7 +425,9 @@ first node that reaches no other founds a second cluster. So can different node 
 *cssc join* start the agent of a new or replaced machine, or copy one file to all.
 
 *An attacker with the key.* A host that has the key and reaches the port can forge votes, and run commands as root on every node. So can root
-on any node, a witness included, and with *insecure = true* every host. See /usr/share/doc/cssc/docs/operations.md.
+on any node, eligible or not, and with *insecure = true* every host. See /usr/share/doc/cssc/docs/operations.md.
+
+*A malicious witness.* *cssc-witness*(8) has a key that can only vote, but it can vote twice. That page also says which restores it notices.
 
 *Agent and guard fail together.* A node takes no role without a running guard, and a master gives up its role after 5 s without one. Until
 then only _demote_ and the agent stop services.

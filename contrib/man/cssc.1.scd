@@ -117,7 +117,7 @@ These commands need root and no running agent. A refusal changes nothing. When r
 
 # CHANGING THE CLUSTER
 
-The commands *add*, *remove*, *service stop* and *service start* edit the agreed cssc.toml, keep its comments and its order, and apply it with the plan,
+The commands *add*, *remove*, *replace*, *service stop* and *service start* edit the agreed cssc.toml, keep its comments and its order, and apply it with the plan,
 output and exit status of *cssc apply*. They ask for confirmation only on a terminal, and only if the plan stops a node
 or has a warning other than about a check. They share these options:
 
@@ -220,6 +220,20 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	To replace a node, remove it, add the new machine with *cssc node add*, and run the printed *cssc join* there. A machine with
 	the same name and address needs only the *cssc join* that *cssc token* prints. Do not start its agent before: it would be a
 	cluster of one, and start the master's units.
+
+*cssc witness add* _NAME_=_ADDRESS_
+	Add a _[[witness]]_, and print the command that gives *cssc-witness*(8) its token. The witness gets its vote when it answers.
+	If it is listed already, this changes its address. The command is refused while a node runs a version before 0.4.
+
+*cssc witness replace* _NAME_=_ADDRESS_
+	Put a witness with a new token in the place of the listed one, which need not answer. The command is refused while the master
+	needs the vote of the former one.
+
+*cssc witness remove* [_NAME_]
+	Remove the witness and its vote. It need not answer.
+
+*cssc witness token*
+	Print the command for the witness again, as after its reinstallation. This needs root, and no agent.
 
 *cssc apply* _FILE_
 	Make _FILE_ ("-" for standard input) the agreed configuration, install it as /etc/cssc/cssc.toml on every node, and load it.

@@ -28,7 +28,7 @@ The following settings must be the same on all nodes. *cssc status* shows differ
 a role only after all others.
 
 - *name* and *gate_vice* of _[cluster]_, and *levels* of each sequence;
-- _[[node]]_, _[[service]]_, _[[address]]_, _[[resource]]_, _[[check]]_ and _[[fence]]_;
+- _[[node]]_, _[[witness]]_, _[[service]]_, _[[address]]_, _[[resource]]_, _[[check]]_ and _[[fence]]_;
 - _[mastership]_, except for *failback*, *stray*, *watchdog* and *watchdog_timeout*.
 
 # [cluster]
@@ -71,6 +71,21 @@ cluster is this node. *cssc-safety*(7) says how many voters survive which loss.
 	Whether the node's vote counts for the quorum. Default: true. Hundreds of nodes may have neither a vote nor a role: they
 	follow the master, run init and report their state. Above 50 nodes, gossip takes longer to detect a failed node, about half a
 	minute with 300. Takeovers are not affected.
+
+# [[witness]]
+
+A *cssc-witness*(8), which votes without being a node. *cssc witness add* writes the entry. A cluster has at most one. It needs two nodes or
+more and a *keyring*, and excludes any *two_node* but "hold". All keys are required. *cssc status* shows a difference between two nodes as one
+of _node.name_ or _node.address_.
+
+*name*
+	Any name that no node has.
+
+*address*
+	Where the nodes reach it, in the form of a node's *address*. The default port is 7948, for TCP.
+
+*id*
+	16 random hexadecimal digits that name this cluster at the witness. They are no secret. Another *id* or *name* needs another token.
 
 # [sequence.NAME]
 

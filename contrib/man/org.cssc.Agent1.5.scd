@@ -579,6 +579,7 @@ no-quorum           error    no majority of the voters answers
 no-soft-reboot      warning  the systemd of a node has no soft reboot
 no-successor        warning  no other node can take over
 no-vote             warning  the node has no vote yet
+no-witness          warning  a node does not reach the witness, although another one does
 node-left           warning  the node has left the cluster
 node-silent         warning  the node is down or unreachable
 node-unfit          warning  the node has a fault
@@ -627,6 +628,7 @@ unknown-request     warning  the release of the node does not know the request
 unlisted-voter      warning  the node has a vote but is not in the configuration
 watchdog-failed     warning  the guard cannot use the configured hardware watchdog
 watchdog-rounded    warning  the driver of the hardware watchdog uses another timeout
+witness-token       warning  the witness has no token for this cluster, or a wrong one
 wrong-state         warning  the state of the node does not allow the operation
 ```
 

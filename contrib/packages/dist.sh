@@ -1,5 +1,5 @@
 #!/bin/bash
-# Builds a release into FOLDER: the source archive, the .deb and .rpm for each architecture, and SHA256SUMS.
+# Builds a release into FOLDER: the source archive, the .deb and .rpm for each architecture, the bare cssc-witness, and SHA256SUMS.
 #
 # usage: dist.sh VERSION FOLDER GOARCH…
 #
@@ -31,9 +31,11 @@ for goarch; do
 		mv -f "$work/$kind"/*."$kind" "$result"
 	done
 done
+make -s -C "$tree" witness VERSION="$version" >/dev/null
+mv "$tree"/build/witness/* "$result"
 (cd "$result" && LC_ALL=C && sha256sum -- * >../SHA256SUMS)
 
-rm -f "$folder"/*.deb "$folder"/*.rpm "$folder"/cssc-*.tar.gz
+rm -f "$folder"/*.deb "$folder"/*.rpm "$folder"/cssc-*.tar.gz "$folder"/cssc-witness-*-linux-*
 mv "$result"/* "$work/SHA256SUMS" "$folder"
 rm -rf "$work"
 cat "$folder/SHA256SUMS"

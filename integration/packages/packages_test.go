@@ -41,7 +41,7 @@ func TestPackagesHoldWhatIsInstalled(t *testing.T) {
 	}
 	const notices = "/usr/share/licenses/%s/THIRD-PARTY-NOTICES"
 	checkNotices(t, installed, notices, "cssc")
-	for _, name := range []string{"cssc", "cssc-agent", "cssc-postgresql"} {
+	for _, name := range []string{"cssc", "cssc-agent", "cssc-postgresql", "cssc-witness"} {
 		checkNotices(t, debs, "/usr/share/doc/%s/copyright", name)
 		checkNotices(t, rpms, notices, name)
 	}
@@ -104,8 +104,8 @@ func unpacked(t *testing.T, kind, suffix, how string) string {
 		t.Fatal(err)
 	}
 	files, err := filepath.Glob(filepath.Join(folder, "*"+suffix))
-	if err != nil || len(files) != 8 {
-		t.Fatalf("%s has %d packages (%v), want 8", folder, len(files), err)
+	if err != nil || len(files) != 9 {
+		t.Fatalf("%s has %d packages (%v), want 9", folder, len(files), err)
 	}
 	all, seen := t.TempDir(), map[string]string{}
 	for _, file := range files {

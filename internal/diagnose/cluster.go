@@ -31,8 +31,8 @@ func clusterProblems(status *levels.Status) []levels.Problem {
 	quorum, namesVoters := quorumProblems(status)
 
 	return slices.Concat(masterProblems(status), outageProblems(status), quorum, voterProblems(status), silenceProblems(status, namesVoters),
-		NetworkProblems(status), standbyProblems(status), driftProblems(status), fitnessProblems(status), replicationProblems(status),
-		failoverProblems(status))
+		witnessProblems(status), NetworkProblems(status), standbyProblems(status), driftProblems(status), fitnessProblems(status),
+		replicationProblems(status), failoverProblems(status))
 }
 
 func masterProblems(status *levels.Status) []levels.Problem {
@@ -133,7 +133,7 @@ func voterProblems(status *levels.Status) []levels.Problem {
 
 // silenceProblems names the missing nodes that no other problem names.
 func silenceProblems(status *levels.Status, skipVoters bool) []levels.Problem {
-	names := NodeNames(status.Nodes, func(n levels.NodeView) bool { return IsSilent(n) && (!skipVoters || !n.Vote) && !HasNotJoined(n) })
+	names := NodeNames(Agents(status), func(n levels.NodeView) bool { return IsSilent(n) && (!skipVoters || !n.Vote) && !HasNotJoined(n) })
 	switch front := "no messages from " + JoinNodes(names, ", "); len(names) {
 	case 0:
 		return nil

@@ -53,7 +53,9 @@ func (e Explainer) Node(status *levels.Status, node levels.NodeView) []Reason {
 	if reason, applies := NotListed(status); applies {
 		return []Reason{reason}
 	}
-	e = e.on(status)
+	if e = e.on(status); node.Witness {
+		return []Reason{witnessReason(node), masterReason(status), e.quorumReason(status)}
+	}
 	if split, exists := SplitOf(status); exists && (node.OtherCluster || !IsKept(status)) {
 		return []Reason{splitReason(split)}
 	} else if exists {
@@ -72,6 +74,9 @@ func (e Explainer) Node(status *levels.Status, node levels.NodeView) []Reason {
 	list = append(list, startOrderReason(status, node)...)
 	if HasSeveralVoters(status) {
 		list = append(list, e.quorumReason(status))
+	}
+	if witness := Witness(status); node.Self && witness.Problem.Kind != "" {
+		list = append(list, bad("voter", witness.Problem.Kind, witness.Problem.Text))
 	}
 	list = append(list, successionReason(status)...)
 	list = append(list, networkReasons(status, node)...)

@@ -79,7 +79,7 @@ func viceReason(status *levels.Status, node levels.NodeView) Reason {
 		text := fmt.Sprintf("%s is vice, but would not take over if %s were lost now: %d of %d votes would be left, which is not a majority",
 			name, master, left, all)
 
-		return bad("role", levels.ProblemNoQuorum, text, "start the missing voters, or add a witness: a third node with eligible = false")
+		return bad("role", levels.ProblemNoQuorum, text, "start the missing voters, or add a witness: cssc witness add NAME=ADDRESS")
 	case node.State != levels.StateUp:
 		return good("role", fmt.Sprintf("%s is vice and %s: it takes over from %s when it is up", name, node.State, master))
 	}

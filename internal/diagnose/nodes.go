@@ -122,7 +122,7 @@ func Differences(node levels.NodeView) string {
 
 // HasNotJoined reports whether a configured voter has no vote and never sent a message.
 func HasNotJoined(node levels.NodeView) bool {
-	return node.VotePending && !node.Alive && node.Heard == 0 && !node.Self
+	return node.VotePending && !node.Alive && node.Heard == 0 && !node.Self && !node.Witness
 }
 
 // memberAddress returns the address of this node for a join command.

@@ -32,7 +32,7 @@ func NodesToAsk(here *levels.Status) []levels.NodeID {
 		return slices.Index([]bool{node.Node == here.Master, node.Node == here.Vice, node.Eligible, true}, true)
 	}
 	nodes := slices.SortedStableFunc(slices.Values(here.Nodes), func(a, b levels.NodeView) int { return cmp.Compare(rank(a), rank(b)) })
-	names := NodeNames(nodes, func(node levels.NodeView) bool { return node.Alive && !node.Self })
+	names := NodeNames(nodes, func(node levels.NodeView) bool { return node.Alive && !node.Self && !node.Witness })
 
 	return names[:min(len(names), maxAsked)]
 }

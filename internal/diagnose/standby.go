@@ -57,7 +57,7 @@ func lacksOpenMajority(status *levels.Status, node levels.NodeView) bool {
 	for i := range status.Nodes {
 		other := &status.Nodes[i]
 		isCutOff := other.PortClosed || other.Version != status.Version || node.Version != status.Version
-		if isCutOff && other.Alive && other.Node != node.Node && other.Node != status.Master {
+		if isCutOff && other.Alive && !other.Witness && other.Node != node.Node && other.Node != status.Master {
 			reached -= other.Votes()
 		}
 	}

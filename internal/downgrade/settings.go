@@ -35,7 +35,7 @@ func additions() []addition {
 		{V03, `mastership\.two_node`, "fence"},
 		{V03, `(sequence\..*|component)\.on_failure`, "retry"},
 
-		{current, `compat|check\.host|check\.probe|service\.stopped|limits\.arp_rate`, ""},
+		{current, `compat|witness|check\.host|check\.probe|service\.stopped|limits\.arp_rate`, ""},
 		{current, `mastership\.two_node`, "available"},
 		{current, `security\.remote_operations`, "pause|keys|fence|failover"},
 	}

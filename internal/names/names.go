@@ -29,6 +29,15 @@ const (
 	SetupLock      = RunDir + "-setup.lock"
 )
 
+// The defaults of cssc-witness.
+const (
+	WitnessDir  = "/var/lib/cssc-witness"
+	WitnessPort = 7948
+)
+
+// WitnessKeysName is a file in StateDir. "cssc report" leaves out the files that have "key" in their names.
+const WitnessKeysName = "witness-keys.json"
+
 // The programs that other programs or generated units start.
 const (
 	ProgramDir      = "/usr/sbin"

@@ -13,6 +13,8 @@ type Node struct {
 	Node levels.NodeID
 	// Vote and Eligible come from the configuration.
 	Vote, Eligible bool
+	// IsWitness reports that it only votes, and takes part in no operation.
+	IsWitness bool
 	// Alive reports that messages arrive from the node. Left reports that it left the cluster
 	// gracefully.
 	Alive, Left bool

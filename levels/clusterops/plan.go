@@ -172,7 +172,7 @@ func (m *Machine) newPlan(r levels.OperationRequested) (*Plan, error) {
 func (m *Machine) others(plan *Plan) (others []Node, vice *Node) {
 	for _, node := range m.cluster.Nodes {
 		switch {
-		case node.Node == m.config.Self:
+		case node.Node == m.config.Self, node.IsWitness:
 		case !node.Alive:
 			plan.Absent = append(plan.Absent, node.Node)
 		case node.Role == levels.RoleVice:
@@ -233,7 +233,7 @@ func (m *Machine) rollingObstacles(isForced bool) []levels.Problem {
 	quorumLoss := ""
 	for i := range m.cluster.Nodes {
 		node := &m.cluster.Nodes[i]
-		if !node.Alive {
+		if !node.Alive || node.IsWitness {
 			continue
 		}
 		if node.State != levels.StateUp {

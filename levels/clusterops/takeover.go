@@ -52,7 +52,9 @@ func (m *Machine) othersIdle(owner levels.NodeID) bool {
 }
 
 // mustBeIdle reports whether the idle check must wait for the node.
-func (m *Machine) mustBeIdle(node *Node) bool { return node.Node != m.config.Self && !node.hasLeft() }
+func (m *Machine) mustBeIdle(node *Node) bool {
+	return node.Node != m.config.Self && !node.hasLeft() && !node.IsWitness
+}
 
 // needsIdleCheck reports whether a request waits for the idle check.
 func (m *Machine) needsIdleCheck() bool {

@@ -30,6 +30,8 @@ type Pause struct {
 type clauseCache struct {
 	decode  func(data string) Clauses
 	entries [2]decodedValue
+	// isSealed is Options.HasSealedValues.
+	isSealed bool
 }
 
 type decodedValue struct {

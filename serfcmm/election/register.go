@@ -263,7 +263,7 @@ func (m *Machine) fetchTimeout() time.Duration { return m.config.Lease / 4 }
 
 // fetched stores a value of another node.
 func (m *Machine) fetched(ev ValueFetched) {
-	if m.away || ev.Cluster != m.state.Cluster || !ev.Value.isValid() {
+	if m.away || ev.Cluster != m.state.Cluster || !m.decoded.isSealed && !ev.Value.isValid() {
 		return
 	}
 	m.fetchUntil = 0

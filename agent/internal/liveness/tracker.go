@@ -154,10 +154,10 @@ func (p *peer) isAsked(now election.Instant, c *config.Config) bool {
 
 // summarize judges all nodes for a round of renewals. Voters and eligible nodes come first, because the entries are limited.
 func (t *Tracker) summarize(now election.Instant, c *config.Config) (hasChanged bool) {
-	next := summary{isComplete: true, outage: t.outage}
+	next, nodes := summary{isComplete: true, outage: t.outage}, c.NodesAndWitness()
 	for _, isObserver := range []bool{false, true} {
-		for i := range c.Nodes {
-			node := &c.Nodes[i]
+		for i := range nodes {
+			node := &nodes[i]
 			if node.Name == c.Levels.Node || isObserver == (node.Vote || node.Eligible) {
 				continue
 			}
@@ -204,10 +204,11 @@ func isLate(serial, newest uint64) bool {
 
 // adoptVerdicts applies the verdicts of the master to the nodes from which this one has no recent message.
 func (t *Tracker) adoptVerdicts(now election.Instant, c *config.Config) (hasChanged bool) {
-	for i := range c.Nodes {
-		node := election.NodeID(c.Nodes[i].Name)
+	nodes := c.NodesAndWitness()
+	for i := range nodes {
+		node := election.NodeID(nodes[i].Name)
 		verdict := t.received.verdict(node)
-		if verdict == Unknown || node == t.master || c.Nodes[i].Name == c.Levels.Node {
+		if verdict == Unknown || node == t.master || nodes[i].Name == c.Levels.Node {
 			continue
 		}
 		if p := t.peer(node); verdict != Silent || p.heardAt == 0 || now.Sub(p.heardAt) >= silenceTimeout(c) {

@@ -12,7 +12,7 @@ func (r *Registry) ApplyPeerDisks(nodes []levels.NodeView) {
 	r.ClearAll(prefix)
 	for i := range nodes {
 		node := &nodes[i]
-		if node.Self || !node.Alive || !node.Vote && !node.Eligible {
+		if node.Self || node.Witness || !node.Alive || !node.Vote && !node.Eligible {
 			continue
 		}
 		kind, remedy := node.ReportedProblem().Kind, "make /var/lib/cssc writable there"

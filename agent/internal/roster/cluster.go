@@ -86,8 +86,13 @@ func (c *Cluster) Find(name levels.NodeID) *Node {
 	return &Node{}
 }
 
-// Others returns the names of the other nodes that meet a condition.
-func (c *Cluster) Others(isWanted func(*Node) bool) (names []levels.NodeID) {
+// Others returns the names of the other nodes that meet a condition. The witness is no node.
+func (c *Cluster) Others(isWanted func(*Node) bool) []levels.NodeID {
+	return c.OthersAndWitness(func(node *Node) bool { return !node.Witness && isWanted(node) })
+}
+
+// OthersAndWitness is Others for questions about votes.
+func (c *Cluster) OthersAndWitness(isWanted func(*Node) bool) (names []levels.NodeID) {
 	for i := range c.Nodes {
 		if node := &c.Nodes[i]; !node.Self && isWanted(node) {
 			names = append(names, node.Node)

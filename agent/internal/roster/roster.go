@@ -25,6 +25,9 @@ const refreshInterval = time.Second
 type Roster struct {
 	*core.Core
 
+	// DescribeWitness is that of clusterview.Input.
+	DescribeWitness func(*levels.NodeView)
+
 	election *voting.Election
 	register *register.Register
 	// reason returns why this node has no role. annotate adds what the features know.
@@ -145,10 +148,13 @@ func (r *Roster) input(view *levels.View) clusterview.Input {
 	return clusterview.Input{
 		Config: c, Version: r.Version, Self: view, Election: &seen, GossipStates: gossip, LeftAt: r.leftTimes(gossip),
 		Problem: r.reason(), PausedMaster: pausedMaster, Now: r.Clock(), LeaseNow: r.LeaseClock(),
-		Verdict: func(node levels.NodeID) liveness.Verdict {
-			return r.tracker.Verdict(r.election.Now, c, election.NodeID(node))
-		},
+		Verdict: r.Verdict, DescribeWitness: r.DescribeWitness,
 	}
+}
+
+// Verdict returns whether a node answers this one or the master.
+func (r *Roster) Verdict(node levels.NodeID) liveness.Verdict {
+	return r.tracker.Verdict(r.election.Now, r.Config(), election.NodeID(node))
 }
 
 // Fetch is Cluster for tasks.
@@ -162,7 +168,9 @@ func (r *Roster) CheckPresence(ctx context.Context, name levels.NodeID) error {
 	if err != nil {
 		return err
 	}
-	if node := c.Find(name); !node.MayAnswer() {
+	if node := c.Find(name); node.Witness {
+		return fmt.Errorf("%w: %s is a cssc-witness, which has no agent; see: cssc explain %[2]s", levels.ErrRefused, name)
+	} else if !node.MayAnswer() {
 		return fmt.Errorf("%w: %s", levels.ErrUnreachable, node.Shown.Why)
 	}
 

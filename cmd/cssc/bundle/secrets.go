@@ -51,7 +51,7 @@ func NewSecrets(keys ...[]byte) Secrets {
 		// Before the host of a web address, the name may be a token: https://TOKEN@host, https://TOKEN:x-oauth-basic@host.
 		regexp.MustCompile(`(?i)(\bhttps?://)([^\s/?#"'<>]+)(@)`),
 		// The token of cssc join, which contains the keys.
-		regexp.MustCompile(`(?i)(cssc\d+_)([a-z2-7]{20,})`),
+		regexp.MustCompile(`(?i)(csscw?\d+_)([a-z2-7]{20,})`),
 		// Passwords in other URLs.
 		regexp.MustCompile(`(://[^\s/:@]*:)([^\s"'<>]+)(@)`),
 		regexp.MustCompile(`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----)(.*?)(-----END [A-Z ]*PRIVATE KEY-----|\z)`),

@@ -127,7 +127,9 @@ func silentNodes(f Facts) []Result {
 	var silent, present []levels.NodeID
 	for _, node := range f.Agent.Value.Nodes {
 		switch {
-		case node.Self:
+		case node.Witness && node.Problem.Kind != "":
+			results = append(results, fail(node.Problem.Text, node.Problem.Commands...).withKind(node.Problem.Kind))
+		case node.Self, node.Witness:
 		case node.Alive:
 			present = append(present, node.Node)
 		case diagnose.HasNotJoined(node):
@@ -245,6 +247,10 @@ func nodes(f Facts) []Result {
 	}
 	if len(f.Agent.Value.Nodes) < 2 {
 		return []Result{pass("the cluster has one node")}
+	}
+
+	if witness := diagnose.Witness(&f.Agent.Value.Status); witness.Node != "" {
+		return []Result{pass("all %d nodes and the witness %s are reachable and need no attention", len(f.Agent.Value.Nodes)-1, witness.Node)}
 	}
 
 	return []Result{pass("all %d nodes are reachable and need no attention", len(f.Agent.Value.Nodes))}

@@ -91,10 +91,10 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 		return checkLossOfTwo(f, node, words)
 	case a.Voters == 2 && node.Node != a.Master && node.Vote:
 		return warn(words+fmt.Sprintf("%s continues alone, and no node can take over from it", a.Master),
-			"add a witness: a third node with eligible = false, on any small machine")
+			"add a witness, on any small machine: cssc witness add NAME=ADDRESS")
 	case !enough && a.Voters == 2:
 		return warn(words+"no node takes over automatically", "when you are sure that it is off: cssc failover --fenced "+name,
-			"add a witness: a third node with eligible = false, on any small machine", "or see two_node in cssc.toml(5)")
+			"add a witness, on any small machine: cssc witness add NAME=ADDRESS", "or see two_node in cssc.toml(5)")
 	case !enough && a.VotersHeard == a.Voters && slices.ContainsFunc(a.Nodes, func(n levels.NodeView) bool { return n.StateLags }):
 		return warn(words+fmt.Sprintf("no quorum, %d of %d: a change of the voters waits for nodes that lack the cluster state", left, all),
 			"details: cssc status")

@@ -24,6 +24,8 @@ type Edit struct {
 	InvalidHints []string
 	// Invites means that the subject is a node that needs the command with which it joins.
 	Invites bool
+	// InvitesWitness is the same for the witness.
+	InvitesWitness bool
 	// Starts means that the subject is a unit or an address that must work afterwards.
 	Starts bool
 	// IsQuiet means that the command prints only its warnings and its result.

@@ -153,6 +153,9 @@ func Voters(text *tomltext.Document) (voters []levels.NodeID) {
 			voters = append(voters, levels.NodeID(TextOf(node, "name")))
 		}
 	}
+	if name, _ := WitnessOf(text); name != "" {
+		voters = append(voters, name)
+	}
 
 	return voters
 }
@@ -162,7 +165,7 @@ func VoterWarnings(status *levels.Status, voters []levels.NodeID) []string {
 	const minVoters = 3
 	if len(voters) > 0 && len(voters) < minVoters && status.Voters >= minVoters {
 		return []string{"only " + diagnose.JoinNodes(voters, " ") + " will vote, so no node takes over from a lost master " +
-			"unless two voters have two_node = \"fence\" or \"available\"; to add a third voter: cssc node add NAME=ADDRESS --witness"}
+			"unless two voters have two_node = \"fence\" or \"available\"; to add a third voter: cssc witness add NAME=ADDRESS"}
 	}
 
 	return nil
@@ -172,6 +175,9 @@ func VoterWarnings(status *levels.Status, voters []levels.NodeID) []string {
 func RemoveNode(name levels.NodeID) Edit {
 	e := nodeEdit("node remove", string(name))
 	e.change = func(text *tomltext.Document, found []int) error {
+		if witness, _ := WitnessOf(text); witness == name {
+			return cli.Fail(cli.Refused, errors.New("it is the witness, and no node"), "run: cssc witness remove")
+		}
 		var devices []int
 		for i, entry := range text.Entries("fence") {
 			if entry["node"] == string(name) {

@@ -179,6 +179,9 @@ func (f *Feature) agreedConfig(ctx context.Context, state *agreed.State) config.
 
 func withoutUnlisted(c config.Config) config.Config {
 	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(node config.Node) bool { return node.Unlisted })
+	if c.Witness.Unlisted {
+		c.Witness = config.Witness{}
+	}
 
 	return c
 }

@@ -155,7 +155,8 @@ func (r *applyRun) perform(ctx context.Context) (result applyOutcome, err error)
 			return result, err
 		}
 	}
-	if err := cmp.Or(r.checkIdle(&r.state), r.sortNodes(), r.checkOldNodes(old), checkResourceRoles(&r.now, &r.next)); err != nil {
+	err = cmp.Or(r.checkIdle(&r.state), r.sortNodes(), r.checkWitness(), r.checkOldNodes(old), checkResourceRoles(&r.now, &r.next))
+	if err != nil {
 		return result, err
 	}
 	if err := cmp.Or(r.checkPause(ctx), r.removal().Check(r.seen)); err != nil {
@@ -274,6 +275,8 @@ func (r *applyRun) write(ctx context.Context) (uint64, error) {
 		if state.Configuration.Generation == 0 && first.Next.Digest != change.Next.Digest && len(active.Main) <= config.MaxSize {
 			_ = state.Replace(first) // so that a rollback finds the text before the first apply
 		}
+
+		state.Removed = slices.DeleteFunc(state.Removed, func(node levels.NodeID) bool { return node == r.next.Witness.Name })
 
 		return state.Replace(change)
 	})

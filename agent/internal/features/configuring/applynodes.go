@@ -35,7 +35,7 @@ func (r *applyRun) sortNodes() error {
 	for i := range r.cluster.Nodes {
 		view := &r.cluster.Nodes[i]
 		switch listed := core.IsListed(&r.next, view.Node); {
-		case view.Self:
+		case view.Self, view.Witness:
 		case !listed && view.Answers() && r.asked.DryRun:
 			r.running = append(r.running, view.Node)
 		case !listed && view.Answers():
@@ -55,6 +55,7 @@ func (r *applyRun) sortNodes() error {
 			r.added = append(r.added, node.Name)
 		}
 	}
+	known = append(known, r.next.Witness.Name)
 	for _, voter := range r.cluster.Election.Record.Voters { // after a boot, the node table lacks voters that the files do not list
 		if node := levels.NodeID(voter.Node); node != "" && !slices.Contains(known, node) && !core.IsListed(&r.next, node) {
 			r.removed = append(r.removed, node)

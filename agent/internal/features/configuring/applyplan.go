@@ -64,7 +64,7 @@ func warningSteps(warnings []string) (steps []levels.ConfigStep) {
 
 // listedVoters returns the nodes to which a configuration gives a vote.
 func listedVoters(c *config.Config) (voters []levels.NodeID) {
-	for _, node := range c.Nodes {
+	for _, node := range c.NodesAndWitness() {
 		if node.Vote {
 			voters = append(voters, node.Name)
 		}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
@@ -82,4 +83,9 @@ func (p *catchUpPart) oldSources(seen *election.View) []levels.NodeID {
 	}
 
 	return sources
+}
+
+// knowsNoWitness reports whether an agent of that version cannot load a file with a [[witness]].
+func knowsNoWitness(version string) bool {
+	return slices.ContainsFunc([]string{"0.1.", "0.2.", "0.3."}, func(release string) bool { return strings.HasPrefix(version, release) })
 }

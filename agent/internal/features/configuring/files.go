@@ -352,8 +352,11 @@ func (p *filePart) installedText() (text string, isKnown bool) {
 func (f *Feature) dropUnlisted(levels.Instant) {
 	c := f.Config()
 	isGone := func(node config.Node) bool { return node.Unlisted && !f.Election.HasVote(node.Name) }
-	if slices.ContainsFunc(c.Nodes, isGone) {
+	if slices.ContainsFunc(c.NodesAndWitness(), isGone) {
 		next := *c
+		if c.Witness.Unlisted { // ApplyConfig keeps it while it votes
+			next.Witness = config.Witness{}
+		}
 		next.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), isGone)
 		f.ApplyConfig(&next)
 	}

@@ -60,7 +60,7 @@ func (p *filePart) reportUnknownVoters(found *problems.Registry) {
 	var unknown []election.NodeID
 	for _, voter := range p.Election.Machine.State().Record.Voters {
 		isVoter := func(node config.Node) bool { return node.Name == levels.NodeID(voter.Node) }
-		if voter.Node != "" && !c.ClusterOfOne() && !slices.ContainsFunc(c.Nodes, isVoter) {
+		if voter.Node != "" && !c.ClusterOfOne() && !slices.ContainsFunc(c.NodesAndWitness(), isVoter) {
 			unknown = append(unknown, voter.Node)
 		}
 	}

@@ -41,7 +41,7 @@ func (w *feature) follow(levels.Instant) {
 	var nodes []levels.NodeObservation
 	cluster := w.Roster.Cluster()
 	for i := range status.Nodes {
-		if node := &status.Nodes[i]; !node.Self {
+		if node := &status.Nodes[i]; !node.Self && !node.Witness {
 			nodes = append(nodes, observeNode(node, cluster.Find(node.Node)))
 		}
 	}

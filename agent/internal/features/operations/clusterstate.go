@@ -64,7 +64,7 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 			State: view.State, Role: view.Role, Qualified: view.Qualified, InStep: view.InStep, Faults: int(view.Rank()),
 			Incarnation: state.Incarnation, Stale: view.IsPresent() && !state.Alive,
 			Operation: state.Operation, Number: state.OperationID, Step: state.Step,
-			IsOutOfSync: len(view.OutOfSync) > 0, HasReplica: view.HasReplica,
+			IsOutOfSync: len(view.OutOfSync) > 0, HasReplica: view.HasReplica, IsWitness: view.Witness,
 		}
 		if view.Self {
 			operation := inProgress(f.View)

@@ -21,7 +21,7 @@ func (f *Feature) withReturnWarning(ctx context.Context, kind levels.OperationKi
 	if err != nil || !needsSilentVoter(cluster, f.Self()) {
 		return plan
 	}
-	silent := cluster.Others(func(node *roster.Node) bool {
+	silent := cluster.OthersAndWitness(func(node *roster.Node) bool {
 		return !node.Answers() && (node.Vote || node.VotePending || node.Eligible)
 	})
 	if len(silent) == 0 {
@@ -51,7 +51,7 @@ func needsSilentVoter(cluster *roster.Cluster, self levels.NodeID) bool {
 			lead += voter.Votes
 		}
 	}
-	seconds := cluster.Others(func(node *roster.Node) bool { return node.Answers() && (node.Vote || node.VotePending) })
+	seconds := cluster.OthersAndWitness(func(node *roster.Node) bool { return node.Answers() && (node.Vote || node.VotePending) })
 
 	return slices.ContainsFunc(voters, isSilent) && (lead <= 0 || len(seconds) == 0)
 }

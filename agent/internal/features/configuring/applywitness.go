@@ -1,0 +1,39 @@
+package configuring
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// checkWitness refuses a new witness that a node could not use, and a replacement that would cost the majority.
+func (r *applyRun) checkWitness() error {
+	next, active := r.next.Witness, r.Config().Witness
+	isNode := func(name levels.NodeID) bool { return r.cluster.Find(name).Node != "" && !r.cluster.Find(name).Witness }
+	switch {
+	case active.Name != "" && slices.Contains(r.added, active.Name):
+		return fmt.Errorf("%w: %s is the name of the witness; first run: cssc witness remove", levels.ErrRefused, active.Name)
+	case next.Name == "" || next.Name == active.Name && next.ID == active.ID && next.Address == active.Address:
+		return nil
+	case isNode(next.Name):
+		return fmt.Errorf("%w: %s is the name of a node; first run: cssc node remove %[2]s", levels.ErrRefused, next.Name)
+	}
+	isOld := func(node levels.NodeView) bool {
+		return knowsNoWitness(node.Version) && !slices.Contains(r.removed, node.Node)
+	}
+	if old := diagnose.NodeNames(r.seen.Nodes, isOld); len(old) > 0 {
+		return fmt.Errorf("%w: a witness needs version 0.4 or later on every node; first upgrade %s", levels.ErrRefused, problems.Names(old))
+	}
+	// Each node leaves the former witness as soon as it loads the file.
+	if left, all := diagnose.VotesWithout(r.seen.Nodes, r.seen.Votes, active.Name); active.Name != "" && 2*left <= all {
+		absent := diagnose.NodeNames(r.seen.Nodes, func(node levels.NodeView) bool { return node.Vote && !node.Alive && !node.Witness })
+
+		return fmt.Errorf("%w: the master needs the vote of the witness %s while %s cannot be reached; first start that, "+
+			"or run: cssc witness remove --force", levels.ErrRefused, active.Name, problems.Names(absent))
+	}
+
+	return nil
+}

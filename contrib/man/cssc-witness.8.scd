@@ -1,0 +1,138 @@
+cssc-witness(8)
+
+# NAME
+
+cssc-witness, cssc-witness.service - a third voter for clusters of which this machine is no node
+
+# SYNOPSIS
+
+*cssc-witness serve* [*--state* _DIR_] [*--listen* _ADDRESS_]++
+*cssc-witness add* [*--state* _DIR_] *--token* _TOKEN_++
+*cssc-witness list* [*--state* _DIR_]++
+*cssc-witness remove* [*--state* _DIR_] _CLUSTER_
+
+# DESCRIPTION
+
+Two nodes cannot tell a dead peer from a broken link. A witness gives them a third vote, so that one takes over from the other with the
+guarantee of *cssc-safety*(7). *cssc-witness* is one static program for Linux. It needs neither root, systemd nor D-Bus, and votes for any
+number of clusters on one TCP port. It opens no connection, so the nodes may be behind NAT.
+
+It must not fail together with a node, so do not run it on a node, or on the host of one. It needs a disk that keeps what it has synced.
+
+# COMMANDS
+
+*serve*
+	Votes for the clusters in _DIR_ until SIGTERM or SIGINT, and logs to standard error. Only one process can serve a directory.
+
+*add*
+	Stores the token that *cssc witness add* or *cssc witness token* has printed on a node. A running server uses it with the next
+	connection. For a cluster that it knows, it replaces the key and keeps the vote.
+
+*list*
+	Shows the name and the ID of each cluster, the last master with its term, and when a node was last connected, to within a minute.
+	Clusters may have the same name.
+
+*remove*
+	Deletes the token and the vote of the cluster with that name or ID. First run *cssc witness remove* on a node.
+
+Root runs each command as the owner of _DIR_.
+
+# OPTIONS
+
+*--state* _DIR_
+	The state directory, by default /var/lib/cssc-witness. *serve* and *add* create it.
+
+*--listen* _ADDRESS_
+	The address and port, by default :7948, which means all addresses.
+
+*--token* _TOKEN_
+	With *-*, the token is read from standard input, which keeps it out of the list of processes.
+
+*--version*
+	Prints the version.
+
+# TRUST
+
+The token has a key that can only vote. It is derived from the key of the cluster, which cannot be derived from it. Connections use TLS 1.3,
+and both sides check the key of the other.
+
+The witness *learns* the names of the cluster and of its voters, the lease, who is master and vice, whether a node may take a role, a pause,
+and the size and time of each change. It stores the cluster state, with the configuration, encrypted under a key that it lacks.
+
+It *cannot* read or change the configuration or the state, change who votes, become master, or request anything of a node. A node accepts a
+record of the voters or a state from it only with the proof that a node has written it.
+
+A malicious witness *can* still break every promise of a voter:
+
+- It can vote twice. While the nodes cannot reach each other, that makes two masters.
+- It can vote for a node that has missed changes, and withhold them. That loses them, and with an in-sync set acknowledged writes.
+- It can refuse to vote, so that no node takes over, and a master without the other node stops.
+- It can end a pause early, and delay the address of the vice by up to an hour after a takeover.
+
+To make the token of a witness worthless, run *cssc witness replace* or *cssc witness remove*.
+
+*cssc keys rotate* also replaces the key of the witness. One that is off meanwhile gets the new key from the first node that reaches it. So
+whoever has the old key could pose as the witness until then; after a theft of the key, also run *cssc witness replace*.
+
+# BACKUPS
+
+Back up nothing: *cssc witness token* prints the token again, and the master gives a new vote. A restored vote has forgotten promises, so the
+witness discards it, and has no vote until a master gives it one. It notices a restore in two ways:
+
+- The file is a copy. That covers *cp*(1), *tar*(1) and *rsync*(1), and a move to another file system.
+- A node has seen a later save. The witness saves once a minute, and each node remembers the count. That covers snapshots of a disk or a
+  virtual machine.
+
+It also gives no vote during the first lease after its start. One case remains: a snapshot from which the witness returns before a master reaches
+it, and a node that has not seen a later save. That node can be elected without the changes since the snapshot. It can be a second master if the
+first one is cut off and still has a long lease, as in a pause, or if that node was removed meanwhile. So after a rollback of a snapshot, delete
+the files _DIR_/\*/vote before the witness starts.
+
+# FILES
+
+_DIR_/_ID_/token.json
+	The key for one cluster.
+
+_DIR_/_ID_/vote
+	Its vote and its encrypted state. Each save replaces the file, so it needs some free space.
+
+/var/lib/cssc/witness-keys.json
+	On each node: the count of the saves, and former keys of a witness that has missed a rotation.
+
+# EXIT STATUS
+
+*0*
+	Success, or *serve* has ended by a signal.
+
+*1*
+	The command has failed.
+
+*2*
+	The command line is wrong.
+
+# ENVIRONMENT
+
+No variable is read.
+
+# DIAGNOSTICS
+
+*cssc status* on a node says what is wrong with the witness. The log names each node that connects or disconnects, each failed save, and each
+discarded vote. It has at most one line in 10 s about rejected connections.
+
+# EXAMPLES
+
+From the package, as a user that systemd allocates:
+
+	w# *systemctl enable --now cssc-witness*++
+n1# *cssc witness add w=192.0.2.9*++
+w# *cssc-witness add --token* _TOKEN_
+
+As an ordinary user, on another port:
+
+	w$ *cssc-witness serve --state ~/witness --listen :8000 &*++
+n1# *cssc witness add w=192.0.2.9:8000*++
+w$ *cssc-witness add --state ~/witness --token* _TOKEN_
+
+# SEE ALSO
+
+*cssc*(1), *cssc.toml*(5), *cssc-safety*(7), /usr/share/doc/cssc/docs/witness.md

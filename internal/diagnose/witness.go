@@ -1,0 +1,62 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Agents returns the nodes without the witness, which answers no request.
+func Agents(status *levels.Status) []levels.NodeView {
+	return slices.DeleteFunc(slices.Clone(status.Nodes), func(node levels.NodeView) bool { return node.Witness })
+}
+
+// Witness returns the witness, or the zero value.
+func Witness(status *levels.Status) levels.NodeView {
+	if at := slices.IndexFunc(status.Nodes, func(node levels.NodeView) bool { return node.Witness }); at >= 0 {
+		return status.Nodes[at]
+	}
+
+	return levels.NodeView{}
+}
+
+// witnessProblems returns the problem that the agent has found with the witness, and names the other nodes that do not reach it.
+func witnessProblems(status *levels.Status) (list []levels.Problem) {
+	witness := Witness(status)
+	if witness.Problem.Kind != "" {
+		list = append(list, witness.Problem)
+	}
+	for _, node := range status.Nodes {
+		if lacksWitness(node) && !node.Self && witness.Alive {
+			text := fmt.Sprintf("%s does not reach the witness %s; to see why, run there: cssc status", node.Node, witness.Node)
+			list = append(list, levels.NewProblem(levels.ProblemNoWitness, text).WithNode(node.Node))
+		}
+	}
+
+	return list
+}
+
+func lacksWitness(node levels.NodeView) bool {
+	return node.Alive && !node.Witness && problemKind(node) == levels.ProblemNoWitness
+}
+
+// needsUnreachedWitness reports whether a node could replace the master only with a witness that it does not reach.
+func needsUnreachedWitness(status *levels.Status, node levels.NodeView) bool {
+	if !lacksWitness(node) {
+		return false
+	}
+	left, all := VotesWithout(status.Nodes, status.Votes, status.Master)
+	witness := Witness(status)
+
+	return witness.Alive && 2*(left-witness.Votes()) <= all
+}
+
+// witnessReason describes the witness.
+func witnessReason(witness levels.NodeView) Reason {
+	if problem := witness.Problem; problem.Kind != "" {
+		return bad("node", problem.Kind, problem.Text)
+	}
+
+	return good("node", fmt.Sprintf("%s is a cssc-witness at %s: it votes, and has no agent and no role", witness.Node, witness.Address))
+}

@@ -1,0 +1,113 @@
+package link
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/witness"
+)
+
+const (
+	protocol = "cssc-witness/1"
+	// nameSuffix follows the ID in the name of the server.
+	nameSuffix       = ".witness.invalid"
+	handshakeTimeout = 5 * time.Second
+	// noSecret yields the key with which a witness says that it does not know the ID. It authenticates neither side.
+	noSecret = "no token for this cluster"
+)
+
+// The errors of a handshake.
+var (
+	ErrUnknown  = errors.New("the witness has no token for this cluster")
+	ErrWrongKey = errors.New("the other side has another key")
+)
+
+// certificate returns a certificate that only carries the key. Neither side reads its names or dates.
+func certificate(key ed25519.PrivateKey) (*tls.Certificate, error) {
+	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, key.Public(), key)
+
+	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
+}
+
+func hasKey(state *tls.ConnectionState, key []byte) bool {
+	return len(state.PeerCertificates) > 0 && ed25519.PublicKey(key).Equal(state.PeerCertificates[0].PublicKey)
+}
+
+func hasWitnessKey(state *tls.ConnectionState, secret witness.Secret) bool {
+	return hasKey(state, secret.Credential().Key()[ed25519.SeedSize:])
+}
+
+func handshake(ctx context.Context, secured *tls.Conn) (*Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	if err := secured.HandshakeContext(ctx); err != nil {
+		_ = secured.NetConn().Close()
+
+		return nil, err
+	}
+
+	return newConn(secured), nil
+}
+
+// Accept authenticates a node, and returns the token that it has used. After an error the connection is closed.
+func Accept(ctx context.Context, raw net.Conn, find func(id string) (witness.Token, bool)) (*Conn, witness.Token, error) {
+	var token witness.Token
+	conn, err := handshake(ctx, tls.Server(raw, &tls.Config{
+		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true,
+		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+			isKnown := false
+			if id := strings.TrimSuffix(hello.ServerName, nameSuffix); witness.IsID(id) {
+				token, isKnown = find(id)
+			}
+			if !isKnown {
+				return certificate(witness.Secret(noSecret).Credential().Key())
+			}
+
+			return certificate(token.Key())
+		},
+		VerifyConnection: func(state tls.ConnectionState) error {
+			if !token.IsValid() || !hasKey(&state, token.Nodes) {
+				return ErrWrongKey
+			}
+
+			return nil
+		},
+	}))
+
+	return conn, token, err
+}
+
+// Dial connects to a witness that has the credential of one of the secrets, and returns that one.
+func Dial(ctx context.Context, target witness.Target, secrets []witness.Secret) (*Conn, witness.Secret, error) {
+	raw, err := (&net.Dialer{Timeout: target.Hello.SilenceTimeout(), KeepAlive: -1}).DialContext(ctx, "tcp", target.Address)
+	if err != nil {
+		return nil, nil, err
+	}
+	var used witness.Secret
+	conn, err := handshake(ctx, tls.Client(raw, &tls.Config{
+		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, ServerName: target.ID + nameSuffix,
+		InsecureSkipVerify: true, // VerifyConnection pins the key
+		VerifyConnection: func(state tls.ConnectionState) error {
+			for _, used = range secrets {
+				if hasWitnessKey(&state, used) {
+					return nil
+				}
+			}
+			if hasWitnessKey(&state, witness.Secret(noSecret)) {
+				return ErrUnknown
+			}
+
+			return ErrWrongKey
+		},
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return certificate(used.NodeKey()) },
+	}))
+
+	return conn, used, err
+}

@@ -1,0 +1,118 @@
+package link
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/witness"
+)
+
+// session is one connection of a node.
+type session struct {
+	*Link
+
+	conn   *Conn
+	id     string
+	secret witness.Secret
+	// heardAt is the time of the last frame, or nil.
+	heardAt atomic.Pointer[time.Time]
+}
+
+// run returns why the connection has ended.
+func (s *session) run(ctx context.Context) error {
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	context.AfterFunc(ctx, s.conn.Close)
+	for len(s.frames) > 0 { // they have waited for an unknown time
+		<-s.frames
+	}
+	writing.Go(func() {
+		defer s.conn.Close()
+		s.write(ctx)
+	})
+	for {
+		frame, err := s.conn.Read(s.settings().SilenceTimeout())
+		if err != nil {
+			return err
+		}
+		s.heardAt.Store(new(time.Now()))
+		if frame.Kind == witness.KindStatus {
+			s.confirm(frame.Status)
+		}
+		s.report(ctx, witness.Event{ID: s.id, Frame: frame, Contact: witness.ContactOpen})
+	}
+}
+
+func (s *session) settings() witness.Hello {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	return s.target.Hello
+}
+
+func (s *session) confirm(status *witness.Status) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.keys != nil && s.target.ID == s.id && s.memory.Confirm(s.keys, s.secret, status) {
+		notify(s.unsaved)
+	}
+}
+
+// write sends frames until one fails or ctx ends.
+func (s *session) write(ctx context.Context) {
+	idle := time.NewTimer(s.settings().SilenceTimeout() / 2)
+	defer idle.Stop()
+	for err := s.greet(); err == nil; {
+		select {
+		case frame := <-s.frames:
+			err = s.conn.Write(&frame)
+		case <-s.changed:
+			err = s.greet()
+		case <-idle.C:
+			err = s.ping(idle)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (s *session) greet() error {
+	s.mu.Lock()
+	hello := s.target.Hello
+	hello.Seen = s.memory.Seen
+	s.mu.Unlock()
+	if err := s.conn.Write(&witness.Frame{Kind: witness.KindHello, Hello: &hello}); err != nil {
+		return err
+	}
+
+	return s.rekey()
+}
+
+// rekey replaces a credential that the keyring no longer yields. The witness closes the connection when it has saved the new one.
+func (s *session) rekey() error {
+	if keys := s.Keys(); keys != nil && !keys.Has(s.secret) {
+		return s.conn.Write(new(keys.Rekey()))
+	}
+
+	return nil
+}
+
+// ping asks for a frame if none has arrived for half of the timeout, and sets the timer for the next time.
+func (s *session) ping(idle *time.Timer) error {
+	interval := s.settings().SilenceTimeout() / 2
+	if at := s.heardAt.Load(); at != nil && time.Since(*at) < interval {
+		idle.Reset(interval - time.Since(*at))
+
+		return s.rekey()
+	}
+	idle.Reset(interval)
+	if err := s.conn.Write(&witness.Frame{Kind: witness.KindPing}); err != nil {
+		return err
+	}
+
+	return s.rekey()
+}

@@ -1,0 +1,87 @@
+package witness
+
+import (
+	"time"
+
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// While a node is connected, the voter saves at least every markInterval. That tests the disk, and makes every older backup detectable.
+// After a fault of the disk it does so every retryInterval.
+const (
+	markInterval  = time.Minute
+	retryInterval = 5 * time.Second
+)
+
+// saver runs one save at a time.
+type saver struct {
+	// newest is the last state that the machine has asked to save. isAwaited reports that no save of it has begun.
+	newest       election.State
+	newestProofs Proofs
+	isAwaited    bool
+	// saving is the voter of the running save, or 0 if that is forgotten. isForMachine reports that the machine waits for it.
+	isSaving, isForMachine bool
+	saving                 election.VoterID
+	savingSince, saveAt    election.Instant
+	// savedVoter and saves are on the disk.
+	savedVoter election.VoterID
+	saves      uint64
+	disk       Disk
+}
+
+// slowAt is when the running save has taken so long that an election may fail.
+func (v *Voter) slowAt() election.Instant { return v.savingSince.Add(v.config.CeaseAfter / 2) }
+
+func (v *Voter) saveDeadline() election.Instant {
+	switch {
+	case v.isSaving && v.disk == DiskWorks:
+		return v.slowAt()
+	case v.isSaving || len(v.sessions) == 0 || v.newest.Voter == 0:
+		return election.Forever
+	default:
+		return v.saveAt
+	}
+}
+
+func (v *Voter) maintainSaves() {
+	switch isDue := v.now >= v.saveDeadline(); {
+	case v.isSaving && isDue:
+		v.setDisk(DiskSlow)
+	case !v.isSaving && (isDue || v.isAwaited):
+		v.isSaving, v.isForMachine, v.isAwaited, v.saving, v.savingSince = true, v.isAwaited, false, v.newest.Voter, v.now
+		if state := v.machine.State(); state.Record.RecordNumber == v.newest.Record.RecordNumber && state.Value.Stamp == v.newest.Value.Stamp {
+			v.newestProofs = v.proofs // a rotation of the keys changes them
+		}
+		v.out.Save = &Saved{State: v.newest, Data: []byte(v.newest.Value.Data), Proofs: v.newestProofs, Saves: v.saves + 1}
+		v.out.Save.State.Value.Data = ""
+	}
+}
+
+// SaveEnded reports the end of Output.Save, with DiskWorks if it has succeeded.
+func (v *Voter) SaveEnded(now election.Instant, result Disk) *Output {
+	v.begin(now)
+	var event election.Event = election.PersistFailed{}
+	if result == DiskWorks {
+		if event = (election.Persisted{}); v.saving != 0 {
+			v.savedVoter, v.saves = v.saving, v.saves+1
+		}
+		if v.now >= v.slowAt() {
+			result = DiskSlow
+		}
+	}
+	v.setDisk(result)
+	if v.isSaving, v.saveAt = false, v.now.Add(markInterval); result != DiskWorks {
+		v.saveAt = v.now.Add(retryInterval)
+	}
+	if v.isForMachine {
+		v.perform(v.machine.Step(v.now, event))
+	}
+
+	return v.end()
+}
+
+func (v *Voter) setDisk(disk Disk) {
+	if disk != v.disk {
+		v.disk, v.out.Notes = disk, append(v.out.Notes, "the disk "+disk.String())
+	}
+}

@@ -11,7 +11,7 @@ import (
 
 // twoNodeChoices follows the warning that two nodes do not fail over.
 const twoNodeChoices = `  without data:      two_node = "available"; a split network gives two masters
-  a third machine:   cssc node add NODE=ADDRESS --witness
+  a third machine:   a witness: cssc witness add NAME=ADDRESS
   fence devices:     two_node = "fence"; the vice powers a lost master off
 `
 

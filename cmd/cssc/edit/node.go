@@ -46,7 +46,7 @@ func AddNode(argument string, isWitness *bool) (Edit, error) {
 				fmt.Sprintf("found one: cssc init CLUSTER %s=ADDRESS %s", status.Node, shell.Quote(options.name+"="+options.address)))
 		}
 		if len(text.Entries(nodeArray)) > 2 || isWitness != nil && *isWitness {
-			if err := CheckNotAvailable(status); err != nil {
+			if err := checkNotAvailable(status); err != nil {
 				return nil, err
 			}
 		}
@@ -57,8 +57,8 @@ func AddNode(argument string, isWitness *bool) (Edit, error) {
 	return e, nil
 }
 
-// CheckNotAvailable refuses a third node or a witness beside two_node = "available".
-func CheckNotAvailable(status *levels.Status) error {
+// checkNotAvailable refuses a third node or a witness beside two_node = "available".
+func checkNotAvailable(status *levels.Status) error {
 	if s := status.Succession; s == nil || !s.ByProbe {
 		return nil
 	}

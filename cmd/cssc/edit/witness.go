@@ -59,7 +59,7 @@ func AddWitness(argument string, replaces bool) (Edit, error) {
 				"first found a cluster of two: cssc init CLUSTER n1=ADDRESS n2=ADDRESS", "or add a node: cssc node add NODE=ADDRESS")
 		}
 
-		return nil, nil
+		return nil, checkNotAvailable(status)
 	}
 
 	return e, nil

@@ -143,6 +143,9 @@ func (m *Machine) yieldAddress(ev AddressProbed) {
 		m.loseMastership("its addresses have no link, and " + twin + " is silent")
 	case ev.Finding == FoundOccupied && (!ev.HasAddress || m.position(m.config.Self) > 0):
 		m.loseMastership("another machine answers for its address, and " + twin + " is silent")
+		if ev.HasAddress && m.alone.From < m.alone.Until { // no renewal may come to tell when the other one began
+			m.overlap, m.alone = m.alone, Overlap{}
+		}
 	}
 }
 

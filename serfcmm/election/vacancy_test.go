@@ -119,8 +119,8 @@ func TestOneMasterRemainsAfterASplit(t *testing.T) {
 			p.probe(pairLease, election.FoundOccupied, election.FoundOccupied)
 		}
 		p.requireMasters(want)
-		overlap := p.machines["n1"].Overlap()
-		if length := overlap.Until.Sub(overlap.From); healsCluster && (length < 8*pairLease || length > 10*pairLease) {
+		overlap := p.machines[map[string]election.NodeID{"n1": "n2", "n2": "n1"}[want]].Overlap()
+		if length := overlap.Until.Sub(overlap.From); length < 8*pairLease || length > 10*pairLease {
 			t.Errorf("two masters for %v, want about 9 leases", length)
 		}
 	}

@@ -42,6 +42,7 @@ func TestTrialAvailableHealsASplit(t *testing.T) {
 	p.split()
 	p.Heal(t)
 	p.awaitOnlyOn(p.n1)
+	p.WaitStatusText(p.n2, "n2 has given up")
 	p.setFirewalls(lab.NoFirewall)
 	p.awaitReady()
 }

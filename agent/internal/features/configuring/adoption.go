@@ -141,6 +141,7 @@ func (f *Feature) adopt(ctx context.Context, c *config.Config, state *agreed.Sta
 		if next.Configuration.Generation != change.Base {
 			return levels.ErrTryAgain
 		}
+		_ = next.SetAvailable(c.IsAvailable()) // the text is active already, and an in-sync set prevents every takeover by a probe
 
 		return next.Replace(change)
 	})

@@ -1,6 +1,7 @@
 package twins
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -55,7 +56,7 @@ func (s *splits) follow(now levels.Instant) {
 			return nil
 		})
 	}
-	s.show(now, stored)
+	s.show(now, cmp.Or(s.unwritten, stored))
 }
 
 func (s *splits) show(now levels.Instant, split agreed.Split) {

@@ -22,7 +22,7 @@ func (r *applyRun) checkWitness() error {
 		return fmt.Errorf("%w: %s is the name of a node; first run: cssc node remove %[2]s", levels.ErrRefused, next.Name)
 	}
 	isOld := func(node levels.NodeView) bool {
-		return knowsNoWitness(node.Version) && !slices.Contains(r.removed, node.Node)
+		return knowsNoWitness(node.Version, r.Version) && !slices.Contains(r.removed, node.Node)
 	}
 	if old := diagnose.NodeNames(r.seen.Nodes, isOld); len(old) > 0 {
 		return fmt.Errorf("%w: a witness needs version 0.4 or later on every node; first upgrade %s", levels.ErrRefused, problems.Names(old))

@@ -85,7 +85,11 @@ func (p *catchUpPart) oldSources(seen *election.View) []levels.NodeID {
 	return sources
 }
 
-// knowsNoWitness reports whether an agent of that version cannot load a file with a [[witness]].
-func knowsNoWitness(version string) bool {
-	return slices.ContainsFunc([]string{"0.1.", "0.2.", "0.3."}, func(release string) bool { return strings.HasPrefix(version, release) })
+// knowsNoWitness reports whether an agent of that version cannot load a file with a [[witness]]. Earlier releases may call themselves 0.0,
+// or by their commit.
+func knowsNoWitness(version, own string) bool {
+	var major, minor int
+	_, _ = fmt.Sscanf(strings.TrimPrefix(version, "v"), "%d.%d", &major, &minor) // minor stays 0 without a number
+
+	return version != "" && version != own && (!strings.Contains(version, ".") || major == 0 && minor < 4)
 }

@@ -41,7 +41,7 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 	add(n.Barred, ProblemPromoteFailed,
 		cmp.Or(n.Trouble, "promote failed there")+"; wait, or fix the cause and run there: "+retry+" promote", retry+" promote")
 	switch kind := n.ReportedProblem().Kind; kind { //nolint:exhaustive // any other kind is an obstacle, even that of a later release
-	case "", ProblemMemberFailed, ProblemStrayUnits, ProblemDiskSlow, ProblemFenceDevice, ProblemPortUnreached:
+	case "", ProblemMemberFailed, ProblemStrayUnits, ProblemDiskSlow, ProblemFenceDevice, ProblemPortUnreached, ProblemNoWitness:
 	case ProblemCannotVote:
 		add(true, kind, "it "+n.Trouble+"; make /var/lib/cssc writable there")
 	case ProblemLeftoverUnits:

@@ -9,7 +9,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
-	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -75,9 +74,11 @@ func (l *loop) wait(ctx context.Context) bool {
 	case message := <-l.gossip.peers.Received():
 		l.eventful, l.now = false, l.Clock()
 		_ = l.stepElection(election.Received{Message: message})
-	case event := <-l.features.witness.Events():
+	case event := <-l.features.witness.Events(): // not in drain, which a witness that floods would never let end
 		l.eventful, l.now = false, l.Clock()
-		l.handleWitness(&event)
+		if l.features.witness.Handle(&event) {
+			l.eventful = true
+		}
 	case <-ready:
 		l.isConnected = true
 		l.Resync.Enable()
@@ -117,17 +118,9 @@ func (l *loop) drain(queue <-chan core.Request) {
 			result()
 		case message := <-l.gossip.peers.Received():
 			_ = l.stepElection(election.Received{Message: message})
-		case event := <-l.features.witness.Events():
-			l.handleWitness(&event)
 		default:
 			return
 		}
-	}
-}
-
-func (l *loop) handleWitness(event *witness.Event) {
-	if l.features.witness.Handle(event) {
-		l.eventful = true
 	}
 }
 

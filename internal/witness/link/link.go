@@ -22,6 +22,8 @@ const (
 	// The delay before the next attempt doubles from minRedialDelay to maxRedialDelay.
 	minRedialDelay = 10 * time.Millisecond
 	maxRedialDelay = 500 * time.Millisecond
+	// minSaveInterval limits the writes that a witness can cause on this node.
+	minSaveInterval = time.Second
 )
 
 // Link implements witness.Link. It is safe for concurrent use.
@@ -203,6 +205,10 @@ func (l *Link) saveMemory(ctx context.Context) {
 		}
 		if err != nil {
 			l.log.WarnContext(ctx, "cannot save what this node knows of the witness", "error", err)
+		}
+		select {
+		case <-time.After(minSaveInterval):
+		case <-ctx.Done():
 		}
 	}
 }

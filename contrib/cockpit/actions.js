@@ -7,7 +7,7 @@ import { translate as _, format } from "./text.js";
 
 const named = (status, fits) => status.nodes.filter(fits).map((node) => node.node);
 const lockable = (node) => node.eligible && node.qualified;
-const present = (node) => (node.alive && !node.other_cluster) || node.self;
+const present = (node) => (node.alive && !node.other_cluster && !node.witness) || node.self;
 const successors = (status) => named(status, (node) => lockable(node) && present(node) && node.node !== status.master);
 const locked = (node) => node.eligible && (!node.qualified || node.problem?.kind === "promote-failed");
 const inCluster = (status) => status.election !== "away";

@@ -95,7 +95,8 @@ function showToolbar(actions) {
 // drawDetails reads the services and checks of the other nodes, and the history. It returns whether they are about to change.
 async function drawDetails() {
 	if (!latest) return false;
-	const shown = latest.nodes.filter((node) => node.alive || node.self || (node.eligible && !hasLeft(latest)));
+	const agents = latest.nodes.filter((node) => !node.witness);
+	const shown = agents.filter((node) => node.alive || node.self || (node.eligible && !hasLeft(latest)));
 	const read = async ({ node, alive, self }) => ((alive || self) && (await readNode(node))) || { node, silent: true };
 	const statuses = await Promise.all(shown.filter((node) => node.self || node.problem?.kind !== "node-left").map(read));
 	const [attached, configured] = await Promise.all([readAttached(), agent.configuredServices()]);

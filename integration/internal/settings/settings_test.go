@@ -59,6 +59,9 @@ func TestRandomSettingsCoverEveryKey(t *testing.T) {
 		if strings.HasPrefix(key, "fenc") || strings.HasPrefix(key, "mastership.watchdog") { // the nodes have no such devices
 			continue
 		}
+		if strings.HasPrefix(key, "witness.") { // the clusters have no such machine; the simulation changes it
+			continue
+		}
 		if s := Initial(); !s.Draw(t, random, key) || file(s) == file(Initial()) {
 			t.Errorf("TestRandomChanges never changes %s; add valid values to Values", key)
 		}

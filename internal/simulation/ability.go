@@ -27,6 +27,13 @@ func (m *machine) connectsTo(other *machine) bool {
 
 // talksTo reports whether both agents run in a cluster, and datagrams get through. Keys and node tables are cssc's own business.
 func (m *machine) talksTo(other *machine) bool {
+	switch {
+	case m.isWitness():
+		return other.talksToWitness()
+	case other.isWitness():
+		return m.talksToWitness()
+	}
+
 	return m.agent() != nil && other.agent() != nil && (m == other || m.listener() != nil && other.listener() != nil) && m.hasClearLink(other)
 }
 
@@ -97,6 +104,9 @@ func (j *judge) hasMajority(m *machine) bool {
 // couldFound reports whether all listed nodes have the same file and reach each other, as the founding of a cluster requires.
 func (j *judge) couldFound(m *machine) bool {
 	for _, a := range m.settings().Nodes() {
+		if m.settings().Has("cssc_witness") && !j.canVote(j.world.witness(), j.world.machine(a)) {
+			return false
+		}
 		for _, b := range m.settings().Nodes() {
 			if !j.canVote(j.world.machine(a), j.world.machine(b)) {
 				return false
@@ -108,6 +118,11 @@ func (j *judge) couldFound(m *machine) bool {
 }
 
 func (j *judge) canVote(voter, candidate *machine) bool {
+	if voter.isWitness() {
+		return voter.talksTo(candidate) && voter.hasGoodDisk() && !j.node(voter).isWiped &&
+			candidate.settings().WitnessID() == j.reference().WitnessID()
+	}
+
 	return voter.talksTo(candidate) && voter.connectsTo(candidate) && voter.hasGoodDisk() && !j.node(voter).isWiped &&
 		voter.settings().Lists(candidate.name) && candidate.settings().Lists(voter.name) && !j.world.operator.nodes[voter.index].mayHaveLeft
 }
@@ -179,7 +194,8 @@ func (j *judge) couldStop(other, m *machine) bool {
 	}) {
 		return canFence
 	}
-	if !j.ever["require_stopped"] || other.boots == 0 || j.always["require_stopped"] && !j.node(other).mayBeHolder {
+	if !j.ever["require_stopped"] || other.boots == 0 || other.isWitness() ||
+		j.always["require_stopped"] && !j.node(other).mayBeHolder {
 		return true
 	}
 	_, wasWiped := j.node(other).events["wiped"]

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -162,13 +163,7 @@ func (s shell) failover(ctx context.Context) error {
 		Fenced: s.named("fenced"), By: requester, AcceptsDataLoss: s.step.Has("accept-data-loss"), Force: s.step.Has("force"),
 	}
 	if s.step.Option("fenced") == "off" {
-		var names []string
-		for _, name := range m.settings().Nodes() {
-			if !s.world.machine(name).talksTo(m) {
-				names = append(names, name)
-			}
-		}
-		request.Fenced = levels.NodeID(strings.Join(names, ","))
+		request.Fenced = levels.NodeID(strings.Join(m.silentVoters(), ","))
 	}
 	if request.Fenced != "" && !s.step.Has("unchecked") {
 		s.pullPlugs(m)
@@ -196,6 +191,16 @@ func (s shell) failover(ctx context.Context) error {
 	}
 
 	return err
+}
+
+// silentVoters returns the listed nodes, and the witness, to which the machine does not talk.
+func (m *machine) silentVoters() []string {
+	names := m.settings().Nodes()
+	if m.settings().Has("cssc_witness") {
+		names = append(names, history.WitnessMachine)
+	}
+
+	return slices.DeleteFunc(names, func(name string) bool { return m.world.machine(name).talksTo(m) })
 }
 
 func (s shell) voterReset(ctx context.Context) error {

@@ -26,7 +26,7 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 		return errNoFile
 	}
 	j, next := &s.world.judge, s.changed(changes)
-	before := slices.Clone(j.ledger.edits)
+	before, hadID := slices.Clone(j.ledger.edits), s.process.settings().WitnessID()
 	request := levels.ApplyRequest{File: []byte(next.TOML()), By: requester, Force: s.step.Has("force")}
 	s.dismissAll()
 	s.notes = append(s.notes, "tried:"+s.step.Kind)
@@ -39,6 +39,11 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 	if err == nil && result.Generation > result.Base {
 		j.noteApplied(next["edit"], before)
 	}
+	if !hadNoEffect(err) && next.WitnessID() != hadID {
+		j.ever["witness-changed"] = true
+		j.noteWipe(s.world.witness())
+		s.world.giveToken(s.process.machine, next)
+	}
 
 	return err
 }
@@ -49,7 +54,8 @@ func (s shell) edit(ctx context.Context) error {
 	if s.process.settings() == nil {
 		return errNoFile
 	}
-	if s.step.Option("witness")+s.step.Option("no_vote")+s.step.Option("available")+s.process.settings()["available"] != "" {
+	if s.step.Option("witness")+s.step.Option("no_vote")+s.step.Option("available")+s.process.settings()["available"] != "" ||
+		s.process.settings().Has("cssc_witness") && s.step.Option("two_node") != "" {
 		return s.apply(ctx)
 	}
 	s.dismissAll()
@@ -97,7 +103,7 @@ func (s shell) join(ctx context.Context) error {
 	if member == nil {
 		return levels.ErrUnreachable
 	}
-	m.etc.keys = member.etc.keys
+	m.etc.keys, w.judge.ever["joined"] = member.etc.keys, true
 	request := levels.JoinRequest{Address: history.AddressOf(member.name), By: requester}
 	mustLeave := m.settings() == nil || s.step.Has("force")
 	if mustLeave {

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/internal/watchdog"
+	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -29,6 +30,9 @@ type stateDisk struct {
 	alerts  bootFile
 	fencing bootFile
 	budget  watchdog.Budget
+	// witness is what a node remembers of its witness. witnessFiles are those of cssc-witness, by the ID.
+	witness      witness.Memory
+	witnessFiles map[string]*witnessFiles
 	// armedIn is the boot that has left the mark of an armed watchdog.
 	armedIn string
 	// unsynced are the writes whose sync has not ended.

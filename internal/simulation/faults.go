@@ -106,6 +106,8 @@ func (m *machine) inject(step history.Step) {
 		m.powerOn()
 	case "wipe", "reinstall":
 		m.wipe(step)
+	case "restore":
+		m.restore(step)
 	case "unplug":
 		m.addFault(fault{kind: faultIsolated}, step)
 		m.addFault(fault{kind: faultNoCarrier}, step)
@@ -145,7 +147,7 @@ func (m *machine) injectRunning(step history.Step) {
 		u.crash()
 	case step.Kind == "hang" && u != nil:
 		u.hang()
-	case step.Kind == "kill-agent":
+	case step.Kind == "kill-agent", step.Kind == "restart-agent" && m.isWitness():
 		s.killAgent()
 	case step.Kind == "restart-agent" && p != nil:
 		p.terminate()

@@ -7,6 +7,10 @@ import (
 
 // TestEachInvariantCanFail plants a fault in a port. The history must violate the invariant with it, and nothing without it.
 func TestEachInvariantCanFail(t *testing.T) {
+	const (
+		witnessed    = "settings nodes=n1,n2 keyring=yes cssc_witness=1"
+		missedWrites = " db=master\n+130s power-cut n2 for=25s\n+15s power-cut n1\n+1s restore n6 "
+	)
 	for _, test := range []struct {
 		plant     plant
 		invariant Invariant
@@ -23,6 +27,9 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantAlwaysCurrent, InvariantCurrentData, "settings nodes=n1,n2 db=master vice_address=yes\n+9s replica-lags n2\n+20s kill-agent n2"},
 		{plantDeafProbe, InvariantOnePlace, "settings nodes=n1,n2 address=yes available=yes\n+10s cut n1 from=n2\n+30s settle"},
 		{plantFalseAnswer, InvariantServed, "settings nodes=n1,n2 address=yes available=yes\n+10s power-cut master"},
+		{plantForgottenKeys, InvariantServed, witnessed + "\n+1s power-cut n6 for=25s\n+3s keys-rotate n1\n+60s power-cut master"},
+		{plantTrustedCopy, InvariantNothingLost, witnessed + missedWrites + "age=16s"},
+		{plantNoMark, InvariantNothingLost, witnessed + missedWrites + "age=100s snapshot"},
 		{plantUnreadableVote, InvariantNoCrash, "settings nodes=n1,n2\n+1s kill-agent n1"},
 	} {
 		t.Run(string(test.plant), func(t *testing.T) {

@@ -52,6 +52,8 @@ type system struct {
 	guard            guard
 	// process is nil while no agent runs.
 	process *process
+	// witness is nil while no cssc-witness runs.
+	witness *witnessProcess
 
 	// electedAt is the world's time at which the machine got its last term.
 	electedAt time.Duration

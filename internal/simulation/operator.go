@@ -142,5 +142,11 @@ func hadNoEffect(err error) bool {
 
 // joinAfterBoot runs "cssc join" on a machine without a configuration.
 func (o *operator) joinAfterBoot(m *machine) {
-	o.world.after(bootTime+2*time.Second, func() { o.begin(m, history.Step{Kind: "join"}) })
+	o.world.after(bootTime+2*time.Second, func() {
+		if m.isWitness() {
+			o.world.renewToken()
+		} else {
+			o.begin(m, history.Step{Kind: "join"})
+		}
+	})
 }

@@ -127,6 +127,11 @@ func (s *system) startAgent() {
 	if s.process != nil || s.isStopping || s.uptime() < bootTime || s.has(faultAgentStopped) {
 		return
 	}
+	if s.isWitness() {
+		s.startWitness()
+
+		return
+	}
 	p := &process{system: s, changed: make(chan struct{}, 1), announced: make(chan levels.Mode, 1)}
 	p.life, p.endLife = context.WithCancel(context.Background())
 	ctx, terminate := context.WithCancel(p.life)
@@ -151,6 +156,7 @@ func (p *process) exit(err error) {
 
 // killAgent is SIGKILL. systemd starts the next agent.
 func (s *system) killAgent() {
+	s.killWitness()
 	p := s.process
 	if p == nil {
 		return
@@ -176,7 +182,7 @@ func (p *process) options() agent.Options {
 		Ports: agent.Ports{
 			Units: unitsPort{p}, RoleFiles: roleFilesPort{p}, System: systemPort{p}, Bus: busPort{}, Store: storePort{p},
 			Files: filesPort{p}, Alerts: alertPort{p}, Fence: fencePort{p}, Watchdog: watchdogPort{p}, Addresses: proberPort{p},
-			NewPeers: p.newPeers, AskAt: p.askAt, DialChecker: p.dialChecker,
+			Witness: p.newWitnessLink(), NewPeers: p.newPeers, AskAt: p.askAt, DialChecker: p.dialChecker,
 			Lease: leasePort{p, &p.run.lease}, ViceLease: leasePort{p, &p.run.viceLease},
 			FenceRight: leasePort{p, &p.run.fenceRight}, Pause: leasePort{p, &p.run.pause},
 			Clock: func() levels.Instant {

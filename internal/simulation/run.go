@@ -59,6 +59,7 @@ func (w *world) install(settings history.Settings) {
 		m.writeConfig(settings.TOML())
 		m.powerOn()
 	}
+	w.giveToken(w.machine(settings.Nodes()[0]), settings)
 	w.pass(bootTime)
 	if !settings.Has("cold") {
 		w.awaitService(time.Minute)
@@ -115,7 +116,7 @@ func (w *world) resolve(word string) []*machine {
 // heal repairs all faults, and boots all machines.
 func (w *world) heal() {
 	for _, m := range w.resolve("all") {
-		if len(m.faults) > 0 || !m.isRunning() || m.settings() == nil {
+		if len(m.faults) > 0 || !m.isRunning() || m.settings() == nil && !m.isWitness() {
 			w.judge.noteStep()
 		}
 		m.repair()
@@ -124,6 +125,7 @@ func (w *world) heal() {
 			w.operator.joinAfterBoot(m)
 		}
 	}
+	w.renewToken()
 }
 
 // awaitService waits until all clients are served, and reports whether they are.

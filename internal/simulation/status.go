@@ -88,6 +88,9 @@ func blamesOwnDisk(problem string) bool {
 
 // isMemberWith reports whether two machines list each other, and their disks name no different clusters.
 func (m *machine) isMemberWith(other *machine) bool {
+	if m.isWitness() {
+		return other.settings().WitnessID() == m.world.judge.reference().WitnessID()
+	}
 	a, b := m.state.vote, other.state.vote
 
 	return m.settings().Lists(other.name) && other.settings().Lists(m.name) &&

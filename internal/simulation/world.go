@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/internal/witness"
 )
 
 // world is a cluster with everything around it. It must be made and used in a synctest bubble.
@@ -27,6 +28,9 @@ type world struct {
 	machines []*machine
 	// keysMade numbers the keys.
 	keysMade int
+	// votersMade numbers the voters of the witness. credentials is the cache of credentialOf.
+	votersMade  uint64
+	credentials map[string]witness.Credential
 	// isGossipDue reports that a round of gossip is scheduled.
 	isGossipDue bool
 
@@ -50,11 +54,14 @@ const (
 	plantAlwaysCurrent  plant = "a standby always says that it is current"
 	plantDeafProbe      plant = "a probe that has worked finds nobody"
 	plantFalseAnswer    plant = "a probe always finds somebody on a node that is not master"
+	plantForgottenKeys  plant = "a node forgets the former keys of its witness"
+	plantTrustedCopy    plant = "the witness takes a copy for its file"
+	plantNoMark         plant = "a node does not tell the witness what it has seen"
 	plantUnreadableVote plant = "a saved vote cannot be read"
 )
 
 func newWorld(settings history.Settings, trace io.Writer) *world {
-	w := &world{begin: time.Now(), trace: trace}
+	w := &world{begin: time.Now(), trace: trace, credentials: map[string]witness.Credential{}}
 	for i := range history.MaxNodes {
 		w.machines = append(w.machines, newMachine(w, i))
 	}

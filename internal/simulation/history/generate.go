@@ -149,7 +149,7 @@ func commandKinds() []kind {
 
 // Kinds returns the names of all kinds of steps.
 func Kinds() []string {
-	names := []string{"settle"}
+	names := []string{"settle", "restore"}
 	for _, k := range slices.Concat(faultKinds(), commandKinds()) {
 		names = append(names, k.name)
 	}
@@ -190,7 +190,7 @@ func Generate(seed uint64) History {
 		}
 	}
 
-	return h
+	return withWitness(h, seed)
 }
 
 func (d dice) settings() Settings {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// MaxNodes is the number of machines, n1 to n5. The settings list some of them.
-const MaxNodes = 5
+// MaxNodes is the number of machines, n1 to n5 and WitnessMachine. The settings list some of them.
+const MaxNodes = 6
 
 // The addresses of the roles.
 const (
@@ -64,9 +64,14 @@ func (s Settings) Lists(node string) bool { return strings.Contains(s["nodes"], 
 // IsEligible reports whether a node may be master.
 func (s Settings) IsEligible(node string) bool { return s.Lists(node) && s["witness"] != node }
 
-// Voters returns the number of nodes that may vote.
+// Voters returns the number of nodes that may vote, with the witness.
 func (s Settings) Voters() int {
-	return len(slices.DeleteFunc(s.Nodes(), func(node string) bool { return node == s["no_vote"] }))
+	voters := len(slices.DeleteFunc(s.Nodes(), func(node string) bool { return node == s["no_vote"] }))
+	if s.Has("cssc_witness") {
+		voters++
+	}
+
+	return voters
 }
 
 // Lease returns the length of the master's lease.
@@ -139,6 +144,7 @@ func (s Settings) TOML() string {
 	d.addSet("alert", "[[alert]]\nname = \"mail\"\ncommand = [\"/bin/true\"]")
 	d.addMastership()
 	d.addNodes()
+	d.addWitness()
 	d.addServices()
 
 	return d.String()

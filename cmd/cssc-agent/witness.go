@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/witness/link"
@@ -13,9 +14,21 @@ type witnessKeys struct {
 	path string
 }
 
-// load passes the file on if it has the keys with these fingerprints, or any without them. A person may have edited it.
+// load passes the file on, unless a person has added a key that is not among the fingerprints. Without any, the node has just read it.
 func (w witnessKeys) load(fingerprints []string) {
-	if ring, err := keyring.Load(w.path); err == nil && (fingerprints == nil || slices.Equal(ring.Fingerprints(), fingerprints)) {
+	ring, err := keyring.Load(w.path)
+	isUnused := func(key keyring.Key) bool { return fingerprints != nil && !slices.Contains(fingerprints, key.String()) }
+	if err == nil && !slices.ContainsFunc(ring, isUnused) {
 		w.link.SetKeyring(ring)
 	}
+}
+
+// Join opens the network again, which loads the keyring anew.
+func (p peers) Join(ctx context.Context) error {
+	err := p.Node.Join(ctx)
+	if err == nil {
+		p.witness.load(nil)
+	}
+
+	return err
 }

@@ -140,6 +140,9 @@ func TestWitnessThatHasMissedRotationsGetsTheNewKey(t *testing.T) {
 	n.SetKeyring(keyring.Ring{last})
 	address, _ = startServer(t, dir)
 	n.moveTo(address)
+	n.awaitVoter()
+	startNode(t, n.target.ID, address, last).awaitContact(witness.ContactWrongKey)
+	n.AllowRekey(true)
 	if after := startNode(t, n.target.ID, address, last).awaitVoter(); after.Mark.Voter != before.Mark.Voter {
 		t.Errorf("the voter was %+v, and is %+v", before, after)
 	}

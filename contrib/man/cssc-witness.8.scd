@@ -56,8 +56,8 @@ Root runs each command as the owner of _DIR_.
 The token has a key that can only vote. It is derived from the key of the cluster, which cannot be derived from it. Connections use TLS 1.3,
 and both sides check the key of the other.
 
-The witness *learns* the names of the cluster and of its voters, the lease, who is master and vice, whether a node may take a role, a pause,
-and the size and time of each change. It stores the cluster state, with the configuration, encrypted under a key that it lacks.
+The witness *learns* the names of the cluster and of its voters, the lease, who is master and vice, what each node states in elections, a
+pause, and the size, time and checksum of each change. It stores the cluster state, with the configuration, encrypted under a key that it lacks.
 
 It *cannot* read or change the configuration or the state, change who votes, become master, or request anything of a node. A node accepts a
 record of the voters or a state from it only with the proof that a node has written it.
@@ -71,7 +71,7 @@ A malicious witness *can* still break every promise of a voter:
 
 To make the token of a witness worthless, run *cssc witness replace* or *cssc witness remove*.
 
-*cssc keys rotate* also replaces the key of the witness. One that is off meanwhile gets the new key from the first node that reaches it. So
+*cssc keys rotate* also replaces the key of the witness. One that is off meanwhile gets the new key when it returns. So
 whoever has the old key could pose as the witness until then; after a theft of the key, also run *cssc witness replace*.
 
 # BACKUPS

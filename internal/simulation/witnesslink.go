@@ -20,9 +20,10 @@ type witnessLink struct {
 	events chan witness.Event
 	target witness.Target
 	// keys were derived from ring. memory is saved whenever the disk works.
-	ring   []string
-	keys   *witness.Keys
-	memory witness.Memory
+	ring     []string
+	keys     *witness.Keys
+	memory   witness.Memory
+	mayRekey bool
 	// attempt numbers the attempts to connect, so that a later one cancels an earlier one.
 	attempt    int
 	connection *witnessConnection
@@ -55,6 +56,10 @@ func (l *witnessLink) Configure(target witness.Target) {
 
 		return nil
 	})
+}
+
+func (l *witnessLink) AllowRekey(isAllowed bool) {
+	l.p.world.locked(func() { l.mayRekey = isAllowed })
 }
 
 func (l *witnessLink) Keys() *witness.Keys {
@@ -173,7 +178,7 @@ func (c *witnessConnection) watch() {
 
 		return
 	}
-	if keys := l.followKeys(); !keys.Has(c.secret) {
+	if keys := l.followKeys(); !keys.Has(c.secret) && l.mayRekey {
 		c.toWitness(keys.Rekey())
 	}
 	if silence >= timeout/2 {

@@ -40,6 +40,8 @@ type Link interface {
 	Configure(target Target)
 	// Keys returns the keys for the target, or nil without one.
 	Keys() *Keys
+	// AllowRekey sets whether the link may replace a credential that the keyring no longer yields. At first it may not.
+	AllowRekey(isAllowed bool)
 	// Send sends a frame, which may get lost.
 	Send(frame Frame)
 	// Events is never closed.

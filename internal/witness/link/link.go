@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -34,6 +35,7 @@ type Link struct {
 	events chan witness.Event
 	// changed receives when the target or the keys have changed, unsaved when the memory has.
 	changed, unsaved chan struct{}
+	mayRekey         atomic.Bool
 
 	mu     sync.Mutex
 	target witness.Target
@@ -95,6 +97,9 @@ func (l *Link) Keys() *witness.Keys {
 
 	return l.keys
 }
+
+// AllowRekey implements witness.Link.
+func (l *Link) AllowRekey(isAllowed bool) { l.mayRekey.Store(isAllowed) }
 
 // Send implements witness.Link.
 func (l *Link) Send(frame witness.Frame) {

@@ -94,7 +94,7 @@ func (s *session) greet() error {
 
 // rekey replaces a credential that the keyring no longer yields. The witness closes the connection when it has saved the new one.
 func (s *session) rekey() error {
-	if keys := s.Keys(); keys != nil && !keys.Has(s.secret) {
+	if keys := s.Keys(); keys != nil && !keys.Has(s.secret) && s.mayRekey.Load() {
 		return s.conn.Write(new(keys.Rekey()))
 	}
 

@@ -32,7 +32,7 @@ type observation struct {
 // New adds the feature.
 func New(h *host.Host, link witness.Link) *Feature {
 	f := &Feature{Host: h, link: link}
-	h.Add(host.Hooks{Start: f.configure, Configured: f.configure, Hold: f.hold})
+	h.Add(host.Hooks{Start: f.configure, Configured: f.configure, Follow: f.follow, Hold: f.hold})
 	h.Roster.DescribeWitness = f.describe
 
 	return f
@@ -74,6 +74,13 @@ func (f *Feature) configure() {
 	}
 	f.target, f.gate.Name, f.gate.Config = next, next.Hello.Witness, c.Election()
 	f.link.Configure(next)
+}
+
+// follow lets only a node under a master give the witness a new key. One with the keyring of another cluster would lock its own out.
+func (f *Feature) follow(levels.Instant) {
+	if f.target.ID != "" {
+		f.link.AllowRekey(f.View.Master != "" && !f.Facts.HasLeft)
+	}
 }
 
 // Is reports whether the name is that of the witness.

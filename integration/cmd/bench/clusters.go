@@ -39,6 +39,7 @@ func clusterBenches() []clusterBench {
 		{"takeover", benchTakeover},
 		{"two-nodes", benchTwoNodes},
 		{"available", benchAvailable},
+		{"witness", benchWitness},
 		{"postgresql", benchPostgreSQL},
 		{"address", benchAddress},
 		{"service", benchService},

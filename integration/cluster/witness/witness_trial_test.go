@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/integration/manual"
 )
 
 // takeOverAndReturn shows that the witness votes. It leaves the cluster complete.
@@ -155,7 +156,7 @@ func TestTrialBadWitness(t *testing.T) {
 	roles.Vice.Boot(t)
 	harness.AwaitOutput(t, roles.Vice, "was restored from a backup", "cssc", "status")
 	p.SleepLeases(3)
-	p.WaitStatusText(roles.Vice, "no master", "w (has lost its state file)")
+	p.WaitStatusText(roles.Vice, "master=-", "1 lost with a state file")
 	roles.Master.Boot(t)
 	roles = p.waitComplete()
 	p.Expect(roles.Vice, 0, "cat "+harness.ConfigPath, `a change`)
@@ -224,4 +225,17 @@ func TestTrialWitnessBesideAnOldNode(t *testing.T) {
 	c.WaitStable()
 	c.Expect(current, 4, "cssc witness add w=192.0.2.9", `a witness needs version 0.4 or later on every node; first upgrade `+old.Name)
 	c.Expect(current, 0, "{ echo '# a change'; cssc config show; } | cssc apply - --yes")
+}
+
+// TestTrialWitnessPage types docs/witness.md, with the package on a machine that has nothing else of cssc.
+func TestTrialWitnessPage(t *testing.T) {
+	p := &pair{Cluster: harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 2}, harness.CalmLease)}
+	p.w = p.Node(t, lab.NodeConfig{Name: "w"})
+	p.Boot(t, append(p.Members(), p.w)...)
+	p.w.Run(t, p.w.CopyPackages(t, lab.NewerVersion, "cssc-witness")...)
+	p.WaitStable()
+	manual.Open(t, p.Lab, "docs/witness.md").TypeRest()
+	p.takeOverAndReturn()
+	p.run(p.w, "dpkg --purge cssc-witness; test ! -e "+stateDir)
+	p.WaitCheck(6, "cannot be reached: connection refused")
 }

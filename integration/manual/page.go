@@ -63,7 +63,7 @@ func Block(t lab.TB, page, language string) string {
 // parseCommands returns the commands of the blocks that are marked as console. A prompt begins a
 // command, a here-document belongs to it, and all other lines are output.
 func parseCommands(page, text string) []command {
-	prompt := regexp.MustCompile(`^(n[0-9]+#|all#|both#|` + client + `\$) (.*)$`)
+	prompt := regexp.MustCompile(`^(n[0-9]+#|all#|both#|w#|` + client + `\$) (.*)$`)
 	var all []command
 	inside, until, section, heading := false, "", "", ""
 	for number, line := range strings.Split(text, "\n") {

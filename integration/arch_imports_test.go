@@ -103,7 +103,7 @@ func rules() map[string]rule {
 		"internal/reach":      {std: pure, imports: []string{"levels"}},
 		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
 		"internal/standby":    {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels"}},
-		"internal/vacancy":    {std: pure, imports: []string{"internal/addressunit", "internal/agreed", "serfcmm/election"}},
+		"internal/vacancy":    {std: pure, imports: []string{"levels", "internal/addressunit", "internal/agreed", "serfcmm/election"}},
 		"internal/shell":      {std: pure},
 		"internal/names":      {std: []string{}},
 		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode"})},

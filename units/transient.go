@@ -100,3 +100,13 @@ func (s *session) startTransient(ctx context.Context, t Transient, socket string
 
 	return s.call(ctx, managerObject(), systemdManager+".StartTransientUnit", t.Unit, "fail", properties, []auxiliary{}).Err
 }
+
+// StartService asks systemd to start a service, and does not wait for it. It replaces no stop.
+func (s *System) StartService(ctx context.Context, service string) error {
+	session, err := s.link.session(ctx)
+	if err == nil {
+		_, err = session.enqueue(ctx, service, "start", "fail")
+	}
+
+	return err
+}

@@ -24,7 +24,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/sdnotify"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/watchdog"
@@ -172,7 +171,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Files: validatingFiles{configFiles{s.configDir, n.peerNode.Load}, n.system, s.runDir}, AskAt: askAt, DialChecker: dialChecker,
 			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer, Pause: pause,
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
-			Addresses: addressunit.Prober{Dir: addressunit.RunDir}, Witness: n.witness,
+			Addresses: addressProber{n.system}, Witness: n.witness,
 			Watchdog: watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
 		},
 		Journal: handler, Version: version, Incarnation: incarnation,

@@ -332,6 +332,9 @@ if another machine answers, unless it has the address and is listed first. The l
 - A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
   services too, until one of them gives up.
 - A node without a running agent cannot give up.
+- While the nodes do not hear each other, a master keeps its role if one of its addresses still has a link, even if its services fail. A node
+  that lacks the link of any address does not take over.
+- The node that is listed second gives up for any machine that answers while the first is silent, even for a wrongly configured third one.
 - At most three addresses are probed, beginning with the first of each network.
 - The term of a takeover rises by the wall clock, as after *cssc failover --fenced*.
 - A lock or a resume that only one node has saved can be undone when a split heals.

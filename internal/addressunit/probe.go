@@ -3,7 +3,6 @@ package addressunit
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -36,23 +35,17 @@ type ProbeResult struct {
 	IsHeld  bool `json:"held"`
 }
 
-// Prober asks the holder that listens in a directory.
-type Prober struct{ Dir string }
-
-// Probe returns when ctx ends. A failure is a doubt.
-func (p Prober) Probe(ctx context.Context, request ProbeRequest) (result ProbeResult) {
-	conn, err := new(net.Dialer).DialContext(ctx, "unix", filepath.Join(p.Dir, SocketName))
-	if err == nil {
-		defer func() { _ = conn.Close() }()
-		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-		err = json.NewEncoder(conn).Encode(request)
+// Probe asks the holder. It returns when ctx ends.
+func Probe(ctx context.Context, request ProbeRequest) (result ProbeResult, _ error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "unix", filepath.Join(RunDir, SocketName))
+	if err != nil {
+		return result, err
 	}
-	if err == nil {
+	defer func() { _ = conn.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	if err = json.NewEncoder(conn).Encode(request); err == nil {
 		err = json.NewDecoder(conn).Decode(&result)
 	}
-	if err != nil {
-		return ProbeResult{Doubt: fmt.Sprintf("%s does not answer: %v", Holder, err)}
-	}
 
-	return result
+	return result, err
 }

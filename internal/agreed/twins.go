@@ -35,6 +35,8 @@ type Split struct {
 	Node   levels.NodeID `json:"node"`
 	End    time.Time     `json:"end"`
 	Length time.Duration `json:"length"`
+	// IsGuessed means that only a probe has found another machine.
+	IsGuessed bool `json:"guessed,omitempty"`
 }
 
 // ErrSetOfTwins refuses an in-sync set together with two_node = "available".

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -51,7 +52,8 @@ func (t *Test) Note(known agreed.Probe, isMaster bool, result addressunit.ProbeR
 	case finding == election.FoundOccupied:
 		next.IsProven, next.Flaw, flaw = true, "", ""
 	default:
-		flaw = cmp.Or(result.Doubt, "the master has its address, but does not answer ARP or neighbor discovery for it")
+		flaw = cmp.Or(result.Doubt, "the master has its address, but does not answer ARP or neighbor discovery for it; "+
+			"in such a network, use a witness or fence devices")
 		next.Flaw = flaw
 	}
 	if t.failures++; flaw == "" {
@@ -69,11 +71,23 @@ func (t *Test) Note(known agreed.Probe, isMaster bool, result addressunit.ProbeR
 	}
 }
 
+// PendingCheck returns a check of the clients' network that has not passed on this node yet, although it can pass, or "". After a boot or
+// a new carrier, a switch may not forward for half a minute.
+func PendingCheck(checks []levels.CheckView) string {
+	for _, check := range checks {
+		if check.Unit == "" && check.Kind == "ping" && check.State != levels.CheckPassing && !check.NeverPassed {
+			return check.Name
+		}
+	}
+
+	return ""
+}
+
 // Explain says why the probe proves nothing, or is empty.
 func Explain(probe agreed.Probe) string {
 	switch {
 	case probe.Flaw != "":
-		return "a probe proves nothing here: " + probe.Flaw + "; use a witness or fence devices instead"
+		return "a probe proves nothing here: " + probe.Flaw
 	case probe.Stranger != "":
 		return "another machine, " + probe.Stranger + ", answers for the master's address; remove the address there, or turn off its proxy ARP"
 	default:

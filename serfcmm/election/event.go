@@ -120,6 +120,8 @@ type (
 		Cluster ClusterID
 		Record  RecordNumber
 		Votes   []VoteShare
+		// IsUnlisted reports that it has said that its table lacks this node.
+		IsUnlisted bool
 	}
 	// NodesLeft reports the nodes that have left gracefully, according to gossip.
 	NodesLeft struct{ Nodes []NodeID }

@@ -121,6 +121,7 @@ func (m *Machine) noteRejection(ev Rejected) {
 		m.storeRecord(told, Identity{})
 		m.note(TopicVoters, "%s no longer lists this node; voters of record %v: %v", ev.By, ev.Record, m.state.Record)
 	}
+	m.noteRemoval(ev)
 	m.inquire(bootTimeout)
 }
 
@@ -137,6 +138,10 @@ func (m *Machine) noteOtherCluster(of NodeID, record RecordNumber) {
 }
 
 func (m *Machine) replacedText() string {
+	if by := m.state.ReplacedBy; by == m.Twin() && m.peers[by].cluster == 0 {
+		return fmt.Sprintf("%s has removed this node; to add it again, run there: cssc node add %s=ADDRESS", by, m.config.Self)
+	}
+
 	return "an operator has founded a new cluster while this node was off; to join it, run on " + string(m.state.ReplacedBy) + ": cssc merge"
 }
 

@@ -51,6 +51,9 @@ func (m *Machine) goneVoters(names []NodeID) ([]Identity, error) {
 	for _, id := range names {
 		isKnown := m.peers[id] != nil || slices.ContainsFunc(m.suspects, func(s Suspect) bool { return s.Node == id })
 		switch former := m.formerVoter(id); {
+		case id == m.Twin() && !m.isPresent(id) && m.isTwinServing():
+			return nil, requestError(takingOver, ErrNotNeeded, "a machine still answers for the master's address, so %s is probably not off; "+
+				"switch it off first", id)
 		case isKnown && !m.isPresent(id):
 			gone = append(gone, Identity{Node: id})
 		case former.Node != "":

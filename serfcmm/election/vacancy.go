@@ -34,7 +34,11 @@ const (
 )
 
 // Overlap is a time in which both nodes may have been master. The one that has given up knows of it.
-type Overlap struct{ From, Until Instant }
+type Overlap struct {
+	From, Until Instant
+	// IsGuessed means that only a probe has found another machine, so that From is the earliest possible time.
+	IsGuessed bool
+}
 
 // vacancy is the state of this node's probes.
 type vacancy struct {
@@ -46,8 +50,10 @@ type vacancy struct {
 	occupiedAt Instant
 	// claimedUntil ends the time in which this node may be elected without the other one.
 	claimedUntil Instant
-	// alone is the end of a lost mastership in which the other node was silent. The next renewal turns it into overlap.
+	// alone is the end of a lost mastership in which the other node was silent. Renewals turn it into overlap. isAloneLonger reports that
+	// it may have begun under an earlier process.
 	alone, overlap Overlap
+	isAloneLonger  bool
 }
 
 // AddressProbe returns the ID of the probe that must run now, or 0. The owner reports its end with AddressProbed.
@@ -80,9 +86,18 @@ func (m *Machine) awaitsVacancy() bool {
 	return m.trustsProbe() && !m.isMaster() && !m.hasOtherVoters() && m.now >= m.claimedUntil && !m.hasReported(m.Twin())
 }
 
+// twinHeardAt returns the time of the other node's last message, or 0. One that has lost its state can neither vote nor take over.
+func (m *Machine) twinHeardAt() Instant {
+	if p := m.peers[m.Twin()]; p.hasRecord || p.cluster != 0 {
+		return p.lastMessageAt
+	}
+
+	return 0
+}
+
 // claimTime returns the time from which a probe that finds nobody lets this node take over.
 func (m *Machine) claimTime() Instant {
-	at := max(m.peers[m.Twin()].lastMessageAt, m.occupiedAt).Add(m.config.promiseLength(m.config.Lease))
+	at := max(m.twinHeardAt(), m.occupiedAt).Add(m.config.promiseLength(m.config.Lease))
 	if !m.isUnpromised() {
 		at = max(at, m.promise.until)
 	}
@@ -102,7 +117,7 @@ func (m *Machine) addressProbeTime() Instant {
 	if claim := m.claimTime(); !m.isMaster() && m.finding == FoundVacant && claim > m.probeBegin {
 		at = min(at, claim)
 	}
-	if heard := m.peers[m.Twin()].lastMessageAt; heard != 0 {
+	if heard := m.twinHeardAt(); heard != 0 {
 		at = max(at, heard.Add(m.config.Lease/2))
 	}
 
@@ -122,7 +137,7 @@ func (m *Machine) endAddressProbe(ev AddressProbed) {
 	}
 	wasVacant := m.finding == FoundVacant
 	m.addressProbe, m.probeEnd, m.finding = 0, m.now, FoundNothingSure
-	if !m.trustsProbe() || m.IsPaused() || m.away || m.peers[m.Twin()].lastMessageAt >= m.probeBegin {
+	if !m.trustsProbe() || m.IsPaused() || m.away || m.twinHeardAt() >= m.probeBegin {
 		return
 	}
 	if m.finding = ev.Finding; ev.Finding != FoundVacant {
@@ -144,7 +159,7 @@ func (m *Machine) yieldAddress(ev AddressProbed) {
 	case ev.Finding == FoundOccupied && (!ev.HasAddress || m.position(m.config.Self) > 0):
 		m.loseMastership("another machine answers for its address, and " + twin + " is silent")
 		if ev.HasAddress && m.alone.From < m.alone.Until { // no renewal may come to tell when the other one began
-			m.overlap, m.alone = m.alone, Overlap{}
+			m.overlap, m.alone = Overlap{m.alone.From, m.alone.Until, true}, Overlap{}
 		}
 	}
 }
@@ -169,18 +184,38 @@ func (m *Machine) claimObstacle() string {
 func (m *Machine) noteLoss() {
 	if twin := m.Twin(); twin != "" && !m.isCaretaker {
 		m.alone = Overlap{From: max(m.since, m.answers[twin].from.Add(m.config.Lease)), Until: m.now}
+		m.isAloneLonger = m.isResumed && m.answers[twin].from == 0
 	}
 }
 
-// noteOverlap follows a renewal, which tells when its sender has taken over.
+// noteOverlap follows a renewal, which tells when its sender has taken over. The first ones after a heal may have waited in a queue.
 func (m *Machine) noteOverlap() {
-	if len(m.masterChanges) > 0 {
-		m.alone.From = max(m.alone.From, m.masterChanges[0])
+	if m.finding = FoundNothingSure; m.alone.Until == 0 || m.now < m.alone.Until.Add(m.config.Lease/2) {
+		return
 	}
-	if m.alone.Until != 0 && m.alone.From < m.alone.Until {
+	if len(m.masterChanges) > 0 && (m.masterChanges[0] > m.alone.From || m.isAloneLonger && m.unplanned) {
+		m.alone.From = m.masterChanges[0]
+	}
+	if m.alone.From < m.alone.Until {
 		m.overlap = m.alone
 	}
-	m.alone, m.finding = Overlap{}, FoundNothingSure
+	m.alone = Overlap{}
+}
+
+// noteRemoval retires this node if its twin has removed it from their cluster. A probe would otherwise let it take over.
+func (m *Machine) noteRemoval(ev Rejected) {
+	if !ev.IsUnlisted || ev.By != m.Twin() || ev.Cluster != m.state.Cluster || m.state.ReplacedBy != "" {
+		return
+	}
+	m.state.ReplacedBy, m.dirty = ev.By, true
+	if m.abandonBallot(m.replacedText()); m.isMaster() {
+		m.loseMastership(m.replacedText())
+	}
+}
+
+// isTwinServing reports whether the last probe has contradicted a statement that the other node is off.
+func (m *Machine) isTwinServing() bool {
+	return !m.isMaster() && m.finding == FoundOccupied && m.now < m.probeEnd.Add(m.config.Lease+minProbePause)
 }
 
 // TwinWithoutValue returns the other node if it may take over and does not have this node's value on its disk, or "". A change that must

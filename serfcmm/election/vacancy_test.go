@@ -1,6 +1,7 @@
 package election_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -114,7 +115,7 @@ func TestOneMasterRemainsAfterASplit(t *testing.T) {
 		p.isCut = true
 		p.probe(10*pairLease, election.FoundVacant, election.FoundVacant)
 		if p.isCut = !healsCluster; healsCluster {
-			p.probe(pairLease, election.FoundVacant, election.FoundVacant)
+			p.probe(2*pairLease, election.FoundVacant, election.FoundVacant)
 		} else {
 			p.probe(pairLease, election.FoundOccupied, election.FoundOccupied)
 		}
@@ -145,4 +146,37 @@ func TestChangeNeedsTheTwinOrAStatement(t *testing.T) {
 	p.mustStep("n1", election.Proposed{Base: p.machines["n1"].Value().Stamp, Data: "- 0 changed" + provenMark})
 	p.run(pairLease)
 	require("n2")
+}
+
+func TestRemovedTwinNeverTakesOver(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.isCut = true
+	rejected := election.Rejected{By: "n1", Cluster: p.machines["n1"].State().Cluster}
+	if p.mustStep("n2", rejected); p.machines["n2"].State().ReplacedBy != "" {
+		t.Error("a refusal without a reason counts as a removal")
+	}
+	rejected.IsUnlisted = true
+	p.mustStep("n2", rejected)
+	p.boot("n2")
+	p.probe(time.Minute, election.FoundVacant, election.FoundVacant)
+	p.requireMasters("n1")
+}
+
+func TestWipedTwinPreventsNoTakeover(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.start("n1", election.Options{NewVoter: 3, NewCluster: 9})
+	p.probe(3*pairLease, election.FoundVacant, election.FoundVacant)
+	p.requireMasters("n2")
+}
+
+func TestAnAnswerRefutesAStatement(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.isCut = true
+	p.probe(3*pairLease, election.FoundVacant, election.FoundOccupied)
+	if err := p.step("n2", election.FencingConfirmed{Nodes: []election.NodeID{"n1"}}); !errors.Is(err, election.ErrNotNeeded) {
+		t.Errorf("got %v, want a refusal", err)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/cssc-ha/cssc/integration/internal/fixture"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
 )
@@ -33,8 +34,8 @@ func TestTrialAvailableHealsASplit(t *testing.T) {
 	p.Heal(t)
 	p.awaitOnlyOn(vice)
 	for _, node := range p.Members() {
-		p.WaitStatusText(node, "both nodes were master for up to")
-		p.Expect(node, 0, "cssc log", "both nodes were master for up to")
+		p.WaitStatusText(node, "both nodes were master for about")
+		p.Expect(node, 0, "cssc log", "both nodes were master for about")
 	}
 
 	p.awaitReady()
@@ -77,4 +78,33 @@ func TestTrialAvailableNoticesABlindProbe(t *testing.T) {
 	p.WaitStatusText(p.n2, "no automatic takeover")
 	p.SleepLeases(3)
 	p.awaitOnlyOn(p.n1)
+}
+
+// TestTrialAvailableFromThePage types the commands of docs/two-nodes.md, so that the nodes get their address while they run. A node that
+// was removed afterwards must not take over.
+func TestTrialAvailableFromThePage(t *testing.T) {
+	t.Parallel()
+	p := newStoppedTwins(t)
+	for _, node := range p.Members() {
+		fixture.Unconfigure(t, node)
+	}
+	p.Boot(t)
+	token := fixture.FoundCluster(p.Cluster, p.n1, fixture.InitLine("web", p.n1, p.n2)+" --two-node available")
+	p.Expect(p.n2, 0, "cssc join "+p.n1.Address+" --token "+token)
+	p.Expect(p.n1, 0, "cssc address add "+harness.SharedAddress+"/24")
+	p.Expect(p.n1, 0, "cssc service add answer")
+	master, vice := p.awaitReady()
+	master.PowerCut(t)
+	p.awaitOnlyOn(vice)
+
+	p.Expect(vice, 0, "cssc failover --yes --fenced "+master.Name)
+	p.Expect(vice, 0, "cssc node remove --yes "+master.Name)
+	master.Boot(t)
+	p.WaitStatusText(master, "not in the node table")
+	p.CutPower(t, master, vice)
+	master.Boot(t)
+	p.SleepLeases(3)
+	if hasShared(t, master) {
+		t.Errorf("%s has taken the address, although it was removed", master.Name)
+	}
 }

@@ -73,7 +73,9 @@ func (p *admissionPart) ask(ctx context.Context, keyring string, node config.Nod
 	_, err := p.calls.file.CallAt(ctx, keyring, node.Address, peerwire.FileRequest{Joining: true})
 	if errors.Is(err, levels.ErrRefused) {
 		told, _ := p.calls.voters.CallAt(ctx, keyring, node.Address, struct{}{})
-		p.Tasks.Send(ctx, func() { _ = p.Election.Step(told.rejection(node.Name)) })
+		event := told.rejection(node.Name)
+		event.IsUnlisted = isNotListed(err)
+		p.Tasks.Send(ctx, func() { _ = p.Election.Step(event) })
 	}
 
 	return err
@@ -131,12 +133,19 @@ func rejecters(asked []config.Node, answers []error) (names []levels.NodeID) {
 		if err == nil {
 			return nil
 		}
-		if obstacles := levels.ObstaclesOf(err); len(obstacles) > 0 && obstacles[0].Kind == levels.ProblemNotListed {
+		if isNotListed(err) {
 			names = append(names, asked[i].Name)
 		}
 	}
 
 	return names
+}
+
+// isNotListed tells a refusal by the node table from the others, which may only mean that no answer has come.
+func isNotListed(refusal error) bool {
+	obstacles := levels.ObstaclesOf(refusal)
+
+	return len(obstacles) > 0 && obstacles[0].Kind == levels.ProblemNotListed
 }
 
 func (p *admissionPart) setRejectedBy(names []levels.NodeID) {

@@ -42,6 +42,7 @@ func (s *splits) follow(now levels.Instant) {
 		s.overlap = overlap
 		s.unwritten = agreed.Split{
 			Node: s.Self(), End: time.Now().Add(overlap.Until.Sub(s.Election.ReadClock())).UTC(), Length: overlap.Until.Sub(overlap.From),
+			IsGuessed: overlap.IsGuessed,
 		}
 		s.Journal.Note(levels.LogEntry{Kind: levels.LogTwoMasters, Node: s.Self(), Text: splitText(s.unwritten)})
 	}
@@ -73,7 +74,11 @@ func (s *splits) show(now levels.Instant, split agreed.Split) {
 
 func splitText(split agreed.Split) string {
 	const step = 100 * time.Millisecond
+	length := max(split.Length.Round(step), step)
+	if split.IsGuessed {
+		return fmt.Sprintf("another machine, probably the silent node, had the master's address too, for up to %v; %s has given up",
+			length, split.Node)
+	}
 
-	return fmt.Sprintf("both nodes were master for up to %v, because the network separated them; %s has given up",
-		max(split.Length.Round(step), step), split.Node)
+	return fmt.Sprintf("both nodes were master for about %v; %s has given up", length, split.Node)
 }

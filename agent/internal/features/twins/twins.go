@@ -101,6 +101,9 @@ func (f *feature) runProbe(id uint64) {
 		result := probe(ctx)
 
 		return func() {
+			if result.HasLink && vacancy.PendingCheck(f.View.Checks) != "" {
+				result.Doubt = "this node may not reach the clients"
+			}
 			_ = f.Election.Step(election.AddressProbed{
 				ID: id, Finding: vacancy.FindingOf(result), HasAddress: result.IsHeld, Leap: voting.Leap(), Time: time.Now(),
 			})

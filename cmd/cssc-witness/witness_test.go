@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"log/slog"
@@ -160,7 +161,12 @@ func TestOnlyTheWrittenFileCountsAsTheVote(t *testing.T) {
 		t.Fatalf("got %+v, %v", saved, err)
 	}
 	backup, err := os.ReadFile(path)
-	if err = errors.Join(err, dir.saveVote(id, &witness.Saved{Saves: 8})); err != nil {
+	for later := backup; err == nil && bytes.Equal(later, backup); { // files of one clock tick have the same time of birth
+		if err = dir.saveVote(id, &witness.Saved{Saves: 7, Data: []byte{0xff}}); err == nil {
+			later, err = os.ReadFile(path)
+		}
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	for want, content := range map[error][]byte{errCopy: backup, errDamaged: backup[:len(backup)-1]} {

@@ -108,7 +108,7 @@ func successorObstacle(status *levels.Status, node levels.NodeView) string {
 		return "is not in sync"
 	case !node.IsFit():
 		return "is unfit"
-	case needsUnreachedWitness(status, node):
+	case NeedsUnreachedWitness(status, node):
 		return "does not reach the witness"
 	case hold.Kind == levels.ProblemStateLags:
 		return "lacks the current cluster state"

@@ -23,10 +23,16 @@ func Witness(status *levels.Status) levels.NodeView {
 
 // witnessProblems returns the problem that the agent has found with the witness, and names the other nodes that do not reach it.
 func witnessProblems(status *levels.Status) (list []levels.Problem) {
-	witness := Witness(status)
-	if witness.Problem.Kind != "" {
-		list = append(list, witness.Problem)
+	if problem := Witness(status).Problem; problem.Kind != "" {
+		list = append(list, problem)
 	}
+
+	return append(list, MissingWitnessLinks(status)...)
+}
+
+// MissingWitnessLinks names the other nodes that report that they do not reach the witness.
+func MissingWitnessLinks(status *levels.Status) (list []levels.Problem) {
+	witness := Witness(status)
 	for _, node := range status.Nodes {
 		if lacksWitness(node) && !node.Self && witness.Alive {
 			text := fmt.Sprintf("%s does not reach the witness %s; to see why, run there: cssc status", node.Node, witness.Node)
@@ -41,8 +47,8 @@ func lacksWitness(node levels.NodeView) bool {
 	return node.Alive && !node.Witness && problemKind(node) == levels.ProblemNoWitness
 }
 
-// needsUnreachedWitness reports whether a node could replace the master only with a witness that it does not reach.
-func needsUnreachedWitness(status *levels.Status, node levels.NodeView) bool {
+// NeedsUnreachedWitness reports whether a node could replace the master only with a witness that it does not reach.
+func NeedsUnreachedWitness(status *levels.Status, node levels.NodeView) bool {
 	if !lacksWitness(node) {
 		return false
 	}
@@ -50,6 +56,18 @@ func needsUnreachedWitness(status *levels.Status, node levels.NodeView) bool {
 	witness := Witness(status)
 
 	return witness.Alive && 2*(left-witness.Votes()) <= all
+}
+
+// MasterNeedsUnreachedWitness reports whether the master could survive the loss of another node only with a witness that it does not
+// reach, although this node does.
+func MasterNeedsUnreachedWitness(status *levels.Status, lost levels.NodeID) bool {
+	witness := Witness(status)
+	if !witness.Alive || witness.Problem.Kind != levels.ProblemNoWitness || lost == witness.Node || lost == status.Master {
+		return false
+	}
+	left, all := VotesWithout(status.Nodes, status.Votes, lost)
+
+	return 2*(left-witness.Votes()) <= all
 }
 
 // witnessReason describes the witness.

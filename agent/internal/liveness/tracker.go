@@ -109,6 +109,15 @@ func (t *Tracker) Verdict(now election.Instant, c *config.Config, node election.
 	return t.peers[node].current(now, c)
 }
 
+// MastersVerdict returns the verdict of another node, the master, on a third one, whatever this node hears itself.
+func (t *Tracker) MastersVerdict(now election.Instant, c *config.Config, master, node election.NodeID) Verdict {
+	if t.master != master || !t.hasSummary || now.Sub(t.peer(master).heardAt) > verdictLeases*c.Mastership.Lease {
+		return Unknown
+	}
+
+	return t.received.verdict(node)
+}
+
 // SetOutage sets why the services of this node cannot be used, or "".
 func (t *Tracker) SetOutage(text string) { t.outage = text }
 
@@ -187,9 +196,11 @@ func (t *Tracker) NoteReceived(now election.Instant, c *config.Config, message *
 		return hasChanged
 	}
 	before, hadSummary := t.received.outage, t.hasSummary && t.master == master
+	witness, previous := election.NodeID(c.Witness.Name), t.received
 	t.master, t.serial = master, message.Serial
 	t.received, t.hasSummary = decodeSummary(message.Summary)
 	t.received.isComplete = t.received.isComplete && message.Hash == c.Hash // else the master may not know a node
+	hasChanged = hasChanged || witness != "" && t.received.verdict(witness) != previous.verdict(witness)
 
 	return t.adoptVerdicts(now, c) || hasChanged || t.received.outage != before || t.hasSummary != hadSummary
 }

@@ -177,3 +177,45 @@ func TestAnySummaryDecodesToValidValues(t *testing.T) {
 		}
 	})
 }
+
+func TestMastersVerdictOnAWitnessThatThisNodeHears(t *testing.T) {
+	n := newNetwork(3)
+	for _, c := range n.configs {
+		c.Nodes, c.Witness.Name = c.Nodes[:2], "n3"
+	}
+	vice, c := n.trackers["n2"], n.configs["n2"]
+	require := func(when string, master election.NodeID, want Verdict) {
+		t.Helper()
+		if got := vice.MastersVerdict(n.now, c, master, "n3"); got != want {
+			t.Errorf("%s: got the verdict %d, want %d", when, got, want)
+		}
+	}
+	// run returns how many renewals have changed something for the vice, which always hears the witness.
+	run := func(isMasterCut bool) (changes int) {
+		for range 10 {
+			n.now, n.round = n.now.Add(interval), n.round+1
+			n.isCut["n3"] = false
+			n.request(election.KindProbe, "n2", "n3")
+			n.isCut["n3"] = isMasterCut
+			renewal := n.request(election.KindRenew, "n1", "n3")
+			if vice.NoteReceived(n.now, c, &renewal, "n1") {
+				changes++
+			}
+		}
+
+		return changes
+	}
+	require("at the start", "n1", Unknown)
+	run(false)
+	require("with all links", "n1", Up)
+	if changes := run(true); changes != 1 {
+		t.Errorf("the cut is reported as %d changes, want 1", changes)
+	}
+	require("after the cut", "n1", Silent)
+	n.require(t, "after the cut", "n2", "n3", Up)
+	require("under another master", "n4", Unknown)
+	run(false)
+	require("after the repair", "n1", Up)
+	n.now = n.now.Add(3 * lease)
+	require("without renewals", "n1", Unknown)
+}

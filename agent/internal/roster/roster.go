@@ -157,6 +157,11 @@ func (r *Roster) Verdict(node levels.NodeID) liveness.Verdict {
 	return r.tracker.Verdict(r.election.Now, r.Config(), election.NodeID(node))
 }
 
+// MastersVerdict returns whether a node answers another one, the master.
+func (r *Roster) MastersVerdict(master, node levels.NodeID) liveness.Verdict {
+	return r.tracker.MastersVerdict(r.election.Now, r.Config(), election.NodeID(master), election.NodeID(node))
+}
+
 // Fetch is Cluster for tasks.
 func (r *Roster) Fetch(ctx context.Context) (*Cluster, error) {
 	return tasks.Get(ctx, r.Tasks, r.Cluster)

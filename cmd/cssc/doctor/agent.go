@@ -217,6 +217,9 @@ func nodes(f Facts) []Result {
 		return []Result{fail(reason.Text, reason.Do...).withKind(reason.Kind)}
 	}
 	results := silentNodes(f)
+	for _, problem := range diagnose.MissingWitnessLinks(&f.Agent.Value.Status) {
+		results = append(results, fail(problem.Text).withKind(problem.Kind))
+	}
 	for _, node := range f.Agent.Value.Nodes {
 		for _, defect := range diagnose.StandbyDefects(node) {
 			results = append(results, fail(defect.Text, defect.Do...).withKind(defect.Kind))

@@ -148,7 +148,7 @@ func voters(f Facts) []Result {
 		}
 	}
 	count, eligible := 0, 0
-	for _, node := range c.Nodes {
+	for _, node := range c.NodesAndWitness() {
 		if node.Vote {
 			count++
 		}

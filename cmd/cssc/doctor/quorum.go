@@ -101,16 +101,25 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 	case !enough:
 		return warn(words+fmt.Sprintf("no quorum, %d of %d: no master; only services without a role keep running", left, all),
 			"start the missing voters, or add voters")
+	case diagnose.MasterNeedsUnreachedWitness(&a.Status, node.Node):
+		return warn(words+fmt.Sprintf("the master %s loses its quorum, because it does not reach the witness", a.Master),
+			fmt.Sprintf("on %s: cssc status", a.Master))
 	case node.Node == a.Master && len(unsaved) > 0:
 		return warn(words+"the election may fail, because votes cannot be saved on "+joined(unsaved), "there, make /var/lib/cssc writable")
 	case node.Node != a.Master:
 		return pass("%squorum %d of %d, %s stays master", words, left, all, cmp.Or(a.Master, "no node"))
 	}
-	able := successors(a, node.Node)
+
+	return checkTakeover(f, words+fmt.Sprintf("quorum %d of %d, ", left, all))
+}
+
+// checkTakeover completes the words about the loss of the master, which leaves a quorum.
+func checkTakeover(f Facts, words string) Result {
+	a := f.Agent.Value
+	name, able := string(a.Master), successors(a, a.Master)
 	if len(able) == 0 {
-		return warn(words+fmt.Sprintf("quorum %d of %d, but no node could take over", left, all), successorHints(a, node.Node)...)
+		return warn(words+"but no node could take over", successorHints(a, a.Master)...)
 	}
-	words += fmt.Sprintf("quorum %d of %d, ", left, all)
 	switch successor := able[0]; {
 	case delayOf(f, successor) != "":
 		return warn(words+fmt.Sprintf("but %s would not take over now: %s", successor, delayOf(f, successor)), "cssc explain "+string(successor))
@@ -164,7 +173,7 @@ func successors(a Agent, lost levels.NodeID) []levels.NodeID {
 
 func canLead(status *levels.Status, node levels.NodeView) bool {
 	return node.Alive && node.Eligible && node.Qualified && node.InStep && node.State == levels.StateUp &&
-		diagnose.Hold(status, node).Kind == ""
+		diagnose.Hold(status, node).Kind == "" && !diagnose.NeedsUnreachedWitness(status, node)
 }
 
 // successorHints lists for each eligible node why it cannot take over.
@@ -181,6 +190,8 @@ func successorHints(a Agent, lost levels.NodeID) []string {
 			do = append(do, name+" is locked: cssc unlock "+name)
 		case diagnose.InBackoff(node):
 			do = append(do, name+" cannot hold a role after a failed promote: cssc explain "+name)
+		case diagnose.NeedsUnreachedWitness(&a.Status, node):
+			do = append(do, name+" does not reach the witness; to see why, run there: cssc status")
 		case hold.Kind != "":
 			do = append(do, hold.Text+"; see: "+hold.Commands[0])
 		case !node.InStep:

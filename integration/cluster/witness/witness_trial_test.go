@@ -38,6 +38,17 @@ func TestTrialFaultsBesideAWitness(t *testing.T) {
 	p.Disconnect(t, roles.Vice, p.w)
 	p.WaitStatusText(roles.Master, "would not survive", roles.Vice.Name+" does not reach the witness")
 	p.WaitStatusText(roles.Vice, "would not survive", "cannot be reached: no answer in time")
+	p.Expect(roles.Master, 6, "cssc doctor", roles.Vice.Name+` does not reach the witness w`, `the master, is lost: .*no node could take over`)
+	p.Expect(roles.Vice, 6, "cssc doctor", `the witness w at`, `the master, is lost: no quorum`)
+	p.HealNetwork()
+	p.waitComplete()
+
+	p.Fault("the master is cut from the witness")
+	p.Disconnect(t, roles.Master, p.w)
+	p.WaitStatusText(roles.Vice, "answers this node, but not the master")
+	p.WaitCheck(6, "the witness w at")
+	p.Expect(roles.Vice, 6, "cssc doctor", `but not the master`, `if `+roles.Vice.Name+` is lost: the master \S+ loses its quorum`)
+	p.Expect(roles.Master, 6, "cssc doctor", `the witness w at`, `if `+roles.Vice.Name+` is lost: no quorum`)
 	p.HealNetwork()
 	p.waitComplete()
 

@@ -22,7 +22,7 @@ func (f *Feature) mastersVerdict() liveness.Verdict {
 		return liveness.Unknown
 	}
 
-	return f.Roster.Verdict(f.Config().Witness.Name)
+	return f.Roster.MastersVerdict(f.View.Master, f.Config().Witness.Name)
 }
 
 // hold tells the other nodes that only this one lacks the witness, because they count on its vote for a takeover by this one.

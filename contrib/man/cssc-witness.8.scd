@@ -58,6 +58,7 @@ and both sides check the key of the other.
 
 The witness *learns* the names of the cluster and of its voters, the lease, who is master and vice, what each node states in elections, a
 pause, and the size, time and checksum of each change. It stores the cluster state, with the configuration, encrypted under a key that it lacks.
+The checksum is an unkeyed FNV digest of the plaintext, so the witness could test guesses of the whole state offline.
 
 It *cannot* read or change the configuration or the state, change who votes, become master, or request anything of a node. A node accepts a
 record of the voters or a state from it only with the proof that a node has written it.

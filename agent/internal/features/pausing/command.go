@@ -224,7 +224,9 @@ func (f *Feature) beginPause(ctx context.Context, facts *pauseFacts, request pau
 		ID: rand.Uint64()>>11 | 1, Master: levels.NodeID(facts.seen.Master), Voter: facts.seen.Voter, Vice: levels.NodeID(facts.seen.Vice),
 		Length: request.Length, Since: now, Until: now.Add(request.Length), By: request.By, Reason: request.Reason,
 	}
-	state, err := f.Register.UpdateForGood(ctx, func(state *agreed.State) error { return state.BeginPause(next, facts.ended, before.Operation) })
+	state, err := f.Register.UpdateForGood(ctx, func(state *agreed.State) error {
+		return state.BeginPause(next, facts.ended, before.Operation)
+	})
 	if err != nil {
 		return pauseResponse{}, err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 func TestVerdictFollowsOnlyRepeatedFailures(t *testing.T) {
@@ -36,5 +37,20 @@ func TestVerdictFollowsOnlyRepeatedFailures(t *testing.T) {
 		note(c.wrong, failuresForFlaw-1, false)
 		note(c.wrong, 1, true)
 		note(c.good, 1, false)
+	}
+}
+
+func TestOnlyAPingThatCanPassDelaysATakeover(t *testing.T) {
+	t.Parallel()
+	for check, want := range map[levels.CheckView]string{
+		{Name: "gw", Kind: "ping"}:                                                "gw",
+		{Name: "gw", Kind: "ping", State: levels.CheckFailing}:                    "gw",
+		{Name: "gw", Kind: "ping", State: levels.CheckPassing}:                    "",
+		{Name: "gw", Kind: "ping", State: levels.CheckFailing, NeverPassed: true}: "",
+		{Name: "web", Kind: "http", State: levels.CheckFailing}:                   "",
+	} {
+		if got := PendingCheck([]levels.CheckView{check}); got != want {
+			t.Errorf("%+v: got %q, want %q", check, got, want)
+		}
 	}
 }

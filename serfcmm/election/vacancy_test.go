@@ -69,6 +69,7 @@ func TestOnlyAProvenVacancyAllowsATakeover(t *testing.T) {
 		{provenMark, election.FoundNothingSure, "n1"},
 		{provenMark, election.FoundNoLink, "n1"},
 		{provenMark + pauseMark, election.FoundVacant, "n1"},
+		{provenMark + inSyncMark + "12", election.FoundVacant, "n1"},
 		{"", election.FoundVacant, "n1"},
 	} {
 		p := newTwins(t, c.suffix)
@@ -179,4 +180,24 @@ func TestAnAnswerRefutesAStatement(t *testing.T) {
 	if err := p.step("n2", election.FencingConfirmed{Nodes: []election.NodeID{"n1"}}); !errors.Is(err, election.ErrNotNeeded) {
 		t.Errorf("got %v, want a refusal", err)
 	}
+}
+
+func TestTwinThatClientsDoNotReachTakesNothing(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	unreachable := fit()
+	unreachable.Faults = 1 << 6
+	p.mustStep("n2", election.ReadinessChanged{Readiness: unreachable})
+	p.isCut = true
+	p.probe(5*pairLease, election.FoundVacant, election.FoundVacant)
+	p.requireMasters("n1")
+}
+
+func TestMasterWithoutItsAddressGivesUpForAnAnswer(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.isCut = true
+	p.run(pairLease)
+	p.mustStep("n1", election.AddressProbed{ID: p.machines["n1"].AddressProbe(), Finding: election.FoundOccupied})
+	p.requireMasters("")
 }

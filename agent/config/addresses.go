@@ -13,15 +13,19 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// maxInterfaceName is the longest name of an interface.
-const maxInterfaceName = 15
+const (
+	// maxInterfaceName is the longest name of an interface.
+	maxInterfaceName = 15
+	// maxSharedAddresses keeps the addresses of a unit within the 128 KiB of an environment variable.
+	maxSharedAddresses = 1000
+)
 
 // AddressSocket was the socket of cssc-address-early.service.
 //
 // Deprecated: Nothing listens there.
 const AddressSocket = names.AddressSocket
 
-// Address is one [[address]] entry: an address that only the master or only the vice has.
+// Address is the ip of an [[address]] entry, or one of its ips: an address that only the master or only the vice has.
 type Address struct {
 	// IP is the address with the length of its network.
 	IP netip.Prefix
@@ -32,15 +36,25 @@ type Address struct {
 	Target levels.Target
 	// Fallback gives an address of the vice to the master while there is no vice.
 	Fallback bool `json:",omitempty"`
+	// Shared reports that the address is one of ips. All of those with the same Target and Fallback have one unit.
+	Shared bool `json:",omitempty"`
+	// Label is the label of an IPv4 address, or empty.
+	Label string `json:",omitempty"`
+	// MAC is the virtual MAC address in lower case, or empty.
+	MAC string `json:",omitempty"`
 }
 
-// String returns the form in which the hash of the configuration contains the entry. It shows Fallback only if that is set.
+// String returns the form in which the hash of the configuration contains the entry. It shows the newer fields only if they are set.
 func (a Address) String() string {
+	text := fmt.Sprintf("{%v %v %v", a.IP, a.Interface, a.Target)
 	if a.Fallback {
-		return fmt.Sprintf("{%v %v %v fallback}", a.IP, a.Interface, a.Target)
+		text += " fallback"
+	}
+	if a.Shared || a.Label != "" || a.MAC != "" {
+		text += fmt.Sprintf(" shared=%v label=%s mac=%s", a.Shared, a.Label, a.MAC)
 	}
 
-	return fmt.Sprintf("{%v %v %v}", a.IP, a.Interface, a.Target)
+	return text + "}"
 }
 
 // Targets returns the targets that want the unit of the address. With Fallback, the unit is active on both master and vice, and the
@@ -98,8 +112,17 @@ func (c Config) allViceAddressesFallBack() bool {
 		!slices.ContainsFunc(c.Addresses, func(a Address) bool { return !a.Fallback && a.Target.Group == levels.RoleVice.String() })
 }
 
-// Unit returns the unit that adds the address, such as "cssc-address@192.0.2.100.service".
-func (a Address) Unit() string { return addressunit.Name(a.IP.Addr()) }
+// Unit returns the unit that adds the address, such as "cssc-address@192.0.2.100.service" or "cssc-addresses@master.service".
+func (a Address) Unit() string {
+	switch {
+	case !a.Shared:
+		return addressunit.Name(a.IP.Addr())
+	case a.Fallback:
+		return addressunit.SharedName(a.Target.String() + "-fallback")
+	default:
+		return addressunit.SharedName(a.Target.String())
+	}
+}
 
 // ChangedAddresses compares two configurations. removed are the units of the addresses that the next one does not have any more,
 // or for another role. moved are the addresses whose units must restart on the nodes that still want them.
@@ -123,18 +146,9 @@ func (a Address) IsHost() bool { return a.IP.IsSingleIP() }
 
 // address reads one [[address]] entry.
 func (r *reader) address(t *table) {
-	entry, role, text := Address{}, levels.RoleMaster.String(), ""
-	if _, present := t.values["ip"]; !present {
-		t.problem("ip", `missing; every [[address]] needs one, like ip = "192.0.2.100/24"`)
-	}
-	valid := t.text("ip", &text)
-	if valid {
-		var err error
-		if entry.IP, err = parseAddress(text); err != nil {
-			t.problem("ip", "%q cannot be the address of a service: %v", text, err)
-			valid = false
-		}
-	}
+	entry, role := Address{}, levels.RoleMaster.String()
+	key, ips := t.addressIPs()
+	entry.Shared = key == "ips"
 	if t.text("interface", &entry.Interface) && !validInterface(entry.Interface) {
 		t.problem("interface", "%q is not the name of an interface", entry.Interface)
 	}
@@ -145,16 +159,80 @@ func (r *reader) address(t *table) {
 	if entry.Fallback && role != levels.RoleVice.String() {
 		t.problem("fallback", `only an address of the vice can fall back to the master; add role = "vice", or remove this key`)
 	}
-	if !valid {
-		return
-	}
-	if first, twice := r.serviceAddresses[entry.IP.Addr()]; twice {
-		t.problem("ip", "%s is listed twice, first at %s:%d; remove one", entry.IP.Addr(), first.File, first.Line)
+	t.label(ips, &entry.Label)
+	t.mac(&entry.MAC)
+	for _, ip := range ips {
+		if first, twice := r.serviceAddresses[ip.Addr()]; twice {
+			t.problem(key, "%s is listed twice, first at %s:%d; remove one", ip.Addr(), first.File, first.Line)
 
+			continue
+		}
+		r.serviceAddresses[ip.Addr()] = t.source.at(keyPath(t.path, key), "")
+		one := entry
+		if one.IP = ip; ip.Addr().Is6() {
+			one.Label = ""
+		}
+		r.config.Addresses = append(r.config.Addresses, one)
+	}
+}
+
+// addressIPs returns the valid addresses of an entry, and their key.
+func (t *table) addressIPs() (key string, ips []netip.Prefix) {
+	add := func(text string) error {
+		ip, err := parseAddress(text)
+		if err != nil {
+			return fmt.Errorf("%q cannot be the address of a service: %w", text, err)
+		}
+		ips = append(ips, ip)
+
+		return nil
+	}
+	_, hasOne := t.lookup("ip")
+	list, hasList := t.lookup("ips")
+	switch all, isList := list.([]any); {
+	case hasOne && hasList:
+		t.problem("ips", "an [[address]] has either ip or ips; move the address of ip into this list")
+	case isList && (len(all) == 0 || len(all) > maxSharedAddresses):
+		t.problem("ips", "want 1 to %d addresses, got %d", maxSharedAddresses, len(all))
+	case hasList:
+		t.texts("ips", add)
+
+		return "ips", ips
+	case !hasOne:
+		t.problem("ip", `missing; every [[address]] needs one, like ip = "192.0.2.100/24"`)
+	}
+	if text := ""; t.text("ip", &text) {
+		if err := add(text); err != nil {
+			t.problem("ip", "%v", err)
+		}
+	}
+
+	return "ip", ips
+}
+
+func (t *table) label(ips []netip.Prefix, into *string) {
+	switch {
+	case !t.text("label", into):
+	case !validInterface(*into):
+		t.problem("label", `%q is not a label; want at most %d letters, digits and ".:@_-", like "eth0:web"`, *into, maxInterfaceName)
+	case len(ips) > 0 && !slices.ContainsFunc(ips, func(ip netip.Prefix) bool { return ip.Addr().Is4() }):
+		t.problem("label", "only an IPv4 address can have a label; remove this key")
+	}
+}
+
+func (t *table) mac(into *string) {
+	var text string
+	if !t.text("mac", &text) {
 		return
 	}
-	r.serviceAddresses[entry.IP.Addr()] = t.source.at(keyPath(t.path, "ip"), "")
-	r.config.Addresses = append(r.config.Addresses, entry)
+	switch mac, err := net.ParseMAC(text); {
+	case err != nil || len(mac) != 6:
+		t.problem("mac", `%q is not a MAC address; want one like "00:00:5e:00:01:33"`, text)
+	case mac[0]&1 != 0 || slices.Max(mac) == 0:
+		t.problem("mac", `%s is a multicast address or zero, which no interface can have; want one like "00:00:5e:00:01:33"`, mac)
+	default:
+		*into = mac.String()
+	}
 }
 
 // level reads the number of a level, or "last".
@@ -218,6 +296,7 @@ func validInterface(name string) bool {
 func (r *reader) checkAddresses() {
 	c := &r.config
 	top := max(c.Levels.Sequences[levels.Init].LevelRange.Top, c.Levels.Sequences[levels.Promote].LevelRange.Top)
+	r.checkSharing()
 	for _, a := range c.Addresses {
 		place := r.serviceAddresses[a.IP.Addr()]
 		node := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.hasIP(a.IP.Addr()) })
@@ -236,6 +315,30 @@ func (r *reader) checkAddresses() {
 		case !a.Target.Plain && a.Target.Level != levels.Last && a.Target.Level > top:
 			r.relation(place, place.Key, "level %s does not exist, the sequences init and promote have levels = %d", a.Target.Level, top)
 		}
+	}
+}
+
+// checkSharing checks the addresses that have a unit or a virtual MAC in common.
+func (r *reader) checkSharing() {
+	const vendorPart = len("00:00:5e:") // the name of the macvlan has only the rest
+	counts, macs := map[string]int{}, map[string]Address{}
+	for _, a := range r.config.Addresses {
+		place := r.serviceAddresses[a.IP.Addr()]
+		if counts[a.Unit()]++; counts[a.Unit()] == maxSharedAddresses+1 {
+			r.relation(place, place.Key, "ips lists more than %d addresses for one role and level; give some another level", maxSharedAddresses)
+		}
+		if a.MAC == "" {
+			continue
+		}
+		switch other, isKnown := macs[a.MAC[vendorPart:]]; {
+		case !isKnown:
+		case other.MAC != a.MAC:
+			r.relation(place, place.Key, "the MAC addresses %s and %s must differ in their last three bytes; change one", other.MAC, a.MAC)
+		case other.Target.Group != a.Target.Group || other.Fallback != a.Fallback:
+			r.relation(place, place.Key, "%s and %s can be on different nodes, so they cannot both have the MAC address %s; change one",
+				other.IP.Addr(), a.IP.Addr(), a.MAC)
+		}
+		macs[a.MAC[vendorPart:]] = a
 	}
 }
 

@@ -47,6 +47,20 @@ func TestAddressesAreRead(t *testing.T) {
 	}
 }
 
+func TestListGivesItsKeysToEachAddress(t *testing.T) {
+	t.Parallel()
+	c, err := load(write(t, "cssc.toml", threeNodes+"[[address]]\nips = ['192.0.2.100/24', '2001:db8::100/64']\nlevel = 3\n"+
+		"label = 'eth0:web'\nmac = '00:00:5E:00:01:33'\n"), "n1")
+	if err != nil || len(c.Addresses) != 2 {
+		t.Fatal(c.Addresses, err)
+	}
+	for i, label := range []string{"eth0:web", ""} {
+		if a := c.Addresses[i]; a.Label != label || a.MAC != "00:00:5e:00:01:33" || a.Unit() != "cssc-addresses@master-3.service" {
+			t.Errorf("got %v in %s", a, a.Unit())
+		}
+	}
+}
+
 // TestInvalidAddresses
 //
 // Goal: an address that can never work is refused, with the reason.
@@ -55,6 +69,17 @@ func TestInvalidAddresses(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ text, want string }{
 		{`interface = "eth0"`, `address[1].ip: missing; every [[address]] needs one, like ip = "192.0.2.100/24"`},
+		{`ips = []`, `ips: want 1 to 1000 addresses, got 0`},
+		{`ips = "192.0.2.100/24"`, `want a list of strings`},
+		{`ips = ["192.0.2.100/24", "192.0.2.101"]`, `ips: "192.0.2.101" cannot be the address of a service`},
+		{`ips = ["192.0.2.100/24", "192.0.2.100/25"]`, `ips: 192.0.2.100 is listed twice`},
+		{"ip = '192.0.2.100/24'\nips = ['192.0.2.101/24']", `either ip or ips`},
+		{"ip = '192.0.2.100/24'\nlabel = 'eth0:$web'", `is not a label`},
+		{"ip = '2001:db8::5/64'\nlabel = 'eth0:web'", `only an IPv4 address can have a label`},
+		{"ip = '192.0.2.100/24'\nmac = '00:00:5e:00:01'", `is not a MAC address`},
+		{"ip = '192.0.2.100/24'\nmac = '01:00:5e:00:01:33'", `is a multicast address`},
+		{"ip = '192.0.2.100/24'\nmac = '00:00:5e:00:01:33'\n[[address]]\nip = '192.0.2.101/24'\nmac = '02:00:5e:00:01:33'", `last three bytes`},
+		{"ip = '192.0.2.9/24'\nmac = '02:00:00:00:00:01'\n[[address]]\nip = '192.0.2.8/24'\nrole = 'vice'\nmac = '02:00:00:00:00:01'", `cannot both`},
 		{`ip = "192.0.2.100"`, `the length of its network is missing; want one like "192.0.2.100/24"`},
 		{`ip = "2001:db8::5"`, `want one like "2001:db8::5/64"`},
 		{`ip = "192.0.2.100/33"`, `want an IP address with the length of its network`},

@@ -187,7 +187,11 @@ moves those whose interface has changed. A changed level takes effect with the n
 
 *ip*
 	The address with its prefix length, as in "192.0.2.100/24" or "2001:db8::100/64". It must not
-	already be configured on any node. Required.
+	already be configured on any node. Required, unless *ips* is set.
+
+*ips*
+	A list of such addresses instead of *ip*, of any families and networks. The other keys apply to all of them. All lists of one role and
+	level share a unit, so they move as fast as one address. They may have 1000 addresses together.
 
 *interface*
 	The name of the interface. Default: the one that has another address in that network. Required if no interface has one, and for the
@@ -203,6 +207,13 @@ moves those whose interface has changed. A changed level takes effect with the n
 
 *fallback*
 	If true, the master has this address of the vice while no vice is up. Default: false.
+
+*label*
+	The label of the IPv4 addresses, as in "eth0:web", with at most 15 characters. Default: none.
+
+*mac*
+	A virtual MAC address that moves with the address, as in "00:00:5e:00:01:33". Entries of one role may share it. Default: none, so the
+	address has the MAC address of the interface.
 
 # [[resource]]
 

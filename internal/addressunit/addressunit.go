@@ -45,6 +45,9 @@ const (
 // Name returns the unit of an address, such as "cssc-address@192.0.2.100.service".
 func Name(ip netip.Addr) string { return prefix + ip.String() + suffix }
 
+// SharedName returns a unit that has many addresses, such as "cssc-addresses@master.service".
+func SharedName(instance string) string { return names.SharedPrefix + instance + suffix }
+
 // Parse is the inverse of Name.
 func Parse(unit string) (ip netip.Addr, ok bool) {
 	instance, isAddress := strings.CutPrefix(unit, prefix)

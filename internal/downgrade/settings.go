@@ -36,6 +36,7 @@ func additions() []addition {
 		{V03, `(sequence\..*|component)\.on_failure`, "retry"},
 
 		{current, `compat|witness|check\.host|check\.probe|service\.stopped|limits\.arp_rate`, ""},
+		{current, `address\.(ips|label|mac)`, ""},
 		{current, `mastership\.two_node`, "available"},
 		{current, `security\.remote_operations`, "pause|keys|fence|failover"},
 	}

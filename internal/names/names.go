@@ -64,6 +64,7 @@ const (
 // The beginnings of the units that belong to an entry of the configuration, or to a single job.
 const (
 	AddressPrefix  = UnitPrefix + "address@"
+	SharedPrefix   = UnitPrefix + "addresses@"
 	ResourcePrefix = UnitPrefix + "resource@"
 	MonitorPrefix  = UnitPrefix + "monitor@"
 	ProbePrefix    = UnitPrefix + "probe@"

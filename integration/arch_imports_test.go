@@ -158,6 +158,8 @@ func rules() map[string]rule {
 			"levels", "units", "serfcmm", "serfcmm/election", "serfcmm/keyring", "agent/config", "agent/store", "cmd/cssc/cli", "cmd/cssc/nodeaddr",
 			"internal/activeconfig", "internal/atomicfile", "internal/diagnose", "internal/nodecheck", "internal/peerwire", "internal/token", "toml",
 		}},
+		"cmd/cssc/importer": {imports: []string{"agent/config", "internal/tomltext", "toml"}},
+
 		"cmd/cssc/bundle": {imports: []string{}},
 		"cmd/cssc/screen": {imports: []string{"bubbletea", "x/ansi"}},
 

@@ -74,7 +74,7 @@ func (a *app) rootCommand() *cobra.Command {
 		a.roleCommand("unlock", "Allow a node to hold a role again", levels.OperationQualify),
 		a.serviceCommand(), a.addressCommand(), a.nodeCommand(), a.witnessCommand(), a.checkCommand(),
 		a.attachCommand(), a.detachCommand(), a.syncCommand(),
-		a.initCommand(), a.tokenCommand(),
+		a.initCommand(), a.tokenCommand(), a.importCommand(),
 		a.applyCommand(), a.configCommand(), a.joinCommand(), a.keysCommand(), a.voterCommand(), a.failoverCommand(), a.alertCommand(),
 		a.mergeCommand(), a.fenceCommand(), a.inSyncCommand(), a.pauseCommand(), a.resumeCommand(),
 		a.runCallbackCommand(), a.verifyCommand(), a.doctorCommand(), a.reportCommand(), a.reloadCommand(), a.versionCommand(),

@@ -3,6 +3,7 @@ package main
 import (
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
+	"github.com/cssc-ha/cssc/cmd/cssc/importer"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/timeline"
@@ -107,6 +108,12 @@ type (
 		Unit     string          `json:"unit"`
 		Targets  []levels.Target `json:"targets"`
 		Warnings []string        `json:"warnings"`
+	}
+	// importDocument is the output of cssc import.
+	importDocument struct {
+		Complete      bool               `json:"complete"`
+		Configuration string             `json:"configuration"`
+		Findings      []importer.Finding `json:"findings"`
 	}
 	// verifyDocument is the output of cssc verify.
 	verifyDocument struct {

@@ -692,6 +692,19 @@ confirmed                                      boolean
 file                                           string
 ```
 
+## cssc import
+
+; schema: import
+```
+complete                                       boolean
+configuration                                  string
+findings[]                                     object
+findings[].kind                                string
+findings[].file                                string, optional
+findings[].line                                number, optional
+findings[].text                                string
+```
+
 ## cssc verify
 
 ; schema: verify

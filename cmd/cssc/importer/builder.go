@@ -1,0 +1,222 @@
+package importer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/BurntSushi/toml"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/tomltext"
+)
+
+// noDir has no conf.d.
+const noDir = "/nonexistent"
+
+// Field is a key with a string, a bool, an int, an int64, a time.Duration, a []string or a map[string]string. A field with
+// nil, or with an empty string, list or map, is left out.
+type Field struct {
+	Key   string
+	Value any
+}
+
+// F returns a field.
+func F(key string, value any) Field { return Field{key, value} }
+
+// Node is a machine that the old configuration reveals.
+type Node struct {
+	Name, Address string
+	// Comment stands above the entry.
+	Comment string
+}
+
+// Builder writes a translation. Whatever its methods are given stays text.
+type Builder struct {
+	base        Base
+	text, local string
+	result      Result
+	noted       map[Finding]bool
+}
+
+// NewBuilder starts with the text of the base. Without a base, call Cluster first.
+func NewBuilder(base Base) *Builder {
+	b := &Builder{base: base, noted: map[Finding]bool{}}
+	if base.Exists() {
+		b.text, b.local = config.SplitLocal(strings.ReplaceAll(base.Config.Main, "\r\n", "\n"))
+		b.text = strings.TrimRight(b.text, " \t\n") + "\n"
+		if node := string(base.Config.Local.Node); b.local == "" && node != hostName() {
+			b.local = assignments(F("node", node)) // conf.d names it, which cssc verify FILE does not read
+		}
+	}
+
+	return b
+}
+
+// Cluster writes the name, the keyring and the nodes, in order of preference. It does nothing if there is a base.
+func (b *Builder) Cluster(name string, nodes []Node) {
+	if b.base.Exists() {
+		return
+	}
+	b.text += "[cluster]\n" + assignments(F("name", name))
+	if len(nodes) > 1 {
+		b.text += "\n[security]\n" + assignments(F("keyring", names.ConfigDir+"/keyring"))
+	}
+	for _, node := range nodes {
+		b.text += "\n" + commentLine(node.Comment) + "[[node]]\n" + assignments(F("name", node.Name), F("address", node.Address))
+	}
+	if len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n Node) bool { return n.Name == hostName() }) {
+		b.local = assignments(F("node", nodes[0].Name)) // a machine refuses a file that does not list it
+	}
+}
+
+// Add appends an entry such as [[address]] below a comment, unless the text has the same entry. If cssc refuses the entry,
+// Add leaves it out and returns the reason.
+func (b *Builder) Add(array, comment string, fields ...Field) error {
+	entry := "[[" + tomltext.KeyPath("", array) + "]]\n" + assignments(fields...)
+	own, err := tomltext.Parse(entry)
+	if err != nil || slices.ContainsFunc(fields, func(f Field) bool { return !utf8.ValidString(fmt.Sprint(f.Value)) }) {
+		return errors.New("it is not valid UTF-8 text")
+	}
+	if document, err := tomltext.Parse(b.text); err == nil &&
+		slices.ContainsFunc(document.Entries(array), func(e tomltext.Entry) bool { return reflect.DeepEqual(e, own.Entries(array)[0]) }) {
+		return nil
+	}
+	text := b.text + "\n" + commentLine(comment) + entry
+
+	return b.accept(text, strings.Count(b.text, "\n")+1, strings.Count(text, "\n"))
+}
+
+// Set sets a key of a table such as [mastership]. If the text has another value or cssc refuses this one, Set changes nothing
+// and returns the reason.
+func (b *Builder) Set(table string, field Field) error {
+	line, layout, path := assignments(field), tomltext.Scan(b.text), tomltext.KeyPath(table, field.Key)
+	text, at := b.text+"\n["+table+"]\n", -1
+	for _, statement := range layout.Statements {
+		written := b.text[statement.Start:statement.End]
+		switch {
+		case statement.Path == path && strings.HasSuffix(written, strings.TrimSpace(line[strings.Index(line, "=")+1:])):
+			return nil
+		case statement.Path == path:
+			return fmt.Errorf("the cluster has %s already", written)
+		case statement.Path == table && written[0] == '[':
+			text, at = b.text, statement.End+strings.IndexByte(b.text[statement.End:], '\n')+1
+		}
+	}
+	if at < 0 {
+		at = len(text)
+	}
+	first := strings.Count(text[:at], "\n") + 1
+
+	return b.accept(text[:at]+line+text[at:], first, first+strings.Count(line, "\n")-1)
+}
+
+// accept takes a text unless cssc refuses one of the given lines. A later entry may still mend another line.
+func (b *Builder) accept(text string, firstLine, lastLine int) error {
+	if len(text) > config.MaxSize {
+		return fmt.Errorf("cssc.toml would exceed %d bytes", config.MaxSize)
+	}
+	if invalid, ok := errors.AsType[*config.InvalidError](b.check(text)); ok {
+		for _, problem := range invalid.Problems {
+			if problem.Line >= firstLine && problem.Line <= lastLine {
+				return errors.New(strings.TrimPrefix(problem.Key+": "+problem.Text, ": "))
+			}
+		}
+	}
+	b.text = text
+
+	return nil
+}
+
+func (b *Builder) check(text string) error {
+	_, err := config.Check(cmp.Or(b.base.Dir, noDir), config.JoinLocal(text, b.local))
+
+	return err
+}
+
+// Secret adds a secrets file.
+func (b *Builder) Secret(path string, values map[string]string) {
+	var fields []Field
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		fields = append(fields, F(key, values[key]))
+	}
+	b.result.Secrets = append(b.result.Secrets, Secret{Path: path, Text: assignments(fields...)})
+}
+
+// Notef adds a finding, unless it is a repetition.
+func (b *Builder) Notef(kind Kind, place Place, format string, args ...any) {
+	if finding := (Finding{kind, place, fmt.Sprintf(format, args...)}); !b.noted[finding] {
+		b.noted[finding], b.result.Findings = true, append(b.result.Findings, finding)
+	}
+}
+
+// Result returns the translation, or an error if cssc refuses it as a whole.
+func (b *Builder) Result() (Result, error) {
+	if err := b.check(b.text); err != nil {
+		return Result{}, fmt.Errorf("the translation is not a valid configuration: %w", err)
+	}
+	b.result.Text = config.JoinLocal(b.text, b.local)
+	slices.SortStableFunc(b.result.Findings, compareFindings)
+
+	return b.result, nil
+}
+
+func commentLine(text string) string {
+	if text == "" {
+		return ""
+	}
+
+	return "# " + oneLine(text) + "\n"
+}
+
+func assignments(fields ...Field) string {
+	var b strings.Builder
+	for _, field := range fields {
+		if text := literal(field.Value); text != "" && text != `""` {
+			b.WriteString(tomltext.KeyPath("", field.Key) + " = " + text + "\n")
+		}
+	}
+
+	return b.String()
+}
+
+// literal returns a value as TOML, or "" for nil and for an empty list or table.
+func literal(value any) string {
+	const longList = 100
+	var items []string
+	switch value := value.(type) {
+	case nil:
+		return ""
+	case time.Duration:
+		return literal(value.String())
+	case []string:
+		for _, item := range value {
+			items = append(items, literal(item))
+		}
+		if line := strings.Join(items, ", "); len(line) > longList {
+			return "[\n  " + strings.Join(items, ",\n  ") + ",\n]"
+		} else if line != "" {
+			return "[" + line + "]"
+		}
+	case map[string]string:
+		for _, key := range slices.Sorted(maps.Keys(value)) {
+			items = append(items, tomltext.KeyPath("", key)+" = "+literal(value[key]))
+		}
+		if len(items) > 0 {
+			return "{ " + strings.Join(items, ", ") + " }"
+		}
+	default:
+		text, _ := toml.Marshal(map[string]any{"v": value}) // fails only for types that Field excludes
+
+		return strings.TrimSuffix(strings.TrimPrefix(string(text), "v = "), "\n")
+	}
+
+	return ""
+}

@@ -47,7 +47,26 @@ type CheckView struct {
 	Failure     CheckFailure `json:"failure,omitempty"`
 	SinceStart  bool         `json:"since_start,omitempty"`
 	NeverPassed bool         `json:"never_passed,omitempty"`
+	// Weight is empty if the kind and the unit decide how much a failure counts.
+	Weight CheckWeight `json:"weight,omitempty"`
 }
+
+// CheckWeight says how much a failing check counts against its node.
+type CheckWeight string
+
+// The weights.
+const (
+	// CheckMinor counts less than any service. It restarts nothing, and its unit still counts as working.
+	CheckMinor CheckWeight = "minor"
+	// CheckMajor makes a check of the node count as a service.
+	CheckMajor CheckWeight = "major"
+)
+
+// judges reports whether the check tells if the unit works.
+func (c *CheckView) judges(unit string) bool { return c.Unit == unit && c.Weight != CheckMinor }
+
+// isWeak reports whether a failure says nothing about the service that clients get.
+func (c *CheckView) isWeak() bool { return c.NeverPassed || c.Weight == CheckMinor }
 
 // hasAnswer reports whether the failure shows that the process works.
 func (c *CheckView) hasAnswer() bool {
@@ -55,5 +74,5 @@ func (c *CheckView) hasAnswer() bool {
 }
 
 func (c *CheckView) isOfReach() bool {
-	return c.Unit == "" && (c.Kind == checkOfLink || c.Kind == checkByPing)
+	return c.judges("") && (c.Kind == checkOfLink || c.Kind == checkByPing)
 }

@@ -48,7 +48,7 @@ func (f *localFault) isCertainOutage() bool {
 
 // isSilent reports whether a unit that has answered before does not.
 func (f *localFault) isSilent() bool {
-	return f.Kind == FaultCheck && f.unit != "" && f.check.Failure == "" && !f.check.NeverPassed
+	return f.Kind == FaultCheck && f.unit != "" && f.check.Failure == "" && !f.check.isWeak()
 }
 
 func (f *localFault) key() string { return string(f.Kind) + " " + f.Name }

@@ -62,10 +62,12 @@ func (m *Machine) memberHandicap(target Target, unit string) Handicap {
 func (m *Machine) checkHandicap(check *CheckView, target Target) Handicap {
 	handicap := handicapService
 	switch {
-	case check.NeverPassed:
+	case check.isWeak():
 		return handicapMinor
 	case check.isOfReach():
 		return handicapReach
+	case check.Weight == CheckMajor:
+		return handicap
 	case check.Kind == checkAsClient: // the node is reached, but one of its ports is not
 	case check.Unit == "":
 		return handicapMinor
@@ -139,12 +141,12 @@ func (m *Machine) servesClients() bool {
 // serves reports whether a member is a service that runs, and nothing says that it is of no use.
 func (m *Machine) serves(target Target, unit string) bool {
 	isSilent := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool {
-		return c.Unit == unit && c.State == CheckFailing && !c.hasAnswer() && !c.NeverPassed
+		return c.Unit == unit && c.State == CheckFailing && !c.hasAnswer() && !c.isWeak()
 	})
 	isUnwell := slices.ContainsFunc(m.unwellMembers(), func(member MemberView) bool { return member.Unit == unit })
 	failed := m.failedStep()
 	awaitsPromote := failed != nil && (failed.Registration.Unit == unit || m.wantedBy(RoleVice, unit))
 	lacksResource := !isService(m.blocker(target, unit))
 
-	return isService(unit) && m.runs(target, unit) && !isSilent && !isUnwell && !awaitsPromote && !lacksResource
+	return isService(unit) && unit != names.RoutesUnit && m.runs(target, unit) && !isSilent && !isUnwell && !awaitsPromote && !lacksResource
 }

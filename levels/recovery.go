@@ -219,7 +219,7 @@ func (m *Machine) failureAction(fault *localFault) FailureAction {
 	switch {
 	case fault.Kind == FaultStopped, fault.Kind == FaultMissing && !runsOnMaster(fault.target):
 		return FailureReport
-	case fault.isOfMaster() && (fault.check.NeverPassed || fault.check.Failure == CheckBackendFailed) && !m.wantedBy(RoleVice, fault.unit):
+	case fault.isOfMaster() && (fault.check.isWeak() || fault.check.Failure == CheckBackendFailed) && !m.wantedBy(RoleVice, fault.unit):
 		return FailureReport // no other node shows that it would do better
 	case m.staysInPlace(fault) && (m.isUnstarted(fault.unit) || m.memberFailureAction() == FailureSwitchover):
 		return FailureRestart

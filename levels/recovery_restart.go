@@ -74,7 +74,7 @@ func (m *Machine) isRestartable(fault *localFault) bool {
 	}
 	isShared := slices.ContainsFunc(m.state.Recovery.Peers, func(peer PeerState) bool { return peer.has(fault.Kind, fault.Name) })
 
-	return !check.NeverPassed && check.Failure != CheckBackendFailed && (!check.hasAnswer() || !check.SinceStart && !isShared)
+	return !check.isWeak() && check.Failure != CheckBackendFailed && (!check.hasAnswer() || !check.SinceStart && !isShared)
 }
 
 // restartTime returns when the unit of the fault is restarted. Without a master, no unit of a role starts.

@@ -342,6 +342,8 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 			check.State, check.Failures = CheckPassing, 1
 		case "answer", "backend", "busy":
 			check.State, check.Failure = CheckFailing, CheckFailure(state)
+		case "minor", "major":
+			check.State, check.Weight = CheckFailing, CheckWeight(state)
 		case "never":
 			check.State, check.NeverPassed = CheckFailing, true
 		}

@@ -84,8 +84,8 @@ func (m *Machine) service(target Target, unit string, ended []MemberView) Servic
 		State: ServiceStopped,
 	}
 	end := slices.IndexFunc(ended, func(v MemberView) bool { return v.Component == "" && v.Unit == unit && v.Target == target })
-	check := slices.IndexFunc(m.state.Checks, func(c CheckView) bool { return c.Unit == unit && c.State == CheckFailing })
-	doubt := slices.IndexFunc(m.state.Checks, func(c CheckView) bool { return c.Unit == unit && c.isInDoubt() })
+	check := slices.IndexFunc(m.state.Checks, func(c CheckView) bool { return c.judges(unit) && c.State == CheckFailing })
+	doubt := slices.IndexFunc(m.state.Checks, func(c CheckView) bool { return c.judges(unit) && c.isInDoubt() })
 	phase := m.taskState(target, unit)
 	switch {
 	case phase != "":
@@ -166,7 +166,7 @@ func (v *View) ImpairmentOf(counts func(Target) bool) string {
 		isOwner := func(member MemberView) bool { return member.Unit == check.Unit }
 		isCounted := func(member MemberView) bool { return isOwner(member) && counts(member.Target) }
 		switch {
-		case slices.ContainsFunc(v.Members, isOwner) && !slices.ContainsFunc(v.Members, isCounted):
+		case check.Weight == CheckMinor, slices.ContainsFunc(v.Members, isOwner) && !slices.ContainsFunc(v.Members, isCounted):
 		case check.State == CheckFailing:
 			return "check " + check.Name + " fails"
 		case check.isInDoubt() && doubt == "":

@@ -72,6 +72,8 @@ type HealthCheck struct {
 	Host string `json:",omitempty"`
 	// SkipsProbes means that the port is tested neither through the addresses nor on standbys.
 	SkipsProbes bool `json:",omitempty"`
+	// Weight is set if the key minor differs from its default.
+	Weight levels.CheckWeight `json:",omitempty"`
 }
 
 // PublicTarget returns what is checked, without the parts that may be secret: the credentials and the query of a URL, and the
@@ -123,7 +125,7 @@ func (c Config) NodeChecks() []HealthCheck {
 		}
 		link.Name = CheckLink + ":" + link.PublicTarget()
 		if !slices.ContainsFunc(checks, func(other HealthCheck) bool {
-			return other.Kind == CheckLink && other.Unit == "" && other.PublicTarget() == link.PublicTarget()
+			return other.Kind == CheckLink && other.Unit == "" && other.Weight == "" && other.PublicTarget() == link.PublicTarget()
 		}) {
 			checks = append(checks, link)
 		}
@@ -169,6 +171,7 @@ func (r *reader) healthCheck(t *table) {
 	}
 	t.checkTarget(&entry)
 	t.checkUnit(&entry)
+	t.checkWeight(&entry)
 	t.checkResponse(&entry)
 	t.duration("interval", minCheckInterval, time.Hour, &entry.Interval)
 	t.duration("timeout", minCheckTimeout, time.Hour, &entry.Timeout)
@@ -326,6 +329,22 @@ func (t *table) checkUnit(entry *HealthCheck) {
 	t.requireFor(entry.Unit != "", "a check with unit", "start_period", "wait", "probe")
 	if entry.Wait && entry.Unit != "" && !strings.HasSuffix(entry.Unit, ".service") {
 		t.problem("wait", "only a service can wait for a check, and %.80s is none; remove it", entry.Unit)
+	}
+}
+
+// checkWeight reads the key minor.
+func (t *table) checkWeight(entry *HealthCheck) {
+	isMinorByDefault := entry.Unit == "" && entry.Kind != CheckLink && entry.Kind != CheckPing
+	isMinor := isMinorByDefault
+	switch t.flag("minor", &isMinor); {
+	case isMinor == isMinorByDefault:
+	case isMinor:
+		entry.Weight, entry.SkipsProbes = levels.CheckMinor, entry.Unit != ""
+	default:
+		entry.Weight = levels.CheckMajor
+	}
+	if isMinor && entry.Wait {
+		t.problem("minor", "with wait, %.80s does not start unless this check passes, so it is not minor; remove one of the keys", entry.Unit)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 func parseChecks(t *testing.T, text string) config.Config {
@@ -208,5 +209,28 @@ func TestVerifyChecks(t *testing.T) {
 		if (len(got) == 0) != (want == "") || !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("%q: got %v, want %q", lines, got, want)
 		}
+	}
+}
+
+func TestMinorIsStoredOnlyIfItDiffersFromItsDefault(t *testing.T) {
+	t.Parallel()
+	for keys, want := range map[string]levels.CheckWeight{
+		"command = 'true'\nminor = true":                     "",
+		"command = 'true'\nminor = false":                    levels.CheckMajor,
+		"link = 'eth1'\nminor = true":                        levels.CheckMinor,
+		"link = 'eth1'\nminor = false":                       "",
+		"command = 'true'\nunit = 'a.service'\nminor = true": levels.CheckMinor,
+	} {
+		if got := parseChecks(t, "[[check]]\nname = 'a'\n"+keys).Checks[0].Weight; got != want {
+			t.Errorf("%s: got %q, want %q", keys, got, want)
+		}
+	}
+}
+
+func TestMinorLinkCheckLeavesThatOfTheAddress(t *testing.T) {
+	t.Parallel()
+	c := parseChecks(t, "[[check]]\nname = 'a'\nlink = 'eth0'\nminor = true\n[[address]]\nip = '192.0.2.9/24'\ninterface = 'eth0'")
+	if checks := c.NodeChecks(); len(checks) != 2 || checks[1].Weight != "" {
+		t.Errorf("got %+v, want the implicit check too", checks)
 	}
 }

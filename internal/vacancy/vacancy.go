@@ -75,7 +75,8 @@ func (t *Test) Note(known agreed.Probe, isMaster bool, result addressunit.ProbeR
 // a new carrier, a switch may not forward for half a minute.
 func PendingCheck(checks []levels.CheckView) string {
 	for _, check := range checks {
-		if check.Unit == "" && check.Kind == "ping" && check.State != levels.CheckPassing && !check.NeverPassed {
+		if check.Unit == "" && check.Kind == "ping" && check.Weight != levels.CheckMinor && check.State != levels.CheckPassing &&
+			!check.NeverPassed {
 			return check.Name
 		}
 	}

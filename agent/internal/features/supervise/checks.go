@@ -214,7 +214,7 @@ func (p *checkPart) publish(now levels.Instant) {
 		views[i] = levels.CheckView{
 			Name: check.Name, Kind: check.Kind, Target: cmp.Or(result.Interface, tracked.target), Unit: check.Unit,
 			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure,
-			SinceStart: result.SinceStart, NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed,
+			SinceStart: result.SinceStart, NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed, Weight: check.Weight,
 		}
 	}
 	views = slices.Concat(views, p.clients.faults())

@@ -14,7 +14,7 @@ TRIALS   ?= 1
 GO      ?= go
 
 BUILD    := build
-PROGRAMS := cssc cssc-agent cssc-guard cssc-generator cssc-address cssc-resource cssc-check cssc-postgresql cssc-witness
+PROGRAMS := cssc cssc-agent cssc-guard cssc-generator cssc-address cssc-routes cssc-resource cssc-check cssc-postgresql cssc-witness
 TOOL     := $(GO) tool -modfile=contrib/tools/go.mod
 LINT     := $(TOOL) golangci-lint
 INTEGRATION := ./integration/... ./units/...
@@ -121,6 +121,7 @@ install: $(BUILD)/bin/cssc-agent ## install what "make build" (and "make docs", 
 	install -D -m 0755 $(BUILD)/bin/cssc-agent $$usr/sbin/cssc-agent; \
 	install -D -m 0755 $(BUILD)/bin/cssc-guard $$usr/sbin/cssc-guard; \
 	install -D -m 0755 $(BUILD)/bin/cssc-address $$usr/sbin/cssc-address; \
+	install -D -m 0755 $(BUILD)/bin/cssc-routes $$usr/sbin/cssc-routes; \
 	install -D -m 0755 $(BUILD)/bin/cssc-resource $$usr/sbin/cssc-resource; \
 	install -D -m 0755 $(BUILD)/bin/cssc-check $$usr/sbin/cssc-check; \
 	install -D -m 0755 $(BUILD)/bin/cssc-postgresql $$usr/sbin/cssc-postgresql; \

@@ -85,6 +85,7 @@ func rules() map[string]rule {
 		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
 		"internal/serviceunit":  {std: pure, imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},
+		"internal/routing":      {imports: []string{}},
 		"internal/textfile":     {imports: []string{}},
 		"internal/tomltext":     {imports: []string{"toml"}},
 		"internal/nodecheck":    {imports: []string{"agent/config", "internal/activeconfig", "agent/resource", "internal/fence", "units"}},
@@ -131,7 +132,7 @@ func rules() map[string]rule {
 		"levels/clusterops": {std: pure, imports: []string{"levels"}},
 		"levels/timeline":   {std: pure, imports: []string{"levels"}},
 
-		"agent/config": {imports: []string{"levels", "internal/alert", "serfcmm/election", "internal/addressunit", "internal/textfile", "internal/tomltext", "toml"}},
+		"agent/config": {imports: []string{"levels", "internal/alert", "serfcmm/election", "internal/addressunit", "internal/routing", "internal/textfile", "internal/tomltext", "toml"}},
 		"agent/lease":  {imports: []string{"x/sys"}},
 
 		"agent/sdnotify": {imports: []string{"x/sys"}},

@@ -64,7 +64,7 @@ func settings(c *Config) []setting {
 		setting{name: "address", value: fmt.Sprint(c.Addresses), unset: len(c.Addresses) == 0},
 		setting{name: "resource", value: resourceSettings(c), unset: len(c.Resources) == 0},
 		setting{name: "check", value: checkSettings(c), unset: len(c.Checks) == 0},
-		setting{name: "service", value: fmt.Sprint(sortedServices(c.Services)), unset: len(c.Services) == 0},
+		setting{name: "service", value: fmt.Sprint(sortedServices(c.Services)) + c.Routing.hashed(), unset: len(c.Services) == 0},
 		setting{name: "mastership.require_stopped", value: fmt.Sprint(m.RequireStopped), unset: !m.RequireStopped},
 		setting{name: "fence", value: fenceSettings(c), unset: len(c.Fences) == 0})
 }

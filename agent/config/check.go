@@ -25,6 +25,7 @@ func (r *reader) check() {
 	r.checkEndpoints()
 	r.checkAddresses()
 	r.checkResources()
+	r.addRoutesService()
 	r.checkServices()
 	r.checkAvailable()
 	core := &r.config.Levels

@@ -25,6 +25,8 @@ type Config struct {
 	Services []Service `json:",omitempty"`
 	// Addresses are the addresses of the roles, in the order of the files.
 	Addresses []Address `json:",omitempty"`
+	// Routing is the [routing] table. Unless it is empty, Services has the unit that installs it.
+	Routing Routing `json:",omitzero"`
 	// Resources are the resources of the roles, in the order of the files.
 	Resources []Resource `json:",omitempty"`
 	// Checks are the [[check]] entries, in the order of the files. See also [Config.NodeChecks].

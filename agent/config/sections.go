@@ -69,6 +69,7 @@ func (r *reader) root(t *table) {
 	t.forEachEntry("component", r.component)
 	t.forEachEntry("service", r.service)
 	t.forEachEntry("address", r.address)
+	t.sub("routing", r.routing)
 	t.forEachEntry("resource", r.resource)
 	t.forEachEntry("check", r.healthCheck)
 	t.forEachEntry("alert", r.alert)

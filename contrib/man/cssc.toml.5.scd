@@ -215,6 +215,20 @@ moves those whose interface has changed. A changed level takes effect with the n
 	A virtual MAC address that moves with the address, as in "00:00:5e:00:01:33". Entries of one role may share it. Default: none, so the
 	address has the MAC address of the interface.
 
+# [routing]
+
+Routes and rules that only the master has. With any of them, *cssc-routes*(8) is a service of the master.
+
+*routes*
+	Up to 256 routes in the words of *ip-route*(8), such as "198.51.100.0/24 via 192.0.2.254": an optional type (_blackhole_,
+	_unreachable_ or _prohibit_), a network or _default_, and any of _via_, _dev_, _src_, _metric_, _table_, _scope_, _mtu_ and _onlink_.
+
+*rules*
+	Up to 256 rules in the words of *ip-rule*(8), such as "from 192.0.2.100 table 100": _table_, and any of _from_, _to_, _iif_, _oif_,
+	_fwmark_ and _priority_. Rules without a priority get 16384 and upwards, in their order.
+
+A route or rule is for IPv6 if it has such an address or begins with _inet6_.
+
 # [[resource]]
 
 Something that an OCF resource agent runs on the node with a role, such as a file system, see *cssc-resource*(8). Resources of the same
@@ -329,6 +343,11 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 *probe*
 	If *http* or *tcp* names localhost or a loopback address, another node connects to the same port on the master's addresses every 10 s,
 	and each standby reports a process outside *unit* that answers the check. False turns both off. Default: true.
+
+*minor*
+	If true, a failure counts less than any service: it moves the role only to a node that is otherwise as fit, and not beyond
+	*flap_limit*. It restarts nothing, and no port is tested. If only the master runs *unit*, it is only reported. False makes a check
+	without *unit* count as a service. Default: true for *http*, *tcp* and *command* without *unit*, and otherwise false.
 
 *user*
 	The user of *command*, from /etc/passwd. Default: "nobody".

@@ -49,6 +49,9 @@ func Values() map[string]string {
 		"address.level":     `|0|2|"last"`,
 		"address.fallback":  `|true`, // of FallbackAddress
 
+		"routing.routes": `|["blackhole 203.0.114.0/24"]`,
+		"routing.rules":  `|["from 198.51.100.100 table 100"]`,
+
 		"role.master.on_member_failure": `|"restart"|"report"`,
 		"role.vice.on_member_failure":   `|"restart"`,
 
@@ -185,6 +188,7 @@ func checkValues() map[string]string {
 		"check.timeout":      `"5s"|"3s"`,
 		"check.fall":         `|1|5`,
 		"check.rise":         `|1|3`,
+		"check.minor":        `|true|false`,
 		"check.probe":        `|false`,
 		"check.start_period": `|"0s"|"1m"`,
 		"check.wait":         `|true`,
@@ -248,7 +252,7 @@ func (s Choice) Table(name string, except ...string) string {
 // Text returns cssc.toml for the nodes of a lab, without [local]. It ends with the addresses and the resources.
 func (s Choice) Text(nodes []string) string {
 	var text strings.Builder
-	for _, name := range []string{"cluster", "sequence", "mastership", "role", "security", "shutdown", "limits", "endpoints", "compat"} {
+	for _, name := range []string{"cluster", "sequence", "mastership", "role", "security", "shutdown", "limits", "endpoints", "compat", "routing"} {
 		fmt.Fprintf(&text, "[%s]\n%s", name, s.Table(name))
 	}
 	for _, node := range nodes {

@@ -189,4 +189,11 @@ func (d *document) addServices() {
 	d.addSet("web_check", "[[check]]\nname = \"web\"\nunit = \"web.service\"\nhttp = \"http://localhost/\"")
 	d.addSet("wrong_check", "[[check]]\nname = \"wrong\"\nunit = \"web.service\"\nhttp = \"http://localhost:81/\"")
 	d.addSet("node_check", "[[check]]\nname = \"space\"\ncommand = [\"/bin/true\"]")
+	switch d.settings["node_check"] {
+	case "major":
+		d.add("minor = false")
+	case "minor":
+		d.add("minor = true\nunit = \"web.service\"")
+	}
+	d.addSet("routing", "[routing]\nroutes = [\"default via 192.0.2.254\"]")
 }

@@ -51,6 +51,9 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 		for _, address := range c.Addresses {
 			query.Reporters = append(query.Reporters, address.Unit())
 		}
+		if !c.Routing.IsEmpty() {
+			query.Reporters = append(query.Reporters, names.RoutesUnit)
+		}
 		for _, resource := range c.Resources {
 			query.Reporters = append(query.Reporters, resource.Monitor())
 		}

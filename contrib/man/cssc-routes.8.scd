@@ -1,0 +1,32 @@
+cssc-routes(8)
+
+# NAME
+
+cssc-routes, cssc-routes.service - keep the routes and rules of the master
+
+# SYNOPSIS
+
+*cssc-routes* *serve* | *flush* | *--version*
+
+cssc-routes.service
+
+# DESCRIPTION
+
+cssc-routes.service is a service of the master while *cssc.toml*(5) has a table _[routing]_. It starts and stops together with the
+addresses of the default level. Its routes and rules have the protocol number 201, so *ip route show table all proto 201* lists them.
+
+A route never replaces one of the node's own. With the same network and metric, an IPv4 route takes precedence, and an IPv6 route shares
+the traffic.
+
+# COMMANDS
+
+*serve*
+	Adds the routes and rules. Once a second, it adds those again that have gone, and follows a new configuration. *cssc status* names an
+	entry that the kernel refuses for 3 seconds after the start, or later. That moves no role, and the other entries stay.
+
+*flush*
+	Deletes all routes and rules of the protocol. systemd runs it whenever the service has ended.
+
+# SEE ALSO
+
+*cssc.toml*(5), *cssc-address*(8), *ip-route*(8), *ip-rule*(8)

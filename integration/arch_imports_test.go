@@ -161,6 +161,8 @@ func rules() map[string]rule {
 		}},
 		"cmd/cssc/importer": {imports: []string{"agent/config", "internal/tomltext", "toml"}},
 
+		"cmd/cssc/importer/pacemaker": {imports: []string{"levels", "agent/config", "cmd/cssc/importer"}},
+
 		"cmd/cssc/bundle": {imports: []string{}},
 		"cmd/cssc/screen": {imports: []string{"bubbletea", "x/ansi"}},
 
@@ -298,12 +300,12 @@ func TestRestrictedCalls(t *testing.T) {
 			continue
 		}
 		execs := slices.Contains(s.imports(), "os/exec")
-		starts := s.folder == "cmd/cssc" && (s.name == "callbackexec.go" || s.name == "report_journal.go") ||
+		starts := s.folder == "cmd/cssc" && (s.name == "callbackexec.go" || s.name == "report_journal.go" || s.name == "import_pacemaker.go") ||
 			s.folder == "agent/resource" || s.folder == "internal/fence" || s.folder == "cmd/cssc-resource" || s.folder == "cmd/cssc-check" ||
 			s.folder == "cmd/cssc-postgresql" || (s.folder == "cmd/cssc-address" || s.folder == "cmd/cssc-agent") && s.name == "compat.go"
 		if execs && !starts {
 			t.Errorf("%s imports os/exec: only cssc run-callback, the journals of cssc report (journalctl), resource agents, checks, "+
-				"the preparation of a downgrade and the lab start processes", s)
+				"the query of a CIB, the preparation of a downgrade and the lab start processes", s)
 		}
 		ast.Inspect(s.file, func(node ast.Node) bool {
 			switch node := node.(type) {

@@ -36,6 +36,8 @@ type Node struct {
 	Name, Address string
 	// Comment stands above the entry.
 	Comment string
+	// IsWitness means that the node never has a role.
+	IsWitness bool
 }
 
 // Builder writes a translation. Whatever its methods are given stays text.
@@ -71,6 +73,9 @@ func (b *Builder) Cluster(name string, nodes []Node) {
 	}
 	for _, node := range nodes {
 		b.text += "\n" + commentLine(node.Comment) + "[[node]]\n" + assignments(F("name", node.Name), F("address", node.Address))
+		if node.IsWitness {
+			b.text += assignments(F("eligible", false))
+		}
 	}
 	if len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n Node) bool { return n.Name == hostName() }) {
 		b.local = assignments(F("node", nodes[0].Name)) // a machine refuses a file that does not list it

@@ -298,6 +298,16 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	on this node. Without an argument, check /etc/cssc, and also that the keyring is readable, that the time limits of a shutdown
 	nest, and that the units of the levels can be started and stopped in order and only with their role.
 
+*cssc import pacemaker* [_FILE_]
+	Print a cssc.toml for a CIB in XML: this machine's configuration with the translation, or without a cluster a file of its own.
+	Standard error has the verdict, which names each line as same, differs, fault, lost or todo. The exit status is 6 if something is
+	lost. The default is the configuration section from *cibadmin*(8), which the verdict calls CIB, or else
+	/var/lib/pacemaker/cib/cib.xml. A file may have 8 MiB and 400 primitives. Works without the agent.
+
+	*--secrets* _DIR_
+		Write the passwords of each resource and fence device to a file with mode 0600 in _DIR_, such as /etc/cssc/secrets. Copy the
+		directory to every eligible node. Without the option, nothing is written and the passwords are lost.
+
 *cssc keys generate*
 	Write a new key to a file that only root can read, for a cluster without keys. Copy the file to
 	every node and set _[security] keyring_ in *cssc.toml*(5). Works without the agent.

@@ -147,6 +147,7 @@ func (m *Machine) serves(target Target, unit string) bool {
 	failed := m.failedStep()
 	awaitsPromote := failed != nil && (failed.Registration.Unit == unit || m.wantedBy(RoleVice, unit))
 	lacksResource := !isService(m.blocker(target, unit))
+	isHelper := unit == names.RoutesUnit || unit == names.HooksUnit
 
-	return isService(unit) && unit != names.RoutesUnit && m.runs(target, unit) && !isSilent && !isUnwell && !awaitsPromote && !lacksResource
+	return isService(unit) && !isHelper && m.runs(target, unit) && !isSilent && !isUnwell && !awaitsPromote && !lacksResource
 }

@@ -26,6 +26,7 @@ func (r *reader) check() {
 	r.checkAddresses()
 	r.checkResources()
 	r.addRoutesService()
+	r.addHooksService()
 	r.checkServices()
 	r.checkAvailable()
 	core := &r.config.Levels

@@ -31,6 +31,8 @@ type Config struct {
 	Resources []Resource `json:",omitempty"`
 	// Checks are the [[check]] entries, in the order of the files. See also [Config.NodeChecks].
 	Checks []HealthCheck `json:",omitempty"`
+	// Hooks are in the order of the files. If there is one, Services has the unit that runs them.
+	Hooks []Hook `json:",omitempty"`
 	// Alerts are the alerts, in the order of the files.
 	Alerts []Alert `json:",omitempty"`
 	// Fences are the [[fence]] entries, in the order of the files. See also [Config.FenceMethods].

@@ -20,8 +20,13 @@ func isParameterSetting(key string) bool {
 	return found && strings.Contains(rest, ".parameters.")
 }
 
-// isCommandSetting reports whether a key of Config.Settings is the command of a check or an alert.
-func isCommandSetting(key string) bool { return strings.HasSuffix(key, ".command") }
+// isCommandSetting reports whether a key of Config.Settings is the command of a check, an alert or a hook.
+func isCommandSetting(key string) bool {
+	last := key[strings.LastIndexByte(key, '.')+1:]
+
+	return strings.HasSuffix(key, ".command") ||
+		strings.HasPrefix(key, "hook.") && slices.Contains([]string{HookMaster, HookBackup, HookFault, HookStop}, last)
+}
 
 // isURLSetting reports whether a key of Config.Settings is the URL of a check.
 func isURLSetting(key string) bool {
@@ -31,7 +36,7 @@ func isURLSetting(key string) bool {
 // secretPattern matches what may have a secret: a resource or a fence device, also in a misspelled or misplaced table,
 // a command and a URL.
 func secretPattern() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)resource|param|options|passw|\[\s*fence|^fence|\b(command|http)(["']?\s*=|$|\[)`)
+	return regexp.MustCompile(`(?i)resource|param|options|passw|(\[\s*|^)(fence|hook)|\bhook\s*=|\b(command|http)(["']?\s*=|$|\[)`)
 }
 
 // syntaxText describes an error of the TOML parser. The parser quotes the text that it rejects, so its message is not used
@@ -60,7 +65,7 @@ func RedactFile(text string) string {
 	if file == nil || file.End < len(text) {
 		return text[:begin] + redactLines(text[begin:])
 	}
-	public := regexp.MustCompile(`^fence\[\d+]\.(node|agent|method|timeout)$|` +
+	public := regexp.MustCompile(`^fence\[\d+]\.(node|agent|method|timeout)$|^hook\[\d+]\.(name|user|node|address)$|` +
 		`^resource\[\d+]\.(name|agent|role|level|\w+_timeout|monitor_(interval|depth)|secrets_file|exclusive_disk)$`)
 	isPublic := func(v tomltext.Span) bool { return !secret.MatchString(v.Path) || public.MatchString(v.Path) }
 	hidden := slices.DeleteFunc(file.Values, isPublic)

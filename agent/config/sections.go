@@ -73,6 +73,7 @@ func (r *reader) root(t *table) {
 	t.forEachEntry("resource", r.resource)
 	t.forEachEntry("check", r.healthCheck)
 	t.forEachEntry("alert", r.alert)
+	t.forEachEntry("hook", r.hook)
 	t.sub("mastership", r.mastership)
 	t.sub("fencing", r.fencing)
 	t.forEachEntry("fence", r.fence)

@@ -77,7 +77,8 @@ func (a *app) rootCommand() *cobra.Command {
 		a.initCommand(), a.tokenCommand(), a.importCommand(),
 		a.applyCommand(), a.configCommand(), a.joinCommand(), a.keysCommand(), a.voterCommand(), a.failoverCommand(), a.alertCommand(),
 		a.mergeCommand(), a.fenceCommand(), a.inSyncCommand(), a.pauseCommand(), a.resumeCommand(),
-		a.runCallbackCommand(), a.verifyCommand(), a.doctorCommand(), a.reportCommand(), a.reloadCommand(), a.versionCommand(),
+		a.runCallbackCommand(), a.runHooksCommand(),
+		a.verifyCommand(), a.doctorCommand(), a.reportCommand(), a.reloadCommand(), a.versionCommand(),
 	)
 	addHelp(root)
 

@@ -46,7 +46,7 @@ func commandGroups() []struct{ title, commands string } {
 		{"Operate", "switchover lock unlock pause resume shutdown start reboot fence alert insync"},
 		{"Repair", "sync sequence failover merge voter"},
 		{"Levels and their runs", "members registrations operations events history plot blame"},
-		{"For packages and programs", "attach detach reload run-callback completion help"},
+		{"For packages and programs", "attach detach reload run-callback run-hooks completion help"},
 	}
 }
 

@@ -427,6 +427,38 @@ CSSC_MISSED_EVENTS    the newest 20 of them, one on each line
 CSSC_STATUS           master, absent nodes and problems now, one on each line
 ```
 
+# [[hook]]
+
+Commands that a node runs when its own state changes, like the notify scripts of keepalived. Nothing waits for a hook, and its failure is
+only logged, so the next master may start before it has ended. What must not run twice belongs in a _[[service]]_.
+
+cssc-hooks.service runs the hooks one after another, in the order of the files, and its journal has their output. A command that takes
+more than 10 s keeps running, and the next one starts. A state that comes and goes during a command is skipped. Processes that a command
+leaves behind last until the node stops. A new or changed
+entry runs at once for the present state, and so do all entries after a restart of that service.
+
+*name*
+	The name of the hook. Required.
+
+*master*, *backup*, *fault*, *stop*
+	The command for a state: a list with the program and its arguments, or a string for *sh -c*. Every user can read it. At least one is
+	required. The node is in the first state that applies:
+
+	- _master_: it has started the master's services and addresses. The command runs again in each new term.
+	- _stop_: it is locked, or shuts down.
+	- _fault_: a check fails that is not *minor*, or the node has lost the role while its agent does not answer.
+	- _backup_: otherwise, also during a boot.
+
+*user*
+	The user of the commands, from /etc/passwd. Default: "nobody".
+
+*node*
+	The only node that runs the hook. Default: every eligible node.
+
+*address*
+	An IP address, such as one of the vice. The state is then _master_ while the node has that address, whatever its role. A change
+	is noticed within a second. Default: none.
+
 # [mastership]
 
 These settings have no effect in a cluster of one. *cssc-safety*(7) explains them, and which to choose.
@@ -747,6 +779,8 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 :  256
 |  checks
 :  64
+|  hooks
+:  256
 |  alerts
 :  16
 |  fence devices

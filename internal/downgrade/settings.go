@@ -37,7 +37,7 @@ func additions() []addition {
 
 		{current, `compat|witness|check\.host|check\.probe|service\.stopped|limits\.arp_rate`, ""},
 		{current, `address\.(ips|label|mac)`, ""},
-		{current, `routing|check\.minor`, ""},
+		{current, `hook|routing|check\.minor`, ""},
 		{current, `mastership\.two_node`, "available"},
 		{current, `security\.remote_operations`, "pause|keys|fence|failover"},
 	}

@@ -56,6 +56,7 @@ const (
 	LeaveUnit        = UnitPrefix + "leave.service"
 	StandaloneUnit   = UnitPrefix + "standalone.service"
 	CheckUnit        = UnitPrefix + "check.service"
+	HooksUnit        = UnitPrefix + "hooks.service"
 	RoutesUnit       = UnitPrefix + "routes.service"
 	AddressHolder    = UnitPrefix + "address.service"
 	EarlyAddressUnit = UnitPrefix + "address-early.service"

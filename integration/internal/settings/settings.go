@@ -49,6 +49,15 @@ func Values() map[string]string {
 		"address.level":     `|0|2|"last"`,
 		"address.fallback":  `|true`, // of FallbackAddress
 
+		"hook.name":    `"first"|"second"`,
+		"hook.master":  `["/bin/true"]|"sleep 1"`,
+		"hook.backup":  `|["/bin/false"]`,
+		"hook.fault":   `|["/bin/true"]`,
+		"hook.stop":    `|"sleep 1"`,
+		"hook.user":    `|"root"`,
+		"hook.node":    `|"n1"`,
+		"hook.address": `|"198.51.100.100"`,
+
 		"routing.routes": `|["blackhole 203.0.114.0/24"]`,
 		"routing.rules":  `|["from 198.51.100.100 table 100"]`,
 
@@ -264,6 +273,7 @@ func (s Choice) Text(nodes []string) string {
 	}
 	text.WriteString(s.checks())
 	fmt.Fprintf(&text, "[[service]]\n%s", s.Table("service"))
+	fmt.Fprintf(&text, "[[hook]]\n%s", s.Table("hook"))
 	fmt.Fprintf(&text, "[[alert]]\n%s", s.Table("alert", "unit"))
 	if unit := s["alert.unit"]; unit != "" {
 		fmt.Fprintf(&text, "[[alert]]\nname = \"unit\"\nunit = %s\n", unit)

@@ -1,0 +1,72 @@
+package hooks
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/user"
+	"strconv"
+	"syscall"
+	"time"
+)
+
+// Patience is how long a command delays the next one.
+const Patience = 10 * time.Second
+
+// Run runs a command, and returns when it has ended or after patience. It never kills one, which may be a daemon by design.
+func (c Call) Run(output io.Writer, patience time.Duration) error {
+	words := c.Hook.Command[c.State]
+	command, err := start(words, c.Hook.User, output)
+	if errors.Is(err, syscall.ENOEXEC) { // a script without #!
+		command, err = start(append([]string{"/bin/sh", command.Path}, words[1:]...), c.Hook.User, output)
+	}
+	if err != nil {
+		return err
+	}
+	done := make(chan error, 1) // buffered, so that the goroutine ends with a command that was not awaited
+	go func() { done <- command.Wait() }()
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(patience):
+		return fmt.Errorf("still running after %s; the next hook does not wait for it", patience)
+	}
+}
+
+func start(words []string, name string, output io.Writer) (*exec.Cmd, error) {
+	account, err := user.Lookup(name)
+	if err != nil {
+		return nil, err
+	}
+	command := exec.Command(words[0], words[1:]...) //nolint:gosec,noctx // the configuration names it, and it is never killed
+	command.Dir, command.Stdout, command.Stderr = "/", output, output
+	command.Env = []string{"PATH=" + os.Getenv("PATH"), "LANG=" + os.Getenv("LANG"), "HOME=" + account.HomeDir, "USER=" + name, "LOGNAME=" + name}
+	if account.Uid != strconv.Itoa(os.Geteuid()) {
+		credential, err := credentialOf(account)
+		if err != nil {
+			return nil, fmt.Errorf("user %s: %w", name, err)
+		}
+		command.SysProcAttr = &syscall.SysProcAttr{Credential: credential}
+	}
+
+	return command, command.Start()
+}
+
+func credentialOf(account *user.User) (*syscall.Credential, error) {
+	groups, err := account.GroupIds()
+	if err != nil {
+		return nil, err
+	}
+	var ids []uint32
+	for _, text := range append([]string{account.Uid, account.Gid}, groups...) {
+		id, err := strconv.ParseUint(text, 10, 32)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, uint32(id))
+	}
+
+	return &syscall.Credential{Uid: ids[0], Gid: ids[1], Groups: ids[2:]}, nil
+}

@@ -1,0 +1,86 @@
+// Package hooks runs the commands of [[hook]] entries when the state of this node changes.
+package hooks
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Observation is what the node knows at one moment.
+type Observation struct {
+	Hooks []config.Hook
+	Node  levels.NodeID
+	// Status is nil while the agent does not answer. HasRole then says whether the guard still lets the node be master.
+	Status  *levels.Status
+	HasRole bool
+	// Addresses are those that the kernel has.
+	Addresses []netip.Addr
+	// IsEnding means that no further observation follows.
+	IsEnding bool
+}
+
+// Call is a command that is due.
+type Call struct {
+	Hook  config.Hook
+	State string
+}
+
+// phase is the state of one hook. term is set for the master, whose command runs again in each term.
+type phase struct {
+	state string
+	term  levels.Term
+}
+
+// Tracker decides which commands are due. A new or changed hook is called for the present state.
+type Tracker struct{ phases map[string]phase }
+
+// Step returns the calls in the order of the entries.
+func (t *Tracker) Step(seen Observation) (calls []Call) {
+	next := map[string]phase{}
+	for _, hook := range seen.Hooks {
+		if hook.Node != "" && hook.Node != seen.Node {
+			continue
+		}
+		key := fmt.Sprintf("%q", hook)
+		if next[key] = seen.phaseOf(hook, t.phases[key]); next[key] != t.phases[key] && hook.Command[next[key].state] != nil {
+			calls = append(calls, Call{hook, next[key].state})
+		}
+	}
+	t.phases = next
+
+	return calls
+}
+
+func (o Observation) phaseOf(hook config.Hook, last phase) phase {
+	s, isByRole := o.Status, !hook.Address.IsValid()
+	switch wasMaster := last.state == config.HookMaster; {
+	case o.IsEnding:
+		return phase{state: config.HookStop}
+	case slices.Contains(o.Addresses, hook.Address):
+		return phase{state: config.HookMaster}
+	case s == nil && wasMaster && (!isByRole || !o.HasRole):
+		return phase{state: config.HookFault}
+	case s == nil:
+		return last
+	case isByRole && s.Role == levels.RoleMaster && s.Master == s.Node && s.MasterReady:
+		return phase{config.HookMaster, s.Term}
+	case isByRole && s.Role == levels.RoleMaster && wasMaster: // its units are still stopping
+		return last
+	case s.State == levels.StateShuttingDown || s.State.HasLeft() || !s.Qualified:
+		return phase{state: config.HookStop}
+	case slices.ContainsFunc(s.Checks, isFault):
+		return phase{state: config.HookFault}
+	default:
+		return phase{state: config.HookBackup}
+	}
+}
+
+func isFault(check levels.CheckView) bool {
+	isMinorByDefault := check.Unit == "" && check.Kind != config.CheckLink && check.Kind != config.CheckPing
+
+	return check.State == levels.CheckFailing && (check.Weight == levels.CheckMajor || check.Weight != levels.CheckMinor && !isMinorByDefault)
+}

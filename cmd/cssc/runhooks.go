@@ -1,0 +1,105 @@
+package main
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/hooks"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// hookInterval separates the looks at what sends no event: the configuration, the addresses, and an agent that hangs.
+const hookInterval = time.Second
+
+func (a *app) runHooksCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:     "run-hooks",
+		Short:   "Run the commands of the [[hook]] entries, for cssc-hooks.service",
+		Example: "  cssc run-hooks",
+		Args:    arguments(0),
+		RunE:    func(cmd *cobra.Command, _ []string) error { return a.runHooks(cmd.Context()) },
+	}
+}
+
+// runHooks follows the state of this node until ctx ends, and then runs the commands for stop.
+func (a *app) runHooks(ctx context.Context) error {
+	agent, err := a.dial(ctx, a.address)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = agent.Close() }()
+	var (
+		tracker hooks.Tracker
+		seen    hooks.Observation
+		events  <-chan event
+	)
+	for !seen.IsEnding {
+		if events == nil {
+			events, _ = agent.Events(ctx) // without the bus, the interval does
+		}
+		a.observeForHooks(ctx, agent, &seen)
+		for _, call := range tracker.Step(seen) {
+			a.printErrorf("hook %s: %s\n", call.Hook.Name, call.State)
+			if err := call.Run(a.err, hooks.Patience); err != nil {
+				a.printErrorf("<4>hook %s: %s: %s\n", call.Hook.Name, call.State, printable(err.Error()))
+			}
+		}
+		events = awaitEvents(ctx, events)
+	}
+
+	return nil
+}
+
+// awaitEvents returns shortly after an event, so that a burst costs one status, or after hookInterval. The result is nil if the
+// channel was closed.
+func awaitEvents(ctx context.Context, events <-chan event) <-chan event {
+	const burst = 20 * time.Millisecond
+	timer := time.NewTimer(hookInterval)
+	defer timer.Stop()
+	for isFirst := true; ; isFirst = false {
+		select {
+		case <-ctx.Done():
+			return events
+		case <-timer.C:
+			return events
+		case _, isOpen := <-events:
+			if !isOpen {
+				events = nil
+			} else if isFirst {
+				timer.Reset(burst)
+			}
+		}
+	}
+}
+
+// observeForHooks updates an observation. The entries and the addresses stay as they were if they cannot be read.
+func (a *app) observeForHooks(ctx context.Context, agent *connection, seen *hooks.Observation) {
+	limited, cancel := context.WithTimeout(ctx, hookInterval)
+	defer cancel()
+	seen.Status, _ = agent.Status(limited)
+	seen.IsEnding = ctx.Err() != nil
+	if loaded, err := activeconfig.Load(a.machine.RunDir, a.machine.ConfigDir); err == nil {
+		seen.Hooks, seen.Node = loaded.Hooks, loaded.Local.Node
+	}
+	_, err := os.Stat(filepath.Join(a.machine.RunDir, "role", levels.RoleMaster.String()))
+	if seen.HasRole = err == nil; !slices.ContainsFunc(seen.Hooks, func(h config.Hook) bool { return h.Address.IsValid() }) {
+		return
+	}
+	if all, err := net.InterfaceAddrs(); err == nil {
+		seen.Addresses = nil
+		for _, address := range all {
+			if ip, err := netip.ParsePrefix(address.String()); err == nil {
+				seen.Addresses = append(seen.Addresses, ip.Addr())
+			}
+		}
+	}
+}

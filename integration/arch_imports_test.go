@@ -163,6 +163,9 @@ func rules() map[string]rule {
 
 		"cmd/cssc/importer/pacemaker": {imports: []string{"levels", "agent/config", "cmd/cssc/importer"}},
 
+		"cmd/cssc/importer/keepalived": {imports: []string{"agent/config", "cmd/cssc/importer", "internal/routing"}},
+
+		"cmd/cssc/hooks":  {imports: []string{"levels", "agent/config"}},
 		"cmd/cssc/bundle": {imports: []string{}},
 		"cmd/cssc/screen": {imports: []string{"bubbletea", "x/ansi"}},
 
@@ -301,6 +304,7 @@ func TestRestrictedCalls(t *testing.T) {
 		}
 		execs := slices.Contains(s.imports(), "os/exec")
 		starts := s.folder == "cmd/cssc" && (s.name == "callbackexec.go" || s.name == "report_journal.go" || s.name == "import_pacemaker.go") ||
+			s.folder == "cmd/cssc/hooks" ||
 			s.folder == "agent/resource" || s.folder == "internal/fence" || s.folder == "cmd/cssc-resource" || s.folder == "cmd/cssc-check" ||
 			s.folder == "cmd/cssc-postgresql" || (s.folder == "cmd/cssc-address" || s.folder == "cmd/cssc-agent") && s.name == "compat.go"
 		if execs && !starts {

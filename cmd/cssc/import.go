@@ -10,7 +10,7 @@ import (
 )
 
 func (a *app) importCommand() *cobra.Command {
-	return groupCommand("import", "Translate the configuration of keepalived or Pacemaker", a.importPacemakerCommand())
+	return groupCommand("import", "Translate the configuration of keepalived or Pacemaker", a.importKeepalivedCommand(), a.importPacemakerCommand())
 }
 
 // translate runs a translation on top of this machine's configuration. It returns when ctx ends: a pipe can block forever.

@@ -115,6 +115,27 @@ These commands need root and no running agent. A refusal changes nothing. When r
 	cluster*, so keep it as secret as a root password. It is valid until *cssc keys rotate*. cssc
 	writes it to no log and sends it over no bus, and *cssc report* removes it.
 
+*cssc import keepalived* [[_NODE_=]_FILE_ ...]
+	Print the translation of keepalived.conf as a cssc.toml. This needs no agent, changes nothing, and runs no script. The default is
+	/etc/keepalived/keepalived.conf. Give the file of each node if you can: only then can the priorities and weights be compared.
+	A single file with conditional lines stands for all nodes that those name. Includes are read from this machine.
+
+	On a node of a cluster, the output is its cssc.toml with the translation added. Elsewhere it has the nodes that the files reveal,
+	and placeholders for the rest. Passwords are not copied. Standard error has a verdict, with the file and line of each finding:
+
+	- _same_: translated with the same effect, or not needed.
+	- _differs_: you may notice a difference.
+	- _fault_: a mistake in the old file, such as a check that can never move the address. What has no effect there is left out.
+	- _lost_: not translated; the text says what to do instead.
+	- _todo_: what you must fill in.
+
+	The exit status is 6 if something is lost. It is 1 if a file cannot be read: a template that was never rendered, a missing or
+	circular include, unbalanced braces, or more than 4 MiB.
+
+	An instance becomes addresses of the master, or of the vice if it prefers another node than the others. Tracked scripts, processes
+	and interfaces become checks, which are *minor* if they have a weight. Preemption becomes *failback*, notify scripts become a
+	_[[hook]]_, and mail becomes an _[[alert]]_. Two nodes without a witness get *two_node = "available"*.
+
 # CHANGING THE CLUSTER
 
 The commands *add*, *remove*, *replace*, *service stop* and *service start* edit the agreed cssc.toml, keep its comments and its order, and apply it with the plan,
@@ -870,6 +891,9 @@ Many commands take the following options:
 	*CSSC_NODE*, *CSSC_CLUSTER*, *CSSC_STATE*, *CSSC_ROLE*, *CSSC_TERM*, *CSSC_MASTER*, *CSSC_VICE*
 		The node and its cluster at the start of the run. Storage can check the term as a fencing token.
 
+*cssc run-hooks*
+	Run the commands of the _[[hook]]_ entries of *cssc.toml*(5) until terminated. cssc-hooks.service calls this.
+
 *cssc completion* _SHELL_
 	Print the completion script for _bash_, _zsh_, _fish_ or _powershell_. The first three are installed
 	with the package. They complete commands, flags, and the names of nodes, runs, units, components,
@@ -942,7 +966,7 @@ has 8 s to check a file for *cssc apply*. It keeps no log, and cannot stop, star
 
 *6*
 	An operator must act: a run was held during the operation, *cssc status --check* found a problem,
-	a check of *cssc doctor* failed, or an accepted configuration has failed on a node.
+	a check of *cssc doctor* failed, or an accepted configuration has failed on a node. *cssc import* has lost something.
 
 *130*
 	Interrupted. The agent continues to process the request.

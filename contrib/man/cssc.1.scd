@@ -121,7 +121,8 @@ These commands need root and no running agent. A refusal changes nothing. When r
 	A single file with conditional lines stands for all nodes that those name. Includes are read from this machine.
 
 	On a node of a cluster, the output is its cssc.toml with the translation added. Elsewhere it has the nodes that the files reveal,
-	and placeholders for the rest. Passwords are not copied. Standard error has a verdict, with the file and line of each finding:
+	and placeholders for the rest; _[local]_ names the first node, so that the file is valid there. Passwords are not copied.
+	Standard error has a verdict, with the file and line of each finding:
 
 	- _same_: translated with the same effect, or not needed.
 	- _differs_: you may notice a difference.

@@ -28,6 +28,11 @@ func (t *translation) writeAddresses() {
 					continue
 				}
 				p := t.place(r, i, a)
+				if !a.ip.Addr().IsGlobalUnicast() { // its refusal would split the list
+					t.writeAddressList(r, p, []address{a})
+
+					continue
+				}
 				if lists[p] == nil {
 					order = append(order, p)
 				}

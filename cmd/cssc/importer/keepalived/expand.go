@@ -29,7 +29,7 @@ var (
 	loopPattern       = regexp.MustCompile(`^~(SEQx?|LST)\s*\(([^)]*)\)\s*(.*)`)
 	tuplePattern      = regexp.MustCompile(`\{([^}]*)\}`)
 	quotedPattern     = regexp.MustCompile(`"[^"]*"`)
-	templatePattern   = regexp.MustCompile(`\{\{|\{%|<%`)
+	templatePattern   = regexp.MustCompile(`\{\{|\{%|<%|\$\{`)
 	// quotedTemplatePattern spares the formats of docker inspect, which begin with a dot or a function.
 	quotedTemplatePattern = regexp.MustCompile(`\{\{ +[A-Za-z_][\w.]* *(\||\}\})|\{% |<%=`)
 )

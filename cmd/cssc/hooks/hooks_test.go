@@ -1,0 +1,97 @@
+package hooks
+
+import (
+	"fmt"
+	"net/netip"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// observe builds an observation from words.
+func observe(hook config.Hook, words string) Observation {
+	s := &levels.Status{View: levels.View{Node: "n1", State: levels.StateUp, Role: levels.RoleVice, Master: "n2", MasterReady: true, Qualified: true}}
+	seen := Observation{Hooks: []config.Hook{hook}, Node: "n1", Status: s}
+	failing := func(kind string, weight levels.CheckWeight) func() {
+		return func() { s.Checks = []levels.CheckView{{Kind: kind, Weight: weight, State: levels.CheckFailing}} }
+	}
+	for word := range strings.FieldsSeq(words) {
+		map[string]func(){
+			"vice": func() {}, "master": func() { s.Role, s.Master, seen.HasRole = levels.RoleMaster, "n1", true },
+			"busy": func() { s.MasterReady = false }, "term2": func() { s.Term = 2 }, "locked": func() { s.Qualified = false },
+			"leaving": func() { s.State = levels.StateShuttingDown }, "silent": func() { seen.Status = nil }, "end": func() { seen.IsEnding = true },
+			"address": func() { seen.Addresses = []netip.Addr{hook.Address} },
+			"link":    failing("link", ""), "minor-link": failing("link", levels.CheckMinor),
+			"command": failing("command", ""), "major-command": failing("command", levels.CheckMajor),
+		}[word]()
+	}
+
+	return seen
+}
+
+func TestStates(t *testing.T) {
+	t.Parallel()
+	all := map[string][]string{"master": {"m"}, "backup": {"b"}, "fault": {"f"}, "stop": {"s"}}
+	plain, ofAddress := config.Hook{Command: all}, config.Hook{Command: all, Address: netip.MustParseAddr("192.0.2.101")}
+	for _, c := range []struct {
+		hook        config.Hook
+		steps, want string
+	}{
+		{plain, "vice, master busy, master, master, master busy, vice, end", "backup - master - - backup stop"},
+		{plain, "master, master term2, master leaving busy, leaving, end", "master master - stop -"},
+		{plain, "master, master link, link, vice, locked, vice", "master - fault backup stop backup"},
+		{plain, "vice, command, minor-link, major-command", "backup - - fault"},
+		{plain, "silent, master, master silent, silent, silent, vice", "- master - fault - backup"},
+		{ofAddress, "vice, address, master address, master, address silent, silent", "backup master - backup master fault"},
+		{config.Hook{Command: all, Node: "n2"}, "master, end", "- -"},
+		{config.Hook{Command: map[string][]string{"master": {"m"}}}, "master, vice, master", "master - master"},
+	} {
+		var (
+			tracker Tracker
+			got     []string
+		)
+		for step := range strings.SplitSeq(c.steps, ",") {
+			got = append(got, "-")
+			for _, call := range tracker.Step(observe(c.hook, step)) {
+				got[len(got)-1] = call.State
+			}
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got %q, want %q", c.steps, got, c.want)
+		}
+	}
+}
+
+func TestRun(t *testing.T) {
+	t.Parallel()
+	self, err := user.Current()
+	if err != nil {
+		t.Fatal(err)
+	}
+	script := filepath.Join(t.TempDir(), "no-interpreter")
+	if err := os.WriteFile(script, []byte(`[ "$1" = 'a $b' ]`), 0o700); err != nil { //nolint:gosec // it must be executable
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		user     string
+		command  []string
+		patience time.Duration
+		want     string
+	}{
+		{self.Username, []string{script, "a $b"}, Patience, "<nil>"},
+		{self.Username, []string{"false"}, Patience, "exit status 1"},
+		{self.Username, []string{"sleep", "1"}, time.Millisecond, "still running"},
+		{"no-such-user", []string{"true"}, Patience, "unknown user"},
+	} {
+		call := Call{config.Hook{User: c.user, Command: map[string][]string{"stop": c.command}}, "stop"}
+		if got := fmt.Sprint(call.Run(nil, c.patience)); !strings.Contains(got, c.want) {
+			t.Errorf("%q: got %s, want %s", c.command, got, c.want)
+		}
+	}
+}

@@ -204,6 +204,8 @@ func weightExamples() []example {
 		one("sync group", probeScript("weight -9")+web(tracked)+"vrrp_sync_group g { group { web } }", never, left),
 		one("weight of a sync group", probeScript("weight -9")+web()+"vrrp_sync_group g { group { web }\n"+tracked+"}", "minor = true"),
 		one("not tracked", probeScript()+web(), "fault:   n1.conf:1: script chk never runs", left),
+		one("defined too late", web(tracked)+probeScript(), "fault:   n1.conf:4: …defined after its use", left, "!no instance tracks"),
+		one("own interface", web("track_interface { eth0 weight -5 }"), "ignores the weight of interface eth0", left),
 		one("not defined", web(tracked), "tracked but not defined"),
 	}
 }
@@ -347,8 +349,8 @@ func receiveMail(listener net.Listener) (sent string) {
 func TestShellSyntaxStaysText(t *testing.T) {
 	t.Parallel()
 	const name = "a;$(id)`id`'\\\x1b[2J"
-	result, err := run(importer.Base{}, strings.Replace(web("notify /bin/n", "track_script { "+name+" }"), "web", name, 1)+
-		strings.Replace(probeScript(), "chk", name, 1))
+	result, err := run(importer.Base{}, strings.Replace(probeScript(), "chk", name, 1)+
+		strings.Replace(web("notify /bin/n", "track_script { "+name+" }"), "web", name, 1))
 	if err != nil {
 		t.Fatal(err)
 	}

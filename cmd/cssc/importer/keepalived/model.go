@@ -122,6 +122,7 @@ type probe struct {
 	kind, name        string
 	interval, timeout time.Duration
 	rise, fall        int
+	isMentioned       bool
 	weighting
 }
 

@@ -131,8 +131,8 @@ func (r *reader) common(u *unit, s *statement) bool {
 	switch keyword := s.keyword(); keyword {
 	case "track_script", "track_process", "track_interface":
 		for _, entry := range s.block {
-			r.value(entry, 0)
-			u.tracks = append(u.tracks, track{statement: entry, kind: strings.TrimPrefix(keyword, "track_")})
+			kind := strings.TrimPrefix(keyword, "track_")
+			u.tracks = append(u.tracks, track{statement: entry, kind: kind, probe: r.probes[[2]string{kind, r.value(entry, 0)}]})
 		}
 		if len(u.tracks) > maxBlocks {
 			r.fail(s.Errorf("more than %d tracked entries", maxBlocks))
@@ -148,7 +148,7 @@ func (r *reader) common(u *unit, s *statement) bool {
 	return true
 }
 
-// resolve connects what may be defined after its use, and drops the tracks that keepalived ignores.
+// resolve connects the sync groups with their instances, and drops the tracks that keepalived ignores.
 func (r *reader) resolve() {
 	for _, g := range r.groups {
 		g.tracks = r.resolved(g.tracks)
@@ -160,18 +160,17 @@ func (r *reader) resolve() {
 			}
 		}
 	}
-	used := map[*probe]bool{}
 	for _, i := range r.instances {
-		i.tracks = r.resolved(i.tracks)
+		i.tracks = slices.DeleteFunc(r.resolved(i.tracks), func(t track) bool { return r.isOwnLink(i, t) })
 		if i.group != nil {
 			if !i.group.keepsWeight {
-				r.dropSyncedWeights(i, used)
+				r.dropSyncedWeights(i)
 			}
 			i.tracks = append(i.tracks, i.group.tracks...)
 		}
 		i.tracks = slices.DeleteFunc(i.tracks, func(t track) bool {
 			isIgnored := t.weight != 0 && i.priority == ownerPriority
-			if used[t.probe] = true; isIgnored {
+			if isIgnored {
 				r.Notef(importer.Fault, t.Place, "%s can never move the address from this node: priority 255 ignores weights", t.probe)
 			}
 
@@ -179,16 +178,28 @@ func (r *reader) resolve() {
 		})
 	}
 	for _, p := range r.probes {
-		if !used[p] {
+		if !p.isMentioned {
 			r.Notef(importer.Fault, p.Place, "%s never runs, because no instance tracks it; it is left out", p)
 		}
 	}
 }
 
-func (r *reader) dropSyncedWeights(i *instance, used map[*probe]bool) {
+// isOwnLink reports whether a track names the interface of its instance, which keepalived ignores.
+func (r *reader) isOwnLink(i *instance, t track) bool {
+	isOwn := t.kind == linkProbe && t.probe.name == i.device
+	if isOwn && t.weight != 0 {
+		r.Notef(importer.Fault, t.Place, "keepalived ignores the weight of %s, which is that of the instance", t.probe)
+	} else if isOwn {
+		r.Notef(importer.Same, t.Place, "%s is that of the instance, and is checked without this line", t.probe)
+	}
+
+	return isOwn
+}
+
+func (r *reader) dropSyncedWeights(i *instance) {
 	var kept []track
 	for _, t := range i.tracks {
-		switch used[t.probe] = true; {
+		switch {
 		case t.weight != 0 && t.kind == scriptProbe:
 			r.Notef(importer.Fault, t.Place,
 				"%s can never move the address: keepalived ignores a weighted script in a member of a sync group; it is left out", t.probe)
@@ -205,13 +216,21 @@ func (r *reader) dropSyncedWeights(i *instance, used map[*probe]bool) {
 
 func (r *reader) resolved(tracks []track) (found []track) {
 	for _, t := range tracks {
-		if t.probe = r.probes[[2]string{t.kind, t.keyword()}]; t.kind == linkProbe {
+		switch later := r.probes[[2]string{t.kind, t.keyword()}]; {
+		case t.kind == linkProbe:
 			t.probe = &probe{kind: linkProbe, name: t.keyword(), script: script{Place: t.Place}}
-		} else if t.probe == nil {
+		case t.probe == nil && later != nil:
+			later.isMentioned = true
+			r.Notef(importer.Fault, t.Place,
+				"%s never runs: keepalived ignores what is defined after its use; it is left out, so move it up and import again", later)
+
+			continue
+		case t.probe == nil:
 			r.Notef(importer.Fault, t.Place, "%s %s is tracked but not defined, so nothing is checked", t.kind, t.keyword())
 
 			continue
 		}
+		t.probe.isMentioned = true
 		if t.weighting = t.probe.weighting; t.word(1) == "weight" {
 			r.weight(t.statement, 2, &t.weighting)
 		}

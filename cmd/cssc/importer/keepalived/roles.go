@@ -174,9 +174,7 @@ func (t *translation) noteRole(r *router) {
 func (i *instance) tracked() string {
 	var names []string
 	for _, t := range i.tracks {
-		if t.kind != linkProbe || t.probe.name != i.device {
-			names = append(names, t.probe.String())
-		}
+		names = append(names, t.probe.String())
 	}
 	slices.Sort(names)
 

@@ -151,6 +151,11 @@ func (a *Agent) StartService(ctx context.Context, request levels.ServiceRequest)
 	return a.loop.features.services.Start(ctx, request)
 }
 
+// Migrate performs a step of cssc migrate on a node. It takes a migration.Request and returns a migration.Report, both as JSON.
+func (a *Agent) Migrate(ctx context.Context, node levels.NodeID, request, by string) (string, error) {
+	return a.loop.features.migrating.Migrate(ctx, node, request, by)
+}
+
 // NodeStatus returns the document of GetStatus of a node. An empty name means this node.
 func (a *Agent) NodeStatus(ctx context.Context, node levels.NodeID) (string, error) {
 	return a.loop.NodeStatus(ctx, node)

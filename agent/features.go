@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/features/history"
 	"github.com/cssc-ha/cssc/agent/internal/features/keys"
 	"github.com/cssc-ha/cssc/agent/internal/features/lifecycle"
+	"github.com/cssc-ha/cssc/agent/internal/features/migrating"
 	"github.com/cssc-ha/cssc/agent/internal/features/nodewatch"
 	"github.com/cssc-ha/cssc/agent/internal/features/operations"
 	"github.com/cssc-ha/cssc/agent/internal/features/pausing"
@@ -33,6 +34,7 @@ type features struct {
 	history     *history.Feature
 	lifecycle   *lifecycle.Feature
 	services    *services.Feature
+	migrating   *migrating.Feature
 	eventlog    *eventlog.Feature
 	witness     *witnessing.Feature
 }
@@ -52,6 +54,7 @@ func addFeatures(h *host.Host, options *Options) (f features) {
 	f.history = history.New(h, ports.Store)
 	f.lifecycle = lifecycle.New(h, lifecycle.Ports{System: ports.System, Store: ports.Store})
 	f.services = services.New(h)
+	f.migrating = migrating.New(h, migrating.Ports{Units: ports.OldTools, File: ports.MigrationFile, IsVacant: f.configuring.IsVacant})
 	twins.Add(h, ports.Addresses) // after fencing, whose report it completes
 	supervise.Add(h, ports.DialChecker)
 	alerts.Add(h, ports.Alerts, ports.Store)

@@ -42,8 +42,8 @@ func TestRemoteOperationsCoverEveryChange(t *testing.T) {
 	t.Parallel()
 	const apply = `"apply", "shutdown", "start"`
 	for list, want := range map[string]string{
-		``: "check-configuration check-fence-devices confirm-keys confirm-off merge operation pause probe-addresses remove-voters " +
-			"start-service try-checks validate-configuration",
+		``: "check-configuration check-fence-devices confirm-keys confirm-off merge migrate migration-state operation pause " +
+			"probe-addresses remove-voters start-service try-checks validate-configuration",
 		apply:                           "check-fence-devices confirm-keys confirm-off pause",
 		apply + `, "pause", "keys"`:     "check-fence-devices confirm-off",
 		apply + `, "fence", "failover"`: "confirm-keys pause",

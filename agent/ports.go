@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/features/migrating"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/addressunit"
@@ -205,6 +206,9 @@ type Endpoints interface {
 	// Problem returns why the address cannot be used, and what to do. It is empty without a problem.
 	Problem() string
 }
+
+// oldTools controls the units of the tools that cssc migrate replaces. It is implemented by units.Foreign.
+type oldTools = migrating.Units
 
 // addressProber asks cssc-address.service who has the master's addresses.
 type addressProber interface {

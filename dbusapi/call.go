@@ -161,7 +161,7 @@ func (m *method) definedFlags() uint64 {
 // methodTimeout returns the time that the agent has for a call.
 func methodTimeout(name string) time.Duration {
 	switch name {
-	case "Apply", "ApplyConfiguration", "PlanConfiguration", "Join", "StartService":
+	case "Apply", "ApplyConfiguration", "PlanConfiguration", "Join", "StartService", "Migrate":
 		return applyTimeout
 	case "Reload":
 		return levels.ReloadTimeout

@@ -49,6 +49,7 @@ func (s *Server) managerMethods() []method {
 		{m, "NodeHistory", "sut", "as", s.prepareNodeHistory},
 		{m, "NodeLog", "sut", "as", s.prepareNodeLog},
 		{m, "StartService", "ssta{sv}", "", s.prepareStartService},
+		{m, "Migrate", "sayt", "s", s.prepareMigrate},
 		{m, "Retry", "st", "", prepareHeld(s.backend.Retry)},
 		{m, "Skip", "st", "", prepareHeld(s.backend.Skip)},
 		{m, "Abort", "st", "", prepareHeld(s.backend.Abort)},

@@ -110,6 +110,7 @@ func permissions() map[string]permission {
 		m + "PlanConfiguration":  needs(actionApply),
 		m + "ConfigHistory":      needs(actionApply), // the texts may contain passwords
 		m + "StartService":       needs(actionApply), // an apply can stop and start a service too
+		m + "Migrate":            needs(actionApply),
 		m + "Join":               logged(actionApply),
 	}
 }

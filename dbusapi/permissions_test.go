@@ -27,6 +27,10 @@ func (*fakeAgent) FenceHistory(context.Context, levels.NodeID, int) ([]string, e
 
 func (*fakeAgent) NodeLog(context.Context, levels.NodeID, int) ([]string, error) { return nil, nil }
 
+func (a *fakeAgent) Migrate(_ context.Context, _ levels.NodeID, request, _ string) (string, error) {
+	return "{}", a.recordCall("Migrate", request)
+}
+
 func (a *fakeAgent) StartService(_ context.Context, request levels.ServiceRequest) error {
 	return a.recordCall("StartService", request)
 }
@@ -81,6 +85,7 @@ func changing() []sampleCall {
 		{"PlanConfiguration", []any{[]byte("x"), zero, none}, "apply"},
 		{"ConfigHistory", []any{zero}, "apply"},
 		{"StartService", []any{"n2", "web.service", flagRestart, reasonOption("new certificates")}, "apply"},
+		{"Migrate", []any{"n2", []byte("{}"), zero}, "apply"},
 		{"Join", []any{"192.0.2.1", zero, none}, "apply"},
 	}
 	for _, operation := range []string{"disqualify", "qualify", "shutdown", "switchover", "start", "cluster-shutdown", "rolling-reboot"} {

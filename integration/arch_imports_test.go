@@ -61,12 +61,12 @@ func rules() map[string]rule {
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
 		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/vacancy", "internal/watchdog",
-		"internal/witness", "x/sys",
+		"internal/migration", "internal/witness", "x/sys",
 	}
 
 	return map[string]rule{
 		"levels":  {std: pure},
-		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
+		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/migration", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "godbus"}},
 
@@ -105,6 +105,7 @@ func rules() map[string]rule {
 		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
 		"internal/standby":    {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels"}},
 		"internal/vacancy":    {std: pure, imports: []string{"levels", "internal/addressunit", "internal/agreed", "serfcmm/election"}},
+		"internal/migration":  {std: slices.Concat(pure, []string{"net/netip"}), imports: []string{"levels"}},
 		"internal/shell":      {std: pure},
 		"internal/names":      {std: []string{}},
 		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode"})},
@@ -165,9 +166,10 @@ func rules() map[string]rule {
 
 		"cmd/cssc/importer/keepalived": {imports: []string{"agent/config", "cmd/cssc/importer", "internal/routing"}},
 
-		"cmd/cssc/hooks":  {imports: []string{"levels", "agent/config"}},
-		"cmd/cssc/bundle": {imports: []string{}},
-		"cmd/cssc/screen": {imports: []string{"bubbletea", "x/ansi"}},
+		"cmd/cssc/hooks":   {imports: []string{"levels", "agent/config"}},
+		"cmd/cssc/bundle":  {imports: []string{}},
+		"cmd/cssc/screen":  {imports: []string{"bubbletea", "x/ansi"}},
+		"cmd/cssc/migrate": {imports: []string{"levels", "agent/config", "cmd/cssc/cli", "internal/diagnose", "internal/migration"}},
 
 		"cmd/cssc-postgresql/replica": {std: slices.Concat(pure, []string{"math"})},
 

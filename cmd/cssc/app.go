@@ -74,7 +74,7 @@ func (a *app) rootCommand() *cobra.Command {
 		a.roleCommand("unlock", "Allow a node to hold a role again", levels.OperationQualify),
 		a.serviceCommand(), a.addressCommand(), a.nodeCommand(), a.witnessCommand(), a.checkCommand(),
 		a.attachCommand(), a.detachCommand(), a.syncCommand(),
-		a.initCommand(), a.tokenCommand(), a.importCommand(),
+		a.initCommand(), a.tokenCommand(), a.migrateCommand(), a.importCommand(),
 		a.applyCommand(), a.configCommand(), a.joinCommand(), a.keysCommand(), a.voterCommand(), a.failoverCommand(), a.alertCommand(),
 		a.mergeCommand(), a.fenceCommand(), a.inSyncCommand(), a.pauseCommand(), a.resumeCommand(),
 		a.runCallbackCommand(), a.runHooksCommand(),
@@ -176,7 +176,7 @@ func expectedCommand(name string) string {
 		return "what has happened in the cluster: cssc log"
 	case "replace":
 		return "replace a dead node, on any other: " + diagnose.ReplaceSteps("NODE")
-	case "promote", "demote", "handover", "move", "migrate":
+	case "promote", "demote", "handover", "move":
 		return "hand over the master role: cssc switchover --to NODE"
 	case "maintenance", "freeze", "unmanage":
 		return "take a node out for maintenance: cssc lock NODE; keep all roles and services as they are: cssc pause"

@@ -92,6 +92,13 @@ type (
 		// Join is the command for the node of cssc node add.
 		Join string `json:"join,omitempty"`
 	}
+	// migrateDocument is the output of cssc migrate.
+	migrateDocument struct {
+		Tool string   `json:"tool"`
+		Plan []string `json:"plan"`
+		// Result is "planned", "moved", "undone" or "unfinished".
+		Result string `json:"result"`
+	}
 	// configDocument is the output of cssc config show.
 	configDocument struct {
 		levels.ConfigEntry

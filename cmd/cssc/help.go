@@ -41,7 +41,7 @@ One command: cssc COMMAND --help      All commands: cssc help --all
 // commandGroups has the commands of "cssc help --all", in their order.
 func commandGroups() []struct{ title, commands string } {
 	return []struct{ title, commands string }{
-		{"Set up", "init join token import service address node witness apply config verify keys"},
+		{"Set up", "init join token import service address node witness apply config verify keys migrate"},
 		{"Look", "status watch explain log check nodes doctor report version"},
 		{"Operate", "switchover lock unlock pause resume shutdown start reboot fence alert insync"},
 		{"Repair", "sync sequence failover merge voter"},

@@ -30,7 +30,7 @@ func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 		"log": logDocument{}, "pause": pauseDocument{}, "resume": resumeDocument{},
 
 		"status": statusDocument{}, "history": record{}, "transition": transitionDocument{}, "blame": blameDocument{}, "event": event{}, "result": resultDocument{}, "plan": planDocument{},
-		"import": importDocument{},
+		"import": importDocument{}, "migrate": migrateDocument{},
 		"verify": verifyDocument{}, "doctor": doctorDocument{}, "report": reportDocument{}, "attach": attachDocument{}, "version": versionDocument{},
 		"explain": explainDocument{}, "keys": levels.KeyView{}, "keyfile": keyFileDocument{}, "apply": applyDocument{},
 		"config": configDocument{}, "confighistory": levels.ConfigHistory{}, "alert": alertDocument{},

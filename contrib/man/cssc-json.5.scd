@@ -658,6 +658,18 @@ nodes[].detail                                 string, optional
 join                                           string, optional
 ```
 
+## cssc migrate
+
+*result* is _planned_ after *--dry-run*, _moved_ if cssc has the addresses, _undone_ if the old tool has them again, or _unfinished_.
+Once the first step has begun, the document is also printed if the exit status is not 0.
+
+; schema: migrate
+```
+tool                                           string
+plan[]                                         string
+result                                         string
+```
+
 ## cssc config show
 
 *confirmed* is false if the cluster has not confirmed the text, for example without a master; the text may then be outdated. *at* is in RFC 3339.

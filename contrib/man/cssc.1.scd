@@ -257,6 +257,34 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 *cssc witness token*
 	Print the command for the witness again, as after its reinstallation. This needs root, and no agent.
 
+*cssc migrate keepalived* [_FILE_]
+	Apply _FILE_, take its addresses over from the running keepalived, and disable that on all nodes. Without _FILE_, translate
+	this node's keepalived.conf as *cssc import keepalived* does. All nodes must answer, and the cluster must have no address yet.
+	Nodes need _apply_ in _security.remote_operations_.
+
+	The command notes the TCP ports that accept connections on the addresses. Unless they do so again within 15 seconds, or
+	*--timeout*, and the master's services and checks work, it undoes the move and exits with 1. A signal undoes a move that has not
+	begun to apply _FILE_, and is ignored afterwards. If the command is killed or a node is lost, run it again on any node: it
+	finishes a move whose file is agreed, and undoes any other. The exit status 6 means that this is necessary.
+
+	*--back*
+		Apply the configuration from before the move, or _FILE_, which must have no address. Then start the services that ran
+		before, and start and enable keepalived where it was so.
+
+	*--check* _URL_
+		Require this http, https or tcp URL to answer before and after the move, in place of the ports. An HTTP status must be
+		below 400; certificates are not verified. May be repeated.
+
+	*--accept-losses*
+		Proceed even if the translation loses something, _FILE_ lacks an address that keepalived has, or keepalived.conf has a
+		_virtual_server_.
+
+	*--force*
+		Proceed even if a check fails on the node with the address, or another machine has a new address.
+
+	*--dry-run*, *--yes*, *--reason* _TEXT_
+		As for *cssc apply*.
+
 *cssc apply* _FILE_
 	Make _FILE_ ("-" for standard input) the agreed configuration, install it as /etc/cssc/cssc.toml on every node, and load it.
 	Each node keeps its own _[local]_ table. Every reachable node first checks the file together with its own conf.d, for up to

@@ -148,6 +148,10 @@ The node and its agent, on the object /org/cssc/Agent1.
 *NodeLog(s node, u limit, t flags, out as entries)*
 	Returns what a node has seen happen, newest first, as the entries of *cssc log* in *cssc-json*(5). An empty name is this node, and limit 0 means all that fit into one response.
 
+*Migrate(s node, ay request, t flags, out s report)*
+	Performs a step of *cssc migrate* on a node. It can stop, disable and restore only the units of the tools that this command knows, and start services that ran before. Both JSON
+	documents are private to that command, and may change.
+
 *StartService(s node, s unit, t flags, a{sv} options)*
 	Starts a unit on a node that runs it in its role. Flag 1 also restarts a unit that runs. Returns when the status of that node shows the result, which can take 10 minutes. Fails with Busy while the node starts or stops units. The restart of a mount or a resource is refused while a service of its level or a later one is not stopped. Options: reason (s).
 
@@ -772,7 +776,7 @@ The methods below need root, or a polkit authorization for their action; without
 |  _.failover_
 :  Failover, DeleteInSync
 |  _.apply_
-:  Apply, ApplyConfiguration, PlanConfiguration, ConfigHistory, Join, StartService
+:  Apply, ApplyConfiguration, PlanConfiguration, ConfigHistory, Join, StartService, Migrate
 
 Rules may look up the details operation, node, mode, to, component and sequence. The action apply amounts to root on every node.
 

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -105,6 +106,18 @@ func probeCause(result levels.CheckView) string {
 	}
 
 	return peer.Clean(result.Output)
+}
+
+// IsVacant reports whether this node's probes have found that no machine has any of the addresses.
+func (f *Feature) IsVacant(ctx context.Context, addresses []migration.Address) bool {
+	var request addressProbeRequest
+	for _, address := range addresses {
+		request.Addresses = append(request.Addresses, probedAddress{IP: address.IP, Interface: address.Interface})
+	}
+	answer, err := f.runAddressProbes(ctx, f.Self(), request)
+
+	return err == nil && len(answer.Results) == len(addresses) &&
+		!slices.ContainsFunc(answer.Results, func(result levels.CheckView) bool { return result.State != levels.CheckPassing })
 }
 
 // runAddressProbes probes once for each address.

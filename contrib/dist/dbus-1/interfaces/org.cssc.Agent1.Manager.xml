@@ -258,6 +258,14 @@
       <arg name="flags" type="t" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
     </method>
+    <!-- Performs a step of cssc migrate on a node, and returns the state of that node. Both JSON documents
+         are private to that command. No flags are defined. Action: apply. -->
+    <method name="Migrate">
+      <arg name="node" type="s" direction="in"/>
+      <arg name="request" type="ay" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+      <arg name="report" type="s" direction="out"/>
+    </method>
     <!-- Invokes the failed participants of the held run again, else NotHeld. No flags are defined.
          Action: sequence. -->
     <method name="Retry">

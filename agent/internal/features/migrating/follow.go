@@ -1,0 +1,107 @@
+package migrating
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// idleInterval is the interval of the checks while no client waits for them.
+	idleInterval = 500 * time.Millisecond
+	// handoverTimeout bounds the time for which a node checks at pollInterval whether cssc waits for the addresses.
+	handoverTimeout = time.Minute
+)
+
+// follower is the state of the task that does what migration.Follow says.
+type follower struct {
+	*Feature
+
+	// loadedAt is when the configuration was first seen with addresses, and claimedAt when a node was first seen to claim them.
+	loadedAt, claimedAt time.Time
+}
+
+// follow runs until the agent ends. It sleeps without an open record.
+func (f *Feature) follow(ctx context.Context) {
+	w := follower{Feature: f}
+	for ctx.Err() == nil {
+		record := f.record.Load()
+		if record == nil || record.Phase == migration.Done {
+			tasks.WaitFor(ctx, f.saved)
+
+			continue
+		}
+		isUrgent := w.pass(peer.WithRequester(ctx, "the agent", ""), record)
+		for end := time.Now().Add(idleInterval); tasks.Sleep(ctx, pollInterval) && !isUrgent && time.Now().Before(end); {
+			isUrgent = w.loadedAt.IsZero() && f.Config() != nil && len(f.Config().Addresses) > 0
+		}
+	}
+}
+
+// pass decides and acts once. The next pass repeats what has failed.
+func (w *follower) pass(ctx context.Context, record *migration.Record) (isUrgent bool) {
+	tool, _ := migration.FindTool(record.Tool)
+	heardAt := w.heardAt.Load()
+	sight, err := w.look(ctx, tool, record)
+	if err != nil {
+		return false
+	}
+	duty := migration.Follow(sight)
+	if duty == migration.Wait || duty == migration.StartIfVacant && !w.ports.IsVacant(ctx, record.Addresses) {
+		return sight.Own.HasAddresses && sight.Own.IsActive() && time.Since(w.loadedAt) < handoverTimeout
+	}
+	_ = w.locked(ctx, func(ctx context.Context) error {
+		switch {
+		case w.record.Load() != record:
+			return nil
+		case duty == migration.MustRetire:
+			return w.retire(ctx, tool)
+		case w.heardAt.Load() != heardAt:
+			return nil
+		default:
+			return w.restore(ctx, tool, duty == migration.MustRestore)
+		}
+	})
+
+	return false
+}
+
+func (w *follower) look(ctx context.Context, tool migration.Tool, record *migration.Record) (*migration.Sight, error) {
+	own, err := w.observe(ctx, tool)
+	if err != nil {
+		return nil, err
+	}
+	now, sight := time.Now(), &migration.Sight{Self: w.Self(), Record: record, Own: own}
+	others := slices.DeleteFunc(slices.Clone(record.Nodes), func(node levels.NodeID) bool { return node == sight.Self })
+	for _, result := range w.read.All(ctx, others, migration.Request{Action: migration.Peek, Tool: tool.Name}) {
+		if sight.Others = append(sight.Others, nil); result.Err == nil {
+			sight.Others[len(sight.Others)-1] = &result.Answer
+		}
+	}
+	if own.HasAddresses || w.Facts.IsReloading.Load() {
+		w.heardAt.Store(&now)
+	}
+	w.loadedAt, w.claimedAt = since(w.loadedAt, own.HasAddresses, now), since(w.claimedAt, sight.Claims() > 0, now)
+	if sight.Quiet = now.Sub(*w.heardAt.Load()); !w.claimedAt.IsZero() {
+		sight.Claimed = now.Sub(w.claimedAt)
+	}
+
+	return sight, nil
+}
+
+// since returns the time from which a condition has held, or the zero time.
+func since(before time.Time, holds bool, now time.Time) time.Time {
+	switch {
+	case !holds:
+		return time.Time{}
+	case before.IsZero():
+		return now
+	default:
+		return before
+	}
+}

@@ -1,0 +1,176 @@
+// Package migrating is a node's part of cssc migrate. It stops, disables and restores the units of migration.Tools for a command on any
+// node. While its record is open, it also makes them follow the configuration without a command.
+package migrating
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Units controls units outside the levels. It is implemented by units.Foreign, which documents the methods.
+type Units interface {
+	Read(ctx context.Context, units []string) ([]migration.Unit, error)
+	HasAddressUnit(ctx context.Context) (bool, error)
+	Enqueue(ctx context.Context, unit, verb string) error
+	SetEnabled(ctx context.Context, unit string, isEnabled bool) error
+}
+
+// Ports are the surroundings of the feature. Without Units, it refuses every request.
+type Ports struct {
+	Units Units
+	// File is the path of the record.
+	File string
+	// IsVacant reports whether a probe has found that no machine has the addresses.
+	IsVacant func(ctx context.Context, addresses []migration.Address) bool
+}
+
+// Feature is safe for concurrent use.
+type Feature struct {
+	*host.Host
+
+	ports Ports
+	// change is for the actions that may take long, read for the others.
+	change, read peer.Method[migration.Request, migration.Report]
+	// record is nil without one. It is replaced only by the task that has put a value into busy.
+	record atomic.Pointer[migration.Record]
+	busy   chan struct{}
+	// heardAt is when a command was last heard, or cssc last had addresses here.
+	heardAt atomic.Pointer[time.Time]
+	// saved wakes the task that follows the configuration.
+	saved chan struct{}
+}
+
+// peekTimeout keeps a silent node from delaying the others.
+const peekTimeout = 2 * time.Second
+
+// New adds the feature.
+func New(h *host.Host, ports Ports) *Feature {
+	f := &Feature{Host: h, ports: ports, busy: make(chan struct{}, 1), saved: make(chan struct{}, 1)}
+	access := peer.Needs(config.RemoteApply) // an apply can stop any service too
+	f.change = peer.Register(h.Peers, peer.Spec{Name: "migrate", Access: access, IsJob: true, SkipsAbsent: true}, f.handle)
+	f.read = peer.Register(h.Peers, peer.Spec{Name: "migration-state", Access: access, Timeout: peekTimeout, SkipsAbsent: true}, f.handle)
+	if ports.Units != nil {
+		h.Add(host.Hooks{Start: func() { f.Tasks.Go(f.follow) }})
+		f.load()
+	}
+
+	return f
+}
+
+// Migrate is agent.Agent.Migrate.
+func (f *Feature) Migrate(ctx context.Context, node levels.NodeID, text, by string) (string, error) {
+	var request migration.Request
+	if err := json.Unmarshal([]byte(text), &request); err != nil {
+		return "", fmt.Errorf("%w: the request cannot be read: %s", levels.ErrInvalid, err.Error())
+	}
+	isLocal, err := f.IsLocal(node)
+	if err != nil {
+		return "", err
+	}
+	if isLocal {
+		node = f.Self()
+	}
+	method := f.change
+	if isRead(request.Action) {
+		method = f.read
+	}
+	report, err := method.Call(peer.WithRequester(ctx, by, ""), node, request)
+	if err != nil {
+		return "", err
+	}
+	data, err := json.Marshal(report)
+
+	return string(data), err
+}
+
+func isRead(action migration.Action) bool {
+	return action == migration.Inspect || action == migration.Peek || action == migration.KeepAlive
+}
+
+func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration.Request) (report migration.Report, err error) {
+	tool, isKnown := migration.FindTool(request.Tool)
+	if !isKnown || f.ports.Units == nil {
+		return report, fmt.Errorf("%w: this agent cannot migrate from %.40q", levels.ErrRefused, request.Tool)
+	}
+	if request.Action != migration.Inspect && request.Action != migration.Peek {
+		f.heardAt.Store(new(time.Now()))
+	}
+	if !isRead(request.Action) {
+		f.LogRun(ctx, "step of a migration", "tool", tool.Name, "step", peer.Clean(string(request.Action)))
+		if err := f.locked(ctx, func(ctx context.Context) error { return f.perform(ctx, tool, request) }); err != nil {
+			return report, err
+		}
+	}
+	if report, err = f.observe(ctx, tool); request.Action == migration.Inspect {
+		report.Record, report.Listeners = f.record.Load(), listeners()
+	}
+
+	return report, err
+}
+
+// stepTimeout exceeds the time after which systemd kills a unit that does not stop.
+const stepTimeout = 3 * time.Minute
+
+// locked runs one change at a time. A change that has begun outlasts its requester, but not the agent.
+func (f *Feature) locked(ctx context.Context, do func(context.Context) error) error {
+	select {
+	case f.busy <- struct{}{}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	defer func() { <-f.busy }()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepTimeout)
+	defer cancel()
+	defer context.AfterFunc(f.Tasks.Context(), cancel)()
+
+	return do(ctx)
+}
+
+// load reads the record. It keeps an unreadable one under another name.
+func (f *Feature) load() {
+	f.heardAt.Store(new(time.Now()))
+	var record migration.Record
+	data, err := os.ReadFile(f.ports.File)
+	if err == nil {
+		err = json.Unmarshal(data, &record)
+	}
+	if err == nil {
+		f.record.Store(&record)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		_ = os.Rename(f.ports.File, f.ports.File+".damaged") // else the next migration replaces it
+	}
+}
+
+// save replaces the record, or removes it for nil.
+func (f *Feature) save(record *migration.Record) (err error) {
+	if record == nil {
+		err = os.Remove(f.ports.File)
+	} else if data, marshalErr := json.Marshal(record); marshalErr != nil {
+		err = marshalErr
+	} else {
+		err = atomicfile.Write(f.ports.File, data, atomicfile.Options{Mode: 0o600, Durability: atomicfile.Durable})
+	}
+	if err != nil {
+		return fmt.Errorf("save the state of the migration: %w", err)
+	}
+	f.record.Store(record)
+	select {
+	case f.saved <- struct{}{}:
+	default:
+	}
+
+	return nil
+}

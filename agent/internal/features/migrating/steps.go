@@ -1,0 +1,175 @@
+package migrating
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// pollInterval is short, because clients wait for what follows.
+const pollInterval = 25 * time.Millisecond
+
+// perform carries out a request that changes something.
+func (f *Feature) perform(ctx context.Context, tool migration.Tool, request migration.Request) error {
+	saved := f.record.Load()
+	switch {
+	case saved == nil && request.Action == migration.Begin && request.Plan != nil && request.Plan.Tool == tool.Name:
+		return f.begin(ctx, tool, request.Plan)
+	case saved == nil || saved.Tool != tool.Name:
+		return fmt.Errorf("%w: no migration from %s has begun on %s", levels.ErrRefused, tool.Name, f.Self())
+	}
+	record := *saved
+	switch action := request.Action; {
+	case action == migration.Disable && record.Phase == migration.Open:
+		return f.disable(ctx, tool)
+	case action == migration.Retire && record.Phase == migration.Open:
+		return f.retire(ctx, tool)
+	case action == migration.Restore && record.Phase != migration.Done:
+		return f.restore(ctx, tool, true)
+	case action == migration.Finish && !record.IsBack:
+		if err := f.retire(ctx, tool); err != nil { // this node may just have returned
+			return err
+		}
+		record.Phase = migration.Done
+	case action == migration.TurnBack:
+		if record.IsBack = true; record.Phase == migration.Done {
+			record.Phase = migration.Open
+		}
+	case action == migration.Forget && record.Phase == migration.Restored:
+		return f.save(nil)
+	default:
+		return fmt.Errorf("%w: the migration on %s is %s, which does not allow the step %.40q", levels.ErrRefused, f.Self(), record.Phase, action)
+	}
+
+	return f.save(&record)
+}
+
+// begin saves what restore needs. A request can thus start only a service that this agent has seen running.
+func (f *Feature) begin(ctx context.Context, tool migration.Tool, plan *migration.Plan) (err error) {
+	record := migration.Record{Plan: *plan, Phase: migration.Open}
+	if record.Found, err = f.ports.Units.Read(ctx, tool.Units); err != nil {
+		return err
+	}
+	services, err := f.ports.Units.Read(ctx, plan.Services)
+	if err != nil {
+		return err
+	}
+	for _, service := range services {
+		if service.IsActive && !tool.RunsServices {
+			record.Running = append(record.Running, service.Name)
+		}
+	}
+
+	return f.save(&record)
+}
+
+func (f *Feature) disable(ctx context.Context, tool migration.Tool) error {
+	units, err := f.ports.Units.Read(ctx, tool.Units)
+	for _, unit := range units {
+		if unit.IsEnabled {
+			err = errors.Join(err, f.ports.Units.SetEnabled(ctx, unit.Name, false))
+		}
+	}
+
+	return err
+}
+
+// retire disables and stops the old tool.
+func (f *Feature) retire(ctx context.Context, tool migration.Tool) error {
+	if record := *f.record.Load(); record.Phase == migration.Restored {
+		record.Phase = migration.Open
+		if err := f.save(&record); err != nil {
+			return err
+		}
+	}
+	if err := f.disable(ctx, tool); err != nil {
+		return err
+	}
+	units, err := f.ports.Units.Read(ctx, tool.Units)
+	for _, unit := range units {
+		if unit.IsActive && err == nil {
+			err = f.stop(ctx, unit.Name)
+		}
+	}
+
+	return err
+}
+
+// stop stops a unit of the old tool. Its scripts may stop a service that cssc has taken over. That is no fault, and is undone at once.
+func (f *Feature) stop(ctx context.Context, unit string) error {
+	kept, err := tasks.Get(ctx, f.Tasks, func() (kept []string) {
+		for _, service := range f.Levels.Services() {
+			if service.Wanted && slices.Contains(f.record.Load().Running, service.Unit) {
+				kept = append(kept, service.Unit)
+			}
+		}
+		if len(kept) > 0 {
+			f.Push(levels.InterruptionObserved{Active: true, Units: kept})
+		}
+
+		return kept
+	})
+	if err != nil {
+		return err
+	}
+	if len(kept) > 0 {
+		defer func() { _ = f.Tasks.Do(context.WithoutCancel(ctx), func() { f.Push(levels.InterruptionObserved{}) }) }() // fails only at the exit
+	}
+	f.Journal.NoteCommand(peer.Requester(ctx, f.Self()), fmt.Sprintf("migration: stop of %s on %s", unit, f.Self()))
+	if err := f.ports.Units.Enqueue(ctx, unit, "stop"); err != nil {
+		return err
+	}
+	for tasks.Sleep(ctx, pollInterval) {
+		units, err := f.ports.Units.Read(ctx, append([]string{unit}, kept...))
+		if err != nil {
+			return err
+		}
+		for _, service := range units[1:] {
+			if !service.IsActive || service.IsStopping {
+				_ = f.ports.Units.Enqueue(ctx, service.Name, "start") // the levels report a service that stays down
+			}
+		}
+		if !units[0].IsActive {
+			return nil
+		}
+	}
+
+	return fmt.Errorf("stop %s: %w", unit, ctx.Err())
+}
+
+// restore starts the services that cssc has stopped, and puts the old tool back as it was. Unless isFinal, it enables nothing.
+func (f *Feature) restore(ctx context.Context, tool migration.Tool, isFinal bool) error {
+	record := *f.record.Load()
+	own, err := f.observe(ctx, tool)
+	if err != nil {
+		return err
+	}
+	if own.HasAddresses || own.Claims {
+		return fmt.Errorf("%w: cssc still has addresses on %s", levels.ErrRefused, f.Self())
+	}
+	f.Journal.NoteCommand(peer.Requester(ctx, f.Self()), fmt.Sprintf("migration: return to %s on %s", tool.Name, f.Self()))
+	for _, service := range record.Running {
+		_ = f.ports.Units.Enqueue(ctx, service, "start") // the old tool must return even if a service has been uninstalled
+	}
+	for _, unit := range slices.Backward(record.Found) {
+		if unit.IsEnabled && isFinal {
+			err = errors.Join(err, f.ports.Units.SetEnabled(ctx, unit.Name, true))
+		}
+		if unit.IsActive {
+			err = errors.Join(err, f.ports.Units.Enqueue(ctx, unit.Name, "start"))
+		}
+	}
+	if err != nil || !isFinal {
+		return err
+	}
+	record.Phase = migration.Restored
+
+	return f.save(&record)
+}

@@ -1,0 +1,315 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os/signal"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/migrate"
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// restartTimeout is how long a request is repeated, because an agent may restart for a new configuration.
+	restartTimeout = 3 * time.Second
+	// answerTimeout bounds the wait for the service after cssc has started it, and returnTimeout that after the old tool has.
+	answerTimeout = 15 * time.Second
+	returnTimeout = time.Minute
+	// stableTime is how long it must answer. A script of the old tool may still be running.
+	stableTime = 2 * time.Second
+)
+
+// carryOut runs the steps. Neither a signal nor the loss of the terminal ends it: the session may run over the address that moves.
+func (m *move) carryOut(signaled context.Context, document migrateDocument) error {
+	signal.Ignore(syscall.SIGPIPE)
+	ctx := context.WithoutCancel(signaled)
+	alive, stop := context.WithCancel(ctx)
+	defer stop()
+	for _, node := range m.command.Plan.Nodes {
+		go func() {
+			for ; alive.Err() == nil; cli.Sleep(alive, migration.KeepAliveInterval) {
+				_, _ = m.request(alive, node, migration.KeepAlive) // a step finds out that the node is lost
+			}
+		}()
+	}
+	for {
+		m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
+		if signaled.Err() != nil && !m.command.IsBack {
+			if m.command.Interrupt(); m.command.IsBack {
+				m.failure = cli.Fail(cli.Interrupted, errors.New("interrupted"))
+			}
+		}
+		step, outcome := m.command.Next(m.Reports)
+		if outcome != migration.Unfinished {
+			stop() // the agents go on by themselves
+
+			return m.conclude(signaled, outcome, document)
+		}
+		if err := m.perform(ctx, step); err != nil {
+			m.noteFailure(step, err)
+		} else {
+			m.command.Succeeded(step)
+		}
+	}
+}
+
+func (m *move) noteFailure(step migration.Step, err error) {
+	wasBack := m.command.IsBack
+	switch m.command.Failed(step); {
+	case step.Action == migration.Revert:
+		m.stuck = err
+	case m.command.IsBack && !wasBack:
+		m.failure = cli.Fail(cli.Failed, err)
+		m.say("the move has failed; returning to %s", m.Tool)
+	default:
+		m.stuck = err
+		m.printWarning(err.Error())
+	}
+}
+
+// say prints a line of progress.
+func (m *move) say(format string, args ...any) {
+	if !m.asJSON {
+		m.printf("%s\n", printable(fmt.Sprintf(format, args...)))
+	}
+}
+
+func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
+	switch step.Action {
+	case migration.Switch:
+		m.switchToHolder(ctx)
+	case migration.Abandon:
+		err = fmt.Errorf("%s has lost the addresses meanwhile", m.command.Plan.Holder)
+	case migration.Apply:
+		m.say("taking over from %s on %s", m.Tool, m.command.Plan.Holder)
+		err = m.applyText(ctx, m.text, &m.agreed.Generation)
+	case migration.Verify:
+		err = m.verify(ctx)
+	case migration.Revert:
+		err = m.revert(ctx)
+	case migration.Retire:
+		m.say("stopping %s on %s", m.Tool, step.Node)
+		_, err = m.request(ctx, step.Node, step.Action)
+	default:
+		_, err = m.request(ctx, step.Node, step.Action)
+	}
+
+	return err
+}
+
+// request sends an action to the agent of a node.
+func (m *move) request(ctx context.Context, node levels.NodeID, action migration.Action) (*migration.Report, error) {
+	request := migration.Request{Action: action, Tool: m.Tool}
+	if action == migration.Begin {
+		request.Plan = m.command.Plan
+	}
+	data, err := json.Marshal(request)
+	if err != nil {
+		return nil, err
+	}
+	var report migration.Report
+	for end := time.Now().Add(restartTimeout); ; {
+		text, err := ask(ctx, m.app, operationTimeout, func(ctx context.Context, agent *connection) (string, error) {
+			return agent.Migrate(ctx, node, data)
+		})
+		if err == nil {
+			return &report, json.Unmarshal([]byte(text), &report)
+		}
+		if !cli.IsTransient(err) || time.Now().After(end) || !cli.Sleep(ctx, cli.PollInterval) {
+			return nil, fmt.Errorf("%s: %w", node, err)
+		}
+	}
+}
+
+// inspect returns the reports of the nodes that answer, and the error of one that does not.
+func (m *move) inspect(ctx context.Context, nodes []levels.NodeID) (migration.Reports, error) {
+	found, failures := make([]*migration.Report, len(nodes)), make([]error, len(nodes))
+	var group sync.WaitGroup
+	for i, node := range nodes {
+		group.Go(func() { found[i], failures[i] = m.request(ctx, node, migration.Inspect) })
+	}
+	group.Wait()
+	reports := migration.Reports{}
+	for i, node := range nodes {
+		if failures[i] == nil {
+			reports[node] = found[i]
+		}
+	}
+
+	return reports, cmp.Or(failures...)
+}
+
+// switchToHolder spares the address a change of its node. The move also works without that.
+func (m *move) switchToHolder(ctx context.Context) {
+	holder, quiet := m.command.Plan.Holder, *m.app
+	if m.Status.Master == holder {
+		return
+	}
+	m.say("making %s the master", holder)
+	quiet.out = io.Discard
+	if err := m.withAgent(ctx, operationTimeout, func(ctx context.Context, agent *connection) error {
+		return quiet.followStep(ctx, agent, request{Kind: levels.OperationSwitchover, To: holder, Reason: m.reason()})
+	}); err != nil {
+		m.printWarning(fmt.Sprintf("%s cannot become the master, so the address changes its node: %v", holder, err))
+	}
+}
+
+func (m *move) reason() string {
+	if m.command.IsBack {
+		return cmp.Or(m.flags.reason, "return to "+m.Tool)
+	}
+
+	return cmp.Or(m.flags.reason, m.name())
+}
+
+// applyText returns when the reachable nodes have loaded a text, and have started or stopped what it changes.
+func (m *move) applyText(ctx context.Context, text []byte, base *uint64) error {
+	applied, err := ask(ctx, m.app, operationTimeout, func(ctx context.Context, agent *connection) (levels.ApplyResult, error) {
+		return agent.ApplyConfiguration(ctx, levels.ApplyRequest{File: text, Reason: m.reason(), Base: base, Force: true})
+	})
+	if err != nil {
+		return err
+	}
+	follower := rolloutFollower{app: m.app, before: m.Status, isQuiet: true, isUnchanged: true}
+	last, err := follower.wait(ctx, cmp.Or(applied.Generation, applied.Base))
+	for _, node := range last.nodes {
+		if node.State == levels.RolloutFailed && !m.command.IsBack { // on the way back, Restore finds out whether the addresses are gone
+			return fmt.Errorf("the configuration has failed on %s: %s", node.Node, node.Detail)
+		}
+	}
+
+	return err
+}
+
+// revert applies the previous text. An agreed one without addresses is applied again instead, which confirms it.
+func (m *move) revert(ctx context.Context) error {
+	text := m.text
+	if m.failure != nil {
+		text = []byte(m.command.Plan.Previous)
+	}
+	for end := time.Now().Add(answerTimeout); ; cli.Sleep(ctx, time.Second) { // a failed service may cause an election
+		entry, err := ask(ctx, m.app, callTimeout, agreedEntry)
+		if err == nil {
+			next := text
+			if now, err := config.Check(m.machine.ConfigDir, entry.Text); err == nil && len(now.Addresses) == 0 {
+				next = []byte(entry.Text)
+			}
+			err = m.applyText(ctx, next, &entry.Generation)
+		}
+		if err == nil || time.Now().After(end) {
+			return err
+		}
+	}
+}
+
+// verify waits until cssc has served alone for stableTime.
+func (m *move) verify(ctx context.Context) error {
+	return m.awaitService(ctx, answerTimeout, stableTime, func() error {
+		for node, report := range m.Reports {
+			if report.IsActive() {
+				return fmt.Errorf("%s still runs on %s", m.Tool, node)
+			}
+		}
+		status, err := ask(ctx, m.app, callTimeout, func(ctx context.Context, agent *connection) (*levels.Status, error) {
+			own, err := agent.Status(ctx)
+			if err != nil || own.Master == "" {
+				return nil, cmp.Or(err, errors.New("the cluster has no master"))
+			}
+
+			return agent.NodeStatus(ctx, string(own.Master))
+		})
+		if err != nil {
+			return err
+		}
+		switch verdict := diagnose.MasterVerdict(status); {
+		case verdict.Failure != "":
+			return errors.New(verdict.Failure)
+		case verdict.Pending != "":
+			return errors.New("the time ran out while waiting for " + verdict.Pending)
+		default:
+			return nil
+		}
+	})
+}
+
+// awaitService waits until each address is on one node and the probes answer, for a time without a break. It renews the reports.
+func (m *move) awaitService(ctx context.Context, limit, stable time.Duration, check func() error) error {
+	defer cli.BeginWait(ctx, "the service to answer").End()
+	if m.timeout > 0 {
+		limit = m.timeout
+	}
+	for began, failedAt := time.Now(), time.Now(); ; {
+		m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
+		err := cmp.Or(check(), migrate.CheckHolders(m.command.Plan, m.Reports))
+		if err == nil {
+			err = migrate.CheckAnswers(ctx, m.command.Plan, m.Reports)
+		}
+		if err != nil {
+			failedAt = time.Now()
+		}
+		if err == nil && time.Since(failedAt) >= stable || err != nil && time.Since(began) > limit {
+			return err
+		}
+		if !cli.Sleep(ctx, cli.PollInterval) {
+			return cmp.Or(err, ctx.Err())
+		}
+	}
+}
+
+// conclude reports the outcome. After the way back it waits for the old tool, which takes its time to elect a node.
+func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document migrateDocument) error {
+	again, line := "cssc "+m.name(), "cssc has taken over, and "+m.Tool+" is disabled"
+	var problem error
+	if document.Result = "moved"; outcome != migration.Moved {
+		document.Result, again, line = "undone", again+" --back", m.Tool+" serves again"
+		if ctx.Err() != nil {
+			ctx = context.WithoutCancel(ctx) // the signal has caused the way back, or has come during it
+		}
+		if problem = m.awaitService(ctx, returnTimeout, 0, m.checkOldToolServes); problem != nil {
+			problem, line = fmt.Errorf("it is not confirmed that %s serves: %w", m.Tool, problem), ""
+		}
+	}
+	switch pending := m.command.Pending(m.Reports); {
+	case outcome == migration.Stuck:
+		document.Result, problem = "unfinished", errors.Join(fmt.Errorf("the way back is unfinished: %w", m.stuck), problem)
+	case len(pending) > 0:
+		document.Result, problem = "unfinished", errors.Join(fmt.Errorf("the last steps are not done on %s", joinNodes(pending)), problem)
+	}
+	if line != "" {
+		line = m.doneLine(line) + "\n"
+	}
+	if err := m.printResult(document, "%s", line); err != nil {
+		return err
+	}
+	switch {
+	case problem != nil:
+		return m.prefixed(cli.Fail(cli.Attention, errors.Join(m.failure, problem), "details: cssc status", "when all nodes answer, run: "+again))
+	case m.failure != nil:
+		code, _ := cli.Classify(m.failure)
+
+		return m.prefixed(cli.Fail(code, fmt.Errorf("the move was undone: %w", m.failure), "to try again: cssc "+m.name()))
+	default:
+		return nil
+	}
+}
+
+func (m *move) checkOldToolServes() error {
+	for node, report := range m.Reports {
+		if report.Claims {
+			return fmt.Errorf("cssc still has addresses on %s", node)
+		}
+	}
+
+	return nil
+}

@@ -1,0 +1,97 @@
+package migration
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// KeepAliveInterval is the interval at which a command sends KeepAlive.
+	KeepAliveInterval = time.Second
+	// holderDelay and backupDelay are the times without a command after which an agent restores its old tool. The holder is first.
+	holderDelay = 5 * time.Second
+	backupDelay = 7 * time.Second
+	// viceTimeout bounds the wait for the vice's claim. The master's unit fails if another machine keeps its address for 3 s.
+	viceTimeout = 1500 * time.Millisecond
+)
+
+// Duty is what an agent does next without a request.
+type Duty int
+
+// The duties.
+const (
+	Wait Duty = iota
+	MustRetire
+	MustRestore
+	// StartIfVacant starts the old tool if a probe finds that no machine has the addresses. It stays disabled, because the node that
+	// does not answer may know of an agreed move.
+	StartIfVacant
+)
+
+// Sight is what an agent knows.
+type Sight struct {
+	Self   levels.NodeID
+	Record *Record
+	Own    Report
+	// Others has the reports of the other nodes, and nil for one that does not answer.
+	Others []*Report
+	// Quiet is the time since a command was last heard or cssc last had addresses here. Claimed is that since the first claim of any node.
+	Quiet, Claimed time.Duration
+}
+
+// Claims counts the nodes that have started the unit of an address.
+func (s *Sight) Claims() (count int) {
+	for _, report := range append([]*Report{&s.Own}, s.Others...) {
+		if report != nil && report.Claims {
+			count++
+		}
+	}
+
+	return count
+}
+
+// Follow returns what makes the old tool of a node match the configuration.
+func Follow(s *Sight) Duty {
+	switch {
+	case s.Record == nil || s.Record.Phase == Done:
+		return Wait
+	case s.Own.HasAddresses:
+		return followCSSC(s)
+	default:
+		return followOldTool(s)
+	}
+}
+
+// followCSSC stops the old tool. One that has an address keeps it until cssc waits for it, so that clients hardly notice.
+func followCSSC(s *Sight) Duty {
+	needed := 1
+	if s.Claimed < viceTimeout && slices.ContainsFunc(s.Record.Addresses, func(a Address) bool { return a.OfVice }) {
+		needed = 2
+	}
+	if !s.Own.IsActive() && !s.Own.IsEnabled() && s.Record.Phase == Open || s.Own.Holds(s.Record.Addresses) && s.Claims() < needed {
+		return Wait
+	}
+
+	return MustRetire
+}
+
+// followOldTool restores the old tool when the command is gone. It takes an address whoever has it, so cssc must have none anywhere.
+func followOldTool(s *Sight) Duty {
+	delay := backupDelay
+	if s.Self == s.Record.Holder {
+		delay = holderDelay
+	}
+	switch {
+	case s.Record.Phase == Restored, s.Quiet < delay, s.Claims() > 0,
+		slices.ContainsFunc(s.Others, func(r *Report) bool { return r != nil && r.HasAddresses }):
+		return Wait
+	case !slices.Contains(s.Others, nil):
+		return MustRestore
+	case !s.Own.IsActive() && slices.ContainsFunc(s.Record.Found, func(u Unit) bool { return u.IsActive }):
+		return StartIfVacant
+	default:
+		return Wait
+	}
+}

@@ -1,0 +1,180 @@
+package migration
+
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// The steps of the command that are no request to one agent.
+const (
+	// Switch makes the holder the master, if it can be.
+	Switch Action = "switch"
+	// Abandon always fails. The holder has lost the addresses, and its old tool might take them again beside cssc.
+	Abandon Action = "abandon"
+	// Apply applies the new configuration.
+	Apply Action = "apply"
+	// Verify waits until the old tool has ended and the service answers.
+	Verify Action = "verify"
+	// Revert applies the previous configuration, and waits until the nodes have removed the addresses. It needs a quorum even if
+	// nothing changes, so its success proves that no node can have them.
+	Revert Action = "revert"
+)
+
+// Step is an action, with its node if it is a request.
+type Step struct {
+	Action Action
+	Node   levels.NodeID
+}
+
+// Outcome says how a command ends.
+type Outcome int
+
+// The outcomes. With a node that does not answer, Moved and Undone leave its part to the next command.
+const (
+	Unfinished Outcome = iota
+	Moved
+	Undone
+	// Stuck: a step of the way back has failed.
+	Stuck
+)
+
+// Command is the state of one run of cssc migrate. It is lost with the process; the next run begins with Resume.
+type Command struct {
+	Plan *Plan
+	// IsBack means that the command undoes the move.
+	IsBack bool
+
+	isSwitched, isApplied, isVerified, isReverted, isStuck bool
+	// skipped are the nodes on which a request has failed that the others need not wait for.
+	skipped []levels.NodeID
+}
+
+// Reports has the report of each node that answers.
+type Reports map[levels.NodeID]*Report
+
+// Resume returns the command that continues an earlier one, or nil if no node has a record. It finishes a move whose configuration
+// is agreed, and undoes any other.
+func Resume(reports Reports, isApplied bool) *Command {
+	c := &Command{IsBack: !isApplied, isSwitched: true, isApplied: isApplied}
+	for _, report := range reports {
+		if record := report.Record; record != nil {
+			c.Plan, c.IsBack, c.isVerified = &record.Plan, c.IsBack || record.IsBack, c.isVerified || record.Phase == Done
+		}
+	}
+	if c.Plan == nil {
+		return nil
+	}
+
+	return c
+}
+
+// Next returns the next step, or else the outcome.
+func (c *Command) Next(reports Reports) (Step, Outcome) {
+	switch {
+	case c.isStuck:
+		return Step{}, Stuck
+	case c.IsBack:
+		return c.nextBack(reports)
+	case !c.isApplied:
+		return c.nextBeforeApply(reports), Unfinished
+	case !c.isVerified:
+		return Step{Action: Verify}, Unfinished
+	}
+	if node := c.first(reports, func(r *Record) bool { return r.Phase != Done }); node != "" {
+		return Step{Finish, node}, Unfinished
+	}
+
+	return Step{}, Moved
+}
+
+// nextBeforeApply leaves the old tool running on the holder alone, and enabled nowhere. A node that boots later cannot take an
+// address from cssc then. A node that does not answer gets the request too, whose failure turns the command back.
+func (c *Command) nextBeforeApply(reports Reports) Step {
+	for _, node := range c.Plan.Nodes {
+		if r := reports[node]; r == nil || r.Record == nil {
+			return Step{Begin, node}
+		}
+	}
+	if !c.isSwitched {
+		return Step{Action: Switch}
+	}
+	for _, node := range c.Plan.Nodes {
+		if r := reports[node]; node != c.Plan.Holder && (r.IsActive() || r.IsEnabled()) {
+			return Step{Retire, node}
+		}
+	}
+	if reports[c.Plan.Holder].IsEnabled() {
+		return Step{Disable, c.Plan.Holder}
+	}
+	if !reports[c.Plan.Holder].Holds(c.Plan.Addresses) {
+		return Step{Action: Abandon}
+	}
+
+	return Step{Action: Apply}
+}
+
+func (c *Command) nextBack(reports Reports) (Step, Outcome) {
+	if node := c.first(reports, func(r *Record) bool { return !r.IsBack }); node != "" {
+		return Step{TurnBack, node}, Unfinished
+	}
+	if !c.isReverted {
+		isClosed := func(node levels.NodeID) bool {
+			return reports[node] != nil && reports[node].Record != nil && reports[node].Record.Phase == Done
+		}
+		if slices.ContainsFunc(c.skipped, isClosed) { // its old tool would not return
+			return Step{}, Stuck
+		}
+
+		return Step{Action: Revert}, Unfinished
+	}
+	if node := c.first(reports, func(r *Record) bool { return r.Phase != Restored }); node != "" {
+		return Step{Restore, node}, Unfinished
+	}
+	if node := c.first(reports, func(*Record) bool { return true }); node != "" {
+		return Step{Forget, node}, Unfinished
+	}
+
+	return Step{}, Undone
+}
+
+// first returns a node whose record matches, the holder before the others, or "".
+func (c *Command) first(reports Reports, matches func(*Record) bool) levels.NodeID {
+	for _, node := range append([]levels.NodeID{c.Plan.Holder}, c.Plan.Nodes...) {
+		if r := reports[node]; r != nil && r.Record != nil && matches(r.Record) && !slices.Contains(c.skipped, node) {
+			return node
+		}
+	}
+
+	return ""
+}
+
+// Succeeded records the end of a step.
+func (c *Command) Succeeded(step Step) {
+	c.isSwitched = c.isSwitched || step.Action == Switch
+	c.isApplied = c.isApplied || step.Action == Apply
+	c.isVerified = c.isVerified || step.Action == Verify
+	c.isReverted = c.isReverted || step.Action == Revert
+}
+
+// Failed records a step that has failed, or whose outcome is unknown.
+func (c *Command) Failed(step Step) {
+	switch {
+	case step.Action == Revert:
+		c.isStuck = true
+	case c.IsBack, step.Action == Finish:
+		c.skipped = append(c.skipped, step.Node)
+	default:
+		c.IsBack = true
+	}
+}
+
+// Interrupt turns back a move that has not reached its Apply. A later one is closer to its end.
+func (c *Command) Interrupt() { c.IsBack = c.IsBack || !c.isApplied }
+
+// Pending returns the nodes whose part is not known to be done after Moved or Undone.
+func (c *Command) Pending(reports Reports) []levels.NodeID {
+	return slices.DeleteFunc(slices.Clone(c.Plan.Nodes), func(node levels.NodeID) bool {
+		return reports[node] != nil && !slices.Contains(c.skipped, node)
+	})
+}

@@ -1,0 +1,132 @@
+package migration
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Plan describes a move. All nodes save the same one, so that the command can continue on any of them.
+type Plan struct {
+	Tool string `json:"tool"`
+	// Nodes are all nodes of the cluster. Holder has had the master's address under the old tool.
+	Nodes     []levels.NodeID `json:"nodes"`
+	Holder    levels.NodeID   `json:"holder"`
+	Addresses []Address       `json:"addresses"`
+	// Services are the units that the new configuration lists.
+	Services []string `json:"services,omitempty"`
+	// Previous is the text of the configuration before the move.
+	Previous string `json:"previous"`
+	// Probes have answered before the move, and must answer after it.
+	Probes []Probe `json:"probes,omitempty"`
+}
+
+// Address is an address of the new configuration.
+type Address struct {
+	IP        netip.Prefix `json:"ip"`
+	Interface string       `json:"interface,omitempty"`
+	OfVice    bool         `json:"of_vice,omitempty"`
+}
+
+// Probe is a URL of the scheme http, https or tcp.
+type Probe struct {
+	URL string `json:"url"`
+	// OnlyOn is the node that alone has listened on the port. The probe does not count while another node has IP.
+	OnlyOn levels.NodeID `json:"only_on,omitempty"`
+	IP     netip.Addr    `json:"ip,omitzero"`
+}
+
+// Phase says what an agent does about its old tool.
+type Phase string
+
+// The phases of a Record.
+const (
+	// Open: the agent makes the old tool follow the configuration.
+	Open Phase = "open"
+	// Restored: the old tool is as it was. The agent stops it again only if the configuration gets addresses.
+	Restored Phase = "restored"
+	// Done: the move has succeeded. The agent leaves the old tool alone, and keeps the record for the way back.
+	Done Phase = "done"
+)
+
+// Record is what a node saves before it changes anything.
+type Record struct {
+	Plan
+
+	Phase Phase `json:"phase"`
+	// IsBack means that a command has begun to undo the move.
+	IsBack bool `json:"back,omitempty"`
+	// Found are the old tool's units as they were before the move, and Running those of Services that ran then.
+	Found   []Unit   `json:"found"`
+	Running []string `json:"running,omitempty"`
+}
+
+// Unit is the state of a systemd unit.
+type Unit struct {
+	Name string `json:"name"`
+	// IsActive includes a unit that starts or stops, and IsStopping is the latter.
+	IsActive   bool `json:"active,omitempty"`
+	IsStopping bool `json:"stopping,omitempty"`
+	IsEnabled  bool `json:"enabled,omitempty"`
+}
+
+// Action is what a command asks of one agent.
+type Action string
+
+// The actions. Each may be repeated.
+const (
+	// Inspect changes nothing. Peek is Inspect without the record and the ports.
+	Inspect Action = "inspect"
+	Peek    Action = "peek"
+	// KeepAlive tells the agent that the command still runs.
+	KeepAlive Action = "keep-alive"
+	// Begin saves the record.
+	Begin Action = "begin"
+	// Disable keeps the old tool from starting at boot, and Retire also stops it.
+	Disable Action = "disable"
+	Retire  Action = "retire"
+	// Finish sets the phase Done.
+	Finish Action = "finish"
+	// TurnBack sets IsBack, and opens a record that is done.
+	TurnBack Action = "turn-back"
+	// Restore puts the old tool and the services back as they were. It is refused while the node's configuration has addresses.
+	Restore Action = "restore"
+	// Forget removes a restored record.
+	Forget Action = "forget"
+)
+
+// Request is the argument of the D-Bus method Migrate. Only Begin has a Plan.
+type Request struct {
+	Action Action `json:"action"`
+	Tool   string `json:"tool"`
+	Plan   *Plan  `json:"plan,omitempty"`
+}
+
+// Report is the state of a node after a request.
+type Report struct {
+	Record *Record `json:"record,omitempty"`
+	// Units are those of the old tool.
+	Units []Unit `json:"units"`
+	// IPs are the addresses on the node's interfaces, and Listeners its TCP sockets.
+	IPs       []netip.Addr     `json:"ips"`
+	Listeners []netip.AddrPort `json:"listeners,omitempty"`
+	// HasAddresses means that the node's active configuration lists addresses, and Claims that it has started the unit of one.
+	HasAddresses bool `json:"has_addresses,omitempty"`
+	Claims       bool `json:"claims,omitempty"`
+}
+
+// IsActive reports whether a unit of the old tool runs.
+func (r *Report) IsActive() bool {
+	return slices.ContainsFunc(r.Units, func(u Unit) bool { return u.IsActive })
+}
+
+// IsEnabled reports whether a unit of the old tool starts at boot.
+func (r *Report) IsEnabled() bool {
+	return slices.ContainsFunc(r.Units, func(u Unit) bool { return u.IsEnabled })
+}
+
+// Holds reports whether the node has one of the addresses.
+func (r *Report) Holds(addresses []Address) bool {
+	return slices.ContainsFunc(addresses, func(a Address) bool { return slices.Contains(r.IPs, a.IP.Addr()) })
+}

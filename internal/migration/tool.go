@@ -1,0 +1,33 @@
+// Package migration decides how the addresses move from another tool, such as keepalived, to cssc and back.
+//
+// The agreed configuration says who has them: cssc if it lists addresses, and otherwise the old tool. One change of the
+// configuration is therefore the whole move. Next orders the steps of the command around that change. Follow tells an agent with an
+// open Record how to make its old tool match the configuration, so that one tool serves even if the command is gone.
+package migration
+
+// Tool is a program that cssc can replace.
+type Tool struct {
+	Name string
+	// Units are stopped in this order, and started in the reverse one.
+	Units []string
+	// RunsServices means that the tool starts and stops the services itself, so that the agent leaves them alone.
+	RunsServices bool
+}
+
+// Tools lists the only units that an agent stops and disables for a migration.
+func Tools() []Tool {
+	return []Tool{
+		{Name: "keepalived", Units: []string{"keepalived.service"}},
+	}
+}
+
+// FindTool returns the tool of a name.
+func FindTool(name string) (_ Tool, exists bool) {
+	for _, tool := range Tools() {
+		if tool.Name == name {
+			return tool, true
+		}
+	}
+
+	return Tool{}, false
+}

@@ -1,0 +1,85 @@
+package units
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/names"
+)
+
+// Foreign controls units that belong to no level, for a migration from another tool.
+type Foreign struct{ System *System }
+
+// Read returns the states of the units, in their order.
+func (f Foreign) Read(ctx context.Context, units []string) ([]migration.Unit, error) {
+	s, err := f.System.link.session(ctx)
+	if err != nil || len(units) == 0 {
+		return nil, err
+	}
+	states, err := s.readAll(ctx, units)
+	if err != nil {
+		return nil, err
+	}
+	found := make([]migration.Unit, len(units))
+	for i, name := range units {
+		st, file := states[name], ""
+		if st.loadState == "loaded" { // the property UnitFileState is cached until the next reload
+			if err := s.call(ctx, managerObject(), systemdManager+".GetUnitFileState", name).Store(&file); s.broken(err) {
+				return nil, fmt.Errorf("read %s: %w", name, err)
+			}
+		}
+		found[i] = migration.Unit{Name: name, IsActive: !st.down(), IsStopping: st.activeState == "deactivating", IsEnabled: file == "enabled"}
+	}
+
+	return found, nil
+}
+
+// HasAddressUnit reports whether the unit of an address starts, runs or stops.
+func (f Foreign) HasAddressUnit(ctx context.Context) (bool, error) {
+	s, err := f.System.link.session(ctx)
+	if err != nil {
+		return false, err
+	}
+	var list [][]any
+	err = s.call(ctx, managerObject(), systemdManager+".ListUnitsByPatterns", []string{"activating", "active", "deactivating"},
+		[]string{names.AddressProgram + "@*", names.SharedPrefix + "*"}).Store(&list)
+
+	return len(list) > 0, err
+}
+
+// Enqueue requests a job, "start" or "stop", in place of any other. It does not wait.
+func (f Foreign) Enqueue(ctx context.Context, unit, verb string) error {
+	s, err := f.System.link.session(ctx)
+	if err == nil {
+		_, err = s.enqueue(ctx, unit, verb, "replace")
+	}
+
+	return err
+}
+
+// SetEnabled enables or disables a unit so that a power cut does not undo it.
+func (f Foreign) SetEnabled(ctx context.Context, unit string, isEnabled bool) error {
+	s, err := f.System.link.session(ctx)
+	if err != nil {
+		return err
+	}
+	verb, method, args := "disable", ".DisableUnitFiles", []any{[]string{unit}, false}
+	if isEnabled {
+		verb, method, args = "enable", ".EnableUnitFiles", append(args, false)
+	}
+	if err := s.call(ctx, managerObject(), systemdManager+method, args...).Err; err != nil {
+		return fmt.Errorf("%s %s: %w", verb, unit, err)
+	}
+	const dir = "/etc/systemd/system"
+	wants, _ := filepath.Glob(dir + "/*.wants") // the only error is a malformed pattern
+	for _, path := range slices.Concat(wants, []string{dir}) {
+		err = errors.Join(err, atomicfile.Sync(path))
+	}
+
+	return err
+}

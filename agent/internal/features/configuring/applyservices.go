@@ -115,7 +115,7 @@ func (c *serviceChange) obstacle(next *config.Config) string {
 	switch _, err := config.ServiceUnit(c.Unit); {
 	case !next.Levels.Eligible || len(config.ServicesOf(next.Services, c.name)) == 0 || c.isStopped:
 		return ""
-	case err != nil:
+	case err != nil && c.Unit != c.name:
 		return "it is an alias, and " + err.Error()
 	default:
 		return c.Obstacle

@@ -59,7 +59,8 @@ func (r *reader) hook(t *table) {
 	switch {
 	case !isNamed:
 	case len(entry.Command) == 0:
-		t.problem("name", `hook %q has no command; add one for master, backup, fault or stop, like master = ["/usr/local/bin/attach"]`, entry.Name)
+		t.problem("name", `hook %q has no command; add one for master, backup, fault or stop, like master = ["/usr/local/bin/attach"]`,
+			entry.Name)
 	case slices.ContainsFunc(r.config.Hooks, func(other Hook) bool { return other.Name == entry.Name }):
 		t.problem("name", "hook %q is listed twice; rename one", entry.Name)
 	case len(r.config.Hooks) == maxHooks:

@@ -2,6 +2,9 @@ package main
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -9,13 +12,17 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/importer"
 )
 
+// importTimeout allows for hundreds of entries, each of which is checked with all before it.
+const importTimeout = 2 * time.Minute
+
 func (a *app) importCommand() *cobra.Command {
-	return groupCommand("import", "Translate the configuration of keepalived or Pacemaker", a.importKeepalivedCommand(), a.importPacemakerCommand())
+	return groupCommand("import", "Translate the configuration of keepalived or Pacemaker",
+		a.importKeepalivedCommand(), a.importPacemakerCommand())
 }
 
 // translate runs a translation on top of this machine's configuration. It returns when ctx ends: a pipe can block forever.
 func (a *app) translate(ctx context.Context, work func(importer.Base) (importer.Result, error)) (importer.Result, error) {
-	ctx, cancel := a.limited(ctx, callTimeout)
+	ctx, cancel := a.limited(ctx, importTimeout)
 	defer cancel()
 	result, err := untilDone(ctx, func() (importer.Result, error) {
 		base, err := importer.ReadBase(a.machine.ConfigDir)
@@ -25,7 +32,9 @@ func (a *app) translate(ctx context.Context, work func(importer.Base) (importer.
 
 		return work(base)
 	})
-	if err != nil && !cli.HasStatus(err) {
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = cli.Fail(cli.Timeout, fmt.Errorf("read and translate the files: %w", err), "allow more time: --timeout 10m")
+	} else if err != nil && !cli.HasStatus(err) {
 		err = cli.Fail(cli.Failed, err)
 	}
 

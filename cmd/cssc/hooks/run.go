@@ -42,7 +42,9 @@ func start(words []string, name string, output io.Writer) (*exec.Cmd, error) {
 	}
 	command := exec.Command(words[0], words[1:]...) //nolint:gosec,noctx // the configuration names it, and it is never killed
 	command.Dir, command.Stdout, command.Stderr = "/", output, output
-	command.Env = []string{"PATH=" + os.Getenv("PATH"), "LANG=" + os.Getenv("LANG"), "HOME=" + account.HomeDir, "USER=" + name, "LOGNAME=" + name}
+	command.Env = []string{
+		"PATH=" + os.Getenv("PATH"), "LANG=" + os.Getenv("LANG"), "HOME=" + account.HomeDir, "USER=" + name, "LOGNAME=" + name,
+	}
 	if account.Uid != strconv.Itoa(os.Geteuid()) {
 		credential, err := credentialOf(account)
 		if err != nil {

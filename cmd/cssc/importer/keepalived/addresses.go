@@ -152,8 +152,10 @@ func (t *translation) writeAddressList(r *router, p placement, list []address) {
 }
 
 func (t *translation) writeRouting() {
-	t.writeRoutes("routes", func(i *instance) []*statement { return i.routes }, func(text string) (any, error) { return routing.ParseRoute(text) })
-	t.writeRoutes("rules", func(i *instance) []*statement { return i.rules }, func(text string) (any, error) { return routing.ParseRule(text) })
+	t.writeRoutes("routes", func(i *instance) []*statement { return i.routes },
+		func(text string) (any, error) { return routing.ParseRoute(text) })
+	t.writeRoutes("rules", func(i *instance) []*statement { return i.rules },
+		func(text string) (any, error) { return routing.ParseRule(text) })
 }
 
 func (t *translation) writeRoutes(key string, of func(*instance) []*statement, parse func(string) (any, error)) {

@@ -189,7 +189,8 @@ func (t *translation) fillIn(nodes []importer.Node) {
 	if len(unknown) > 0 {
 		t.Notef(importer.Todo, importer.Place{}, "fill in the addresses of the nodes %s", strings.Join(unknown, ", "))
 	}
-	t.Notef(importer.Todo, importer.Place{}, "this machine is in no cluster: after cssc init and cssc join, import again to get its nodes and key")
+	t.Notef(importer.Todo, importer.Place{},
+		"this machine is in no cluster: after cssc init and cssc join, import again to get its nodes and key")
 }
 
 // compareOrder notes whether the cluster prefers the same nodes as the priorities do.
@@ -210,7 +211,8 @@ func (t *translation) compareOrder() {
 		return
 	}
 	if slices.ContainsFunc(t.machines, func(m *machine) bool { return !m.isNamed }) {
-		t.Notef(importer.Differs, at, "the order of the nodes (%s) replaces the priorities; write NODE=FILE to compare them", strings.Join(nodes, ", "))
+		t.Notef(importer.Differs, at, "the order of the nodes (%s) replaces the priorities; write NODE=FILE to compare them",
+			strings.Join(nodes, ", "))
 
 		return
 	}

@@ -10,7 +10,8 @@ import (
 )
 
 func (r *reader) instance(block *statement) {
-	i := &instance{unit: newUnit(block), machine: r.machine, priority: defaultPriority, advert: time.Second, places: map[string]importer.Place{}}
+	i := &instance{unit: newUnit(block), machine: r.machine, priority: defaultPriority, advert: time.Second}
+	i.places = map[string]importer.Place{}
 	if slices.ContainsFunc(r.instances, func(other *instance) bool { return other.name == i.name }) {
 		r.Notef(importer.Lost, i.Place, "instance %s is defined twice, so keepalived ignores this one too; rename it", i.name)
 

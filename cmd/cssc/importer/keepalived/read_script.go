@@ -15,6 +15,8 @@ import (
 
 var (
 	userPattern = regexp.MustCompile(`^\w[\w.@-]{0,63}$`)
+	// statePattern lacks backup, which is a user on Debian.
+	statePattern = regexp.MustCompile(`^(?i:master|fault|stop)$`)
 	// shellPattern matches an argument that was meant for a shell.
 	shellPattern = regexp.MustCompile(`^(\|\|?|&&|;|\d?>.*|&>.*|<.*)$`)
 )
@@ -103,7 +105,7 @@ func (r *reader) notify(u *unit, s *statement) {
 	case command == nil:
 	case isRepeated:
 		r.Notef(importer.Fault, s.Place, "%s is given twice; the first one counts", s.keyword())
-	case len(rest) > 0 && (!userPattern.MatchString(rest[0]) || slices.Contains([]string{"master", "fault", "stop"}, strings.ToLower(rest[0]))):
+	case len(rest) > 0 && (!userPattern.MatchString(rest[0]) || statePattern.MatchString(rest[0])):
 		r.Notef(importer.Fault, s.Place,
 			"%s never runs: keepalived takes the word after the script for a user; put one script and its arguments in quotes", s.keyword())
 	default:

@@ -25,6 +25,11 @@ func (t *translation) readProperties(cib *element) string {
 		if namePattern.MatchString(pairs.peek("cluster-name")) && !t.Base.Exists() {
 			name = pairs.take("cluster-name")
 		}
+		for _, key := range []string{"symmetric-cluster", "fencing-enabled", "stonith-enabled"} {
+			if pairs[key] != nil {
+				t.notef(importer.Same, pairs[key], "%s applies to the translation of nodes and fence devices", key)
+			}
+		}
 		t.isSymmetric = !isFalse(pairs.take("symmetric-cluster"))
 		t.isFencingOn = !isFalse(pairs.take("fencing-enabled", "stonith-enabled"))
 		t.fencingTimeout = pairs.take("fencing-timeout", "stonith-timeout")
@@ -52,7 +57,8 @@ func explainProperty(name, value string) (importer.Kind, string) {
 		return importer.Differs, "the cluster has the name in [cluster]"
 	case isAmong(name, "have-watchdog fencing-watchdog-timeout") && !isFalse(value):
 		return importer.Lost, insteadOfSBD
-	case isAmong(name, "have-watchdog fencing-watchdog-timeout maintenance-mode stop-all-resources enable-acl shutdown-lock") && isFalse(value),
+	case isAmong(name, "have-watchdog fencing-watchdog-timeout maintenance-mode stop-all-resources enable-acl shutdown-lock") &&
+		isFalse(value),
 		name == "no-quorum-policy" && value == "stop", name == "placement-strategy" && value == "default",
 		name == "node-health-strategy" && value == "none", name == "start-failure-is-fatal" && isTrue(value):
 		return importer.Same, "cssc always behaves so"

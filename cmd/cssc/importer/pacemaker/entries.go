@@ -92,7 +92,8 @@ func (t *translation) writeService(p *primitive, times operations) {
 	if !t.add(p, "service", importer.F("unit", unit)) {
 		return
 	}
-	t.notef(importer.Same, p.element, "%.80s becomes the [[service]] %s with role %s, whose failure systemd reports at once", p.id, unit, p.role)
+	t.notef(importer.Same, p.element, "%.80s becomes the [[service]] %s with role %s, whose failure systemd reports at once",
+		p.id, unit, p.role)
 	if p.class == "lsb" {
 		t.notef(importer.Differs, p.element, "%s runs through systemd, which does not call the script's status; add a [[check]]", unit)
 	}
@@ -202,7 +203,8 @@ func (t *translation) writeAddress(p *primitive) {
 		switch {
 		case !network.IsValid():
 			bits = map[bool]int{true: 24, false: 64}[address.Is4()]
-			t.notef(importer.Todo, p.element, "%.80s: neither the CIB nor this machine shows the network of %s, so /%d is a guess", p.id, address, bits)
+			t.notef(importer.Todo, p.element, "%.80s: neither the CIB nor this machine shows the network of %s, so /%d is a guess",
+				p.id, address, bits)
 		case bits == 0:
 			bits = network.Bits()
 		default:

@@ -12,8 +12,8 @@ import (
 )
 
 // boardAgents switch the one machine whose management board they address.
-const boardAgents = "amt amt_ws alom drac idrac ilo ilo2 ilo3 ilo3_ssh ilo4 ilo4_ssh ilo5 ilo5_ssh ilo_mp ilo_ssh imm ipmilan ipmilanplus " +
-	"irmc redfish rsa rsb"
+const boardAgents = "amt amt_ws alom drac idrac ilo ilo2 ilo3 ilo3_ssh ilo4 ilo4_ssh ilo5 ilo5_ssh ilo_mp ilo_ssh imm " +
+	"ipmilan ipmilanplus irmc redfish rsa rsb"
 
 // device is a stonith resource that cssc can use.
 type device struct {
@@ -53,6 +53,11 @@ func (t *translation) writeFences(cib *element) {
 		t.isFullyFenced = t.isFullyFenced && (isFenced || scores[node] < 0)
 	}
 	t.isFullyFenced = t.isFullyFenced && t.hasFenceDevices
+	t.concludeFences(devices, topology)
+}
+
+// concludeFences writes the secrets of the devices in use, and reports the other devices and levels.
+func (t *translation) concludeFences(devices []*device, topology []*element) {
 	for _, level := range topology {
 		if !slices.ContainsFunc(level.attributes, func(a attribute) bool { return a.name == "devices" && a.isRead }) {
 			t.settlef(importer.Differs, level, "the level %.80s concerns no cluster node", level.get("id"))
@@ -125,17 +130,7 @@ func (t *translation) fenceFields(d *device, node, plug string, method int) []im
 // readTargets finds the nodes that a device switches. A wrong guess would confirm a power-off of another machine, so it makes none.
 func (t *translation) readTargets(d *device) {
 	pairs := d.parameters
-	d.plugs = map[string][]string{}
-	for entry := range strings.FieldsFuncSeq(strings.ReplaceAll(pairs.take("pcmk_host_map"), `\ `, "\x00"), isSeparator) {
-		if i := strings.IndexAny(entry, ":="); i > 0 && i < len(entry)-1 {
-			d.plugs[entry[:i]] = strings.Split(strings.NewReplacer("\x00", " ", `\`, "").Replace(entry[i+1:]), ",")
-		}
-	}
-	for node := range strings.FieldsFuncSeq(pairs.take("pcmk_host_list"), func(c rune) bool { return isSeparator(c) || c == ',' }) {
-		if d.plugs[node] == nil {
-			d.plugs[node] = []string{node}
-		}
-	}
+	d.plugs = parseHosts(pairs.take("pcmk_host_map"), pairs.take("pcmk_host_list"))
 	if cmp.Or(pairs.peek("plug"), pairs.peek("port")) == "dynamic" {
 		pairs.take("plug", "port")
 	}
@@ -157,6 +152,23 @@ func (t *translation) readTargets(d *device) {
 			d.plugs[node] = []string{""}
 		}
 	}
+}
+
+// parseHosts returns the plugs by node. A node that is only in the list has the plug of its name.
+func parseHosts(hostMap, hostList string) map[string][]string {
+	plugs := map[string][]string{}
+	for entry := range strings.FieldsFuncSeq(strings.ReplaceAll(hostMap, `\ `, "\x00"), isSeparator) {
+		if i := strings.IndexAny(entry, ":="); i > 0 && i < len(entry)-1 {
+			plugs[entry[:i]] = strings.Split(strings.NewReplacer("\x00", " ", `\`, "").Replace(entry[i+1:]), ",")
+		}
+	}
+	for node := range strings.FieldsFuncSeq(hostList, func(c rune) bool { return isSeparator(c) || c == ',' }) {
+		if plugs[node] == nil {
+			plugs[node] = []string{node}
+		}
+	}
+
+	return plugs
 }
 
 func isSeparator(c rune) bool { return strings.ContainsRune("; \t\n", c) }
@@ -191,15 +203,11 @@ func (t *translation) fenceMethods(node string, devices []*device, topology []*e
 			continue
 		}
 		hasLevels = true
-		var method []*device
 		ids := strings.Split(level.get("devices"), ",")
-		for _, d := range devices {
-			if slices.Contains(ids, d.id) && d.plugs[node] != nil {
-				method = append(method, d)
-			}
-		}
+		method := slices.DeleteFunc(slices.Clone(devices), func(d *device) bool { return !slices.Contains(ids, d.id) || d.plugs[node] == nil })
 		if len(method) < len(ids) { // one of two outlets alone would confirm falsely
-			t.settlef(importer.Lost, level, "the level %.80s is left out, because one of its devices is, or does not switch %s", level.get("id"), node)
+			t.settlef(importer.Lost, level, "the level %.80s is left out, because one of its devices is, or does not switch %s",
+				level.get("id"), node)
 		} else {
 			methods = append(methods, method)
 			t.settlef(importer.Same, level, "the level %.80s becomes method %d of %s", level.get("id"), len(methods), node)
@@ -222,5 +230,6 @@ func (t *translation) writeFence(d *device, node string, method int) {
 		}
 	}
 	d.isUsed = true
-	t.notef(importer.Same, d.element, "%.80s becomes a [[fence]] entry of %s, which cssc checks hourly; prove it: cssc fence test %[2]s", d.id, own)
+	t.notef(importer.Same, d.element, "%.80s becomes a [[fence]] entry of %s, which cssc checks hourly; prove it: cssc fence test %[2]s",
+		d.id, own)
 }

@@ -121,31 +121,56 @@ func TestOrderAndColocation(t *testing.T) {
 		many = append(many, unit(fmt.Sprint("u", i)))
 	}
 	check(t, pacemaker.Options{}, []example{
-		{"the default order needs no levels", cib(wrap("group", "g", unit("web"), address("ip", "192.0.2.9")), "", ""),
-			[]string{"!level =", "translated completely"}},
-		{"an address before its service", cib(wrap("group", "g", address("ip", "192.0.2.9"), unit("web")), "", ""),
-			[]string{"ip = \"192.0.2.9/24\"\nlevel = 0\n", "unit = \"web.service\"\n\n"}},
-		{"sets", cib(unit("a")+unit("b"), wrap("rsc_order", "o", set)+`<rsc_colocation id="c" score="INFINITY">`+set+`</rsc_colocation>`, ""),
-			[]string{"unit = \"b.service\"\nlevel = 0\n", "translated completely"}},
-		{"an order of stops", cib(unit("a")+unit("b"), `<rsc_order id="o" first="a" then="b" first-action="stop"/>`, ""),
-			[]string{"unit = \"b.service\"\nlevel = 0\n"}},
-		{"more levels than the default", cib(wrap("group", "g", many...), "", ""),
-			[]string{"[sequence.demote]\nlevels = 11", "level = 11", "translated completely"}},
-		{"a loop", cib(wrap("group", "g", unit("a"), unit("b")), `<rsc_order id="o" first="b" then="a"/>`, ""),
-			[]string{"loop of order constraints", "![[service]]\n"}},
-		{"independent groups", cib(unit("a")+unit("b"), "", ""),
-			[]string{"lost:    cib.xml:2: a and b can run on different nodes", `"a.service"`, `"b.service"`}},
-		{"groups that avoid each other", cib(unit("a")+unit("b"), `<rsc_colocation id="c" rsc="b" with-rsc="a" score="-INFINITY"/>`, ""),
-			[]string{"unit = \"b.service\"\nrole = \"vice\"", "translated completely"}},
-		{"a clone", cib(wrap("clone", "c", unit("proxy"))+address("ip", "192.0.2.9"),
-			`<rsc_colocation id="x" rsc="ip" with-rsc="c" score="INFINITY"/>`, ""),
-			[]string{"unit = \"proxy.service\"\nrole = \"all\"", "translated completely"}},
-		{"a ban", cib(unit("a"), `<rsc_location id="l" rsc="a" node="n1" score="-INFINITY"/>`, ""),
-			[]string{"address = \"n1\"\neligible = false", "!failback"}},
-		{"a move by hand", cib(unit("a"), `<rsc_location id="cli-ban-a" rsc="a" node="n1" score="-INFINITY"/>`, ""),
-			[]string{"fault:   cib.xml:3: cli-ban-a", "!eligible = false"}},
-		{"stickiness outweighs a preference", cib(unit("a"), `<rsc_location id="l" rsc="a" node="n3" score="50"/>`,
-			wrap("rsc_defaults", "d", pairs("meta_attributes", "resource-stickiness=100"))), []string{"keyring\"\n\n[[node]]\nname = \"n3\"", "!failback"}},
+		{
+			"the default order needs no levels", cib(wrap("group", "g", unit("web"), address("ip", "192.0.2.9")), "", ""),
+			[]string{"!level =", "translated completely"},
+		},
+		{
+			"an address before its service", cib(wrap("group", "g", address("ip", "192.0.2.9"), unit("web")), "", ""),
+			[]string{"ip = \"192.0.2.9/24\"\nlevel = 0\n", "unit = \"web.service\"\n\n"},
+		},
+		{
+			"sets", cib(unit("a")+unit("b"), wrap("rsc_order", "o", set)+`<rsc_colocation id="c" score="INFINITY">`+set+`</rsc_colocation>`, ""),
+			[]string{"unit = \"b.service\"\nlevel = 0\n", "translated completely"},
+		},
+		{
+			"an order of stops", cib(unit("a")+unit("b"), `<rsc_order id="o" first="a" then="b" first-action="stop"/>`, ""),
+			[]string{"unit = \"b.service\"\nlevel = 0\n"},
+		},
+		{
+			"more levels than the default", cib(wrap("group", "g", many...), "", ""),
+			[]string{"[sequence.demote]\nlevels = 11", "level = 11", "translated completely"},
+		},
+		{
+			"a loop", cib(wrap("group", "g", unit("a"), unit("b")), `<rsc_order id="o" first="b" then="a"/>`, ""),
+			[]string{"loop of order constraints", "![[service]]\n"},
+		},
+		{
+			"independent groups", cib(unit("a")+unit("b"), "", ""),
+			[]string{"lost:    cib.xml:2: a and b can run on different nodes", `"a.service"`, `"b.service"`},
+		},
+		{
+			"groups that avoid each other", cib(unit("a")+unit("b"), `<rsc_colocation id="c" rsc="b" with-rsc="a" score="-INFINITY"/>`, ""),
+			[]string{"unit = \"b.service\"\nrole = \"vice\"", "translated completely"},
+		},
+		{
+			"a clone", cib(wrap("clone", "c", unit("proxy"))+address("ip", "192.0.2.9"),
+				`<rsc_colocation id="x" rsc="ip" with-rsc="c" score="INFINITY"/>`, ""),
+			[]string{"unit = \"proxy.service\"\nrole = \"all\"", "translated completely"},
+		},
+		{
+			"a ban", cib(unit("a"), `<rsc_location id="l" rsc="a" node="n1" score="-INFINITY"/>`, ""),
+			[]string{"address = \"n1\"\neligible = false", "!failback"},
+		},
+		{
+			"a move by hand", cib(unit("a"), `<rsc_location id="cli-ban-a" rsc="a" node="n1" score="-INFINITY"/>`, ""),
+			[]string{"fault:   cib.xml:3: cli-ban-a", "!eligible = false"},
+		},
+		{
+			"stickiness outweighs a preference", cib(unit("a"), `<rsc_location id="l" rsc="a" node="n3" score="50"/>`,
+				wrap("rsc_defaults", "d", pairs("meta_attributes", "resource-stickiness=100"))),
+			[]string{"keyring\"\n\n[[node]]\nname = \"n3\"", "!failback"},
+		},
 	})
 }
 
@@ -153,31 +178,47 @@ func TestLossesSayWhatToDoInstead(t *testing.T) {
 	t.Parallel()
 	promotable := pairs("meta_attributes", "promotable=true")
 	check(t, pacemaker.Options{}, []example{
-		{"PostgreSQL", cib(wrap("clone", "c", promotable, primitive("db", "ocf:heartbeat:pgsqlms"))+address("rw", "192.0.2.8")+
-			address("ro", "192.0.2.9"), `<rsc_colocation id="x" rsc="rw" with-rsc="c" with-rsc-role="Promoted" score="INFINITY"/>`+
-			`<rsc_colocation id="y" rsc="ro" with-rsc="c" with-rsc-role="Slave" score="INFINITY"/>`, ""),
-			[]string{"cssc-postgresql", "192.0.2.8/24\"\n\n", "192.0.2.9/24\"\nrole = \"vice\"", "![[resource]]\n"}},
-		{"no service without its DRBD", cib(wrap("master", "m", primitive("r0", "ocf:linbit:drbd"))+wrap("group", "g",
-			primitive("fs", "ocf:heartbeat:Filesystem", "device=/dev/drbd0"), address("ip", "192.0.2.9"), unit("db")), "", ""),
-			[]string{"does not promote DRBD", `"db" (systemd:db) is left out: it needs "fs"`, "![[service]]\n", "![[resource]]\n"}},
-		{"a disabled resource", cib(wrap("group", "g", pairs("meta_attributes", "target-role=Stopped"), unit("a")), "", ""),
-			[]string{"disabled", "![[service]]\n"}},
+		{
+			"PostgreSQL", cib(wrap("clone", "c", promotable, primitive("db", "ocf:heartbeat:pgsqlms"))+address("rw", "192.0.2.8")+
+				address("ro", "192.0.2.9"), `<rsc_colocation id="x" rsc="rw" with-rsc="c" with-rsc-role="Promoted" score="INFINITY"/>`+
+				`<rsc_colocation id="y" rsc="ro" with-rsc="c" with-rsc-role="Slave" score="INFINITY"/>`, ""),
+			[]string{"cssc-postgresql", "192.0.2.8/24\"\n\n", "192.0.2.9/24\"\nrole = \"vice\"", "![[resource]]\n"},
+		},
+		{
+			"no service without its DRBD", cib(wrap("master", "m", primitive("r0", "ocf:linbit:drbd"))+wrap("group", "g",
+				primitive("fs", "ocf:heartbeat:Filesystem", "device=/dev/drbd0"), address("ip", "192.0.2.9"), unit("db")), "", ""),
+			[]string{"does not promote DRBD", `"db" (systemd:db) is left out: it needs "fs"`, "![[service]]\n", "![[resource]]\n"},
+		},
+		{
+			"a disabled resource", cib(wrap("group", "g", pairs("meta_attributes", "target-role=Stopped"), unit("a")), "", ""),
+			[]string{"disabled", "![[service]]\n"},
+		},
 		{"a ticket", cib(unit("a"), `<rsc_ticket id="t" rsc="a" ticket="site"/>`, ""), []string{"lost:    cib.xml:3: ", "![[service]]\n"}},
-		{"a rule", cib(unit("a"), `<rsc_location id="l" rsc="a"><rule id="r" score="9"><date_expression id="d"/></rule></rsc_location>`, ""),
-			[]string{"lost:    cib.xml:3: the rule r"}},
+		{
+			"a rule", cib(unit("a"), `<rsc_location id="l" rsc="a"><rule id="r" score="9"><date_expression id="d"/></rule></rsc_location>`, ""),
+			[]string{"lost:    cib.xml:3: the rule r"},
+		},
 		{"a bundle", cib(wrap("bundle", "b", `<podman image="x"/>`), "", ""), []string{"no bundles; run the container by a systemd unit"}},
-		{"IPVS", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9", "lvs_support=true"), "", ""), []string{"virtual_server", "is a guess"}},
-		{"a shared disk", cib(primitive("fs", "ocf:heartbeat:Filesystem", "device=/dev/sdb")+primitive("sbd", "stonith:fence_sbd"), "", ""),
-			[]string{"require_stopped = true", "SBD is not supported", "needs an operator"}},
+		{
+			"IPVS", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9", "lvs_support=true"), "", ""),
+			[]string{"virtual_server", "is a guess"},
+		},
+		{
+			"a shared disk", cib(primitive("fs", "ocf:heartbeat:Filesystem", "device=/dev/sdb")+primitive("sbd", "stonith:fence_sbd"), "", ""),
+			[]string{"require_stopped = true", "SBD is not supported", "needs an operator"},
+		},
 		{"a ping without a rule", cib(primitive("p", "ocf:pacemaker:ping", "host_list=a"), "", ""), []string{"fault: ", "![[check]]\n"}},
 		{"unknown parts", cib(strings.Replace(unit("a"), ">", ` color="red">`+pairs("meta_attributes", "mood=good"), 1), "<rsc_new rsc='a'/>",
 			`<acls><acl_role id="r"/></acls>`), []string{
-			"lost:    cib.xml:2: the attribute color of a", "lost:    cib.xml:2: mood of a", "lost:    cib.xml:3: <rsc_new>", "lost:    cib.xml:4: <acls>",
+			"lost:    cib.xml:2: the attribute color of a", "lost:    cib.xml:2: mood of a",
+			"lost:    cib.xml:3: <rsc_new>", "lost:    cib.xml:4: <acls>",
 		}},
 		{"shell syntax", cib(wrap("group", "g", primitive("$(reboot)", "ocf:heartbeat:Dummy"), unit("b"))+primitive("c", "systemd:x;reboot")+
 			primitive("d", "ocf:..:`id`"), "", ""), []string{`cib.xml:2: "$(reboot)"`, "is not a unit name", "![[service]]\n", "![[resource]]\n"}},
-		{"a value stays text", cib(primitive("a", "ocf:heartbeat:Dummy", "state=&quot;$(id)&#10;[x] {{.State}}"), "", ""),
-			[]string{`{ state = "\"$(id)\n[x] {{.State}}" }`}},
+		{
+			"a value stays text", cib(primitive("a", "ocf:heartbeat:Dummy", "state=&quot;$(id)&#10;[x] {{.State}}"), "", ""),
+			[]string{`{ state = "\"$(id)\n[x] {{.State}}" }`},
+		},
 	})
 }
 
@@ -187,13 +228,18 @@ func TestFenceDevicesAreNeverGuessed(t *testing.T) {
 	check(t, pacemaker.Options{}, []example{
 		{"a board without its node", cib(primitive("f", "stonith:fence_ipmilan", "ip=a"), "", ""), []string{"pcmk_host_list", "![[fence]]\n"}},
 		{"one plug for two nodes", cib(primitive("f", "stonith:fence_apc", "port=1", "pcmk_host_list=n1 n2"), "", ""), []string{"![[fence]]\n"}},
-		{"a hypervisor", cib(primitive("f", "stonith:fence_virsh", "ip=a"), "", ""), []string{`plug = "n1"`, `plug = "n3"`, "require_stopped = true"}},
+		{
+			"a hypervisor", cib(primitive("f", "stonith:fence_virsh", "ip=a"), "", ""),
+			[]string{`plug = "n1"`, `plug = "n3"`, "require_stopped = true"},
+		},
 		{"half of a level", cib(strip+primitive("b", "stonith:external/rackpdu"), "",
 			wrap("fencing-topology", "t", `<fencing-level id="l" target="n1" index="1" devices="a,b"/>`)), []string{"![[fence]]\n"}},
 		{"a level of which cssc refuses a device", cib(strip+primitive("b", "stonith:fence_apc", "pcmk_host_map=n1:1", "ip=a&#10;b"), "",
 			wrap("fencing-topology", "t", `<fencing-level id="l" target="n1" index="1" devices="a,b"/>`)), []string{"![[fence]]\n"}},
-		{"fencing is off", cib(strip, "", "<crm_config>"+pairs("cluster_property_set", "stonith-enabled=false")+"</crm_config>"),
-			[]string{"fencing is off", "![[fence]]\n"}},
+		{
+			"fencing is off", cib(strip, "", "<crm_config>"+pairs("cluster_property_set", "stonith-enabled=false")+"</crm_config>"),
+			[]string{"fencing is off", "![[fence]]\n"},
+		},
 	})
 }
 
@@ -229,10 +275,14 @@ func TestTranslationExtendsTheCluster(t *testing.T) {
 	interfaces := []config.Interface{{Name: "lan", Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/25")}}}
 	noFencing := "<crm_config>" + pairs("cluster_property_set", "stonith-enabled=false") + "</crm_config>"
 	check(t, pacemaker.Options{Base: base, Interfaces: interfaces}, []example{
-		{"the network of this machine", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9"), "", noFencing),
-			[]string{"address = '192.0.2.2'", "192.0.2.9/25", `two_node = "available"`, "cssc node add n3=ADDRESS"}},
-		{"a host address", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9", "cidr_netmask=32"), "", ""),
-			[]string{"192.0.2.9/32\"\ninterface = \"lan\"", "!available", "cssc witness add"}},
+		{
+			"the network of this machine", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9"), "", noFencing),
+			[]string{"address = '192.0.2.2'", "192.0.2.9/25", `two_node = "available"`, "cssc node add n3=ADDRESS"},
+		},
+		{
+			"a host address", cib(primitive("ip", "ocf:heartbeat:IPaddr2", "ip=192.0.2.9", "cidr_netmask=32"), "", ""),
+			[]string{"192.0.2.9/32\"\ninterface = \"lan\"", "!available", "cssc witness add"},
+		},
 		{"a ban", cib(unit("a"), `<rsc_location id="l" rsc="a" node="n2" score="-INFINITY"/>`, ""), []string{"keeps the services off n2"}},
 	})
 }

@@ -40,7 +40,8 @@ func badInput() map[string]string {
 func TestBadInputNamesTheLine(t *testing.T) {
 	t.Parallel()
 	for text, want := range badInput() {
-		if _, err := pacemaker.Translate("cib.xml", strings.NewReader(text), pacemaker.Options{}); err == nil || !strings.HasPrefix(err.Error(), want) {
+		_, err := pacemaker.Translate("cib.xml", strings.NewReader(text), pacemaker.Options{})
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%.80q: got %v, want %s", text, err, want)
 		}
 	}

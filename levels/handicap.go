@@ -86,7 +86,9 @@ func runsOnMaster(target Target) bool {
 	return target.Group == RoleMaster.String() || isOfAllRoles(target)
 }
 
-func isAddress(unit string) bool { return strings.HasPrefix(unit, names.AddressPrefix) }
+func isAddress(unit string) bool {
+	return strings.HasPrefix(unit, names.AddressPrefix) || strings.HasPrefix(unit, names.SharedPrefix)
+}
 
 // isGenerated reports whether the unit is one of an [[address]] or a [[resource]].
 func isGenerated(unit string) bool {

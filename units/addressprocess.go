@@ -65,7 +65,7 @@ func (i *Installed) GenerateAddressProcesses(addresses []Address) (files map[str
 	needsHolder := !isDetached || len(addressunit.Requested(filepath.Join(i.tree.root, addressunit.RunDir))) > 0
 	for _, a := range addresses {
 		switch form := i.tree.addressForm(a.Unit); {
-		case form == writtenForm:
+		case form == writtenForm, addressunit.IsShared(a.Unit):
 			needsHolder = true
 		case isDetached:
 			files[a.Unit+".d/"+processDropIn] = processSettings + detachSettings

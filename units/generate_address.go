@@ -3,6 +3,7 @@ package units
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/names"
@@ -24,6 +25,26 @@ type Address struct {
 	Fallback bool
 	// NoNonlocalBind reports that the agent does not let services bind the address before it is added.
 	NoNonlocalBind bool
+	// Label and MAC may be empty.
+	Label, MAC string
+}
+
+// addressVariables returns the lines that pass the addresses of a unit to its commands.
+func addressVariables(all []Address, role string) string {
+	if a := all[0]; !addressunit.IsShared(a.Unit) {
+		text := fmt.Sprintf("Environment=ADDRESS=%s INTERFACE=%s ROLE=%s\n", a.IP, a.Interface, role)
+		if a.Label+a.MAC != "" {
+			text += fmt.Sprintf("Environment=%s=%s %s=%s\n", addressunit.LabelVariable, a.Label, addressunit.MACVariable, a.MAC)
+		}
+
+		return text
+	}
+	words := make([]string, len(all))
+	for i, a := range all {
+		words[i] = addressunit.Member{IP: a.IP, Interface: a.Interface, Label: a.Label, MAC: a.MAC}.String()
+	}
+
+	return fmt.Sprintf("Environment=\"ADDRESSES=%s\" ROLE=%s\n", strings.Join(words, " "), role)
 }
 
 // GenerateAddresses renders the settings of the units of the addresses, and what makes them members of
@@ -31,15 +52,21 @@ type Address struct {
 func GenerateAddresses(addresses []Address) map[string]string {
 	const head = "# Made by cssc-generator from " + names.ConfigFile + ".\n"
 	out, wanted := map[string]string{}, map[string]string{}
+	byUnit := map[string][]Address{}
 	for _, a := range addresses {
+		byUnit[a.Unit] = append(byUnit[a.Unit], a)
+	}
+	for _, a := range addresses {
+		if a != byUnit[a.Unit][0] {
+			continue
+		}
 		role := a.Target.Group
 		if a.Fallback {
 			ofMaster := a.Target
 			role, ofMaster.Group = "vice-or-master", levels.RoleMaster.String()
 			wanted[TargetUnit(ofMaster)] += "Wants=" + a.Unit + "\n"
 		}
-		out[a.Unit+".d/"+addressDropIn] = head +
-			fmt.Sprintf("[Service]\nEnvironment=ADDRESS=%s INTERFACE=%s ROLE=%s\n", a.IP, a.Interface, role)
+		out[a.Unit+".d/"+addressDropIn] = head + "[Service]\n" + addressVariables(byUnit[a.Unit], role)
 		wanted[names.AgentUnit] = "Wants=" + addressunit.Holder + "\n" // so that a takeover does not wait for its start
 		wanted[TargetUnit(a.Target)] += "Wants=" + a.Unit + "\n"
 	}
@@ -50,7 +77,7 @@ func GenerateAddresses(addresses []Address) map[string]string {
 	return out
 }
 
-// GenerateAddressSettings renders the variables of all addresses. They belong to the template, because the stop of an address that
+// GenerateAddressSettings renders the variables of all addresses. They belong to the templates, because the stop of an address that
 // has left the configuration needs them, too. arpRate is 0 for no limit.
 func GenerateAddressSettings(arpRate int, keepsConnections bool) map[string]string {
 	variables := ""
@@ -64,10 +91,10 @@ func GenerateAddressSettings(arpRate int, keepsConnections bool) map[string]stri
 		return nil
 	}
 
-	return map[string]string{
-		names.AddressPrefix + ".service.d/50-cssc-settings.conf": "# Made by cssc-generator from " + names.ConfigFile +
-			".\n[Service]\n" + variables,
-	}
+	const path = ".service.d/50-cssc-settings.conf"
+	text := "# Made by cssc-generator from " + names.ConfigFile + ".\n[Service]\n" + variables
+
+	return map[string]string{names.AddressPrefix + path: text, names.SharedPrefix + path: text}
 }
 
 // GenerateEarly renders what makes cssc-address-early.service active with the agent. That unit does nothing, but others may name it.

@@ -61,17 +61,14 @@ func (d *Driver) lostAddresses(ctx context.Context, s *session, units []string) 
 }
 
 func hasRequest(unit string) bool {
-	ip, _ := addressunit.Parse(unit)
-	_, err := os.Stat(addressunit.RequestPath(addressunit.RunDir, ip))
+	_, err := os.Stat(addressunit.RequestPath(addressunit.RunDir, addressunit.Instance(unit)))
 
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // hasOwnProcess reports whether the unit of an address is active, as its RuntimeDirectory= shows, and needs no holder.
 func hasOwnProcess(unit string) bool {
-	ip, _ := addressunit.Parse(unit)
-
-	return exists(filepath.Dir(addressunit.RequestPath(addressunit.RunDir, ip))) && !hasRequest(unit)
+	return exists(filepath.Join(addressunit.RunDir, addressunit.Instance(unit))) && !hasRequest(unit)
 }
 
 // awaitHolder reports whether the holder runs. If it ran at the last reading, it gets holderTimeout for a restart.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
+	"slices"
 	"syscall"
 
 	"github.com/vishvananda/netlink"
@@ -35,14 +36,21 @@ func (e Entry) IsSingle() bool {
 }
 
 // Find returns the entries of an address on all interfaces of this node.
-func Find(ip netip.Addr) ([]Entry, error) {
-	all, err := netlink.AddrList(nil, Family(ip))
+func Find(ip netip.Addr) ([]Entry, error) { return FindAll([]netip.Addr{ip}) }
+
+// FindAll is Find for many addresses.
+func FindAll(ips []netip.Addr) ([]Entry, error) {
+	family := netlink.FAMILY_ALL
+	if len(ips) == 1 {
+		family = Family(ips[0])
+	}
+	all, err := netlink.AddrList(nil, family)
 	if err != nil {
 		return nil, fmt.Errorf("list the addresses of this node: %w", err)
 	}
 	var found []Entry
 	for _, one := range all {
-		if other, ok := netip.AddrFromSlice(one.IP); ok && other.Unmap() == ip {
+		if other, ok := netip.AddrFromSlice(one.IP); ok && slices.Contains(ips, other.Unmap()) {
 			found = append(found, Entry{one})
 		}
 	}
@@ -60,14 +68,18 @@ func Family(ip netip.Addr) int {
 }
 
 // Remove removes the temporary entries of an address. The others belong to the node.
-func Remove(ip netip.Addr) error {
-	found, err := Find(ip)
+func Remove(ip netip.Addr) error { return RemoveAll([]netip.Addr{ip}) }
+
+// RemoveAll is Remove for many addresses.
+func RemoveAll(ips []netip.Addr) error {
+	found, err := FindAll(ips)
 	for _, one := range found {
 		if !one.IsTemporary() {
 			continue
 		}
+		one.Label = "" // package netlink may refuse one that the kernel accepts
 		if failed := netlink.AddrDel(nil, &one.Addr); failed != nil && !errors.Is(failed, syscall.EADDRNOTAVAIL) {
-			err = errors.Join(err, fmt.Errorf("remove the address %s: %w", ip, failed))
+			err = errors.Join(err, fmt.Errorf("remove the address %s: %w", one.IP, failed))
 		}
 	}
 

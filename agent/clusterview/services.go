@@ -9,7 +9,7 @@ import (
 )
 
 // NameServices gives the services of addresses and resources their kinds and names, in place. The monitor of a resource is
-// not listed, but its failure is that of the resource.
+// not listed, but its failure is that of the resource. A shared unit is listed once for each address.
 func NameServices(services []levels.ServiceView, c *config.Config, hasViceLease bool) []levels.ServiceView {
 	services = withStopped(services, c)
 	if len(c.Addresses)+len(c.Resources) == 0 {
@@ -21,10 +21,15 @@ func NameServices(services []levels.ServiceView, c *config.Config, hasViceLease 
 			byUnit[services[i].Unit] = &services[i]
 		}
 	}
+	var addresses []levels.ServiceView
 	for _, address := range c.Addresses {
 		service := byUnit[address.Unit()]
 		if service == nil {
 			continue
+		}
+		if address.Shared {
+			addresses, service.Name = append(addresses, *service), ""
+			service = &addresses[len(addresses)-1]
 		}
 		service.Kind, service.Name = levels.ServiceAddress, address.IP.String()
 		if address.Fallback && !hasViceLease && service.State == levels.ServiceRunning {
@@ -42,7 +47,7 @@ func NameServices(services []levels.ServiceView, c *config.Config, hasViceLease 
 		}
 	}
 
-	return slices.DeleteFunc(services, func(service levels.ServiceView) bool { return service.Name == "" })
+	return append(slices.DeleteFunc(services, func(service levels.ServiceView) bool { return service.Name == "" }), addresses...)
 }
 
 // withStopped adds the stopped services, which belong to no level.

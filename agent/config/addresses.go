@@ -125,14 +125,16 @@ func (a Address) Unit() string {
 }
 
 // ChangedAddresses compares two configurations. removed are the units of the addresses that the next one does not have any more,
-// or for another role. moved are the addresses whose units must restart on the nodes that still want them.
+// or for another role. moved are the addresses whose units must restart on the nodes that still want them. A shared
+// address counts as if it had a unit of its own.
 func ChangedAddresses(now, next Config) (removed []string, moved []Address) {
 	for _, a := range now.Addresses {
 		i := slices.IndexFunc(next.Addresses, func(b Address) bool { return a.IP.Addr() == b.IP.Addr() })
 		switch {
 		case i < 0 || next.Addresses[i].Target.Group != a.Target.Group && !a.Fallback && !next.Addresses[i].Fallback:
-			removed = append(removed, a.Unit())
+			removed = append(removed, addressunit.Name(a.IP.Addr()))
 		case next.Addresses[i].IP != a.IP || next.Addresses[i].Interface != a.Interface,
+			next.Addresses[i].Label != a.Label || next.Addresses[i].MAC != a.MAC,
 			next.Addresses[i].Target.Group != a.Target.Group, a.Fallback && !next.Addresses[i].Fallback:
 			moved = append(moved, next.Addresses[i])
 		}

@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -120,6 +121,7 @@ func flatten(into map[string]string, path string, values map[string]any) {
 				name, named := entry["name"].(string)
 				if full == "address" {
 					name, named = entry["ip"].(string)
+					flattenList(into, entry)
 				}
 				if named && full != "node" && full != "witness" {
 					flatten(into, keyPath(full, name), entry)
@@ -134,6 +136,16 @@ func flatten(into map[string]string, path string, values map[string]any) {
 		default:
 			into[full] = fmt.Sprint(value)
 		}
+	}
+}
+
+// flattenList stores each of the ips of an [[address]] like an entry of its own.
+func flattenList(into map[string]string, entry map[string]any) {
+	ips, _ := entry["ips"].([]any)
+	for _, ip := range ips {
+		one := maps.Clone(entry)
+		one["ips"] = ip
+		flatten(into, keyPath("address", fmt.Sprint(ip)), one)
 	}
 }
 

@@ -45,7 +45,7 @@ func detachAll(ctx context.Context) error {
 func reloadToDetach(ctx context.Context, ip netip.Addr) error {
 	unit := addressunit.Name(ip)
 	err := systemctl(ctx, "reload", unit)
-	file, openErr := openRequest(addressunit.RunDir, ip)
+	file, openErr := openRequest(addressunit.RunDir, ip.String())
 	if errors.Is(openErr, os.ErrNotExist) {
 		return nil
 	}
@@ -68,7 +68,7 @@ func systemctl(ctx context.Context, args ...string) error {
 
 // detach moves an address from the holder to a new process, which spawn starts. Both renew the address for a moment.
 func detach(ctx context.Context, dir string, ip netip.Addr, spawn func(request) error) error {
-	file, err := openRequest(dir, ip)
+	file, err := openRequest(dir, ip.String())
 	if errors.Is(err, os.ErrNotExist) {
 		return nil // the unit has a process already
 	}
@@ -78,16 +78,16 @@ func detach(ctx context.Context, dir string, ip netip.Addr, spawn func(request) 
 	defer func() { _ = file.Close() }()
 	r, err := file.read()
 	if err == nil {
-		err = spawn(r)
+		err = spawn(r.request)
 	}
 	if err == nil {
-		err = file.add(request{IsDetached: true})
+		err = file.add(unitRequest{IsDetached: true})
 	}
 	if err != nil {
 		return fmt.Errorf("move the address to a process of its own: %w", err)
 	}
 	// The holder removes the address of a withdrawn request, but not that of a repeated one. A holder that is down removes nothing.
-	_, _ = askHolder(ctx, dir, ip)
+	_, _ = askHolder(ctx, dir, ip.String())
 
 	return os.Remove(file.Name())
 }
@@ -109,7 +109,7 @@ func spawnMain(r request) error {
 	}
 	child, err := os.StartProcess(program, []string{
 		program, "--ready-fd=3", "--force=" + strconv.FormatBool(r.Force), "--role=" + role, "--record=" + r.Record, "--interface=" + r.Interface,
-		"--arp-rate=" + strconv.Itoa(r.Rate), r.IP.String(),
+		"--label=" + r.Label, "--mac=" + r.MAC, "--arp-rate=" + strconv.Itoa(r.Rate), r.IP.String(),
 	}, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr, childEnd}})
 	if err = errors.Join(err, childEnd.Close()); err != nil {
 		return err

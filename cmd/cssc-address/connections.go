@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
+	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -22,39 +24,58 @@ const resetTimeout = time.Second
 const (
 	// listBothFamilies is TCPDIAG_GETSOCK. Its successor takes one family, and the kernel visits all sockets for each request.
 	listBothFamilies = 18
-	// filterAttribute is INET_DIAG_REQ_BYTECODE, and matchSource is INET_DIAG_BC_S_COND.
+	// filterAttribute is INET_DIAG_REQ_BYTECODE, jump is INET_DIAG_BC_JMP, and matchSource is INET_DIAG_BC_S_COND.
 	filterAttribute = 1
+	jump            = 1
 	matchSource     = 7
 	// socketIDAt and socketIDLength locate the struct inet_diag_sockid in a request and in a reply.
 	socketIDAt     = 4
 	socketIDLength = 48
 )
 
-// release removes an address and resets its TCP connections. They could never continue, but a server that stops gracefully would
+// release removes addresses and resets their TCP connections. Those could never continue, but a server that stops gracefully would
 // wait for them. The first pass still reaches the clients; the second one ends the connections that were opened meanwhile.
-func (k *kernel) release(ip netip.Addr, link int) error {
-	if !k.resetsConnections {
-		return k.remove(ip, link)
+func (k *kernel) release(all []request) (err error) {
+	links := map[netip.Addr]int{}
+	for _, r := range all {
+		if r.Link != 0 {
+			links[r.IP.Addr()] = r.Link
+		}
 	}
-	entries, _ := address.Find(ip)
-	if slices.ContainsFunc(entries, func(e address.Entry) bool { return e.LinkIndex != link || !e.IsSingle() }) {
-		return k.remove(ip, link) // the node keeps the address in another entry
+	var reset []netip.Addr
+	if k.resetsConnections && len(links) > 0 {
+		reset = slices.Collect(maps.Keys(links))
+		entries, _ := address.FindAll(reset)
+		for _, e := range entries {
+			if ip, _ := netip.AddrFromSlice(e.IP); e.LinkIndex != links[ip.Unmap()] || !e.IsSingle() { // the node keeps it in this entry
+				reset = slices.DeleteFunc(reset, func(other netip.Addr) bool { return other == ip.Unmap() })
+			}
+		}
 	}
-	resetConnections(ip)
-	defer resetConnections(ip)
+	resetConnections(reset...)
+	for ip, link := range links {
+		err = cmp.Or(k.remove(ip, link), err)
+	}
+	resetConnections(reset...)
+	if slices.ContainsFunc(all, func(r request) bool { return r.MAC != "" }) {
+		err = errors.Join(err, k.macvlans.sweep())
+	}
 
-	return k.remove(ip, link)
+	return err
 }
 
-// resetConnections aborts the TCP connections with this local address. It does nothing without CONFIG_INET_DIAG_DESTROY.
-func resetConnections(ip netip.Addr) {
+// resetConnections aborts the TCP connections with these local addresses. It does nothing without CONFIG_INET_DIAG_DESTROY.
+func resetConnections(ips ...netip.Addr) {
+	if len(ips) == 0 {
+		return
+	}
 	socket, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
 	if err != nil {
 		return
 	}
 	defer func() { _ = unix.Close(socket) }()
 	diag, end := &kernel{socket: socket}, time.Now().Add(resetTimeout)
-	for _, one := range listConnections(ip) {
+	for _, one := range listConnections(ips...) {
 		head := []byte{one[0], unix.IPPROTO_TCP, 0, 0, 0, 0, 0, 0} // of a struct inet_diag_req_v2, without extensions and states
 		err := diag.change(nl.SOCK_DESTROY, 0, rawData(slices.Concat(head, one[socketIDAt:socketIDAt+socketIDLength])))
 		if errors.Is(err, unix.EOPNOTSUPP) || time.Now().After(end) {
@@ -63,19 +84,25 @@ func resetConnections(ip netip.Addr) {
 	}
 }
 
-// listConnections returns a struct inet_diag_msg for each TCP connection with this local address. The kernel selects them, and
+// listConnections returns a struct inet_diag_msg for each TCP connection with one of these local addresses. The kernel selects them, and
 // includes the IPv4 clients of IPv6 sockets.
-func listConnections(ip netip.Addr) [][]byte {
+func listConnections(ips ...netip.Addr) [][]byte {
 	const states = math.MaxUint32 &^ (1<<netlink.TCP_LISTEN | 1<<netlink.TCP_TIME_WAIT)
 	head := binary.NativeEndian.AppendUint32(make([]byte, socketIDAt+socketIDLength), states) // a struct inet_diag_req
 	head = binary.NativeEndian.AppendUint32(head, 0)
-	condition := binary.NativeEndian.AppendUint32([]byte{family(ip), uint8(ip.BitLen()), 0, 0}, math.MaxUint32) // with any port
-	condition = append(condition, ip.AsSlice()...)
-	// A jump to the end of the program accepts a socket, and a jump beyond it rejects it.
-	length := uint8(4 + len(condition))
-	operation := binary.NativeEndian.AppendUint16([]byte{matchSource, length}, uint16(length)+4)
+	// A jump to the end of the program accepts a socket, and a jump beyond it rejects it. A match continues with a jump to the end,
+	// and a mismatch skips that jump. The program is built from its end.
+	var program []byte
+	for _, ip := range ips {
+		if len(program) > 0 {
+			program = append(binary.NativeEndian.AppendUint16([]byte{jump, 4}, uint16(4+len(program))), program...)
+		}
+		condition := binary.NativeEndian.AppendUint32([]byte{family(ip), uint8(ip.BitLen()), 0, 0}, math.MaxUint32) // with any port
+		length := uint8(4 + len(condition) + ip.BitLen()/8)
+		program = slices.Concat(binary.NativeEndian.AppendUint16([]byte{matchSource, length}, uint16(length)+4), condition, ip.AsSlice(), program)
+	}
 	request := nl.NewNetlinkRequest(listBothFamilies, unix.NLM_F_DUMP)
-	request.Data = []nl.NetlinkRequestData{rawData(head), nl.NewRtAttr(filterAttribute, append(operation, condition...))}
+	request.Data = []nl.NetlinkRequestData{rawData(head), nl.NewRtAttr(filterAttribute, program)}
 	all, _ := request.Execute(unix.NETLINK_SOCK_DIAG, listBothFamilies) // without the list, connections end by their timeouts
 
 	return slices.DeleteFunc(all, func(one []byte) bool { return len(one) < socketIDAt+socketIDLength })

@@ -40,7 +40,7 @@ func TestOnlyConnectionsToTheAddressAreReset(t *testing.T) {
 		if listed := len(listConnections(netip.MustParseAddr(c.reset))); listed == 0 || listed > 2 { // an IPv6 client has it, too
 			t.Errorf("%v: the kernel has listed %d sockets, want only those of the connection", c, listed)
 		}
-		resetConnections(netip.MustParseAddr(c.reset))
+		resetConnections(netip.MustParseAddr("2001:db8::9"), netip.MustParseAddr(c.reset), netip.MustParseAddr("127.0.0.9"))
 		if _, err := server.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNABORTED) && !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("%v: the server got %v, want the end of the connection", c, err)
 		}

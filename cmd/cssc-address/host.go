@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"time"
 
@@ -28,8 +29,7 @@ type systemHost struct {
 	address config.Address
 	kernel  *kernel
 	sockets *socketTable
-	record  *lease.Follower
-	timer   *lease.Timer
+	sleeper *sleeper
 	// end ends the work on the address, and isEnding reports that it was ended.
 	end      context.CancelFunc
 	isEnding func() bool
@@ -37,6 +37,10 @@ type systemHost struct {
 	wokeAt int64
 	// link is the interface of the address, or 0 if it must be found again. heldOn is the one to which the address was added, or 0.
 	link, heldOn int
+	// parent is link as of the last inspect. With a virtual MAC, the address is on macvlan, which is nil until set has found it.
+	parent  *netlink.LinkAttrs
+	mac     net.HardwareAddr
+	macvlan *net.Interface
 	// needsRoute reports that the interface has no address of its own in the network.
 	needsRoute bool
 	// near is the socket on the interface, or nil. It stays open, so that it receives the claims of other machines.
@@ -54,23 +58,27 @@ func (k *kernel) hold(ctx context.Context, r request, unit unitPort) error {
 func (k *kernel) withHost(
 	ctx context.Context, r request, unit unitPort, sockets *socketTable, work func(context.Context, host) error,
 ) error {
-	timer, err := lease.NewTimer()
-	if err != nil {
-		return err
+	if unit.beat == nil {
+		var err error
+		if unit.beat, err = newBeat(requestFile{}, nil); err != nil {
+			return err
+		}
+		defer unit.beat.close()
 	}
-	defer timer.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	context.AfterFunc(ctx, timer.Interrupt)
-	record := lease.NewFollower(cmp.Or(r.Record, recordOf(r.Role)))
-	defer record.Close()
+	sleeper, leave := unit.beat.join(ctx)
+	defer leave()
+	r.Record, unit.instance = cmp.Or(r.Record, recordOf(r.Role)), cmp.Or(unit.instance, r.IP.Addr().String())
 	s := &systemHost{
-		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, sockets: sockets, record: record, timer: timer,
-		request: r, end: cancel, wokeAt: k.clock.Now() - int64(retryInterval), link: r.Link, heldOn: r.Link,
-		isEnding: func() bool { return ctx.Err() != nil },
+		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, sockets: sockets, sleeper: sleeper,
+		request: r, end: cancel, link: r.Link, heldOn: r.Link, isEnding: sleeper.isCanceled,
+	}
+	if s.mac, _ = net.ParseMAC(r.MAC); s.mac != nil {
+		s.link = 0 // the request has recorded the macvlan
 	}
 	defer s.leave()
-	s.lock()
+	s.wait(s.now() - int64(retryInterval))
 
 	return work(ctx, s)
 }
@@ -86,26 +94,18 @@ func recordOf(role string) string {
 
 func (s *systemHost) now() int64 { return s.kernel.clock.Now() }
 
-// wait returns at the next multiple of renewInterval at the latest, so that all addresses are renewed together.
+// wait returns at the next multiple of renewInterval at the latest, so that all addresses are renewed together. It ends the work if the
+// unit has stopped, and otherwise delays a stop until the next wait.
 func (s *systemHost) wait(until int64) {
-	if s.file.File != nil {
-		s.file.unlock()
-	}
 	const interval = int64(renewInterval)
 	until = min(until, ((s.now()+interval/16)/interval+1)*interval) // a wait that has ended early causes no second renewal
-	s.timer.Wait(until)
-	s.wokeAt = min(until, s.now())
-	s.lock()
-}
-
-// lock delays a stop of the unit until the next wait, or ends the work if the unit has stopped.
-func (s *systemHost) lock() {
-	if s.file.File != nil && (!s.file.lock() || s.request.hasOutlivedUnit()) {
+	if !s.beat.wait(s.sleeper, until) {
 		s.end()
 	}
+	s.wokeAt = until - int64(earlyMargin)
 }
 
-func (s *systemHost) read() (lease.Record, error) { return s.record.Inspect() }
+func (s *systemHost) read() (lease.Record, error) { return s.beat.read(s.request.Record) }
 
 func (s *systemHost) isPaused() bool {
 	pause := lease.NewFollower(lease.PausePath)
@@ -129,13 +129,17 @@ func (s *systemHost) inspect() (addressState, error) {
 		return addressState{}, err
 	}
 	state, ip := addressState{connected: link.Attrs().Flags&net.FlagRunning != 0}, s.address.IP.Addr()
-	s.needsRoute = !s.address.IsHost()
+	s.parent, s.needsRoute = link.Attrs(), !s.address.IsHost()
+	device := s.link
+	if s.mac != nil {
+		device = s.kernel.indexOf(macvlanName(s.link, s.mac))
+	}
 	for _, one := range all {
 		switch {
 		case one.Addr() != ip:
 			s.needsRoute = s.needsRoute && (one.link != s.link || one.IsSingleIP() || !one.Contains(ip))
 		// systemd-networkd 252 clears the lifetime when it reconfigures the interface. The next renewal sets it again.
-		case one.link == s.link && one.IsSingleIP() && (one.hasLifetime || s.heldOn == s.link):
+		case one.link == device && one.IsSingleIP() && (one.hasLifetime || s.heldOn == device):
 			state.present = true
 		default:
 			err := fmt.Errorf("something else has set it on this node as %s; remove it there, or take another address", one.Prefix)
@@ -164,43 +168,61 @@ func (s *systemHost) findLink() (netlink.Link, []nodeAddress, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	link, err := net.InterfaceByName(name)
-	if err != nil {
-		return nil, nil, fmt.Errorf("find interface %s: %w", name, err)
+	if s.link = s.kernel.indexOf(name); s.link == 0 {
+		return nil, nil, fmt.Errorf("interface %s was removed", name)
 	}
-	s.link = link.Index
 
 	return s.kernel.view(s.link, s.wokeAt)
 }
 
-func (s *systemHost) set(lifetime time.Duration) error {
-	if s.heldOn != s.link && s.file.File != nil {
-		if err := s.file.add(request{Link: s.link}); err != nil {
+func (s *systemHost) set(lifetime time.Duration) (err error) {
+	ip, device := s.address.IP.Addr(), s.link
+	if s.mac != nil {
+		if s.macvlan, err = s.kernel.macvlans.ensure(s.parent, s.mac, ip.Is6(), s.wokeAt, s.now()); err != nil {
+			return err
+		}
+		device = s.macvlan.Index
+	}
+	if s.heldOn != device && s.file.File != nil {
+		record := unitRequest{request: request{Link: device}}
+		if s.instance != ip.String() {
+			record = unitRequest{Links: map[netip.Addr]int{ip: device}}
+		}
+		if err := s.file.add(record); err != nil {
 			return fmt.Errorf("record the interface: %w", err)
 		}
 	}
-	if err := s.kernel.set(s.address.IP.Addr(), s.link, lifetime); err != nil {
+	if err := s.kernel.set(ip, device, s.request.Label, lifetime); err != nil {
 		return fmt.Errorf("add the address: %w", err)
 	}
-	s.heldOn = s.link
+	s.heldOn = device
 	if !s.needsRoute {
 		return nil
 	}
 
-	return s.kernel.route(s.address.IP, s.link)
+	return s.kernel.route(s.address.IP, device)
 }
 
-func (s *systemHost) remove() error {
-	link := s.heldOn
-	if link == 0 {
-		return address.Remove(s.address.IP.Addr()) // a killed process may have left it
+func (s *systemHost) remove() (err error) {
+	held := s.request
+	held.Link, s.heldOn = s.heldOn, 0
+	switch ip := s.address.IP.Addr(); {
+	case s.isEnding() && held.Link != 0 && s.file.File != nil && s.file.isLockedByStop(): // it resets the connections first
+		return nil
+	case (s.isEnding() || held.Link == 0) && len(lastHeld(addressunit.RunDir, s.instance, []request{held})) == 0:
+		return nil
+	case held.Link == 0:
+		err = address.Remove(ip) // a killed process may have left it
+	case s.isEnding():
+		return s.kernel.release([]request{held})
+	default:
+		err = s.kernel.remove(ip, held.Link)
 	}
-	s.heldOn = 0
-	if s.isEnding() {
-		return s.kernel.release(s.address.IP.Addr(), link)
+	if s.mac != nil {
+		err = errors.Join(err, s.kernel.macvlans.sweep())
 	}
 
-	return s.kernel.remove(s.address.IP.Addr(), link)
+	return err
 }
 
 // follow opens the socket on the interface, again if the interface has changed. Only Ethernet has neighbors.
@@ -255,8 +277,15 @@ func (s *systemHost) announce(isFirst bool) error {
 	if !s.near.pacer.mayAnnounce(isFirst) {
 		return errThrottled
 	}
+	if s.macvlan == nil {
+		return s.near.send(s.near.protocol.announcement())
+	}
+	message, err := protocolOf(s.macvlan, s.address.IP.Addr()).announcement()
+	if err != nil {
+		return err
+	}
 
-	return s.near.send(s.near.protocol.announcement())
+	return s.near.sendFrom(s.macvlan.Index, message)
 }
 
 func (s *systemHost) leave() {
@@ -274,7 +303,7 @@ func (s *systemHost) report(problem string) { s.onReport(problem) }
 func (s *systemHost) log(text string, err error) {
 	ip := s.address.IP.Addr()
 	text = fmt.Sprintf("%s: %s: %v", ip, text, err)
-	fields := map[string]string{"OBJECT_SYSTEMD_UNIT": addressunit.Name(ip), "SYSLOG_IDENTIFIER": "cssc-address"}
+	fields := map[string]string{"OBJECT_SYSTEMD_UNIT": addressunit.OfInstance(s.instance), "SYSLOG_IDENTIFIER": "cssc-address"}
 	if s.file.File == nil || journal.Send(text, journal.PriWarning, fields) != nil {
 		_, _ = fmt.Fprintln(os.Stderr, "<4>"+text)
 	}

@@ -22,8 +22,9 @@ const routeMetric = 4096
 
 // kernel is the access to the kernel that all addresses share. It is safe for concurrent use.
 type kernel struct {
-	clock   lease.Clock
-	packets socketTable
+	clock    lease.Clock
+	packets  socketTable
+	macvlans macvlans
 	// resetsConnections makes release reset the TCP connections to an address.
 	resetsConnections bool
 
@@ -34,6 +35,7 @@ type kernel struct {
 	readAt    int64
 	addresses []nodeAddress
 	links     map[int]netlink.Link
+	indexes   map[string]int
 	// listed is cached since listedAt.
 	listedAt int64
 	listed   []config.Interface
@@ -73,6 +75,7 @@ func (k *kernel) view(index int, since int64) (link netlink.Link, addresses []no
 			return nil, nil, fmt.Errorf("list the addresses of this node: %w", err)
 		}
 		k.readAt, k.addresses, k.links = now, make([]nodeAddress, len(all)), map[int]netlink.Link{}
+		k.indexes = map[string]int{}
 		for i, one := range all {
 			ip, _ := netip.AddrFromSlice(one.IP)
 			length, _ := one.Mask.Size()
@@ -86,6 +89,21 @@ func (k *kernel) view(index int, since int64) (link netlink.Link, addresses []no
 	return k.links[index], k.addresses, err
 }
 
+// indexOf returns the index of an interface as of the last view, or 0.
+func (k *kernel) indexOf(name string) int {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	index, isKnown := k.indexes[name]
+	if !isKnown {
+		if link, err := netlink.LinkByName(name); err == nil {
+			index = link.Attrs().Index
+		}
+		k.indexes[name] = index
+	}
+
+	return index
+}
+
 // interfaces returns the interfaces of the node, read at the given time or later.
 func (k *kernel) interfaces(since int64) ([]config.Interface, error) {
 	k.mu.Lock()
@@ -96,14 +114,14 @@ func (k *kernel) interfaces(since int64) ([]config.Interface, error) {
 		if err != nil {
 			return nil, err
 		}
-		k.listedAt, k.listed = now, all
+		k.listedAt, k.listed, k.indexes = now, all, map[string]int{}
 	}
 
 	return k.listed, nil
 }
 
 // set adds or renews an address. It has no network of its own, or other addresses of that network could come to depend on it.
-func (k *kernel) set(ip netip.Addr, link int, lifetime time.Duration) error {
+func (k *kernel) set(ip netip.Addr, link int, label string, lifetime time.Duration) error {
 	message, times, flags := addressMessage(ip, link), nl.IfaCacheInfo{}, 0
 	times.Valid = uint32(lifetime / time.Second)
 	if ip.Is4() {
@@ -111,20 +129,31 @@ func (k *kernel) set(ip netip.Addr, link int, lifetime time.Duration) error {
 	} else { // it is not preferred, so that this node's own connections do not use it as their source
 		flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE // the kernel's check for duplicates takes a second
 	}
+	parts := []nl.NetlinkRequestData{
+		message, nl.NewRtAttr(unix.IFA_LOCAL, ip.AsSlice()), nl.NewRtAttr(unix.IFA_CACHEINFO, times.Serialize()),
+		numberAttribute(unix.IFA_FLAGS, flags),
+	}
+	if label != "" && ip.Is4() {
+		parts = append(parts, nl.NewRtAttr(unix.IFA_LABEL, nl.ZeroTerminated(label)))
+	}
 
-	return k.change(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_REPLACE, message, nl.NewRtAttr(unix.IFA_LOCAL, ip.AsSlice()),
-		nl.NewRtAttr(unix.IFA_CACHEINFO, times.Serialize()), numberAttribute(unix.IFA_FLAGS, flags))
+	return k.change(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_REPLACE, parts...)
 }
 
 // remove removes an address if it is there, even if another program has cleared its lifetime.
 func (k *kernel) remove(ip netip.Addr, link int) error {
 	err := k.change(unix.RTM_DELADDR, 0, addressMessage(ip, link), nl.NewRtAttr(unix.IFA_LOCAL, ip.AsSlice()),
 		nl.NewRtAttr(unix.IFA_ADDRESS, ip.AsSlice())) // with it, the kernel also compares the prefix length
-	if err == nil || errors.Is(err, unix.EADDRNOTAVAIL) || errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ENXIO) {
+	if isGone(err) {
 		return nil
 	}
 
 	return fmt.Errorf("remove the address: %w", err)
+}
+
+// isGone reports whether a removal has succeeded, or was not needed.
+func isGone(err error) bool {
+	return err == nil || errors.Is(err, unix.EADDRNOTAVAIL) || errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ENXIO)
 }
 
 // route adds or renews the route to the network of an address. The kernel removes an IPv4 route with its source address, and an

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -32,8 +33,12 @@ func main() { os.Exit(run(context.Background(), os.Args[1:], os.Stdout, os.Stder
 type command struct {
 	request
 
-	serve, start, stop, probe, detach, early bool
-	readyFD                                  int
+	// list is the instance of a shared unit, and members are its addresses.
+	list    string
+	members []addressunit.Member
+
+	serve, start, reload, stop, probe, detach, early bool
+	readyFD                                          int
 }
 
 // run executes one command line and returns the exit status.
@@ -44,6 +49,10 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	flags.StringVar(&c.Role, "role", "master", "role that has the address: master, vice or "+fallbackRole)
 	flags.StringVar(&c.Record, "record", "", "file with the lease record (default: that of the role)")
 	flags.StringVar(&c.Interface, "interface", "", "interface of the address (default: the one with its network)")
+	flags.StringVar(&c.Label, "label", os.Getenv(addressunit.LabelVariable), "label of an IPv4 address")
+	flags.StringVar(&c.MAC, "mac", os.Getenv(addressunit.MACVariable), "virtual MAC of the address")
+	flags.StringVar(&c.list, "list", "", "with --start, --reload and --stop: the instance of cssc-addresses@.service")
+	flags.BoolVar(&c.reload, "reload", false, "replace the addresses of a list, and leave those alone that stay")
 	flags.BoolVar(&c.Force, "force", false, "add the address even if another machine seems to use it")
 	flags.IntVar(&c.Rate, "arp-rate", defaultRate(), "ARP or NDP packets per second and interface, or 0 for no limit")
 	flags.BoolVar(&c.serve, "serve", false, "hold all requested addresses, see cssc-address.service")
@@ -100,16 +109,42 @@ func (c *command) check(args []string) error {
 	if c.Role == fallbackRole {
 		c.Role, c.Fallback = "vice", true
 	}
-	modes := slices.DeleteFunc([]bool{c.serve, c.start, c.stop, c.probe, c.detach}, func(isSet bool) bool { return !isSet })
+	modes := slices.DeleteFunc([]bool{c.serve, c.start, c.reload, c.stop, c.probe, c.detach}, func(isSet bool) bool { return !isSet })
 	switch {
 	case len(modes) > 1, c.serve && len(args) > 0:
-		return errors.New("want only one of --serve, --start, --stop, --probe and --detach, and no address with --serve")
+		return errors.New("want only one of --serve, --start, --reload, --stop, --probe and --detach, and no address with --serve")
 	case c.serve, c.early, c.detach && len(args) == 0:
 		return nil
 	case c.Rate != 0 && (c.Rate < addressunit.MinARPRate || c.Rate > addressunit.MaxARPRate):
 		return fmt.Errorf("want a rate of %d to %d, or 0 for no limit, got %d", addressunit.MinARPRate, addressunit.MaxARPRate, c.Rate)
 	case c.Role != "master" && c.Role != "vice":
 		return fmt.Errorf("want the role master or vice, got %q", c.Role)
+	case c.MAC != "" && !addressunit.IsMAC(c.MAC):
+		return fmt.Errorf("want a MAC address like 00:00:5e:00:01:33, got %q", c.MAC)
+	case c.list != "" || c.reload:
+		return c.readList(args)
+	}
+
+	return c.readAddress(args)
+}
+
+func (c *command) readList(args []string) error {
+	if !isInstance(c.list) || !c.start && !c.reload && !c.stop || c.stop != (len(args) == 0) {
+		return errors.New("want --list=NAME with --start or --reload and addresses, or with --stop alone")
+	}
+	for _, arg := range args {
+		member, err := addressunit.ParseMember(arg)
+		if err != nil {
+			return err
+		}
+		c.members = append(c.members, member)
+	}
+
+	return nil
+}
+
+func (c *command) readAddress(args []string) error {
+	switch {
 	case c.stop, c.detach: // only the name of the unit remains after the address has left the configuration
 		ip, err := netip.ParseAddr(strings.Join(args, " "))
 		if c.IP = netip.PrefixFrom(ip, ip.BitLen()); err != nil {
@@ -126,11 +161,12 @@ func (c *command) check(args []string) error {
 }
 
 func (c *command) execute(ctx context.Context) error {
+	instance := cmp.Or(c.list, c.IP.Addr().String())
 	switch {
 	case c.start:
-		c.InvocationLink = invocationPrefix + addressunit.Name(c.IP.Addr())
+		link := invocationPrefix + addressunit.OfInstance(instance)
 
-		return start(ctx, addressunit.RunDir, c.request)
+		return start(ctx, addressunit.RunDir, instance, unitRequest{request: c.request, Members: c.members, InvocationLink: link})
 	case c.detach && c.IP.IsValid():
 		return detach(ctx, addressunit.RunDir, c.IP.Addr(), spawnMain)
 	case c.detach:
@@ -141,11 +177,17 @@ func (c *command) execute(ctx context.Context) error {
 		return err
 	}
 	connections := os.Getenv(addressunit.ConnectionsVariable)
-	k.resetsConnections = connections == "reset" || c.stop && connections != "keep"
-	if c.stop {
-		return stop(addressunit.RunDir, c.IP.Addr(), k.release)
-	}
-	if c.probe {
+	k.resetsConnections = connections == "reset" || (c.stop || c.reload) && connections != "keep"
+	switch {
+	case c.stop && c.MAC != "": // a process of its own may have been killed
+		return errors.Join(stop(addressunit.RunDir, instance, k.release), k.macvlans.sweep())
+	case c.stop:
+		return stop(addressunit.RunDir, instance, k.release)
+	case c.reload:
+		notify("STATUS=\nERRNO=0") // those of an earlier reload
+
+		return reload(ctx, addressunit.RunDir, instance, c.members, k.release)
+	case c.probe:
 		return k.withHost(ctx, c.request, unitPort{}, &k.packets, probeUnused)
 	}
 	lease.LockProgram()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"slices"
@@ -63,6 +64,34 @@ type protocol interface {
 	parse(received frame) (netip.Addr, claim)
 }
 
+func protocolOf(link *net.Interface, ip netip.Addr) protocol {
+	if ip.Is6() {
+		return ndpProtocol{link, ip}
+	}
+
+	return arpProtocol{link, ip}
+}
+
+func etherType(ip netip.Addr) ethernet.EtherType {
+	if ip.Is6() {
+		return ethernet.EtherTypeIPv6
+	}
+
+	return ethernet.EtherTypeARP
+}
+
+// widen extends a range to a word. It at least doubles it, because the kernel compiles each new filter.
+func widen(low, high, word uint32) (uint32, uint32) {
+	switch width := high - low; {
+	case word < low:
+		return min(word, low-min(width, low)), high
+	case word > high:
+		return low, max(word, high+min(width, math.MaxUint32-high))
+	default:
+		return low, high
+	}
+}
+
 // lastWord returns the last 32 bits of an address.
 func lastWord(ip netip.Addr) uint32 {
 	full := ip.As16()
@@ -89,7 +118,10 @@ type sharedSocket struct {
 	// budget is that of the interface and the protocol, until closeBudget.
 	budget      *budget
 	closeBudget func()
-	users       map[netip.Addr]*neighbors
+	// users has an address twice while it passes from one unit to another.
+	users []*neighbors
+	// knownAskedAt is when known neighbors were last asked.
+	knownAskedAt time.Time
 	// low and high are the range of the filter.
 	low, high uint32
 }
@@ -115,20 +147,17 @@ type neighbors struct {
 // join opens or shares the socket for an address. pace lacks only its budget.
 func (t *socketTable) join(link *net.Interface, ip netip.Addr, pace pacer) (*neighbors, error) {
 	key, word := socketKey{link.Index, link.Name, link.HardwareAddr.String(), ip.Is6()}, lastWord(ip)
-	n, kind := &neighbors{table: t, key: key, protocol: arpProtocol{link, ip}, link: link, ip: ip}, ethernet.EtherTypeARP
-	if ip.Is6() {
-		n.protocol, kind = ndpProtocol{link, ip}, ethernet.EtherTypeIPv6
-	}
+	n, kind := &neighbors{table: t, key: key, protocol: protocolOf(link, ip), link: link, ip: ip}, etherType(ip)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s := cmp.Or(t.sockets[key], &sharedSocket{users: map[netip.Addr]*neighbors{}, low: word, high: word})
-	s.low, s.high = min(s.low, word), max(s.high, word)
-	filter, err := bpf.Assemble(n.protocol.filter(s.low, s.high))
+	s := cmp.Or(t.sockets[key], &sharedSocket{low: word, high: word})
+	low, high := widen(s.low, s.high, word)
+	filter, err := bpf.Assemble(n.protocol.filter(low, high))
 	switch {
 	case err != nil:
 	case s.conn == nil:
 		s.conn, err = packet.Listen(link, packet.Datagram, int(kind), &packet.Config{Filter: filter})
-	default:
+	case low != s.low || high != s.high:
 		err = s.conn.SetBPF(filter)
 	}
 	if err != nil {
@@ -138,7 +167,8 @@ func (t *socketTable) join(link *net.Interface, ip netip.Addr, pace pacer) (*nei
 		s.budget, s.closeBudget = openBudget(fmt.Sprintf("%s/rate-%d-%04x", addressunit.RunDir, link.Index, uint16(kind)))
 	}
 	pace.budget = s.budget
-	t.sockets[key], s.users[ip], n.socket, n.pacer = s, n, s, pace
+	s.low, s.high, s.users = low, high, append(s.users, n)
+	t.sockets[key], n.socket, n.pacer = s, s, pace
 
 	return n, nil
 }
@@ -147,7 +177,7 @@ func (t *socketTable) join(link *net.Interface, ip netip.Addr, pace pacer) (*nei
 func (n *neighbors) leave() {
 	n.table.mu.Lock()
 	defer n.table.mu.Unlock()
-	delete(n.socket.users, n.ip)
+	n.socket.users = slices.DeleteFunc(n.socket.users, func(other *neighbors) bool { return other == n })
 	if len(n.socket.users) == 0 {
 		delete(n.table.sockets, n.key)
 		n.socket.closeBudget()
@@ -182,15 +212,24 @@ func probe(ask func() error, poll func() (user string, answered bool)) (string, 
 }
 
 // isOwn reports whether an interface of this node has the hardware address. Another interface in the same network answers, too.
+// A virtual MAC is also that of the last holder.
 func isOwn(hardware string) bool {
 	all, _ := net.Interfaces() // without a list it counts as another machine
 
-	return slices.ContainsFunc(all, func(one net.Interface) bool { return one.HardwareAddr.String() == hardware })
+	return slices.ContainsFunc(all, func(one net.Interface) bool {
+		return one.HardwareAddr.String() == hardware && !macvlanNames.MatchString(one.Name)
+	})
 }
 
 // findKnown returns neighbors with which the kernel has spoken, such as other nodes of the cluster.
 func (n *neighbors) findKnown() map[netip.Addr]netip.Addr {
-	if n.ip.Is6() {
+	n.table.mu.Lock()
+	isRecent := time.Since(n.socket.knownAskedAt) < retryInterval // many addresses would ask them all at once
+	if !isRecent {
+		n.socket.knownAskedAt = time.Now()
+	}
+	n.table.mu.Unlock()
+	if n.ip.Is6() || isRecent {
 		return nil
 	}
 	known := map[netip.Addr]netip.Addr{}
@@ -222,6 +261,20 @@ func (n *neighbors) send(message frame, err error) error {
 	}
 
 	return err
+}
+
+// sendFrom sends a frame through another interface, which gives it its hardware address as the source.
+func (n *neighbors) sendFrom(link int, message frame) error {
+	raw, err := n.socket.conn.SyscallConn()
+	if err != nil {
+		return err
+	}
+	kind := binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, uint16(etherType(n.ip))))
+	to := &unix.SockaddrLinklayer{Protocol: kind, Ifindex: link, Halen: hardwareLength}
+	copy(to.Addr[:], message.peer)
+	failed := raw.Control(func(fd uintptr) { err = unix.Sendto(int(fd), message.payload, unix.MSG_DONTWAIT, to) })
+
+	return cmp.Or(failed, err)
 }
 
 // user probes for the address and returns the hardware address in the first claim, or "".
@@ -286,13 +339,10 @@ func (n *neighbors) heard() (heard claim, answered bool) {
 
 // deliver passes a claim to the users that it concerns.
 func (s *sharedSocket) deliver(ip netip.Addr, found claim) {
-	if n := s.users[ip]; n != nil && !n.received.isAnswer && found != n.received && !isOwn(found.user) {
-		n.received = found
-	}
-	if !found.isAnswer {
-		return
-	}
 	for _, n := range s.users {
-		n.answered = n.answered || n.known[ip].IsValid()
+		if n.ip == ip && !n.received.isAnswer && found != n.received && !isOwn(found.user) {
+			n.received = found
+		}
+		n.answered = n.answered || found.isAnswer && n.known[ip].IsValid()
 	}
 }

@@ -75,14 +75,14 @@ func TestSharedSocketSortsClaims(t *testing.T) {
 			t.Fatal(err)
 		}
 		for host, passes := range map[string]bool{"3": false, "4": true, "5": true, "6": true, "7": false} {
-			ip, s := netip.MustParseAddr(network+host), sharedSocket{users: map[netip.Addr]*neighbors{low: {}, high: {}}}
+			ip, s := netip.MustParseAddr(network+host), sharedSocket{users: []*neighbors{{ip: low}, {ip: high}}}
 			message, _ := protocolOf(ip).announcement()
 			if length, err := filter.Run(message.payload); (length > 0) != passes || err != nil {
 				t.Errorf("the filter passes %d bytes for %s: %v", length, ip, err)
 			}
 			s.deliver(protocolOf(low).parse(message))
-			for own, n := range s.users {
-				if (n.received.user == lastHolder) != (own == ip) {
+			for _, n := range s.users {
+				if own := n.ip; (n.received.user == lastHolder) != (own == ip) {
 					t.Errorf("after a claim to %s, %s has received %+v", ip, own, n.received)
 				}
 			}

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -26,93 +28,214 @@ const (
 	holderTimeout = 5 * time.Second
 	// added is the holder's answer after success. Any other answer is the reason of a failure.
 	added = "added"
+	// reloadPrefix and the instance of a unit tell the holder that the list in its request has changed.
+	reloadPrefix = "reload="
 )
 
-// request asks for one address. Its file is a series of JSON objects, so that the holder can add a field with one write.
+// request asks for one address.
 type request struct {
-	IP        netip.Prefix `json:",omitzero"`
-	Interface string       `json:",omitempty"`
-	Role      string       `json:",omitempty"`
-	Record    string       `json:",omitempty"`
-	Force     bool         `json:",omitempty"`
+	IP                    netip.Prefix `json:",omitzero"`
+	Interface, Label, MAC string       `json:",omitempty"`
+	Role                  string       `json:",omitempty"`
+	Record                string       `json:",omitempty"`
+	Force                 bool         `json:",omitempty"`
 	// Rate limits the packets per second on the interface, unless it is 0.
 	Rate int `json:",omitempty"`
 	// Fallback means that the other node with an active unit may have the lease of the vice.
 	Fallback bool `json:",omitempty"`
+	// Link is the index of the interface, recorded before the address is added to it.
+	Link int `json:",omitempty"`
+}
+
+// unitRequest is the request of a unit. Its file is a series of JSON objects, so that a field can be changed with one write.
+type unitRequest struct {
+	// request has no address if the unit is a shared one. Members and Links then complete it.
+	request
+
+	Members []addressunit.Member `json:",omitzero"`
+	Links   map[netip.Addr]int   `json:",omitempty"`
+	// IsInUse reports that clients may use some of the members. One that cannot be added must not end the others then.
+	IsInUse bool `json:",omitempty"`
+
 	// Invocation identifies the start of the unit, and InvocationLink is where systemd shows the current one. A unit that is
 	// masked while it is active loses its stop command and its RuntimeDirectory=, so its request stays behind.
 	Invocation, InvocationLink string `json:",omitempty"`
-
-	// Link is the index of the interface, recorded before the address is added to it.
-	Link int `json:",omitempty"`
 	// IsDetached reports that a process of the unit keeps the address now.
 	IsDetached bool `json:",omitempty"`
-	// Failure says why the holder has given the address up.
+	// Failure says why the holder has given the unit up.
 	Failure string `json:",omitempty"`
+}
+
+// addresses returns a request for each address of the unit.
+func (r *unitRequest) addresses() []request {
+	if r.IP.IsValid() {
+		return []request{r.request}
+	}
+	all := make([]request, len(r.Members))
+	for i, m := range r.Members {
+		all[i] = r.request
+		all[i].IP, all[i].Interface, all[i].Label, all[i].MAC, all[i].Link = m.IP, m.Interface, m.Label, m.MAC, r.Links[m.IP.Addr()]
+	}
+
+	return all
+}
+
+func (r *request) member() addressunit.Member {
+	return addressunit.Member{IP: r.IP, Interface: r.Interface, Label: r.Label, MAC: r.MAC}
 }
 
 // currentInvocation returns "" if the unit is inactive. The link is not a stable interface, so without it a request stands
 // until its file is removed.
-func (r *request) currentInvocation() string {
+func (r *unitRequest) currentInvocation() string {
 	id, _ := os.Readlink(r.InvocationLink)
 
 	return id
 }
 
 // hasOutlivedUnit reports whether the unit has stopped without withdrawing the request.
-func (r *request) hasOutlivedUnit() bool {
+func (r *unitRequest) hasOutlivedUnit() bool {
 	return r.Invocation != "" && r.Invocation != r.currentInvocation()
 }
 
 // requestFile is an open request. The holder changes or announces the address only while it has locked the file.
 type requestFile struct{ *os.File }
 
-func openRequest(dir string, ip netip.Addr) (requestFile, error) {
-	file, err := os.OpenFile(addressunit.RequestPath(dir, ip), os.O_RDWR|os.O_APPEND, 0)
+func openRequest(dir, instance string) (requestFile, error) {
+	file, err := os.OpenFile(addressunit.RequestPath(dir, instance), os.O_RDWR|os.O_APPEND, 0)
 
 	return requestFile{file}, err
 }
 
-func (f requestFile) read() (r request, err error) {
-	for decoder := json.NewDecoder(f); err == nil && decoder.More(); {
+func (f requestFile) read() (r unitRequest, err error) {
+	for decoder := json.NewDecoder(io.NewSectionReader(f, 0, math.MaxInt64)); err == nil && decoder.More(); {
 		err = decoder.Decode(&r)
 	}
 
 	return r, err
 }
 
-func (f requestFile) add(fields request) error { return json.NewEncoder(f).Encode(fields) }
+func (f requestFile) add(fields unitRequest) error { return json.NewEncoder(f).Encode(fields) }
 
 // lock locks the file and reports whether the request still stands.
 func (f requestFile) lock() bool {
-	var stat unix.Stat_t
-	fd := int(f.Fd())
+	return unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB) == nil && f.isLinked()
+}
 
-	return unix.Flock(fd, unix.LOCK_SH|unix.LOCK_NB) == nil && unix.Fstat(fd, &stat) == nil && stat.Nlink > 0
+func (f requestFile) isLinked() bool {
+	var stat unix.Stat_t
+
+	return unix.Fstat(int(f.Fd()), &stat) == nil && stat.Nlink > 0
+}
+
+func (f requestFile) isLockedByStop() bool {
+	return unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB) != nil
 }
 
 func (f requestFile) unlock() { _ = unix.Flock(int(f.Fd()), unix.LOCK_UN) }
 
-// start saves the request and waits until the holder has added the address. It asks again if the holder restarts.
-func start(ctx context.Context, dir string, r request) error {
-	path := addressunit.RequestPath(dir, r.IP.Addr())
+// heldElsewhere returns those of the addresses that another unit has too, because they are on their way from one unit to the other.
+func heldElsewhere(dir, instance string, all []request) map[netip.Addr]bool {
+	held := map[netip.Addr]bool{}
+	entries, _ := os.ReadDir(dir) // no directory, no unit
+	for _, entry := range entries {
+		ip, notSingle := netip.ParseAddr(entry.Name())
+		isAsked := func(r request) bool { return r.IP.Addr() == ip }
+		if !entry.IsDir() || entry.Name() == instance || notSingle == nil && !slices.ContainsFunc(all, isAsked) {
+			continue
+		}
+		file, err := openRequest(dir, entry.Name())
+		if err != nil {
+			held[ip] = notSingle == nil // its unit has a process of its own
+
+			continue
+		}
+		other, _ := file.read()
+		_ = file.Close()
+		if other.hasOutlivedUnit() {
+			continue
+		}
+		for _, r := range other.addresses() {
+			held[r.IP.Addr()] = held[r.IP.Addr()] || r.Link != 0
+		}
+	}
+
+	return held
+}
+
+// refusedError is the holder's reason why it has not added an address.
+type refusedError struct{ error }
+
+// start saves the request and waits until the holder has added the addresses.
+func start(ctx context.Context, dir, instance string, r unitRequest) error {
 	r.Invocation = r.currentInvocation()
+	if r.Members != nil {
+		held := heldElsewhere(dir, instance, r.addresses())
+		r.IsInUse = slices.ContainsFunc(r.Members, func(m addressunit.Member) bool { return held[m.IP.Addr()] })
+	}
 	text, err := json.Marshal(r)
 	if err == nil {
-		err = atomicfile.Write(path, text, atomicfile.Options{Mode: 0o600})
+		err = atomicfile.Write(addressunit.RequestPath(dir, instance), text, atomicfile.Options{Mode: 0o600})
 	}
 	if err != nil {
 		return fmt.Errorf("save the request: %w", err)
 	}
+	err = awaitHolder(ctx, dir, instance)
+	if _, isRefused := errors.AsType[refusedError](err); isRefused && r.IsInUse { // the holder reports it, and tries again
+		return nil
+	}
+
+	return err
+}
+
+// reload gives an active shared unit another list. It first removes the addresses that leave or change, and then waits for the new ones.
+func reload(ctx context.Context, dir, instance string, members []addressunit.Member, remove func([]request) error) error {
+	file, err := openRequest(dir, instance)
+	if err != nil {
+		return fmt.Errorf("change the request: %w", err)
+	}
+	defer func() { _ = file.Close() }()
+	r, err := file.read()
+	if err != nil {
+		return fmt.Errorf("change the request: %w", err)
+	}
+	kept, links := []addressunit.Member{}, map[netip.Addr]int{}
+	for _, one := range r.addresses() {
+		if slices.Contains(members, one.member()) {
+			kept = append(kept, one.member())
+		} else {
+			links[one.IP.Addr()] = 0
+		}
+	}
+	if len(links) > 0 {
+		err = file.add(unitRequest{Members: kept, IsInUse: true})
+		_ = awaitHolder(ctx, dir, reloadPrefix+instance) // a holder that does not answer renews nothing
+		latest, _ := file.read()
+		r.Links = latest.Links
+		dropped := slices.DeleteFunc(r.addresses(), func(one request) bool { return slices.Contains(kept, one.member()) })
+		err = errors.Join(err, remove(lastHeld(dir, instance, dropped)))
+	}
+
+	return errors.Join(err, file.add(unitRequest{Members: members, Links: links, IsInUse: true}), awaitHolder(ctx, dir, reloadPrefix+instance))
+}
+
+// lastHeld returns those of a unit's addresses that no other unit has.
+func lastHeld(dir, instance string, all []request) []request {
+	held := heldElsewhere(dir, instance, all)
+
+	return slices.DeleteFunc(all, func(r request) bool { return held[r.IP.Addr()] })
+}
+
+// awaitHolder sends a line to the holder and waits for its answer. It asks again if the holder restarts.
+func awaitHolder(ctx context.Context, dir, line string) (err error) {
 	retries := time.NewTicker(retryInterval)
 	defer retries.Stop()
 	for range holderTimeout / retryInterval {
 		var answer string
-		switch answer, err = askHolder(ctx, dir, r.IP.Addr()); {
+		switch answer, err = askHolder(ctx, dir, line); {
 		case answer == added:
 			return nil
 		case answer != "":
-			return errors.New(answer)
+			return refusedError{errors.New(answer)}
 		}
 		<-retries.C
 	}
@@ -120,13 +243,13 @@ func start(ctx context.Context, dir string, r request) error {
 	return fmt.Errorf("cssc-address.service does not answer: %w; see: systemctl status cssc-address.service", err)
 }
 
-func askHolder(ctx context.Context, dir string, ip netip.Addr) (string, error) {
+func askHolder(ctx context.Context, dir, line string) (string, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", filepath.Join(dir, addressunit.SocketName))
 	if err != nil {
 		return "", err
 	}
 	defer func() { _ = conn.Close() }()
-	if _, err := fmt.Fprintln(conn, ip); err != nil {
+	if _, err := fmt.Fprintln(conn, line); err != nil {
 		return "", err
 	}
 	answer, err := io.ReadAll(conn)
@@ -137,10 +260,10 @@ func askHolder(ctx context.Context, dir string, ip netip.Addr) (string, error) {
 	return string(answer), err
 }
 
-// stop withdraws the request and removes the address, even if the holder is dead or frozen. It waits only for a renewal in
-// progress. If the holder has given the address up, stop returns the reason, so that the unit fails.
-func stop(dir string, ip netip.Addr, remove func(ip netip.Addr, link int) error) error {
-	file, err := openRequest(dir, ip)
+// stop withdraws the request and removes the addresses, even if the holder is dead or frozen. It waits only for a renewal in
+// progress. If the holder has given the unit up, stop returns the reason, so that the unit fails.
+func stop(dir, instance string, remove func([]request) error) error {
+	file, err := openRequest(dir, instance)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -152,9 +275,7 @@ func stop(dir string, ip netip.Addr, remove func(ip netip.Addr, link int) error)
 		return fmt.Errorf("withdraw the request: %w", err)
 	}
 	r, err := file.read()
-	if r.Link != 0 {
-		err = errors.Join(err, remove(ip, r.Link))
-	}
+	err = errors.Join(err, remove(lastHeld(dir, instance, r.addresses())))
 	if r.Failure != "" {
 		err = errors.Join(errors.New(r.Failure), err)
 	}

@@ -8,9 +8,9 @@ import (
 	"io"
 	"io/fs"
 	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,21 +33,18 @@ type server struct {
 	stopUnit func(ctx context.Context, unit string)
 
 	mu       sync.Mutex
-	tasks    map[netip.Addr]*task
-	problems map[netip.Addr]string
+	tasks    map[string]*task
+	problems map[addressunit.Subject]string
 	// working is the number of tasks that have not ended.
 	working int
 }
 
-type task struct {
-	cancel context.CancelCauseFunc
-	done   chan struct{}
-}
-
 // unitPort connects the host of an address to its unit.
 type unitPort struct {
-	// file has no File if the process keeps one address without the holder.
+	// instance is that of the unit. beat is nil, and the file has no File, if the process keeps one address without the holder.
+	instance string
 	file     requestFile
+	beat     *beat
 	onReady  func()
 	onReport func(problem string)
 }
@@ -56,7 +53,7 @@ type unitPort struct {
 func serve(ctx context.Context, k *kernel) error {
 	s := &server{
 		dir: addressunit.RunDir, hold: k.hold, probe: k.probeAll, stopUnit: newStopper().stop,
-		tasks: map[netip.Addr]*task{}, problems: map[netip.Addr]string{},
+		tasks: map[string]*task{}, problems: map[addressunit.Subject]string{},
 	}
 	path := filepath.Join(s.dir, addressunit.SocketName)
 	_ = os.Remove(path) // that of the last process
@@ -90,8 +87,8 @@ func keepAlive(k *kernel, moreLines func() string) {
 func (s *server) run(ctx context.Context, listener net.Listener) error {
 	entries, err := os.ReadDir(s.dir)
 	for _, entry := range entries {
-		if ip, err := netip.ParseAddr(entry.Name()); err == nil {
-			s.begin(ctx, ip, nil)
+		if entry.IsDir() {
+			s.begin(ctx, entry.Name(), nil)
 		}
 	}
 	for err == nil {
@@ -108,85 +105,65 @@ func (s *server) accept(ctx context.Context, conn net.Conn) {
 	var text string
 	_ = conn.SetReadDeadline(time.Now().Add(holderTimeout))
 	_, _ = fmt.Fscanln(conn, &text)
-	if ip, err := netip.ParseAddr(text); err == nil {
-		s.begin(ctx, ip, conn)
-
-		return
-	}
 	var asked addressunit.ProbeRequest
-	if json.Unmarshal([]byte(text), &asked) == nil {
+	switch instance, isReload := strings.CutPrefix(text, reloadPrefix); {
+	case json.Unmarshal([]byte(text), &asked) == nil:
 		_ = json.NewEncoder(conn).Encode(s.probe(ctx, asked)) //nolint:errchkjson // the agent notices a missing answer
+		_ = conn.Close()
+	case !isInstance(instance):
+		_ = conn.Close()
+	case !isReload || !s.passOn(instance, conn):
+		s.begin(ctx, instance, conn)
 	}
-	_ = conn.Close()
 }
 
-// begin replaces the task of an address. client waits for the answer, or is nil.
-func (s *server) begin(ctx context.Context, ip netip.Addr, client io.WriteCloser) {
+// isInstance reports whether the text can name a directory of a unit.
+func isInstance(text string) bool {
+	return text != "" && text[0] != '.' && !strings.ContainsAny(text, "/{")
+}
+
+// passOn gives the client of a reload to the task of its unit, and reports whether there is one.
+func (s *server) passOn(instance string, client io.WriteCloser) bool {
+	s.mu.Lock()
+	t := s.tasks[instance]
+	s.mu.Unlock()
+	if t == nil {
+		return false
+	}
+	select {
+	case t.reloads <- client:
+		return true
+	case <-t.done:
+		return false
+	}
+}
+
+// begin replaces the task of a unit. client waits for the answer, or is nil.
+func (s *server) begin(ctx context.Context, instance string, client io.WriteCloser) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	next := &task{cancel, make(chan struct{})}
+	next := &task{server: s, instance: instance, cancel: cancel, done: make(chan struct{}), reloads: make(chan io.WriteCloser), client: client}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	last := s.tasks[ip]
-	s.tasks[ip] = next
+	last := s.tasks[instance]
+	s.tasks[instance] = next
 	s.working++
 	go func() {
 		defer close(next.done)
-		defer cancel(nil)
 		if last != nil {
 			last.cancel(errReplaced)
 			<-last.done
 		}
-		s.work(ctx, ip, client)
+		next.work(ctx)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.working--
 	}()
 }
 
-// work serves one request. A failure goes to the client if it still waits, and otherwise stops the unit.
-func (s *server) work(ctx context.Context, ip netip.Addr, client io.WriteCloser) {
-	answer := func(text string) {
-		if client != nil {
-			_, _ = io.WriteString(client, text)
-			_ = client.Close()
-			client = nil
-		}
-	}
-	defer answer("")
-	file, err := openRequest(s.dir, ip)
-	if err != nil {
-		answer(err.Error())
-
-		return
-	}
-	defer func() { _ = file.Close() }()
-	r, err := file.read()
-	if r.hasOutlivedUnit() || r.IsDetached {
-		return
-	}
-	if err == nil && r.Failure == "" {
-		err = s.hold(ctx, r, unitPort{file, func() { answer(added) }, func(problem string) { s.report(ip, problem) }})
-		s.report(ip, "")
-	}
-	switch {
-	case errors.Is(context.Cause(ctx), errReplaced), err == nil && r.Failure == "":
-	case err != nil && client != nil:
-		answer(err.Error())
-	default:
-		if err != nil {
-			_ = file.add(request{Failure: err.Error()}) // else the unit stops without a reason
-		}
-		for ctx.Err() == nil && !r.hasOutlivedUnit() && file.lock() {
-			file.unlock()
-			s.stopUnit(ctx, addressunit.Name(ip)) // its stop command reports the failure
-		}
-	}
-}
-
-func (s *server) report(ip netip.Addr, problem string) {
+func (s *server) report(subject addressunit.Subject, problem string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.problems[ip] = problem; problem == "" {
-		delete(s.problems, ip)
+	if s.problems[subject] = problem; problem == "" {
+		delete(s.problems, subject)
 	}
 }

@@ -28,7 +28,7 @@ type heldAddress struct {
 type testServer struct {
 	t       *testing.T
 	dir     string
-	request request
+	request unitRequest
 	held    chan heldAddress
 	stopped chan string
 }
@@ -37,7 +37,7 @@ func newTestServer(t *testing.T) *testServer {
 	t.Helper()
 	r := request{IP: netip.MustParsePrefix("2001:db8::5/64"), Role: "vice", Force: true}
 
-	return &testServer{t, t.TempDir(), r, make(chan heldAddress), make(chan string)}
+	return &testServer{t, t.TempDir(), unitRequest{request: r}, make(chan heldAddress), make(chan string)}
 }
 
 func (s *testServer) ip() netip.Addr { return s.request.IP.Addr() }
@@ -49,7 +49,7 @@ func (s *testServer) run() (exit func()) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	holder := &server{dir: s.dir, tasks: map[netip.Addr]*task{}, problems: map[netip.Addr]string{}}
+	holder := &server{dir: s.dir, tasks: map[string]*task{}, problems: map[addressunit.Subject]string{}}
 	holder.hold = func(ctx context.Context, r request, unit unitPort) error {
 		held := heldAddress{unit, r, make(chan error), make(chan error, 1)}
 		select {
@@ -79,7 +79,7 @@ func (s *testServer) run() (exit func()) {
 	}
 	s.t.Cleanup(exit)
 	// The answer also shows that the holder has read the saved requests.
-	if answer, err := askHolder(s.t.Context(), s.dir, netip.MustParseAddr("192.0.2.9")); err != nil || answer == added {
+	if answer, err := askHolder(s.t.Context(), s.dir, "192.0.2.9"); err != nil || answer == added {
 		s.t.Fatalf("an address without a request: got %q, %v", answer, err)
 	}
 
@@ -93,7 +93,7 @@ func (s *testServer) start() (heldAddress, <-chan error) {
 		s.t.Fatal(err)
 	}
 	result := make(chan error, 1)
-	go func() { result <- start(s.t.Context(), s.dir, s.request) }()
+	go func() { result <- start(s.t.Context(), s.dir, s.ip().String(), s.request) }()
 
 	return <-s.held, result
 }
@@ -102,7 +102,7 @@ func (s *testServer) start() (heldAddress, <-chan error) {
 func (s *testServer) startAndAdd() heldAddress {
 	s.t.Helper()
 	held, result := s.start()
-	err := held.file.add(request{Link: 7})
+	err := held.file.add(unitRequest{request: request{Link: 7}})
 	held.onReady()
 	if err = errors.Join(err, <-result); err != nil || held.request.IP != s.request.IP || held.request.Role != "vice" || !held.request.Force {
 		s.t.Fatalf("start: %v, and the holder got %+v", err, held.request)
@@ -113,8 +113,8 @@ func (s *testServer) startAndAdd() heldAddress {
 
 // stop runs the stop command, and returns the interface from which it has removed the address.
 func (s *testServer) stop() (link int, err error) {
-	err = stop(s.dir, s.ip(), func(_ netip.Addr, from int) error {
-		link = from
+	err = stop(s.dir, s.ip().String(), func(all []request) error {
+		link = all[0].Link
 
 		return nil
 	})
@@ -168,7 +168,7 @@ func TestNextHolderResumes(t *testing.T) {
 	exit()
 	exit = s.run()
 	held := <-s.held
-	if err := held.file.add(request{Link: 8}); err != nil || held.request != s.request {
+	if err := held.file.add(unitRequest{request: request{Link: 8}}); err != nil || held.request != s.request.request {
 		t.Errorf("%v, the next holder got %+v, want %+v", err, held.request, s.request)
 	}
 	exit()
@@ -223,16 +223,16 @@ func TestRequestEndsWithItsUnit(t *testing.T) {
 		t.Fatal(err)
 	}
 	exit := s.run()
-	held := s.startAndAdd()
-	if held.request.hasOutlivedUnit() {
+	saved, _ := s.startAndAdd().file.read()
+	if saved.hasOutlivedUnit() {
 		t.Error("the request of an active unit does not stand")
 	}
 	exit()
-	if err := os.Remove(s.request.InvocationLink); err != nil || !held.request.hasOutlivedUnit() {
+	if err := os.Remove(s.request.InvocationLink); err != nil || !saved.hasOutlivedUnit() {
 		t.Errorf("the request of an inactive unit stands (%v)", err)
 	}
 	s.run()
-	if answer, _ := askHolder(t.Context(), s.dir, s.ip()); answer != "" {
+	if answer, _ := askHolder(t.Context(), s.dir, s.ip().String()); answer != "" {
 		t.Errorf("the next holder answers %q", answer)
 	}
 }
@@ -242,7 +242,8 @@ func TestWrongCommandLines(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{
 		"", "192.0.2.100", "--role spare 192.0.2.100/24", "--start", "--start --stop 192.0.2.100/24", "--serve 192.0.2.100/24", "--stop", "--stop db",
-		"--arp-rate=1 192.0.2.100/24", "--arp-rate=1001 192.0.2.100/24", "--detach --stop 192.0.2.100",
+		"--arp-rate=1 192.0.2.100/24", "--arp-rate=1001 192.0.2.100/24", "--detach --stop 192.0.2.100", "--mac=1 192.0.2.100/24",
+		"--reload 192.0.2.100/24", "--list=a 192.0.2.100/24", "--start --list=a", "--stop --list=../a", "--start --list=a 192.0.2.100/24,,,1",
 	} {
 		if code := run(t.Context(), strings.Fields(line), io.Discard, io.Discard); code != 2 {
 			t.Errorf("%q: exit status %d, want 2", line, code)

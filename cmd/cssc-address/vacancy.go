@@ -12,7 +12,7 @@ import (
 func (k *kernel) probeAll(ctx context.Context, asked addressunit.ProbeRequest) (result addressunit.ProbeResult) {
 	sockets := &socketTable{sockets: map[socketKey]*sharedSocket{}}
 	for _, address := range asked.Addresses {
-		r := request{IP: address.IP, Interface: address.Interface, Rate: asked.Rate}
+		r := request{IP: address.IP, Interface: address.Interface, MAC: address.MAC, Rate: asked.Rate}
 		err := k.withHost(ctx, r, unitPort{}, sockets, func(_ context.Context, host host) error { return probeVacancy(host, &result) })
 		if err != nil {
 			result.Doubt = address.IP.Addr().String() + ": " + err.Error()

@@ -69,9 +69,13 @@ func run(args []string, root string, warn io.Writer) int {
 	}
 	if loaded.Levels.Eligible {
 		for _, a := range loaded.Addresses {
-			addresses = append(addresses, units.Address{Unit: a.Unit(), IP: a.IP, Interface: a.Interface, Target: a.Target, Fallback: a.Fallback})
+			addresses = append(addresses, units.Address{
+				Unit: a.Unit(), IP: a.IP, Interface: a.Interface, Target: a.Target, Fallback: a.Fallback, Label: a.Label, MAC: a.MAC,
+			})
 			for _, target := range a.Targets() {
-				members = append(members, units.GeneratedMember{Unit: a.Unit(), Target: target})
+				if member := (units.GeneratedMember{Unit: a.Unit(), Target: target}); !slices.Contains(members, member) {
+					members = append(members, member)
+				}
 			}
 		}
 		for _, r := range loaded.Resources {

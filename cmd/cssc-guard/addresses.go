@@ -3,28 +3,25 @@ package main
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/address"
+	"github.com/cssc-ha/cssc/internal/addressunit"
 )
 
 // addressRemover removes addresses on its own goroutine, because another program may hold the kernel's lock of the network.
 type addressRemover struct {
-	requests chan []netip.Addr // never closed; capacity 1, because the guard repeats its requests
+	requests chan []string // never closed; capacity 1, because the guard repeats its requests
 }
 
 func newAddressRemover() *addressRemover {
-	return &addressRemover{requests: make(chan []netip.Addr, 1)}
+	return &addressRemover{requests: make(chan []string, 1)}
 }
 
 // request removes the addresses that the units have added. It returns at once.
 func (a *addressRemover) request(names []string) {
-	var all []netip.Addr
-	for _, name := range names {
-		if ip, ok := address.OfUnit(name); ok {
-			all = append(all, ip)
-		}
-	}
+	all := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !addressunit.Is(name) })
 	if len(all) == 0 {
 		return
 	}
@@ -39,9 +36,11 @@ func (a *addressRemover) run(ctx context.Context) {
 		select {
 		case all := <-a.requests:
 			begin := time.Now()
-			for _, ip := range all {
-				_ = address.Remove(ip) // the next request tries again, and the kernel removes it in any case
+			var ips []netip.Addr
+			for _, unit := range all {
+				ips = append(ips, addressunit.Added(addressunit.RunDir, unit)...)
 			}
+			_ = address.RemoveAll(ips) // the next request tries again, and the kernel removes them in any case
 			rest(ctx, min(restFactor*time.Since(begin), defaultTick))
 		case <-ctx.Done():
 			return

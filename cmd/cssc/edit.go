@@ -143,7 +143,7 @@ func (a *app) planEdit(ctx context.Context, agent *connection, e edit.Edit, base
 		p.plan.Steps = nil // a node may still be loading the agreed text
 	}
 	if e.Starts && !flags.force {
-		p.follower.subjects = []string{e.Subject}
+		p.follower.subjects = append([]string{e.Subject}, e.Subjects...)
 	}
 	p.follower.partialOutcome = e.PartialOutcome
 	if p.follower.outcome = e.Outcome(text); e.Invites { // also if the node was listed before, so that a repeated playbook gets it
@@ -187,16 +187,22 @@ func ifGiven[T any](cmd *cobra.Command, flag string, value T) *T {
 
 // completeEntries offers the values of a key in an array of the agreed text.
 func (a *app) completeEntries(array, key string) cobra.CompletionFunc {
-	return completeFirst(func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+	return completeFirst(a.completeNames(array, func(entry tomltext.Entry) []string { return []string{edit.TextOf(entry, key)} }))
+}
+
+func (a *app) completeNames(array string, namesOf func(tomltext.Entry) []string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 		var list []completion
 		if entries := askBriefly(cmd.Context(), a.configHistory).Entries; len(entries) > 0 {
 			if text, err := tomltext.Parse(entries[0].Text); err == nil {
-				list = cli.Map(text.Entries(array), func(entry tomltext.Entry) completion {
-					return completion{edit.TextOf(entry, key), edit.RoleOf(entry)}
-				})
+				for _, entry := range text.Entries(array) {
+					for _, name := range namesOf(entry) {
+						list = append(list, completion{name, edit.RoleOf(entry)})
+					}
+				}
 			}
 		}
 
 		return completeFrom(slices.CompactFunc(list, func(a, b completion) bool { return a.text == b.text }), begun)
-	})
+	}
 }

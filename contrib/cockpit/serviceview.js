@@ -48,10 +48,9 @@ const IDLE = { text: "–" };
 
 // memberEntry describes a unit by its state. The units of a sequence such as promote, and those of an earlier release,
 // have only the outcome of their last start.
-function memberEntry(member, status) {
+function memberEntry(member, service, status) {
 	const at = place(member.target);
 	const entry = { name: member.unit, unit: member.unit, kind: "unit", place: at, reason: member.reason ?? "" };
-	const service = status.services?.find((s) => s.unit === member.unit && s.kind !== "component");
 	if (!service || !LASTING.includes(at.name))
 		return { ...entry, result: idle(at, member.outcome, status.role) ? IDLE : outcome(progress(member, status.run)) };
 	const named = { ...entry, kind: service.kind, name: service.kind === "unit" ? member.unit : service.name };
@@ -60,11 +59,15 @@ function memberEntry(member, status) {
 	return { ...named, service, result: health(service.state), reason: service.reason ?? "" };
 }
 
-// unitEntries adds the services that are kept stopped, which are members of no level.
+// unitEntries adds the services that are kept stopped, which are members of no level. A shared unit has an entry for each address.
 function unitEntries(status) {
 	const kept = (status.services ?? []).filter((service) => service.kept_stopped);
 	const members = (status.members ?? []).filter((member) => !kept.some(({ unit }) => unit === member.unit));
-	return [...members, ...kept].map((member) => memberEntry(member, status));
+	return [...members, ...kept].flatMap((member) => {
+		const own = (status.services ?? []).filter((s) => s.unit === member.unit && s.kind !== "component");
+		const listed = own[0]?.kind === "address" ? own : [own[0]];
+		return listed.map((service) => memberEntry(member, service, status));
+	});
 }
 
 // entriesOf lists the units and the callbacks of a node.

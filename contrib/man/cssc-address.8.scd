@@ -2,11 +2,13 @@ cssc-address(8)
 
 # NAME
 
-cssc-address, cssc-address@.service, cssc-address.service - IP addresses that end with the lease of the master or the vice
+cssc-address, cssc-address@.service, cssc-addresses@.service, cssc-address.service - IP addresses that end with the lease of the master or the vice
 
 # SYNOPSIS
 
 cssc-address@_IP_.service
+
+cssc-addresses@_NAME_.service
 
 cssc-address.service
 
@@ -16,14 +18,25 @@ cssc-address.service
 
 *cssc-address* *--stop* _IP_
 
+*cssc-address* *--list* _NAME_ *--start*|*--reload*|*--stop* [_ADDRESS_...]
+
 *cssc-address* *--detach* [_IP_]
 
 *cssc-address* *--probe* [*--interface* _NAME_] _IP/LENGTH_
 
 # DESCRIPTION
 
-Each _[[address]]_ in *cssc.toml*(5) has its own unit, such as cssc-address@192.0.2.100.service. The unit belongs to the targets of the
+Each _[[address]]_ with _ip_ in *cssc.toml*(5) has its own unit, such as cssc-address@192.0.2.100.service. The unit belongs to the targets of the
 address's role, and can be masked, ordered and given drop-ins like any other.
+
+## Lists
+
+All _ips_ of one role and level share a unit, such as cssc-addresses@master.service, cssc-addresses@master-0.service or
+cssc-addresses@vice-fallback.service. It starts when all its addresses are there, and fails with the first one that fails, which it names.
+Drop-ins of cssc-address@.service do not apply to it, and it cannot have a process of its own.
+
+The agent reloads the unit when its list changes. An address that cannot be added then does not fail the unit: *cssc status* shows it as
+failed, and the program tries again after 10 s. An address that changes only its unit stays on the interface.
 
 ## The lease
 
@@ -79,6 +92,12 @@ no address in that network, the program also adds a route to it, with metric 409
 route with an IPv4 address, and 2 s after the last renewal of an IPv6 address. An IPv6 address is marked as
 deprecated, so that the node's outgoing connections use its own address.
 
+## Virtual MAC
+
+An address with _mac_ is on a macvlan of its interface, such as cssc2.000133, which exists only while the node has such an address.
+Meanwhile an IPv4 address needs arp_ignore=1 and arp_announce=2 on the interface. The program sets both, and restores them afterwards.
+/proc/sys/net must be writable.
+
 # DROP-INS
 
 *cssc-generator*(8) gives an address a process of its own, in a service with Type=notify, if a drop-in of the template or the instance
@@ -94,7 +113,7 @@ cssc-address-early.service is deprecated. It does nothing, and is active with th
 
 # OPTIONS
 
-Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program keeps one address itself until SIGTERM.
+Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the program keeps one address itself until SIGTERM.
 
 *--arp-rate* _NUMBER_
 	The packets per second on the interface, shared with all other addresses of the node, or 0 for no limit. Default:
@@ -115,6 +134,15 @@ Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program kee
 	The interface of the address. By default it is the one that has an address in the same network. Required for the
 	prefix lengths 32 and 128.
 
+*--label* _LABEL_
+	The label of an IPv4 address.
+
+*--list* _NAME_
+	Act for cssc-addresses@_NAME_.service. Each _ADDRESS_ is _IP/LENGTH_[,_INTERFACE_[,_LABEL_[,_MAC_]]].
+
+*--mac* _MAC_
+	The virtual MAC of the address.
+
 *--probe*
 	Find out whether another machine, or another program on this node, has the address. Change nothing. *cssc apply* runs this on the
 	master for each new address.
@@ -124,6 +152,9 @@ Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program kee
 
 *--record* _FILE_
 	Read the lease from this file instead of that of the role.
+
+*--reload*
+	With *--list*, remove the addresses that are no longer listed, and add the new ones.
 
 *--role* _ROLE_
 	The role that has the address, _master_, _vice_, or _vice-or-master_ for an address with fallback. Default: _master_.
@@ -163,6 +194,9 @@ Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program kee
 *CSSC_ARP_RATE*, *CSSC_CONNECTIONS*
 	Set by *cssc-generator*(8): the default of *--arp-rate*, and whether a stop is to _reset_ or _keep_ the TCP connections.
 
+*CSSC_LABEL*, *CSSC_MAC*
+	Set by *cssc-generator*(8): the defaults of *--label* and *--mac*.
+
 # FILES
 
 /run/cssc/lease, /run/cssc/vice-lease
@@ -177,7 +211,10 @@ Without *--serve*, *--start*, *--stop*, *--probe* or *--detach*, the program kee
 /run/cssc-address/rate-\*
 	The recent packets of all addresses on an interface.
 
-/run/cssc-address/_IP_/request
+/run/cssc-address/saved-\*
+	The settings of an interface before it got a macvlan.
+
+/run/cssc-address/_IP_/request, /run/cssc-address/_NAME_/request
 	The request of an active unit. cssc-address.service reads these files after a restart.
 
 # DIAGNOSTICS
@@ -198,7 +235,7 @@ Show where an address is:
 
 	$ *ip address show to 192.0.2.100*
 
-Set *--force* for all addresses, with *systemctl edit cssc-address@.service* on every node:
+Set *--force* for all addresses, with *systemctl edit cssc-address@.service* and *cssc-addresses@.service* on every node:
 
 ```
 [Service]

@@ -202,11 +202,12 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	Remove *stopped*. If it is not set, start the unit where it should run and has
 	failed or was stopped with *systemctl*. The command waits until the checks pass.
 
-*cssc address add* _IP_[/_LENGTH_]
+*cssc address add* _IP_[/_LENGTH_]...
 	Add an _[[address]]_. Without _LENGTH_, it has that of this node's network. The command is refused if
 	the address is in use, or if a node that may take a role has no interface for it.
 	It exits with 6 if another node cannot connect to a checked port on the new address.
 	UDP is not tested. Bind a UDP server to the address: on 0.0.0.0 it may answer from the node's own one.
+	Several new addresses form a list, and a new address joins a list that has its settings.
 
 	*--role* _ROLE_
 		_master_ (the default) or _vice_.
@@ -220,8 +221,14 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	*--fallback*
 		Give the address of the vice to the master while there is no vice.
 
-*cssc address remove* _IP_
-	Remove an _[[address]]_. Its connections end.
+	*--label* _LABEL_
+		Give an IPv4 address this label.
+
+	*--mac* _MAC_
+		Give the address this virtual MAC.
+
+*cssc address remove* _IP_...
+	Remove addresses. Their connections end.
 
 *cssc node add* _NAME_=_ADDRESS_
 	Add a _[[node]]_, and print the command with which it joins. That command contains the key of the cluster.

@@ -25,6 +25,9 @@ const (
 	ConnectionsVariable = "CSSC_CONNECTIONS"
 	// RateVariable is the number of ARP or NDP packets per second and interface, or 0 for no limit.
 	RateVariable = "CSSC_ARP_RATE"
+	// LabelVariable and MACVariable are the label and the virtual MAC of a unit's only address.
+	LabelVariable = "CSSC_LABEL"
+	MACVariable   = "CSSC_MAC"
 	// DefaultARPRate leaves room for the kernel's own packets below the 15 at which a switch with ARP inspection disables the port.
 	DefaultARPRate = 12
 	// MinARPRate is the lowest value of limits.arp_rate.
@@ -37,16 +40,14 @@ const (
 	prefix = names.AddressPrefix
 	suffix = ".service"
 
-	separator = " | "
-	// maxProblems keeps a status within the 4096 bytes that systemd reads.
-	maxProblems = 30
+	separator        = " | "
+	problemSeparator = " / "
+	// maxStatus keeps a status within the 4096 bytes that systemd reads.
+	maxStatus = 3500
 )
 
 // Name returns the unit of an address, such as "cssc-address@192.0.2.100.service".
 func Name(ip netip.Addr) string { return prefix + ip.String() + suffix }
-
-// SharedName returns a unit that has many addresses, such as "cssc-addresses@master.service".
-func SharedName(instance string) string { return names.SharedPrefix + instance + suffix }
 
 // Parse is the inverse of Name.
 func Parse(unit string) (ip netip.Addr, ok bool) {
@@ -59,23 +60,39 @@ func Parse(unit string) (ip netip.Addr, ok bool) {
 	return ip, err == nil
 }
 
-// Is reports whether the unit is that of an address.
+// Is reports whether the unit is that of an address, or a shared one.
 func Is(unit string) bool {
 	_, ok := Parse(unit)
 
-	return ok
+	return ok || IsShared(unit)
 }
 
-// RequestPath returns the file below dir with which an active unit requests its address.
-func RequestPath(dir string, ip netip.Addr) string { return filepath.Join(dir, ip.String(), "request") }
+// Instance returns the part of a unit's name that also names its directory in RunDir.
+func Instance(unit string) string {
+	_, instance, _ := strings.Cut(strings.TrimSuffix(unit, suffix), "@")
 
-// Requested returns the addresses that have a request below dir.
+	return instance
+}
+
+// OfInstance is the inverse of Instance.
+func OfInstance(instance string) string {
+	if ip, err := netip.ParseAddr(instance); err == nil {
+		return Name(ip)
+	}
+
+	return SharedName(instance)
+}
+
+// RequestPath returns the file below dir with which an active unit requests its addresses.
+func RequestPath(dir, instance string) string { return filepath.Join(dir, instance, "request") }
+
+// Requested returns the addresses that have a request of their own below dir.
 func Requested(dir string) []netip.Addr {
 	var all []netip.Addr
 	entries, _ := os.ReadDir(dir) // no directory, no request
 	for _, entry := range entries {
 		if ip, err := netip.ParseAddr(entry.Name()); err == nil {
-			if _, err := os.Stat(RequestPath(dir, ip)); err == nil {
+			if _, err := os.Stat(RequestPath(dir, ip.String())); err == nil {
 				all = append(all, ip)
 			}
 		}
@@ -84,23 +101,38 @@ func Requested(dir string) []netip.Addr {
 	return all
 }
 
-// Status returns the status text of the holder. A change of the number of requests makes the agent check the units.
-func Status(requests int, problems map[netip.Addr]string) string {
-	parts := []string{"addresses: " + strconv.Itoa(requests)}
-	for _, ip := range slices.SortedFunc(maps.Keys(problems), netip.Addr.Compare) {
-		parts = append(parts, ip.String()+": "+problems[ip])
-	}
-
-	return strings.Join(parts[:min(len(parts), 1+maxProblems)], separator)
+// Subject is an address of a unit.
+type Subject struct {
+	Instance string
+	IP       netip.Addr
 }
 
-// Problems returns the problems in a status text of the holder, by unit.
+// Status returns the status text of the holder. A change of the number of requests makes the agent check the units.
+func Status(requests int, problems map[Subject]string) string {
+	text := []byte("addresses: " + strconv.Itoa(requests))
+	for _, subject := range slices.SortedFunc(maps.Keys(problems), func(a, b Subject) int { return a.IP.Compare(b.IP) }) {
+		part := subject.IP.String() + ": " + problems[subject]
+		if subject.Instance != subject.IP.String() {
+			part = subject.Instance + ": " + part
+		}
+		if len(text)+len(part) > maxStatus {
+			break
+		}
+		text = append(text, separator+part...)
+	}
+
+	return string(text)
+}
+
+// Problems returns the problems in a status text of the holder, by unit. Those of a shared unit begin with their addresses.
 func Problems(status string) map[string]string {
 	problems := map[string]string{}
 	for part := range strings.SplitSeq(status, separator) {
-		address, problem, _ := strings.Cut(part, ": ")
-		if ip, err := netip.ParseAddr(address); err == nil {
-			problems[Name(ip)] = problem
+		instance, problem, _ := strings.Cut(part, ": ")
+		address, _, _ := strings.Cut(problem, ": ")
+		unit := OfInstance(instance)
+		if _, err := netip.ParseAddr(address); err == nil || !IsShared(unit) {
+			problems[unit] = strings.TrimPrefix(problems[unit]+problemSeparator+problem, problemSeparator)
 		}
 	}
 

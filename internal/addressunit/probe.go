@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 )
 
-// SocketName is the holder's socket in RunDir. A client sends one line: an address that it has requested, or a ProbeRequest.
+// SocketName is the holder's socket in RunDir. A client sends one line: the instance of a unit with a request, or a ProbeRequest.
 const SocketName = "socket"
 
 // ProbeRequest asks the holder who has the addresses. It changes nothing.
@@ -22,6 +22,7 @@ type ProbeRequest struct {
 type ProbedAddress struct {
 	IP        netip.Prefix `json:"ip"`
 	Interface string       `json:"interface,omitempty"`
+	MAC       string       `json:"mac,omitempty"`
 }
 
 // ProbeResult answers a ProbeRequest.

@@ -38,9 +38,9 @@ func isWanted(settings history.Settings, service string) bool {
 // needs returns the units without which a client of the service is not served.
 func needs(settings history.Settings, service string) []string {
 	units := []string{unitOf(service)}
-	if settings.Has("address") {
-		units = append(units, addressUnit)
-	}
+	units = append(units, map[string][]string{
+		"yes": {addressUnit}, "list": {sharedUnit}, "two": {sharedUnit}, "split": {addressUnit, sharedUnit},
+	}[settings["address"]]...)
 	if settings.Has("resource") && settings.Role(service) == "master" {
 		units = append(units, resourceUnit)
 	}
@@ -56,12 +56,12 @@ func (m *machine) serves(service string) bool {
 	s := m.system
 	for _, name := range needs(s.run.settings, service) {
 		u := s.systemd.unit(name)
-		if !u.works() || name == addressUnit && !s.holds(name) || u.short == database && !u.isAcknowledging {
+		if !u.works() && name != addressUnit && name != sharedUnit || u.short == database && !u.isAcknowledging {
 			return false
 		}
 	}
 
-	return true
+	return !slices.ContainsFunc(s.run.settings.MasterAddresses(), func(address string) bool { return !s.holds(address) })
 }
 
 func (j *judge) isServed(service string) bool {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/lease"
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/internal/watchdog"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -103,11 +104,11 @@ func (g *guard) starve(lastFeed time.Duration) {
 // holds reports whether cssc-address has an address on the interface.
 func (s *system) holds(address string) bool {
 	record := s.run.lease
-	if address == viceAddressUnit {
+	if address == history.ViceAddress {
 		record = s.run.viceLease
 	}
 
-	return s.systemd.unit(address).isActive() && record.Held && s.leaseNow() < record.Until
+	return s.systemd.requests(address) && record.Held && s.leaseNow() < record.Until
 }
 
 // watchdogPort is the guard's socket, and the count of resets.

@@ -3,6 +3,7 @@ package simulation
 import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 )
 
 // faultWebClosed is a firewall that drops the connections of other machines to the web server. The judge's clients pass it, so the
@@ -17,7 +18,7 @@ func (k *check) isProbe() bool {
 // passesProbe connects to the web server on the master's address, or pings that address. No process listens outside its unit.
 func (k *check) passesProbe(from *system) bool {
 	holder := from.world.find(func(m *machine) bool {
-		return m.isRunning() && m.system.holds(addressUnit) && (m.system == from || !m.has(faultNoCarrier) && !from.has(faultNoCarrier))
+		return m.isRunning() && m.system.holds(history.MasterAddress) && (m.system == from || !m.has(faultNoCarrier) && !from.has(faultNoCarrier))
 	})
 	switch {
 	case holder == nil || k.Check.Kind == checkwire.KindListener:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -50,7 +51,7 @@ func (j *judge) checkReaders() {
 			continue
 		}
 		limit := maxReadLag + max(j.longestLease, 2*time.Second) + writeInterval
-		if m.system.holds(viceAddressUnit) && min(m.dataAge(), j.world.now()-j.node(m).readableAt) > limit {
+		if m.system.holds(history.ViceAddress) && min(m.dataAge(), j.world.now()-j.node(m).readableAt) > limit {
 			text := fmt.Sprintf("%s has the address of the vice, and data that are %v old", m.name, m.dataAge().Round(time.Second))
 			j.report(Violation{Invariant: InvariantCurrentData, Text: text}, m, database)
 		}

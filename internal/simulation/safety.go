@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -53,7 +54,7 @@ func (j *judge) checkExclusion() {
 
 func (j *judge) checkPair(a, b *system) {
 	isExcused := j.ever["available"] && j.excusesTwoMasters(a.machine, b.machine)
-	if a.holds(viceAddressUnit) && b.holds(viceAddressUnit) && !isExcused {
+	if a.holds(history.ViceAddress) && b.holds(history.ViceAddress) && !isExcused {
 		text := fmt.Sprintf("%s and %s both have the address of the vice", b.name, a.name)
 		j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: []string{"vice-address"}}, a.machine, "")
 	}
@@ -77,7 +78,7 @@ func (j *judge) masterWork(s *system) *unit {
 	for _, u := range s.systemd.units {
 		switch {
 		case !u.isRunning(), !u.isOfMaster, u.isKilled && !u.has(faultStuck):
-		case u.name == addressUnit && !s.holds(addressUnit):
+		case len(u.addresses) > 0 && !(u.isActive() && s.holds(u.addresses[0])):
 		case u.state == unitDeactivating && u.has(faultStuck) && !j.always["require_stopped"] &&
 			j.node(s.machine).silentAt >= u.stoppedAt-j.longestLease:
 			// The exception of cssc-safety(7): a stop that outlasts a lost lease on an unreachable node.
@@ -111,6 +112,20 @@ func (j *judge) noteKill(u *unit, by stopper) {
 	if by == byAgent && u.has(faultBusy) && !u.isOfMaster && !u.isHung && !u.has(faultStuck) && !u.has(faultSlowStop) {
 		text := fmt.Sprintf("%s kills %s, which is only busy, with its unsaved writes", u.system.name, u.name)
 		j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:memory"}}, u.system.machine, u.short)
+	}
+}
+
+// noteRelease follows the change by which a unit lets addresses go. One that the node's configuration still has must have another unit.
+func (j *judge) noteRelease(u *unit, addresses []string) {
+	d := &u.system.systemd
+	for _, address := range addresses {
+		for _, next := range d.units {
+			if next != u && slices.Contains(d.addresses[next.name], address) && !d.requests(address) && d.mayStart(next.name) &&
+				u.system.hasLease() && next.stoppedAt <= u.startedAt && !u.system.isStopping {
+				text := fmt.Sprintf("%s interrupts %s on its way from %s to %s", u.system.name, address, u.name, next.name)
+				j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:connections"}}, u.system.machine, "")
+			}
+		}
 	}
 }
 

@@ -23,6 +23,8 @@ type systemd struct {
 	marker  string
 	members map[levels.Target][]string
 	stopped []string
+	// addresses are the generator's lists for the units of addresses.
+	addresses map[string][]string
 	// changed is closed at the next change of a unit. It is nil while nothing waits.
 	changed chan struct{}
 	// isWatched reports that the agent hears of changes of units. A task suspends that, and tells the agent at its end.
@@ -73,6 +75,7 @@ func (d *systemd) generate() {
 	}
 	before := d.members
 	d.marker, d.members, d.stopped = activeconfig.Marker(c), map[levels.Target][]string{}, nil
+	d.addresses = map[string][]string{}
 	if c.Levels.Eligible {
 		d.addMembers(c)
 	}
@@ -103,10 +106,19 @@ func (d *systemd) addMembers(c *config.Config) {
 		}
 	}
 	for _, address := range c.Addresses {
+		unit := address.Unit()
+		if d.addresses[unit] = append(d.addresses[unit], address.IP.Addr().String()); len(d.addresses[unit]) > 1 {
+			continue
+		}
 		for _, target := range address.Targets() {
-			add(target, address.Unit())
+			add(target, unit)
 		}
 	}
+}
+
+// requests reports whether an active unit has the address.
+func (d *systemd) requests(address string) bool {
+	return slices.ContainsFunc(d.units, func(u *unit) bool { return u.isActive() && slices.Contains(u.addresses, address) })
 }
 
 // isOf reports whether a target of a group wants the unit.

@@ -12,6 +12,7 @@ import (
 // The units that are no services.
 const (
 	addressUnit     = "cssc-address@" + history.MasterAddress + ".service"
+	sharedUnit      = "cssc-addresses@master.service"
 	viceAddressUnit = "cssc-address@" + history.ViceAddress + ".service"
 	resourceUnit    = "cssc-resource@fs.service"
 	monitorUnit     = "cssc-monitor@fs.service"
@@ -60,6 +61,9 @@ type unit struct {
 	name   string
 	// short is the name in steps and faults.
 	short string
+
+	// addresses are those of its last start or reload.
+	addresses []string
 
 	// hadFile is what systemd last knew about its file.
 	hadFile bool
@@ -146,7 +150,7 @@ func (u *unit) later(delay time.Duration, do func()) {
 // start begins the start of a unit that does not run.
 func (u *unit) start() {
 	u.isHung, u.isOverdue, u.isKilled, u.hasPassed = false, false, false, false
-	u.startedAt = u.system.world.now()
+	u.startedAt, u.addresses = u.system.world.now(), u.system.systemd.addresses[u.name]
 	u.isOfMaster = u.system.systemd.isOf("master", u.name) && u.name != viceAddressUnit && u.name != monitorUnit
 	u.enter(unitActivating)
 	u.system.guard.noteStart(u)

@@ -155,7 +155,10 @@ func (u *unit) stopJob(action levels.StopUnits) job {
 	case action.Kill:
 		u.kill(byAgent)
 	default:
-		u.stop(byAgent)
+		wasActive := u.isActive()
+		if u.stop(byAgent); wasActive && u.system.systemd.addresses[u.name] == nil {
+			u.system.world.judge.noteRelease(u, u.addresses)
+		}
 	}
 
 	return func() levels.Member {
@@ -183,6 +186,23 @@ func (f unitsPort) Restart(ctx context.Context, name string) error {
 		}
 		if err == nil && !u.isActive() {
 			return errNotRestarted
+		}
+
+		return err
+	})
+}
+
+// ReloadUnit gives a shared unit its new list.
+func (f unitsPort) ReloadUnit(ctx context.Context, name string) (string, error) {
+	return "", f.p.do(func() (err error) {
+		u := f.p.systemd.load(name)
+		for err == nil && u.state == unitActivating {
+			err = f.p.systemd.wait(ctx, f.p)
+		}
+		if before := u.addresses; err == nil && u.isActive() {
+			u.addresses = f.p.systemd.addresses[name]
+			f.p.world.judge.noteRelease(u, before)
+			f.p.world.judge.checkExclusion()
 		}
 
 		return err

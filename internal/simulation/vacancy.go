@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 )
 
 // With two_node = "available", the fault "isolate" also separates a machine from the clients' network, and a cut does not.
@@ -18,9 +19,9 @@ type proberPort struct{ p *process }
 func (r proberPort) Probe(ctx context.Context, _ addressunit.ProbeRequest) (result addressunit.ProbeResult) {
 	p := r.p
 	err := p.do(func() error {
-		result = addressunit.ProbeResult{HasLink: !p.has(faultNoCarrier), IsHeld: p.holds(addressUnit)}
+		result = addressunit.ProbeResult{HasLink: !p.has(faultNoCarrier), IsHeld: p.holds(history.MasterAddress)}
 		user := p.world.find(func(other *machine) bool {
-			return other != p.machine && other.isRunning() && other.system.holds(addressUnit) && p.sharesNetworkWith(other)
+			return other != p.machine && other.isRunning() && other.system.holds(history.MasterAddress) && p.sharesNetworkWith(other)
 		})
 		switch {
 		case p.world.plant == plantFalseAnswer && !p.hasLease():
@@ -46,7 +47,7 @@ func (m *machine) isOffNetwork() bool { return m.has(faultNoCarrier) || m.has(fa
 
 // followVacancy notes each moment at which a probe would not find a master on the machine.
 func (j *judge) followVacancy(m *machine) {
-	if !m.isRunning() || m.isOffNetwork() || m.hasLease() && !m.system.holds(addressUnit) {
+	if !m.isRunning() || m.isOffNetwork() || m.hasLease() && !m.system.holds(history.MasterAddress) {
 		j.hiddenAt = j.world.now()
 	}
 }
@@ -68,7 +69,7 @@ func (j *judge) excusesTwoMasters(a, b *machine) bool {
 // couldClaim reports whether the machine may take over by a probe.
 func (j *judge) couldClaim(m *machine) bool {
 	isInTheWay := func(other *machine) bool {
-		return other != m && other.isRunning() && (other.system.holds(addressUnit) || other.agent() != nil && other.reaches(m))
+		return other != m && other.isRunning() && (other.system.holds(history.MasterAddress) || other.agent() != nil && other.reaches(m))
 	}
 
 	return j.always["available"] && !j.ever["blind"] && j.node(m).trustsProbe && !j.node(m).isWiped && j.world.find(isInTheWay) == nil

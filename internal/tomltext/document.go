@@ -109,10 +109,14 @@ func (d *Document) Set(array string, index int, field Field) error {
 	table := EntryPath(KeyPath("", array), index)
 	path, text := KeyPath(table, field.Key), d.text
 	value := slices.IndexFunc(d.layout.Values, func(s Span) bool { return s.Path == path })
+	old, wasList := d.Entries(array)[index][field.Key].([]any)
+	next, isList := field.Value.([]any)
 	switch own := d.statements(table); {
 	case len(own) == 0: // an inline table
 	case field.Value == nil:
 		text = d.without(d.statements(path), false)
+	case wasList && isList:
+		text = d.withItems(path, old, next)
 	case value >= 0:
 		text = text[:d.layout.Values[value].Start] + literal(field.Value) + text[d.layout.Values[value].End:]
 	default:

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -19,35 +21,52 @@ const AddressArray = "address"
 
 // AddressFlags are the flags of cssc address add. Those that are not given are empty or nil.
 type AddressFlags struct {
-	Role             string
-	Interface, Level *string
-	Fallback         *bool
+	Role                         string
+	Interface, Level, Label, MAC *string
+	Fallback                     *bool
 }
 
-// AddAddress returns the edit that adds IP[/LENGTH] or changes its settings.
-func AddAddress(address string, flags AddressFlags) (_ Edit, err error) {
-	options := &addressOptions{localInterfaces: config.Interfaces}
-	if options.ip, options.bits, err = parseServiceAddress(address); err != nil {
-		return Edit{}, cli.Prefixed("address add", err)
+// AddAddress returns the edit that adds each IP[/LENGTH] or changes its settings.
+func AddAddress(addresses []string, flags AddressFlags) (Edit, error) {
+	common := addressOptions{localInterfaces: config.Interfaces, isOneOfMany: len(addresses) > 1}
+	all, ips := make([]addressOptions, len(addresses)), make([]netip.Addr, len(addresses))
+	flagsErr := common.readFlags(flags)
+	var hints []string
+	for i, address := range addresses {
+		var err error
+		all[i] = common
+		if all[i].ip, all[i].bits, err = parseServiceAddress(address); err != nil {
+			return Edit{}, cli.Prefixed("address add", err)
+		}
+		if ips[i] = all[i].ip; hints == nil {
+			hints = all[i].interfaceHints(strings.TrimSpace(address))
+		}
 	}
-	if err := options.readFlags(flags); err != nil {
-		return Edit{}, err
-	}
-	e := addressEdit("address add", options.ip)
-	e.Starts = true
-	e.change, e.InvalidHints = options.put, options.interfaceHints(strings.TrimSpace(address))
+	e := addressEdit("address add", ips)
+	e.Starts, e.InvalidHints = true, hints
+	e.change = func(text *tomltext.Document, _ []int) error {
+		for _, options := range all {
+			if err := options.put(text); err != nil {
+				return err
+			}
+		}
 
-	return e, nil
+		return nil
+	}
+
+	return e, flagsErr
 }
 
-// RemoveAddress returns the edit that removes IP[/LENGTH].
-func RemoveAddress(address string) (Edit, error) {
-	ip, _, err := parseServiceAddress(address)
-	if err != nil {
-		return Edit{}, cli.Prefixed("address remove", err)
+// RemoveAddress returns the edit that removes each IP[/LENGTH].
+func RemoveAddress(addresses []string) (_ Edit, err error) {
+	ips := make([]netip.Addr, len(addresses))
+	for i, address := range addresses {
+		if ips[i], _, err = parseServiceAddress(address); err != nil {
+			return Edit{}, cli.Prefixed("address remove", err)
+		}
 	}
 
-	return addressEdit("address remove", ip), nil
+	return addressEdit("address remove", ips), nil
 }
 
 // addressOptions are the wanted settings of an address. What is not given keeps its value.
@@ -57,23 +76,85 @@ type addressOptions struct {
 	bits            int
 	role, link      string
 	other           []tomltext.Field
+	isOneOfMany     bool
 	localInterfaces func() ([]config.Interface, error)
 }
 
-// addressEdit returns an edit that removes the address.
-func addressEdit(action string, ip netip.Addr) Edit {
+// addressEdit returns an edit that removes the addresses.
+func addressEdit(action string, ips []netip.Addr) Edit {
+	subject, more, is, follows := ips[0].String(), "", "is", "follows"
+	if len(ips) > 1 {
+		more, is, follows = fmt.Sprintf(" and %d more", len(ips)-1), "are", "follow"
+	}
+
 	return Edit{
-		Action: action, Subject: ip.String(), array: AddressArray,
-		isSubject: func(entry tomltext.Entry) bool { return prefixOf(entry).Addr() == ip },
-		change:    func(text *tomltext.Document, found []int) error { return removeEntries(text, AddressArray, found) },
+		Action: action, Subject: subject + more, Subjects: cli.Map(ips, netip.Addr.String), array: AddressArray, isSubject: hasAnyOf(ips...),
+		change: func(text *tomltext.Document, found []int) error { return removeAddresses(text, found, ips...) },
 		outcome: func(entries []tomltext.Entry) string {
 			if len(entries) == 0 {
-				return ip.String() + " is removed from the cluster"
+				return fmt.Sprintf("%s%s %s removed from the cluster", subject, more, is)
 			}
+			if len(ips) == 1 {
+				subject = prefixIn(entries[0], ips[0]).String()
+			}
+			roles := slices.Compact(slices.Sorted(slices.Values(cli.Map(entries, RoleOf))))
 
-			return fmt.Sprintf("%s follows the %s", prefixOf(entries[0]), RoleOf(entries[0]))
+			return fmt.Sprintf("%s%s %s the %s", subject, more, follows, strings.Join(roles, " or the "))
 		},
 	}
+}
+
+// AddressesOf returns the ip or the ips of an entry.
+func AddressesOf(entry tomltext.Entry) []string {
+	if list, isList := entry["ips"].([]any); isList {
+		return cli.Map(list, func(item any) string { return fmt.Sprint(item) })
+	}
+
+	return []string{TextOf(entry, "ip")}
+}
+
+func addressOf(text string) netip.Addr {
+	prefix, _ := netip.ParsePrefix(text) // an invalid one matches no address
+
+	return prefix.Addr()
+}
+
+func hasAnyOf(ips ...netip.Addr) func(tomltext.Entry) bool {
+	return func(entry tomltext.Entry) bool {
+		return slices.ContainsFunc(AddressesOf(entry), func(text string) bool { return slices.Contains(ips, addressOf(text)) })
+	}
+}
+
+// prefixIn returns the address with the length that the entry gives it, or the zero value.
+func prefixIn(entry tomltext.Entry, ip netip.Addr) netip.Prefix {
+	for _, text := range AddressesOf(entry) {
+		if prefix, _ := netip.ParsePrefix(text); prefix.Addr() == ip {
+			return prefix
+		}
+	}
+
+	return netip.Prefix{}
+}
+
+func listSetting(ips []string) tomltext.Field {
+	return setting("ips", cli.Map(ips, func(ip string) any { return ip }))
+}
+
+// removeAddresses removes the addresses from the found entries, and the entries that have no others.
+func removeAddresses(text *tomltext.Document, found []int, ips ...netip.Addr) (err error) {
+	for _, i := range slices.Backward(found) {
+		rest := slices.DeleteFunc(AddressesOf(text.Entries(AddressArray)[i]), func(one string) bool { return slices.Contains(ips, addressOf(one)) })
+		if len(rest) == 0 {
+			err = text.Remove(AddressArray, i)
+		} else {
+			err = text.Set(AddressArray, i, listSetting(rest))
+		}
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // interfaceHints names the option if no network of this node has the address. The agent only knows the key of the file.
@@ -86,12 +167,6 @@ func (o *addressOptions) interfaceHints(address string) []string {
 		"list the interfaces of a node: ip -brief address",
 		"if the address is right, name its interface: cssc address add " + shell.Quote(address) + " --interface NAME",
 	}
-}
-
-func prefixOf(entry tomltext.Entry) netip.Prefix {
-	prefix, _ := netip.ParsePrefix(TextOf(entry, "ip")) // an invalid one matches no address
-
-	return prefix
 }
 
 // parseServiceAddress returns -1 for a missing length.
@@ -116,6 +191,12 @@ func (o *addressOptions) readFlags(flags AddressFlags) (err error) {
 		o.link = strings.TrimSpace(*flags.Interface)
 		o.other = append(o.other, unlessEmpty("interface", o.link))
 	}
+	if flags.Label != nil {
+		o.other = append(o.other, unlessEmpty("label", strings.TrimSpace(*flags.Label)))
+	}
+	if flags.MAC != nil {
+		o.other = append(o.other, unlessEmpty("mac", strings.TrimSpace(*flags.MAC)))
+	}
 	if flags.Fallback != nil {
 		o.other = append(o.other, unlessEmpty("fallback", *flags.Fallback))
 	}
@@ -123,20 +204,41 @@ func (o *addressOptions) readFlags(flags AddressFlags) (err error) {
 	return err
 }
 
-func (o *addressOptions) put(text *tomltext.Document, found []int) (err error) {
+// put leaves an address that has an entry of its own there. Any other joins the list that has its settings, if there is one.
+func (o *addressOptions) put(text *tomltext.Document) (err error) {
 	var now tomltext.Entry
+	found := findEntries(text, AddressArray, hasAnyOf(o.ip))
 	if len(found) > 0 {
 		now = text.Entries(AddressArray)[found[0]]
 	}
-	var fields []tomltext.Field
-	if prefix := netip.PrefixFrom(o.ip, o.bits); now == nil || o.bits >= 0 && prefix != prefixOf(now) {
-		if o.bits < 0 {
-			if prefix, err = o.localNetwork(); err != nil {
-				return err
-			}
+	prefix := netip.PrefixFrom(o.ip, o.bits)
+	switch {
+	case o.bits >= 0:
+	case now != nil:
+		prefix = prefixIn(now, o.ip)
+	default:
+		if prefix, err = o.localNetwork(); err != nil {
+			return err
 		}
-		fields = append(fields, setting("ip", prefix.String()))
 	}
+	fields, err := o.fields(now)
+	if err != nil {
+		return err
+	}
+	wanted := listSettings(now, fields...)
+	isWanted := func(entry tomltext.Entry) bool { return entry["ips"] != nil && maps.Equal(listSettings(entry), wanted) }
+	if now["ips"] != nil || now == nil && (o.isOneOfMany || len(findEntries(text, AddressArray, isWanted)) > 0) {
+		return putInList(text, found, prefix, wanted, isWanted)
+	}
+	if prefix != prefixIn(now, o.ip) {
+		fields = slices.Insert(fields, 0, setting("ip", prefix.String()))
+	}
+
+	return putEntry(text, AddressArray, found, fields...)
+}
+
+// fields returns the changes that the options make to an entry, which may be nil.
+func (o *addressOptions) fields(now tomltext.Entry) (fields []tomltext.Field, _ error) {
 	role := cmp.Or(o.role, RoleOf(now))
 	if role != RoleOf(now) {
 		fields = append(fields, setting("role", role))
@@ -144,13 +246,58 @@ func (o *addressOptions) put(text *tomltext.Document, found []int) (err error) {
 	if role != RoleOf(now) && role == levels.RoleMaster.String() {
 		fields = append(fields, setting("fallback", nil))
 	}
-	for _, other := range o.other {
-		if other == setting("fallback", true) && role != levels.RoleVice.String() {
-			return cli.Fail(cli.Usage, errors.New("only an address of the vice can fall back to the master"), "add: --role vice")
-		}
+	if slices.Contains(o.other, setting("fallback", true)) && role != levels.RoleVice.String() {
+		return nil, cli.Fail(cli.Usage, errors.New("only an address of the vice can fall back to the master"), "add: --role vice")
 	}
 
-	return putEntry(text, AddressArray, found, append(fields, o.other...)...)
+	return append(fields, o.other...), nil
+}
+
+// listSettings returns the keys that apply to all addresses of an entry after some changes, without those that have their defaults.
+func listSettings(entry tomltext.Entry, changes ...tomltext.Field) tomltext.Entry {
+	settings := tomltext.Entry{}
+	maps.Copy(settings, entry)
+	for _, change := range changes {
+		settings[change.Key] = change.Value
+	}
+	maps.DeleteFunc(settings, func(key string, value any) bool {
+		switch value := value.(type) {
+		case string:
+			return key == "role" && value == levels.RoleMaster.String()
+		case bool:
+			return !value
+		case int64:
+			return false
+		default:
+			return true
+		}
+	})
+
+	return settings
+}
+
+// putInList moves an address from the found list to one with the wanted settings.
+func putInList(text *tomltext.Document, found []int, prefix netip.Prefix, wanted tomltext.Entry, isWanted func(tomltext.Entry) bool) error {
+	if len(found) > 0 && isWanted(text.Entries(AddressArray)[found[0]]) {
+		ips := AddressesOf(text.Entries(AddressArray)[found[0]])
+		if prefixIn(text.Entries(AddressArray)[found[0]], prefix.Addr()) != prefix {
+			ips[slices.IndexFunc(ips, func(one string) bool { return addressOf(one) == prefix.Addr() })] = prefix.String()
+		}
+
+		return text.Set(AddressArray, found[0], listSetting(ips))
+	}
+	if err := removeAddresses(text, found, prefix.Addr()); err != nil {
+		return err
+	}
+	if lists := findEntries(text, AddressArray, isWanted); len(lists) > 0 {
+		return text.Set(AddressArray, lists[0], listSetting(append(AddressesOf(text.Entries(AddressArray)[lists[0]]), prefix.String())))
+	}
+	fields := []tomltext.Field{listSetting([]string{prefix.String()})}
+	for _, key := range slices.Sorted(maps.Keys(wanted)) {
+		fields = append(fields, setting(key, wanted[key]))
+	}
+
+	return text.Append(AddressArray, fields...)
 }
 
 // localNetwork returns the address with the length of the smallest network of this node that contains it.

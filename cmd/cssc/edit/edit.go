@@ -20,6 +20,8 @@ const editByHandHint = "edit the file yourself: cssc config show >cluster.toml; 
 type Edit struct {
 	// Action is the command without "cssc", such as "service add". Subject is the unit, address or node.
 	Action, Subject string
+	// Subjects are the addresses for which Subject stands, if it is about addresses.
+	Subjects []string
 	// InvalidHints follow the error if a node cannot use the text.
 	InvalidHints []string
 	// Invites means that the subject is a node that needs the command with which it joins.

@@ -41,6 +41,17 @@ test("a unit that a run is starting is shown as running", () => {
 	assert.deepEqual(results, ["… running", "· waiting"]);
 });
 
+test("each address of a shared unit has a row", () => {
+	const unit = "cssc-addresses@master.service";
+	const address = (name, state) => ({ name, kind: "address", unit, target: "master", state, wanted: true });
+	const services = [address("192.0.2.8/24", "running"), address("192.0.2.9/24", "failed")];
+	const here = cluster({ members: [member(unit, "master")], services });
+	assert.deepEqual(
+		serviceRows(here, [here]).map((row) => `${row.name} ${row.wantedStates}`),
+		["192.0.2.8/24 running", "192.0.2.9/24 failed"],
+	);
+});
+
 test("a unit is shown by its state, and is unknown on a node that does not answer", () => {
 	const members = [member("db.service", "master-2"), member("cssc-address@192.0.2.9.service", "master-3")];
 	const services = (wanted, state, reason) => [

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -29,27 +30,39 @@ type addressCost struct {
 	busy        float64
 }
 
+// move returns the median switchover in seconds, or 0.
+func (c addressCost) move() float64 {
+	all := slices.Concat(slices.Collect(maps.Values(c.moves))...)
+	if len(all) == 0 {
+		return 0
+	}
+
+	return quantile(all, 50).Seconds()
+}
+
 // benchAddresses measures memory, CPU time and switchover with 1 and 100 addresses. The systems run one after the other, because a
 // switchover of many addresses needs all CPUs.
 func benchAddresses(ctx context.Context, choice options) (failed error) {
 	writer := table.NewWriter()
 	writer.SetTitle("addresses: the idle holder on the master, and the median (longest) switchover in ms")
 	writer.AppendHeader(table.Row{"addresses", "system", "resident MB", "% of a core", "next master", "one address away", "all moved", "busy"})
+	last := map[string]addressCost{}
 	for _, count := range []int{1, 100} {
 		var more []string
 		for i := range count - 1 {
 			more = append(more, fmt.Sprintf("192.0.2.%d", 100+i))
 		}
-		var tables strings.Builder
-		for _, ip := range append(more, sharedAddress) {
-			fmt.Fprintf(&tables, "[[address]]\nip = \"%s/24\"\nlevel = 0\n", ip)
+		tables := fmt.Sprintf("[[address]]\nip = \"%s/24\"\nlevel = 0\n", sharedAddress)
+		if count > 1 {
+			tables = fmt.Sprintf("[[address]]\nips = [\"%s/24\", \"%s/24\"]\nlevel = 0\n[limits]\narp_rate = 1000\n",
+				sharedAddress, strings.Join(more, `/24", "`))
 		}
-		for _, s := range []system{csscSystem{profile: "default", tables: tables.String()}, keepalived{advert: time.Second, more: more}} {
+		for _, s := range []system{csscSystem{profile: "default", tables: tables}, keepalived{advert: time.Second, more: more}} {
 			if choice.system != "" && choice.system != s.name() {
 				continue
 			}
 			cost, err := measureAddresses(ctx, s, count, choice)
-			failed = errors.Join(failed, err)
+			failed, last[cost.system] = errors.Join(failed, err), cost
 			for _, suite := range lab.Suites() {
 				writer.AppendRow(table.Row{
 					count, cost.system, fmt.Sprintf("%.1f", cost.memory), fmt.Sprintf("%.2f", cost.share), suite,
@@ -59,8 +72,11 @@ func benchAddresses(ctx context.Context, choice options) (failed error) {
 		}
 	}
 	_, _ = fmt.Fprintln(os.Stdout, writer.Render())
-	_, _ = fmt.Fprintf(os.Stdout, "Goals for 100 addresses: 30 MB, 3 %%, all moved in 1000 ms; for one: 50 ms. To repeat:\n"+
-		"  %s--only addresses --trials %d --idle %v\n", repeat, choice.trials, choice.idleWindow)
+	if ours, theirs := last[csscSystem{profile: "default"}.name()], last[keepalived{advert: time.Second}.name()]; ours.move()*theirs.move() > 0 {
+		_, _ = fmt.Fprintf(os.Stdout, "100 addresses: %.1f times the median of keepalived (goal: 2), %.2f %% of a core (goal: 1).\n",
+			ours.move()/theirs.move(), ours.share)
+	}
+	_, _ = fmt.Fprintf(os.Stdout, "To repeat:\n  %s--only addresses --trials %d --idle %v\n", repeat, choice.trials, choice.idleWindow)
 
 	return failed
 }

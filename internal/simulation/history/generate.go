@@ -37,7 +37,7 @@ func choices() []choice {
 		{"dns", 40, "master|master|master|all|vice"},
 		{"db", 35, "master"},
 		{"stopped", 4, "web|web|dns|db"},
-		{"address", 65, "yes"},
+		{"address", 65, "yes|yes|list|two|split"},
 		{"vice_address", 15, "yes|fallback"},
 		{"resource", 25, "yes"},
 		{"web_check", 45, "yes"},

@@ -16,6 +16,8 @@ const MaxNodes = 6
 const (
 	MasterAddress = "192.0.2.100"
 	ViceAddress   = "192.0.2.101"
+	// SecondAddress is the master's, too, with address=two and address=split.
+	SecondAddress = "192.0.2.102"
 )
 
 // settingsComment begins the line of a cssc.toml that names the settings from which it was made.
@@ -52,6 +54,18 @@ func (s Settings) String() string {
 
 // Has reports whether a key is set.
 func (s Settings) Has(key string) bool { return s[key] != "" }
+
+// MasterAddresses returns the addresses of the master.
+func (s Settings) MasterAddresses() []string {
+	switch s["address"] {
+	case "":
+		return nil
+	case "two", "split":
+		return []string{MasterAddress, SecondAddress}
+	default:
+		return []string{MasterAddress}
+	}
+}
 
 // Nodes returns the node table.
 func (s Settings) Nodes() []string {
@@ -180,7 +194,13 @@ func (d *document) addServices() {
 			d.add("[[service]]\nunit = %q\nrole = %q\nstopped = %t", service, role, d.settings["stopped"] == service)
 		}
 	}
-	d.addSet("address", "[[address]]\nip = \""+MasterAddress+"/24\"\ninterface = \"eth0\"")
+	const single, list = `ip = "` + MasterAddress + `/24"`, "ips = ['" + SecondAddress + "/24']"
+	for _, ips := range map[string][]string{
+		"yes": {single}, "list": {"ips = ['" + MasterAddress + "/24']"}, "split": {single, list},
+		"two": {"ips = ['" + SecondAddress + "/24', '" + MasterAddress + "/24']"},
+	}[d.settings["address"]] {
+		d.add("[[address]]\n%s\ninterface = \"eth0\"", ips)
+	}
 	d.addSet("vice_address", "[[address]]\nip = \""+ViceAddress+"/24\"\ninterface = \"eth0\"\nrole = \"vice\"")
 	if d.settings["vice_address"] == "fallback" {
 		d.add("fallback = true")

@@ -158,14 +158,12 @@ func (r *applyRun) replacedEdits() (steps []levels.ConfigStep) {
 // serviceWarnings describes the services that stop when a node loads the next configuration.
 func serviceWarnings(now, next *config.Config) []string {
 	var warnings []string
-	removed, moved := config.ChangedAddresses(*now, *next)
-	for _, address := range now.Addresses {
-		if slices.Contains(removed, address.Unit()) {
-			warnings = append(warnings, fmt.Sprintf("address %s is removed from the %s: its connections end",
-				address.IP.Addr(), address.Target.Group))
-		}
+	addresses := compareAddresses(now, next)
+	for _, address := range addresses.removed {
+		warnings = append(warnings, fmt.Sprintf("address %s is removed from the %s: its connections end",
+			address.IP.Addr(), address.Target.Group))
 	}
-	for _, address := range moved {
+	for _, address := range addresses.moved {
 		warnings = append(warnings, fmt.Sprintf("address %s is removed and added again: its connections may end", address.IP.Addr()))
 	}
 	stopped := config.RemovedResources(*now, *next)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -136,20 +135,12 @@ func (f *Feature) stageUnits(ctx context.Context, next *config.Config) error {
 	return problems.Wrap(f.Units.Port.Reload(ctx), "reload: generate the targets")
 }
 
-// changeRoleUnits stops the units of addresses, services and resources that the next configuration does not have here, and restarts
-// the addresses that move to another interface.
+// changeRoleUnits stops the units of addresses, services and resources that the next configuration does not have here, and
+// changes the addresses that stay.
 func (f *Feature) changeRoleUnits(ctx context.Context, now, next config.Config) error {
-	units := f.Units.Port
-	removed, moved := config.ChangedAddresses(now, next)
-	var movedUnits []string
-	for _, address := range moved {
-		movedUnits = append(movedUnits, address.Unit())
-	}
-	active, err := units.Active(ctx, movedUnits)
+	addresses := compareAddresses(&now, &next)
+	starts, err := f.stopAddresses(ctx, &addresses)
 	if err != nil {
-		return fmt.Errorf("reload: change the addresses: %w", err)
-	}
-	if err := f.stopRemoved(ctx, slices.AppendSeq(removed, maps.Keys(active))); err != nil {
 		return err
 	}
 	if err := f.stopServices(ctx, &now, &next); err != nil {
@@ -164,19 +155,8 @@ func (f *Feature) changeRoleUnits(ctx context.Context, now, next config.Config) 
 			return err
 		}
 	}
-	for _, address := range moved {
-		target, isOfRole := address.TargetOf(f.Status().Role)
-		if _, isActive := active[address.Unit()]; !isActive || !isOfRole {
-			continue
-		}
-		// A unit that fails is shown and handled like any other.
-		order := levels.StartUnits{Target: target, Units: []string{address.Unit()}}
-		if _, err := units.Start(ctx, order, func(levels.Member) {}); err != nil {
-			return fmt.Errorf("reload: start the changed address %s: %w", address.IP.Addr(), err)
-		}
-	}
 
-	return nil
+	return f.startAddresses(ctx, &addresses, starts)
 }
 
 func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
@@ -194,7 +174,7 @@ func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
 
 // changesRoleUnits reports whether changeRoleUnits has anything to do.
 func changesRoleUnits(now, next config.Config) bool {
-	removed, moved := config.ChangedAddresses(now, next)
+	addresses := compareAddresses(&now, &next)
 
-	return len(removed)+len(moved)+len(config.RemovedResources(now, next))+len(changedServices(&now, &next)) > 0
+	return !addresses.isEmpty() || len(config.RemovedResources(now, next))+len(changedServices(&now, &next)) > 0
 }

@@ -184,6 +184,9 @@ func (p *rolloutPart) expectedNodes() []levels.NodeID {
 	return p.expected
 }
 
+// fail records a failure of the last installation that no unit shows.
+func (p *rolloutPart) fail(text string) { p.failure, p.failedAt = text, p.Clock() }
+
 // noteFailures records the failed units that the last installation has added or restarted.
 func (p *rolloutPart) noteFailures(now levels.Instant) {
 	if p.before == nil || len(p.View.EndedMembers) == 0 {

@@ -4,6 +4,7 @@ package supervise
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -30,6 +32,8 @@ type feature struct {
 	clients   clientPart
 	listeners listenerPart
 	probe     peer.Method[probeRequest, probeResponse]
+	// reported are the status texts of addresses and monitors, by unit.
+	reported map[string]string
 }
 
 // Add adds the feature. Without dial, no check runs.
@@ -42,6 +46,7 @@ func Add(h *host.Host, dial checker.Dialer) {
 	f.clients.add(f) // before the checks, which pass its faults on
 	f.listeners.add(f)
 	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
+	h.Add(host.Hooks{Describe: f.describeAddresses})
 	h.Add(host.Hooks{Deadline: f.checks.recordDeadline, GuardStart: f.probes.resourceGate})
 	h.Add(host.Hooks{Resync: (&isolatePart{feature: f}).joinResync})
 }
@@ -49,7 +54,9 @@ func Add(h *host.Host, dial checker.Dialer) {
 func (f *feature) joinResync(query *resync.Query) host.Resync {
 	if c := f.Config(); c.Levels.Eligible {
 		for _, address := range c.Addresses {
-			query.Reporters = append(query.Reporters, address.Unit())
+			if unit := address.Unit(); !slices.Contains(query.Reporters, unit) {
+				query.Reporters = append(query.Reporters, unit)
+			}
 		}
 		if !c.Routing.IsEmpty() {
 			query.Reporters = append(query.Reporters, names.RoutesUnit)
@@ -63,11 +70,26 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 	return host.Resync{Apply: func() {
 		if query.Err == nil {
 			f.Problems.ApplyUnstartable(query.Unstartable)
+			f.reported = query.Reported
 			f.Problems.ApplyReported(withoutHealthyMonitors(query.Reported))
 			f.strays.apply(query, len(f.Queue) > 0 || f.Facts.StopsServices)
 			f.probes.schedule()
 		}
 	}}
+}
+
+// describeAddresses corrects the addresses that their shared unit has not added, although it is active.
+func (f *feature) describeAddresses(report *host.Report) {
+	for i := range report.Services {
+		s := &report.Services[i]
+		if s.Kind != levels.ServiceAddress || s.State != levels.ServiceRunning || f.reported[s.Unit] == "" {
+			continue
+		}
+		ip, _ := netip.ParsePrefix(s.Name)
+		if reason := addressunit.Missing(f.reported[s.Unit], ip.Addr()); reason != "" {
+			s.State, s.Reason = levels.ServiceFailed, reason
+		}
+	}
 }
 
 // hold tells the other nodes what runs here without its role.

@@ -76,7 +76,7 @@ func (f *feature) follow(now levels.Instant) {
 func (f *feature) newProbe() func(context.Context) addressunit.ProbeResult {
 	request := addressunit.ProbeRequest{Rate: f.Config().ARPRate()}
 	for _, address := range f.Config().ProbedAddresses() {
-		request.Addresses = append(request.Addresses, addressunit.ProbedAddress{IP: address.IP, Interface: address.Interface})
+		request.Addresses = append(request.Addresses, addressunit.ProbedAddress{IP: address.IP, Interface: address.Interface, MAC: address.MAC})
 	}
 	services := f.Levels.Services()
 	mount := slices.IndexFunc(services, func(s levels.ServiceView) bool {

@@ -39,6 +39,7 @@ func TestStates(t *testing.T) {
 	t.Parallel()
 	all := map[string][]string{"master": {"m"}, "backup": {"b"}, "fault": {"f"}, "stop": {"s"}}
 	plain, ofAddress := config.Hook{Command: all}, config.Hook{Command: all, Address: netip.MustParseAddr("192.0.2.101")}
+	//nolint:dupword // a state may last
 	for _, c := range []struct {
 		hook        config.Hook
 		steps, want string

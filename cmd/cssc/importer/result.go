@@ -36,6 +36,7 @@ type Place struct {
 	Line int    `json:"line,omitempty"`
 }
 
+// String returns FILE:LINE, or the file alone.
 func (p Place) String() string {
 	if p.Line == 0 {
 		return p.File

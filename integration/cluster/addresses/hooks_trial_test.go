@@ -53,7 +53,7 @@ func TestTrialNotifyScriptsRunAfterAnImport(t *testing.T) {
 		node.Run(t, "truncate", "-s", "0", "/var/lib/noted")
 	}
 	first.WriteFile(t, "/etc/keepalived/keepalived.conf", notifyingKeepalived)
-	first.Run(t, "sh", "-ec", "cssc import keepalived >/root/next.toml; cssc apply /root/next.toml --yes")
+	first.Run(t, "sh", "-ec", "cssc import keepalived >/run/next.toml; cssc apply /run/next.toml --yes")
 	awaitNotes(first, "MASTER+")
 	for _, node := range c.Without(first) {
 		awaitNotes(node, "BACKUP")

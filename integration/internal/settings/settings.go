@@ -49,15 +49,6 @@ func Values() map[string]string {
 		"address.level":     `|0|2|"last"`,
 		"address.fallback":  `|true`, // of FallbackAddress
 
-		"hook.name":    `"first"|"second"`,
-		"hook.master":  `["/bin/true"]|"sleep 1"`,
-		"hook.backup":  `|["/bin/false"]`,
-		"hook.fault":   `|["/bin/true"]`,
-		"hook.stop":    `|"sleep 1"`,
-		"hook.user":    `|"root"`,
-		"hook.node":    `|"n1"`,
-		"hook.address": `|"198.51.100.100"`,
-
 		"routing.routes": `|["blackhole 203.0.114.0/24"]`,
 		"routing.rules":  `|["from 198.51.100.100 table 100"]`,
 
@@ -85,6 +76,7 @@ func Values() map[string]string {
 	maps.Copy(values, MastershipValues())
 	maps.Copy(values, checkValues())
 	maps.Copy(values, alertValues())
+	maps.Copy(values, hookValues())
 	maps.Copy(values, compatValues())
 	for _, sequence := range levels.Sequences() {
 		table := "sequence." + sequence.String()
@@ -162,6 +154,19 @@ func compatValues() map[string]string {
 		"compat.keep_fence_timeouts":     `|true`,
 		"compat.skip_client_probes":      `|true`,
 		"compat.unlimited_arp":           `|true`,
+	}
+}
+
+func hookValues() map[string]string {
+	return map[string]string{
+		"hook.name":    `"first"|"second"`,
+		"hook.master":  `["/bin/true"]|"sleep 1"`,
+		"hook.backup":  `|["/bin/false"]`,
+		"hook.fault":   `|["/bin/true"]`,
+		"hook.stop":    `|"sleep 1"`,
+		"hook.user":    `|"root"`,
+		"hook.node":    `|"n1"`,
+		"hook.address": `|"198.51.100.100"`,
 	}
 }
 

@@ -20,31 +20,35 @@ func (t *translation) writeAddresses() {
 		seen[a.IP.Addr()] = nil
 	}
 	for _, r := range t.routers {
-		var order []placement
-		lists := map[placement][]address{}
-		for _, i := range r.all {
-			for _, a := range i.addresses {
-				if !t.isNew(r, a, seen) {
-					continue
-				}
-				p := t.place(r, i, a)
-				if !a.ip.Addr().IsGlobalUnicast() { // its refusal would split the list
-					t.writeAddressList(r, p, []address{a})
-
-					continue
-				}
-				if lists[p] == nil {
-					order = append(order, p)
-				}
-				lists[p] = append(lists[p], a)
-			}
-		}
-		for _, p := range order {
-			t.writeAddressList(r, p, lists[p])
-		}
+		t.writeAddressesOf(r, seen)
 		if r.vmac != nil {
 			t.Notef(importer.Differs, r.vmac.Place, "the virtual MAC is the same, but its interface gets another name; check firewall rules")
 		}
+	}
+}
+
+func (t *translation) writeAddressesOf(r *router, seen map[netip.Addr]*router) {
+	var order []placement
+	lists := map[placement][]address{}
+	for _, i := range r.all {
+		for _, a := range i.addresses {
+			if !t.isNew(r, a, seen) {
+				continue
+			}
+			p := t.place(r, i, a)
+			if !a.ip.Addr().IsGlobalUnicast() { // its refusal would split the list
+				t.writeAddressList(r, p, []address{a})
+
+				continue
+			}
+			if lists[p] == nil {
+				order = append(order, p)
+			}
+			lists[p] = append(lists[p], a)
+		}
+	}
+	for _, p := range order {
+		t.writeAddressList(r, p, lists[p])
 	}
 }
 

@@ -21,15 +21,11 @@ import (
 // memory has files by their paths without the leading slash.
 type memory struct{ files fstest.MapFS }
 
-func (m memory) Open(path string) (fs.File, error) {
-	return m.files.Open(strings.TrimPrefix(path, "/"))
-}
-func (m memory) Stat(path string) (fs.FileInfo, error) {
-	return m.files.Stat(strings.TrimPrefix(path, "/"))
-}
-func (m memory) Glob(pattern string) ([]string, error) {
-	return m.files.Glob(strings.TrimPrefix(pattern, "/"))
-}
+func relative(path string) string { return strings.TrimPrefix(path, "/") }
+
+func (m memory) Open(path string) (fs.File, error)     { return m.files.Open(relative(path)) }
+func (m memory) Stat(path string) (fs.FileInfo, error) { return m.files.Stat(relative(path)) }
+func (m memory) Glob(pattern string) ([]string, error) { return m.files.Glob(relative(pattern)) }
 
 // run translates the texts as the files of n1, n2 and so on. "-- NAME --" on a line begins another file.
 func run(base importer.Base, texts ...string) (importer.Result, error) {

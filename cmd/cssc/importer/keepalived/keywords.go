@@ -38,7 +38,8 @@ const (
 
 func sameRemarks() []remark {
 	return []remark{
-		{inRoot, "use_pid_dir instance child_wait_time linkbeat_use_polling linkbeat_interfaces namespace_with_ipsets", importer.Same, ownProcess},
+		{inRoot, `use_pid_dir instance child_wait_time linkbeat_use_polling linkbeat_interfaces
+			namespace_with_ipsets`, importer.Same, ownProcess},
 		{inInstance, "debug linkbeat_use_polling kernel_rx_buf_size thread_timer_expired timer_expired_backup", importer.Same, ownProcess},
 		{inGlobals, `process_names process_name vrrp_process_name checker_process_name lvs_process_name bfd_process_name use_symlink_paths
 			max_auto_priority min_auto_priority_delay dynamic_interfaces vrrp_priority vrrp_no_swap vrrp_rt_priority vrrp_cpu_affinity
@@ -102,7 +103,8 @@ func lostRemarks() []remark {
 			fifo_write_vrrp_states_on_reload`, importer.Lost, "cssc writes to no FIFO; use a [[hook]], or read cssc events"},
 		{inInstance | inGroup, "notify_deleted notify_master_rx_lower_pri notify_priority_changes", importer.Lost, noEvents},
 		{inGlobals, `snmp_socket enable_traps enable_snmp_vrrp enable_snmp_keepalived enable_snmp_rfc enable_snmp_rfcv2 enable_snmp_rfcv3
-			enable_snmp_checker snmp_vs_stats_update_interval snmp_rs_stats_update_interval`, importer.Lost, "cssc has no SNMP; see cssc-metrics(7)"},
+			enable_snmp_checker snmp_vs_stats_update_interval
+			snmp_rs_stats_update_interval`, importer.Lost, "cssc has no SNMP; see cssc-metrics(7)"},
 		{inGlobals, "enable_dbus dbus_service_name dbus_no_interface_name", importer.Lost, "cssc has another interface: org.cssc.Agent1(5)"},
 	}
 }

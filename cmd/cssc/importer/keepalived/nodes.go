@@ -130,12 +130,12 @@ func (t *translation) writeNodes() {
 
 		return
 	}
-	nodes, peers, lead := make([]importer.Node, len(t.machines)), t.peers(), t.lead()
+	nodes, peers, lead := []importer.Node(nil), t.peers(), t.lead()
 	for n, m := range t.machines {
 		if !m.isNamed && t.hasOwnID(m) && !slices.ContainsFunc(t.machines, func(other *machine) bool { return other.name == m.routerID }) {
 			m.name = m.routerID
 		}
-		nodes[n] = importer.Node{Name: m.name, Comment: "from " + m.File}
+		nodes = append(nodes, importer.Node{Name: m.name, Comment: "from " + m.File})
 		if ip := t.addressOf(m); slices.Contains(peers, ip) {
 			nodes[n].Address, peers = ip, slices.DeleteFunc(peers, func(peer string) bool { return peer == ip })
 		}

@@ -152,13 +152,7 @@ func (r *reader) common(u *unit, s *statement) bool {
 func (r *reader) resolve() {
 	for _, g := range r.groups {
 		g.tracks = r.resolved(g.tracks)
-		for _, name := range allWords(g.members) {
-			if at := slices.IndexFunc(r.instances, func(i *instance) bool { return i.name == name && i.group == nil }); at >= 0 {
-				r.instances[at].group = g
-			} else {
-				r.Notef(importer.Fault, g.Place, "sync group %s names %s, which is no instance or is in a group already", g.name, name)
-			}
-		}
+		r.connect(g)
 	}
 	for _, i := range r.instances {
 		i.tracks = slices.DeleteFunc(r.resolved(i.tracks), func(t track) bool { return r.isOwnLink(i, t) })
@@ -180,6 +174,16 @@ func (r *reader) resolve() {
 	for _, p := range r.probes {
 		if !p.isMentioned {
 			r.Notef(importer.Fault, p.Place, "%s never runs, because no instance tracks it; it is left out", p)
+		}
+	}
+}
+
+func (r *reader) connect(g *group) {
+	for _, name := range allWords(g.members) {
+		if at := slices.IndexFunc(r.instances, func(i *instance) bool { return i.name == name && i.group == nil }); at >= 0 {
+			r.instances[at].group = g
+		} else {
+			r.Notef(importer.Fault, g.Place, "sync group %s names %s, which is no instance or is in a group already", g.name, name)
 		}
 	}
 }

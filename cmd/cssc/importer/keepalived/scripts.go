@@ -155,9 +155,10 @@ func (t *translation) hooksOf(r *router, m *machine, u *unit, kind string, prior
 		}
 		h := &nodeHook{hook{address: address, user: m.userOf(s)}, s.Place, keyword + " of " + u.name, []*machine{m}}
 		for n, state := range states() {
-			if keyword == "notify" {
+			switch keyword {
+			case "notify":
 				h.commands[n] = append(slices.Clone(s.command), kind, u.name, strings.ToUpper(state), strconv.Itoa(priority))
-			} else if keyword == "notify_"+state {
+			case "notify_" + state:
 				h.commands[n] = s.command
 			}
 		}

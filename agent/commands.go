@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"net/netip"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -155,6 +156,9 @@ func (a *Agent) StartService(ctx context.Context, request levels.ServiceRequest)
 func (a *Agent) Migrate(ctx context.Context, node levels.NodeID, request, by string) (string, error) {
 	return a.loop.features.migrating.Migrate(ctx, node, request, by)
 }
+
+// MigratingAddresses returns the addresses that another tool may have on this node, because cssc migrate takes them over.
+func (a *Agent) MigratingAddresses() []netip.Addr { return a.loop.features.migrating.Addresses() }
 
 // NodeStatus returns the document of GetStatus of a node. An empty name means this node.
 func (a *Agent) NodeStatus(ctx context.Context, node levels.NodeID) (string, error) {

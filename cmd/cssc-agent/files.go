@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os"
 	"path/filepath"
 
@@ -25,6 +26,8 @@ type configFiles struct {
 	dir string
 	// peerNode returns the connection to the other nodes; nil in a cluster of one.
 	peerNode func() *serfcmm.Node
+	// handedOver, unless nil, returns the addresses of a migration.
+	handedOver func() []netip.Addr
 }
 
 var (
@@ -36,7 +39,11 @@ func (f configFiles) main() string { return filepath.Join(f.dir, names.ConfigNam
 
 // Check also checks the keyring.
 func (f configFiles) Check(ctx context.Context, text string) (config.Config, error) {
-	c, err := nodecheck.Check(ctx, f.dir, text)
+	var handedOver []netip.Addr
+	if f.handedOver != nil {
+		handedOver = f.handedOver()
+	}
+	c, err := nodecheck.Check(ctx, f.dir, text, handedOver...)
 	if err != nil || c.ClusterOfOne() || c.Security.Keyring == "" {
 		return c, err
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -163,12 +164,13 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	n.witness = link.New(filepath.Join(s.stateDir, names.WitnessKeysName), n.log)
 	n.server = dbusapi.New(dbusapi.Options{Backend: backend, Logger: n.log, Address: s.bus})
 	n.endpointServer = endpoints.New(endpoints.Options{Source: endpointSource{backend, n.peerNode.Load}, Log: n.log})
+	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.agent.MigratingAddresses() }}
 	n.agent = agent.New(agent.Options{
 		Ports: agent.Ports{
 			Units: n.driver, RoleFiles: units.RoleFiles{RunDir: s.runDir}, System: n.system, NewPeers: n.newPeers(s),
 			Lease: masterLease, ViceLease: viceLease, Bus: &busAdapter{n.server, n.endpointServer}, Store: state, Endpoints: n.endpointServer,
 			FenceRight: fenceRight, Notify: notifier{sdnotify.New(os.Getenv("NOTIFY_SOCKET"))},
-			Files: validatingFiles{configFiles{s.configDir, n.peerNode.Load}, n.system, s.runDir}, AskAt: askAt, DialChecker: dialChecker,
+			Files: validatingFiles{files, n.system, s.runDir}, AskAt: askAt, DialChecker: dialChecker,
 			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer, Pause: pause,
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
 			Addresses: addressProber{n.system}, Witness: n.witness,

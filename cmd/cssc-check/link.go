@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -88,6 +90,9 @@ func (w *linkWatch) check(check config.HealthCheck) error {
 	all, err := config.Interfaces()
 	if err != nil {
 		return cmp.Or(before, err)
+	}
+	for i := range all { // during a migration, the old tool still has the address
+		all[i].Addresses = slices.DeleteFunc(all[i].Addresses, func(ip netip.Prefix) bool { return ip.Addr() == check.Network.Addr() })
 	}
 	name, err := config.Address{IP: check.Network}.InterfaceOf(all)
 	if err != nil {

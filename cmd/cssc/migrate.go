@@ -176,7 +176,9 @@ func (m *move) prepareMove(ctx context.Context, probes []migration.Probe) (lines
 	if err != nil {
 		return nil, err
 	}
+	m.expect(ctx, plan)
 	applied, err := m.planApply(ctx, change)
+	m.expect(context.WithoutCancel(ctx), nil)
 	if err = cmp.Or(err, checkHandEdits(applied)); err != nil {
 		return nil, err
 	}

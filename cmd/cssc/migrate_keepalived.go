@@ -2,13 +2,58 @@ package main
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/cmd/cssc/importer"
+	"github.com/cssc-ha/cssc/cmd/cssc/importer/keepalived"
+	"github.com/cssc-ha/cssc/levels"
 )
 
-func reviewKeepalived(_ context.Context, m *move) error {
-	if m.text == nil {
-		return cli.Usagef("FILE is missing")
+// reviewKeepalived translates this node's keepalived.conf, also with FILE: the translation shows what that must not lack.
+func reviewKeepalived(ctx context.Context, m *move) error {
+	result, err := m.translate(ctx, func(base importer.Base) (importer.Result, error) { return keepalived.Translate(base) })
+	var old config.Config
+	if err == nil {
+		old, err = config.Check(m.machine.ConfigDir, result.Text)
+	}
+	switch {
+	case err != nil && (m.text == nil || ctx.Err() != nil):
+		return err
+	case err != nil:
+		m.warnings = append(m.warnings, levels.PlanWarning+"the file is not compared with keepalived.conf: "+err.Error())
+
+		return nil
+	case m.text == nil:
+		m.text, m.source = []byte(result.Text), "the translation"
+		if !m.asJSON {
+			m.printErrorf("%s", result.Verdict())
+		}
+		if !result.IsComplete() && !m.flags.acceptsLosses {
+			return cli.Fail(cli.Refused, errors.New("a part of keepalived.conf would be lost"),
+				"save and complete the output of cssc import keepalived, and pass it as FILE", "or proceed with --accept-losses")
+		}
+	}
+	if slices.ContainsFunc(old.Hooks, func(hook config.Hook) bool { return len(hook.Command["stop"]) > 0 }) {
+		m.warnings = append(m.warnings, levels.PlanWarning+"keepalived runs its notify scripts when it stops; "+
+			"a service that they stop is started again only if the file lists it as a [[service]]")
+	}
+	if m.flags.acceptsLosses {
+		return nil
+	}
+	for _, address := range old.Addresses {
+		m.OldAddresses = append(m.OldAddresses, address.IP.Addr())
+	}
+	for _, lost := range result.Of(importer.Lost) {
+		if strings.Contains(lost.Text, "virtual_server") {
+			return cli.Fail(cli.Refused, fmt.Errorf("%s: keepalived balances load, which would end with it", lost.Place),
+				"replace virtual_server first, for example with HAProxy",
+				"or proceed with --accept-losses, and then start keepalived without its vrrp_instance blocks")
+		}
 	}
 
 	return nil

@@ -114,6 +114,18 @@ func (m *move) request(ctx context.Context, node levels.NodeID, action migration
 	if action == migration.Begin {
 		request.Plan = m.command.Plan
 	}
+
+	return m.send(ctx, node, request)
+}
+
+// expect tells the nodes which addresses the next dry run may find on them, or none for nil. That run fails on a node that has missed it.
+func (m *move) expect(ctx context.Context, plan *migration.Plan) {
+	for node := range m.Reports {
+		_, _ = m.send(ctx, node, migration.Request{Action: migration.Expect, Tool: m.Tool, Plan: plan})
+	}
+}
+
+func (m *move) send(ctx context.Context, node levels.NodeID, request migration.Request) (*migration.Report, error) {
 	data, err := json.Marshal(request)
 	if err != nil {
 		return nil, err

@@ -277,6 +277,7 @@ func TestListsAreNeverNull(t *testing.T) {
 		transitionDocument{Runs: []record{{}}},
 		attachDocument{},
 		applyDocument{},
+		migrateDocument{},
 		planDocument{},
 		verifyDocument{},
 		doctorDocument{Results: []doctor.Result{{}}},

@@ -94,6 +94,7 @@ func TestTrialComingFromKeepalived(t *testing.T) {
 		t.Errorf("the processes of nginx are %q, want %q still", after, before)
 	}
 	fixture.AwaitPage(t, l, n1)
+	harness.AwaitOutput(t, n2, "two masters only", "cssc", "status")
 	n1.PowerCut(t)
 	fixture.AwaitPage(t, l, n2)
 	n1.Boot(t)

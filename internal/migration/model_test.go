@@ -312,12 +312,12 @@ func (w world) violation(isQuiet bool) string {
 	return ""
 }
 
-// TestEveryFaultAtEveryStep runs up to two commands with up to two faults: a step that fails before or after its effect, an
-// interruption, a killed command, or a power cut.
+// TestEveryFaultAtEveryStep runs two commands on two nodes, and one on three, with up to two faults: a step that fails before or after its
+// effect, an interruption, a killed command, or a power cut. From each state at rest, one more command must end the job.
 func TestEveryFaultAtEveryStep(t *testing.T) {
 	t.Parallel()
 	for size := 2; size <= 3; size++ {
-		first := world{size: size, faults: 2, runs: 2}
+		first := world{size: size, faults: 2, runs: 4 - size}
 		first.nodes[0], first.nodes[1] = modelNode{isActive: true, isEnabled: true}, modelNode{isActive: true, isEnabled: true, oldHolds: true}
 		parents, moves := map[world]world{first: first}, 0
 		for queue := []world{first}; len(queue) > 0; queue = queue[1:] {

@@ -81,6 +81,8 @@ const (
 	Peek    Action = "peek"
 	// KeepAlive tells the agent that the command still runs.
 	KeepAlive Action = "keep-alive"
+	// Expect lets the dry run of an apply accept the addresses of a Plan for a short time, or no longer without one.
+	Expect Action = "expect"
 	// Begin saves the record.
 	Begin Action = "begin"
 	// Disable keeps the old tool from starting at boot, and Retire also stops it.
@@ -96,7 +98,7 @@ const (
 	Forget Action = "forget"
 )
 
-// Request is the argument of the D-Bus method Migrate. Only Begin has a Plan.
+// Request is the argument of the D-Bus method Migrate. Only Expect and Begin have a Plan.
 type Request struct {
 	Action Action `json:"action"`
 	Tool   string `json:"tool"`

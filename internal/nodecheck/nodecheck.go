@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -18,11 +19,12 @@ import (
 )
 
 // Check returns the configuration that results from a text of cssc.toml in dir. It refuses a node with none of its addresses, and
-// an address of a role or a resource that this machine cannot have. It does not read the keyring.
-func Check(ctx context.Context, dir, text string) (config.Config, error) {
+// an address of a role or a resource that this machine cannot have. It does not read the keyring. The machine may have
+// the addresses in handedOver, which another tool is about to give up.
+func Check(ctx context.Context, dir, text string, handedOver ...netip.Addr) (config.Config, error) {
 	c, err := config.Check(dir, text)
 	if err == nil {
-		err = checkAddresses(c)
+		err = checkAddresses(c, handedOver)
 	}
 	if err == nil {
 		c.Warnings = append(c.Warnings, bindWarnings(c)...)
@@ -53,13 +55,16 @@ func ownAddresses(c config.Config) []string {
 	return slices.DeleteFunc(c.Nodes[at].Addresses(), func(address string) bool { return address == "" })
 }
 
-func checkAddresses(c config.Config) error {
+func checkAddresses(c config.Config, handedOver []netip.Addr) error {
 	if len(c.Addresses) == 0 {
 		return nil
 	}
 	all, err := config.Interfaces()
 	if err != nil {
 		return err
+	}
+	for i := range all {
+		all[i].Addresses = slices.DeleteFunc(all[i].Addresses, func(ip netip.Prefix) bool { return slices.Contains(handedOver, ip.Addr()) })
 	}
 	if problems := config.VerifyAddresses(c, all); len(problems) > 0 {
 		return &config.InvalidError{Problems: problems}

@@ -79,6 +79,14 @@ func (f *Facts) checkFile(plan *migration.Plan) error {
 	case len(plan.Addresses) == 0:
 		return refuse("translate the old configuration: cssc import "+f.Tool, "the file has no [[address]]")
 	}
+	for _, node := range f.Next.Nodes {
+		for _, text := range node.Addresses() {
+			own, _ := netip.ParseAddrPort(text) // a host name matches nothing
+			if slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == own.Addr() }) {
+				return refuse("remove its [[address]]", "%s is the address of the node %s", own.Addr(), node.Name)
+			}
+		}
+	}
 	for _, ip := range f.OldAddresses {
 		isListed := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
 		if !isListed && len(Holders(plan, f.Reports, ip)) > 0 {
@@ -127,7 +135,9 @@ func ReviewApply(plan *migration.Plan, reports migration.Reports, steps []levels
 	for _, step := range steps {
 		text := strings.TrimPrefix(step.Text, levels.PlanWarning)
 		at := slices.IndexFunc(plan.Addresses, func(a migration.Address) bool {
-			return step.IsWarning() && strings.Contains(text, " cannot take "+a.IP.Addr().String()+": ")
+			ip := a.IP.Addr().String()
+
+			return step.IsWarning() && (strings.Contains(text, " cannot take "+ip+": ") || strings.Contains(text, ip+" is an address of this node"))
 		})
 		switch {
 		case at >= 0 && len(Holders(plan, reports, plan.Addresses[at].IP.Addr())) > 0:

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os"
 	"sync/atomic"
 	"time"
@@ -49,9 +50,19 @@ type Feature struct {
 	busy   chan struct{}
 	// heardAt is when a command was last heard, or cssc last had addresses here.
 	heardAt atomic.Pointer[time.Time]
+	// expected is the last request Expect.
+	expected atomic.Pointer[expectation]
 	// saved wakes the task that follows the configuration.
 	saved chan struct{}
 }
+
+type expectation struct {
+	plan  *migration.Plan
+	until time.Time
+}
+
+// expectTimeout ends an expectation whose command was killed.
+const expectTimeout = time.Minute
 
 // peekTimeout keeps a silent node from delaying the others.
 const peekTimeout = 2 * time.Second
@@ -96,8 +107,23 @@ func (f *Feature) Migrate(ctx context.Context, node levels.NodeID, text, by stri
 	return string(data), err
 }
 
+// Addresses is agent.Agent.MigratingAddresses.
+func (f *Feature) Addresses() (ips []netip.Addr) {
+	var addresses []migration.Address
+	if record := f.record.Load(); record != nil && record.Phase != migration.Done {
+		addresses = record.Addresses
+	} else if e := f.expected.Load(); e != nil && e.plan != nil && time.Now().Before(e.until) {
+		addresses = e.plan.Addresses
+	}
+	for _, address := range addresses {
+		ips = append(ips, address.IP.Addr())
+	}
+
+	return ips
+}
+
 func isRead(action migration.Action) bool {
-	return action == migration.Inspect || action == migration.Peek || action == migration.KeepAlive
+	return action == migration.Inspect || action == migration.Peek || action == migration.KeepAlive || action == migration.Expect
 }
 
 func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration.Request) (report migration.Report, err error) {
@@ -107,6 +133,9 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 	}
 	if request.Action != migration.Inspect && request.Action != migration.Peek {
 		f.heardAt.Store(new(time.Now()))
+	}
+	if request.Action == migration.Expect {
+		f.expected.Store(&expectation{request.Plan, time.Now().Add(expectTimeout)})
 	}
 	if !isRead(request.Action) {
 		f.LogRun(ctx, "step of a migration", "tool", tool.Name, "step", peer.Clean(string(request.Action)))

@@ -1,0 +1,160 @@
+//go:build integration && trials
+
+package migration_test
+
+import (
+	"bufio"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/integration/internal/fixture"
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+// TestTrialMoveAndReturn
+//
+// Goal: clients wait less than a second, the address stays on its node, and the way back leaves keepalived as it was.
+// Method: a client asks every 20 ms. keepalived is not enabled on n1. In one case its scripts start and stop nginx.
+func TestTrialMoveAndReturn(t *testing.T) {
+	t.Parallel()
+	const scripts = "notify_master \"/usr/bin/systemctl start nginx\"\nnotify_stop \"/usr/bin/systemctl stop nginx\""
+	for name, c := range map[string]struct {
+		size        int
+		role, extra string
+	}{"pair": {2, "all", ""}, "witness": {3, "all", ""}, "scripts": {2, "master", scripts}} {
+		t.Run(name, func(t *testing.T) {
+			s := newServingSite(t, c.size, c.role, c.extra)
+			harness.Shell(t, s.n1, "systemctl disable keepalived")
+			s.Expect(s.n1, 0, migrateLine+" --dry-run", "n2 becomes the master", "tcp://192.0.2.100:80")
+			wait := s.longestWait(harness.SharedAddress, func() { s.Expect(s.n1, 0, migrateLine, "cssc has taken over") })
+			if t.Logf("clients have waited for %v", wait); wait >= time.Second {
+				t.Errorf("clients have waited for %v, want less than 1s", wait)
+			}
+			fixture.AwaitPage(t, s.Lab, s.n2)
+			s.awaitKeepalived(false)
+			s.Expect(s.n2, 0, migrateLine, "^no changes")
+			harness.AwaitOutput(t, s.n1, map[int]string{2: "two masters only", 3: "one master at most"}[c.size], "cssc", "status")
+			s.n2.PowerCut(t)
+			fixture.AwaitPage(t, s.Lab, s.n1)
+			s.n2.Boot(t)
+			s.n2.Run(t, "cssc", "status", "--wait")
+
+			wait = s.longestWait(harness.SharedAddress, func() { s.Expect(s.n2, 0, backLine, "keepalived serves again") })
+			t.Logf("on the way back, clients have waited for %v", wait)
+			fixture.AwaitPage(t, s.Lab, s.n2)
+			const state = "echo $(systemctl is-enabled keepalived; systemctl is-active keepalived nginx; ls /var/lib/cssc | grep migration)"
+			s.Expect(s.n1, 0, state, "^disabled active active$")
+			s.Expect(s.n2, 0, state, "^enabled active active$")
+		})
+	}
+}
+
+// TestTrialMoveIsUndoneWithoutAnswer applies a file that stops nginx on the node with the address.
+func TestTrialMoveIsUndoneWithoutAnswer(t *testing.T) {
+	t.Parallel()
+	s := newServingSite(t, 2, "all", "")
+	harness.Shell(t, s.n1, "sed -i 's/\"all\"/\"vice\"/' /root/cluster.toml")
+	s.Expect(s.n1, 1, migrateLine, "the move was undone: tcp://192.0.2.100:80 does not answer")
+	s.awaitKeepalived(true)
+	fixture.AwaitPage(t, s.Lab, s.n2)
+	s.n2.PowerCut(t)
+	fixture.AwaitPage(t, s.Lab, s.n1)
+}
+
+// TestTrialMoveIsRefused tries files and states with which the move must not begin.
+func TestTrialMoveIsRefused(t *testing.T) {
+	t.Parallel()
+	s := newServingSite(t, 3, "all", "")
+	const line = " /root/cluster.toml | cssc migrate keepalived -"
+	s.Expect(s.n1, 4, "sed s/nginx.service/missing.service/"+line, "missing.service")
+	s.Expect(s.n1, 4, `sed 's|^ip = .*|&\ninterface = "eth7"|'`+line, "eth7")
+	s.Expect(s.n1, 4, `sed 's|^ip = .*|&\n[[address]]\nip = "192.0.2.3/24"|'`+line, "192.0.2.3")
+	s.Expect(s.n1, 4, "sed s/192.0.2.100/192.0.2.101/"+line, "keepalived has the address 192.0.2.100, which the file lacks")
+	s.Expect(s.n1, 4, migrateLine+" --check http://192.0.2.100/missing", "before the move, .* 404")
+	s.Expect(s.n1, 4, backLine, "nothing to undo")
+	s.Nodes()[2].PowerCut(t)
+	s.Expect(s.n1, 3, migrateLine, "n3")
+	s.awaitKeepalived(true)
+}
+
+// interruptAt runs the move on a node, and injects a fault when it prints a text. It reads no further, as a lost terminal does.
+func (s *site) interruptAt(node *lab.Node, text string, fault func(pid string)) {
+	s.T.Helper()
+	command := node.Command(s.T.Context(), 0, "sh", "-c", "echo $$; exec "+migrateLine+" 2>&1")
+	output, err := command.StdoutPipe()
+	if err == nil {
+		err = command.Start()
+	}
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	lines := bufio.NewScanner(output)
+	lines.Scan()
+	pid := lines.Text()
+	for !strings.HasPrefix(lines.Text(), text) {
+		if !lines.Scan() {
+			s.T.Fatalf("the command has ended without printing %q", text)
+		}
+		s.T.Log(lines.Text())
+	}
+	fault(pid)
+	_ = output.Close()
+	s.T.Logf("the command has ended with: %v", command.Wait())
+}
+
+// TestTrialMoveSurvivesASecondFault
+//
+// Goal: two machines never answer for the address, service returns without an operator, and the next command ends the job.
+// Method: the command runs on n2, which has the address. The fault comes while the backup stops, or when n2's keepalived does.
+func TestTrialMoveSurvivesASecondFault(t *testing.T) {
+	t.Parallel()
+	signal := func(name string) func(*site, string) {
+		return func(s *site, pid string) { harness.Shell(s.T, s.n2, "kill -"+name+" "+pid) }
+	}
+	cutHolder, cutBackup := func(s *site, _ string) { s.n2.PowerCut(s.T) }, func(s *site, _ string) { s.n1.PowerCut(s.T) }
+	for name, c := range map[string]struct {
+		size   int
+		isLate bool
+		fault  func(s *site, pid string)
+	}{
+		"early Ctrl-C": {2, false, signal("INT")}, "late hangup": {2, true, signal("HUP")},
+		"early kill": {2, false, signal("KILL")}, "late kill": {2, true, signal("KILL")},
+		"early loss of the holder": {2, false, cutHolder}, "late loss of the holder": {3, true, cutHolder},
+		"early loss of the backup": {2, false, cutBackup}, "late loss of the backup": {2, true, cutBackup},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newServingSite(t, c.size, "all", "")
+			s.interruptAt(s.n2, map[bool]string{false: "stopping keepalived on n1", true: "taking over"}[c.isLate], func(pid string) {
+				if c.isLate {
+					harness.Shell(t, s.n2, "timeout 30 sh -c 'until grep -q address..$ /etc/cssc/cssc.toml; do sleep 0.01; done'")
+				} else {
+					harness.AwaitOutput(t, s.n1, "disabled", "sh", "-c", "systemctl is-enabled keepalived || :")
+				}
+				c.fault(s, pid)
+			})
+			fixture.AwaitPage(t, s.Lab, s.servers()...)
+			for _, node := range s.servers() {
+				if !node.Running() {
+					node.Boot(t)
+					node.Run(t, "cssc", "status", "--wait")
+				}
+			}
+			if isMoved := s.hasAddresses(s.n1); isMoved != c.isLate {
+				t.Fatalf("the configuration has addresses: %v, want %v", isMoved, c.isLate)
+			}
+			s.awaitKeepalived(!c.isLate)
+			fixture.AwaitPage(t, s.Lab, s.servers()...)
+
+			if output, code, _ := s.n1.Exec("sh", "-c", migrateLine); code != 0 {
+				if c.isLate || !strings.Contains(output, "the move was undone: an earlier command did not finish") {
+					t.Fatalf("the second command has ended with %d:\n%s", code, output)
+				}
+				s.Expect(s.n1, 0, migrateLine)
+			}
+			s.awaitKeepalived(false)
+			fixture.AwaitPage(t, s.Lab, s.servers()...)
+		})
+	}
+}

@@ -14,7 +14,8 @@ import (
 type Observation struct {
 	Hooks []config.Hook
 	Node  levels.NodeID
-	// Status is nil while the agent does not answer. HasRole then says whether the guard still lets the node be master.
+	// Status is nil while the agent does not answer, and stale just after it has hung. HasRole says whether the guard still lets
+	// the node be master.
 	Status  *levels.Status
 	HasRole bool
 	// Addresses are those that the kernel has.
@@ -66,7 +67,7 @@ func (o Observation) phaseOf(hook config.Hook, last phase) phase {
 		return phase{state: config.HookFault}
 	case s == nil:
 		return last
-	case isByRole && s.Role == levels.RoleMaster && s.Master == s.Node && s.MasterReady:
+	case isByRole && o.HasRole && s.Role == levels.RoleMaster && s.Master == s.Node && s.MasterReady:
 		return phase{config.HookMaster, s.Term}
 	case isByRole && s.Role == levels.RoleMaster && wasMaster: // its units are still stopping
 		return last

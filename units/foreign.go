@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/migration"
@@ -55,11 +56,25 @@ func (f Foreign) HasAddressUnit(ctx context.Context) (bool, error) {
 // Enqueue requests a job, "start" or "stop", in place of any other. It does not wait.
 func (f Foreign) Enqueue(ctx context.Context, unit, verb string) error {
 	s, err := f.System.link.session(ctx)
-	if err == nil {
-		_, err = s.enqueue(ctx, unit, verb, "replace")
+	if err != nil {
+		return err
 	}
+	if verb == "start" {
+		s.resetStartLimits([]string{unit})
+	}
+	_, err = s.enqueue(ctx, unit, verb, "replace")
 
 	return err
+}
+
+// RepeatHooks makes the hooks run the commands of their current state again. It fails on a node without hooks.
+func (f Foreign) RepeatHooks(ctx context.Context) error {
+	s, err := f.System.link.session(ctx)
+	if err != nil {
+		return err
+	}
+
+	return s.call(ctx, managerObject(), systemdManager+".KillUnit", names.HooksUnit, "main", int32(syscall.SIGUSR1)).Err
 }
 
 // SetEnabled enables or disables a unit so that a power cut does not undo it.

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/migrate"
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -56,7 +57,8 @@ type move struct {
 }
 
 func (a *app) migrateCommand() *cobra.Command {
-	return groupCommand("migrate", "Take the addresses over from another tool, or give them back", cli.Map(a.oldTools(), a.migrateToolCommand)...)
+	return groupCommand("migrate", "Take the addresses over from another tool, or give them back",
+		cli.Map(a.oldTools(), a.migrateToolCommand)...)
 }
 
 func (a *app) migrateToolCommand(tool oldTool) *cobra.Command {
@@ -155,6 +157,8 @@ func (m *move) prepare(ctx context.Context) (plan []string, err error) {
 	switch {
 	case m.command != nil:
 		return m.prepareResumed(ctx)
+	case errors.Is(missing, context.DeadlineExceeded), errors.Is(missing, dbusapi.ErrTimeout):
+		return nil, cli.Fail(cli.Unreachable, missing, "all nodes must answer; see: cssc node list")
 	case missing != nil:
 		return nil, missing
 	case m.flags.isBack:

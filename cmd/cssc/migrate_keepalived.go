@@ -40,7 +40,7 @@ func reviewKeepalived(ctx context.Context, m *move) error {
 	}
 	if slices.ContainsFunc(old.Hooks, func(hook config.Hook) bool { return len(hook.Command["stop"]) > 0 }) {
 		m.warnings = append(m.warnings, levels.PlanWarning+"keepalived runs its notify scripts when it stops; "+
-			"a service that they stop is started again only if the file lists it as a [[service]]")
+			"if they stop a service, list it in the file as a [[service]], or clients wait for the hooks")
 	}
 	if m.flags.acceptsLosses {
 		return nil

@@ -5,8 +5,10 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -30,7 +32,8 @@ func (a *app) runHooksCommand() *cobra.Command {
 	}
 }
 
-// runHooks follows the state of this node until ctx ends, and then runs the commands for stop.
+// runHooks follows the state of this node until ctx ends, and then runs the commands for stop. SIGUSR1 repeats those of the
+// current state.
 func (a *app) runHooks(ctx context.Context) error {
 	agent, err := a.dial(ctx, a.address)
 	if err != nil {
@@ -42,7 +45,13 @@ func (a *app) runHooks(ctx context.Context) error {
 		seen    hooks.Observation
 		events  <-chan event
 	)
+	repeat := make(chan os.Signal, 1)
+	signal.Notify(repeat, syscall.SIGUSR1)
 	for !seen.IsEnding {
+		if len(repeat) > 0 && ctx.Err() == nil {
+			<-repeat
+			tracker = hooks.Tracker{}
+		}
 		if events == nil {
 			events, _ = agent.Events(ctx) // without the bus, the interval does
 		}

@@ -79,14 +79,6 @@ func (f *Facts) checkFile(plan *migration.Plan) error {
 	case len(plan.Addresses) == 0:
 		return refuse("translate the old configuration: cssc import "+f.Tool, "the file has no [[address]]")
 	}
-	for _, node := range f.Next.Nodes {
-		for _, text := range node.Addresses() {
-			own, _ := netip.ParseAddrPort(text) // a host name matches nothing
-			if slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == own.Addr() }) {
-				return refuse("remove its [[address]]", "%s is the address of the node %s", own.Addr(), node.Name)
-			}
-		}
-	}
 	for _, ip := range f.OldAddresses {
 		isListed := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
 		if !isListed && len(Holders(plan, f.Reports, ip)) > 0 {
@@ -137,7 +129,8 @@ func ReviewApply(plan *migration.Plan, reports migration.Reports, steps []levels
 		at := slices.IndexFunc(plan.Addresses, func(a migration.Address) bool {
 			ip := a.IP.Addr().String()
 
-			return step.IsWarning() && (strings.Contains(text, " cannot take "+ip+": ") || strings.Contains(text, ip+" is an address of this node"))
+			return step.IsWarning() &&
+				(strings.Contains(text, " cannot take "+ip+": ") || strings.Contains(text, ip+" is an address of this node"))
 		})
 		switch {
 		case at >= 0 && len(Holders(plan, reports, plan.Addresses[at].IP.Addr())) > 0:
@@ -165,7 +158,7 @@ func Describe(f *Facts, plan *migration.Plan, change []string) (lines []string) 
 	lines = append(lines, change...)
 	lines = append(lines, fmt.Sprintf("%s is stopped and disabled on %s, and cssc takes over", f.Tool, plan.Holder))
 	if len(plan.Probes) == 0 {
-		return append(lines, levels.PlanWarning+"no TCP port answers on the addresses, so only cssc's checks judge the move; name one with --check")
+		return append(lines, levels.PlanWarning+"no TCP port answers on the addresses, so only cssc's checks judge the move; see --check")
 	}
 
 	return append(lines, fmt.Sprintf("%s returns unless this answers: %s", f.Tool, describeProbes(plan.Probes)))
@@ -173,7 +166,9 @@ func Describe(f *Facts, plan *migration.Plan, change []string) (lines []string) 
 
 // DescribeBack returns the steps of the way back.
 func DescribeBack(plan *migration.Plan, reports migration.Reports, change []string) []string {
-	lines := slices.Clone(change)
+	lines := slices.DeleteFunc(slices.Clone(change), func(line string) bool {
+		return strings.Contains(line, "starts there at the next boot") // as it did before the move
+	})
 	for _, node := range plan.Nodes {
 		report := reports[node]
 		if report == nil {

@@ -31,7 +31,8 @@ const (
 // ParseProbe checks the value of --check.
 func ParseProbe(text string) (migration.Probe, error) {
 	parsed, err := url.Parse(text)
-	if err != nil || parsed.Hostname() == "" || parsed.Scheme != "http" && parsed.Scheme != "https" && (parsed.Scheme != "tcp" || parsed.Port() == "") {
+	if err != nil || parsed.Hostname() == "" ||
+		parsed.Scheme != "http" && parsed.Scheme != "https" && (parsed.Scheme != "tcp" || parsed.Port() == "") {
 		return migration.Probe{}, cli.Usagef("--check %q: expected http://…, https://… or tcp://HOST:PORT", text)
 	}
 

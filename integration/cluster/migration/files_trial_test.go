@@ -33,6 +33,7 @@ func instance(name string, id int, lines string) string {
 	return fmt.Sprintf("vrrp_instance %s {\ninterface host0\nvirtual_router_id %d\n%s\n}\n", name, id, lines)
 }
 
+// typicalFiles lacks track_process, for which keepalived needs the kernel's process events. A container gets none.
 func typicalFiles() []typicalFile {
 	const (
 		script  = "vrrp_script web {\nscript \"/usr/bin/curl -fs -o /dev/null http://localhost/\"\ninterval 1\nfall 2\nrise 2\n%s\n}\n"
@@ -48,7 +49,6 @@ func typicalFiles() []typicalFile {
 		{name: "delay and unicast", steps: "start n1, pull-cable n2, plug-cable n1", text: instance("web", 100,
 			"state BACKUP\npreempt_delay 4\nunicast_src_ip 192.0.2.{1|2}\nunicast_peer {\n192.0.2.{2|1}\n}")},
 		{name: "interface", text: instance("web", 100, "track_interface {\nuplink\n}"), steps: "start n1, link-down n2, link-up n1"},
-		{name: "process", steps: failing, text: "vrrp_track_process web {\nprocess nginx\n}\n" + instance("web", 100, "track_process {\nweb\n}")},
 		{name: "notify", text: instance("web", 100, "notify /usr/local/bin/note"), steps: power, evidence: "cut -d' ' -f1-3 /run/note"},
 		{name: "sync group", steps: "start n1 n1, link-down n2 n2, link-up n1 n1", text: "vrrp_sync_group all {\ngroup {\nweb\nmail\n}\n}\n" +
 			instance("web", 100, "track_interface {\nuplink\n}") + instance("mail", 101, "")},

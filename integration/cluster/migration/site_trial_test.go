@@ -95,10 +95,12 @@ func (s *site) awaitKeepalived(isBack bool) {
 }
 
 // longestWait returns the longest time between two answers to a client while do runs.
-func (s *site) longestWait(address string, do func()) (longest time.Duration) {
+func (s *site) longestWait(address string, do func()) time.Duration {
 	s.T.Helper()
 	client := s.StartWebClient(s.T.Context(), s.T, "http://"+address+"/", 20*time.Millisecond)
 	defer client.Stop()
+	control := s.StartWebClient(s.T.Context(), s.T, "http://"+s.n1.Address+"/", 100*time.Millisecond) // shows a busy machine
+	defer control.Stop()
 	awaitAnswer := func() {
 		since := lab.Now()
 		lab.Eventually(s.T, harness.SettleLimit, "an answer", func() error {
@@ -112,12 +114,23 @@ func (s *site) longestWait(address string, do func()) (longest time.Duration) {
 	awaitAnswer()
 	do()
 	awaitAnswer()
-	answers := client.Answers()
-	for i := 1; i < len(answers); i++ {
-		longest = max(longest, answers[i].Received-answers[i-1].Received)
-	}
+	longest, at := longestGap(client)
+	idle, idleAt := longestGap(control)
+	s.T.Logf("the longest wait for %s began at %v; that for the own address of n1 was %v, at %v", address, at, idle, idleAt)
 
 	return longest
+}
+
+// longestGap also returns the beginning of the gap, on the clock of the journals.
+func longestGap(client *lab.WebClient) (longest, at time.Duration) {
+	answers := client.Answers()
+	for i := 1; i < len(answers); i++ {
+		if gap := answers[i].Received - answers[i-1].Received; gap > longest {
+			longest, at = gap, answers[i-1].Received
+		}
+	}
+
+	return longest, at
 }
 
 func (s *site) hasAddresses(node *lab.Node) bool {

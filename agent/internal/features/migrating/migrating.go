@@ -26,6 +26,7 @@ type Units interface {
 	Read(ctx context.Context, units []string) ([]migration.Unit, error)
 	HasAddressUnit(ctx context.Context) (bool, error)
 	Enqueue(ctx context.Context, unit, verb string) error
+	RepeatHooks(ctx context.Context) error
 	SetEnabled(ctx context.Context, unit string, isEnabled bool) error
 }
 

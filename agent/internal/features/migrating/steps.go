@@ -126,17 +126,28 @@ func (f *Feature) stop(ctx context.Context, unit string) error {
 	if err := f.ports.Units.Enqueue(ctx, unit, "stop"); err != nil {
 		return err
 	}
+
+	return f.awaitStop(ctx, unit, kept)
+}
+
+// awaitStop waits for the end of a unit. It starts each kept service that stops meanwhile, and only once: systemd limits the starts.
+func (f *Feature) awaitStop(ctx context.Context, unit string, kept []string) error {
 	for tasks.Sleep(ctx, pollInterval) {
 		units, err := f.ports.Units.Read(ctx, append([]string{unit}, kept...))
 		if err != nil {
 			return err
 		}
+		kept = nil
 		for _, service := range units[1:] {
-			if !service.IsActive || service.IsStopping {
+			if service.IsActive {
+				kept = append(kept, service.Name)
+			} else {
 				_ = f.ports.Units.Enqueue(ctx, service.Name, "start") // the levels report a service that stays down
 			}
 		}
-		if !units[0].IsActive {
+		if !units[0].IsActive && !slices.ContainsFunc(units, func(u migration.Unit) bool { return u.IsStopping }) {
+			_ = f.ports.Units.RepeatHooks(ctx) // the same scripts have last been told that the tool stops
+
 			return nil
 		}
 	}

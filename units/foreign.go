@@ -42,13 +42,31 @@ func (f Foreign) Read(ctx context.Context, units []string) ([]migration.Unit, er
 
 // HasAddressUnit reports whether the unit of an address starts, runs or stops.
 func (f Foreign) HasAddressUnit(ctx context.Context) (bool, error) {
+	return f.hasUnit(ctx, names.AddressProgram+"@*", names.SharedPrefix+"*")
+}
+
+// HasResourceUnit reports whether the unit of a resource starts, runs or stops.
+func (f Foreign) HasResourceUnit(ctx context.Context) (bool, error) {
+	return f.hasUnit(ctx, names.ResourcePrefix+"*")
+}
+
+// Reload makes systemd read the unit files and their links again.
+func (f Foreign) Reload(ctx context.Context) error {
+	s, err := f.System.link.session(ctx)
+	if err != nil {
+		return err
+	}
+
+	return reload(ctx, s)
+}
+
+func (f Foreign) hasUnit(ctx context.Context, patterns ...string) (bool, error) {
 	s, err := f.System.link.session(ctx)
 	if err != nil {
 		return false, err
 	}
 	var list [][]any
-	err = s.call(ctx, managerObject(), systemdManager+".ListUnitsByPatterns", []string{"activating", "active", "deactivating"},
-		[]string{names.AddressProgram + "@*", names.SharedPrefix + "*"}).Store(&list)
+	err = s.call(ctx, managerObject(), systemdManager+".ListUnitsByPatterns", []string{"activating", "active", "deactivating"}, patterns).Store(&list)
 
 	return len(list) > 0, err
 }

@@ -84,6 +84,21 @@ func (a *app) translatePacemaker(ctx context.Context, files []string, secretsDir
 	})
 }
 
+// pacemakerStatus returns the XML of crm_mon, whose option has changed with Pacemaker 2.0.3.
+func (a *app) pacemakerStatus(ctx context.Context) ([]byte, error) {
+	ctx, cancel := a.limited(ctx, callTimeout)
+	defer cancel()
+	status, err := exec.CommandContext(ctx, "crm_mon", "--output-as=xml").Output()
+	if err != nil {
+		status, err = exec.CommandContext(ctx, "crm_mon", "--as-xml").Output()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("crm_mon: %w", err)
+	}
+
+	return status, nil
+}
+
 // agentFindings returns what cssc verify would refuse on this machine. Pacemaker ignores a parameter that an agent does not know.
 func (a *app) agentFindings(ctx context.Context, text string) []importer.Finding {
 	ctx, cancel := a.limited(ctx, callTimeout)

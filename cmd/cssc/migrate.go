@@ -28,6 +28,7 @@ type oldTool struct {
 func (a *app) oldTools() []oldTool {
 	return []oldTool{
 		{name: "keepalived", review: reviewKeepalived},
+		{name: "pacemaker", review: reviewPacemaker},
 	}
 }
 

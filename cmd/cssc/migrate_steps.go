@@ -26,6 +26,8 @@ const (
 	// answerTimeout bounds the wait for the service after cssc has started it, and returnTimeout that after the old tool has.
 	answerTimeout = 15 * time.Second
 	returnTimeout = time.Minute
+	// lastStopTimeout bounds the wait for resources that still stop after the previous configuration is loaded.
+	lastStopTimeout = 3 * time.Minute
 	// stableTime is how long it must answer. A script of the old tool may still be running.
 	stableTime = 2 * time.Second
 )
@@ -67,7 +69,7 @@ func (m *move) carryOut(signaled context.Context, document migrateDocument) erro
 func (m *move) noteFailure(step migration.Step, err error) {
 	wasBack := m.command.IsBack
 	switch m.command.Failed(step); {
-	case step.Action == migration.Revert:
+	case step.Action == migration.Revert, step.Action == migration.Drain:
 		m.stuck = err
 	case m.command.IsBack && !wasBack:
 		m.failure = cli.Fail(cli.Failed, err)
@@ -91,6 +93,14 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 		m.switchToHolder(ctx)
 	case migration.Abandon:
 		err = fmt.Errorf("%s has lost the addresses meanwhile", m.command.Plan.Holder)
+		if step.Node != "" {
+			err = fmt.Errorf("%s has ended on %s, but has left an address there", m.Tool, step.Node)
+		}
+	case migration.Drain:
+		err = m.drain(ctx)
+	case migration.Release:
+		m.say("letting %s stop its resources on %s", m.Tool, step.Node)
+		_, err = m.request(ctx, step.Node, step.Action)
 	case migration.Apply:
 		m.say("taking over from %s on %s", m.Tool, m.command.Plan.Holder)
 		err = m.applyText(ctx, m.text, &m.agreed.Generation)
@@ -225,6 +235,17 @@ func (m *move) revert(ctx context.Context) error {
 	}
 }
 
+// drain waits until no node has a resource of cssc.
+func (m *move) drain(ctx context.Context) error {
+	defer cli.BeginWait(ctx, "the resources to stop").End()
+	for end := time.Now().Add(lastStopTimeout); ; cli.Sleep(ctx, cli.PollInterval) {
+		m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
+		if err := m.checkOldToolServes(); err == nil || time.Now().After(end) {
+			return err
+		}
+	}
+}
+
 // verify waits until cssc has served alone for stableTime.
 func (m *move) verify(ctx context.Context) error {
 	return m.awaitService(ctx, answerTimeout, stableTime, func() error {
@@ -319,7 +340,7 @@ func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document
 func (m *move) checkOldToolServes() error {
 	for node, report := range m.Reports {
 		if report.Claims {
-			return fmt.Errorf("cssc still has addresses on %s", node)
+			return fmt.Errorf("cssc still has addresses or resources on %s", node)
 		}
 	}
 

@@ -292,6 +292,12 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	*--dry-run*, *--yes*, *--reason* _TEXT_
 		As for *cssc apply*.
 
+*cssc migrate pacemaker* [_FILE_]
+	The same for Pacemaker, with the same options. Run it on one of its nodes. Pacemaker first stops its resources, within 3 minutes
+	on each node. Then it, Corosync, its quorum device and SBD are disabled on all nodes, and _FILE_ is applied. The command
+	refuses maintenance mode, failed or unmanaged resources, unclean nodes, and nodes that are not in the cluster. It does not change
+	the CIB. Without _FILE_, passwords count as losses.
+
 *cssc apply* _FILE_
 	Make _FILE_ ("-" for standard input) the agreed configuration, install it as /etc/cssc/cssc.toml on every node, and load it.
 	Each node keeps its own _[local]_ table. Every reachable node first checks the file together with its own conf.d, for up to

@@ -3,8 +3,6 @@
 package pages_test
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -104,70 +102,4 @@ func TestTrialComingFromKeepalived(t *testing.T) {
 	fixture.AwaitPage(t, l, n1)
 	n1.PowerCut(t)
 	fixture.AwaitPage(t, l, n2)
-}
-
-// corosyncText is what "pcs cluster setup" writes for two nodes, and settings for a container.
-const corosyncText = `totem {
-  version: 2
-  cluster_name: web
-  transport: knet
-}
-system {
-  allow_knet_handle_fallback: yes
-  sched_rr: no
-}
-nodelist {
-  node {
-    ring0_addr: 192.0.2.1
-    name: n1
-    nodeid: 1
-  }
-  node {
-    ring0_addr: 192.0.2.2
-    name: n2
-    nodeid: 2
-  }
-}
-quorum {
-  provider: corosync_votequorum
-  two_node: 1
-}
-logging {
-  to_syslog: yes
-}
-`
-
-// TestTrialComingFromPacemaker
-//
-// Goal: the page moves a running Pacemaker group to cssc, and two nodes never answer for the address.
-// Method: Debian's Pacemaker runs the page's group, with a bind mount in place of NFS, which a container cannot mount. The
-// client's page is on that file system. After the move, the master loses its power.
-func TestTrialComingFromPacemaker(t *testing.T) {
-	t.Parallel()
-	const page = "docs/from-pacemaker.md"
-	l, n1, n2 := bootOldCluster(t, lab.WithNginxPacemaker)
-	if err := os.Mkdir(filepath.Join(l.Shared(), "web"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	n1.WriteFile(t, "/lab/web/index.html", "Hello from the file server\n")
-	for _, node := range []*lab.Node{n1, n2} {
-		node.WriteFile(t, "/etc/corosync/corosync.conf", corosyncText)
-		harness.Shell(t, node, "systemctl disable --now nginx; systemctl stop pacemaker corosync; rm -f /var/lib/pacemaker/cib/*")
-	}
-	for _, node := range []*lab.Node{n1, n2} {
-		harness.Shell(t, node, "systemctl start pacemaker")
-	}
-	harness.AwaitOutput(t, n1, "Online: [ n1 n2 ]", "crm_mon", "-1")
-	bindMount := []string{"nas:/export/web", "/lab/web", "fstype=nfs", "fstype=none options=bind", `"nfs"`, `"none", options = "bind"`}
-	harness.Shell(t, n1, "pcs property set stonith-enabled=false\n"+strings.NewReplacer(bindMount...).Replace(manual.Block(t, page, "sh")))
-
-	manual.Open(t, l, page, bindMount...).TypeRest()
-	requireNginxOn(t, l, n1)
-	n1.PowerCut(t)
-	n2.WriteFile(t, "/lab/web/index.html", n2.Name)
-	fixture.AwaitPage(t, l, n2)
-	n1.Boot(t)
-	n1.Run(t, "cssc", "status", "--wait")
-	requireNginxOn(t, l, n2)
-	harness.Shell(t, n1, "! findmnt /var/www/html && ! systemctl is-active pacemaker corosync")
 }

@@ -89,6 +89,8 @@ func followOldTool(s *Sight) Duty {
 		return Wait
 	case !slices.Contains(s.Others, nil):
 		return MustRestore
+	case s.Record.RunsServices(): // a probe cannot show that the silent node has no file system mounted
+		return Wait
 	case !s.Own.IsActive() && slices.ContainsFunc(s.Record.Found, func(u Unit) bool { return u.IsActive }):
 		return StartIfVacant
 	default:

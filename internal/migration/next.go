@@ -10,7 +10,8 @@ import (
 const (
 	// Switch makes the holder the master, if it can be.
 	Switch Action = "switch"
-	// Abandon always fails. The holder has lost the addresses, and its old tool might take them again beside cssc.
+	// Abandon always fails. The holder has lost the addresses, and its old tool might take them again beside cssc. With a
+	// node, the old tool has ended there and left an address.
 	Abandon Action = "abandon"
 	// Apply applies the new configuration.
 	Apply Action = "apply"
@@ -99,6 +100,9 @@ func (c *Command) nextBeforeApply(reports Reports) Step {
 	if !c.isSwitched {
 		return Step{Action: Switch}
 	}
+	if c.Plan.RunsServices() {
+		return c.nextWithServices(reports)
+	}
 	for _, node := range c.Plan.Nodes {
 		if r := reports[node]; node != c.Plan.Holder && (r.IsActive() || r.IsEnabled()) {
 			return Step{Retire, node}
@@ -127,6 +131,9 @@ func (c *Command) nextBack(reports Reports) (Step, Outcome) {
 		}
 
 		return Step{Action: Revert}, Unfinished
+	}
+	if c.mustDrain(reports) {
+		return Step{Action: Drain}, Unfinished
 	}
 	if node := c.first(reports, func(r *Record) bool { return r.Phase != Restored }); node != "" {
 		return Step{Restore, node}, Unfinished
@@ -160,7 +167,7 @@ func (c *Command) Succeeded(step Step) {
 // Failed records a step that has failed, or whose outcome is unknown.
 func (c *Command) Failed(step Step) {
 	switch {
-	case step.Action == Revert:
+	case step.Action == Revert, step.Action == Drain:
 		c.isStuck = true
 	case c.IsBack, step.Action == Finish:
 		c.skipped = append(c.skipped, step.Node)

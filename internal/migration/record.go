@@ -114,6 +114,7 @@ type Report struct {
 	IPs       []netip.Addr     `json:"ips"`
 	Listeners []netip.AddrPort `json:"listeners,omitempty"`
 	// HasAddresses means that the node's active configuration lists addresses, and Claims that it has started the unit of one.
+	// For a tool that runs the services, the unit of a resource is a claim too.
 	HasAddresses bool `json:"has_addresses,omitempty"`
 	Claims       bool `json:"claims,omitempty"`
 }

@@ -12,12 +12,18 @@ type Tool struct {
 	Units []string
 	// RunsServices means that the tool starts and stops the services itself, so that the agent leaves them alone.
 	RunsServices bool
+	// Passive is one of Units that refuses jobs, and starts and stops with another one while it is enabled.
+	Passive string
 }
 
 // Tools lists the only units that an agent stops and disables for a migration.
 func Tools() []Tool {
 	return []Tool{
 		{Name: "keepalived", Units: []string{"keepalived.service"}},
+		{
+			Name: "pacemaker", Units: []string{"pacemaker.service", "corosync-qdevice.service", "corosync.service", "sbd.service"},
+			RunsServices: true, Passive: "sbd.service",
+		},
 	}
 }
 

@@ -155,8 +155,12 @@ func Describe(f *Facts, plan *migration.Plan, change []string) (lines []string) 
 	if len(backups) > 0 {
 		lines = append(lines, fmt.Sprintf("%s is stopped and disabled on %s", f.Tool, names(backups)))
 	}
-	lines = append(lines, change...)
-	lines = append(lines, fmt.Sprintf("%s is stopped and disabled on %s, and cssc takes over", f.Tool, plan.Holder))
+	if last := fmt.Sprintf("%s is stopped and disabled on %s", f.Tool, plan.Holder); plan.RunsServices() {
+		change = slices.DeleteFunc(slices.Clone(change), func(line string) bool { return strings.Contains(line, " keeps running on ") })
+		lines = slices.Concat(lines, []string{last + "; clients wait until cssc has started the services"}, change)
+	} else {
+		lines = slices.Concat(lines, change, []string{last + ", and cssc takes over"})
+	}
 	if len(plan.Probes) == 0 {
 		return append(lines, levels.PlanWarning+"no TCP port answers on the addresses, so only cssc's checks judge the move; see --check")
 	}

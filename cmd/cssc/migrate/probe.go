@@ -47,7 +47,7 @@ func FindProbes(ctx context.Context, plan *migration.Plan, reports migration.Rep
 		for _, holder := range Holders(plan, reports, ip) {
 			for _, port := range portsOn(reports[holder], ip) {
 				probe := migration.Probe{URL: "tcp://" + netip.AddrPortFrom(ip, port).String()}
-				if slices.ContainsFunc(plan.Nodes, func(node levels.NodeID) bool {
+				if !plan.RunsServices() && slices.ContainsFunc(plan.Nodes, func(node levels.NodeID) bool {
 					return reports[node].IsActive() && !slices.Contains(portsOn(reports[node], ip), port)
 				}) {
 					probe.OnlyOn, probe.IP = holder, ip

@@ -25,6 +25,8 @@ import (
 type Units interface {
 	Read(ctx context.Context, units []string) ([]migration.Unit, error)
 	HasAddressUnit(ctx context.Context) (bool, error)
+	HasResourceUnit(ctx context.Context) (bool, error)
+	Reload(ctx context.Context) error
 	Enqueue(ctx context.Context, unit, verb string) error
 	RepeatHooks(ctx context.Context) error
 	SetEnabled(ctx context.Context, unit string, isEnabled bool) error

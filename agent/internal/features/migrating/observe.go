@@ -28,6 +28,11 @@ func (f *Feature) observe(ctx context.Context, tool migration.Tool) (report migr
 	if report.Claims, err = f.ports.Units.HasAddressUnit(ctx); err != nil {
 		return report, err
 	}
+	if tool.RunsServices && !report.Claims {
+		if report.Claims, err = f.ports.Units.HasResourceUnit(ctx); err != nil {
+			return report, err
+		}
+	}
 	all, err := net.InterfaceAddrs()
 	for _, one := range all {
 		if prefix, err := netip.ParsePrefix(one.String()); err == nil {

@@ -29,6 +29,12 @@ func (f *Feature) perform(ctx context.Context, tool migration.Tool, request migr
 	switch action := request.Action; {
 	case action == migration.Disable && record.Phase == migration.Open:
 		return f.disable(ctx, tool)
+	case action == migration.Release && record.Phase == migration.Open:
+		if err := f.disable(ctx, tool); err != nil {
+			return err
+		}
+
+		return f.stop(ctx, tool.Units[0])
 	case action == migration.Retire && record.Phase == migration.Open:
 		return f.retire(ctx, tool)
 	case action == migration.Restore && record.Phase != migration.Done:
@@ -94,7 +100,11 @@ func (f *Feature) retire(ctx context.Context, tool migration.Tool) error {
 	}
 	units, err := f.ports.Units.Read(ctx, tool.Units)
 	for _, unit := range units {
-		if unit.IsActive && err == nil {
+		switch {
+		case !unit.IsActive || err != nil:
+		case unit.Name == tool.Passive:
+			err = f.awaitStop(ctx, unit.Name, nil)
+		default:
 			err = f.stop(ctx, unit.Name)
 		}
 	}
@@ -173,7 +183,10 @@ func (f *Feature) restore(ctx context.Context, tool migration.Tool, isFinal bool
 		if unit.IsEnabled && isFinal {
 			err = errors.Join(err, f.ports.Units.SetEnabled(ctx, unit.Name, true))
 		}
-		if unit.IsActive {
+		if unit.Name == tool.Passive && unit.IsEnabled { // the other units must require it before they start
+			err = errors.Join(err, f.ports.Units.Reload(ctx))
+		}
+		if unit.IsActive && unit.Name != tool.Passive {
 			err = errors.Join(err, f.ports.Units.Enqueue(ctx, unit.Name, "start"))
 		}
 	}

@@ -1,0 +1,191 @@
+//go:build integration && trials
+
+package pages_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/integration/manual"
+)
+
+const pacemakerPage = "docs/from-pacemaker.md"
+
+// corosyncText is what "pcs cluster setup" writes for two nodes, and settings for a container.
+const corosyncText = `totem {
+  version: 2
+  cluster_name: web
+  transport: knet
+}
+system {
+  allow_knet_handle_fallback: yes
+  sched_rr: no
+}
+nodelist {
+  node {
+    ring0_addr: 192.0.2.1
+    name: n1
+    nodeid: 1
+  }
+  node {
+    ring0_addr: 192.0.2.2
+    name: n2
+    nodeid: 2
+  }
+}
+quorum {
+  provider: corosync_votequorum
+  two_node: 1
+}
+logging {
+  to_syslog: yes
+}
+`
+
+// sbdText has the dependencies of SBD's unit. The real daemon would reset the machine of the lab.
+const sbdText = `[Unit]
+Before=pacemaker.service
+PartOf=corosync.service
+RefuseManualStop=true
+RefuseManualStart=true
+[Service]
+ExecStart=/bin/sleep infinity
+[Install]
+RequiredBy=corosync.service pacemaker.service
+`
+
+// fenceText is a fence agent that only records a request to switch the power.
+const fenceText = `#!/bin/sh
+case "$* $(test $# = 0 && grep ^action=)" in
+*metadata*) echo '<resource-agent name="fence_record"><parameters><parameter name="plug"><content type="string"/></parameter>
+  <parameter name="password"><content type="string"/></parameter></parameters><actions><action name="on"/><action name="off"/>
+  <action name="reboot"/><action name="status"/><action name="monitor"/></actions></resource-agent>' ;;
+*off*|*reboot*) touch /lab/fenced; exit 1 ;;
+esac
+`
+
+// witnessText lets nginx record each start and stop in a file of all nodes.
+const witnessText = `[Service]
+ExecStartPre=/bin/sh -c 'echo start >>/lab/runs'
+ExecStopPost=/bin/sh -c 'echo stop >>/lab/runs'
+`
+
+// bootPacemaker lets Debian's Pacemaker run the page's group after a further command, and returns the page's reader. A bind mount
+// replaces NFS, which a container cannot mount. The client's page is on that file system.
+func bootPacemaker(t *testing.T, command string) (reader *manual.Reader, l *lab.Lab, n1, n2 *lab.Node) {
+	t.Helper()
+	l, n1, n2 = bootOldCluster(t, lab.WithNginxPacemaker)
+	if err := os.Mkdir(filepath.Join(l.Shared(), "web"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	n1.WriteFile(t, "/lab/web/index.html", "Hello from the file server\n")
+	for _, node := range []*lab.Node{n1, n2} {
+		harness.Shell(t, node, "systemctl disable --now nginx; systemctl stop pacemaker corosync; rm -f /var/lib/pacemaker/cib/*")
+		node.WriteFile(t, "/etc/corosync/corosync.conf", corosyncText)
+		node.WriteFile(t, "/etc/systemd/system/sbd.service", sbdText)
+		node.WriteFile(t, "/etc/systemd/system/nginx.service.d/runs.conf", witnessText)
+		node.WriteFile(t, "/usr/sbin/fence_record", fenceText)
+	}
+	for _, node := range []*lab.Node{n1, n2} {
+		harness.Shell(t, node, "chmod +x /usr/sbin/fence_record; systemctl enable sbd corosync pacemaker; systemctl start pacemaker")
+	}
+	harness.AwaitOutput(t, n1, "Online: [ n1 n2 ]", "crm_mon", "-1")
+	bindMount := []string{"nas:/export/web", "/lab/web", "fstype=nfs", "fstype=none options=bind"}
+	harness.Shell(t, n1, command+"\n"+strings.NewReplacer(bindMount...).Replace(manual.Block(t, pacemakerPage, "sh"))+"\ncrm_resource --wait")
+
+	return manual.Open(t, l, pacemakerPage), l, n1, n2
+}
+
+// requireOneManager requires that the units of Pacemaker are all in one state, that one node has the mount, that nginx has never run
+// twice, and that no node was fenced.
+func requireOneManager(t *testing.T, isPacemaker bool, nodes ...*lab.Node) {
+	t.Helper()
+	want, mounts := strings.Repeat("inactive\ndisabled\n", 3), ""
+	if isPacemaker {
+		want = strings.Repeat("active\nenabled\n", 3)
+	}
+	for _, node := range nodes {
+		got := node.Run(t, "sh", "-c", "for u in pacemaker corosync sbd; do systemctl is-active $u; systemctl is-enabled $u; done; true")
+		if strings.TrimSpace(got) != strings.TrimSpace(want) {
+			t.Errorf("%s: the units of Pacemaker are %q, want %q", node.Name, got, want)
+		}
+		mounts += node.Run(t, "sh", "-c", "findmnt -no TARGET /var/www/html; true")
+	}
+	if count := strings.Count(mounts, "/var/www/html"); count != 1 {
+		t.Errorf("the file system is mounted %d times, want once", count)
+	}
+	if runs := nodes[0].ReadFile(t, "/lab/runs"); strings.Contains(runs, "start\nstart") {
+		t.Errorf("nginx has run twice:\n%s", runs)
+	}
+	harness.Shell(t, nodes[0], "! test -e /lab/fenced")
+}
+
+// TestTrialComingFromPacemaker
+//
+// Goal: the page moves a running Pacemaker group to cssc and back, and nothing runs on two nodes.
+// Method: between move and return, the master loses its power and comes back.
+func TestTrialComingFromPacemaker(t *testing.T) {
+	t.Parallel()
+	reader, l, n1, n2 := bootPacemaker(t, "pcs property set stonith-enabled=false")
+	reader.TypeUntil("Go back")
+	requireNginxOn(t, l, n1)
+	requireOneManager(t, false, n1, n2)
+
+	n2.WriteFile(t, "/lab/runs", "") // a power cut records no stop
+	n1.PowerCut(t)
+	harness.AwaitOutput(t, n2, "master=n2 master_ready=yes", "cssc", "status")
+	n1.Boot(t)
+	n1.Run(t, "cssc", "status", "--wait")
+	requireNginxOn(t, l, n2)
+	requireOneManager(t, false, n1, n2)
+
+	reader.TypeRest()
+	requireOneManager(t, true, n1, n2)
+}
+
+// TestTrialPacemakerReturnsAfterFailedMove
+//
+// Goal: a Pacemaker with fencing is not touched while it would leave resources running, and returns if the service does not answer.
+// Method: the group runs on n2, which is not the master. The first file lacks nginx, and the second is the whole translation.
+func TestTrialPacemakerReturnsAfterFailedMove(t *testing.T) {
+	t.Parallel()
+	reader, l, n1, n2 := bootPacemaker(t, "pcs stonith create power fence_record pcmk_host_list=n1,n2 password=hunter2 --force")
+	harness.Shell(t, n1, "pcs constraint location web prefers n2; crm_resource --wait")
+	reader.TypeUntil("Translate the CIB")
+	requireNginxOn(t, l, n2)
+	migrate := func(wantCode int, want string, args ...string) {
+		t.Helper()
+		output, code, err := n1.Exec("sh", "-c", "cssc migrate pacemaker --yes "+strings.Join(args, " ")+" 2>&1")
+		if t.Log(output); err != nil || code != wantCode || !strings.Contains(output, want) {
+			t.Fatalf("got the exit status %d and the error %v, want %d and %q", code, err, wantCode, want)
+		}
+	}
+	migrate(4, "password of power is secret")
+	for _, node := range []*lab.Node{n1, n2} {
+		harness.Shell(t, node, "cssc import pacemaker --secrets /etc/cssc/secrets >/root/whole.toml")
+	}
+	harness.Shell(t, n1, `sed '/^# server$/,/^$/d' /root/whole.toml >/root/part.toml; pcs resource unmanage server`)
+	migrate(4, "server is unmanaged", "/root/whole.toml")
+	harness.Shell(t, n1, "pcs resource manage server; crm_resource --wait")
+
+	before := n1.Run(t, "cibadmin", "--query", "--scope", "configuration")
+	migrate(1, "pacemaker serves again", "/root/part.toml")
+	requireNginxOn(t, l, n2)
+	requireOneManager(t, true, n1, n2)
+	if after := n1.Run(t, "cibadmin", "--query", "--scope", "configuration"); withoutVersion(after) != withoutVersion(before) {
+		t.Errorf("the CIB is\n%s\nwant\n%s", after, before)
+	}
+
+	harness.Shell(t, n1, "crm_resource --wait")
+	migrate(0, "cssc has taken over", "/root/whole.toml")
+	requireNginxOn(t, l, n2)
+	requireOneManager(t, false, n1, n2)
+}
+
+// withoutVersion removes the version of the DC, which may be another node after a restart.
+func withoutVersion(cib string) string { return regexp.MustCompile(`.*"dc-version".*`).ReplaceAllString(cib, "") }

@@ -1,0 +1,76 @@
+package migration
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// pacemakerCluster returns a move that has begun. Pacemaker and Corosync run on all nodes, and n1 has the address.
+func pacemakerCluster() (*Command, Reports) {
+	ip := netip.MustParsePrefix("192.0.2.100/24")
+	plan := &Plan{Tool: "pacemaker", Nodes: []levels.NodeID{"n1", "n2", "n3"}, Holder: "n1", Addresses: []Address{{IP: ip}}}
+	reports := Reports{}
+	for _, node := range plan.Nodes {
+		units := []Unit{{IsActive: true}, {IsActive: true}}
+		reports[node] = &Report{Record: &Record{Plan: *plan, Phase: Open, Found: []Unit{{IsActive: true}}}, Units: units}
+	}
+	reports["n1"].IPs = []netip.Addr{ip.Addr()}
+
+	return &Command{Plan: plan, isSwitched: true}, reports
+}
+
+func TestPacemakerEndsEverywhereBeforeTheApply(t *testing.T) {
+	t.Parallel()
+	for stopsAddress, want := range map[bool]string{
+		true:  "release n2, release n3, release n1, retire n2, retire n3, retire n1, apply ",
+		false: "release n2, release n3, release n1, abandon n1",
+	} {
+		c, reports := pacemakerCluster()
+		var steps []string
+		for step := (Step{}); step.Action != Apply && step.Action != Abandon && len(steps) < 20; {
+			step, _ = c.Next(reports)
+			steps = append(steps, fmt.Sprintf("%s %s", step.Action, step.Node))
+			if step.Action == Retire {
+				reports[step.Node].Units = nil
+			} else if step.Action == Release {
+				reports[step.Node].Units[0].IsActive = false
+			}
+			if step.Action == Release && stopsAddress {
+				reports[step.Node].IPs = nil
+			}
+		}
+		if got := strings.Join(steps, ", "); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestPacemakerReturnsNowhereWhileOneNodeHasResources(t *testing.T) {
+	t.Parallel()
+	c, reports := pacemakerCluster()
+	c.IsBack, c.isReverted, reports["n3"].Claims = true, true, true
+	for _, report := range reports {
+		report.Record.IsBack = true
+	}
+	step, _ := c.Next(reports)
+	c.Failed(step)
+	if _, outcome := c.Next(reports); step.Action != Drain || outcome != Stuck {
+		t.Errorf("got %v and after its failure the outcome %d, want a drain and %d", step, outcome, Stuck)
+	}
+}
+
+// A probe for the addresses cannot show that a silent node has no file system mounted.
+func TestAgentStartsPacemakerOnlyIfAllNodesAnswer(t *testing.T) {
+	t.Parallel()
+	_, reports := pacemakerCluster()
+	for other, want := range map[*Report]Duty{nil: Wait, {}: MustRestore} {
+		if got := Follow(&Sight{Self: "n1", Record: reports["n1"].Record, Others: []*Report{other}, Quiet: time.Hour}); got != want {
+			t.Errorf("beside %v: got the duty %d, want %d", other, got, want)
+		}
+	}
+}

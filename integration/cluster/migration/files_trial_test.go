@@ -153,8 +153,8 @@ func TestTrialTranslationsActLikeKeepalived(t *testing.T) {
 			}
 
 			s.formCluster()
-			s.n1.WriteFile(t, "/root/n2.conf", file.textFor(1))
-			s.Expect(s.n1, 0, "cssc import keepalived n1="+confPath+" n2=/root/n2.conf >/root/cluster.toml")
+			s.n1.WriteFile(t, "/srv/n2.conf", file.textFor(1))
+			s.Expect(s.n1, 0, "cssc import keepalived n1="+confPath+" n2=/srv/n2.conf >/srv/cluster.toml")
 			wait := s.longestWait(harness.SharedAddress, func() { s.Expect(s.n1, 0, migrateLine) })
 			if t.Logf("clients have waited for %v", wait); t.Failed() {
 				return

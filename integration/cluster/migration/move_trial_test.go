@@ -55,7 +55,7 @@ func TestTrialMoveAndReturn(t *testing.T) {
 func TestTrialMoveIsUndoneWithoutAnswer(t *testing.T) {
 	t.Parallel()
 	s := newServingSite(t, 2, "all", "")
-	harness.Shell(t, s.n1, "sed -i 's/\"all\"/\"vice\"/' /root/cluster.toml")
+	harness.Shell(t, s.n1, "sed -i 's/\"all\"/\"vice\"/' /srv/cluster.toml")
 	s.Expect(s.n1, 1, migrateLine, "the move was undone: tcp://192.0.2.100:80 does not answer")
 	s.awaitKeepalived(true)
 	fixture.AwaitPage(t, s.Lab, s.n2)
@@ -67,7 +67,7 @@ func TestTrialMoveIsUndoneWithoutAnswer(t *testing.T) {
 func TestTrialMoveIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newServingSite(t, 3, "all", "")
-	const line = " /root/cluster.toml | cssc migrate keepalived -"
+	const line = " /srv/cluster.toml | cssc migrate keepalived -"
 	s.Expect(s.n1, 4, "sed s/nginx.service/missing.service/"+line, "missing.service")
 	s.Expect(s.n1, 4, `sed 's|^ip = .*|&\ninterface = "eth7"|'`+line, "eth7")
 	s.Expect(s.n1, 4, `sed 's|^ip = .*|&\n[[address]]\nip = "192.0.2.3/24"|'`+line, "192.0.2.3")

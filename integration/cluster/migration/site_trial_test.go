@@ -16,7 +16,7 @@ import (
 
 const (
 	confPath    = "/etc/keepalived/keepalived.conf"
-	migrateLine = "cssc migrate keepalived /root/cluster.toml"
+	migrateLine = "cssc migrate keepalived /srv/cluster.toml"
 	backLine    = "cssc migrate keepalived --back"
 )
 
@@ -59,7 +59,7 @@ func (s *site) formCluster() {
 	harness.AwaitOutput(s.T, s.n1, fmt.Sprintf("voters=%[1]d voters_heard=%[1]d", len(s.Nodes())), "cssc", "status")
 }
 
-// newServingSite lets keepalived serve from n2, which cssc would not elect, and writes /root/cluster.toml with nginx in a role.
+// newServingSite lets keepalived serve from n2, which cssc would not elect, and writes /srv/cluster.toml with nginx in a role.
 // extra are further lines of the instance.
 func newServingSite(t *testing.T, size int, role, extra string) *site {
 	t.Helper()
@@ -77,7 +77,7 @@ func newServingSite(t *testing.T, size int, role, extra string) *site {
 		text += "[mastership]\ntwo_node = \"available\"\n"
 	}
 	for _, node := range s.servers() {
-		node.WriteFile(t, "/root/cluster.toml", text)
+		node.WriteFile(t, "/srv/cluster.toml", text)
 	}
 	s.WatchAddress(harness.SharedAddress)
 	t.Cleanup(func() { s.CheckAnswers(harness.SharedAddress) })

@@ -40,6 +40,15 @@ func (f *Follower) Inspect() (Record, error) {
 	return f.reader.Inspect()
 }
 
+// Reread is Inspect without the system call that finds out whether the file was replaced.
+func (f *Follower) Reread() (Record, error) {
+	if f.reader == nil {
+		return f.Inspect()
+	}
+
+	return f.reader.Inspect()
+}
+
 // Close releases the file.
 func (f *Follower) Close() {
 	if f.reader != nil {

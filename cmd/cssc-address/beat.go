@@ -28,6 +28,8 @@ type beat struct {
 	sleepers []*sleeper
 	isClosed bool
 	records  map[string]*lease.Follower
+	// followed is the record that was last checked for a new file in this round.
+	followed string
 }
 
 // sleeper is an address of a beat.
@@ -118,7 +120,7 @@ func (b *beat) run() {
 
 			continue
 		}
-		isLocked = b.file.File != nil
+		isLocked, b.followed = b.file.File != nil, ""
 		stands := !isLocked || b.file.lock() && !b.hasOutlivedUnit()
 		b.sleepers = slices.DeleteFunc(b.sleepers, func(s *sleeper) bool {
 			if stands && !isDue(s) {
@@ -146,7 +148,10 @@ func (b *beat) sleep(until int64) {
 func (b *beat) read(path string) (lease.Record, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.records[path] == nil {
+	if b.followed == path {
+		return b.records[path].Reread()
+	}
+	if b.followed = path; b.records[path] == nil {
 		b.records[path] = lease.NewFollower(path)
 	}
 

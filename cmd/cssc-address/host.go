@@ -92,7 +92,7 @@ func recordOf(role string) string {
 	return lease.Path
 }
 
-func (s *systemHost) now() int64 { return s.kernel.clock.Now() }
+func (s *systemHost) now() int64 { return s.kernel.now() }
 
 // wait returns at the next multiple of renewInterval at the latest, so that all addresses are renewed together. It ends the work if the
 // unit has stopped, and otherwise delays a stop until the next wait.

@@ -1,12 +1,11 @@
 package main
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/netip"
 	"sync"
-	"syscall"
+	"sync/atomic"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -23,14 +22,20 @@ const routeMetric = 4096
 // kernel is the access to the kernel that all addresses share. It is safe for concurrent use.
 type kernel struct {
 	clock    lease.Clock
+	reading  atomic.Pointer[clockReading]
 	packets  socketTable
 	macvlans macvlans
 	// resetsConnections makes release reset the TCP connections to an address.
 	resetsConnections bool
 
 	mu sync.Mutex
-	// socket carries the changes. Package netlink would allocate 64 KiB for each reply.
+	// socket carries the changes and the list of addresses. Package netlink would allocate 64 KiB for each reply.
 	socket int
+	dump   []byte
+	// batch holds the messages of queued. sequence is the number of the last one.
+	queued   []*queuedChange
+	batch    []byte
+	sequence uint32
 	// addresses and links are cached since readAt, so that one renewal of all addresses reads them once.
 	readAt    int64
 	addresses []nodeAddress
@@ -58,6 +63,27 @@ func openKernel() (*kernel, error) {
 	return &kernel{socket: socket, packets: socketTable{sockets: map[socketKey]*sharedSocket{}}}, nil
 }
 
+// clockReading is a time of the lease clock, read just after at.
+type clockReading struct {
+	at  time.Time
+	now int64
+}
+
+// now returns the time of the lease clock. That needs a system call, so it continues a reading for a millisecond. A suspend shows in the
+// time of day.
+func (k *kernel) now() int64 {
+	at := time.Now()
+	if last := k.reading.Load(); last != nil {
+		if passed := at.Sub(last.at); max(passed, at.Round(0).Sub(last.at).Abs()) < time.Millisecond {
+			return last.now + int64(passed)
+		}
+	}
+	next := &clockReading{at, k.clock.Now()}
+	k.reading.Store(next)
+
+	return next.now
+}
+
 // waitIdle waits for the request in progress.
 func (k *kernel) waitIdle() {
 	k.mu.Lock()
@@ -69,18 +95,12 @@ func (k *kernel) view(index int, since int64) (link netlink.Link, addresses []no
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.readAt < since {
-		now := k.clock.Now()
-		all, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
-		if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) { // a missed address is only announced again
+		now := k.now()
+		all, err := k.listAddresses()
+		if err != nil {
 			return nil, nil, fmt.Errorf("list the addresses of this node: %w", err)
 		}
-		k.readAt, k.addresses, k.links = now, make([]nodeAddress, len(all)), map[int]netlink.Link{}
-		k.indexes = map[string]int{}
-		for i, one := range all {
-			ip, _ := netip.AddrFromSlice(one.IP)
-			length, _ := one.Mask.Size()
-			k.addresses[i] = nodeAddress{netip.PrefixFrom(ip.Unmap(), length), one.LinkIndex, one.Flags&unix.IFA_F_PERMANENT == 0}
-		}
+		k.readAt, k.addresses, k.links, k.indexes = now, all, map[int]netlink.Link{}, map[string]int{}
 	}
 	if k.links[index] == nil {
 		k.links[index], err = netlink.LinkByIndex(index)
@@ -109,7 +129,7 @@ func (k *kernel) interfaces(since int64) ([]config.Interface, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.listedAt < since {
-		now := k.clock.Now()
+		now := k.now()
 		all, err := config.Interfaces()
 		if err != nil {
 			return nil, err
@@ -171,26 +191,6 @@ func (k *kernel) route(ip netip.Prefix, link int) error {
 	}
 
 	return fmt.Errorf("add the route to %s: %w", ip.Masked(), err)
-}
-
-// change sends one request and reads its acknowledgment.
-func (k *kernel) change(kind, flags int, parts ...nl.NetlinkRequestData) error {
-	message := nl.NewNetlinkRequest(kind, flags|unix.NLM_F_ACK)
-	message.Data = parts
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if _, err := unix.Write(k.socket, message.Serialize()); err != nil {
-		return err
-	}
-	var reply [unix.SizeofNlMsghdr + unix.SizeofNlMsgerr]byte
-	if _, err := unix.Read(k.socket, reply[:]); err != nil {
-		return err
-	}
-	if code := -int32(binary.NativeEndian.Uint32(reply[unix.SizeofNlMsghdr:])); code != 0 {
-		return syscall.Errno(code)
-	}
-
-	return nil
 }
 
 func addressMessage(ip netip.Addr, link int) *nl.IfAddrmsg {

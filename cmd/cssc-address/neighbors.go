@@ -120,8 +120,8 @@ type sharedSocket struct {
 	closeBudget func()
 	// users has an address twice while it passes from one unit to another.
 	users []*neighbors
-	// knownAskedAt is when known neighbors were last asked.
-	knownAskedAt time.Time
+	// knownAskedAt is when known neighbors were last asked, and readAt when the packets were last read.
+	knownAskedAt, readAt time.Time
 	// low and high are the range of the filter.
 	low, high uint32
 }
@@ -319,22 +319,31 @@ func (n *neighbors) user() (string, error) {
 func (n *neighbors) heard() (heard claim, answered bool) {
 	n.table.mu.Lock()
 	defer n.table.mu.Unlock()
-	if raw, err := n.socket.conn.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) {
-			var buffer [maxPacket]byte
-			for range maxHeard {
-				length, from, err := unix.Recvfrom(int(fd), buffer[:], unix.MSG_DONTWAIT)
-				source, ok := from.(*unix.SockaddrLinklayer)
-				if err != nil || !ok {
-					return
-				}
-				n.socket.deliver(n.protocol.parse(frame{source.Addr[:hardwareLength], buffer[:length]}))
-			}
-		})
+	if now := time.Now(); now.Sub(n.socket.readAt) >= pollInterval/2 { // else another address has just done so
+		n.socket.readAt = now
+		n.socket.receive(n.protocol)
 	}
 	heard, n.received = n.received, claim{}
 
 	return heard, n.answered
+}
+
+func (s *sharedSocket) receive(p protocol) {
+	raw, err := s.conn.SyscallConn()
+	if err != nil {
+		return
+	}
+	_ = raw.Control(func(fd uintptr) {
+		var buffer [maxPacket]byte
+		for range maxHeard {
+			length, from, err := unix.Recvfrom(int(fd), buffer[:], unix.MSG_DONTWAIT)
+			source, ok := from.(*unix.SockaddrLinklayer)
+			if err != nil || !ok {
+				return
+			}
+			s.deliver(p.parse(frame{source.Addr[:hardwareLength], buffer[:length]}))
+		}
+	})
 }
 
 // deliver passes a claim to the users that it concerns.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/integration/history"
 	"github.com/cssc-ha/cssc/integration/internal/fixture"
 	"github.com/cssc-ha/cssc/integration/internal/harness"
 	"github.com/cssc-ha/cssc/integration/lab"
@@ -100,8 +101,9 @@ func TestTrialListChanges(t *testing.T) {
 	onClient(a, "ip address add "+inUse+"/32 dev br0")
 	a.Expect(master, 0, "! cssc address add --yes --force "+inUse+" --interface host0", inUse+": it is used by another machine")
 	requireKept("an address in use")
-	t.Log(master.Run(t, "sh", "-c", "cssc address list; cssc status; true"))
+	harness.AwaitOutput(t, master, inUse+"/24\tfailed", "cssc", "address", "list")
 	onClient(a, "ip address del "+inUse+"/32 dev br0")
+	awaitEcho(a, inUse)
 
 	for _, entries := range []string{
 		"ip = 'KEPT'\n[[address]]\nips = ['192.0.2.121/24']", "ips = ['192.0.2.121/24', 'KEPT']",
@@ -168,6 +170,7 @@ func TestTrialVirtualMAC(t *testing.T) {
 
 	frozen := roles.Master
 	frozen.Freeze(t)
+	a.WriteRecord(history.Pause, frozen.Name, "")
 	after := a.WaitTakeover(roles, a.Without(frozen))
 	requireOn(after.Master)
 	onClient(a, "ip neighbor flush to "+frozen.Address)
@@ -180,6 +183,7 @@ func TestTrialVirtualMAC(t *testing.T) {
 		t.Errorf("the frozen node has answered with the virtual MAC: %s", entry)
 	}
 	requireOn(after.Master)
+	a.WriteRecord(history.Resume, frozen.Name, "")
 	frozen.Thaw(t)
 	roles = a.WaitRoles()
 	requireOn(roles.Master, a.Without(roles.Master)...)

@@ -243,7 +243,8 @@ func TestWrongCommandLines(t *testing.T) {
 	for _, line := range []string{
 		"", "192.0.2.100", "--role spare 192.0.2.100/24", "--start", "--start --stop 192.0.2.100/24", "--serve 192.0.2.100/24", "--stop", "--stop db",
 		"--arp-rate=1 192.0.2.100/24", "--arp-rate=1001 192.0.2.100/24", "--detach --stop 192.0.2.100", "--mac=1 192.0.2.100/24",
-		"--reload 192.0.2.100/24", "--list=a 192.0.2.100/24", "--start --list=a", "--stop --list=../a", "--start --list=a 192.0.2.100/24,,,1",
+		"--reload 192.0.2.100/24", "--list=a 192.0.2.100/24", "--start --list=a", "--stop --list=../a",
+		"--start --list=a 192.0.2.100/24,,,1",
 	} {
 		if code := run(t.Context(), strings.Fields(line), io.Discard, io.Discard); code != 2 {
 			t.Errorf("%q: exit status %d, want 2", line, code)

@@ -25,9 +25,10 @@ const (
 	ConnectionsVariable = "CSSC_CONNECTIONS"
 	// RateVariable is the number of ARP or NDP packets per second and interface, or 0 for no limit.
 	RateVariable = "CSSC_ARP_RATE"
-	// LabelVariable and MACVariable are the label and the virtual MAC of a unit's only address.
+	// LabelVariable is the label of a unit's only address.
 	LabelVariable = "CSSC_LABEL"
-	MACVariable   = "CSSC_MAC"
+	// MACVariable is its virtual MAC.
+	MACVariable = "CSSC_MAC"
 	// DefaultARPRate leaves room for the kernel's own packets below the 15 at which a switch with ARP inspection disables the port.
 	DefaultARPRate = 12
 	// MinARPRate is the lowest value of limits.arp_rate.

@@ -16,7 +16,9 @@ func TestStatusNamesEachUnit(t *testing.T) {
 		{"master", ip("192.0.2.1")}: "c", {"master", ip("192.0.2.11")}: NotAdded + "d",
 	}
 	const shared = "192.0.2.1: c / 192.0.2.11: it is not added: d"
-	want := map[string]string{"cssc-address@192.0.2.100.service": problem, "cssc-address@2001:db8::.service": "a: b", SharedName("master"): shared}
+	want := map[string]string{
+		"cssc-address@192.0.2.100.service": problem, "cssc-address@2001:db8::.service": "a: b", SharedName("master"): shared,
+	}
 	if Missing(shared, ip("192.0.2.11")) != "d" || Missing(shared, ip("192.0.2.1")) != "" {
 		t.Errorf("only 192.0.2.11 is missing in %q", shared)
 	}

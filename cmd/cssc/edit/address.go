@@ -143,7 +143,8 @@ func listSetting(ips []string) tomltext.Field {
 // removeAddresses removes the addresses from the found entries, and the entries that have no others.
 func removeAddresses(text *tomltext.Document, found []int, ips ...netip.Addr) (err error) {
 	for _, i := range slices.Backward(found) {
-		rest := slices.DeleteFunc(AddressesOf(text.Entries(AddressArray)[i]), func(one string) bool { return slices.Contains(ips, addressOf(one)) })
+		all := AddressesOf(text.Entries(AddressArray)[i])
+		rest := slices.DeleteFunc(all, func(one string) bool { return slices.Contains(ips, addressOf(one)) })
 		if len(rest) == 0 {
 			err = text.Remove(AddressArray, i)
 		} else {

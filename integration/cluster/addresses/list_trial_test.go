@@ -78,7 +78,8 @@ func TestTrialListChanges(t *testing.T) {
 	roles := a.WaitRoles()
 	master := roles.Master
 	base := master.Run(t, "cssc", "config", "show")
-	a.Expect(master, 0, "cssc address add --yes 192.0.2.120/24 "+kept+" 192.0.2.121 2001:db8::120/64 --interface host0", "and 3 more follow the master")
+	a.Expect(master, 0, "cssc address add --yes 192.0.2.120/24 "+kept+" 192.0.2.121 2001:db8::120/64 --interface host0",
+		"and 3 more follow the master")
 	conn, other := awaitEcho(a, kept), awaitEcho(a, "192.0.2.120")
 	changes := fixture.MonitorAddress(harness.NodeOf(t, master), kept)
 	requireKept := func(when string) {
@@ -93,7 +94,8 @@ func TestTrialListChanges(t *testing.T) {
 		t.Errorf("the connection to the removed address: got %v, want a reset", err)
 	}
 	a.Expect(master, 0, "cssc address add --yes 192.0.2.122 --interface host0 && cssc address add --yes 192.0.2.121 --label host0:web")
-	a.Expect(master, 0, "ip -o address show label host0:web; cssc address list", `192.0.2.121/32`, `192.0.2.122/24\s+running`, `2001:db8::120/64\s+running`)
+	a.Expect(master, 0, "ip -o address show label host0:web; cssc address list",
+		`192.0.2.121/32`, `192.0.2.122/24\s+running`, `2001:db8::120/64\s+running`)
 	a.Expect(master, 0, "systemctl list-units 'cssc-address*@*' --no-legend | wc -l", `^1\s*$`)
 	master.Run(t, "sh", "-c", "systemctl kill --signal=KILL "+holderUnit)
 	requireKept("the commands")
@@ -153,7 +155,8 @@ func TestTrialVirtualMAC(t *testing.T) {
 			awaitEcho(a, ip)
 		}
 		own := strings.TrimSpace(master.Run(t, "cat", "/sys/class/net/host0/address"))
-		if ports := onClient(a, "bridge fdb show br br0 | grep -e "+virtualMAC+" -e "+own+" | cut -d' ' -f3 | uniq"); len(strings.Fields(ports)) != 1 {
+		ports := onClient(a, "bridge fdb show br br0 | grep -e "+virtualMAC+" -e "+own+" | cut -d' ' -f3 | uniq -c")
+		if counts := strings.Fields(ports); len(counts) != 2 || counts[0] != "2" {
 			t.Errorf("the bridge has the MAC and %s on the ports %q", master.Name, ports)
 		}
 		a.Expect(master, 0, state, `^1\n1\n2\s*$`)

@@ -72,7 +72,8 @@ func benchAddresses(ctx context.Context, choice options) (failed error) {
 		}
 	}
 	_, _ = fmt.Fprintln(os.Stdout, writer.Render())
-	if ours, theirs := last[csscSystem{profile: "default"}.name()], last[keepalived{advert: time.Second}.name()]; ours.move()*theirs.move() > 0 {
+	ours, theirs := last[csscSystem{profile: "default"}.name()], last[keepalived{advert: time.Second}.name()]
+	if ours.move()*theirs.move() > 0 {
 		_, _ = fmt.Fprintf(os.Stdout, "100 addresses: %.1f times the median of keepalived (goal: 2), %.2f %% of a core (goal: 1).\n",
 			ours.move()/theirs.move(), ours.share)
 	}

@@ -181,6 +181,7 @@ func (t *translation) writeRoutes(key string, of func(*instance) []*statement, p
 				case i.vmac != nil && slices.ContainsFunc(s.words, func(w string) bool { return w == i.vmacName() || w == i.vmac.word(1) }):
 					t.Notef(importer.Lost, s.Place, "virtual_%s: the interface of the virtual MAC gets another name; add the line to [routing]", key)
 				default:
+					t.noteNodeIn(s.Place, text)
 					seen[entry], texts, places = true, append(texts, text), append(places, s.Place)
 				}
 			}

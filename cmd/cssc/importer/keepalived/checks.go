@@ -82,7 +82,7 @@ func (t *translation) effectOf(first use, all []use) (importer.Kind, string) {
 	case first.weight == 0:
 		return importer.Same, "a failure moves the role to a node without one"
 	case alone && !first.instance.preempts():
-		return importer.Fault, "a weight only lowers the priority, and with nopreempt on all nodes none takes over for that"
+		return importer.Differs, minor + "; a weight moves nothing if all nodes have nopreempt, which takes all files to tell"
 	case alone:
 		return importer.Differs, fmt.Sprintf("%s; weight %d does so only if the priorities differ by less than %d, which takes all files to tell",
 			minor, first.weight, first.penalty())

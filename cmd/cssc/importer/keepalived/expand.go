@@ -58,7 +58,7 @@ type expander struct {
 }
 
 func expand(f *files, path, id string) (*expander, error) {
-	e := &expander{files: f, id: id, variables: map[string]string{"_HASH": `\#`, "_BANG": `\!`, "_INSTANCE": ""}}
+	e := &expander{files: f, id: id, variables: map[string]string{"_HASH": `\#`, "_BANG": `\!`, "_INSTANCE": id}}
 
 	return e, e.file(filepath.Clean(path))
 }
@@ -179,6 +179,10 @@ func (e *expander) substitute(at importer.Place, text string) (_ string, err err
 		match := variablePattern.FindStringSubmatch(reference)
 		name := match[1] + match[3]
 		switch value, isDefined := e.variables[name]; {
+		case name == "_INSTANCE" && value == "":
+			e.Notef(importer.Lost, at, "$_INSTANCE is the name of the node, which is unknown; write NODE=FILE")
+
+			return match[4]
 		case isDefined && match[2] == "":
 			return value + match[4]
 		case name == "_PWD":
@@ -291,10 +295,15 @@ func (e *expander) include(at importer.Place, pattern string) error {
 		return at.Errorf("include %s: %w", pattern, err)
 	case len(paths) == 0 && !isWildcard:
 		return at.Errorf("include %s: no such file; copy it from the node, or remove the line", pattern)
+	case len(paths) == 0 && e.including[0] == DefaultFile:
+		e.Notef(importer.Same, at, "include %s adds nothing, because no file matches", pattern)
 	case len(paths) == 0:
-		e.Notef(importer.Same, at, "include %s adds nothing, because no file on this machine matches", pattern)
+		e.Notef(importer.Todo, at, "include %s adds nothing, because no file on this machine matches; copy those of the node", pattern)
 	}
 	for _, path := range paths {
+		if e.includers[path] = cmp.Or(e.includers[path], e.including[0]); e.includers[path] != e.including[0] {
+			e.Notef(importer.Todo, at, "%s also includes %s; if the nodes' copies of that differ, give each file its own", e.includers[path], path)
+		}
 		if slices.Contains(e.including, path) || len(e.including) > maxDepth {
 			return at.Errorf("include %s: the file includes itself; remove the circle", path)
 		}

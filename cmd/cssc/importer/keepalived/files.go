@@ -42,6 +42,8 @@ type files struct {
 
 	texts map[string]string
 	size  int
+	// includers has the first main file that has led to each included one.
+	includers map[string]string
 }
 
 func (f *files) text(path string) (string, error) {

@@ -64,7 +64,8 @@ type translation struct {
 }
 
 func translate(from disk, base importer.Base, sources []Source) (importer.Result, error) {
-	t := &translation{files: &files{disk: from, Builder: importer.NewBuilder(base), texts: map[string]string{}}, base: base}
+	all := &files{disk: from, Builder: importer.NewBuilder(base), texts: map[string]string{}, includers: map[string]string{}}
+	t := &translation{files: all, base: base}
 	sources, err := t.perNode(sources)
 	if err != nil {
 		return importer.Result{}, err

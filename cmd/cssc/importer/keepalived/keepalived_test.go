@@ -118,7 +118,10 @@ func syntaxExamples() []example {
 		one("conditions", web("@a priority 90", "@^a priority 110", "@b unicast_src_ip 192.0.2.2"),
 			"name = \"b\"\naddress = \"192.0.2.2\"\n\n# from n1.conf\n[[node]]\nname = \"a\""),
 		one("includes", "include d/*.{conf,cfg}\ninclude none/*\n-- d/a.conf --\n"+web("include inner")+"-- d/inner --\nnopreempt\n-- d/.b.conf --\n}",
-			"d/a.conf:3: the master has", "!failback", "n1.conf:2: include none/* adds nothing"),
+			"d/a.conf:3: the master has", "!failback", "todo:    n1.conf:2: include none/* adds nothing"),
+		two("shared include", web("include role")+"-- role --\npriority 150\n", web("include role"), "todo:    n2.conf:4: n1.conf also includes role"),
+		two("name of the node", web(`notify_master "/bin/x ${_INSTANCE}"`), web(`notify_master "/bin/x ${_INSTANCE}"`),
+			`["/bin/x", "n1"]`, `["/bin/x", "n2"]`, "!lost:"),
 		one("unknown keyword", web("priorty 5"), oneIP, `fault:   n1.conf:4: keepalived does not know "priorty"`),
 		one("unknown block", web("track_scripts { a }", "nopreempt"), "takes its } for the end", `lost:    n1.conf:5: "nopreempt"`, "failback"),
 		one("quotes", probeScript(`script "/bin/x 'a b' \x41 '{{.State}}'"`)+web(tracked), `["/bin/x", "a b", "A", "{{.State}}"]`),
@@ -196,7 +199,7 @@ func weightExamples() []example {
 		two("only together", more+web("track_script { chk\nb }", "priority 110"), more+web("track_script { chk\nb }"),
 			"minor = true", "its failure alone does not always"),
 		one("one file", probeScript("weight -9")+web("track_script { chk weight -5 }"), "minor = true", "differ by less than 5"),
-		one("one file with nopreempt", probeScript("weight -9")+web(tracked, "nopreempt"), never, left),
+		one("one file with nopreempt", probeScript("weight -9")+web(tracked, "nopreempt"), "minor = true", "if all nodes have nopreempt"),
 		one("sync group", probeScript("weight -9")+web(tracked)+"vrrp_sync_group g { group { web } }", never, left),
 		one("weight of a sync group", probeScript("weight -9")+web()+"vrrp_sync_group g { group { web }\n"+tracked+"}", "minor = true"),
 		one("not tracked", probeScript()+web(), "fault:   n1.conf:1: script chk never runs", left),
@@ -249,6 +252,11 @@ func featureExamples() []example {
 			`notify "curl https://u:hunter2@h/"`, "auth_pass hunter2"), "!hunter2", "lost:    n1.conf:1: …password"),
 		one("script that stops keepalived", probeScript()+web(tracked)+"-- bin/chk --\npidof nginx || systemctl stop keepalived\n",
 			"lost:    n1.conf:1: the script stops"),
+		one("script without #!", probeScript()+web(tracked)+"-- bin/chk --\ntrue\n", "fault:   n1.conf:1: /bin/chk does not begin with #!"),
+		one("script with #!", probeScript()+web(tracked)+"-- bin/chk --\n#!/bin/sh\n", "!fault:"),
+		{"opposite nodes of three", []string{web("priority 150") + second(), web() + second("priority 150"), web() + second()}, []string{
+			"differs: n2.conf:6: instance api prefers n2, but follows the vice",
+		}},
 		one("IPVS", web()+"virtual_server 192.0.2.100 80 { real_server a { weight 1 } }", oneIP, "lost:    n1.conf:6: virtual_server", "with losses"),
 	}
 }
@@ -256,6 +264,21 @@ func featureExamples() []example {
 func TestFeatures(t *testing.T) {
 	t.Parallel()
 	check(t, importer.Base{}, featureExamples())
+}
+
+func TestPasswordsAreNotCopied(t *testing.T) {
+	t.Parallel()
+	for _, command := range []string{
+		"curl -fsu a:hunter2 h", "curl -H 'X-Auth-Token: hunter2' h", "curl https://h/send?key=hunter2", "wget --http-password hunter2 h",
+		"curl https://hooks.slack.com/services/T/B/hunter2", "curl https://h/bot12:hunter2/send", "ldapsearch -x -w hunter2",
+		"check_http -H h -a u:hunter2", "env REDISCLI_AUTH=hunter2 redis-cli ping", "env DB_PASS=hunter2 x", "sqlplus scott/hunter2@db",
+		"psql 'password = hunter2'", "snmpget -c hunter2 h",
+	} {
+		expect(t, outcome(importer.Base{}, web(`notify_master "`+command+`"`)), "!hunter2", "lost: …password")
+	}
+	for _, command := range []string{"curl -fsk -o /dev/null https://localhost:6443/healthz", "killall -0 snmpd", "nc -z -w 1 localhost 389"} {
+		expect(t, outcome(importer.Base{}, web(`notify_master "`+command+`"`)), "!lost:")
+	}
 }
 
 func baseOf(t *testing.T, text string) importer.Base {
@@ -285,8 +308,14 @@ func TestClusterIsExtended(t *testing.T) {
 		one("conditions", web("@n2 priority 200"), "the priorities prefer n2 to n1"),
 		one("conditions of other nodes", web("@x priority 200"), "error: n1.conf: the conditional lines name"),
 		{"unknown node", []string{web(), web(), web()}, []string{`error: n3.conf: "n3" is no node`}},
+		one("check of one node", probeScript(`script "curl http://192.0.2.1:80/"`)+web(tracked), "lost:    n1.conf:1: 192.0.2.1 is one node"),
+		one("hook of one node", web(`notify_master "/bin/up n1"`), "lost:    n1.conf:4: n1 is one node"),
+		one("route of one node", web("virtual_routes { 10.0.0.0/8 via 192.0.2.9 src 192.0.2.1 }"), "lost:    n1.conf:4: 192.0.2.1 is one node"),
+		one("check of the address", probeScript(`script "/opt/n1/chk 192.0.2.100"`)+web(tracked), "!lost:"),
+		two("the same node in all files", web(`notify_master "/bin/up n1"`), web(`notify_master "/bin/up n1"`), "!lost:"),
 		one("address of a node", web("virtual_ipaddress { 192.0.2.2/24 }"), oneIP, "lost:    n1.conf:4: address 192.0.2.2/24"),
 	})
+	expect(t, outcome(baseOf(t, strings.NewReplacer("n1", "n2", "n2", "n1").Replace(cluster)), web()), "differs: …that of n2 decides it")
 	expect(t, outcome(baseOf(t, cluster+"[mastership]\ntwo_node = \"hold\"\n"), web()), "a lost master is not replaced", `!= "available"`+"\n")
 }
 

@@ -124,6 +124,29 @@ func (t *translation) addressOf(m *machine) string {
 	return i.source
 }
 
+// noteNodeIn notes a line that names a node, if its file is the only one. The other nodes' files hardly have the same line.
+func (t *translation) noteNodeIn(at importer.Place, text string) {
+	if len(t.machines) > 1 {
+		return
+	}
+	names := t.peers()
+	for _, node := range t.base.Config.Nodes {
+		if host, _, _ := net.SplitHostPort(node.Address); node.Eligible {
+			names = append(names, host, string(node.Name))
+		}
+	}
+	if m := t.machines[0]; m.isNamed {
+		names = append(names, m.name, shortName(m.name))
+	}
+	for _, name := range names {
+		if name != "" && regexp.MustCompile(`(^|[\s=@\[]|://)`+regexp.QuoteMeta(name)+`($|[\s:/\]])`).MatchString(text) {
+			t.Notef(importer.Lost, at, "%s is one node, but all nodes now get this line; write localhost, or give the files of all nodes", name)
+
+			return
+		}
+	}
+}
+
 func (t *translation) writeNodes() {
 	if t.base.Exists() {
 		t.compareOrder()
@@ -247,6 +270,9 @@ func (t *translation) writeMastership(hasMinorChecks bool) {
 		t.Notef(importer.Differs, at, "keepalived does not preempt here, but the cluster has failback")
 	default:
 		t.Notef(importer.Same, at, "no preemption: the role stays where it is when a node returns")
+	}
+	if nodes := t.eligibleNodes(); len(t.machines) == 1 && len(nodes) > 0 && t.machines[0].name != nodes[0] {
+		t.Notef(importer.Differs, at, "preemption is taken from this file, but that of %s decides it; give the files of all nodes", nodes[0])
 	}
 	for _, r := range t.routers {
 		if r.isVice && (!r.preempts() || !returns) {

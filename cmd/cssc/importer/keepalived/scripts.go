@@ -18,8 +18,14 @@ import (
 
 var (
 	// passwordPattern matches the usual ways to give a password on a command line.
-	passwordPattern = regexp.MustCompile(`(?i:(passw(or)?d|pwd|secret|token|api[_-]?key)=|\s--?(pass(word|wd)?|secret|token|api-?key)\s|` +
-		`authorization:|://[^/\s]*:[^/\s]*@)|(mysql|maria|mongo|sshpass).*\s-p|(redis|valkey).*\s-a\s|curl.*\s(-u|--user)\s*\S+:|ipmitool.*\s-P`)
+	passwordPattern = regexp.MustCompile(strings.Join([]string{
+		`(?i:(pass(w(or)?d)?|pwd|secret|token|api[_-]?key|[?&]key|_auth)\s*=)`,
+		`(?i:\s--?([a-z]+-)*(pass(word|wd)?|secret|token|api-?key)\s)`,
+		`(?i:(authorization|cookie|-token|-key):)`,
+		`://[^/\s]*:[^/\s]*@|hooks\.slack\.com/|/api/webhooks/|/bot\d+:`,
+		`(mysql|maria|mongo|sshpass).*\s-p|(redis|valkey|check_http).*\s-a\s|curl.*\s(-[a-zA-Z]*u|--user)\s*\S+:`,
+		`ipmitool.*\s-P|ldap\w+\s(.*\s)?-w|snmp\w*\s(.*\s)?-[cAX]|sqlplus.*\s\w+/\S`,
+	}, "|"))
 	// stopPattern matches a line that stops keepalived, which many scripts do to give up the address.
 	stopPattern = regexp.MustCompile(`(?m)^[^#\n]*((stop|restart|kill|killall)\b[^#\n;|&]*keepalived($|[^/])|keepalived(\.service)?\s+stop)`)
 )
@@ -40,7 +46,7 @@ func (m *machine) userOf(s script) string {
 	return "root"
 }
 
-// isPortable reports whether a command may be written. It also notes a script that cannot work without keepalived.
+// isPortable reports whether a command may be written. It also notes a script that cannot work as it is.
 func (t *translation) isPortable(s script) bool {
 	const maxScript = 64 << 10
 	if len(s.command) == 0 {
@@ -52,9 +58,13 @@ func (t *translation) isPortable(s script) bool {
 
 		return false
 	}
+	t.noteNodeIn(s.Place, text)
 	if path := s.command[0]; filepath.IsAbs(path) && t.isRegular(path) {
 		if content, err := t.read(path, maxScript); err == nil && !slices.Contains(content, 0) {
-			text += "\n" + string(content)
+			if text += "\n" + string(content); !strings.HasPrefix(string(content), "#!") {
+				t.Notef(importer.Fault, s.Place, "%s does not begin with #!, which keepalived may take for a success without running it; "+
+					"add #!/bin/sh, and test the script", path)
+			}
 		}
 	}
 	if stopPattern.MatchString(text) {

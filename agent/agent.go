@@ -40,9 +40,9 @@ type Ports struct {
 	DialChecker func(ctx context.Context) (net.Conn, error)
 	// Endpoints can be nil.
 	Endpoints Endpoints
-	// OldTools can be nil. Then no migration is possible. MigrationFile is the path of its record.
-	OldTools      oldTools
-	MigrationFile string
+	// OldTools can be nil. Then no migration is possible. Migration keeps its record.
+	OldTools  oldTools
+	Migration migrationStore
 	// Alerts can be nil. Then no alert runs.
 	Alerts alertRunner
 	// Fence can be nil. Then every fence device fails.

@@ -54,7 +54,7 @@ func addFeatures(h *host.Host, options *Options) (f features) {
 	f.history = history.New(h, ports.Store)
 	f.lifecycle = lifecycle.New(h, lifecycle.Ports{System: ports.System, Store: ports.Store})
 	f.services = services.New(h)
-	f.migrating = migrating.New(h, migrating.Ports{Units: ports.OldTools, File: ports.MigrationFile, IsVacant: f.configuring.IsVacant})
+	f.migrating = migrating.New(h, migrating.Ports{Units: ports.OldTools, Store: ports.Migration, IsVacant: f.configuring.IsVacant})
 	twins.Add(h, ports.Addresses) // after fencing, whose report it completes
 	supervise.Add(h, ports.DialChecker)
 	alerts.Add(h, ports.Alerts, ports.Store)

@@ -210,6 +210,9 @@ type Endpoints interface {
 // oldTools controls the units of the tools that cssc migrate replaces. It is implemented by units.Foreign.
 type oldTools = migrating.Units
 
+// migrationStore is implemented by store.Store.
+type migrationStore = migrating.Store
+
 // addressProber asks cssc-address.service who has the master's addresses.
 type addressProber interface {
 	Probe(ctx context.Context, request addressunit.ProbeRequest) addressunit.ProbeResult

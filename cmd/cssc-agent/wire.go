@@ -174,7 +174,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer, Pause: pause,
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
 			Addresses: addressProber{n.system}, Witness: n.witness,
-			OldTools: units.Foreign{System: n.system}, MigrationFile: filepath.Join(s.stateDir, "migration.json"),
+			OldTools: units.Foreign{System: n.system}, Migration: state,
 			Watchdog: watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
 		},
 		Journal: handler, Version: version, Incarnation: incarnation,

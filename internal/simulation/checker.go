@@ -186,6 +186,8 @@ func (k *check) passes(s *system, u *unit) bool {
 		return u.works() && !u.has(faultBackendDown)
 	case k.isProbe():
 		return k.passesProbe(s)
+	case s.world.judge.initial.Has("old_tool") && slices.Contains(k.Check.Command, "--probe"):
+		return !s.findsInUse(k.Check.Name)
 	case k.Check.Kind == config.CheckLink:
 		return !s.has(faultNoCarrier)
 	default:

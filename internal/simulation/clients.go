@@ -56,7 +56,7 @@ func (m *machine) serves(service string) bool {
 	s := m.system
 	for _, name := range needs(s.run.settings, service) {
 		u := s.systemd.unit(name)
-		if !u.works() && name != addressUnit && name != sharedUnit || u.short == database && !u.isAcknowledging {
+		if !u.works() && name != addressUnit && name != sharedUnit || name == unitOf(database) && !u.isAcknowledging {
 			return false
 		}
 	}
@@ -65,7 +65,8 @@ func (m *machine) serves(service string) bool {
 }
 
 func (j *judge) isServed(service string) bool {
-	return !isWanted(j.reference(), service) || j.world.find(func(m *machine) bool { return m.serves(service) }) != nil
+	return !isWanted(j.reference(), service) || j.world.find(func(m *machine) bool { return m.serves(service) }) != nil ||
+		j.reference().Has("address") && j.world.find((*machine).servesByOldTool) != nil
 }
 
 func (j *judge) isAllServed() bool {

@@ -24,6 +24,7 @@ func commands() map[string]func(shell, context.Context) error {
 		"voter-forget": shell.voterForget, "keys-rotate": shell.rotateKeys,
 		"service-restart": shell.startService, "service-start": shell.startService, "service-stop": shell.stopService,
 		"apply": shell.apply, "edit": shell.edit, "node-add": shell.addNode, "node-remove": shell.removeNode, "join": shell.join,
+		"migrate": shell.migrate,
 	}
 }
 

@@ -12,11 +12,16 @@ import (
 
 var errNoFile = fmt.Errorf("%w: the node has no cssc.toml", levels.ErrInvalid)
 
-// changed returns the settings of the node with changes, under a new number.
-func (s shell) changed(changes []string) history.Settings {
-	s.edits++
+// numbered returns settings under a new number.
+func (o *operator) numbered(settings history.Settings) history.Settings {
+	o.edits++
 
-	return s.process.settings().With(changes...).With(fmt.Sprint("edit=", s.edits))
+	return settings.With(fmt.Sprint("edit=", o.edits))
+}
+
+// changed returns the settings of the node with changes.
+func (s shell) changed(changes []string) history.Settings {
+	return s.numbered(s.process.settings().With(changes...))
 }
 
 func (s shell) apply(ctx context.Context) error { return s.applyChanges(ctx, s.step.Words...) }
@@ -25,9 +30,19 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 	if s.process.settings() == nil {
 		return errNoFile
 	}
-	j, next := &s.world.judge, s.changed(changes)
+	request := levels.ApplyRequest{Force: s.step.Has("force")}
+	if s.world.judge.initial.Has("old_tool") { // the file of a node that lags would add or remove the addresses without a move
+		request.Base = new(s.process.state.applied.Generation)
+	}
+	_, err := s.applySettings(ctx, s.changed(changes), request)
+
+	return err
+}
+
+func (s shell) applySettings(ctx context.Context, next history.Settings, request levels.ApplyRequest) (levels.ApplyResult, error) {
+	j := &s.world.judge
 	before, hadID := slices.Clone(j.ledger.edits), s.process.settings().WitnessID()
-	request := levels.ApplyRequest{File: []byte(next.TOML()), By: requester, Force: s.step.Has("force")}
+	request.File, request.By = []byte(next.TOML()), requester
 	s.dismissAll()
 	s.notes = append(s.notes, "tried:"+s.step.Kind)
 	var result levels.ApplyResult
@@ -45,7 +60,7 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 		s.world.giveToken(s.process.machine, next)
 	}
 
-	return err
+	return result, err
 }
 
 // edit changes the file of one node by hand, and loads it. The voters stay, because cssc-safety(7) leaves those to "cssc apply".

@@ -33,6 +33,8 @@ type stateDisk struct {
 	// witness is what a node remembers of its witness. witnessFiles are those of cssc-witness, by the ID.
 	witness      witness.Memory
 	witnessFiles map[string]*witnessFiles
+	// migration is the record of cssc migrate.
+	migration []byte
 	// armedIn is the boot that has left the mark of an armed watchdog.
 	armedIn string
 	// unsynced are the writes whose sync has not ended.

@@ -20,6 +20,8 @@ type etcFiles struct {
 	// keys are the keyring, the encrypting key first. A key is its own fingerprint.
 	keys      []string
 	keptEdits []string
+	// startsOldTool reports that the old tool is enabled.
+	startsOldTool bool
 }
 
 // writeConfig replaces cssc.toml. It adds a missing [local], which stands for the name of the host.

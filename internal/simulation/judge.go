@@ -61,6 +61,8 @@ type judge struct {
 	ever, always map[string]bool
 	// hiddenAt is when a probe could last have missed a master.
 	hiddenAt time.Duration
+	// unseenAt is when a machine was last frozen or had no carrier. unsettledSince is 0 unless both tools or neither have the address.
+	unseenAt, unsettledSince time.Duration
 	// longestLease is the longest of any version.
 	longestLease time.Duration
 

@@ -54,6 +54,8 @@ type system struct {
 	process *process
 	// witness is nil while no cssc-witness runs.
 	witness *witnessProcess
+	// oldTool is nil while none runs.
+	oldTool *oldTool
 
 	// electedAt is the world's time at which the machine got its last term.
 	electedAt time.Duration
@@ -113,6 +115,9 @@ func (m *machine) powerOn() {
 		s.systemd.generate()
 		s.startAgent()
 		s.startStandby()
+		if m.etc.startsOldTool || m.world.plant == plantEnabledTool {
+			s.startOldTool()
+		}
 	})
 }
 
@@ -205,6 +210,7 @@ func (s *system) shutDown(mode levels.Mode) {
 	for _, u := range s.systemd.units {
 		u.stop(bySystem)
 	}
+	s.stopOldTool()
 	var follow func()
 	follow = func() {
 		if s.process != nil {

@@ -36,6 +36,8 @@ type operator struct {
 	pausedUntil time.Duration
 	// edits numbers the versions of cssc.toml.
 	edits int
+	// move is the last run of cssc migrate, or nil.
+	move *move
 	// hasLied reports a false statement that no node could have noticed.
 	hasLied bool
 	// notes are facts about the commands so far, adviceNotes about those of the present attempt to follow the status.

@@ -185,6 +185,7 @@ func (p *process) options() agent.Options {
 			Witness: p.newWitnessLink(), NewPeers: p.newPeers, AskAt: p.askAt, DialChecker: p.dialChecker,
 			Lease: leasePort{p, &p.run.lease}, ViceLease: leasePort{p, &p.run.viceLease},
 			FenceRight: leasePort{p, &p.run.fenceRight}, Pause: leasePort{p, &p.run.pause},
+			OldTools: oldToolsPort{p}, Migration: oldToolsPort{p},
 			Clock: func() levels.Instant {
 				p.waitRunning()
 

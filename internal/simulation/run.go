@@ -34,7 +34,7 @@ func run(h history.History, trace io.Writer, planted plant) Result {
 	defer w.mu.Unlock()
 	ctx, stopJudge := context.WithCancel(context.Background())
 	w.spawn(func() { w.judge.watch(ctx) })
-	w.install(h.Settings)
+	w.install(h.Settings.Installed())
 	for _, step := range h.Steps {
 		w.pass(step.After + time.Microsecond)
 		w.perform(step)
@@ -56,6 +56,7 @@ func (w *world) install(settings history.Settings) {
 		if settings.Has("keyring") {
 			m.etc.keys = []string{"000000000000"}
 		}
+		m.etc.startsOldTool = settings.Has("old_tool")
 		m.writeConfig(settings.TOML())
 		m.powerOn()
 	}
@@ -148,7 +149,7 @@ func (w *world) settle() {
 		quiet := w.now() - j.lastStep
 		switch {
 		case quiet < j.calmTime():
-		case j.isAllServed() && w.now()-j.lastOutage >= j.calmTime() && !j.doubtsStatus():
+		case j.isAllServed() && w.now()-j.lastOutage >= j.calmTime() && !j.doubtsStatus() && j.unsettledSince == 0:
 			return
 		case j.isAllServed():
 			if quiet > j.statedTime() {

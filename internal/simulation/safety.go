@@ -37,6 +37,9 @@ func (j *judge) forgetClusterState() {
 // checkExclusion looks for work of the master, or an address, on two running machines.
 func (j *judge) checkExclusion() {
 	j.world.operator.checkStatements()
+	if j.initial.Has("old_tool") {
+		j.checkOldTool()
+	}
 	for i, a := range j.world.machines {
 		if a.hasLease() {
 			j.noteMaster(a)
@@ -163,7 +166,7 @@ func (j *judge) noteSet(members []levels.NodeID) {
 // noteApplied records an acknowledged apply. before are the versions that were acknowledged when it began.
 func (j *judge) noteApplied(edit string, before []string) {
 	for _, older := range before {
-		if _, known := j.ledger.superseded[older]; !known && slices.Contains(j.ledger.edits, older) {
+		if _, known := j.ledger.superseded[older]; !known && older != edit && slices.Contains(j.ledger.edits, older) {
 			j.ledger.superseded[older] = j.world.now()
 		}
 	}

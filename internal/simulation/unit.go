@@ -166,7 +166,9 @@ func (u *unit) finishStart() {
 	switch {
 	case u.name == monitorUnit && resource != nil && resource.state == unitActivating:
 		u.later(100*time.Millisecond, u.finishStart)
-	case u.name == monitorUnit && !resource.recover(), u.has(faultBroken), u.has(faultMissing), u.has(faultPlanted):
+	case u.isBlocked() && u.system.world.now() < u.startedAt+conflictTime:
+		u.later(jobTime, u.finishStart)
+	case u.name == monitorUnit && !resource.recover(), u.isBlocked(), u.has(faultBroken), u.has(faultMissing), u.has(faultPlanted):
 		u.system.world.judge.noteEvent(u.system.machine, "start-failed")
 		if u.isOfMaster {
 			u.system.failedAsMasterAt = u.system.world.now()

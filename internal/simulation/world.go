@@ -57,6 +57,7 @@ const (
 	plantForgottenKeys  plant = "a node forgets the former keys of its witness"
 	plantTrustedCopy    plant = "the witness takes a copy for its file"
 	plantNoMark         plant = "a node does not tell the witness what it has seen"
+	plantEnabledTool    plant = "the old tool starts at boot although it is disabled"
 	plantUnreadableVote plant = "a saved vote cannot be read"
 )
 

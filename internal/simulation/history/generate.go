@@ -43,6 +43,7 @@ func choices() []choice {
 		{"web_check", 45, "yes"},
 		{"node_check", 30, "yes|yes|major|minor"},
 		{"routing", 10, "yes"},
+		{"hook", 10, "yes"},
 		{"alert", 10, "yes"},
 		{"wrong_check", 5, "yes"},
 		{"on_member_failure", 8, "restart|report"},
@@ -150,7 +151,7 @@ func commandKinds() []kind {
 
 // Kinds returns the names of all kinds of steps.
 func Kinds() []string {
-	names := []string{"settle", "restore"}
+	names := []string{"settle", "restore", "migrate"}
 	for _, k := range slices.Concat(faultKinds(), commandKinds()) {
 		names = append(names, k.name)
 	}
@@ -191,7 +192,7 @@ func Generate(seed uint64) History {
 		}
 	}
 
-	return withWitness(h, seed)
+	return withOldTool(withWitness(h, seed), seed)
 }
 
 func (d dice) settings() Settings {

@@ -156,6 +156,7 @@ func (s Settings) TOML() string {
 	d.addSet("on_member_failure", "[role.master]\non_member_failure = \"$\"")
 	d.addSet("compat", "[compat]\n$ = true")
 	d.addSet("alert", "[[alert]]\nname = \"mail\"\ncommand = [\"/bin/true\"]")
+	d.addSet("hook", "[[hook]]\nname = \"cloud\"\nmaster = [\"/bin/true\"]")
 	d.addMastership()
 	d.addNodes()
 	d.addWitness()

@@ -36,12 +36,19 @@ func (f *Feature) follow(ctx context.Context) {
 
 			continue
 		}
+		if record.Phase == migration.Restored && !f.hasAddresses() { // such a record stays until the next command, perhaps for months
+			tasks.Sleep(ctx, idleInterval)
+
+			continue
+		}
 		isUrgent := w.pass(peer.WithRequester(ctx, "the agent", ""), record)
 		for end := time.Now().Add(idleInterval); tasks.Sleep(ctx, pollInterval) && !isUrgent && time.Now().Before(end); {
-			isUrgent = w.loadedAt.IsZero() && f.Config() != nil && len(f.Config().Addresses) > 0
+			isUrgent = w.loadedAt.IsZero() && f.hasAddresses()
 		}
 	}
 }
+
+func (f *Feature) hasAddresses() bool { return f.Config() != nil && len(f.Config().Addresses) > 0 }
 
 // pass decides and acts once. The next pass repeats what has failed.
 func (w *follower) pass(ctx context.Context, record *migration.Record) (isUrgent bool) {

@@ -5,18 +5,14 @@ package migrating
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"net/netip"
-	"os"
 	"sync/atomic"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
-	"github.com/cssc-ha/cssc/internal/atomicfile"
 	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -30,13 +26,20 @@ type Units interface {
 	Enqueue(ctx context.Context, unit, verb string) error
 	RepeatHooks(ctx context.Context) error
 	SetEnabled(ctx context.Context, unit string, isEnabled bool) error
+	IPs() ([]netip.Addr, error)
+	Listeners() []netip.AddrPort
+}
+
+// Store keeps the record. It is implemented by store.Store, which documents the methods.
+type Store interface {
+	LoadMigration(record any) bool
+	SaveMigration(data []byte) error
 }
 
 // Ports are the surroundings of the feature. Without Units, it refuses every request.
 type Ports struct {
 	Units Units
-	// File is the path of the record.
-	File string
+	Store Store
 	// IsVacant reports whether a probe has found that no machine has the addresses.
 	IsVacant func(ctx context.Context, addresses []migration.Address) bool
 }
@@ -147,7 +150,7 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 		}
 	}
 	if report, err = f.observe(ctx, tool); request.Action == migration.Inspect {
-		report.Record, report.Listeners = f.record.Load(), listeners()
+		report.Record, report.Listeners = f.record.Load(), f.ports.Units.Listeners()
 	}
 
 	return report, err
@@ -171,29 +174,21 @@ func (f *Feature) locked(ctx context.Context, do func(context.Context) error) er
 	return do(ctx)
 }
 
-// load reads the record. It keeps an unreadable one under another name.
 func (f *Feature) load() {
 	f.heardAt.Store(new(time.Now()))
-	var record migration.Record
-	data, err := os.ReadFile(f.ports.File)
-	if err == nil {
-		err = json.Unmarshal(data, &record)
-	}
-	if err == nil {
-		f.record.Store(&record)
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		_ = os.Rename(f.ports.File, f.ports.File+".damaged") // else the next migration replaces it
+	if record := new(migration.Record); f.ports.Store.LoadMigration(record) {
+		f.record.Store(record)
 	}
 }
 
 // save replaces the record, or removes it for nil.
 func (f *Feature) save(record *migration.Record) (err error) {
-	if record == nil {
-		err = os.Remove(f.ports.File)
-	} else if data, marshalErr := json.Marshal(record); marshalErr != nil {
-		err = marshalErr
-	} else {
-		err = atomicfile.Write(f.ports.File, data, atomicfile.Options{Mode: 0o600, Durability: atomicfile.Durable})
+	var data []byte
+	if record != nil {
+		data, err = json.Marshal(record)
+	}
+	if err == nil {
+		err = f.ports.Store.SaveMigration(data)
 	}
 	if err != nil {
 		return fmt.Errorf("save the state of the migration: %w", err)

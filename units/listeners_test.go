@@ -1,4 +1,4 @@
-package migrating
+package units
 
 import (
 	"net"
@@ -20,7 +20,7 @@ func TestListenersHasOnlyListeningSockets(t *testing.T) {
 	}
 	defer func() { _ = conn.Close() }()
 	server, client := netip.MustParseAddrPort(listener.Addr().String()), netip.MustParseAddrPort(conn.LocalAddr().String())
-	if got := listeners(); !slices.Contains(got, server) || slices.Contains(got, client) {
+	if got := (Foreign{}).Listeners(); !slices.Contains(got, server) || slices.Contains(got, client) {
 		t.Errorf("got %v, want %v and not %v", got, server, client)
 	}
 }

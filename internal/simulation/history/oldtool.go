@@ -1,0 +1,43 @@
+package history
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// Move returns the changes that "cssc migrate" applies to a cluster with the setting old_tool.
+func (s Settings) Move() []string {
+	return []string{"address=" + s["address"], "vice_address=" + s["vice_address"], "available=" + s["available"]}
+}
+
+// Installed returns the settings of the first cssc.toml. With old_tool they lack those of the move.
+func (s Settings) Installed() Settings {
+	if !s.Has("old_tool") {
+		return s
+	}
+
+	return s.With(Settings{}.Move()...)
+}
+
+// withOldTool lets keepalived have the master's address at first in some clusters, and mixes moves and returns with the other steps.
+// No other step changes the addresses there.
+func withOldTool(h History, seed uint64) History {
+	d := dice{Rand: rand.New(rand.NewPCG(seed, 2)), focus: "none"}
+	if !d.chance(12) || !h.Settings.Has("address") {
+		return h
+	}
+	h.Settings = h.Settings.With("old_tool=yes")
+	h.Steps = slices.DeleteFunc(h.Steps, func(step Step) bool { return strings.Contains(step.String(), "address=") })
+	const killed = " -|-|-|-|killed=20ms|killed=100ms|killed=300ms|killed=1s|killed=3s"
+	at, way := 0, ""
+	for range 1 + d.IntN(3) {
+		at += d.IntN((len(h.Steps)-at)/2 + 1)
+		h.Steps = slices.Insert(h.Steps, at, d.step(kind{name: "migrate", pattern: anyNode + killed + way}, h.Settings))
+		if at, way = at+1, " -|back|back"; at < len(h.Steps) && d.chance(50) { // a move takes only a moment
+			h.Steps[at].After /= 20
+		}
+	}
+
+	return h
+}

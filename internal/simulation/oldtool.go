@@ -1,0 +1,189 @@
+package simulation
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+const (
+	// advertInterval and electionTime are those of keepalived's defaults.
+	advertInterval = time.Second
+	electionTime   = 3 * time.Second
+	// conflictTime is how long the unit of an address waits for another holder to let it go.
+	conflictTime = 3 * time.Second
+)
+
+// oldTool is a running keepalived. It takes the master's address when it hears no other instance, even if cssc has it.
+type oldTool struct {
+	startedAt, heardAt time.Duration
+	holds, isStopping  bool
+}
+
+func (s *system) startOldTool() {
+	if s.oldTool != nil && !s.oldTool.isStopping || s.isStopping {
+		return
+	}
+	w := s.world
+	tool := &oldTool{startedAt: w.now(), heardAt: w.now()}
+	s.oldTool = tool
+	w.log("%s: the old tool starts", s.name)
+	var advertise func()
+	advertise = func() {
+		if s.oldTool != tool || tool.isStopping {
+			return
+		}
+		rival := w.find(func(m *machine) bool {
+			return m != s.machine && m.servesByOldTool() && (!tool.holds || m.index < s.index)
+		})
+		if rival != nil || s.has(faultNoCarrier) {
+			tool.heardAt = w.now()
+		}
+		if holds := w.now()-tool.heardAt >= electionTime; holds != tool.holds {
+			tool.holds = holds
+			w.log("%s: the old tool has the address: %t", s.name, holds)
+			w.judge.checkExclusion()
+		}
+		s.after(advertInterval, advertise)
+	}
+	advertise()
+}
+
+func (s *system) stopOldTool() {
+	tool := s.oldTool
+	if tool == nil {
+		return
+	}
+	tool.isStopping = true
+	s.after(jobTime, func() {
+		if s.oldTool == tool {
+			s.oldTool = nil
+			s.world.log("%s: the old tool has stopped", s.name)
+		}
+	})
+}
+
+func (m *machine) holdsByOldTool() bool {
+	return m.isRunning() && m.system.oldTool != nil && m.system.oldTool.holds
+}
+
+func (m *machine) servesByOldTool() bool { return m.holdsByOldTool() && !m.has(faultNoCarrier) }
+
+// findsOldTool reports whether a probe of the machine finds the master's address with an old tool.
+func (s *system) findsOldTool() bool {
+	return s.holdsByOldTool() || !s.has(faultNoCarrier) && s.world.find((*machine).servesByOldTool) != nil
+}
+
+// isBlocked reports whether the unit cannot add its addresses, because an old tool has one.
+func (u *unit) isBlocked() bool {
+	return slices.Contains(u.addresses, history.MasterAddress) && u.system.findsOldTool()
+}
+
+// findsInUse is the probe for an address before it is added, or before the old tool is started.
+func (s *system) findsInUse(address string) bool {
+	return address == history.MasterAddress && s.findsOldTool() || s.world.find(func(m *machine) bool {
+		return m.isRunning() && m.system.holds(address) && !m.has(faultNoCarrier)
+	}) != nil
+}
+
+// oldToolsPort stands for units.Foreign and for the file of the record.
+type oldToolsPort struct{ p *process }
+
+func (oldToolsPort) HasResourceUnit(context.Context) (bool, error) { return false, nil }
+func (oldToolsPort) Reload(context.Context) error                  { return nil }
+func (oldToolsPort) RepeatHooks(context.Context) error             { return nil }
+func (oldToolsPort) Listeners() []netip.AddrPort                   { return nil }
+
+func (o oldToolsPort) Read(_ context.Context, names []string) ([]migration.Unit, error) {
+	return read(o.p, func() (units []migration.Unit) {
+		for _, name := range names {
+			tool := o.p.oldTool
+			units = append(units,
+				migration.Unit{Name: name, IsActive: tool != nil, IsStopping: tool != nil && tool.isStopping, IsEnabled: o.p.etc.startsOldTool})
+		}
+
+		return units
+	})
+}
+
+func (o oldToolsPort) IPs() ([]netip.Addr, error) {
+	return read(o.p, func() (ips []netip.Addr) {
+		for _, address := range []string{history.MasterAddress, history.SecondAddress, history.ViceAddress} {
+			if o.p.holds(address) || address == history.MasterAddress && o.p.holdsByOldTool() {
+				ips = append(ips, netip.MustParseAddr(address))
+			}
+		}
+
+		return ips
+	})
+}
+
+func (o oldToolsPort) HasAddressUnit(context.Context) (bool, error) {
+	return read(o.p, func() bool {
+		return slices.ContainsFunc(o.p.systemd.units, func(u *unit) bool { return u.isRunning() && len(u.addresses) > 0 })
+	})
+}
+
+func (o oldToolsPort) Enqueue(_ context.Context, _, verb string) error {
+	return o.p.do(func() error {
+		if verb == "start" {
+			o.p.startOldTool()
+		} else {
+			o.p.stopOldTool()
+		}
+
+		return nil
+	})
+}
+
+func (o oldToolsPort) SetEnabled(_ context.Context, _ string, isEnabled bool) error {
+	return storePort(o).sync(func() { o.p.etc.startsOldTool = isEnabled })
+}
+
+// LoadMigration is called by agent.New, whose caller has the lock.
+func (o oldToolsPort) LoadMigration(record any) bool {
+	return json.Unmarshal(o.p.state.migration, record) == nil
+}
+
+func (o oldToolsPort) SaveMigration(data []byte) error {
+	return storePort(o).sync(func() { o.p.state.migration = data })
+}
+
+// checkOldTool looks for the master's address with both tools. No step of cssc is to blame if a machine was frozen or had no carrier
+// while that old tool ran, because a probe cannot find such a machine.
+func (j *judge) checkOldTool() {
+	w := j.world
+	if w.find(func(m *machine) bool { return m.system != nil && m.system.isFrozen || m.has(faultNoCarrier) }) != nil {
+		j.unseenAt = w.now()
+	}
+	ours := w.find(func(m *machine) bool { return m.isRunning() && m.system.holds(history.MasterAddress) })
+	old := w.find(func(m *machine) bool { return m.holdsByOldTool() && m.system.oldTool.startedAt > j.unseenAt })
+	if ours != nil && old != nil {
+		text := fmt.Sprintf("cssc has the address on %s, and the old tool on %s", ours.name, old.name)
+		j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: []string{"old-tool"}}, old, "")
+	}
+	if (ours != nil) != (w.find((*machine).holdsByOldTool) != nil) || ours == nil && j.reference().Has("address") || !j.isRepaired() {
+		j.unsettledSince = 0
+	} else if j.unsettledSince == 0 {
+		j.unsettledSince = w.now()
+	} else if w.now()-max(j.unsettledSince, j.lastStep) > j.statusTime() {
+		text := fmt.Sprintf("both tools, or neither, have had the address for %v without a fault", j.statusTime())
+		j.report(Violation{Invariant: InvariantServed, Text: text, Facts: []string{"old-tool"}}, w.machines[0], "")
+	}
+}
+
+// isRepaired reports whether the first nodes are in the cluster without a fault, and have kept their records.
+func (j *judge) isRepaired() bool {
+	return j.world.find(func(m *machine) bool {
+		_, wasWiped := j.node(m).events["wiped"]
+
+		return len(m.faults) > 0 || j.initial.Lists(m.name) &&
+			(wasWiped || m.agent() == nil || !j.reference().Lists(m.name) || j.world.operator.nodes[m.index].mayHaveLeft)
+	}) == nil
+}

@@ -40,7 +40,7 @@ type Invocation struct {
 	Level     levels.Level
 	// Noboot reports that no reboot follows the shutdown.
 	Noboot bool
-	// Failover reports, for levels.MasterChange and levels.Reconnect, that the former master was lost and did not hand over.
+	// Failover reports, for levels.Promote, levels.MasterChange and levels.Reconnect, that the former master did not hand over.
 	Failover bool
 	// Initial reports, for levels.Reconnect and levels.NodeChange, that the call describes the state at the registration.
 	Initial bool

@@ -31,7 +31,7 @@ type (
 		Position     Position
 		// Noboot tells the component that no reboot follows this shutdown.
 		Noboot bool
-		// Failover tells a component that is registered for MasterChange or Reconnect that the former master was lost.
+		// Failover tells a call for Promote, MasterChange or Reconnect that the former master was lost.
 		Failover bool
 		// Initial marks a call for Reconnect or NodeChange that describes the state at the registration, and no change.
 		Initial bool

@@ -240,7 +240,10 @@ func (m *Machine) invoke(i int, registration Registration) {
 	m.byTag[participant.Tag] = i
 	m.startParticipant(i, m.effectiveTimeout(participant))
 	run.LastLevel, run.Invoked = run.level(), true
-	m.emit(Invoke{Tag: participant.Tag, Registration: registration, Position: participant.Position, Noboot: run.Noboot, Info: run.Info})
+	m.emit(Invoke{
+		Tag: participant.Tag, Registration: registration, Position: participant.Position, Noboot: run.Noboot, Failover: run.Failover,
+		Info: run.Info,
+	})
 }
 
 func (m *Machine) closeInvocation(i int) {

@@ -22,12 +22,19 @@ func (m *Machine) announceMaster() {
 	if !m.masterReady() || !isCurrent || !isNew && !before.Missed {
 		return
 	}
+	failover := isNew && m.followsLostMaster()
 	m.state.ReadyMaster = ReadyMaster{Node: m.state.Master, Term: m.state.Term}
-	failover := isNew && before.Term != 0 && (before.Lost || before.Node == m.state.Master)
 	for _, id := range slices.Clone(m.registrationsAt[Position{Sequence: MasterChange}]) {
 		registration, _ := m.registration(id)
 		m.callForMaster(registration, failover)
 	}
+}
+
+// followsLostMaster reports whether the last master that was ready has not handed over to the present one.
+func (m *Machine) followsLostMaster() bool {
+	before := m.state.ReadyMaster
+
+	return before.Term != 0 && (before.Lost || before.Node == m.state.Master)
 }
 
 // callForMaster opens a call, which replaces an earlier one of the same registration.

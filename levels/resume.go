@@ -55,7 +55,7 @@ func (m *Machine) resumeRun() {
 		if participant.Tag != 0 && participant.Busy {
 			m.emit(Invoke{
 				Tag: participant.Tag, Registration: participant.Registration, Position: participant.Position,
-				Noboot: run.Noboot, Info: run.Info, Resume: true,
+				Noboot: run.Noboot, Failover: run.Failover, Info: run.Info, Resume: true,
 			})
 		}
 	}

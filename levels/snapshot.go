@@ -150,7 +150,7 @@ func (m *Machine) openInvocations() []InvocationView {
 		}
 		open = append(open, InvocationView{
 			Tag: participant.Tag, Registration: participant.Registration, Position: participant.Position, Noboot: run.Noboot,
-			Info: run.Info, Started: participant.Started, Deadline: participant.Deadline,
+			Failover: run.Failover, Info: run.Info, Started: participant.Started, Deadline: participant.Deadline,
 		})
 	}
 	slices.SortFunc(open, func(a, b InvocationView) int { return cmp.Compare(a.Tag, b.Tag) })

@@ -152,6 +152,7 @@ type RunState struct {
 	SkipsRoleTargets bool    `json:"leaving"`
 	Fenced           bool    `json:"fenced"`
 	Noboot           bool    `json:"noboot"`
+	Failover         bool    `json:"failover,omitempty"`
 	Info             Info    `json:"info"`
 	Cause            string  `json:"cause"`
 	Started          Instant `json:"started"`

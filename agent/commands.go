@@ -114,6 +114,16 @@ func (a *Agent) ReportReplicas(ctx context.Context, component string, reports []
 	return a.loop.features.replication.ReportReplicas(ctx, component, reports)
 }
 
+// Checkpoint returns the checkpoint of a component as the master confirms it.
+func (a *Agent) Checkpoint(ctx context.Context, component string) (levels.Checkpoint, error) {
+	return a.loop.features.checkpoints.Get(ctx, component)
+}
+
+// SetCheckpoint replaces a checkpoint as the master of the term, and returns its version when a quorum has saved it.
+func (a *Agent) SetCheckpoint(ctx context.Context, component string, term levels.Term, data []byte) (uint64, error) {
+	return a.loop.features.checkpoints.Set(ctx, component, term, data)
+}
+
 // ReportStandby replaces a service's verdict on the copy of this node.
 func (a *Agent) ReportStandby(ctx context.Context, component string, report levels.StandbyReport) error {
 	return a.loop.features.replication.ReportStandby(ctx, component, report)

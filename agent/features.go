@@ -2,6 +2,7 @@ package agent
 
 import (
 	"github.com/cssc-ha/cssc/agent/internal/features/alerts"
+	"github.com/cssc-ha/cssc/agent/internal/features/checkpoints"
 	"github.com/cssc-ha/cssc/agent/internal/features/configuring"
 	"github.com/cssc-ha/cssc/agent/internal/features/eventlog"
 	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
@@ -27,6 +28,7 @@ type features struct {
 	pausing     *pausing.Feature
 	configuring *configuring.Feature
 	replication *replication.Feature
+	checkpoints *checkpoints.Feature
 	fencing     *fencing.Feature
 	operations  *operations.Feature
 	keys        *keys.Feature
@@ -47,6 +49,7 @@ func addFeatures(h *host.Host, options *Options) (f features) {
 		Files: ports.Files, Dial: ports.DialChecker, Store: ports.Store, System: ports.System, Load: options.Load, Digest: options.Digest,
 	})
 	f.replication = replication.New(h, ports.Store)
+	f.checkpoints = checkpoints.New(h) // after replication, for whose writes the clients of a database wait
 	f.fencing = fencing.New(h, fencing.Ports{Fence: ports.Fence, Watchdog: ports.Watchdog, Store: ports.Store})
 	f.operations = operations.New(h, ports.System)
 	f.keys = keys.New(h)

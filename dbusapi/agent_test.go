@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -35,6 +36,8 @@ type fakeAgent struct {
 	subs     map[levels.ClientID]bool
 	// instant makes every operation end at once.
 	instant bool
+
+	checkpoint atomic.Pointer[levels.Checkpoint]
 }
 
 func newFakeAgent() *fakeAgent {

@@ -34,12 +34,16 @@ type replicaRow struct {
 	State, Obstacle string
 }
 
-// withInSyncBackend returns the preparation of a method that needs an InSyncBackend. Its first argument is a component.
 func (s *Server) withInSyncBackend(prepare func(InSyncBackend, string, *call) (preparedCall, error)) preparer {
+	return ofComponent(s, "in-sync sets", prepare)
+}
+
+// ofComponent returns the preparation of a method that needs an optional part of the backend. Its first argument is a component.
+func ofComponent[B any](s *Server, what string, prepare func(B, string, *call) (preparedCall, error)) preparer {
 	return func(c *call) (preparedCall, error) {
-		backend, ok := s.backend.(InSyncBackend)
+		backend, ok := s.backend.(B)
 		if !ok {
-			return preparedCall{}, fmt.Errorf("call %s: %w: this agent keeps no in-sync sets", c.member, ErrUnknownCall)
+			return preparedCall{}, fmt.Errorf("call %s: %w: this agent keeps no %s", c.member, ErrUnknownCall, what)
 		}
 		component := c.body[0].(string)
 		if err := checkComponent(component); err != nil {

@@ -28,6 +28,8 @@ func (s *Server) managerMethods() []method {
 		{m, "DeleteInSync", "stt", "", s.withInSyncBackend(prepareDeleteInSync)},
 		{m, "ReportReplicas", "sa(sxss)t", "", s.withInSyncBackend(prepareReportReplicas)},
 		{m, "ReportStandby", "stt", "", s.prepareReportStandby},
+		{m, "GetCheckpoint", "st", "aytt", ofComponent(s, "checkpoints", prepareGetCheckpoint)},
+		{m, "SetCheckpoint", "stayt", "t", ofComponent(s, "checkpoints", prepareSetCheckpoint)},
 		{m, "GetPendingCallbacks", "", "a(tsosita{sv})", s.reading(pendingRows)},
 		{m, "SubscribeCancellation", "t", "", s.prepareSubscribe},
 		{m, "RequestOperation", "ssta{sv}", "o", s.prepareRequest},

@@ -77,6 +77,8 @@ func permissions() map[string]permission {
 		m + "RemoveInSync":          needs(actionRegister),
 		m + "ReportReplicas":        needs(actionRegister),
 		m + "ReportStandby":         needs(actionRegister),
+		m + "SetCheckpoint":         needs(actionRegister),
+		m + "GetCheckpoint":         needs(actionRegister), // the data may be secret
 		m + "UnregisterCallback":    own,
 		m + "Done":                  own,
 		m + "ReportHealth":          own,

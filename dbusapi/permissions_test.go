@@ -59,6 +59,8 @@ func changing() []sampleCall {
 		{"RemoveInSync", []any{"db", uint64(3), []string{"n2"}, zero}, "register"},
 		{"ReportReplicas", []any{"db", []replicaRow{}, zero}, "register"},
 		{"ReportStandby", []any{"db", zero, zero}, "register"},
+		{"SetCheckpoint", []any{"app", uint64(3), []byte("x"), zero}, "register"},
+		{"GetCheckpoint", []any{"app", zero}, "register"},
 		{"DeleteInSync", []any{"db", uint64(3), zero}, "failover"},
 		{"PlanOperation", []any{"shutdown", "", zero, none}, "shutdown"},
 		{"ListObstacles", []any{"shutdown", "", zero, none}, "shutdown"},

@@ -29,6 +29,7 @@ func (s *Server) Publish(status *Status, notices []levels.Action) {
 	}
 	for _, message := range slices.Concat(
 		propertySignals(before.Status, status), membershipSignals(before.Status, status), remoteEvents(before.Status, status), qualified,
+		checkpointSignals(before.Status, status),
 	) {
 		current.send(message)
 	}

@@ -55,6 +55,8 @@ type Status struct {
 	RecoveryPlan []RecoveryItem `json:"recovery,omitempty"`
 	// Replication lists the components that have an in-sync set or report on their replicas, by name.
 	Replication []ReplicationView `json:"replication,omitempty"`
+	// Checkpoints are those of the newest cluster state that this node knows to be committed, by component.
+	Checkpoints []CheckpointView `json:"checkpoints,omitempty"`
 	// FenceDevices are the devices with which this node would fence the others.
 	FenceDevices []FenceDevice `json:"fence_devices,omitempty"`
 	// Succession is set on two voters with two_node = "fence" or "available".

@@ -258,4 +258,6 @@ var (
 	_ dbusapi.PlanBackend   = (*backend)(nil)
 	_ dbusapi.PauseBackend  = (*backend)(nil)
 	_ dbusapi.MergeBackend  = (*backend)(nil)
+
+	_ dbusapi.CheckpointBackend = (*backend)(nil)
 )

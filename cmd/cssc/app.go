@@ -76,7 +76,7 @@ func (a *app) rootCommand() *cobra.Command {
 		a.attachCommand(), a.detachCommand(), a.syncCommand(),
 		a.initCommand(), a.tokenCommand(), a.migrateCommand(), a.importCommand(),
 		a.applyCommand(), a.configCommand(), a.joinCommand(), a.keysCommand(), a.voterCommand(), a.failoverCommand(), a.alertCommand(),
-		a.mergeCommand(), a.fenceCommand(), a.inSyncCommand(), a.pauseCommand(), a.resumeCommand(),
+		a.mergeCommand(), a.fenceCommand(), a.inSyncCommand(), a.checkpointCommand(), a.pauseCommand(), a.resumeCommand(),
 		a.runCallbackCommand(), a.runHooksCommand(),
 		a.verifyCommand(), a.doctorCommand(), a.reportCommand(), a.reloadCommand(), a.versionCommand(),
 	)

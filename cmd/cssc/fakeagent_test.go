@@ -33,6 +33,8 @@ type fakeAgent struct {
 	changed chan struct{}
 	next    uint64
 	keys    []levels.KeyView
+	// checkpoint is that of any component.
+	checkpoint levels.Checkpoint
 	// there has the runs of other nodes.
 	there map[levels.NodeID]*levels.RunView
 	// config is nil for an agent that keeps no agreed configuration.

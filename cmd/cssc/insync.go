@@ -148,26 +148,23 @@ func (a *app) inSyncGetCommand() *cobra.Command {
 
 // inSyncChangeCommand completes the command for add or remove.
 func (a *app) inSyncChangeCommand(verb levels.InSyncVerb, cmd *cobra.Command) *cobra.Command {
-	var term uint64
+	readTerm := a.addTermFlag(cmd)
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		return arguments(1, "COMPONENT")(cmd, args[:min(len(args), 1)])
 	}
 	cmd.ValidArgsFunction = a.completeReplica
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if !cmd.Flags().Changed("term") {
-			var err error
-			if term, err = strconv.ParseUint(a.getenv("CSSC_TERM"), 10, 64); err != nil {
-				return cli.Fail(cli.Usage, fmt.Errorf("%s: the term is missing", cmd.CommandPath()),
-					"pass the term in which the service was promoted: --term TERM, or $CSSC_TERM")
-			}
+		term, err := readTerm()
+		if err != nil {
+			return err
 		}
 		nodes := cli.Map(args[1:], func(name string) levels.NodeID { return levels.NodeID(name) })
 		members, err := ask(cmd.Context(), a, callTimeout, func(ctx context.Context, agent *connection) ([]levels.NodeID, error) {
 			if verb == levels.InSyncAdd {
-				return agent.AddInSync(ctx, args[0], levels.Term(term), nodes...)
+				return agent.AddInSync(ctx, args[0], term, nodes...)
 			}
 
-			return agent.RemoveInSync(ctx, args[0], levels.Term(term), nodes...)
+			return agent.RemoveInSync(ctx, args[0], term, nodes...)
 		})
 		if err != nil {
 			return err
@@ -175,10 +172,27 @@ func (a *app) inSyncChangeCommand(verb levels.InSyncVerb, cmd *cobra.Command) *c
 
 		return a.printMembers(args[0], members)
 	}
-	cmd.Flags().Uint64Var(&term, "term", 0, "the `TERM` in which the service was promoted (default $CSSC_TERM)")
-	noCompletion(cmd, "term")
 
 	return cmd
+}
+
+// addTermFlag adds --term, and returns the function that reads it.
+func (a *app) addTermFlag(cmd *cobra.Command) func() (levels.Term, error) {
+	given := cmd.Flags().Uint64("term", 0, "the `TERM` in which the service was promoted (default $CSSC_TERM)")
+	noCompletion(cmd, "term")
+
+	return func() (levels.Term, error) {
+		if cmd.Flags().Changed("term") {
+			return levels.Term(*given), nil
+		}
+		term, err := strconv.ParseUint(a.getenv("CSSC_TERM"), 10, 64)
+		if err != nil {
+			return 0, cli.Fail(cli.Usage, fmt.Errorf("%s: the term is missing", cmd.CommandPath()),
+				"pass the term in which the service was promoted: --term TERM, or $CSSC_TERM")
+		}
+
+		return levels.Term(term), nil
+	}
 }
 
 func (a *app) inSyncReportCommand() *cobra.Command {

@@ -50,10 +50,12 @@ func awaitedByCall(method string) string {
 		return "a majority of the voters, and for the nodes to check the configuration"
 	case "Apply", "ApplyConfiguration":
 		return "the nodes to check the configuration, and for a majority of the voters to save it"
-	case "ConfigHistory", "GetInSync":
+	case "ConfigHistory", "GetInSync", "GetCheckpoint":
 		return "the master to confirm the cluster state"
 	case "AddInSync", "RemoveInSync", "DeleteInSync":
 		return "a majority of the voters to save the in-sync set"
+	case "SetCheckpoint":
+		return "a majority of the voters to save the checkpoint"
 	case "RequestOperation":
 		return "the nodes concerned to answer, and for the permit of the operation"
 	case "PlanOperation", "ListObstacles":

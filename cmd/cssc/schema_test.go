@@ -27,7 +27,7 @@ const (
 func TestManualListsEveryFieldOfEveryDocument(t *testing.T) {
 	documents := map[string]any{
 		"merge": mergeDocument{}, "fencelist": fenceDeviceDocument{}, "fenceattempt": levels.FenceAttempt{}, "insync": inSyncDocument{},
-		"log": logDocument{}, "pause": pauseDocument{}, "resume": resumeDocument{},
+		"checkpoint": checkpointDocument{}, "log": logDocument{}, "pause": pauseDocument{}, "resume": resumeDocument{},
 
 		"status": statusDocument{}, "history": record{}, "transition": transitionDocument{}, "blame": blameDocument{}, "event": event{}, "result": resultDocument{}, "plan": planDocument{},
 		"import": importDocument{}, "migrate": migrateDocument{},

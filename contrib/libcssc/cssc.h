@@ -26,7 +26,7 @@ extern "C" {
 /** No reboot follows the shutdown. */
 #define CSSC_FLAG_NOBOOT 0x001U
 
-/** In a callback of CSSC_MASTER_CHANGE or CSSC_RECONNECT: the former master was lost and did not hand over. */
+/** In a callback of CSSC_PROMOTE, CSSC_MASTER_CHANGE or CSSC_RECONNECT: the former master did not hand over. */
 #define CSSC_FLAG_FAILOVER 0x002U
 
 /** In a callback of CSSC_RECONNECT or CSSC_NODE_CHANGE: the state at the registration, and no change. */
@@ -211,6 +211,12 @@ typedef enum {
     CSSC_CONF_LEVELS = 5            /* cssc_sequence_t sequence, int *level */
 } cssc_conf_t;
 
+/** The largest checkpoint, in bytes. */
+#define CSSC_CHECKPOINT_SIZE 8192
+
+/** Called when a checkpoint has changed. The name is NULL if changes may have been missed. */
+typedef void (*cssc_checkpoint_func_t)(const char *component_name, void *client_data);
+
 /* Levels. */
 cssc_error_t cssc_register(const cssc_regparam_t *reg_args);
 cssc_error_t cssc_unregister(const char *component_name, cssc_sequence_t sequence, int level);
@@ -225,6 +231,11 @@ cssc_error_t cssc_insync_add(const char *component_name, uint64_t term, const ch
 cssc_error_t cssc_insync_remove(const char *component_name, uint64_t term, const char *node);
 cssc_error_t cssc_insync_has(const char *component_name, const char *node, int *is_member_out);
 cssc_error_t cssc_report_replicas(const char *component_name, const cssc_replica_t *replicas, size_t count);
+
+/* Checkpoints. */
+cssc_error_t cssc_checkpoint_set(const char *component_name, uint64_t term, const void *data, size_t size);
+cssc_error_t cssc_checkpoint_get(const char *component_name, void *buffer, size_t capacity, size_t *size_out);
+cssc_error_t cssc_checkpoint_notify(cssc_checkpoint_func_t func, void *client_data);
 
 /* Receiving. */
 cssc_error_t cssc_fd(int *fd_out);

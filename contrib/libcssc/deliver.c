@@ -88,6 +88,20 @@ static bool call_result(const struct delivery *d)
     return true;
 }
 
+static bool call_checkpoint(struct cssc *c, const struct delivery *d)
+{
+    cssc_checkpoint_func_t func = c->checkpoint_func;
+    void *client_data = c->checkpoint_data;
+
+    if (func == NULL) {
+        return false;
+    }
+    context_unlock();
+    func(d->text, client_data);
+    context_lock();
+    return true;
+}
+
 /* Empties the queue and returns the number of called functions. If one of them closes the
    library, no other is called. */
 unsigned int deliveries_run(struct cssc *c)
@@ -107,6 +121,9 @@ unsigned int deliveries_run(struct cssc *c)
             break;
         case DELIVER_RESULT:
             did = call_result(d);
+            break;
+        case DELIVER_CHECKPOINT:
+            did = call_checkpoint(c, d);
             break;
         }
         called += did ? 1U : 0U;

@@ -6,23 +6,6 @@
 
 #include "internal.h"
 
-/* A call whose first argument is a component. */
-struct request {
-    const char *what, *method, *component;
-    int (*append)(sd_bus_message *m, const struct request *request); /* the arguments between component and flags */
-    uint64_t term;
-    const char *node;
-    const cssc_replica_t *replicas;
-    size_t count;
-};
-
-static int append_nothing(sd_bus_message *m, const struct request *request)
-{
-    (void)m;
-    (void)request;
-    return 0;
-}
-
 static int append_change(sd_bus_message *m, const struct request *request)
 {
     if (request->node == NULL) {
@@ -57,57 +40,20 @@ static int append_replicas(sd_bus_message *m, const struct request *request)
     return r < 0 ? r : sd_bus_message_close_container(m);
 }
 
-/* Makes one attempt. Only the caller can decide whether a change is still right, so none is repeated. */
-static cssc_error_t send_request(struct cssc *c, const struct request *request, sd_bus_message **reply)
+/* Stores whether the reply lists the node of the request. */
+static cssc_error_t read_membership(sd_bus_message *reply, const struct request *request)
 {
-    sd_bus_message *m = NULL;
-    cssc_error_t error;
-
-    error = call_connect(c, request->what).error;
-    if (error != CSSC_OK) {
-        return error;
-    }
-    if (new_call(c, request->method, &m) < 0 || sd_bus_message_append(m, "s", request->component) < 0 ||
-        request->append(m, request) < 0 || sd_bus_message_append(m, "t", (uint64_t)0) < 0) {
-        error = set_error(CSSC_EINVAL, "%s: a name is missing or not UTF-8", request->what);
-    } else {
-        error = call(c, request->what, m, REPLY_LIMIT, reply).error;
-    }
-    sd_bus_message_unref(m);
-    return error;
-}
-
-/* Sets is_member, unless it is NULL, to whether the reply lists the node of the request. */
-static cssc_error_t perform(const struct request *request, int *is_member)
-{
-    sd_bus_message *reply = NULL;
     const char *member;
-    struct cssc *c;
-    cssc_error_t error;
-    int r, found = 0;
+    int found = 0, r = sd_bus_message_enter_container(reply, 'a', "s");
 
-    if (request->component == NULL) {
-        set_error_text("");
-        return set_error(CSSC_EINVAL, "%s: no component name", request->what);
+    while (r >= 0 && (r = sd_bus_message_read(reply, "s", &member)) > 0) {
+        found = found || strcmp(member, request->node) == 0;
     }
-    error = context_enter(&c);
-    if (error != CSSC_OK) {
-        return error;
+    if (r < 0) {
+        return set_error(CSSC_ENOTSUP, "%s: %s", request->what, strerror(-r));
     }
-    error = send_request(c, request, &reply);
-    if (error == CSSC_OK && is_member != NULL) {
-        r = sd_bus_message_enter_container(reply, 'a', "s");
-        while (r >= 0 && (r = sd_bus_message_read(reply, "s", &member)) > 0) {
-            found = found || strcmp(member, request->node) == 0;
-        }
-        if (r < 0) {
-            error = set_error(CSSC_ENOTSUP, "%s: %s", request->what, strerror(-r));
-        } else {
-            *is_member = found;
-        }
-    }
-    sd_bus_message_unref(reply);
-    return context_leave(c, error);
+    *(int *)request->result = found;
+    return CSSC_OK;
 }
 
 static cssc_error_t change(const char *what, const char *method, const char *component, uint64_t term, const char *node)
@@ -115,7 +61,7 @@ static cssc_error_t change(const char *what, const char *method, const char *com
     const struct request request = {
         .what = what, .method = method, .component = component, .append = append_change, .term = term, .node = node};
 
-    return perform(&request, NULL);
+    return request_perform(&request);
 }
 
 PUBLIC cssc_error_t cssc_insync_add(const char *component_name, uint64_t term, const char *node)
@@ -133,14 +79,15 @@ PUBLIC cssc_error_t cssc_insync_has(const char *component_name, const char *node
     const struct request request = {.what = "read the in-sync set",
                                     .method = "GetInSync",
                                     .component = component_name,
-                                    .append = append_nothing,
+                                    .read = read_membership,
+                                    .result = is_member_out,
                                     .node = node};
 
     if (node == NULL || is_member_out == NULL) {
         set_error_text("");
         return set_error(CSSC_EINVAL, "%s: no node, or no place for the result", request.what);
     }
-    return perform(&request, is_member_out);
+    return request_perform(&request);
 }
 
 PUBLIC cssc_error_t cssc_report_replicas(const char *component_name, const cssc_replica_t *replicas, size_t count)
@@ -156,5 +103,5 @@ PUBLIC cssc_error_t cssc_report_replicas(const char *component_name, const cssc_
         set_error_text("");
         return set_error(CSSC_EINVAL, "%s: no replicas", request.what);
     }
-    return perform(&request, NULL);
+    return request_perform(&request);
 }

@@ -107,7 +107,7 @@ struct operation {
     void *client_data;
 };
 
-enum delivery_kind { DELIVER_CALLBACK, DELIVER_CANCELED, DELIVER_RESULT };
+enum delivery_kind { DELIVER_CALLBACK, DELIVER_CANCELED, DELIVER_RESULT, DELIVER_CHECKPOINT };
 
 /* A call of a function of the program. */
 struct delivery {
@@ -142,6 +142,7 @@ struct cssc {
     uint64_t owner_number; /* rises with every change of owner */
     bool subscribed;       /* to cancellation, at this owner */
     bool results_matched;  /* OperationRemoved reaches this connection */
+    bool changes_matched;  /* CheckpointChanged does */
 
     bool may_have_unlisted; /* the agent may have a registration that is not in the table */
     bool syncing;
@@ -157,6 +158,8 @@ struct cssc {
     struct delivery *deliveries;
     struct delivery **deliveries_end;
     cssc_notify_t notify;
+    cssc_checkpoint_func_t checkpoint_func;
+    void *checkpoint_data;
     uintptr_t next_handle;
     uint64_t closed_tags[CLOSED_TAGS_MAX];
     size_t closed_tags_next;
@@ -167,6 +170,27 @@ struct outcome {
     cssc_error_t error;
     bool transient; /* a repetition may succeed */
 };
+
+/* A call whose first argument is a component. append and read may be NULL, and use the fields below them. */
+struct request {
+    const char *what, *method, *component;
+    int (*append)(sd_bus_message *m, const struct request *request); /* the arguments between component and flags */
+    cssc_error_t (*read)(sd_bus_message *reply, const struct request *request);
+    uint64_t term;
+    const char *node;
+    const cssc_replica_t *replicas;
+    const void *data;
+    size_t count;
+    void *result;
+    size_t *size_out;
+};
+
+/* request.c */
+cssc_error_t request_perform(const struct request *request);
+
+/* checkpoint.c */
+void checkpoint_changed(struct cssc *c, const char *component);
+void on_checkpoint(struct cssc *c, sd_bus_message *m);
 
 /* context.c */
 cssc_error_t context_enter(struct cssc **out);
@@ -193,6 +217,7 @@ void link_drop(struct cssc *c, bool flush);
 void connection_maintain(struct cssc *c);
 bool from_agent(struct cssc *c, sd_bus_message *m);
 void match_results(struct cssc *c);
+void match_checkpoints(struct cssc *c);
 
 /* call.c */
 struct outcome call_connect(struct cssc *c, const char *what);

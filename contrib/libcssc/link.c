@@ -8,8 +8,7 @@
 
 #define OWNER_MATCH \
     "type='signal',sender='" DRIVER "',path='" DRIVER_PATH "',interface='" DRIVER "',member='NameOwnerChanged',arg0='" BUS_NAME "'"
-#define RESULT_MATCH \
-    "type='signal',sender='" BUS_NAME "',path='" ROOT_PATH "',interface='" MANAGER "',member='OperationRemoved'"
+#define SIGNAL_MATCH(member) "type='signal',sender='" BUS_NAME "',path='" ROOT_PATH "',interface='" MANAGER "',member='" member "'"
 
 /* Reports whether a message is from the owner of the agent's name. Every client can send signals
    that look like the agent's. */
@@ -39,6 +38,9 @@ static void set_owner(struct cssc *c, const char *name)
     c->subscribed = false;
     c->retry_armed = false;
     c->retry_delay = RETRY_FIRST;
+    if (c->owner != NULL) {
+        checkpoint_changed(c, NULL);
+    }
     connection_maintain(c);
 }
 
@@ -102,6 +104,8 @@ static int on_message(sd_bus_message *m, void *userdata, sd_bus_error *error)
             on_canceled(c, m);
         } else if (sd_bus_message_is_signal(m, MANAGER, "OperationRemoved") > 0) {
             on_operation_removed(c, m);
+        } else if (sd_bus_message_is_signal(m, MANAGER, "CheckpointChanged") > 0) {
+            on_checkpoint(c, m);
         }
     }
     return 0;
@@ -115,8 +119,16 @@ static int add_match(struct cssc *c, const char *rule)
 /* Subscribes to the ends of operations, in order after earlier messages. */
 void match_results(struct cssc *c)
 {
-    if (c->bus != NULL && !c->results_matched && add_match(c, RESULT_MATCH) >= 0) {
+    if (c->bus != NULL && !c->results_matched && add_match(c, SIGNAL_MATCH("OperationRemoved")) >= 0) {
         c->results_matched = true;
+    }
+}
+
+/* The same for the changes of checkpoints, if the program wants them. */
+void match_checkpoints(struct cssc *c)
+{
+    if (c->bus != NULL && c->checkpoint_func != NULL && !c->changes_matched) {
+        c->changes_matched = add_match(c, SIGNAL_MATCH("CheckpointChanged")) >= 0;
     }
 }
 
@@ -148,6 +160,7 @@ int link_open(struct cssc *c)
     if (c->operations != NULL) {
         match_results(c);
     }
+    match_checkpoints(c);
     return 0;
 }
 
@@ -166,6 +179,7 @@ void link_drop(struct cssc *c, bool flush)
     c->bus_closed = false;
     c->subscribed = false;
     c->results_matched = false;
+    c->changes_matched = false;
     c->may_have_unlisted = false;
     c->syncing = false;
     c->synced_owner = 0;
@@ -175,7 +189,7 @@ void link_drop(struct cssc *c, bool flush)
 static bool connection_needed(const struct cssc *c)
 {
     return c->registrations != NULL || c->invocations != NULL || c->notify != NULL || c->operations != NULL ||
-           c->may_have_unlisted;
+           c->checkpoint_func != NULL || c->may_have_unlisted;
 }
 
 /* Starts missing steps without waiting. */

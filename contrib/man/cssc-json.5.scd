@@ -571,6 +571,14 @@ component                                      string
 members[]                                      string
 ```
 
+## cssc checkpoint get, set, delete
+
+Only *get* prints _data_, in base64. _version_ is 0 if there is no checkpoint. *cssc checkpoint list* prints _checkpoints_ of the status.
+
+; schema: checkpoint
+```
+```
+
 ## cssc init
 
 *changed* is false if *plan* is empty; after *--dry-run* it says whether the command would change anything. *address*, *token*

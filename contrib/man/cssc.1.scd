@@ -710,6 +710,19 @@ Many commands take the following options:
 *cssc insync delete* _COMPONENT_ [*--yes*]
 	On the master: delete the set of a service that the cluster no longer runs. It is refused while the service reports on a node.
 
+*cssc checkpoint set* _COMPONENT_ [*--term* _TERM_]
+	For the service on the master: save up to 8 KiB from standard input, which must not be empty. The command is refused unless this node
+	is the master of _TERM_, by default _$CSSC\_TERM_. After exit status 5 the data may have been saved; repeat the command.
+
+*cssc checkpoint get* _COMPONENT_
+	Print the newest checkpoint as the master confirms it, or nothing if there is none.
+
+*cssc checkpoint list* [_COMPONENT_ ...]
+	List size, version and term of the checkpoints that this node knows.
+
+*cssc checkpoint delete* _COMPONENT_
+	On the master: delete a checkpoint.
+
 # REPAIR COMMANDS
 
 *cssc sync*

@@ -38,6 +38,12 @@ With this library, a service registers callbacks with *cssc-agent*(8) for levels
 :  ask whether a node is in sync
 |  *cssc_report_replicas*(3)
 :  report the lag and the state of a service's copies
+|  *cssc_checkpoint_set*(3)
+:  save a little state for the next master
+|  *cssc_checkpoint_get*(3)
+:  read it, on any node
+|  *cssc_checkpoint_notify*(3)
+:  get a notification when it changes
 |  *cssc_fd*(3)
 :  the descriptor to wait for
 |  *cssc_dispatch*(3)

@@ -86,6 +86,12 @@ The node and its agent, on the object /org/cssc/Agent1.
 *ReportStandby(s component, t current_usec, t flags)*
 	Says for how long from now this node's copy is recent enough for readers; more than 30 seconds count as 30. Afterwards the copy is stale until the next call, and a vice has no addresses. Flag 1 means that the copy is excluded from the in-sync set for good. The report counts while the component has a set, and until the node reboots.
 
+*GetCheckpoint(s component, t flags, out ay data, out t version, out t term)*
+	Returns the checkpoint of a component, with the term in which it was saved. Version is 0 if there is none. The master confirms the answer, so the call fails without one.
+
+*SetCheckpoint(s component, t term, ay data, t flags, out t version)*
+	Replaces the checkpoint of a component by up to 8 KiB; empty data delete it. Returns when a quorum has saved it. Refused unless this node is the master of the term, and with two\_node = "available". After TryAgain or Timeout it may have been saved, and the call may be repeated.
+
 *GetPendingCallbacks(out a(tsosita{sv}) invocations)*
 	Lists the open invocations of the calling connection: tag, component, registration, sequence, level, flags and info as in the Callback signal. Call it after the owner of the agent's name has changed: invocations that are not listed were canceled, and listed ones that the client does not know were missed.
 
@@ -222,13 +228,16 @@ The node and its agent, on the object /org/cssc/Agent1.
 ## Signals
 
 *Callback(t tag, o registration, s component, s sequence, i level, t flags, a{sv} info)*
-	Invokes one registration; sent only to its connection. A registration has at most one unanswered invocation. Flag 1 is noboot: the shutdown will not be followed by a reboot. Flag 2 is failover: in a call for master-change or reconnect, the former master was lost. Flag 4 is initial: a call for reconnect or node-change describes the state at the registration. Info: cookie (t), node, cluster, state, role, master, vice (s) and term (t) as of the start of the run, and resume (b) if the agent has restarted and is resending the same tag. A call for node-change also has peer, peer-address and peer-event (s).
+	Invokes one registration; sent only to its connection. A registration has at most one unanswered invocation. Flag 1 is noboot: the shutdown will not be followed by a reboot. Flag 2 is failover: in a call for master-change, reconnect or the promote of a master, the former master did not hand over. Flag 4 is initial: a call for reconnect or node-change describes the state at the registration. Info: cookie (t), node, cluster, state, role, master, vice (s) and term (t) as of the start of the run, and resume (b) if the agent has restarted and is resending the same tag. A call for node-change also has peer, peer-address and peer-event (s).
 
 *SequenceCanceled(s sequence, i last\_level, a{sv} info)*
 	A sequence was canceled; sent to each subscribed connection. Its open invocations are canceled. Last\_level is the level at which callbacks were last invoked. For reconnect, only connections with an open call get it.
 
 *MasterReady(s node, t term, a{sv} info)*
 	The master has completed its last init or promote level: services on it are ready.
+
+*CheckpointChanged(s component, t version, a{sv} info)*
+	Sent on every node when a checkpoint has a new version, or 0 if it was deleted. Quick changes may give one signal. A new agent sends one for each checkpoint.
 
 *NodeDisqualified(s node, a{sv} info)*
 	The node has completed disqualify, because it is locked or shutting down, and cannot hold a role.
@@ -758,7 +767,7 @@ The methods below need root, or a polkit authorization for their action; without
 [[ *action*
 :< *methods*
 |  _org.cssc.agent1.register_
-:  RegisterCallback, UnregisterCallback, Done, ReportHealth, SubscribeCancellation, AddInSync, RemoveInSync, ReportReplicas, ReportStandby
+:  RegisterCallback, UnregisterCallback, Done, ReportHealth, SubscribeCancellation, AddInSync, RemoveInSync, ReportReplicas, ReportStandby, GetCheckpoint, SetCheckpoint
 |  _.disqualify_, _.qualify_, _.shutdown_, _.switchover_, _.start_, _.cluster-shutdown_, _.rolling-reboot_
 :  RequestOperation, its short forms, PlanOperation and ListObstacles, for the operation of that name
 |  _.sequence_

@@ -42,6 +42,9 @@ type State struct {
 	// InSync says which nodes have the data of the replicated services.
 	InSync InSyncSets `json:"in_sync,omitempty"`
 
+	// Checkpoints holds that of each component.
+	Checkpoints map[string]levels.Checkpoint `json:"checkpoints,omitempty"`
+
 	// PassedChecks are the digests of the checks that have passed on any node, the newest first.
 	PassedChecks []string `json:"passed_checks,omitempty"`
 

@@ -22,6 +22,8 @@ type ledger struct {
 	acceptedOn *machine
 	// isSetLost reports that a fault or the operator has destroyed the in-sync set, until the next one.
 	isSetLost bool
+	// checkpoints numbers those that were written, savedCheckpoint is the last acknowledged one. epoch counts forgetClusterState.
+	checkpoints, savedCheckpoint, epoch int
 	// edits are the acknowledged versions of cssc.toml. superseded holds the time at which a later one was acknowledged.
 	edits      []string
 	superseded map[string]time.Duration
@@ -29,7 +31,7 @@ type ledger struct {
 
 // forgetClusterState follows a step after which the cluster may continue with an older state.
 func (j *judge) forgetClusterState() {
-	j.ledger.edits = nil
+	j.ledger.edits, j.ledger.savedCheckpoint, j.ledger.epoch = nil, 0, j.ledger.epoch+1
 	clear(j.ledger.superseded)
 	j.world.operator.doubtLocks()
 }

@@ -179,6 +179,8 @@ func (u *unit) finishStart() {
 		u.answersAt = u.activeAt + u.delay(faultSlowListen)
 		if u.enter(unitActive); u.short == "db" {
 			startPrimary(u)
+		} else if u.short == "web" && u.isOfMaster && u.system.settings().Has("checkpoints") {
+			startCheckpoints(u)
 		}
 		u.system.world.judge.checkExclusion()
 	}

@@ -3,7 +3,6 @@
 package register
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -44,6 +43,8 @@ type Register struct {
 	// fetching are the transfers in progress.
 	fetching []transfer
 	first    *Keeper
+	// proposedAt is when an exchange has last brought a proposal.
+	proposedAt levels.Instant
 
 	value  peer.Method[struct{}, valueResponse]
 	master peer.Method[exchangeRequest, exchangeResponse]
@@ -157,7 +158,14 @@ func (r *Register) ownValue() valueResponse {
 	return answer
 }
 
-func (r *Register) add(exchange waitingExchange) { r.waiting = append(r.waiting, exchange) }
+func (r *Register) add(exchange waitingExchange) {
+	if r.waiting = append(r.waiting, exchange); exchange.data != "" {
+		r.proposedAt = r.Clock()
+	}
+}
+
+// ProposedAt is when a command or an agent has last tried to write through this node, or 0. Propose does not count.
+func (r *Register) ProposedAt() levels.Instant { return r.proposedAt }
 
 // addCommands changes the number of commands that need a caretaker.
 func (r *Register) addCommands(count int) {
@@ -221,19 +229,4 @@ func NewWrite(edit func(*agreed.State) error) *agreed.Write {
 	const idLength = 12
 
 	return &agreed.Write{ID: rand.Text()[:idLength], Edit: edit}
-}
-
-// Propose continues a write on this node's own register, so that it never goes to the master of a later term. It returns the final state,
-// or election.ErrPending while a proposal is on its way. isProposed reports that this call has sent one.
-func (r *Register) Propose(write *agreed.Write) (state agreed.State, isProposed bool, err error) {
-	value, err := r.Election.Machine.Read()
-	if err != nil {
-		return agreed.State{}, false, err
-	}
-	data, state, err := write.Next(value)
-	if data == "" {
-		return state, false, err
-	}
-
-	return agreed.State{}, true, cmp.Or(r.Election.Step(election.Proposed{Base: value.Stamp, Data: data}), election.ErrPending)
 }

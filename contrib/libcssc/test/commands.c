@@ -134,6 +134,31 @@ static void do_insync(char **argv)
     }
 }
 
+static void on_checkpoint(const char *component, void *client_data)
+{
+    (void)client_data;
+    say("changed %s", component != NULL ? component : "-");
+}
+
+/* checkpoint notify, checkpoint set COMPONENT TERM [TEXT], or checkpoint get COMPONENT CAPACITY. */
+static void do_checkpoint(char **argv)
+{
+    char buffer[CSSC_CHECKPOINT_SIZE];
+    cssc_error_t error;
+    size_t size;
+
+    if (strcmp(argv[1], "notify") == 0) {
+        say_result("checkpoint", cssc_checkpoint_notify(on_checkpoint, NULL));
+    } else if (strcmp(argv[1], "set") == 0) {
+        size = argv[4] != NULL ? strlen(argv[4]) : 0;
+        say_result("checkpoint", cssc_checkpoint_set(argv[2], strtoull(argv[3], NULL, 10), argv[4], size));
+    } else if ((error = cssc_checkpoint_get(argv[2], buffer, strtoul(argv[3], NULL, 10), &size)) == CSSC_OK) {
+        say("checkpoint OK %.*s", (int)size, buffer);
+    } else {
+        say_result("checkpoint", error);
+    }
+}
+
 /* Calls each function with missing arguments. */
 static void do_nulls(void)
 {
@@ -294,6 +319,8 @@ bool obey(char *line)
         say_result("health", cssc_report_health(argv[1], argv[2]));
     } else if (strcmp(argv[0], "insync") == 0) {
         do_insync(argv);
+    } else if (strcmp(argv[0], "checkpoint") == 0) {
+        do_checkpoint(argv);
     } else if (strcmp(argv[0], "operation") == 0) {
         do_operation(argv);
     } else if (strcmp(argv[0], "quit") == 0) {

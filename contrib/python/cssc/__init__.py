@@ -48,7 +48,7 @@ from ._errors import (
     UnknownCall,
     Unreachable,
 )
-from ._types import LAST, LATER, Event, Info, Invocation, Peer, PeerEvent, Policy, Replica, Role, Sequence
+from ._types import LAST, LATER, Checkpoint, Event, Info, Invocation, Peer, PeerEvent, Policy, Replica, Role, Sequence
 from ._version import __version__ as __version__
 
 __all__ = [
@@ -57,6 +57,7 @@ __all__ = [
     "AccessDenied",
     "AlreadyRegistered",
     "Busy",
+    "Checkpoint",
     "Client",
     "Closed",
     "Error",

@@ -19,7 +19,7 @@ from ._deliver import Deliveries
 from ._dispatcher import log
 from ._errors import TRANSIENT, Closed, Error, NoBus, Timeout
 from ._state import Callback, DesiredRegistration, HealthReport, Key, Subscription, message_of, options_of
-from ._types import Event, Policy, Replica, Sequence
+from ._types import Checkpoint, Event, Policy, Replica, Sequence
 
 # Limit in seconds for connecting, for registering, and for the end of a callback.
 DEFAULT_WAIT = 30.0
@@ -234,6 +234,24 @@ class Client:
         """
         rows = [(r.node, -1 if r.lag_bytes is None else r.lag_bytes, _short(r.state), _short(r.obstacle)) for r in replicas]
         self._request("ReportReplicas", "sa(sxss)t", component, rows, 0)
+
+    # ---- checkpoints
+
+    def set_checkpoint(self, component: str, term: int, data: bytes) -> int:
+        """Replace the checkpoint of a component by up to 8 KiB, and return its version. Empty data delete it.
+
+        Returns when the next master is sure to read it. Raises Refused unless this node is the master of ``term``.
+        After TryAgain or Timeout it may have been saved; repeat the call.
+        """
+        return int(self._request("SetCheckpoint", "stayt", component, term, dbus.ByteArray(data), 0)[0])
+
+    def checkpoint(self, component: str) -> Checkpoint | None:
+        """Return the newest checkpoint of a component, if it has one. The event "CheckpointChanged" announces the next.
+
+        The master confirms the answer, so this raises TryAgain or Refused without one.
+        """
+        data, version, term = self._request("GetCheckpoint", "st", component, 0)
+        return Checkpoint(bytes(data), version, term) if version else None
 
     # ---- operations
 

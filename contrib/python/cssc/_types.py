@@ -58,6 +58,15 @@ class Policy(enum.StrEnum):
 
 
 @dataclass(frozen=True)
+class Checkpoint:
+    """What the master's service has saved in ``term``. ``version`` rises with each write."""
+
+    data: bytes
+    version: int
+    term: int
+
+
+@dataclass(frozen=True)
 class Replica:
     """The copy of a service's data on one node.
 
@@ -136,8 +145,8 @@ def level_word(level: int) -> str:
 class Invocation:
     """One call of one registration. Safe for use by every thread.
 
-    ``noboot`` says that no reboot follows the shutdown, ``failover`` (for MASTER_CHANGE and RECONNECT) that the former
-    master was lost and did not hand over, ``resume`` that the agent has restarted and repeats an earlier invocation.
+    ``noboot`` says that no reboot follows the shutdown, ``failover`` (for PROMOTE, MASTER_CHANGE and RECONNECT) that
+    the former master did not hand over, ``resume`` that the agent has restarted and repeats an earlier invocation.
     ``initial`` (for RECONNECT and NODE_CHANGE) says that the call describes the state at the registration. ``peer`` is set
     for NODE_CHANGE. ``void`` is set when the answer is no longer needed: the sequence was canceled, the level is invoked
     again, or the client was closed. Long work should check it.
@@ -178,6 +187,7 @@ class Invocation:
 # The broadcast signals of org.cssc.Agent1.Manager, and their arguments.
 SIGNALS: dict[str, tuple[str, ...]] = {
     "MasterReady": ("node", "term", "info"),
+    "CheckpointChanged": ("component", "version", "info"),
     "NodeDisqualified": ("node", "info"),
     "NodeQualified": ("node", "info"),
     "NodeJoined": ("node", "info"),

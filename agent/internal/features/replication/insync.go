@@ -81,7 +81,7 @@ func (f *Feature) ChangeInSync(ctx context.Context, change levels.InSyncChange) 
 	result, err := tasks.Query(waiting, f.Tasks, func(reply chan<- inSyncResult) { f.inSync.change(change, waiting.Done(), reply) })
 	if errors.Is(err, context.DeadlineExceeded) {
 		delay, _ := tasks.Query(ctx, f.Tasks, func(reply chan<- error) { reply <- f.inSync.delay })
-		err = inSyncDoubt(cmp.Or(delay, err))
+		err = register.Doubt(cmp.Or(delay, err))
 	}
 	if err = errors.Join(err, result.err); err != nil {
 		return nil, fmt.Errorf("change the in-sync set of %s: %w", change.Component, err)
@@ -89,10 +89,6 @@ func (f *Feature) ChangeInSync(ctx context.Context, change levels.InSyncChange) 
 	f.WaitPublished(ctx)
 
 	return result.members, nil
-}
-
-func inSyncDoubt(cause error) error {
-	return fmt.Errorf("%w: %w: %s; repeat the request", levels.ErrTryAgain, levels.ErrUnknownOutcome, cause.Error())
 }
 
 func (p *inSyncPart) term() levels.Term { return levels.Term(p.Election.Machine.Lease().Term) }
@@ -228,42 +224,27 @@ func (p *inSyncPart) attempt(w *inSyncWrite) bool {
 	if tasks.IsClosed(w.canceled) {
 		return true
 	}
-	_ = p.Election.Step(election.Ticked{}) // a lease that has ended allows no read
 	state, err := p.propose(w)
-	old, isOld := errors.AsType[*election.OldNodesError](err)
-	_, awaitsSuccessor := errors.AsType[*election.SuccessorError](err)
-	switch {
-	case errors.Is(err, election.ErrPending), awaitsSuccessor:
+	if register.IsPending(err) {
 		if p.delay = err; p.pendingSince == 0 {
 			p.pendingSince = p.Clock()
 		}
 
 		return false
-	case err == nil:
-		p.isSettled = p.isSettled || slices.Contains(state.Writes, w.ID)
-	case w.IsInDoubt():
-		err = inSyncDoubt(err)
-	case isOld:
-		err = register.ExchangeError(register.OldNodesError(problems.Names(old.Nodes)), false)
-	case errors.Is(err, election.ErrUnsaved):
-		err = fmt.Errorf("%w: %w; make /var/lib/cssc writable", levels.ErrTryAgain, register.ErrCannotSave)
-	case errors.Is(err, election.ErrNotMaster):
-		err = fmt.Errorf("%w: %w", levels.ErrRefused, err)
 	}
+	p.isSettled = p.isSettled || err == nil && slices.Contains(state.Writes, w.ID)
 	p.pendingSince = 0
-	w.done(state, register.WriteError(err))
+	w.done(state, register.ProposalError(w.Write, err))
 
 	return true
 }
 
 // propose returns the final state of a write, or election.ErrPending while a proposal is on its way.
 func (p *inSyncPart) propose(w *inSyncWrite) (agreed.State, error) {
-	switch term := p.term(); {
-	case term == 0:
-		return agreed.State{}, fmt.Errorf("%w; only the service on the master changes the set", election.ErrNotMaster)
-	case term != w.term:
-		return agreed.State{}, fmt.Errorf("%w of term %d, but of term %d", election.ErrNotMaster, w.term, term)
-	case w.canceled != nil && p.holdsMaster():
+	if err := p.Register.RequireTerm(w.term); err != nil {
+		return agreed.State{}, err
+	}
+	if w.canceled != nil && p.holdsMaster() {
 		return agreed.State{}, fmt.Errorf("%w yet", election.ErrNotMaster)
 	}
 	state, isProposed, err := p.Register.Propose(w.Write)

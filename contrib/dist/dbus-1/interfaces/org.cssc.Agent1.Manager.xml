@@ -95,6 +95,26 @@
       <arg name="current_usec" type="t" direction="in"/>
       <arg name="flags" type="t" direction="in"/>
     </method>
+    <!-- Returns the checkpoint of a component, with the term in which it was saved. Version is 0 if there
+         is none. The master confirms the answer, so the call fails without one. No flags are defined.
+         Action: register. -->
+    <method name="GetCheckpoint">
+      <arg name="component" type="s" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+      <arg name="data" type="ay" direction="out"/>
+      <arg name="version" type="t" direction="out"/>
+      <arg name="term" type="t" direction="out"/>
+    </method>
+    <!-- Replaces the checkpoint of a component by up to 8 KiB; empty data delete it. Returns when a
+         quorum has saved it. Refused unless this node is the master of the term. No flags are defined.
+         Action: register. -->
+    <method name="SetCheckpoint">
+      <arg name="component" type="s" direction="in"/>
+      <arg name="term" type="t" direction="in"/>
+      <arg name="data" type="ay" direction="in"/>
+      <arg name="flags" type="t" direction="in"/>
+      <arg name="version" type="t" direction="out"/>
+    </method>
     <!-- Lists the open invocations of the calling connection: tag, component, registration,
          sequence, level, flags and info as in the Callback signal. Call it after the agent's name
          changed hands: what is not listed is void, what is listed and unknown was missed. -->
@@ -463,6 +483,12 @@
     <signal name="MasterReady">
       <arg name="node" type="s"/>
       <arg name="term" type="t"/>
+      <arg name="info" type="a{sv}"/>
+    </signal>
+    <!-- A checkpoint has a new version, or 0 if it was deleted. Quick changes may give one signal. -->
+    <signal name="CheckpointChanged">
+      <arg name="component" type="s"/>
+      <arg name="version" type="t"/>
       <arg name="info" type="a{sv}"/>
     </signal>
     <!-- The node has completed disqualify, because it is locked or shuts down, and can hold no role. -->

@@ -1,0 +1,38 @@
+cssc_checkpoint_set(3)
+
+# NAME
+
+cssc_checkpoint_set - save a little state for the next master
+
+# SYNOPSIS
+
+```
+#include <cssc.h>
+
+cssc_error_t cssc_checkpoint_set(const char *component_name, uint64_t term, const void *data, size_t size);
+```
+
+# DESCRIPTION
+
+*cssc_checkpoint_set*() replaces the checkpoint of the component by up to *CSSC_CHECKPOINT_SIZE* bytes. A size of 0 deletes it. _term_ is the one in which the service was promoted.
+
+# RETURN VALUE
+
+*CSSC_OK*
+	A quorum has saved the checkpoint.
+
+*CSSC_EACCES*
+	Permission is denied, or the process was forked from the one that uses the library.
+
+*CSSC_EAGAIN*
+	The agent does not run, or the outcome is unknown. Repeat the call.
+
+*CSSC_EINVAL*
+	An argument is missing or invalid, or the checkpoints would exceed their limit.
+
+*CSSC_ENOTSUP*
+	This node is not the master of _term_, or there is no message bus; *cssc_error_text*(3) has the reason.
+
+# SEE ALSO
+
+*libcssc*(3), *cssc_checkpoint_get*(3), *cssc_checkpoint_notify*(3)

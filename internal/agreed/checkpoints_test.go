@@ -1,0 +1,55 @@
+package agreed_test
+
+import (
+	"crypto/rand"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+func noise(size int) []byte {
+	data := make([]byte, size)
+	_, _ = rand.Read(data)
+
+	return data
+}
+
+// TestCheckpointsLeaveRoomForTheConfiguration fills them with data that do not compress. An apply takes 15 KiB after compression.
+func TestCheckpointsLeaveRoomForTheConfiguration(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int{1, 1 << 10, levels.MaxCheckpoint} {
+		var state agreed.State
+		var err error
+		for i := 0; err == nil; i++ {
+			err = state.SetCheckpoint(fmt.Sprint(strings.Repeat("c", levels.MaxComponentName-2), i), 1, noise(size))
+		}
+		if want := min(32, 32<<10/size); !errors.Is(err, levels.ErrInvalid) || len(state.Checkpoints) != want {
+			t.Errorf("size %d: got %d checkpoints and %v, want %d and a refusal", size, len(state.Checkpoints), err, want)
+		}
+		largest := func() agreed.Configuration {
+			return agreed.Configuration{Text: base64.StdEncoding.EncodeToString(noise(15 << 10))}
+		}
+		state.Configuration, state.History = largest(), []agreed.Configuration{largest(), largest(), largest(), largest(), largest()}
+		if _, err := state.Encode(); err != nil || len(state.History) != 5 {
+			t.Errorf("size %d: got %v and %d earlier configurations, want 5", size, err, len(state.History))
+		}
+	}
+}
+
+func TestFullCheckpointsCanBeReplacedAndDeleted(t *testing.T) {
+	t.Parallel()
+	var state agreed.State
+	for _, component := range []string{"a", "b", "c", "d", "a"} {
+		if err := state.SetCheckpoint(component, 1, noise(levels.MaxCheckpoint)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := errors.Join(state.SetCheckpoint("b", 1, nil), state.SetCheckpoint("e", 1, []byte("x"))); err != nil || len(state.Checkpoints) != 4 {
+		t.Errorf("got %v and %d checkpoints, want 4", err, len(state.Checkpoints))
+	}
+}

@@ -1,0 +1,62 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// checkpointInterval is the time between two checkpoints of the service web.
+const checkpointInterval = 3 * time.Second
+
+// startCheckpoints lets a service read its checkpoint, and then save ever higher numbers under the term of its start.
+func startCheckpoints(u *unit) {
+	ctx, cancel := context.WithCancel(context.Background())
+	u.endProgram = cancel
+	w, term, hasRead := u.system.world, u.system.run.term, false
+	w.spawn(func() {
+		for delay := jobTime; w.sleep(ctx, delay+u.system.skew); delay = checkpointInterval {
+			switch process := u.system.agent(); {
+			case process == nil || !u.works():
+			case hasRead:
+				process.saveCheckpoint(ctx, term)
+			default:
+				hasRead = process.readCheckpoint(ctx)
+			}
+		}
+	})
+}
+
+func (p *process) saveCheckpoint(ctx context.Context, term levels.Term) {
+	w := p.system.world
+	l := &w.judge.ledger
+	l.checkpoints++
+	number, epoch := l.checkpoints, l.epoch
+	var err error
+	w.unlocked(func() { _, err = p.agent.SetCheckpoint(ctx, "web", term, []byte(strconv.Itoa(number))) })
+	if (err == nil || w.plant == plantEarlyCheckpoint) && !p.isKilled() && epoch == l.epoch {
+		l.savedCheckpoint = max(l.savedCheckpoint, number)
+	}
+}
+
+// readCheckpoint reports whether it has got an answer, which must not be older than the last acknowledged write.
+func (p *process) readCheckpoint(ctx context.Context) bool {
+	w := p.system.world
+	l := &w.judge.ledger
+	saved := l.savedCheckpoint
+	var found levels.Checkpoint
+	var err error
+	w.unlocked(func() { found, err = p.agent.Checkpoint(ctx, "web") })
+	if err != nil || p.isKilled() {
+		return false
+	}
+	if number, _ := strconv.Atoi(string(found.Data)); number < min(saved, l.savedCheckpoint) {
+		text := fmt.Sprintf("%s reads checkpoint %d, although %d was acknowledged", p.system.name, number, saved)
+		w.judge.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:checkpoint"}}, p.system.machine, "")
+	}
+
+	return true
+}

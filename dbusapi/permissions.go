@@ -1,5 +1,7 @@
 package dbusapi
 
+import "maps"
+
 // These are the last parts of the polkit actions.
 const (
 	actionRegister = "register"
@@ -47,8 +49,7 @@ func permissions() map[string]permission {
 	const m = ManagerInterface + "."
 	read, operation := permission{audience: everyUser}, permission{audience: authorizedUsers}
 	own := permission{audience: registrants, action: actionRegister}
-
-	return map[string]permission{
+	all := map[string]permission{
 		peerInterface + ".Ping":             read,
 		peerInterface + ".GetMachineId":     read,
 		introspectInterface + ".Introspect": read,
@@ -91,7 +92,17 @@ func permissions() map[string]permission {
 		m + "Switchover":       operation,
 		m + "Lock":             operation,
 		m + "Unlock":           operation,
+	}
+	maps.Copy(all, operatorPermissions())
 
+	return all
+}
+
+// operatorPermissions is the part of permissions with the methods that administer the cluster.
+func operatorPermissions() map[string]permission {
+	const m = ManagerInterface + "."
+
+	return map[string]permission{
 		m + "Retry":              logged(actionSequence),
 		m + "Skip":               logged(actionSequence),
 		m + "Abort":              logged(actionSequence),

@@ -265,7 +265,9 @@ func (m *Machine) newRun(st planStep) *RunState {
 		InitLevelRange: config.Sequences[Init].LevelRange,
 		RoleLevelRange: LevelRange{Top: max(config.Sequences[Init].LevelRange.Top, config.Sequences[Promote].LevelRange.Top)},
 		LostLease:      st.lost,
-		Failover:       st.sequence == Promote && st.to == RoleMaster && (m.state.ElectionRole.Unplanned || m.followsLostMaster()),
+	}
+	if st.sequence == Promote && st.to == RoleMaster && m.state.Term > m.state.ReadyMaster.Term {
+		run.Failover = m.state.ElectionRole.Unplanned || m.followsLostMaster()
 	}
 	if op := st.op; op != nil {
 		run.OperationID = op.ID

@@ -31,7 +31,8 @@ func TestEveryArgumentHasCompletion(t *testing.T) {
 			}
 			_, known := cmd.GetFlagCompletionFunc(flag.Name)
 			_, file := flag.Annotations[cobra.BashCompFilenameExt]
-			if !known && !file {
+			_, directory := flag.Annotations[cobra.BashCompSubdirsInDir]
+			if !known && !file && !directory {
 				t.Errorf("%s --%s: say how its value is completed, with completes, freely or MarkFlagFilename", cmd.CommandPath(), flag.Name)
 			}
 		})

@@ -66,6 +66,7 @@ func TestManualExplainsFlagsWithTheirCommand(t *testing.T) {
 		body, _, _ = strings.Cut(body, "\n# ")
 		sections["cssc "+name] += strings.ReplaceAll(heading, " *--", "\n*--") + "\n" + body
 	}
+	sections["cssc migrate pacemaker"] += sections["cssc migrate keepalived"] // it refers to those options
 	walkCommands((&app{}).rootCommand(), func(cmd *cobra.Command) {
 		if !cmd.HasParent() {
 			return

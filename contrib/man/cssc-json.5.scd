@@ -271,6 +271,11 @@ replication[].replicas[].obstacle              string, optional
 replication[].replicas[].freshness             string, optional
 replication[].replicas[].excluded              boolean, optional
 replication[].replicas[].in_sync               boolean
+checkpoints[]                                  object, optional
+checkpoints[].component                        string
+checkpoints[].version                          number
+checkpoints[].term                             number
+checkpoints[].size                             number
 fence_devices[]                                object, optional
 fence_devices[].name                           string
 fence_devices[].node                           string
@@ -577,6 +582,10 @@ Only *get* prints _data_, in base64. _version_ is 0 if there is no checkpoint. *
 
 ; schema: checkpoint
 ```
+component                                      string
+version                                        number
+term                                           number
+data[]                                         number, optional
 ```
 
 ## cssc init

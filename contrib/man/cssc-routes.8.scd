@@ -27,6 +27,37 @@ the traffic.
 *flush*
 	Deletes all routes and rules of the protocol. systemd runs it whenever the service has ended.
 
+# EXIT STATUS
+
+*0*
+	Success, or the end by SIGTERM.
+
+*1*
+	*flush* could not delete everything.
+
+*2*
+	The command line is invalid.
+
+# ENVIRONMENT
+
+*NOTIFY_SOCKET*
+	Receives the entries that cannot be added, see *sd_notify*(3).
+
+# FILES
+
+/etc/iproute2/rt_tables
+	The names of routing tables. Like *ip*(8), the program also reads rt_tables.d, and the files below /usr.
+
+# DIAGNOSTICS
+
+*cssc status* shows an entry that cannot be added as the problem _unit-warning_, with the reason.
+
+# EXAMPLES
+
+Watch a route come back:
+
+	\# *ip route flush table all proto 201; ip monitor route*
+
 # SEE ALSO
 
 *cssc.toml*(5), *cssc-address*(8), *ip-route*(8), *ip-rule*(8)

@@ -21,7 +21,7 @@ func TestTrialCheckpoints(t *testing.T) {
 	c := harness.NewCluster(t, 3, 4*time.Second)
 	for _, node := range c.Members() {
 		node.WriteFile(t, "/etc/systemd/system/counter.service.d/output.conf", "[Service]\nStandardOutput=append:/var/tmp/jobs\n")
-		node.Run(t, "systemd-run", "--quiet", "--property=Type=notify", "cssc", "run-callback", "--sequence=promote", "--level=0",
+		node.Run(t, "systemd-run", "--quiet", "--property=Type=notify", "cssc", "run-callback", "--promote=0",
 			"--component=flags", "--", "sh", "-c", `echo "$CSSC_ROLE $CSSC_TERM flags $CSSC_FLAGS" >>/var/tmp/promotes`)
 	}
 	manual.Open(t, c.Lab, "docs/checkpoints.md").TypeRest()

@@ -167,14 +167,14 @@ func TestTrialPacemakerReturnsAfterFailedMove(t *testing.T) {
 	}
 	migrate(4, "password of power is secret")
 	for _, node := range []*lab.Node{n1, n2} {
-		harness.Shell(t, node, "cssc import pacemaker --secrets /etc/cssc/secrets >/root/whole.toml")
+		harness.Shell(t, node, "cssc import pacemaker --secrets /etc/cssc/secrets >/var/tmp/whole.toml")
 	}
-	harness.Shell(t, n1, `sed '/^# server$/,/^$/d' /root/whole.toml >/root/part.toml; pcs resource unmanage server`)
-	migrate(4, "server is unmanaged", "/root/whole.toml")
+	harness.Shell(t, n1, `sed '/^# server$/,/^$/d' /var/tmp/whole.toml >/var/tmp/part.toml; pcs resource unmanage server`)
+	migrate(4, "server is unmanaged", "/var/tmp/whole.toml")
 	harness.Shell(t, n1, "pcs resource manage server; crm_resource --wait")
 
 	before := n1.Run(t, "cibadmin", "--query", "--scope", "configuration")
-	migrate(1, "pacemaker serves again", "/root/part.toml")
+	migrate(1, "pacemaker serves again", "/var/tmp/part.toml")
 	requireNginxOn(t, l, n2)
 	requireOneManager(t, true, n1, n2)
 	if after := n1.Run(t, "cibadmin", "--query", "--scope", "configuration"); withoutVersion(after) != withoutVersion(before) {
@@ -182,7 +182,7 @@ func TestTrialPacemakerReturnsAfterFailedMove(t *testing.T) {
 	}
 
 	harness.Shell(t, n1, "crm_resource --wait")
-	migrate(0, "cssc has taken over", "/root/whole.toml")
+	migrate(0, "cssc has taken over", "/var/tmp/whole.toml")
 	requireNginxOn(t, l, n2)
 	requireOneManager(t, false, n1, n2)
 }

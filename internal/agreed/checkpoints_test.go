@@ -12,7 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-func noise(size int) []byte {
+func randomBytes(size int) []byte {
 	data := make([]byte, size)
 	_, _ = rand.Read(data)
 
@@ -26,13 +26,13 @@ func TestCheckpointsLeaveRoomForTheConfiguration(t *testing.T) {
 		var state agreed.State
 		var err error
 		for i := 0; err == nil; i++ {
-			err = state.SetCheckpoint(fmt.Sprint(strings.Repeat("c", levels.MaxComponentName-2), i), 1, noise(size))
+			err = state.SetCheckpoint(fmt.Sprint(strings.Repeat("c", levels.MaxComponentName-2), i), 1, randomBytes(size))
 		}
 		if want := min(32, 32<<10/size); !errors.Is(err, levels.ErrInvalid) || len(state.Checkpoints) != want {
 			t.Errorf("size %d: got %d checkpoints and %v, want %d and a refusal", size, len(state.Checkpoints), err, want)
 		}
 		largest := func() agreed.Configuration {
-			return agreed.Configuration{Text: base64.StdEncoding.EncodeToString(noise(15 << 10))}
+			return agreed.Configuration{Text: base64.StdEncoding.EncodeToString(randomBytes(15 << 10))}
 		}
 		state.Configuration, state.History = largest(), []agreed.Configuration{largest(), largest(), largest(), largest(), largest()}
 		if _, err := state.Encode(); err != nil || len(state.History) != 5 {
@@ -45,7 +45,7 @@ func TestFullCheckpointsCanBeReplacedAndDeleted(t *testing.T) {
 	t.Parallel()
 	var state agreed.State
 	for _, component := range []string{"a", "b", "c", "d", "a"} {
-		if err := state.SetCheckpoint(component, 1, noise(levels.MaxCheckpoint)); err != nil {
+		if err := state.SetCheckpoint(component, 1, randomBytes(levels.MaxCheckpoint)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -19,11 +19,8 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantIdleGuard, InvariantOnePlace, "settings nodes=n1,n2,n3\n+1s hang-agent master"},
 		{plantLyingBoard, InvariantOnePlace, "settings nodes=n1,n2 two_node=fence\n+5s isolate vice"},
 		{plantEarlyAck, InvariantNothingLost, "settings nodes=n1,n2,n3 db=master\n+1s replica-lags vice\n+5s power-cut master"},
-<<<<<<< HEAD
 		{plantEnabledTool, InvariantOnePlace, "settings nodes=n1,n2,n3 address=yes old_tool=yes\n+5s migrate n1\n+20s os-reboot vice"},
-=======
 		{plantEarlyCheckpoint, InvariantNothingLost, "settings nodes=n1,n2,n3 checkpoints=yes lease=10s\n+9s isolate master\n+30s switchover n2"},
->>>>>>> 95d61e33 (wip)
 		{plantOldFile, InvariantNothingLost, "settings nodes=n1\n+1s apply n1 dns=master\n+5s power-cut n1 for=1s"},
 		{plantLostVotes, InvariantServed, "settings nodes=n1,n2,n3\n+1s power-cut master"},
 		{plantFailedRestarts, InvariantNoHarm, "settings nodes=n1,n2 node_check=yes\n+15s check-fails n1 for=5s\n+20s check-fails n2"},

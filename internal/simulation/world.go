@@ -42,25 +42,6 @@ type world struct {
 type plant string
 
 const (
-<<<<<<< HEAD
-	plantNone           plant = ""
-	plantIdleGuard      plant = "the guard does nothing"
-	plantLyingBoard     plant = "a board confirms a power-off without doing it"
-	plantEarlyAck       plant = "the database acknowledges before a removal from its set"
-	plantLostVotes      plant = "requests for votes get lost after the first election"
-	plantHiddenEnds     plant = "systemd reports no unit as ended"
-	plantLostCommands   plant = "commands do not reach the agent"
-	plantOldFile        plant = "a boot restores the first cssc.toml and loses the cluster state"
-	plantFailedRestarts plant = "the second start of a unit fails"
-	plantAlwaysCurrent  plant = "a standby always says that it is current"
-	plantDeafProbe      plant = "a probe that has worked finds nobody"
-	plantFalseAnswer    plant = "a probe always finds somebody on a node that is not master"
-	plantForgottenKeys  plant = "a node forgets the former keys of its witness"
-	plantTrustedCopy    plant = "the witness takes a copy for its file"
-	plantNoMark         plant = "a node does not tell the witness what it has seen"
-	plantEnabledTool    plant = "the old tool starts at boot although it is disabled"
-	plantUnreadableVote plant = "a saved vote cannot be read"
-=======
 	plantNone            plant = ""
 	plantIdleGuard       plant = "the guard does nothing"
 	plantLyingBoard      plant = "a board confirms a power-off without doing it"
@@ -76,9 +57,9 @@ const (
 	plantForgottenKeys   plant = "a node forgets the former keys of its witness"
 	plantTrustedCopy     plant = "the witness takes a copy for its file"
 	plantNoMark          plant = "a node does not tell the witness what it has seen"
+	plantEnabledTool     plant = "the old tool starts at boot although it is disabled"
 	plantEarlyCheckpoint plant = "a checkpoint counts as saved although the write has failed"
 	plantUnreadableVote  plant = "a saved vote cannot be read"
->>>>>>> 95d61e33 (wip)
 )
 
 func newWorld(settings history.Settings, trace io.Writer) *world {

@@ -45,8 +45,8 @@ func TestTrialRoutesFollowTheMaster(t *testing.T) {
 	}
 	apply := func(node *lab.Node, table string) {
 		t.Helper()
-		node.WriteFile(t, "/root/table.toml", table)
-		node.Run(t, "sh", "-ec", "cssc config show | sed '/^.routing/,/^rules/d' | cat - /root/table.toml >/root/next.toml; cssc apply /root/next.toml --yes")
+		node.WriteFile(t, "/var/tmp/table.toml", table)
+		node.Run(t, "sh", "-ec", "cssc config show | sed '/^.routing/,/^rules/d' | cat - /var/tmp/table.toml >/var/tmp/next.toml; cssc apply /var/tmp/next.toml --yes")
 	}
 	first := c.WaitStable().Master
 	first.Run(t, "ip", "route", "add", "198.51.100.0/24", "via", "192.0.2.250")

@@ -43,11 +43,8 @@ func choices() []choice {
 		{"web_check", 45, "yes"},
 		{"node_check", 30, "yes|yes|major|minor"},
 		{"routing", 10, "yes"},
-<<<<<<< HEAD
 		{"hook", 10, "yes"},
-=======
 		{"checkpoints", 12, "yes"},
->>>>>>> 95d61e33 (wip)
 		{"alert", 10, "yes"},
 		{"wrong_check", 5, "yes"},
 		{"on_member_failure", 8, "restart|report"},

@@ -40,7 +40,7 @@ func TestTrialCheckpoints(t *testing.T) {
 	first := c.WaitStable()
 	awaitJobs(first.Master)
 	spare := c.Spares(first)[0]
-	spare.Run(t, "systemd-run", "--quiet", "--property=StandardOutput=append:/var/tmp/events", "cssc", "events", "--json")
+	spare.Run(t, "systemd-run", "--quiet", "--property=StandardOutput=append:/var/tmp/events", "cssc", "events", "--follow")
 	harness.AwaitSuccess(t, spare, "grep CheckpointChanged /var/tmp/events")
 
 	first.Master.Run(t, "cssc", "switchover", "--yes")

@@ -103,6 +103,7 @@ func (t *translation) readOrder(e *element) {
 	if isFalse(e.get("require-all")) {
 		kind, text = importer.Differs, "waits for the instance on the same node"
 	}
+	var ordered [][2]operand
 	link := func(first, then operand, _ bool) {
 		switch isStop := func(o operand) bool { return isAmong(o.state, "stop demote") }; {
 		case isStop(first) && isStop(then):
@@ -112,6 +113,7 @@ func (t *translation) readOrder(e *element) {
 
 			return
 		}
+		ordered = append(ordered, [2]operand{first, then})
 		for _, p := range then.members {
 			if p.after = union(p.after, first.members); isMandatory {
 				p.needs = union(p.needs, first.members)
@@ -123,7 +125,7 @@ func (t *translation) readOrder(e *element) {
 		link(operand{t.resolve(e, e.get("first")), action}, operand{t.resolve(e, e.get("then")), cmp.Or(e.get("then-action"), action)}, false)
 	}
 	t.relate(e, "action", "start", link)
-	t.constraintNotes = append(t.constraintNotes, constraintNote{e, kind, text})
+	t.constraintNotes = append(t.constraintNotes, constraintNote{e, kind, text, ordered})
 }
 
 func (t *translation) readColocation(e *element) {
@@ -160,7 +162,7 @@ func (t *translation) readColocation(e *element) {
 		}
 		link(a, b)
 	})
-	t.constraintNotes = append(t.constraintNotes, constraintNote{e, kind, text})
+	t.constraintNotes = append(t.constraintNotes, constraintNote{e, kind, text, nil})
 }
 
 // colocate records that the primitive follows or avoids another one in a role.
@@ -173,6 +175,8 @@ func (p *primitive) colocate(other *primitive, role string, weight int) {
 		p.avoids, other.avoids = union(p.avoids, []*primitive{other}), union(other.avoids, []*primitive{p})
 	case (p.clone == nil || p.isPromotable) && (other.clone == nil || isPromoted):
 		p.join(other)
+	case weight == infinity && p.kind == kindService && !p.isPromotable && (!other.isPromotable || isPromoted):
+		p.hosts = union(p.hosts, []*primitive{other})
 	}
 	if weight == infinity {
 		p.needs = union(p.needs, []*primitive{other})
@@ -185,6 +189,15 @@ type constraintNote struct {
 	element *element
 	kind    importer.Kind
 	text    string
+	// ordered has the pairs of an order constraint, the earlier operand first.
+	ordered [][2]operand
+}
+
+// spansRoles reports whether one operand would have to wait for another node.
+func spansRoles(pair [2]operand) bool {
+	return slices.ContainsFunc(pair[0].members, func(first *primitive) bool {
+		return first.role != roleAll && slices.ContainsFunc(pair[1].members, func(then *primitive) bool { return then.role != first.role })
+	})
 }
 
 func (t *translation) reportConstraints() {
@@ -199,6 +212,8 @@ func (t *translation) reportConstraints() {
 		}
 		if i := slices.IndexFunc(ids, hasOmitted); i >= 0 && note.kind != importer.Lost {
 			note.kind, note.text = importer.Differs, "does not apply to what is left out of "+ids[i]
+		} else if note.kind != importer.Lost && slices.ContainsFunc(note.ordered, spansRoles) {
+			note.kind, note.text = importer.Differs, "does not hold between resources with different roles"
 		}
 		t.notef(note.kind, e, "%.80s %.200s", e.get("id"), note.text)
 	}

@@ -20,8 +20,15 @@ import (
 // levelTimeout is the default time limit of a unit at its level.
 const levelTimeout = 90 * time.Second
 
-// A password within a value, as in the options of a mount or in a URL.
-var passwordPattern = regexp.MustCompile(`(?i)(pass(word|wd)?|pwd|secret|token)\w*\s*=|--pass(word|wd)?\s|://[^/\s]*:[^/\s]*@`)
+// passwordPattern finds a password within a value.
+var passwordPattern = regexp.MustCompile(`(?i)` + strings.Join([]string{
+	`(pass|pwd|secret|token|(api|access)[_-]?key)\w*\s*=`, // an option of a mount, or a variable
+	`(^|\s)-[\w-]*(pass(word|wd)?|secret|token)\s`,        // a flag
+	`://[^/\s]*:[^/\s]*@`,                                 // a URL
+	`\buser(name)?=[^,\s]*%`,                              // mount.cifs
+	`\s(-u|--user)\s*[^\s:]+:\D`,                          // curl, but not the numbers of a container's user
+	`(mysql|mariadb).*\s-p\S`,
+}, "|"))
 
 func (t *translation) writePrimitives() {
 	order := t.startOrder()
@@ -159,7 +166,11 @@ func (t *translation) split(p *primitive, pairs settings) (public, secret map[st
 }
 
 func isSecret(name, value string) bool {
-	return config.Resource{}.IsSecret(name) || passwordPattern.MatchString(value) ||
+	if isAmong(name, "passwd_script password_script snmp_priv_passwd_script") {
+		return strings.Contains(value, " ") // as in "echo PASSWORD"
+	}
+
+	return config.Resource{}.IsSecret(name) || passwordPattern.MatchString(value) || strings.HasSuffix(name, "cookie") ||
 		strings.Contains(strings.ToLower(name), "password") && !strings.HasPrefix(value, "/") && !strings.HasSuffix(name, "script")
 }
 

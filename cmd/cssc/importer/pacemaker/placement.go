@@ -41,6 +41,7 @@ func (t *translation) mayRun(p *primitive, node string) bool {
 // assignRoles gives the largest set of colocated primitives to the master, and one that avoids it to the vice. Independent sets
 // join the master if they may run wherever it does.
 func (t *translation) assignRoles() {
+	t.confineClones()
 	t.omitDependents()
 	var groups [][]*primitive
 	for _, p := range t.running(roleMaster) {
@@ -81,6 +82,22 @@ func (t *translation) assignRoles() {
 		}
 	}
 	t.omitDependents()
+}
+
+// confineClones treats a clone as a primitive if it must run beside something that only one node has.
+func (t *translation) confineClones() {
+	isSingle := func(p *primitive) bool {
+		return p.role == roleMaster && p.kind != kindCheck && p.kind != kindFence || p.isPromotable
+	}
+	for hasChanged := true; hasChanged; {
+		hasChanged = false
+		for _, p := range t.running(roleAll) {
+			if i := slices.IndexFunc(p.hosts, isSingle); i >= 0 {
+				p.role, hasChanged = roleMaster, true
+				p.join(p.hosts[i])
+			}
+		}
+	}
 }
 
 func avoids(group, others []*primitive) bool {

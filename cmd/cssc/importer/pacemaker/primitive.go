@@ -63,6 +63,8 @@ type primitive struct {
 	after, needs []*primitive
 	// leader is another primitive that runs on the same node, or nil; see group.
 	leader *primitive
+	// hosts confine a clone to the nodes on which they run.
+	hosts []*primitive
 	// avoids must run on other nodes.
 	avoids []*primitive
 	// followsReplica means that it runs beside an instance that is not promoted.

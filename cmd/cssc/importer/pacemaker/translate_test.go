@@ -159,6 +159,17 @@ func TestOrderAndColocation(t *testing.T) {
 			[]string{"unit = \"proxy.service\"\nrole = \"all\"", "translated completely"},
 		},
 		{
+			"clones that follow an address", cib(wrap("clone", "d", unit("log"))+wrap("clone", "c", unit("proxy"))+address("ip", "192.0.2.9"),
+				`<rsc_colocation id="y" rsc="d" with-rsc="c" score="INFINITY"/><rsc_colocation id="x" rsc="c" with-rsc="ip" score="INFINITY"/>`+
+					`<rsc_order id="o" first="ip" then="c"/>`, ""),
+			[]string{`!role = "all"`, "ip = \"192.0.2.9/24\"\nlevel = 0\n", "same:    cib.xml:3: o ", "translated completely"},
+		},
+		{
+			"a clone after an address", cib(wrap("clone", "c", unit("proxy"))+address("ip", "192.0.2.9"),
+				`<rsc_order id="o" first="ip" then="c"/>`, ""),
+			[]string{`role = "all"`, "differs: cib.xml:3: o does not hold"},
+		},
+		{
 			"a ban", cib(unit("a"), `<rsc_location id="l" rsc="a" node="n1" score="-INFINITY"/>`, ""),
 			[]string{"address = \"n1\"\neligible = false", "!failback"},
 		},
@@ -256,6 +267,21 @@ func TestSecretsAreOnlyInTheirFiles(t *testing.T) {
 		}
 		if len(result.Secrets) != files {
 			t.Errorf("with the directory %q: got %v, want %d files", dir, result.Secrets, files)
+		}
+	}
+}
+
+func TestPasswordsWithinValues(t *testing.T) {
+	t.Parallel()
+	for parameter, isSecret := range map[string]bool{
+		"options=username=bob%hunter2,rw": true, "args=--requirepass hunter2": true, "args=-v --os-password hunter2": true,
+		"run_opts=-e API_KEY=hunter2": true, "erlang_cookie=hunter2": true, "monitor_cmd=mysql -uroot -phunter2": true,
+		"monitor_cmd=curl -u bob:hunter2 localhost": true, "passwd_script=/bin/echo hunter2": true,
+		"passwd_script=/etc/hunter2.sh": false, "run_opts=--name hunter2 -u 0:0 -p80:80": false, "args=--password-file /etc/hunter2": false,
+	} {
+		result := translate(t, cib(primitive("a", "ocf:heartbeat:anything", parameter), "", ""), pacemaker.Options{})
+		if got := result.Text + result.Verdict(); strings.Contains(got, "hunter2") == isSecret {
+			t.Errorf("%s: got\n%s\nwant it to be secret: %v", parameter, got, isSecret)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -52,6 +53,9 @@ func (e *entry) add() (err error) {
 	case routing.Route:
 		var route *netlink.Route
 		if route, err = kernelRoute(value); err == nil {
+			if value.Source.Is6() {
+				deleteIfSourceIsLost(*route)
+			}
 			// Unlike a replacement, this leaves the node's own route to the same network for later.
 			err, e.undo = netlink.RouteAddEcmp(route), func() error { return netlink.RouteDel(route) }
 		}
@@ -70,6 +74,17 @@ func (e *entry) add() (err error) {
 		return errors.New("the kernel refuses it; its src must be an address of this node, and its gateway a neighbor")
 	default:
 		return err
+	}
+}
+
+// deleteIfSourceIsLost makes room for an IPv6 route. When its source address goes, the kernel keeps the route without it.
+func deleteIfSourceIsLost(route netlink.Route) {
+	const defaultMetric = 1024
+	route.Priority = cmp.Or(route.Priority, defaultMetric)
+	found, _ := netlink.RouteListFiltered(netlink.FAMILY_V6, &route, // the next repair tries again
+		netlink.RT_FILTER_PROTOCOL|netlink.RT_FILTER_TABLE|netlink.RT_FILTER_DST|netlink.RT_FILTER_GW)
+	if slices.ContainsFunc(found, func(r netlink.Route) bool { return r.Src == nil && r.Priority == route.Priority }) {
+		_ = netlink.RouteDel(&route)
 	}
 }
 
@@ -161,11 +176,24 @@ func flush() (err error) {
 	return nil
 }
 
-// ownRoutes lists the routes of the protocol in all tables. It repeats a list that another change has interrupted.
+// ownRoutes lists the routes that may have the protocol, in all tables. It repeats a list that another change has interrupted.
 func ownRoutes() (routes []netlink.Route, err error) {
 	for range 10 {
-		routes, err = netlink.RouteListFiltered(netlink.FAMILY_ALL, &netlink.Route{Protocol: protocol},
-			netlink.RT_FILTER_PROTOCOL|netlink.RT_FILTER_TABLE)
+		err = netlink.RouteListFilteredIter(netlink.FAMILY_ALL, &netlink.Route{}, netlink.RT_FILTER_TABLE, func(r netlink.Route) bool {
+			if r.Protocol == protocol && len(r.MultiPath) == 0 {
+				routes = append(routes, r)
+			}
+			// IPv6 routes to one network are listed as one, with the protocol of the first. A deletion compares that of each.
+			for _, hop := range r.MultiPath {
+				if r.Family == netlink.FAMILY_V6 {
+					routes = append(routes, netlink.Route{
+						Protocol: protocol, Table: r.Table, Dst: r.Dst, Priority: r.Priority, Gw: hop.Gw, LinkIndex: hop.LinkIndex,
+					})
+				}
+			}
+
+			return true
+		})
 		if !errors.Is(err, netlink.ErrDumpInterrupted) {
 			break
 		}

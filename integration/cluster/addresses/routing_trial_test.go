@@ -70,7 +70,7 @@ func TestTrialRoutesFollowTheMaster(t *testing.T) {
 	t.Log("a route that the kernel refuses is reported, and the others stay")
 	apply(second, strings.Replace(routingTable, "blackhole 2001:db8:9::/48", "10.0.0.0/8 via 10.9.9.9", 1))
 	awaitOnlyOn(second, 4)
-	c.WaitStatusText(second, `cannot add the route "10.0.0.0/8 via 10.9.9.9": its gateway is on no network of this node`)
+	c.WaitStatusText(second, "cannot add the route", "10.0.0.0/8 via 10.9.9.9", "its gateway is on no network of this node")
 
 	t.Log("they end with the lease of a master whose agent hangs")
 	second.Signal(t, "cssc-agent.service", "STOP")
@@ -78,6 +78,19 @@ func TestTrialRoutesFollowTheMaster(t *testing.T) {
 	second.Signal(t, "cssc-agent.service", "CONT")
 	third := c.WaitStable().Master
 	awaitOnlyOn(third, 4)
+
+	t.Log("an IPv6 route gets its source back, and leaves although the kernel has merged it with the node's own")
+	const addSource = "ip address add 2001:db8::7/128 dev host0 nodad"
+	harness.Shell(t, third, addSource+"; ip route add 2001:db8:8::/48 via fe80::2 dev host0")
+	apply(third, `[routing]
+routes = ["2001:db8:8::/48 via fe80::1 dev host0", "2001:db8:7::/48 via fe80::1 dev host0 src 2001:db8::7"]
+rules = ["inet6 fwmark 2 table 7"]
+`)
+	harness.AwaitOutput(t, third, "src 2001:db8::7", "ip", "-6", "route")
+	harness.Shell(t, third, "ip address delete 2001:db8::7/128 dev host0; "+addSource)
+	harness.AwaitOutput(t, third, "src 2001:db8::7", "ip", "-6", "route")
+	third.Run(t, "cssc", "switchover", "--yes")
+	c.Expect(third, 0, "ip -6 route show 2001:db8:8::/48", `\A\S+ via fe80::2 `)
 
 	apply(third, "")
 	awaitOnlyOn(third, 0)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -229,7 +231,7 @@ func (w *stopping) request(ctx context.Context, s *session) error {
 		}
 	}
 	if w.kill { // before the stop, whose commands must run: they remove an address, for example
-		s.killAll(ctx, slices.DeleteFunc(killable(units), func(unit string) bool { return s.isStopUnderWay(ctx, unit, states[unit]) }), "all")
+		s.killServing(ctx, slices.DeleteFunc(killable(units), func(unit string) bool { return s.isStopUnderWay(ctx, unit, states[unit]) }))
 	}
 	requests := make([]request, len(units))
 	for i, unit := range units {
@@ -332,13 +334,27 @@ func (s *session) killAll(ctx context.Context, units []string, whom string) []*d
 	return s.callAll(ctx, requests)
 }
 
+// killServing is killAll for all processes, but spares the stop commands of addresses and routes. The guard requests those stops too,
+// so they may begin at any moment.
+func (s *session) killServing(ctx context.Context, units []string) []*dbus.Call {
+	requests := make([]request, len(units))
+	for i, unit := range units {
+		whom := "all"
+		if addressunit.Is(unit) || unit == names.RoutesUnit {
+			whom = "main"
+		}
+		requests[i] = killRequest(unit, whom)
+	}
+
+	return s.callAll(ctx, requests)
+}
+
 func killRequest(unit, whom string) request {
 	return request{managerObject(), systemdManager + ".KillUnit", []any{unit, whom, int32(syscall.SIGKILL)}}
 }
 
-// Kill sends SIGKILL to every process in the control groups of the units. It does not wait for
-// their end and does not prevent a restart by systemd; Stop does both. A unit that is not loaded is
-// no error.
+// Kill sends SIGKILL to every process in the control groups of the units, except the stop commands of addresses and routes. It does not
+// wait for their end and does not prevent a restart by systemd; Stop does both. A unit that is not loaded is no error.
 func (d *Driver) Kill(ctx context.Context, units []string) error {
 	s, err := d.link.session(ctx)
 	if err != nil {
@@ -346,10 +362,10 @@ func (d *Driver) Kill(ctx context.Context, units []string) error {
 	}
 	var errs []error
 	units = killable(units)
-	for i, call := range s.killAll(ctx, units, "all") {
+	for i, call := range s.killServing(ctx, units) {
 		remote, refused := errors.AsType[dbus.Error](call.Err)
 		switch {
-		case call.Err == nil, refused && remote.Name == systemdName+".NoSuchUnit":
+		case call.Err == nil, refused && (remote.Name == systemdName+".NoSuchUnit" || remote.Name == systemdName+".NoSuchProcess"):
 		case s.broken(call.Err):
 			errs = append(errs, fmt.Errorf("%w: kill unit %s: %w", ErrNoBus, units[i], call.Err))
 		case refused:

@@ -40,6 +40,19 @@ func TestKillSparesAStopUnderWay(t *testing.T) {
 	f.called(t, "KillUnit a.service all 9", 1)
 }
 
+func TestKillSparesTheStopOfAddressesAndRoutes(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	spared := []string{"cssc-address@192.0.2.9.service", "cssc-addresses@master.service", "cssc-routes.service"}
+	if err := newDriver(t, f).Kill(t.Context(), append([]string{"a.service"}, spared...)); err != nil {
+		t.Fatal(err)
+	}
+	f.called(t, "KillUnit a.service all 9", 1)
+	for _, unit := range spared {
+		f.called(t, "KillUnit "+unit+" main 9", 1)
+	}
+}
+
 // TestStopEndsProcessesOfAnInactiveService covers KillMode=process, which leaves processes in the unit after a successful stop.
 func TestStopEndsProcessesOfAnInactiveService(t *testing.T) {
 	t.Parallel()

@@ -14,11 +14,12 @@ const maxProbedAddresses = 3
 func (c Config) IsAvailable() bool { return c.Mastership.TwoNode == TwoNodeAvailable }
 
 // ProbedAddresses returns the master's addresses whose answers prevent a takeover. The first one of each network goes before the others.
+// No probe can reach an address on the loopback interface.
 func (c Config) ProbedAddresses() []Address {
 	var first, others []Address
 	for _, address := range c.Addresses {
 		switch isSameNetwork := func(a Address) bool { return a.IP.Masked() == address.IP.Masked() }; {
-		case address.Target.Group != levels.RoleMaster.String():
+		case address.Target.Group != levels.RoleMaster.String(), address.Interface == "lo":
 		case slices.ContainsFunc(first, isSameNetwork):
 			others = append(others, address)
 		default:
@@ -50,6 +51,6 @@ func (r *reader) checkAvailable() {
 	case c.Mastership.RequireStopped:
 		refuse("allows two masters in a split network, which require_stopped forbids" + instead)
 	case len(c.ProbedAddresses()) == 0 && (len(c.Services) > 0 || len(c.Addresses) > 0):
-		refuse("needs an address of the master, for which the other node can probe; first add one: cssc address add ADDRESS/LENGTH")
+		refuse("needs an address of the master, not on lo, for which the other node can probe; add one: cssc address add ADDRESS/LENGTH")
 	}
 }

@@ -18,6 +18,7 @@ func TestAvailableRefusesWhatTwoMastersWouldDamage(t *testing.T) {
 		served + "[[service]]\nunit = \"web\"\n":       "<nil>",
 		available + "[[service]]\nunit = \"web\"\n":    "needs an address of the master",
 		served + "role = \"vice\"\n":                   "needs an address of the master",
+		served + "interface = \"lo\"\n":                "needs an address of the master",
 		served + "[[service]]\nunit = \"srv.mount\"\n": "cannot protect srv.mount",
 		served + "[[resource]]\nname = \"fs\"\nagent = \"ocf:heartbeat:Dummy\"\n":   "cannot protect the resource fs",
 		available + "require_stopped = true\n" + availableAddress:                   "which require_stopped forbids",

@@ -128,7 +128,7 @@ func (j *judge) noteStop(u *unit, by stopper) {
 			c.harm = nil
 		}
 	}
-	if by == bySystem || j.world.operator.isDismissed(m) || now-j.node(m).lostMajorityAt < j.calmTime() {
+	if by == bySystem || j.world.operator.isDismissed(m) || now-j.node(m).lostMajorityAt < j.calmTime() || !j.hasMajority(m) {
 		return
 	}
 	for _, c := range j.clients {

@@ -81,6 +81,7 @@ const (
 	ProblemFenceLeftOff       ProblemKind = "fence-left-off"       // a fenced node may be only suspended, so it is not switched on
 	ProblemWatchdogFailed     ProblemKind = "watchdog-failed"      // the guard cannot use the configured hardware watchdog
 	ProblemWatchdogRounded    ProblemKind = "watchdog-rounded"     // the driver of the hardware watchdog uses another timeout
+	ProblemMigrationOpen      ProblemKind = "migration-open"       // "cssc migrate" was interrupted, and must be run again
 	ProblemTaskFailed         ProblemKind = "task-failed"          // another task of the agent has failed
 	ProblemStatusShortened    ProblemKind = "status-shortened"     // the status of another node was too long for a response
 )

@@ -35,6 +35,7 @@ func (f Foreign) Read(ctx context.Context, units []string) ([]migration.Unit, er
 			}
 		}
 		found[i] = migration.Unit{Name: name, IsActive: !st.down(), IsStopping: st.activeState == "deactivating", IsEnabled: file == "enabled"}
+		found[i].IsMissing = st.loadState != "loaded"
 	}
 
 	return found, nil

@@ -44,6 +44,8 @@ type fakeAgent struct {
 	// starts has the requests for single units. startErrors has the error of the next one on a node.
 	starts      []string
 	startErrors map[levels.NodeID]error
+	// reports has each node's answer to all steps of a migration.
+	reports map[levels.NodeID]string
 	// refuse is the error of every request, or nil.
 	refuse error
 }

@@ -23,11 +23,13 @@ type oldTool struct {
 	// review reads the tool's configuration on this node. It completes the move with what that reveals, and with the translation
 	// if the command has no FILE. It may refuse the move.
 	review func(ctx context.Context, m *move) error
+	// reviewBack refuses the way back if the tool's configuration on this node would not serve. It may be nil.
+	reviewBack func(ctx context.Context, m *move) error
 }
 
 func (a *app) oldTools() []oldTool {
 	return []oldTool{
-		{name: "keepalived", review: reviewKeepalived},
+		{name: "keepalived", review: reviewKeepalived, reviewBack: reviewKeepalivedBack},
 		{name: "pacemaker", review: reviewPacemaker},
 	}
 }
@@ -53,6 +55,8 @@ type move struct {
 	// agreed is the configuration at the start of the command.
 	agreed  levels.ConfigEntry
 	command *migration.Command
+	// before has the reports from which a new move was planned, unless its losses are accepted.
+	before migration.Reports
 	// failure is why the command has turned back, and stuck why that has failed.
 	failure, stuck error
 }
@@ -90,7 +94,7 @@ func (a *app) migrateToolCommand(tool oldTool) *cobra.Command {
 	cmd.Flags().BoolVar(&flags.isBack, "back", false, "return to "+tool.name+", and to the configuration before the move or FILE")
 	cmd.Flags().StringArrayVar(&flags.checks, "check", nil, "require this `URL` to answer, in place of the open TCP ports; may be repeated")
 	cmd.Flags().BoolVar(&flags.acceptsLosses, "accept-losses", false, "proceed even if a part of the old configuration is lost")
-	cmd.Flags().BoolVar(&flags.force, "force", false, "proceed even if a check fails, or another machine has a new address")
+	cmd.Flags().BoolVar(&flags.force, "force", false, "proceed even if a check fails, an address is in use, or --back is refused")
 	cmd.Flags().BoolVar(&flags.isDryRun, "dry-run", false, "print the plan and do nothing")
 	noCompletion(cmd, "check")
 	addReasonFlag(cmd, &flags.reason)
@@ -195,7 +199,9 @@ func (m *move) prepareMove(ctx context.Context, probes []migration.Probe) (lines
 	} else if err := migrate.CheckAnswers(ctx, plan, m.Reports); err != nil {
 		return nil, cli.Fail(cli.Refused, fmt.Errorf("before the move, %w", err))
 	}
-	m.command = &migration.Command{Plan: plan}
+	if m.command = (&migration.Command{Plan: plan}); !m.flags.acceptsLosses {
+		m.before = m.Reports
+	}
 
 	return append(migrate.Describe(&m.Facts, plan, lines), m.warnings...), ctx.Err()
 }
@@ -208,6 +214,10 @@ func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 	}
 	if !m.flags.isBack && !m.command.IsBack {
 		if _, outcome := m.command.Next(m.Reports); outcome == migration.Moved && len(m.command.Pending(m.Reports)) == 0 {
+			for _, warning := range migrate.Revived(plan, m.Reports) {
+				m.printWarning(warning)
+			}
+
 			return nil, nil
 		}
 
@@ -228,13 +238,25 @@ func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 				"save the output of cssc config show, remove its addresses and services, and run: cssc "+m.name()+" --back FILE")
 		}
 		applied, err := m.planApply(ctx, change)
-		if err != nil {
+		if err = cmp.Or(err, m.checkWayBack(ctx)); err != nil {
 			return nil, err
 		}
 		lines = applied.Lines()
 	}
 
 	return append([]string{"the move is undone"}, migrate.DescribeBack(plan, m.Reports, lines)...), nil
+}
+
+// checkWayBack refuses to remove the addresses if the old tool would not take them.
+func (m *move) checkWayBack(ctx context.Context) error {
+	if m.flags.force {
+		return nil
+	}
+	if err := migrate.CheckInstalled(m.command.Plan, m.Reports); err != nil || m.tool.reviewBack == nil {
+		return err
+	}
+
+	return m.tool.reviewBack(ctx, m)
 }
 
 // planApply lets all nodes check a text. The request is forced, because the addresses are in use.

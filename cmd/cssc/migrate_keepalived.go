@@ -11,8 +11,31 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/importer"
 	"github.com/cssc-ha/cssc/cmd/cssc/importer/keepalived"
+	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// reviewKeepalivedBack requires that this node's keepalived.conf still has an address. Months may have passed since the move.
+func reviewKeepalivedBack(ctx context.Context, m *move) error {
+	result, err := m.translate(ctx, func(importer.Base) (importer.Result, error) {
+		return keepalived.Translate(importer.Base{}, keepalived.Source{Node: string(m.Status.Node), Path: keepalived.DefaultFile})
+	})
+	own := m.Reports[m.Status.Node].Record
+	switch {
+	case own == nil || !slices.ContainsFunc(own.Found, func(u migration.Unit) bool { return u.IsActive }):
+		return nil // keepalived has not run here
+	case err == nil && !slices.ContainsFunc(own.Addresses, func(a migration.Address) bool {
+		return strings.Contains(result.Text, `"`+a.IP.Addr().String()+"/")
+	}):
+		err = errors.New(keepalived.DefaultFile + " has none of them")
+	}
+	if err != nil && ctx.Err() == nil {
+		return cli.Fail(cli.Refused, fmt.Errorf("keepalived may not take the addresses back: %w", err),
+			"restore its configuration on all nodes, or proceed with --force")
+	}
+
+	return err
+}
 
 // reviewKeepalived translates this node's keepalived.conf, also with FILE: the translation shows what that must not lack.
 func reviewKeepalived(ctx context.Context, m *move) error {

@@ -102,10 +102,14 @@ func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
 		m.say("letting %s stop its resources on %s", m.Tool, step.Node)
 		_, err = m.request(ctx, step.Node, step.Action)
 	case migration.Apply:
-		m.say("taking over from %s on %s", m.Tool, m.command.Plan.Holder)
-		err = m.applyText(ctx, m.text, &m.agreed.Generation)
+		if err = migrate.CheckKept(m.command.Plan, m.before, m.Reports, m.command.Plan.Nodes...); err == nil {
+			m.say("taking over from %s on %s", m.Tool, m.command.Plan.Holder)
+			err = m.applyText(ctx, m.text, &m.agreed.Generation)
+		}
 	case migration.Verify:
-		err = m.verify(ctx)
+		if err = m.verify(ctx); err == nil {
+			err = migrate.CheckKept(m.command.Plan, m.before, m.Reports, m.command.Plan.Holder)
+		}
 	case migration.Revert:
 		err = m.revert(ctx)
 	case migration.Retire:
@@ -326,6 +330,9 @@ func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document
 		return err
 	}
 	switch {
+	case problem != nil && document.Result == "undone":
+		return m.prefixed(cli.Fail(cli.Attention, errors.Join(m.failure, problem), "details: journalctl -u "+m.Tool,
+			"to let cssc serve again, disable and stop "+m.Tool+" on all nodes, and run: cssc config rollback"))
 	case problem != nil:
 		return m.prefixed(cli.Fail(cli.Attention, errors.Join(m.failure, problem), "details: cssc status", "when all nodes answer, run: "+again))
 	case m.failure != nil:

@@ -65,6 +65,7 @@ func TestScripts(t *testing.T) {
 			"logged":     scriptLogged,
 			"starts":     scriptStarts,
 			"mute":       scriptMute,
+			"reports":    scriptReports,
 		},
 	})
 }

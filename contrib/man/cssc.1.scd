@@ -266,8 +266,8 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 
 *cssc migrate keepalived* [_FILE_]
 	Apply _FILE_, take its addresses over from the running keepalived, and disable that on all nodes. Without _FILE_, translate
-	this node's keepalived.conf as *cssc import keepalived* does. All nodes must answer, and the cluster must have no address yet.
-	Nodes need _apply_ in _security.remote_operations_.
+	this node's keepalived.conf as *cssc import keepalived* does. All nodes must answer, and the cluster must have no address yet
+	and must not be paused. Nodes need _apply_ in _security.remote_operations_.
 
 	The command notes the TCP ports that accept connections on the addresses. Unless they do so again within 15 seconds, or
 	*--timeout*, and the master's services and checks work, it undoes the move and exits with 1. A signal undoes a move that has not
@@ -276,7 +276,8 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 
 	*--back*
 		Apply the configuration from before the move, or _FILE_, which must have no address. Then start the services that ran
-		before, and start and enable keepalived where it was so.
+		before, and start and enable keepalived where it was so. This is refused if keepalived is missing or masked on such a node,
+		or if this node's keepalived.conf has none of the addresses.
 
 	*--check* _URL_
 		Require this http, https or tcp URL to answer before and after the move, in place of the ports. An HTTP status must be
@@ -287,7 +288,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 		_virtual_server_.
 
 	*--force*
-		Proceed even if a check fails on the node with the address, or another machine has a new address.
+		Proceed even if a check fails on the node with the address, another machine has a new address, or *--back* is refused.
 
 	*--dry-run*, *--yes*, *--reason* _TEXT_
 		As for *cssc apply*.

@@ -582,6 +582,7 @@ logind-failed       warning  logind does not answer or grants no inhibitor
 mastership-lost     error    the node has lost the master role and still stops its services
 member-failed       error    a unit or component has failed
 message-invalid     warning  a message could not be encoded or decoded
+migration-open      warning  "cssc migrate" was interrupted, and must be run again
 network-failed      error    the node cannot open the cluster network
 network-silent      warning  one of several networks fails between nodes that another one connects
 no-answer           warning  the node has not answered whether it can take over

@@ -69,6 +69,8 @@ type Unit struct {
 	IsActive   bool `json:"active,omitempty"`
 	IsStopping bool `json:"stopping,omitempty"`
 	IsEnabled  bool `json:"enabled,omitempty"`
+	// IsMissing means that the unit is not installed, or is masked.
+	IsMissing bool `json:"missing,omitempty"`
 }
 
 // Action is what a command asks of one agent.

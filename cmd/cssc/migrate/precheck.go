@@ -70,6 +70,8 @@ func (f *Facts) checkFile(plan *migration.Plan) error {
 	switch {
 	case f.Status.Master == "":
 		return refuse("details: cssc explain", "the cluster has no master")
+	case f.Status.Pause != nil:
+		return refuse("end that first: cssc resume", "the cluster is paused, so no node would take over after the move")
 	case len(f.Now.Addresses) > 0:
 		return refuse("move further addresses by hand: stop "+f.Tool+" on all nodes, then run: cssc address add IP",
 			"the cluster already has the address %s", f.Now.Addresses[0].IP.Addr())

@@ -79,6 +79,22 @@ func TestTrialMoveIsRefused(t *testing.T) {
 	s.awaitKeepalived(true)
 }
 
+// TestTrialMoveKeepsAnAddressOfAnotherFile gives keepalived an instance that the file of the command's node does not show.
+func TestTrialMoveKeepsAnAddressOfAnotherFile(t *testing.T) {
+	t.Parallel()
+	s := newServingSite(t, 2, "all", "")
+	s.n1.WriteFile(t, "/srv/more.conf", instance("more", 102, "priority 100"))
+	harness.Shell(t, s.n1, "cat /srv/more.conf >>"+confPath+"; systemctl restart keepalived")
+	harness.AwaitOutput(t, s.n1, "192.0.2.102", "ip", "address")
+	s.Expect(s.n2, 1, migrateLine, "the move was undone: 192.0.2.102 has left n1 with keepalived")
+	harness.AwaitOutput(t, s.n1, "192.0.2.102", "ip", "address")
+
+	s.Expect(s.n2, 0, migrateLine+" --accept-losses")
+	s.Expect(s.n2, 4, "rm "+confPath+"; "+backLine, "keepalived may not take the addresses back")
+	s.Expect(s.n1, 4, "systemctl mask keepalived; "+backLine, "keepalived.service is missing or masked on n1")
+	fixture.AwaitPage(t, s.Lab, s.servers()...)
+}
+
 // interruptAt runs the move on a node, and injects a fault when it prints a text. It reads no further, as a lost terminal does.
 func (s *site) interruptAt(node *lab.Node, text string, fault func(pid string)) {
 	s.T.Helper()
@@ -147,6 +163,9 @@ func TestTrialMoveSurvivesASecondFault(t *testing.T) {
 			s.awaitKeepalived(!c.isLate)
 			fixture.AwaitPage(t, s.Lab, s.servers()...)
 
+			if strings.HasSuffix(name, "kill") {
+				harness.AwaitOutput(t, s.n1, "a migration is unfinished", "sh", "-c", "cssc status || :")
+			}
 			if output, code, _ := s.n1.Exec("sh", "-c", migrateLine); code != 0 {
 				if c.isLate || !strings.Contains(output, "the move was undone: an earlier command did not finish") {
 					t.Fatalf("the second command has ended with %d:\n%s", code, output)

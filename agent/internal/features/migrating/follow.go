@@ -16,6 +16,8 @@ const (
 	idleInterval = 500 * time.Millisecond
 	// handoverTimeout bounds the time for which a node checks at pollInterval whether cssc waits for the addresses.
 	handoverTimeout = time.Minute
+	// abandonedAfter is the time without a command after which an open record is a problem.
+	abandonedAfter = 10 * time.Second
 )
 
 // follower is the state of the task that does what migration.Follow says.
@@ -24,6 +26,8 @@ type follower struct {
 
 	// loadedAt is when the configuration was first seen with addresses, and claimedAt when a node was first seen to claim them.
 	loadedAt, claimedAt time.Time
+	// remedy is the command that the status asks for, or empty.
+	remedy string
 }
 
 // follow runs until the agent ends. It sleeps without an open record.
@@ -31,7 +35,7 @@ func (f *Feature) follow(ctx context.Context) {
 	w := follower{Feature: f}
 	for ctx.Err() == nil {
 		record := f.record.Load()
-		if record == nil || record.Phase == migration.Done {
+		if w.report(ctx, record); record == nil || record.Phase == migration.Done {
 			tasks.WaitFor(ctx, f.saved)
 
 			continue
@@ -49,6 +53,22 @@ func (f *Feature) follow(ctx context.Context) {
 }
 
 func (f *Feature) hasAddresses() bool { return f.Config() != nil && len(f.Config().Addresses) > 0 }
+
+// report shows a move that its command has left unfinished.
+func (w *follower) report(ctx context.Context, record *migration.Record) {
+	remedy := ""
+	if record != nil && record.Phase != migration.Done && time.Since(*w.commandAt.Load()) > abandonedAfter {
+		if remedy = "cssc migrate " + record.Tool; record.IsBack || record.Phase == migration.Restored {
+			remedy += " --back"
+		}
+	}
+	if remedy != w.remedy {
+		w.remedy = remedy
+		w.Tasks.Send(ctx, func() {
+			w.Problems.SetIf(remedy != "", "migration", levels.ProblemMigrationOpen, "a migration is unfinished; to end it: "+remedy, remedy)
+		})
+	}
+}
 
 // pass decides and acts once. The next pass repeats what has failed.
 func (w *follower) pass(ctx context.Context, record *migration.Record) (isUrgent bool) {

@@ -56,6 +56,8 @@ type Feature struct {
 	busy   chan struct{}
 	// heardAt is when a command was last heard, or cssc last had addresses here.
 	heardAt atomic.Pointer[time.Time]
+	// commandAt is when a command was last heard.
+	commandAt atomic.Pointer[time.Time]
 	// expected is the last request Expect.
 	expected atomic.Pointer[expectation]
 	// saved wakes the task that follows the configuration.
@@ -139,6 +141,7 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 	}
 	if request.Action != migration.Inspect && request.Action != migration.Peek {
 		f.heardAt.Store(new(time.Now()))
+		f.commandAt.Store(new(time.Now()))
 	}
 	if request.Action == migration.Expect {
 		f.expected.Store(&expectation{request.Plan, time.Now().Add(expectTimeout)})
@@ -176,6 +179,7 @@ func (f *Feature) locked(ctx context.Context, do func(context.Context) error) er
 
 func (f *Feature) load() {
 	f.heardAt.Store(new(time.Now()))
+	f.commandAt.Store(new(time.Now()))
 	if record := new(migration.Record); f.ports.Store.LoadMigration(record) {
 		f.record.Store(record)
 	}

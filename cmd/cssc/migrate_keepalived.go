@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -17,16 +16,20 @@ import (
 
 // reviewKeepalivedBack requires that this node's keepalived.conf still has an address. Months may have passed since the move.
 func reviewKeepalivedBack(ctx context.Context, m *move) error {
+	own := m.Reports[m.Status.Node].Record
+	if own == nil || !slices.ContainsFunc(own.Found, func(u migration.Unit) bool { return u.IsActive }) {
+		return nil // keepalived has not run here
+	}
 	result, err := m.translate(ctx, func(importer.Base) (importer.Result, error) {
 		return keepalived.Translate(importer.Base{}, keepalived.Source{Node: string(m.Status.Node), Path: keepalived.DefaultFile})
 	})
-	own := m.Reports[m.Status.Node].Record
-	switch {
-	case own == nil || !slices.ContainsFunc(own.Found, func(u migration.Unit) bool { return u.IsActive }):
-		return nil // keepalived has not run here
-	case err == nil && !slices.ContainsFunc(own.Addresses, func(a migration.Address) bool {
-		return strings.Contains(result.Text, `"`+a.IP.Addr().String()+"/")
-	}):
+	var old config.Config
+	if err == nil {
+		old, err = config.Check(importer.NoDir, result.Text)
+	}
+	if err == nil && !slices.ContainsFunc(old.Addresses, func(a config.Address) bool {
+		return slices.ContainsFunc(own.Addresses, func(moved migration.Address) bool { return moved.IP.Addr() == a.IP.Addr() })
+	}) {
 		err = errors.New(keepalived.DefaultFile + " has none of them")
 	}
 	if err != nil && ctx.Err() == nil {
@@ -71,12 +74,10 @@ func reviewKeepalived(ctx context.Context, m *move) error {
 	for _, address := range old.Addresses {
 		m.OldAddresses = append(m.OldAddresses, address.IP.Addr())
 	}
-	for _, lost := range result.Of(importer.Lost) {
-		if strings.Contains(lost.Text, "virtual_server") {
-			return cli.Fail(cli.Refused, fmt.Errorf("%s: keepalived balances load, which would end with it", lost.Place),
-				"replace virtual_server first, for example with HAProxy",
-				"or proceed with --accept-losses, and then start keepalived without its vrrp_instance blocks")
-		}
+	if result.Balancer != (importer.Place{}) {
+		return cli.Fail(cli.Refused, fmt.Errorf("%s: keepalived balances load, which would end with it", result.Balancer),
+			"replace virtual_server first, for example with HAProxy",
+			"or proceed with --accept-losses, and then start keepalived without its vrrp_instance blocks")
 	}
 
 	return nil

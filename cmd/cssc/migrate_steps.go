@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/migrate"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -331,7 +332,7 @@ func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document
 	}
 	switch {
 	case problem != nil && document.Result == "undone":
-		return m.prefixed(cli.Fail(cli.Attention, errors.Join(m.failure, problem), "details: journalctl -u "+m.Tool,
+		return m.prefixed(cli.Fail(cli.Attention, errors.Join(m.failure, problem), "details: journalctl -u "+shell.Quote(m.Tool),
 			"to let cssc serve again, disable and stop "+m.Tool+" on all nodes, and run: cssc config rollback"))
 	case problem != nil:
 		return m.prefixed(cli.Fail(cli.Attention, errors.Join(m.failure, problem), "details: cssc status", "when all nodes answer, run: "+again))

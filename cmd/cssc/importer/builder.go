@@ -18,8 +18,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/tomltext"
 )
 
-// noDir has no conf.d.
-const noDir = "/nonexistent"
+// NoDir has no conf.d.
+const NoDir = "/nonexistent"
 
 // Field is a key with a string, a bool, an int, an int64, a time.Duration, a []string or a map[string]string. A field with
 // nil, or with an empty string, list or map, is left out.
@@ -141,7 +141,7 @@ func (b *Builder) accept(text string, firstLine, lastLine int) error {
 }
 
 func (b *Builder) check(text string) error {
-	_, err := config.Check(cmp.Or(b.base.Dir, noDir), config.JoinLocal(text, b.local))
+	_, err := config.Check(cmp.Or(b.base.Dir, NoDir), config.JoinLocal(text, b.local))
 
 	return err
 }

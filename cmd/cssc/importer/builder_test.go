@@ -24,7 +24,7 @@ func TestTextStaysText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	loaded, err := config.Check(noDir, result.Text)
+	loaded, err := config.Check(NoDir, result.Text)
 	if err != nil || loaded.Security.Insecure || !slices.Equal(loaded.Checks[0].Command, []string{"/bin/echo", hostile}) {
 		t.Errorf("got %v from:\n%s", err, result.Text)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -50,8 +51,8 @@ func CheckInstalled(plan *migration.Plan, reports migration.Reports) error {
 func Revived(plan *migration.Plan, reports migration.Reports) (warnings []string) {
 	for _, node := range plan.Nodes {
 		if report := reports[node]; report != nil && (report.IsActive() || report.IsEnabled()) {
-			warnings = append(warnings, fmt.Sprintf("%[1]s runs or is enabled again on %[2]s; "+
-				"if its configuration still has the addresses, run there: systemctl disable --now %[1]s", plan.Tool, node))
+			warnings = append(warnings, fmt.Sprintf("%s runs or is enabled again on %s; "+
+				"if its configuration still has the addresses, run there: systemctl disable --now %s", plan.Tool, node, shell.Quote(plan.Tool)))
 		}
 	}
 

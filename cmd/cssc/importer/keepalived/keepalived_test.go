@@ -266,6 +266,15 @@ func TestFeatures(t *testing.T) {
 	check(t, importer.Base{}, featureExamples())
 }
 
+func TestBalancerIsReported(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{"": "", "virtual_server a 1 { }\nvirtual_server b 2 { }": "n1.conf:6"} {
+		if result, err := run(importer.Base{}, web()+text); err != nil || result.Balancer.String() != want {
+			t.Errorf("got %q, %v; want %q", result.Balancer, err, want)
+		}
+	}
+}
+
 func TestPasswordsAreNotCopied(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{

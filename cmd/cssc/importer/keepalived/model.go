@@ -27,6 +27,8 @@ type machine struct {
 	probes    map[[2]string]*probe
 	instances []*instance
 	groups    []*group
+	// balancer is the place of the first virtual_server.
+	balancer importer.Place
 }
 
 type mail struct {

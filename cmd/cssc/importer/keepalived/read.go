@@ -70,6 +70,10 @@ func (r *reader) root(s *statement) bool {
 		r.instance(s)
 	case "vrrp_sync_group":
 		r.group(s)
+	case "virtual_server":
+		r.balancer = cmp.Or(r.balancer, s.Place)
+
+		return false // it has a remark
 	default:
 		return false
 	}

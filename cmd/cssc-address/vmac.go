@@ -50,8 +50,10 @@ func parentSettings() []sysctl {
 // filter of return paths must be loose. IPv6 reports the groups of an expired address once more, which must not come late.
 func macvlanSettings(has6 bool) []sysctl {
 	all := []sysctl{
-		{"ipv4", "arp_ignore", []string{"1"}}, {"ipv4", "rp_filter", []string{"2"}},
-		{"ipv6", "accept_ra", []string{"0"}}, {"ipv6", "addr_gen_mode", []string{"1"}},
+		{"ipv4", "arp_ignore", []string{"1"}},
+		{"ipv4", "rp_filter", []string{"2"}},
+		{"ipv6", "accept_ra", []string{"0"}},
+		{"ipv6", "addr_gen_mode", []string{"1"}},
 	}
 	if has6 {
 		all = append(all, sysctl{"ipv6", "mldv1_unsolicited_report_interval", []string{"0"}},

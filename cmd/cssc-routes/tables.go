@@ -12,7 +12,9 @@ import (
 
 // tableNumber returns the number of a routing table, which may be named in the files of iproute2 below root.
 func tableNumber(root, name string) (int, error) {
-	builtIn := map[string]int{"": unix.RT_TABLE_MAIN, "main": unix.RT_TABLE_MAIN, "default": unix.RT_TABLE_DEFAULT, "local": unix.RT_TABLE_LOCAL}
+	builtIn := map[string]int{
+		"": unix.RT_TABLE_MAIN, "main": unix.RT_TABLE_MAIN, "default": unix.RT_TABLE_DEFAULT, "local": unix.RT_TABLE_LOCAL,
+	}
 	if number, isKnown := builtIn[name]; isKnown {
 		return number, nil
 	}

@@ -53,7 +53,7 @@ func reviewKeepalived(ctx context.Context, m *move) error {
 	case err != nil:
 		m.warnings = append(m.warnings, levels.PlanWarning+"the file is not compared with keepalived.conf: "+err.Error())
 
-		return nil
+		return nil //nolint:nilerr // the error has become a warning
 	case m.text == nil:
 		m.text, m.source = []byte(result.Text), "the translation"
 		if !m.asJSON {

@@ -89,7 +89,7 @@ func (m *move) say(format string, args ...any) {
 }
 
 func (m *move) perform(ctx context.Context, step migration.Step) (err error) {
-	switch step.Action {
+	switch step.Action { //nolint:exhaustive // all others are plain requests
 	case migration.Switch:
 		m.switchToHolder(ctx)
 	case migration.Abandon:

@@ -156,7 +156,7 @@ func (t *translation) noteRole(r *router) {
 		t.Notef(importer.Differs, r.Place, "instance %s seems to prefer another node than %s, so it follows the vice, and the master while "+
 			"no vice is as fit; give the files of all nodes to be sure", r.name, lead.name)
 	case r.isVice && max(len(t.machines), len(t.eligibleNodes())) > 2:
-		t.Notef(importer.Differs, r.Place, "instance %s prefers %s, but follows the vice, which can be any node but the master", r.name, r.machine)
+		t.Notef(importer.Differs, r.Place, "instance %s prefers %s, but follows the vice, which may be another node", r.name, r.machine)
 	case r.isVice:
 		t.Notef(importer.Same, r.Place, "instance %s prefers another node than %s: it follows the vice, and the master while no vice is as fit",
 			r.name, lead.name)

@@ -43,7 +43,7 @@ type machine struct {
 type system struct {
 	*machine
 
-	// failedAsMasterAt is when a unit of the master last failed to start, or 0.
+	// failedAsMasterAt is when a unit of the master last failed to start or stopped behind a closed port, or 0.
 	failedAsMasterAt time.Duration
 	bootedAt         time.Time
 	incarnation      string

@@ -202,6 +202,9 @@ func (u *unit) stop(by stopper) {
 		return
 	}
 	u.system.world.judge.noteStop(u, by)
+	if u.short == "web" && u.system.has(faultWebClosed) && u.system.world.judge.lastMaster == u.system.machine {
+		u.system.failedAsMasterAt = u.system.world.now()
+	}
 	takes := cmp.Or(u.delay(faultSlowStop), jobTime)
 	switch {
 	case u.name == resourceUnit:

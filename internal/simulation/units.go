@@ -177,6 +177,9 @@ func (u *unit) stopJob(action levels.StopUnits) job {
 func (f unitsPort) Restart(ctx context.Context, name string) error {
 	return f.p.do(func() (err error) {
 		u := f.p.systemd.load(name)
+		if !u.hasFile() { // systemd refuses every job but a stop for such a unit
+			return errNotRestarted
+		}
 		if u.isActive() {
 			u.stop(bySystem)
 			u.isRestarting = true

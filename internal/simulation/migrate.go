@@ -192,8 +192,21 @@ func (m *move) prepare() error {
 		return levels.ErrRefused
 	}
 	plan.Holder, m.command = holders[0], &migration.Command{Plan: plan}
+	m.clearOthers(now)
 
 	return nil
+}
+
+// clearOthers removes the old tool from the machines outside the cluster, which the command cannot reach.
+func (m *move) clearOthers(now history.Settings) {
+	for _, other := range m.world.machines {
+		if now.Lists(other.name) {
+			continue
+		}
+		if other.etc.startsOldTool = false; other.system != nil {
+			other.system.oldTool = nil
+		}
+	}
 }
 
 func (m *move) perform(step migration.Step) error {

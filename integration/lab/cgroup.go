@@ -161,6 +161,11 @@ func (n *Node) UnitProcessor(unit string) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
+
+	return groupProcessor(group)
+}
+
+func groupProcessor(group string) (time.Duration, error) {
 	text, err := os.ReadFile(filepath.Join(group, "cpu.stat"))
 	if err != nil {
 		return 0, err
@@ -168,7 +173,7 @@ func (n *Node) UnitProcessor(unit string) (time.Duration, error) {
 	_, rest, _ := strings.Cut(string(text), "usage_usec ")
 	number, err := strconv.ParseInt(strings.TrimSpace(strings.SplitN(rest, "\n", 2)[0]), 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("node %s: processor time of %s: %w", n.Name, unit, err)
+		return 0, fmt.Errorf("processor time of %s: %w", group, err)
 	}
 
 	return time.Duration(number) * time.Microsecond, nil

@@ -43,8 +43,12 @@ func Enable(n *Node, units ...string) error {
 }
 
 // InstallTree runs "make build install install-python" into a folder of build/, once for all processes with the same sources, and
-// returns the folder.
+// returns the folder. CSSC_TREE names one to use instead.
 func InstallTree() (string, error) {
+	if tree := os.Getenv("CSSC_TREE"); tree != "" {
+		return tree, nil
+	}
+
 	return buildWorkTree("cssc", func(source, into string) []string {
 		// Processes with other sources use build/bin too.
 		return []string{

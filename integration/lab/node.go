@@ -51,6 +51,7 @@ type Node struct {
 	folder  string
 	group   string
 	disk    *stateDisk // or nil
+	vm      *VM        // or nil
 
 	mutex        sync.Mutex
 	run          *nodeBoot // nil before the first boot

@@ -83,21 +83,27 @@ func (n *Node) mountStateDisk() error {
 	// With passthrough the kernel would write to the files directly.
 	options := &fs.Options{MountOptions: fuse.MountOptions{DisabledCapabilities: fuse.CAP_PASSTHROUGH}}
 	d.RawFileSystem = fs.NewNodeFS(root, options)
+	n.disk = d
+
+	return serveFUSE(d.mountPoint, d, &options.MountOptions)
+}
+
+// serveFUSE mounts a file system, and serves it until the lab unmounts it.
+func serveFUSE(mountPoint string, files fuse.RawFileSystem, options *fuse.MountOptions) error {
 	// The library would open the device without O_CLOEXEC, and a child process would keep it open after a crash.
 	device, err := syscall.Open("/dev/fuse", syscall.O_RDWR|syscall.O_CLOEXEC, 0)
 	if err != nil {
 		return fmt.Errorf("open /dev/fuse: %w", err)
 	}
 	data := fmt.Sprintf("fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other,default_permissions", device)
-	if err = syscall.Mount("cssc-lab", d.mountPoint, "fuse", 0, data); err != nil {
-		return errors.Join(fmt.Errorf("mount %s: %w", d.mountPoint, err), syscall.Close(device))
+	if err = syscall.Mount("cssc-lab", mountPoint, "fuse", 0, data); err != nil {
+		return errors.Join(fmt.Errorf("mount %s: %w", mountPoint, err), syscall.Close(device))
 	}
-	server, err := fuse.NewServer(d, fmt.Sprintf("/dev/fd/%d", device), &options.MountOptions)
+	server, err := fuse.NewServer(files, fmt.Sprintf("/dev/fd/%d", device), options)
 	if err != nil {
-		return fmt.Errorf("serve %s: %w", d.mountPoint, err)
+		return fmt.Errorf("serve %s: %w", mountPoint, err)
 	}
-	go server.Serve() // until the lab unmounts it
-	n.disk = d
+	go server.Serve()
 
 	return nil
 }

@@ -70,6 +70,11 @@ const (
 	WithTwoPostgreSQLs Extra = "with-postgresql-15-17"      // only on Trixie: the same, and PostgreSQL 15 of Bookworm
 
 	WithAllFenceAgents Extra = "with-all-fence-agents" // every fence agent of the suite, but not the libraries of the clouds
+
+	WithDRBD          Extra = "with-drbd"           // its tools; the driver needs a [VM]
+	WithDRBDMariaDB   Extra = "with-drbd-mariadb"   // and a database server
+	WithDRBDNFS       Extra = "with-drbd-nfs"       // and the tools of NFS, for servers and clients
+	WithDRBDPacemaker Extra = "with-drbd-pacemaker" // for comparison only
 )
 
 // debianPackages returns the packages of the extra.
@@ -111,6 +116,14 @@ func (e Extra) debianPackages() []string {
 		return []string{"nginx", "keepalived", "curl"}
 	case WithNginxPacemaker:
 		return []string{"nginx", "pacemaker", "pacemaker-cli-utils", "corosync", "pcs", "resource-agents", "kmod", "psmisc"}
+	case WithDRBD:
+		return []string{"drbd-utils", "e2fsprogs", "kmod"}
+	case WithDRBDMariaDB:
+		return append(WithDRBD.debianPackages(), "mariadb-server")
+	case WithDRBDNFS:
+		return append(WithDRBD.debianPackages(), "nfs-kernel-server")
+	case WithDRBDPacemaker:
+		return append(WithDRBD.debianPackages(), "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "psmisc", "fence-agents")
 	case WithPostfix:
 		return []string{"postfix"}
 	case WithPodman:

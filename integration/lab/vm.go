@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,11 +23,12 @@ const (
 	vmBootLimit = 6 * time.Minute
 	// vmKernelOptions turns off what is expensive under emulation. Without norandmaps, QEMU translates each program at each start.
 	vmKernelOptions = "root=/dev/nvme0n1 rootwait rw norandmaps console=ttyS0 quiet net.ifnames=0 mitigations=off " +
-		"cryptomgr.notests init_on_alloc=0 lsm=capability audit=0 no_timer_check"
+		"cryptomgr.notests init_on_alloc=0 lsm=capability audit=0 no_timer_check highres=off tsc=reliable nosmp noreplace-smp " +
+		"cgroup_disable=pressure nowatchdog nokaslr i8042.nokbd i8042.noaux"
 )
 
 // VM runs a node under QEMU instead of in a container: with its own kernel, clocks and page cache, 512 MiB and one CPU. It has the
-// node's port on the bridge, so the lab's network faults apply. It has no /lab. Of the node's Extra it has the files, but no users.
+// node's ports on the bridges, so the lab's network faults apply. It has no /lab.
 type VM struct {
 	node       *Node
 	devices    []VMDevice
@@ -54,20 +56,28 @@ func (n *Node) StartVM(t TB, devices ...VMDevice) *VM {
 	t.Helper()
 	ctx := context.Background()
 	v := &VM{node: n, devices: devices}
+	n.vm = v
+	for _, device := range devices {
+		if device.disk != nil {
+			device.disk.vm = v
+		}
+	}
 	v.configureGuest(t)
 	var err error
 	if v.kernelRoot, err = prepareKernel(ctx, n.Suite); err == nil {
-		err = errors.Join(v.makeDisk(ctx), n.lab.inNetwork(ctx, "ip", "tuntap", "add", n.link(), "mode", "tap"),
-			n.lab.inNetwork(ctx, "ip", "link", "set", n.link(), "master", "br0", "up"))
+		err = v.makeDisk(ctx)
+	}
+	for _, network := range n.networks() {
+		err = errors.Join(err, n.lab.inNetwork(ctx, "ip", "tuntap", "add", n.port(network), "mode", "tap"),
+			n.lab.inNetwork(ctx, "ip", "link", "set", n.port(network), "master", network.bridge(), "up"))
 	}
 	if err != nil {
 		t.Fatalf("make virtual machine %s: %v", n.Name, err)
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			journal, _ := v.Exec("journalctl --no-pager -o short-monotonic -n 150")
-			console, _ := os.ReadFile(v.file("console"))
-			t.Logf("virtual machine %s:\n%s%s%s", n.Name, &v.output, console, journal)
+			lines := v.Console()
+			t.Logf("virtual machine %s: end of its console:\n%s%s", n.Name, &v.output, strings.Join(lines[max(0, len(lines)-150):], ""))
 		}
 		v.Kill()
 	})
@@ -75,6 +85,9 @@ func (n *Node) StartVM(t TB, devices ...VMDevice) *VM {
 
 	return v
 }
+
+// VM returns the virtual machine that runs in the node's place, or nil.
+func (n *Node) VM() *VM { return n.vm }
 
 // WaitBoot waits until systemd has finished the boot.
 func (v *VM) WaitBoot(t TB) {
@@ -91,19 +104,73 @@ func (v *VM) BootID(t TB) string {
 
 func (v *VM) file(name string) string { return filepath.Join(v.node.folder, "vm-"+name) }
 
+// Dial connects to a TCP port of the machine. The connection closes when the machine loses power, of which no reset would tell.
+func (v *VM) Dial(port string) (net.Conn, error) {
+	alive := v.current().alive
+	if alive.Err() != nil {
+		return nil, fmt.Errorf("virtual machine %s is off", v.node.Name)
+	}
+	conn, err := v.node.lab.DialTCP(net.JoinHostPort(v.node.Address, port), 30*time.Second)
+	if err == nil {
+		context.AfterFunc(alive, func() { _ = conn.Close() })
+	}
+
+	return conn, err
+}
+
+// Processor returns the processor time that the machine has cost the host, in all its boots.
+func (v *VM) Processor(t TB) time.Duration {
+	t.Helper()
+	used, err := groupProcessor(v.node.group)
+	if err != nil {
+		t.Fatalf("virtual machine %s: %v", v.node.Name, err)
+	}
+
+	return used
+}
+
 // Exec runs a shell script as root and returns all its output. An exit status other than 0 is an error.
 func (v *VM) Exec(script string) (string, error) {
+	return v.converse("(set -e\n"+script+"\n) </dev/null", io.ReadWriter.Read)
+}
+
+// ExecOnTerminal is Exec on a terminal, on which it types the answer whenever the output ends with the question.
+func (v *VM) ExecOnTerminal(script, question, answer string) (string, error) {
+	quoted := "'" + strings.ReplaceAll("stty cols 110 rows 50; "+script, "'", `'\''`) + "'"
+	var seen []byte
+	text, err := v.converse("TERM=dumb script -qec "+quoted+" /dev/null", func(conn io.ReadWriter, into []byte) (int, error) {
+		count, err := conn.Read(into)
+		if seen = append(seen, into[:count]...); err == nil && bytes.HasSuffix(seen, []byte(question)) {
+			_, err = io.WriteString(conn, answer)
+		}
+
+		return count, err
+	})
+
+	return strings.ReplaceAll(text, "\r\n", "\n"), err
+}
+
+// converse runs a command of the shell, and collects its output with read.
+func (v *VM) converse(script string, read func(conn io.ReadWriter, into []byte) (int, error)) (string, error) {
 	const marker = "\nexit status "
-	conn, err := v.node.lab.DialTCP(net.JoinHostPort(v.node.Address, vmShellPort), 5*time.Second)
+	conn, err := v.Dial(vmShellPort)
 	if err != nil {
 		return "", err
 	}
 	defer func() { _ = conn.Close() }()
 	_ = conn.SetDeadline(time.Now().Add(runLimit))
-	if _, err = fmt.Fprintf(conn, "(set -e\n%s\n) </dev/null; printf '%s%%d' $?; exit\n", script, marker); err != nil {
+	if _, err = fmt.Fprintf(conn, "%s; printf '%s%%d' $?; exit\n", script, marker); err != nil {
 		return "", err
 	}
-	all, err := io.ReadAll(conn)
+	var all []byte
+	for buffer := make([]byte, 4096); err == nil; {
+		var count int
+		count, err = read(conn, buffer)
+		all = append(all, buffer[:count]...)
+	}
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
 	text, succeeded := strings.CutSuffix(string(all), marker+"0")
 	if !succeeded {
 		return text, errors.Join(fmt.Errorf("virtual machine %s: %s: %s", v.node.Name, script, text), err)
@@ -160,14 +227,20 @@ func (v *VM) Resume(t TB) {
 }
 
 // control executes a command of the QEMU Machine Protocol.
-func (v *VM) control(name string) error {
+func (v *VM) control(name string) error { return v.controlWith(name, map[string]any{}) }
+
+func (v *VM) controlWith(name string, arguments map[string]any) error {
+	encoded, err := json.Marshal(arguments)
+	if err != nil {
+		return err
+	}
 	conn, err := new(net.Dialer).DialContext(context.Background(), "unix", v.file("qmp"))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
 	_ = conn.SetDeadline(time.Now().Add(time.Minute))
-	if _, err = fmt.Fprintf(conn, `{"execute": "qmp_capabilities"} {"execute": %q, "id": 1}`, name); err != nil {
+	if _, err = fmt.Fprintf(conn, `{"execute": "qmp_capabilities"} {"execute": %q, "arguments": %s, "id": 1}`, name, encoded); err != nil {
 		return err
 	}
 	for replies := json.NewDecoder(conn); ; {

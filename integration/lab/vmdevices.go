@@ -14,19 +14,20 @@ const (
 // VMDevice is additional hardware of a virtual machine.
 type VMDevice struct {
 	options []string // of QEMU
-	module  string
+	modules []string
 	// needsUdev reports that mount units wait for the device's unit.
 	needsUdev bool
+	disk      *DataDisk // or nil
 }
 
 // Watchdog is an i6300esb at [WatchdogPath], which resets the machine. See [VM.WatchdogResets].
 func Watchdog() VMDevice {
-	return VMDevice{options: []string{"-device", "i6300esb"}, module: "i6300esb"}
+	return VMDevice{options: []string{"-device", "i6300esb"}, modules: []string{"i6300esb"}}
 }
 
 // SharedDisk is the image at [SharedDiskPath]. Any number of machines may write to it at the same time.
 func SharedDisk(image string) VMDevice {
-	return VMDevice{module: "virtio_blk", needsUdev: true, options: []string{
+	return VMDevice{modules: []string{"virtio_blk"}, needsUdev: true, options: []string{
 		"-drive", "file=" + image + ",format=raw,if=none,id=shared", "-device", "virtio-blk-pci,drive=shared,share-rw=on",
 	}}
 }

@@ -17,22 +17,15 @@ import (
 // vmRun is one process of QEMU.
 type vmRun struct {
 	process *os.Process
-	// exited is closed by the goroutine that waits for the process.
-	exited chan struct{}
+	// alive is canceled by the goroutine that waits for the process.
+	alive context.Context //nolint:containedctx // the lifetime of the process
 }
 
 // IsOn reports whether the machine has power. A machine that has powered itself off stays off.
 func (v *VM) IsOn() bool {
 	run := v.current()
-	if run == nil {
-		return false
-	}
-	select {
-	case <-run.exited:
-		return false
-	default:
-		return true
-	}
+
+	return run != nil && run.alive.Err() == nil
 }
 
 func (v *VM) current() *vmRun {
@@ -42,11 +35,11 @@ func (v *VM) current() *vmRun {
 	return v.run
 }
 
-// Kill cuts the power, if the machine has any. That loses its page cache, but no write that has reached a disk.
+// Kill cuts the power, if the machine has any. That loses its page cache, and the cache of a [DataDisk].
 func (v *VM) Kill() {
 	if run := v.current(); run != nil {
 		_ = run.process.Kill() // fails if it has ended
-		<-run.exited
+		<-run.alive.Done()
 	}
 }
 
@@ -69,15 +62,21 @@ func (v *VM) Start(ctx context.Context) error {
 	}
 	defer func() { _ = group.Close() }()
 	process := v.node.lab.Command(context.WithoutCancel(ctx), v.commandLine()...)
-	process.Stdout, process.Stderr = &v.output, &v.output
+	process.Stdout, process.Stderr = &consoleLog{path: v.file("console"), name: v.node.Name}, &v.output
 	process.SysProcAttr = &syscall.SysProcAttr{Setsid: true, UseCgroupFD: true, CgroupFD: int(group.Fd())}
 	if err = process.Start(); err != nil {
 		return err
 	}
-	run := &vmRun{process: process.Process, exited: make(chan struct{})}
+	alive, end := context.WithCancel(context.WithoutCancel(ctx))
+	run := &vmRun{process: process.Process, alive: alive}
 	go func() {
+		defer end()
 		_ = process.Wait()
-		close(run.exited)
+		for _, device := range v.devices {
+			if device.disk != nil {
+				device.disk.losePower()
+			}
+		}
 	}()
 	v.mutex.Lock()
 	v.run = run
@@ -98,10 +97,12 @@ func (v *VM) commandLine() []string {
 	options := append(accelerator(), "-m", "512", "-nodefaults", "-display", "none",
 		"-kernel", filepath.Join(v.kernelRoot, "vmlinuz"), "-append", vmKernelOptions,
 		"-drive", "file="+v.file("disk")+",format=raw,if=none,id=root,cache=unsafe", "-device", "nvme,drive=root,serial=root",
-		"-netdev", "tap,id=net,script=no,downscript=no,ifname="+v.node.link(),
-		"-device", fmt.Sprintf("virtio-net-pci,netdev=net,romfile=,mac=52:54:00:00:00:%02x", address[len(address)-1]),
-		"-chardev", "file,id=console,append=on,path="+v.file("console"), "-serial", "chardev:console",
+		"-chardev", "file,id=console,append=on,path=/dev/stdout", "-serial", "chardev:console",
 		"-qmp", "unix:"+v.file("qmp")+",server=on,wait=off", "-qmp", "unix:"+v.file("events")+",server=on,wait=off")
+	for _, network := range v.node.networks() {
+		options = append(options, "-netdev", fmt.Sprintf("tap,id=net%d,script=no,downscript=no,ifname=%s", network, v.node.port(network)),
+			"-device", fmt.Sprintf("virtio-net-pci,netdev=net%d,romfile=,mac=52:54:00:00:%02[1]x:%02[2]x", network, address[len(address)-1]))
+	}
 	for _, device := range v.devices {
 		options = append(options, device.options...)
 	}

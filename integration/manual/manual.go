@@ -194,6 +194,13 @@ func (r *Reader) run(node *lab.Node, command string, confirms bool) (string, err
 
 // onTerminal runs a command on a terminal in root's home directory, and answers a question of cssc.
 func onTerminal(node *lab.Node, command string, confirms bool) (string, error) {
+	answer := "n\n"
+	if confirms {
+		answer = "y\n"
+	}
+	if vm := node.VM(); vm != nil {
+		return vm.ExecOnTerminal("export NO_COLOR=1; cd; "+command, question, answer)
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	process := node.Command(ctx, 0, "/bin/sh", "-c", "cd; "+command)
@@ -203,10 +210,6 @@ func onTerminal(node *lab.Node, command string, confirms bool) (string, error) {
 		return "", err
 	}
 	defer func() { _ = terminal.Close() }()
-	answer := "n\n"
-	if confirms {
-		answer = "y\n"
-	}
 	var output strings.Builder
 	for buffer := make([]byte, 4096); err == nil; {
 		var count int

@@ -446,13 +446,25 @@ random-three: lab ## the same on three nodes; logs in build/random-three
 random-postgresql: lab ## SEQUENCES (200) of faults of PostgreSQL in JOBS (4) processes, from seed FIRST (1), as root; logs in build/random-postgresql
 	$(call play_sequences,TestTrialPostgreSQLRandomFaults)
 
+# Each pair of virtual machines needs a core, and plays up to ten sequences. The logs of earlier runs stay.
+.PHONY: random-drbd
+random-drbd: SEQUENCES = 50
+random-drbd: JOBS = 1
+random-drbd: lab ## SEQUENCES (50) of faults of a replicated disk in JOBS (1) processes, from seed FIRST (1), as root; logs in build/random-drbd
+	$(call install_missing,qemu-system-x86_64=qemu-system-x86 mke2fs=e2fsprogs)
+	$(GO) test -tags integration,trials -c -o $(BUILD)/$@/test ./integration/drbd
+	@cd $(BUILD)/$@; export end=$$(($(FIRST) + $(SEQUENCES))); seq $(FIRST) 10 $$((end - 1)) | xargs -P $(JOBS) -I @ sh -c \
+	  'CSSC_SEED=@ CSSC_TRIALS=$$((end - @ < 10 ? end - @ : 10)) CSSC_KEEP=@ ./test -test.v -test.timeout 0 \
+	  -test.run "^TestTrialDRBDRandomFaults$$" >@.log 2>&1; status=$$?; grep -o "sequence [0-9]* passed.*" @.log; \
+	  test $$status = 0 || { echo "FAILED, see $(BUILD)/$@/@.log: $$(grep -o "sequence [0-9]* begins" @.log | tail -n 1)"; exit 1; }'
+
 .PHONY: trials
 trials: ARCHITECTURES += arm
 trials: lab dist-deps ## what is too long for CI, as root: "make random sim simulate model test-arm", long fuzzing and all TestTrial… tests, some on virtual machines
 	$(call install_missing,qemu-system-x86_64=qemu-system-x86 qemu-arm=qemu-user mke2fs=e2fsprogs \
 	  ansible-playbook=ansible-core ssh=openssh-client)
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
-	failed=0; make --no-print-directory -o lab -k random random-boards random-postgresql || failed=1; \
+	failed=0; make --no-print-directory -o lab -k random random-boards random-postgresql random-drbd || failed=1; \
 	make --no-print-directory -k fuzz-peers sim simulate model test-arm EXECUTIONS=1000000 SEEDS=250000 HISTORIES=20000 || failed=1; \
 	$(GO) test -timeout 1h ./cmd/cssc-postgresql/replica -histories 50000 || failed=1; \
 	$(GO) test -json -tags integration,trials -count=1 -p 1 -parallel 4 -timeout 3h -run '^TestTrial' ./integration/... | $(BUILD)/summary; \

@@ -1,0 +1,191 @@
+package drbd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/integration/lab"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// Name is that of the disk which SetUp makes, and Set that of its in-sync set.
+	Name = "data"
+	Set  = "drbd-" + Name
+
+	// defaultLease is one that an emulated machine keeps on a busy host.
+	defaultLease = 20 * time.Second
+	// fewLevels leaves out targets, each of which costs an emulated systemd time.
+	fewLevels = "[sequence.init]\nlevels = 0\n[sequence.shut]\nlevels = 0\n[sequence.qualify]\nlevels = 0\n" +
+		"[sequence.disqualify]\nlevels = 0\n[sequence.promote]\nlevels = 2\n[sequence.demote]\nlevels = 2\n"
+)
+
+// Config says how a cluster differs from the usual one.
+type Config struct {
+	// Suite is Bookworm by default, whose systemd starts a unit at less cost.
+	Suite string
+	// Extra replaces lab.WithDRBD.
+	Extra lab.Extra
+	// Lease replaces CSSC_LEASE or 20 s, and DiskSize 64 MiB.
+	Lease    time.Duration
+	DiskSize int
+	// Prepare is called for each server before its first boot.
+	Prepare func(node *lab.Node)
+}
+
+// Cluster is cssc on the servers and on the witness n3, a container. It uses only the first network.
+type Cluster struct {
+	*Machines
+
+	Witness *lab.Node
+	Lease   time.Duration
+}
+
+// Boot returns a cluster whose master is n1, and whose data disks are empty.
+func Boot(t lab.TB, config Config) *Cluster {
+	t.Helper()
+	chosen, _ := time.ParseDuration(os.Getenv("CSSC_LEASE")) // 0 without the variable
+	lease := cmp.Or(config.Lease, chosen, defaultLease)
+	nodes := lab.NewCluster(t, lab.ClusterConfig{
+		Size: 3, Witnesses: []string{"n3"}, Suite: cmp.Or(config.Suite, lab.Bookworm), Extra: cmp.Or(config.Extra, lab.WithDRBD),
+		SecondNetwork: lab.IPv4, Mastership: fmt.Sprintf("lease = %q\nflap_limit = 0\n", lease),
+		More: fewLevels,
+	})
+	c := &Cluster{Witness: nodes.Member(t, "n3"), Lease: lease}
+	for _, node := range nodes.Members() {
+		node.EditConfig(t, func(text string) string { return regexp.MustCompile(`more_addresses.*\n`).ReplaceAllString(text, "") })
+		if node != c.Witness {
+			allowForEmulation(t, node)
+			if config.Prepare != nil {
+				config.Prepare(node)
+			}
+		}
+	}
+	c.Machines = startMachines(t, nodes.Lab, config.DiskSize)
+	c.Witness.Boot(t)
+	if master := c.AwaitRoles("after the first boot"); master != c.Servers[0] {
+		c.Switchover()
+		c.AwaitRoles("after the first switchover")
+	}
+
+	return c
+}
+
+// allowForEmulation gives the agent and the guard time, and leaves their sandboxes to the tests in containers.
+func allowForEmulation(t lab.TB, node *lab.Node) {
+	t.Helper()
+	for _, unit := range []string{"cssc-agent", "cssc-guard", "cssc-leave"} {
+		node.WriteFile(t, "/etc/systemd/system/"+unit+".service.d/lab.conf",
+			lab.NoSandbox+"TimeoutStartSec=10min\nWatchdogSec=1min\n")
+	}
+}
+
+// New returns a cluster with a replicated disk that is in sync, and a writer on it.
+func New(t lab.TB, config Config) *Cluster {
+	t.Helper()
+	c := Boot(t, config)
+	c.SetUp()
+	c.Witness.Run(t, "cssc", "service", "add", "--yes", WriterUnit)
+	c.StartWriter(250 * time.Millisecond)
+	c.Settle("at the beginning")
+
+	return c
+}
+
+// SetUp makes the disk on n1, and copies it to n2.
+func (c *Cluster) SetUp() {
+	c.t.Helper()
+	first, second := c.Servers[0], c.Servers[1]
+	first.Run(c.t, fmt.Sprintf("cssc-drbd setup %s %s --mount %s --format --address %s --peer-address %s",
+		Name, lab.DataDiskPath, Mount, first.Node.SecondAddress, second.Node.SecondAddress))
+	token := strings.TrimSpace(first.Run(c.t, "cssc-drbd token "+Name))
+	second.Run(c.t, fmt.Sprintf("cssc-drbd join %s --token %s", lab.DataDiskPath, token))
+}
+
+// Switchover moves the master role.
+func (c *Cluster) Switchover() {
+	c.t.Helper()
+	c.Witness.Run(c.t, "cssc", "switchover", "--yes")
+}
+
+// Status returns the status as the witness has it, at no cost to the servers.
+func (c *Cluster) Status() (*levels.Status, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	address := fmt.Sprintf("unix:path=/proc/%d/root/run/dbus/system_bus_socket", c.Witness.PID())
+	client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{Address: address})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = client.Close() }()
+
+	return client.Status(ctx)
+}
+
+// InSync returns the members of the in-sync set, as the witness has it.
+func (c *Cluster) InSync() ([]*Server, error) {
+	status, err := c.Status()
+	if err != nil {
+		return nil, err
+	}
+	set := status.ReplicationOf(Set)
+
+	return slices.DeleteFunc(slices.Clone(c.Servers), func(server *Server) bool {
+		return set == nil || !slices.Contains(set.Members(), levels.NodeID(server.Name))
+	}), nil
+}
+
+// AwaitRoles waits until a master serves beside a vice, and returns the master.
+func (c *Cluster) AwaitRoles(when string) (master *Server) {
+	c.t.Helper()
+	c.Await("a master and a vice "+when, func() (err error) {
+		master, err = c.master()
+
+		return err
+	})
+
+	return master
+}
+
+func (c *Cluster) master() (*Server, error) {
+	status, err := c.Status()
+	if err != nil {
+		return nil, err
+	}
+	for _, server := range c.Servers {
+		if status.IsServing() && string(status.Master) == server.Name && string(status.Vice) == c.Other(server).Name {
+			return server, nil
+		}
+	}
+
+	return nil, fmt.Errorf("the master is %q (ready: %t, outage: %q), the vice %q", status.Master, status.MasterReady, status.Outage, status.Vice)
+}
+
+// Settle waits until the writer is served and both servers are in sync, for DRBD and for the cluster. It then examines the disks
+// with [Machines.Verify], and returns the master.
+func (c *Cluster) Settle(when string) (master *Server) {
+	c.t.Helper()
+	c.Await("both servers in sync "+when, func() (err error) {
+		if master, err = c.master(); err != nil {
+			return err
+		}
+		if members, err := c.InSync(); len(members) != len(c.Servers) {
+			return errors.Join(fmt.Errorf("the set has %d members", len(members)), err)
+		}
+		if c.AwaitReplicated(when) != master || !c.Verify(when, master) {
+			return errors.New("the roles have changed")
+		}
+
+		return nil
+	})
+
+	return master
+}

@@ -14,7 +14,7 @@ TRIALS   ?= 1
 GO      ?= go
 
 BUILD    := build
-PROGRAMS := cssc cssc-agent cssc-guard cssc-generator cssc-address cssc-routes cssc-resource cssc-check cssc-postgresql cssc-witness
+PROGRAMS := cssc cssc-agent cssc-guard cssc-generator cssc-address cssc-routes cssc-resource cssc-check cssc-postgresql cssc-drbd cssc-witness
 TOOL     := $(GO) tool -modfile=contrib/tools/go.mod
 LINT     := $(TOOL) golangci-lint
 INTEGRATION := ./integration/... ./units/...
@@ -125,6 +125,7 @@ install: $(BUILD)/bin/cssc-agent ## install what "make build" (and "make docs", 
 	install -D -m 0755 $(BUILD)/bin/cssc-resource $$usr/sbin/cssc-resource; \
 	install -D -m 0755 $(BUILD)/bin/cssc-check $$usr/sbin/cssc-check; \
 	install -D -m 0755 $(BUILD)/bin/cssc-postgresql $$usr/sbin/cssc-postgresql; \
+	install -D -m 0755 $(BUILD)/bin/cssc-drbd $$usr/sbin/cssc-drbd; \
 	install -D -m 0755 $(BUILD)/bin/cssc-generator $$lib/system-generators/cssc-generator; \
 	into() { dir=$$1; shift; for f; do if test -f "$$f"; then install -D -m 0644 "$$f" "$$dir/$${f##*/}"; fi; done; }; \
 	into $$lib/system contrib/dist/systemd/system/*; \
@@ -467,6 +468,7 @@ trials: lab dist-deps ## what is too long for CI, as root: "make random sim simu
 	failed=0; make --no-print-directory -o lab -k random random-boards random-postgresql random-drbd || failed=1; \
 	make --no-print-directory -k fuzz-peers sim simulate model test-arm EXECUTIONS=1000000 SEEDS=250000 HISTORIES=20000 || failed=1; \
 	$(GO) test -timeout 1h ./cmd/cssc-postgresql/replica -histories 50000 || failed=1; \
+	$(GO) test -timeout 1h ./cmd/cssc-drbd/mirror -histories 200000 || failed=1; \
 	$(GO) test -json -tags integration,trials -count=1 -p 1 -parallel 4 -timeout 3h -run '^TestTrial' ./integration/... | $(BUILD)/summary; \
 	exit $$failed
 

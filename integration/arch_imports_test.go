@@ -81,7 +81,7 @@ func rules() map[string]rule {
 		"internal/activeconfig": {imports: []string{"agent/config", "agent/store", "internal/serviceunit"}},
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},
 		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
-		"internal/replicated":   {imports: []string{"levels", "dbusapi"}},
+		"internal/replicated":   {imports: []string{"levels", "dbusapi", "internal/textfile", "golang.org/x/term"}},
 		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
 		"internal/serviceunit":  {std: pure, imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},
@@ -172,6 +172,7 @@ func rules() map[string]rule {
 		"cmd/cssc/migrate": {imports: []string{"levels", "agent/config", "cmd/cssc/cli", "internal/diagnose", "internal/migration"}},
 
 		"cmd/cssc-postgresql/replica": {std: slices.Concat(pure, []string{"math"})},
+		"cmd/cssc-drbd/mirror":        {std: pure},
 
 		"contrib/dist/dbus-1/interfaces": {std: []string{"embed"}},
 
@@ -308,7 +309,8 @@ func TestRestrictedCalls(t *testing.T) {
 		starts := s.folder == "cmd/cssc" && (s.name == "callbackexec.go" || s.name == "report_journal.go" || s.name == "import_pacemaker.go") ||
 			s.folder == "cmd/cssc/hooks" ||
 			s.folder == "agent/resource" || s.folder == "internal/fence" || s.folder == "cmd/cssc-resource" || s.folder == "cmd/cssc-check" ||
-			s.folder == "cmd/cssc-postgresql" || (s.folder == "cmd/cssc-address" || s.folder == "cmd/cssc-agent") && s.name == "compat.go"
+			s.folder == "cmd/cssc-postgresql" || s.folder == "cmd/cssc-drbd" ||
+			(s.folder == "cmd/cssc-address" || s.folder == "cmd/cssc-agent") && s.name == "compat.go"
 		if execs && !starts {
 			t.Errorf("%s imports os/exec: only cssc run-callback, the journals of cssc report (journalctl), resource agents, checks, "+
 				"the query of a CIB, the preparation of a downgrade and the lab start processes", s)

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
 // debianDirectory has a directory VERSION/NAME with the configuration of each database cluster.
@@ -67,7 +69,7 @@ func (l *location) locate(ctx context.Context) (*installation, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := &installation{owner: o, log: newLogger()}
+	i := &installation{owner: o, log: replicated.NewLogger()}
 	i.Version, i.DataDirectory, i.ConfigFile = l.version, l.dataDirectory, l.configFile
 	if l.dataDirectory == "" && l.configFile == "" {
 		if err = l.findPackaged(ctx, i); err != nil {

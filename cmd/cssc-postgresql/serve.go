@@ -43,17 +43,6 @@ func serveCommand() *cobra.Command {
 	return command
 }
 
-// newLogger omits the time, which the journal adds.
-func newLogger() *slog.Logger {
-	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{ReplaceAttr: func(_ []string, attribute slog.Attr) slog.Attr {
-		if attribute.Key == slog.TimeKey {
-			return slog.Attr{}
-		}
-
-		return attribute
-	}}))
-}
-
 func loadInstallation() (*installation, error) {
 	c, password, err := loadConfig()
 	if err != nil {
@@ -61,7 +50,7 @@ func loadInstallation() (*installation, error) {
 	}
 	o, err := lookUpOwner()
 
-	return &installation{config: c, owner: o, password: password, log: newLogger()}, err
+	return &installation{config: c, owner: o, password: password, log: replicated.NewLogger()}, err
 }
 
 func serve(ctx context.Context, isSpare bool) error {

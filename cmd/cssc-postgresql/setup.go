@@ -1,17 +1,14 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,13 +16,11 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
-	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -64,7 +59,7 @@ func joinCommand() *cobra.Command {
 		Use: "join", Short: "Run a standby on this node", Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			if text == "" {
-				text = askToken(command)
+				text = replicated.AskToken(command.InOrStdin(), command.ErrOrStderr())
 			}
 			t, err := decodeToken(text)
 			if err != nil {
@@ -80,38 +75,6 @@ func joinCommand() *cobra.Command {
 	command.Flags().StringVar(&text, "token", "", "the token that init has printed (default: read it from standard input)")
 
 	return command
-}
-
-const maxTokenInput = 8 << 10
-
-// tokenEndPattern matches a text whose last line has the checksum of a token.
-var tokenEndPattern = regexp.MustCompile(`\.(\s*\w){8}.*\n$`)
-
-// askToken returns "" after an error, which is then an invalid token.
-func askToken(command *cobra.Command) string {
-	if !term.IsTerminal(int(os.Stdin.Fd())) {
-		return readToken(command.InOrStdin())
-	}
-	command.PrintErr("Token: ")
-	line, _ := term.ReadPassword(int(os.Stdin.Fd()))
-	command.PrintErrln()
-
-	return string(line)
-}
-
-// readToken reads up to the end of a token, which a mail program may have wrapped. It does not wait for the end of the input.
-func readToken(in io.Reader) (text string) {
-	var data []byte
-	for bytes := bufio.NewReader(io.LimitReader(in, maxTokenInput)); !tokenEndPattern.MatchString(text); {
-		next, err := bytes.ReadByte()
-		if err != nil {
-			break
-		}
-		data = append(data, next)
-		text, _ = textfile.Text(data) // a character of UTF-16 may be incomplete
-	}
-
-	return text
 }
 
 // setup is one run of a command that changes this node. Each can be repeated after an interruption.

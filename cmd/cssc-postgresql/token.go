@@ -1,14 +1,12 @@
 package main
 
 import (
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
 // token is what a standby needs to know about the database.
@@ -18,18 +16,11 @@ type token struct {
 	Password string `json:"k"`
 }
 
-func (t *token) encode() (string, error) {
-	text, err := json.Marshal(t)
+func (t *token) encode() (string, error) { return replicated.EncodeToken(t) }
 
-	return fmt.Sprintf("%s.%08x", base64.RawURLEncoding.EncodeToString(text), crc32.ChecksumIEEE(text)), err
-}
-
-// decodeToken ignores white space, which a terminal adds to a long line.
 func decodeToken(text string) (token, error) {
 	var t token
-	body, sum, _ := strings.Cut(strings.Join(strings.Fields(text), ""), ".")
-	decoded, err := base64.RawURLEncoding.DecodeString(body)
-	if err != nil || sum != fmt.Sprintf("%08x", crc32.ChecksumIEEE(decoded)) || json.Unmarshal(decoded, &t) != nil || t.Password == "" {
+	if !replicated.DecodeToken(text, &t) || t.Password == "" {
 		return t, errors.New("the token is incomplete or not one of cssc-postgresql; on a node that is set up, run: cssc-postgresql token")
 	}
 

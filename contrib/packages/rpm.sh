@@ -61,7 +61,7 @@ contents() {
 	done < <(translate <"$here/debian/$1.install") | while read -r path; do
 		(cd "$tree" && find "$path" ! -type d -printf '%p %m file\n' -o -type d -path '*cssc*' -printf '%p %m dir\n')
 	done | sort -u | while read -r path mode type; do
-		case $1/${path##*/} in cssc-agent/cssc-postgresql* | cssc-agent/cssc-witness*) continue ;; esac # the agent's file names whole directories
+		case $1/${path##*/} in cssc-agent/cssc-postgresql* | cssc-agent/cssc-drbd* | cssc-agent/cssc-witness*) continue ;; esac # the agent's file names whole directories
 		case $type in
 		dir) printf '  - {dst: "/%s", type: dir, file_info: {mode: 0%s}}\n' "$path" "$mode" ;;
 		*)
@@ -73,7 +73,7 @@ contents() {
 	done
 	printf '  - {dst: "/usr/share/licenses/%s", type: dir, file_info: {mode: 0755}}\n' "$2"
 	local file
-	for file in "$top/LICENSE" $(case $1 in cssc | cssc-agent | cssc-postgresql | cssc-witness) echo "$work/build/THIRD-PARTY-NOTICES" ;; esac); do
+	for file in "$top/LICENSE" $(case $1 in cssc | cssc-agent | cssc-postgresql | cssc-drbd | cssc-witness) echo "$work/build/THIRD-PARTY-NOTICES" ;; esac); do
 		printf '  - {src: "%s", dst: "/usr/share/licenses/%s/%s", type: license}\n' "$file" "$2" "${file##*/}"
 	done
 }

@@ -145,7 +145,7 @@ func TestSandboxExposureIsLow(t *testing.T) {
 			"cssc-check.service", "cssc-address.service", "cssc-address@192.0.2.100.service", "cssc-resource@data.service", "cssc-monitor@data.service",
 			"cssc-address-early.service", "cssc-routes.service", "cssc-hooks.service",
 			"cssc-probe@data.service", "cssc-evict@data.service", "cssc-postgresql.service", "cssc-postgresql-spare.service",
-			"cssc-witness.service",
+			"cssc-witness.service", "cssc-drbd@data.service",
 		}
 		if output := n.Run(t, verify...); strings.TrimSpace(output) != "" {
 			t.Errorf("systemd-analyze verify says:\n%s", output)

@@ -41,7 +41,7 @@ func TestPackagesHoldWhatIsInstalled(t *testing.T) {
 	}
 	const notices = "/usr/share/licenses/%s/THIRD-PARTY-NOTICES"
 	checkNotices(t, installed, notices, "cssc")
-	for _, name := range []string{"cssc", "cssc-agent", "cssc-postgresql", "cssc-witness"} {
+	for _, name := range []string{"cssc", "cssc-agent", "cssc-postgresql", "cssc-drbd", "cssc-witness"} {
 		checkNotices(t, debs, "/usr/share/doc/%s/copyright", name)
 		checkNotices(t, rpms, notices, name)
 	}
@@ -63,7 +63,7 @@ func checkNotices(t *testing.T, tree, format, name string) {
 		path, folder, _ := strings.Cut(strings.TrimSpace(line), " ")
 		folders[path] = folder
 	}
-	for _, program := range []string{"bin/cssc", "sbin/cssc-agent", "sbin/cssc-guard", "sbin/cssc-address", "sbin/cssc-resource", "sbin/cssc-check", "sbin/cssc-postgresql", "lib/systemd/system-generators/cssc-generator"} {
+	for _, program := range []string{"bin/cssc", "sbin/cssc-agent", "sbin/cssc-guard", "sbin/cssc-address", "sbin/cssc-resource", "sbin/cssc-check", "sbin/cssc-postgresql", "sbin/cssc-drbd", "lib/systemd/system-generators/cssc-generator"} {
 		info, err := buildinfo.ReadFile(filepath.Join(tree, "usr", program))
 		if err != nil {
 			t.Fatal(err)

@@ -99,3 +99,12 @@ const (
 	PostgreSQLUnit      = UnitPrefix + "postgresql.service"
 	PostgreSQLSpareUnit = UnitPrefix + "postgresql-spare.service"
 )
+
+// The files and units of cssc-drbd. The name of a disk follows a prefix.
+const (
+	DRBDConfigDir    = ConfigDir + "-drbd"
+	DRBDStateDir     = StateDir + "-drbd"
+	DRBDRunDir       = RunDir + "-drbd"
+	DRBDDropInPrefix = ConfigDir + "/" + DropInName + "/cssc-drbd-"
+	DRBDUnitPrefix   = UnitPrefix + "drbd@"
+)

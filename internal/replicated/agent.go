@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -39,6 +40,17 @@ type Agent struct {
 	// refreshLock keeps the statuses in order.
 	refreshLock sync.Mutex
 	status      atomic.Pointer[levels.Status]
+}
+
+// NewLogger returns the log of an adapter. It omits the time, which the journal adds.
+func NewLogger() *slog.Logger {
+	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{ReplaceAttr: func(_ []string, attribute slog.Attr) slog.Attr {
+		if attribute.Key == slog.TimeKey {
+			return slog.Attr{}
+		}
+
+		return attribute
+	}}))
 }
 
 // Connect connects to the system bus.
@@ -82,6 +94,13 @@ func (a *Agent) Watch(ctx context.Context) {
 				events = nil
 			}
 		}
+	}
+}
+
+// Continue retries a run that is held only by a failure of the service, which is now over.
+func (a *Agent) Continue(ctx context.Context) {
+	if status := a.refresh(ctx); status != nil && a.service.isHeldByOwnFailure(status.Run) {
+		_ = a.client.Retry(ctx, status.Run.Sequence) // else an operator has been faster
 	}
 }
 
@@ -134,9 +153,17 @@ func HostsOf(status *levels.Status) map[string]string {
 	return hosts
 }
 
+// InSync returns the members of the set, as the master confirms them.
+func (a *Agent) InSync(ctx context.Context) ([]levels.NodeID, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+
+	return a.writer.InSync(ctx, a.service.Component)
+}
+
 // IsInSync reports whether the master confirms that this node is in the set.
 func (a *Agent) IsInSync(ctx context.Context) (bool, error) {
-	members, err := a.writer.InSync(ctx, a.service.Component)
+	members, err := a.InSync(ctx)
 
 	return slices.Contains(members, a.status.Load().Node), err
 }

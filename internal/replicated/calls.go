@@ -54,19 +54,31 @@ func (a *Agent) Register(ctx context.Context, isSpare bool) error {
 	if top := tops[levels.Demote]; top >= promoteLevel && top == tops[levels.Promote] {
 		stopLevel = top + 1 - promoteLevel
 	}
-	for _, r := range []struct {
-		call     Call
-		sequence levels.Sequence
-		level    levels.Level
-		timeout  time.Duration
-	}{
+
+	return a.register(ctx, []callback{
 		{CallDemote, levels.Demote, stopLevel, demoteTimeout},
 		{CallPrepare, levels.Demote, 0, demoteTimeout},
 		{CallPromote, levels.Promote, min(promoteLevel, tops[levels.Promote]), promoteTimeout},
 		{CallPromote, levels.Init, min(promoteLevel, tops[levels.Init]), promoteTimeout},
-	} {
+	})
+}
+
+// RegisterPromote is Register for an adapter that needs only CallPromote, at a level of its choice.
+func (a *Agent) RegisterPromote(ctx context.Context, level levels.Level) error {
+	return a.register(ctx, []callback{{CallPromote, levels.Promote, level, promoteTimeout}, {CallPromote, levels.Init, level, promoteTimeout}})
+}
+
+type callback struct {
+	call     Call
+	sequence levels.Sequence
+	level    levels.Level
+	timeout  time.Duration
+}
+
+func (a *Agent) register(ctx context.Context, callbacks []callback) error {
+	for _, r := range callbacks {
 		registration := dbusapi.Registration{Component: a.service.Component, Sequence: r.sequence, Level: r.level, Timeout: r.timeout}
-		err = a.client.Register(ctx, registration, func(_ context.Context, invocation dbusapi.Invocation) { a.handle(ctx, r.call, invocation) })
+		err := a.client.Register(ctx, registration, func(_ context.Context, invocation dbusapi.Invocation) { a.handle(ctx, r.call, invocation) })
 		if err != nil {
 			return fmt.Errorf("register for %v level %v: %w", r.sequence, r.level, err)
 		}

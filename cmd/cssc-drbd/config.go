@@ -1,0 +1,157 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"github.com/BurntSushi/toml"
+	"github.com/coreos/go-systemd/v22/unit"
+
+	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	privateMode   = 0o600
+	publicMode    = 0o644
+	directoryMode = 0o755
+)
+
+// diskName is the name of a DRBD resource. All other names follow from it.
+type diskName string
+
+var namePattern = regexp.MustCompile(`^[A-Za-z0-9][\w-]{0,31}$`)
+
+func parseName(text string) (diskName, error) {
+	if !namePattern.MatchString(text) || text == "all" || strings.HasPrefix(text, "minor-") {
+		return "", fmt.Errorf("%.80q is not a name for a disk; want up to 32 letters, digits, - and _, like data", text)
+	}
+
+	return diskName(text), nil
+}
+
+func (n diskName) String() string       { return string(n) }
+func (n diskName) component() string    { return "drbd-" + string(n) }
+func (n diskName) unit() string         { return names.DRBDUnitPrefix + string(n) + ".service" }
+func (n diskName) configPath() string   { return names.DRBDConfigDir + "/" + string(n) + ".toml" }
+func (n diskName) resourcePath() string { return "/etc/drbd.d/" + string(n) + ".res" }
+func (n diskName) dropInPath() string   { return names.DRBDDropInPrefix + string(n) + ".toml" }
+
+// markPath exists from a failure of the disk until it has been compared with the peer's.
+func (n diskName) markPath() string { return names.DRBDStateDir + "/" + string(n) + ".failed" }
+
+// permitPath exists while DRBD may take the peer as fenced.
+func (n diskName) permitPath() string { return names.DRBDRunDir + "/" + string(n) + ".alone" }
+
+// config is what DRBD's own configuration does not say.
+type config struct {
+	Name    diskName      `json:"n"           toml:"-"`
+	Peer    levels.NodeID `json:"p"           toml:"peer"`
+	Mount   string        `json:"m"           toml:"mount"`
+	Options string        `json:"o,omitempty" toml:"options,omitempty"`
+}
+
+func loadConfig(text string) (c config, err error) {
+	if c.Name, err = parseName(text); err != nil {
+		return c, err
+	}
+	if _, err = toml.DecodeFile(c.Name.configPath(), &c); errors.Is(err, fs.ErrNotExist) {
+		return c, fmt.Errorf("the disk %s is not set up on this node: %w", c.Name, err)
+	} else if err != nil {
+		return c, fmt.Errorf("%s: %w", c.Name.configPath(), err)
+	}
+
+	return c, c.check()
+}
+
+func (c *config) check() error {
+	isUnfit := func(text string) bool {
+		return strings.ContainsFunc(text, func(r rune) bool { return r == '\\' || !unicode.IsPrint(r) }) || strings.TrimSpace(text) != text
+	}
+	if !filepath.IsAbs(c.Mount) || c.Mount != filepath.Clean(c.Mount) || c.Mount == "/" || isUnfit(c.Mount) {
+		return fmt.Errorf("%.200q is not a mount point; want an absolute path, like /srv/data", c.Mount)
+	}
+	if isUnfit(c.Options) {
+		return fmt.Errorf("%.200q is not a list of mount options; want one like noatime,nodev", c.Options)
+	}
+	_, err := parseName(string(c.Name))
+
+	return err
+}
+
+func (c *config) mountUnit() string     { return unit.UnitNamePathEscape(c.Mount) + ".mount" }
+func (c *config) mountUnitPath() string { return "/etc/systemd/system/" + c.mountUnit() }
+
+// mountUnitText orders the mount only by its level and this program, whose unit is stopped before the network.
+func (c *config) mountUnitText(minor int) string {
+	literal := strings.NewReplacer("%", "%%").Replace
+
+	return fmt.Sprintf(`%s
+[Unit]
+Description=Replicated disk %s
+Documentation=man:cssc-drbd(8)
+DefaultDependencies=no
+After=%s
+Before=cssc-master-0.target umount.target
+Conflicts=umount.target
+
+[Mount]
+What=%s
+Where=%s
+Options=%s
+
+[Install]
+WantedBy=cssc-master-0.target
+`, writtenBy, c.Name, c.Name.unit(), devicePath(minor), literal(c.Mount), literal(c.Options))
+}
+
+const writtenBy = "# Written by cssc-drbd(8)."
+
+// save writes the configuration last, because it says that the node is set up.
+func (c *config) save(minor int) error {
+	text, err := toml.Marshal(c)
+	if err != nil {
+		return err
+	}
+	dropIn := fmt.Sprintf("%s\n[[component]]\nname = %q\nrequired = [\"init:0\", \"promote:0\"]\n", writtenBy, c.Name.component())
+	err = errors.Join(os.MkdirAll(c.Mount, directoryMode),
+		writeFile(c.mountUnitPath(), c.mountUnitText(minor), publicMode), writeFile(c.Name.dropInPath(), dropIn, publicMode))
+	if err != nil {
+		return err
+	}
+
+	return writeFile(c.Name.configPath(), string(text), publicMode)
+}
+
+func writeFile(path, text string, mode fs.FileMode) error {
+	if err := os.MkdirAll(filepath.Dir(path), directoryMode); err != nil {
+		return err
+	}
+
+	return atomicfile.Write(path, []byte(text), atomicfile.Options{Mode: mode, IgnoreUmask: true, Durability: atomicfile.Durable})
+}
+
+// removeFile is durable, and accepts a missing file.
+func removeFile(path string) error {
+	if err := os.Remove(path); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+
+	return atomicfile.Sync(filepath.Dir(path))
+}
+
+// mayExist is true also if the file cannot be examined.
+func mayExist(path string) bool {
+	_, err := os.Lstat(path)
+
+	return !errors.Is(err, fs.ErrNotExist)
+}

@@ -1,0 +1,155 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
+	"github.com/cssc-ha/cssc/internal/names"
+)
+
+const statePath = "/proc/drbd"
+
+func devicePath(minor int) string { return "/dev/drbd" + strconv.Itoa(minor) }
+
+// loadModule fails unless the kernel has DRBD 8.4. Version 9 has other states, and promotes by itself.
+func loadModule(ctx context.Context) error {
+	if !mayExist(statePath) {
+		if _, err := output(ctx, "modprobe", "drbd"); err != nil {
+			return fmt.Errorf("this kernel has no DRBD: %w", err)
+		}
+	}
+	text, err := os.ReadFile(statePath)
+	if version, _, _ := strings.Cut(string(text), "\n"); err == nil && !strings.HasPrefix(version, "version: 8.4.") {
+		return fmt.Errorf("%s shows %q; want the DRBD 8.4 that comes with Linux", statePath, version)
+	}
+
+	return err
+}
+
+// state is the entry of a device in /proc/drbd.
+type state struct {
+	mirror.Kernel
+
+	// isTarget means that a resync overwrites this copy. percent is the progress of one in either direction, or "".
+	isTarget  bool
+	percent   string
+	outOfSync int64
+}
+
+func readState(minor int) (state, error) {
+	text, err := os.ReadFile(statePath)
+	if err != nil {
+		return state{}, err
+	}
+
+	return parseState(string(text), minor)
+}
+
+var (
+	entryPattern   = regexp.MustCompile(`(?m)^ *(\d+): cs:(\w+)(.*(?:\n(?: {4}|\t).*)*)`)
+	detailsPattern = regexp.MustCompile(`^ ro:(\w+)/(\w+) ds:(\w+)/(\w+) . ([rs]).*\n.* oos:(\d+)(?:\n.*sync'ed: *(\d+))?`)
+)
+
+func parseState(text string, minor int) (s state, err error) {
+	entries := entryPattern.FindAllStringSubmatch(text, -1)
+	i := slices.IndexFunc(entries, func(entry []string) bool { return entry[1] == strconv.Itoa(minor) })
+	if i < 0 || entries[i][2] == "Unconfigured" {
+		return s, nil
+	}
+	connection, details := entries[i][2], detailsPattern.FindStringSubmatch(entries[i][3])
+	if details == nil {
+		return s, fmt.Errorf("%s has an unknown format: %q", statePath, entries[i][0])
+	}
+	disks := map[string]mirror.Disk{
+		"Inconsistent": mirror.Inconsistent, "Outdated": mirror.Outdated, "Consistent": mirror.Consistent, "UpToDate": mirror.UpToDate,
+	}
+	s.IsPrimary, s.IsPeerPrimary, s.Disk, s.IsFrozen = details[1] == "Primary", details[2] == "Primary", disks[details[3]], details[5] == "s"
+	switch {
+	case connection == "StandAlone":
+	case details[2] == "Unknown": // the kernel knows the peer's role exactly while it is connected
+		s.Link = mirror.LinkWaiting
+	default:
+		s.Link, s.PeerDisk = mirror.LinkUp, disks[details[4]]
+	}
+	s.isTarget, s.percent = s.Link == mirror.LinkUp && s.Disk < mirror.UpToDate && s.PeerDisk == mirror.UpToDate, details[7]
+	kibibytes, err := strconv.ParseInt(details[6], 10, 64)
+	s.outOfSync = kibibytes << 10
+
+	return s, err
+}
+
+// watchKernel calls changed after each event of DRBD, until ctx ends. The caller also polls, so a lost event only costs time.
+func watchKernel(ctx context.Context, changed func()) {
+	for ctx.Err() == nil {
+		command := exec.CommandContext(ctx, "drbdsetup", "events2", "all")
+		if events, err := command.StdoutPipe(); err == nil && command.Start() == nil {
+			for lines := bufio.NewScanner(events); lines.Scan(); {
+				changed()
+			}
+			_ = command.Wait()
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// perform performs the actions that do not concern the agent. Those of a failover use drbdsetup, which reads no configuration.
+func (r *resource) perform(ctx context.Context, action mirror.Action, mount string) error {
+	name, minor := r.name.String(), strconv.Itoa(r.minor)
+	switch action { //nolint:exhaustive // see above
+	case mirror.Mark:
+		return writeFile(r.name.markPath(), "", publicMode)
+	case mirror.Unmark:
+		return removeFile(r.name.markPath())
+	case mirror.Attach:
+		return r.attach(ctx)
+	case mirror.Connect:
+		return execute(ctx, drbdadm("connect", name))
+	case mirror.ConnectAndYield:
+		return execute(ctx, drbdadm("connect", "--discard-my-data", name))
+	case mirror.Disconnect:
+		return execute(ctx, drbdsetup("disconnect", family(r.local)+":"+r.local.String(), family(r.remote)+":"+r.remote.String(), "--force"))
+	case mirror.Promote:
+		return execute(ctx, drbdsetup("primary", minor))
+	case mirror.PromoteAlone:
+		return r.withPermit(ctx, drbdsetup("primary", minor))
+	case mirror.PromoteOutdated:
+		return r.withPermit(ctx, drbdsetup("primary", minor, "--force"))
+	case mirror.Demote:
+		return execute(ctx, drbdsetup("secondary", minor))
+	case mirror.Resume:
+		return execute(ctx, drbdsetup("resume-io", minor))
+	case mirror.Abandon:
+		return r.abandon(ctx, mount)
+	default:
+		return fmt.Errorf("%v is no action of the kernel", action)
+	}
+}
+
+// attach starts over, because a device that has lost its disk remembers which data it has exposed, and may refuse the disk.
+func (r *resource) attach(ctx context.Context) error {
+	name := r.name.String()
+
+	return execute(ctx, drbdsetup("down", name), drbdadm("new-resource", name), drbdadm("new-minor", name), drbdadm("attach", name))
+}
+
+// withPermit lets the handler fence-peer succeed during a command. At any other time it fails, which keeps the I/O frozen.
+func (r *resource) withPermit(ctx context.Context, command []string) error {
+	if err := errors.Join(os.MkdirAll(names.DRBDRunDir, directoryMode), os.WriteFile(r.name.permitPath(), nil, publicMode)); err != nil {
+		return err
+	}
+
+	return errors.Join(execute(ctx, command), removeFile(r.name.permitPath()))
+}

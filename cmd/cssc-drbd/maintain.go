@@ -1,0 +1,142 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
+)
+
+// withDisk is withSession for a command whose first argument is a disk that is set up.
+func withDisk(work func(ctx context.Context, s *session, c *config, r *resource) error) func(*cobra.Command, []string) error {
+	return withSession(func(ctx context.Context, s *session, args []string) error {
+		c, err := loadConfig(args[0])
+		if err != nil {
+			return err
+		}
+		r, err := loadResource(ctx, c.Name)
+		if err != nil {
+			return err
+		}
+
+		return work(ctx, s, &c, r)
+	})
+}
+
+func replaceCommand() *cobra.Command {
+	var target storage
+	command := &cobra.Command{
+		Use: "replace NAME DEVICE", Short: "Make a new copy on a device of this node, which must not be the master", Args: cobra.ExactArgs(2),
+		RunE: withDisk(func(ctx context.Context, s *session, c *config, r *resource) error {
+			target.device = s.command.Flags().Arg(1)
+			if s.isMaster() {
+				return errors.New("the master's copy cannot be replaced; first run: cssc switchover")
+			}
+			size, _ := deviceSize(r.minor) // 0 if the resource is down; DRBD then refuses a device that is too small
+			if !isSameDevice(target.device, r.device) && target.metadata == "" {
+				if err := target.checkTarget(ctx, size); err != nil { // before the working copy is given up
+					return err
+				}
+			}
+			err := s.replace(ctx, c, r, &target, size)
+			if err = errors.Join(err, execute(context.WithoutCancel(ctx), systemctl("start", c.Name.unit()))); err != nil {
+				return err
+			}
+
+			return s.await(ctx, c.Name)
+		}),
+	}
+	target.addFlags(command.Flags())
+
+	return command
+}
+
+func (s *session) replace(ctx context.Context, c *config, r *resource, target *storage, size int64) error {
+	if err := execute(ctx, systemctl("stop", c.Name.unit()), drbdsetup("down", c.Name.String())); err != nil {
+		return err
+	}
+	err := s.checkDispensable(ctx, c)
+	for end := time.Now().Add(connectLimit); errors.Is(err, errMember) && time.Now().Before(end); err = s.checkDispensable(ctx, c) {
+		<-time.After(waitInterval)
+	}
+	if err = cmp.Or(err, target.checkTarget(ctx, size)); err != nil {
+		return err
+	}
+	if err = writeFile(r.path(), withSafeSettings(c.Name, r.withStorage(target)), privateMode); err != nil {
+		return err
+	}
+	if err = target.initialize(ctx, c.Name, false); err != nil {
+		return err
+	}
+
+	return removeFile(c.Name.markPath())
+}
+
+func growCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "grow NAME", Short: "Grow the file system, on the master, after both devices have been enlarged", Args: cobra.ExactArgs(1),
+		RunE: withDisk(func(ctx context.Context, s *session, c *config, r *resource) error {
+			kernel, err := readState(r.minor)
+			if err = cmp.Or(err, s.requireMaster()); err != nil {
+				return err
+			}
+			var mounted unix.Statfs_t
+			if kernel.Disk != mirror.UpToDate || kernel.PeerDisk != mirror.UpToDate || !isOnDevice(unix.AT_FDCWD, c.Mount, r.minor) {
+				return fmt.Errorf("%s must be mounted, and in sync on both nodes; see: cssc insync list", c.Name)
+			}
+			if err = unix.Statfs(c.Mount, &mounted); err != nil {
+				return err
+			}
+			grow := []string{"resize2fs", devicePath(r.minor)}
+			if mounted.Type == unix.XFS_SUPER_MAGIC {
+				grow = []string{"xfs_growfs", c.Mount}
+			}
+			before, _ := deviceSize(r.minor) // the next call reports an error
+			// A copy of the new space would take the peer out of the set. The file system reads nothing there that it has not written.
+			if err = execute(ctx, drbdadm("resize", "--assume-clean", c.Name.String()), grow); err != nil {
+				return err
+			}
+			after, err := deviceSize(r.minor)
+			if err == nil && after == before {
+				return fmt.Errorf("%s already fills the smaller device, with %d MiB; enlarge the devices of both nodes", c.Name, after>>20)
+			}
+			say(s.command, "%s has grown from %d MiB to %d MiB.", c.Name, before>>20, after>>20)
+
+			return err
+		}),
+	}
+}
+
+func removeCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "remove NAME", Short: "Take the disk out of the cluster and keep its data; first on the standby", Args: cobra.ExactArgs(1),
+		RunE: withDisk(func(ctx context.Context, s *session, c *config, r *resource) error {
+			if s.isMaster() {
+				if err := s.checkFirst(ctx, c); err != nil {
+					return fmt.Errorf("%s is still in sync; remove the disk there first: %w", c.Peer, err)
+				}
+			}
+			err := execute(ctx, systemctl("stop", c.mountUnit()), systemctl("disable", "--now", c.Name.unit()),
+				drbdsetup("down", c.Name.String()), systemctl("disable", c.mountUnit()))
+			if err != nil {
+				return err
+			}
+			err = errors.Join(removeFile(c.mountUnitPath()), removeFile(c.Name.dropInPath()), removeFile(c.Name.configPath()),
+				execute(ctx, systemctl("daemon-reload")), s.client.Reload(ctx))
+			if err == nil && s.isMaster() {
+				err = s.client.DeleteInSync(ctx, c.Name.component(), s.status.Term)
+			}
+			if err == nil {
+				say(s.command, "%s and %s are kept.", r.device, r.path())
+			}
+
+			return err
+		}),
+	}
+}

@@ -1,0 +1,231 @@
+package mirror
+
+import "time"
+
+const (
+	// DemoteWait is the time that a former master gets to unmount and demote, before its link is cut.
+	DemoteWait = 3 * time.Second
+	// PeerWait is the time that a master waits for the other member after a boot, because DRBD may find that copy newer.
+	PeerWait = 15 * time.Second
+	// PromoteLimit is the time after which a promotion that still waits counts as failed.
+	PromoteLimit = 30 * time.Second
+
+	retryPause     = 200 * time.Millisecond
+	repeatPause    = time.Second // also the time that a view gets to show a change of the set
+	refusedPause   = 10 * time.Second
+	maxAttachPause = time.Minute
+	maxRefusals    = 3
+)
+
+// Machine is the memory of one process. The zero value knows nothing, which is always safe.
+type Machine struct {
+	now   time.Duration
+	facts Facts
+	// isAlone means that the peer's removal is confirmed in this term, and that no addition has begun since.
+	isAlone   bool
+	changedAt time.Duration
+	// set is the answer to the last Read, or nil.
+	set *Set
+
+	isPromoting    bool
+	promotingSince time.Duration
+
+	notBefore   [actionCount]time.Duration
+	attachPause time.Duration
+	// connects counts the attempts since the link was up. The kernel ends an attempt only if a side refuses the other.
+	connects int
+}
+
+// Next returns the action that the facts call for.
+func (m *Machine) Next(now time.Duration, facts Facts) Action {
+	if facts.Term != m.facts.Term {
+		m.isAlone, m.set, m.isPromoting = false, nil, false
+	}
+	m.now, m.facts = now, facts
+	if facts.Link == LinkUp {
+		m.connects = 0
+	}
+	wasPromoting := m.isPromoting
+	m.isPromoting = facts.Term != 0 && !facts.IsPrimary && (facts.CalledTerm == facts.Term || facts.IsMasterReady)
+	if m.isPromoting && !wasPromoting {
+		m.promotingSince = now
+	}
+	action := m.decide(&facts)
+	if now < m.notBefore[action] {
+		return Wait
+	}
+
+	return action
+}
+
+func (m *Machine) decide(f *Facts) Action {
+	switch {
+	case f.Disk == Diskless && f.Link != LinkOff && !f.IsMarked:
+		return Mark // DRBD acknowledges a write that has reached only one disk
+	case f.IsMarked && f.Disk == UpToDate && f.Link == LinkUp && f.PeerDisk != Diskless:
+		return Unmark
+	case f.IsPrimary && (f.Disk != UpToDate && !f.hasCompletePeer() || f.IsFrozen && f.Term == 0):
+		return disconnectedFor(f, Abandon)
+	case f.IsPrimary && f.Term != 0:
+		return m.lead(f)
+	case f.IsPrimary && f.IsMounted:
+		return Wait
+	case f.IsPrimary:
+		return Demote
+	case f.Disk == Diskless:
+		return disconnectedFor(f, Attach)
+	case m.isPromoting:
+		return m.promote(f)
+	case f.Term == 0 && f.HasMaster && f.Link == LinkOff:
+		return m.follow(f)
+	default:
+		return Idle
+	}
+}
+
+// disconnectedFor delays an action until no handshake can race with it.
+func disconnectedFor(f *Facts, action Action) Action {
+	if f.Link != LinkOff {
+		return Disconnect
+	}
+
+	return action
+}
+
+// lead keeps the in-sync set true. Only Resume lets a write pass that a reachable disk of the peer lacks.
+func (m *Machine) lead(f *Facts) Action {
+	isPeerInSync := f.hasCompletePeer() && !f.IsUnsafe
+	isViewSettled := m.now >= m.changedAt+repeatPause
+	switch {
+	case isPeerInSync && f.IsPeerSetUp && (m.isAlone || !f.Set.HasPeer && isViewSettled):
+		return Add
+	case isPeerInSync, f.Disk != UpToDate:
+		return Idle
+	case f.IsFrozen && f.Link == LinkWaiting:
+		return Disconnect // this also writes the metadata, which shows that the disk still works
+	case !m.isAlone, f.Set.HasPeer && isViewSettled && !f.IsFrozen:
+		return Remove
+	case f.Link != LinkOff:
+		return Idle
+	case f.IsFrozen:
+		return Resume
+	default:
+		return Connect
+	}
+}
+
+// promote makes the master primary, if its copy has every acknowledged write.
+func (m *Machine) promote(f *Facts) Action {
+	if f.Disk != UpToDate || f.IsMarked || !f.Set.HasSelf {
+		switch {
+		case m.set == nil:
+			return Read
+		case !m.set.HasSelf:
+			return Wait
+		case m.isComplete(f):
+		case f.Link == LinkOff && f.IsMarked != m.set.HasPeer:
+			// A copy that has failed must yield to a member. But as the only member it has nothing better than DRBD's comparison.
+			return Connect
+		default:
+			return Wait
+		}
+	}
+	switch {
+	case f.IsPeerPrimary && f.IsPeerAlive && m.now < m.promotingSince+DemoteWait:
+		return Wait
+	case f.IsPeerPrimary, f.Link == LinkWaiting:
+		return Disconnect
+	case !f.hasCompletePeer() && !m.isAlone:
+		return Remove
+	case f.Link == LinkUp:
+		return Promote
+	case f.Disk == Outdated:
+		return PromoteOutdated
+	default:
+		return PromoteAlone
+	}
+}
+
+// isComplete reports whether the copy of a member can be promoted without the peer.
+func (m *Machine) isComplete(f *Facts) bool {
+	switch {
+	case f.IsMarked:
+		return false
+	case f.Disk == Consistent:
+		return !m.set.HasPeer || m.now >= m.promotingSince+PeerWait
+	case f.Disk == Outdated:
+		return !m.set.HasPeer && f.Link == LinkOff
+	default:
+		return f.Disk == UpToDate
+	}
+}
+
+// follow connects a secondary. A member waits for its removal, unless the master may be waiting for its copy.
+func (m *Machine) follow(f *Facts) Action {
+	set := m.set
+	m.set = nil
+	switch {
+	case set == nil && m.now < m.notBefore[Connect]:
+		return Wait
+	case set == nil:
+		return Read
+	case set.HasPeer && !set.HasSelf:
+		return ConnectAndYield
+	case set.HasPeer && !f.IsMarked && !f.IsMasterReady:
+		return Connect
+	default:
+		return Wait
+	}
+}
+
+// Done takes the result of the action that Next has returned last.
+func (m *Machine) Done(now time.Duration, action Action, result Result) {
+	if result.HasFailed {
+		m.notBefore[action] = now + retryPause
+	}
+	switch action { //nolint:exhaustive // the others show in the facts
+	case Read:
+		if m.notBefore[Read] = now + retryPause; !result.HasFailed {
+			m.set = &result.Set
+		}
+	case Add:
+		m.isAlone, m.set, m.changedAt = false, nil, now
+	case Remove:
+		if m.isAlone, m.changedAt = !result.HasFailed, now; m.isAlone {
+			m.set = &Set{HasSelf: true}
+		}
+	case Connect, ConnectAndYield:
+		if m.connects++; m.connects > maxRefusals {
+			now += refusedPause
+		}
+		m.notBefore[Connect] = now + repeatPause
+	case Attach:
+		if !result.HasFailed && !m.facts.IsMarked {
+			m.attachPause = 0
+		}
+		m.attachPause = min(max(2*m.attachPause, repeatPause), maxAttachPause)
+		m.notBefore[Attach] = now + m.attachPause
+	}
+}
+
+// IsRefused reports whether the two sides reach each other, and keep rejecting the connection.
+func (m *Machine) IsRefused() bool { return m.connects > maxRefusals }
+
+// CannotPromote reports whether the master should give up its promotion. The machine keeps trying as long as the node is master.
+func (m *Machine) CannotPromote() bool {
+	f := &m.facts
+	switch {
+	case !m.isPromoting:
+		return false
+	case m.now >= m.promotingSince+PromoteLimit:
+		return true
+	case f.Disk == Diskless:
+		return f.IsMarked && f.Set.HasPeer
+	case m.set == nil:
+		return false
+	case f.IsMarked:
+		return m.set.HasPeer || !m.set.HasSelf
+	default:
+		return !m.set.HasSelf || f.Disk < Consistent && f.Link != LinkUp && !m.isComplete(f)
+	}
+}

@@ -1,0 +1,123 @@
+// Package mirror decides what a node does with its half of a DRBD resource. It has no clock and does no I/O.
+//
+// The caller reads the [Facts], performs the one action that [Machine.Next] returns, passes the result to [Machine.Done], and starts over.
+// So a process may end at any point: the next one continues from the state of the kernel. docs/internals/drbd.md has the reasons.
+package mirror
+
+// Link is the state of the replication link.
+type Link uint8
+
+// The states of the link.
+const (
+	// LinkOff is DRBD's StandAlone: nothing connects until Connect.
+	LinkOff Link = iota
+	// LinkWaiting may turn into LinkUp at any time.
+	LinkWaiting
+	LinkUp
+)
+
+// Disk is the state of a copy, as DRBD sees it. A stale copy can be UpToDate.
+type Disk uint8
+
+// The states of a copy.
+const (
+	// Diskless includes a disk that is failing, and that of an unreachable peer.
+	Diskless Disk = iota
+	Inconsistent
+	// Outdated is consistent, and DRBD knows of a newer copy.
+	Outdated
+	// Consistent has not been compared with the peer's copy since it was attached.
+	Consistent
+	UpToDate
+)
+
+// Kernel is the state of the resource. The zero value is that of a resource that is down.
+type Kernel struct {
+	Link           Link
+	Disk, PeerDisk Disk
+	IsPrimary      bool
+	IsPeerPrimary  bool
+	// IsFrozen means that a primary has lost the link to a complete copy, and completes no I/O.
+	IsFrozen bool
+}
+
+func (k Kernel) hasCompletePeer() bool { return k.Link == LinkUp && k.PeerDisk == UpToDate }
+
+// Set says which of the two nodes are in the in-sync set.
+type Set struct{ HasSelf, HasPeer bool }
+
+// View is the agent's status, which may be out of date.
+type View struct {
+	// Term is 0 unless this node is the master.
+	Term                     uint64
+	HasMaster, IsMasterReady bool
+	Set                      Set
+	IsPeerAlive              bool
+	// IsPeerSetUp means that the peer runs this program, and so would mount the file system as master.
+	IsPeerSetUp bool
+}
+
+// Facts are the input of a decision.
+type Facts struct {
+	Kernel
+	View
+
+	// CalledTerm is the term of the agent's last call to promote.
+	CalledTerm uint64
+	IsMounted  bool
+	// IsMarked means that the disk has failed since it was last compared with the peer's. It must be read before Kernel.
+	IsMarked bool
+	// IsUnsafe means that a setting of DRBD voids the guarantee.
+	IsUnsafe bool
+}
+
+// Action is one step.
+type Action uint8
+
+// The actions.
+const (
+	// Idle lasts until the facts change, and Wait only for a moment.
+	Idle Action = iota
+	Wait
+	// Mark and Unmark save Facts.IsMarked.
+	Mark
+	Unmark
+	// Attach sets the resource up anew, with the link off.
+	Attach
+	Connect
+	// ConnectAndYield lets the peer overwrite this copy if both have changed.
+	ConnectAndYield
+	// Disconnect does not ask the peer, which freezes if it is primary.
+	Disconnect
+	// Promote fails if DRBD would have to fence the peer. PromoteAlone tells DRBD that this is done. PromoteOutdated also forces it.
+	Promote
+	PromoteAlone
+	PromoteOutdated
+	Demote
+	// Resume completes the frozen I/O without the peer.
+	Resume
+	// Abandon ends the users of the file system, fails its I/O, unmounts it and demotes. It leaves the node Diskless.
+	Abandon
+	// Read asks the master for the in-sync set. Add and Remove change the peer's membership, in the term of the facts.
+	Read
+	Add
+	Remove
+
+	actionCount
+)
+
+func (a Action) String() string {
+	return [actionCount]string{
+		"idle", "wait", "mark the disk as failed", "clear the mark of the failed disk", "attach the disk", "connect",
+		"connect as the side that is overwritten", "disconnect", "promote", "promote without the peer", "promote the outdated copy", "demote",
+		"resume I/O without the peer", "fail the I/O and unmount", "read the in-sync set", "add the peer to the in-sync set",
+		"remove the peer from the in-sync set",
+	}[a]
+}
+
+// Result is the outcome of an action. One that has failed may still have taken effect.
+type Result struct {
+	HasFailed bool
+	// Set is the answer to Read.
+	Set Set
+}

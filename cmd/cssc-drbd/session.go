@@ -1,0 +1,161 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/replicated"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// connectLimit is how long a command waits for the replication link.
+const connectLimit = time.Minute
+
+// session is one run of a command that needs the agent.
+type session struct {
+	command *cobra.Command
+	client  *dbusapi.Client
+	status  *levels.Status
+}
+
+func withSession(work func(ctx context.Context, s *session, args []string) error) func(*cobra.Command, []string) error {
+	return func(command *cobra.Command, args []string) error {
+		const advice = "; set up the cluster first, with cssc init and cssc join"
+		ctx := command.Context()
+		client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{})
+		if err != nil {
+			return fmt.Errorf("%w%s", err, advice)
+		}
+		defer func() { _ = client.Close() }()
+		status, err := client.Status(ctx)
+		if err != nil {
+			return fmt.Errorf("%w%s", err, advice)
+		}
+		if err = loadModule(ctx); err != nil {
+			return err
+		}
+
+		return work(ctx, &session{command, client, status}, args)
+	}
+}
+
+func (s *session) isMaster() bool { return s.status.Master == s.status.Node }
+
+func (s *session) requireMaster() error {
+	if s.isMaster() && s.status.MasterReady {
+		return nil
+	}
+
+	return fmt.Errorf("%s needs the ready master, which %s is not; see: cssc status; to move the role: cssc switchover --to %[2]s",
+		s.command.Name(), s.status.Node)
+}
+
+// choosePeer fills in the other node if there is only one.
+func (s *session) choosePeer(c *config) error {
+	others := slices.Sorted(maps.Keys(replicated.HostsOf(s.status)))
+	others = slices.DeleteFunc(others, func(node string) bool { return node == string(s.status.Node) })
+	switch {
+	case len(others) == 0:
+		return errors.New("the cluster has no other eligible node; add one with: cssc node add")
+	case c.Peer == "" && len(others) == 1:
+		c.Peer = levels.NodeID(others[0])
+	case !slices.Contains(others, string(c.Peer)):
+		return fmt.Errorf("name the node for the other copy with --peer; want one of: %s", strings.Join(others, ", "))
+	}
+
+	return nil
+}
+
+// checkInstallable refuses what would compete with this program for the resource or the mount point.
+func checkInstallable(ctx context.Context, c *config) error {
+	if err := c.check(); err != nil {
+		return err
+	}
+	if text, _ := os.ReadFile(c.mountUnitPath()); len(text) > 0 && !strings.Contains(string(text), c.Name.unit()) {
+		return fmt.Errorf("%s already mounts something else on %s; remove it, or choose another directory", c.mountUnitPath(), c.Mount)
+	}
+	if execute(ctx, systemctl("is-enabled", "--quiet", "drbd.service")) == nil {
+		return errors.New("drbd.service would connect the disk behind the back of the cluster; run: systemctl disable drbd.service")
+	}
+
+	return nil
+}
+
+// install starts this program last, because its report lets the node join the in-sync set.
+func (s *session) install(ctx context.Context, c *config) error {
+	r, err := loadResource(ctx, c.Name)
+	if err != nil {
+		return err
+	}
+	if err = c.save(r.minor); err != nil {
+		return err
+	}
+	if err = execute(ctx, systemctl("enable", c.mountUnit(), c.Name.unit())); err != nil {
+		return err
+	}
+	if err = s.client.Reload(ctx); err != nil {
+		return fmt.Errorf("reload the agent: %w", err)
+	}
+	if err = execute(ctx, systemctl("start", c.Name.unit())); err != nil {
+		return err
+	}
+	if err = s.await(ctx, c.Name); err != nil || !s.isMaster() {
+		return err
+	}
+	if err = s.client.Sync(ctx); err != nil {
+		return fmt.Errorf("start %s: %w; try again", c.mountUnit(), err)
+	}
+
+	return execute(ctx, systemctl("start", c.mountUnit()))
+}
+
+// await shows the state of this node until it is in sync.
+func (s *session) await(ctx context.Context, name diskName) error {
+	for shown, connected := "", time.Now(); ; {
+		select {
+		case <-ctx.Done():
+			return errors.New("interrupted; the set-up continues, see: cssc insync list")
+		case <-time.After(waitInterval * 3):
+		}
+		own := s.ownReplica(ctx, name)
+		isConnected := own.State == "secondary" || strings.HasPrefix(own.State, "resyncing")
+		switch {
+		case own.Obstacle != "":
+			return errors.New(own.Obstacle)
+		case own.InSync && (isConnected || strings.HasPrefix(own.State, "primary")):
+			say(s.command, "%s is in sync.", own.Node)
+
+			return nil
+		case isConnected:
+			connected = time.Now()
+		case time.Since(connected) > connectLimit:
+			return fmt.Errorf("DRBD does not connect, and keeps trying; check the firewall, and see: journalctl -u %s", name.unit())
+		}
+		if own.State != shown && own.State != "" {
+			shown = own.State
+			say(s.command, "%s: %s", own.Node, own.State)
+		}
+	}
+}
+
+// ownReplica returns the zero value if the agent knows nothing.
+func (s *session) ownReplica(ctx context.Context, name diskName) levels.ReplicaView {
+	if status, err := s.client.Status(ctx); err == nil && status.ReplicationOf(name.component()) != nil {
+		for _, replica := range status.ReplicationOf(name.component()).Replicas {
+			if replica.Node == status.Node {
+				return replica
+			}
+		}
+	}
+
+	return levels.ReplicaView{}
+}

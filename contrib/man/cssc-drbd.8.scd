@@ -1,0 +1,143 @@
+cssc-drbd(8)
+
+# NAME
+
+cssc-drbd, cssc-drbd@.service - replicate a file system between two nodes of a cluster
+
+# SYNOPSIS
+
+*cssc-drbd* *setup* _NAME_ _DEVICE_ *--mount* _DIRECTORY_ [_OPTIONS_]
+
+*cssc-drbd* *join* _DEVICE_ [*--token* _TOKEN_] [_OPTIONS_]
+
+*cssc-drbd* *adopt* _RESOURCE_ *--mount* _DIRECTORY_ [_OPTIONS_]
+
+*cssc-drbd* *replace* _NAME_ _DEVICE_ [_OPTIONS_]
+
+*cssc-drbd* *grow* _NAME_
+
+*cssc-drbd* *token* _NAME_
+
+*cssc-drbd* *remove* _NAME_
+
+*cssc-drbd* *serve* _NAME_
+
+# DESCRIPTION
+
+cssc-drbd keeps a file system on two nodes, with the DRBD 8.4 of the Linux kernel. The master is primary and mounts it at level 0, so
+services and resources that use it need a later level; services have one by default. The disk _NAME_ is the DRBD resource _NAME_, the unit
+cssc-drbd@_NAME_.service and the in-sync set drbd-_NAME_. Only a member of that set can be master. *cssc insync list* shows the set and the
+progress of a resync. /usr/share/doc/cssc/docs/drbd.md describes the set-up, the guarantees and the limits.
+
+# COMMANDS
+
+All commands need root. If *setup*, *join* or *adopt* is interrupted while it waits, the work continues, and the command can be repeated.
+
+*setup*
+	Replicates _DEVICE_ of this node, which must be the master, and mounts it. It keeps an ext4 or XFS file system if DRBD's metadata fit
+	behind it, and otherwise prints the command that shrinks it. The device must not be mounted, and _DIRECTORY_ must be empty. It prints
+	the token for the other node.
+
+*join*
+	Keeps the second copy on _DEVICE_, and waits until it is in sync. Without *--token* it reads the token from standard input.
+
+*adopt*
+	Lets the cluster run an existing resource, without a new copy. Stop the other cluster manager, and leave the resource up. Run it first
+	on the master, whose copy must be UpToDate, and primary or connected. Then run it on the other node. The resource must have one
+	volume, protocol C, one primary and a file of its own. That file gets the settings below, and loses its comments and Pacemaker's
+	handlers; the old one is kept with the suffix .before-cssc.
+
+*replace*
+	Makes a new copy on _DEVICE_, and waits until it is in sync. The node must not be the master. It changes nothing before the master has
+	confirmed that this node has left the in-sync set.
+
+*grow*
+	Grows the resource and its mounted ext4 or XFS file system to the smaller of the two devices. Run it on the master.
+
+*token*
+	Prints the token, which contains the secret of the replication link.
+
+*remove*
+	Takes the disk out of the cluster, and keeps the device and DRBD's configuration. First remove the services that use it. Run it on
+	the standby, and then on the master, where it unmounts the file system and deletes the in-sync set.
+
+*serve*
+	Manages the resource; only the unit calls this. When the unit stops, it takes a secondary down. A primary keeps running, but its
+	writes wait from the next loss of the link until the unit runs again.
+
+# OPTIONS
+
+*--mount* _DIRECTORY_, *--options* _OPTIONS_
+	For *setup* and *adopt*: where the master mounts the file system, and the options of *mount*(8).
+
+*--peer* _NODE_
+	For *setup* and *adopt*: the node with the other copy. Needed only if more than two nodes are eligible.
+
+*--format*
+	For *setup*: make a new ext4 file system.
+
+*--overwrite*
+	Destroy what the devices hold. A device counts as empty if it has no signature, and only zeros in its first and last MiB. For the
+	second *adopt*: discard the changes of this copy, if it is not connected.
+
+*--metadata* _DEVICE_
+	For *setup*, *join* and *replace*: keep DRBD's metadata on another device. It needs 2 MiB, plus 32 MiB for each TiB of data.
+
+*--address* _IP_, *--peer-address* _IP_, *--port* _PORT_
+	For *setup*: the two ends of the replication link. Default: the addresses of the nodes in the cluster, and 7788 plus the number of the
+	DRBD device. The link is authenticated, but not encrypted.
+
+# SETTINGS OF DRBD
+
+You may tune the resource in its file, and run *drbdadm adjust* _NAME_. *setup* derives *ping-timeout* and *ping-int* from the lease. These
+settings must stay:
+
+[[ *section*
+:[ *settings*
+|  net
+:  protocol C; allow-two-primaries no; on-congestion block; disconnect for after-sb-0pri, after-sb-1pri, after-sb-2pri and rr-conflict
+|  disk
+:  fencing resource-and-stonith; on-io-error call-local-io-error; disk-timeout 0; yes for disk-flushes, disk-drain and md-flushes
+|  options
+:  on-no-data-accessible io-error
+|  handlers
+:  fence-peer and local-io-error, as written
+
+The file and the kernel are checked every 30 s. A node with another value shows it in *cssc status*, and is refused as the target of a
+switchover. As master it keeps serving, but removes the other node from the in-sync set.
+
+The handler fence-peer fails on purpose when the link is lost, which keeps the writes waiting until cssc-drbd resumes them. So the kernel's
+message "fence-peer helper broken, returned 1" is no fault.
+
+# A DISK THAT HAS FAILED
+
+After an I/O error, DRBD detaches the disk and continues with the other one. The node is then unhealthy: a master hands over, and a standby
+leaves the in-sync set. The node attaches the disk again at intervals of up to a minute, and is healthy after a resync. If the disk is
+broken, use *replace*.
+
+A copy that has failed may lack writes, so it is not promoted until DRBD has compared it with the other one. If that one is lost for good or
+has failed too, choose the better copy and delete its mark:
+
+	# *rm /var/lib/cssc-drbd/data.failed*
+
+# EXIT STATUS
+
+0 on success, 1 on failure, 2 for wrong usage.
+
+# FILES
+
+/etc/drbd.d/_NAME_.res
+	The resource. Each node has its own version.
+
+/etc/cssc-drbd/_NAME_.toml, /etc/cssc/conf.d/cssc-drbd-_NAME_.toml
+	The peer and the mount point, and the component for which each promotion waits.
+
+/etc/systemd/system/_DIRECTORY_.mount
+	The mount, such as srv-data.mount, which cssc-master-0.target wants.
+
+/var/lib/cssc-drbd/_NAME_.failed
+	The mark of a disk that has failed.
+
+# SEE ALSO
+
+*cssc*(1), *cssc-units*(7), *cssc-safety*(7), *drbd.conf*(5), *drbdadm*(8)

@@ -1,0 +1,3 @@
+depends:
+  - cssc-agent = @VERSION@
+recommends: [drbd-utils, e2fsprogs]

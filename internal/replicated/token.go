@@ -1,0 +1,64 @@
+package replicated
+
+import (
+	"bufio"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+	"regexp"
+	"strings"
+
+	"golang.org/x/term"
+
+	"github.com/cssc-ha/cssc/internal/textfile"
+)
+
+// EncodeToken returns what another node needs to join, as one word with a checksum.
+func EncodeToken(content any) (string, error) {
+	text, err := json.Marshal(content)
+
+	return fmt.Sprintf("%s.%08x", base64.RawURLEncoding.EncodeToString(text), crc32.ChecksumIEEE(text)), err
+}
+
+// DecodeToken reports whether the token is complete. It ignores white space, which a terminal adds to a long line.
+func DecodeToken(text string, content any) bool {
+	body, sum, _ := strings.Cut(strings.Join(strings.Fields(text), ""), ".")
+	decoded, err := base64.RawURLEncoding.DecodeString(body)
+
+	return err == nil && sum == fmt.Sprintf("%08x", crc32.ChecksumIEEE(decoded)) && json.Unmarshal(decoded, content) == nil
+}
+
+const maxTokenInput = 8 << 10
+
+// tokenEndPattern matches a text whose last line has the checksum of a token.
+var tokenEndPattern = regexp.MustCompile(`\.(\s*\w){8}.*\n$`)
+
+// AskToken reads a token without echo. It returns "" after an error, which is then an invalid token.
+func AskToken(in io.Reader, prompt io.Writer) string {
+	if !term.IsTerminal(int(os.Stdin.Fd())) {
+		return readToken(in)
+	}
+	_, _ = fmt.Fprint(prompt, "Token: ")
+	line, _ := term.ReadPassword(int(os.Stdin.Fd()))
+	_, _ = fmt.Fprintln(prompt)
+
+	return string(line)
+}
+
+// readToken reads up to the end of a token, which a mail program may have wrapped. It does not wait for the end of the input.
+func readToken(in io.Reader) (text string) {
+	var data []byte
+	for bytes := bufio.NewReader(io.LimitReader(in, maxTokenInput)); !tokenEndPattern.MatchString(text); {
+		next, err := bytes.ReadByte()
+		if err != nil {
+			break
+		}
+		data = append(data, next)
+		text, _ = textfile.Text(data) // a character of UTF-16 may be incomplete
+	}
+
+	return text
+}

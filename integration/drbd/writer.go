@@ -130,3 +130,10 @@ func (m *Machines) AwaitWrites(when string, by *Server) (last *Server) {
 
 	return last
 }
+
+// Forget drops the writes so far, after an operator has accepted their loss.
+func (w *Writer) Forget() {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	w.acknowledged = nil
+}

@@ -185,7 +185,7 @@ func (r *Reader) try(c command, node *lab.Node) {
 // run runs a command with the token in the place of "--token …", and keeps a token that the command prints.
 func (r *Reader) run(node *lab.Node, command string, confirms bool) (string, error) {
 	output, err := onTerminal(node, strings.Replace(command, "--token …", "--token "+r.token, 1), confirms)
-	if printed := regexp.MustCompile(`(?m)cssc(?: join \S+|-postgresql join|-witness add) --token (\S{20,})$`).FindStringSubmatch(output); printed != nil {
+	if printed := regexp.MustCompile(`(?m)cssc(?: join \S+|-postgresql join|-drbd join DEVICE|-witness add) --token (\S{20,})$`).FindStringSubmatch(output); printed != nil {
 		r.token = printed[1]
 	}
 

@@ -1,0 +1,362 @@
+package mirror
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+)
+
+var histories = flag.Int("histories", 1500, "the number of random histories")
+
+const (
+	faultySteps = 4000
+	calmSteps   = 60000
+	stepTime    = 10 * time.Millisecond
+)
+
+// bug changes what passes between the machine and the world.
+type bug struct {
+	facts  func(*Facts)
+	action func(Action, *Facts) Action
+	result func(Action, *Result, *Machine)
+}
+
+// adapter is the process on a host. A decision is performed in a later step.
+type adapter struct {
+	Machine
+
+	view    View
+	hasView bool
+	pending Action
+}
+
+type world struct {
+	pair
+	bug
+
+	random   *rand.Rand
+	now      time.Duration
+	adapters [2]adapter
+	// The agents: master is an index or -1.
+	master     int
+	term       uint64
+	isReady    bool
+	isMember   [2]bool
+	isIsolated [2]bool
+	isUnsafe   bool
+	isCalm     bool
+	trace      *strings.Builder
+}
+
+func newWorld(seed int, planted bug) *world {
+	w := &world{bug: planted, random: rand.New(rand.NewPCG(uint64(seed), 0)), master: -1, isMember: [2]bool{true, true}}
+	w.generations = 1
+	for i := range w.hosts {
+		w.hosts[i] = &host{copyOnDisk: copyOnDisk{isComplete: true, state: Consistent, generation: 1}, isOn: true}
+	}
+	w.hosts[0].peer, w.hosts[1].peer = w.hosts[1], w.hosts[0]
+
+	return w
+}
+
+func (w *world) note(i int, what any) {
+	if w.trace != nil {
+		fmt.Fprintf(w.trace, "%v n%d %v; master %d, set %v\n", w.now, i, what, w.master, w.isMember)
+		for _, h := range w.hosts {
+			fmt.Fprintf(w.trace, "\t%v %v\n", h.Kernel, h.copyOnDisk)
+		}
+	}
+}
+
+func (w *world) oneIn(n int) bool { return w.random.IntN(n) == 0 }
+
+func (w *world) set(i int) Set { return Set{HasSelf: w.isMember[i], HasPeer: w.isMember[1-i]} }
+
+func (w *world) depose(i int) {
+	if w.master == i {
+		w.master, w.isReady = -1, false
+	}
+}
+
+func (w *world) fault(i int) {
+	h := w.hosts[i]
+	kinds := []string{"cable", "flap", "isolation", "lease", "power", "blackout", "kill", "disk", "outdate", "unsafe", "loss"}
+	kind := kinds[w.random.IntN(len(kinds))]
+	switch kind {
+	case "cable", "flap":
+		w.isCut = kind == "cable"
+		w.unlink()
+	case "isolation":
+		w.isIsolated[i] = true
+	case "lease":
+		w.depose(i)
+	case "blackout":
+		w.powerOff(1 - i)
+		w.powerOff(i)
+	case "power":
+		w.powerOff(i)
+	case "kill":
+		w.adapters[i] = adapter{}
+	case "disk":
+		h.isBroken = true
+	case "outdate":
+		w.outdate(h)
+	case "unsafe":
+		w.isUnsafe = w.oneIn(4)
+	case "loss": // cssc failover --accept-data-loss
+		if w.master < 0 && h.isOn && !h.peer.isOn && !w.isMember[i] && h.state != Inconsistent && !h.isMarked {
+			w.term++
+			w.master, w.isMember[i], w.isMember[1-i], h.isComplete = i, true, false, true
+			h.peer.isComplete = h.peer.isComplete && h.base == 0
+		}
+	}
+	w.note(i, kind)
+}
+
+func (w *world) powerOff(i int) {
+	w.cutPower(w.hosts[i])
+	w.depose(i)
+	w.adapters[i] = adapter{}
+}
+
+func (w *world) repair(i int) {
+	switch h := w.hosts[i]; w.random.IntN(5) {
+	case 0:
+		w.isCut, w.isUnsafe = false, false
+	case 1:
+		w.isIsolated[i] = false
+	case 2:
+		h.isBroken = false
+	default:
+		h.isOn = true
+	}
+}
+
+// runAgent elects, mounts and hands over. It never unmounts in time for safety: the writer is outside the cluster's units.
+func (w *world) runAgent(i int) error {
+	h, a := w.hosts[i], &w.adapters[i]
+	canSucceed := w.isMember[1-i] && h.peer.isOn && !w.isIsolated[1-i]
+	switch {
+	case w.master < 0 && w.isMember[i] && !w.isIsolated[i] && w.oneIn(4):
+		w.term++
+		w.master = i
+		w.note(i, "elected")
+	case w.master != i:
+		h.isMounted = h.isMounted && (h.IsFrozen || !w.oneIn(10))
+	case w.isIsolated[i] && w.oneIn(10), canSucceed && (a.CannotPromote() && a.facts.Term == w.term || h.isMarked && w.oneIn(10)):
+		w.depose(i)
+		w.note(i, "deposed")
+	case h.IsPrimary && !h.IsFrozen && a.facts.Term == w.term:
+		h.isMounted, w.isReady = true, true
+		if h.Disk != Diskless && !h.isComplete {
+			return fmt.Errorf("n%d serves a copy that lacks a write", i)
+		}
+	}
+
+	return nil
+}
+
+func (w *world) refresh(i int) {
+	a := &w.adapters[i]
+	a.hasView, a.view = true, View{Set: a.view.Set}
+	if w.master == i {
+		a.view.Term = w.term
+	} else if w.isIsolated[i] {
+		return
+	}
+	a.view.HasMaster, a.view.IsMasterReady, a.view.Set = w.master >= 0, w.isReady, w.set(i)
+	a.view.IsPeerAlive, a.view.IsPeerSetUp = w.hosts[1-i].isOn && !w.isIsolated[1-i], true
+}
+
+func (w *world) runAdapter(i int) {
+	h, a := w.hosts[i], &w.adapters[i]
+	if !a.hasView {
+		return
+	}
+	if a.pending <= Wait {
+		facts := Facts{Kernel: h.Kernel, View: a.view, CalledTerm: a.view.Term, IsMounted: h.isMounted, IsMarked: h.isMarked, IsUnsafe: w.isUnsafe}
+		if w.facts != nil {
+			w.facts(&facts)
+		}
+		a.pending = a.Next(w.now, facts)
+
+		return
+	}
+	action := a.pending
+	if w.action != nil {
+		action = w.action(action, &a.facts)
+	}
+	var result Result
+	if action < Read {
+		result.HasFailed = !w.perform(h, action)
+	} else {
+		result = w.call(i, action)
+	}
+	w.note(i, fmt.Sprint(action, result))
+	if w.result != nil {
+		w.result(action, &result, &a.Machine)
+	}
+	a.Done(w.now, a.pending, result)
+	a.pending = Idle
+}
+
+// call asks the agent. A request or its answer may get lost.
+func (w *world) call(i int, action Action) Result {
+	isLost := func() bool { return !w.isCalm && w.oneIn(8) }
+	if w.master < 0 || w.isIsolated[i] || w.isIsolated[w.master] || isLost() {
+		return Result{HasFailed: true}
+	}
+	if action != Read {
+		if w.master != i || w.adapters[i].facts.Term != w.term {
+			return Result{HasFailed: true}
+		}
+		w.isMember[1-i] = action == Add
+	}
+
+	return Result{HasFailed: isLost(), Set: w.set(i)}
+}
+
+func (w *world) step(faultOneIn int) error {
+	w.now += stepTime
+	i := w.random.IntN(2)
+	h := w.hosts[i]
+	switch kind := w.random.IntN(16); {
+	case !w.isCalm && w.oneIn(faultOneIn):
+		w.fault(i)
+	case w.oneIn(20):
+		w.repair(i)
+	case !w.isCalm && w.oneIn(200):
+		w.now += PeerWait
+	case !h.isOn:
+	case kind < 7:
+		w.runAdapter(i)
+	case kind < 9:
+		w.refresh(i)
+	case kind < 11:
+		return w.runAgent(i)
+	case kind < 13:
+		if w.write(h) && !h.isComplete && !h.peer.isComplete {
+			return fmt.Errorf("n%d acknowledges a write on a copy that lacks another", i)
+		}
+	case kind < 14:
+		w.notice(h)
+	case kind < 15:
+		w.handshake()
+	case w.oneIn(2):
+		w.finishResync()
+	}
+
+	return nil
+}
+
+func (w *world) check() error {
+	for i, h := range w.hosts {
+		if w.isMember[i] && !h.isComplete && !h.isMarked && h.state == Consistent {
+			return fmt.Errorf("n%d is a member that lacks a write, and could be promoted", i)
+		}
+	}
+	if !w.hosts[0].isComplete && !w.hosts[1].isComplete {
+		return errors.New("no copy has every write")
+	}
+
+	return nil
+}
+
+func (w *world) isWhole() bool {
+	a, b := w.hosts[0], w.hosts[1]
+
+	return w.isReady && w.hosts[w.master].isMounted && w.isLinked && w.isMember == [2]bool{true, true} &&
+		a.Disk == UpToDate && b.Disk == UpToDate && a.isComplete && b.isComplete && !a.isMarked && !b.isMarked
+}
+
+// needsOperator reports whether both copies of the set are damaged, which the manual leaves to an operator.
+func (w *world) needsOperator() bool {
+	isDamaged := func(h *host) bool { return h.isMarked || h.state != Consistent }
+
+	return w.isMember == [2]bool{true, true} && isDamaged(w.hosts[0]) && isDamaged(w.hosts[1])
+}
+
+func (w *world) play() error {
+	faultOneIn := 20 << w.random.IntN(5)
+	for step := range faultySteps + calmSteps {
+		if w.isCalm = step >= faultySteps; w.isCalm && (w.isWhole() || w.needsOperator()) {
+			return nil
+		}
+		if err := w.step(faultOneIn); err != nil {
+			return err
+		}
+		if err := w.check(); err != nil {
+			return err
+		}
+	}
+
+	return errors.New("the copies are not in sync when the faults have ended")
+}
+
+func TestRandomHistories(t *testing.T) {
+	t.Parallel()
+	whole := 0
+	for seed := range *histories {
+		w := newWorld(seed, bug{})
+		if err := w.play(); err != nil {
+			w = newWorld(seed, bug{})
+			w.trace = &strings.Builder{}
+			_ = w.play()
+			t.Fatalf("%s\nseed %d: %v", w.trace, seed, err)
+		}
+		if w.isWhole() {
+			whole++
+		}
+	}
+	if t.Logf("%d of %d histories end in sync; in the others both members were damaged", whole, *histories); whole < *histories*8/10 {
+		t.Error("too few histories show the recovery")
+	}
+}
+
+func replace(from, to Action) bug {
+	return bug{action: func(action Action, _ *Facts) Action { return map[bool]Action{true: to, false: action}[action == from] }}
+}
+
+func TestPlantedBugsAreFound(t *testing.T) {
+	t.Parallel()
+	for name, planted := range map[string]bug{
+		"a failed removal counts": {result: func(a Action, r *Result, _ *Machine) { r.HasFailed = r.HasFailed && a != Remove }},
+		"the status proves a removal": {result: func(a Action, r *Result, m *Machine) {
+			r.HasFailed = r.HasFailed && (a != Remove || m.facts.Set.HasPeer)
+		}},
+		"a deposed primary resumes":    replace(Abandon, Resume),
+		"a frozen primary is kept":     replace(Abandon, Idle),
+		"a split brain stays":          replace(ConnectAndYield, Connect),
+		"an outdated copy is not used": replace(PromoteOutdated, PromoteAlone),
+		"the mark is ignored":          {facts: func(f *Facts) { f.IsMarked = f.Disk == Diskless }},
+		"the peer is added too early": {facts: func(f *Facts) {
+			f.PeerDisk = map[bool]Disk{true: UpToDate, false: f.PeerDisk}[f.IsPrimary && f.Link == LinkUp]
+		}},
+		"an incomplete copy is forced": {facts: func(f *Facts) { f.Disk = map[bool]Disk{true: Outdated, false: f.Disk}[f.Disk == Inconsistent] }, result: func(a Action, r *Result, m *Machine) { r.Set.HasPeer = r.Set.HasPeer && m.facts.Term == 0 }},
+		"a failed disk removes the peer": {action: func(a Action, f *Facts) Action {
+			return map[bool]Action{true: Remove, false: a}[a == Disconnect && f.IsPrimary && f.Disk == Diskless]
+		}, facts: func(f *Facts) { f.PeerDisk = map[bool]Disk{true: Diskless, false: f.PeerDisk}[f.Disk == Diskless] }},
+		"a promotion removes nobody": {action: func(a Action, f *Facts) Action {
+			return map[bool]Action{true: Idle, false: a}[a == Remove && !f.IsPrimary]
+		}},
+		"the status proves that an addition has failed": {action: func(a Action, f *Facts) Action {
+			return map[bool]Action{true: Idle, false: a}[a == Remove && !f.Set.HasPeer]
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for seed := range *histories {
+				if err := newWorld(seed, planted).play(); err != nil {
+					t.Logf("seed %d: %v", seed, err)
+
+					return
+				}
+			}
+			t.Errorf("not found in %d histories", *histories)
+		})
+	}
+}

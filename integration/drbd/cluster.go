@@ -93,8 +93,8 @@ func New(t lab.TB, config Config) *Cluster {
 	t.Helper()
 	c := Boot(t, config)
 	c.SetUp()
-	c.Witness.Run(t, "cssc", "service", "add", "--yes", WriterUnit)
-	c.StartWriter(250 * time.Millisecond)
+	c.AddWriterService()
+	c.StartWriter(250*time.Millisecond, c.Servers...)
 	c.Settle("at the beginning")
 
 	return c
@@ -108,6 +108,12 @@ func (c *Cluster) SetUp() {
 		Name, lab.DataDiskPath, Mount, first.Node.SecondAddress, second.Node.SecondAddress))
 	token := strings.TrimSpace(first.Run(c.t, "cssc-drbd token "+Name))
 	second.Run(c.t, fmt.Sprintf("cssc-drbd join %s --token %s", lab.DataDiskPath, token))
+}
+
+// AddWriterService makes the writer's service one of the master.
+func (c *Cluster) AddWriterService() {
+	c.t.Helper()
+	c.Witness.Run(c.t, "cssc", "service", "add", "--yes", WriterUnit)
 }
 
 // Switchover moves the master role.
@@ -180,11 +186,12 @@ func (c *Cluster) Settle(when string) (master *Server) {
 		if members, err := c.InSync(); len(members) != len(c.Servers) {
 			return errors.Join(fmt.Errorf("the set has %d members", len(members)), err)
 		}
-		if c.AwaitReplicated(when) != master || !c.Verify(when, master) {
-			return errors.New("the roles have changed")
+		c.AwaitWrites(when, nil)
+		if err = master.checkReplicated(); err == nil && !c.Verify(when, master) {
+			err = errors.New("the state has changed")
 		}
 
-		return nil
+		return err
 	})
 
 	return master

@@ -39,6 +39,8 @@ type Machines struct {
 	Servers []*Server
 	// Writer is nil before StartWriter.
 	Writer *Writer
+	// Files is the folder of the writer, from the root of the replicated file system.
+	Files string
 
 	t     lab.TB
 	mutex sync.Mutex
@@ -48,19 +50,32 @@ type Machines struct {
 // startMachines boots the first two nodes of the lab as servers, and does not wait for them.
 func startMachines(t lab.TB, l *lab.Lab, diskSize int) *Machines {
 	t.Helper()
-	m := &Machines{Lab: l, t: t}
+	m := &Machines{Lab: l, Files: "files", t: t}
 	l.HostAddress(t)
-	program := lab.BuildProgram(t, "./integration/cmd/filewriter")
 	for _, node := range l.Nodes()[:2] {
-		node.Copy(t, program, "/usr/bin/filewriter")
-		node.WriteFile(t, "/etc/systemd/system/"+WriterUnit,
-			"[Service]\nType=exec\nExecStart=/usr/bin/filewriter :"+writerPort+" "+Mount+"/"+filesName+"\n")
+		installWriter(t, node, Mount+"/"+m.Files)
 		disk := node.NewDataDisk(t, cmp.Or(diskSize, defaultDiskSize))
 		m.Servers = append(m.Servers, &Server{VM: node.StartVM(t, disk.Device()), Name: node.Name, Node: node, Disk: disk})
 	}
 	t.Cleanup(m.keepTimeline)
 
 	return m
+}
+
+func installWriter(t lab.TB, node *lab.Node, folder string) {
+	t.Helper()
+	node.Copy(t, lab.BuildProgram(t, "./integration/cmd/filewriter"), "/usr/bin/filewriter")
+	node.WriteFile(t, "/etc/systemd/system/"+WriterUnit, "[Service]\nType=exec\nExecStart=/usr/bin/filewriter :"+writerPort+" "+folder+"\n")
+}
+
+// StartClient starts a virtual machine without cssc and without a data disk. It has the writer's service for a folder, not yet started.
+func (m *Machines) StartClient(config lab.NodeConfig, folder string) *Server {
+	m.t.Helper()
+	node := m.Node(m.t, config)
+	installWriter(m.t, node, folder)
+	node.WriteFile(m.t, "/etc/systemd/system/nfs-server.service", "") // an empty unit is masked
+
+	return &Server{VM: node.StartVM(m.t), Name: node.Name, Node: node}
 }
 
 // Other returns the peer of a server.

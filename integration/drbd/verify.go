@@ -15,7 +15,10 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-const sector = 512
+const (
+	sector          = 512
+	replicatedState = "cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate"
+)
 
 // DRBD returns the kernel's state of the server's resource, such as "cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----".
 func (s *Server) DRBD() (string, error) {
@@ -24,17 +27,22 @@ func (s *Server) DRBD() (string, error) {
 	return strings.TrimSpace(text), err
 }
 
+func (s *Server) checkReplicated() error {
+	state, err := s.DRBD()
+	if !strings.HasPrefix(state, replicatedState) {
+		return errors.Join(fmt.Errorf("%s has %q", s.Name, state), err)
+	}
+
+	return nil
+}
+
 // AwaitReplicated waits until a server writes, and its kernel calls both disks up to date. It returns that server.
 func (m *Machines) AwaitReplicated(when string) (primary *Server) {
 	m.t.Helper()
 	m.Await("both disks up to date "+when, func() error {
 		primary = m.AwaitWrites(when, nil)
-		state, err := primary.DRBD()
-		if !strings.HasPrefix(state, "cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate") {
-			return errors.Join(fmt.Errorf("%s has %q", primary.Name, state), err)
-		}
 
-		return nil
+		return primary.checkReplicated()
 	})
 
 	return primary
@@ -45,7 +53,7 @@ func (m *Machines) AwaitReplicated(when string) (primary *Server) {
 // the disks were not connected and up to date meanwhile.
 func (m *Machines) Verify(when string, primary *Server) (isDone bool) {
 	m.t.Helper()
-	const replicated = "grep -q 'cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate' /proc/drbd\n"
+	const replicated = "grep -q '" + replicatedState + "' /proc/drbd\n"
 	var writes []Write
 	if m.Writer != nil {
 		writes = m.Writer.Since(time.Time{})
@@ -93,14 +101,14 @@ func (m *Machines) examine(content []byte, writes []Write) error {
 	if err = os.WriteFile(image, content, 0o600); err != nil {
 		return err
 	}
-	for _, argv := range [][]string{{"e2fsck", "-fn", image}, {"debugfs", "-R", "rdump /" + filesName + " " + folder, image}} {
+	for _, argv := range [][]string{{"e2fsck", "-fn", image}, {"debugfs", "-R", "rdump /" + m.Files + " " + folder, image}} {
 		if output, err := exec.CommandContext(context.Background(), argv[0], argv[1:]...).CombinedOutput(); err != nil {
 			return fmt.Errorf("%s: %w\n%s", argv[0], err, output)
 		}
 	}
 	var lost []Write
 	for _, write := range writes {
-		if text, _ := os.ReadFile(filepath.Join(folder, filesName, write.name())); string(text) != write.text() {
+		if text, _ := os.ReadFile(filepath.Join(folder, filepath.Base(m.Files), write.name())); string(text) != write.text() {
 			lost = append(lost, write)
 		}
 	}

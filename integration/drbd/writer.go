@@ -18,7 +18,6 @@ const (
 	// WriterUnit runs integration/cmd/filewriter on the disk.
 	WriterUnit = "filewriter.service"
 	writerPort = "7000"
-	filesName  = "files"
 )
 
 // Writer is a client on the host that has files written, and records which were acknowledged. It asks both servers all the time, at
@@ -45,12 +44,12 @@ func (w Write) text() string {
 	return strings.Repeat(fmt.Sprintf("%08d", w.Number), 1+int(w.Number*131%750))
 }
 
-// StartWriter starts the client, which ends with the test. It rests for the interval before each request.
-func (m *Machines) StartWriter(interval time.Duration) {
+// StartWriter starts the client, which ends with the test. It asks the machines, and rests for the interval before each request.
+func (m *Machines) StartWriter(interval time.Duration, machines ...*Server) {
 	m.Writer = &Writer{}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	for _, server := range m.Servers {
+	for _, server := range machines {
 		running.Go(func() {
 			for rest(ctx, interval) {
 				m.Writer.writeTo(ctx, server, interval)

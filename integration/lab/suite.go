@@ -123,7 +123,8 @@ func (e Extra) debianPackages() []string {
 	case WithDRBDNFS:
 		return append(WithDRBD.debianPackages(), "nfs-kernel-server")
 	case WithDRBDPacemaker:
-		return append(WithDRBD.debianPackages(), "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "psmisc", "fence-agents")
+		return append(WithDRBD.debianPackages(),
+			"pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "psmisc", "fence-agents", "ipmitool")
 	case WithPostfix:
 		return []string{"postfix"}
 	case WithPodman:

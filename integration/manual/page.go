@@ -26,7 +26,7 @@ type command struct {
 
 // runsOn reports whether the prompt of the command names the node.
 func (c command) runsOn(node *lab.Node) bool {
-	return c.node == "all" || c.node == node.Name || c.node == "both" && node.Name != "n3"
+	return c.node == "all" || c.node == node.Name || c.node == "both" && (node.Name == "n1" || node.Name == "n2")
 }
 
 // isRefused reports whether the documented output is an error of cssc.
@@ -63,7 +63,7 @@ func Block(t lab.TB, page, language string) string {
 // parseCommands returns the commands of the blocks that are marked as console. A prompt begins a
 // command, a here-document belongs to it, and all other lines are output.
 func parseCommands(page, text string) []command {
-	prompt := regexp.MustCompile(`^(n[0-9]+#|all#|both#|w#|` + client + `\$) (.*)$`)
+	prompt := regexp.MustCompile(`^(n[0-9]+#|all#|both#|w#|pc#|` + client + `\$) (.*)$`)
 	var all []command
 	inside, until, section, heading := false, "", "", ""
 	for number, line := range strings.Split(text, "\n") {

@@ -41,6 +41,7 @@ func clusterBenches() []clusterBench {
 		{"available", benchAvailable},
 		{"witness", benchWitness},
 		{"postgresql", benchPostgreSQL},
+		{"drbd", benchDRBD},
 		{"address", benchAddress},
 		{"service", benchService},
 		{"addresses", benchAddresses},

@@ -66,6 +66,7 @@ type options struct {
 	system, fault         string
 	nodes, trials         int
 	saturated, idleWindow time.Duration
+	lease                 time.Duration
 	all                   bool
 }
 
@@ -84,6 +85,7 @@ func parseOptions() options {
 	flag.IntVar(&choice.trials, "trials", 20, "clusters: how often each fault is tried")
 	flag.DurationVar(&choice.saturated, "saturated", 10*time.Minute, "clusters: how long all processors are kept busy")
 	flag.DurationVar(&choice.idleWindow, "idle", 30*time.Second, "clusters: how long agents are watched at idle")
+	flag.DurationVar(&choice.lease, "lease", 4*time.Second, "drbd: the lease of cssc; Corosync's token has 3.65 s")
 	flag.Parse()
 
 	return choice

@@ -47,6 +47,15 @@ func (n diskName) dropInPath() string   { return names.DRBDDropInPrefix + string
 // markPath exists from a failure of the disk until it has been compared with the peer's.
 func (n diskName) markPath() string { return names.DRBDStateDir + "/" + string(n) + ".failed" }
 
+// oldMarkPath is a mark that is being cleared, and still counts.
+func (n diskName) oldMarkPath() string { return n.markPath() + ".old" }
+
+func (n diskName) isMarked() bool { return mayExist(n.markPath()) || mayExist(n.oldMarkPath()) }
+
+func (n diskName) removeMarks() error {
+	return errors.Join(removeFile(n.markPath()), removeFile(n.oldMarkPath()))
+}
+
 // permitPath exists while DRBD may take the peer as fenced.
 func (n diskName) permitPath() string { return names.DRBDRunDir + "/" + string(n) + ".alone" }
 

@@ -112,7 +112,7 @@ func (r *resource) perform(ctx context.Context, action mirror.Action, mount stri
 	case mirror.Mark:
 		return writeFile(r.name.markPath(), "", publicMode)
 	case mirror.Unmark:
-		return removeFile(r.name.markPath())
+		return r.unmark()
 	case mirror.Attach:
 		return r.attach(ctx)
 	case mirror.Connect:
@@ -136,6 +136,18 @@ func (r *resource) perform(ctx context.Context, action mirror.Action, mount stri
 	default:
 		return fmt.Errorf("%v is no action of the kernel", action)
 	}
+}
+
+// unmark must not delete the mark of a new failure, which the kernel's handler saves at any time.
+func (r *resource) unmark() error {
+	if err := os.Rename(r.name.markPath(), r.name.oldMarkPath()); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	if kernel, err := readState(r.minor); err != nil || kernel.Disk != mirror.UpToDate {
+		return err
+	}
+
+	return removeFile(r.name.oldMarkPath())
 }
 
 // attach starts over, because a device that has lost its disk remembers which data it has exposed, and may refuse the disk.

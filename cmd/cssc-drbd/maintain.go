@@ -5,12 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	agentconfig "github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
+	"github.com/cssc-ha/cssc/internal/activeconfig"
+	"github.com/cssc-ha/cssc/internal/names"
 )
 
 // withDisk is withSession for a command whose first argument is a disk that is set up.
@@ -71,11 +75,8 @@ func (s *session) replace(ctx context.Context, c *config, r *resource, target *s
 	if err = writeFile(r.path(), withSafeSettings(c.Name, r.withStorage(target)), privateMode); err != nil {
 		return err
 	}
-	if err = target.initialize(ctx, c.Name, false); err != nil {
-		return err
-	}
 
-	return removeFile(c.Name.markPath())
+	return target.initialize(ctx, c.Name, false)
 }
 
 func growCommand() *cobra.Command {
@@ -122,7 +123,14 @@ func removeCommand() *cobra.Command {
 					return fmt.Errorf("%s is still in sync; remove the disk there first: %w", c.Peer, err)
 				}
 			}
-			err := execute(ctx, systemctl("stop", c.mountUnit()), systemctl("disable", "--now", c.Name.unit()),
+			cluster, err := activeconfig.Load(names.RunDir, names.ConfigDir)
+			if err == nil && slices.ContainsFunc(cluster.Services, func(s agentconfig.Service) bool { return s.Unit == c.mountUnit() }) {
+				err = execute(ctx, []string{"cssc", "service", "remove", "--yes", "--", c.mountUnit()}) // the master's link keeps it mounted
+			}
+			if err != nil {
+				return err
+			}
+			err = execute(ctx, systemctl("stop", c.mountUnit()), systemctl("disable", "--now", c.Name.unit()),
 				drbdsetup("down", c.Name.String()), systemctl("disable", c.mountUnit()))
 			if err != nil {
 				return err

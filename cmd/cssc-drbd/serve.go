@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,6 +27,9 @@ const (
 	idleInterval  = time.Second
 	auditInterval = 30 * time.Second
 	quitTimeout   = 10 * time.Second
+
+	// The peer relies on these parts of a report's state.
+	primaryState, damagedSuffix = "primary", ", incomplete"
 )
 
 func serveCommand() *cobra.Command {
@@ -138,7 +142,7 @@ func (s *supervisor) step(ctx context.Context) time.Duration {
 	}
 	action := s.machine.Next(time.Since(s.start), facts)
 	problem := s.problem(&facts)
-	s.publish(ctx, status.Node, kernel, problem)
+	s.publish(ctx, status.Node, kernel, facts.IsDamaged(), problem)
 	if isDone := facts.IsPrimary && facts.Disk == mirror.UpToDate && !facts.IsFrozen; call != nil && (isDone || s.machine.CannotPromote()) {
 		s.call.CompareAndSwap(call, nil)
 		s.agent.Done(ctx, *call, problem)
@@ -171,7 +175,7 @@ func (s *supervisor) fail(ctx context.Context, err error) {
 
 func (s *supervisor) observe(status *levels.Status) (mirror.Facts, state, error) {
 	facts := mirror.Facts{
-		View: viewOf(status, &s.config), CalledTerm: s.calledTerm, IsMarked: mayExist(s.config.Name.markPath()), IsUnsafe: *s.unsafe.Load() != "",
+		View: viewOf(status, &s.config), CalledTerm: s.calledTerm, IsMarked: s.config.Name.isMarked(), IsUnsafe: *s.unsafe.Load() != "",
 	}
 	kernel, err := readState(s.resource.minor)
 	if facts.Kernel = kernel.Kernel; err == nil && facts.IsPrimary && facts.Term == 0 {
@@ -191,7 +195,12 @@ func viewOf(status *levels.Status, c *config) mirror.View {
 	}
 	if replication := status.ReplicationOf(c.Name.component()); replication != nil {
 		view.Set = setOf(replication.Members(), status.Node, c.Peer)
-		view.IsPeerSetUp = slices.ContainsFunc(replication.Replicas, func(r levels.ReplicaView) bool { return r.Node == c.Peer && r.State != "" })
+		for _, replica := range replication.Replicas {
+			if replica.Node == c.Peer {
+				view.IsPeerSetUp, view.IsPeerDamaged = replica.State != "", strings.HasSuffix(replica.State, damagedSuffix)
+				view.IsPeerServing = strings.HasPrefix(replica.State, primaryState)
+			}
+		}
 	}
 
 	return view
@@ -288,8 +297,11 @@ func (s *supervisor) problem(f *mirror.Facts) string {
 	}
 }
 
-func (s *supervisor) publish(ctx context.Context, self levels.NodeID, kernel state, problem string) {
+func (s *supervisor) publish(ctx context.Context, self levels.NodeID, kernel state, isDamaged bool, problem string) {
 	row := levels.ReplicaReport{Node: self, LagBytes: levels.LagUnknown, State: kernel.describe(), Obstacle: *s.unsafe.Load()}
+	if isDamaged {
+		row.State += damagedSuffix
+	}
 	if s.machine.IsRefused() {
 		row.Obstacle = "DRBD keeps refusing the connection; for the reason, see: journalctl -k -g drbd"
 	}
@@ -297,16 +309,16 @@ func (s *supervisor) publish(ctx context.Context, self levels.NodeID, kernel sta
 		row.LagBytes = kernel.outOfSync
 	}
 	last := s.report.Swap(&replicated.Report{Problem: problem, Replicas: []levels.ReplicaReport{row}})
-	if problem != last.Problem {
+	if problem != last.Problem || len(last.Replicas) == 0 || row.State != last.Replicas[0].State {
 		notify(s.reported)
-		if problem != "" {
-			s.log.ErrorContext(ctx, "this node is unhealthy", "reason", problem)
-		}
+	}
+	if problem != last.Problem && problem != "" {
+		s.log.ErrorContext(ctx, "this node is unhealthy", "reason", problem)
 	}
 }
 
 func (s state) describe() string {
-	text := map[bool]string{true: "primary", false: "secondary"}[s.IsPrimary]
+	text := map[bool]string{true: primaryState, false: "secondary"}[s.IsPrimary]
 	switch {
 	case s.Disk == mirror.Diskless:
 		return text + ", no disk"

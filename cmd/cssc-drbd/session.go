@@ -105,6 +105,9 @@ func (s *session) install(ctx context.Context, c *config) error {
 	if err = s.client.Reload(ctx); err != nil {
 		return fmt.Errorf("reload the agent: %w", err)
 	}
+	if err = s.listMount(ctx, c); err != nil {
+		return err
+	}
 	if err = execute(ctx, systemctl("start", c.Name.unit())); err != nil {
 		return err
 	}
@@ -116,6 +119,23 @@ func (s *session) install(ctx context.Context, c *config) error {
 	}
 
 	return execute(ctx, systemctl("start", c.mountUnit()))
+}
+
+// listMount makes the mount a service of the cluster, as soon as both nodes have the unit. A master that boots with a failed disk then
+// hands over; the failure of any other unit would hold its init.
+func (s *session) listMount(ctx context.Context, c *config) error {
+	if s.isMaster() {
+		return nil
+	}
+	err := execute(ctx, []string{"cssc", "service", "add", "--yes", "--level", "0", "--", c.mountUnit()})
+	if err != nil && len(replicated.HostsOf(s.status)) > 2 {
+		say(s.command, "Warning: a master that boots with a failed disk will wait for an operator. To prevent that, copy %s to the other "+
+			"eligible nodes, reload systemd there, and repeat this command. The cause: %v", c.mountUnitPath(), err)
+
+		return nil
+	}
+
+	return err
 }
 
 // await shows the state of this node until it is in sync.
@@ -131,7 +151,7 @@ func (s *session) await(ctx context.Context, name diskName) error {
 		switch {
 		case own.Obstacle != "":
 			return errors.New(own.Obstacle)
-		case own.InSync && (isConnected || strings.HasPrefix(own.State, "primary")):
+		case own.InSync && (isConnected || strings.HasPrefix(own.State, primaryState)):
 			say(s.command, "%s is in sync.", own.Node)
 
 			return nil

@@ -146,7 +146,7 @@ func (s *session) create(ctx context.Context, d *newDisk) error {
 }
 
 func (d *newDisk) prepare(ctx context.Context, r *resource) error {
-	if err := cmp.Or(removeFile(d.Name.markPath()), d.initialize(ctx, d.Name, !d.mayFormat)); err != nil {
+	if err := d.initialize(ctx, d.Name, !d.mayFormat); err != nil {
 		return err
 	}
 	if err := r.attach(ctx); err != nil {
@@ -301,7 +301,7 @@ func (s *session) join(ctx context.Context, t *token, target *storage) error {
 		if _, err = define(ctx, t.Name, &t.link, target); err != nil {
 			return err
 		}
-		if err = cmp.Or(target.initialize(ctx, t.Name, false), removeFile(t.Name.markPath())); err != nil {
+		if err = target.initialize(ctx, t.Name, false); err != nil {
 			return err
 		}
 	}

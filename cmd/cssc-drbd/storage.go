@@ -183,8 +183,11 @@ func (s *storage) initialize(ctx context.Context, name diskName, keepsData bool)
 			return err
 		}
 	}
+	if err := execute(ctx, drbdadm("create-md", "--force", name.String())); err != nil {
+		return err
+	}
 
-	return execute(ctx, drbdadm("create-md", "--force", name.String()))
+	return name.removeMarks()
 }
 
 func wipe(path string) error {

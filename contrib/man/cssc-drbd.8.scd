@@ -115,10 +115,10 @@ After an I/O error, DRBD detaches the disk and continues with the other one. The
 leaves the in-sync set. The node attaches the disk again at intervals of up to a minute, and is healthy after a resync. If the disk is
 broken, use *replace*.
 
-A copy that has failed may lack writes, so it is not promoted until DRBD has compared it with the other one. If that one is lost for good or
-has failed too, choose the better copy and delete its mark:
+A copy that has failed may lack writes, so it is not promoted until DRBD has compared it with the other one. If that one is lost for good,
+delete the mark:
 
-	# *rm /var/lib/cssc-drbd/data.failed*
+	# *rm /var/lib/cssc-drbd/data.failed\**
 
 # EXIT STATUS
 
@@ -133,7 +133,7 @@ has failed too, choose the better copy and delete its mark:
 	The peer and the mount point, and the component for which each promotion waits.
 
 /etc/systemd/system/_DIRECTORY_.mount
-	The mount, such as srv-data.mount, which cssc-master-0.target wants.
+	The mount, such as srv-data.mount, which cssc-master-0.target wants. The second node also adds it as a service of the cluster.
 
 /var/lib/cssc-drbd/_NAME_.failed
 	The mark of a disk that has failed.

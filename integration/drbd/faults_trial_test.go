@@ -53,6 +53,8 @@ func TestTrialDRBDFaults(t *testing.T) {
 		{"GrownDevice", (*story).grownDevice},
 		{"StaleStandby", (*story).staleStandby},
 		{"Blackout", (*story).blackout},
+		{"BootWithoutDisk", (*story).bootWithoutDisk},
+		{"BothDisks", (*story).bothDisks},
 		{"SplitBrain", (*story).splitBrain},
 	} {
 		t.Run(each.name, func(*testing.T) { // the pair reports to the test that has started it
@@ -245,6 +247,33 @@ func (s *story) blackout() {
 	s.master.PowerOn(s.t)
 	s.standby.PowerOn(s.t)
 	s.Witness.Boot(s.t)
+}
+
+// bootWithoutDisk lets the node with the dead disk be the first to return from a blackout, so that it is elected.
+func (s *story) bootWithoutDisk() {
+	s.Witness.PowerCut(s.t)
+	s.standby.Kill()
+	s.master.Kill()
+	s.master.Disk.Fail()
+	s.master.PowerOn(s.t)
+	s.Witness.Boot(s.t)
+	s.master.Await(s.t, "journalctl -bq -u "+adapterUnit+" | grep 'has failed'")
+	s.standby.PowerOn(s.t)
+	s.AwaitWrites("from the node with a disk", s.standby)
+	s.master.Disk.Heal()
+}
+
+func (s *story) bothDisks() {
+	for _, server := range s.Servers {
+		server.Disk.Fail()
+	}
+	for _, server := range s.Servers {
+		server.Await(s.t, "test -e "+markPath)
+	}
+	s.master.Await(s.t, "! grep ro:Primary /proc/drbd")
+	for _, server := range s.Servers {
+		server.Disk.Heal()
+	}
 }
 
 // splitBrain lets both copies change. It comes last, because the writer has to forget what the operator has given up.

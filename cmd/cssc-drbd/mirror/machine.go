@@ -123,9 +123,10 @@ func (m *Machine) promote(f *Facts) Action {
 		case !m.set.HasSelf:
 			return Wait
 		case m.isComplete(f):
-		case f.Link == LinkOff && f.IsMarked != m.set.HasPeer:
-			// A copy that has failed must yield to a member. But as the only member it has nothing better than DRBD's comparison.
+		case f.Link == LinkOff && m.set.HasPeer && f.mayMeetMember():
 			return Connect
+		case f.Link == LinkOff && !m.set.HasPeer && f.IsMarked:
+			return Connect // the peer may have completed its resync, and taken writes that this disk has failed
 		default:
 			return Wait
 		}
@@ -154,13 +155,14 @@ func (m *Machine) isComplete(f *Facts) bool {
 	case f.Disk == Consistent:
 		return !m.set.HasPeer || m.now >= m.promotingSince+PeerWait
 	case f.Disk == Outdated:
-		return !m.set.HasPeer && f.Link == LinkOff
+		return !m.set.HasPeer && f.Link != LinkUp
 	default:
 		return f.Disk == UpToDate
 	}
 }
 
-// follow connects a secondary. A member waits for its removal, unless the master may be waiting for its copy.
+// follow connects a secondary. A member waits for its removal, unless the master may be waiting for its copy. A stale copy waits for a
+// primary, which DRBD never overwrites.
 func (m *Machine) follow(f *Facts) Action {
 	set := m.set
 	m.set = nil
@@ -169,9 +171,9 @@ func (m *Machine) follow(f *Facts) Action {
 		return Wait
 	case set == nil:
 		return Read
-	case set.HasPeer && !set.HasSelf:
+	case set.HasPeer && !set.HasSelf && (f.IsPeerServing || f.IsPeerDamaged):
 		return ConnectAndYield
-	case set.HasPeer && !f.IsMarked && !f.IsMasterReady:
+	case set.HasPeer && set.HasSelf && f.mayMeetMember() && !f.IsPeerServing:
 		return Connect
 	default:
 		return Wait
@@ -219,13 +221,9 @@ func (m *Machine) CannotPromote() bool {
 		return false
 	case m.now >= m.promotingSince+PromoteLimit:
 		return true
-	case f.Disk == Diskless:
-		return f.IsMarked && f.Set.HasPeer
-	case m.set == nil:
-		return false
-	case f.IsMarked:
-		return m.set.HasPeer || !m.set.HasSelf
+	case m.set != nil && !m.set.HasSelf:
+		return true
 	default:
-		return !m.set.HasSelf || f.Disk < Consistent && f.Link != LinkUp && !m.isComplete(f)
+		return f.IsDamaged() && f.Set.HasPeer && !f.IsPeerDamaged && f.Link != LinkUp
 	}
 }

@@ -152,6 +152,11 @@ func (p *pair) handshake() {
 			p.setDisk(h, h.Disk)
 		}
 	}
+	for _, h := range p.hosts {
+		if h.peer.Disk == Diskless && (a.IsPrimary || b.IsPrimary) {
+			p.branch(h)
+		}
+	}
 }
 
 func (p *pair) finishResync() {
@@ -181,7 +186,7 @@ func (p *pair) cutPower(h *host) {
 func (p *pair) perform(h *host, action Action) bool {
 	switch action {
 	case Mark, Unmark:
-		h.isMarked = action == Mark
+		h.isMarked = action == Mark || h.isMarked && h.Disk != UpToDate
 	case Attach:
 		if h.IsPrimary || h.isBroken {
 			return false

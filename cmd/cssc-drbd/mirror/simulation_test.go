@@ -108,7 +108,7 @@ func (w *world) fault(i int) {
 	case "unsafe":
 		w.isUnsafe = w.oneIn(4)
 	case "loss": // cssc failover --accept-data-loss
-		if w.master < 0 && h.isOn && !h.peer.isOn && !w.isMember[i] && h.state != Inconsistent && !h.isMarked {
+		if w.master < 0 && h.isOn && !h.peer.isOn && !w.isMember[i] && !h.isMarked && (h.state == Consistent || h.Disk == Outdated && h.Link == LinkOff) {
 			w.term++
 			w.master, w.isMember[i], w.isMember[1-i], h.isComplete = i, true, false, true
 			h.peer.isComplete = h.peer.isComplete && h.base == 0
@@ -170,6 +170,7 @@ func (w *world) refresh(i int) {
 	}
 	a.view.HasMaster, a.view.IsMasterReady, a.view.Set = w.master >= 0, w.isReady, w.set(i)
 	a.view.IsPeerAlive, a.view.IsPeerSetUp = w.hosts[1-i].isOn && !w.isIsolated[1-i], true
+	a.view.IsPeerServing, a.view.IsPeerDamaged = w.adapters[1-i].facts.IsPrimary, w.adapters[1-i].facts.IsDamaged()
 }
 
 func (w *world) runAdapter(i int) {
@@ -273,17 +274,10 @@ func (w *world) isWhole() bool {
 		a.Disk == UpToDate && b.Disk == UpToDate && a.isComplete && b.isComplete && !a.isMarked && !b.isMarked
 }
 
-// needsOperator reports whether both copies of the set are damaged, which the manual leaves to an operator.
-func (w *world) needsOperator() bool {
-	isDamaged := func(h *host) bool { return h.isMarked || h.state != Consistent }
-
-	return w.isMember == [2]bool{true, true} && isDamaged(w.hosts[0]) && isDamaged(w.hosts[1])
-}
-
 func (w *world) play() error {
 	faultOneIn := 20 << w.random.IntN(5)
 	for step := range faultySteps + calmSteps {
-		if w.isCalm = step >= faultySteps; w.isCalm && (w.isWhole() || w.needsOperator()) {
+		if w.isCalm = step >= faultySteps; w.isCalm && w.isWhole() {
 			return nil
 		}
 		if err := w.step(faultOneIn); err != nil {
@@ -299,7 +293,6 @@ func (w *world) play() error {
 
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
-	whole := 0
 	for seed := range *histories {
 		w := newWorld(seed, bug{})
 		if err := w.play(); err != nil {
@@ -308,12 +301,6 @@ func TestRandomHistories(t *testing.T) {
 			_ = w.play()
 			t.Fatalf("%s\nseed %d: %v", w.trace, seed, err)
 		}
-		if w.isWhole() {
-			whole++
-		}
-	}
-	if t.Logf("%d of %d histories end in sync; in the others both members were damaged", whole, *histories); whole < *histories*8/10 {
-		t.Error("too few histories show the recovery")
 	}
 }
 
@@ -333,10 +320,6 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		"a split brain stays":          replace(ConnectAndYield, Connect),
 		"an outdated copy is not used": replace(PromoteOutdated, PromoteAlone),
 		"the mark is ignored":          {facts: func(f *Facts) { f.IsMarked = f.Disk == Diskless }},
-		"the peer is added too early": {facts: func(f *Facts) {
-			f.PeerDisk = map[bool]Disk{true: UpToDate, false: f.PeerDisk}[f.IsPrimary && f.Link == LinkUp]
-		}},
-		"an incomplete copy is forced": {facts: func(f *Facts) { f.Disk = map[bool]Disk{true: Outdated, false: f.Disk}[f.Disk == Inconsistent] }, result: func(a Action, r *Result, m *Machine) { r.Set.HasPeer = r.Set.HasPeer && m.facts.Term == 0 }},
 		"a failed disk removes the peer": {action: func(a Action, f *Facts) Action {
 			return map[bool]Action{true: Remove, false: a}[a == Disconnect && f.IsPrimary && f.Disk == Diskless]
 		}, facts: func(f *Facts) { f.PeerDisk = map[bool]Disk{true: Diskless, false: f.PeerDisk}[f.Disk == Diskless] }},

@@ -55,6 +55,8 @@ type View struct {
 	IsPeerAlive              bool
 	// IsPeerSetUp means that the peer runs this program, and so would mount the file system as master.
 	IsPeerSetUp bool
+	// IsPeerServing and IsPeerDamaged are the peer's reports of Kernel.IsPrimary and Facts.IsDamaged.
+	IsPeerServing, IsPeerDamaged bool
 }
 
 // Facts are the input of a decision.
@@ -71,6 +73,15 @@ type Facts struct {
 	IsUnsafe bool
 }
 
+// IsDamaged reports whether the copy may lack writes although the node is a member, and no resync is repairing it.
+func (f *Facts) IsDamaged() bool {
+	return f.IsMarked || f.Link != LinkUp && (f.Disk == Inconsistent || f.Disk == Outdated)
+}
+
+// mayMeetMember reports whether DRBD may choose between this copy and that of another member. It could prefer a crashed primary whose
+// disk has failed, so such a copy stays away from a sound one.
+func (f *Facts) mayMeetMember() bool { return !f.IsMarked || f.IsPeerDamaged }
+
 // Action is one step.
 type Action uint8
 
@@ -79,7 +90,7 @@ const (
 	// Idle lasts until the facts change, and Wait only for a moment.
 	Idle Action = iota
 	Wait
-	// Mark and Unmark save Facts.IsMarked.
+	// Mark and Unmark save Facts.IsMarked. Unmark does nothing if the disk has failed again.
 	Mark
 	Unmark
 	// Attach sets the resource up anew, with the link off.

@@ -1,0 +1,47 @@
+package mirror
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// TestRulesOutsideTheModel covers what the simulation cannot tell from a harmless delay, or never does.
+func TestRulesOutsideTheModel(t *testing.T) {
+	t.Parallel()
+	both := Set{HasSelf: true, HasPeer: true}
+	master := View{Term: 2, HasMaster: true, IsMasterReady: true, Set: both, IsPeerAlive: true, IsPeerSetUp: true}
+	newPeer, noSet, lostPeer := master, master, master
+	newPeer.IsPeerSetUp, newPeer.Set.HasPeer, noSet.Set, lostPeer.IsPeerAlive = false, false, Set{}, false
+	connected := Kernel{Link: LinkUp, Disk: UpToDate, PeerDisk: UpToDate}
+	primary, underPrimary := connected, connected
+	primary.IsPrimary, underPrimary.IsPeerPrimary = true, true
+	for name, c := range map[string]struct {
+		facts Facts
+		// want are the first actions, and then the one after later.
+		want  []Action
+		later time.Duration
+	}{
+		"after a boot it waits for the other member": {Facts{Kernel: Kernel{Link: LinkWaiting, Disk: Consistent}, View: master}, []Action{Read, Wait, Disconnect}, PeerWait},
+		"a former master has time to demote":         {Facts{Kernel: underPrimary, View: master}, []Action{Wait, Disconnect}, DemoteWait},
+		"a lost master is cut off at once":           {Facts{Kernel: underPrimary, View: lostPeer}, []Action{Disconnect}, 0},
+		"nothing is promoted without a set":          {Facts{Kernel: connected, View: noSet}, []Action{Read, Wait, Wait}, time.Hour},
+		"a peer without the program is not added":    {Facts{Kernel: primary, View: newPeer}, []Action{Idle, Idle}, time.Hour},
+		"an unsafe setting removes the peer":         {Facts{Kernel: primary, View: master, IsUnsafe: true}, []Action{Remove, Idle}, 0},
+		"a member does not connect to a primary":     {Facts{Kernel: Kernel{Disk: Consistent}, View: View{HasMaster: true, Set: both, IsPeerServing: true}}, []Action{Read, Wait}, 0},
+	} {
+		var m Machine
+		var got []Action
+		for i := range c.want {
+			now := time.Minute
+			if i == len(c.want)-1 {
+				now += c.later
+			}
+			got = append(got, m.Next(now, c.facts))
+			m.Done(now, got[i], Result{Set: c.facts.Set})
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -79,9 +79,11 @@ func Boot(t lab.TB, config Config) *Cluster {
 	return c
 }
 
-// allowForEmulation gives the agent and the guard time, and leaves their sandboxes to the tests in containers.
+// allowForEmulation gives the agent and the guard time, and leaves their sandboxes to the tests in containers. Go's collector and its
+// preemption signals would take much of a slow CPU.
 func allowForEmulation(t lab.TB, node *lab.Node) {
 	t.Helper()
+	node.WriteFile(t, "/etc/systemd/system.conf.d/lab.conf", "[Manager]\nDefaultEnvironment=GOGC=400 GODEBUG=asyncpreemptoff=1\n")
 	for _, unit := range []string{"cssc-agent", "cssc-guard", "cssc-leave"} {
 		node.WriteFile(t, "/etc/systemd/system/"+unit+".service.d/lab.conf",
 			lab.NoSandbox+"TimeoutStartSec=10min\nWatchdogSec=1min\n")

@@ -48,6 +48,8 @@ type sequence struct {
 	// master is that of the beginning.
 	master *drbd.Server
 	paused []*drbd.Server
+	// damaged is the server whose disk has a fault, or nil.
+	damaged *drbd.Server
 	// operations run in the background, so that faults hit them.
 	operations sync.WaitGroup
 }
@@ -126,8 +128,8 @@ func (s *sequence) faults(server *drbd.Server) []fault {
 		{"cut from the peer on both links", func() { s.Disconnect(t, node, s.Other(server).Node) }},
 		{"replication link cut in one direction", func() { s.CutOn(t, lab.Second, node, s.Other(server).Node) }},
 		{"network healed", func() { s.Heal(t) }},
-		{"disk fails", server.Disk.Fail},
-		{"disk is full", server.Disk.Fill},
+		{"disk fails", func() { s.damage(server, server.Disk.Fail) }},
+		{"disk is full", func() { s.damage(server, server.Disk.Fill) }},
 		{"paused with its clocks", func() {
 			if s.isRunning(server) {
 				server.Pause(t)
@@ -137,6 +139,17 @@ func (s *sequence) faults(server *drbd.Server) []fault {
 		{"agent killed", func() { s.operate(server, "systemctl kill -s KILL cssc-agent.service") }},
 		{"cssc-drbd killed", func() { s.operate(server, "systemctl kill -s KILL cssc-drbd@"+drbd.Name+".service") }},
 	}
+}
+
+// damage spares the second disk, because the manual leaves the failure of both to the operator.
+func (s *sequence) damage(server *drbd.Server, fail func()) {
+	if s.damaged == s.Other(server) {
+		s.Logf("no, the other disk has a fault")
+
+		return
+	}
+	s.damaged = server
+	fail()
 }
 
 func (s *sequence) isRunning(server *drbd.Server) bool {

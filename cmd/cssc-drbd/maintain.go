@@ -130,13 +130,13 @@ func removeCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			err = execute(ctx, systemctl("stop", c.mountUnit()), systemctl("disable", "--now", c.Name.unit()),
-				drbdsetup("down", c.Name.String()), systemctl("disable", c.mountUnit()))
+			err = execute(ctx, systemctl("stop", c.mountUnit()), systemctl("stop", c.Name.unit()), drbdsetup("down", c.Name.String()),
+				systemctl("disable", "--no-reload", c.mountUnit(), c.Name.unit()))
 			if err != nil {
 				return err
 			}
 			err = errors.Join(removeFile(c.mountUnitPath()), removeFile(c.Name.dropInPath()), removeFile(c.Name.configPath()),
-				execute(ctx, systemctl("daemon-reload")), s.client.Reload(ctx))
+				s.client.Reload(ctx))
 			if err == nil && s.isMaster() {
 				err = s.client.DeleteInSync(ctx, c.Name.component(), s.status.Term)
 			}

@@ -93,7 +93,7 @@ func loadResource(ctx context.Context, name diskName) (*resource, error) {
 
 var (
 	attachPattern  = regexp.MustCompile(`(?m)^\S+ attach (\d+) (\S+)`)
-	connectPattern = regexp.MustCompile(`(?m)^\S+ connect \S+ ipv[46]:(\S+) ipv[46]:(\S+)`)
+	connectPattern = regexp.MustCompile(`(?m)^\S+ connect \S+ ipv[46]:(\S+)\sipv[46]:(\S+)`)
 	optionPattern  = regexp.MustCompile(` --([\w-]+)=((?:\\.|\S)*)`)
 	escapePattern  = regexp.MustCompile(`\\(.)`)
 )

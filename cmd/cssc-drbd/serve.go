@@ -142,7 +142,7 @@ func (s *supervisor) step(ctx context.Context) time.Duration {
 	}
 	action := s.machine.Next(time.Since(s.start), facts)
 	problem := s.problem(&facts)
-	s.publish(ctx, status.Node, kernel, facts.IsDamaged(), problem)
+	s.publish(ctx, status, kernel, facts.IsDamaged(), problem)
 	if isDone := facts.IsPrimary && facts.Disk == mirror.UpToDate && !facts.IsFrozen; call != nil && (isDone || s.machine.CannotPromote()) {
 		s.call.CompareAndSwap(call, nil)
 		s.agent.Done(ctx, *call, problem)
@@ -285,7 +285,7 @@ func (s *supervisor) problem(f *mirror.Facts) string {
 	case f.Disk == mirror.Diskless && (f.IsMarked || f.IsPrimary && f.Term != 0 || s.failure != "" && s.logged == mirror.Attach):
 		return "the disk " + s.resource.device + " has failed; see: cssc-drbd(8), journalctl -u " + s.config.Name.unit()
 	case f.IsMarked:
-		return "the disk " + s.resource.device + " has failed earlier, and is not yet in sync with " + string(s.config.Peer) + "; see: cssc-drbd(8)"
+		return "the disk " + s.resource.device + " has failed, and is not yet in sync with " + string(s.config.Peer) + "; see: cssc-drbd(8)"
 	case isStuck && !f.Set.HasSelf:
 		return "this node is not in the in-sync set " + s.config.Name.component() + "; see: cssc insync list"
 	case isStuck && f.Disk < mirror.Consistent:
@@ -297,18 +297,19 @@ func (s *supervisor) problem(f *mirror.Facts) string {
 	}
 }
 
-func (s *supervisor) publish(ctx context.Context, self levels.NodeID, kernel state, isDamaged bool, problem string) {
-	row := levels.ReplicaReport{Node: self, LagBytes: levels.LagUnknown, State: kernel.describe(), Obstacle: *s.unsafe.Load()}
+func (s *supervisor) publish(ctx context.Context, status *levels.Status, kernel state, isDamaged bool, problem string) {
+	row := levels.ReplicaReport{Node: status.Node, LagBytes: levels.LagUnknown, State: kernel.describe(), Obstacle: *s.unsafe.Load()}
 	if isDamaged {
 		row.State += damagedSuffix
 	}
 	if s.machine.IsRefused() {
 		row.Obstacle = "DRBD keeps refusing the connection; for the reason, see: journalctl -k -g drbd"
 	}
-	if !kernel.IsPrimary && kernel.Link == mirror.LinkUp && kernel.Disk != mirror.Diskless {
-		row.LagBytes = kernel.outOfSync
+	rows := []levels.ReplicaReport{row}
+	if _, hasPeer := replicated.HostsOf(status)[string(s.config.Peer)]; hasPeer && kernel.IsPrimary && kernel.Disk == mirror.UpToDate {
+		rows = append(rows, levels.ReplicaReport{Node: s.config.Peer, LagBytes: kernel.outOfSync})
 	}
-	last := s.report.Swap(&replicated.Report{Problem: problem, Replicas: []levels.ReplicaReport{row}})
+	last := s.report.Swap(&replicated.Report{Problem: problem, Replicas: rows})
 	if problem != last.Problem || len(last.Replicas) == 0 || row.State != last.Replicas[0].State {
 		notify(s.reported)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/replicated"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -99,7 +100,7 @@ func (s *session) install(ctx context.Context, c *config) error {
 	if err = c.save(r.minor); err != nil {
 		return err
 	}
-	if err = execute(ctx, systemctl("enable", c.mountUnit(), c.Name.unit())); err != nil {
+	if err = execute(ctx, systemctl("enable", "--no-reload", c.mountUnit(), c.Name.unit())); err != nil { // the agent reloads systemd
 		return err
 	}
 	if err = s.client.Reload(ctx); err != nil {
@@ -158,7 +159,7 @@ func (s *session) await(ctx context.Context, name diskName) error {
 		case isConnected:
 			connected = time.Now()
 		case time.Since(connected) > connectLimit:
-			return fmt.Errorf("DRBD does not connect, and keeps trying; check the firewall, and see: journalctl -u %s", name.unit())
+			return fmt.Errorf("DRBD does not connect, and keeps trying; check the firewall, and see: journalctl -u %s", shell.Quote(name.unit()))
 		}
 		if own.State != shown && own.State != "" {
 			shown = own.State

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/internal/replicated"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -49,7 +50,7 @@ func (s *session) token(ctx context.Context, c config) (string, error) {
 	t := token{config: c, link: link{r.minor, r.remote, r.local, r.options["cram-hmac-alg"], r.options["shared-secret"]}, Node: c.Peer}
 	t.Peer = s.status.Node
 	if t.Size, err = deviceSize(r.minor); err != nil || t.Size == 0 {
-		return "", errors.Join(fmt.Errorf("the disk %s is not attached; see: systemctl status %s", c.Name, c.Name.unit()), err)
+		return "", errors.Join(fmt.Errorf("the disk %s is not attached; see: systemctl status %s", c.Name, shell.Quote(c.Name.unit())), err)
 	}
 
 	return replicated.EncodeToken(t)

@@ -241,4 +241,4 @@ Find out why a boot took long, and what the agent logged before it was killed:
 # SEE ALSO
 
 *cssc*(1), *cssc-safety*(7), *cssc-guard*(8), *cssc-generator*(8), *cssc.toml*(5), *cssc-units*(7), *cssc-metrics*(7),
-*cssc-postgresql*(8), *org.cssc.Agent1*(5), *systemd.unit*(5)
+*cssc-postgresql*(8), *cssc-drbd*(8), *org.cssc.Agent1*(5), *systemd.unit*(5)

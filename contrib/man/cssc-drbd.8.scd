@@ -106,9 +106,6 @@ settings must stay:
 The file and the kernel are checked every 30 s. A node with another value shows it in *cssc status*, and is refused as the target of a
 switchover. As master it keeps serving, but removes the other node from the in-sync set.
 
-The handler fence-peer fails on purpose when the link is lost, which keeps the writes waiting until cssc-drbd resumes them. So the kernel's
-message "fence-peer helper broken, returned 1" is no fault.
-
 # A DISK THAT HAS FAILED
 
 After an I/O error, DRBD detaches the disk and continues with the other one. The node is then unhealthy: a master hands over, and a standby
@@ -122,7 +119,18 @@ delete the mark:
 
 # EXIT STATUS
 
-0 on success, 1 on failure, 2 for wrong usage.
+*0*
+	The command has succeeded, or systemd has stopped the program.
+
+*1*
+	The command has failed or was refused.
+
+*2*
+	The arguments are wrong.
+
+# ENVIRONMENT
+
+*PATH* must lead to *cssc*(1) and to the programs of drbd-utils, e2fsprogs and util-linux.
 
 # FILES
 
@@ -137,6 +145,21 @@ delete the mark:
 
 /var/lib/cssc-drbd/_NAME_.failed
 	The mark of a disk that has failed.
+
+# DIAGNOSTICS
+
+*journalctl -u 'cssc-drbd@\*'* shows each decision, and *journalctl -k -g drbd* the messages of DRBD.
+
+The handler fence-peer fails on purpose when the link is lost, which keeps the writes waiting until cssc-drbd resumes them. So the kernel's
+message "fence-peer helper broken, returned 1" is no fault.
+
+# EXAMPLES
+
+Replicate the file system on a logical volume of the master n1, over a direct cable to n2:
+
+	n1# *cssc-drbd setup www /dev/vg0/www --mount /srv/www --metadata /dev/vg0/www-meta \\*++
+*--address 203.0.113.1 --peer-address 203.0.113.2*++
+n1# *cssc-drbd token www | ssh n2 cssc-drbd join /dev/vg0/www --metadata /dev/vg0/www-meta*
 
 # SEE ALSO
 

@@ -16,7 +16,7 @@ import (
 
 // TestTrialDRBDPage types docs/drbd.md on a cluster that exists.
 func TestTrialDRBDPage(t *testing.T) {
-	c := drbd.Boot(t, drbd.Config{Extra: lab.WithDRBDMariaDB, DiskSize: 384 << 20})
+	c := drbd.Boot(t, drbd.Config{Extra: lab.WithDRBDMariaDB, DiskSize: 256 << 20})
 	r := manual.Open(t, c.Lab, "docs/drbd.md", "/dev/vdb", lab.DataDiskPath, "apt-get install -y mariadb-server", "systemctl cat mariadb")
 	r.SkipUntil("The disk")
 	r.TypeRest()
@@ -27,13 +27,19 @@ func TestTrialDRBDPage(t *testing.T) {
 // Goal: no command destroys data unasked, setup keeps a file system, and adopt takes over a resource of Pacemaker without a copy.
 // Method: the resource that is adopted is the one that setup has made, after remove and with a configuration as guides write it.
 func TestTrialDRBDExistingData(t *testing.T) {
-	const (
-		device = lab.DataDiskPath
-		setup  = "cssc-drbd setup data " + device + " --mount " + drbd.Mount
-		adopt  = "cssc-drbd adopt data --mount " + drbd.Mount
-		isKept = "grep precious " + drbd.Mount + "/file"
-	)
 	c := drbd.Boot(t, drbd.Config{})
+	keepFileSystem(t, c)
+	removeDisk(t, c)
+	adoptResource(t, c)
+}
+
+const (
+	device = lab.DataDiskPath
+	isKept = "grep precious " + drbd.Mount + "/file"
+)
+
+func keepFileSystem(t *testing.T, c *drbd.Cluster) {
+	const setup = "cssc-drbd setup data " + device + " --mount " + drbd.Mount
 	first, second := c.Servers[0], c.Servers[1]
 	refuse(t, first, setup, "add --format")
 	first.Run(t, "mkdir /tmp/d; echo precious >/tmp/d/file; mkfs.ext4 -q -d /tmp/d "+device+"; sync")
@@ -51,11 +57,19 @@ func TestTrialDRBDExistingData(t *testing.T) {
 		t.Fatal("a join that was refused has changed the disk")
 	}
 	second.Run(t, join+" --overwrite")
-	c.Logf("both nodes are set up")
+}
 
+func removeDisk(t *testing.T, c *drbd.Cluster) {
+	first, second := c.Servers[0], c.Servers[1]
 	refuse(t, first, "cssc-drbd remove data", "still in sync")
 	second.Run(t, "cssc-drbd remove data")
-	first.Await(t, "cssc-drbd remove data")
+	first.Await(t, "grep cs:WFConnection.*r--- /proc/drbd")
+	first.Run(t, "cssc-drbd remove data")
+}
+
+func adoptResource(t *testing.T, c *drbd.Cluster) {
+	const adopt = "cssc-drbd adopt data --mount " + drbd.Mount
+	first, second := c.Servers[0], c.Servers[1]
 	definition := fmt.Sprintf(`resource data {
   device /dev/drbd0; disk %s; meta-disk internal;
   net { protocol A; after-sb-1pri discard-secondary; ping-timeout 200; }

@@ -35,10 +35,18 @@ type story struct {
 // equal disks, a sound file system and every acknowledged file.
 func TestTrialDRBDFaults(t *testing.T) {
 	c := drbd.New(t, drbd.Config{})
-	for _, each := range []struct {
-		name string
-		play func(*story)
-	}{
+	for _, each := range plots() {
+		t.Run(each.name, func(*testing.T) { each.run(t, c) }) // the pair reports to the test that has started it
+	}
+}
+
+type plot struct {
+	name string
+	play func(*story)
+}
+
+func plots() []plot {
+	return []plot{
 		{"Switchover", (*story).switchover},
 		{"ReplicationLink", (*story).replicationLink},
 		{"ClusterLink", (*story).clusterLink},
@@ -56,15 +64,15 @@ func TestTrialDRBDFaults(t *testing.T) {
 		{"BootWithoutDisk", (*story).bootWithoutDisk},
 		{"BothDisks", (*story).bothDisks},
 		{"SplitBrain", (*story).splitBrain},
-	} {
-		t.Run(each.name, func(*testing.T) { // the pair reports to the test that has started it
-			master, begin := c.AwaitRoles("before "+each.name), time.Now()
-			c.Logf("%s, with %s as master", each.name, master.Name)
-			each.play(&story{c, t, master, c.Other(master)})
-			c.Settle("after " + each.name)
-			c.Logf("%s has passed; the longest pause was %v", each.name, c.Writer.LongestPause(begin).Round(time.Second))
-		})
 	}
+}
+
+func (p plot) run(t *testing.T, c *drbd.Cluster) {
+	master, begin := c.AwaitRoles("before "+p.name), time.Now()
+	c.Logf("%s, with %s as master", p.name, master.Name)
+	p.play(&story{c, t, master, c.Other(master)})
+	c.Settle("after " + p.name)
+	c.Logf("%s has passed; the longest pause was %v", p.name, c.Writer.LongestPause(begin).Round(time.Second))
 }
 
 func (s *story) awaitAlone(server *drbd.Server) {

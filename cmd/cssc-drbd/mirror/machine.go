@@ -201,6 +201,8 @@ func (m *Machine) Done(now time.Duration, action Action, result Result) {
 			now += refusedPause
 		}
 		m.notBefore[Connect] = now + repeatPause
+	case PromoteAlone:
+		m.notBefore[Connect] = now + repeatPause // clients wait for the mount and the services
 	case Attach:
 		if !result.HasFailed && !m.facts.IsMarked {
 			m.attachPause = 0

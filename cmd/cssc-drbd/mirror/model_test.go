@@ -111,7 +111,7 @@ func source(a, b *host) (from *host, isAccepted bool) {
 	case a.Disk == Inconsistent || b.Disk == Inconsistent:
 		return either(func(h *host) bool { return h.Disk != Inconsistent }), true
 	case a.generation == b.generation:
-		if !(a.wasPrimary && a.isNew) && !(b.wasPrimary && b.isNew) {
+		if hasCrashed := a.wasPrimary && a.isNew || b.wasPrimary && b.isNew; !hasCrashed {
 			return nil, true
 		}
 		if a.IsPrimary || b.IsPrimary {

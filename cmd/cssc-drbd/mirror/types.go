@@ -117,6 +117,7 @@ const (
 	actionCount
 )
 
+// String describes the action for the log.
 func (a Action) String() string {
 	return [actionCount]string{
 		"idle", "wait", "mark the disk as failed", "clear the mark of the failed disk", "attach the disk", "connect",

@@ -37,6 +37,8 @@ type Config struct {
 	// Lease replaces CSSC_LEASE or 20 s, and DiskSize 64 MiB.
 	Lease    time.Duration
 	DiskSize int
+	// HasWriterService configures the writer's service from the start, which spares each server two reloads of systemd.
+	HasWriterService bool
 	// Prepare is called for each server before its first boot.
 	Prepare func(node *lab.Node)
 }
@@ -54,10 +56,14 @@ func Boot(t lab.TB, config Config) *Cluster {
 	t.Helper()
 	chosen, _ := time.ParseDuration(os.Getenv("CSSC_LEASE")) // 0 without the variable
 	lease := cmp.Or(config.Lease, chosen, defaultLease)
+	more := fewLevels
+	if config.HasWriterService {
+		more += fmt.Sprintf("[[service]]\nunit = %q\n", WriterUnit)
+	}
 	nodes := lab.NewCluster(t, lab.ClusterConfig{
 		Size: 3, Witnesses: []string{"n3"}, Suite: cmp.Or(config.Suite, lab.Bookworm), Extra: cmp.Or(config.Extra, lab.WithDRBD),
 		SecondNetwork: lab.IPv4, Mastership: fmt.Sprintf("lease = %q\nflap_limit = 0\n", lease),
-		More: fewLevels,
+		More: more,
 	})
 	c := &Cluster{Witness: nodes.Member(t, "n3"), Lease: lease}
 	for _, node := range nodes.Members() {
@@ -93,9 +99,9 @@ func allowForEmulation(t lab.TB, node *lab.Node) {
 // New returns a cluster with a replicated disk that is in sync, and a writer on it.
 func New(t lab.TB, config Config) *Cluster {
 	t.Helper()
+	config.HasWriterService = true
 	c := Boot(t, config)
 	c.SetUp()
-	c.AddWriterService()
 	c.StartWriter(250*time.Millisecond, c.Servers...)
 	c.Settle("at the beginning")
 
@@ -110,12 +116,6 @@ func (c *Cluster) SetUp() {
 		Name, lab.DataDiskPath, Mount, first.Node.SecondAddress, second.Node.SecondAddress))
 	token := strings.TrimSpace(first.Run(c.t, "cssc-drbd token "+Name))
 	second.Run(c.t, fmt.Sprintf("cssc-drbd join %s --token %s", lab.DataDiskPath, token))
-}
-
-// AddWriterService makes the writer's service one of the master.
-func (c *Cluster) AddWriterService() {
-	c.t.Helper()
-	c.Witness.Run(c.t, "cssc", "service", "add", "--yes", WriterUnit)
 }
 
 // Switchover moves the master role.

@@ -37,9 +37,8 @@ func benchDRBD(ctx context.Context, choice options) error {
 		return fmt.Errorf("with Pacemaker: %w", err)
 	}
 	own, err := measureDiskPauses(ctx, trials, func(t lab.TB) (*drbd.Machines, replicatedDisk) {
-		c := drbd.Boot(t, drbd.Config{Lease: choice.lease})
+		c := drbd.Boot(t, drbd.Config{Lease: choice.lease, HasWriterService: true})
 		c.SetUp()
-		c.AddWriterService()
 
 		return c.Machines, c
 	})

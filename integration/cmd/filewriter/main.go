@@ -20,7 +20,6 @@ func main() {
 	}
 	folder := os.Args[2]
 	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp", os.Args[1])
-	err = errors.Join(err, os.MkdirAll(folder, 0o755), syncFolder(filepath.Dir(folder)))
 	for err == nil {
 		var conn net.Conn
 		if conn, err = listener.Accept(); err == nil {
@@ -30,8 +29,11 @@ func main() {
 	log.Fatal(err)
 }
 
-// serve ends the process if a write fails, as a database does.
+// serve ends the process if a write fails, as a database does. Nothing touches the folder before the first connection.
 func serve(conn net.Conn, folder string) {
+	if err := errors.Join(os.MkdirAll(folder, 0o755), syncFolder(filepath.Dir(folder))); err != nil {
+		log.Fatal(err)
+	}
 	for lines := bufio.NewScanner(conn); lines.Scan(); {
 		name, text, _ := strings.Cut(lines.Text(), " ")
 		if err := write(filepath.Join(folder, name), text); err != nil {

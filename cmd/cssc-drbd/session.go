@@ -115,11 +115,12 @@ func (s *session) install(ctx context.Context, c *config) error {
 	if err = s.await(ctx, c.Name); err != nil || !s.isMaster() {
 		return err
 	}
-	if err = s.client.Sync(ctx); err != nil {
-		return fmt.Errorf("start %s: %w; try again", c.mountUnit(), err)
+	if err = execute(ctx, systemctl("start", c.mountUnit())); err != nil {
+		return err
 	}
+	_ = s.client.Sync(ctx) // else the agent finds the new member at its next resync
 
-	return execute(ctx, systemctl("start", c.mountUnit()))
+	return nil
 }
 
 // listMount makes the mount a service of the cluster, as soon as both nodes have the unit. A master that boots with a failed disk then

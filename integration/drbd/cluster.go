@@ -39,6 +39,8 @@ type Config struct {
 	DiskSize int
 	// HasWriterService configures the writer's service from the start, which spares each server two reloads of systemd.
 	HasWriterService bool
+	// More has further tables of cssc.toml.
+	More string
 	// Prepare is called for each server before its first boot.
 	Prepare func(node *lab.Node)
 }
@@ -56,7 +58,7 @@ func Boot(t lab.TB, config Config) *Cluster {
 	t.Helper()
 	chosen, _ := time.ParseDuration(os.Getenv("CSSC_LEASE")) // 0 without the variable
 	lease := cmp.Or(config.Lease, chosen, defaultLease)
-	more := fewLevels
+	more := fewLevels + config.More
 	if config.HasWriterService {
 		more += fmt.Sprintf("[[service]]\nunit = %q\n", WriterUnit)
 	}

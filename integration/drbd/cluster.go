@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	// Name is that of the disk which SetUp makes, and Set that of its in-sync set.
+	// Name is that of the disk which SetUp makes.
 	Name = "data"
-	Set  = "drbd-" + Name
+	// Set is its in-sync set.
+	Set = "drbd-" + Name
 
 	// defaultLease is one that an emulated machine keeps on a busy host.
 	defaultLease = 20 * time.Second

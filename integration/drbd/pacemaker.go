@@ -123,9 +123,9 @@ func NewPacemaker(t lab.TB) *Pacemaker {
 	}
 	p.Servers[0].Run(t, "drbdsetup wait-connect 0; drbdadm new-current-uuid --clear-bitmap data/0\n"+
 		"drbdadm primary data; mkfs.ext4 -q /dev/drbd0; udevadm settle; drbdadm secondary data")
-	p.voter.WriteFile(t, "/root/cib.xml", fmt.Sprintf(pacemakerConfig, &boards))
+	p.voter.WriteFile(t, "/run/cib.xml", fmt.Sprintf(pacemakerConfig, &boards))
 	p.awaitIdle("before the configuration")
-	p.voter.Run(t, "cibadmin", "--replace", "--scope", "configuration", "--xml-file", "/root/cib.xml")
+	p.voter.Run(t, "cibadmin", "--replace", "--scope", "configuration", "--xml-file", "/run/cib.xml")
 
 	return p
 }

@@ -82,7 +82,7 @@ func (e Extra) debianPackages() []string {
 	switch e {
 	case WithPolkit:
 		return []string{"polkitd"}
-	case WithHAProxy, WithKeepalived:
+	case WithHAProxy, WithKeepalived, WithPostfix:
 		return []string{strings.TrimPrefix(string(e), "with-")}
 	case WithPython:
 		return []string{"python3-dbus", "python3-gi"}
@@ -116,17 +116,11 @@ func (e Extra) debianPackages() []string {
 		return []string{"nginx", "keepalived", "curl"}
 	case WithNginxPacemaker:
 		return []string{"nginx", "pacemaker", "pacemaker-cli-utils", "corosync", "pcs", "resource-agents", "kmod", "psmisc"}
-	case WithDRBD:
-		return []string{"drbd-utils", "e2fsprogs", "kmod"}
-	case WithDRBDMariaDB:
-		return append(WithDRBD.debianPackages(), "mariadb-server")
-	case WithDRBDNFS:
-		return append(WithDRBD.debianPackages(), "nfs-kernel-server")
-	case WithDRBDPacemaker:
-		return append(WithDRBD.debianPackages(),
-			"pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "psmisc", "fence-agents", "ipmitool")
-	case WithPostfix:
-		return []string{"postfix"}
+	case WithDRBD, WithDRBDMariaDB, WithDRBDNFS, WithDRBDPacemaker:
+		return append([]string{"drbd-utils", "e2fsprogs", "kmod"}, map[Extra][]string{
+			WithDRBDMariaDB: {"mariadb-server"}, WithDRBDNFS: {"nfs-kernel-server"},
+			WithDRBDPacemaker: {"pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "psmisc", "fence-agents", "ipmitool"},
+		}[e]...)
 	case WithPodman:
 		return []string{"podman", "crun", "busybox-static"}
 	case WithShells:

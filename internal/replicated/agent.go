@@ -25,6 +25,8 @@ type Service struct {
 	// Component names the registrations and the in-sync set. Units are those in which the adapter runs.
 	Component string
 	Units     []string
+	// HasReaders means that standbys serve readers. Otherwise Report.Standby is not sent, by which they would count as stale.
+	HasReaders bool
 	// OnStatus gets each status that is read, in order.
 	OnStatus func(*levels.Status)
 	// OnCall gets a call after a status that is at least as new. The adapter answers it with [Agent.Done].

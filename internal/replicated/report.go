@@ -20,7 +20,7 @@ type Report struct {
 func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-chan struct{}) {
 	for reported := ""; ctx.Err() == nil; {
 		r := newest()
-		_ = a.client.ReportStandby(ctx, a.service.Component, r.Standby) // else the last one expires
+		a.reportStandby(ctx, r.Standby)
 		var problem error
 		if r.Problem != "" {
 			problem = errors.New(r.Problem)
@@ -41,6 +41,12 @@ func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-cha
 func (a *Agent) WithdrawReport(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()
-	_ = errors.Join( // else they expire
-		a.client.ReportStandby(ctx, a.service.Component, levels.StandbyReport{}), a.client.ReportReplicas(ctx, a.service.Component))
+	a.reportStandby(ctx, levels.StandbyReport{})
+	_ = a.client.ReportReplicas(ctx, a.service.Component) // else it expires
+}
+
+func (a *Agent) reportStandby(ctx context.Context, report levels.StandbyReport) {
+	if a.service.HasReaders {
+		_ = a.client.ReportStandby(ctx, a.service.Component, report) // else the last one expires
+	}
 }

@@ -118,7 +118,7 @@ func (m *Machine) lead(f *Facts) Action {
 func (m *Machine) promote(f *Facts) Action {
 	if f.Disk != UpToDate || f.IsMarked || !f.Set.HasSelf {
 		switch {
-		case m.set == nil:
+		case m.set == nil, !m.set.HasSelf && f.Set.HasSelf:
 			return Read
 		case !m.set.HasSelf:
 			return Wait

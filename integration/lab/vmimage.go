@@ -35,7 +35,7 @@ func prepareKernel(ctx context.Context, suite string) (string, error) {
 		}
 
 		// udev is only there for the units and links of disks.
-		return command(ctx, "chroot", into, "sh", "-ec", "cd /usr/lib/udev; rm -r hwdb* ../systemd/network ../tmpfiles.d/static-nodes*; "+
+		return command(ctx, "chroot", into, "sh", "-ec", "cd /usr/lib/udev; rm -rf hwdb* ../systemd/network ../tmpfiles.d/static-nodes*; "+
 			"find rules.d -type f ! -name 60-persistent-storage.rules ! -name 60-block.rules ! -name 99-systemd.rules -delete")
 	})
 }

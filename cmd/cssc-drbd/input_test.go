@@ -74,6 +74,7 @@ resource r0 {
     }
     handlers {
         fence-peer       /usr/lib/drbd/crm-fence-peer.sh;
+        pri-on-incon-degr /usr/lib/drbd/notify-emergency-reboot.sh;
         after-resync-target /usr/lib/drbd/crm-unfence-peer.sh;
     }
 }
@@ -97,7 +98,7 @@ func TestResourceIsMadeSafe(t *testing.T) {
 		t.Errorf("the inherited protocol gives %q", got)
 	}
 	text := withSafeSettings("r0", r.withStorage(&storage{device: "/dev/new"}))
-	if got := unsafeSetting(safeSettings("r0"), statements(text)); got != "" || strings.Contains(text, "crm-") || strings.Count(text, "net {") != 1 {
+	if got := unsafeSetting(safeSettings("r0"), statements(text)); got != "" || strings.Contains(text, "/usr/lib/drbd") || strings.Count(text, "net {") != 1 {
 		t.Errorf("%q in\n%s", got, text)
 	}
 	if strings.Contains(text, "/dev/vd") || !strings.Contains(text, `"/dev/new"`) || !strings.Contains(text, "/dev/sdb") || !strings.Contains(text, "a&b") {

@@ -159,7 +159,8 @@ func withSafeSettings(name diskName, text string) string {
 	for line := range strings.Lines(text) {
 		values := statements(line)
 		isReplaced := slices.ContainsFunc(safeSettings(name), func(s setting) bool { _, has := values[s.name]; return has })
-		if isReplaced || strings.Contains(line, "/crm-") || strings.HasPrefix(line, "#") || line == "\n" {
+		isUnwanted := strings.Contains(line, "/crm-") || values["pri-on-incon-degr"] != "" // abandon calls it, and it usually reboots
+		if isReplaced || isUnwanted || strings.HasPrefix(line, "#") || line == "\n" {
 			continue
 		}
 		if line == "}\n" {

@@ -44,8 +44,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 *adopt*
 	Lets the cluster run an existing resource, without a new copy. Stop the other cluster manager, and leave the resource up. Run it first
 	on the master, whose copy must be UpToDate, and primary or connected. Then run it on the other node. The resource must have one
-	volume, protocol C, one primary and a file of its own. That file gets the settings below, and loses its comments and Pacemaker's
-	handlers; the old one is kept with the suffix .before-cssc.
+	volume, protocol C, one primary and a file of its own. That file gets the settings below, and loses its comments, Pacemaker's
+	handlers and pri-on-incon-degr; the old one is kept with the suffix .before-cssc.
 
 *replace*
 	Makes a new copy on _DEVICE_, and waits until it is in sync. The node must not be the master. It changes nothing before the master has

@@ -162,7 +162,7 @@ func rules() map[string]rule {
 		}},
 		"cmd/cssc/importer": {imports: []string{"agent/config", "internal/tomltext", "toml"}},
 
-		"cmd/cssc/importer/pacemaker": {imports: []string{"levels", "agent/config", "cmd/cssc/importer"}},
+		"cmd/cssc/importer/pacemaker": {imports: []string{"levels", "agent/config", "cmd/cssc/importer", "go-systemd"}},
 
 		"cmd/cssc/importer/keepalived": {imports: []string{"agent/config", "cmd/cssc/importer", "internal/routing", "internal/textfile"}},
 

@@ -130,7 +130,7 @@ func (t *translation) omitIfDependent(p *primitive) bool {
 	}
 	for _, other := range p.prerequisites() {
 		switch {
-		case !other.isOmitted || other.kind == kindCheck || other.kind == kindFence:
+		case !other.isOmitted || other.isAdopted || other.kind == kindCheck || other.kind == kindFence:
 		case other.isStopped:
 			p.isStopped = true
 			t.omitf(importer.Differs, p, "it needs %.80q, which is disabled", other.id)
@@ -159,6 +159,9 @@ func (t *translation) startOrder() []*primitive {
 	pending := slices.Concat(t.running(roleAll), t.running(roleMaster), t.running(roleVice))
 	for _, p := range pending {
 		p.after = slices.DeleteFunc(p.after, func(first *primitive) bool {
+			if first.isAdopted {
+				p.level = max(p.level, 1)
+			}
 			isForeign := first.role != p.role && first.role != roleAll
 			if isForeign && slices.Contains(pending, first) {
 				t.notef(importer.Differs, p.element, "%.80s does not wait for %.80s, which has another role", p.id, first.id)

@@ -59,6 +59,8 @@ type primitive struct {
 	role                   string
 	// isOmitted means that a finding has said why there is no entry.
 	isOmitted bool
+	// isAdopted means that cssc-drbd provides it at level 0 instead.
+	isAdopted bool
 	// after start before this one. It cannot run without those in needs.
 	after, needs []*primitive
 	// leader is another primitive that runs on the same node, or nil; see group.

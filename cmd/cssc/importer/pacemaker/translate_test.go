@@ -198,7 +198,7 @@ func TestLossesSayWhatToDoInstead(t *testing.T) {
 		{
 			"no service without its DRBD", cib(wrap("master", "m", primitive("r0", "ocf:linbit:drbd"))+wrap("group", "g",
 				primitive("fs", "ocf:heartbeat:Filesystem", "device=/dev/drbd0"), address("ip", "192.0.2.9"), unit("db")), "", ""),
-			[]string{"does not promote DRBD", `"db" (systemd:db) is left out: it needs "fs"`, "![[service]]\n", "![[resource]]\n"},
+			[]string{"see adopt in cssc-drbd(8)", `"db" (systemd:db) is left out: it needs "fs"`, "![[service]]\n", "![[resource]]\n"},
 		},
 		{
 			"a disabled resource", cib(wrap("group", "g", pairs("meta_attributes", "target-role=Stopped"), unit("a")), "", ""),

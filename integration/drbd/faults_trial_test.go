@@ -107,8 +107,9 @@ func (s *story) awaitReport(server *drbd.Server, text string) {
 
 func (s *story) refuseSwitchover() {
 	s.t.Helper()
-	if _, _, err := s.Witness.Exec("cssc", "switchover", "--yes", "--force", "--to", s.standby.Name); err == nil {
-		s.t.Fatalf("a switchover to %s, which is not in sync, has succeeded", s.standby.Name)
+	output, status, err := s.Witness.Exec("cssc", "switchover", "--yes", "--force", "--to", s.standby.Name)
+	if err != nil || status != 4 {
+		s.t.Fatalf("a switchover to %s, which is not in sync: status %d, %v, want a refusal\n%s", s.standby.Name, status, err, output)
 	}
 }
 

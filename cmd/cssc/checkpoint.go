@@ -50,9 +50,10 @@ func (a *app) checkpointCommand() *cobra.Command {
 
 func (a *app) checkpointGetCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:     "get COMPONENT",
-		Short:   "Print the newest checkpoint of a service",
-		Long:    "Print the newest checkpoint of a service, or nothing if it has none. This works on every node,\nand the master confirms the answer.",
+		Use:   "get COMPONENT",
+		Short: "Print the newest checkpoint of a service",
+		Long: "Print the newest checkpoint of a service, or nothing if it has none. This works on every node,\n" +
+			"and the master confirms the answer.",
 		Example: "  cssc checkpoint get scheduler >state",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, err := ask(cmd.Context(), a, callTimeout, func(ctx context.Context, agent *connection) (levels.Checkpoint, error) {

@@ -25,15 +25,15 @@ func TestEditLeavesDropInsAlone(t *testing.T) {
 	}
 	ip := netip.MustParseAddr("192.0.2.100")
 	add := func(role string) Edit {
-		e := addressEdit("address add", ip)
-		e.change = (&addressOptions{ip: ip, bits: 24, role: role}).put
+		e, options := addressEdit("address add", []netip.Addr{ip}), addressOptions{ip: ip, bits: 24, role: role}
+		e.change = func(text *tomltext.Document, _ []int) error { return options.put(text) }
 
 		return e
 	}
 	if text, err := add("master").Apply("# agreed\n", ReadDropIns(dir)); err != nil || text.String() != "# agreed\n" {
 		t.Errorf("adding what the drop-in has: %q, %v; want no change", text, err)
 	}
-	for _, e := range []Edit{add("vice"), addressEdit("address remove", ip)} {
+	for _, e := range []Edit{add("vice"), addressEdit("address remove", []netip.Addr{ip})} {
 		_, err := e.Apply("", ReadDropIns(dir))
 		if code, _ := cli.Classify(err); code != cli.Refused || !strings.Contains(err.Error(), path) {
 			t.Errorf("%s: %v; want a refusal that names the drop-in", e.Action, err)

@@ -164,7 +164,7 @@ func rules() map[string]rule {
 
 		"cmd/cssc/importer/pacemaker": {imports: []string{"levels", "agent/config", "cmd/cssc/importer", "go-systemd"}},
 
-		"cmd/cssc/importer/keepalived": {imports: []string{"agent/config", "cmd/cssc/importer", "internal/routing", "internal/textfile"}},
+		"cmd/cssc/importer/keepalived": {imports: []string{"agent/config", "cmd/cssc/importer", "internal/addressunit", "internal/routing", "internal/textfile"}},
 
 		"cmd/cssc/hooks":   {imports: []string{"levels", "agent/config"}},
 		"cmd/cssc/bundle":  {imports: []string{}},

@@ -188,4 +188,6 @@ func TestTrialPacemakerReturnsAfterFailedMove(t *testing.T) {
 }
 
 // withoutVersion removes the version of the DC, which may be another node after a restart.
-func withoutVersion(cib string) string { return regexp.MustCompile(`.*"dc-version".*`).ReplaceAllString(cib, "") }
+func withoutVersion(cib string) string {
+	return regexp.MustCompile(`.*"dc-version".*`).ReplaceAllString(cib, "")
+}

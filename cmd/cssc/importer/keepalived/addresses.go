@@ -2,14 +2,22 @@ package keepalived
 
 import (
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/importer"
+	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/routing"
 )
+
+// movedAtOnce is the number of addresses that the default limits.arp_rate does not delay.
+const movedAtOnce = 5
+
+var pacingPattern = regexp.MustCompile(`(?m)^[^#!\n]*(garp|gna)_interval\s+[0-9.]*[1-9]`)
 
 // placement has the options of an [[address]].
 type placement struct{ device, label, mac string }
@@ -25,6 +33,21 @@ func (t *translation) writeAddresses() {
 			t.Notef(importer.Differs, r.vmac.Place, "the virtual MAC is the same, but its interface gets another name; check firewall rules")
 		}
 	}
+	if len(seen) > movedAtOnce && len(t.routers) > 0 && t.base.Config.Limits.ARPRate == 0 {
+		t.writeARPRate(t.routers[0].Place, len(seen))
+	}
+}
+
+// writeARPRate lifts the limit that would delay many addresses, unless keepalived has spared the switch too.
+func (t *translation) writeARPRate(at importer.Place, count int) {
+	isPaced := slices.ContainsFunc(slices.Collect(maps.Values(t.texts)), pacingPattern.MatchString)
+	if !isPaced && t.Set("limits", importer.F("arp_rate", addressunit.MaxARPRate)) == nil {
+		t.Notef(importer.Same, at, "arp_rate = %d: all %d addresses are announced at once", addressunit.MaxARPRate, count)
+
+		return
+	}
+	t.Notef(importer.Differs, at, "about ten of the %d addresses are announced each second; if the switch allows more, raise limits.arp_rate",
+		count)
 }
 
 func (t *translation) writeAddressesOf(r *router, seen map[netip.Addr]*router) {

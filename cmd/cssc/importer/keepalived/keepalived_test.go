@@ -423,3 +423,11 @@ func FuzzTranslate(f *testing.F) {
 		}
 	})
 }
+
+func TestManyAddressesAreAnnouncedAsKeepalivedDid(t *testing.T) {
+	t.Parallel()
+	six := web("virtual_ipaddress {", "192.0.2.101/24", "192.0.2.102/24", "192.0.2.103/24", "192.0.2.104/24", "192.0.2.105/24", "}")
+	expect(t, outcome(importer.Base{}, web()), "!arp_rate")
+	expect(t, outcome(importer.Base{}, "global_defs { vrrp_garp_interval 0 }\n"+six), "\narp_rate = 1000\n")
+	expect(t, outcome(importer.Base{}, "global_defs { vrrp_garp_interval 0.1 }\n"+six), "!arp_rate = ", "raise limits.arp_rate")
+}

@@ -75,7 +75,7 @@ func checkpointSignals(before, after *Status) (messages []*dbus.Message) {
 	return messages
 }
 
-// Checkpoint returns the newest checkpoint of a component, or the zero value. The master confirms the answer, so the call fails without one.
+// Checkpoint returns the newest checkpoint of a component, or the zero value. The call needs a master, which confirms the answer.
 func (c *Client) Checkpoint(ctx context.Context, component string) (found levels.Checkpoint, err error) {
 	var term uint64
 	err = c.manager(ctx, "GetCheckpoint", []any{component, uint64(0)}, &found.Data, &found.Version, &term)

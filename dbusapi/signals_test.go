@@ -110,7 +110,7 @@ func TestNoticesBecomeSignals(t *testing.T) {
 		}
 		seen[name] = true
 	}
-	for _, name := range []string{"Callback", "SequenceCanceled", "NodeJoined", "NodeLeft", "NodeFailed", "NodeQualified", "NodeDisqualified"} {
+	for _, name := range []string{"Callback", "SequenceCanceled", "NodeJoined", "NodeLeft", "NodeFailed", "NodeQualified", "NodeDisqualified", "CheckpointChanged"} {
 		seen[name] = true // tested elsewhere
 	}
 	for name := range types {

@@ -67,7 +67,8 @@ func (f Foreign) hasUnit(ctx context.Context, patterns ...string) (bool, error) 
 		return false, err
 	}
 	var list [][]any
-	err = s.call(ctx, managerObject(), systemdManager+".ListUnitsByPatterns", []string{"activating", "active", "deactivating"}, patterns).Store(&list)
+	running := []string{"activating", "active", "deactivating"}
+	err = s.call(ctx, managerObject(), systemdManager+".ListUnitsByPatterns", running, patterns).Store(&list)
 
 	return len(list) > 0, err
 }

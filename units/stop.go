@@ -144,11 +144,11 @@ func (w *stopping) findParts(ctx context.Context, s *session) error {
 	for _, target := range w.retainedFor {
 		kept = append(kept, TargetUnit(target))
 	}
-	names := kept
+	targets := kept
 	if w.target != "" {
-		names = append([]string{w.target}, kept...)
+		targets = append([]string{w.target}, kept...)
 	}
-	states, err := w.readTargets(ctx, s, names...)
+	states, err := w.readTargets(ctx, s, targets...)
 	if err != nil {
 		return err
 	}
@@ -173,13 +173,13 @@ func (w *stopping) findParts(ctx context.Context, s *session) error {
 // addTriggered adds the running units that the parts have started. It reports whether there are new
 // ones.
 func (w *stopping) addTriggered(ctx context.Context, s *session) (isNew bool, err error) {
-	var names []string
+	var stopped []string
 	for _, p := range w.parts {
 		if p.member.Outcome != levels.OutcomeSkipped {
-			names = append(names, p.unit)
+			stopped = append(stopped, p.unit)
 		}
 	}
-	triggered, err := s.triggeredUnits(ctx, names, w.cache.contains)
+	triggered, err := s.triggeredUnits(ctx, stopped, w.cache.contains)
 	if err != nil {
 		return false, err
 	}
@@ -323,15 +323,14 @@ func killable(units []string) []string {
 	return slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return !hasProcesses(unit) })
 }
 
-// killAll sends SIGKILL to "all" processes of the units, or only to their "main" ones. Most callers
-// ignore the replies, because a unit without processes is an error too.
-func (s *session) killAll(ctx context.Context, units []string, whom string) []*dbus.Call {
+// killAll sends SIGKILL to "all" processes of the units, or only to their "main" ones. It ignores
+// the replies, because a unit without processes is an error too.
+func (s *session) killAll(ctx context.Context, units []string, whom string) {
 	requests := make([]request, len(units))
 	for i, unit := range units {
 		requests[i] = killRequest(unit, whom)
 	}
-
-	return s.callAll(ctx, requests)
+	s.callAll(ctx, requests)
 }
 
 // killServing is killAll for all processes, but spares the stop commands of addresses and routes. The guard requests those stops too,

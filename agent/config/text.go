@@ -129,10 +129,6 @@ func flatten(into map[string]string, path string, values map[string]any) {
 			}
 		case string:
 			into[full] = fmt.Sprintf("%q", value)
-		case []any:
-			if into[full] = fmt.Sprint(value); path == "routing" {
-				into[full] = fmt.Sprintf("%q", value)
-			}
 		default:
 			into[full] = fmt.Sprint(value)
 		}

@@ -61,28 +61,7 @@ func run(args []string, root string, warn io.Writer) int {
 		return 2
 	}
 	loaded, valid := configuration(root, warn)
-	var addresses []units.Address
-	var resources []units.Resource
-	var members []units.GeneratedMember
-	for _, r := range loaded.Resources {
-		resources = append(resources, units.Resource{Unit: r.Unit(), Monitor: r.Monitor(), Target: r.Target, OrderOnly: !loaded.Levels.Eligible})
-	}
-	if loaded.Levels.Eligible {
-		for _, a := range loaded.Addresses {
-			addresses = append(addresses, units.Address{
-				Unit: a.Unit(), IP: a.IP, Interface: a.Interface, Target: a.Target, Fallback: a.Fallback, Label: a.Label, MAC: a.MAC,
-			})
-			for _, target := range a.Targets() {
-				if member := (units.GeneratedMember{Unit: a.Unit(), Target: target}); !slices.Contains(members, member) {
-					members = append(members, member)
-				}
-			}
-		}
-		for _, r := range loaded.Resources {
-			members = append(members,
-				units.GeneratedMember{Unit: r.Unit(), Target: r.Target}, units.GeneratedMember{Unit: r.Monitor(), Target: r.Target})
-		}
-	}
+	addresses, resources, members := generatedUnits(&loaded)
 	listed := units.Listed(activeconfig.Services(&loaded))
 	ranges, installed := units.LevelRangesOf(loaded.Levels), listed.Scan(root, members...)
 	installed.SetCompat(loaded.Levels.Compat)
@@ -120,6 +99,31 @@ func run(args []string, root string, warn io.Writer) int {
 	}
 
 	return 0
+}
+
+// generatedUnits returns the addresses and resources of this node, and their units as members of the targets.
+func generatedUnits(loaded *config.Config) (addresses []units.Address, resources []units.Resource, members []units.GeneratedMember) {
+	for _, r := range loaded.Resources {
+		resources = append(resources, units.Resource{Unit: r.Unit(), Monitor: r.Monitor(), Target: r.Target, OrderOnly: !loaded.Levels.Eligible})
+	}
+	if loaded.Levels.Eligible {
+		for _, a := range loaded.Addresses {
+			addresses = append(addresses, units.Address{
+				Unit: a.Unit(), IP: a.IP, Interface: a.Interface, Target: a.Target, Fallback: a.Fallback, Label: a.Label, MAC: a.MAC,
+			})
+			for _, target := range a.Targets() {
+				if member := (units.GeneratedMember{Unit: a.Unit(), Target: target}); !slices.Contains(members, member) {
+					members = append(members, member)
+				}
+			}
+		}
+		for _, r := range loaded.Resources {
+			members = append(members,
+				units.GeneratedMember{Unit: r.Unit(), Target: r.Target}, units.GeneratedMember{Unit: r.Monitor(), Target: r.Target})
+		}
+	}
+
+	return addresses, resources, members
 }
 
 func writeFiles(dir string, files map[string]string) error {

@@ -185,9 +185,11 @@ func ifGiven[T any](cmd *cobra.Command, flag string, value T) *T {
 	return &value
 }
 
-// completeEntries offers the values of a key in an array of the agreed text.
-func (a *app) completeEntries(array, key string) cobra.CompletionFunc {
-	return completeFirst(a.completeNames(array, func(entry tomltext.Entry) []string { return []string{edit.TextOf(entry, key)} }))
+// completeServices offers the units of the agreed text.
+func (a *app) completeServices() cobra.CompletionFunc {
+	unitOf := func(entry tomltext.Entry) []string { return []string{edit.TextOf(entry, "unit")} }
+
+	return completeFirst(a.completeNames(edit.ServiceArray, unitOf))
 }
 
 func (a *app) completeNames(array string, namesOf func(tomltext.Entry) []string) cobra.CompletionFunc {

@@ -63,7 +63,7 @@ func (a *app) serviceRemoveCommand() *cobra.Command {
 		Example: "  cssc service remove nginx",
 		Args:    arguments(1, "UNIT"),
 
-		ValidArgsFunction: a.completeEntries(edit.ServiceArray, "unit"),
+		ValidArgsFunction: a.completeServices(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e, err := edit.RemoveService(args[0])
 			if err != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -55,9 +56,8 @@ func newTestMachine(t *testing.T) *testMachine {
 	m.sys.machine = setup.Machine{ConfigDir: m.path("etc"), StateDir: m.path("var"), RunDir: m.path("run"), IsRoot: true, Service: m, Ask: m.answer}
 	m.sys.machine.LockFile = filepath.Join(t.TempDir(), "lock")
 	m.write("etc/conf.d/name.toml", "[local]\nnode = \"n2\"\n")
-	listener := listenOnLoopback(t)
-	m.address = listener.Addr().String()
-	_ = listener.Close()
+	// Below the ports that the kernel hands to other tests. A closed listener's port may also live on in a forked process.
+	m.address = fmt.Sprint("127.0.0.1:", 12_000+rand.IntN(20_000))
 	m.file = fmt.Sprintf("[cluster]\nname = \"web\"\n[security]\nkeyring = %q\n[[node]]\nname = \"n1\"\naddress = \"127.0.0.2:7950\"\n"+
 		"[[node]]\nname = \"n2\"\naddress = %q\n", m.path("etc/keyring"), m.address)
 

@@ -31,7 +31,7 @@ func (a *app) serviceRestartCommand() *cobra.Command {
 		Example: "  cssc service restart nginx\n  cssc service restart haproxy --node n2",
 		Args:    arguments(1, "UNIT"),
 
-		ValidArgsFunction: a.completeEntries(edit.ServiceArray, "unit"),
+		ValidArgsFunction: a.completeServices(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			unit, err := edit.ServiceUnit(control.action, args[0])
 			if err != nil {
@@ -61,7 +61,7 @@ func (a *app) serviceStopCommand() *cobra.Command {
 		Example: "  cssc service stop nginx --reason 'new certificates'",
 		Args:    arguments(1, "UNIT"),
 
-		ValidArgsFunction: a.completeEntries(edit.ServiceArray, "unit"),
+		ValidArgsFunction: a.completeServices(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e, err := edit.StopService(args[0], true)
 			if err != nil {
@@ -84,7 +84,7 @@ func (a *app) serviceStartCommand() *cobra.Command {
 		Example: "  cssc service start nginx",
 		Args:    arguments(1, "UNIT"),
 
-		ValidArgsFunction: a.completeEntries(edit.ServiceArray, "unit"),
+		ValidArgsFunction: a.completeServices(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e, err := edit.StopService(args[0], false)
 			if err != nil {

@@ -75,9 +75,9 @@ ExecStartPre=/bin/sh -c 'echo start >>/lab/runs'
 ExecStopPost=/bin/sh -c 'echo stop >>/lab/runs'
 `
 
-// bootPacemaker lets Debian's Pacemaker run the page's group after a further command, and returns the page's reader. A bind mount
+// bootPacemaker lets Debian's Pacemaker run the page's group after a further command. A bind mount
 // replaces NFS, which a container cannot mount. The client's page is on that file system.
-func bootPacemaker(t *testing.T, command string) (reader *manual.Reader, l *lab.Lab, n1, n2 *lab.Node) {
+func bootPacemaker(t *testing.T, command string) (l *lab.Lab, n1, n2 *lab.Node) {
 	t.Helper()
 	l, n1, n2 = bootOldCluster(t, lab.WithNginxPacemaker)
 	if err := os.Mkdir(filepath.Join(l.Shared(), "web"), 0o755); err != nil {
@@ -98,7 +98,7 @@ func bootPacemaker(t *testing.T, command string) (reader *manual.Reader, l *lab.
 	bindMount := []string{"nas:/export/web", "/lab/web", "fstype=nfs", "fstype=none options=bind"}
 	harness.Shell(t, n1, command+"\n"+strings.NewReplacer(bindMount...).Replace(manual.Block(t, pacemakerPage, "sh"))+"\ncrm_resource --wait")
 
-	return manual.Open(t, l, pacemakerPage), l, n1, n2
+	return l, n1, n2
 }
 
 // requireOneManager requires that the units of Pacemaker are all in one state, that one node has the mount, that nginx has never run
@@ -119,7 +119,7 @@ func requireOneManager(t *testing.T, isPacemaker bool, nodes ...*lab.Node) {
 	if count := strings.Count(mounts, "/var/www/html"); count != 1 {
 		t.Errorf("the file system is mounted %d times, want once", count)
 	}
-	if runs := nodes[0].ReadFile(t, "/lab/runs"); strings.Contains(runs, "start\nstart") {
+	if runs := nodes[0].ReadFile(t, "/lab/runs"); strings.Contains(runs, strings.Repeat("start\n", 2)) {
 		t.Errorf("nginx has run twice:\n%s", runs)
 	}
 	harness.Shell(t, nodes[0], "! test -e /lab/fenced")
@@ -131,7 +131,8 @@ func requireOneManager(t *testing.T, isPacemaker bool, nodes ...*lab.Node) {
 // Method: between move and return, the master loses its power and comes back.
 func TestTrialComingFromPacemaker(t *testing.T) {
 	t.Parallel()
-	reader, l, n1, n2 := bootPacemaker(t, "pcs property set stonith-enabled=false")
+	l, n1, n2 := bootPacemaker(t, "pcs property set stonith-enabled=false")
+	reader := manual.Open(t, l, pacemakerPage)
 	reader.TypeUntil("Go back")
 	requireNginxOn(t, l, n1)
 	requireOneManager(t, false, n1, n2)
@@ -154,7 +155,8 @@ func TestTrialComingFromPacemaker(t *testing.T) {
 // Method: the group runs on n2, which is not the master. The first file lacks nginx, and the second is the whole translation.
 func TestTrialPacemakerReturnsAfterFailedMove(t *testing.T) {
 	t.Parallel()
-	reader, l, n1, n2 := bootPacemaker(t, "pcs stonith create power fence_record pcmk_host_list=n1,n2 password=hunter2 --force")
+	l, n1, n2 := bootPacemaker(t, "pcs stonith create power fence_record pcmk_host_list=n1,n2 password=hunter2 --force")
+	reader := manual.Open(t, l, pacemakerPage)
 	harness.Shell(t, n1, "pcs constraint location web prefers n2; crm_resource --wait")
 	reader.TypeUntil("Translate the CIB")
 	requireNginxOn(t, l, n2)

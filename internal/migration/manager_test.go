@@ -37,7 +37,8 @@ func TestPacemakerEndsEverywhereBeforeTheApply(t *testing.T) {
 			steps = append(steps, fmt.Sprintf("%s %s", step.Action, step.Node))
 			if step.Action == Retire {
 				reports[step.Node].Units = nil
-			} else if step.Action == Release {
+			}
+			if step.Action == Release {
 				reports[step.Node].Units[0].IsActive = false
 			}
 			if step.Action == Release && stopsAddress {

@@ -30,7 +30,7 @@ type commandState struct {
 	node                                                             int
 }
 
-type world struct {
+type world struct { //nolint:recvcheck // a state is a value; only perform changes its own copy
 	size  int
 	nodes [3]modelNode
 	// isAgreed means that the agreed configuration lists the address.

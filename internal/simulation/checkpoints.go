@@ -31,7 +31,7 @@ func startCheckpoints(u *unit) {
 }
 
 func (p *process) saveCheckpoint(ctx context.Context, term levels.Term) {
-	w := p.system.world
+	w := p.world
 	l := &w.judge.ledger
 	l.checkpoints++
 	number, epoch := l.checkpoints, l.epoch
@@ -44,7 +44,7 @@ func (p *process) saveCheckpoint(ctx context.Context, term levels.Term) {
 
 // readCheckpoint reports whether it has got an answer, which must not be older than the last acknowledged write.
 func (p *process) readCheckpoint(ctx context.Context) bool {
-	w := p.system.world
+	w := p.world
 	l := &w.judge.ledger
 	saved := l.savedCheckpoint
 	var found levels.Checkpoint
@@ -54,8 +54,8 @@ func (p *process) readCheckpoint(ctx context.Context) bool {
 		return false
 	}
 	if number, _ := strconv.Atoi(string(found.Data)); number < min(saved, l.savedCheckpoint) {
-		text := fmt.Sprintf("%s reads checkpoint %d, although %d was acknowledged", p.system.name, number, saved)
-		w.judge.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:checkpoint"}}, p.system.machine, "")
+		text := fmt.Sprintf("%s reads checkpoint %d, although %d was acknowledged", p.name, number, saved)
+		w.judge.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:checkpoint"}}, p.machine, "")
 	}
 
 	return true

@@ -63,7 +63,7 @@ func (s shell) migrate(ctx context.Context) error {
 		case migration.Unfinished:
 		case migration.Moved:
 			return nil
-		default:
+		case migration.Undone, migration.Stuck:
 			return fmt.Errorf("%w: outcome %d", errNotMoved, outcome)
 		}
 		s.world.judge.noteStep()
@@ -210,7 +210,7 @@ func (m *move) clearOthers(now history.Settings) {
 }
 
 func (m *move) perform(step migration.Step) error {
-	switch step.Action {
+	switch step.Action { //nolint:exhaustive // the other actions are requests to an agent
 	case migration.Switch:
 		if holder := m.command.Plan.Holder; !m.world.machine(string(holder)).hasLease() {
 			m.dismissAll()

@@ -83,7 +83,7 @@ func (j *judge) masterWork(s *system) *unit {
 	for _, u := range s.systemd.units {
 		switch {
 		case !u.isRunning(), !u.isOfMaster, u.isKilled && !u.has(faultStuck):
-		case len(u.addresses) > 0 && !(u.isActive() && s.holds(u.addresses[0])):
+		case len(u.addresses) > 0 && (!u.isActive() || !s.holds(u.addresses[0])):
 		case u.state == unitDeactivating && u.has(faultStuck) && !j.always["require_stopped"] &&
 			j.node(s.machine).silentAt >= u.stoppedAt-j.longestLease:
 			// The exception of cssc-safety(7): a stop that outlasts a lost lease on an unreachable node.

@@ -50,6 +50,7 @@ func typicalFiles() []typicalFile {
 			"state BACKUP\npreempt_delay 4\nunicast_src_ip 192.0.2.{1|2}\nunicast_peer {\n192.0.2.{2|1}\n}")},
 		{name: "interface", text: instance("web", 100, "track_interface {\nuplink\n}"), steps: "start n1, link-down n2, link-up n1"},
 		{name: "notify", text: instance("web", 100, "notify /usr/local/bin/note"), steps: power, evidence: "cut -d' ' -f1-3 /run/note"},
+		//nolint:dupword // a step names a node, and then the one that must have the address
 		{name: "sync group", steps: "start n1 n1, link-down n2 n2, link-up n1 n1", text: "vrrp_sync_group all {\ngroup {\nweb\nmail\n}\n}\n" +
 			instance("web", 100, "track_interface {\nuplink\n}") + instance("mail", 101, "")},
 		{name: "opposite nodes", steps: "start n1 n2, power-cut n2 n2, boot n1 n2", text: instance("web", 100, "state {MASTER|BACKUP}") +

@@ -12,7 +12,7 @@ func TestServicesOnDRBDWaitForItsAdoption(t *testing.T) {
 	t.Parallel()
 	text := cib(wrap("master", "m", primitive("disk", "ocf:linbit:drbd", "drbd_resource=r0"))+wrap("group", "g",
 		primitive("fs", "ocf:heartbeat:Filesystem", "device=/dev/drbd0", "directory=/srv/data/"),
-		primitive("export", "ocf:heartbeat:exportfs"), unit("db")),
+		primitive("server", "ocf:heartbeat:nfsserver"), unit("db")),
 		`<rsc_colocation id="c" rsc="g" with-rsc="m" with-rsc-role="Master" score="INFINITY"/>`+
 			`<rsc_order id="o" first="m" first-action="promote" then="g" then-action="start"/>`, "")
 	check(t, pacemaker.Options{}, []example{
@@ -24,6 +24,6 @@ func TestServicesOnDRBDWaitForItsAdoption(t *testing.T) {
 		t.Fatal(err)
 	}
 	check(t, pacemaker.Options{Base: importer.Base{Dir: dir, Config: adopted}}, []example{
-		{"after", text, []string{"db.service", "exportfs", "level = 1", `!agent = "ocf:heartbeat:Filesystem"`, "!cssc-drbd adopt"}},
+		{"after", text, []string{"db.service", "nfsserver", "level = 1", `!agent = "ocf:heartbeat:Filesystem"`, "!cssc-drbd adopt"}},
 	})
 }

@@ -105,8 +105,8 @@ func (f followCluster) awaitConnected(master *lab.Node, nodes ...*lab.Node) int 
 	return len(lines)
 }
 
-func promoteLine(word string, master *lab.Node, level int) string {
-	return fmt.Sprintf("%s %s promote:%d master=%[1]s flags=0", master.Name, word, level)
+func promoteLine(word string, master *lab.Node, level, flags int) string {
+	return fmt.Sprintf("%s %s promote:%d master=%s flags=%d", master.Name, word, level, master.Name, flags)
 }
 
 func reconnectLine(word string, node, master *lab.Node, level, flags int) string {
@@ -123,7 +123,7 @@ func (f followCluster) requireReconnected(skip int, master *lab.Node, flags int,
 	for _, node := range nodes {
 		lines := f.await(skip, reconnectLine("end", node, master, 2, flags))
 		for level := range 3 {
-			begin, before := reconnectLine("begin", node, master, level, flags), []string{promoteLine("end", master, level)}
+			begin, before := reconnectLine("begin", node, master, level, flags), []string{promoteLine("end", master, level, flags)}
 			if level > 0 {
 				before = append(before, reconnectLine("end", node, master, level-1, flags))
 			}
@@ -165,9 +165,9 @@ func TestReconnectFollowsTheNewMaster(t *testing.T) {
 
 	f.Fault("power cut of the master")
 	former.PowerCut(t)
-	f.await(skip, promoteLine("begin", master, 1), reconnectLine("end", other, master, 0, failoverFlags), peerLine(other, former, "lost"))
+	f.await(skip, promoteLine("begin", master, 1, failoverFlags), reconnectLine("end", other, master, 0, failoverFlags), peerLine(other, former, "lost"))
 	endPromote1()
-	f.await(skip, promoteLine("begin", master, 2), reconnectLine("begin", other, master, 1, failoverFlags))
+	f.await(skip, promoteLine("begin", master, 2, failoverFlags), reconnectLine("begin", other, master, 1, failoverFlags))
 	endPromote2()
 	f.await(skip, reconnectLine("end", master, master, 2, failoverFlags))
 

@@ -136,6 +136,6 @@ func TestTrialReconnectToSecondRelease(t *testing.T) {
 
 	roles.Master.Run(t, "cssc", "switchover", "--yes", "--to", roles.Vice.Name)
 	f.requireReconnected(skip, roles.Vice, 0, upgraded)
-	requireOrder(f.Cluster, f.lines()[skip:], []string{promoteLine("end", roles.Vice, 2)}, []string{reconnectLine("begin", upgraded, roles.Vice, 0, 0)})
+	requireOrder(f.Cluster, f.lines()[skip:], []string{promoteLine("end", roles.Vice, 2, 0)}, []string{reconnectLine("begin", upgraded, roles.Vice, 0, 0)})
 	f.requirePeerLines(skip, upgraded)
 }

@@ -104,8 +104,8 @@ func unpacked(t *testing.T, kind, suffix, how string) string {
 		t.Fatal(err)
 	}
 	files, err := filepath.Glob(filepath.Join(folder, "*"+suffix))
-	if err != nil || len(files) != 9 {
-		t.Fatalf("%s has %d packages (%v), want 9", folder, len(files), err)
+	if err != nil || len(files) != 10 {
+		t.Fatalf("%s has %d packages (%v), want 10", folder, len(files), err)
 	}
 	all, seen := t.TempDir(), map[string]string{}
 	for _, file := range files {

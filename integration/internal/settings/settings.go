@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -43,15 +44,6 @@ func Values() map[string]string {
 		"service.level":   `|1|"last"`,
 		"service.stopped": `|true`,
 
-		"address.ip":        `"198.51.100.100/24"|"198.51.100.100/32"|"198.51.100.101/24"`,
-		"address.interface": `|"client0"`,
-		"address.role":      `|"vice"`,
-		"address.level":     `|0|2|"last"`,
-		"address.fallback":  `|true`, // of FallbackAddress
-
-		"routing.routes": `|["blackhole 203.0.114.0/24"]`,
-		"routing.rules":  `|["from 198.51.100.100 table 100"]`,
-
 		"role.master.on_member_failure": `|"restart"|"report"`,
 		"role.vice.on_member_failure":   `|"restart"`,
 
@@ -72,6 +64,7 @@ func Values() map[string]string {
 		"local.node":      `|"HOST"`, // the node's own name
 		"local.log_level": `|"debug"`,
 	}
+	maps.Copy(values, addressValues())
 	maps.Copy(values, resourceValues())
 	maps.Copy(values, MastershipValues())
 	maps.Copy(values, checkValues())
@@ -87,6 +80,24 @@ func Values() map[string]string {
 	}
 
 	return values
+}
+
+func addressValues() map[string]string {
+	return map[string]string{
+		"address.ip":        `"198.51.100.100/24"|"198.51.100.100/32"|"198.51.100.101/24"`,
+		"address.interface": `|"client0"`,
+		"address.role":      `|"vice"`,
+		"address.level":     `|0|2|"last"`,
+		"address.fallback":  `|true`, // of FallbackAddress
+
+		// These belong to a further entry, which exists while one of them is set.
+		"address.ips":   `|["192.0.2.110/24", "192.0.2.111/24"]|["192.0.2.111/24", "192.0.2.112/24"]`,
+		"address.label": `|"host0:list"`,
+		"address.mac":   `|"00:00:5e:00:01:33"`,
+
+		"routing.routes": `|["blackhole 203.0.114.0/24"]`,
+		"routing.rules":  `|["from 198.51.100.100 table 100"]`,
+	}
 }
 
 func resourceValues() map[string]string {
@@ -284,7 +295,11 @@ func (s Choice) Text(nodes []string) string {
 		fmt.Fprintf(&text, "[[alert]]\nname = \"unit\"\nunit = %s\n", unit)
 	}
 	fmt.Fprintf(&text, "[[component]]\nname = \"callback\"\n%s", s.Table("component", "name", "restart_on_demote"))
-	fmt.Fprintf(&text, "[[component]]\n%s[[address]]\n%s", s.Table("component", "required", "unit"), s.Table("address", "fallback"))
+	fmt.Fprintf(&text, "[[component]]\n%s[[address]]\n%s", s.Table("component", "required", "unit"), s.Table("address", "fallback", "ips", "label", "mac"))
+	list := Choice{"list.ips": cmp.Or(s["address.ips"], `["192.0.2.110/24"]`), "list.label": s["address.label"], "list.mac": s["address.mac"]}
+	if s["address.ips"]+s["address.label"]+s["address.mac"] != "" {
+		fmt.Fprintf(&text, "[[address]]\n%s", list.Table("list"))
+	}
 	fmt.Fprintf(&text, "[[address]]\nip = \"%s/24\"\nrole = \"vice\"\nfallback = %v\n", FallbackAddress, s["address.fallback"] != "")
 	fmt.Fprintf(&text, "[[resource]]\nname = \"data\"\n%s", s.Table("resource", "name", "role"))
 	// A resource cannot change its role and keep its name.

@@ -52,8 +52,11 @@ func (n diskName) oldMarkPath() string { return n.markPath() + ".old" }
 
 func (n diskName) isMarked() bool { return mayExist(n.markPath()) || mayExist(n.oldMarkPath()) }
 
+// unflushedPath exists from the power cut of a standby until its disk has been compared with the peer's.
+func (n diskName) unflushedPath() string { return names.DRBDStateDir + "/" + string(n) + ".unflushed" }
+
 func (n diskName) removeMarks() error {
-	return errors.Join(removeFile(n.markPath()), removeFile(n.oldMarkPath()))
+	return errors.Join(removeFile(n.markPath()), removeFile(n.oldMarkPath()), removeFile(n.unflushedPath()))
 }
 
 // permitPath exists while DRBD may take the peer as fenced.

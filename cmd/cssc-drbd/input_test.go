@@ -51,6 +51,16 @@ func TestStateIsParsed(t *testing.T) {
 	}
 }
 
+func TestOnlyAConnectedStandbyMayHaveLostItsCache(t *testing.T) {
+	t.Parallel()
+	const generations = "5A3C0E1D7B9F2468:0000000000000000:1B2C3D4E5F607182:1B2B3D4E5F607182:"
+	for flags, want := range map[string]bool{"1:1:0:1:0:0:0": true, "1:1:1:1:0:0:0": false, "1:1:0:0:0:0:0": false, "0:0:0:1:0:0:0": false} {
+		if got := wasConnectedStandby(generations + flags + "\n"); got != want {
+			t.Errorf("%s: got %t", flags, got)
+		}
+	}
+}
+
 // The output of drbdadm 9.22 for a resource whose section "common" has protocol A.
 const (
 	dumpText = `# resource r0 on n1: not ignored, not stacked

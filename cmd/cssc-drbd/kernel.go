@@ -44,6 +44,9 @@ type state struct {
 	isTarget  bool
 	percent   string
 	outOfSync int64
+	// isBusy means that the disk has requests, and counters has the amounts that it has written and read.
+	isBusy   bool
+	counters string
 }
 
 func readState(minor int) (state, error) {
@@ -57,7 +60,7 @@ func readState(minor int) (state, error) {
 
 var (
 	entryPattern   = regexp.MustCompile(`(?m)^ *(\d+): cs:(\w+)(.*(?:\n(?: {4}|\t).*)*)`)
-	detailsPattern = regexp.MustCompile(`^ ro:(\w+)/(\w+) ds:(\w+)/(\w+) . ([rs]).*\n.* oos:(\d+)(?:\n.*sync'ed: *(\d+))?`)
+	detailsPattern = regexp.MustCompile(`^ ro:(\w+)/(\w+) ds:(\w+)/(\w+) . ([rs]).*\n.* (dw:.*) lo:(\d+) .* oos:(\d+)(?:\n.*sync'ed: *(\d+))?`)
 )
 
 func parseState(text string, minor int) (s state, err error) {
@@ -81,8 +84,9 @@ func parseState(text string, minor int) (s state, err error) {
 	default:
 		s.Link, s.PeerDisk = mirror.LinkUp, disks[details[4]]
 	}
-	s.isTarget, s.percent = s.Link == mirror.LinkUp && s.Disk < mirror.UpToDate && s.PeerDisk == mirror.UpToDate, details[7]
-	kibibytes, err := strconv.ParseInt(details[6], 10, 64)
+	s.isTarget, s.percent = s.Link == mirror.LinkUp && s.Disk < mirror.UpToDate && s.PeerDisk == mirror.UpToDate, details[9]
+	s.counters, s.isBusy = details[6], details[7] != "0" && s.Disk != mirror.Diskless
+	kibibytes, err := strconv.ParseInt(details[8], 10, 64)
 	s.outOfSync = kibibytes << 10
 
 	return s, err
@@ -113,6 +117,8 @@ func (r *resource) perform(ctx context.Context, action mirror.Action, mount stri
 		return writeFile(r.name.markPath(), "", publicMode)
 	case mirror.Unmark:
 		return r.unmark()
+	case mirror.MarkFlushed:
+		return removeFile(r.name.unflushedPath())
 	case mirror.Attach:
 		return r.attach(ctx)
 	case mirror.Connect:
@@ -154,8 +160,28 @@ func (r *resource) unmark() error {
 func (r *resource) attach(ctx context.Context) error {
 	name := r.name.String()
 
-	return execute(ctx, drbdsetup("down", name), drbdadm("new-resource", name), drbdadm("new-minor", name), drbdadm("attach", name))
+	if err := execute(ctx, drbdsetup("down", name)); err != nil {
+		return err
+	}
+	if hasVolatileCache(r.device) {
+		identifiers, err := output(ctx, drbdadm("get-gi", name)...)
+		if err == nil && wasConnectedStandby(identifiers) {
+			err = writeFile(r.name.unflushedPath(), "", publicMode)
+		}
+		if err != nil {
+			return err
+		}
+	}
+
+	return execute(ctx, drbdadm("new-resource", name), drbdadm("new-minor", name), drbdadm("attach", name))
 }
+
+// standbyPattern matches the flags consistent, up to date, not primary and connected.
+var standbyPattern = regexp.MustCompile(`(?m)^(?:[0-9A-F]{16}:){4}1:1:0:1:`)
+
+// wasConnectedStandby reports whether the metadata are those of a standby that has lost power while it took writes. A primary does not
+// wait until that disk has flushed them.
+func wasConnectedStandby(identifiers string) bool { return standbyPattern.MatchString(identifiers) }
 
 // withPermit lets the handler fence-peer succeed during a command. At any other time it fails, which keeps the I/O frozen.
 func (r *resource) withPermit(ctx context.Context, command []string) error {

@@ -36,7 +36,6 @@ func safeSettings(name diskName) []setting {
 		{"disk", "disk-flushes", "yes", true},
 		{"disk", "disk-drain", "yes", true},
 		{"disk", "md-flushes", "yes", true},
-		{"disk", "disk-timeout", "0", true},
 		{"options", "on-no-data-accessible", "io-error", true},
 		{"handlers", "fence-peer", `"test -e ` + name.permitPath() + ` && exit 7; exit 1"`, false},
 		{"handlers", "local-io-error", `"touch ` + name.markPath() + ` && sync ` + names.DRBDStateDir + `"`, false},

@@ -176,9 +176,11 @@ func (s *supervisor) fail(ctx context.Context, err error) {
 func (s *supervisor) observe(status *levels.Status) (mirror.Facts, state, error) {
 	facts := mirror.Facts{
 		View: viewOf(status, &s.config), CalledTerm: s.calledTerm, IsMarked: s.config.Name.isMarked(), IsUnsafe: *s.unsafe.Load() != "",
+		IsUnflushed: mayExist(s.config.Name.unflushedPath()),
 	}
 	kernel, err := readState(s.resource.minor)
-	if facts.Kernel = kernel.Kernel; err == nil && facts.IsPrimary && facts.Term == 0 {
+	facts.Kernel, facts.IsDiskBusy, facts.DiskProgress = kernel.Kernel, kernel.isBusy, kernel.counters
+	if err == nil && facts.IsPrimary && facts.Term == 0 {
 		facts.IsMounted, err = hasMount(s.resource.minor)
 	}
 
@@ -288,6 +290,9 @@ func (s *supervisor) problem(f *mirror.Facts) string {
 		return "the disk " + s.resource.device + " has failed, and is not yet in sync with " + string(s.config.Peer) + "; see: cssc-drbd(8)"
 	case isStuck && !f.Set.HasSelf:
 		return "this node is not in the in-sync set " + s.config.Name.component() + "; see: cssc insync list"
+	case isStuck && f.IsUnflushed && f.Disk == mirror.Consistent:
+		return "this copy may lack the last writes, and waits for " + string(s.config.Peer) + "; to accept their loss: rm " +
+			s.config.Name.unflushedPath()
 	case isStuck && f.Disk < mirror.Consistent:
 		return "the copy on " + s.resource.device + " is incomplete, and needs that of " + string(s.config.Peer)
 	case isStuck:
@@ -304,6 +309,9 @@ func (s *supervisor) publish(ctx context.Context, status *levels.Status, kernel 
 	}
 	if s.machine.IsRefused() {
 		row.Obstacle = "DRBD keeps refusing the connection; for the reason, see: journalctl -k -g drbd"
+	}
+	if s.machine.IsStalled() {
+		row.Obstacle = "the disk " + s.resource.device + " does not answer; see: cssc-drbd(8)"
 	}
 	rows := []levels.ReplicaReport{row}
 	if _, hasPeer := replicated.HostsOf(status)[string(s.config.Peer)]; hasPeer && kernel.IsPrimary && kernel.Disk == mirror.UpToDate {

@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/spf13/pflag"
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -107,6 +108,21 @@ func isSameDevice(a, b string) bool {
 	var first, second syscall.Stat_t
 
 	return syscall.Stat(a, &first) == nil && syscall.Stat(b, &second) == nil && first.Rdev == second.Rdev
+}
+
+// hasVolatileCache is true also if the kernel does not tell. A partition has the queue of its disk.
+func hasVolatileCache(device string) bool {
+	var s syscall.Stat_t
+	if syscall.Stat(device, &s) != nil {
+		return true
+	}
+	folder := fmt.Sprintf("/sys/dev/block/%d:%d/", unix.Major(s.Rdev), unix.Minor(s.Rdev))
+	if mayExist(folder + "partition") {
+		folder += "../"
+	}
+	mode, _ := os.ReadFile(folder + "queue/write_cache")
+
+	return string(mode) != "write through\n"
 }
 
 // devicePattern has the characters that need no escape in DRBD's configuration.

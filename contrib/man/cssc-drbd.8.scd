@@ -97,7 +97,7 @@ settings must stay:
 |  net
 :  protocol C; allow-two-primaries no; on-congestion block; disconnect for after-sb-0pri, after-sb-1pri, after-sb-2pri and rr-conflict
 |  disk
-:  fencing resource-and-stonith; on-io-error call-local-io-error; disk-timeout 0; yes for disk-flushes, disk-drain and md-flushes
+:  fencing resource-and-stonith; on-io-error call-local-io-error; yes for disk-flushes, disk-drain and md-flushes
 |  options
 :  on-no-data-accessible io-error
 |  handlers
@@ -116,6 +116,10 @@ A copy that has failed may lack writes, so it is not promoted until DRBD has com
 delete the mark:
 
 	# *rm /var/lib/cssc-drbd/data.failed\**
+
+Linux ends most requests to a disk that hangs with an error, after a timeout of the driver. Until then the writes wait. With *disk-timeout*
+in the section disk, DRBD gives the disk up sooner, but *the kernel panics* if the disk completes such a request after all. Set
+kernel.panic or use a watchdog, so that the node reboots.
 
 # EXIT STATUS
 
@@ -145,6 +149,9 @@ delete the mark:
 
 /var/lib/cssc-drbd/_NAME_.failed
 	The mark of a disk that has failed.
+
+/var/lib/cssc-drbd/_NAME_.unflushed
+	The mark of a standby that has lost power, and may have lost its write cache. Delete it to continue without the other copy.
 
 # DIAGNOSTICS
 

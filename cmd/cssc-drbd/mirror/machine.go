@@ -9,6 +9,8 @@ const (
 	PeerWait = 15 * time.Second
 	// PromoteLimit is the time after which a promotion that still waits counts as failed.
 	PromoteLimit = 30 * time.Second
+	// StallLimit is the time after which a disk that completes no request is reported.
+	StallLimit = 30 * time.Second
 
 	retryPause     = 200 * time.Millisecond
 	repeatPause    = time.Second // also the time that a view gets to show a change of the set
@@ -29,6 +31,8 @@ type Machine struct {
 
 	isPromoting    bool
 	promotingSince time.Duration
+	// workedAt is the last time at which the disk was idle or had completed a request.
+	workedAt time.Duration
 
 	notBefore   [actionCount]time.Duration
 	attachPause time.Duration
@@ -40,6 +44,9 @@ type Machine struct {
 func (m *Machine) Next(now time.Duration, facts Facts) Action {
 	if facts.Term != m.facts.Term {
 		m.isAlone, m.set, m.isPromoting = false, nil, false
+	}
+	if !facts.IsDiskBusy || facts.DiskProgress != m.facts.DiskProgress {
+		m.workedAt = now
 	}
 	m.now, m.facts = now, facts
 	if facts.Link == LinkUp {
@@ -64,6 +71,8 @@ func (m *Machine) decide(f *Facts) Action {
 		return Mark // DRBD acknowledges a write that has reached only one disk
 	case f.IsMarked && f.Disk == UpToDate && f.Link == LinkUp && f.PeerDisk != Diskless:
 		return Unmark
+	case f.IsUnflushed && f.Disk == UpToDate:
+		return MarkFlushed
 	case f.IsPrimary && (f.Disk != UpToDate && !f.hasCompletePeer() || f.IsFrozen && f.Term == 0):
 		return disconnectedFor(f, Abandon)
 	case f.IsPrimary && f.Term != 0:
@@ -118,15 +127,13 @@ func (m *Machine) lead(f *Facts) Action {
 func (m *Machine) promote(f *Facts) Action {
 	if f.Disk != UpToDate || f.IsMarked || !f.Set.HasSelf {
 		switch {
-		case m.set == nil, !m.set.HasSelf && f.Set.HasSelf:
+		case m.set == nil:
 			return Read
-		case !m.set.HasSelf:
-			return Wait
-		case m.isComplete(f):
-		case f.Link == LinkOff && m.set.HasPeer && f.mayMeetMember():
+		case m.set.HasSelf && m.isComplete(f):
+		case m.set.HasSelf && f.Link == LinkOff && m.needsPeer(f):
 			return Connect
-		case f.Link == LinkOff && !m.set.HasPeer && f.IsMarked:
-			return Connect // the peer may have completed its resync, and taken writes that this disk has failed
+		case *m.set != f.Set:
+			return Read // an operator may have changed it
 		default:
 			return Wait
 		}
@@ -153,12 +160,21 @@ func (m *Machine) isComplete(f *Facts) bool {
 	case f.IsMarked:
 		return false
 	case f.Disk == Consistent:
-		return !m.set.HasPeer || m.now >= m.promotingSince+PeerWait
+		return !m.set.HasPeer || m.now >= m.promotingSince+PeerWait && (!f.IsUnflushed || f.IsPeerDamaged)
 	case f.Disk == Outdated:
 		return !m.set.HasPeer && f.Link != LinkUp
 	default:
 		return f.Disk == UpToDate
 	}
+}
+
+// needsPeer reports whether a member that cannot be promoted should compare its copy with the peer's.
+func (m *Machine) needsPeer(f *Facts) bool {
+	if m.set.HasPeer {
+		return f.mayMeetMember()
+	}
+
+	return f.IsMarked // the peer may have completed its resync, and taken writes that this disk has failed
 }
 
 // follow connects a secondary. A member waits for its removal, unless the master may be waiting for its copy. A stale copy waits for a
@@ -214,6 +230,9 @@ func (m *Machine) Done(now time.Duration, action Action, result Result) {
 
 // IsRefused reports whether the two sides reach each other, and keep rejecting the connection.
 func (m *Machine) IsRefused() bool { return m.connects > maxRefusals }
+
+// IsStalled reports whether the disk hangs.
+func (m *Machine) IsStalled() bool { return m.now >= m.workedAt+StallLimit }
 
 // CannotPromote reports whether the master should give up its promotion. The machine keeps trying as long as the node is master.
 func (m *Machine) CannotPromote() bool {

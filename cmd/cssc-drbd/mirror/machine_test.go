@@ -45,3 +45,23 @@ func TestRulesOutsideTheModel(t *testing.T) {
 		}
 	}
 }
+
+func TestADiskThatHangsIsReported(t *testing.T) {
+	t.Parallel()
+	var m Machine
+	for i, step := range []struct {
+		facts Facts
+		want  bool
+	}{
+		{Facts{}, false},
+		{Facts{}, false},
+		{Facts{IsDiskBusy: true, DiskProgress: "1"}, false},
+		{Facts{IsDiskBusy: true, DiskProgress: "2"}, false},
+		{Facts{IsDiskBusy: true, DiskProgress: "2"}, true},
+		{Facts{DiskProgress: "2"}, false},
+	} {
+		if m.Next(time.Duration(i)*StallLimit, step.facts); m.IsStalled() != step.want {
+			t.Errorf("step %d: stalled is %t", i, !step.want)
+		}
+	}
+}

@@ -9,17 +9,22 @@ type copyOnDisk struct {
 	state Disk
 	// generation changes when the copy continues alone, and base is then the last common one.
 	generation, base int
-	wasPrimary       bool
-	isMarked         bool
+	// wasPrimary turns into hasCrashed at the next attach, which lasts until both copies are up to date.
+	wasPrimary, hasCrashed bool
+	isMarked               bool
+	// isUnflushed is a standby that has lost power with the link up.
+	isUnflushed bool
 }
 
 type host struct {
 	copyOnDisk
 	Kernel
 
-	peer                     *host
-	isOn, isBroken           bool
-	isMounted, yields, isNew bool
+	peer              *host
+	isOn, isBroken    bool
+	isMounted, yields bool
+	// isCached means that the last write is only in the volatile cache of a standby's disk, and lacksOnlyCache that a power cut took it.
+	isCached, lacksOnlyCache bool
 	// exposed is the generation that a primary without a disk serves.
 	exposed int
 }
@@ -51,7 +56,7 @@ func (p *pair) setDisk(h *host, disk Disk) {
 
 func (p *pair) setRole(h *host, isPrimary bool) {
 	if h.IsPrimary = isPrimary; h.Disk != Diskless {
-		h.wasPrimary = isPrimary || h.wasPrimary && h.isNew
+		h.wasPrimary = isPrimary
 	}
 	if p.isLinked {
 		h.peer.IsPeerPrimary = isPrimary
@@ -74,10 +79,13 @@ func (p *pair) touch(h *host) bool {
 	if h.isBroken && h.Disk != Diskless {
 		h.isMarked, h.exposed, p.target = true, h.generation, nil
 		p.setDisk(h, Diskless)
+		h.peer.isComplete, h.peer.isCached = h.peer.isComplete || h.peer.lacksOnlyCache, false // a limit that the manual states
 		if p.isLinked && (h.IsPrimary || h.peer.IsPrimary) {
 			p.branch(h.peer)
 		}
 	}
+
+	h.isCached = false
 
 	return h.Disk != Diskless
 }
@@ -92,6 +100,7 @@ func (p *pair) write(h *host) bool {
 		return false
 	}
 	h.isComplete, h.peer.isComplete = h.isComplete && isLocal, h.peer.isComplete && isRemote
+	h.peer.isCached, h.peer.lacksOnlyCache = isLocal && isRemote, false
 
 	return true
 }
@@ -111,14 +120,14 @@ func source(a, b *host) (from *host, isAccepted bool) {
 	case a.Disk == Inconsistent || b.Disk == Inconsistent:
 		return either(func(h *host) bool { return h.Disk != Inconsistent }), true
 	case a.generation == b.generation:
-		if hasCrashed := a.wasPrimary && a.isNew || b.wasPrimary && b.isNew; !hasCrashed {
+		if !a.hasCrashed && !b.hasCrashed {
 			return nil, true
 		}
 		if a.IsPrimary || b.IsPrimary {
 			return either(func(h *host) bool { return h.IsPrimary }), true
 		}
 
-		return map[bool]*host{true: a, false: b}[a.wasPrimary], true
+		return map[bool]*host{true: a, false: b}[a.hasCrashed], true
 	}
 	if from = either(func(h *host) bool { return h.base == h.peer.generation }); from == nil {
 		from = either(func(h *host) bool { return h.peer.yields })
@@ -144,7 +153,7 @@ func (p *pair) handshake() {
 		h.Link, h.IsPeerPrimary, h.IsFrozen = LinkUp, h.peer.IsPrimary, false
 		switch {
 		case from == h.peer:
-			p.target, h.isComplete = h, false
+			p.target, h.isComplete, h.lacksOnlyCache = h, false, false
 			p.setDisk(h, Inconsistent)
 		case h.Disk > Inconsistent:
 			p.setDisk(h, UpToDate)
@@ -162,8 +171,15 @@ func (p *pair) handshake() {
 func (p *pair) finishResync() {
 	if h := p.target; h != nil && p.touch(h) && p.touch(h.peer) {
 		h.isComplete, h.generation, h.base, h.peer.base, p.target = h.peer.isComplete, h.peer.generation, 0, 0, nil
-		h.wasPrimary, h.isNew, h.peer.wasPrimary, h.peer.isNew = false, false, h.peer.IsPrimary, false
+		h.hasCrashed, h.peer.hasCrashed = false, false
 		p.setDisk(h, UpToDate)
+	}
+}
+
+// unmount ends with a write that both disks flush.
+func (p *pair) unmount(h *host) {
+	if p.write(h) {
+		h.isMounted, h.peer.isCached = false, false
 	}
 }
 
@@ -179,6 +195,12 @@ func (p *pair) outdate(h *host) {
 
 func (p *pair) cutPower(h *host) {
 	p.unlink()
+	if h.Disk == UpToDate && h.Link == LinkUp && !h.IsPrimary && (!h.IsPeerPrimary || h.PeerDisk != Diskless) {
+		h.isUnflushed = true
+	}
+	if h.isCached {
+		h.isComplete, h.isCached, h.lacksOnlyCache = false, false, h.isComplete
+	}
 	h.isOn, h.Kernel, h.isMounted, h.yields = false, Kernel{}, false, false
 }
 
@@ -187,11 +209,13 @@ func (p *pair) perform(h *host, action Action) bool {
 	switch action {
 	case Mark, Unmark:
 		h.isMarked = action == Mark || h.isMarked && h.Disk != UpToDate
+	case MarkFlushed:
+		h.isUnflushed = false
 	case Attach:
 		if h.IsPrimary || h.isBroken {
 			return false
 		}
-		h.Kernel, h.isNew = Kernel{Disk: h.state}, true
+		h.Kernel, h.hasCrashed, h.wasPrimary = Kernel{Disk: h.state}, h.hasCrashed || h.wasPrimary, false
 	case Connect, ConnectAndYield:
 		if h.Link != LinkOff {
 			return false

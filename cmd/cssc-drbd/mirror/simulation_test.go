@@ -146,7 +146,9 @@ func (w *world) runAgent(i int) error {
 		w.master = i
 		w.note(i, "elected")
 	case w.master != i:
-		h.isMounted = h.isMounted && (h.IsFrozen || !w.oneIn(10))
+		if w.oneIn(10) {
+			w.unmount(h)
+		}
 	case w.isIsolated[i] && w.oneIn(10), canSucceed && (a.CannotPromote() && a.facts.Term == w.term || h.isMarked && w.oneIn(10)):
 		w.depose(i)
 		w.note(i, "deposed")
@@ -180,7 +182,7 @@ func (w *world) runAdapter(i int) {
 	}
 	if a.pending <= Wait {
 		facts := Facts{Kernel: h.Kernel, View: a.view, CalledTerm: a.view.Term, IsMounted: h.isMounted, IsMarked: h.isMarked, IsUnsafe: w.isUnsafe}
-		if w.facts != nil {
+		if facts.IsUnflushed = h.isUnflushed; w.facts != nil {
 			w.facts(&facts)
 		}
 		a.pending = a.Next(w.now, facts)
@@ -256,7 +258,7 @@ func (w *world) step(faultOneIn int) error {
 
 func (w *world) check() error {
 	for i, h := range w.hosts {
-		if w.isMember[i] && !h.isComplete && !h.isMarked && h.state == Consistent {
+		if w.isMember[i] && !h.isComplete && !h.isMarked && !h.isUnflushed && h.state == Consistent {
 			return fmt.Errorf("n%d is a member that lacks a write, and could be promoted", i)
 		}
 	}
@@ -320,6 +322,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		"a split brain stays":          replace(ConnectAndYield, Connect),
 		"an outdated copy is not used": replace(PromoteOutdated, PromoteAlone),
 		"the mark is ignored":          {facts: func(f *Facts) { f.IsMarked = f.Disk == Diskless }},
+		"a standby's cache is trusted": {facts: func(f *Facts) { f.IsUnflushed = f.IsUnflushed && f.Disk == UpToDate }},
 		"a failed disk removes the peer": {action: func(a Action, f *Facts) Action {
 			return map[bool]Action{true: Remove, false: a}[a == Disconnect && f.IsPrimary && f.Disk == Diskless]
 		}, facts: func(f *Facts) { f.PeerDisk = map[bool]Disk{true: Diskless, false: f.PeerDisk}[f.Disk == Diskless] }},

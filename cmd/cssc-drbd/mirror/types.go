@@ -69,8 +69,13 @@ type Facts struct {
 	IsMounted  bool
 	// IsMarked means that the disk has failed since it was last compared with the peer's. It must be read before Kernel.
 	IsMarked bool
+	// IsUnflushed means that the node has lost power as a standby, and with it the last writes in the cache of its disk.
+	IsUnflushed bool
 	// IsUnsafe means that a setting of DRBD voids the guarantee.
 	IsUnsafe bool
+	// IsDiskBusy means that the disk has requests. DiskProgress changes when it completes one.
+	IsDiskBusy   bool
+	DiskProgress string
 }
 
 // IsDamaged reports whether the copy may lack writes although the node is a member, and no resync is repairing it.
@@ -93,7 +98,9 @@ const (
 	// Mark and Unmark save Facts.IsMarked. Unmark does nothing if the disk has failed again.
 	Mark
 	Unmark
-	// Attach sets the resource up anew, with the link off.
+	// MarkFlushed clears Facts.IsUnflushed.
+	MarkFlushed
+	// Attach sets the resource up anew, with the link off. It sets Facts.IsUnflushed.
 	Attach
 	Connect
 	// ConnectAndYield lets the peer overwrite this copy if both have changed.
@@ -120,9 +127,9 @@ const (
 // String describes the action for the log.
 func (a Action) String() string {
 	return [actionCount]string{
-		"idle", "wait", "mark the disk as failed", "clear the mark of the failed disk", "attach the disk", "connect",
-		"connect as the side that is overwritten", "disconnect", "promote", "promote without the peer", "promote the outdated copy", "demote",
-		"resume I/O without the peer", "fail the I/O and unmount", "read the in-sync set", "add the peer to the in-sync set",
+		"idle", "wait", "mark the disk as failed", "clear the mark of the failed disk", "clear the mark of the lost cache", "attach the disk",
+		"connect", "connect as the side that is overwritten", "disconnect", "promote", "promote without the peer", "promote the outdated copy",
+		"demote", "resume I/O without the peer", "fail the I/O and unmount", "read the in-sync set", "add the peer to the in-sync set",
 		"remove the peer from the in-sync set",
 	}[a]
 }

@@ -28,6 +28,9 @@ const (
 	auditInterval = 30 * time.Second
 	quitTimeout   = 10 * time.Second
 
+	// lagStep rounds the lag up, because each change of a report is sent to all nodes.
+	lagStep = 1 << 20
+
 	// The peer relies on these parts of a report's state.
 	primaryState, damagedSuffix = "primary", ", incomplete"
 )
@@ -315,7 +318,7 @@ func (s *supervisor) publish(ctx context.Context, status *levels.Status, kernel 
 	}
 	rows := []levels.ReplicaReport{row}
 	if _, hasPeer := replicated.HostsOf(status)[string(s.config.Peer)]; hasPeer && kernel.IsPrimary && kernel.Disk == mirror.UpToDate {
-		rows = append(rows, levels.ReplicaReport{Node: s.config.Peer, LagBytes: kernel.outOfSync})
+		rows = append(rows, levels.ReplicaReport{Node: s.config.Peer, LagBytes: (kernel.outOfSync + lagStep - 1) / lagStep * lagStep})
 	}
 	last := s.report.Swap(&replicated.Report{Problem: problem, Replicas: rows})
 	if problem != last.Problem || len(last.Replicas) == 0 || row.State != last.Replicas[0].State {

@@ -3,10 +3,14 @@ package replicated
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// repeatInterval separates equal reports on replicas, which expire, and which an agent forgets when it restarts.
+const repeatInterval = 5 * time.Second
 
 // Report is what the agent shows of this node.
 type Report struct {
@@ -18,6 +22,10 @@ type Report struct {
 
 // Publish passes on the newest report until ctx ends: at once, after each signal on changed, and otherwise once a second.
 func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-chan struct{}) {
+	var (
+		sent   []levels.ReplicaReport
+		sentAt time.Time
+	)
 	for reported := ""; ctx.Err() == nil; {
 		r := newest()
 		a.reportStandby(ctx, r.Standby)
@@ -28,7 +36,10 @@ func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-cha
 		if r.Problem != reported && a.client.ReportHealth(ctx, a.service.Component, problem) == nil {
 			reported = r.Problem
 		}
-		_ = a.client.ReportReplicas(ctx, a.service.Component, r.Replicas...) // the next report replaces it
+		isDue := !slices.Equal(r.Replicas, sent) || time.Since(sentAt) >= repeatInterval
+		if isDue && a.client.ReportReplicas(ctx, a.service.Component, r.Replicas...) == nil {
+			sent, sentAt = r.Replicas, time.Now()
+		}
 		select {
 		case <-ctx.Done():
 		case <-changed:

@@ -177,22 +177,32 @@ func (m *Machine) needsPeer(f *Facts) bool {
 	return f.IsMarked // the peer may have completed its resync, and taken writes that this disk has failed
 }
 
-// follow connects a secondary. A member waits for its removal, unless the master may be waiting for its copy. A stale copy waits for a
-// primary, which DRBD never overwrites.
+// follow connects a secondary, once the master has confirmed the set of the view.
 func (m *Machine) follow(f *Facts) Action {
 	set := m.set
 	m.set = nil
 	switch {
+	case connection(f, f.Set) == Idle:
+		return Idle
 	case set == nil && m.now < m.notBefore[Connect]:
 		return Wait
 	case set == nil:
 		return Read
+	default:
+		return connection(f, *set)
+	}
+}
+
+// connection returns how a secondary may connect, or Idle. A member waits for its removal, unless the master may be waiting for its copy.
+// A stale copy waits for a primary, which DRBD never overwrites.
+func connection(f *Facts, set Set) Action {
+	switch {
 	case set.HasPeer && !set.HasSelf && (f.IsPeerServing || f.IsPeerDamaged):
 		return ConnectAndYield
 	case set.HasPeer && set.HasSelf && f.mayMeetMember() && !f.IsPeerServing:
 		return Connect
 	default:
-		return Wait
+		return Idle
 	}
 }
 

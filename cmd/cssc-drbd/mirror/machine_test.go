@@ -28,7 +28,7 @@ func TestRulesOutsideTheModel(t *testing.T) {
 		"nothing is promoted without a set":          {Facts{Kernel: connected, View: noSet}, []Action{Read, Wait, Wait}, time.Hour},
 		"a peer without the program is not added":    {Facts{Kernel: primary, View: newPeer}, []Action{Idle, Idle}, time.Hour},
 		"an unsafe setting removes the peer":         {Facts{Kernel: primary, View: master, IsUnsafe: true}, []Action{Remove, Idle}, 0},
-		"a member does not connect to a primary":     {Facts{Kernel: Kernel{Disk: Consistent}, View: View{HasMaster: true, Set: both, IsPeerServing: true}}, []Action{Read, Wait}, 0},
+		"a member does not connect to a primary":     {Facts{Kernel: Kernel{Disk: Consistent}, View: View{HasMaster: true, Set: both, IsPeerServing: true}}, []Action{Idle}, 0},
 	} {
 		var m Machine
 		var got []Action

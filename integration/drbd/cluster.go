@@ -54,30 +54,63 @@ type Cluster struct {
 	Lease   time.Duration
 }
 
-// Boot returns a cluster whose master is n1, and whose data disks are empty.
-func Boot(t lab.TB, config Config) *Cluster {
-	t.Helper()
+func (c *Config) lease() time.Duration {
 	chosen, _ := time.ParseDuration(os.Getenv("CSSC_LEASE")) // 0 without the variable
-	lease := cmp.Or(config.Lease, chosen, defaultLease)
-	more := fewLevels + config.More
-	if config.HasWriterService {
+
+	return cmp.Or(c.Lease, chosen, defaultLease)
+}
+
+// newNodes configures the two servers, and the witnesses after them.
+func (c *Config) newNodes(t lab.TB, mastership string, witnesses ...string) *lab.Cluster {
+	t.Helper()
+	more := fewLevels + c.More
+	if c.HasWriterService {
 		more += fmt.Sprintf("[[service]]\nunit = %q\n", WriterUnit)
 	}
 	nodes := lab.NewCluster(t, lab.ClusterConfig{
-		Size: 3, Witnesses: []string{"n3"}, Suite: cmp.Or(config.Suite, lab.Bookworm), Extra: cmp.Or(config.Extra, lab.WithDRBD),
-		SecondNetwork: lab.IPv4, Mastership: fmt.Sprintf("lease = %q\nflap_limit = 0\n", lease),
-		More: more,
+		Size: 2 + len(witnesses), Witnesses: witnesses, Suite: cmp.Or(c.Suite, lab.Bookworm), Extra: cmp.Or(c.Extra, lab.WithDRBD),
+		SecondNetwork: lab.IPv4, Mastership: fmt.Sprintf("lease = %q\nflap_limit = 0\n%s", c.lease(), mastership), More: more,
 	})
-	c := &Cluster{Witness: nodes.Member(t, "n3"), Lease: lease}
 	for _, node := range nodes.Members() {
 		node.EditConfig(t, func(text string) string { return regexp.MustCompile(`more_addresses.*\n`).ReplaceAllString(text, "") })
-		if node != c.Witness {
-			allowForEmulation(t, node)
-			if config.Prepare != nil {
-				config.Prepare(node)
-			}
+	}
+	for _, node := range nodes.Members()[:2] {
+		if allowForEmulation(t, node); c.Prepare != nil {
+			c.Prepare(node)
 		}
 	}
+
+	return nodes
+}
+
+// BootFenced returns two servers that fence each other through their boards, without a witness. It does not wait for them.
+func BootFenced(t lab.TB) *Machines {
+	t.Helper()
+	config := Config{Extra: lab.WithDRBDFencing, HasWriterService: true}
+	nodes := config.newNodes(t, "two_node = \"fence\"\n")
+	var boards []*lab.Board
+	var entries string
+	for _, node := range nodes.Members() {
+		boards = append(boards, node.NewBoard(t))
+		entries += boards[len(boards)-1].Entry() + "timeout = \"45s\"\n"
+		node.SetBoardPassword(t, lab.BoardPassword)
+	}
+	for _, node := range nodes.Members() {
+		node.EditConfig(t, func(text string) string { return text + entries })
+	}
+	m := startMachines(t, nodes.Lab, 0)
+	for i, board := range boards {
+		board.WireTo(m.Servers[i].VM)
+	}
+
+	return m
+}
+
+// Boot returns a cluster whose master is n1, and whose data disks are empty.
+func Boot(t lab.TB, config Config) *Cluster {
+	t.Helper()
+	nodes := config.newNodes(t, "", "n3")
+	c := &Cluster{Witness: nodes.Member(t, "n3"), Lease: config.lease()}
 	c.Machines = startMachines(t, nodes.Lab, config.DiskSize)
 	c.Witness.Boot(t)
 	if master := c.AwaitRoles("after the first boot"); master != c.Servers[0] {
@@ -104,21 +137,21 @@ func New(t lab.TB, config Config) *Cluster {
 	t.Helper()
 	config.HasWriterService = true
 	c := Boot(t, config)
-	c.SetUp()
+	c.SetUp(c.Servers[0])
 	c.StartWriter(250*time.Millisecond, c.Servers...)
 	c.Settle("at the beginning")
 
 	return c
 }
 
-// SetUp makes the disk on n1, and copies it to n2.
-func (c *Cluster) SetUp() {
-	c.t.Helper()
-	first, second := c.Servers[0], c.Servers[1]
-	first.Run(c.t, fmt.Sprintf("cssc-drbd setup %s %s --mount %s --format --address %s --peer-address %s",
+// SetUp makes the disk on the master, and copies it to the other server.
+func (m *Machines) SetUp(first *Server) {
+	m.t.Helper()
+	second := m.Other(first)
+	first.Run(m.t, fmt.Sprintf("cssc-drbd setup %s %s --mount %s --format --address %s --peer-address %s",
 		Name, lab.DataDiskPath, Mount, first.Node.SecondAddress, second.Node.SecondAddress))
-	token := strings.TrimSpace(first.Run(c.t, "cssc-drbd token "+Name))
-	second.Run(c.t, fmt.Sprintf("cssc-drbd join %s --token %s", lab.DataDiskPath, token))
+	token := strings.TrimSpace(first.Run(m.t, "cssc-drbd token "+Name))
+	second.Run(m.t, fmt.Sprintf("cssc-drbd join %s --token %s", lab.DataDiskPath, token))
 }
 
 // Switchover moves the master role.

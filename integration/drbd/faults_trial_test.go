@@ -34,7 +34,7 @@ type story struct {
 // Method: the stories share one pair, and -run selects among them. After each, both servers must be in sync without an operator, with
 // equal disks, a sound file system and every acknowledged file.
 func TestTrialDRBDFaults(t *testing.T) {
-	c := drbd.New(t, drbd.Config{})
+	c := drbd.New(t, drbd.Config{More: "[endpoints]\nlisten = \"127.0.0.1:7947\"\n"})
 	for _, each := range plots() {
 		t.Run(each.name, func(*testing.T) { each.run(t, c) }) // the pair reports to the test that has started it
 	}
@@ -55,6 +55,8 @@ func plots() []plot {
 		{"StandbyDisk", (*story).standbyDisk},
 		{"MasterDisk", func(s *story) { s.masterDisk(s.master.Disk.Fail) }},
 		{"FullDisk", func(s *story) { s.masterDisk(s.master.Disk.Fill) }},
+		{"HungDisk", (*story).hungDisk},
+		{"DiskTimeout", (*story).diskTimeout},
 		{"Resync", (*story).resync},
 		{"UnsafeSetting", (*story).unsafeSetting},
 		{"ReplacedDisk", (*story).replacedDisk},
@@ -62,6 +64,7 @@ func plots() []plot {
 		{"StaleStandby", (*story).staleStandby},
 		{"Blackout", (*story).blackout},
 		{"BootWithoutDisk", (*story).bootWithoutDisk},
+		{"OnlyTheStandbyReturns", (*story).onlyStandbyReturns},
 		{"BothDisks", (*story).bothDisks},
 		{"SplitBrain", (*story).splitBrain},
 	}
@@ -186,14 +189,51 @@ func (s *story) masterDisk(fault func()) {
 	s.master.Disk.Heal()
 }
 
+func (s *story) hungDisk() {
+	defer s.master.Disk.Hang()()
+	s.awaitReport(s.master, "does not answer")
+}
+
+// diskTimeout ends the requests with errors, since a late success makes the kernel panic.
+func (s *story) diskTimeout() {
+	s.master.Run(s.t, "drbdadm disk-options --disk-timeout=50 "+drbd.Name)
+	release := s.master.Disk.Hang()
+	defer release()
+	s.AwaitWrites("after the timeout of the master's disk", s.standby)
+	s.master.Disk.Fail()
+	release()
+	s.master.Await(s.t, "grep -x ' *0 *0' /sys/block/vda/inflight")
+	s.master.Disk.Heal()
+}
+
 // resync slows a resync down, to see its progress and to attempt a switchover.
 func (s *story) resync() {
 	s.standby.Run(s.t, "drbdadm disk-options --c-plan-ahead=0 --resync-rate=250k "+drbd.Name+"; drbdadm invalidate "+drbd.Name)
 	s.awaitAlone(s.master)
 	s.awaitReport(s.standby, "resyncing, ")
 	s.refuseSwitchover()
+	before := s.lag()
+	s.Await("progress in the metrics", func() error {
+		if now := s.lag(); now <= 0 || now >= before {
+			return fmt.Errorf("the lag has gone from %v to %v", before, now)
+		}
+
+		return nil
+	})
 	s.AwaitWrites("during the resync", s.master)
 	s.standby.Run(s.t, "drbdadm disk-options "+drbd.Name)
+}
+
+// lag returns the standby's lag in the metrics of a third node.
+func (s *story) lag() (bytes float64) {
+	s.t.Helper()
+	text := s.Witness.Run(s.t, "probe", "get", "http://127.0.0.1:7947/metrics")
+	_, rest, _ := strings.Cut(text, fmt.Sprintf("cssc_replica_lag_bytes{component=%q,replica=%q}", drbd.Set, s.standby.Name))
+	if _, err := fmt.Sscan(rest, &bytes); err != nil {
+		s.t.Fatalf("no lag of %s: %v\n%s", s.standby.Name, err, text)
+	}
+
+	return bytes
 }
 
 func (s *story) unsafeSetting() {
@@ -258,8 +298,14 @@ func (s *story) blackout() {
 	s.Witness.Boot(s.t)
 }
 
-// bootWithoutDisk lets the node with the dead disk be the first to return from a blackout, so that it is elected.
+// bootWithoutDisk lets the node with the dead disk be the first to return from a blackout, so that it is elected. The other
+// disk has no volatile cache.
 func (s *story) bootWithoutDisk() {
+	const (
+		writeThrough = "echo write through >/sys/block/vda/cache_type"
+		dropIn       = "/etc/systemd/system/" + adapterUnit + ".d"
+	)
+	s.standby.Run(s.t, writeThrough+"; mkdir "+dropIn+"; printf '[Service]\\nExecStartPre=sh -c \""+writeThrough+"\"\\n' >"+dropIn+"/lab.conf; sync")
 	s.Witness.PowerCut(s.t)
 	s.standby.Kill()
 	s.master.Kill()
@@ -269,7 +315,27 @@ func (s *story) bootWithoutDisk() {
 	s.master.Await(s.t, "journalctl -bq -u "+adapterUnit+" | grep 'has failed'")
 	s.standby.PowerOn(s.t)
 	s.AwaitWrites("from the node with a disk", s.standby)
+	s.standby.Run(s.t, "echo write back >/sys/block/vda/cache_type; rm -r "+dropIn+"; sync")
 	s.master.Disk.Heal()
+}
+
+// onlyStandbyReturns types the command that the status names. The writer loses nothing, because its syncs go through the journal.
+func (s *story) onlyStandbyReturns() {
+	s.standby.Kill()
+	s.master.Kill()
+	s.standby.PowerOn(s.t)
+	const command = "rm /var/lib/cssc-drbd/" + drbd.Name + ".unflushed"
+	s.Await("advice in the status", func() error {
+		text, _, err := s.Witness.Exec("cssc", "status")
+		if !strings.Contains(strings.Join(strings.Fields(text), " "), command) {
+			return errors.Join(errors.New(text), err)
+		}
+
+		return nil
+	})
+	s.standby.Run(s.t, "grep 'ro:Secondary/Unknown ds:Consistent' /proc/drbd; "+command)
+	s.AwaitWrites("after the operator's command", s.standby)
+	s.master.PowerOn(s.t)
 }
 
 func (s *story) bothDisks() {

@@ -27,7 +27,7 @@ setsid sh -c 'exec <>/run/requests 9>>/mnt/locked && flock 9 && while read -r li
 func TestTrialNFS(t *testing.T) {
 	c := drbd.Boot(t, drbd.Config{Extra: lab.WithDRBDNFS, More: "[[address]]\nip = \"192.0.2.100/24\"\n"})
 	client := c.StartClient(lab.NodeConfig{Name: "pc", Extra: lab.WithDRBDNFS}, "/mnt/files")
-	c.SetUp()
+	c.SetUp(c.Servers[0])
 	client.WaitBoot(t)
 	manual.Open(t, c.Lab, "docs/nfs.md", "both# apt-get install -y nfs-kernel-server\n", "").TypeRest()
 

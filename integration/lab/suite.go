@@ -74,6 +74,7 @@ const (
 	WithDRBD          Extra = "with-drbd"           // its tools; the driver needs a [VM]
 	WithDRBDMariaDB   Extra = "with-drbd-mariadb"   // and a database server
 	WithDRBDNFS       Extra = "with-drbd-nfs"       // and the tools of NFS, for servers and clients
+	WithDRBDFencing   Extra = "with-drbd-fencing"   // and fence_ipmilan
 	WithDRBDPacemaker Extra = "with-drbd-pacemaker" // for comparison only
 )
 
@@ -116,9 +117,9 @@ func (e Extra) debianPackages() []string {
 		return []string{"nginx", "keepalived", "curl"}
 	case WithNginxPacemaker:
 		return []string{"nginx", "pacemaker", "pacemaker-cli-utils", "corosync", "pcs", "resource-agents", "kmod", "psmisc"}
-	case WithDRBD, WithDRBDMariaDB, WithDRBDNFS, WithDRBDPacemaker:
+	case WithDRBD, WithDRBDMariaDB, WithDRBDNFS, WithDRBDFencing, WithDRBDPacemaker:
 		return append([]string{"drbd-utils", "e2fsprogs", "kmod"}, map[Extra][]string{
-			WithDRBDMariaDB: {"mariadb-server"}, WithDRBDNFS: {"nfs-kernel-server"},
+			WithDRBDMariaDB: {"mariadb-server"}, WithDRBDNFS: {"nfs-kernel-server"}, WithDRBDFencing: {"fence-agents", "ipmitool"},
 			WithDRBDPacemaker: {"pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "psmisc", "fence-agents", "ipmitool"},
 		}[e]...)
 	case WithPodman:

@@ -21,7 +21,7 @@ const DataDiskPath = "/dev/vda"
 const diskBlock = 4096
 
 // DataDisk is a disk of one virtual machine, with a volatile write cache: a power cut loses some or all of the writes since the last
-// flush. It can fail, fill up, grow and be replaced. This process serves it by FUSE, like a [stateDisk].
+// flush. It can fail, hang, fill up, grow and be replaced. This process serves it by FUSE, like a [stateDisk].
 type DataDisk struct {
 	file diskFile
 	path string
@@ -63,6 +63,13 @@ func (d *DataDisk) Fill() { d.file.update(func() { d.file.isFull = true }) }
 
 // Heal ends Fail and Fill.
 func (d *DataDisk) Heal() { d.file.update(func() { d.file.isBroken, d.file.isFull = false, false }) }
+
+// Hang holds all writes back until the function is called. The machine cannot lose power meanwhile.
+func (d *DataDisk) Hang() (release func()) {
+	d.file.gate.Lock()
+
+	return sync.OnceFunc(d.file.gate.Unlock)
+}
 
 // Replace puts a sound disk of zeros in its place.
 func (d *DataDisk) Replace() {
@@ -112,6 +119,7 @@ func (d *DataDisk) losePower() {
 type diskFile struct {
 	fs.Inode
 
+	gate    sync.RWMutex
 	mutex   sync.Mutex
 	content []byte
 	// flushed has what the blocks that were written since the last flush held before, by offset.
@@ -155,6 +163,8 @@ func (f *diskFile) Read(_ context.Context, _ fs.FileHandle, into []byte, offset 
 
 // Write writes to the cache.
 func (f *diskFile) Write(_ context.Context, _ fs.FileHandle, data []byte, offset int64) (uint32, syscall.Errno) {
+	f.gate.RLock()
+	defer f.gate.RUnlock()
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
 	end := int(offset) + len(data)

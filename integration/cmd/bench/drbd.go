@@ -38,7 +38,7 @@ func benchDRBD(ctx context.Context, choice options) error {
 	}
 	own, err := measureDiskPauses(ctx, trials, func(t lab.TB) (*drbd.Machines, replicatedDisk) {
 		c := drbd.Boot(t, drbd.Config{Lease: choice.lease, HasWriterService: true})
-		c.SetUp()
+		c.SetUp(c.Servers[0])
 
 		return c.Machines, c
 	})

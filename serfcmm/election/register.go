@@ -274,9 +274,19 @@ func (m *Machine) fetched(ev ValueFetched) {
 		m.state.Value, m.dirty = ev.Value, true
 		m.startPause(ev.PauseLeft)
 		m.reportValue()
+		m.reportOvertaken()
 	}
 	if m.mayAdopt(m.nextStamp) && m.peers[m.nextSource] != nil {
 		m.fetch(m.nextSource)
+	}
+}
+
+// reportOvertaken reports a fetched value whose master has already committed a later one, and so this one before. A node whose transfers
+// take longer than the time between two writes never has the newest value, and would otherwise act on none.
+func (m *Machine) reportOvertaken() {
+	if stamp := m.state.Value.Stamp; stamp.Term == m.committed.Term && stamp.Serial < m.committed.Serial {
+		m.reported = stamp
+		m.emit(ValueCommitted{Value: m.state.Value})
 	}
 }
 

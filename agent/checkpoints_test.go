@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -44,26 +46,86 @@ func TestNextMasterReadsTheLastAcknowledgedCheckpoint(t *testing.T) {
 	}, withFiles)
 }
 
-// TestCheckpointsLeaveTheRegisterToOthers runs in virtual time.
-func TestCheckpointsLeaveTheRegisterToOthers(t *testing.T) {
+func TestIdleStandbyPublishesACheckpointAtOnce(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
-		ctx, stop := context.WithCancel(c.t.Context())
-		written, begin := make(chan int), time.Now()
-		go func() {
-			count := 0
-			for ; ctx.Err() == nil; count++ {
-				if _, err := c.nodes["n1"].agent.SetCheckpoint(ctx, "app", 1, []byte(strconv.Itoa(count))); err != nil && ctx.Err() == nil {
-					c.t.Error(err)
-				}
+		for range 2 {
+			time.Sleep(11 * time.Second)
+			version, err := c.nodes["n1"].agent.SetCheckpoint(c.t.Context(), "app", 1, []byte("state"))
+			time.Sleep(100 * time.Millisecond)
+			if got := c.nodes["n3"].agent.loop.Status().Checkpoints; err != nil || len(got) != 1 || got[0].Version != version {
+				c.t.Errorf("n3 has published %+v, want version %d (%v)", got, version, err)
 			}
-			written <- count
-		}()
-		time.Sleep(5 * time.Second)
-		c.mustApply("n3", tableOf("", "n1", "n2", "n3")+"[limits]\nhistory_runs = 7\n")
-		stop()
-		if count, limit := <-written, int(5*time.Since(begin).Seconds())+2; count < 15 || count > limit {
-			c.t.Errorf("%d checkpoints in %v, want 15 to %d", count, time.Since(begin), limit)
 		}
 	}, withFiles)
+}
+
+// distantPeers delays the responses to a node by more than the time between two checkpoints.
+type distantPeers struct{ *fakePeers }
+
+func (p distantPeers) Call(ctx context.Context, node levels.NodeID, data []byte) ([]byte, error) {
+	answer, err := p.fakePeers.Call(ctx, node, data)
+	tasks.Sleep(ctx, 450*time.Millisecond)
+
+	return answer, err
+}
+
+func withDistantN3(c *cluster) {
+	c.network.wrap = func(p *fakePeers) Peers {
+		if p.self == "n3" {
+			return distantPeers{p}
+		}
+
+		return p
+	}
+}
+
+// keepCheckpointing lets n1 write as fast as it may, until stop returns the number of writes.
+func (c *cluster) keepCheckpointing() (stop func() int) {
+	ctx, cancel := context.WithCancel(c.t.Context())
+	written := make(chan int, 1)
+	go func() {
+		count := 0
+		for ; ctx.Err() == nil; count++ {
+			if _, err := c.nodes["n1"].agent.SetCheckpoint(ctx, "app", 1, []byte(strconv.Itoa(count))); err != nil && ctx.Err() == nil {
+				c.t.Error(err)
+
+				break
+			}
+		}
+		written <- count
+	}()
+
+	return sync.OnceValue(func() int {
+		cancel()
+
+		return <-written
+	})
+}
+
+// TestCheckpointsPauseForAnotherWriter applies on a node whose every proposal would be overtaken by a checkpoint.
+func TestCheckpointsPauseForAnotherWriter(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		begin, stop := time.Now(), c.keepCheckpointing()
+		defer stop()
+		time.Sleep(5 * time.Second)
+		c.mustApply("n3", tableOf("", "n1", "n2", "n3")+"[limits]\nhistory_runs = 7\n")
+		if count, limit := stop(), int(5*time.Since(begin).Seconds())+2; count < 15 || count > limit {
+			c.t.Errorf("%d checkpoints in %v, want 15 to %d", count, time.Since(begin), limit)
+		}
+	}, withFiles, withDistantN3)
+}
+
+// TestDistantNodeFollowsConstantCheckpoints has a node that receives each state only when the next one is committed.
+func TestDistantNodeFollowsConstantCheckpoints(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		defer c.keepCheckpointing()()
+		for want := uint64(15); want <= 30; want += 15 {
+			c.nodes["n3"].waitStatus("a newer checkpoint", func(s *levels.Status) bool {
+				return len(s.Checkpoints) == 1 && s.Checkpoints[0].Version >= want
+			})
+		}
+	}, withFiles, withDistantN3)
 }

@@ -33,6 +33,8 @@ type Feature struct {
 	queue []*write
 	// writtenAt is when the last write has ended, or 0.
 	writtenAt levels.Instant
+	// announced are the checkpoints for which the status was last marked as changed.
+	announced map[string]levels.Checkpoint
 }
 
 type write struct {
@@ -56,7 +58,7 @@ type result struct {
 func New(h *host.Host) *Feature {
 	f := &Feature{Host: h}
 	isWaiting := func(election.Event, error) bool { return len(f.queue) > 0 }
-	h.Add(host.Hooks{Follow: f.serve, Deadline: f.deadline, Elected: isWaiting, Describe: f.describe})
+	h.Add(host.Hooks{Follow: f.follow, Deadline: f.deadline, Elected: isWaiting, Describe: f.describe})
 
 	return f
 }
@@ -108,6 +110,15 @@ func (f *Feature) nextWrite() (at levels.Instant) {
 
 func (f *Feature) deadline() levels.Instant {
 	return timers.If(len(f.queue) > 0 && !f.queue[0].hasBegun, f.nextWrite())
+}
+
+func (f *Feature) follow(now levels.Instant) {
+	f.serve(now)
+	isSame := func(a, b levels.Checkpoint) bool { return a.Version == b.Version && a.Term == b.Term }
+	if state := f.Register.Committed(); state != nil && !maps.EqualFunc(state.Checkpoints, f.announced, isSame) {
+		f.announced = state.Checkpoints
+		f.Publisher.NoteChange(true) // an idle standby would otherwise send the signal seconds later
+	}
 }
 
 // serve continues the writes in the order of their arrival.

@@ -49,14 +49,17 @@ func IsPending(err error) bool {
 // ProposalError returns the error for the service whose write has ended with one of Propose or RequireTerm.
 func ProposalError(write *agreed.Write, err error) error {
 	old, isOld := errors.AsType[*election.OldNodesError](err)
+	if errors.Is(err, election.ErrUnsaved) {
+		err = fmt.Errorf("%w; make /var/lib/cssc writable", ErrCannotSave)
+	}
 	switch {
-	case err == nil:
+	case err == nil, errors.Is(err, agreed.ErrUnknownOutcome):
 	case write.IsInDoubt():
-		err = Doubt(err)
+		return Doubt(err)
 	case isOld:
 		err = ExchangeError(OldNodesError(problems.Names(old.Nodes)), false)
-	case errors.Is(err, election.ErrUnsaved):
-		err = fmt.Errorf("%w: %w; make /var/lib/cssc writable", levels.ErrTryAgain, ErrCannotSave)
+	case errors.Is(err, ErrCannotSave):
+		err = fmt.Errorf("%w: %w", levels.ErrTryAgain, err)
 	case errors.Is(err, election.ErrNotMaster):
 		err = fmt.Errorf("%w: %w", levels.ErrRefused, err)
 	}

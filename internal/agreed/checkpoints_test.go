@@ -53,3 +53,17 @@ func TestFullCheckpointsCanBeReplacedAndDeleted(t *testing.T) {
 		t.Errorf("got %v and %d checkpoints, want 4", err, len(state.Checkpoints))
 	}
 }
+
+func TestCheckpointsRefuseTwoNodeAvailable(t *testing.T) {
+	t.Parallel()
+	var state agreed.State
+	if err := errors.Join(state.SetCheckpoint("a", 1, []byte("x")), state.SetAvailable(false)); err != nil {
+		t.Fatal(err)
+	}
+	if err := state.SetAvailable(true); !errors.Is(err, levels.ErrRefused) {
+		t.Errorf("with a checkpoint: got %v, want a refusal", err)
+	}
+	if err := errors.Join(state.SetCheckpoint("a", 1, nil), state.SetAvailable(true)); err != nil {
+		t.Errorf("after its deletion: %v", err)
+	}
+}

@@ -48,6 +48,9 @@ func (s *State) SetAvailable(isAvailable bool) error {
 		s.Probe = Probe{}
 	} else if len(s.InSync) > 0 {
 		return fmt.Errorf("%w: %w; if its service is gone: cssc insync delete COMPONENT", levels.ErrRefused, ErrSetOfTwins)
+	} else if len(s.Checkpoints) > 0 {
+		return fmt.Errorf(`%w: with two_node = "available" no service could save its checkpoint; see which ones exist: cssc checkpoint list`,
+			levels.ErrRefused)
 	}
 
 	return nil

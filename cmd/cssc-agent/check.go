@@ -48,6 +48,7 @@ func clusterState(s settings) (agreed.State, error) {
 	if err != nil {
 		return agreed.State{}, err
 	}
+	value.Serial = 1 // any version but 0, which stands for no state
 
 	return agreed.Decode(value)
 }

@@ -95,6 +95,9 @@ func TestStateAndCallbacksThatAReleaseLacks(t *testing.T) {
 	requireFindings(t, "", State(state, V02), "the cluster is paused", "db has an in-sync set")
 	requireFindings(t, "", State(state, V03))
 	requireFindings(t, "", State(&agreed.State{}, V02))
+	state = &agreed.State{Checkpoints: map[string]levels.Checkpoint{"counter": {}}}
+	requireFindings(t, "", State(state, V02), "counter has a checkpoint")
+	requireFindings(t, "", State(state, V03), "counter has a checkpoint")
 	all := []levels.Registration{
 		{Component: "a", Position: levels.Position{Sequence: levels.Init}},
 		{Component: "b", Position: levels.Position{Sequence: levels.Reconnect, Level: 1}},

@@ -165,7 +165,7 @@ func (s *story) killedAdapter() {
 	s.CutNetwork(s.t, lab.Second)
 	cut := time.Now()
 	s.master.Await(s.t, "grep 'cs:WFConnection ro:Primary.* s--' /proc/drbd")
-	s.master.Await(s.t, "journalctl -kq --since -1min | grep 'fence-peer helper broken'")
+	s.master.Await(s.t, "dmesg | tail | grep 'fence-peer helper broken'")
 	s.requireSilence(s.master, cut)
 	s.master.Run(s.t, "systemctl kill -s KILL "+adapterUnit)
 	s.AwaitWrites("after the restart of cssc-drbd", s.master)
@@ -358,7 +358,7 @@ func (s *story) splitBrain() {
 	s.standby.Run(s.t, "cssc failover --accept-data-loss --yes")
 	s.AwaitWrites("after the accepted loss", s.standby)
 	s.master.PowerOn(s.t)
-	s.master.Await(s.t, "journalctl -kq | grep 'Split-Brain detected, manually solved'")
+	s.master.Await(s.t, "dmesg | grep 'Split-Brain detected, manually solved'")
 }
 
 // refuse runs a command that must fail with the text.

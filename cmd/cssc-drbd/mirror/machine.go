@@ -174,7 +174,8 @@ func (m *Machine) needsPeer(f *Facts) bool {
 		return f.mayMeetMember()
 	}
 
-	return f.IsMarked // the peer may have completed its resync, and taken writes that this disk has failed
+	// The peer may have completed its resync, and taken writes that this disk has failed. Half a copy is of no use without the peer's.
+	return f.IsMarked || f.Disk == Inconsistent
 }
 
 // follow connects a secondary, once the master has confirmed the set of the view.

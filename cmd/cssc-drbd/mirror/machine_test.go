@@ -13,6 +13,8 @@ func TestRulesOutsideTheModel(t *testing.T) {
 	master := View{Term: 2, HasMaster: true, IsMasterReady: true, Set: both, IsPeerAlive: true, IsPeerSetUp: true}
 	newPeer, noSet, lostPeer := master, master, master
 	newPeer.IsPeerSetUp, newPeer.Set.HasPeer, noSet.Set, lostPeer.IsPeerAlive = false, false, Set{}, false
+	alone := master
+	alone.Set.HasPeer = false
 	connected := Kernel{Link: LinkUp, Disk: UpToDate, PeerDisk: UpToDate}
 	primary, underPrimary := connected, connected
 	primary.IsPrimary, underPrimary.IsPeerPrimary = true, true
@@ -27,6 +29,7 @@ func TestRulesOutsideTheModel(t *testing.T) {
 		"a lost master is cut off at once":           {Facts{Kernel: underPrimary, View: lostPeer}, []Action{Disconnect}, 0},
 		"nothing is promoted without a set":          {Facts{Kernel: connected, View: noSet}, []Action{Read, Wait, Wait}, time.Hour},
 		"a peer without the program is not added":    {Facts{Kernel: primary, View: newPeer}, []Action{Idle, Idle}, time.Hour},
+		"a sole member with half a copy connects":    {Facts{Kernel: Kernel{Disk: Inconsistent}, View: alone}, []Action{Read, Connect}, 0},
 		"an unsafe setting removes the peer":         {Facts{Kernel: primary, View: master, IsUnsafe: true}, []Action{Remove, Idle}, 0},
 		"a member does not connect to a primary":     {Facts{Kernel: Kernel{Disk: Consistent}, View: View{HasMaster: true, Set: both, IsPeerServing: true}}, []Action{Idle}, 0},
 	} {

@@ -60,6 +60,8 @@ type supervisor struct {
 	call   atomic.Pointer[dbusapi.Invocation]
 	unsafe atomic.Pointer[string]
 	report atomic.Pointer[replicated.Report]
+	// isUnreadable means that drbdadm rejects its files, as after a change of the host name. The kernel's handlers then fail.
+	isUnreadable atomic.Bool
 	// wake and reported have room for one signal.
 	wake, reported chan struct{}
 }
@@ -253,7 +255,8 @@ func (s *supervisor) keepAuditing(ctx context.Context) {
 			return
 		case <-time.After(auditInterval):
 		}
-		if r, err := loadResource(ctx, s.config.Name); err == nil { // with a broken file the handler fails, which is safe
+		r, err := loadResource(ctx, s.config.Name)
+		if s.isUnreadable.Store(err != nil); err == nil { // a handler that fails is safe
 			s.audit(ctx, r)
 		}
 	}
@@ -289,6 +292,8 @@ func (s *supervisor) problem(f *mirror.Facts) string {
 	switch {
 	case f.Disk == mirror.Diskless && (f.IsMarked || f.IsPrimary && f.Term != 0 || s.failure != "" && s.logged == mirror.Attach):
 		return "the disk " + s.resource.device + " has failed; see: cssc-drbd(8), journalctl -u " + s.config.Name.unit()
+	case f.Disk == mirror.Diskless && f.IsPrimary && s.failure != "":
+		return devicePath(s.resource.minor) + " is still in use, so this node cannot be a standby; end what holds it, or reboot"
 	case f.IsMarked:
 		return "the disk " + s.resource.device + " has failed, and is not yet in sync with " + string(s.config.Peer) + "; see: cssc-drbd(8)"
 	case isStuck && !f.Set.HasSelf:
@@ -312,6 +317,9 @@ func (s *supervisor) publish(ctx context.Context, status *levels.Status, kernel 
 	}
 	if s.machine.IsRefused() {
 		row.Obstacle = "DRBD keeps refusing the connection; for the reason, see: journalctl -k -g drbd"
+	}
+	if s.isUnreadable.Load() {
+		row.Obstacle = "drbdadm rejects its files, so this node cannot take over or reconnect; see: drbdadm -d up " + s.config.Name.String()
 	}
 	if s.machine.IsStalled() {
 		row.Obstacle = "the disk " + s.resource.device + " does not answer; see: cssc-drbd(8)"

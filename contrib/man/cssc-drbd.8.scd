@@ -106,6 +106,9 @@ settings must stay:
 The file and the kernel are checked every 30 s. A node with another value shows it in *cssc status*, and is refused as the target of a
 switchover. As master it keeps serving, but removes the other node from the in-sync set.
 
+A node cannot take over or reconnect while *drbdadm* rejects a file in /etc/drbd.d, which *cssc status* also shows. So when you change the
+host name, change it after *on* in the file of that node.
+
 # A DISK THAT HAS FAILED
 
 After an I/O error, DRBD detaches the disk and continues with the other one. The node is then unhealthy: a master hands over, and a standby

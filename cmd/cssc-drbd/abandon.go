@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	drbdMajor = 147
+	drbdMajor  = 147
+	ownProcess = "/proc/self"
 	// shutdownRequest is EXT4_IOC_SHUTDOWN and XFS_IOC_GOINGDOWN. With withoutLogFlush it makes every pending sync fail.
 	shutdownRequest, withoutLogFlush = 0x8004587d, 2
 	// shutdownWait lets the request take effect. It returns only after the thaw, because it writes.
@@ -43,12 +44,27 @@ func (r *resource) abandon(ctx context.Context, mount string) error {
 		return err
 	}
 	shutdown.Wait()
-	isMounted, err := hasMount(r.minor)
+	isMounted, err := hasMount(ownProcess, r.minor)
 	if isMounted {
 		err = execute(ctx, []string{"umount", "--all-targets", devicePath(r.minor)})
 	}
 
-	return errors.Join(err, execute(ctx, drbdsetup("secondary", minor)))
+	return errors.Join(err, r.demote(ctx))
+}
+
+// demote kills the processes whose mount namespaces have kept the file system after its unmount here, such as a container's. Only the
+// last unmount writes the cache back, and frees the device for the next attempt.
+func (r *resource) demote(ctx context.Context) error {
+	err := execute(ctx, drbdsetup("secondary", strconv.Itoa(r.minor)))
+	if isMounted, readErr := hasMount(ownProcess, r.minor); err != nil && !isMounted && readErr == nil {
+		killIf(func(process string) bool {
+			isHolder, _ := hasMount(process, r.minor) // it may have exited
+
+			return isHolder
+		})
+	}
+
+	return err
 }
 
 // shutDown does nothing if the directory belongs to another file system, or to one that lacks the request.
@@ -76,24 +92,28 @@ func isOnDevice(directory int, path string, minor int) bool {
 
 // killUsers kills the processes that have a file of the device open or mapped. The guard knows only those of the master's units.
 func killUsers(minor int) {
-	processes, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
-	for _, process := range processes {
-		pid, _ := strconv.Atoi(filepath.Base(process))
-		if pid <= 1 || pid == os.Getpid() {
-			continue
-		}
+	killIf(func(process string) bool {
 		paths, _ := filepath.Glob(process + "/fd/*")
 		maps, _ := os.ReadFile(process + "/maps") // it may have exited
 		isUsed := func(path string) bool { return isOnDevice(unix.AT_FDCWD, path, minor) }
-		if slices.ContainsFunc(append(paths, process+"/cwd", process+"/root"), isUsed) ||
-			strings.Contains(string(maps), fmt.Sprintf(" %02x:%02x ", drbdMajor, minor)) {
+
+		return slices.ContainsFunc(append(paths, process+"/cwd", process+"/root"), isUsed) ||
+			strings.Contains(string(maps), fmt.Sprintf(" %02x:%02x ", drbdMajor, minor))
+	})
+}
+
+// killIf passes the directory of each other process in /proc.
+func killIf(matches func(process string) bool) {
+	processes, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
+	for _, process := range processes {
+		if pid, _ := strconv.Atoi(filepath.Base(process)); pid > 1 && pid != os.Getpid() && matches(process) {
 			_ = unix.Kill(pid, unix.SIGKILL)
 		}
 	}
 }
 
-func hasMount(minor int) (bool, error) {
-	text, err := os.ReadFile("/proc/self/mountinfo")
+func hasMount(process string, minor int) (bool, error) {
+	text, err := os.ReadFile(process + "/mountinfo")
 
 	return strings.Contains(string(text), fmt.Sprintf(" %d:%d ", drbdMajor, minor)), err
 }

@@ -134,7 +134,7 @@ func (r *resource) perform(ctx context.Context, action mirror.Action, mount stri
 	case mirror.PromoteOutdated:
 		return r.withPermit(ctx, drbdsetup("primary", minor, "--force"))
 	case mirror.Demote:
-		return execute(ctx, drbdsetup("secondary", minor))
+		return r.demote(ctx)
 	case mirror.Resume:
 		return execute(ctx, drbdsetup("resume-io", minor))
 	case mirror.Abandon:

@@ -186,7 +186,7 @@ func (s *supervisor) observe(status *levels.Status) (mirror.Facts, state, error)
 	kernel, err := readState(s.resource.minor)
 	facts.Kernel, facts.IsDiskBusy, facts.DiskProgress = kernel.Kernel, kernel.isBusy, kernel.counters
 	if err == nil && facts.IsPrimary && facts.Term == 0 {
-		facts.IsMounted, err = hasMount(s.resource.minor)
+		facts.IsMounted, err = hasMount(ownProcess, s.resource.minor)
 	}
 
 	return facts, kernel, err

@@ -163,6 +163,8 @@ func (r *resource) attach(ctx context.Context) error {
 	if err := execute(ctx, drbdsetup("down", name)); err != nil {
 		return err
 	}
+	// Internal metadata must move to the end of a device that has been enlarged. After a failure, the attachment tells why.
+	_ = execute(ctx, drbdadm("check-resize", name))
 	if hasVolatileCache(r.device) {
 		identifiers, err := output(ctx, drbdadm("get-gi", name)...)
 		if err == nil && wasConnectedStandby(identifiers) {

@@ -87,27 +87,26 @@ func growCommand() *cobra.Command {
 			if err = cmp.Or(err, s.requireMaster()); err != nil {
 				return err
 			}
-			var mounted unix.Statfs_t
 			if kernel.Disk != mirror.UpToDate || kernel.PeerDisk != mirror.UpToDate || !isOnDevice(unix.AT_FDCWD, c.Mount, r.minor) {
 				return fmt.Errorf("%s must be mounted, and in sync on both nodes; see: cssc insync list", c.Name)
 			}
-			if err = unix.Statfs(c.Mount, &mounted); err != nil {
+			var before, after unix.Statfs_t // the resource grows by itself when both nodes attach a larger device
+			if err = unix.Statfs(c.Mount, &before); err != nil {
 				return err
 			}
 			grow := []string{"resize2fs", devicePath(r.minor)}
-			if mounted.Type == unix.XFS_SUPER_MAGIC {
+			if before.Type == unix.XFS_SUPER_MAGIC {
 				grow = []string{"xfs_growfs", c.Mount}
 			}
-			before, _ := deviceSize(r.minor) // the next call reports an error
 			// A copy of the new space would take the peer out of the set. The file system reads nothing there that it has not written.
-			if err = execute(ctx, drbdadm("resize", "--assume-clean", c.Name.String()), grow); err != nil {
+			if err = cmp.Or(execute(ctx, drbdadm("resize", "--assume-clean", c.Name.String()), grow), unix.Statfs(c.Mount, &after)); err != nil {
 				return err
 			}
-			after, err := deviceSize(r.minor)
-			if err == nil && after == before {
-				return fmt.Errorf("%s already fills the smaller device, with %d MiB; enlarge the devices of both nodes", c.Name, after>>20)
+			size, err := deviceSize(r.minor)
+			if err == nil && after.Blocks == before.Blocks {
+				return fmt.Errorf("%s already fills the smaller device, with %d MiB; enlarge the devices of both nodes", c.Name, size>>20)
 			}
-			say(s.command, "%s has grown from %d MiB to %d MiB.", c.Name, before>>20, after>>20)
+			say(s.command, "%s has grown to %d MiB.", c.Name, size>>20)
 
 			return err
 		}),

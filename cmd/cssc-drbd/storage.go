@@ -160,6 +160,9 @@ func examineDevice(ctx context.Context, path string) (content, error) {
 	if err = errors.Join(headErr, tailErr, file.Close()); err != nil {
 		return content{}, err
 	}
+	if execute(ctx, []string{"findmnt", "--fstab", "--source", path}) == nil {
+		return content{}, fmt.Errorf("%s is in /etc/fstab, so the next boot would mount it without DRBD; remove its line", path)
+	}
 	signatures, err := output(ctx, "wipefs", "--no-act", "--noheadings", "--output", "TYPE", path)
 
 	return contentOf(size, head, tail, strings.Fields(signatures)), err

@@ -35,8 +35,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 
 *setup*
 	Replicates _DEVICE_ of this node, which must be the master, and mounts it. It keeps an ext4 or XFS file system if DRBD's metadata fit
-	behind it, and otherwise prints the command that shrinks it. The device must not be mounted, and _DIRECTORY_ must be empty. It prints
-	the token for the other node.
+	behind it, and otherwise prints the command that shrinks it. The device must be neither mounted nor in /etc/fstab, and _DIRECTORY_
+	must be empty. It prints the token for the other node.
 
 *join*
 	Keeps the second copy on _DEVICE_, and waits until it is in sync. Without *--token* it reads the token from standard input.

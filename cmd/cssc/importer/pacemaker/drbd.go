@@ -49,8 +49,8 @@ func (t *translation) recognizeMount(mount, device *primitive) {
 		if mount.parameters.peek("options") != "" {
 			command = append(command, "--options", "OPTIONS")
 		}
-		t.omitf(importer.Lost, device, "cssc-drbd can adopt it; stop and disable Pacemaker, run on both nodes, first on the master: %s; "+
-			"then import again", shell.Quote("drbdadm", "up", name)+" && "+shell.Quote(command...))
+		t.omitf(importer.Lost, device, "cssc-drbd can adopt it; stop and disable Pacemaker, and run on both nodes: %s; "+
+			"then, first on the master: %s; then import again", shell.Quote("drbdadm", "up", name), shell.Quote(command...))
 		t.omitf(importer.Lost, mount, "it is on %.80q, which cssc-drbd has not adopted yet", device.id)
 	}
 }

@@ -16,7 +16,7 @@ func TestServicesOnDRBDWaitForItsAdoption(t *testing.T) {
 		`<rsc_colocation id="c" rsc="g" with-rsc="m" with-rsc-role="Master" score="INFINITY"/>`+
 			`<rsc_order id="o" first="m" first-action="promote" then="g" then-action="start"/>`, "")
 	check(t, pacemaker.Options{}, []example{
-		{"before", text, []string{"drbdadm up r0 && cssc-drbd adopt r0 --mount /srv/data;", "![[service]]\n", "![[resource]]\n"}},
+		{"before", text, []string{"drbdadm up r0;", "master: cssc-drbd adopt r0 --mount /srv/data;", "![[service]]\n", "![[resource]]\n"}},
 	})
 	dir := t.TempDir()
 	adopted, err := config.Check(dir, "[[service]]\nunit = 'srv-data.mount'\nlevel = 0\n")

@@ -45,7 +45,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 	Lets the cluster run an existing resource, without a new copy. Stop the other cluster manager, and leave the resource up. Run it first
 	on the master, whose copy must be UpToDate, and primary or connected. Then run it on the other node. The resource must have one
 	volume, protocol C, one primary and a file of its own. That file gets the settings below, and loses its comments, Pacemaker's
-	handlers and pri-on-incon-degr; the old one is kept with the suffix .before-cssc.
+	handlers and pri-on-incon-degr; the old one is kept with the suffix .before-cssc. Delete those handlers from the section common
+	yourself.
 
 *replace*
 	Makes a new copy on _DEVICE_, and waits until it is in sync. The node must not be the master. It changes nothing before the master has
@@ -59,11 +60,12 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 
 *remove*
 	Takes the disk out of the cluster, and keeps the device and DRBD's configuration. First remove the services that use it. Run it on
-	the standby, and then on the master, where it unmounts the file system and deletes the in-sync set.
+	the standby, and then on the master, where it unmounts the file system and deletes the in-sync set. Before you use the resource without
+	the cluster, delete *fencing* and *fence-peer* from its file, or its writes wait for ever when the link is lost.
 
 *serve*
 	Manages the resource; only the unit calls this. When the unit stops, it takes a secondary down. A primary keeps running, but its
-	writes wait from the next loss of the link until the unit runs again.
+	writes wait from the next loss of the link until the unit runs again. An upgrade of the package does not restart the unit.
 
 # OPTIONS
 

@@ -4,6 +4,8 @@ package drbd_test
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -14,12 +16,74 @@ import (
 	"github.com/cssc-ha/cssc/integration/manual"
 )
 
-// TestTrialDRBDPage types docs/drbd.md on a cluster that exists.
+// TestTrialDRBDPage types docs/drbd.md on a cluster that exists, and then does an operator's work on it. No row may be lost.
 func TestTrialDRBDPage(t *testing.T) {
-	c := drbd.Boot(t, drbd.Config{Extra: lab.WithDRBDMariaDB, DiskSize: 256 << 20})
-	r := manual.Open(t, c.Lab, "docs/drbd.md", "/dev/vdb", lab.DataDiskPath, "apt-get install -y mariadb-server", "systemctl cat mariadb")
+	c := drbd.Boot(t, drbd.Config{Extra: lab.WithDRBDMariaDB, DiskSize: 192 << 20})
+	typePage(t, c)
+	holdMount(t, c)
+	renameHost(t, c)
+	enlargeAndReboot(t, c)
+}
+
+func typePage(t *testing.T, c *drbd.Cluster) {
+	r := manual.Open(t, c.Lab, "docs/drbd.md", "/dev/vdb", device, "apt-get install -y mariadb-server", "test -x /usr/sbin/mariadbd")
 	r.SkipUntil("The disk")
 	r.TypeRest()
+}
+
+// awaitShop waits until both servers are in sync and the database has the page's row, and returns the master.
+func awaitShop(t *testing.T, c *drbd.Cluster) *drbd.Server {
+	t.Helper()
+	c.Await("both servers in sync", func() error {
+		if members, err := c.InSync(); len(members) != len(c.Servers) {
+			return errors.Join(fmt.Errorf("the set has %d members", len(members)), err)
+		}
+
+		return nil
+	})
+	master := c.AwaitRoles("of the database")
+	master.Await(t, "grep 'ro:Primary/Secondary ds:UpToDate/UpToDate' /proc/drbd; mariadb -e 'select item from shop.orders' | grep tea")
+
+	return master
+}
+
+// holdMount switches over beside a process with a private copy of the mounts. A service with a sandbox must be left alone.
+func holdMount(t *testing.T, c *drbd.Cluster) {
+	master := awaitShop(t, c)
+	master.Run(t, "systemd-run -u sandboxed -p Type=exec -p ProtectSystem=strict sleep infinity; systemd-run unshare --mount sleep infinity")
+	master.Run(t, "echo precious >"+drbd.Mount+"/file")
+	c.Switchover()
+	awaitShop(t, c).Run(t, isKept)
+	master.Run(t, "systemctl is-active sandboxed; systemctl stop sandboxed")
+}
+
+func renameHost(t *testing.T, c *drbd.Cluster) {
+	const isReported = "cssc status | grep 'drbdadm rejects'"
+	standby := c.Other(awaitShop(t, c))
+	standby.Run(t, "hostname other")
+	c.Await("a report of the host name", func() error { return onWitness(c, isReported) })
+	standby.Run(t, "hostname "+standby.Name)
+	c.Await("the end of that report", func() error { return onWitness(c, "! "+isReported) })
+}
+
+func onWitness(c *drbd.Cluster, script string) error {
+	return c.Witness.Command(context.Background(), 0, "/bin/sh", "-c", script).Run()
+}
+
+// enlargeAndReboot reboots both servers while DRBD's metadata are not at the end of their devices.
+func enlargeAndReboot(t *testing.T, c *drbd.Cluster) {
+	for _, server := range c.Servers {
+		server.Disk.Grow(t, 32<<20)
+	}
+	master := awaitShop(t, c)
+	for _, server := range []*drbd.Server{c.Other(master), master} {
+		boot := strings.TrimSpace(server.BootID(t))
+		server.Run(t, "systemctl --no-block reboot")
+		server.Await(t, "! grep "+boot+" /proc/sys/kernel/random/boot_id")
+		server.Await(t, "grep ds:UpToDate/UpToDate /proc/drbd")
+		awaitShop(t, c)
+	}
+	awaitShop(t, c).Run(t, "cssc-drbd grow data")
 }
 
 // TestTrialDRBDExistingData
@@ -46,6 +110,9 @@ func keepFileSystem(t *testing.T, c *drbd.Cluster) {
 	second.Run(t, "echo no signature | dd of="+device+" conv=fsync")
 	before := [][]byte{first.Disk.Content(), second.Disk.Content()}
 	refuse(t, first, setup+" --format", "holds ext4")
+	first.Run(t, "echo UUID=$(blkid -p -o value -s UUID "+device+") /mnt ext4 defaults >/etc/fstab")
+	refuse(t, first, setup, "is in /etc/fstab")
+	first.Run(t, ": >/etc/fstab")
 	output, _ := first.Exec(setup)
 	advice := regexp.MustCompile(`e2fsck -f .*`).FindString(output)
 	if advice == "" || !bytes.Equal(before[0], first.Disk.Content()) {
@@ -64,7 +131,7 @@ func removeDisk(t *testing.T, c *drbd.Cluster) {
 	refuse(t, first, "cssc-drbd remove data", "still in sync")
 	second.Run(t, "cssc-drbd remove data")
 	first.Await(t, "grep cs:WFConnection.*r--- /proc/drbd")
-	first.Run(t, "cssc-drbd remove data")
+	first.Run(t, isKept+"; cssc-drbd remove data")
 }
 
 func adoptResource(t *testing.T, c *drbd.Cluster) {

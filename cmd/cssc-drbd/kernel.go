@@ -134,7 +134,7 @@ func (r *resource) perform(ctx context.Context, action mirror.Action, mount stri
 	case mirror.PromoteOutdated:
 		return r.withPermit(ctx, drbdsetup("primary", minor, "--force"))
 	case mirror.Demote:
-		return execute(ctx, drbdsetup("secondary", minor))
+		return r.demote(ctx)
 	case mirror.Resume:
 		return execute(ctx, drbdsetup("resume-io", minor))
 	case mirror.Abandon:
@@ -163,6 +163,8 @@ func (r *resource) attach(ctx context.Context) error {
 	if err := execute(ctx, drbdsetup("down", name)); err != nil {
 		return err
 	}
+	// Internal metadata must move to the end of a device that has been enlarged. After a failure, the attachment tells why.
+	_ = execute(ctx, drbdadm("check-resize", name))
 	if hasVolatileCache(r.device) {
 		identifiers, err := output(ctx, drbdadm("get-gi", name)...)
 		if err == nil && wasConnectedStandby(identifiers) {

@@ -134,6 +134,7 @@ func removeCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			_ = protect(c.Mount, false) // it fails where the flag could not be set
 			err = errors.Join(removeFile(c.mountUnitPath()), removeFile(c.Name.dropInPath()), removeFile(c.Name.configPath()),
 				s.client.Reload(ctx))
 			if err == nil && s.isMaster() {

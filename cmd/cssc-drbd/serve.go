@@ -84,6 +84,9 @@ func serve(ctx context.Context, name string) (err error) {
 	if s.resource, err = loadResource(ctx, s.config.Name); err != nil {
 		return err
 	}
+	if err = protect(s.config.Mount, true); err != nil {
+		s.log.WarnContext(ctx, "programs can write to the mount point while the disk is not mounted", "error", err)
+	}
 	s.unsafe.Store(new(string))
 	s.audit(ctx, s.resource)
 	s.report.Store(&replicated.Report{})
@@ -194,7 +197,7 @@ func (s *supervisor) observe(status *levels.Status) (mirror.Facts, state, error)
 
 func viewOf(status *levels.Status, c *config) mirror.View {
 	view := mirror.View{
-		HasMaster: status.Master != "", IsMasterReady: status.MasterReady,
+		HasMaster: status.Master != "", IsMasterReady: status.MasterReady || status.Outage != "",
 		IsPeerAlive: slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == c.Peer && n.Alive }),
 	}
 	if status.Master == status.Node {
@@ -240,12 +243,21 @@ func (s *supervisor) perform(ctx context.Context, action mirror.Action, term lev
 		s.resource = r
 		s.audit(ctx, r)
 	case mirror.Promote, mirror.PromoteAlone, mirror.PromoteOutdated:
-		if s.call.Load() == nil {
-			defer s.agent.Continue(ctx) // the mount has failed meanwhile
-		}
+		return set, s.promote(ctx, action)
 	}
 
 	return set, s.resource.perform(ctx, action, s.config.Mount)
+}
+
+// promote also mounts if the agent is past that step: the mount has failed, or this master has abandoned it. The agent takes the latter
+// for an operator's stop.
+func (s *supervisor) promote(ctx context.Context, action mirror.Action) error {
+	if err := s.resource.perform(ctx, action, s.config.Mount); err != nil || s.call.Load() != nil {
+		return err
+	}
+	defer s.agent.Continue(ctx)
+
+	return execute(ctx, systemctl("start", "--no-block", s.config.mountUnit()))
 }
 
 func (s *supervisor) keepAuditing(ctx context.Context) {

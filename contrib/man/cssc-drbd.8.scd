@@ -26,7 +26,8 @@ cssc-drbd, cssc-drbd@.service - replicate a file system between two nodes of a c
 
 cssc-drbd keeps a file system on two nodes, with the DRBD 8.4 of the Linux kernel. The master is primary and mounts it at level 0, so
 services and resources that use it need a later level; services have one by default. The disk _NAME_ is the DRBD resource _NAME_, the unit
-cssc-drbd@_NAME_.service and the in-sync set drbd-_NAME_. Only a member of that set can be master. *cssc insync list* shows the set and the
+cssc-drbd@_NAME_.service and the in-sync set drbd-_NAME_. Only a member of that set can be master. The directory
+beneath the mount is immutable, so that nothing writes to the local disk by mistake. *cssc insync list* shows the set and the
 progress of a resync. /usr/share/doc/cssc/docs/drbd.md describes the set-up, the guarantees and the limits.
 
 # COMMANDS

@@ -346,6 +346,7 @@ func (s *story) bothDisks() {
 		server.Await(s.t, "test -e "+markPath)
 	}
 	s.master.Await(s.t, "! grep ro:Primary /proc/drbd")
+	refuse(s.t, s.master, "touch "+drbd.Mount+"/file", "not permitted")
 	for _, server := range s.Servers {
 		server.Disk.Heal()
 	}

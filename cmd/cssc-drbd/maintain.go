@@ -99,7 +99,8 @@ func growCommand() *cobra.Command {
 				grow = []string{"xfs_growfs", c.Mount}
 			}
 			// A copy of the new space would take the peer out of the set. The file system reads nothing there that it has not written.
-			if err = cmp.Or(execute(ctx, drbdadm("resize", "--assume-clean", c.Name.String()), grow), unix.Statfs(c.Mount, &after)); err != nil {
+			resize := drbdadm("--", "--assume-clean", "resize", c.Name.String()) // the front end knows only the options of DRBD 9
+			if err = cmp.Or(execute(ctx, resize, grow), unix.Statfs(c.Mount, &after)); err != nil {
 				return err
 			}
 			size, err := deviceSize(r.minor)

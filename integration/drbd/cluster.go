@@ -69,7 +69,7 @@ func (c *Config) newNodes(t lab.TB, mastership string, witnesses ...string) *lab
 	}
 	nodes := lab.NewCluster(t, lab.ClusterConfig{
 		Size: 2 + len(witnesses), Witnesses: witnesses, Suite: cmp.Or(c.Suite, lab.Bookworm), Extra: cmp.Or(c.Extra, lab.WithDRBD),
-		SecondNetwork: lab.IPv4, Mastership: fmt.Sprintf("lease = %q\nflap_limit = 0\n%s", c.lease(), mastership), More: more,
+		SecondNetwork: lab.IPv4, Mastership: fmt.Sprintf("lease = %q\nflap_limit = 0\nflap_window = \"30s\"\n%s", c.lease(), mastership), More: more,
 	})
 	for _, node := range nodes.Members() {
 		node.EditConfig(t, func(text string) string { return regexp.MustCompile(`more_addresses.*\n`).ReplaceAllString(text, "") })

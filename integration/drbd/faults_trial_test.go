@@ -237,7 +237,7 @@ func (s *story) lag() (bytes float64) {
 }
 
 func (s *story) unsafeSetting() {
-	s.master.Run(s.t, "drbdadm disk-options --fencing=resource-only "+drbd.Name)
+	s.master.Run(s.t, "drbdadm -- --fencing=resource-only disk-options "+drbd.Name)
 	s.awaitReport(s.master, "fencing resource-and-stonith")
 	s.awaitAlone(s.master)
 	s.master.Run(s.t, "drbdadm adjust "+drbd.Name)

@@ -227,7 +227,7 @@ func (s *story) resync() {
 // lag returns the standby's lag in the metrics of a third node.
 func (s *story) lag() (bytes float64) {
 	s.t.Helper()
-	text := s.Witness.Run(s.t, "probe", "get", "http://127.0.0.1:7947/metrics")
+	text := s.Witness.Run(s.t, "bash", "-c", `exec 3<>/dev/tcp/127.0.0.1/7947; printf "GET /metrics HTTP/1.0\r\n\r\n" >&3; cat <&3`)
 	_, rest, _ := strings.Cut(text, fmt.Sprintf("cssc_replica_lag_bytes{component=%q,replica=%q}", drbd.Set, s.standby.Name))
 	if _, err := fmt.Sscan(rest, &bytes); err != nil {
 		s.t.Fatalf("no lag of %s: %v\n%s", s.standby.Name, err, text)

@@ -54,7 +54,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 	confirmed that this node has left the in-sync set.
 
 *grow*
-	Grows the resource and its mounted ext4 or XFS file system to the smaller of the two devices. Run it on the master.
+	Grows the resource and its mounted ext4 or XFS file system to the smaller of the two devices. Run it on the master. The new space is not
+	copied, so that the standby stays in sync; *drbdadm verify* may report blocks of it that were never used.
 
 *token*
 	Prints the token, which contains the secret of the replication link.

@@ -256,9 +256,9 @@ func (s *story) grownDevice() {
 	const grow = "cssc-drbd grow " + drbd.Name
 	blocks := func() string { return s.master.Run(s.t, "stat -fc %b "+drbd.Mount) }
 	before := blocks()
-	s.master.Disk.Grow(s.t, 16<<20)
+	s.GrowDisk(s.master, 16<<20)
 	refuse(s.t, s.master, grow, "both nodes")
-	s.standby.Disk.Grow(s.t, 16<<20)
+	s.GrowDisk(s.standby, 16<<20)
 	if s.master.Run(s.t, grow); blocks() == before {
 		s.t.Fatalf("the file system still has %s blocks", before)
 	}

@@ -42,6 +42,8 @@ type Machines struct {
 	// Files is the folder of the writer, from the root of the replicated file system.
 	Files string
 
+	formerSizes []int
+
 	t     lab.TB
 	mutex sync.Mutex
 	log   []string

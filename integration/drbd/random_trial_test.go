@@ -222,7 +222,7 @@ func (s *sequence) growDisks() {
 	blocks := func() string { return s.master.Run(s.t, "stat -fc %b "+drbd.Mount) }
 	before := blocks()
 	for _, server := range s.Servers {
-		server.Disk.Grow(s.t, 8<<20)
+		s.GrowDisk(server, 8<<20)
 	}
 	s.master.Run(s.t, "cssc-drbd grow "+drbd.Name)
 	if after := blocks(); after == before {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -69,17 +70,27 @@ func (m *Machines) Verify(when string, primary *Server) (isDone bool) {
 		return false
 	}
 	size *= sector
-	if err = errors.Join(compare(own[:size], other[:size]), m.examine(own[:size], writes)); err != nil {
+	if err = errors.Join(m.compare(own[:size], other[:size]), m.examine(own[:size], writes)); err != nil {
 		m.t.Fatalf("%s, with %s as primary: %v", when, primary.Name, err)
 	}
 
 	return true
 }
 
-func compare(one, other []byte) error {
+// GrowDisk enlarges the disk of a server.
+func (m *Machines) GrowDisk(server *Server, by int) {
+	m.t.Helper()
+	m.formerSizes = append(m.formerSizes, len(server.Disk.Content()))
+	server.Disk.Grow(m.t, by)
+}
+
+// compare skips where each disk had its own metadata before it grew. New space is not copied.
+func (m *Machines) compare(one, other []byte) error {
+	const metadataSize = 44 << 10
 	var different []int
 	for start := 0; start < len(one); start += sector {
-		if !bytes.Equal(one[start:start+sector], other[start:start+sector]) {
+		wasMetadata := func(size int) bool { return start < size && start >= size-metadataSize }
+		if !bytes.Equal(one[start:start+sector], other[start:start+sector]) && !slices.ContainsFunc(m.formerSizes, wasMetadata) {
 			different = append(different, start/sector)
 		}
 	}

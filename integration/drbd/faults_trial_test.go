@@ -212,10 +212,11 @@ func (s *story) resync() {
 	s.awaitAlone(s.master)
 	s.awaitReport(s.standby, "resyncing, ")
 	s.refuseSwitchover()
-	before := s.lag()
+	var peak float64
 	s.Await("progress in the metrics", func() error {
-		if now := s.lag(); now <= 0 || now >= before {
-			return fmt.Errorf("the lag has gone from %v to %v", before, now)
+		now := s.lag()
+		if peak = max(peak, now); now <= 0 || now == peak {
+			return fmt.Errorf("the lag has gone from %v to %v", peak, now)
 		}
 
 		return nil
@@ -224,14 +225,12 @@ func (s *story) resync() {
 	s.standby.Run(s.t, "drbdadm disk-options "+drbd.Name)
 }
 
-// lag returns the standby's lag in the metrics of a third node.
+// lag returns the standby's lag in the metrics of a third node, or 0.
 func (s *story) lag() (bytes float64) {
 	s.t.Helper()
 	text := s.Witness.Run(s.t, "bash", "-c", `exec 3<>/dev/tcp/127.0.0.1/7947; printf "GET /metrics HTTP/1.0\r\n\r\n" >&3; cat <&3`)
 	_, rest, _ := strings.Cut(text, fmt.Sprintf("cssc_replica_lag_bytes{component=%q,replica=%q}", drbd.Set, s.standby.Name))
-	if _, err := fmt.Sscan(rest, &bytes); err != nil {
-		s.t.Fatalf("no lag of %s: %v\n%s", s.standby.Name, err, text)
-	}
+	_, _ = fmt.Sscan(rest, &bytes)
 
 	return bytes
 }

@@ -222,7 +222,7 @@ func (s *story) resync() {
 		return nil
 	})
 	s.AwaitWrites("during the resync", s.master)
-	s.standby.Run(s.t, "drbdadm disk-options "+drbd.Name)
+	s.standby.Run(s.t, "drbdadm adjust "+drbd.Name)
 }
 
 // lag returns the standby's lag in the metrics of a third node, or 0.

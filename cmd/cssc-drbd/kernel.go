@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -159,23 +160,31 @@ func (r *resource) unmark() error {
 // attach starts over, because a device that has lost its disk remembers which data it has exposed, and may refuse the disk.
 func (r *resource) attach(ctx context.Context) error {
 	name := r.name.String()
-
 	if err := execute(ctx, drbdsetup("down", name)); err != nil {
 		return err
 	}
 	// Internal metadata must move to the end of a device that has been enlarged. After a failure, the attachment tells why.
 	_ = execute(ctx, drbdadm("check-resize", name))
-	if hasVolatileCache(r.device) {
-		identifiers, err := output(ctx, drbdadm("get-gi", name)...)
-		if err == nil && wasConnectedStandby(identifiers) {
-			err = writeFile(r.name.unflushedPath(), "", publicMode)
-		}
-		if err != nil {
-			return err
-		}
+	markErr := r.markUnflushed(ctx)
+	// Without the device, a mount would wait for it instead of failing, and delay the handover.
+	if err := cmp.Or(execute(ctx, drbdadm("new-resource", name), drbdadm("new-minor", name)), markErr); err != nil {
+		return err
 	}
 
-	return execute(ctx, drbdadm("new-resource", name), drbdadm("new-minor", name), drbdadm("attach", name))
+	return execute(ctx, drbdadm("attach", name))
+}
+
+// markUnflushed must precede the attachment, which clears the flags that tell.
+func (r *resource) markUnflushed(ctx context.Context) error {
+	if !hasVolatileCache(r.device) {
+		return nil
+	}
+	identifiers, err := output(ctx, drbdadm("get-gi", r.name.String())...)
+	if err != nil || !wasConnectedStandby(identifiers) {
+		return err
+	}
+
+	return writeFile(r.name.unflushedPath(), "", publicMode)
 }
 
 // standbyPattern matches the flags consistent, up to date, not primary and connected.

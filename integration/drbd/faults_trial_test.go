@@ -311,7 +311,7 @@ func (s *story) bootWithoutDisk() {
 	s.master.Disk.Fail()
 	s.master.PowerOn(s.t)
 	s.Witness.Boot(s.t)
-	s.master.Await(s.t, "journalctl -bq -u "+adapterUnit+" | grep 'has failed'")
+	s.master.Await(s.t, "journalctl -q -b -u "+adapterUnit+" | grep 'has failed'")
 	s.standby.PowerOn(s.t)
 	s.AwaitWrites("from the node with a disk", s.standby)
 	s.standby.Run(s.t, "echo write back >/sys/block/vda/cache_type; rm -r "+dropIn+"; sync")

@@ -28,6 +28,9 @@ const (
 	auditInterval = 30 * time.Second
 	quitTimeout   = 10 * time.Second
 
+	// masterPath exists while the units of the master may run.
+	masterPath = names.RunDir + "/role/master"
+
 	// lagStep rounds the lag up, because each change of a report is sent to all nodes.
 	lagStep = 1 << 20
 
@@ -285,6 +288,9 @@ func (s *supervisor) audit(ctx context.Context, r *resource) {
 func (s *supervisor) quit(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, quitTimeout)
 	defer cancel()
+	if !mayExist(masterPath) { // a shutdown can stop this unit before the status shows the end of the role
+		_ = s.resource.perform(ctx, mirror.Demote, "") // the kernel refuses while the device is in use
+	}
 	kernel, err := readState(s.resource.minor)
 	if err != nil || kernel.IsPrimary || kernel.Disk == mirror.Diskless {
 		return err

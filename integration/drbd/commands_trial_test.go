@@ -157,7 +157,7 @@ func adoptResource(t *testing.T, c *drbd.Cluster) {
 		server.Run(t, "drbdadm up data")
 	}
 	first.Await(t, "grep 'cs:Connected .* ds:UpToDate/UpToDate' /proc/drbd")
-	const resyncs = "journalctl -kq | grep -c 'Began resync'"
+	const resyncs = "dmesg | grep -c 'Began resync'"
 	count := second.Run(t, resyncs)
 	refuse(t, second, adopt, "on the master first")
 	first.Run(t, adopt+"; "+isKept)

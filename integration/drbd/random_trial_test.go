@@ -212,7 +212,7 @@ func (s *sequence) replaceDisk() {
 	standby := s.Other(s.master)
 	s.Logf("%s: disk fails and is replaced", standby.Name)
 	standby.Disk.Fail()
-	standby.Await(s.t, "grep ds:Diskless/ /proc/drbd")
+	standby.Await(s.t, "test -e "+markPath)
 	standby.Disk.Replace()
 	standby.Run(s.t, "cssc-drbd replace "+drbd.Name+" "+lab.DataDiskPath)
 }

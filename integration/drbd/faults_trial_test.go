@@ -245,10 +245,16 @@ func (s *story) unsafeSetting() {
 func (s *story) replacedDisk() {
 	const replace = "cssc-drbd replace " + drbd.Name + " " + lab.DataDiskPath
 	refuse(s.t, s.master, replace+" --overwrite", "cssc switchover")
-	s.standby.Disk.Fail()
-	s.awaitAlone(s.master)
-	s.standby.Disk.Replace()
+	swapDisk(s.t, s.standby)
 	s.standby.Run(s.t, replace)
+}
+
+// swapDisk lets the disk fail, and puts in an empty one when DRBD has let go of it.
+func swapDisk(t *testing.T, server *drbd.Server) {
+	t.Helper()
+	server.Disk.Fail()
+	server.Await(t, "test -e "+markPath+" && ! grep -e ds:UpToDate/ -e ds:Failed/ /proc/drbd")
+	server.Disk.Replace()
 }
 
 func (s *story) grownDevice() {

@@ -211,9 +211,7 @@ func (s *sequence) beginResync() {
 func (s *sequence) replaceDisk() {
 	standby := s.Other(s.master)
 	s.Logf("%s: disk fails and is replaced", standby.Name)
-	standby.Disk.Fail()
-	standby.Await(s.t, "test -e "+markPath)
-	standby.Disk.Replace()
+	swapDisk(s.t, standby)
 	standby.Run(s.t, "cssc-drbd replace "+drbd.Name+" "+lab.DataDiskPath)
 }
 

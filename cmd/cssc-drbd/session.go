@@ -30,7 +30,7 @@ type session struct {
 
 func withSession(work func(ctx context.Context, s *session, args []string) error) func(*cobra.Command, []string) error {
 	return func(command *cobra.Command, args []string) error {
-		const advice = "; set up the cluster first, with cssc init and cssc join"
+		const advice = "; this needs a running node of a cluster, see: cssc doctor"
 		ctx := command.Context()
 		client, err := dbusapi.Connect(ctx, dbusapi.ClientOptions{})
 		if err != nil {

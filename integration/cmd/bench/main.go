@@ -85,7 +85,7 @@ func parseOptions() options {
 	flag.IntVar(&choice.trials, "trials", 20, "clusters: how often each fault is tried")
 	flag.DurationVar(&choice.saturated, "saturated", 10*time.Minute, "clusters: how long all processors are kept busy")
 	flag.DurationVar(&choice.idleWindow, "idle", 30*time.Second, "clusters: how long agents are watched at idle")
-	flag.DurationVar(&choice.lease, "lease", 4*time.Second, "drbd: the lease of cssc; Corosync's token has 3.65 s")
+	flag.DurationVar(&choice.lease, "lease", 8*time.Second, "drbd: the lease of cssc; Corosync needs 8 s for token and consensus")
 	flag.Parse()
 
 	return choice

@@ -89,14 +89,14 @@ func BootFenced(t lab.TB) *Machines {
 	config := Config{Extra: lab.WithDRBDFencing, HasWriterService: true}
 	nodes := config.newNodes(t, "two_node = \"fence\"\n")
 	var boards []*lab.Board
-	var entries string
+	var entries strings.Builder
 	for _, node := range nodes.Members() {
 		boards = append(boards, node.NewBoard(t))
-		entries += boards[len(boards)-1].Entry() + "timeout = \"45s\"\n"
+		entries.WriteString(boards[len(boards)-1].Entry() + "timeout = \"45s\"\n")
 		node.SetBoardPassword(t, lab.BoardPassword)
 	}
 	for _, node := range nodes.Members() {
-		node.EditConfig(t, func(text string) string { return text + entries })
+		node.EditConfig(t, func(text string) string { return text + entries.String() })
 	}
 	m := startMachines(t, nodes.Lab, 0)
 	for i, board := range boards {

@@ -16,10 +16,10 @@ import (
 // Goal: two nodes with management boards keep the guarantees without a witness.
 // Method: writes must return during each fault, and both disks must have every file after it.
 func TestTrialDRBDWithFenceDevices(t *testing.T) {
-	const canFailOver = "cssc status | head -n 1 | grep 'can fail over'"
+	const canFailOver = "cssc status --check"
 	m := drbd.BootFenced(t)
 	master := m.Servers[0]
-	if !strings.Contains(master.Await(t, canFailOver), "master n1 ") {
+	if !strings.Contains(master.Await(t, canFailOver+"; cssc status"), "master=n1 ") {
 		master = m.Other(master)
 	}
 	m.SetUp(master)

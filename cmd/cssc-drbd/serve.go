@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
+	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -318,7 +319,7 @@ func (s *supervisor) problem(f *mirror.Facts) string {
 		return "this node is not in the in-sync set " + s.config.Name.component() + "; see: cssc insync list"
 	case isStuck && f.IsUnflushed && f.Disk == mirror.Consistent:
 		return "this copy may lack the last writes, and waits for " + string(s.config.Peer) + "; to accept their loss: rm " +
-			s.config.Name.unflushedPath()
+			shell.Quote(s.config.Name.unflushedPath())
 	case isStuck && f.Disk < mirror.Consistent:
 		return "the copy on " + s.resource.device + " is incomplete, and needs that of " + string(s.config.Peer)
 	case isStuck:

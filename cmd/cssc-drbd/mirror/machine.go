@@ -130,7 +130,7 @@ func (m *Machine) promote(f *Facts) Action {
 		case m.set == nil:
 			return Read
 		case m.set.HasSelf && m.isComplete(f):
-		case m.set.HasSelf && f.Link == LinkOff && m.needsPeer(f):
+		case m.set.HasSelf && f.Link == LinkOff && f.isPeerSecondary() && m.needsPeer(f):
 			return Connect
 		case *m.set != f.Set:
 			return Read // an operator may have changed it
@@ -200,7 +200,7 @@ func connection(f *Facts, set Set) Action {
 	switch {
 	case set.HasPeer && !set.HasSelf && (f.IsPeerServing || f.IsPeerDamaged):
 		return ConnectAndYield
-	case set.HasPeer && set.HasSelf && f.mayMeetMember() && !f.IsPeerServing:
+	case set.HasPeer && set.HasSelf && f.mayMeetMember() && f.isPeerSecondary():
 		return Connect
 	default:
 		return Idle

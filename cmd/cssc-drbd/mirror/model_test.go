@@ -148,6 +148,20 @@ func (p *pair) handshake() {
 
 		return
 	}
+	for _, h := range p.hosts {
+		if h.IsFrozen && from == nil && h.peer.Disk == Consistent { // a rebooted peer thaws it, and must connect again for a resync
+			p.branch(h)
+			h.IsFrozen = false
+
+			return
+		}
+	}
+	p.link(from)
+}
+
+// link completes a handshake.
+func (p *pair) link(from *host) {
+	a, b := p.hosts[0], p.hosts[1]
 	p.isLinked = true
 	for _, h := range p.hosts {
 		h.Link, h.IsPeerPrimary, h.IsFrozen = LinkUp, h.peer.IsPrimary, false

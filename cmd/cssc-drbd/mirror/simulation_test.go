@@ -110,7 +110,7 @@ func (w *world) fault(i int) {
 	case "loss": // cssc failover --accept-data-loss
 		if w.master < 0 && h.isOn && !h.peer.isOn && !w.isMember[i] && !h.isMarked && (h.state == Consistent || h.Disk == Outdated && h.Link == LinkOff) {
 			w.term++
-			w.master, w.isMember[i], w.isMember[1-i], h.isComplete = i, true, false, true
+			w.master, w.isMember[i], w.isMember[1-i], h.isComplete, h.isCached = i, true, false, true, false
 			h.peer.isComplete = h.peer.isComplete && h.base == 0
 		}
 	}
@@ -171,7 +171,7 @@ func (w *world) refresh(i int) {
 		return
 	}
 	a.view.HasMaster, a.view.IsMasterReady, a.view.Set = w.master >= 0, w.isReady, w.set(i)
-	a.view.IsPeerAlive, a.view.IsPeerSetUp = w.hosts[1-i].isOn && !w.isIsolated[1-i], true
+	a.view.IsPeerAlive, a.view.IsPeerSetUp = w.hosts[1-i].isOn && !w.isIsolated[1-i], w.adapters[1-i].now != 0
 	a.view.IsPeerServing, a.view.IsPeerDamaged = w.adapters[1-i].facts.IsPrimary, w.adapters[1-i].facts.IsDamaged()
 }
 

@@ -83,6 +83,9 @@ func (f *Facts) IsDamaged() bool {
 	return f.IsMarked || f.Link != LinkUp && (f.Disk == Inconsistent || f.Disk == Outdated)
 }
 
+// isPeerSecondary needs a report. A copy that connects after a boot thaws a frozen primary, whose writes it then lacks.
+func (f *Facts) isPeerSecondary() bool { return f.IsPeerSetUp && !f.IsPeerServing }
+
 // mayMeetMember reports whether DRBD may choose between this copy and that of another member. It could prefer a crashed primary whose
 // disk has failed, so such a copy stays away from a sound one.
 func (f *Facts) mayMeetMember() bool { return !f.IsMarked || f.IsPeerDamaged }

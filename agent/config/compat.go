@@ -8,7 +8,7 @@ import (
 )
 
 // compatFile is the file in which an upgrade keeps the behavior of the previous release; contrib/dist/compat has its text for each
-// release. It is read before all other files, so they override it. Earlier releases do not read it, so it is no obstacle to a downgrade.
+// release. It is read before all other files, so they override it. Releases before 0.4 do not read it.
 const compatFile = "compat.toml"
 
 // compatKeys lists the keys of [compat].

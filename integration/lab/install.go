@@ -63,6 +63,7 @@ const (
 	FirstRelease  = "e0a7443" // its voters count by the node table
 	SecondRelease = "c99776e"
 	ThirdRelease  = "31f96baa"
+	FourthRelease = "fc79fd5d"
 )
 
 // CommitTree is InstallTree for another commit of this repository. The tree is kept in the cache.

@@ -20,7 +20,7 @@ import (
 )
 
 // TestReleasesRefuseWhatTheCheckNames gives every key and value of the random tests to "cssc verify" of each release. The check before
-// a downgrade must name the lines that the release refuses, and for the last release no others.
+// a downgrade must name the lines that the release refuses, and from 0.3 on no others.
 func TestReleasesRefuseWhatTheCheckNames(t *testing.T) {
 	t.Parallel()
 	texts, nodes := map[string]bool{}, []string{"n1", "n2", "n3"}
@@ -31,7 +31,8 @@ func TestReleasesRefuseWhatTheCheckNames(t *testing.T) {
 			texts[s.Text(nodes)+"[local]\nnode = \"n1\"\n"] = true
 		}
 	}
-	for commit, release := range map[string]downgrade.Release{lab.SecondRelease: downgrade.V02, lab.ThirdRelease: downgrade.V03} {
+	releases := map[string]downgrade.Release{lab.SecondRelease: downgrade.V02, lab.ThirdRelease: downgrade.V03, lab.FourthRelease: downgrade.V04}
+	for commit, release := range releases {
 		tree, err := lab.CommitTree(commit)
 		if err != nil {
 			t.Fatal(err)
@@ -46,11 +47,12 @@ func TestReleasesRefuseWhatTheCheckNames(t *testing.T) {
 			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			output, _ := exec.CommandContext(t.Context(), filepath.Join(tree, "usr/bin/cssc"), "verify", file).CombinedOutput() // it fails
+			output, _ := exec.CommandContext(t.Context(), filepath.Join(tree, "usr/bin/cssc"), "verify", file).CombinedOutput() // it may fail
 			refused := numberedLines(text, `cssc\.toml:(\d+):\d+: .*unknown (key|value|operation)`, string(output))
 			named := numberedLines(text, `cssc\.toml:(\d+): `, strings.Join(downgrade.Settings(dir, release), "\n"))
 			isMissed := func(line string) bool { return !slices.Contains(named, line) }
-			if len(refused) == 0 || slices.ContainsFunc(refused, isMissed) || release == downgrade.V03 && !slices.Equal(refused, named) {
+			isUnparsed := len(refused) == 0 && release < downgrade.V04 // each file has a key of 0.4
+			if isUnparsed || slices.ContainsFunc(refused, isMissed) || release >= downgrade.V03 && !slices.Equal(refused, named) {
 				t.Fatalf("version %s refuses %q, the check names %q; complete additions in internal/downgrade\n%s", release, refused, named, output)
 			}
 		}

@@ -14,16 +14,16 @@ type Release string
 
 // The releases, oldest first. Their names sort in the same order.
 const (
-	V01     Release = "0.1"
-	V02     Release = "0.2"
-	V03     Release = "0.3"
-	current Release = "0.4"
+	V01 Release = "0.1"
+	V02 Release = "0.2"
+	V03 Release = "0.3"
+	V04 Release = "0.4"
 )
 
 // ParseRelease accepts the name of an earlier release.
 func ParseRelease(name string) (Release, error) {
-	if !slices.Contains([]Release{V01, V02, V03}, Release(name)) {
-		return "", fmt.Errorf("%q is not an earlier release; want %s, %s or %s", name, V01, V02, V03)
+	if !slices.Contains([]Release{V01, V02, V03, V04}, Release(name)) {
+		return "", fmt.Errorf("%q is not an earlier release; want %s, %s, %s or %s", name, V01, V02, V03, V04)
 	}
 
 	return Release(name), nil

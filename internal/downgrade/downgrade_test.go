@@ -43,6 +43,7 @@ func TestSettingsNameFileAndLine(t *testing.T) {
 		"conf.d/a.toml": "[[check]]\nname = \"web\"\nhttp = \"http://127.0.0.1/\"\nhost = \"example.test\"\n",
 	})
 	const list = "cssc.toml:1: component is a list in brackets"
+	requireFindings(t, dir, Settings(dir, V04))
 	requireFindings(t, dir, Settings(dir, V03), list, "conf.d/a.toml:4: check.host is unknown")
 	requireFindings(t, dir, Settings(dir, V02), list, "cssc.toml:2: sequence.init.on_failure cannot be 'retry'",
 		"conf.d/a.toml:1: check is unknown", "conf.d/a.toml:4: check.host is unknown")
@@ -63,6 +64,7 @@ func TestWindowsLineEndsInAString(t *testing.T) {
 	files := map[string]string{"cssc.toml": "[[check]]\r\nname = \"a\"\r\ncommand = \"\"\"\r\ntrue\r\ntrue\"\"\"\r\n"}
 	dir := directory(t, files)
 	requireFindings(t, dir, Settings(dir, V03), "cssc.toml: a string has Windows line ends")
+	requireFindings(t, dir, Settings(dir, V04))
 	files["compat.toml"] = "[compat]\nhash_line_ends = true\n"
 	requireFindings(t, dir, Settings(directory(t, files), V03))
 }
@@ -83,6 +85,7 @@ func TestUnitsThatAReleaseCannotStart(t *testing.T) {
 	})
 	requireFindings(t, dir, Units(dir, V02), "app.service reads", "cssc-address@.service is written for a oneshot",
 		"cssc-address@192.0.2.100.service.d/b.conf is written for a oneshot")
+	requireFindings(t, dir, Units(dir, V04))
 	requireFindings(t, dir, Units(dir, V03),
 		"cssc-.service.d/all.conf is written for a running",
 		"cssc-address@.service.d/a.conf is written for a running", "cssc-address@192.0.2.101.service.d/c.conf is written for a running",
@@ -98,6 +101,7 @@ func TestStateAndCallbacksThatAReleaseLacks(t *testing.T) {
 	state = &agreed.State{Checkpoints: map[string]levels.Checkpoint{"counter": {}}}
 	requireFindings(t, "", State(state, V02), "counter has a checkpoint")
 	requireFindings(t, "", State(state, V03), "counter has a checkpoint")
+	requireFindings(t, "", State(state, V04))
 	all := []levels.Registration{
 		{Component: "a", Position: levels.Position{Sequence: levels.Init}},
 		{Component: "b", Position: levels.Position{Sequence: levels.Reconnect, Level: 1}},
@@ -108,9 +112,10 @@ func TestStateAndCallbacksThatAReleaseLacks(t *testing.T) {
 	requireFindings(t, "", Registrations(all, V03))
 }
 
-func TestSettingsNameFilesThatOnlyThisReleaseDecodes(t *testing.T) {
+func TestSettingsNameFilesThatOlderReleasesCannotDecode(t *testing.T) {
 	t.Parallel()
 	keyring := filepath.Join(directory(t, map[string]string{"keyring": "\ufeffkey\r\n"}), "keyring")
 	dir := directory(t, map[string]string{"cssc.toml": "[security]\rkeyring = '" + keyring + "'\r"})
 	requireFindings(t, dir, Settings(dir, V03), "cssc.toml: its lines end with", keyring+": save it as UTF-8")
+	requireFindings(t, dir, Settings(dir, V04))
 }

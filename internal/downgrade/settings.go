@@ -35,11 +35,11 @@ func additions() []addition {
 		{V03, `mastership\.two_node`, "fence"},
 		{V03, `(sequence\..*|component)\.on_failure`, "retry"},
 
-		{current, `compat|witness|check\.host|check\.probe|service\.stopped|limits\.arp_rate`, ""},
-		{current, `address\.(ips|label|mac)`, ""},
-		{current, `hook|routing|check\.minor`, ""},
-		{current, `mastership\.two_node`, "available"},
-		{current, `security\.remote_operations`, "pause|keys|fence|failover"},
+		{V04, `compat|witness|check\.host|check\.probe|service\.stopped|limits\.arp_rate`, ""},
+		{V04, `address\.(ips|label|mac)`, ""},
+		{V04, `hook|routing|check\.minor`, ""},
+		{V04, `mastership\.two_node`, "available"},
+		{V04, `security\.remote_operations`, "pause|keys|fence|failover"},
 	}
 }
 
@@ -51,7 +51,7 @@ func Settings(dir string, release Release) []string {
 	}
 	var found []string
 	for _, name := range loaded.Files {
-		if name == filepath.Join(dir, "compat.toml") { // no earlier release reads it
+		if name == filepath.Join(dir, "compat.toml") && release.lacks(V04) { // those releases do not read it
 			continue
 		}
 		data, err := os.ReadFile(name)
@@ -59,10 +59,10 @@ func Settings(dir string, release Release) []string {
 			return []string{err.Error()}
 		}
 		text, _ := textfile.Text(data) // it has just been loaded
-		if hasOnlyCR(data) {
+		if release.lacks(V04) && hasOnlyCR(data) {
 			found = append(found, name+`: its lines end with "\r"; save it with "\n"`)
 		}
-		if hasCRLFInString(string(data), text) && !loaded.Levels.Compat.Has(levels.CompatHashLineEnds) {
+		if release.lacks(V04) && hasCRLFInString(string(data), text) && !loaded.Levels.Compat.Has(levels.CompatHashLineEnds) {
 			found = append(found, name+`: a string has Windows line ends, so the settings would differ; save the file with "\n"`)
 		}
 		refused := refusedIn(text, release)
@@ -71,7 +71,7 @@ func Settings(dir string, release Release) []string {
 		}
 	}
 	keys, _ := os.ReadFile(loaded.Security.Keyring) // no release starts with a keyring that cannot be read
-	if text, _ := textfile.Editable(keys); text != string(keys) {
+	if text, _ := textfile.Editable(keys); release.lacks(V04) && text != string(keys) {
 		found = append(found, loaded.Security.Keyring+`: save it as UTF-8 without a byte-order mark, with "\n" at the end of each line`)
 	}
 
@@ -112,7 +112,7 @@ func refusedIn(text string, release Release) map[int]string {
 	}
 	lists := []string{"node", "component", "service", "address", "resource", "check", "alert", "fence"}
 	for _, statement := range file.Statements {
-		if slices.Contains(lists, statement.Path) && text[statement.Start] != '[' {
+		if release.lacks(V04) && slices.Contains(lists, statement.Path) && text[statement.Start] != '[' {
 			refused[statement.Start] = fmt.Sprintf("%s is a list in brackets; write its entries as [[%[1]s]]", statement.Path)
 		}
 	}

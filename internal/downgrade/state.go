@@ -11,7 +11,7 @@ import (
 
 // State names what the release would lose of the cluster state.
 func State(state *agreed.State, release Release) (found []string) {
-	if release.lacks(current) {
+	if release.lacks(V04) {
 		for _, component := range slices.Sorted(maps.Keys(state.Checkpoints)) {
 			found = append(found, fmt.Sprintf("%s has a checkpoint, which it could neither read nor save; "+
 				"stop that service, then run on the master: cssc checkpoint delete %[1]s", component))

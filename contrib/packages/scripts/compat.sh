@@ -1,4 +1,4 @@
-# compat_text prints the compat.toml for the release $1.
+# compat_text prints the compat.toml for the release $1, or nothing if no key restores a behavior of that release.
 compat_text() {
 	case $1 in
 	0.1) cat <<'END' ;;

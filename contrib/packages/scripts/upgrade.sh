@@ -20,6 +20,7 @@ prepare_upgrade() {
 	test -n "$release" || return 0
 	test -e "$root/etc/cssc/cssc.toml" || test -n "$(ls -A "$root/var/lib/cssc" 2>/dev/null)" || return 0 # it was never used
 	runs_here "$release" || return 1
+	test -n "$(compat_text "$release")" || return 0 # the file of an earlier upgrade stays as the operator has left it
 	mkdir -p "$root/etc/cssc"
 	compat_text "$release" >"$root/etc/cssc/.compat.toml" && chmod 644 "$root/etc/cssc/.compat.toml" &&
 		sync "$root/etc/cssc/.compat.toml" && mv "$root/etc/cssc/.compat.toml" "$root/etc/cssc/compat.toml"

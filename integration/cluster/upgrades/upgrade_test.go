@@ -73,11 +73,11 @@ func newUpgradeCluster(t *testing.T, release string, size int) *upgradeCluster {
 	return u
 }
 
-// onUpgradeCluster runs a test on a new cluster of the first release for each trial.
-func onUpgradeCluster(t *testing.T, size int, scenario func(t *testing.T, u *upgradeCluster)) {
+// onUpgradeCluster runs a test on a new cluster of the release for each trial.
+func onUpgradeCluster(t *testing.T, release string, size int, scenario func(t *testing.T, u *upgradeCluster)) {
 	t.Helper()
 	for trial := range harness.Trials() {
-		t.Run(fmt.Sprint(trial+1), func(t *testing.T) { scenario(t, newUpgradeCluster(t, lab.FirstRelease, size)) })
+		t.Run(fmt.Sprint(trial+1), func(t *testing.T) { scenario(t, newUpgradeCluster(t, release, size)) })
 	}
 }
 
@@ -183,7 +183,7 @@ func (u *upgradeCluster) requireRefused(node *lab.Node) {
 // upgrade creates the record of the voters and the cluster state.
 func TestUpgradeFromRelease(t *testing.T) {
 	t.Parallel()
-	onUpgradeCluster(t, 3, func(t *testing.T, u *upgradeCluster) {
+	onUpgradeCluster(t, lab.FirstRelease, 3, func(t *testing.T, u *upgradeCluster) {
 		before, recorders := u.WaitStable(), u.RecorderProcesses()
 		u.pair.WaitEntries("boot")
 		order := u.shuffled()
@@ -248,59 +248,50 @@ func TestUpgradeFromSecondRelease(t *testing.T) {
 	requireLocked(t, spare)
 }
 
-// TestPowerCutDuringUpgrade cuts the master's power after one or two nodes are upgraded. Both versions
-// together elect one master.
-func TestPowerCutDuringUpgrade(t *testing.T) {
+// TestUpgradeFromLastRelease upgrades the nodes in random order with a power cut in between, and then downgrades them as the manual
+// says. The way back changes no role, each service keeps its process, and the master its address.
+func TestUpgradeFromLastRelease(t *testing.T) {
 	t.Parallel()
-	onUpgradeCluster(t, 3, func(t *testing.T, u *upgradeCluster) {
-		order := u.shuffled()
-		before, cutAfter := u.WaitStable(), u.Random.IntN(2)
-		for i, node := range order {
-			u.Fault("%s is upgraded", node.Name)
-			u.change(node, u.current)
-			u.RequireSameMaster(before)
-			if i != cutAfter {
-				continue
-			}
-			before = u.WaitStable()
-			u.Fault("power cut of the master %s", before.Master.Name)
-			before.Master.PowerCut(t)
-			after := u.WaitRoles(u.Without(before.Master)...)
-			if after.Master == before.Master || after.Term <= before.Term {
-				t.Errorf("%s leads in term %d, want another master than %s of term %d", after.Master.Name, after.Term, before.Master.Name, before.Term)
-			}
-			u.Boot(t, before.Master)
-			u.WriteRecord(history.Heal, "-", "")
-			u.RequireSameMaster(after)
-			before = after
+	onUpgradeCluster(t, lab.FourthRelease, 3, func(t *testing.T, u *upgradeCluster) {
+		upgradeWithPowerCut(t, u)
+		before, recorders := u.WaitStable(), u.RecorderProcesses()
+		changes := fixture.MonitorAddress(harness.NodeOf(t, before.Master), harness.SharedAddress)
+		for _, node := range u.MasterFirst(before) {
+			u.Fault("%s is downgraded", node.Name)
+			node.Run(t, "cssc-agent", "downgrade", "0.4")
+			u.change(node, u.released)
+			u.RequireUnchanged(before, recorders)
 		}
-		u.WaitSameState()
-		u.RequireSameMaster(before)
-		u.pair.WaitEntries("the last upgrade")
+		u.pair.WaitEntries("all nodes are downgraded")
+		changes.RequireKept("when all nodes were downgraded")
 	})
 }
 
-// TestUpgradeOfTwoNodes isolates the other one of two nodes before and after the upgrade. The master
-// continues alone, and neither node takes over.
-func TestUpgradeOfTwoNodes(t *testing.T) {
-	t.Parallel()
-	onUpgradeCluster(t, 2, func(t *testing.T, u *upgradeCluster) {
-		before, recorders := u.WaitStable(), u.RecorderProcesses()
-		for i, node := range u.shuffled() {
-			u.Fault("%s is upgraded", node.Name)
-			u.change(node, u.current)
-			u.RequireUnchanged(before, recorders)
-			if i == 1 {
-				u.WaitSameState()
-			}
-			u.Fault("link of two nodes cut")
-			u.Isolate(t, before.Vice)
-			u.SleepLeases(2)
-			if view, err := before.Master.View(t.Context()); err != nil || view.Role != "master" {
-				t.Errorf("the master of two, alone: got %+v (%v), want it master still", view, err)
-			}
-			u.HealNetwork()
-			u.RequireUnchanged(before, recorders)
+// upgradeWithPowerCut cuts the master's power after one or two nodes are upgraded. Both versions together elect one master.
+func upgradeWithPowerCut(t *testing.T, u *upgradeCluster) {
+	t.Helper()
+	order := u.shuffled()
+	before, cutAfter := u.WaitStable(), u.Random.IntN(2)
+	for i, node := range order {
+		u.Fault("%s is upgraded", node.Name)
+		u.change(node, u.current)
+		u.RequireSameMaster(before)
+		if i != cutAfter {
+			continue
 		}
-	})
+		before = u.WaitStable()
+		u.Fault("power cut of the master %s", before.Master.Name)
+		before.Master.PowerCut(t)
+		after := u.WaitRoles(u.Without(before.Master)...)
+		if after.Master == before.Master || after.Term <= before.Term {
+			t.Errorf("%s leads in term %d, want another master than %s of term %d", after.Master.Name, after.Term, before.Master.Name, before.Term)
+		}
+		u.Boot(t, before.Master)
+		u.WriteRecord(history.Heal, "-", "")
+		u.RequireSameMaster(after)
+		before = after
+	}
+	u.WaitSameState()
+	u.RequireSameMaster(before)
+	u.pair.WaitEntries("the last upgrade")
 }

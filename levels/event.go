@@ -150,6 +150,9 @@ type (
 		// KeepVoting makes the node stay a voter after a shutdown until the master no longer needs
 		// its vote. The owner implements it.
 		KeepVoting bool `json:"Linger"`
+		// AwaitsStandbys makes a shutdown wait after its demote, before it releases the role. Another request for a shutdown
+		// continues it, and AbortRequested for shut ends it.
+		AwaitsStandbys bool `json:",omitempty"`
 		// DryRun only checks the request: Result.Err says why it would be rejected, Result.Plan
 		// what it would do.
 		DryRun bool

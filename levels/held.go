@@ -100,8 +100,11 @@ func (m *Machine) skip(sequence Sequence) error {
 	return nil
 }
 
-// abort ends a held run as failed, unless the run cannot be undone.
+// abort ends a held run as failed, unless the run cannot be undone. It also ends a shutdown that waits for the standbys.
 func (m *Machine) abort(sequence Sequence) error {
+	if sequence == Shut && m.abortStandbyWait() {
+		return nil
+	}
 	run, err := m.heldRun("abort", sequence)
 	if err != nil {
 		return err

@@ -20,14 +20,15 @@ func (m *Machine) startOperation(ev OperationRequested) error {
 			ID: m.state.NextOperation, Kind: ev.Kind, Node: m.state.Config.Node, Mode: ev.Mode, To: ev.To,
 			By: ev.By, Reason: ev.Reason, Started: m.now,
 		},
-		Forced:            ev.Force || ev.CallbacksOnly || isSystemRequest(ev.By),
+		Forced:            ev.isForced(),
 		CallbacksOnly:     ev.CallbacksOnly,
 		BySystem:          ev.CallbacksOnly || isSystemRequest(ev.By),
 		KeepVoting:        ev.KeepVoting,
+		AwaitsStandbys:    ev.AwaitsStandbys,
 		HasRole:           roleToRelease.Leads(),
 		RoleToRelease:     roleToRelease,
 		Term:              m.state.Term,
-		HadTakeoverTarget: m.hasTakeoverTarget(ev),
+		HadTakeoverTarget: !ev.AwaitsStandbys && m.hasTakeoverTarget(ev),
 		Shut:              m.state.State == StateLeaving,
 		PreviousState:     m.state.State,
 	}
@@ -103,14 +104,23 @@ func (m *Machine) roleToRelease(kind OperationKind) Role {
 // forced.
 func isSystemRequest(by string) bool { return by == "logind" || by == "signal" }
 
+func (ev OperationRequested) isForced() bool {
+	return ev.Force || ev.CallbacksOnly || isSystemRequest(ev.By)
+}
+
 // isCanceledShutdown reports whether the operating system has canceled its shutdown, so that the
 // node stays up.
 func isCanceledShutdown(ev OperationRequested) bool {
 	return isSystemRequest(ev.By) && ev.Kind == OperationShutdown && ev.Mode == ModeNoboot
 }
 
-// takeOverShutdown applies a forced shutdown request to the shutdown in progress.
+// takeOverShutdown applies a request that is forced, or ends the wait for the standbys, to the shutdown in progress.
 func (m *Machine) takeOverShutdown(running *OperationState, ev OperationRequested) {
+	m.result.ID = uint64(running.ID)
+	running.AwaitsStandbys = running.AwaitsStandbys && ev.AwaitsStandbys
+	if !ev.isForced() {
+		return
+	}
 	running.Forced = true
 	running.BySystem = running.BySystem || ev.CallbacksOnly || isSystemRequest(ev.By)
 	if isSystemRequest(ev.By) && (running.Mode != ModeStandalone && running.Mode != ModeSoftReboot || ev.Mode != ModeReboot) {
@@ -119,7 +129,6 @@ func (m *Machine) takeOverShutdown(running *OperationState, ev OperationRequeste
 	if isCanceledShutdown(ev) {
 		running.Reason = ev.Reason
 	}
-	m.result.ID = uint64(running.ID)
 	if ev.CallbacksOnly {
 		running.CallbacksOnly = true
 		m.abandonUnitTasks()
@@ -208,6 +217,8 @@ func (m *Machine) currentStep(op *OperationState) (text string, isWaiting bool) 
 		return fmt.Sprintf("%v level %v", run.Sequence, run.level()), false
 	case m.state.Release != nil:
 		return "releasing the role", false
+	case op.AwaitsStandbys:
+		return "waiting for the other nodes to stop", true
 	case op.Kind == OperationStart && m.state.MasterKnown && m.unregisteredComponent() != "":
 		return "waiting for " + m.unregisteredComponent() + " to register", true
 	case op.Kind == OperationStart:

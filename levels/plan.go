@@ -19,6 +19,7 @@ const (
 	stepAdoptRole                   // take a role that has no sequence
 	stepLeave                       // leave the cluster
 	stepAwaitSuccessor              // wait until another node has taken over the role
+	stepAwaitStandbys               // wait until the other nodes have stopped
 )
 
 // planStep is one step of an operation or of a role change.
@@ -149,6 +150,9 @@ func (m *Machine) planOperation(op *OperationState) []planStep {
 	if op.Kind != OperationQualify && op.Kind != OperationStart && role.Leads() {
 		run(Demote, RoleSpare)
 	}
+	if op.AwaitsStandbys {
+		steps = append(steps, planStep{kind: stepAwaitStandbys})
+	}
 	steps = append(steps, m.planHandover(op)...)
 	switch op.Kind {
 	case OperationDisqualify:
@@ -232,7 +236,7 @@ func (m *Machine) beginNextStep() bool {
 		m.setStateAndRole(m.state.State, st.to)
 	case stepLeave:
 		m.leave(st.mode)
-	case stepAwaitSuccessor:
+	case stepAwaitSuccessor, stepAwaitStandbys:
 		return false
 	case stepNone:
 		op := m.state.Operation
@@ -308,6 +312,8 @@ func (m *Machine) describeOperation(op *OperationState, ev OperationRequested) [
 			lines = append(lines, "leave the cluster", endingLine(st.mode))
 		case stepAwaitSuccessor:
 			lines = append(lines, m.describeSuccessorWait(op, st.to))
+		case stepAwaitStandbys:
+			lines = append(lines, "wait until the other nodes have stopped")
 		case stepNone, stepAdoptRole:
 		}
 	}

@@ -283,6 +283,8 @@ type OperationState struct {
 	BySystem bool `json:"by_system,omitempty"`
 	// KeepVoting is passed on to LeaveCluster.
 	KeepVoting bool `json:"linger"`
+	// AwaitsStandbys is that of the request, until another request continues the shutdown.
+	AwaitsStandbys bool `json:"awaits_standbys,omitempty"`
 	// HasRole means that the operation must release RoleToRelease. Released is set afterwards.
 	HasRole       bool `json:"holds"`
 	RoleToRelease Role `json:"gives"`

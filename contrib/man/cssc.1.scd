@@ -989,6 +989,9 @@ The master runs *cssc shutdown --all* and *cssc reboot --rolling*, no matter whe
 *--dry-run* prints the order of the nodes. Absent nodes are named and skipped. *cssc operations*
 shows the current step, such as "n3: shutting-down, 1 of 3 done".
 
+*cssc shutdown --all* stops the services of the master before any eligible node, so every copy of their data stays in sync. If it
+fails after that, the master starts them again.
+
 If the node on which *cssc* runs goes down as part of the operation, *cssc* says so and exits with status
 0; with *--json* the result is then "running". *cssc operations* on the node that was master shows the
 result.

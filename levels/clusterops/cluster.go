@@ -65,6 +65,11 @@ type Cluster struct {
 	// HasState reports that the cluster has an agreed state, which then holds the permit. Until all nodes are upgraded, the
 	// master grants it from its memory.
 	HasState bool
+	// AwaitsStandbys reports that the shutdown of this node has ended its demote and waits for the other nodes.
+	AwaitsStandbys bool
+	// HasLeftovers reports that units of this node's mastership may have survived the demote. StillRunning are those that did not stop.
+	HasLeftovers bool
+	StillRunning []string
 }
 
 func (c *Cluster) node(id levels.NodeID) Node {

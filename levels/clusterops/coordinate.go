@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -49,6 +50,8 @@ func (m *Machine) failOnNodeError() bool {
 	subject := string(item.Node)
 	if item.Action == ItemSwitchover {
 		subject = "the switchover of " + subject
+	} else if item.DemoteOnly {
+		subject = "the master " + subject
 	}
 	m.finish(levels.ResultFailed, subject+" "+item.Reason)
 
@@ -64,11 +67,14 @@ func (m *Machine) continuesOnFailure() bool {
 func (m *Machine) coordinationLost(group []PlanItem) string {
 	self := m.cluster.node(m.config.Self)
 	own := group[0].Node == m.config.Self
+	demotion := m.plan.demotion()
 	switch {
-	case own && group[0].Ordered:
+	case own && group[0].Ordered && !group[0].DemoteOnly:
 		return "" // the last group ends the mastership as planned
-	case self.State == levels.StateShuttingDown, self.State.HasLeft():
+	case self.State == levels.StateShuttingDown && !demotion.Ordered, self.State.HasLeft():
 		return fmt.Sprintf("the coordinator %s is %v because of another request", m.config.Self, self.State)
+	case demotion.State == StateDone && self.State != levels.StateShuttingDown:
+		return fmt.Sprintf("the shutdown of the coordinator %s was aborted", m.config.Self)
 	case m.cluster.IsMaster && own && group[0].Action == ItemReboot:
 		return fmt.Sprintf("%s became master again after its switchover", m.config.Self)
 	case m.cluster.IsMaster, own && group[0].Action == ItemReboot:
@@ -151,6 +157,8 @@ func (m *Machine) itemOutcome(item *PlanItem, node Node) (done bool, state ItemS
 	switch item.Action {
 	case ItemShutdown:
 		switch {
+		case item.DemoteOnly:
+			done = item.Ordered && m.cluster.AwaitsStandbys && !m.cluster.HasLeftovers
 		case item.Node == m.config.Self:
 			done = item.EndedWell || item.Ordered && node.State.HasLeft()
 		case node.hasLeft() && !item.Ordered:
@@ -177,6 +185,8 @@ func (m *Machine) timeoutReason(item *PlanItem, node Node) string {
 	switch {
 	case item.EndError != "":
 		return item.EndError
+	case item.DemoteOnly && m.cluster.AwaitsStandbys && len(m.cluster.StillRunning) > 0:
+		return "cannot stop " + strings.Join(m.cluster.StillRunning, ", ")
 	case item.Action == ItemShutdown && item.LostAt != 0 && m.now >= item.LostAt.Add(limits.NodeTimeout):
 		return "was lost before it had left gracefully"
 	case item.Stopping && node.Alive && node.State == levels.StateUp && !item.rebooted(node):
@@ -239,7 +249,7 @@ func (m *Machine) startItem(item *PlanItem, node Node) {
 	}
 	switch item.Action {
 	case ItemShutdown:
-		r.Force = m.plan.Force
+		r.Force, r.AwaitsStandbys = m.plan.Force, item.DemoteOnly
 	case ItemReboot:
 		r.Mode = cmp.Or(r.Mode, levels.ModeReboot)
 	case ItemSwitchover:

@@ -30,6 +30,8 @@ func (m *Machine) resume() {
 		item.Since = m.now
 		switch {
 		case item.isFinal():
+		case item == last && m.plan.demotion().Ordered && !m.cluster.node(item.Node).State.HasLeft():
+			item.State = StateWaiting // its shutdown began with the demote, and may have missed the request to continue
 		case item.Ordered && stopping(m.cluster.node(item.Node)):
 			item.State = StateAccepted
 		default:
@@ -81,9 +83,9 @@ func (m *Machine) resultSummary() string {
 		label string
 		is    func(PlanItem) bool
 	}{
-		{"done", func(i PlanItem) bool { return i.State == StateDone && i.Action != ItemSwitchover }},
+		{"done", func(i PlanItem) bool { return i.State == StateDone && i.endsNode() }},
 		{"in progress", func(i PlanItem) bool { return i.State == StateOrdered || i.State == StateAccepted }},
-		{"not begun", func(i PlanItem) bool { return i.State == StateWaiting && i.Action != ItemSwitchover }},
+		{"not begun", func(i PlanItem) bool { return i.State == StateWaiting && i.endsNode() }},
 	} {
 		if nodes := m.nodeList(part.is, false); nodes != "" {
 			text.WriteString("; " + part.label + ": " + nodes)
@@ -128,7 +130,7 @@ func (m *Machine) planStep() string {
 	}
 	done, all := 0, 0
 	for i := range m.plan.Items {
-		if m.plan.Items[i].Action != ItemSwitchover {
+		if m.plan.Items[i].endsNode() {
 			all++
 			if m.plan.Items[i].isFinal() {
 				done++
@@ -148,6 +150,8 @@ func (m *Machine) itemText(item *PlanItem) string {
 		return "waiting"
 	case item.Action == ItemSwitchover:
 		return "switchover"
+	case item.DemoteOnly:
+		return "stopping the services of the master"
 	case !node.Alive:
 		return "away"
 	case node.State == levels.StateUp:

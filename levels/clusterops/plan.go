@@ -36,7 +36,9 @@ type PlanItem struct {
 	// Role is the role of the node when the plan was made.
 	Role levels.Role `json:"role"`
 	// KeepVoting keeps the stopped node a voter until the master has stopped.
-	KeepVoting bool      `json:"linger"`
+	KeepVoting bool `json:"linger"`
+	// DemoteOnly ends the item of the master when its services have stopped. The last item continues that shutdown.
+	DemoteOnly bool      `json:"demote_only,omitempty"`
 	State      ItemState `json:"state"`
 	// Incarnation is the node's boot at the start of the item. OperationBefore is the boot that
 	// gossip showed then, which may be the previous one.
@@ -94,6 +96,18 @@ func (p *Plan) clone() *Plan {
 
 // isFinal reports whether the item has ended.
 func (p *PlanItem) isFinal() bool { return p.State >= StateDone }
+
+// endsNode reports whether the node goes down in this item. Each node has one such item.
+func (p *PlanItem) endsNode() bool { return p.Action != ItemSwitchover && !p.DemoteOnly }
+
+// demotion returns the item that stops the master's services, or a zero one.
+func (p *Plan) demotion() PlanItem {
+	if at := slices.IndexFunc(p.Items, func(i PlanItem) bool { return i.DemoteOnly }); at >= 0 {
+		return p.Items[at]
+	}
+
+	return PlanItem{}
+}
 
 // group returns the bounds of the first unfinished group. They are equal if all have finished.
 func (p *Plan) group() (from, to int) {
@@ -185,9 +199,10 @@ func (m *Machine) others(plan *Plan) (others []Node, vice *Node) {
 	return others, vice
 }
 
-// draftShutdown plans members and spares in parallel, then the vice, then the master. The master
-// needs a majority until it has stopped, so enough voters keep voting. If the nodes reboot, all
-// wait for the master, so that none returns early and gets a role.
+// draftShutdown stops the master's services before any eligible node, whose copy of the data would
+// otherwise miss the last writes. The other members go first, because they may need those services
+// to stop. The master needs a majority until it has left, so enough voters keep voting. If the nodes
+// reboot, all wait for the master, so that none returns early and gets a role.
 func (m *Machine) draftShutdown(plan *Plan) {
 	others, vice := m.others(plan)
 	returns := plan.Mode.Returns()
@@ -203,12 +218,21 @@ func (m *Machine) draftShutdown(plan *Plan) {
 		plan.Items = append(plan.Items, PlanItem{Node: node.Node, Group: group, Role: node.Role, KeepVoting: keepVoting})
 	}
 	for _, node := range others {
-		add(node, 1)
+		if !node.Eligible {
+			add(node, 1)
+		}
+	}
+	own := m.cluster.node(m.config.Self).Role
+	plan.Items = append(plan.Items, PlanItem{Node: m.config.Self, Group: 2, Role: own, DemoteOnly: true})
+	for _, node := range others {
+		if node.Eligible {
+			add(node, 3)
+		}
 	}
 	if vice != nil {
-		add(*vice, 2)
+		add(*vice, 4)
 	}
-	plan.Items = append(plan.Items, PlanItem{Node: m.config.Self, Group: 3, Role: m.cluster.node(m.config.Self).Role})
+	plan.Items = append(plan.Items, PlanItem{Node: m.config.Self, Group: 5, Role: own})
 }
 
 // draftRolling plans members and spares one by one, then the vice, then the master after a
@@ -294,6 +318,9 @@ func (m *Machine) outlineGroup(plan *Plan, items []PlanItem) string {
 	case ItemReboot:
 		return line + ": reboot, and wait until it is up"
 	case ItemShutdown:
+		if items[0].DemoteOnly {
+			return line + ": stop the services of the master, and keep the role"
+		}
 		line += ": shutdown (" + plan.Mode.String() + ")"
 		if len(items) > 1 {
 			line += ", in parallel"

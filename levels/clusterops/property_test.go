@@ -127,8 +127,8 @@ func TestRollingRebootRebootsOneNodeAtATime(t *testing.T) {
 	})
 }
 
-// Goal: a cluster shutdown stops the vice after the other nodes and the master last, and the master keeps its
-// majority until then.
+// Goal: a cluster shutdown stops the master's services first and the vice after the spares, and the master keeps its
+// role until then.
 // Method: the order of the shutdowns is checked in clusters of two to seven nodes.
 func TestClusterShutdownEndsWithTheMaster(t *testing.T) {
 	t.Parallel()
@@ -146,12 +146,12 @@ func TestClusterShutdownEndsWithTheMaster(t *testing.T) {
 				if n.id == vice && stopping {
 					w.stopped("the vice is stopping", vice, "n1")
 				}
-				if n.id == "n1" && stopping {
-					w.stopped("the master is stopping", "n1")
+				if master := w.node("n1"); n != master && stopping && master.running != nil && !master.running.isDemoted {
+					w.fatal("%s is stopping before the services of the master", n.id)
 				}
 			}
-			if w.node("n1").state == levels.StateUp && w.master != "n1" {
-				w.fatal("the master has lost its majority before its shutdown")
+			if w.master != "n1" {
+				w.stopped("the master has lost its role", "n1")
 			}
 		}
 		if w.failed > 0 {

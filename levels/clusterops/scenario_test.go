@@ -171,6 +171,11 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 		s.cluster.Ready = !slices.Contains(plain, "unready")
 		s.cluster.Unserved = map[bool]string{true: "check web fails"}[slices.Contains(plain, "unserved")]
 		s.step(ClusterObserved{s.cluster})
+	case "demoted":
+		s.node(string(s.config.Self)).State = levels.StateShuttingDown
+		s.cluster.AwaitsStandbys, s.cluster.StillRunning = true, strings.Fields(named["running"])
+		s.cluster.HasLeftovers = slices.Contains(plain, "leftovers")
+		s.step(ClusterObserved{s.cluster})
 	case "headless":
 		s.cluster.Master, s.cluster.IsMaster = "", false
 		s.step(ClusterObserved{s.cluster})
@@ -250,7 +255,7 @@ func (s *scenarioRunner) change(node *Node, plain []string, named map[string]str
 	if text := named["role"]; text != "" {
 		role, err := levels.ParseRole(text)
 		s.must(err)
-		node.Role = role
+		node.Role, node.Eligible = role, role != levels.RoleNone
 	}
 	if text := named["operation"]; text != "" {
 		kind, err := levels.ParseOperationKind(text)

@@ -41,6 +41,9 @@ func actionText(action Action) string {
 		if a.Request.KeepVoting {
 			text += ", keep voting"
 		}
+		if a.Request.AwaitsStandbys {
+			text += ", wait after the demote"
+		}
 		if a.Request.Force {
 			text += ", force"
 		}

@@ -131,6 +131,12 @@ func (n *simNode) begin(id RequestID, waiting simRequest, hasPermit bool) {
 	}
 	reason := ""
 	switch {
+	case n.running != nil && n.running.request.AwaitsStandbys && r.Kind == levels.OperationShutdown:
+		n.running.request.AwaitsStandbys = r.AwaitsStandbys
+		n.step(OperationBegun{RequestID: id, Number: n.running.number})
+		reply(ItemAccepted, n.running.number, "")
+
+		return
 	case n.running != nil && (r.Kind != levels.OperationShutdown || n.running.request.Kind == levels.OperationShutdown):
 		reason = "in progress"
 	case n.state != levels.StateUp && r.Kind != levels.OperationShutdown, n.state == levels.StateLeaving, n.state == levels.StateDown:
@@ -176,6 +182,11 @@ func (n *simNode) continueWith(op *simOperation) {
 
 			return
 		}
+		if op.request.AwaitsStandbys {
+			n.awaitStandbys(op)
+
+			return
+		}
 		if op.phase == 0 {
 			op.phase = 1
 			if w.master == n.id && op.request.Kind != levels.OperationQualify {
@@ -187,6 +198,18 @@ func (n *simNode) continueWith(op *simOperation) {
 		}
 		n.end(op)
 	})
+}
+
+// awaitStandbys keeps the role while the plan lasts, and ends the operation otherwise.
+func (n *simNode) awaitStandbys(op *simOperation) {
+	op.isDemoted = true
+	if n.see(); n.machine.HasPlan() {
+		n.continueWith(op)
+
+		return
+	}
+	n.running, n.state = nil, levels.StateUp
+	n.step(OperationEnded{Number: op.number, Result: levels.ResultFailed})
 }
 
 func cmpOr(a, b levels.NodeID) levels.NodeID {

@@ -74,6 +74,7 @@ type simOperation struct {
 	request   levels.OperationRequested
 	hasPermit bool
 	phase     int
+	isDemoted bool
 }
 
 func newSim(t *rapid.T, size int) *world {
@@ -281,6 +282,7 @@ func (n *simNode) see() {
 		}
 		cluster.Nodes = append(cluster.Nodes, node)
 	}
+	cluster.AwaitsStandbys = n.running != nil && n.running.isDemoted && n.running.request.AwaitsStandbys
 	n.step(ClusterObserved{cluster})
 }
 

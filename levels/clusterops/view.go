@@ -20,6 +20,9 @@ func (m *Machine) Operations() []levels.OperationView {
 	return views
 }
 
+// HasPlan reports whether a cluster-wide operation is in progress, or was when the agent stopped.
+func (m *Machine) HasPlan() bool { return m.plan != nil }
+
 // Describe returns the state as text for logs and golden files.
 func (m *Machine) Describe() string {
 	var text strings.Builder

@@ -20,7 +20,7 @@ import (
 
 // TestEveryNodeInOrder requests a rolling reboot on the spare. It reboots the spare, the vice, and the master
 // after a switchover, each after the one before is up; the old master reports the end. Then a shutdown of all
-// nodes switches them off in order, and a service of the master that takes three leases to stop ends by
+// nodes switches them off in order, after a service of the master that takes three leases to stop has ended by
 // itself. The times come from the journals, whose clock all nodes share.
 func TestEveryNodeInOrder(t *testing.T) {
 	t.Parallel()
@@ -57,7 +57,7 @@ func TestEveryNodeInOrder(t *testing.T) {
 		}
 	}
 	t.Logf("all off after %v", time.Since(begin))
-	requireShutOrder(f, first, after.Vice, after.Master)
+	requireShutOrder(f, after.Master, first, after.Vice)
 	slow, err := os.ReadFile(filepath.Join(f.Shared(), "slow"))
 	if want := after.Master.Name + " success"; err != nil || !strings.HasSuffix(strings.TrimSpace(string(slow)), want) {
 		t.Errorf("the slow service of the masters ended %q (%v), want %q in the end", slow, err, want)
@@ -122,12 +122,15 @@ func requireOneByOne(c *harness.Cluster, nodes ...*lab.Node) {
 	}
 }
 
-// requireShutOrder checks that each node began its last shut after the one before had completed its own, and that the
-// first two kept their votes.
-func requireShutOrder(c *harness.Cluster, nodes ...*lab.Node) {
+// requireShutOrder checks that the master's demote ended first, that each standby began its shutdown after the one before had
+// completed its own, and that the master left last.
+func requireShutOrder(c *harness.Cluster, master *lab.Node, standbys ...*lab.Node) {
 	c.T.Helper()
-	last := harness.JournalLine{Node: "nobody"}
-	for _, node := range nodes {
+	last := harness.Latest(c.JournalLines(master, "sequence=demote"))
+	if last.At == 0 {
+		c.T.Errorf("the journal of %s shows no demote", master.Name)
+	}
+	for _, node := range standbys {
 		begun := harness.Latest(c.JournalLines(node, "operation started: operation=1 kind=shutdown"))
 		ended := harness.Latest(c.JournalLines(node, "state=leaving"))
 		c.T.Logf("%s began to stop at %.3f, had stopped at %.3f", node.Name, begun.At, ended.At)
@@ -135,5 +138,8 @@ func requireShutOrder(c *harness.Cluster, nodes ...*lab.Node) {
 			c.T.Errorf("%s began to stop at %.3f and had stopped at %.3f; %s had stopped at %.3f", node.Name, begun.At, ended.At, last.Node, last.At)
 		}
 		last = ended
+	}
+	if left := harness.Latest(c.JournalLines(master, "state=leaving")); left.At < last.At {
+		c.T.Errorf("the master %s had stopped at %.3f, before %s at %.3f", master.Name, left.At, last.Node, last.At)
 	}
 }

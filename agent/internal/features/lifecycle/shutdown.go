@@ -111,8 +111,9 @@ func (s *shutdownPart) follow(now levels.Instant) {
 		return
 	}
 	isOther := func(o levels.OperationView) bool { return core.IsRunning(o) && o.Kind != levels.OperationShutdown }
+	mayBeAborted, _ := s.Levels.StandbyWait()
 	switch state := s.View.State; {
-	case slices.ContainsFunc(s.View.Operations, isOther): // requested when that has ended
+	case slices.ContainsFunc(s.View.Operations, isOther), mayBeAborted: // requested when that has ended
 	case state == levels.StateShuttingDown || state == levels.StateLeaving:
 		s.accepted = true
 	case state == levels.StateDown: // all is stopped already

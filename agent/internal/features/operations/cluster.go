@@ -39,6 +39,8 @@ type clusterOpsPart struct {
 	// lastID is the newest result of nextNumber.
 	lastID    levels.OperationID
 	successor successorState
+	// abortAt is the time of the next attempt of abortOrphanedShutdown, or 0.
+	abortAt levels.Instant
 }
 
 // start creates the machine, with the saved plan of an earlier process.
@@ -59,7 +61,7 @@ func (c *clusterOpsPart) advance(now levels.Instant, event clusterops.Event) (re
 }
 
 func (c *clusterOpsPart) deadline() levels.Instant {
-	return min(timers.If(c.wake != 0, c.wake), c.refreshDeadline())
+	return min(timers.If(c.wake != 0, c.wake), timers.If(c.abortAt != 0, c.abortAt), c.refreshDeadline())
 }
 
 func (f *Feature) followClusterOps(now levels.Instant) {
@@ -67,6 +69,19 @@ func (f *Feature) followClusterOps(now levels.Instant) {
 		f.stepClusterOps(now, clusterops.Ticked{})
 	}
 	f.refreshClusterState(now)
+	f.clusterOps.abortOrphanedShutdown(now)
+}
+
+// abortOrphanedShutdown lets the master serve again if the shutdown of all nodes has failed after its demote.
+func (c *clusterOpsPart) abortOrphanedShutdown(now levels.Instant) {
+	_, isWaiting := c.Levels.StandbyWait()
+	switch {
+	case !isWaiting || c.machine != nil && c.machine.HasPlan():
+		c.abortAt = 0
+	case now >= c.abortAt:
+		c.abortAt = now.Add(clusterOpsInterval) // the request is refused while the boot log cannot be written
+		c.Push(levels.AbortRequested{Sequence: levels.Shut})
+	}
 }
 
 func (f *Feature) configureClusterOps() {

@@ -18,6 +18,7 @@ type localState struct {
 	term           levels.Term
 	leads, ready   bool
 	qualified      bool
+	demoted        bool
 	gossip, agreed uint64
 }
 
@@ -30,9 +31,11 @@ func (f *Feature) refreshClusterState(now levels.Instant) {
 
 func (f *Feature) ownPart() localState {
 	seen := f.Election.Machine.View()
+	_, awaitsStandbys := f.Levels.StandbyWait()
 
 	return localState{
-		state: f.View.State, role: f.View.Role, operation: inProgress(f.View).ID, qualified: f.View.Qualified,
+		demoted: awaitsStandbys && !f.Role.HasLeftovers(),
+		state:   f.View.State, role: f.View.Role, operation: inProgress(f.View).ID, qualified: f.View.Qualified,
 		master: levels.NodeID(seen.Master), vice: levels.NodeID(seen.Vice), term: levels.Term(seen.Term),
 		leads: f.Role.IsMaster(), ready: f.View.MasterReady, gossip: f.Roster.GossipVersion(), agreed: f.Election.Machine.Value().Serial,
 	}
@@ -55,7 +58,9 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 	cluster := clusterops.Cluster{
 		Master: master, Term: levels.Term(seen.Term), IsMaster: f.Role.IsMaster(), Ready: f.View.MasterReady && f.View.Master == master,
 		HasState: f.Register.Exists(), Unserved: f.clusterOps.askSuccessor(master, levels.Term(seen.Term)),
+		HasLeftovers: f.Role.HasLeftovers(), StillRunning: f.Role.StillRunning(),
 	}
+	_, cluster.AwaitsStandbys = f.Levels.StandbyWait()
 	for i := range records.Nodes {
 		view := &records.Nodes[i]
 		state := &view.Gossip

@@ -47,7 +47,8 @@ func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.Operat
 	status, kind := f.Status(), operation.Kind
 	movesRole := kind == levels.OperationSwitchover || kind == levels.OperationDisqualify || kind == levels.OperationShutdown ||
 		kind == levels.OperationRollingReboot
-	if !movesRole || operation.Force || operation.CallbacksOnly || operation.KeepVoting || status == nil || status.Role != levels.RoleMaster {
+	isOfAllNodes := operation.KeepVoting || operation.AwaitsStandbys
+	if !movesRole || operation.Force || operation.CallbacksOnly || isOfAllNodes || status == nil || status.Role != levels.RoleMaster {
 		return nil, nil
 	}
 	cluster, err := f.Roster.Fetch(ctx)

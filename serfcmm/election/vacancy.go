@@ -48,6 +48,8 @@ type vacancy struct {
 	finding              Finding
 	// occupiedAt is the last time at which the addresses were not known to be vacant.
 	occupiedAt Instant
+	// probingTwin is the other node while the value on its disk may let it take over, also after a newer value has ended that.
+	probingTwin NodeID
 	// claimedUntil ends the time in which this node may be elected without the other one.
 	claimedUntil Instant
 	// alone is the end of a lost mastership in which the other node was silent. Renewals turn it into overlap. isAloneLonger reports that
@@ -125,6 +127,11 @@ func (m *Machine) addressProbeTime() Instant {
 }
 
 func (m *Machine) maintainVacancy() {
+	if m.Twin() != "" && m.clauses().Probe != ProbeUntested {
+		m.probingTwin = m.Twin()
+	} else if !m.isMaster() || m.TwinWithoutValue() == "" {
+		m.probingTwin = ""
+	}
 	if m.now >= m.addressProbeTime() {
 		m.addressProbe, m.probeBegin = uint64(m.nextRound()), m.now
 	}
@@ -221,8 +228,8 @@ func (m *Machine) isTwinServing() bool {
 // TwinWithoutValue returns the other node if it may take over and does not have this node's value on its disk, or "". A change that must
 // not be lost waits for it, or for an operator's statement.
 func (m *Machine) TwinWithoutValue() NodeID {
-	twin := m.Twin()
-	if twin == "" || m.clauses().Probe == ProbeUntested || m.peers[twin].isOff || m.isAnswering(twin) && m.hasValue(twin) {
+	twin := m.probingTwin
+	if p := m.peers[twin]; p == nil || p.isOff || m.isAnswering(twin) && m.hasValue(twin) {
 		return ""
 	}
 

@@ -27,6 +27,7 @@ type InSync struct {
 func (s InSync) Admits(id Identity) bool { return !s.IsSet || slices.Contains(s.Members, id) }
 
 // dataLoss is an operator's permission to become master without the newest data. It is valid for one election, and is not saved.
+// The operator has chosen this node's data, so the node gets it even if it knows of no set, and meanwhile votes for no other master.
 type dataLoss struct {
 	// acceptedUntil is set while the permission waits for that election.
 	acceptedUntil Instant
@@ -106,8 +107,10 @@ func (m *Machine) outOfSyncText(gone []Identity) string {
 func (m *Machine) useAcceptedLoss() {
 	switch {
 	case m.loss.acceptedUntil == 0:
-	case m.Lease().Term != 0:
+	case m.Lease().Term != 0 && m.clauses().InSync.IsSet:
 		m.loss = dataLoss{usedIn: m.lease.Term}
+	case m.Lease().Term != 0: // there is no set to reset
+		m.loss = dataLoss{}
 	case m.hasOtherMaster(), m.now >= m.loss.acceptedUntil && m.phase() != PhaseCampaigning:
 		m.loss = dataLoss{}
 	}
@@ -172,11 +175,11 @@ func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {
 		return m.foundingLossError(takingOver, gone)
 	case !isRestricted && len(gone) == 0 && ev.AcceptsDataLoss && !m.lacksValue():
 		return requestError(takingOver, ErrNotNeeded, "no service has an in-sync set")
-	case !isRestricted, hasVotes && m.IsInSync(), !ev.AcceptsDataLoss && (!hasVotes || m.presentMember() != ""):
+	case !ev.AcceptsDataLoss && (!hasVotes || m.IsInSync() || m.presentMember() != ""):
 		return nil
 	case !ev.AcceptsDataLoss:
 		return requestError(takingOver, ErrDataLoss, "this node is no candidate: %s", m.outOfSyncText(gone))
-	case hasVotes && m.presentMember() != "":
+	case hasVotes && !m.IsInSync() && m.presentMember() != "":
 		return requestError(takingOver, ErrNotNeeded, "%s is in sync and can take over without a loss; if it does not, run there: cssc status",
 			m.presentMember())
 	case hasVotes && m.ownObstacle() != "":

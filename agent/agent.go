@@ -34,7 +34,7 @@ type Ports struct {
 	// Files can be nil. Then no file can be applied.
 	Files ConfigFiles
 	// AskAt sends a request to the node at an address, encrypted with the keys of a keyring file. This node need not be
-	// in the node table there. AskAt is nil in tests without a network.
+	// in the node table there. If that node has other keys, AskAt returns its notice with the error. AskAt is nil in tests without a network.
 	AskAt func(ctx context.Context, keyring, address string, from levels.NodeID, request []byte) ([]byte, error)
 	// DialChecker connects to cssc-check.service. If it is nil, no check runs.
 	DialChecker func(ctx context.Context) (net.Conn, error)

@@ -45,6 +45,7 @@ type Node struct {
 	table        atomic.Pointer[table]
 	session      atomic.Pointer[session] // nil while there is no network
 	state        atomic.Pointer[levels.GossipState]
+	notice       atomic.Pointer[string]
 	silentPaths  atomic.Pointer[levels.PackedPaths]
 	// listenMissing is Options.Listen for an address that the machine does not have.
 	listenMissing listenFunc

@@ -21,6 +21,8 @@ import (
 // response use one TCP stream and are encrypted with a key of the cluster. Each direction is
 //
 //	outsideMark  outsideVersion  length (4 bytes)  sealed: direction, nonce (16), [name length, name,] data
+//
+// A request that no key decrypts gets the notice of PublishNotice instead of a response. It is not sealed: outsideNotice, data.
 const (
 	outsideMark     = 0xC8
 	outsideVersion  = 1
@@ -28,6 +30,7 @@ const (
 	outsideNonce    = 16
 	outsideRequest  = 'Q'
 	outsideResponse = 'A'
+	outsideNotice   = "cssc notice "
 	// maxOutsideRequest is the maximum size of a request in bytes.
 	maxOutsideRequest = 8 << 10
 	outsideOverhead   = 1 + outsideNonce + 1 + election.MaxName + 12 + 16
@@ -37,8 +40,8 @@ const (
 var ErrNoAnswer = errors.New("no response")
 
 // AskAt sends a request to the node at an address. The sender need not be in the node table. AskAt returns
-// ErrUnreached if nothing listens there, and ErrNoAnswer if the other side closes the stream, because it
-// has other keys or is not a cluster node.
+// ErrUnreached if nothing listens there, and ErrNoAnswer if the other side has other keys or is not a cluster node.
+// With that error it returns the notice of that node, if one has come. Nothing authenticates a notice.
 func AskAt(ctx context.Context, address string, ring keyring.Ring, from levels.NodeID, request []byte) ([]byte, error) {
 	host, port, err := splitAddress(address)
 	if err != nil {
@@ -68,7 +71,13 @@ func AskAt(ctx context.Context, address string, ring keyring.Ring, from levels.N
 	}
 	mark := make([]byte, 1)
 	if _, err = io.ReadFull(conn, mark); err == nil {
-		text, err = readFrame(conn, seals, MaxRequest+outsideOverhead)
+		text, err = readFrame(conn, MaxRequest+outsideOverhead)
+	}
+	if notice, isNotice := bytes.CutPrefix(text, []byte(outsideNotice)); err == nil && isNotice {
+		return notice, fmt.Errorf("ask %s: %w: it has different keys", address, ErrNoAnswer)
+	}
+	if err == nil {
+		text, err = openFrame(seals, text)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -100,7 +109,7 @@ func writeFrame(conn net.Conn, seals *sealer, text []byte) error {
 }
 
 // readFrame reads a frame whose mark was already read.
-func readFrame(conn net.Conn, seals *sealer, limit int) ([]byte, error) {
+func readFrame(conn net.Conn, limit int) ([]byte, error) {
 	head := make([]byte, 5)
 	if _, err := io.ReadFull(conn, head); err != nil {
 		return nil, err
@@ -113,6 +122,11 @@ func readFrame(conn net.Conn, seals *sealer, limit int) ([]byte, error) {
 	if _, err := io.ReadFull(conn, text); err != nil {
 		return nil, err
 	}
+
+	return text, nil
+}
+
+func openFrame(seals *sealer, text []byte) ([]byte, error) {
 	if seals == nil {
 		return text, nil
 	}
@@ -125,18 +139,27 @@ func readFrame(conn net.Conn, seals *sealer, limit int) ([]byte, error) {
 	return nil, keyring.ErrKeyring
 }
 
-// receiveOutside queues a request of AskAt after its mark was read. If no key decrypts the request, it
-// closes the stream without a response.
+// PublishNotice sets what AskAt returns to a sender without a common key. Any host that reaches the port can read it. It never blocks.
+func (n *Node) PublishNotice(notice []byte) { n.notice.Store(new(outsideNotice + string(notice))) }
+
+// receiveOutside queues a request of AskAt after its mark was read. If no key decrypts the request, it sends only the notice.
 func (n *Node) receiveOutside(s *session, conn net.Conn) {
 	closeConn := func() { _ = conn.Close() }
 	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
 	seals := s.outside.Load()
-	text, err := readFrame(conn, seals, maxOutsideRequest+outsideOverhead)
+	text, err := readFrame(conn, maxOutsideRequest+outsideOverhead)
+	isFrame := err == nil
+	if isFrame {
+		text, err = openFrame(seals, text)
+	}
 	const head = 1 + outsideNonce
 	if err != nil || len(text) < head+2 || text[0] != outsideRequest || len(text) < head+1+int(text[head]) || text[head] == 0 {
 		n.counters.malformed.Add(1)
 		if errors.Is(err, keyring.ErrKeyring) {
 			n.reportUndecryptable(conn.RemoteAddr().String())
+		}
+		if notice := n.notice.Load(); notice != nil && isFrame {
+			_ = writeFrame(conn, nil, []byte(*notice)) // the sender asks again
 		}
 		closeConn()
 

@@ -16,7 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/wire"
 )
 
-// Goal: a machine outside the node table gets a response if it has a key, and none without one.
+// Goal: a machine outside the node table gets a response if it has a key, and only the notice without one.
 // Method: one node on the loopback interface, three senders.
 func TestAMachineOutsideAsksWithAKey(t *testing.T) {
 	t.Parallel()
@@ -61,9 +61,14 @@ func TestAMachineOutsideAsksWithAKey(t *testing.T) {
 	if err != nil || string(answer) != "re: file?" {
 		t.Fatalf("AskAt = %q, %v", answer, err)
 	}
-	for _, other := range []keyring.Ring{{keyring.NewKey()}, nil} {
-		if answer, err := AskAt(ctx, address, other, "n9", []byte("file?")); !errors.Is(err, ErrNoAnswer) {
-			t.Errorf("with other keys AskAt = %q, %v, want ErrNoAnswer", answer, err)
+	for _, notice := range []string{"", "record 7"} {
+		if notice != "" {
+			node.PublishNotice([]byte(notice))
+		}
+		for _, other := range []keyring.Ring{{keyring.NewKey()}, nil} {
+			if answer, err := AskAt(ctx, address, other, "n9", []byte("file?")); !errors.Is(err, ErrNoAnswer) || string(answer) != notice {
+				t.Errorf("with other keys AskAt = %q, %v, want %q and ErrNoAnswer", answer, err, notice)
+			}
 		}
 	}
 	if _, err := AskAt(ctx, address, ring, levels.NodeID(""), nil); !errors.Is(err, ErrTooLarge) {

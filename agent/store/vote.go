@@ -40,6 +40,7 @@ type (
 		Cluster    HexID           `json:"cluster,omitempty"`
 		Record     *votersFile     `json:"record,omitempty"`
 		ReplacedBy election.NodeID `json:"replaced_by,omitempty"`
+		OutdatedBy election.NodeID `json:"outdated_by,omitempty"`
 		// Format 3.
 		Value *valueFile `json:"state,omitempty"`
 		// Format 1.
@@ -156,7 +157,7 @@ func recordOf(state *election.State, machine string) voteRecord {
 		Format: 2, Voter: HexID(state.Voter), Machine: machine, Term: state.Term,
 		Vote: state.Vote.Node, VoteID: HexID(state.Vote.Voter), Master: state.Master.Node, MasterID: HexID(state.Master.Voter),
 		Promised: state.Promised.Node, PromisedID: HexID(state.Promised.Voter), PromisedTerm: state.PromisedTerm, Hold: state.PromiseLength,
-		ViceBound: state.ViceBound, ReplacedBy: state.ReplacedBy,
+		ViceBound: state.ViceBound, ReplacedBy: state.ReplacedBy, OutdatedBy: state.OutdatedBy,
 	}
 	if state.Record.Version == 0 {
 		record.Format, record.MasterTerm = 1, state.Record.Term
@@ -188,7 +189,7 @@ func (r *voteRecord) state(data string) *election.State {
 	state := &election.State{
 		Voter: election.VoterID(r.Voter), Cluster: election.ClusterID(r.Cluster), Term: r.Term, Vote: identity(r.Vote, r.VoteID),
 		Master: identity(r.Master, r.MasterID), Promised: identity(r.Promised, r.PromisedID), PromisedTerm: r.PromisedTerm, PromiseLength: r.Hold,
-		ViceBound: r.ViceBound, ReplacedBy: r.ReplacedBy,
+		ViceBound: r.ViceBound, ReplacedBy: r.ReplacedBy, OutdatedBy: r.OutdatedBy,
 	}
 	if v := r.Value; v != nil {
 		state.Value = election.Value{Stamp: election.Stamp{Term: v.Term, Serial: v.Serial, Digest: election.DigestOf(data)}, Data: data}

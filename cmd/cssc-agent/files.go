@@ -157,7 +157,7 @@ func askAt(ctx context.Context, path, address string, from levels.NodeID, reques
 		return answer, nil
 	case errors.Is(err, serfcmm.ErrUnreached), errors.Is(err, context.DeadlineExceeded):
 		return nil, fmt.Errorf("%w: %s; check that cssc-agent is running there", levels.ErrUnreachable, err.Error())
-	default:
-		return nil, fmt.Errorf("%w: %s", levels.ErrRefused, err.Error())
+	default: // the answer is the notice of a node with other keys, or nil
+		return answer, fmt.Errorf("%w: %s", levels.ErrRefused, err.Error())
 	}
 }

@@ -363,8 +363,8 @@ vice has a lease from the master, so it is on at most one node, too.
 # WHAT IS NOT GUARANTEED
 
 *A retired node that can ask no other.* Nodes that were declared off still elect a master if they return with a majority of their old
-record and get no answer: the link is dead, all other nodes are off, or the keys were rotated meanwhile. A sole voter does so after 35 s,
-except after a rotation. Nodes of 0.3 do not ask, except a sole voter that is still listed. _Do:_ keep them off until the link works, or
+record and get no answer: the link is dead, or all other nodes that they list are off. A sole voter does so after 35 s. Nodes of 0.4
+do not wait for a node with other keys, and nodes of 0.3 do not ask, except a sole voter. _Do:_ keep them off until the link works, or
 empty their /var/lib/cssc.
 
 *The newest state after a statement.* *cssc failover --fenced* continues with the newest cluster state of the nodes that remain. A fenced node

@@ -40,6 +40,7 @@ type peers struct {
 	changed  chan struct{}
 
 	published levels.GossipState
+	notice    []byte
 	members   [history.MaxNodes]member
 }
 
@@ -112,6 +113,14 @@ func (n *peers) PublishState(state levels.GossipState) {
 	_ = n.p.do(func() error { // a killed agent publishes nothing
 		n.published = state
 		n.p.world.scheduleGossip()
+
+		return nil
+	})
+}
+
+func (n *peers) PublishNotice(notice []byte) {
+	_ = n.p.do(func() error { // a killed agent publishes nothing
+		n.notice = notice
 
 		return nil
 	})
@@ -301,7 +310,7 @@ func (p *process) askAt(ctx context.Context, _, address string, from levels.Node
 		return nil, err
 	}
 	if !receiver.decrypts(p.etc.keys) {
-		return nil, fmt.Errorf("%w: %s has different keys", levels.ErrRefused, address)
+		return receiver.notice, fmt.Errorf("%w: %s has different keys", levels.ErrRefused, address)
 	}
 	answers := make(chan []byte, 1)
 	respond := func(answer []byte) error {

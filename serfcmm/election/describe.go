@@ -55,6 +55,7 @@ func (m *Machine) flags() []string {
 	flag("successor", m.hasRight())
 	flag("fencing", m.attempt.ID != 0)
 	flag("replaced", m.state.ReplacedBy != "")
+	flag("rejected", m.rejecter() != "")
 	flag("unsaved", m.dirty)
 	flag("unqualified", !m.readiness.Qualified)
 

@@ -122,6 +122,8 @@ type (
 		Votes   []VoteShare
 		// IsUnlisted reports that it has said that its table lacks this node.
 		IsUnlisted bool
+		// HasOtherKeys reports that it has told Cluster and Record without authentication. HasNoRecord reports that it has said that it has none.
+		HasOtherKeys, HasNoRecord bool
 	}
 	// NodesLeft reports the nodes that have left gracefully, according to gossip.
 	NodesLeft struct{ Nodes []NodeID }

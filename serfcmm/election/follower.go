@@ -240,6 +240,7 @@ func (m *Machine) followMaster(message Message, isNew bool) {
 	if m.isInformed = true; m.state.ReplacedBy != "" {
 		m.state.ReplacedBy, m.dirty = "", true
 	}
+	m.endRejections()
 	m.masterID, m.vice = message.From, message.Vice
 	m.lastMaster, m.lastVice, m.formerVice = message.From, message.Vice, message.Vice
 	m.mayLeaveNow = message.MayLeave
@@ -301,7 +302,8 @@ func (m *Machine) probe() {
 			return m.votesOrEligible(node) && m.state.Record.find(Identity{node.ID, m.peers[node.ID].voter}) < 0
 		}
 	case m.inquiryEnd() != 0, m.now < m.catchUpUntil: // both wait for the state of a node that is ahead, even if it has no vote
-		passes = func(node Node) bool { return m.votesOrEligible(node) || m.knowsMore(node) }
+		rejecter := m.rejecter()
+		passes = func(node Node) bool { return m.votesOrEligible(node) || m.knowsMore(node) || node.ID == rejecter }
 	}
 	m.eachNode(passes, func(id NodeID) { m.sendState(Message{Kind: KindProbe, Round: round}, id) })
 }

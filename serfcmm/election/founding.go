@@ -57,6 +57,7 @@ func (m *Machine) found(why string, term Term) {
 	}
 	m.state.Term, m.state.Vote, m.state.Master = max(m.state.Term, term), Identity{}, Identity{}
 	m.state.ReplacedBy, m.dirty = "", true
+	m.endRejections()
 	m.freeSince, m.inquiryUntil, m.isInformed = m.now, 0, true
 	m.note(TopicVoters, "this node founds a cluster: %s", why)
 }

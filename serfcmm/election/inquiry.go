@@ -8,7 +8,8 @@ import (
 
 // While a node was off, an operator may have retired it, together with enough others to elect a master. So a node that has known no master
 // since its start asks all listed nodes for their records, and neither votes nor is a candidate until all have answered or the time is up.
-// A voter that a newer record lacks saves that record, and elects nobody from then on.
+// A voter that a newer record lacks saves that record, and elects nobody from then on. rejection.go handles the nodes that run and do
+// not admit this one.
 
 const (
 	// bootTimeout bounds the wait of a sole voter after the start of the agent. A switch port with classic spanning tree takes 30 s to
@@ -59,6 +60,9 @@ func (m *Machine) inquiryEnd() Instant {
 	if m.awaitsVacancy() {
 		return Forever
 	}
+	if end := m.rejectionEnd(); end != 0 {
+		return end
+	}
 	end := m.inquiryUntil
 	if m.hasOtherVoters() {
 		if m.isInformed || m.firstContact == 0 || m.followsTable() {
@@ -95,6 +99,7 @@ func (m *Machine) noteReport(report Message, sender *peer) {
 		m.firstContact = m.now
 	case isFree && report.Round > m.inquiryRound && report.Round <= m.round:
 		sender.hasNoNewerRecord = true
+		m.endRejection(report.From)
 	}
 }
 
@@ -105,36 +110,21 @@ func (m *Machine) needsRecord(report Message) bool {
 		m.hasRecord() && (m.inquiryEnd() != 0 || !m.isPromotable() || m.IsPaused() || report.Resignation != ResignsNot)
 }
 
-// noteRejection applies the answer of a node that no longer lists this one. Whatever it has told, it is not off.
-func (m *Machine) noteRejection(ev Rejected) {
-	told := Message{From: ev.By, Refusal: RefusalRecord, Cluster: ev.Cluster, Record: ev.Record, Votes: ev.Votes}
-	switch {
-	case m.peers[ev.By] == nil || !m.hasRecord() || m.away:
-		return
-	case ev.Cluster != m.state.Cluster:
-		m.noteOtherCluster(ev.By, ev.Record)
-	case ev.Record.Version > 0 && m.hasNewerRecord(told) && !m.hasOtherMaster():
-		if m.isMaster() {
-			m.loseMastership(string(ev.By) + " reports that term " + termText(ev.Record.Term) + " has begun")
-		}
-		m.abandonBallot(string(ev.By) + " has a newer record of the voters")
-		m.storeRecord(told, Identity{})
-		m.note(TopicVoters, "%s no longer lists this node; voters of record %v: %v", ev.By, ev.Record, m.state.Record)
-	}
-	m.noteRemoval(ev)
-	m.inquire(bootTimeout)
-}
-
-// noteOtherCluster retires this node if an operator has founded the cluster of another one while this one was off. Only such a cluster
-// has a term from the wall clock.
+// noteOtherCluster retires this node if an operator has founded the cluster of another one while this one was off.
 func (m *Machine) noteOtherCluster(of NodeID, record RecordNumber) {
-	if m.isInformed || !m.hasRecord() || m.isMaster() || m.state.ReplacedBy != "" || record.Term < max(leapEra, m.state.Record.Term+1) {
+	if m.isInformed || !m.hasRecord() || m.isMaster() || m.state.ReplacedBy != "" || !m.isFoundedLater(record) {
 		return
 	}
 	m.state.ReplacedBy, m.dirty = of, true
 	m.abandonBallot(m.replacedText())
 	m.endPause("an operator has founded a new cluster")
 	m.note(TopicVoters, "%s", m.replacedText())
+}
+
+// isFoundedLater reports whether an operator has founded another cluster after this node's last term. Only such a cluster has a term
+// from the wall clock.
+func (m *Machine) isFoundedLater(record RecordNumber) bool {
+	return record.Term >= max(leapEra, m.state.Record.Term+1)
 }
 
 func (m *Machine) replacedText() string {

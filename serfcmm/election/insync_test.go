@@ -227,3 +227,17 @@ func TestWipedMasterDoesNotElectTheNodeThatItHasFenced(t *testing.T) {
 	p.mustStep("n2", statement)
 	p.requireMaster("n2", 2*pairLease)
 }
+
+// Goal: an accepted loss promotes the node of the statement, although it is in sync and another node would be elected first.
+func TestAcceptedLossPromotesTheNamedNode(t *testing.T) {
+	t.Parallel()
+	p := newTrio(t, "123")
+	p.switchOff("n1", "n2", "n3")
+	p.boot("n2")
+	p.boot("n3")
+	p.run(pairLease)
+	statement := fenced("n1")
+	statement.AcceptsDataLoss = true
+	p.mustStep("n3", statement)
+	p.requireMaster("n3", 2*time.Second+3*pairLease)
+}

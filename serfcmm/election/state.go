@@ -28,6 +28,8 @@ type State struct {
 	ViceBound time.Duration
 	// ReplacedBy is a node of the cluster that an operator has founded in place of this one, or empty.
 	ReplacedBy NodeID
+	// OutdatedBy is a node with other keys that has stated a newer record, or empty.
+	OutdatedBy NodeID
 }
 
 // State returns the state in memory, which may be ahead of the disk. The caller must not change its voters.

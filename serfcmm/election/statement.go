@@ -54,6 +54,8 @@ func (m *Machine) goneVoters(names []NodeID) ([]Identity, error) {
 		case id == m.Twin() && !m.isPresent(id) && m.isTwinServing():
 			return nil, requestError(takingOver, ErrNotNeeded, "a machine still answers for the master's address, so %s is probably not off; "+
 				"switch it off first", id)
+		case id == m.state.OutdatedBy && m.isRejectedBy(id):
+			return nil, requestError(takingOver, ErrNotNeeded, "%s is not off: %s", id, m.rejectionText())
 		case isKnown && !m.isPresent(id):
 			gone = append(gone, Identity{Node: id})
 		case former.Node != "":
@@ -93,7 +95,7 @@ func (m *Machine) requireNamed(operation string, gone []Identity) error {
 // hasVotes reports whether the nodes that answer could elect a master.
 func (m *Machine) hasVotes() bool {
 	return m.hasRecord() && m.state.ReplacedBy == "" && m.isElectorate(m.canVote) && (m.hasOtherVoters() || m.inquiryEnd() == 0) &&
-		!m.isReplacedInPair()
+		m.rejecter() == "" && !m.isReplacedInPair()
 }
 
 // isReplacedInPair reports whether the record has this node's former state file and the only other voter. Unless this node has seen a

@@ -176,6 +176,8 @@ func (m *Machine) claimObstacle() string {
 	switch {
 	case m.candidacyObstacle() != "":
 		return m.candidacyObstacle()
+	case m.rejecter() != "":
+		return string(m.rejecter()) + " rejects it"
 	case m.isUnsaved():
 		return "it cannot write its state file"
 	case m.attempt.ID != 0 || m.ballot != nil && !m.ballot.isPreVote:

@@ -201,6 +201,8 @@ func (m *Machine) why() (Cause, string) {
 		return CauseRestoring, "the mastership was lost, and its services have not stopped yet"
 	case m.knowsMaster():
 		return CauseNone, ""
+	case m.rejecter() != "" && m.state.ReplacedBy == "":
+		return CauseNoMaster, "no master: " + m.rejectionText()
 	case m.isPausedAgainst(m.me()):
 		return CauseNoMaster, "no master: " + m.pauseText()
 	case m.isPresent(m.state.ReplacedBy): // a statement here would make a second master

@@ -114,6 +114,9 @@ func (m Method[Q, A]) CallAt(ctx context.Context, keyring, address string, reque
 	data, err := encodeRequest(ctx, m.spec, request)
 	if err == nil {
 		data, err = options.CallAt(ctx, keyring, address, options.Config().Levels.Node, data)
+		if err != nil && len(data) > 0 {
+			err = &OtherKeysError{Notice: data, cause: err}
+		}
 	}
 	if err != nil {
 		return none, err
@@ -121,3 +124,13 @@ func (m Method[Q, A]) CallAt(ctx context.Context, keyring, address string, reque
 
 	return DecodeResponse[A](levels.NodeID(address), data)
 }
+
+// OtherKeysError is the error of CallAt for a node that has sent its notice, because it cannot decrypt the request.
+type OtherKeysError struct {
+	// Notice is not authenticated.
+	Notice []byte
+	cause  error
+}
+
+func (e *OtherKeysError) Error() string { return e.cause.Error() }
+func (e *OtherKeysError) Unwrap() error { return e.cause }

@@ -27,17 +27,30 @@ func inquiries() []mutant {
 			"a fenced voter does not save what a member has answered",
 		},
 		{
-			"inquiry-rejection-not-saved", file, "m.storeRecord(told, Identity{})", "",
+			"inquiry-rejection-not-saved", "rejection.go", "m.storeRecord(told, Identity{})", "",
 			"a removed sole voter elects itself after its next boot",
 		},
 		{
-			"inquiry-rejected-master-stays", file, `m.loseMastership(string(ev.By) + " reports that term " + termText(ev.Record.Term) + " has begun")`,
+			"inquiry-rejected-master-stays", "rejection.go",
+			`m.loseMastership(string(ev.By) + " reports that term " + termText(ev.Record.Term) + " has begun")`,
 			"",
 			"a removed sole voter stays master beside the members",
 		},
 		{
-			"inquiry-rejection-is-silence", file, "m.inquire(bootTimeout)", "",
-			"a sole voter times out although a node runs and rejects it",
+			"inquiry-rejection-is-silence", "rejection.go", "p.rejectsUntil = m.now.Add(max(bootTimeout, inquiryLeases*m.config.Lease))", "",
+			"a booted voter times out although a node runs and rejects it",
+		},
+		{
+			"inquiry-other-keys-not-saved", "rejection.go", "m.state.OutdatedBy, m.dirty = ev.By, true", "",
+			"removed voters elect a master while the member with the new keys reboots",
+		},
+		{
+			"inquiry-rejected-node-votes", "voter.go", `if m.rejecter() != "" {`, "if false {",
+			"a removed sole voter elects another removed node",
+		},
+		{
+			"inquiry-stray-blocks", "rejection.go", " || m.isStray(ev)", "",
+			"a reinstalled machine with other keys keeps a majority from electing",
 		},
 		{
 			"inquiry-replaced-node-votes", "voter.go", ` || m.state.ReplacedBy != "":`, ":",

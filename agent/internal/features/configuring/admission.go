@@ -2,6 +2,7 @@ package configuring
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
@@ -37,6 +39,10 @@ type admissionPart struct {
 	at       levels.Instant
 	delay    time.Duration
 	isAsking bool
+	// round changes with silent. Questions that still wait for dead nodes must not delay the next ones beyond the inquiry.
+	round int
+	// published is the notice for nodes with other keys, or nil.
+	published *recordNotice
 	// rejectedBy are those that do not list this node. It is empty if one of the others does.
 	rejectedBy []levels.NodeID
 }
@@ -46,9 +52,12 @@ func (p *admissionPart) deadline() levels.Instant {
 }
 
 func (p *admissionPart) follow(now levels.Instant) {
+	p.publishNotice()
 	silent := p.silentNodes()
 	if !slices.Equal(silent, p.silent) {
 		p.silent, p.delay, p.at = silent, minAdmissionDelay, now.Add(minAdmissionDelay)
+		p.isAsking = false
+		p.round++
 		p.setRejectedBy(nil)
 	}
 	if now < p.deadline() {
@@ -56,12 +65,13 @@ func (p *admissionPart) follow(now levels.Instant) {
 	}
 	p.delay = min(2*p.delay, maxAdmissionDelay)
 	p.at, p.isAsking = now.Add(p.delay), true
-	keyring := p.Config().Security.Keyring
+	keyring, round := p.Config().Security.Keyring, p.round
 	p.Tasks.Run(2*fileTimeout, func(ctx context.Context) tasks.Result {
 		answers := tasks.MapParallel(silent, maxAdmissionQuestions, func(node config.Node) error { return p.ask(ctx, keyring, node) })
 
 		return func() {
-			if p.isAsking = false; slices.Equal(silent, p.silent) {
+			if round == p.round {
+				p.isAsking = false
 				p.setRejectedBy(rejecters(silent, answers))
 			}
 		}
@@ -71,28 +81,67 @@ func (p *admissionPart) follow(now levels.Instant) {
 // ask tells the election at once of a node that runs and rejects this one, by its table or by its keys.
 func (p *admissionPart) ask(ctx context.Context, keyring string, node config.Node) error {
 	_, err := p.calls.file.CallAt(ctx, keyring, node.Address, peerwire.FileRequest{Joining: true})
-	if errors.Is(err, levels.ErrRefused) {
-		told, _ := p.calls.voters.CallAt(ctx, keyring, node.Address, struct{}{})
-		event := told.rejection(node.Name)
-		event.IsUnlisted = isNotListed(err)
-		p.Tasks.Send(ctx, func() { _ = p.Election.Step(event) })
+	if !errors.Is(err, levels.ErrRefused) {
+		return err
 	}
+	var told votersResponse
+	var failure error
+	otherKeys, hasOtherKeys := errors.AsType[*peer.OtherKeysError](err)
+	if hasOtherKeys {
+		failure = json.Unmarshal(otherKeys.Notice, &told.recordNotice)
+	} else {
+		told, failure = p.calls.voters.CallAt(ctx, keyring, node.Address, struct{}{})
+	}
+	event := election.Rejected{By: election.NodeID(node.Name)}
+	if failure == nil {
+		event = told.rejection(node.Name)
+	}
+	event.IsUnlisted, event.HasOtherKeys = isNotListed(err), hasOtherKeys
+	p.Tasks.Send(ctx, func() { _ = p.Election.Step(event) })
 
 	return err
 }
 
+// elected keeps the notice current, because a change of the record causes no batch.
+func (p *admissionPart) elected(election.Event, error) (needsBatch bool) {
+	p.publishNotice()
+
+	return false
+}
+
+// noticePublisher is an optional extension of agent.Peers, see serfcmm.Node.PublishNotice.
+type noticePublisher interface{ PublishNotice(notice []byte) }
+
+// publishNotice lets a node with other keys find out whether this one has continued without it.
+func (p *admissionPart) publishNotice() {
+	state := p.Election.Machine.State()
+	next := recordNotice{Cluster: store.HexID(state.Cluster), Term: state.Record.Term, Version: state.Record.Version}
+	if network, canPublish := p.Network().(noticePublisher); canPublish && (p.published == nil || *p.published != next) {
+		notice, _ := json.Marshal(next) // it has only numbers
+		network.PublishNotice(notice)
+		p.published = &next
+	}
+}
+
+// recordNotice identifies the record of the voters. It travels in clear.
+type recordNotice struct {
+	Cluster store.HexID   `json:"cluster"`
+	Term    election.Term `json:"term"`
+	Version uint32        `json:"version"`
+}
+
 // votersResponse is the record of the voters, for a node that is no member.
 type votersResponse struct {
-	Cluster store.HexID           `json:"cluster"`
-	Term    election.Term         `json:"term"`
-	Version uint32                `json:"version"`
-	Votes   map[store.HexID]uint8 `json:"votes"`
+	recordNotice
+
+	Votes map[store.HexID]uint8 `json:"votes"`
 }
 
 func (f *Feature) handleVoters(ctx context.Context, _ levels.NodeID, _ struct{}) (votersResponse, error) {
 	seen, err := f.Election.Seen(ctx)
 	answer := votersResponse{
-		Cluster: store.HexID(seen.Cluster), Term: seen.Record.Term, Version: seen.Record.Version, Votes: map[store.HexID]uint8{},
+		recordNotice: recordNotice{Cluster: store.HexID(seen.Cluster), Term: seen.Record.Term, Version: seen.Record.Version},
+		Votes:        map[store.HexID]uint8{},
 	}
 	for _, voter := range seen.Record.Voters {
 		answer.Votes[store.HexID(voter.ID)] = uint8(voter.Votes)
@@ -104,6 +153,7 @@ func (f *Feature) handleVoters(ctx context.Context, _ levels.NodeID, _ struct{})
 func (r votersResponse) rejection(by levels.NodeID) election.Rejected {
 	event := election.Rejected{
 		By: election.NodeID(by), Cluster: election.ClusterID(r.Cluster), Record: election.RecordNumber{Term: r.Term, Version: r.Version},
+		HasNoRecord: r.Term == 0 && r.Version == 0,
 	}
 	for _, id := range slices.Sorted(maps.Keys(r.Votes)) {
 		event.Votes = append(event.Votes, election.VoteShare{ID: election.VoterID(id), Votes: r.Votes[id]})

@@ -87,7 +87,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	h.Add(host.Hooks{Follow: f.dropUnlisted, Hold: f.activation.hold, Resync: f.joinResync})
 	h.Add(host.Hooks{Follow: f.adoption.follow, Deadline: f.adoption.deadline})
 	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})
-	h.Add(host.Hooks{Follow: f.admission.follow, Deadline: f.admission.deadline, Describe: f.admission.describe})
+	h.Add(host.Hooks{Follow: f.admission.follow, Deadline: f.admission.deadline, Describe: f.admission.describe, Elected: f.admission.elected})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
 	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline})
 

@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -93,15 +92,14 @@ func (o *operator) checkStatements() {
 }
 
 // canTell reports whether a member knows of a later record than a node that was declared off, and can answer it. That asks only the nodes
-// in its table, and needs a key. If it was removed, it asks over TCP.
+// in its table. If it was removed or has outdated keys, it asks over TCP.
 func (o *operator) canTell(member, m *machine, a *absence) bool {
 	if member == m || o.nodes[member.index].absence != nil || member.savedRecord().Compare(a.record) <= 0 || member.agent() == nil ||
 		member.system.process.hasLeft() || !m.hasClearLink(member) || !m.settings().Lists(member.name) {
 		return false
 	}
-	hasKey := len(m.etc.keys) == 0 && len(member.etc.keys) == 0 || len(m.etc.keys) > 0 && slices.Contains(member.etc.keys, m.etc.keys[0])
 
-	return hasKey && (member.settings().Lists(m.name) || !member.has(faultPortClosed))
+	return !member.has(faultPortClosed) || member.listener() != nil && m.listener() != nil && member.listener().accepts(m.listener())
 }
 
 // switchOffAsTold follows the refusal of a statement that says to switch a node off, if that has power without answering or a dead disk.

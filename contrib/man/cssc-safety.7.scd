@@ -247,7 +247,8 @@ both off. Add a witness, or set *two_node* to _fence_ or _available_.
 ## A node that returns
 
 After a boot, a node asks the listed nodes for a newer record before it votes or stands. Every node of the cluster answers, also to a node that was
-removed, or whose cluster *cssc voter reset* has replaced. A retired voter saves the answer, and elects nobody from then on.
+removed, or whose cluster *cssc voter reset* has replaced, and also after *cssc keys rotate*. A retired voter saves the answer, and elects
+nobody from then on. A listed node that runs, rejects this one and states no record keeps it waiting, until 35 s after its last rejection.
 
 A silent node delays that by 2 s, or one lease if that is longer. A sole voter waits 35 s, or three leases, and for as long as a listed node
 rejects it. *cssc explain* shows the wait.

@@ -43,7 +43,7 @@ func inSyncSets() []mutant {
 			"the only member left has missed its addition, and never becomes a candidate",
 		},
 		{
-			"insync-loss-beside-a-member", file, `case hasVotes && m.presentMember() != "":`, "case false:",
+			"insync-loss-beside-a-member", file, `case hasVotes && !m.IsInSync() && m.presentMember() != "":`, "case false:",
 			"--accept-data-loss discards writes that a running member has",
 		},
 	}

@@ -63,6 +63,8 @@ type condition struct {
 	Began    Notice `json:"began"`
 	// Reporter is the node that has reported the beginning and so reports the end, or "" if that is in doubt.
 	Reporter levels.NodeID `json:"reporter,omitempty"`
+	// Absent has the nodes that were absent while the condition lasted, and so may not know of its beginning.
+	Absent []levels.NodeID `json:"absent,omitempty"`
 	// Standby is a notice that this node leaves to another one, until StandbyUntil.
 	Standby      *Notice        `json:"standby,omitempty"`
 	StandbyUntil levels.Instant `json:"standby_until,omitempty"`
@@ -293,6 +295,11 @@ func (m *Machine) assign(c *condition) {
 	if node := findNode(status, c.Reporter); node == nil || !node.Alive && !isUnseen(node) {
 		c.Reporter = ""
 	}
+	for i := range status.Nodes {
+		if node := &status.Nodes[i]; c.found != nil && !node.Alive && !slices.Contains(c.Absent, node.Node) {
+			c.Absent = append(c.Absent, node.Node)
+		}
+	}
 	responsible := m.responsibleNode(c)
 	if c.IsActive && c.Reporter == "" && responsible == status.Node {
 		c.Reporter = status.Node
@@ -314,6 +321,9 @@ func (m *Machine) assign(c *condition) {
 // responsibleNode returns the node that reports the next event of a condition. It is "" during a change of master.
 func (m *Machine) responsibleNode(c *condition) levels.NodeID {
 	status := m.seen.Status
+	knows := func(node levels.NodeID) bool { // only a node that knows the beginning can report the end
+		return node == status.Node || c.IsActive || c.found != nil || !slices.Contains(c.Absent, node)
+	}
 	switch {
 	case c.Subject.IsLocal, c.IsOwed:
 		return status.Node
@@ -325,12 +335,14 @@ func (m *Machine) responsibleNode(c *condition) levels.NodeID {
 		}
 	case !isAlive(status, status.Master):
 		return ""
-	case c.Subject != subject{Kind: levels.ProblemNodeSilent, Node: status.Master}: // a master does not know that it was absent
+	case c.Subject == subject{Kind: levels.ProblemNodeSilent, Node: status.Master}: // a master does not know that it was absent
+	case knows(status.Master):
 		return status.Master
 	}
 	for i := range status.Nodes {
 		node := &status.Nodes[i]
-		if node.Alive && node.State != levels.StateShuttingDown && !node.State.HasLeft() && (node.Self || node.Node != c.Subject.Node) {
+		isStaying := node.Alive && node.State != levels.StateShuttingDown && !node.State.HasLeft()
+		if isStaying && knows(node.Node) && (node.Self || node.Node != c.Subject.Node) {
 			return node.Node
 		}
 	}

@@ -117,6 +117,21 @@ func TestReturnIsReportedOnceAfterASwitchover(t *testing.T) {
 	}
 }
 
+// The reporter of the loss is dead, and the new master has booted too recently to have followed it.
+func TestReturnIsReportedByANodeThatKnowsTheLoss(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t, 5)
+	c.cutPower("n2")
+	c.cutPower("n3")
+	c.want("n1: node-lost n2", "n1: node-lost n3")
+	c.boot("n2")
+	c.run(10 * time.Second)
+	c.cutPower("n1")
+	c.elect("n2", true)
+	c.boot("n3")
+	c.want("n1: node-returned n2", "n2: master-changed n2", "n2: node-lost n1", "n4: node-returned n3")
+}
+
 func TestOrderlyLeaveIsPlanned(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)

@@ -47,7 +47,7 @@ func (a *app) runHooks(ctx context.Context) error {
 	)
 	repeat := make(chan os.Signal, 1)
 	signal.Notify(repeat, syscall.SIGUSR1)
-	for !seen.IsEnding {
+	for {
 		if len(repeat) > 0 && ctx.Err() == nil {
 			<-repeat
 			tracker = hooks.Tracker{}
@@ -56,16 +56,18 @@ func (a *app) runHooks(ctx context.Context) error {
 			events, _ = agent.Events(ctx) // without the bus, the interval does
 		}
 		a.observeForHooks(ctx, agent, &seen)
-		for _, call := range tracker.Step(seen) {
+		switch call := tracker.Step(seen); {
+		case call != nil:
 			a.printErrorf("hook %s: %s\n", call.Hook.Name, call.State)
 			if err := call.Run(a.err, hooks.Patience); err != nil {
 				a.printErrorf("<4>hook %s: %s: %s\n", call.Hook.Name, call.State, printable(err.Error()))
 			}
+		case seen.IsEnding:
+			return nil
+		default:
+			events = awaitEvents(ctx, events)
 		}
-		events = awaitEvents(ctx, events)
 	}
-
-	return nil
 }
 
 // awaitEvents returns shortly after an event, so that a burst costs one status, or after hookInterval. The result is nil if the

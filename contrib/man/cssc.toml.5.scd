@@ -433,8 +433,8 @@ Commands that a node runs when its own state changes, like the notify scripts of
 only logged, so the next master may start before it has ended. What must not run twice belongs in a _[[service]]_.
 
 cssc-hooks.service runs the hooks one after another, in the order of the files, and its journal has their output. A command that takes
-more than 10 s keeps running, and the next one starts. A state that comes and goes during a command is skipped. Processes that a command
-leaves behind last until the node stops. A new or changed
+more than 10 s keeps running, and the next one starts. A command starts only while the node is in its state, so a state that comes and goes
+during another command is skipped. Processes that a command leaves behind last until the node stops. A new or changed
 entry runs at once for the present state, and so do all entries after a restart of that service.
 
 *name*

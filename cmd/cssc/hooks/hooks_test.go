@@ -61,12 +61,35 @@ func TestStates(t *testing.T) {
 		)
 		for step := range strings.SplitSeq(c.steps, ",") {
 			got = append(got, "-")
-			for _, call := range tracker.Step(observe(c.hook, step)) {
+			if call := tracker.Step(observe(c.hook, step)); call != nil {
 				got[len(got)-1] = call.State
 			}
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %q, want %q", c.steps, got, c.want)
+		}
+	}
+}
+
+// Each step is the observation after the previous command.
+func TestNoCommandStartsForAStateThatHasEnded(t *testing.T) {
+	t.Parallel()
+	all := map[string][]string{"master": {"m"}, "backup": {"b"}, "fault": {"f"}, "stop": {"s"}}
+	first, second := config.Hook{Name: "1", Command: all}, config.Hook{Name: "2", Command: all}
+	var tracker Tracker
+	for i, step := range [][2]string{
+		{"vice", "1 backup"}, {"vice", "2 backup"}, {"vice", ""},
+		{"master", "1 master"}, {"vice", "1 backup"}, {"vice", ""},
+		{"master", "1 master"}, {"master busy", ""}, {"silent", "1 fault"}, {"master", "1 master"}, {"master", "2 master"},
+		{"end", "1 stop"}, {"end", "2 stop"}, {"end", ""},
+	} {
+		seen, got := observe(first, step[0]), ""
+		seen.Hooks = append(seen.Hooks, second)
+		if call := tracker.Step(seen); call != nil {
+			got = call.Hook.Name + " " + call.State
+		}
+		if got != step[1] {
+			t.Fatalf("step %d, %s: got %q, want %q", i, step[0], got, step[1])
 		}
 	}
 }

@@ -20,7 +20,7 @@ type Observation struct {
 	HasRole bool
 	// Addresses are those that the kernel has.
 	Addresses []netip.Addr
-	// IsEnding means that no further observation follows.
+	// IsEnding means that the program was told to stop.
 	IsEnding bool
 }
 
@@ -39,21 +39,28 @@ type phase struct {
 // Tracker decides which commands are due. A new or changed hook is called for the present state.
 type Tracker struct{ phases map[string]phase }
 
-// Step returns the calls in the order of the entries.
-func (t *Tracker) Step(seen Observation) (calls []Call) {
+// Step returns the first due call in the order of the entries, or nil. The next one needs a new observation, because the node may
+// lose its role during a command.
+func (t *Tracker) Step(seen Observation) (due *Call) {
 	next := map[string]phase{}
 	for _, hook := range seen.Hooks {
 		if hook.Node != "" && hook.Node != seen.Node {
 			continue
 		}
 		key := fmt.Sprintf("%q", hook)
-		if next[key] = seen.phaseOf(hook, t.phases[key]); next[key] != t.phases[key] && hook.Command[next[key].state] != nil {
-			calls = append(calls, Call{hook, next[key].state})
+		last := t.phases[key]
+		switch now := seen.phaseOf(hook, last); {
+		case now == last || hook.Command[now.state] == nil:
+			next[key] = now
+		case due == nil:
+			next[key], due = now, &Call{hook, now.state}
+		default:
+			next[key] = last
 		}
 	}
 	t.phases = next
 
-	return calls
+	return due
 }
 
 func (o Observation) phaseOf(hook config.Hook, last phase) phase {

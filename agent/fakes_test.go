@@ -297,6 +297,11 @@ func (f *fakeSystem) Running(context.Context, string) (bool, error) {
 
 func (f *fakeSystem) Inhibit(context.Context) error {
 	f.mu.Lock()
+	if late := f.lateInhibit; late != nil {
+		f.mu.Unlock()
+		<-late
+		f.mu.Lock()
+	}
 	defer f.mu.Unlock()
 	f.inhibited = true
 

@@ -4,7 +4,10 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -68,5 +71,26 @@ func TestInhibitorRefusesShutdown(t *testing.T) {
 				t.Errorf("%+v: %v", request, err)
 			}
 		}
+	})
+}
+
+// A resync asks a slow logind for the inhibitor, and gets it after the node has released it for its reboot.
+func TestInhibitorOfASlowResyncIsReleased(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		r := w.startAgent()
+		w.waitUp()
+		late := make(chan struct{})
+		w.set(func() { w.lateInhibit = late })
+		time.Sleep(resync.IdleInterval + time.Second)
+		if _, _, err := r.agent.Operation(w.t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot}); err != nil {
+			w.t.Fatal(err)
+		}
+		w.waitStatus("the ending", func(*levels.Status) bool { return strings.Contains(w.serviceLog(), "end ") })
+		close(late)
+		synctest.Wait()
+		if w.inhibited {
+			w.t.Error("the agent holds the inhibitor after it has asked for the reboot")
+		}
+		r.end()
 	})
 }

@@ -68,13 +68,15 @@ type testEnv struct {
 	noSoftReboot bool
 	inhibited    bool
 	inhibitors   []string
-	window       time.Duration
-	endings      []levels.Mode
-	noLogind     bool
-	endingFails  error
-	lost         []levels.Target
-	ended        map[string]string // unit → reason of its end; "stopped" is an end on request
-	statusTexts  map[string]string
+	// lateInhibit delays the requests for an inhibitor until it is closed.
+	lateInhibit chan struct{}
+	window      time.Duration
+	endings     []levels.Mode
+	noLogind    bool
+	endingFails error
+	lost        []levels.Target
+	ended       map[string]string // unit → reason of its end; "stopped" is an end on request
+	statusTexts map[string]string
 
 	// network and lease are nil in a cluster of one.
 	network *network

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
 
 	"github.com/godbus/dbus/v5"
@@ -132,15 +133,18 @@ func dialBus(ctx context.Context, address string) (net.Conn, error) {
 	return nil, failure
 }
 
-// callForDescriptor calls a method that returns a file descriptor, on a connection that lasts only for this call.
-func (s *session) callForDescriptor(ctx context.Context, to object, method string, args ...any) *dbus.Call {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	conn, err := dbus.Connect(s.address, dbus.WithContext(ctx))
+// callForDescriptor calls a method that returns a file descriptor, on a connection that lasts only for this call. It has no time
+// limit, because godbus never closes the descriptor of a reply that nobody awaits. The bus ends the call when the callee ends.
+func callForDescriptor(address string, to object, method string, args ...any) (*os.File, error) {
+	conn, err := dbus.Connect(address)
 	if err != nil {
-		return &dbus.Call{Err: fmt.Errorf("connect to %s: %w", s.address, err)}
+		return nil, fmt.Errorf("connect to %s: %w", address, err)
 	}
 	defer func() { _ = conn.Close() }()
+	var fd dbus.UnixFD
+	if err := conn.Object(to.destination, to.path).Call(method, 0, args...).Store(&fd); err != nil {
+		return nil, err
+	}
 
-	return conn.Object(to.destination, to.path).CallWithContext(ctx, method, 0, args...)
+	return os.NewFile(uintptr(fd), method), nil
 }

@@ -212,25 +212,37 @@ func (s *System) missing() bool {
 	return s.wanted && (s.lock == nil || s.lockStale)
 }
 
-// take requests an inhibitor, unless another goroutine just got one. It releases an old one
-// afterwards.
+// take requests an inhibitor, unless another goroutine just got one. The request outlasts ctx, so that a late reply has an owner.
 func (s *System) take(ctx context.Context, session *session) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	done := make(chan error, 1) // buffered, because the caller may be gone
 	select {
 	case s.taking <- struct{}{}:
-		defer func() { <-s.taking }()
+		go func() {
+			defer func() { <-s.taking }()
+			done <- s.request(session.address)
+		}()
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-done:
+		return err
 	case <-ctx.Done():
 		return fmt.Errorf("take the delay inhibitor: %w", ctx.Err())
 	}
+}
+
+// request gets a missing inhibitor from logind, and releases an old one afterwards.
+func (s *System) request(address string) error {
 	if !s.missing() {
 		return nil
 	}
-	var fd dbus.UnixFD
-	err := session.callForDescriptor(ctx, loginObject(), loginManager+".Inhibit",
-		"shutdown", "cssc", "cluster services are stopped in order first", "delay").Store(&fd)
+	lock, err := callForDescriptor(address, loginObject(), loginManager+".Inhibit",
+		"shutdown", "cssc", "cluster services are stopped in order first", "delay")
 	if err != nil {
 		return fmt.Errorf("take the delay inhibitor: %w", err)
 	}
-	lock := os.NewFile(uintptr(fd), "inhibitor")
 	s.mu.Lock()
 	old := s.lock
 	if s.wanted {

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"context"
 	"errors"
 	"os"
 	"strings"
@@ -142,6 +143,38 @@ func TestInhibitorSurvivesRestarts(t *testing.T) {
 	}
 	<-f.released
 	if f.taken.Load() != 0 {
+		t.Errorf("held after release: %d", f.taken.Load())
+	}
+}
+
+// A reply that nobody takes would leave a descriptor open, and logind would wait for it.
+func TestLateInhibitorIsKeptAndReleased(t *testing.T) {
+	t.Parallel()
+	f := newFakeLogin(t)
+	ctx, giveUp := context.WithCancel(limited(t))
+	gaveUp := make(chan struct{})
+	f.set(func() {
+		f.answer = func(method string, args []any) ([]any, bool, error) {
+			if method == "Inhibit" {
+				giveUp()
+				<-gaveUp
+			}
+
+			return f.login(method, args)
+		}
+	})
+	s := newSystem(t, f)
+	err := s.Inhibit(ctx)
+	if close(gaveUp); !errors.Is(err, context.Canceled) {
+		t.Fatalf("got %v, want the end of the context", err)
+	}
+	if f.waitInhibitor(t, s); f.count("Inhibit") != 1 {
+		t.Errorf("taken %d times, want the late reply to count", f.count("Inhibit"))
+	}
+	if err := s.Release(); err != nil {
+		t.Fatal(err)
+	}
+	if <-f.released; f.taken.Load() != 0 {
 		t.Errorf("held after release: %d", f.taken.Load())
 	}
 }

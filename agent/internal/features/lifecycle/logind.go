@@ -34,6 +34,9 @@ func (f *Feature) joinResync(query *resync.Query) host.Resync {
 		if found.logindErr != nil || f.shutdown.announced {
 			f.Resync.Within(resync.BusyInterval)
 		}
+		if inhibit && f.shutdown.released { // the query may have taken the inhibitor after its release
+			f.shutdown.callRelease()
+		}
 		f.shutdown.applyLogind(found)
 		f.cancelShutdown(found)
 		if query.Err == nil && !f.Role.IsAllowed() {

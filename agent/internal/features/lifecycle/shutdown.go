@@ -163,10 +163,13 @@ func (s *shutdownPart) releaseInhibitorInTime() {
 
 // releaseInhibitor lets logind continue.
 func (s *shutdownPart) releaseInhibitor() {
-	if s.released {
-		return
+	if !s.released {
+		s.released = true
+		s.callRelease()
 	}
-	s.released = true
+}
+
+func (s *shutdownPart) callRelease() {
 	s.Tasks.Call(tasks.Call{Name: callRelease, Timeout: resync.Timeout}, func(context.Context) error {
 		return problems.Wrap(s.ports.System.Release(), "give the inhibitor back to logind")
 	})

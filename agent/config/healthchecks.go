@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -81,7 +82,7 @@ type HealthCheck struct {
 func (c HealthCheck) PublicTarget() string {
 	switch {
 	case c.Kind == CheckHTTP:
-		return publicURL(c.Target)
+		return plaintext.PublicURL(c.Target)
 	case c.Kind == CheckCommand:
 		words := c.Command
 		if len(words) == 3 && words[0] == checkShell && words[1] == "-c" {
@@ -100,15 +101,6 @@ func (c HealthCheck) PublicTarget() string {
 	default:
 		return c.Target
 	}
-}
-
-func publicURL(text string) string {
-	parsed, err := url.Parse(text)
-	if err != nil {
-		return hiddenValue
-	}
-
-	return (&url.URL{Scheme: parsed.Scheme, Host: parsed.Host, Path: parsed.Path}).String()
 }
 
 // NodeChecks returns the checks that apply to this node. A node that is not eligible has only those of units. An eligible one

@@ -10,6 +10,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 )
 
@@ -115,7 +116,7 @@ func redactValue(value any, isParameter bool) any {
 	case map[string]any:
 		for key, inner := range value {
 			if url, isText := inner.(string); isText && (isURLSetting(key) || key == "Target" && value["Kind"] == CheckHTTP) {
-				inner = publicURL(strings.Trim(url, `"`))
+				inner = plaintext.PublicURL(strings.Trim(url, `"`))
 			}
 			isSecret := key == "Parameters" || key == "Options" || key == "Decimals" || key == "Command" ||
 				isParameterSetting(key) || isCommandSetting(key)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
@@ -169,7 +170,7 @@ func shownValue(settings map[string]string, key string) string {
 	case isParameterSetting(key), isCommandSetting(key):
 		return hiddenValue
 	case isURLSetting(key):
-		return strconv.Quote(publicURL(strings.Trim(value, `"`)))
+		return strconv.Quote(plaintext.PublicURL(strings.Trim(value, `"`)))
 	default:
 		return value
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"path/filepath"
 	"strings"
@@ -11,7 +12,9 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
 	"github.com/cssc-ha/cssc/internal/fence"
+	"github.com/cssc-ha/cssc/internal/migration"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/plaintext"
 )
 
 // redactedPart is the content of a file after redact.
@@ -46,10 +49,27 @@ func redactRecord(data []byte) ([]byte, error) {
 	return clean, nil
 }
 
+// redactMigration removes the secrets from the record of a move, which has URLs and the text of the former configuration.
+func redactMigration(data []byte) ([]byte, error) {
+	var record migration.Record
+	if json.Unmarshal(data, &record) != nil {
+		return nil, errors.New("left out: the file is damaged, so secrets cannot be removed from it")
+	}
+	record.Previous = config.RedactFile(record.Previous)
+	for i := range record.Probes {
+		record.Probes[i].URL = plaintext.PublicURL(record.Probes[i].URL)
+	}
+
+	return json.Marshal(record)
+}
+
 // statePart is a state file of the agent.
 func statePart(name, path string) bundle.Part {
-	if strings.Contains(name, "config") { // also NAME.damaged-N and temporary files
+	if strings.Contains(name, "config") { // also NAME.damaged-N
 		return redactedPart(name, path, redactRecord)
+	}
+	if strings.Contains(name, "migration") {
+		return redactedPart(name, path, redactMigration)
 	}
 	if strings.Contains(name, "vote.data") { // it holds texts of the configuration
 		return bundle.Part{Name: name, Source: path + ", without the cluster state", Limit: reportPartTimeout, Collect: collectVote(path)}

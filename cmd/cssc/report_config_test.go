@@ -39,3 +39,16 @@ func TestReportLeavesOutTheClusterState(t *testing.T) {
 		t.Errorf("the report has %.500q, want the vote without the configuration", text)
 	}
 }
+
+func TestReportHasTheMoveWithoutItsSecrets(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "migration.json")
+	const record = `{"previous":"[[hook]]\nmaster = 'attach hunter2'\n","probes":[{"url":"http://192.0.2.100/up?auth=hunter2"}]}`
+	if err := os.WriteFile(path, []byte(record), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	text, err := statePart("state/migration.json", path).Collect(t.Context())
+	if got := string(text); err != nil || strings.Contains(got, "hunter2") || !strings.Contains(got, "http://192.0.2.100/up") {
+		t.Errorf("the report has %q, %v; want the record without its secrets", got, err)
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/bundle"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -20,7 +21,7 @@ const journalLines = 100_000
 
 // journalParts lists the journal of cssc's own units, and that of each requested unit.
 func journalParts(options reportOptions, now time.Time) []bundle.Part {
-	parts := []bundle.Part{journalPart("journal/cssc.txt", options, now, ownUnits()...)}
+	parts := []bundle.Part{journalPart("journal/cssc.txt", options, now, names.UnitPrefix+"*")}
 	for _, name := range options.units {
 		if unit, err := units.UnitName(name); err == nil {
 			name = unit
@@ -34,14 +35,12 @@ func journalParts(options reportOptions, now time.Time) []bundle.Part {
 // journalPart is the journal of some units. It runs journalctl, because the journal's file format
 // is internal to systemd and its library needs a C compiler (docs/internals/changing.md). A unit name is
 // always part of an option's value, so it cannot add options.
-func journalPart(name string, options reportOptions, now time.Time, names ...string) bundle.Part {
+func journalPart(name string, options reportOptions, now time.Time, pattern string) bundle.Part {
 	args := []string{"--no-pager", "--quiet", "--output=short-iso-precise", "--lines=" + strconv.Itoa(journalLines)}
 	if options.since > 0 {
 		args = append(args, fmt.Sprintf("--since=@%d", now.Add(-options.since).Unix()))
 	}
-	for _, unit := range names {
-		args = append(args, "--unit="+unit)
-	}
+	args = append(args, "--unit="+pattern)
 
 	return bundle.Part{
 		Name: name, Source: "journalctl " + shell.Quote(args...), Limit: reportPartTimeout, Newest: true,

@@ -101,6 +101,18 @@ func interfaceLines() ([]byte, error) {
 	return lines.Bytes(), nil
 }
 
+// isReportedState reports whether a file of the agent belongs in a report, also as NAME.damaged-N. Any other may hold a secret.
+func isReportedState(name string) bool {
+	name, _, _ = strings.Cut(name, ".damaged-")
+
+	return slices.Contains([]string{
+		"snapshot.json", "events.log", "config.json", "previous-config.json", "standby.json", "machine.json", "lease", "vice-lease",
+		"fence-right", "pause", "role.env", "generated-members", "guard-members", "guard-watchdog", "userspace", "downgrade",
+		"vote.json", "vote.data", "vote.spare", "state.json", "configuration.json", "fencing.json", "alerts.json", "history", "log", "log.1",
+		"migration.json", "peers.json", "watchdog-armed", "watchdog-resets.json", "forced-reboot", "standalone",
+	}, name)
+}
+
 // stateParts lists the agent's state files without keys, and a listing of its directories.
 func stateParts() []bundle.Part {
 	parts := []bundle.Part{{
@@ -110,21 +122,11 @@ func stateParts() []bundle.Part {
 			return directoryLines(names.ConfigDir, names.StateDir, names.RunDir), nil
 		},
 	}}
-	secret := map[string]bool{keyringPath(): true}
-	loaded := configuredFiles()
-	for _, r := range loaded.Resources {
-		secret[filepath.Clean(r.SecretsFile)] = true
-	}
-	for _, device := range loaded.Fences {
-		secret[filepath.Clean(device.Secrets)] = true
-	}
 	for prefix, dir := range map[string]string{"state/": names.StateDir, "run/": names.RunDir} {
 		entries, _ := os.ReadDir(dir) // files.txt contains the error
-		for i, entry := range entries {
-			path := filepath.Join(dir, entry.Name())
-			if i < maxStateFiles && entry.Type().IsRegular() && !secret[path] && !strings.Contains(entry.Name(), "key") {
-				parts = append(parts, statePart(prefix+entry.Name(), path))
-			}
+		entries = slices.DeleteFunc(entries, func(entry fs.DirEntry) bool { return !entry.Type().IsRegular() || !isReportedState(entry.Name()) })
+		for _, entry := range entries[:min(len(entries), maxStateFiles)] {
+			parts = append(parts, statePart(prefix+entry.Name(), filepath.Join(dir, entry.Name())))
 		}
 	}
 	slices.SortFunc(parts, func(x, y bundle.Part) int { return strings.Compare(x.Name, y.Name) })

@@ -523,7 +523,7 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 	journal, the newest part is kept.
 
 	The bundle contains neither the keyring nor secrets files. The node's keys in every encoding, resource parameters, values of
-	*Environment=*, and values after words such as password, secret and token are removed. Other secrets cannot be recognized:
+	*Environment=*, queries of URLs, and values after words such as password, secret and token are removed. Other secrets cannot be recognized:
 	check the content before you send it.
 
 	*--all*

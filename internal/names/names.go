@@ -35,7 +35,7 @@ const (
 	WitnessPort = 7948
 )
 
-// WitnessKeysName is a file in StateDir. "cssc report" leaves out the files that have "key" in their names.
+// WitnessKeysName is a file in StateDir.
 const WitnessKeysName = "witness-keys.json"
 
 // The programs that other programs or generated units start.

@@ -2,6 +2,7 @@
 package plaintext
 
 import (
+	"net/url"
 	"strings"
 	"unicode"
 )
@@ -55,4 +56,14 @@ func Excerpt(text string, limit int) string {
 	}
 
 	return Cut(text, limit) + Ellipsis
+}
+
+// PublicURL returns a URL without the parts that may hold a secret: user, password, query and fragment.
+func PublicURL(text string) string {
+	parsed, err := url.Parse(text)
+	if err != nil {
+		return "[left out]"
+	}
+
+	return (&url.URL{Scheme: parsed.Scheme, Host: parsed.Host, Path: parsed.Path}).String()
 }

@@ -13,6 +13,8 @@ func TestCleaning(t *testing.T) {
 		{plaintext.Line("a\r\nb\x1b[0m\u0085é\xff"), "a  b [0m é\ufffd"},
 		{plaintext.ForTerminal("a\u202eb\né"), "a b é"},
 		{plaintext.ASCII("a ~\x7f\né\xff"), "a ~????"},
+		{plaintext.PublicURL("https://me:x@host:8/a?auth=x#x"), "https://host:8/a"},
+		{plaintext.PublicURL("http://host:x?auth=x"), "[left out]"},
 		{plaintext.Cut("aéb", 2), "a"},
 		{plaintext.Cut("a\xffb", 9), "ab"},
 		{plaintext.Shorten("0123456789", 10, "..."), "0123456789"},

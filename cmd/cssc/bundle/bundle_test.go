@@ -163,6 +163,7 @@ func TestSecretWordsRedactTheirValues(t *testing.T) {
 		"x -token 'hunter2' --pass=hunter2,3; y":                                                             "x -token '[left out]' --pass=[left out]; y",
 		"community=hunter2 --hexadecimal-kg hunter2":                                                         "community=[left out] --hexadecimal-kg [left out]",
 		`MYSQL_PWD="hunter\"2"hunter3 x`:                                                                     `MYSQL_PWD="[left out]" x`,
+		"curl 'http://192.0.2.1:8080/a?auth=hunter2&b=c' https://me@host/?x=hunter2":                         "curl 'http://192.0.2.1:8080/a?[left out]' https://[left out]@host/?[left out]",
 		"git clone https://ghp_hunter2@git.example/x and HTTP://hunter2:x-oauth-basic@git.example:8443/x@v1": "git clone https://[left out]@git.example/x and HTTP://[left out]@git.example:8443/x@v1",
 		"connect to redis://:hunter2@db or amqp://u:hun/ter@2@db/x":                                          "connect to redis://:[left out]@db or amqp://u:[left out]@db/x",
 		"Authorization: Bearer hunter2":                                                                      "Authorization: Bearer [left out]",

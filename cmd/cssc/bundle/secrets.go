@@ -50,6 +50,8 @@ func NewSecrets(keys ...[]byte) Secrets {
 		regexp.MustCompile(`(?i)((?:^|[\s"'\[=])--?` + secretNames + `["']?,?[ \t]+)` + secretValue),
 		// Before the host of a web address, the name may be a token: https://TOKEN@host, https://TOKEN:x-oauth-basic@host.
 		regexp.MustCompile(`(?i)(\bhttps?://)([^\s/?#"'<>]+)(@)`),
+		// The query of a web address, whatever its names.
+		regexp.MustCompile(`(?i)(\bhttps?://(?:\[left out\])?[^\s?"'<>]*\?)(\[left out\]|[^\s"'<>]+)`),
 		// The token of cssc join, which contains the keys.
 		regexp.MustCompile(`(?i)(csscw?\d+_)([a-z2-7]{20,})`),
 		// Passwords in other URLs.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/migration"
+	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -106,7 +108,10 @@ func tryAll(ctx context.Context, probes []migration.Probe) []error {
 	for i, probe := range probes {
 		group.Go(func() {
 			if err := try(ctx, probe.URL); err != nil {
-				results[i] = fmt.Errorf("%s does not answer: %w", redacted(probe), err)
+				if quoting, isQuoting := errors.AsType[*url.Error](err); isQuoting { // it repeats the whole URL
+					err = quoting.Err
+				}
+				results[i] = fmt.Errorf("%s does not answer: %w", publicURL(probe), err)
 			}
 		})
 	}
@@ -149,15 +154,10 @@ func try(ctx context.Context, target string) error {
 	return nil
 }
 
-// redacted returns the URL of a probe without its password.
-func redacted(probe migration.Probe) string {
-	parsed, _ := url.Parse(probe.URL) // Redacted accepts nil
-
-	return parsed.Redacted()
-}
+func publicURL(probe migration.Probe) string { return plaintext.PublicURL(probe.URL) }
 
 func describeProbes(probes []migration.Probe) string {
-	text := strings.Join(cli.Map(probes[:min(len(probes), maxShownProbes)], redacted), ", ")
+	text := strings.Join(cli.Map(probes[:min(len(probes), maxShownProbes)], publicURL), ", ")
 	if len(probes) > maxShownProbes {
 		text += fmt.Sprintf(" and %d more", len(probes)-maxShownProbes)
 	}

@@ -31,10 +31,10 @@ func checkReport(c *harness.Cluster, node *lab.Node) {
 	harness.NodeOf(c.T, node).InstallUnit("leaky.service", fmt.Sprintf("# %s\n[Service]\nType=oneshot\nRemainAfterExit=yes\nEnvironment=DB_PASSWORD=hunter2\n"+
 		"ExecStart=/bin/echo the key is %s or %s, password=hunter2\n[Install]\nWantedBy=cssc-init-4.target\n",
 		base64.StdEncoding.EncodeToString(key), base64.StdEncoding.EncodeToString(key), hex.EncodeToString(key)))
-	harness.Shell(c.T, node, "systemctl daemon-reload; cssc sync; grep -v '^#' /etc/cssc/keyring | head -n 1 | base64 -d >/var/lib/cssc/leak; rm -f /lab/report.tar.gz; journalctl --sync")
+	harness.Shell(c.T, node, "systemctl daemon-reload; cssc sync; grep -v '^#' /etc/cssc/keyring | head -n 1 | base64 -d | tee /var/lib/cssc/leak >/var/lib/cssc/log.damaged-1; rm -f /lab/report.tar.gz; journalctl --sync")
 	said := node.Run(c.T, "cssc", "report", "--all", "--unit", "leaky.service", "/lab/report.tar.gz")
 	c.T.Logf("%s: %s", node.Name, strings.TrimSpace(said))
-	harness.Shell(c.T, node, "rm /var/lib/cssc/leak; cssc detach leaky.service 2>/dev/null; systemctl disable --now leaky.service 2>/dev/null; rm /etc/systemd/system/leaky.service; systemctl daemon-reload")
+	harness.Shell(c.T, node, "rm /var/lib/cssc/leak /var/lib/cssc/log.damaged-1; cssc detach leaky.service 2>/dev/null; systemctl disable --now leaky.service 2>/dev/null; rm /etc/systemd/system/leaky.service; systemctl daemon-reload")
 	info, err := os.Stat(c.HostPath("report.tar.gz"))
 	if err != nil || info.Mode().Perm() != 0o600 {
 		c.T.Errorf("the bundle of %s is %v, %v; want only its owner to read it", node.Name, info, err)
@@ -54,12 +54,15 @@ func checkReport(c *harness.Cluster, node *lab.Node) {
 		"history.json": `"sequence": "init"`, "events.txt": "SequenceStarted", "keys.txt": "KEY\tUSE", "plot.svg": "<svg", "config/cssc.toml": "[cluster]",
 		"journal/cssc.txt": "agent started", "journal/leaky.service.txt": "the key is [left out] or [left out], password=[left out]",
 		"units/leaky.service.txt": "# [left out]\n", "units/leaky.service.properties.txt": "TimeoutStartUSec=", "units/cssc-agent.service.txt": "cssc-agent",
-		"systemd/properties.txt": "Version=", "systemd/jobs.txt": "", "state/leak": "[left out]", "files.txt": "/etc/cssc/keyring",
+		"systemd/properties.txt": "Version=", "systemd/jobs.txt": "", "state/log.damaged-1": "[left out]", "files.txt": "/etc/cssc/keyring",
 		"system/interfaces.txt": "host0", "system/etc-os-release": "Debian",
 	} {
 		if !bytes.Contains(files[name], []byte(want)) {
 			c.T.Errorf("bundle of %s: %s is %.300q, want %q in it", node.Name, name, files[name], want)
 		}
+	}
+	if _, isTaken := files["state/leak"]; isTaken {
+		c.T.Errorf("bundle of %s: it has a file that is not the agent's", node.Name)
 	}
 	for _, other := range c.Without(node) {
 		if text := files["nodes/"+other.Name+"/status.txt"]; !bytes.Contains(text, []byte("source "+other.Name)) {
@@ -86,7 +89,7 @@ func requireCompleteReport(c *harness.Cluster, node *lab.Node, files map[string]
 		if (part.Error != "" || part.Cut) && !strings.HasPrefix(part.Name, "system/proc-pressure") {
 			c.T.Errorf("bundle of %s: %s has %d bytes, cut %v: %s", node.Name, part.Name, part.Bytes, part.Cut, part.Error)
 		}
-		if part.Name == "state/leak" && part.Hidden != 1 {
+		if part.Name == "state/log.damaged-1" && part.Hidden != 1 {
 			c.T.Errorf("bundle of %s: of %s it is said that %d were left out", node.Name, part.Name, part.Hidden)
 		}
 	}

@@ -12,6 +12,10 @@ type Target struct {
 // SilenceTimeout is the time without a frame after which a node connects anew. It sends a ping after half of that.
 func (h Hello) SilenceTimeout() time.Duration { return max(h.Lease, time.Second) }
 
+// AnswerTimeout is the time without an answer after which a node pings; half of it later, it opens a second connection.
+// A master that needs the witness's vote must have it before it gives up: it asks after 0.2 leases, and ceases after 0.6.
+func (h Hello) AnswerTimeout() time.Duration { return h.Lease / 10 }
+
 // Contact is the state of a node's connection.
 type Contact uint8
 

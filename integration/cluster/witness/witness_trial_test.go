@@ -250,3 +250,23 @@ func TestTrialWitnessPage(t *testing.T) {
 	p.run(p.w, "dpkg --purge cssc-witness; test ! -e "+stateDir)
 	p.WaitCheck(6, "cannot be reached: connection refused")
 }
+
+// TestTrialNATForgetsTheConnection drops the packets of the master's connection, and of no other, while it needs the witness's vote.
+func TestTrialNATForgetsTheConnection(t *testing.T) {
+	p, roles := newPair(t)
+	roles.Vice.PowerCut(t)
+	p.WaitStatusText(roles.Master, "no messages from "+roles.Vice.Name)
+	const localPort = `ss -Htn state established dport = :7948 | sed -E 's/.*:([0-9]+) +[^ ]+:7948.*/\1/' | head -n 1`
+	for range 5 {
+		port := strings.TrimSpace(p.run(roles.Master, localPort))
+		rules := "add table bridge nat; add chain bridge nat forward { type filter hook forward priority 0; }; " +
+			"add rule bridge nat forward tcp sport " + port + " drop; add rule bridge nat forward tcp dport " + port + " drop"
+		if output, err := p.Command(t.Context(), "nft", rules).CombinedOutput(); err != nil {
+			t.Fatalf("nft: %v: %s", err, output)
+		}
+		harness.AwaitSuccess(t, roles.Master, `port=$(`+localPort+`); test -n "$port" && test "$port" != `+port)
+	}
+	if after := p.WaitRoles(roles.Master); after.Term != roles.Term {
+		t.Errorf("%s is master in term %d, want still %d", after.Master.Name, after.Term, roles.Term)
+	}
+}

@@ -141,13 +141,13 @@ func (l *Link) connect(ctx context.Context) (wasOpen bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	l.mu.Lock()
-	target, secrets := l.target, l.memory.Secrets
+	target := l.target
 	l.interrupt = cancel
 	l.mu.Unlock()
-	conn, secret, err := Dial(ctx, target, secrets)
-	if err == nil {
-		s := session{Link: l, conn: conn, id: target.ID, secret: secret}
-		if err = s.run(ctx); s.heardAt.Load() != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+	s, err := l.dial(ctx, target)
+	for ; s != nil; s = s.next {
+		err = s.run(ctx)
+		if s.next == nil && s.heardAt.Load() != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 			return true
 		}
 	}

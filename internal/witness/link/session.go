@@ -14,10 +14,30 @@ type session struct {
 	*Link
 
 	conn   *Conn
-	id     string
+	dialed witness.Target
 	secret witness.Secret
 	// heardAt is the time of the last frame, or nil.
 	heardAt atomic.Pointer[time.Time]
+	// isAwaiting means that a frame was sent after the last one arrived. overdue runs meanwhile.
+	isAwaiting atomic.Bool
+	overdue    *time.Timer
+	// next is the session that replaces this one, or nil. It is valid after run.
+	next *session
+}
+
+// dial opens a session.
+func (l *Link) dial(ctx context.Context, target witness.Target) (*session, error) {
+	l.mu.Lock()
+	secrets := l.memory.Secrets
+	l.mu.Unlock()
+	conn, secret, err := Dial(ctx, target, secrets)
+	if err != nil {
+		return nil, err
+	}
+	overdue := time.NewTimer(0)
+	overdue.Stop()
+
+	return &session{Link: l, conn: conn, dialed: target, secret: secret, overdue: overdue}, nil
 }
 
 // run returns why the connection has ended.
@@ -34,17 +54,61 @@ func (s *session) run(ctx context.Context) error {
 		defer s.conn.Close()
 		s.write(ctx)
 	})
+	writing.Go(func() { s.replaceIfDead(ctx) })
 	for {
 		frame, err := s.conn.Read(s.settings().SilenceTimeout())
 		if err != nil {
 			return err
 		}
 		s.heardAt.Store(new(time.Now()))
+		s.overdue.Stop()
+		s.isAwaiting.Store(false)
 		if frame.Kind == witness.KindStatus {
 			s.confirm(frame.Status)
 		}
-		s.report(ctx, witness.Event{ID: s.id, Frame: frame, Contact: witness.ContactOpen})
+		s.report(ctx, witness.Event{ID: s.dialed.ID, Frame: frame, Contact: witness.ContactOpen})
 	}
+}
+
+// replaceIfDead races a new connection against an overdue answer. A NAT or firewall that has forgotten a connection drops its packets
+// in silence, but lets a new one pass. On a link that is only slow, the ping returns before the handshake ends.
+func (s *session) replaceIfDead(ctx context.Context) {
+	for {
+		select {
+		case <-s.overdue.C:
+		case <-ctx.Done():
+			return
+		}
+		heardAt := s.heardAt.Load()
+		s.Send(witness.Frame{Kind: witness.KindPing}) // not every frame has an answer
+		select {
+		case <-time.After(s.settings().AnswerTimeout() / 2):
+		case <-ctx.Done():
+			return
+		}
+		if heardAt != s.heardAt.Load() {
+			continue
+		}
+		switch next, err := s.dial(ctx, s.dialed); {
+		case err != nil: // SilenceTimeout ends this session
+		case heardAt != s.heardAt.Load():
+			next.conn.Close()
+		default:
+			s.next = next
+			s.conn.Close()
+
+			return
+		}
+	}
+}
+
+// send writes a frame, and awaits an answer if the witness has ever given one.
+func (s *session) send(frame *witness.Frame) error {
+	if s.heardAt.Load() != nil && s.isAwaiting.CompareAndSwap(false, true) {
+		s.overdue.Reset(s.settings().AnswerTimeout())
+	}
+
+	return s.conn.Write(frame)
 }
 
 func (s *session) settings() witness.Hello {
@@ -57,7 +121,7 @@ func (s *session) settings() witness.Hello {
 func (s *session) confirm(status *witness.Status) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.keys != nil && s.target.ID == s.id && s.memory.Confirm(s.keys, s.secret, status) {
+	if s.keys != nil && s.target.ID == s.dialed.ID && s.memory.Confirm(s.keys, s.secret, status) {
 		notify(s.unsaved)
 	}
 }
@@ -69,7 +133,7 @@ func (s *session) write(ctx context.Context) {
 	for err := s.greet(); err == nil; {
 		select {
 		case frame := <-s.frames:
-			err = s.conn.Write(&frame)
+			err = s.send(&frame)
 		case <-s.changed:
 			err = s.greet()
 		case <-idle.C:
@@ -110,7 +174,7 @@ func (s *session) ping(idle *time.Timer) error {
 		return s.rekey()
 	}
 	idle.Reset(interval)
-	if err := s.conn.Write(&witness.Frame{Kind: witness.KindPing}); err != nil {
+	if err := s.send(&witness.Frame{Kind: witness.KindPing}); err != nil {
 		return err
 	}
 

@@ -31,6 +31,8 @@ RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race
 export PATH := $(PATH):/usr/local/go/bin
 # A checkout owned by somebody else must build too; the linker sets the version.
 export GOFLAGS += -buildvcs=false
+# The property tests draw the same cases in each run. With 0 they draw fresh ones, as in "make trials".
+export RAPID_SEED ?= 1
 export CSSC_LAB_CACHE ?= /var/cache/cssc-lab
 
 # GOARCH=amd64, arm64 or arm builds for another processor, into build/$(GOARCH). ARMv6 includes the first Raspberry Pi and the Zero.
@@ -254,6 +256,10 @@ test-arm: ## unit tests of lease, wire and store for arm64, ARMv7 and ARMv6 (nee
 	CGO_ENABLED=0 GOARCH=arm $(GO) test -trimpath -vet=off -exec 'qemu-arm -cpu cortex-a7' $(PORTABLE)
 	CGO_ENABLED=0 GOARCH=arm $(GO) test -trimpath -vet=off -exec 'qemu-arm -cpu arm1176' $(PORTABLE)
 
+.PHONY: properties
+properties: ## the property tests with fresh seeds and 20 times as many cases; a failure prints its seed
+	RAPID_SEED=0 RAPID_CHECKS=2000 $(GO) test -count=1 -timeout 2h $$(grep -rlF pgregory.net/rapid --include='*_test.go' . | xargs dirname | sort -u)
+
 .PHONY: fuzz
 fuzz: ## every fuzz target for FUZZTIME (10s) each
 	@grep -rHoE '^func Fuzz[A-Za-z0-9_]+' --include='*_test.go' . | sort | while IFS=: read -r file name; do \
@@ -389,7 +395,7 @@ test: deps ## everything, as root: what CI runs; prints a summary
 	  wait $$! || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
 
 .PHONY: computed
-computed: lint apidiff docs-check python-check cockpit-check prometheus-check fuzz-peers fuzz-bus search long-tests simulate ## the part of "test" that needs no nodes and no exact times
+computed: lint apidiff docs-check python-check cockpit-check prometheus-check search long-tests simulate ## the part of "test" that needs no nodes and no exact times
 
 .PHONY: search
 search: ## simulations and model checks of the levels and the election, and the known failures of "simulate"
@@ -466,7 +472,7 @@ trials: lab dist-deps ## what is too long for CI, as root: "make random sim simu
 	  ansible-playbook=ansible-core ssh=openssh-client)
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
 	failed=0; make --no-print-directory -o lab -k random random-boards random-postgresql random-drbd || failed=1; \
-	make --no-print-directory -k fuzz-peers sim simulate model test-arm EXECUTIONS=1000000 SEEDS=250000 HISTORIES=20000 || failed=1; \
+	make --no-print-directory -k properties fuzz-peers fuzz-bus sim simulate model test-arm EXECUTIONS=1000000 SEEDS=250000 HISTORIES=20000 || failed=1; \
 	$(GO) test -timeout 1h ./cmd/cssc-postgresql/replica -histories 50000 || failed=1; \
 	$(GO) test -timeout 1h ./cmd/cssc-drbd/mirror -histories 200000 || failed=1; \
 	$(GO) test -json -tags integration,trials -count=1 -p 1 -parallel 4 -timeout 3h -run '^TestTrial' ./integration/... | $(BUILD)/summary; \

@@ -83,6 +83,7 @@ func TestReturningNodesKnowEachOther(t *testing.T) {
 		t.Helper()
 		c.startFormed()
 		defer c.keepSending()()
+		random := rand.New(rand.NewPCG(1, 0))
 		for range 20 {
 			c.network.Partition([]string{host(2)}, []string{host(0), host(1)}, true)
 			time.Sleep(time.Second)
@@ -91,20 +92,21 @@ func TestReturningNodesKnowEachOther(t *testing.T) {
 			}
 			for _, name := range []string{"n1", "n2"} {
 				publish(name, levels.StateLeaving)
-				time.Sleep(rand.N(20 * time.Millisecond))
+				time.Sleep(upTo(random, 20*time.Millisecond))
 				c.must(c.members[name].Leave(t.Context()))
 				publish(name, levels.StateDown)
 			}
-			time.Sleep(rand.N(time.Second))
+			time.Sleep(upTo(random, time.Second))
 			for _, name := range []string{"n1", "n2"} {
+				random := rand.New(rand.NewPCG(random.Uint64(), 0))
 				go func() {
-					time.Sleep(rand.N(50 * time.Millisecond))
+					time.Sleep(upTo(random, 50*time.Millisecond))
 					_ = c.members[name].Join(t.Context())
-					time.Sleep(rand.N(10 * time.Millisecond))
+					time.Sleep(upTo(random, 10*time.Millisecond))
 					publish(name, levels.StateJoining)
-					time.Sleep(rand.N(500 * time.Millisecond))
+					time.Sleep(upTo(random, 500*time.Millisecond))
 					publish(name, levels.StateInitializing)
-					time.Sleep(rand.N(100 * time.Millisecond))
+					time.Sleep(upTo(random, 100*time.Millisecond))
 					publish(name, levels.StateUp)
 				}()
 			}
@@ -117,6 +119,10 @@ func TestReturningNodesKnowEachOther(t *testing.T) {
 			time.Sleep(10 * time.Second)
 		}
 	})
+}
+
+func upTo(random *rand.Rand, limit time.Duration) time.Duration {
+	return time.Duration(random.Int64N(int64(limit)))
 }
 
 // keepSending lets all nodes send election messages, as agents do, until stop is called.

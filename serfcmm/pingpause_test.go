@@ -63,8 +63,9 @@ func TestLostNodesAreNoticedWithFewPings(t *testing.T) {
 		}
 		const trials = 100
 		var sum, longest time.Duration
+		random := rand.New(rand.NewPCG(1, 0))
 		for trial := range trials {
-			time.Sleep(rand.N(10 * time.Second))
+			time.Sleep(upTo(random, 10*time.Second))
 			lost := 0
 			for i, name := range c.names() {
 				if e.masterIs(name) {
@@ -103,8 +104,9 @@ func TestSuspicionIsSentAtOnce(t *testing.T) {
 		c.startFormed()
 		const cuts = 60
 		others, sent := []string{host(0), host(1), host(3)}, 0
+		random := rand.New(rand.NewPCG(1, 0))
 		for range cuts {
-			time.Sleep(time.Minute + rand.N(time.Second))
+			time.Sleep(time.Minute + upTo(random, time.Second))
 			packets := c.countGossip()
 			c.network.Partition([]string{host(2)}, others, true)
 			time.Sleep(time.Second)

@@ -1,10 +1,10 @@
 package agreed_test
 
 import (
-	"crypto/rand"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -12,9 +12,9 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-func randomBytes(size int) []byte {
+func randomBytes(random *rand.ChaCha8, size int) []byte {
 	data := make([]byte, size)
-	_, _ = rand.Read(data)
+	_, _ = random.Read(data)
 
 	return data
 }
@@ -22,17 +22,18 @@ func randomBytes(size int) []byte {
 // TestCheckpointsLeaveRoomForTheConfiguration fills them with data that do not compress. An apply takes 15 KiB after compression.
 func TestCheckpointsLeaveRoomForTheConfiguration(t *testing.T) {
 	t.Parallel()
+	random := rand.NewChaCha8([32]byte{})
 	for _, size := range []int{1, 1 << 10, levels.MaxCheckpoint} {
 		var state agreed.State
 		var err error
 		for i := 0; err == nil; i++ {
-			err = state.SetCheckpoint(fmt.Sprint(strings.Repeat("c", levels.MaxComponentName-2), i), 1, randomBytes(size))
+			err = state.SetCheckpoint(fmt.Sprint(strings.Repeat("c", levels.MaxComponentName-2), i), 1, randomBytes(random, size))
 		}
 		if want := min(32, 32<<10/size); !errors.Is(err, levels.ErrInvalid) || len(state.Checkpoints) != want {
 			t.Errorf("size %d: got %d checkpoints and %v, want %d and a refusal", size, len(state.Checkpoints), err, want)
 		}
 		largest := func() agreed.Configuration {
-			return agreed.Configuration{Text: base64.StdEncoding.EncodeToString(randomBytes(15 << 10))}
+			return agreed.Configuration{Text: base64.StdEncoding.EncodeToString(randomBytes(random, 15 << 10))}
 		}
 		state.Configuration, state.History = largest(), []agreed.Configuration{largest(), largest(), largest(), largest(), largest()}
 		if _, err := state.Encode(); err != nil || len(state.History) != 5 {
@@ -43,9 +44,10 @@ func TestCheckpointsLeaveRoomForTheConfiguration(t *testing.T) {
 
 func TestFullCheckpointsCanBeReplacedAndDeleted(t *testing.T) {
 	t.Parallel()
+	random := rand.NewChaCha8([32]byte{})
 	var state agreed.State
 	for _, component := range []string{"a", "b", "c", "d", "a"} {
-		if err := state.SetCheckpoint(component, 1, randomBytes(levels.MaxCheckpoint)); err != nil {
+		if err := state.SetCheckpoint(component, 1, randomBytes(random, levels.MaxCheckpoint)); err != nil {
 			t.Fatal(err)
 		}
 	}

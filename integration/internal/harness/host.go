@@ -34,14 +34,18 @@ func SourcePath(t *testing.T, names ...string) string {
 	return filepath.Join(top, filepath.Join(names...))
 }
 
-// Seed returns CSSC_SEED or a random seed, and logs the command that repeats the test with it.
+// Seed returns CSSC_SEED, or else 1, or a fresh seed among the trials. It logs the command that repeats the test with that seed.
 func Seed(t *testing.T) uint64 {
 	t.Helper()
-	seed, err := strconv.ParseUint(os.Getenv("CSSC_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64N(1 << 32)
-	}
 	tags, folder := testProgram()
+	seed, err := strconv.ParseUint(os.Getenv("CSSC_SEED"), 10, 64)
+	switch {
+	case err == nil:
+	case strings.Contains(tags, "trials"):
+		seed = rand.Uint64N(1 << 32)
+	default:
+		seed = 1
+	}
 	t.Logf("repeat with: CSSC_SEED=%d CSSC_TRIALS=%d go test -tags %s -run '^%s$' %s", seed, Trials(), tags, t.Name(), folder)
 
 	return seed

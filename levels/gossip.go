@@ -66,6 +66,8 @@ type GossipState struct {
 	Alive bool
 	// Left means that the node left the cluster on purpose. The receiver sets it.
 	Left bool
+	// ResolvedIP is NodeView.ResolvedIP. The receiver sets it.
+	ResolvedIP string
 }
 
 // MaxGossipStep is the maximum size of GossipState.Step in bytes.

@@ -188,6 +188,8 @@ type NodeView struct {
 	Self      bool      `json:"self"`
 	// Address is empty for a single node without configuration files.
 	Address string `json:"address,omitempty"`
+	// ResolvedIP is the last known IP address of the host name in Address. It is empty if Address has no name.
+	ResolvedIP string `json:"resolved_ip,omitempty"`
 	// Networks is empty for a node with one address.
 	Networks []NetworkView `json:"networks,omitempty"`
 	// Vote means that the node is a voter. A voter that is not eligible is a witness.

@@ -354,7 +354,7 @@ func (n *Node) GossipStates() []levels.GossipState {
 	all := make([]levels.GossipState, 0, len(table.peers))
 	for _, peer := range table.peers {
 		state := states[peer.Name]
-		state.Node = peer.Name
+		state.Node, state.ResolvedIP = peer.Name, table.resolvedIP(peer)
 		all = append(all, state)
 	}
 	n.beacons.complete(all)

@@ -166,6 +166,15 @@ func (t *table) put(name levels.NodeID, address netip.AddrPort) {
 	}
 }
 
+// resolvedIP returns the address of a node that is listed by a host name, if that is known.
+func (t *table) resolvedIP(peer Peer) string {
+	if _, isLiteral := literal(peer.first()); isLiteral || !t.addresses[peer.Name].IsValid() {
+		return ""
+	}
+
+	return t.addresses[peer.Name].Addr().String()
+}
+
 // allAddresses returns the address of a listed node on each network. It is zero where the node has none, or it is not known.
 func (t *table) allAddresses(name levels.NodeID) [MaxNetworks]netip.AddrPort {
 	all := [MaxNetworks]netip.AddrPort{t.addresses[name]}

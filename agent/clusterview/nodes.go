@@ -20,6 +20,7 @@ func (b *builder) nodes() []levels.NodeView {
 	for _, entry := range b.Config.Nodes {
 		node := levels.NodeView{
 			Node: entry.Name, Address: entry.Address, Eligible: entry.Eligible, Vote: entry.Vote, Self: entry.Name == b.Self.Node,
+			ResolvedIP: b.gossipState(entry.Name).ResolvedIP,
 		}
 		switch {
 		case node.Self:

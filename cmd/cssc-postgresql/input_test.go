@@ -2,6 +2,7 @@ package main
 
 import (
 	"maps"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
 const validConfig = `version = 17
@@ -89,15 +91,16 @@ func TestCommitsWaitUnlessTheyMayContinueAlone(t *testing.T) {
 func TestAccessRulesFollowTheNodes(t *testing.T) {
 	t.Parallel()
 	const own = "# mine\r\nhost shop all 0.0.0.0/0 reject"
-	hosts := map[string]string{"n1": "192.0.2.1", "n2": "2001:db8::2", "n3": "db.example"}
+	at := func(ip string) replicated.Host { return replicated.Host{Name: "db.example", IP: netip.MustParseAddr(ip)} }
+	hosts := map[string]replicated.Host{"n1": at("192.0.2.1"), "n2": at("2001:db8::2"), "n3": {Name: "unresolved.example"}}
 	withAccessRules := new(transport).withAccessRules
-	got := withAccessRules(withAccessRules(own, map[string]string{"gone": "192.0.2.9"}), hosts)
-	for _, want := range []string{" 192.0.2.1/32 ", " 2001:db8::2/128 ", ` "db.example" `} {
+	got := withAccessRules(withAccessRules(own, map[string]replicated.Host{"gone": at("192.0.2.9")}), hosts)
+	for _, want := range []string{" 192.0.2.1/32 ", " 2001:db8::2/128 "} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing in\n%s", want, got)
 		}
 	}
-	if strings.Contains(got, "192.0.2.9") || !strings.HasSuffix(got, "\n"+own) || withAccessRules(got, hosts) != got {
+	if strings.Contains(got, "192.0.2.9") || strings.Contains(got, "example") || !strings.HasSuffix(got, "\n"+own) || withAccessRules(got, hosts) != got {
 		t.Errorf("got\n%s", got)
 	}
 }

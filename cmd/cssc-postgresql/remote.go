@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
 const (
@@ -32,11 +33,14 @@ const (
 )
 
 // connectRemote connects to the server of another node.
-func (i *installation) connectRemote(ctx context.Context, host string, kind connectionKind) (*pgconn.PgConn, error) {
+func (i *installation) connectRemote(ctx context.Context, host replicated.Host, kind connectionKind) (*pgconn.PgConn, error) {
 	settings, err := pgconn.ParseConfig(fmt.Sprintf("host=%s port=%d user=%s dbname=postgres connect_timeout=5",
-		quote(host), i.Port, roleName) + i.parameters())
+		quote(host.Name), i.Port, roleName) + i.parameters())
 	if err != nil {
 		return nil, err
+	}
+	if host.IP.IsValid() {
+		settings.LookupFunc = func(context.Context, string) ([]string, error) { return []string{host.IP.String()}, nil }
 	}
 	settings.Password = i.password
 	settings.RuntimeParams = map[string]string{
@@ -77,7 +81,7 @@ func (i *installation) identify(ctx context.Context, connection *pgconn.PgConn) 
 }
 
 // confirm returns how far the server on a host has the log.
-func (i *installation) confirm(ctx context.Context, host string) (replica.LSN, error) {
+func (i *installation) confirm(ctx context.Context, host replicated.Host) (replica.LSN, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	connection, err := i.connectRemote(ctx, host, forCommands)

@@ -49,6 +49,7 @@ type server struct {
 	settings replica.Settings
 	// enforced is what the main configuration file has for settings.
 	enforced map[string]string
+	upstream replicated.Host
 	files    userFiles
 	// fileTimes is the result of readFileTimes at the last edit of those files.
 	fileTimes [2]int64
@@ -223,7 +224,7 @@ func (s *server) writeSettings(settings replica.Settings) error {
 	if err := replaceFile(settingsPath, []byte(settingsText(s.userSettings(), enforced, isLogical)), publicMode, false); err != nil {
 		return err
 	}
-	s.settings, s.enforced = settings, enforced
+	s.settings, s.enforced, s.upstream = settings, enforced, hosts[settings.Upstream]
 
 	return nil
 }

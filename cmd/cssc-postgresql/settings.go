@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
 const (
@@ -97,13 +97,18 @@ func quote(value string) string {
 }
 
 // connectionString leads to the server of another node. The keepalives notice a silent loss of that node.
-func (c *config) connectionString(host string) string {
-	return fmt.Sprintf("host=%s port=%d user=%s dbname=postgres passfile=%s connect_timeout=5 "+
-		"keepalives_idle=5 keepalives_interval=2 keepalives_count=5", quote(host), c.Port, roleName, passfilePath) + c.parameters()
+func (c *config) connectionString(host replicated.Host) string {
+	target := "host=" + quote(host.Name)
+	if host.IP.IsValid() {
+		target += " hostaddr=" + host.IP.String()
+	}
+
+	return fmt.Sprintf("%s port=%d user=%s dbname=postgres passfile=%s connect_timeout=5 "+
+		"keepalives_idle=5 keepalives_interval=2 keepalives_count=5", target, c.Port, roleName, passfilePath) + c.parameters()
 }
 
 // enforcedSettings returns what follows the user's file. The keys depend only on the version, except in a handover.
-func (c *config) enforcedSettings(s *replica.Settings, self, upstreamHost string, isLogical bool) map[string]string {
+func (c *config) enforcedSettings(s *replica.Settings, self string, upstream replicated.Host, isLogical bool) map[string]string {
 	all := map[string]string{
 		"data_directory": c.DataDirectory, "port": strconv.Itoa(c.Port),
 		"hot_standby": "on", "wal_log_hints": "on", "full_page_writes": "on", "restart_after_crash": "off",
@@ -121,7 +126,7 @@ func (c *config) enforcedSettings(s *replica.Settings, self, upstreamHost string
 	}
 	if s.Upstream != "" {
 		// Without tcp_user_timeout, a sender that is told to end blocks on a full socket, and with it the checkpointer.
-		all["primary_conninfo"] = c.connectionString(upstreamHost) + " application_name=" + c.ownName(self, s.Origin) +
+		all["primary_conninfo"] = c.connectionString(upstream) + " application_name=" + c.ownName(self, s.Origin) +
 			" options='-c wal_sender_timeout=5s -c tcp_user_timeout=5000'"
 	}
 	if c.Version >= slotSyncVersion {
@@ -166,17 +171,16 @@ func withoutSettings(text string, listed map[string]string) (rest string, remove
 }
 
 // withAccessRules puts the rules for this program and the other nodes at the top of pg_hba.conf, in place of earlier ones.
-func (t *transport) withAccessRules(text string, hosts map[string]string) string {
+// They have no host name, for which the server would look up the name of every client.
+func (t *transport) withAccessRules(text string, hosts map[string]replicated.Host) string {
 	const mark = " # managed by cssc-postgresql"
 	var result strings.Builder
 	result.WriteString("local postgres,replication " + ownerName + " peer" + mark + "\n")
 	var addresses []string
 	for _, node := range slices.Sorted(maps.Keys(hosts)) {
-		host := `"` + cmp.Or(hosts[node], "localhost") + `"`
-		if address, err := netip.ParseAddr(hosts[node]); err == nil {
-			host = netip.PrefixFrom(address, address.BitLen()).String()
+		if address := hosts[node].IP.WithZone(""); address.IsValid() {
+			addresses = append(addresses, netip.PrefixFrom(address, address.BitLen()).String())
 		}
-		addresses = append(addresses, host)
 	}
 	for _, rule := range t.accessRules(addresses) {
 		result.WriteString(rule + mark + "\n")

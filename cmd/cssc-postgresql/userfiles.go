@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
 // The server rejects a whole reload if one line of the user's files has an error, and with it this program's settings. Commits
@@ -67,7 +68,7 @@ func (s *server) userSettings() string {
 // editUserFiles keeps the access rules current and undoes an ALTER SYSTEM of enforced settings. It reports whether it changed a file.
 func (s *server) editUserFiles(ctx context.Context) (hasChanged bool, err error) {
 	_, hosts := s.agent.Hosts()
-	enforced := s.exceptTarget(s.enforcedSettings(&replica.Settings{}, "", "", false))
+	enforced := s.exceptTarget(s.enforcedSettings(&replica.Settings{}, "", replicated.Host{}, false))
 	clean := func(text string) string {
 		kept, removed := withoutSettings(text, enforced)
 		if len(removed) > 0 {
@@ -133,7 +134,7 @@ func (s *server) checkUserFiles(ctx context.Context) error {
 		s.log.WarnContext(ctx, "the server keeps its last valid settings, but cannot start again", "error", problem)
 	}
 	s.files.failure.Store(&problem)
-	if isLoaded && mustReplace == s.files.isReplaced {
+	if isLoaded && mustReplace == s.files.isReplaced && s.upstream == s.agent.HostOf(s.settings.Upstream) {
 		return nil
 	}
 	s.files.isReplaced = mustReplace

@@ -169,6 +169,7 @@ nodes[].eligible                               boolean
 nodes[].qualified                              boolean
 nodes[].self                                   boolean
 nodes[].address                                string, optional
+nodes[].resolved_ip                            string, optional
 nodes[].networks[]                             object, optional
 nodes[].networks[].network                     number
 nodes[].networks[].address                     string

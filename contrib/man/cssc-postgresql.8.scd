@@ -161,8 +161,9 @@ The run that follows *adopt* keeps the recovery target. During a switchover, arc
 While *config_file* has an error, the generated file holds the settings that were last valid instead. The server would
 otherwise reject each reload.
 
-It keeps marked lines at the top of pg_hba.conf, which admit the role _cssc_ from the addresses of the eligible nodes, and
-postgres on the local socket. The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with
+It keeps marked lines at the top of pg_hba.conf, which admit the role _cssc_ from the IP addresses of the eligible nodes, and
+postgres on the local socket. For a host name, these lines and the replication use its last known address, so neither waits for a name server.
+The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with
 cssc\_ belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres;
 with archive_timeout, only while a standby is in doubt.
 

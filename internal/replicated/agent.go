@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"os"
 	"slices"
 	"sync"
@@ -42,6 +41,8 @@ type Agent struct {
 	// refreshLock keeps the statuses in order.
 	refreshLock sync.Mutex
 	status      atomic.Pointer[levels.Status]
+	// addresses has the last IP address of each host name.
+	addresses sync.Map
 }
 
 // NewLogger returns the log of an adapter. It omits the time, which the journal adds.
@@ -77,6 +78,9 @@ func (a *Agent) Close() { _ = errors.Join(a.client.Close(), a.writer.Close()) }
 func (a *Agent) Watch(ctx context.Context) {
 	ticker := time.NewTicker(refreshInterval)
 	defer ticker.Stop()
+	var resolver sync.WaitGroup
+	defer resolver.Wait()
+	resolver.Go(func() { a.resolve(ctx) })
 	var events <-chan dbusapi.Event
 	for hasRetried := false; ctx.Err() == nil; {
 		if events == nil {
@@ -127,32 +131,6 @@ func (a *Agent) refresh(ctx context.Context) *levels.Status {
 	a.service.OnStatus(status)
 
 	return status
-}
-
-// Hosts returns the name of this node and HostsOf the last status. It must not be called before the first one.
-func (a *Agent) Hosts() (self string, hosts map[string]string) {
-	status := a.status.Load()
-
-	return string(status.Node), HostsOf(status)
-}
-
-// HostOf returns one of Hosts.
-func (a *Agent) HostOf(node string) string { return HostsOf(a.status.Load())[node] }
-
-// HostsOf returns the host of each eligible node, by its name.
-func HostsOf(status *levels.Status) map[string]string {
-	hosts := map[string]string{}
-	for _, node := range status.Nodes {
-		if !node.Eligible {
-			continue
-		}
-		hosts[string(node.Node)] = node.Address
-		if host, _, err := net.SplitHostPort(node.Address); err == nil {
-			hosts[string(node.Node)] = host
-		}
-	}
-
-	return hosts
 }
 
 // InSync returns the members of the set, as the master confirms them.

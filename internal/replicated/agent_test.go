@@ -41,3 +41,20 @@ func TestHostsOmitPortsAndWitnesses(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestHostKeepsItsLastAddress(t *testing.T) {
+	t.Parallel()
+	var agent Agent
+	for _, step := range []struct{ address, resolved, want string }{
+		{"n2.example:7946", "", "invalid IP"},
+		{"n2.example:7946", "192.0.2.2", "192.0.2.2"},
+		{"n2.example:7946", "", "192.0.2.2"},
+		{"other.example", "", "invalid IP"},
+		{"192.0.2.3:7946", "", "192.0.2.3"},
+	} {
+		agent.status.Store(&levels.Status{Nodes: []levels.NodeView{{Node: "n2", Eligible: true, Address: step.address, ResolvedIP: step.resolved}}})
+		if got := agent.HostOf("n2").IP.String(); got != step.want {
+			t.Errorf("%+v: got %s", step, got)
+		}
+	}
+}

@@ -233,9 +233,10 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	sample = replica.Sample{IsPrimary: row[0] == "f", Position: parseLSN(row[1]), IsStreaming: row[3] == "t", Note: s.risks.note}
 	if !sample.IsPrimary {
 		sample.NeedsRestart, sample.IsBlocked = row[4] == "paused" && s.needsHigherLimits(ctx), row[5] == "t"
+		sample.Received = parseLSN(row[2])
 		// A primary also flushes whole pages, whose last record is incomplete. It may stay so while the primary is idle.
-		if sample.Visible = sample.Position; row[7] == "t" && parseLSN(row[2])%pageSize == 0 {
-			sample.Visible = max(sample.Position, parseLSN(row[2]))
+		if sample.Visible = sample.Position; row[7] == "t" && sample.Received%pageSize == 0 {
+			sample.Visible = max(sample.Position, sample.Received)
 		}
 		sample.Note = cmp.Or(s.differences, sample.Note)
 		sample.Obstacle, err = s.unreadySlot(ctx)

@@ -38,7 +38,7 @@ func TestTrialReplicaSimulatorFindsPlantedBugs(t *testing.T) {
 		{"promotion-needs-a-session", "leader.go", "s.sample == nil && !isMute ||", "s.sample == nil || isMute && false ||"},
 		{"readers-hold-up-the-promotion", "leader.go", "s.sample.IsBlocked && m.leader.isPromoting:", "false:"},
 		{"demote-keeps-the-primary", "machine.go", "m.resigned = m.permit", "m.resigned = 0"},
-		{"readers-need-no-replay", "freshness.go", " && s.sample.Visible >= k.at", ""},
+		{"readers-need-no-replay", "freshness.go", "s.sample.Visible >= k.at", "true"},
 		{"age-counts-from-the-replay", "freshness.go", "s.until = k.askedAt + limit", "s.until = m.now + limit"},
 		{"old-fault-fails-the-promote", "machine.go", `m.fault = "" // only`, "// only"},
 	} {

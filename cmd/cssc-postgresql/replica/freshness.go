@@ -27,7 +27,8 @@ type mark struct {
 	at      LSN
 }
 
-// CurrentUntil returns the time until which readers get data that are at most MaxReadLag old. It may have passed.
+// CurrentUntil returns the time until which readers get data that are at most MaxReadLag old, unless a reader holds up the replay.
+// It may have passed.
 func (m *Machine) CurrentUntil() time.Duration {
 	if s := m.server; s != nil && s.sample != nil && !s.isStopping && !s.mayBePrimary {
 		return s.until
@@ -89,7 +90,8 @@ func (m *Machine) notePosition(task Action, source *Source) {
 	}
 }
 
-// judgeFreshness lets a stale standby return only at half the limit, so that one near it does not come and go.
+// judgeFreshness lets a stale standby return only at half the limit, so that one near it does not come and go. A current one
+// stays so while its replay only waits for a reader, who would otherwise lose the address in the middle of a report.
 func (m *Machine) judgeFreshness() {
 	s, limit := m.server, m.config.MaxReadLag
 	if s.sample == nil || len(s.marks) == 0 {
@@ -97,7 +99,8 @@ func (m *Machine) judgeFreshness() {
 	}
 	s.lag = s.marks[len(s.marks)-1].at - min(s.marks[len(s.marks)-1].at, s.sample.Visible)
 	s.marks = slices.DeleteFunc(s.marks, func(k mark) bool {
-		isReplayed := s.term == m.view.Term && s.sample.Visible >= k.at
+		awaitsReader := s.sample.IsBlocked && s.sample.Received >= k.at && m.now < s.until
+		isReplayed := s.term == m.view.Term && (s.sample.Visible >= k.at || awaitsReader)
 		if isReplayed && (m.now < s.until || m.now < k.askedAt+limit/2) {
 			s.until = k.askedAt + limit
 		}

@@ -97,6 +97,8 @@ func (m *Machine) state() string {
 		return "starting"
 	case s != nil && s.mayBePrimary:
 		return "replaying the log before the promotion"
+	case s != nil && s.sample.IsStreaming && s.sample.IsBlocked:
+		return "streaming; the replay waits for a reader"
 	case s != nil && s.sample.IsStreaming:
 		return "streaming"
 	default:

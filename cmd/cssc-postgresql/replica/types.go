@@ -95,6 +95,8 @@ type Sample struct {
 	Position LSN
 	// Visible is the position up to which the readers of a standby see all commits.
 	Visible LSN
+	// Received is how far a standby has the log.
+	Received LSN
 	// Standbys are the nodes that stream from a primary through their slots.
 	Standbys map[string]Standby
 	// IsStreaming means that a standby is connected to a primary.

@@ -56,14 +56,14 @@ func (m *Machine) prepareHandover() {
 	}
 }
 
-// finishHandover runs when no primary is left. Only in the asynchronous mode can the successor lack acknowledged commits.
+// finishHandover runs when no primary is left. In every mode, a session may have made commits that waited for no standby.
 func (m *Machine) finishHandover() {
 	h := &m.handover
 	if h.stoppedAt == 0 {
 		h.stoppedAt = m.now
 	}
 	switch {
-	case m.config.Mode != Asynchronous || h.successor == "" || m.server != nil:
+	case h.successor == "" || m.server != nil:
 		m.answer("")
 	case m.data != nil && m.data.IsClean && h.confirmed > m.data.Position.LSN:
 		m.answer("")

@@ -133,7 +133,7 @@ func rules() map[string]rule {
 		"levels/clusterops": {std: pure, imports: []string{"levels"}},
 		"levels/timeline":   {std: pure, imports: []string{"levels"}},
 
-		"agent/config": {imports: []string{"levels", "internal/alert", "serfcmm/election", "internal/addressunit", "internal/routing", "internal/textfile", "internal/tomltext", "toml"}},
+		"agent/config": {imports: []string{"levels", "internal/alert", "serfcmm/election", "internal/addressunit", "internal/routing", "internal/serviceunit", "internal/textfile", "internal/tomltext", "toml"}},
 		"agent/lease":  {imports: []string{"x/sys"}},
 
 		"agent/sdnotify": {imports: []string{"x/sys"}},

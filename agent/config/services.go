@@ -10,6 +10,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -165,6 +166,8 @@ func ServiceUnit(text string) (string, error) {
 		return "", errors.New(name + " runs while the configuration has a [[hook]]; change that with cssc apply")
 	case name == names.RoutesUnit:
 		return "", errors.New(name + " runs while the configuration has a table [routing]; change that with cssc apply")
+	case serviceunit.AdapterAdvice(name) != "":
+		return "", errors.New(name + " is run by cssc itself; " + serviceunit.AdapterAdvice(name))
 	case strings.HasPrefix(name, names.UnitPrefix):
 		return "", errors.New(name + " is part of cssc itself; name one of your own units")
 	case systemUnitPattern.MatchString(name):

@@ -65,6 +65,8 @@ func TestInvalidServices(t *testing.T) {
 		`unit = "/srv/data"`:                    `is a path; want the name of a unit, like "nginx.service" or "srv-data.mount"`,
 		`unit = "getty@"`:                       `getty@.service is a template; name an instance, like "getty@main.service"`,
 		`unit = "dev-sda.device"`:               "systemd cannot start a unit of the type device",
+		`unit = "cssc-postgresql"`:              "systemctl restart cssc-postgresql.service; to stop it without a failover: cssc pause",
+		`unit = "cssc-drbd@data"`:               "systemctl restart cssc-drbd@data.service; to stop the use of the disk",
 		`unit = "cssc-agent"`:                   "cssc-agent.service is part of cssc itself",
 		`unit = "dbus"`:                         "every node needs dbus.service to run",
 		`unit = "system.slice"`:                 "every node needs system.slice to run",

@@ -141,6 +141,7 @@ func (c *serviceChange) effect(status *levels.Status) serviceEffect {
 	}
 	if len(c.Listed) > 0 {
 		effect.Warnings = append(effect.Warnings, c.Starters...)
+		effect.Warnings = append(effect.Warnings, c.adapterWarnings(status)...)
 	} else if len(c.Attached) > 0 && !c.isStopped {
 		effect.Warnings = append(effect.Warnings,
 			fmt.Sprintf("it stays attached to %s; to end that, run: cssc detach %s", c.Attached[0], shell.Quote(c.Unit)))
@@ -243,4 +244,17 @@ func (p *servicePlan) summary() string {
 
 func sortedNames(nodes []levels.NodeID) string {
 	return problems.Names(slices.Sorted(slices.Values(nodes)))
+}
+
+// adapterWarnings names an adapter on this node that already does the work of the unit.
+func (c *serviceChange) adapterWarnings(status *levels.Status) []string {
+	if status == nil {
+		return nil
+	}
+	at := slices.IndexFunc(status.Services, func(s levels.ServiceView) bool { return serviceunit.Replaces(s.Unit, c.Unit) })
+	if at < 0 {
+		return nil
+	}
+
+	return []string{"the cluster already runs this as " + status.Services[at].Unit + "; add it only if it serves other data"}
 }

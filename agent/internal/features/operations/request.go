@@ -73,7 +73,7 @@ func (f *Feature) operate(ctx context.Context, operation levels.OperationRequest
 		result, err = f.Ask(ctx, r)
 	}
 	if operation.DryRun && err == nil {
-		result.Plan = f.withReturnWarning(ctx, operation.Kind, result.Plan)
+		result.Plan = f.withReturnWarning(ctx, operation.Kind, append(result.Plan, replicaWarnings(f.Status(), operation.Kind)...))
 	}
 
 	return levels.OperationID(result.ID), result.Plan, err

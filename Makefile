@@ -130,6 +130,7 @@ install: $(BUILD)/bin/cssc-agent ## install what "make build" (and "make docs", 
 	install -D -m 0755 $(BUILD)/bin/cssc-drbd $$usr/sbin/cssc-drbd; \
 	install -D -m 0755 $(BUILD)/bin/cssc-generator $$lib/system-generators/cssc-generator; \
 	into() { dir=$$1; shift; for f; do if test -f "$$f"; then install -D -m 0644 "$$f" "$$dir/$${f##*/}"; fi; done; }; \
+	install -m 0755 contrib/dist/systemd/system-generators/* $$lib/system-generators; \
 	into $$lib/system contrib/dist/systemd/system/*; \
 	into $$lib/system-preset contrib/dist/systemd/system-preset/*.preset; \
 	into $$lib/logind.conf.d contrib/dist/systemd/logind.conf.d/*.conf; \

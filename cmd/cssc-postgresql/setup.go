@@ -313,11 +313,13 @@ func (i *installation) stopOtherUnits(ctx context.Context) error {
 	if unit == "" {
 		return nil
 	}
-	if i.debianUnit() == "" {
-		return systemctl(ctx, "disable", "--now", unit)
+	if systemctl(ctx, "is-active", unit) == nil { // once this program's units are enabled, that one refuses a stop
+		if err := systemctl(ctx, "stop", unit); err != nil {
+			return err
+		}
 	}
-	if err := systemctl(ctx, "stop", unit); err != nil {
-		return err
+	if i.debianUnit() == "" {
+		return systemctl(ctx, "disable", unit)
 	}
 
 	return i.owner.do(func() error {

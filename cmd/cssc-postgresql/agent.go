@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
@@ -73,6 +74,14 @@ type report struct {
 	rows    []replica.Row
 	// currentUntil is replica.Machine.CurrentUntil.
 	currentUntil time.Time
+	// isOfMachine is false until the configuration has been loaded.
+	isOfMachine bool
+}
+
+func newFailureReport(self string, failure error) *report {
+	text := strings.Join(strings.Fields(failure.Error()), " ")
+
+	return &report{problem: text, rows: []replica.Row{{Node: self, State: text, Lag: -1}}}
 }
 
 func (r report) forAgent(isExcluded bool) replicated.Report {

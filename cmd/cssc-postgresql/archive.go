@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -197,6 +198,24 @@ func (s *spooler) link() (string, error) {
 	return outerLink, relink(outerLink)
 }
 
+// linkIntoLog shows a file in pg_wal, where a command without %p looks for it. The server never recycles a link.
+func (s *spooler) linkIntoLog(name string) (unlink func(), _ error) {
+	if r, err := loadRecord(); err != nil || r.IsIncomplete {
+		return nil, cmp.Or(err, errors.New("a command without %p needs the data directory, which is being repaired"))
+	}
+	path, target := s.path("pg_wal", name), filepath.Join(s.spoolDirectory(), name)
+	unlink = func() {
+		if linkTarget(path) == target {
+			_ = s.owner.do(func() error { return os.Remove(path) }) // a checkpoint may have been faster
+		}
+	}
+	if err := s.owner.do(func() error { return os.Symlink(target, path) }); !errors.Is(err, fs.ErrExist) {
+		return unlink, err
+	}
+
+	return unlink, nil
+}
+
 func (s *spooler) archive(ctx context.Context, name string) error {
 	text, err := s.archiveCommand(ctx)
 	if err != nil {
@@ -210,6 +229,13 @@ func (s *spooler) archive(ctx context.Context, name string) error {
 		return err
 	}
 	defer func() { _ = s.owner.do(func() error { return os.Remove(s.path(innerLink)) }) }() // the next file replaces it
+	if !strings.Contains(strings.ReplaceAll(text, "%%", ""), "%p") {
+		unlink, err := s.linkIntoLog(name)
+		if err != nil {
+			return err
+		}
+		defer unlink()
+	}
 	command := s.owner.command(ctx, "/bin/sh", "-c", strings.NewReplacer("%p", link+"/"+name, "%f", name, "%%", "%").Replace(text))
 	command.Dir, command.Stdout, command.Stderr = s.DataDirectory, os.Stdout, os.Stderr
 	if err = s.addEnvironment(command); err != nil {

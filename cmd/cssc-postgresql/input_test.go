@@ -91,7 +91,9 @@ func TestCommitsWaitUnlessTheyMayContinueAlone(t *testing.T) {
 func TestAccessRulesFollowTheNodes(t *testing.T) {
 	t.Parallel()
 	const own = "# mine\r\nhost shop all 0.0.0.0/0 reject"
-	at := func(ip string) replicated.Host { return replicated.Host{Name: "db.example", IP: netip.MustParseAddr(ip)} }
+	at := func(ip string) replicated.Host {
+		return replicated.Host{Name: "db.example", IP: netip.MustParseAddr(ip)}
+	}
 	hosts := map[string]replicated.Host{"n1": at("192.0.2.1"), "n2": at("2001:db8::2"), "n3": {Name: "unresolved.example"}}
 	withAccessRules := new(transport).withAccessRules
 	got := withAccessRules(withAccessRules(own, map[string]replicated.Host{"gone": at("192.0.2.9")}), hosts)
@@ -171,6 +173,38 @@ func TestRejectedSettingsNameTheirCause(t *testing.T) {
 	} {
 		if got := causeIn(messages); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestFailedRehearsalNamesItsCause(t *testing.T) {
+	t.Parallel()
+	const (
+		routine = "00000 LOG:  listening on Unix socket\n"
+		noTLS   = "F0000 LOG:  hostssl record cannot match because SSL is disabled\nF0000 CONTEXT:  line 2 of configuration file \"/hba\"\n"
+		typo    = "F0000 LOG:  invalid method\nF0000 CONTEXT:  line 7 of configuration file \"/hba\"\n"
+		fatal   = "XX000 FATAL:  could not load\n"
+	)
+	for messages, want := range map[string]string{
+		routine + noTLS + typo + noTLS + fatal + routine: "could not load: invalid method, line 7",
+		routine + noTLS + fatal:                          "could not load",
+		routine + typo:                                   "",
+	} {
+		if got := fatalCause(messages); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestSharedMemoryMustFitTheMachine(t *testing.T) {
+	t.Parallel()
+	const meminfo = "MemTotal:  2048 kB\nMemFree: 1 kB\nSwapTotal:  1024 kB\nHugetlb:  1024 kB\n"
+	for _, c := range []struct {
+		size, hugePages, meminfo string
+		fits                     bool
+	}{{"3", "try", meminfo, true}, {"4", "off", meminfo, false}, {"1", "on", meminfo, true}, {"2", "on", meminfo, false}, {"9", "on", "", true}} {
+		if got := lackOfMemory(c.size, c.hugePages, c.meminfo); (got == "") != c.fits {
+			t.Errorf("%+v: got %q", c, got)
 		}
 	}
 }

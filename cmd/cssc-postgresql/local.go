@@ -23,7 +23,8 @@ import (
 
 const (
 	// pingInterval separates the new connections that show whether the postmaster still accepts clients.
-	pingInterval = 2 * time.Second
+	pingInterval  = 2 * time.Second
+	adminDatabase = "postgres"
 
 	stateQuery = `select pg_is_in_recovery(),
   case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end, pg_last_wal_receive_lsn(),
@@ -96,11 +97,15 @@ func closeConnection(connection *pgconn.PgConn) {
 
 // connectLocal connects as the superuser. Its commits wait for no standby, and no timeout of the user's applies.
 func (i *installation) connectLocal(ctx context.Context, isReplication bool) (*pgconn.PgConn, error) {
+	return i.connectDatabase(ctx, adminDatabase, isReplication)
+}
+
+func (i *installation) connectDatabase(ctx context.Context, name string, isReplication bool) (*pgconn.PgConn, error) {
 	directory := i.lockFileLine(socketLine)
 	if directory == "" {
 		return nil, errors.New("the server has no Unix socket")
 	}
-	settings, err := pgconn.ParseConfig(fmt.Sprintf("host=%s port=%d user=%s dbname=postgres", quote(directory), i.Port, ownerName))
+	settings, err := pgconn.ParseConfig(fmt.Sprintf("host=%s port=%d user=%s dbname=%s", quote(directory), i.Port, ownerName, quote(name)))
 	if err != nil {
 		return nil, err
 	}
@@ -218,6 +223,7 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	const columns, pageSize = 8, 8192
 	var sample replica.Sample
 	if s.readFileTimes() != s.fileTimes { // the login may depend on it
+		s.auditor.repeat()
 		s.refreshUserFiles(ctx)
 	}
 	if err := s.connect(ctx); err != nil {
@@ -243,6 +249,7 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 
 		return sample, err
 	}
+	sample.Note = joinNotes(s.primaryLosses(), sample.Note)
 	sample.Obstacle, sample.WaitsForReplay, sample.Archive = s.risks.ofPrimary, s.risks.waitsForReplay, s.risks.archive
 	sample.Archive.IsBusy = row[6] == "t"
 	if sample.IsShortOfSpace, err = s.isShortOfSpace(ctx); err != nil {

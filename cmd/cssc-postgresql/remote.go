@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -103,7 +102,7 @@ func (s *server) probe(ctx context.Context, node string) (replica.Source, error)
 		return source, fmt.Errorf("ask the primary on %s: %w", node, err)
 	}
 	if source.Local.Timeline == 0 {
-		source.Obstacle = cmp.Or(s.missingTablespace(ctx, node), s.missingLibrary(ctx))
+		source.Obstacle = s.missingTablespace(ctx, node)
 
 		return source, nil
 	}

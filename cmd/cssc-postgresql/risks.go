@@ -2,13 +2,13 @@ package main
 
 import (
 	"context"
-	"os"
-	"path/filepath"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
@@ -18,7 +18,17 @@ const (
   (select lower(setting) from pg_file_settings where lower(name) = 'synchronous_commit' order by seqno desc limit 1),
   (select string_agg(lower(split_part(entry, '=', 2)), ' ') from pg_db_role_setting, unnest(setconfig) entry
     where starts_with(entry, 'synchronous_commit=')),
-  (select string_agg(name, ', ' order by name) from pg_settings where pending_restart)`
+  (select string_agg(name, ', ' order by name) from pg_settings where pending_restart),
+  (select min(coalesce(application_name, '') || ' at ' || coalesce(host(client_addr), 'this node')) from pg_stat_replication
+    where sync_priority > 0 and state = 'streaming' and
+      not exists (select from pg_replication_slots where active_pid = pid and slot_name = split_part(translate(application_name, '-', '.'), '.', 1))),
+  (select min(quote_ident(subname)) from pg_subscription where subenabled and lower(subsynccommit) <> all ('{%s}')),
+  (select string_agg(slot_name, ', ' order by slot_name) from pg_replication_slots s
+    where not temporary and not starts_with(slot_name, 'cssc_') and to_jsonb(s) ->> 'failover' is distinct from 'true'),
+  (select string_agg(distinct application_name, ', ') from pg_stat_replication where state = 'streaming' and usename <> 'cssc' and
+    not exists (select from pg_replication_slots where active_pid = pid and not temporary))`
+	// protectedLevels are the values of synchronous_commit with which a commit waits until the standbys have flushed it.
+	protectedLevels = "on,true,yes,1,remote_apply"
 
 	// comparedQuery has the settings whose difference shows only after a failover.
 	comparedQuery = `select name, current_setting(name, true)
@@ -32,41 +42,71 @@ type risks struct {
 	waitsForReplay bool
 	// ofPrimary puts the data of a primary at risk. note does not.
 	ofPrimary, note string
+	// slots stay behind when a primary changes. Their consumers, and the receivers without a slot, get commits that no standby has yet.
+	slots, receivers string
 }
 
 func isUnprotected(synchronousCommit string) bool {
-	return !slices.Contains([]string{"", "on", "true", "yes", "1", "remote_apply"}, synchronousCommit)
+	return synchronousCommit != "" && !slices.Contains(strings.Split(protectedLevels, ","), synchronousCommit)
 }
 
 // checkRisks renews the result when that is due.
 func (s *server) checkRisks(ctx context.Context) error {
-	const columns = 6
+	const columns = 10
 	if time.Since(s.risks.checkedAt) < fileCheckInterval {
 		return nil
 	}
-	row, err := queryRow(ctx, s.connection, risksQuery, columns)
+	row, err := queryRow(ctx, s.connection, fmt.Sprintf(risksQuery, protectedLevels), columns)
 	if err != nil {
 		return err
 	}
 	failedFile, commit, ofRoles, pending := row[2], row[3], strings.Fields(row[4]), row[5]
 	r := risks{checkedAt: time.Now(), waitsForReplay: commit == "remote_apply" || slices.Contains(ofRoles, "remote_apply")}
 	r.archive = replica.Archive{IsOn: row[0] == "t", IsTimed: row[0] == "t" && row[1] == "t"}
+	namesake, subscription := row[6], row[7]
+	r.slots, r.receivers = row[8], row[9]
 	isSynchronous := s.Mode != replica.Asynchronous
 	switch {
 	case isSynchronous && isUnprotected(commit):
 		r.ofPrimary = "synchronous_commit is " + commit + ", so a failover can lose commits; set it to on"
+	case namesake != "":
+		r.ofPrimary = "the client " + namesake + " confirms commits in the name of a standby, so a failover can lose them; " +
+			"change its application_name"
+	case isSynchronous && subscription != "":
+		r.ofPrimary = "a subscription confirms rows that a failover can lose; run: ALTER SUBSCRIPTION " + subscription +
+			" SET (synchronous_commit = on)"
 	case failedFile != "":
 		r.ofPrimary = "the archiving of " + failedFile + " fails; see: journalctl -u 'cssc-postgresql*'"
 	}
-	switch {
-	case pending != "":
+	if pending != "" {
 		r.note = "a restart is pending for " + pending
-	case isSynchronous && slices.ContainsFunc(append(ofRoles, commit), isUnprotected):
-		r.note = "synchronous_commit is below on for some sessions"
+	}
+	if isSynchronous && slices.ContainsFunc(append(ofRoles, commit), isUnprotected) {
+		r.note = joinNotes("synchronous_commit is below on for some sessions", r.note)
 	}
 	s.risks = r
 
 	return nil
+}
+
+func joinNotes(notes ...string) string {
+	return strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), "; ")
+}
+
+// primaryLosses says what a change of master costs besides commits. The plan of a switchover repeats each warning.
+func (s *server) primaryLosses() string {
+	var notes []string
+	if s.risks.slots != "" {
+		notes = append(notes, levels.PlanWarning+"a change of master drops the slot "+s.risks.slots)
+	}
+	if name := s.auditor.result.Load().unlogged; name != "" {
+		notes = append(notes, levels.PlanWarning+"a change of master empties the unlogged tables in "+name)
+	}
+	if ahead := strings.Trim(s.risks.slots+", "+s.risks.receivers, ", "); ahead != "" {
+		notes = append(notes, ahead+" can get commits that a failover loses")
+	}
+
+	return joinNotes(notes...)
 }
 
 // compareSettings names the settings in which this standby differs from its primary. It omits what either does not tell.
@@ -86,35 +126,4 @@ func (s *server) compareSettings(ctx context.Context, node string) string {
 	}
 
 	return "differs from the primary in " + strings.Join(names, ", ")
-}
-
-// missingLibrary describes a library without which the server would not start. It is empty in doubt.
-func (i *installation) missingLibrary(ctx context.Context) string {
-	list, _ := i.configured(ctx, "shared_preload_libraries")
-	if list == "" {
-		return ""
-	}
-	directory, err := output(i.tool(ctx, "pg_config", "--pkglibdir"))
-	path, _ := i.configured(ctx, "dynamic_library_path")
-	if err != nil || path != "$libdir" {
-		return ""
-	}
-	for entry := range strings.SplitSeq(list, ",") {
-		name := strings.Trim(entry, "\" \t")
-		file := strings.Replace(name, "$libdir", directory, 1)
-		if !strings.Contains(file, "/") {
-			file = filepath.Join(directory, file)
-		}
-		if filepath.IsAbs(file) && isAbsent(file) && isAbsent(file+".so") {
-			return "the library " + name + " of shared_preload_libraries is missing; install it"
-		}
-	}
-
-	return ""
-}
-
-func isAbsent(path string) bool {
-	_, err := os.Stat(path)
-
-	return os.IsNotExist(err)
 }

@@ -29,6 +29,7 @@ const (
 	spareUnit = names.PostgreSQLSpareUnit
 
 	watchdogInterval = 2 * time.Second
+	repairInterval   = time.Second
 	lockInterval     = 10 * time.Millisecond
 )
 
@@ -58,23 +59,12 @@ func serve(ctx context.Context, isSpare bool) error {
 	if err != nil {
 		return err
 	}
-	installed, err := loadInstallation()
-	if err != nil {
-		return err
-	}
-	installed.environment = takeEnvironment()
-	lock, err := lockNode(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = lock.Close() }()
-	if err = installed.writePassfile(); err != nil {
-		return err
-	}
 	s := &supervisor{
-		machine: replica.New(installed.machineConfig()), isSpare: isSpare, log: installed.log, spooler: &spooler{installation: installed},
+		isSpare: isSpare, log: replicated.NewLogger(), environment: takeEnvironment(),
 		events: make(chan replica.Event), changed: make(chan struct{}, 1), start: time.Now(),
 	}
+	defer func() { _ = s.lock.Close() }()
+	installed, failure := s.prepare(ctx)
 	s.report.Store(&report{})
 	s.send = func(event replica.Event) {
 		select {
@@ -86,22 +76,77 @@ func serve(ctx context.Context, isSpare bool) error {
 		return err
 	}
 	defer s.agent.Close()
-	s.server = &server{installation: installed, agent: s.agent, cgroup: cgroup}
-	s.server.onExit = func(exit replica.Exited) { s.send(exit) }
 	if err = s.agent.Register(ctx, isSpare); err != nil {
 		return err
 	}
 	s.workers.Go(func() { s.agent.Watch(ctx) })
-	s.workers.Go(func() { s.spooler.run(ctx) })
 	s.workers.Go(func() { s.agent.Publish(ctx, s.newestReport, s.changed) })
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady)
+	if failure != nil {
+		installed = s.awaitRepair(ctx, failure)
+	}
+	if installed != nil {
+		s.supervise(ctx, installed, cgroup)
+	}
+	s.workers.Wait()
+	s.agent.WithdrawReport(ctx, quitTimeout)
+
+	return nil
+}
+
+// prepare reads the configuration and takes the node's lock.
+func (s *supervisor) prepare(ctx context.Context) (*installation, error) {
+	installed, err := loadInstallation()
+	if err == nil && s.lock == nil {
+		s.lock, err = lockNode(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	installed.environment = s.environment
+
+	return installed, installed.writePassfile()
+}
+
+// awaitRepair reports the failure and refuses each promote until prepare succeeds. An exit would tell nobody the cause.
+// It returns nil at the end of ctx.
+func (s *supervisor) awaitRepair(ctx context.Context, failure error) *installation {
+	ticker := time.NewTicker(repairInterval)
+	defer ticker.Stop()
+	for self := ""; ; {
+		s.publish(ctx, newFailureReport(self, failure))
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+			_, _ = daemon.SdNotify(false, daemon.SdNotifyWatchdog)
+			installed, err := s.prepare(ctx)
+			if failure = err; err == nil {
+				return installed
+			}
+		case event := <-s.events:
+			switch e := event.(type) {
+			case replica.View:
+				self = e.Self
+			case invoked:
+				answer := map[replica.Call]string{replica.CallPromote: failure.Error()}[e.Call]
+				s.workers.Go(func() { s.agent.Done(ctx, e.invocation, answer) })
+			}
+		}
+	}
+}
+
+// supervise runs the server until the end of ctx, and stops it.
+func (s *supervisor) supervise(ctx context.Context, installed *installation, cgroup string) {
+	s.machine, s.spooler = replica.New(installed.machineConfig()), &spooler{installation: installed}
+	s.server = &server{installation: installed, agent: s.agent, auditor: newAuditor(installed), cgroup: cgroup}
+	s.server.onExit = func(exit replica.Exited) { s.send(exit) }
+	s.workers.Go(func() { s.spooler.run(ctx) })
+	s.workers.Go(func() { s.server.auditor.run(ctx) })
 	s.loop(ctx)
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyStopping)
 	s.workers.Wait()
 	s.server.stop(installed.HangTimeout)
-	s.agent.WithdrawReport(ctx, quitTimeout)
-
-	return nil
 }
 
 // lockNode waits until the unit of this node's former role has stopped its server.
@@ -142,6 +187,9 @@ type supervisor struct {
 	log     *slog.Logger
 	isSpare bool
 	start   time.Time
+	// environment is the result of takeEnvironment, and lock that of lockNode.
+	environment []string
+	lock        *os.File
 
 	events chan replica.Event
 	// send puts an event on events, unless the loop has ended.
@@ -194,7 +242,12 @@ func (s *supervisor) step(ctx context.Context, event replica.Event) {
 	for _, action := range s.machine.Step(time.Since(s.start)+time.Nanosecond, event) {
 		s.perform(ctx, action)
 	}
-	next := &report{problem: s.machine.Problem(), rows: s.machine.Rows(), currentUntil: s.start.Add(s.machine.CurrentUntil())}
+	s.publish(ctx, &report{
+		problem: s.machine.Problem(), rows: s.machine.Rows(), currentUntil: s.start.Add(s.machine.CurrentUntil()), isOfMachine: true,
+	})
+}
+
+func (s *supervisor) publish(ctx context.Context, next *report) {
 	if last := s.report.Swap(next); last.problem != next.problem || !last.currentUntil.Equal(next.currentUntil) {
 		if next.problem != "" && next.problem != last.problem {
 			s.log.ErrorContext(ctx, "this node is unhealthy", "reason", next.problem)
@@ -208,9 +261,12 @@ func (s *supervisor) step(ctx context.Context, event replica.Event) {
 
 func (s *supervisor) newestReport() replicated.Report {
 	r := *s.report.Load()
+	if !r.isOfMachine {
+		return r.forAgent(false)
+	}
 	if r.rows = slices.Clone(r.rows); len(r.rows) > 0 {
 		r.rows[0].State += s.server.progress.suffix()
-		r.rows[0].Obstacle = cmp.Or(r.rows[0].Obstacle, s.server.files.problem())
+		r.rows[0].Obstacle = cmp.Or(r.rows[0].Obstacle, s.server.auditor.result.Load().obstacle)
 		s.spooler.describe(&r.rows[0])
 	}
 

@@ -28,11 +28,12 @@ const (
 	sweepInterval = 10 * time.Millisecond
 )
 
-// server performs the machine's tasks. Only the running task uses its fields, except for progress and files.failure.
+// server performs the machine's tasks. Only the running task uses its fields, except for progress and auditor.
 type server struct {
 	*installation
 
-	agent *replicated.Agent
+	agent   *replicated.Agent
+	auditor *auditor
 	// cgroup is the directory of the unit's control group.
 	cgroup string
 	// onExit is called when all processes of a run have ended.
@@ -52,7 +53,7 @@ type server struct {
 	upstream replicated.Host
 	files    userFiles
 	// fileTimes is the result of readFileTimes at the last edit of those files.
-	fileTimes [2]int64
+	fileTimes [3]int64
 	// isRecovering is set for a run that begins with the recovery of a backup.
 	isRecovering bool
 	risks        risks
@@ -80,7 +81,7 @@ func matchedSettings() map[string]string {
 // readConfigured asks for all names at once, because postgres -C prints only one. It also finds errors in the files.
 func (s *server) readConfigured(ctx context.Context, names []string) error {
 	values, failures := make([]string, len(names)), make([]error, len(names))
-	s.files.reset()
+	s.files = userFiles{}
 	var readers sync.WaitGroup
 	for index, name := range names {
 		readers.Go(func() { values[index], failures[index] = s.configured(ctx, name) })
@@ -140,14 +141,14 @@ func (s *server) start(ctx context.Context, task *replica.Action) error {
 	s.process, s.exited = command.Process, exited
 	go func() {
 		defer close(exited)
-		s.onExit(s.wait(command))
+		s.onExit(s.wait(context.WithoutCancel(ctx), command))
 	}()
 
 	return nil
 }
 
 // wait returns when all processes of the server have ended.
-func (s *server) wait(command *exec.Cmd) replica.Exited {
+func (s *server) wait(ctx context.Context, command *exec.Cmd) replica.Exited {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -155,6 +156,14 @@ func (s *server) wait(command *exec.Cmd) replica.Exited {
 	}()
 	exit := replica.Exited{Reason: "the server has ended", IsBeforeRecovery: !s.awaitEnd(command.Process.Pid, ended)}
 	s.sweep()
+	s.auditor.repeat()
+	if exit.IsBeforeRecovery && command.ProcessState.ExitCode() > 0 {
+		if err := s.rehearse(ctx, s.Port); errors.Is(err, errNoStart) {
+			exit.Reason = strings.Replace(err.Error(), "would not", "does not", 1)
+
+			return exit
+		}
+	}
 	if exit.IsBeforeRecovery {
 		exit.Reason = "the server does not start, and has not read its data yet"
 	}

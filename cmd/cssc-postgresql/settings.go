@@ -111,7 +111,7 @@ func (c *config) connectionString(host replicated.Host) string {
 func (c *config) enforcedSettings(s *replica.Settings, self string, upstream replicated.Host, isLogical bool) map[string]string {
 	all := map[string]string{
 		"data_directory": c.DataDirectory, "port": strconv.Itoa(c.Port),
-		"hot_standby": "on", "wal_log_hints": "on", "full_page_writes": "on", "restart_after_crash": "off",
+		"hot_standby": "on", "wal_log_hints": "on", "full_page_writes": "on", "fsync": "on", "restart_after_crash": "off",
 		"recovery_target_timeline": "latest", "synchronous_standby_names": standbyNames(s),
 		"primary_conninfo": "", "primary_slot_name": slotName(self), "cssc.primary": "", "cssc.mode": string(c.Mode),
 		// With a target, a standby would confirm commits that it never replays.

@@ -58,3 +58,9 @@ func (s *server) missingTablespace(ctx context.Context, node string) string {
 
 	return ""
 }
+
+func isAbsent(path string) bool {
+	_, err := os.Stat(path)
+
+	return os.IsNotExist(err)
+}

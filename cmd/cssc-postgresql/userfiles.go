@@ -1,13 +1,11 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -23,11 +21,11 @@ import (
 
 const (
 	fileCheckInterval = 2 * time.Second
+	// reloadedPath is replaced by each reload, which may follow a change of any file.
+	reloadedPath = runDirectory + "/reloaded"
 
 	fileSettingsQuery = `select sourcefile, name, setting, applied from pg_file_settings order by seqno`
-	// A rule that has a type is valid, whatever the server remarks about it.
-	accessErrorQuery = `select line_number, error from pg_hba_file_rules where type is null order by 1 limit 1`
-	loadedQuery      = `select current_setting('synchronous_standby_names'), current_setting('primary_conninfo'),
+	loadedQuery       = `select current_setting('synchronous_standby_names'), current_setting('primary_conninfo'),
   current_setting('cssc.primary', true)`
 )
 
@@ -36,24 +34,7 @@ type userFiles struct {
 	// lastValid holds their settings as lines, or is nil before the first check without an error.
 	lastValid  *string
 	isReplaced bool
-	// missingLibrary is that of the last valid settings.
-	missingLibrary string
-	checkedAt      time.Time
-	// failure is the error that would prevent a start of the server. Safe for concurrent use.
-	failure atomic.Pointer[string]
-}
-
-func (u *userFiles) reset() {
-	u.lastValid, u.isReplaced, u.missingLibrary, u.checkedAt = nil, false, "", time.Time{}
-	u.failure.Store(nil)
-}
-
-func (u *userFiles) problem() string {
-	if failure := u.failure.Load(); failure != nil {
-		return *failure
-	}
-
-	return ""
+	checkedAt  time.Time
 }
 
 // userSettings returns the part of the main configuration file that is the user's.
@@ -89,9 +70,9 @@ func (s *server) editUserFiles(ctx context.Context) (hasChanged bool, err error)
 	return hasChanged, err
 }
 
-// readFileTimes returns when the files that editUserFiles edits were last changed or replaced.
-func (s *server) readFileTimes() (times [2]int64) {
-	for index, path := range []string{s.path(autoConfigName), s.configuredValues["hba_file"]} {
+// readFileTimes returns when the files that editUserFiles edits were last changed or replaced, and when a reload was ordered.
+func (s *server) readFileTimes() (times [3]int64) {
+	for index, path := range []string{s.path(autoConfigName), s.configuredValues["hba_file"], reloadedPath} {
 		var info unix.Stat_t
 		if unix.Stat(path, &info) == nil {
 			times[index] = info.Ctim.Nano()
@@ -118,22 +99,15 @@ func (s *server) checkUserFiles(ctx context.Context) error {
 		return nil
 	}
 	s.files.checkedAt = time.Now()
-	problem, err := s.checkSettings(ctx)
+	hasError, err := s.checkSettings(ctx)
 	if err != nil {
 		return err
 	}
-	mustReplace := problem != "" && s.files.lastValid != nil
-	if problem == "" {
-		problem = cmp.Or(s.checkAccessRules(ctx), s.files.missingLibrary)
-	}
+	mustReplace := hasError && s.files.lastValid != nil
 	isLoaded, err := s.hasLoadedSettings(ctx)
 	if err != nil {
 		return err
 	}
-	if problem != s.files.problem() && problem != "" {
-		s.log.WarnContext(ctx, "the server keeps its last valid settings, but cannot start again", "error", problem)
-	}
-	s.files.failure.Store(&problem)
 	if isLoaded && mustReplace == s.files.isReplaced && s.upstream == s.agent.HostOf(s.settings.Upstream) {
 		return nil
 	}
@@ -142,25 +116,26 @@ func (s *server) checkUserFiles(ctx context.Context) error {
 	return s.configure(ctx, s.settings)
 }
 
-// checkSettings describes an error in postgresql.conf or the files that it includes. Without one, it records their settings.
-func (s *server) checkSettings(ctx context.Context) (problem string, err error) {
+// checkSettings reports whether postgresql.conf or the files that it includes have an error. Without one, it records their settings.
+func (s *server) checkSettings(ctx context.Context) (hasError bool, err error) {
 	rows, err := query(ctx, s.connection, fileSettingsQuery)
 	if err != nil {
-		return "", err
+		return false, err
 	}
 	text, isLoadable := ownLines(rows)
 	isIncluded := isLoadable && !s.files.isReplaced
-	if isIncluded && s.files.lastValid != nil && text == *s.files.lastValid && s.files.missingLibrary == "" {
-		return "", nil
+	if isIncluded && s.files.lastValid != nil && text == *s.files.lastValid {
+		return false, nil
 	}
+	s.auditor.repeat()
 	if _, err = s.configured(ctx, "wal_level"); errors.Is(err, errInvalidSettings) {
-		return err.Error(), nil
+		return true, nil
 	}
 	if err == nil && isIncluded {
-		s.files.lastValid, s.files.missingLibrary = &text, s.missingLibrary(ctx)
+		s.files.lastValid = &text
 	}
 
-	return "", err
+	return false, err
 }
 
 // ownLines returns the user's settings among the rows of fileSettingsQuery. None is applied if the server would reject the files.
@@ -175,19 +150,6 @@ func ownLines(rows [][]string) (text string, isLoadable bool) {
 	}
 
 	return lines.String(), isLoadable
-}
-
-// checkAccessRules describes an error in pg_hba.conf.
-func (s *server) checkAccessRules(ctx context.Context) string {
-	name := filepath.Base(s.configuredValues["hba_file"])
-	switch rows, err := query(ctx, s.connection, accessErrorQuery); {
-	case err != nil:
-		return fmt.Sprintf("%s: %v", name, err)
-	case len(rows) > 0:
-		return fmt.Sprintf("error in line %s of %s: %s", rows[0][0], name, rows[0][1])
-	default:
-		return ""
-	}
 }
 
 func (s *server) hasLoadedSettings(ctx context.Context) (bool, error) {
@@ -207,17 +169,18 @@ func (s *server) hasLoadedSettings(ctx context.Context) (bool, error) {
 
 func reloadCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "reload", Short: "Check postgresql.conf, and make the server of this node load its files", Args: cobra.NoArgs,
+		Use: "reload", Short: "Check that the server of this node would start with its files, and make it load them", Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			i, err := loadInstallation()
 			if err != nil {
 				return err
 			}
-			if _, err = i.configured(command.Context(), "wal_level"); err != nil {
+			i.environment = takeEnvironment()
+			err = errors.Join(i.rehearse(command.Context(), anyPort), replaceFile(reloadedPath, nil, publicMode, false))
+			if errors.Is(err, errNoStart) {
 				return fmt.Errorf("%w; repair it, and reload again", err)
-			}
-			if missing := i.missingLibrary(command.Context()); missing != "" {
-				return errors.New(missing + ", and reload again")
+			} else if err != nil {
+				i.log.WarnContext(command.Context(), "cannot tell whether the server would start again", "error", err)
 			}
 			pid := i.runningServer()
 			if pid == 0 { // the next server reads the files

@@ -52,7 +52,7 @@ All commands need root. *init* and *join* can be repeated after an interruption.
 	Prints the token. It contains the shared settings and the password of the database role _cssc_.
 
 *reload*
-	Checks postgresql.conf, and makes the server of this node load its files. *systemctl reload* runs it for the two units, and on
+	Checks by a trial start that the server of this node would start with its files, and makes it load them. *systemctl reload* runs it for the two units, and on
 	Debian also for postgresql.service.
 
 *serve*
@@ -154,7 +154,7 @@ hot_standby_feedback = on    # from version 17, with wal_level = logical
 ```
 
 cssc-postgresql sets the following itself, and removes them from postgresql.auto.conf: data_directory, port, hot_standby,
-wal_log_hints, full_page_writes, restart_after_crash, recovery_target_timeline, the recovery targets, synchronous_standby_names,
+wal_log_hints, full_page_writes, fsync, restart_after_crash, recovery_target_timeline, the recovery targets, synchronous_standby_names,
 primary_conninfo, primary_slot_name, and from version 17 synchronized_standby_slots and sync_replication_slots.
 The run that follows *adopt* keeps the recovery target. During a switchover, archive_command is empty.
 
@@ -207,10 +207,17 @@ _DIRECTORY_.archive
 /run/cssc-postgresql/postgresql.conf
 	The generated configuration of the server.
 
+/usr/lib/systemd/system-generators/cssc-postgresql-generator
+	While cssc-postgresql.service is enabled, makes the distribution's unit of this server refuse a start and a stop, and Debian's
+	postgresql.service a stop and a restart. Control other servers of the machine by their own units.
+
 # DIAGNOSTICS
 
 *journalctl -u 'cssc-postgresql\*'* shows the server's log, and each decision of the program with its reason. A node whose server
 cannot run reports that it is unhealthy, which *cssc status* shows.
+
+Every 30 s and after a change, the program starts a second server for a moment, on a free port and without data, to learn whether the first
+would start again. That omits TLS if ssl_passphrase_command is set.
 
 # EXAMPLES
 

@@ -1,0 +1,148 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+const (
+	// auditInterval separates the audits unless a file changes, failedAuditInterval those that have found an obstacle.
+	auditInterval       = 30 * time.Second
+	failedAuditInterval = 3 * time.Second
+	// auditDelay follows a start or a change, which may be the first of several.
+	auditDelay        = 2 * time.Second
+	databasesPerAudit = 10
+
+	// A session in a template would make CREATE DATABASE wait.
+	databasesQuery = `select datname from pg_database where datallowconn and not datistemplate order by 1`
+	unloggedQuery  = `select from pg_class where relpersistence = 'u' and relkind = 'r' limit 1`
+)
+
+// auditor makes the checks that take too long for a sample. Nothing waits for it.
+type auditor struct {
+	*installation
+
+	// changed has room for one signal that the server or its files have changed.
+	changed chan struct{}
+	result  atomic.Pointer[audit]
+
+	// noStart is the last verdict of a rehearsal.
+	noStart   string
+	databases map[string]audit
+	// next is the index of the database with which the next audit begins.
+	next int
+}
+
+// audit is what an audit has found. obstacle prevents a start, or the use of a database.
+type audit struct {
+	obstacle string
+	// unlogged is a database with unlogged tables.
+	unlogged string
+}
+
+func newAuditor(i *installation) *auditor {
+	a := &auditor{installation: i, changed: make(chan struct{}, 1), databases: map[string]audit{}}
+	a.result.Store(&audit{})
+
+	return a
+}
+
+// repeat asks for another audit soon.
+func (a *auditor) repeat() {
+	select {
+	case a.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (a *auditor) run(ctx context.Context) {
+	timer := time.NewTimer(auditInterval)
+	defer timer.Stop()
+	for isSoon := false; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-a.changed:
+			if !isSoon {
+				timer.Reset(auditDelay)
+			}
+			isSoon = true
+		case <-timer.C:
+			found := a.audit(ctx)
+			if last := a.result.Swap(&found); found.obstacle != "" && found.obstacle != last.obstacle {
+				a.log.WarnContext(ctx, "the server keeps running, but needs a repair", "error", found.obstacle)
+			}
+			isSoon = false
+			timer.Reset(map[bool]time.Duration{true: auditInterval, false: failedAuditInterval}[found.obstacle == ""])
+		}
+	}
+}
+
+// audit finds nothing without a server, whose start then reports for itself.
+func (a *auditor) audit(ctx context.Context) audit {
+	if a.runningServer() == 0 {
+		return audit{}
+	}
+	switch err := a.rehearse(ctx, anyPort); {
+	case err == nil:
+		a.noStart = ""
+	case errors.Is(err, errNoStart):
+		a.noStart = err.Error()
+	case ctx.Err() == nil && a.runningServer() != 0:
+		a.log.WarnContext(ctx, "cannot tell whether the server would start again", "error", err)
+
+		return audit{obstacle: cmp.Or(a.noStart, a.result.Load().obstacle), unlogged: a.result.Load().unlogged}
+	}
+	found := audit{obstacle: a.noStart}
+	for _, name := range a.visitDatabases(ctx) {
+		found = audit{cmp.Or(found.obstacle, a.databases[name].obstacle), cmp.Or(found.unlogged, a.databases[name].unlogged)}
+	}
+
+	return found
+}
+
+// visitDatabases audits the next ones, and returns the names of all.
+func (a *auditor) visitDatabases(ctx context.Context) []string {
+	ctx, cancel := context.WithTimeout(ctx, rehearsalTimeout)
+	defer cancel()
+	rows, _ := a.askDatabase(ctx, adminDatabase, databasesQuery) // the samples judge the server
+	names := slices.Concat(rows...)
+	for range min(len(names), databasesPerAudit) {
+		a.next = (a.next + 1) % len(names)
+		name := names[a.next]
+		unlogged, err := a.askDatabase(ctx, name, unloggedQuery)
+		refusal, isRefusal := errors.AsType[*pgconn.PgError](err)
+		switch {
+		case err == nil && len(unlogged) > 0:
+			a.databases[name] = audit{unlogged: name}
+		case err == nil:
+			delete(a.databases, name)
+		case isRefusal && isDefect(refusal.Code):
+			a.databases[name] = audit{obstacle: "the database " + name + " admits no session: " + strings.TrimSpace(refusal.Message+". "+refusal.Detail)}
+		}
+	}
+
+	return names
+}
+
+// isDefect reports whether an error is one of the data or the system, such as a missing locale or library. Others concern only this session.
+func isDefect(state string) bool {
+	return slices.ContainsFunc([]string{"22", "58", "XX"}, func(class string) bool { return strings.HasPrefix(state, class) })
+}
+
+func (i *installation) askDatabase(ctx context.Context, name, statement string) ([][]string, error) {
+	connection, err := i.connectDatabase(ctx, name, false)
+	if err != nil {
+		return nil, err
+	}
+	defer closeConnection(connection)
+
+	return query(ctx, connection, statement)
+}

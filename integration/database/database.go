@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +30,9 @@ const (
 	// installation is not typed: the lab's roots have the package, and apt would only take time.
 	installation = "both# apt-get install -y postgresql\n"
 
+	// HostNames are lines of /etc/hosts.
+	HostNames = "192.0.2.1 n1.example\n192.0.2.2 n2.example\n192.0.2.3 n3.example"
+
 	// Unit runs the server on the master and the vice.
 	Unit = "cssc-postgresql.service"
 	// SpareUnit runs it on the other nodes.
@@ -44,6 +48,8 @@ type Config struct {
 	Port int
 	// Options are those of cssc-postgresql init.
 	Options string
+	// UsesHostNames lists the nodes by those of HostNames.
+	UsesHostNames bool
 	// UsesScript sets it up with pg-cssc, by the page of that example.
 	UsesScript bool
 	// UsesPackages installs the Debian packages instead of the files.
@@ -145,6 +151,17 @@ func (d *Database) typePage(config Config) {
 		d.Servers = d.Nodes()
 		const join = "# cssc-postgresql join --token …\n"
 		replacements = append(replacements, " --witness n3", "", "both# echo", "all# echo", "n2"+join, "n3"+join+"n2"+join)
+	}
+	if config.UsesHostNames {
+		replacements = append(replacements, "n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3", "n1=n1.example n2=n2.example n3=n3.example")
+		for _, node := range d.Nodes() {
+			node.Run(d.t, "sh", "-c", `echo "$0" >>/etc/hosts`, HostNames)
+		}
+	}
+	if lease := os.Getenv("CSSC_LEASE"); lease != "" { // for a busy machine
+		for _, node := range d.Nodes() {
+			node.WriteFile(d.t, "/etc/cssc/conf.d/lease.toml", fmt.Sprintf("[mastership]\nlease = %q\n", lease))
+		}
 	}
 	if config.Options != "" {
 		replacements = append(replacements, "# cssc-postgresql init", "# cssc-postgresql init "+config.Options, "primary, synchronous", "primary, …")

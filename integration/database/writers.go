@@ -56,7 +56,7 @@ func StartWriters(t lab.TB, l *lab.Lab, port int, hosts ...string) *Writers {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	for index := range writerCount {
-		running.Go(func() { w.write(ctx, index) })
+		running.Go(func() { w.write(ctx, index, "") })
 	}
 	t.Cleanup(func() {
 		cancel()
@@ -86,7 +86,19 @@ func (w *Writers) connect(ctx context.Context, host, kind string) (*pgconn.PgCon
 	return pgconn.ConnectConfig(ctx, config)
 }
 
-func (w *Writers) write(ctx context.Context, attempt int) {
+// StartAsynchronous adds a writer whose commits wait for no disk and no standby. Only planned work keeps its rows, so stop it before a fault.
+func (w *Writers) StartAsynchronous() (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { w.write(ctx, 0, "set synchronous_commit = off; ") })
+
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+func (w *Writers) write(ctx context.Context, attempt int, prelude string) {
 	var connection *pgconn.PgConn
 	for ctx.Err() == nil {
 		<-time.After(writeInterval)
@@ -98,7 +110,7 @@ func (w *Writers) write(ctx context.Context, attempt int) {
 		}
 		number := w.next.Add(1)
 		bounded, cancel := context.WithTimeout(ctx, writeTimeout)
-		if _, err := connection.Exec(bounded, fmt.Sprintf("insert into numbers values (%d)", number)).ReadAll(); err == nil {
+		if _, err := connection.Exec(bounded, fmt.Sprintf("%sinsert into numbers values (%d)", prelude, number)).ReadAll(); err == nil {
 			w.lock.Lock()
 			w.numbers, w.times = append(w.numbers, number), append(w.times, time.Now())
 			w.lock.Unlock()

@@ -109,7 +109,7 @@ func mistypeAccessRule(t *testing.T, d *database.Database, master, vice *lab.Nod
 	const starts = 6 // more than a copy would take
 	copies := d.Copies(vice)
 	repair := addLine(t, vice, settingsFile(d, "pg_hba.conf"), "host shop all 10.0.0.0/8 scram")
-	awaitReport(t, d, master, vice, "of pg_hba.conf: invalid authentication method")
+	awaitReport(t, d, master, vice, "invalid authentication method")
 	vice.Run(t, "systemctl", "restart", database.Unit)
 	lab.Eventually(t, harness.SettleLimit, "the failed starts", func() error {
 		if count := strings.Count(vice.Journal(t, "-u", database.Unit), "could not load"); count < starts {

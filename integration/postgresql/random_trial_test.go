@@ -36,9 +36,10 @@ type databaseSequence struct {
 //
 // Goal: no sequence of faults loses an acknowledged row. Writes return without an operator as soon as a member of the set and a
 // quorum run, and all servers get in sync when all faults have ended. No reader gets old data, and a restore from a slow archive has
-// every row.
-// Method: each sequence has four steps, up to 3 s apart, and most faults last until its end. CSSC_TRIALS is the number of
-// sequences, at least five. CSSC_SEED fixes the choices, among them PostgreSQL 15 or 17, and a witness or a third server.
+// every row. Planned work also keeps the rows of a client that commits asynchronously.
+// Method: a third of the sequences are planned work. The others have four steps, up to 3 s apart, and most faults last until the end.
+// CSSC_TRIALS is the number of sequences, at least five. CSSC_SEED fixes the choices,
+// among them PostgreSQL 15 or 17, and a witness or a third server.
 func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 	t.Parallel()
 	seed, count := harness.Seed(t), max(5, harness.Trials())
@@ -55,7 +56,11 @@ func TestTrialPostgreSQLRandomFaults(t *testing.T) {
 	d.Writers.StartPreparing(t)
 	for number := range count {
 		s := &databaseSequence{t: t, d: d, random: rand.New(rand.NewPCG(seed, uint64(number)))}
-		s.play(master)
+		if s.random.IntN(3) == 0 {
+			s.playPlanned(master)
+		} else {
+			s.play(master)
+		}
 		master, _ = d.Settle(fmt.Sprintf("after sequence %d", number+1))
 		if s.hasLostLog {
 			master.Run(t, "su", "-", "postgres", "-c", backupCommand)

@@ -142,7 +142,7 @@ func reportRisks(t *testing.T, d *database.Database, master, vice *lab.Node) {
 }
 
 func returnWithoutLibrary(t *testing.T, d *database.Database, master, vice *lab.Node) {
-	const missing = "the library absent of shared_preload_libraries is missing"
+	const missing = `could not access file "absent"`
 	copies := d.Copies(master)
 	repair := addLine(t, master, settingsFile(d, "postgresql.conf"), "shared_preload_libraries = 'auto_explain, absent'")
 	requireRefusal(t, master, "cssc-postgresql reload", missing)

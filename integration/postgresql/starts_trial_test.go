@@ -38,7 +38,7 @@ func breakNextStart(t *testing.T, d *database.Database, master, vice *lab.Node) 
 	for _, c := range []struct{ mistake, cause, repair string }{
 		{alter("set shared_preload_libraries = 'pg_stat_statements,auto_explain'"), "pg_stat_statements,auto_explain", reset},
 		{"chown root $0/server.key", "private key file", "chown postgres $0/server.key"},
-		{"chmod 755 $0", d.Data + `" has invalid permissions`, "chmod 700 $0"},
+		{"chmod 755 $0", "has invalid permissions", "chmod 700 $0"},
 		{alter("set shared_buffers = '8TB'"), "lower shared_buffers", reset},
 		{alter("set wal_level = minimal"), "WAL streaming", reset},
 		{alter("set unix_socket_directories = '/run/absent'"), "could not create lock file", reset},

@@ -16,7 +16,7 @@ func AdapterAdvice(unit string) string {
 	restart := "to restart it, run on its node: systemctl restart " + shell.Quote(unit)
 	switch {
 	case isPostgreSQL(unit):
-		return restart + "; to stop it without a failover: cssc pause && systemctl stop " + unit
+		return restart + "; to stop it without a failover: cssc pause && systemctl stop " + shell.Quote(unit)
 	case strings.HasPrefix(unit, names.DRBDUnitPrefix):
 		return restart + "; to stop the use of the disk, stop its services and then its mount: cssc service stop UNIT"
 	default:

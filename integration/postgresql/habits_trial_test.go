@@ -120,7 +120,7 @@ func TestTrialPostgreSQLHostNames(t *testing.T) {
 				node.WriteFile(t, "/etc/systemd/system/silent.socket", "[Socket]\nListenDatagram=127.0.0.1:53\n")
 				node.WriteFile(t, "/etc/systemd/system/silent.service", "[Service]\nExecStart=sleep infinity\n")
 				node.Run(t, "sh", "-ec", "systemctl start silent.socket; rm -f /etc/resolv.conf; echo nameserver 127.0.0.1 >/etc/resolv.conf; "+
-					"sed -i /example/d /etc/hosts; ! grep example "+settingsFile(d, "pg_hba.conf"))
+					"sed -i /example/d /etc/hosts; ! grep -F .example "+settingsFile(d, "pg_hba.conf"))
 			}
 			harness.AwaitSuccess(t, master, "cssc switchover --yes")
 			d.AwaitWrites("without a name server") // a client waits 2 s for a connection

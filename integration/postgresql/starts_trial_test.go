@@ -31,7 +31,7 @@ func awaitAttention(t *testing.T, node *lab.Node, text string) {
 func breakNextStart(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	const startTime = "select pg_postmaster_start_time()"
 	started := d.Query(master, startTime)
-	alter := func(change string) string { return `su - postgres -c "psql -c \"alter system ` + change + `\""; ` }
+	alter := func(change string) string { return `su - postgres -c "psql -h /run/postgresql -c \"alter system ` + change + `\""; ` }
 	reset := alter("reset all")
 	master.Run(t, "sh", "-ec", `install -o postgres -m 600 /etc/ssl/private/ssl-cert-snakeoil.key $0/server.key
 		pg_conftool $1 main set ssl_key_file server.key; cssc-postgresql reload`, d.Data, d.Version)
@@ -39,7 +39,7 @@ func breakNextStart(t *testing.T, d *database.Database, master, vice *lab.Node) 
 		{alter("set shared_preload_libraries = 'pg_stat_statements,auto_explain'"), "pg_stat_statements,auto_explain", reset},
 		{"chown root $0/server.key", "private key file", "chown postgres $0/server.key"},
 		{"chmod 755 $0", "has invalid permissions", "chmod 700 $0"},
-		{alter("set shared_buffers = '8TB'"), "lower shared_buffers", reset},
+		{alter("set shared_buffers = '7TB'"), "lower shared_buffers", reset},
 		{alter("set wal_level = minimal"), "WAL streaming", reset},
 		{alter("set unix_socket_directories = '/run/absent'"), "could not create lock file", reset},
 		{alter("set listen_addresses = '192.0.2.77'"), "could not bind", reset},

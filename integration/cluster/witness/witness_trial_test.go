@@ -265,6 +265,7 @@ func TestTrialNATForgetsTheConnection(t *testing.T) {
 			t.Fatalf("nft: %v: %s", err, output)
 		}
 		harness.AwaitSuccess(t, roles.Master, `port=$(`+localPort+`); test -n "$port" && test "$port" != `+port)
+		harness.AwaitSuccess(t, roles.Master, `ss -Htin state established dport = :7948 | grep -E 'data_segs_in:[0-9]{2}'`) // some renewals
 	}
 	if after := p.WaitRoles(roles.Master); after.Term != roles.Term {
 		t.Errorf("%s is master in term %d, want still %d", after.Master.Name, after.Term, roles.Term)

@@ -162,6 +162,25 @@ func TestLibcsscReportsCancellation(t *testing.T) {
 	p.ReadLine("canceled init -1")
 }
 
+// The node loses its role during the first of two callbacks that have arrived together.
+func TestLibcsscStartsNoCallbackOfASequenceThatWasCanceledMeanwhile(t *testing.T) {
+	bus, server := start(t)
+	p := bus.startProgram(t)
+	p.Exchange("notify", "notify OK")
+	p.Exchange("register slow promote 1 block", "register OK")
+	p.Exchange("register other promote 1 hold", "register OK")
+	p.Exchange("poll off", "poll OK")
+	server.agent.invoke("slow")
+	server.agent.invoke("other")
+	p.Exchange("info", "info OK .*") // the reply arrives after the signals
+	p.Exchange("dispatch", "callback .*")
+	client := server.agent.now().Registrations[0].Client
+	server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{client}, Sequence: levels.Promote, LastLevel: 1})
+	p.Exchange("", "info OK .*")
+	p.ReadLine("canceled promote 1")
+	p.ReadLine("dispatch OK")
+}
+
 // TestLibcsscUnregisters checks that a removed registration is not invoked, and that an open
 // invocation of it is answered.
 func TestLibcsscUnregisters(t *testing.T) {

@@ -114,6 +114,9 @@ unsigned int deliveries_run(struct cssc *c)
     while (c->generation == generation && (d = delivery_pop(c)) != NULL) {
         switch (d->kind) {
         case DELIVER_CALLBACK:
+            if (called > 0) { /* the sequence may have been canceled while the last function ran */
+                (void)events_read(c);
+            }
             did = call_back(c, d->handle);
             break;
         case DELIVER_CANCELED:

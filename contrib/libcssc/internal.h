@@ -208,6 +208,7 @@ struct outcome outcome_from(int r, const sd_bus_error *error);
 int loop_open(struct cssc *c);
 void loop_close(struct cssc *c);
 void loop_wake(struct cssc *c);
+int events_read(struct cssc *c);
 void loop_update(struct cssc *c);
 void retry_later(struct cssc *c);
 

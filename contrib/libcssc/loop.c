@@ -94,7 +94,7 @@ void loop_update(struct cssc *c)
 }
 
 /* Handles the events that have arrived, at most EVENTS_MAX, without waiting. Returns their number. */
-static int events_read(struct cssc *c)
+int events_read(struct cssc *c)
 {
     int count;
     int r;

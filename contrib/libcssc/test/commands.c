@@ -12,14 +12,14 @@
 
 #include "driver.h"
 
-static enum manner manners[] = {HOLD, ANSWER, REFUSE, THREAD};
+static enum manner manners[] = {HOLD, ANSWER, REFUSE, THREAD, BLOCK};
 
 static enum manner *manner_of(const char *word)
 {
-    static const char *const words[] = {"hold", "answer", "refuse", "thread"};
+    static const char *const words[] = {"hold", "answer", "refuse", "thread", "block"};
     size_t index;
 
-    for (index = 0; index < 4; index++) {
+    for (index = 0; index < sizeof words / sizeof *words; index++) {
         if (strcmp(words[index], word) == 0) {
             return &manners[index];
         }

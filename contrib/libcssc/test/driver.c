@@ -97,6 +97,10 @@ void on_callback(const cssc_callparam_t *args, cssc_call_tag_t tag)
     case REFUSE:
         say_result("answered", cssc_done(tag, CSSC_STATUS_ERROR));
         break;
+    case BLOCK: /* until an empty line arrives */
+        (void)!read(STDIN_FILENO, &(char){0}, 1);
+        say_info();
+        break;
     case THREAD:
         if (pthread_create(&thread, NULL, answer_later, tag) == 0) {
             (void)pthread_detach(thread);

@@ -7,7 +7,7 @@
 #include "cssc.h"
 
 /* What a callback does. */
-enum manner { HOLD, ANSWER, REFUSE, THREAD };
+enum manner { HOLD, ANSWER, REFUSE, THREAD, BLOCK };
 
 /* driver.c */
 void say(const char *format, ...) __attribute__((format(printf, 1, 2)));

@@ -75,6 +75,10 @@ class Deliveries:
         try:
             while True:
                 with self._changed:
+                    may_be_void = bool(self._queue) and not self._queue[0][0]
+                if may_be_void:  # the sequence may have been canceled while the loop was busy
+                    _loop.catch_up()
+                with self._changed:
                     call = self._take()
                 if call is None:
                     return

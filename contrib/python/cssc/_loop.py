@@ -18,6 +18,9 @@ from ._errors import Timeout
 
 T = TypeVar("T")
 
+# Each round of the main context handles one message of the bus.
+MAX_CATCH_UP = 256
+
 
 def post(call: Callable[[], Any]) -> None:
     """Call a function in the thread of the main context, soon."""
@@ -27,6 +30,14 @@ def post(call: Callable[[], Any]) -> None:
         return False
 
     GLib.idle_add(once, priority=GLib.PRIORITY_DEFAULT)
+
+
+def catch_up() -> None:
+    """Handle what has arrived, without waiting. A source that is always ready ends this after MAX_CATCH_UP rounds."""
+    context = GLib.MainContext.default()
+    for _ in range(MAX_CATCH_UP):
+        if not context.iteration(False):
+            return
 
 
 def wait(future: "Future[T]", seconds: float, what: str) -> T:

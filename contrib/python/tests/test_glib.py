@@ -18,6 +18,12 @@ import cssc
 from agent import SECONDS, Case, agent
 from cssc import Sequence
 
+ASK = """
+import cssc
+with cssc.Client() as client:
+    client.status()
+"""
+
 PROGRAM = """
 import cssc, signal
 signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
@@ -100,6 +106,23 @@ class Loop(Case):
         self.run_until(lambda: "second" in order, "both called")
         self.assertEqual(order, ["begin first", "n1", "end first", "second"])
         self.answer(), self.answer()
+
+    def test_no_callback_starts_after_its_sequence_was_canceled(self) -> None:
+        order: list[str] = []
+
+        def first(_: cssc.Invocation) -> object:
+            agent("invoke", "second")
+            self.client.status()  # the reply arrives after the signal, so the call is queued now
+            agent("cancel", "promote")
+            subprocess.run([sys.executable, "-c", ASK], check=True)  # returns after the bus has passed the cancellation on
+            return cssc.LATER
+
+        self.client.on_canceled(lambda *_: order.append("canceled"))
+        self.client.register("first", "promote", 0, first)
+        self.client.register("second", "promote", 0, lambda _: order.append("second"))
+        agent("invoke", "first")
+        self.run_until(lambda: "canceled" in order, "canceled")
+        self.assertEqual(order, ["canceled"])
 
     def test_answers_later_and_over_a_restart(self) -> None:
         calls: list[cssc.Invocation] = []

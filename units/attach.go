@@ -128,6 +128,8 @@ func obstacleOf(st *state) string {
 		return "it is part of cssc itself"
 	case isSystemSlice(st.id):
 		return "it contains other units of the system; use a slice of your own, see cssc-units(7)"
+	case st.loadState == "not-found" && unitType(st.id) == "mount":
+		return "there is no such unit; for a replicated disk, run cssc-drbd join on that node; otherwise install it"
 	case st.loadState == "not-found":
 		return "there is no such unit; install it, or find its name: systemctl list-unit-files"
 	case st.loadState == "masked":

@@ -59,7 +59,7 @@ func (s *session) adopt(ctx context.Context, c *config, mayOverwrite bool) error
 
 func (s *session) takeOver(ctx context.Context, c *config, mayOverwrite bool) error {
 	r, err := loadResource(ctx, c.Name)
-	if err != nil {
+	if err = cmp.Or(err, c.checkApart(otherDisks(c.Name))); err != nil {
 		return err
 	}
 	if found := unsafeSetting(safeSettings(c.Name)[:2], r.options); found != "" {

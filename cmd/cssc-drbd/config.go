@@ -128,13 +128,18 @@ const writtenBy = "# Written by cssc-drbd(8)."
 
 // save writes the configuration last, because it says that the node is set up.
 func (c *config) save(minor int) error {
-	text, err := toml.Marshal(c)
+	dropIn := fmt.Sprintf("%s\n[[component]]\nname = %q\nrequired = [\"init:0\", \"promote:0\"]\n", writtenBy, c.Name.component())
+	err := errors.Join(os.MkdirAll(c.Mount, directoryMode),
+		writeFile(c.mountUnitPath(), c.mountUnitText(minor), publicMode), writeFile(c.Name.dropInPath(), dropIn, publicMode))
 	if err != nil {
 		return err
 	}
-	dropIn := fmt.Sprintf("%s\n[[component]]\nname = %q\nrequired = [\"init:0\", \"promote:0\"]\n", writtenBy, c.Name.component())
-	err = errors.Join(os.MkdirAll(c.Mount, directoryMode),
-		writeFile(c.mountUnitPath(), c.mountUnitText(minor), publicMode), writeFile(c.Name.dropInPath(), dropIn, publicMode))
+
+	return c.saveOwn()
+}
+
+func (c *config) saveOwn() error {
+	text, err := toml.Marshal(c)
 	if err != nil {
 		return err
 	}

@@ -45,10 +45,15 @@ type state struct {
 	isTarget  bool
 	percent   string
 	outOfSync int64
-	// isBusy means that the disk has requests, and counters has the amounts that it has written and read.
-	isBusy   bool
-	counters string
+	// isBusy means that the disk has requests, and counters has the amounts that it has written and read. sent is that of the link.
+	isBusy         bool
+	counters, sent string
+	// isDetaching means that the disk counts as Diskless, but that the kernel has not let go of it.
+	isDetaching bool
 }
+
+// progress changes while the device is written to, also if only the peer has a disk.
+func (s state) progress() string { return s.sent + s.counters }
 
 func readState(minor int) (state, error) {
 	text, err := os.ReadFile(statePath)
@@ -61,7 +66,7 @@ func readState(minor int) (state, error) {
 
 var (
 	entryPattern   = regexp.MustCompile(`(?m)^ *(\d+): cs:(\w+)(.*(?:\n(?: {4}|\t).*)*)`)
-	detailsPattern = regexp.MustCompile(`^ ro:(\w+)/(\w+) ds:(\w+)/(\w+) . ([rs]).*\n.* (dw:.*) lo:(\d+) .* oos:(\d+)(?:\n.*sync'ed: *(\d+))?`)
+	detailsPattern = regexp.MustCompile(`^ ro:(\w+)/(\w+) ds:(\w+)/(\w+) . ([rs]).*\n *ns:(\d+) .* (dw:.*) lo:(\d+) .* oos:(\d+)(?:\n.*sync'ed: *(\d+))?`)
 )
 
 func parseState(text string, minor int) (s state, err error) {
@@ -85,9 +90,10 @@ func parseState(text string, minor int) (s state, err error) {
 	default:
 		s.Link, s.PeerDisk = mirror.LinkUp, disks[details[4]]
 	}
-	s.isTarget, s.percent = s.Link == mirror.LinkUp && s.Disk < mirror.UpToDate && s.PeerDisk == mirror.UpToDate, details[9]
-	s.counters, s.isBusy = details[6], details[7] != "0" && s.Disk != mirror.Diskless
-	kibibytes, err := strconv.ParseInt(details[8], 10, 64)
+	s.isTarget, s.percent = s.Link == mirror.LinkUp && s.Disk < mirror.UpToDate && s.PeerDisk == mirror.UpToDate, details[10]
+	s.isDetaching = details[3] == "Failed"
+	s.sent, s.counters, s.isBusy = details[6], details[7], details[8] != "0" && s.Disk != mirror.Diskless
+	kibibytes, err := strconv.ParseInt(details[9], 10, 64)
 	s.outOfSync = kibibytes << 10
 
 	return s, err
@@ -110,8 +116,8 @@ func watchKernel(ctx context.Context, changed func()) {
 	}
 }
 
-// perform performs the actions that do not concern the agent. Those of a failover use drbdsetup, which reads no configuration.
-func (r *resource) perform(ctx context.Context, action mirror.Action, mount string) error {
+// perform performs the actions that concern neither the agent nor the file system. Those of a failover use drbdsetup, which reads no configuration.
+func (r *resource) perform(ctx context.Context, action mirror.Action) error {
 	name, minor := r.name.String(), strconv.Itoa(r.minor)
 	switch action { //nolint:exhaustive // see above
 	case mirror.Mark:
@@ -134,12 +140,8 @@ func (r *resource) perform(ctx context.Context, action mirror.Action, mount stri
 		return r.withPermit(ctx, drbdsetup("primary", minor))
 	case mirror.PromoteOutdated:
 		return r.withPermit(ctx, drbdsetup("primary", minor, "--force"))
-	case mirror.Demote:
-		return r.demote(ctx)
 	case mirror.Resume:
 		return execute(ctx, drbdsetup("resume-io", minor))
-	case mirror.Abandon:
-		return r.abandon(ctx, mount)
 	default:
 		return fmt.Errorf("%v is no action of the kernel", action)
 	}

@@ -52,8 +52,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		},
 	}
 	root.SetVersionTemplate("cssc-drbd {{.Version}}\n")
-	root.AddCommand(setupCommand(), joinCommand(), adoptCommand(), tokenCommand(), replaceCommand(), growCommand(), removeCommand(),
-		serveCommand())
+	root.AddCommand(setupCommand(), joinCommand(), adoptCommand(), tokenCommand(), replaceCommand(), growCommand(), relinkCommand(),
+		salvageCommand(), removeCommand(), serveCommand())
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)

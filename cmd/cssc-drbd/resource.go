@@ -120,6 +120,34 @@ func parseResource(name diskName, text, commands string) (*resource, error) {
 	return r, err
 }
 
+var runningPattern = regexp.MustCompile(
+	`(?s)_remote_host {\s*address\s+ipv[46] (\S+);|_this_host {\s*(?:address\s+ipv[46] (\S+);)?.*?device\s+minor (\d+);(?:\s*disk\s+"([^"]*)";)?`)
+
+// runningResource returns what the kernel knows of the resource, which lacks the options and the text. It returns nil if that is down.
+func runningResource(ctx context.Context, name diskName) *resource {
+	shown, _ := output(ctx, drbdsetup("show", name.String())...) // it fails while the resource is down
+
+	return parseRunning(name, shown)
+}
+
+func parseRunning(name diskName, shown string) *resource {
+	r := &resource{name: name, minor: -1}
+	for _, match := range runningPattern.FindAllStringSubmatch(shown, -1) { // a device without a link has no addresses
+		if match[1] != "" {
+			r.remote, _ = netip.ParseAddrPort(match[1])
+		} else {
+			r.local, _ = netip.ParseAddrPort(match[2])
+			r.minor, _ = strconv.Atoi(match[3])
+			r.device = match[4]
+		}
+	}
+	if r.minor < 0 {
+		return nil
+	}
+
+	return r
+}
+
 var originPattern = regexp.MustCompile(`(?m)^# defined at (.*):\d+$`)
 
 // path returns the file that defines the resource.

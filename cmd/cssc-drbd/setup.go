@@ -37,16 +37,20 @@ type newDisk struct {
 	config
 	storage
 
-	mayFormat            bool
+	ends      ends
+	mayFormat bool
+}
+
+// ends has the arguments for the link.
+type ends struct {
 	address, peerAddress string
 	port                 uint16
 }
 
-func (d *newDisk) addOwnFlags(flags *pflag.FlagSet) {
-	flags.BoolVar(&d.mayFormat, "format", false, "make a new ext4 file system")
-	flags.StringVar(&d.address, "address", "", "the `IP` address of this node for replication (default: that in the cluster)")
-	flags.StringVar(&d.peerAddress, "peer-address", "", "the same `IP` of the other node")
-	flags.Uint16Var(&d.port, "port", 0, "the TCP port on both nodes (default: 7788 plus the number of the DRBD device)")
+func (e *ends) addFlags(flags *pflag.FlagSet, defaultPort string) {
+	flags.StringVar(&e.address, "address", "", "the `IP` address of this node for replication (default: that in the cluster)")
+	flags.StringVar(&e.peerAddress, "peer-address", "", "the same `IP` of the other node")
+	flags.Uint16Var(&e.port, "port", 0, "the TCP port on both nodes (default: "+defaultPort+")")
 }
 
 func setupCommand() *cobra.Command {
@@ -64,7 +68,8 @@ func setupCommand() *cobra.Command {
 	}
 	d.config.addFlags(command)
 	d.storage.addFlags(command.Flags())
-	d.addOwnFlags(command.Flags())
+	d.ends.addFlags(command.Flags(), "7788 plus the number of the DRBD device")
+	command.Flags().BoolVar(&d.mayFormat, "format", false, "make a new ext4 file system")
 
 	return command
 }
@@ -118,10 +123,10 @@ func (s *session) create(ctx context.Context, d *newDisk) error {
 	if err := s.checkFirst(ctx, &d.config); err != nil {
 		return err
 	}
-	if entries, _ := os.ReadDir(d.Mount); len(entries) > 0 {
-		return fmt.Errorf("%s is not empty, and the mount would hide its files; unmount it, or move them aside", d.Mount)
-	}
 	if err := d.checkContent(ctx); err != nil {
+		return err
+	}
+	if err := d.makeMountPoint(); err != nil {
 		return err
 	}
 	l, err := s.newLink(ctx, d)
@@ -214,7 +219,13 @@ func (s *session) newLink(ctx context.Context, d *newDisk) (*link, error) {
 	for slices.Contains(strings.Fields(defined), strconv.Itoa(l.Minor)) || mayExist(devicePath(l.Minor)) {
 		l.Minor++
 	}
-	hosts, port := replicated.HostsOf(s.status), cmp.Or(d.port, uint16(firstPort+l.Minor))
+
+	return l, s.resolve(ctx, l, &d.ends, d.Peer, uint16(firstPort+l.Minor))
+}
+
+// resolve sets the two ends of the link.
+func (s *session) resolve(ctx context.Context, l *link, e *ends, peer levels.NodeID, defaultPort uint16) error {
+	hosts, port := replicated.HostsOf(s.status), cmp.Or(e.port, defaultPort)
 	resolve := func(host string) (netip.AddrPort, error) {
 		addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 		if err != nil {
@@ -223,14 +234,14 @@ func (s *session) newLink(ctx context.Context, d *newDisk) (*link, error) {
 
 		return netip.AddrPortFrom(addresses[0].Unmap(), port), nil
 	}
-	if (d.address == "") != (d.peerAddress == "") {
-		return nil, errors.New("give both --address and --peer-address, or neither")
+	if (e.address == "") != (e.peerAddress == "") {
+		return errors.New("give both --address and --peer-address, or neither")
 	}
 	var localErr, remoteErr error
-	l.Local, localErr = resolve(cmp.Or(d.address, hosts[string(s.status.Node)]))
-	l.Remote, remoteErr = resolve(cmp.Or(d.peerAddress, hosts[string(d.Peer)]))
+	l.Local, localErr = resolve(cmp.Or(e.address, hosts[string(s.status.Node)]))
+	l.Remote, remoteErr = resolve(cmp.Or(e.peerAddress, hosts[string(peer)]))
 
-	return l, cmp.Or(localErr, remoteErr)
+	return cmp.Or(localErr, remoteErr)
 }
 
 // define writes DRBD's configuration of a new resource. It replaces only a file that an interrupted command has left.
@@ -296,6 +307,9 @@ func (s *session) join(ctx context.Context, t *token, target *storage) error {
 	}
 	if !isRepeated {
 		if err = cmp.Or(s.checkDispensable(ctx, &t.config), target.checkTarget(ctx, t.Size)); err != nil {
+			return err
+		}
+		if err = t.makeMountPoint(); err != nil {
 			return err
 		}
 		if _, err = define(ctx, t.Name, &t.link, target); err != nil {

@@ -16,6 +16,10 @@ cssc-drbd, cssc-drbd@.service - replicate a file system between two nodes of a c
 
 *cssc-drbd* *grow* _NAME_
 
+*cssc-drbd* *relink* _NAME_ [_OPTIONS_]
+
+*cssc-drbd* *salvage* _NAME_
+
 *cssc-drbd* *token* _NAME_
 
 *cssc-drbd* *remove* _NAME_
@@ -37,10 +41,10 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 *setup*
 	Replicates _DEVICE_ of this node, which must be the master, and mounts it. It keeps an ext4 or XFS file system if DRBD's metadata fit
 	behind it, and otherwise prints the command that shrinks it. The device must be neither mounted nor in /etc/fstab, and _DIRECTORY_
-	must be empty. It prints the token for the other node.
+	must be empty, and neither below nor above that of another disk. It prints the token for the other node.
 
 *join*
-	Keeps the second copy on _DEVICE_, and waits until it is in sync. Without *--token* it reads the token from standard input.
+	Keeps the second copy on _DEVICE_, and waits until it is in sync. The mount point must be empty. Without *--token* it reads the token from standard input.
 
 *adopt*
 	Lets the cluster run an existing resource, without a new copy. Stop the other cluster manager, and leave the resource up. Run it first
@@ -57,6 +61,15 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 	Grows the resource and its mounted ext4 or XFS file system to the smaller of the two devices. Run it on the master. The new space is not
 	copied, so that the standby stays in sync; *drbdadm verify* may report blocks of it that were never used.
 
+*relink*
+	Changes the addresses of the link, or the name of the other node. Run it on both nodes, also after *cssc apply* has changed an
+	address that the link uses. The standby is out of sync in between. A new peer is refused while the old one is in sync.
+
+*salvage*
+	Continues with a copy whose resync has not ended, when the other copy is gone for good. It needs *cssc failover --accept-data-loss* on
+	this node first, and runs *e2fsck -fy* or *xfs_repair -L*. Such a copy mixes old and new blocks, so *any file may be damaged*. Prefer a
+	backup, and save an image of the device first.
+
 *token*
 	Prints the token, which contains the secret of the replication link.
 
@@ -66,8 +79,11 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 	the cluster, delete *fencing* and *fence-peer* from its file, or its writes wait for ever when the link is lost.
 
 *serve*
-	Manages the resource; only the unit calls this. When the unit stops, it takes a secondary down. A primary keeps running, but its
-	writes wait from the next loss of the link until the unit runs again. An upgrade of the package does not restart the unit.
+	Manages the resource; only the unit calls this. When the unit stops, it takes the resource down, except on a master. There the primary
+	keeps running, but its writes wait from the next loss of the link until the unit runs again. An upgrade of the package restarts the unit.
+
+	When a master ends, the program sends SIGTERM to every process that still uses the file system, and SIGKILL after 5 s. It unmounts the file
+	system with its bind mounts and all mounts below, and demotes. A handover waits for that, and fails if the device stays busy for 20 s.
 
 # OPTIONS
 
@@ -75,7 +91,7 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 	For *setup* and *adopt*: where the master mounts the file system, and the options of *mount*(8).
 
 *--peer* _NODE_
-	For *setup* and *adopt*: the node with the other copy. Needed only if more than two nodes are eligible.
+	For *setup*, *adopt* and *relink*: the node with the other copy. Needed only if more than two nodes are eligible.
 
 *--format*
 	For *setup*: make a new ext4 file system.
@@ -88,8 +104,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 	For *setup*, *join* and *replace*: keep DRBD's metadata on another device. It needs 2 MiB, plus 32 MiB for each TiB of data.
 
 *--address* _IP_, *--peer-address* _IP_, *--port* _PORT_
-	For *setup*: the two ends of the replication link. Default: the addresses of the nodes in the cluster, and 7788 plus the number of the
-	DRBD device. The link is authenticated, but not encrypted.
+	For *setup* and *relink*: the two ends of the replication link. Default: the addresses of the nodes in the cluster, and 7788 plus the number of the
+	DRBD device; *relink* keeps the port. The link is authenticated, but not encrypted.
 
 # SETTINGS OF DRBD
 
@@ -110,8 +126,8 @@ settings must stay:
 The file and the kernel are checked every 30 s. A node with another value shows it in *cssc status*, and is refused as the target of a
 switchover. As master it keeps serving, but removes the other node from the in-sync set.
 
-A node cannot take over or reconnect while *drbdadm* rejects a file in /etc/drbd.d, which *cssc status* also shows. So when you change the
-host name, change it after *on* in the file of that node.
+A node cannot take over or reconnect while it lacks the kernel module, or *drbdadm* rejects a file in /etc/drbd.d. *cssc status* shows
+the cause, and the node tries again every 5 s. So when you change the host name, change it after *on* in the file of that node.
 
 # A DISK THAT HAS FAILED
 

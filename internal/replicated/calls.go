@@ -40,14 +40,9 @@ func (a *Agent) Register(ctx context.Context, isSpare bool) error {
 	if err != nil || isSpare {
 		return err
 	}
-	tops := map[levels.Sequence]levels.Level{}
-	for _, sequence := range []levels.Sequence{levels.Init, levels.Promote, levels.Demote} {
-		value, err := a.client.Config(ctx, "levels."+sequence.String())
-		if err != nil {
-			return err
-		}
-		top, _ := value.(int32)
-		tops[sequence] = levels.Level(top)
+	tops, err := a.topLevels(ctx)
+	if err != nil {
+		return err
 	}
 	// The primary stops at the mirror level of its promotion: after its applications, and before its address.
 	stopLevel := levels.Last
@@ -63,9 +58,37 @@ func (a *Agent) Register(ctx context.Context, isSpare bool) error {
 	})
 }
 
-// RegisterPromote is Register for an adapter that needs only CallPromote, at a level of its choice.
-func (a *Agent) RegisterPromote(ctx context.Context, level levels.Level) error {
-	return a.register(ctx, []callback{{CallPromote, levels.Promote, level, promoteTimeout}, {CallPromote, levels.Init, level, promoteTimeout}})
+// RegisterStorage is Register for an adapter below all units. It gets CallPromote before those of level 0 start, and CallDemote before they
+// stop.
+func (a *Agent) RegisterStorage(ctx context.Context) error {
+	// The first registration waits for the agent.
+	if err := a.register(ctx, []callback{{CallPromote, levels.Promote, 0, promoteTimeout}}); err != nil {
+		return err
+	}
+	tops, err := a.topLevels(ctx)
+	if err != nil {
+		return err
+	}
+	stopLevel := levels.Last
+	if top := max(tops[levels.Init], tops[levels.Promote]); tops[levels.Demote] > top {
+		stopLevel = top + 1
+	}
+
+	return a.register(ctx, []callback{{CallDemote, levels.Demote, stopLevel, promoteTimeout}, {CallPromote, levels.Init, 0, promoteTimeout}})
+}
+
+func (a *Agent) topLevels(ctx context.Context) (map[levels.Sequence]levels.Level, error) {
+	tops := map[levels.Sequence]levels.Level{}
+	for _, sequence := range []levels.Sequence{levels.Init, levels.Promote, levels.Demote} {
+		value, err := a.client.Config(ctx, "levels."+sequence.String())
+		if err != nil {
+			return nil, err
+		}
+		top, _ := value.(int32)
+		tops[sequence] = levels.Level(top)
+	}
+
+	return tops, nil
 }
 
 type callback struct {

@@ -3,8 +3,6 @@ package mirror
 import "time"
 
 const (
-	// DemoteWait is the time that a former master gets to unmount and demote, before its link is cut.
-	DemoteWait = 3 * time.Second
 	// PeerWait is the time that a master waits for the other member after a boot, because DRBD may find that copy newer.
 	PeerWait = 15 * time.Second
 	// PromoteLimit is the time after which a promotion that still waits counts as failed.
@@ -73,14 +71,14 @@ func (m *Machine) decide(f *Facts) Action {
 		return Unmark
 	case f.IsUnflushed && f.Disk == UpToDate:
 		return MarkFlushed
-	case f.IsPrimary && (f.Disk != UpToDate && !f.hasCompletePeer() || f.IsFrozen && f.Term == 0):
-		return disconnectedFor(f, Abandon)
+	case f.IsPrimary && (f.Disk != UpToDate && !f.hasCompletePeer() || f.Term == 0 && (f.IsFrozen || m.IsStalled())):
+		return disconnectedFor(f, abandonment(f))
+	case f.IsPrimary && f.MustRelease && !f.IsReleasing:
+		return Release
 	case f.IsPrimary && f.Term != 0:
 		return m.lead(f)
-	case f.IsPrimary && f.IsMounted:
-		return Wait
-	case f.IsPrimary:
-		return Demote
+	case f.IsPrimary, f.IsReleasing:
+		return Idle
 	case f.Disk == Diskless:
 		return disconnectedFor(f, Attach)
 	case m.isPromoting:
@@ -90,6 +88,15 @@ func (m *Machine) decide(f *Facts) Action {
 	default:
 		return Idle
 	}
+}
+
+// abandonment returns Abandon, unless only its release is left.
+func abandonment(f *Facts) Action {
+	if f.IsReleasing && f.Disk == Diskless && !f.IsFrozen {
+		return Idle
+	}
+
+	return Abandon
 }
 
 // disconnectedFor delays an action until no handshake can race with it.
@@ -139,8 +146,8 @@ func (m *Machine) promote(f *Facts) Action {
 		}
 	}
 	switch {
-	case f.IsPeerPrimary && f.IsPeerAlive && m.now < m.promotingSince+DemoteWait:
-		return Wait
+	case f.IsPeerPrimary && f.IsPeerAlive && f.IsHandover:
+		return Wait // it may still write its cache back
 	case f.IsPeerPrimary, f.Link == LinkWaiting:
 		return Disconnect
 	case !f.hasCompletePeer() && !m.isAlone:

@@ -25,8 +25,11 @@ func TestRulesOutsideTheModel(t *testing.T) {
 		later time.Duration
 	}{
 		"after a boot it waits for the other member": {Facts{Kernel: Kernel{Link: LinkWaiting, Disk: Consistent}, View: master}, []Action{Read, Wait, Disconnect}, PeerWait},
-		"a former master has time to demote":         {Facts{Kernel: underPrimary, View: master}, []Action{Wait, Disconnect}, DemoteWait},
-		"a lost master is cut off at once":           {Facts{Kernel: underPrimary, View: lostPeer}, []Action{Disconnect}, 0},
+		"a master that hands over is not cut off":    {Facts{Kernel: underPrimary, View: master, IsHandover: true}, []Action{Wait, Wait}, time.Hour},
+		"a master without its lease is cut off":      {Facts{Kernel: underPrimary, View: master}, []Action{Disconnect}, 0},
+		"a write-back outlasts the link":             {Facts{Kernel: Kernel{Disk: UpToDate, IsPrimary: true, IsFrozen: true}, View: master, MustRelease: true, IsReleasing: true}, []Action{Remove, Resume}, 0},
+		"a former master gives up a disk that hangs": {Facts{Kernel: primary, IsDiskBusy: true, MustRelease: true, IsReleasing: true}, []Action{Disconnect}, 0},
+		"a lost master is cut off at once":           {Facts{Kernel: underPrimary, View: lostPeer, IsHandover: true}, []Action{Disconnect}, 0},
 		"nothing is promoted without a set":          {Facts{Kernel: connected, View: noSet}, []Action{Read, Wait, Wait}, time.Hour},
 		"a peer without the program is not added":    {Facts{Kernel: primary, View: newPeer}, []Action{Idle, Idle}, time.Hour},
 		"a sole member with half a copy connects":    {Facts{Kernel: Kernel{Disk: Inconsistent}, View: alone}, []Action{Read, Connect}, 0},

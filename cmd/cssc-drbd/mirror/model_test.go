@@ -25,6 +25,9 @@ type host struct {
 	isMounted, yields bool
 	// isCached means that the last write is only in the volatile cache of a standby's disk, and lacksOnlyCache that a power cut took it.
 	isCached, lacksOnlyCache bool
+	// dirty counts the steps of a write-back. isReleasing is the routine that makes them, and hasDropped that it has failed some.
+	dirty                   int
+	isReleasing, hasDropped bool
 	// exposed is the generation that a primary without a disk serves.
 	exposed int
 }
@@ -190,9 +193,18 @@ func (p *pair) finishResync() {
 	}
 }
 
-// unmount ends with a write that both disks flush.
-func (p *pair) unmount(h *host) {
-	if p.write(h) {
+// release takes a step of the routine. The unmount ends with a write that both disks flush, or that fails.
+func (p *pair) release(h *host) {
+	switch hasNoData := h.Disk == Diskless && !h.hasCompletePeer() && !h.IsFrozen; {
+	case !h.isMounted:
+		h.isReleasing = false
+		p.setRole(h, false)
+	case hasNoData:
+		h.isMounted, h.hasDropped, h.dirty = false, h.dirty > 0, 0
+	case !p.write(h):
+	case h.dirty > 0:
+		h.dirty--
+	default:
 		h.isMounted, h.peer.isCached = false, false
 	}
 }
@@ -216,6 +228,7 @@ func (p *pair) cutPower(h *host) {
 		h.isComplete, h.isCached, h.lacksOnlyCache = false, false, h.isComplete
 	}
 	h.isOn, h.Kernel, h.isMounted, h.yields = false, Kernel{}, false, false
+	h.dirty = 0
 }
 
 // perform reports whether an action of the kernel has succeeded.
@@ -243,11 +256,8 @@ func (p *pair) perform(h *host, action Action) bool {
 		h.Link, h.yields = LinkOff, false
 	case Promote, PromoteAlone, PromoteOutdated:
 		return p.promote(h, action)
-	case Demote:
-		if h.isMounted {
-			return false
-		}
-		p.setRole(h, false)
+	case Release:
+		h.isReleasing = true
 	case Resume:
 		if h.IsFrozen {
 			p.branch(h)
@@ -255,8 +265,7 @@ func (p *pair) perform(h *host, action Action) bool {
 		h.IsFrozen = false
 	case Abandon:
 		p.setDisk(h, Diskless)
-		p.setRole(h, false)
-		h.IsFrozen, h.isMounted = false, false
+		h.IsFrozen, h.isReleasing = false, true
 	}
 
 	return true

@@ -16,6 +16,8 @@ const (
 	faultySteps = 4000
 	calmSteps   = 60000
 	stepTime    = 10 * time.Millisecond
+	// writeBackTime is the length of each step of a write-back.
+	writeBackTime = 2 * time.Second
 )
 
 // bug changes what passes between the machine and the world.
@@ -31,7 +33,9 @@ type adapter struct {
 
 	view    View
 	hasView bool
-	pending Action
+	// isDemoting is the open call of a planned demote.
+	isDemoting bool
+	pending    Action
 }
 
 type world struct {
@@ -49,7 +53,11 @@ type world struct {
 	isIsolated [2]bool
 	isUnsafe   bool
 	isCalm     bool
-	trace      *strings.Builder
+	// isDemoting is the master's planned demote, and isHandover means that the last master has given up its role.
+	isDemoting, isHandover bool
+	// isPlanned lasts from the handover of a whole pair until the next fault.
+	isPlanned bool
+	trace     *strings.Builder
 }
 
 func newWorld(seed int, planted bug) *world {
@@ -78,15 +86,40 @@ func (w *world) set(i int) Set { return Set{HasSelf: w.isMember[i], HasPeer: w.i
 
 func (w *world) depose(i int) {
 	if w.master == i {
-		w.master, w.isReady = -1, false
+		w.master, w.isReady, w.isDemoting, w.isHandover = -1, false, false, false
+	}
+}
+
+// handOver begins a planned demote, with a cache whose write-back may outlast every time limit.
+func (w *world) handOver() {
+	if !w.isReady || !w.hosts[w.master].isMounted {
+		return
+	}
+	isSound := func(i int) bool { return !w.hosts[i].isBroken && !w.isIsolated[i] && w.adapters[i].pending <= Wait }
+	w.isPlanned = w.isWhole() && !w.isCut && isSound(0) && isSound(1)
+	w.isDemoting, w.isReady = true, false
+	w.hosts[0].hasDropped, w.hosts[1].hasDropped = false, false
+	w.hosts[w.master].dirty = w.random.IntN(int(2 * PromoteLimit / writeBackTime))
+	w.note(w.master, "hands over")
+}
+
+// demote waits for the adapter's answer. Without an adapter that has registered, the role ends before the device is secondary.
+func (w *world) demote(i int) {
+	if a := &w.adapters[i]; a.facts.MustRelease && !a.facts.IsPrimary || w.oneIn(40) {
+		w.depose(i)
+		w.isHandover = true
+		w.note(i, "has given up the role")
 	}
 }
 
 func (w *world) fault(i int) {
 	h := w.hosts[i]
-	kinds := []string{"cable", "flap", "isolation", "lease", "power", "blackout", "kill", "disk", "outdate", "unsafe", "loss"}
+	kinds := []string{"cable", "flap", "isolation", "lease", "power", "blackout", "kill", "disk", "outdate", "unsafe", "loss", "switchover"}
 	kind := kinds[w.random.IntN(len(kinds))]
+	w.isPlanned = false
 	switch kind {
+	case "switchover":
+		w.handOver()
 	case "cable", "flap":
 		w.isCut = kind == "cable"
 		w.unlink()
@@ -100,7 +133,7 @@ func (w *world) fault(i int) {
 	case "power":
 		w.powerOff(i)
 	case "kill":
-		w.adapters[i] = adapter{}
+		w.adapters[i], h.isReleasing = adapter{}, false
 	case "disk":
 		h.isBroken = true
 	case "outdate":
@@ -120,7 +153,7 @@ func (w *world) fault(i int) {
 func (w *world) powerOff(i int) {
 	w.cutPower(w.hosts[i])
 	w.depose(i)
-	w.adapters[i] = adapter{}
+	w.adapters[i], w.hosts[i].isReleasing = adapter{}, false
 }
 
 func (w *world) repair(i int) {
@@ -136,7 +169,7 @@ func (w *world) repair(i int) {
 	}
 }
 
-// runAgent elects, mounts and hands over. It never unmounts in time for safety: the writer is outside the cluster's units.
+// runAgent elects, mounts and hands over. It stops no writer, since that may be outside the cluster's units.
 func (w *world) runAgent(i int) error {
 	h, a := w.hosts[i], &w.adapters[i]
 	canSucceed := w.isMember[1-i] && h.peer.isOn && !w.isIsolated[1-i]
@@ -146,13 +179,13 @@ func (w *world) runAgent(i int) error {
 		w.master = i
 		w.note(i, "elected")
 	case w.master != i:
-		if w.oneIn(10) {
-			w.unmount(h)
-		}
 	case w.isIsolated[i] && w.oneIn(10), canSucceed && (a.CannotPromote() && a.facts.Term == w.term || h.isMarked && w.oneIn(10)):
 		w.depose(i)
+		w.isHandover = !w.isIsolated[i]
 		w.note(i, "deposed")
-	case h.IsPrimary && !h.IsFrozen && a.facts.Term == w.term:
+	case w.isDemoting:
+		w.demote(i)
+	case h.IsPrimary && !h.IsFrozen && !h.isReleasing && a.pending != Release && a.facts.Term == w.term:
 		h.isMounted, w.isReady = true, true
 		if h.Disk != Diskless && !h.isComplete {
 			return fmt.Errorf("n%d serves a copy that lacks a write", i)
@@ -164,7 +197,7 @@ func (w *world) runAgent(i int) error {
 
 func (w *world) refresh(i int) {
 	a := &w.adapters[i]
-	a.hasView, a.view = true, View{Set: a.view.Set}
+	a.hasView, a.view, a.isDemoting = true, View{Set: a.view.Set}, w.master == i && w.isDemoting
 	if w.master == i {
 		a.view.Term = w.term
 	} else if w.isIsolated[i] {
@@ -181,7 +214,11 @@ func (w *world) runAdapter(i int) {
 		return
 	}
 	if a.pending <= Wait {
-		facts := Facts{Kernel: h.Kernel, View: a.view, CalledTerm: a.view.Term, IsMounted: h.isMounted, IsMarked: h.isMarked, IsUnsafe: w.isUnsafe}
+		facts := Facts{Kernel: h.Kernel, View: a.view, CalledTerm: a.view.Term, IsMarked: h.isMarked, IsUnsafe: w.isUnsafe}
+		facts.IsHandover, facts.IsReleasing, facts.MustRelease = w.isHandover, h.isReleasing, a.isDemoting || a.view.Term == 0
+		if a.isDemoting {
+			facts.CalledTerm = 0
+		}
 		if facts.IsUnflushed = h.isUnflushed; w.facts != nil {
 			w.facts(&facts)
 		}
@@ -241,6 +278,11 @@ func (w *world) step(faultOneIn int) error {
 		w.refresh(i)
 	case kind < 11:
 		return w.runAgent(i)
+	case kind < 13 && h.isReleasing && w.oneIn(2):
+		if h.dirty > 0 {
+			w.now += writeBackTime
+		}
+		w.release(h)
 	case kind < 13:
 		if w.write(h) && !h.isComplete && !h.peer.isComplete {
 			return fmt.Errorf("n%d acknowledges a write on a copy that lacks another", i)
@@ -258,6 +300,9 @@ func (w *world) step(faultOneIn int) error {
 
 func (w *world) check() error {
 	for i, h := range w.hosts {
+		if w.isPlanned && h.hasDropped {
+			return fmt.Errorf("n%d has lost its cache in a planned handover", i)
+		}
 		if w.isMember[i] && !h.isComplete && !h.isMarked && !h.isUnflushed && h.state == Consistent {
 			return fmt.Errorf("n%d is a member that lacks a write, and could be promoted", i)
 		}
@@ -278,9 +323,13 @@ func (w *world) isWhole() bool {
 
 func (w *world) play() error {
 	faultOneIn := 20 << w.random.IntN(5)
+	handovers := 2 // when the faults have ended
 	for step := range faultySteps + calmSteps {
 		if w.isCalm = step >= faultySteps; w.isCalm && w.isWhole() {
-			return nil
+			if handovers--; handovers < 0 {
+				return nil
+			}
+			w.handOver()
 		}
 		if err := w.step(faultOneIn); err != nil {
 			return err
@@ -319,6 +368,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		}},
 		"a deposed primary resumes":    replace(Abandon, Resume),
 		"a frozen primary is kept":     replace(Abandon, Idle),
+		"a handover cuts the link":     {facts: func(f *Facts) { f.IsHandover = false }},
+		"nobody releases the device":   replace(Release, Idle),
 		"a split brain stays":          replace(ConnectAndYield, Connect),
 		"an outdated copy is not used": replace(PromoteOutdated, PromoteAlone),
 		"the mark is ignored":          {facts: func(f *Facts) { f.IsMarked = f.Disk == Diskless }},

@@ -66,7 +66,10 @@ type Facts struct {
 
 	// CalledTerm is the term of the agent's last call to promote.
 	CalledTerm uint64
-	IsMounted  bool
+	// IsHandover means that, by this call, the former master has given up the role. Otherwise it has lost its lease.
+	IsHandover bool
+	// MustRelease means that the master's services have ended, and IsReleasing that Release or Abandon is still at work.
+	MustRelease, IsReleasing bool
 	// IsMarked means that the disk has failed since it was last compared with the peer's. It must be read before Kernel.
 	IsMarked bool
 	// IsUnflushed means that the node has lost power as a standby, and with it the last writes in the cache of its disk.
@@ -114,10 +117,11 @@ const (
 	Promote
 	PromoteAlone
 	PromoteOutdated
-	Demote
+	// Release begins to end the users of the file system, to unmount it and to demote. Its write-back needs the other actions.
+	Release
 	// Resume completes the frozen I/O without the peer.
 	Resume
-	// Abandon ends the users of the file system, fails its I/O, unmounts it and demotes. It leaves the node Diskless.
+	// Abandon kills the users of the file system and fails its I/O, which leaves the node Diskless. It then begins a Release.
 	Abandon
 	// Read asks the master for the in-sync set. Add and Remove change the peer's membership, in the term of the facts.
 	Read
@@ -132,7 +136,7 @@ func (a Action) String() string {
 	return [actionCount]string{
 		"idle", "wait", "mark the disk as failed", "clear the mark of the failed disk", "clear the mark of the lost cache", "attach the disk",
 		"connect", "connect as the side that is overwritten", "disconnect", "promote", "promote without the peer", "promote the outdated copy",
-		"demote", "resume I/O without the peer", "fail the I/O and unmount", "read the in-sync set", "add the peer to the in-sync set",
+		"unmount and demote", "resume I/O without the peer", "fail the I/O and unmount", "read the in-sync set", "add the peer to the in-sync set",
 		"remove the peer from the in-sync set",
 	}[a]
 }

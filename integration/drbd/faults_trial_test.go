@@ -48,6 +48,18 @@ type plot struct {
 func plots() []plot {
 	return []plot{
 		{"Switchover", (*story).switchover},
+		{"HinderedSwitchover", func(s *story) { s.slowSwitchover(10, hindrances()...) }},
+		{"LongWriteBack", func(s *story) { s.slowSwitchover(100) }},
+		{"BusyDevice", (*story).busyDevice},
+		{"HiddenHolder", (*story).hiddenHolder},
+		{"Lock", (*story).lock},
+		{"Typo", (*story).typo},
+		{"TakenDown", (*story).takenDown},
+		{"NewLink", (*story).newLink},
+		{"MissingModule", (*story).missingModule},
+		{"RebootWithoutLogind", (*story).rebootWithoutLogind},
+		{"ShutdownOfAll", func(s *story) { s.shutDownAll(s.standby, hindrances()...) }},
+		{"RollingReboot", func(s *story) { s.rollingReboot(hindrances()...) }},
 		{"ReplicationLink", (*story).replicationLink},
 		{"ClusterLink", (*story).clusterLink},
 		{"Isolation", (*story).isolation},
@@ -66,6 +78,7 @@ func plots() []plot {
 		{"BootWithoutDisk", (*story).bootWithoutDisk},
 		{"OnlyTheStandbyReturns", (*story).onlyStandbyReturns},
 		{"BothDisks", (*story).bothDisks},
+		{"HalfCopy", (*story).halfCopy},
 		{"SplitBrain", (*story).splitBrain},
 	}
 }
@@ -156,6 +169,7 @@ func (s *story) isolation() {
 	s.AwaitWrites("after the isolation", s.standby)
 	s.master.Await(s.t, "grep ro:Secondary /proc/drbd && ! grep drbd /proc/mounts")
 	s.requireSilence(s.master, cut)
+	s.master.Run(s.t, "test ! -e "+markPath)
 	s.standby.Run(s.t, "test $(cat "+counter+") -ge "+strings.TrimSpace(s.master.Run(s.t, "cat /run/acknowledged")))
 	s.Heal(s.t)
 }
@@ -330,14 +344,7 @@ func (s *story) onlyStandbyReturns() {
 	s.master.Kill()
 	s.standby.PowerOn(s.t)
 	const command = "rm /var/lib/cssc-drbd/" + drbd.Name + ".unflushed"
-	s.Await("advice in the status", func() error {
-		text, _, err := s.Witness.Exec("cssc", "status")
-		if !strings.Contains(strings.Join(strings.Fields(text), " "), command) {
-			return errors.Join(errors.New(text), err)
-		}
-
-		return nil
-	})
+	s.awaitStatus(command)
 	s.standby.Run(s.t, "grep 'ro:Secondary/Unknown ds:Consistent' /proc/drbd; "+command)
 	s.AwaitWrites("after the operator's command", s.standby)
 	s.master.PowerOn(s.t)

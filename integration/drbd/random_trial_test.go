@@ -20,10 +20,11 @@ import (
 // TestTrialDRBDRandomFaults
 //
 // Goal: no sequence of faults loses an acknowledged file or damages the file system. Writes return during any single fault. When all
-// faults have ended, both disks become equal without an operator.
-// Method: a sequence has three steps, which come at once, seconds apart, or after the cluster has reacted. Most faults last until its
-// end. Each sequence has a seed of its own: CSSC_SEED is the first, and CSSC_TRIALS their number. One in five begins with an
-// operator's work on a disk, and one in five with a resync.
+// faults have ended, both disks become equal without an operator. Planned work loses nothing, not even an unsynced write.
+// Method: half of the sequences are a switchover, an upgrade, a rolling reboot or a shutdown of all nodes, with a dirty cache and mounts
+// that are busy, bound or foreign. Any other has three steps, which come at once, seconds apart, or after the cluster has reacted.
+// Most faults last until its end. One in five begins with an operator's work on a disk, and one in five with a resync. Each sequence has a
+// seed of its own: CSSC_SEED is the first, and CSSC_TRIALS their number.
 func TestTrialDRBDRandomFaults(t *testing.T) {
 	first := harness.Seed(t)
 	c := drbd.New(t, drbd.Config{})
@@ -55,6 +56,38 @@ type sequence struct {
 }
 
 func (s *sequence) play() {
+	if s.random.IntN(2) == 0 {
+		s.playPlanned()
+	} else {
+		s.playFaults()
+	}
+}
+
+// playPlanned has no faults, so nothing may be lost. Each hindrance is there by chance.
+func (s *sequence) playPlanned() {
+	work := &story{s.Cluster, s.t, s.master, s.Other(s.master)}
+	drawn := slices.DeleteFunc(hindrances(), func(hindrance) bool { return s.random.IntN(2) == 0 })
+	seconds := 1 + s.random.IntN(12)
+	switch server := []*drbd.Server{work.master, work.standby}[s.random.IntN(2)]; s.random.IntN(6) {
+	case 0, 1:
+		work.shutDownAll(server, drawn...)
+	case 2:
+		work.rollingReboot(drawn...)
+	case 3:
+		work.upgrade(server, "cssc-drbd")
+		work.upgrade(s.Other(server), "cssc-drbd")
+		if master := s.Settle("after the upgrades"); master != s.master {
+			s.t.Fatalf("the upgrades have moved the role to %s", master.Name)
+		}
+
+		fallthrough
+	default:
+		s.Logf("switchover with a write-back of %d s", seconds)
+		work.slowSwitchover(seconds, drawn...)
+	}
+}
+
+func (s *sequence) playFaults() {
 	isSound := true
 	switch s.random.IntN(10) {
 	case 0:

@@ -71,6 +71,15 @@ func (d *DataDisk) Hang() (release func()) {
 	return sync.OnceFunc(d.file.gate.Unlock)
 }
 
+// Throttle limits the writes of a running machine, until it loses power. 0 ends the limit.
+func (d *DataDisk) Throttle(t TB, bytesPerSecond int) {
+	t.Helper()
+	limits := map[string]any{"device": "data", "bps": 0, "bps_rd": 0, "bps_wr": bytesPerSecond, "iops": 0, "iops_rd": 0, "iops_wr": 0}
+	if err := d.vm.controlWith("block_set_io_throttle", limits); err != nil {
+		t.Fatalf("throttle the data disk of node %s: %v", d.vm.node.Name, err)
+	}
+}
+
 // Replace puts a sound disk of zeros in its place.
 func (d *DataDisk) Replace() {
 	d.file.update(func() {

@@ -18,6 +18,7 @@ const (
 	FaultUnit      FaultKind = "unit"      // a unit has failed
 	FaultComponent FaultKind = "component" // a component has reported that it is unhealthy
 	FaultPromote   FaultKind = "promote"   // promote has failed recently
+	FaultInit      FaultKind = "init"      // init was aborted
 	FaultStopped   FaultKind = "stopped"   // an operator has stopped a unit of all nodes; the recovery leaves it alone
 	FaultMissing   FaultKind = "missing"   // the unit of a configured service is not installed, masked or not valid
 )
@@ -44,6 +45,8 @@ func (f Fault) String() string {
 		text = f.Name + " cannot be started"
 	case FaultComponent:
 		text = "component " + f.Name + " is unhealthy"
+	case FaultInit:
+		text = "init has failed"
 	case FaultStopped:
 		return f.Name + " is stopped"
 	case FaultPromote:

@@ -39,6 +39,8 @@ type localFault struct {
 	handicap Handicap
 	// check is zero unless the fault is one of a check.
 	check CheckView
+	// isBlocking marks one of blockingFaults. awaitsOperator means that its policy wants no automatic retry.
+	isBlocking, awaitsOperator bool
 }
 
 // isCertainOutage reports whether no operator can know better than the fault, as one can with a wrong check.
@@ -95,6 +97,9 @@ func (m *Machine) localFaults() []localFault {
 			}
 			add(fault)
 		}
+	}
+	for _, fault := range m.blockingFaults() {
+		add(fault)
 	}
 	for _, check := range m.state.Checks {
 		if check.State != CheckFailing {

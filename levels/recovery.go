@@ -92,6 +92,8 @@ type RecoveryState struct {
 	// FaultSince is when each fault began, and MasterSince when this node became a ready master.
 	FaultSince  map[string]Instant `json:"fault_since,omitempty"`
 	MasterSince Instant            `json:"master_since,omitempty"`
+	// AbsentSince is since when each required component has not been registered, see isAbsent.
+	AbsentSince map[string]Instant `json:"absent_since,omitempty"`
 	// ElectedAt is when its promote began.
 	ElectedAt Instant `json:"elected_at,omitempty"`
 	// FormerMaster is the last master other than this node.
@@ -121,7 +123,7 @@ func (r *RecoveryState) clone() *RecoveryState {
 	if r = clone(r); r != nil {
 		r.Peers, r.FaultSince, r.Moves = slices.Clone(r.Peers), maps.Clone(r.FaultSince), slices.Clone(r.Moves)
 		r.Restarts, r.HungUnits = slices.Clone(r.Restarts), slices.Clone(r.HungUnits)
-		r.Interruption.Units = slices.Clone(r.Interruption.Units)
+		r.Interruption.Units, r.AbsentSince = slices.Clone(r.Interruption.Units), maps.Clone(r.AbsentSince)
 	}
 
 	return r
@@ -203,6 +205,8 @@ func (m *Machine) handleFailedMembers() bool {
 	switch step := m.planRecovery(); {
 	case step.move.to != "" && m.state.Run != nil:
 		m.abandonRun(cmp.Or(m.state.Run.Reason, step.move.cause.String()))
+	case step.move.to != "" && m.state.State == StateInitializing:
+		m.abandonRun(step.move.cause.Text)
 	case step.move.to != "":
 		m.requestMove(step.move)
 	case len(step.restarts) > 0:
@@ -217,6 +221,8 @@ func (m *Machine) handleFailedMembers() bool {
 // failureAction returns what may be done about a fault. The setting does not concern checks of the node.
 func (m *Machine) failureAction(fault *localFault) FailureAction {
 	switch {
+	case fault.isBlocking:
+		return FailureSwitchover
 	case fault.Kind == FaultStopped, fault.Kind == FaultMissing && !runsOnMaster(fault.target):
 		return FailureReport
 	case fault.isOfMaster() && (fault.check.isWeak() || fault.check.Failure == CheckBackendFailed) && !m.wantedBy(RoleVice, fault.unit):
@@ -303,6 +309,7 @@ func (m *Machine) recoveryWake() Instant {
 	if recovery == nil {
 		return at
 	}
+	at = at.Earlier(m.absenceWake())
 	for _, restart := range recovery.Restarts {
 		if restart.IsShaky {
 			at = at.Earlier(restart.At.Add(shakyTime))

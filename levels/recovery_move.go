@@ -37,6 +37,8 @@ type Peer struct {
 	IsPreferred bool `json:"preferred,omitempty"`
 	// IsLastResort means that its only obstacle is a configuration that differs.
 	IsLastResort bool `json:"last_resort,omitempty"`
+	// IsInitializing means that its only obstacle is an init that has not ended.
+	IsInitializing bool `json:"initializing,omitempty"`
 	// Faults need no Text.
 	Faults   []Fault  `json:"faults,omitempty"`
 	Standing Standing `json:"standing,omitzero"`
@@ -196,7 +198,8 @@ func (m *Machine) compareMoves(a, b plannedMove) int {
 func (m *Machine) moveTo(peer *PeerState, faults []localFault) (best plannedMove) {
 	own := handicapOf(faults)
 	causes, known := m.compareFaults(peer, faults)
-	if known >= own || !peer.CanTakeOver && !peer.IsLastResort {
+	waitsForThisNode := peer.IsInitializing && m.state.State == StateInitializing
+	if known >= own || !peer.CanTakeOver && !peer.IsLastResort && !waitsForThisNode {
 		return best
 	}
 	remembered := known.plus(peer.Standing.Lacked)
@@ -255,6 +258,9 @@ func (m *Machine) outlastsDoubts(peer *PeerState, fault *localFault) bool {
 // retryTime returns when a node that has failed as master gets another try. It may have been repaired, but only a try shows that.
 func (m *Machine) retryTime(fault *localFault) (at Instant, isWorthTrying bool) {
 	recovery := m.state.Recovery
+	if fault.awaitsOperator {
+		return 0, false
+	}
 	if recovery.HasWorked && fault.isOfMaster() {
 		return 0, m.needsMove(fault)
 	}
@@ -314,6 +320,9 @@ func (m *Machine) moveTime(peer *PeerState, fault *localFault) Instant {
 	}
 	if m.isAccepted(fault) {
 		at = max(at, m.state.Recovery.MasterSince.Add(forcedTime))
+	}
+	if fault.isBlocking {
+		at = max(at, since.Add(blockedDelay))
 	}
 	if m.state.Run != nil { // it gives the role back without asking the peer
 		at = max(at, m.state.Run.Started.Add(riseTime))

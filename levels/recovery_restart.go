@@ -68,7 +68,7 @@ func (m *Machine) isRestarting(unit string) bool {
 // start and on this node alone.
 func (m *Machine) isRestartable(fault *localFault) bool {
 	action, check := m.failureAction(fault), &fault.check
-	if fault.unit == "" || !m.activeTargets[fault.target] || fault.Kind == FaultMissing || action == FailureReport ||
+	if fault.unit == "" || fault.isBlocking || !m.activeTargets[fault.target] || fault.Kind == FaultMissing || action == FailureReport ||
 		m.recoversRolesOnly(fault) && action != FailureRestart && !m.isUnstarted(fault.unit) {
 		return false
 	}

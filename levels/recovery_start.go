@@ -233,31 +233,3 @@ func (m *Machine) handleStall() bool {
 
 	return m.handleFailedMembers()
 }
-
-// planRetreat ends a slow promote of a master that clients do not reach, if they reach another node.
-func (m *Machine) planRetreat() (step recoveryStep) {
-	run := m.state.Run
-	if run == nil || run.Sequence != Promote || run.Phase == PhaseCancelling || run.Phase == PhaseHeld ||
-		!slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckFailing && c.isOfReach() }) {
-		return step
-	}
-	switch next := m.planMove(slices.DeleteFunc(m.localFaults(), func(f localFault) bool { return !f.handicap.IsUnreachable() })); {
-	case next.cause == nil:
-	case next.at <= m.now:
-		step.move = next
-	default:
-		step.wake = next.at
-	}
-
-	return step
-}
-
-// abandonRun gives the master role back, as after a failed promote.
-func (m *Machine) abandonRun(reason string) {
-	run := m.state.Run
-	if m.noteGivingUp(); run.Sequence == Init {
-		m.state.MustReleaseRole = true
-		m.recordPromoteFailure(RoleMaster, reason)
-	}
-	m.cancel(outcomeFailed, reason)
-}

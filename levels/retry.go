@@ -51,6 +51,11 @@ func (m *Machine) retryIfDue() bool {
 		return false
 	}
 	run.Retries++
+	for i := range run.Participants {
+		if p := &run.Participants[i]; p.awaitsRetry() {
+			p.RetryCause = p.Reason
+		}
+	}
 	m.repeatFailed(ParticipantState.awaitsRetry)
 	m.updateWake()
 

@@ -32,6 +32,9 @@ func (m *Machine) advanceOnce() bool {
 	if m.updateSuccessorWait() {
 		return true
 	}
+	if m.state.Recovery != nil {
+		m.trackBlockers()
+	}
 	run := m.state.Run
 	switch {
 	case run == nil && m.state.Release != nil:

@@ -361,8 +361,9 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 		words := strings.Split(named[name], ",")
 		has := func(word string) bool { return slices.Contains(words, word) }
 		peer := Peer{
-			Node: NodeID(name), CanTakeOver: !has("locked"), IsPreferred: has("preferred"),
-			Standing: Standing{GaveUp: has("gave-up"), Yielded: has("yielded"), Unsteady: has("unsteady")},
+			Node: NodeID(name), CanTakeOver: !has("locked") && !has("initializing"), IsPreferred: has("preferred"),
+			IsInitializing: has("initializing"),
+			Standing:       Standing{GaveUp: has("gave-up"), Yielded: has("yielded"), Unsteady: has("unsteady")},
 		}
 		if has("doubt") {
 			peer.Standing.Doubts = 1
@@ -370,10 +371,16 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 		for _, word := range words {
 			if kind, subject, isFault := strings.Cut(word, ":"); isFault {
 				peer.Faults = append(peer.Faults, Fault{Kind: FaultKind(kind), Name: subject})
+				if kind == "component" {
+					peer.Standing.Handicap = handicapAllServices
+				}
 				if kind == "check" && (subject == "a" || subject == "gateway") {
 					peer.Standing.Handicap = handicapMinor
 				}
 			}
+		}
+		if has("lacked-all") {
+			peer.Standing.Lacked = handicapAllServices
 		}
 		if has("lacked") {
 			peer.Standing.Lacked = handicapService

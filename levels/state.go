@@ -233,6 +233,8 @@ type ParticipantState struct {
 	WasKilled bool   `json:"was_killed,omitempty"`
 	KillTask  TaskID `json:"kill_task,omitempty"`
 	LateKills int    `json:"late_kills,omitempty"`
+	// RetryCause is the failure after which the participant was last tried again automatically.
+	RetryCause string `json:"retry_cause,omitempty"`
 }
 
 // Task is a start or stop of units whose TaskFinished is outstanding.

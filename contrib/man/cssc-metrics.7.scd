@@ -129,7 +129,7 @@ process are also available.
 	Whether this node has no fault.
 
 *cssc_faults*{kind}
-	Faults of this node: check, unit, component, promote, stopped or missing.
+	Faults of this node: check, unit, component, promote, init, stopped or missing.
 
 *cssc_nodes_unfit*
 	Nodes that are alive and have a fault, including this node.

@@ -138,7 +138,7 @@ Settings of one component: the name under which a service registers callbacks, o
 
 *required*
 	Positions, such as ["init:0", "shut:last"], at which the component must have
-	registered; *registration_timeout* limits the wait.
+	registered; *registration_timeout* limits the wait. If _init_ requires the component, a node that lacks it for 5 s is unfit.
 
 *timeout*
 	Overrides the timeout of the level and of the sequence.
@@ -686,7 +686,7 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 
 *recover_roles_only*
 	*on_member_failure* concerns only the units and components of the node's role, and _switchover_ restarts nothing. A failed unit
-	of a standby prevents only an automatic handover to it. Set after 0.1 and 0.2.
+	of a standby prevents only an automatic handover to it. A master whose _init_ or _promote_ is held keeps its role. Set after 0.1 and 0.2.
 
 *ignore_restart_loops*
 	A unit that systemd keeps restarting has not failed. Set after 0.1 and 0.2.

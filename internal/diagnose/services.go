@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/serviceunit"
@@ -60,7 +61,7 @@ func fitnessProblems(status *levels.Status) []levels.Problem {
 	for _, node := range status.Nodes {
 		var faults []levels.Fault
 		for _, fault := range node.Faults {
-			if !node.Self || fault.Kind == levels.FaultCheck {
+			if !node.Self || fault.Kind == levels.FaultCheck || isAbsentComponent(status, fault) {
 				faults = append(faults, fault)
 			}
 		}
@@ -72,6 +73,13 @@ func fitnessProblems(status *levels.Status) []levels.Problem {
 	}
 
 	return list
+}
+
+// isAbsentComponent reports whether a fault of this node is a component that neither the failed members nor a held run show.
+func isAbsentComponent(status *levels.Status, fault levels.Fault) bool {
+	isUnhealthy := slices.ContainsFunc(status.EndedMembers, func(member levels.MemberView) bool { return member.Component == fault.Name })
+
+	return fault.Kind == levels.FaultComponent && !isUnhealthy && !IsHeld(status)
 }
 
 // stoppedProblems reports the services that are stopped on all nodes, and the units of this node that should run and were stopped by

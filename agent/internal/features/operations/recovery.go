@@ -76,7 +76,8 @@ func recoveryPeers(nodes []roster.Node) (peers []levels.Peer) {
 		obstacles := node.TakeoverObstacles()
 		other := levels.Peer{
 			Node: node.Node, CanTakeOver: len(obstacles) == 0, IsPreferred: i < self, Standing: node.Gossip.Standing,
-			IsLastResort: len(obstacles) == 1 && isConfigObstacle(obstacles[0]),
+			IsLastResort:   len(obstacles) == 1 && isConfigObstacle(obstacles[0]),
+			IsInitializing: len(obstacles) == 1 && node.State == levels.StateInitializing,
 		}
 		for _, fault := range node.Faults {
 			other.Faults = append(other.Faults, levels.Fault{Kind: fault.Kind, Name: fault.Name})
@@ -151,8 +152,9 @@ func (r *recoveryPart) describeFailedPeer(report *host.Report) {
 
 // describeOnlyCopy names the last way out for a master whose unit has failed, and whose data no node has that could run it.
 func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
+	isUp := report.State == levels.StateUp
 	hasFailed := slices.ContainsFunc(report.Faults, func(f levels.Fault) bool {
-		return f.Kind == levels.FaultUnit || f.Kind == levels.FaultMissing
+		return f.Kind == levels.FaultUnit || f.Kind == levels.FaultMissing || !isUp && (f.Kind == levels.FaultComponent || f.Kind == levels.FaultInit)
 	})
 	if report.Role != levels.RoleMaster || !hasFailed {
 		return
@@ -160,7 +162,7 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 	locks, heir := []string{"cssc lock --force " + string(report.Node)}, levels.NodeID("")
 	for i := range report.Nodes {
 		switch node := &report.Nodes[i]; {
-		case node.Node == report.Node || !node.Eligible || !node.Alive:
+		case node.Node == report.Node || !node.Eligible || !node.Alive && isUp:
 		case len(node.OutOfSync) > 0:
 			heir = cmp.Or(heir, node.Node)
 		case !node.Qualified:
@@ -174,7 +176,7 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 		return
 	}
 	steps := fmt.Sprintf("%s, then on %s: cssc failover --accept-data-loss", strings.Join(locks, ", "), heir)
-	if !r.Disk.CanSaveVote() { // so it cannot save a lock
+	if !r.Disk.CanSaveVote() || !isUp { // so it cannot be locked
 		steps = fmt.Sprintf("switch it off, then on %s: cssc failover --accept-data-loss --fenced %s", heir, report.Node)
 	}
 	report.Found.Set("only copy", levels.ProblemNoSuccessor,

@@ -131,7 +131,7 @@ func (j *judge) canVote(voter, candidate *machine) bool {
 func (j *judge) isHealthy(m *machine, service string) bool {
 	own, reference := m.settings(), j.reference()
 	if m.agent() == nil || !own.IsEligible(m.name) || !reference.IsEligible(m.name) || !isWanted(own, service) ||
-		m.has(faultNoCarrier) || !m.hasGoodDisk() || m.has(faultWatchdogFails) || m.system.isStopping {
+		m.has(faultNoCarrier) || !m.hasGoodDisk() || m.has(faultWatchdogFails) || m.system.isStopping || m.lacksAdapter() {
 		return false
 	}
 	if len(slices.DeleteFunc(j.world.resolve("all"), func(one *machine) bool { return !one.has(faultPortClosed) })) > 1 {

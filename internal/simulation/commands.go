@@ -130,6 +130,7 @@ func (s shell) shutdown(ctx context.Context) error {
 	node, leaving := s.subject().id(), []*machine{s.subject()}
 	if s.step.Kind == "shutdown-all" {
 		node, leaving, request.Kind = "", s.world.machines, levels.OperationClusterShutdown
+		s.world.judge.ledger.allStoppedAt = s.world.now()
 	}
 	leaving = slices.DeleteFunc(slices.Clone(leaving), func(m *machine) bool { return s.nodes[m.index].mayHaveLeft })
 	for _, m := range leaving {

@@ -74,8 +74,9 @@ func (p *primary) step(ctx context.Context) {
 func (p *primary) follows(node levels.NodeID) bool {
 	s := p.unit.system
 	standby := s.world.machine(string(node))
+	_, isStopped := standby.shutdown()
 
-	return standby.isRunning() && standby.system.uptime() > bootTime && s.isLinked(standby) && !standby.has(faultReplicaLags) &&
+	return !isStopped && standby.isRunning() && standby.system.uptime() > bootTime && s.isLinked(standby) && !standby.has(faultReplicaLags) &&
 		s.settings().IsEligible(standby.name) && standby.settings().Has(database)
 }
 
@@ -101,6 +102,7 @@ func (p *primary) change(ctx context.Context, verb levels.InSyncVerb, nodes []le
 		return false
 	}
 	if verb == levels.InSyncRemove {
+		s.world.judge.checkRemoval(p.unit, nodes)
 		p.awaited = slices.DeleteFunc(p.awaited, func(node levels.NodeID) bool { return slices.Contains(nodes, node) })
 	}
 	for _, node := range members {

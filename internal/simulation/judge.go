@@ -262,7 +262,8 @@ func (j *judge) followContact(m *machine) {
 		record.contactAt, record.isWiped = now, record.isWiped && m != master && !j.hasMajority(master)
 		record.mayFence = m != master
 	}
-	if m.agent() == nil || j.world.operator.mayBePaused() || master != nil && !master.hasWorkingBoard() ||
+	if m.agent() == nil || j.world.operator.mayBePaused() || master != nil && (!master.hasWorkingBoard() || master.lacksAdapter()) ||
+		m.lacksAdapter() ||
 		now < j.manyVotersAt+2*j.longestLease || j.world.operator.nodes[m.index].lock != lockClear {
 		record.mayFence = false
 	}

@@ -62,6 +62,8 @@ type system struct {
 
 	// hasReported is set once the standby has given a verdict.
 	hasReported bool
+	// hasAdapter is set once the adapter has started.
+	hasAdapter bool
 
 	isFrozen bool
 	// postponed is the work that became due while the machine was frozen.

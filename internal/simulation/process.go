@@ -137,6 +137,7 @@ func (s *system) startAgent() {
 	ctx, terminate := context.WithCancel(p.life)
 	p.terminate, p.agent, s.process = terminate, agent.New(p.options()), p
 	s.world.log("%s: the agent starts", s.name)
+	p.startAdapter()
 	s.world.running.Go(func() {
 		err := p.agent.Run(ctx)
 		s.world.locked(func() { p.exit(err) })
@@ -180,7 +181,7 @@ func (p *process) options() agent.Options {
 	close(ready)
 	options := agent.Options{
 		Ports: agent.Ports{
-			Units: unitsPort{p}, RoleFiles: roleFilesPort{p}, System: systemPort{p}, Bus: busPort{}, Store: storePort{p},
+			Units: unitsPort{p}, RoleFiles: roleFilesPort{p}, System: systemPort{p}, Bus: busPort{p}, Store: storePort{p},
 			Files: filesPort{p}, Alerts: alertPort{p}, Fence: fencePort{p}, Watchdog: watchdogPort{p}, Addresses: proberPort{p},
 			Witness: p.newWitnessLink(), NewPeers: p.newPeers, AskAt: p.askAt, DialChecker: p.dialChecker,
 			Lease: leasePort{p, &p.run.lease}, ViceLease: leasePort{p, &p.run.viceLease},
@@ -275,17 +276,6 @@ func (s systemPort) End(_ context.Context, mode levels.Mode, _ func(string, erro
 
 		return nil
 	})
-}
-
-// busPort is a bus without clients.
-type busPort struct{}
-
-func (busPort) Invoke(levels.Invoke) error              { return errors.ErrUnsupported }
-func (busPort) NotifyCanceled(levels.NotifyCanceled)    {}
-func (busPort) Publish(*levels.Status, []levels.Action) {}
-
-func (busPort) Alive(context.Context, []levels.ClientID) (map[levels.ClientID]bool, error) {
-	return map[levels.ClientID]bool{}, nil
 }
 
 // alertPort runs the commands of alerts.

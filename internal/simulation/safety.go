@@ -22,6 +22,8 @@ type ledger struct {
 	acceptedOn *machine
 	// isSetLost reports that a fault or the operator has destroyed the in-sync set, until the next one.
 	isSetLost bool
+	// allStoppedAt is when the operator last asked for a shutdown of all nodes.
+	allStoppedAt time.Duration
 	// checkpoints numbers those that were written, savedCheckpoint is the last acknowledged one. epoch counts forgetClusterState.
 	checkpoints, savedCheckpoint, epoch int
 	// edits are the acknowledged versions of cssc.toml. superseded holds the time at which a later one was acknowledged.

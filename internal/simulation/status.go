@@ -70,6 +70,9 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	if stopped := m.system.run.settings["stopped"]; m.system.systemd.unit(unitOf(stopped)).isActive() && !j.world.operator.mayBePaused() {
 		return "stopped"
 	}
+	if j.hidesAdapter(m, status) {
+		return "adapter"
+	}
 	named, master := j.world.machine(string(status.Master)), j.lastMaster
 	switch {
 	case status.IsServing() && !named.runsServices() && !j.isExcused("web"):

@@ -152,7 +152,7 @@ func commandKinds() []kind {
 
 // Kinds returns the names of all kinds of steps.
 func Kinds() []string {
-	names := []string{"settle", "restore", "migrate"}
+	names := []string{"settle", "restore", "migrate", "no-adapter"}
 	for _, k := range slices.Concat(faultKinds(), commandKinds()) {
 		names = append(names, k.name)
 	}
@@ -193,7 +193,7 @@ func Generate(seed uint64) History {
 		}
 	}
 
-	return withOldTool(withWitness(h, seed), seed)
+	return withOldTool(withWitness(withEpisodes(h, seed), seed), seed)
 }
 
 func (d dice) settings() Settings {

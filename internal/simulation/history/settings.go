@@ -161,6 +161,7 @@ func (s Settings) TOML() string {
 	d.addNodes()
 	d.addWitness()
 	d.addServices()
+	d.addAdapter()
 
 	return d.String()
 }

@@ -1,0 +1,93 @@
+package simulation
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// faultNoAdapter lets the adapter exit before it registers, as without its kernel module. One that runs continues.
+	faultNoAdapter = "no-adapter"
+	adapterClient  = levels.ClientID(":1.1")
+	// adapterRestartDelay is RestartSec= of its unit.
+	adapterRestartDelay = 300 * time.Millisecond
+)
+
+// startAdapter registers the required component with this agent, as soon as the adapter can start.
+func (p *process) startAdapter() {
+	if !p.world.judge.initial.Has("adapter") {
+		return
+	}
+	p.world.spawn(func() {
+		for p.world.sleep(p.life, adapterRestartDelay+p.skew) {
+			if p.hasAdapter = p.hasAdapter || !p.has(faultNoAdapter); p.hasAdapter && !p.isFrozen && p.registerAdapter() {
+				return
+			}
+		}
+	})
+}
+
+func (p *process) registerAdapter() bool {
+	var err error
+	p.world.unlocked(func() {
+		for _, sequence := range []levels.Sequence{levels.Promote, levels.Init} {
+			position := levels.Position{Sequence: sequence}
+			if _, err = p.agent.Register(p.life, levels.Registration{Component: history.Adapter, Position: position, Client: adapterClient}); err != nil {
+				return
+			}
+		}
+	})
+
+	return err == nil
+}
+
+// busPort is a bus whose only client is the adapter.
+type busPort struct{ p *process }
+
+func (busPort) NotifyCanceled(levels.NotifyCanceled)    {}
+func (busPort) Publish(*levels.Status, []levels.Action) {}
+
+func (b busPort) Invoke(call levels.Invoke) error {
+	p := b.p
+
+	return p.do(func() error {
+		p.world.spawn(func() {
+			if p.world.sleep(p.life, jobTime+p.skew) {
+				p.world.unlocked(func() { _ = p.agent.Done(p.life, levels.CallbackDone{Tag: call.Tag, Client: adapterClient, OK: true}) })
+			}
+		})
+
+		return nil
+	})
+}
+
+func (b busPort) Alive(context.Context, []levels.ClientID) (map[levels.ClientID]bool, error) {
+	return read(b.p, func() map[levels.ClientID]bool { return map[levels.ClientID]bool{adapterClient: b.p.hasAdapter} })
+}
+
+// lacksAdapter reports whether the machine's configuration requires an adapter that does not run.
+func (m *machine) lacksAdapter() bool {
+	return m.system != nil && m.settings().Has("adapter") && !m.system.hasAdapter
+}
+
+// hidesAdapter reports whether a status does not name an adapter that is missing on an eligible node within its reach.
+func (j *judge) hidesAdapter(m *machine, status *levels.Status) bool {
+	isLacking := func(other *machine) bool {
+		return other.lacksAdapter() && m.talksTo(other) && m.isMemberWith(other) && m.settings().String() == other.settings().String() &&
+			other.settings().IsEligible(other.name) && other.settings()["compat"] != "recover_roles_only" &&
+			!j.world.operator.nodes[other.index].mayHaveLeft &&
+			slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == other.id() && n.Alive })
+	}
+	if j.world.find(isLacking) == nil {
+		return false
+	}
+	text := strings.Join(levels.ProblemTexts(diagnose.Attention(status)), "\n")
+
+	return !strings.Contains(text, history.Adapter) && !diagnose.IsHeld(status)
+}

@@ -1,0 +1,38 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// shutdown returns the shutdown that has stopped the standby of the database, if there is one.
+func (m *machine) shutdown() (operation levels.OperationView, exists bool) {
+	if m.system == nil || m.system.process == nil {
+		return operation, false
+	}
+	status := m.system.process.agent.Status()
+	if status == nil || status.State != levels.StateShuttingDown && !status.State.HasLeft() {
+		return operation, false
+	}
+	for _, operation := range slices.Backward(status.Operations) {
+		if operation.Kind == levels.OperationShutdown && operation.Node == m.id() {
+			return operation, true
+		}
+	}
+
+	return operation, false
+}
+
+// checkRemoval follows the removal of standbys from the in-sync set. A shutdown of all nodes must end the primary before it stops one.
+// A primary that has started since serves because that shutdown has failed.
+func (j *judge) checkRemoval(primary *unit, removed []levels.NodeID) {
+	for _, node := range removed {
+		operation, exists := j.world.machine(string(node)).shutdown()
+		if exists && operation.Reason == levels.ClusterReason(levels.OperationClusterShutdown, "") && primary.startedAt < j.ledger.allStoppedAt {
+			text := fmt.Sprintf("the shutdown of all nodes stops %s before the primary on %s, so its copy is no longer valid", node, primary.system.name)
+			j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:copy"}}, primary.system.machine, database)
+		}
+	}
+}

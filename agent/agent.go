@@ -45,6 +45,8 @@ type Ports struct {
 	Migration migrationStore
 	// Alerts can be nil. Then no alert runs.
 	Alerts alertRunner
+	// Programs can be nil. Then no outdated program is reported.
+	Programs programWatch
 	// Fence can be nil. Then every fence device fails.
 	Fence fenceRunner
 	// Watchdog can be nil. Then no hardware watchdog is armed.

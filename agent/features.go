@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/features/nodewatch"
 	"github.com/cssc-ha/cssc/agent/internal/features/operations"
 	"github.com/cssc-ha/cssc/agent/internal/features/pausing"
+	"github.com/cssc-ha/cssc/agent/internal/features/programs"
 	"github.com/cssc-ha/cssc/agent/internal/features/replication"
 	"github.com/cssc-ha/cssc/agent/internal/features/services"
 	"github.com/cssc-ha/cssc/agent/internal/features/standbys"
@@ -63,6 +64,7 @@ func addFeatures(h *host.Host, options *Options) (f features) {
 	alerts.Add(h, ports.Alerts, ports.Store)
 	nodewatch.Add(h)
 	standbys.Add(h)
+	programs.Add(h, ports.Programs)
 	f.witness = witnessing.New(h, ports.Witness)
 	f.eventlog = eventlog.New(h, ports.Store)
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/features/migrating"
+	"github.com/cssc-ha/cssc/agent/internal/features/programs"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/addressunit"
@@ -209,6 +210,9 @@ type Endpoints interface {
 
 // oldTools controls the units of the tools that cssc migrate replaces. It is implemented by units.Foreign.
 type oldTools = migrating.Units
+
+// programWatch finds the services that run a replaced program.
+type programWatch = programs.Port
 
 // migrationStore is implemented by store.Store.
 type migrationStore = migrating.Store

@@ -61,7 +61,7 @@ func rules() map[string]rule {
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
 		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/vacancy", "internal/watchdog",
-		"internal/migration", "internal/witness", "x/sys",
+		"internal/migration", "internal/outdated", "internal/witness", "x/sys",
 	}
 
 	return map[string]rule{
@@ -82,6 +82,7 @@ func rules() map[string]rule {
 		"internal/downgrade":    {imports: []string{"levels", "agent/config", "internal/addressunit", "internal/agreed", "internal/textfile", "internal/tomltext"}},
 		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
 		"internal/replicated":   {imports: []string{"levels", "dbusapi", "internal/textfile", "golang.org/x/term"}},
+		"internal/outdated":     {imports: []string{"levels", "internal/addressunit"}},
 		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
 		"internal/serviceunit":  {std: pure, imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},

@@ -82,6 +82,7 @@ const (
 	ProblemWatchdogFailed     ProblemKind = "watchdog-failed"      // the guard cannot use the configured hardware watchdog
 	ProblemWatchdogRounded    ProblemKind = "watchdog-rounded"     // the driver of the hardware watchdog uses another timeout
 	ProblemMigrationOpen      ProblemKind = "migration-open"       // "cssc migrate" was interrupted, and must be run again
+	ProblemProgramOutdated    ProblemKind = "program-outdated"     // a service runs another program than the installed version has
 	ProblemTaskFailed         ProblemKind = "task-failed"          // another task of the agent has failed
 	ProblemStatusShortened    ProblemKind = "status-shortened"     // the status of another node was too long for a response
 )

@@ -24,7 +24,7 @@ func main() {
 
 // run executes the command line and returns the exit status.
 func run(ctx context.Context, args []string, out, complaints io.Writer) int {
-	settings, err := parse(args, complaints)
+	s, err := parse(args, complaints)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		return 0
@@ -32,21 +32,23 @@ func run(ctx context.Context, args []string, out, complaints io.Writer) int {
 		_, _ = fmt.Fprintf(complaints, "cssc-agent: %v; see \"cssc-agent --help\"\n", err)
 
 		return 2
-	case settings.version:
+	case s.version:
 		_, _ = fmt.Fprintf(out, "cssc-agent %s\n", version)
 
 		return 0
 	}
 	act := serveLocked
-	switch settings.command {
+	switch s.command {
 	case "leave":
 		act = leave
 	case "check":
 		act = check
 	case "downgrade":
 		act = downgrade
+	case "outdated":
+		act = func(ctx context.Context, _ settings, _ io.Writer) error { return printOutdated(ctx, out) }
 	}
-	if err := act(ctx, settings, complaints); err != nil {
+	if err := act(ctx, s, complaints); err != nil {
 		if _, logged := errors.AsType[*loggedError](err); logged {
 			return 1
 		}

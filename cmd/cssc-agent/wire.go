@@ -173,7 +173,7 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 			Files: validatingFiles{files, n.system, s.runDir}, AskAt: askAt, DialChecker: dialChecker,
 			Clock: agent.BootClock, LeaseClock: agent.NewLeaseClock(), Timer: timer, Pause: pause,
 			Alerts: units.AlertRunner{Address: s.bus, RunDir: s.runDir}, Fence: fenceUnits{n.system, s.runDir},
-			Addresses: addressProber{n.system}, Witness: n.witness,
+			Addresses: addressProber{n.system}, Witness: n.witness, Programs: watchPrograms(s, n.system),
 			OldTools: units.Foreign{System: n.system}, Migration: state,
 			Watchdog: watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()},
 		},

@@ -11,6 +11,8 @@ the services of a cluster
 
 *cssc-agent* *leave*
 
+*cssc-agent* *outdated*
+
 *cssc-agent* *check* _RELEASE_
 
 *cssc-agent* *downgrade* [_RELEASE_]
@@ -153,6 +155,10 @@ package _cssc-doc_.
 
 *leave*
 	The command that *cssc-leave.service* runs when it is stopped. Not for operators.
+
+*outdated*
+	The command that the agent runs in a transient unit, at its start and after a program was replaced, to find the services
+	that still run the old one. Not for operators: *cssc status* and *cssc doctor* show the result.
 
 *check* _RELEASE_
 	Name everything that an earlier release, such as 0.3, cannot run on this node, and exit with 1 if there is anything: settings,

@@ -424,11 +424,10 @@ node's cssc.toml has an edit that the cluster has not agreed on.
 
 	*--check*
 		Exit with status 6 unless the master is ready, on any node, and so also during a switchover.
-		Exit with status 6 unless the master is ready, and so also during a switchover.
 		Exit with 6, too, if something needs attention: a pause, a held run, a unit or level of this node that
 		was stopped outside the agent, no quorum, an unreachable node, a fault of an eligible node,
 		differing configurations, a configuration change that is not loaded yet, or any other problem of
-		this node. A cluster that should take over by itself also fails the check
+		this node except an outdated program. A cluster that should take over by itself also fails the check
 		while it would not survive the loss of its master.
 
 	*--wait*

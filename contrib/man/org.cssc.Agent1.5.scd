@@ -612,6 +612,7 @@ peer-rejected       warning  a host is not in the node table, or uses the name o
 port-closed         warning  the node answers datagrams, but TCP connections to it fail
 port-unreached      warning  other nodes cannot connect to a checked port on the master's address
 probe-failed        warning  a resource cannot be probed
+program-outdated    warning  a service runs another program than the installed version has
 promote-failed      error    promote has failed on the node
 reload-needed       warning  the configuration files differ from the active configuration
 replica-stale       warning  the node's copy is too old for readers

@@ -32,7 +32,7 @@ func Complete(status *levels.Status) {
 func PassesLenientCheck(status *levels.Status) bool {
 	added := []levels.ProblemKind{
 		levels.ProblemServiceDown, levels.ProblemNoFailover, levels.ProblemNodeUnfit, levels.ProblemUnitStopped,
-		levels.ProblemPortClosed, levels.ProblemStateLags,
+		levels.ProblemPortClosed, levels.ProblemStateLags, levels.ProblemProgramOutdated,
 	}
 	hasNewFault := func(node levels.NodeView) bool {
 		return node.Alive && slices.ContainsFunc(node.Faults, func(f levels.Fault) bool {

@@ -10,7 +10,12 @@ import (
 )
 
 // IsHealthy reports whether the services of the master can be used and nothing needs an operator.
-func IsHealthy(status *levels.Status) bool { return status.IsServing() && len(Attention(status)) == 0 }
+// An outdated program does not count, because scripts wait for a healthy node between the steps of an upgrade.
+func IsHealthy(status *levels.Status) bool {
+	counts := func(problem levels.Problem) bool { return problem.Kind != levels.ProblemProgramOutdated }
+
+	return status.IsServing() && !slices.ContainsFunc(Attention(status), counts)
+}
 
 // outageProblems reports that the services of the master cannot be used. The problem names no node, because it outlasts a
 // change of the master.

@@ -38,7 +38,9 @@ func agent(f Facts) []Result {
 	a := f.Agent.Value
 	results := []Result{pass("cssc-agent %s answers: %s is %s, %s", a.Version, a.Node, a.Role, a.State)}
 	for _, problem := range a.Attention {
-		results = append(results, warn(problem.Text, "details: cssc explain").withKind(problem.Kind))
+		if !isOutdated(problem) {
+			results = append(results, warn(problem.Text, "details: cssc explain").withKind(problem.Kind))
+		}
 	}
 
 	return results
@@ -75,7 +77,7 @@ func boot(f Facts) []Result {
 	return results
 }
 
-// versions compares the versions of systemd, cssc and the agents of all nodes.
+// versions compares the versions of systemd, cssc, and the agents and services of all nodes.
 func versions(f Facts) []Result {
 	var results []Result
 	switch systemd := f.Host.Systemd; {
@@ -94,6 +96,8 @@ func versions(f Facts) []Result {
 		results = append(results, warn(fmt.Sprintf("cssc is version %s, but the running agent is %s", f.CLI, f.Agent.Value.Version),
 			"after an upgrade, run: systemctl restart cssc-agent; services keep running"))
 	}
+	outdated := outdatedPrograms(f)
+	results = append(results, outdated...)
 	nodes := map[string][]string{}
 	for _, node := range f.Agent.Value.Nodes {
 		if node.Version != "" {
@@ -103,8 +107,24 @@ func versions(f Facts) []Result {
 	if len(nodes) > 1 {
 		return append(results, warn("the agents have different versions: "+groupByVersion(nodes), "complete the upgrade, one node at a time"))
 	}
-	if f.CLI == f.Agent.Value.Version {
+	if f.CLI == f.Agent.Value.Version && len(outdated) == 0 {
 		results = append(results, pass("cssc and all reachable agents are version %s", f.CLI))
+	}
+
+	return results
+}
+
+func isOutdated(problem levels.Problem) bool { return problem.Kind == levels.ProblemProgramOutdated }
+
+// outdatedPrograms repeats what each agent has found. The texts name the commands.
+func outdatedPrograms(f Facts) (results []Result) {
+	for _, node := range append([]Other{{Node: f.Agent.Value.Node, Attention: f.Agent.Value.Attention}}, f.Others...) {
+		for _, problem := range node.Attention {
+			if isOutdated(problem) {
+				text := fmt.Sprintf("on %s: %s", node.Node, problem.Text)
+				results = append(results, warn(text, "do that on one node at a time, and on the master last").withKind(problem.Kind))
+			}
+		}
 	}
 
 	return results
@@ -239,7 +259,7 @@ func nodes(f Facts) []Result {
 		case f.Agent.Value.Master != "" && node.State == levels.StateUp && !diagnose.CannotVote(node) && (other.Master == "" || node.Suspect):
 			results = append(results, checkUnheard(f, other))
 		default:
-			for _, problem := range other.Attention {
+			for _, problem := range slices.DeleteFunc(slices.Clone(other.Attention), isOutdated) {
 				there := fmt.Sprintf("on %s: ", other.Node)
 				results = append(results, warn(there+problem.Text, there+"cssc explain").withKind(problem.Kind))
 			}

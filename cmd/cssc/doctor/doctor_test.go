@@ -175,6 +175,10 @@ func faultCases() []faultCase {
 		{"old systemd", func(f *Facts) { f.Host.Systemd.Value = 249 }, []string{"versions fail systemd 249 is older than 252"}},
 		{"other cssc", func(f *Facts) { f.CLI = "1.3.0" }, []string{"versions warn cssc is version 1.3.0, but the running agent is 1.2.3 → after an upgrade"}},
 		{"upgrade half done", func(f *Facts) { node(f, "n3").Version = "1.1.0" }, []string{"versions warn the agents have different versions: 1.1.0 on n3; 1.2.3 on n1, n2"}},
+		{"outdated adapters", func(f *Facts) {
+			f.Agent.Value.Attention = []levels.Problem{levels.NewProblem(levels.ProblemProgramOutdated, "restart a")}
+			f.Others[0].Attention = []levels.Problem{levels.NewProblem(levels.ProblemProgramOutdated, "restart b")}
+		}, []string{"versions warn on n2: restart a", "versions warn on n1: restart b"}},
 		{"broken configuration", func(f *Facts) {
 			f.Config.Why, f.ConfigProblems = "cssc.toml:2:1", []string{"/etc/cssc/cssc.toml:2:1: cluster.nmae: unknown key"}
 		}, []string{

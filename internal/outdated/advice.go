@@ -1,0 +1,54 @@
+package outdated
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Problems says what to type for the outdated services of a node. Services that need the same step share a problem.
+func Problems(services []Service, isMaster bool) (problems []levels.Problem) {
+	var agent, harmless, disruptive []string
+	for _, service := range services {
+		switch unit := service.Unit; {
+		case service.Version != "":
+			problems = append(problems, levels.NewProblem(levels.ProblemProgramOutdated, fmt.Sprintf(
+				"%s has version %s, which is not the agent's; install the package %s of the agent's version",
+				unit, service.Version, adapterOf(unit))).WithUnit(unit))
+		case unit == names.AgentUnit: // never in one command with the guard, since one of the two must enforce the lease
+			agent = []string{unit}
+		case !isMaster, unit == names.GuardUnit, unit == addressunit.Holder, strings.HasPrefix(unit, names.DRBDUnitPrefix):
+			harmless = append(harmless, unit)
+		default:
+			disruptive = append(disruptive, unit)
+		}
+	}
+	for _, units := range [][]string{harmless, agent} {
+		if len(units) > 0 {
+			text, restart := describe(units)
+			problems = append(problems, levels.NewProblem(levels.ProblemProgramOutdated, text+"; run: "+restart, restart))
+		}
+	}
+	if len(disruptive) > 0 {
+		const switchover = "cssc switchover"
+		text, restart := describe(disruptive)
+		text += "; a restart on the master interrupts clients, so finish the other nodes and run: " + switchover + "; or in place: " + restart
+		problems = append(problems, levels.NewProblem(levels.ProblemProgramOutdated, text, switchover, restart))
+	}
+
+	return problems
+}
+
+func describe(units []string) (text, restart string) {
+	units, restart = slices.Compact(units), "systemctl restart"
+	for _, unit := range units {
+		restart += " " + shell.Quote(unit)
+	}
+
+	return "a program that an upgrade has replaced still runs in " + strings.Join(units, ", "), restart
+}

@@ -52,8 +52,9 @@ type Config struct {
 	UsesHostNames bool
 	// UsesScript sets it up with pg-cssc, by the page of that example.
 	UsesScript bool
-	// UsesPackages installs the Debian packages instead of the files.
+	// UsesPackages installs the Debian packages instead of the files: those of Release, or else lab.NewerVersion.
 	UsesPackages bool
+	Release      string
 	// Extra replaces lab.WithPostgreSQL, and Version the major version of the suite.
 	Extra   lab.Extra
 	Version string
@@ -132,7 +133,7 @@ func (d *Database) boot(config Config) {
 	for _, nodeConfig := range nodes {
 		node := d.Node(d.t, nodeConfig)
 		node.Boot(d.t)
-		node.InstallPackages(d.t, lab.NewerVersion, Packages()...)
+		node.InstallPackages(d.t, cmp.Or(config.Release, lab.NewerVersion), Packages()...)
 	}
 }
 

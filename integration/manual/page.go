@@ -60,6 +60,17 @@ func Block(t lab.TB, page, language string) string {
 	return block + "\n"
 }
 
+// Line returns the only line of the page that contains the text, without its indentation.
+func Line(t lab.TB, page, text string) string {
+	t.Helper()
+	lines := slices.DeleteFunc(strings.Split(readPage(t, page), "\n"), func(line string) bool { return !strings.Contains(line, text) })
+	if len(lines) != 1 {
+		t.Fatalf("%s has %q in %d lines, want one", page, text, len(lines))
+	}
+
+	return strings.TrimSpace(lines[0])
+}
+
 // parseCommands returns the commands of the blocks that are marked as console. A prompt begins a
 // command, a here-document belongs to it, and all other lines are output.
 func parseCommands(page, text string) []command {

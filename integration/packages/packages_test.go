@@ -182,7 +182,7 @@ func content(t *testing.T, path string) string {
 
 // ofTheKind reports whether only this kind of package has the file.
 func ofTheKind(name string) bool {
-	isAptHook := name == "/etc/apt/apt.conf.d/50cssc" || name == "/usr/libexec/cssc/check-downgrade"
+	isAptHook := name == "/etc/apt/apt.conf.d/50cssc" || name == "/usr/libexec/cssc/check-downgrade" || name == "/etc/needrestart/conf.d/cssc.conf"
 
 	return isAptHook || regexp.MustCompile(`^/usr/share/(doc/[^/]+/(copyright|changelog.*)|lintian/.*|licenses/.*)$`).MatchString(name)
 }

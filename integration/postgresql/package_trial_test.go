@@ -10,12 +10,12 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialPostgreSQLFromPackages sets the database up with the Debian packages, and installs them again and purges one while clients write.
+// TestTrialPostgreSQLFromPackages sets the database up with the Debian packages, and while clients write, installs them again, upgrades
+// PostgreSQL, and removes a package.
 func TestTrialPostgreSQLFromPackages(t *testing.T) {
 	t.Parallel()
 	playDatabaseCases(t, database.Config{UsesPackages: true},
 		databaseCase{"upgrade", func(t *testing.T, d *database.Database, master, _ *lab.Node) {
-			const startTime = "select pg_postmaster_start_time()"
 			started := d.Query(master, startTime)
 			master.Run(t, "sh", "-c", "echo 'APT::Get::ReInstall true;' >/etc/apt/apt.conf.d/reinstall")
 			master.InstallPackages(t, lab.NewerVersion, database.Packages()...)
@@ -23,9 +23,30 @@ func TestTrialPostgreSQLFromPackages(t *testing.T) {
 			if now := d.Query(master, startTime); now != started {
 				t.Errorf("the primary has restarted at %s", now)
 			}
+			requireOutdated(t, d, master)
+		}},
+		databaseCase{"minor upgrade", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
+			started := d.Query(master, startTime)
+			for _, node := range d.Servers { // the lab has no other version, so this does what dpkg would
+				node.Run(t, "sh", "-ec", `export DPKG_MAINTSCRIPT_PACKAGE=postgresql-$0 DPKG_MAINTSCRIPT_NAME=postinst
+					scripts=/var/lib/dpkg/info/postgresql-$0 program=/usr/lib/postgresql/$0/bin/postgres
+					$scripts.prerm upgrade 99; cp $program $program.new; echo >>$program.new; mv $program.new $program
+					$scripts.postinst configure 1; systemctl daemon-reload`, d.Version)
+			}
+			if d.Settle("after the upgrade"); d.Query(master, startTime) != started {
+				t.Errorf("the primary has restarted")
+			}
+			followAdvice(t, d, master, vice)
 		}},
 		databaseCase{"purge", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
 			copies := d.Copies(vice)
+			for _, node := range []*lab.Node{master, vice} {
+				for _, removal := range [][]string{node.Apt("remove", "cssc-postgresql"), node.Apt("purge", "cssc-agent"), node.Apt("remove", "cssc")} {
+					requireRefused(t, node, "cssc-postgresql is not removed", removal...)
+				}
+			}
+			d.Settle("after the refusals")
+			vice.Run(t, "systemctl", "disable", "--now", "cssc-postgresql", "cssc-postgresql-spare")
 			vice.Run(t, vice.Apt("purge", "cssc-postgresql")...)
 			d.AwaitInSync(master, vice, false)
 			d.AwaitWrites("without the standby")

@@ -3,4 +3,4 @@
 #INCLUDE postgresql.sh
 
 # An upgrade stops nothing.
-if test "$1" -eq 0; then stop_postgresql; fi
+if test "$1" -eq 0; then refuse_with_database; fi

@@ -3,6 +3,7 @@
 - name: Install the packages by name
   ansible.builtin.package:
     name: "{{ cssc_packages }}"
+    fail_on_autoremove: "{{ true if ansible_facts.pkg_mgr == 'apt' else omit }}"  # this is --no-remove
   when: cssc_package_files | length == 0
   throttle: 1
 

@@ -37,7 +37,7 @@ func TestTrialPostgreSQLUpgradeByThePages(t *testing.T) {
 			for _, node := range d.Nodes() {
 				copyPackages(t, node, lab.FourthRelease, "old")
 				copyPackages(t, node, lab.NewerVersion, "new")
-				harness.Shell(t, node, `mkdir /root/build; ln -s ../new /root/build/deb
+				harness.Shell(t, node, `cd /var/tmp; mkdir build; ln -s ../new build/deb; echo '# edited' >/etc/cssc/compat.toml; cssc reload
 					echo 'APT::Get::Assume-Yes true; APT::Install-Recommends false;' >/etc/apt/apt.conf.d/unattended`)
 			}
 			typeUnderLoad(t, d, master, master, strings.Replace(install, " --no-remove", "", 1)) // as the page of 0.4 has it
@@ -48,12 +48,13 @@ func TestTrialPostgreSQLUpgradeByThePages(t *testing.T) {
 			for _, node := range d.Nodes() {
 				typeUnderLoad(t, d, master, node, upgrade)
 				requireInstalled(t, node, lab.NewerVersion)
+				harness.Shell(t, node, "grep -x '# edited' /etc/cssc/compat.toml")
 			}
 			followAdvice(t, d, master, vice)
 		}},
 		databaseCase{"downgrade", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
 			const ofOldPage = "apt install --allow-downgrades ./old/cssc_*.deb ./old/cssc-agent_*.deb"
-			requireRefused(t, master, "this command would remove cssc-postgresql", "sh", "-c", "cd /root; "+ofOldPage)
+			requireRefused(t, master, "this command would remove cssc-postgresql", "sh", "-c", "cd /var/tmp; "+ofOldPage)
 			for _, node := range []*lab.Node{master, vice, d.Nodes()[2]} {
 				typeUnderLoad(t, d, master, node, check+"\n"+downgrade)
 				requireInstalled(t, node, lab.PackageVersion(lab.FourthRelease))
@@ -73,7 +74,7 @@ func copyPackages(t *testing.T, node *lab.Node, version, into string) {
 	}
 	files, _ := filepath.Glob(filepath.Join(folder, "*.deb"))
 	for _, file := range files {
-		node.Copy(t, file, filepath.Join("/root", into, filepath.Base(file)))
+		node.Copy(t, file, filepath.Join("/var/tmp", into, filepath.Base(file)))
 	}
 }
 
@@ -81,7 +82,7 @@ func copyPackages(t *testing.T, node *lab.Node, version, into string) {
 func typeUnderLoad(t *testing.T, d *database.Database, master, node *lab.Node, commands string) {
 	t.Helper()
 	started := d.Query(master, startTime)
-	t.Logf("%s# %s\n%s", node.Name, commands, node.Run(t, "sh", "-ec", "cd /root; "+commands))
+	t.Logf("%s# %s\n%s", node.Name, commands, node.Run(t, "sh", "-ec", "cd /var/tmp; "+commands))
 	if now, _ := d.Settle("after " + commands); now != master || d.Query(master, startTime) != started {
 		t.Fatalf("%s on %s has stopped the primary", commands, node.Name)
 	}

@@ -30,7 +30,7 @@ func hindrances() []hindrance {
 		{"an idle shell", holder + `sh -c 'trap "" TERM; cd ` + drbd.Mount + `; sleep infinity'`},
 		{"a container", holder + "unshare --mount sleep infinity"},
 		{"a namespace without a process", "mkdir -p /run/kept; mountpoint -q /run/kept || mount --make-private -t tmpfs none /run/kept; " +
-			"touch /run/kept/ns; unshare --mount=/run/kept/ns true"},
+			"unshare --mount=$(mktemp -p /run/kept) true"},
 		{"foreign mounts", "cd " + drbd.Mount + "; mkdir -p tmp dev; mount -t tmpfs none tmp; mount --rbind /dev dev; " +
 			holder + "sh -c 'cd " + drbd.Mount + "/tmp; exec sleep infinity'"},
 	}

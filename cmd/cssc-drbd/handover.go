@@ -32,8 +32,9 @@ func (s *supervisor) openCall() (*dbusapi.Invocation, *levels.Status) {
 	return call, status
 }
 
-func isDemoting(status *levels.Status) bool {
-	return status.Run != nil && status.Run.Sequence == levels.Demote
+// isLeading is false from the beginning of a demote, although the node keeps its term until the end, or longer.
+func isLeading(status *levels.Status) bool {
+	return status.Role == levels.RoleMaster && (status.Run == nil || status.Run.Sequence != levels.Demote)
 }
 
 // mustRelease reports whether the master's services have ended. A status without a master does not say so: the agent may have restarted.

@@ -206,7 +206,7 @@ func (s *supervisor) observe(ctx context.Context, call *dbusapi.Invocation, stat
 
 func viewOf(status *levels.Status, c *config) mirror.View {
 	view := mirror.View{
-		HasMaster: status.Master != "", IsMasterReady: (status.MasterReady || status.Outage != "") && !isDemoting(status),
+		HasMaster: status.Master != "", IsMasterReady: (status.MasterReady || status.Outage != "") && isLeading(status),
 		IsPeerAlive: slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == c.Peer && n.Alive }),
 	}
 	if status.Master == status.Node {

@@ -102,13 +102,15 @@ func (s *supervisor) followRelease(ctx context.Context) bool {
 	return s.release != nil
 }
 
-// remainingStops returns the commands that stop what the agent would stop only after the call, and what could use the file system: the units
-// of level 0, and more if demote has fewer levels than promote.
+// remainingStops returns the commands that stop what the agent would stop only after the call, and what could use the file system:
+// the units of level 0, and more if demote has fewer levels than promote.
 func remainingStops(status *levels.Status) (commands [][]string) {
 	master := levels.RoleMaster.String()
 	var last levels.Target
 	for _, service := range slices.Backward(status.Services) {
-		isShared := slices.ContainsFunc(status.Members, func(m levels.MemberView) bool { return m.Unit == service.Unit && m.Target.Group != master })
+		isShared := slices.ContainsFunc(status.Members, func(m levels.MemberView) bool {
+			return m.Unit == service.Unit && m.Target.Group != master
+		})
 		isUnit := service.Kind == levels.ServiceUnit && !strings.HasSuffix(service.Unit, ".mount") || service.Kind == levels.ServiceResource
 		if !service.Wanted || service.Target.Group != master || !isUnit || isShared {
 			continue

@@ -66,7 +66,8 @@ func readState(minor int) (state, error) {
 
 var (
 	entryPattern   = regexp.MustCompile(`(?m)^ *(\d+): cs:(\w+)(.*(?:\n(?: {4}|\t).*)*)`)
-	detailsPattern = regexp.MustCompile(`^ ro:(\w+)/(\w+) ds:(\w+)/(\w+) . ([rs]).*\n *ns:(\d+) .* (dw:.*) lo:(\d+) .* oos:(\d+)(?:\n.*sync'ed: *(\d+))?`)
+	detailsPattern = regexp.MustCompile(`^ ro:(\w+)/(\w+) ds:(\w+)/(\w+) . ([rs]).*` +
+		`\n *ns:(\d+) .* (dw:.*) lo:(\d+) .* oos:(\d+)(?:\n.*sync'ed: *(\d+))?`)
 )
 
 func parseState(text string, minor int) (s state, err error) {
@@ -116,7 +117,8 @@ func watchKernel(ctx context.Context, changed func()) {
 	}
 }
 
-// perform performs the actions that concern neither the agent nor the file system. Those of a failover use drbdsetup, which reads no configuration.
+// perform performs the actions that concern neither the agent nor the file system. Those of a failover use drbdsetup, which
+// reads no configuration.
 func (r *resource) perform(ctx context.Context, action mirror.Action) error {
 	name, minor := r.name.String(), strconv.Itoa(r.minor)
 	switch action { //nolint:exhaustive // see above

@@ -115,7 +115,8 @@ func busyError(minor int, users []int, cause error) error {
 		return fmt.Errorf("%s is busy: it is held by %s, which cannot be ended", devicePath(minor), describeProcesses(users))
 	}
 
-	return fmt.Errorf("%s is busy, but no process holds it; look for a loop device, a swap file or an NFS export: %w", devicePath(minor), cause)
+	return fmt.Errorf("%s is busy, but no process holds it; look for a loop device, a swap file or an NFS export: %w",
+		devicePath(minor), cause)
 }
 
 // extendStop asks systemd for more time whenever the device has made progress, until ctx ends.

@@ -15,7 +15,7 @@ func TestEveryMountOnTheDeviceGoesBeforeItsParent(t *testing.T) {
 	t.Parallel()
 	const text = `20 1 8:1 / / rw shared:1 - ext4 /dev/sda1 rw
 21 20 0:5 / /dev rw shared:2 - devtmpfs udev rw
-33 31 0:6 / /srv/data/jail/dev/pts rw - devpts devpts rw
+33 31 0:6 / /srv/data/jail/dev/pts rw - devpts none rw
 30 20 147:1 / /srv/data rw shared:3 - ext4 /dev/drbd1 rw
 31 30 0:5 / /srv/data/jail/dev rw shared:2 - devtmpfs udev rw
 32 20 147:1 /www /var/my\040www rw shared:3 - ext4 /dev/drbd1 rw

@@ -121,7 +121,8 @@ func parseResource(name diskName, text, commands string) (*resource, error) {
 }
 
 var runningPattern = regexp.MustCompile(
-	`(?s)_remote_host {\s*address\s+ipv[46] (\S+);|_this_host {\s*(?:address\s+ipv[46] (\S+);)?.*?device\s+minor (\d+);(?:\s*disk\s+"([^"]*)";)?`)
+	`(?s)_remote_host {\s*address\s+ipv[46] (\S+);|` +
+		`_this_host {\s*(?:address\s+ipv[46] (\S+);)?.*?device\s+minor (\d+);(?:\s*disk\s+"([^"]*)";)?`)
 
 // runningResource returns what the kernel knows of the resource, which lacks the options and the text. It returns nil if that is down.
 func runningResource(ctx context.Context, name diskName) *resource {

@@ -46,7 +46,8 @@ func (s *session) salvage(ctx context.Context, c *config, r *resource) error {
 	if err := r.attach(ctx); err != nil {
 		return err
 	}
-	kind, _ := output(ctx, "blkid", "--probe", "--usages", "filesystem", "--output", "value", "--match-tag", "TYPE", r.device) // else e2fsck looks
+	// If blkid fails, e2fsck looks for a copy of the superblock.
+	kind, _ := output(ctx, "blkid", "--probe", "--usages", "filesystem", "--output", "value", "--match-tag", "TYPE", r.device)
 	repair := exec.CommandContext(ctx, "e2fsck", "-fy", device)
 	isXFS := strings.TrimSpace(kind) == "xfs"
 	if isXFS {

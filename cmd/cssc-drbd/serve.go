@@ -229,7 +229,9 @@ func setOf(members []levels.NodeID, self, peer levels.NodeID) mirror.Set {
 	return mirror.Set{HasSelf: slices.Contains(members, self), HasPeer: slices.Contains(members, peer)}
 }
 
-func (s *supervisor) perform(ctx context.Context, action mirror.Action, call *dbusapi.Invocation, term levels.Term) (set mirror.Set, err error) {
+func (s *supervisor) perform(
+	ctx context.Context, action mirror.Action, call *dbusapi.Invocation, term levels.Term,
+) (set mirror.Set, err error) {
 	switch action { //nolint:exhaustive // all others concern the kernel
 	case mirror.Read:
 		members, err := s.agent.InSync(ctx)
@@ -277,7 +279,7 @@ func (s *supervisor) promote(ctx context.Context, action mirror.Action) error {
 	return execute(ctx, systemctl("start", "--no-block", s.config.mountUnit()))
 }
 
-// quit takes a secondary down, so that the primary need not wait for a timeout. The primary of a master stays, and freezes if it loses the link.
+// quit takes a secondary down, so that the primary need not wait for a timeout. A master's primary stays, and freezes without the link.
 func (s *supervisor) quit(ctx context.Context) error {
 	if s.resource == nil {
 		return nil
@@ -286,7 +288,7 @@ func (s *supervisor) quit(ctx context.Context) error {
 	defer cancel()
 	go extendStop(ctx, s.resource.minor)
 	if s.release != nil {
-		<-s.release
+		<-s.release //nolint:errcheck // it was canceled
 	}
 	if !mayExist(masterPath) { // a shutdown stops this unit before the status shows the end of the role
 		if err := releaseDevice(ctx, s.log, s.resource.minor, s.config.Mount); err != nil {

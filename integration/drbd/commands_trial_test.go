@@ -123,7 +123,11 @@ func keepFileSystem(t *testing.T, c *drbd.Cluster) {
 	if refuse(t, second, join, "holds unknown data"); !bytes.Equal(before[1], second.Disk.Content()) {
 		t.Fatal("a join that was refused has changed the disk")
 	}
-	second.Run(t, join+" --overwrite")
+	second.Run(t, "mkdir "+drbd.Mount+"; touch "+drbd.Mount+"/file")
+	if refuse(t, second, join+" --overwrite", "is not empty"); !bytes.Equal(before[1], second.Disk.Content()) {
+		t.Fatal("a join has changed the disk before it has checked the mount point")
+	}
+	second.Run(t, "rm "+drbd.Mount+"/file; "+join+" --overwrite")
 }
 
 func removeDisk(t *testing.T, c *drbd.Cluster) {

@@ -40,7 +40,7 @@ func hindrances() []hindrance {
 func (s *story) dirty(mebibytes int, hindrances ...hindrance) string {
 	s.t.Helper()
 	script := fmt.Sprintf("echo 60000 >/proc/sys/vm/dirty_expire_centisecs\n"+
-"rm -rf %[1]s; mkdir %[1]s; read -r text </proc/sys/kernel/random/uuid\n"+
+		"rm -rf %[1]s; mkdir %[1]s; read -r text </proc/sys/kernel/random/uuid\n"+
 		"for i in $(seq 20); do echo $i $text >%[1]s/$i; done; yes $text 2>&- | head -c %dM >%[1]s/large\n", unsyncedFolder, mebibytes)
 	for _, h := range hindrances {
 		s.Logf("%s has %s", s.master.Name, h.name)

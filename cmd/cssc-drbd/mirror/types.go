@@ -136,8 +136,8 @@ func (a Action) String() string {
 	return [actionCount]string{
 		"idle", "wait", "mark the disk as failed", "clear the mark of the failed disk", "clear the mark of the lost cache", "attach the disk",
 		"connect", "connect as the side that is overwritten", "disconnect", "promote", "promote without the peer", "promote the outdated copy",
-		"unmount and demote", "resume I/O without the peer", "fail the I/O and unmount", "read the in-sync set", "add the peer to the in-sync set",
-		"remove the peer from the in-sync set",
+		"unmount and demote", "resume I/O without the peer", "fail the I/O and unmount",
+		"read the in-sync set", "add the peer to the in-sync set", "remove the peer from the in-sync set",
 	}[a]
 }
 

@@ -125,14 +125,15 @@ func (a *auditor) visitDatabases(ctx context.Context) []string {
 		case err == nil:
 			delete(a.databases, name)
 		case isRefusal && isDefect(refusal.Code):
-			a.databases[name] = audit{obstacle: "the database " + name + " admits no session: " + strings.TrimSpace(refusal.Message+". "+refusal.Detail)}
+			cause := strings.TrimSpace(refusal.Message + ". " + refusal.Detail)
+			a.databases[name] = audit{obstacle: "the database " + name + " admits no session: " + cause}
 		}
 	}
 
 	return names
 }
 
-// isDefect reports whether an error is one of the data or the system, such as a missing locale or library. Others concern only this session.
+// isDefect reports whether an error is one of the data or the system, such as a missing locale or library.
 func isDefect(state string) bool {
 	return slices.ContainsFunc([]string{"22", "58", "XX"}, func(class string) bool { return strings.HasPrefix(state, class) })
 }

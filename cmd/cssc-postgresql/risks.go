@@ -20,8 +20,8 @@ const (
     where starts_with(entry, 'synchronous_commit=')),
   (select string_agg(name, ', ' order by name) from pg_settings where pending_restart),
   (select min(coalesce(application_name, '') || ' at ' || coalesce(host(client_addr), 'this node')) from pg_stat_replication
-    where sync_priority > 0 and state = 'streaming' and
-      not exists (select from pg_replication_slots where active_pid = pid and slot_name = split_part(translate(application_name, '-', '.'), '.', 1))),
+    where sync_priority > 0 and state = 'streaming' and not exists (select from pg_replication_slots
+      where active_pid = pid and slot_name = split_part(translate(application_name, '-', '.'), '.', 1))),
   (select min(quote_ident(subname)) from pg_subscription where subenabled and lower(subsynccommit) <> all ('{%s}')),
   (select string_agg(slot_name, ', ' order by slot_name) from pg_replication_slots s
     where not temporary and not starts_with(slot_name, 'cssc_') and to_jsonb(s) ->> 'failover' is distinct from 'true'),

@@ -114,20 +114,21 @@ func archiveByName(t *testing.T, d *database.Database, master, vice *lab.Node) {
 // TestTrialPostgreSQLHostNames lists the nodes by names, and then makes those unknown. The name server takes queries and never answers.
 func TestTrialPostgreSQLHostNames(t *testing.T) {
 	t.Parallel()
-	playDatabaseCases(t, database.Config{UsesHostNames: true}, databaseCase{"dead-name-server",
-		func(t *testing.T, d *database.Database, master, vice *lab.Node) {
-			for _, node := range d.Servers {
-				node.WriteFile(t, "/etc/systemd/system/silent.socket", "[Socket]\nListenDatagram=127.0.0.1:53\n")
-				node.WriteFile(t, "/etc/systemd/system/silent.service", "[Service]\nExecStart=sleep infinity\n")
-				node.Run(t, "sh", "-ec", "systemctl start silent.socket; rm -f /etc/resolv.conf; echo nameserver 127.0.0.1 >/etc/resolv.conf; "+
-					"sed -i /example/d /etc/hosts; ! grep -F .example "+settingsFile(d, "pg_hba.conf"))
-			}
-			harness.AwaitSuccess(t, master, "cssc switchover --yes")
-			d.AwaitWrites("without a name server") // a client waits 2 s for a connection
-			d.AwaitInSync(vice, master, true)
-			d.AwaitQuery(vice, "select sync_state from pg_stat_replication", "sync")
-			for _, node := range d.Servers {
-				node.Run(t, "sh", "-c", `echo "$0" >>/etc/hosts`, database.HostNames)
-			}
-		}})
+	playDatabaseCases(t, database.Config{UsesHostNames: true}, databaseCase{"dead-name-server", silenceNameServer})
+}
+
+func silenceNameServer(t *testing.T, d *database.Database, master, vice *lab.Node) {
+	for _, node := range d.Servers {
+		node.WriteFile(t, "/etc/systemd/system/silent.socket", "[Socket]\nListenDatagram=127.0.0.1:53\n")
+		node.WriteFile(t, "/etc/systemd/system/silent.service", "[Service]\nExecStart=sleep infinity\n")
+		node.Run(t, "sh", "-ec", "systemctl start silent.socket; rm -f /etc/resolv.conf; echo nameserver 127.0.0.1 >/etc/resolv.conf; "+
+			"sed -i /example/d /etc/hosts; ! grep -F .example "+settingsFile(d, "pg_hba.conf"))
+	}
+	harness.AwaitSuccess(t, master, "cssc switchover --yes")
+	d.AwaitWrites("without a name server") // a client waits 2 s for a connection
+	d.AwaitInSync(vice, master, true)
+	d.AwaitQuery(vice, "select sync_state from pg_stat_replication", "sync")
+	for _, node := range d.Servers {
+		node.Run(t, "sh", "-c", `echo "$0" >>/etc/hosts`, database.HostNames)
+	}
 }

@@ -31,7 +31,9 @@ func awaitAttention(t *testing.T, node *lab.Node, text string) {
 func breakNextStart(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	const startTime = "select pg_postmaster_start_time()"
 	started := d.Query(master, startTime)
-	alter := func(change string) string { return `su - postgres -c "psql -h /run/postgresql -c \"alter system ` + change + `\""; ` }
+	alter := func(change string) string {
+		return `su - postgres -c "psql -h /run/postgresql -c \"alter system ` + change + `\""; `
+	}
 	reset := alter("reset all")
 	master.Run(t, "sh", "-ec", `install -o postgres -m 600 /etc/ssl/private/ssl-cert-snakeoil.key $0/server.key
 		pg_conftool $1 main set ssl_key_file server.key; cssc-postgresql reload`, d.Data, d.Version)

@@ -140,3 +140,55 @@ func TestStandbyKeepsItsDataAfterAnAdoption(t *testing.T) {
 		t.Errorf("task %+v, want a copy that keeps the data and inherits the adoption", task)
 	}
 }
+
+// callHealthyPrimary lets each task succeed until the call is answered, and returns its failure. The standby n2 has the log up to
+// confirmed, and the record of the shutdown begins at 200.
+func (d *driver) callHealthyPrimary(call replica.Call, confirmed replica.LSN) string {
+	events := []replica.Event{replica.Called{Call: call, Term: 2}}
+	if d.task.Kind != 0 {
+		events, d.task = append(events, replica.Finished{Kind: d.task.Kind}), replica.Action{}
+	}
+	for failure, isAnswered := "", false; ; events = events[1:] {
+		if len(events) == 0 && isAnswered {
+			return failure
+		}
+		if len(events) == 0 {
+			d.now, events = d.Wake(), append(events, replica.Tick{})
+		}
+		for _, action := range d.Step(d.now, events[0]) {
+			result := replica.Finished{
+				Kind: action.Kind, Position: confirmed,
+				Data:   replica.Data{State: replica.DataPrimary, IsClean: true, Position: replica.Position{Timeline: 1, LSN: 200}},
+				Sample: replica.Sample{IsPrimary: true, Position: 100, Standbys: map[string]replica.Standby{"n2": {Flushed: 100, Replayed: 100}}},
+			}
+			switch action.Kind { //nolint:exhaustive // the others only succeed
+			case replica.Answer:
+				failure, isAnswered = action.Failure, true
+
+				continue
+			case replica.Barrier:
+				result.Position = 100
+			case replica.Stop:
+				events = append(events, replica.Exited{})
+			}
+			events = append(events, result)
+		}
+	}
+}
+
+func TestSynchronousHandoverNeedsTheLastRecord(t *testing.T) {
+	t.Parallel()
+	for confirmed, want := range map[replica.LSN]bool{100: false, 300: true} {
+		d := newDriver(t, "n1", replica.Data{State: replica.DataPrimary})
+		d.step(replica.View{
+			Self: "n1", Master: "n1", Term: 2, IsMaster: true, IsReady: true, Peers: []string{"n2"}, Members: []string{"n1", "n2"}, Successor: "n2",
+		})
+		failure := d.callHealthyPrimary(replica.CallPromote, confirmed) + d.callHealthyPrimary(replica.CallPrepare, confirmed)
+		if failure != "" {
+			t.Fatal(failure)
+		}
+		if failure := d.callHealthyPrimary(replica.CallDemote, confirmed); (failure == "") != want {
+			t.Errorf("with the log up to %d: the failure is %q", confirmed, failure)
+		}
+	}
+}

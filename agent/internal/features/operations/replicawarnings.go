@@ -10,7 +10,8 @@ import (
 // replicaWarnings returns the warnings in the states that the master's replicated services report, if the operation moves the master.
 func replicaWarnings(status *levels.Status, kind levels.OperationKind) (lines []string) {
 	endsRole := slices.Contains([]levels.OperationKind{levels.OperationDisqualify, levels.OperationShutdown}, kind)
-	if status == nil || kind != levels.OperationSwitchover && kind != levels.OperationRollingReboot && (!endsRole || status.Master != status.Node) {
+	movesMaster := kind == levels.OperationSwitchover || kind == levels.OperationRollingReboot
+	if status == nil || !movesMaster && (!endsRole || status.Master != status.Node) {
 		return nil
 	}
 	for _, view := range status.Replication {

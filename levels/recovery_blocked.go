@@ -86,7 +86,8 @@ func (m *Machine) blockingFaults() (faults []localFault) {
 		}
 	}
 	slices.SortFunc(faults, func(a, b localFault) int { return cmp.Compare(a.Name, b.Name) })
-	if fault, exists := m.heldFault(); exists && !slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
+	fault, isHeld := m.heldFault()
+	if isHeld && !slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
 		fault.handicap, fault.isBlocking = handicapAllServices, true
 		if m.state.Role == RoleMaster { // a standby does not show whether it would pass as master
 			fault.target = RoleTarget(RoleMaster, Last)

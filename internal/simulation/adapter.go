@@ -37,8 +37,8 @@ func (p *process) registerAdapter() bool {
 	var err error
 	p.world.unlocked(func() {
 		for _, sequence := range []levels.Sequence{levels.Promote, levels.Init} {
-			position := levels.Position{Sequence: sequence}
-			if _, err = p.agent.Register(p.life, levels.Registration{Component: history.Adapter, Position: position, Client: adapterClient}); err != nil {
+			registration := levels.Registration{Component: history.Adapter, Position: levels.Position{Sequence: sequence}, Client: adapterClient}
+			if _, err = p.agent.Register(p.life, registration); err != nil {
 				return
 			}
 		}

@@ -154,7 +154,9 @@ func (r *recoveryPart) describeFailedPeer(report *host.Report) {
 func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 	isUp := report.State == levels.StateUp
 	hasFailed := slices.ContainsFunc(report.Faults, func(f levels.Fault) bool {
-		return f.Kind == levels.FaultUnit || f.Kind == levels.FaultMissing || !isUp && (f.Kind == levels.FaultComponent || f.Kind == levels.FaultInit)
+		blocksInit := !isUp && (f.Kind == levels.FaultComponent || f.Kind == levels.FaultInit)
+
+		return f.Kind == levels.FaultUnit || f.Kind == levels.FaultMissing || blocksInit
 	})
 	if report.Role != levels.RoleMaster || !hasFailed {
 		return

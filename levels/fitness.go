@@ -176,11 +176,36 @@ func (m *Machine) checkedTarget(unit string) (target Target, counts bool) {
 	return Target{}, false
 }
 
-// isOptional reports whether the node is fit for service without the member.
+// isOptional reports whether the node is fit for service without the member. The policy of a sequence only says whether a run goes on,
+// and a service is never optional. A helper is, if continue is set for it or for its level.
 func (m *Machine) isOptional(target Target, unit string) bool {
-	policy, _ := m.configuredPolicy(&ParticipantState{Participant: Participant{Name: unit, Position: startPosition(target)}})
+	member := startOf(target, unit)
+	policy, isExplicit := m.configuredPolicy(member)
+
+	return policy == PolicyContinue && isExplicit && !isGenerated(unit) && !m.isListed(member)
+}
+
+// continuesWithout reports whether the higher levels start although the member does not run.
+func (m *Machine) continuesWithout(target Target, unit string) bool {
+	policy, _ := m.configuredPolicy(startOf(target, unit))
 
 	return policy == PolicyContinue
+}
+
+func startOf(target Target, unit string) *ParticipantState {
+	return &ParticipantState{Participant: Participant{Name: unit, Target: target, Position: startPosition(target)}}
+}
+
+// notePassed lists a member that a run has left behind as failed. Otherwise the node would count as fit, and could power off a master
+// that serves. An operator who skips a member on the master has decided that the role stays.
+func (m *Machine) notePassed(p *ParticipantState) {
+	isSkippedOnMaster := p.Policy != PolicyContinue && (m.state.Role == RoleMaster || m.state.Run.To == RoleMaster)
+	if p.Stop || !p.isLasting() || isSkippedOnMaster {
+		return
+	}
+	if m.wants(p.Target, p.Name) && m.endedIndex(p.Target, p.Name) < 0 {
+		m.markFailed(p.Target, p.Name, p.Reason)
+	}
 }
 
 func isOfAllRoles(target Target) bool {

@@ -110,6 +110,7 @@ func (m *Machine) passIfIdle(i int) {
 	if !participant.Busy && participant.Outcome == OutcomeFailed {
 		m.closeInvocation(i)
 		participant.Outcome = OutcomePassed
+		m.notePassed(participant)
 	}
 }
 

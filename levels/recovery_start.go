@@ -129,7 +129,7 @@ func (m *Machine) blocker(target Target, unit string) string {
 func (m *Machine) isNeededBy(below *MemberView, target Target) bool {
 	isSameGroup := below.Target.Group == target.Group
 	switch {
-	case m.isOptional(below.Target, below.Unit):
+	case m.continuesWithout(below.Target, below.Unit):
 		return false
 	case m.isUnstarted(below.Unit):
 		return true

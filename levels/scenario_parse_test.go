@@ -34,6 +34,8 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 		s.config.Recovery.Listed = map[Target][]string{RoleTarget(RoleMaster, Last): {value}, {Group: "init", Level: 0}: {value}}
 	case "stopped":
 		s.config.Recovery.Stopped = strings.Fields(value)
+	case "continues": // the [[component]] of this unit has on_failure = "continue"
+		s.config.Components = map[string]ComponentConfig{value: {OnFailure: PolicyContinue}}
 	case "flap_limit":
 		s.config.Recovery.MoveLimit = s.number(value)
 	case "failback":

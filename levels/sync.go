@@ -190,7 +190,7 @@ func (m *Machine) finishSync(target Target, member Member) {
 	m.setMemberOutcome(target, member)
 	if m.noteStart(member); m.isUnstarted(member.Unit) && m.wants(target, member.Unit) {
 		m.markFailed(target, member.Unit, reasonOf(member))
-		m.restartOf(member.Unit).IsUnstarted = !m.isOptional(target, member.Unit)
+		m.restartOf(member.Unit).IsUnstarted = !m.continuesWithout(target, member.Unit)
 	}
 	m.forgetEnded(func(old MemberView) bool { return old.Target == target && old.Unit == member.Unit && !old.Ended })
 	if !m.wants(target, member.Unit) || member.Outcome != OutcomeFailed || m.endedIndex(target, member.Unit) >= 0 {

@@ -94,7 +94,8 @@ listens.
 
 */master*
 	Yes: this node's lease is valid at the time of the response, it has completed promote (or init in the role) and not begun demote,
-	all its units run, and none of its checks fails. A unit whose failed start is ignored (*on_failure = "continue"*) does not count.
+	all its units run, and none of its checks fails. A unit that is no _[[service]]_ does not count if its _[[component]]_ or its level has
+	*on_failure = "continue"*.
 
 */vice*
 	Yes: this node is the vice, promote is complete, all its units run, none of its checks fails, no copy of replicated data on it is too

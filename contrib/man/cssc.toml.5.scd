@@ -117,8 +117,8 @@ NAME is init, shut, promote, demote, disqualify or qualify.
 		no operation requested, cannot be undone: they continue.
 
 	_continue_
-		The failure is recorded and the run continues, after any hung unit has been killed. Default for
-		shut.
+		The failure is recorded and the run continues, after any hung unit has been killed. A unit that
+		has not started then counts as failed, see *on_member_failure*. Default for shut.
 
 	_fence_
 		Units are stopped by force, because the node must stop serving. This is the effect of _abort_,
@@ -592,7 +592,8 @@ NAME is master or vice. Nodes may have different values.
 
 *on_member_failure*
 	What the node does when a unit of a level fails after its start, its check fails, or a component reports that it is
-	unhealthy. The failure is always reported. Units whose *on_failure* is _continue_ do not count. The value of the vice
+	unhealthy. The failure is always reported. A unit that is no _[[service]]_ does not count if its _[[component]]_ or its level has
+	*on_failure = "continue"*. The value of the vice
 	applies to every node but the master. A failing check of the node moves the role with any value.
 
 	_switchover_

@@ -23,6 +23,8 @@ type Facts struct {
 	HasLease bool
 	// IsAlone is set in a cluster of one.
 	IsAlone bool
+	// IsFencedPair is set for two nodes with two_node = "fence".
+	IsFencedPair bool
 	// IsRestored reports that the levels come from the saved state of this boot.
 	IsRestored bool
 	// KnowsMembers reports that systemd has listed the members of the targets.

@@ -17,7 +17,7 @@ func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
 		Readiness: election.Readiness{
 			Qualified: hasStarted && isElectable(view) && !isBarred,
 			Up:        view.State == levels.StateUp || view.State == levels.StateShuttingDown, // the vice stays one until it is demoted
-			Faults:    uint8(view.Recovery.Standing.Handicap),
+			Faults:    uint8(electionHandicap(f)),
 			InBackoff: hasStarted && view.Qualified && view.Barred != nil && !isBarred && !isGivingUpRole(view),
 			IsStale:   holds.Block(Read),
 		},
@@ -25,6 +25,27 @@ func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
 		Leaving:    holds.Block(Vote),
 		CannotSave: f.CannotSave, CannotStop: m.followStuck(f),
 	}
+}
+
+// optionalHandicap is what a dead optional unit costs the vice of two: as much as a dead service.
+const optionalHandicap levels.Handicap = 8
+
+// electionHandicap ranks this node for the election, which also decides by it whether the vice of two may power off the master. So there
+// every dead unit counts, also one that a policy makes optional, or that recover_roles_only makes a mere doubt.
+func electionHandicap(f *Facts) levels.Handicap {
+	standing := f.View.Recovery.Standing
+	handicap := standing.Handicap
+	for _, member := range f.View.EndedMembers {
+		switch {
+		case !f.IsFencedPair || member.Outcome != levels.OutcomeFailed || !member.Ended:
+		case !member.Optional:
+			handicap = max(handicap, standing.Doubted)
+		case f.View.Role != levels.RoleMaster && member.Target.Group != levels.RoleVice.String():
+			handicap = max(handicap, optionalHandicap)
+		}
+	}
+
+	return handicap
 }
 
 func (m *Machine) keepsRole(view *levels.View, keeps Keeps) bool {

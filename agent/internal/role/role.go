@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
@@ -60,7 +61,7 @@ func (r *Role) readFacts() mastership.Facts {
 		Now: r.Clock(), View: r.View, HasQueuedEvents: len(r.Queue) > 0, Lease: c.Mastership.Lease,
 		HasLease: r.election.Machine != nil && r.election.HasLease(), IsAlone: c.ClusterOfOne(), IsRestored: r.Startup.IsRestored,
 		KnowsMembers: r.units.Members != nil, IsLeftToSystemd: r.units.IsLeftToSystemd, IsServedElsewhere: len(r.roster.StillServing()) > 0,
-		CannotSave: !r.Disk.CanSaveVote(),
+		CannotSave: !r.Disk.CanSaveVote(), IsFencedPair: c.Mastership.TwoNode == config.TwoNodeFence && len(c.Nodes) == 2,
 	}
 }
 

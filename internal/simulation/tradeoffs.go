@@ -128,11 +128,18 @@ func (m *machine) isUnawareOfFault(service string) bool {
 	}
 	isBroken := func(unit string) bool {
 		return slices.ContainsFunc(append(history.Services(), "fs"), func(name string) bool {
-			return unitOf(name) == unit && m.hasFor(faultBroken, name)
+			return unitOf(name) == unit && m.hasFor(faultBroken, name) && !m.system.hasShownFault(unit)
 		})
 	}
 
 	return m.has(faultNoCarrier) && !m.system.hasVisibleFault() || slices.ContainsFunc(needsToStart(m.settings(), service), isBroken)
+}
+
+// hasShownFault reports whether a unit of all nodes has failed.
+func (s *system) hasShownFault(name string) bool {
+	u := s.systemd.unit(name)
+
+	return u != nil && u.state == unitFailed && s.systemd.isOf("init", name)
 }
 
 // needsToStart is needs with the resource, for which all higher levels wait.

@@ -128,18 +128,26 @@ func (f configFiles) CheckReplace(text string) error {
 const editSuffix = ".edited-"
 
 // KeepEdit saves a text beside cssc.toml. The same text gets the same name, and no other text replaces it.
-func (f configFiles) KeepEdit(text string) (string, error) {
+func (f configFiles) KeepEdit(text string) (string, error) { return f.keep(editSuffix, text) }
+
+// KeepLost is KeepEdit for a change that the cluster has lost.
+func (f configFiles) KeepLost(text string) (string, error) {
+	return f.keep(names.LostConfigSuffix, text)
+}
+
+func (f configFiles) keep(suffix, text string) (string, error) {
 	sum := sha256.Sum256([]byte(text))
-	path := f.main() + editSuffix + hex.EncodeToString(sum[:4])
+	path := f.main() + suffix + hex.EncodeToString(sum[:4])
 
 	return path, keyring.ReplaceFile(path, []byte(text), f.Mode())
 }
 
-// KeptEdits returns the files of KeepEdit.
+// KeptEdits returns the files of KeepEdit and KeepLost.
 func (f configFiles) KeptEdits() []string {
-	paths, _ := filepath.Glob(f.main() + editSuffix + "*") // it fails only for a malformed pattern
+	edits, _ := filepath.Glob(f.main() + editSuffix + "*") // it fails only for a malformed pattern
+	lost, _ := filepath.Glob(f.main() + names.LostConfigSuffix + "*")
 
-	return paths
+	return append(edits, lost...)
 }
 
 // askAt sends a request to the node at an address, encrypted with the keys of a file.

@@ -27,7 +27,11 @@ func TestEditsAreKeptWithThePermissionsOfTheFile(t *testing.T) {
 		}
 		paths = append(paths, path)
 	}
-	if got, want := files.KeptEdits(), slices.Sorted(slices.Values(paths[:2])); !slices.Equal(got, want) {
+	lost, lostErr := files.KeepLost("# lost\n")
+	if lostErr != nil || !strings.Contains(lost, "cssc.toml.lost-") {
+		t.Errorf("KeepLost = %q, %v", lost, lostErr)
+	}
+	if got, want := files.KeptEdits(), append(slices.Sorted(slices.Values(paths[:2])), lost); !slices.Equal(got, want) {
 		t.Errorf("KeptEdits = %q, want %q", got, want)
 	}
 }

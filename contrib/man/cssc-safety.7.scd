@@ -369,7 +369,7 @@ do not wait for a node with other keys, and nodes of 0.3 do not ask, except a so
 empty their /var/lib/cssc.
 
 *The newest state after a statement.* *cssc failover --fenced* continues with the newest cluster state of the nodes that remain. A fenced node
-that returns keeps a copy of its newer cssc.toml. A node whose state is from before a service's first in-sync set does not know of that set,
+that returns reports the lost change, and keeps a copy of its cssc.toml. A node whose state is from before a service's first in-sync set does not know of that set,
 and is promoted without *--accept-data-loss*. _Do:_ check the data first.
 
 *A machine that is paused.* A virtual machine that is paused, migrated or swapped out for longer than the lease continues beside the next

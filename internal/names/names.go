@@ -108,3 +108,6 @@ const (
 	DRBDDropInPrefix = ConfigDir + "/" + DropInName + "/cssc-drbd-"
 	DRBDUnitPrefix   = UnitPrefix + "drbd@"
 )
+
+// LostConfigSuffix and a digest follow ConfigName in the copy of a file whose acknowledged change the cluster has lost.
+const LostConfigSuffix = ".lost-"

@@ -76,9 +76,12 @@ func (f filesPort) Read() (string, error) { return read(f.p, func() string { ret
 
 func (filesPort) CheckReplace(string) error { return nil }
 
-func (f filesPort) KeepEdit(text string) (string, error) {
+func (f filesPort) KeepEdit(text string) (string, error) { return f.keep(".edited-", text) }
+func (f filesPort) KeepLost(text string) (string, error) { return f.keep(".lost-", text) }
+
+func (f filesPort) keep(suffix, text string) (string, error) {
 	return read(f.p, func() string {
-		path := "/etc/cssc/cssc.toml.edited-" + config.SharedDigest(text)
+		path := "/etc/cssc/cssc.toml" + suffix + config.SharedDigest(text)
 		f.p.etc.keptEdits = append(slices.Clone(f.p.etc.keptEdits), path)
 
 		return path

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -72,15 +73,29 @@ func (r *Registry) ApplyDigest(digest string, c *config.Config) {
 	}
 }
 
-// ApplyKeptEdits sets the problem of the edited files that an agreed configuration has replaced.
+// ApplyKeptEdits sets the problems of the files that an agreed configuration has replaced: edits, and changes that the cluster has lost.
 func (r *Registry) ApplyKeptEdits(paths []string) {
-	if r.Clear("kept edits"); len(paths) == 0 {
+	var edits, lost []string
+	for _, path := range paths {
+		if strings.Contains(path, names.ConfigName+names.LostConfigSuffix) {
+			lost = append(lost, path)
+		} else {
+			edits = append(edits, path)
+		}
+	}
+	r.setKept("kept edits", edits, "the agreed configuration has replaced an edited cssc.toml, which", "to use it on all nodes")
+	r.setKept("lost changes", lost, "an acknowledged change of the configuration was lost, because the cluster has continued with an "+
+		"older state; the file", "to get it back")
+}
+
+func (r *Registry) setKept(topic string, paths []string, what, purpose string) {
+	if r.Clear(topic); len(paths) == 0 {
 		return
 	}
 	quotedAll, quotedFirst := shell.Quote(paths[:min(len(paths), maxNamedUnits)]...), shell.Quote(paths[0])
-	r.Set("kept edits", levels.ProblemConfigEditSaved,
-		fmt.Sprintf("the agreed configuration has replaced an edited cssc.toml, which is kept as %s; to use it on all nodes: cssc apply %s; "+
-			"to end this notice: rm %[1]s; cssc reload", quotedAll, quotedFirst), "cssc apply "+quotedFirst, "rm "+quotedAll)
+	r.Set(topic, levels.ProblemConfigEditSaved,
+		fmt.Sprintf("%s is kept as %s; %s: cssc apply %s; to end this notice: rm %[2]s; cssc reload", what, quotedAll, purpose, quotedFirst),
+		"cssc apply "+quotedFirst, "rm "+quotedAll)
 }
 
 // ApplyUnstartable reports the members that systemd cannot start. A masked unit is masked on purpose.

@@ -180,12 +180,16 @@ func (p *filePart) newInstallation(c agreed.Configuration, cluster election.Clus
 	if p.installed.Digest == "" {
 		after = 0
 	}
-	unedited := append(p.Register.Stored().DigestsAfter(after), config.SharedDigest(""))
-	if !p.Register.Stored().HasLost(p.generation(), p.installed.Digest) { // else this node has the only copy
-		unedited = append(unedited, p.installed.Digest)
+	stored := p.Register.Stored()
+	work := &installation{Configuration: c, cluster: cluster, unedited: append(stored.DigestsAfter(after), config.SharedDigest(""))}
+	switch {
+	case !stored.HasLost(p.generation(), p.installed.Digest): // else this node has the only copy
+		work.unedited = append(work.unedited, p.installed.Digest)
+	case stored.Configuration.Digest == c.Digest && p.installed.Digest != "": // else the stored state may only lag behind a fetched file
+		work.lost = p.generation()
 	}
 
-	return &installation{Configuration: c, cluster: cluster, unedited: unedited}
+	return work
 }
 
 func (p *filePart) deadline() levels.Instant {

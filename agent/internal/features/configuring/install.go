@@ -27,6 +27,12 @@ type editable interface {
 	KeptEdits() []string
 }
 
+// lostKeeper is an optional extension of agent.EditableFiles. KeepLost is KeepEdit for a file whose change the cluster has acknowledged
+// and then lost. KeptEdits also returns those copies, whose names contain names.LostConfigSuffix.
+type lostKeeper interface {
+	KeepLost(text string) (string, error)
+}
+
 // loadedFiles stands in for files that are not editable.
 type loadedFiles struct{ *host.Host }
 
@@ -120,6 +126,8 @@ type installation struct {
 	cluster election.ClusterID
 	// unedited are the digests of the texts that this node may have installed itself.
 	unedited []string
+	// lost is the generation that this node has installed, if the cluster has continued without it, and otherwise 0.
+	lost uint64
 	// master is the master that this node follows, or "".
 	master levels.NodeID
 	// mayHaveMaster means that this node follows none, but has not waited long enough to have heard one.
@@ -257,12 +265,8 @@ func (f *Feature) install(ctx context.Context, work *installation, onLoaded func
 
 func (f *Feature) replaceFile(work *installation, p *preparedFile) error {
 	if p.step == agreed.FileKeepEdit {
-		path, err := f.editableFiles().KeepEdit(p.onDisk)
-		if err != nil {
-			return fmt.Errorf("%w: the edited cssc.toml cannot be copied: %s", levels.ErrRefused, err.Error())
-		}
-		if path != "" {
-			f.Journal.Log(journal.ConfigEditSaved, "file", path, "generation", work.Generation)
+		if err := f.keepCopy(work, p.onDisk); err != nil {
+			return fmt.Errorf("%w: cssc.toml cannot be copied: %s", levels.ErrRefused, err.Error())
 		}
 	}
 	if err := f.ports.Files.Replace(p.text); err != nil {
@@ -270,4 +274,18 @@ func (f *Feature) replaceFile(work *installation, p *preparedFile) error {
 	}
 
 	return nil
+}
+
+// keepCopy saves a text that no other node has.
+func (f *Feature) keepCopy(work *installation, text string) error {
+	keep, message, generation := f.editableFiles().KeepEdit, journal.ConfigEditSaved, work.Generation
+	if keeper, canKeep := f.ports.Files.(lostKeeper); canKeep && work.lost != 0 {
+		keep, message, generation = keeper.KeepLost, journal.ConfigChangeLost, work.lost
+	}
+	path, err := keep(text)
+	if err == nil && path != "" {
+		f.Journal.Log(message, "file", path, "generation", generation)
+	}
+
+	return err
 }

@@ -101,8 +101,11 @@ func TestWatchScansOnlyAfterAChange(t *testing.T) {
 func TestProblemsNameTheCommands(t *testing.T) {
 	t.Parallel()
 	services := []Service{
-		{Unit: "cssc-agent.service"}, {Unit: "cssc-drbd@a.service"}, {Unit: "cssc-guard.service"},
-		{Unit: "cssc-postgresql.service"}, {Unit: "cssc-postgresql.service"},
+		{Unit: "cssc-agent.service"},
+		{Unit: "cssc-drbd@a.service"},
+		{Unit: "cssc-guard.service"},
+		{Unit: "cssc-postgresql.service"},
+		{Unit: "cssc-postgresql.service"},
 	}
 	for isMaster, want := range map[bool][]string{
 		false: {"; run: systemctl restart cssc-drbd@a.service cssc-guard.service cssc-postgresql.service", "; run: systemctl restart cssc-agent.service"},

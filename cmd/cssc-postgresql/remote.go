@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,7 +103,7 @@ func (s *server) probe(ctx context.Context, node string) (replica.Source, error)
 		return source, fmt.Errorf("ask the primary on %s: %w", node, err)
 	}
 	if source.Local.Timeline == 0 {
-		source.Obstacle = s.missingTablespace(ctx, node)
+		source.Obstacle = cmp.Or(s.missingTablespace(ctx, node), s.rewindObstacle(ctx))
 
 		return source, nil
 	}

@@ -108,6 +108,30 @@ func (s *server) rewind(ctx context.Context, task *replica.Action) error {
 	return s.completeRepair(task)
 }
 
+// rewindResult is what is known of the last rewind.
+type rewindResult struct {
+	hasFailed bool
+	obstacle  string
+	checkedAt time.Time
+}
+
+// rewindObstacle returns what prevents a start after a failed rewind. pg_rewind starts the server too, and a new copy would not help.
+func (s *server) rewindObstacle(ctx context.Context) string {
+	r := &s.lastRewind
+	if !r.hasFailed || time.Since(r.checkedAt) < failedAuditInterval {
+		return r.obstacle
+	}
+	switch err := s.rehearse(ctx, anyPort); {
+	case errors.Is(err, errNoStart):
+		r.obstacle = err.Error()
+	case ctx.Err() == nil:
+		*r = rewindResult{}
+	}
+	r.checkedAt = time.Now()
+
+	return r.obstacle
+}
+
 // checkFork requires the first log file of the next timeline. pg_rewind succeeds without it, and the standby then waits for it
 // forever, before it answers any query.
 func (s *server) checkFork(ctx context.Context, fork replica.Position) error {

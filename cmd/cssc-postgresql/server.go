@@ -57,6 +57,7 @@ type server struct {
 	// isRecovering is set for a run that begins with the recovery of a backup.
 	isRecovering bool
 	risks        risks
+	lastRewind   rewindResult
 	// differences is the last result of compareSettings.
 	differences string
 

@@ -62,8 +62,13 @@ func (s *story) requireKept(sum, when string, by *drbd.Server) {
 // slowSwitchover lets the write-back take that many seconds. The link must stay, and so must the mounts and the sandboxes of others.
 func (s *story) slowSwitchover(seconds int, hindrances ...hindrance) {
 	s.t.Helper()
-	const mebibytes, losses = 6, "dmesg | grep -c 'Connection closed' || true"
-	before := s.master.Run(s.t, holder+"-u sandbox -p PrivateMounts=yes sleep infinity; "+losses)
+	const (
+		losses = "dmesg | grep -c 'Connection closed' || true"
+		// QEMU would pass the whole cache as one request, which looks like a disk that hangs.
+		smallRequests = "echo 64 >/sys/block/vda/queue/max_sectors_kb; "
+	)
+	mebibytes := max(6, seconds/4)
+	before := s.master.Run(s.t, smallRequests+holder+"-u sandbox -p PrivateMounts=yes sleep infinity; "+losses)
 	sum := s.dirty(mebibytes, hindrances...)
 	s.master.Disk.Throttle(s.t, mebibytes<<20/seconds)
 	s.Switchover()

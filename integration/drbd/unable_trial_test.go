@@ -35,6 +35,7 @@ func (s *story) missingModule() {
 	s.standby.PowerOn(s.t)
 	s.Witness.Boot(s.t)
 	s.awaitStatus("this kernel has no DRBD")
+	s.standby.Await(s.t, "grep CSSC_ROLE=.*master /run/cssc/role.env")
 	s.master.PowerOn(s.t)
 	s.AwaitWrites("from the node with the module", s.master)
 	s.standby.Run(s.t, "test $(systemctl show -P NRestarts "+adapterUnit+") = 0; rm "+file+"; sync")

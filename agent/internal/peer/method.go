@@ -132,5 +132,8 @@ type OtherKeysError struct {
 	cause  error
 }
 
+// Error returns the text of the cause.
 func (e *OtherKeysError) Error() string { return e.cause.Error() }
+
+// Unwrap returns the cause.
 func (e *OtherKeysError) Unwrap() error { return e.cause }

@@ -27,6 +27,32 @@ func inquiries() []mutant {
 			"a fenced voter does not save what a member has answered",
 		},
 		{
+			"inquiry-replaced-node-votes", "voter.go", ` || m.state.ReplacedBy != "":`, ":",
+			"nodes of a replaced cluster elect a second master",
+		},
+		{
+			"inquiry-replaced-node-stays-paused", file, `m.endPause("an operator has founded a new cluster")`, "",
+			"the pause of a replaced cluster prevents the merge",
+		},
+		{
+			"inquiry-replaced-node-stands", "candidate.go", `case m.state.ReplacedBy != "":`, "case false:",
+			"a node of a replaced cluster is elected",
+		},
+		{
+			"inquiry-any-cluster-replaces", file, "max(leapEra, m.state.Record.Term+1)", "m.state.Record.Term+1",
+			"a node retires for a cluster that no operator has founded",
+		},
+		{
+			"inquiry-replaces-a-running-node", file, "if m.isInformed || !m.hasRecord() ||", "if !m.hasRecord() ||",
+			"a wrong reset elsewhere retires the nodes of a running cluster",
+		},
+	}
+}
+
+// rejections returns the bugs of the wait after a rejection.
+func rejections() []mutant {
+	return []mutant{
+		{
 			"inquiry-rejection-not-saved", "rejection.go", "m.storeRecord(told, Identity{})", "",
 			"a removed sole voter elects itself after its next boot",
 		},
@@ -51,26 +77,6 @@ func inquiries() []mutant {
 		{
 			"inquiry-stray-blocks", "rejection.go", " || m.isStray(ev)", "",
 			"a reinstalled machine with other keys keeps a majority from electing",
-		},
-		{
-			"inquiry-replaced-node-votes", "voter.go", ` || m.state.ReplacedBy != "":`, ":",
-			"nodes of a replaced cluster elect a second master",
-		},
-		{
-			"inquiry-replaced-node-stays-paused", file, `m.endPause("an operator has founded a new cluster")`, "",
-			"the pause of a replaced cluster prevents the merge",
-		},
-		{
-			"inquiry-replaced-node-stands", "candidate.go", `case m.state.ReplacedBy != "":`, "case false:",
-			"a node of a replaced cluster is elected",
-		},
-		{
-			"inquiry-any-cluster-replaces", file, "max(leapEra, m.state.Record.Term+1)", "m.state.Record.Term+1",
-			"a node retires for a cluster that no operator has founded",
-		},
-		{
-			"inquiry-replaces-a-running-node", file, "if m.isInformed || !m.hasRecord() ||", "if !m.hasRecord() ||",
-			"a wrong reset elsewhere retires the nodes of a running cluster",
 		},
 	}
 }

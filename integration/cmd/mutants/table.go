@@ -18,7 +18,7 @@ func mutants() []mutant {
 		arithmetic(), votes(), promises(), releases(), restarts(), leases(), vices(), viceLeases(), candidates(), records(),
 		identities(), foundings(), upgrades(), timings(), takeovers(), saves(), values(), caretakers(), holders(),
 		watchdogDecisions(), watchdogEffects(), networks(), rights(), powerOffs(), pauses(), pauseEnds(),
-		inSyncSets(), inquiries(), resignations(), retirements(), targets(), statements(),
+		inSyncSets(), inquiries(), rejections(), resignations(), retirements(), targets(), statements(),
 	} {
 		all = append(all, group...)
 	}

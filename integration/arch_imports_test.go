@@ -109,7 +109,7 @@ func rules() map[string]rule {
 		"internal/migration":  {std: slices.Concat(pure, []string{"net/netip"}), imports: []string{"levels"}},
 		"internal/shell":      {std: pure},
 		"internal/names":      {std: []string{}},
-		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode"})},
+		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode", "net/url"})},
 		"internal/atomicfile": {imports: []string{}},
 		"internal/release":    {imports: []string{}},
 

@@ -457,7 +457,7 @@ entry runs at once for the present state, and so do all entries after a restart 
 
 *address*
 	An IP address, such as one of the vice. The state is then _master_ while the node has that address, whatever its role. A change
-	is noticed within a second. Default: none.
+	is noticed within a second. On the master, the command runs again in each new term. Default: none.
 
 # [mastership]
 

@@ -26,7 +26,7 @@ func observe(hook config.Hook, words string) Observation {
 			"vice": func() {}, "master": func() { s.Role, s.Master, seen.HasRole = levels.RoleMaster, "n1", true },
 			"busy": func() { s.MasterReady = false }, "term2": func() { s.Term = 2 }, "locked": func() { s.Qualified = false },
 			"leaving": func() { s.State = levels.StateShuttingDown }, "silent": func() { seen.Status = nil }, "end": func() { seen.IsEnding = true },
-			"expired": func() { seen.HasRole = false },
+			"expired": func() { seen.HasRole = false }, "term3": func() { s.Term = 3 },
 			"address": func() { seen.Addresses = []netip.Addr{hook.Address} },
 			"link":    failing("link", ""), "minor-link": failing("link", levels.CheckMinor),
 			"command": failing("command", ""), "major-command": failing("command", levels.CheckMajor),
@@ -52,6 +52,8 @@ func TestStates(t *testing.T) {
 		{plain, "silent, master, master silent, silent, silent, vice", "- master - fault - backup"},
 		{plain, "master, silent, master expired, vice", "master fault backup -"},
 		{ofAddress, "vice, address, master address, master, address silent, silent", "backup master - backup master fault"},
+		{ofAddress, "master address term2, address silent, master address term3, master address term3", "master - master -"},
+		{ofAddress, "address, address term2, master address term3", "master - -"},
 		{config.Hook{Command: all, Node: "n2"}, "master, end", "- -"},
 		{config.Hook{Command: map[string][]string{"master": {"m"}}}, "master, vice, master", "master - master"},
 	} {
@@ -82,6 +84,27 @@ func TestNoCommandStartsForAStateThatHasEnded(t *testing.T) {
 		{"master", "1 master"}, {"vice", "1 backup"}, {"vice", ""},
 		{"master", "1 master"}, {"master busy", ""}, {"silent", "1 fault"}, {"master", "1 master"}, {"master", "2 master"},
 		{"end", "1 stop"}, {"end", "2 stop"}, {"end", ""},
+	} {
+		seen, got := observe(first, step[0]), ""
+		seen.Hooks = append(seen.Hooks, second)
+		if call := tracker.Step(seen); call != nil {
+			got = call.Hook.Name + " " + call.State
+		}
+		if got != step[1] {
+			t.Fatalf("step %d, %s: got %q, want %q", i, step[0], got, step[1])
+		}
+	}
+}
+
+// Another node has had the address meanwhile, and its hook has told the provider so.
+func TestAddressThatReturnsDuringAnotherCommand(t *testing.T) {
+	t.Parallel()
+	all, address := map[string][]string{"master": {"m"}, "backup": {"b"}}, netip.MustParseAddr("192.0.2.101")
+	first, second := config.Hook{Name: "1", Command: all, Address: address}, config.Hook{Name: "2", Command: all, Address: address}
+	var tracker Tracker
+	for i, step := range [][2]string{
+		{"address", "1 master"}, {"address", "2 master"},
+		{"vice", "1 backup"}, {"address", "1 master"}, {"address", "2 master"}, {"address", ""},
 	} {
 		seen, got := observe(first, step[0]), ""
 		seen.Hooks = append(seen.Hooks, second)

@@ -34,6 +34,17 @@ type Call struct {
 type phase struct {
 	state string
 	term  levels.Term
+	// hasEnded marks a state master whose end no command has reported yet. If it returns, another node's hook may have run meanwhile.
+	hasEnded bool
+}
+
+// continues reports whether p needs no command after last.
+func (p phase) continues(last phase, isByAddress bool) bool {
+	if isByAddress && (p.term == 0 || last.term == 0) { // the node may keep the address through a change of its role
+		p.term = last.term
+	}
+
+	return p == last
 }
 
 // Tracker decides which commands are due. A new or changed hook is called for the present state.
@@ -50,11 +61,12 @@ func (t *Tracker) Step(seen Observation) (due *Call) {
 		key := fmt.Sprintf("%q", hook)
 		last := t.phases[key]
 		switch now := seen.phaseOf(hook, last); {
-		case now == last || hook.Command[now.state] == nil:
+		case now.continues(last, hook.Address.IsValid()) || hook.Command[now.state] == nil:
 			next[key] = now
 		case due == nil:
 			next[key], due = now, &Call{hook, now.state}
 		default:
+			last.hasEnded = last.state == config.HookMaster
 			next[key] = last
 		}
 	}
@@ -69,13 +81,13 @@ func (o Observation) phaseOf(hook config.Hook, last phase) phase {
 	case o.IsEnding:
 		return phase{state: config.HookStop}
 	case slices.Contains(o.Addresses, hook.Address):
-		return phase{state: config.HookMaster}
+		return phase{state: config.HookMaster, term: o.ownTerm(last)}
 	case s == nil && wasMaster && (!isByRole || !o.HasRole):
 		return phase{state: config.HookFault}
 	case s == nil:
 		return last
 	case isByRole && o.HasRole && s.Role == levels.RoleMaster && s.Master == s.Node && s.MasterReady:
-		return phase{config.HookMaster, s.Term}
+		return phase{state: config.HookMaster, term: s.Term}
 	case isByRole && s.Role == levels.RoleMaster && wasMaster: // its units are still stopping
 		return last
 	case s.State == levels.StateShuttingDown || s.State.HasLeft() || !s.Qualified:
@@ -84,6 +96,18 @@ func (o Observation) phaseOf(hook config.Hook, last phase) phase {
 		return phase{state: config.HookFault}
 	default:
 		return phase{state: config.HookBackup}
+	}
+}
+
+// ownTerm returns the term of which this node is the master, or 0. A new one shows that an address was elsewhere, even if nobody looked.
+func (o Observation) ownTerm(last phase) levels.Term {
+	switch {
+	case o.Status == nil:
+		return last.term
+	case o.Status.Role == levels.RoleMaster:
+		return o.Status.Term
+	default:
+		return 0
 	}
 }
 

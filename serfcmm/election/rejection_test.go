@@ -92,6 +92,26 @@ func TestWaitForOtherKeysEnds(t *testing.T) {
 	}
 }
 
+// Goal: the status names a statement that works, also if the notice came from a node that neither votes nor is eligible.
+func TestWayOutAfterTheNoticeOfAPlainMember(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, false, "n2", "n3", "n4:member")
+	p.switchOff("n1", "n2", "n3", "n4")
+	ids := []election.NodeID{"n1", "n2", "n3"}
+	for _, id := range ids {
+		p.boot(id)
+	}
+	for _, id := range ids {
+		p.mustStep(id, election.Rejected{By: "n4", HasOtherKeys: true, Cluster: 99, Record: election.RecordNumber{Term: 1 << 31, Version: 1}})
+	}
+	p.requireMaster("", time.Minute)
+	if why := p.machines["n2"].View().Why; !strings.HasSuffix(why, "cssc failover --fenced n4") {
+		t.Errorf("n2 says %q", why)
+	}
+	p.mustStep("n2", fenced("n4"))
+	p.requireMaster("n2", 5*pairLease)
+}
+
 // Goal: a notice, which anybody on the network could forge, ends no mastership and delays no takeover in a running cluster.
 func TestNoticeDoesNotDisturbARunningCluster(t *testing.T) {
 	t.Parallel()

@@ -247,7 +247,7 @@ func (m *Machine) WayOut() string {
 	hasVotes, paused := m.hasVotes(), m.clauses().Pause.Master
 	for _, node := range m.config.Nodes {
 		switch isPauser := m.isPausedAgainst(m.me()) && node.ID == paused.Node; {
-		case hasVotes && !isPauser, !m.votesOrEligible(node):
+		case hasVotes && !isPauser, !m.votesOrEligible(node) && node.ID != m.state.OutdatedBy:
 			continue
 		case !m.isPresent(node.ID):
 			off = append(off, node.ID)

@@ -47,6 +47,8 @@ type supervisor struct {
 	logged     mirror.Action
 	calledTerm uint64
 	isHandover bool
+	// hasFailedCall means that standAside may have held a run.
+	hasFailedCall bool
 
 	// release has the result of the release in progress, or is nil. releasedFor is the call that was open when the last one began.
 	release     chan error
@@ -134,6 +136,10 @@ func (s *supervisor) step(ctx context.Context) time.Duration {
 
 		return idleInterval
 	}
+	if s.hasFailedCall {
+		s.hasFailedCall = false
+		s.agent.Continue(ctx)
+	}
 	action := s.machine.Next(time.Since(s.start), facts)
 	problem := s.problem(&facts)
 	s.publish(ctx, status, kernel, facts.IsDamaged(), problem)
@@ -176,7 +182,8 @@ func (s *supervisor) standAside(ctx context.Context, call *dbusapi.Invocation, s
 	if call.Sequence == levels.Demote {
 		s.agent.Done(ctx, *call, "") // a successor waits for a device that is primary after all
 	} else {
-		s.agent.Done(ctx, *call, s.failure)
+		s.agent.Fail(ctx, *call, s.failure) // the mount would wait 90 s for its device
+		s.hasFailedCall = true
 	}
 }
 

@@ -38,6 +38,7 @@ func (s *story) missingModule() {
 	s.standby.Await(s.t, "grep CSSC_ROLE=.*master /run/cssc/role.env")
 	s.master.PowerOn(s.t)
 	s.AwaitWrites("from the node with the module", s.master)
+	s.standby.Run(s.t, "! journalctl -q -b -t systemd | grep 'Expecting device dev-drbd'")
 	s.standby.Run(s.t, "test $(systemctl show -P NRestarts "+adapterUnit+") = 0; rm "+file+"; sync")
 }
 

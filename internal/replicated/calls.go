@@ -131,6 +131,16 @@ func (a *Agent) Done(ctx context.Context, invocation dbusapi.Invocation, failure
 	if failure != "" && invocation.Sequence != levels.Init {
 		result = errors.New(failure)
 	}
+	a.answer(ctx, invocation, result)
+}
+
+// Fail answers an invocation with a failure, which holds an init until [Agent.Continue]. It is for an adapter whose units would not fail,
+// but wait.
+func (a *Agent) Fail(ctx context.Context, invocation dbusapi.Invocation, failure string) {
+	a.answer(ctx, invocation, errors.New(failure))
+}
+
+func (a *Agent) answer(ctx context.Context, invocation dbusapi.Invocation, result error) {
 	if err := a.client.Done(ctx, invocation.Tag, result); err != nil && ctx.Err() == nil && !errors.Is(err, levels.ErrNoSuchInvocation) {
 		a.log.WarnContext(ctx, "cannot answer the agent", "error", err)
 	}

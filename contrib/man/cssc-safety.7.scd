@@ -364,9 +364,9 @@ vice has a lease from the master, so it is on at most one node, too.
 # WHAT IS NOT GUARANTEED
 
 *A retired node that can ask no other.* Nodes that were declared off still elect a master if they return with a majority of their old
-record and get no answer: the link is dead, or all other nodes that they list are off. A sole voter does so after 35 s. Nodes of 0.4
-do not wait for a node with other keys, and nodes of 0.3 do not ask, except a sole voter. _Do:_ keep them off until the link works, or
-empty their /var/lib/cssc.
+record and get no answer: the link is dead, or all other nodes that they list are off. A sole voter does so after 35 s. That master
+resigns when a node of the cluster answers with a later term. Nodes of 0.4 do not wait for a node with other keys, and nodes
+of 0.3 do not ask, except a sole voter. _Do:_ keep them off until the link works, or empty their /var/lib/cssc.
 
 *The newest state after a statement.* *cssc failover --fenced* continues with the newest cluster state of the nodes that remain. A fenced node
 that returns reports the lost change, and keeps a copy of its cssc.toml. A node whose state is from before a service's first in-sync set does not know of that set,
@@ -430,6 +430,10 @@ first node that reaches no other founds a second cluster. So can different node 
 
 *An attacker with the key.* A host that has the key and reaches the port can forge votes, and run commands as root on every node. So can root
 on any node, eligible or not, and with *insecure = true* every host. See /usr/share/doc/cssc/docs/operations.md.
+
+*A stranger at the address of a node.* A node with other keys states its record without authentication. So a host at a listed address can
+keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never heard that node.
+_Do:_ run the *cssc failover* that the status names.
 
 *A malicious witness.* *cssc-witness*(8) has a key that can only vote, but it can vote twice. That page also says which restores it notices.
 

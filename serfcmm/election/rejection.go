@@ -5,8 +5,8 @@ import "fmt"
 // A listed node that runs and does not admit this one may belong to a cluster that has continued without it. So a node that has known no
 // master since its boot neither votes nor is a candidate while such a node may have a newer record, however many votes it could get.
 //
-// A node with other keys states only the number of its record, and nothing authenticates that. It can keep this node waiting. It ends no
-// mastership and changes no record.
+// A node with other keys states only the number of its record, and nothing authenticates that. It can keep this node waiting, and changes
+// no record. It ends a mastership only if this process has never heard that node, so that the election has merely come before the answer.
 
 // noteRejection applies the answer of a node that does not admit this one.
 func (m *Machine) noteRejection(ev Rejected) {
@@ -19,8 +19,11 @@ func (m *Machine) noteRejection(ev Rejected) {
 		m.noteRemoval(ev)
 	}
 	p.rejectsUntil = 0
-	if m.isMaster() || m.isInformed && m.hasOtherVoters() || m.isStray(ev) {
+	if m.isStray(ev) || (m.isMaster() || m.isInformed && m.hasOtherVoters()) && !m.isLateNotice(ev) {
 		return
+	}
+	if m.isMaster() {
+		m.loseMastership(string(ev.By) + " has other keys, and reports that term " + termText(ev.Record.Term) + " has begun")
 	}
 	m.abandonBallot(string(ev.By) + " rejects this node")
 	p.rejectsUntil = m.now.Add(max(bootTimeout, inquiryLeases*m.config.Lease))
@@ -28,6 +31,12 @@ func (m *Machine) noteRejection(ev Rejected) {
 		m.state.OutdatedBy, m.dirty = ev.By, true
 		m.note(TopicVoters, "%s", m.rejectionText())
 	}
+}
+
+// isLateNotice reports whether a node that has been silent since the start of this process states a later term of this cluster.
+func (m *Machine) isLateNotice(ev Rejected) bool {
+	return ev.HasOtherKeys && m.peers[ev.By].lastMessageAt == 0 && !m.hasOtherMaster() &&
+		ev.Cluster == m.state.Cluster && ev.Record.Term > m.state.Record.Term
 }
 
 // takeRejectersRecord applies what a node with a common key has told.

@@ -112,7 +112,20 @@ func TestWayOutAfterTheNoticeOfAPlainMember(t *testing.T) {
 	p.requireMaster("n2", 5*pairLease)
 }
 
-// Goal: a notice, which anybody on the network could forge, ends no mastership and delays no takeover in a running cluster.
+// Goal: removed nodes that boot before the members after a blackout do not keep their master beside that of the cluster.
+func TestLateNoticeEndsTheMastership(t *testing.T) {
+	t.Parallel()
+	p, notice := bootWithoutFirst(t)
+	p.lock("n3")
+	p.requireMaster("n2", 2*time.Second+5*pairLease)
+	p.mustStep("n2", notice)
+	p.requireMaster("n2", pairLease)
+	notice.Record.Term += 1 << 30
+	p.mustStep("n2", notice)
+	p.requireMaster("", 2*time.Minute)
+}
+
+// Goal: a notice, which anybody on the network could forge, ends no mastership and delays no takeover if its sender has been heard.
 func TestNoticeDoesNotDisturbARunningCluster(t *testing.T) {
 	t.Parallel()
 	p := newSavingCluster(t, false, "n2", "n3")

@@ -15,8 +15,8 @@ const (
   where name not in (select slot_name from pg_replication_slots)`
 	slotsStatement = `select slot_name, pg_drop_replication_slot(slot_name) from pg_replication_slots
   where slot_type = 'physical' and starts_with(slot_name, 'cssc_') and not active and (wal_status = 'lost' or slot_name <> all ('{%s}'))`
-	optionalSendersQuery = `select pid from pg_stat_replication join pg_replication_slots on active_pid = pid
-  where slot_type = 'logical' or application_name = '%s' or %t and sync_priority = 0`
+	optionalSendersQuery = `select pid from pg_stat_replication left join pg_replication_slots on active_pid = pid
+  where slot_type = 'logical' or application_name = '%s' or sync_priority = 0 and (%t or usename <> 'cssc')`
 
 	// costlySlots keep more of the log than the server would without them.
 	costlySlots = ` from pg_replication_slots where slot_type = 'physical' and starts_with(slot_name, 'cssc_') and
@@ -83,8 +83,8 @@ func (s *server) unreadySlot(ctx context.Context) (string, error) {
 	return "the logical slot " + rows[0][0] + " would be lost; let its consumer read from the primary, or drop it", nil
 }
 
-// optionalSenders returns the processes that serve logical consumers, and standbys that cannot take over. A shutdown waits until
-// each of those has confirmed all.
+// optionalSenders returns the processes that serve other consumers of the log, and standbys that cannot take over. A shutdown waits
+// until each of those has confirmed all.
 func (s *server) optionalSenders() [][]string {
 	if s.connection == nil {
 		return nil

@@ -91,11 +91,13 @@ func switchOverBesideSilentConsumer(t *testing.T, d *database.Database, master, 
 	consumer := d.Client("pg_recvlogical", "--slot=feed", "--start", "--file=-", "--no-loop")
 	master.Run(t, append([]string{"systemd-run", "--unit=consumer"}, consumer...)...)
 	d.AwaitQuery(master, "select active from pg_replication_slots where slot_name = 'feed'", "t")
-	master.Run(t, "systemctl", "kill", "--signal=STOP", "consumer")
+	receiveLog(t, d, master, "slotless")
+	d.AwaitQuery(master, "select state from pg_stat_replication where application_name = 'pg_receivewal'", "streaming")
+	master.Run(t, "systemctl", "kill", "--signal=STOP", "consumer", "slotless")
 	d.AwaitWrites("beside the consumer")
 	master.Run(t, "cssc", "switchover", "--yes")
 	d.Settle("after the switchover")
-	master.Run(t, "systemctl", "kill", "--signal=KILL", "consumer")
+	master.Run(t, "systemctl", "kill", "--signal=KILL", "consumer", "slotless")
 	requireCleanStops(t, master)
 }
 

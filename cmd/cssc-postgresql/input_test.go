@@ -188,6 +188,7 @@ func TestFailedRehearsalNamesItsCause(t *testing.T) {
 	for messages, want := range map[string]string{
 		routine + noTLS + typo + noTLS + fatal + routine: "could not load: invalid method, line 7",
 		routine + noTLS + fatal:                          "could not load",
+		"postgres: too few connections\n":                "too few connections",
 		routine + typo:                                   "",
 	} {
 		if got := fatalCause(messages); got != want {

@@ -24,6 +24,10 @@ const (
 	anyPort          = 0
 	// missingLog is part of the message with which a good rehearsal ends.
 	missingLog = `required WAL directory "pg_wal" does not exist`
+	// The stage has no slots and no prepared transactions, for which the settings must leave room.
+	roomQuery = `select (select count(*) from pg_replication_slots where not temporary),
+  (select count(*) from pg_prepared_xacts where not pg_is_in_recovery()),
+  (select min(slot_name) from pg_replication_slots where slot_type = 'logical' and not temporary)`
 )
 
 // errNoStart marks the verdict of a rehearsal. Any other error leaves the question open.
@@ -67,7 +71,7 @@ func (i *installation) rehearseOnce(ctx context.Context, port int) error {
 		return verdict(err, messages)
 	}
 	memory, _ := os.ReadFile("/proc/meminfo") // without it, the size is not judged
-	if cause := lackOfMemory(size, values["huge_pages"], string(memory)); cause != "" {
+	if cause := cmp.Or(lackOfMemory(size, values["huge_pages"], string(memory)), i.lackOfRoom(ctx)); cause != "" {
 		return fmt.Errorf("%w: %s", errNoStart, cause)
 	}
 
@@ -173,6 +177,34 @@ func fatalCause(messages string) string {
 		case reason != "" && !strings.Contains(reason, ", line "):
 			place, _, _ := strings.Cut(text, " of configuration file")
 			reason += ", " + place
+		}
+	}
+
+	// Some checks of the settings precede the log.
+	if match := regexp.MustCompile(`(?m)^postgres: (.*)$`).FindStringSubmatch(messages); match != nil {
+		return match[1]
+	}
+
+	return ""
+}
+
+// lackOfRoom names a setting that is too low for what the running server has. It is empty if that does not answer.
+func (i *installation) lackOfRoom(ctx context.Context) string {
+	rows, _ := i.askDatabase(ctx, adminDatabase, roomQuery)
+	if len(rows) == 0 {
+		return ""
+	}
+	for index, name := range []string{"max_replication_slots", "max_prepared_transactions"} {
+		if used, _ := strconv.Atoi(rows[0][index]); used > 0 {
+			value, _ := i.configured(ctx, name)
+			if limit, err := strconv.Atoi(value); err == nil && limit < used {
+				return fmt.Sprintf("%s is %d, but the server has %d in use", name, limit, used)
+			}
+		}
+	}
+	if slot := rows[0][2]; slot != "" {
+		if level, _ := i.configured(ctx, "wal_level"); level == "replica" {
+			return "the slot " + slot + " needs wal_level = logical"
 		}
 	}
 

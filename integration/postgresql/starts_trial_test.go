@@ -42,6 +42,8 @@ func breakNextStart(t *testing.T, d *database.Database, master, vice *lab.Node) 
 		{"chown root $0/server.key", "private key file", "chown postgres $0/server.key"},
 		{"chmod 755 $0", "has invalid permissions", "chmod 700 $0"},
 		{alter("set shared_buffers = '7TB'"), "lower shared_buffers", reset},
+		{alter("set max_connections = 2"), "must be less than", reset},
+		{alter("set max_replication_slots = 0"), "max_replication_slots is 0", reset},
 		{alter("set wal_level = minimal"), "WAL streaming", reset},
 		{alter("set unix_socket_directories = '/run/absent'"), "could not create lock file", reset},
 		{alter("set listen_addresses = '192.0.2.77'"), "could not bind", reset},

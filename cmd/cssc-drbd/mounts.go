@@ -155,8 +155,11 @@ func (n *namespace) enter(work func() error) error {
 }
 
 // unmount removes the foreign mounts on the file system, and with isWhole also its own. The last unmount writes the cache back.
-func (n *namespace) unmount(minor int, isWhole bool) error {
-	mounts := slices.DeleteFunc(slices.Clone(n.mounts), func(m mount) bool { return !isWhole && m.isOf(minor) })
+func (n *namespace) unmount(minor int, isWhole bool, flags int) error {
+	mounts := n.mounts
+	if !isWhole {
+		mounts = slices.DeleteFunc(withoutCovers(mounts, minor), func(m mount) bool { return m.isOf(minor) })
+	}
 	if len(mounts) == 0 {
 		return nil
 	}
@@ -172,13 +175,52 @@ func (n *namespace) unmount(minor int, isWhole bool) error {
 			if !m.isVisible() { // gone with another one, or hidden until a later attempt
 				continue
 			}
-			if failure := unix.Unmount(m.target, unix.UMOUNT_NOFOLLOW); failure != nil && err == nil {
+			if failure := unix.Unmount(m.target, unix.UMOUNT_NOFOLLOW|flags); failure != nil && err == nil {
 				err = fmt.Errorf("unmount %s: %w", m.target, failure)
 			}
 		}
 
 		return err
 	})
+}
+
+// withoutCovers omits the mounts that hide a whole mount of the device, and those on them. A sandbox must keep them, as for
+// ProtectHome=, and the kernel removes the device's mount from beneath them.
+func withoutCovers(mounts []mount, minor int) (rest []mount) {
+	byID, isCover := map[string]mount{}, map[string]bool{}
+	for _, m := range slices.Backward(mounts) {
+		parent := byID[m.parent]
+		byID[m.id], isCover[m.id] = m, !m.isOf(minor) && (isCover[m.parent] || parent.isOf(minor) && parent.target == m.target)
+	}
+
+	return slices.DeleteFunc(slices.Clone(mounts), func(m mount) bool { return isCover[m.id] })
+}
+
+// writeBack syncs the file system through any namespace that has it, and reports whether there was one.
+func writeBack(minor int) (isFound bool) {
+	own, others := findNamespaces(minor)
+	for _, n := range append([]namespace{own}, others...) {
+		_ = n.enter(func() error { // it may have ended
+			isFound = slices.ContainsFunc(n.mounts, func(m mount) bool { return m.isOf(minor) && syncAt(m.target, minor) })
+
+			return nil
+		})
+		if isFound {
+			break
+		}
+	}
+
+	return isFound
+}
+
+func syncAt(path string, minor int) bool {
+	directory, err := unix.Open(path, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = unix.Close(directory) }()
+
+	return isOnDevice(directory, "", minor) && unix.Syncfs(directory) == nil
 }
 
 // isVisible reports whether the target leads to this mount. It does so too if the file system has failed, and cannot tell.

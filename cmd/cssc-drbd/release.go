@@ -31,6 +31,8 @@ type releasing struct {
 	log   *slog.Logger
 	// askedAt has the time at which each user got SIGTERM.
 	askedAt map[int]time.Time
+	// syncedAt is when the cache was written back, or zero.
+	syncedAt time.Time
 }
 
 // releaseDevice ends the users of the file system, unmounts it everywhere, and demotes. It waits as long as the cache is written back,
@@ -54,9 +56,12 @@ func releaseDevice(ctx context.Context, log *slog.Logger, minor int, mountPoint 
 		// A process that exits may sync its files, or write the cache back with the last mount. Other writes bring the end no closer.
 		mayEnd := unmountErr == nil || slices.ContainsFunc(users, func(pid int) bool { return pid > 1 })
 		isWriting := kernel.isBusy || kernel.IsFrozen || kernel.progress() != last.progress()
-		if last = kernel; mayEnd && isWriting {
+		// Long after the write-back, they are those of a holder that nobody can end, such as an overlay.
+		if last = kernel; mayEnd && isWriting && (r.syncedAt.IsZero() || time.Since(r.syncedAt) < busyLimit) {
 			movedAt = time.Now()
-		} else if time.Since(movedAt) > busyLimit {
+		} else if time.Since(movedAt) > busyLimit && time.Since(r.syncedAt) > busyLimit {
+			writeBack(minor) // a shutdown continues all the same
+
 			return busyError(minor, users, cmp.Or(unmountErr, err))
 		}
 		select {
@@ -74,7 +79,15 @@ func (r *releasing) vacate(ctx context.Context) (users []int, err error) {
 	for _, other := range others {
 		mounts = slices.Concat(mounts, other.mounts)
 	}
-	if users = findUsers(r.minor, mounts); len(users) > 0 {
+	users = findUsers(r.minor, mounts)
+	isRenewed := r.isRenewed(users)
+	if (len(users) == 0 || isRenewed) && r.syncedAt.IsZero() && writeBack(r.minor) {
+		r.syncedAt = time.Now()
+	}
+	if len(users) > 0 {
+		if isRenewed {
+			_ = own.unmount(r.minor, true, unix.MNT_DETACH) // the next new user repeats it
+		}
 		if r.end(ctx, users); slices.Equal(users, []int{1}) {
 			err = unix.EBUSY
 		}
@@ -83,9 +96,9 @@ func (r *releasing) vacate(ctx context.Context) (users []int, err error) {
 	}
 	// A sandbox loses the file system together with this namespace, unless something is mounted on it there.
 	for _, other := range others {
-		_ = other.unmount(r.minor, len(other.processes) == 0) // else its processes are ended
+		_ = other.unmount(r.minor, len(other.processes) == 0, 0) // else its processes are ended
 	}
-	if err = own.unmount(r.minor, true); err != nil || len(others) == 0 {
+	if err = own.unmount(r.minor, true, 0); err != nil || len(others) == 0 {
 		return nil, err
 	}
 	// Who has kept a private mount, such as a container, would write to the directory beneath it after an unmount.
@@ -96,6 +109,17 @@ func (r *releasing) vacate(ctx context.Context) (users []int, err error) {
 	r.end(ctx, users)
 
 	return users, nil
+}
+
+// isRenewed reports whether new users keep coming, as from a loop whose own process does not use the file system.
+func (r *releasing) isRenewed(users []int) bool {
+	for _, askedAt := range r.askedAt {
+		if time.Since(askedAt) > endTime {
+			return slices.ContainsFunc(users, func(pid int) bool { return r.askedAt[pid].IsZero() })
+		}
+	}
+
+	return false
 }
 
 func (r *releasing) end(ctx context.Context, users []int) {
@@ -115,7 +139,7 @@ func busyError(minor int, users []int, cause error) error {
 		return fmt.Errorf("%s is busy: it is held by %s, which cannot be ended", devicePath(minor), describeProcesses(users))
 	}
 
-	return fmt.Errorf("%s is busy, but no process holds it; look for a loop device, a swap file or an NFS export: %w",
+	return fmt.Errorf("%s is busy, but no process holds it; look for a loop device, an overlay, a swap file or an NFS export: %w",
 		devicePath(minor), cause)
 }
 

@@ -101,6 +101,36 @@ func (s *story) hiddenHolder() {
 	s.master.Run(s.t, "losetup -d "+device)
 }
 
+// writingOverlay keeps the device open and writes to it, which must not pass for a write-back.
+func (s *story) writingOverlay() {
+	s.master.Run(s.t, "modprobe overlay; cd "+drbd.Mount+"; mkdir -p upper work /mnt/lower /mnt/merged\n"+
+		"mount -t overlay -o lowerdir=/mnt/lower,upperdir=$PWD/upper,workdir=$PWD/work none /mnt/merged\n"+
+		holder+"-u overlay sh -c 'while sleep 2; do echo x >/mnt/merged/file; sync /mnt/merged/file; done'")
+	s.refuseBusy("is busy")
+	s.master.Run(s.t, "systemctl stop overlay; umount /mnt/merged")
+}
+
+// newUsers has a loop that does not use the file system itself, and starts another user whenever one ends.
+func (s *story) newUsers() {
+	sum := s.dirty(1)
+	s.master.Run(s.t, holder+`-u spawner bash -c 'while :; do (exec 3>`+drbd.Mount+`/spawned || exit 7; `+
+		`echo x >&3; sync /dev/fd/3; exec sleep infinity); test $? != 7 || sleep 5; done'`)
+	s.Switchover()
+	s.requireKept(sum, "after the switchover", s.standby)
+	s.master.Run(s.t, "systemctl stop spawner")
+}
+
+// coveredSandbox has a service from which systemd hides the disk. A term must neither end it nor remove its cover.
+func (s *story) coveredSandbox() {
+	s.standby.Run(s.t, holder+"-u covered -p InaccessiblePaths="+drbd.Mount+" sleep infinity")
+	for range 2 {
+		s.Switchover()
+		s.Settle("after a switchover")
+	}
+	s.standby.Run(s.t, "systemctl is-active covered; root=/proc/$(systemctl show -P MainPID covered)/root\n"+
+		"test $(stat -c %a $root"+drbd.Mount+") = 0; systemctl stop covered")
+}
+
 func (s *story) refuseBusy(text string) {
 	s.t.Helper()
 	sum := s.dirty(1)

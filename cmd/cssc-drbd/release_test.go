@@ -35,10 +35,10 @@ func TestEveryMountOnTheDeviceGoesBeforeItsParent(t *testing.T) {
 func TestASandboxKeepsWhatHidesTheDisk(t *testing.T) {
 	t.Parallel()
 	const text = `20 1 8:1 / / rw - ext4 /dev/sda1 rw
-30 20 147:1 / /home rw master:3 - ext4 /dev/drbd1 rw
-31 30 0:7 / /home/scratch rw - tmpfs foreign rw
-32 30 0:8 / /home rw - tmpfs cover rw
-33 32 8:1 /opt /home/shown rw - ext4 /dev/sda1 rw
+30 20 147:1 / /srv/data rw master:3 - ext4 /dev/drbd1 rw
+31 30 0:7 / /srv/data/scratch rw - tmpfs foreign rw
+32 30 0:8 / /srv/data rw - tmpfs cover rw
+33 32 8:1 /opt /srv/data/shown rw - ext4 /dev/sda1 rw
 `
 	var got []string
 	for _, m := range withoutCovers(mountsOn(parseMounts(text), 1), 1) {

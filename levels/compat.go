@@ -49,7 +49,7 @@ func (c Compat) Has(key CompatKey) bool { return slices.Contains(c, key) }
 func (m *Machine) recoversRolesOnly(fault *localFault) bool {
 	isOfMember := fault.Kind == FaultUnit || fault.Kind == FaultComponent || fault.Kind == FaultStopped
 
-	return isOfMember && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
+	return isOfMember && !fault.isBlocking && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
 }
 
 // isOnlyReported reports whether recover_roles_only excludes the fault from the recovery.

@@ -76,7 +76,7 @@ func (m *Machine) absenceWake() (at Instant) {
 // blockingFaults returns the absent components, and what holds the run or has aborted init.
 func (m *Machine) blockingFaults() (faults []localFault) {
 	recovery := m.state.Recovery
-	if recovery == nil || m.state.State == StateShuttingDown || m.state.State.HasLeft() || m.state.Config.Compat.Has(CompatRecoverRolesOnly) {
+	if recovery == nil || m.state.State == StateShuttingDown || m.state.State.HasLeft() {
 		return nil
 	}
 	for name, since := range recovery.AbsentSince {
@@ -87,7 +87,8 @@ func (m *Machine) blockingFaults() (faults []localFault) {
 	}
 	slices.SortFunc(faults, func(a, b localFault) int { return cmp.Compare(a.Name, b.Name) })
 	fault, isHeld := m.heldFault()
-	if isHeld && !slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
+	isIgnored := fault.Kind != FaultComponent && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
+	if isHeld && !isIgnored && !slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
 		fault.handicap, fault.isBlocking = handicapAllServices, true
 		if m.state.Role == RoleMaster { // a standby does not show whether it would pass as master
 			fault.target = RoleTarget(RoleMaster, Last)

@@ -687,7 +687,7 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 
 *recover_roles_only*
 	*on_member_failure* concerns only the units and components of the node's role, and _switchover_ restarts nothing. A failed unit
-	of a standby prevents only an automatic handover to it. A master whose _init_ or _promote_ is held keeps its role. Set after 0.1 and 0.2.
+	of a standby prevents only an automatic handover to it. A master whose _init_ or _promote_ is held by a unit keeps its role. Set after 0.1 and 0.2.
 
 *ignore_restart_loops*
 	A unit that systemd keeps restarting has not failed. Set after 0.1 and 0.2.

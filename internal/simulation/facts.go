@@ -21,7 +21,7 @@ import (
 //	WHO:says:KIND             a problem, the state or the run in its status
 //	rival:CAUSE               of two masters: stopping, removed, other-cluster, old-majority, old-sole-voter
 //	harm:BY                   agent, guard or board has ended the service
-//	did:COMMAND               accepted at some time, or tried:COMMAND; paused if a pause may be in effect
+//	did:COMMAND               accepted at some time, or twice:COMMAND, or tried:COMMAND; paused if a pause may be in effect
 //	named:COMMAND             by the status; refused:COMMAND and refused:COMMAND:FIRST-WORDS if it was
 func (j *judge) facts(subject *machine, service string, given []string) []string {
 	list := append(slices.Clone(given), fmt.Sprint("voters:", len(j.voters())), fmt.Sprint("changes:", min(j.masterChanges, 3)))

@@ -116,6 +116,9 @@ func (o *operator) run(m *machine, step history.Step) error {
 	w.judge.noteStep()
 	err := commands()[step.Kind](shell{o, p, step}, ctx)
 	if w.log("%s# %v: %v", m.name, step, err); err == nil {
+		if slices.Contains(o.notes, "did:"+step.Kind) {
+			o.notes = append(o.notes, "twice:"+step.Kind)
+		}
 		o.notes = append(o.notes, "did:"+step.Kind)
 	}
 

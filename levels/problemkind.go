@@ -64,7 +64,7 @@ const (
 	ProblemReloadNeeded       ProblemKind = "reload-needed"        // the configuration files differ from the active configuration
 	ProblemConfigRejected     ProblemKind = "config-rejected"      // the configuration files cannot be used
 	ProblemConfigNotInstalled ProblemKind = "config-not-installed" // a node could not install the agreed configuration
-	ProblemConfigEditSaved    ProblemKind = "config-edit-saved"    // the agreed configuration has replaced an edit or a lost change, which is kept
+	ProblemConfigEditSaved    ProblemKind = "config-edit-saved"    // an edit or a lost change was replaced, and a copy is kept
 	ProblemCannotVote         ProblemKind = "cannot-vote"          // a voter cannot save a vote
 	ProblemDiskSlow           ProblemKind = "disk-slow"            // a voter takes too long to save a vote
 	ProblemStateUnwritable    ProblemKind = "state-unwritable"     // a file in /run/cssc or /var/lib/cssc cannot be written

@@ -559,7 +559,7 @@ awaits-stop         error    the master starts nothing until an earlier one is k
 cannot-vote         error    a voter cannot save a vote
 checker-failed      warning  cssc-check.service does not answer, so the checks are unknown
 config-differs      warning  the configurations of two nodes differ
-config-edit-saved   warning  the agreed configuration has replaced an edit or a lost change, which is kept
+config-edit-saved   warning  an edit or a lost change was replaced, and a copy is kept
 config-not-installed error    a node could not install the agreed configuration
 config-rejected     warning  the configuration files cannot be used
 disk-slow           warning  a voter takes too long to save a vote

@@ -13,7 +13,7 @@ import (
 )
 
 // newWitnessedPair boots two nodes with a copy each, and a third one that only votes.
-func newWitnessedPair(t *testing.T, more string) (p *fixture.PairCluster, master, vice, witness *lab.Node) {
+func newWitnessedPair(t *testing.T, more string) (p *fixture.PairCluster, master, vice *lab.Node) {
 	t.Helper()
 	config := lab.ClusterConfig{Size: 3, Witnesses: []string{"n3"}, Mastership: "lease = \"10s\"\n", More: more}
 	p = &fixture.PairCluster{Cluster: lab.NewCluster(t, config), T: t}
@@ -22,7 +22,7 @@ func newWitnessedPair(t *testing.T, more string) (p *fixture.PairCluster, master
 	master, vice = waitBothInSync(p)
 	p.WaitEntries("boot")
 
-	return p, master, vice, p.Members()[2]
+	return p, master, vice
 }
 
 func waitBothInSync(p *fixture.PairCluster) (master, vice *lab.Node) {
@@ -49,7 +49,8 @@ func waitBothInSync(p *fixture.PairCluster) (master, vice *lab.Node) {
 // witness, and must serve every acknowledged entry without an operator. The second time, only the former master returns.
 func TestTrialEitherCopyServesAfterAShutdownOfAll(t *testing.T) {
 	t.Parallel()
-	p, master, vice, witness := newWitnessedPair(t, "")
+	p, master, vice := newWitnessedPair(t, "")
+	witness := p.Members()[2]
 	for _, role := range []string{"vice", "master"} {
 		returning, absent := vice, master
 		if role == "master" {
@@ -73,8 +74,9 @@ func TestTrialEitherCopyServesAfterAShutdownOfAll(t *testing.T) {
 func TestTrialMasterWithoutItsServiceGivesTheRoleUp(t *testing.T) {
 	t.Parallel()
 	const dropIn = "/etc/systemd/system/tally.service.d/broken.conf"
-	p, _, _, witness := newWitnessedPair(t,
+	p, _, _ := newWitnessedPair(t,
 		"[sequence.init]\ntimeout = \"1h\"\n[[component]]\nname = \"tally\"\nrequired = [\"init:last\"]\n")
+	witness := p.Members()[2]
 	for _, c := range []struct{ unit, cause string }{
 		{"Restart=no\nExecStart=\nExecStart=/bin/false\n", "tally.service has failed"},
 		{"Type=exec\nExecStart=\nExecStart=/bin/sleep infinity\n", "component tally is unhealthy: it has not registered"},

@@ -33,7 +33,7 @@ func TestCheckpointsLeaveRoomForTheConfiguration(t *testing.T) {
 			t.Errorf("size %d: got %d checkpoints and %v, want %d and a refusal", size, len(state.Checkpoints), err, want)
 		}
 		largest := func() agreed.Configuration {
-			return agreed.Configuration{Text: base64.StdEncoding.EncodeToString(randomBytes(random, 15 << 10))}
+			return agreed.Configuration{Text: base64.StdEncoding.EncodeToString(randomBytes(random, 15<<10))}
 		}
 		state.Configuration, state.History = largest(), []agreed.Configuration{largest(), largest(), largest(), largest(), largest()}
 		if _, err := state.Encode(); err != nil || len(state.History) != 5 {

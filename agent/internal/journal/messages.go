@@ -58,7 +58,7 @@ var (
 	AgentEnded         = Message{"b107ac4bb05b44098c67d0eee5de5627", alarm, "the agent failed"}
 	ConfigApplied      = Message{"3f0c7a9e52d84b1f9c6e0d8b7a41f5e2", info, "configuration applied to the cluster"}
 	ConfigEditSaved    = Message{"8d41c6f2a97b4e0f93b5d20c7e6a1f48", warn, "an edited configuration file was replaced, a copy is kept"}
-	ConfigChangeLost   = Message{"e47b1c05d9a34f6c8b20f7a3c65d91e8", alarm, "an acknowledged change of the configuration was lost, a copy is kept"}
+	ConfigChangeLost   = Message{"e47b1c05d9a34f6c8b20f7a3c65d91e8", alarm, "an acknowledged configuration change was lost, a copy is kept"}
 	StillServing       = Message{"b2ea7d05928a422cbfa808e25fae142d", alarm, "a node still serves after the end of its mastership"}
 	HolderStopped      = Message{"5d0c8b7e3a9f4e61b2c47f18d6a0e935", info, "the last master has stopped"}
 	StrayStopped       = Message{"be35acc5e53247d5a63148159c8728b3", warn, "units without their role are stopped"}

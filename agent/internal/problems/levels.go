@@ -29,14 +29,14 @@ const (
 // ApplyEnded sets the problems of the members that have failed, and of unhealthy components.
 func (r *Registry) ApplyEnded(view *levels.View) {
 	r.ClearAll(memberTopic)
-	var names []string
+	var failed []string
 	for _, member := range view.EndedMembers {
-		if member.Outcome != levels.OutcomeFailed || slices.Contains(names, member.Name()) {
+		if member.Outcome != levels.OutcomeFailed || slices.Contains(failed, member.Name()) {
 			continue
 		}
-		names = append(names, member.Name())
+		failed = append(failed, member.Name())
 		switch {
-		case len(names) > maxNamedUnits:
+		case len(failed) > maxNamedUnits:
 		case member.Unstarted && !member.Ended:
 			r.Put(memberTopic+member.Unit, levels.NewProblem(levels.ProblemMemberFailed, member.FailureText()).WithUnit(member.Unit))
 		case member.Component != "":
@@ -52,7 +52,7 @@ func (r *Registry) ApplyEnded(view *levels.View) {
 			r.Put(memberTopic+member.Unit, levels.NewProblem(levels.ProblemMemberFailed, text, command, start).WithUnit(member.Unit))
 		}
 	}
-	if more := len(names) - maxNamedUnits; more > 0 {
+	if more := len(failed) - maxNamedUnits; more > 0 {
 		r.Set(memberTopic+"~", levels.ProblemMemberFailed,
 			fmt.Sprintf("%d more units or components have failed; to list the units: cssc members", more), "cssc members")
 	}
@@ -129,15 +129,15 @@ func (r *Registry) ApplyReported(texts map[string]string) {
 
 // ApplyStrays sets the problem of the stray units of this node.
 func (r *Registry) ApplyStrays(found, stopping []string) {
-	names := strings.Join(found, " ")
+	list := strings.Join(found, " ")
 	switch len(found) {
 	case 0:
 		r.Clear("stray")
 	case len(stopping):
-		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; the agent stops them")
+		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+list+"; the agent stops them")
 	default:
 		stop := "systemctl stop " + shell.Quote(found...)
-		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+names+"; to stop them: "+stop, stop)
+		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+list+"; to stop them: "+stop, stop)
 	}
 }
 

@@ -161,7 +161,7 @@ func (d *driver) callHealthyPrimary(call replica.Call, confirmed replica.LSN) st
 				Data:   replica.Data{State: replica.DataPrimary, IsClean: true, Position: replica.Position{Timeline: 1, LSN: 200}},
 				Sample: replica.Sample{IsPrimary: true, Position: 100, Standbys: map[string]replica.Standby{"n2": {Flushed: 100, Replayed: 100}}},
 			}
-			switch action.Kind { //nolint:exhaustive // the others only succeed
+			switch action.Kind {
 			case replica.Answer:
 				failure, isAnswered = action.Failure, true
 

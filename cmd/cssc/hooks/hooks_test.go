@@ -80,10 +80,20 @@ func TestNoCommandStartsForAStateThatHasEnded(t *testing.T) {
 	first, second := config.Hook{Name: "1", Command: all}, config.Hook{Name: "2", Command: all}
 	var tracker Tracker
 	for i, step := range [][2]string{
-		{"vice", "1 backup"}, {"vice", "2 backup"}, {"vice", ""},
-		{"master", "1 master"}, {"vice", "1 backup"}, {"vice", ""},
-		{"master", "1 master"}, {"master busy", ""}, {"silent", "1 fault"}, {"master", "1 master"}, {"master", "2 master"},
-		{"end", "1 stop"}, {"end", "2 stop"}, {"end", ""},
+		{"vice", "1 backup"},
+		{"vice", "2 backup"},
+		{"vice", ""},
+		{"master", "1 master"},
+		{"vice", "1 backup"},
+		{"vice", ""},
+		{"master", "1 master"},
+		{"master busy", ""},
+		{"silent", "1 fault"},
+		{"master", "1 master"},
+		{"master", "2 master"},
+		{"end", "1 stop"},
+		{"end", "2 stop"},
+		{"end", ""},
 	} {
 		seen, got := observe(first, step[0]), ""
 		seen.Hooks = append(seen.Hooks, second)
@@ -103,8 +113,12 @@ func TestAddressThatReturnsDuringAnotherCommand(t *testing.T) {
 	first, second := config.Hook{Name: "1", Command: all, Address: address}, config.Hook{Name: "2", Command: all, Address: address}
 	var tracker Tracker
 	for i, step := range [][2]string{
-		{"address", "1 master"}, {"address", "2 master"},
-		{"vice", "1 backup"}, {"address", "1 master"}, {"address", "2 master"}, {"address", ""},
+		{"address", "1 master"},
+		{"address", "2 master"},
+		{"vice", "1 backup"},
+		{"address", "1 master"},
+		{"address", "2 master"},
+		{"address", ""},
 	} {
 		seen, got := observe(first, step[0]), ""
 		seen.Hooks = append(seen.Hooks, second)

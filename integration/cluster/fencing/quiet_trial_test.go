@@ -16,11 +16,11 @@ import (
 
 const quietLease = 5 * time.Second
 
-// awaitOutput waits until the output of a command matches, and returns it.
-func awaitOutput(t *testing.T, node *lab.Node, line, pattern string) (output string) {
+// awaitStatusMatch waits until the status matches, and returns it.
+func awaitStatusMatch(t *testing.T, node *lab.Node, pattern string) (output string) {
 	t.Helper()
-	lab.Eventually(t, 2*caseLimit, fmt.Sprintf("%q from %q on %s", pattern, line, node.Name), func() error {
-		if output, _, _ = node.Exec("sh", "-c", line); !regexp.MustCompile(pattern).MatchString(output) {
+	lab.Eventually(t, 2*caseLimit, fmt.Sprintf("%q in the status of %s", pattern, node.Name), func() error {
+		if output, _, _ = node.Exec("cssc", "status"); !regexp.MustCompile(pattern).MatchString(output) {
 			return fmt.Errorf("got:\n%s", output)
 		}
 
@@ -40,9 +40,9 @@ func TestTrialRemovedNodesStayQuietAfterARotation(t *testing.T) {
 	roles := c.WaitRoles()
 	kept, removed := roles.Master, c.Without(roles.Master)
 	c.CutPower(t, removed...)
-	awaitOutput(t, kept, "cssc status", "--fenced")
+	awaitStatusMatch(t, kept, "--fenced")
 	harness.AwaitSuccess(t, kept, "cssc failover --yes --fenced "+removed[0].Name+","+removed[1].Name)
-	awaitOutput(t, kept, "cssc status", "master_ready=yes")
+	awaitStatusMatch(t, kept, "master_ready=yes")
 	for _, node := range removed {
 		harness.AwaitSuccess(t, kept, "cssc node remove --yes "+node.Name)
 	}
@@ -51,7 +51,7 @@ func TestTrialRemovedNodesStayQuietAfterARotation(t *testing.T) {
 	added.Boot(t)
 	harness.AwaitSuccess(t, kept, "cssc node add --yes "+added.Name+"="+added.Address)
 	added.Run(t, "sh", "-c", strings.TrimSpace(kept.Run(t, "cssc", "token"))+" --yes")
-	awaitOutput(t, kept, "cssc status", "voters=2 voters_heard=2")
+	awaitStatusMatch(t, kept, "voters=2 voters_heard=2")
 	harness.AwaitSuccess(t, kept, "cssc keys rotate")
 
 	requireQuiet := func() {
@@ -61,7 +61,7 @@ func TestTrialRemovedNodesStayQuietAfterARotation(t *testing.T) {
 			node.Boot(t)
 		}
 		for _, node := range removed {
-			t.Log(awaitOutput(t, node, "cssc status", kept.Name+" has other keys and a newer record.*systemctl disable"))
+			t.Log(awaitStatusMatch(t, node, kept.Name+" has other keys and a newer record.*systemctl disable"))
 		}
 		c.SleepLeases(float64(soleVoterWait) / float64(quietLease))
 		if got := c.CountMasterships(); got != masterships {
@@ -103,7 +103,7 @@ func TestTrialViceWithADeadServiceKeepsTheMaster(t *testing.T) {
 		return err
 	})
 	roles.Vice.Run(t, "sh", "-c", "touch /etc/web-is-dead; systemctl kill --signal KILL web")
-	t.Log(awaitOutput(t, roles.Master, "cssc status", "attention.*"+roles.Vice.Name+" is unfit: web.service"))
+	t.Log(awaitStatusMatch(t, roles.Master, "attention.*"+roles.Vice.Name+" is unfit: web.service"))
 
 	from := lab.Now()
 	c.Isolate(t, roles.Vice)

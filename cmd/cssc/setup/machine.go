@@ -138,7 +138,10 @@ func (su *Setup) inspectMachine(ctx context.Context, what string) (s machineStat
 	if err != nil {
 		return s, nil, cli.Prefixed(what, err)
 	}
-	unlock = func() { _ = lock.Close() }
+	unlock = func() {
+		_ = syscall.Flock(int(lock.Fd()), syscall.LOCK_UN) // a child shares the lock until its exec
+		_ = lock.Close()
+	}
 	if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
 		err = cli.Fail(cli.Refused, fmt.Errorf("%s: another cssc init or cssc join runs on this machine", what), "try again when it has ended")
 	} else if err = m.read(&s); err == nil && s.service.IsActive {

@@ -75,7 +75,7 @@ func rejections() []mutant {
 			"a removed sole voter elects another removed node",
 		},
 		{
-			"inquiry-stray-blocks", "rejection.go", " || m.isStray(ev)", "",
+			"inquiry-stray-blocks", "rejection.go", "m.isStray(ev) || ", "",
 			"a reinstalled machine with other keys keeps a majority from electing",
 		},
 	}

@@ -64,6 +64,8 @@ const (
 	WithNginxKeepalived Extra = "with-nginx-keepalived" // a cluster to migrate from
 	WithNginxPacemaker  Extra = "with-nginx-pacemaker"  // another one
 
+	WithRivals Extra = "with-rivals" // only on Trixie: the services, tools and cluster managers of the comparison
+
 	WithFencedPostgreSQL Extra = "with-postgresql-fence-agents" // both; only on Trixie
 
 	WithBackups        Extra = "with-postgresql-pgbackrest" // PostgreSQL and pgBackRest
@@ -122,6 +124,9 @@ func (e Extra) debianPackages() []string {
 			WithDRBDMariaDB: {"mariadb-server"}, WithDRBDNFS: {"nfs-kernel-server"}, WithDRBDFencing: {"fence-agents", "ipmitool"},
 			WithDRBDPacemaker: {"pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "psmisc", "fence-agents", "ipmitool"},
 		}[e]...)
+	case WithRivals:
+		return append(WithFenceAgents.debianPackages(), "nginx", "haproxy", "redis-server", "mariadb-server", "curl", "nftables",
+			"iputils-ping", "keepalived", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "kmod", "psmisc")
 	case WithPodman:
 		return []string{"podman", "crun", "busybox-static"}
 	case WithShells:

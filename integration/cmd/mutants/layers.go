@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -37,6 +36,7 @@ func layerNames() []string {
 
 const (
 	election    = "serfcmm/election"
+	simulation  = "internal/simulation"
 	testTimeout = 5 * time.Minute
 )
 
@@ -103,7 +103,7 @@ func stages(o options, m mutant) []stage {
 func (p planted) buildTests(ctx context.Context, folder string) (string, error) {
 	binary := filepath.Join(p.dir, filepath.Base(folder)+".test")
 	if out, err := command(ctx, "", "go", "test", "-c", "-vet=off", "-overlay", p.overlay, "-o", binary, "./"+folder); err != nil {
-		return "", fmt.Errorf("build the tests: %w: %s", err, firstLine(out))
+		return "", fmt.Errorf("build the tests: %w: %s", err, strings.TrimSpace(out))
 	}
 
 	return binary, nil
@@ -123,32 +123,6 @@ func (p planted) runPackage(ctx context.Context, r *result, folder string, list 
 			return
 		}
 	}
-}
-
-// plant writes the altered file and the overlay by which the compiler uses it.
-func plant(dir string, m mutant) (string, error) {
-	original, err := filepath.Abs(filepath.Join(election, m.file))
-	if err != nil {
-		return "", err
-	}
-	text, err := os.ReadFile(original)
-	if err != nil {
-		return "", fmt.Errorf("plant a bug: %w; run this at the top of the project", err)
-	}
-	if n := strings.Count(string(text), m.old); n != 1 {
-		return "", fmt.Errorf("the old text occurs %d times in %s, want once: %.60q", n, m.file, m.old)
-	}
-	altered := filepath.Join(dir, filepath.Base(m.file))
-	if err := os.WriteFile(altered, []byte(strings.Replace(string(text), m.old, m.new, 1)), 0o600); err != nil {
-		return "", err
-	}
-	list, err := json.Marshal(map[string]map[string]string{"Replace": {original: altered}})
-	if err != nil {
-		return "", err
-	}
-	overlay := filepath.Join(dir, "overlay.json")
-
-	return overlay, os.WriteFile(overlay, list, 0o600)
 }
 
 // runTests runs the tests of the election, the fast ones first.
@@ -173,8 +147,15 @@ func runAgentTests(ctx context.Context, p planted, r *result) {
 func command(ctx context.Context, dir, name string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, testTimeout+time.Minute)
 	defer cancel()
+
+	return commandWith(ctx, nil, dir, name, args...)
+}
+
+// commandWith is command without its time limit, and with additions to the environment.
+func commandWith(ctx context.Context, env []string, dir, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir
+	cmd.Env = append(cmd.Environ(), env...)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	err := cmd.Run()

@@ -5,6 +5,9 @@
 // The fast layers come first: tests and properties, golden scenarios, the explorer, the election's simulator with a
 // growing number of histories, and the simulation of whole clusters. The exit status is 1 if a bug survives all
 // layers, and 2 if one could not be planted or built.
+//
+// With -agent it plants twelve plain bugs in the whole agent instead, and plays only CI's random histories of the
+// simulation with each. The exit status is then 1 if they find fewer than ten, or miss one of a smaller selection.
 package main
 
 import (
@@ -14,6 +17,7 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -29,6 +33,7 @@ type options struct {
 	parallel int
 	list     bool
 	simOnly  bool
+	agent    bool
 }
 
 func parse(args []string, out io.Writer) (options, error) {
@@ -36,13 +41,20 @@ func parse(args []string, out io.Writer) (options, error) {
 	flags := flag.NewFlagSet("mutants", flag.ContinueOnError)
 	flags.SetOutput(out)
 	only := flags.String("only", "", "plant only the bugs whose names this pattern matches")
-	flags.Uint64Var(&o.most, "histories", 300_000, "maximum number of histories of the election's simulator; 0 skips it")
+	flags.Uint64Var(&o.most, "histories", 300_000,
+		fmt.Sprintf("maximum number of histories of the election's simulator; 0 skips it; with -agent, of the simulation (%d)", ciHistories))
 	flags.Uint64Var(&o.clusters, "clusters", 1000, "maximum number of histories of the simulation of whole clusters; 0 skips it")
 	flags.IntVar(&o.parallel, "parallel", 2, "number of bugs to run at the same time")
 	flags.BoolVar(&o.list, "list", false, "list the bugs, plant none")
 	flags.BoolVar(&o.simOnly, "sim-only", false, "run only the simulator and the simulation")
+	flags.BoolVar(&o.agent, "agent", false, "plant the bugs of the agent, and play the random histories of the simulation with each")
 	if err := flags.Parse(args); err != nil {
 		return o, fmt.Errorf("read the flags: %w", err)
+	}
+	hasHistories := false
+	flags.Visit(func(f *flag.Flag) { hasHistories = hasHistories || f.Name == "histories" })
+	if o.agent && !hasHistories {
+		o.most = ciHistories
 	}
 	var err error
 	if o.only, err = regexp.Compile(*only); err != nil {
@@ -57,11 +69,14 @@ func run(ctx context.Context, args []string, out io.Writer) int {
 	if err != nil {
 		return 2
 	}
-	var chosen []mutant
-	for _, m := range mutants() {
-		if o.only.MatchString(m.name) {
-			chosen = append(chosen, m)
-		}
+	chosen := mutants()
+	if o.agent {
+		chosen = agentBugs()
+	}
+	if chosen = slices.DeleteFunc(chosen, func(m mutant) bool { return !o.only.MatchString(m.name) }); len(chosen) == 0 {
+		say(out, "-only %s matches no bug; to see their names, use -list instead\n", o.only)
+
+		return 2
 	}
 	if o.list {
 		for _, m := range chosen {
@@ -69,6 +84,9 @@ func run(ctx context.Context, args []string, out io.Writer) int {
 		}
 
 		return 0
+	}
+	if o.agent {
+		return measureAgent(ctx, o, chosen, out)
 	}
 	results := all(ctx, o, chosen, out)
 

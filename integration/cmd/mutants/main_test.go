@@ -13,7 +13,7 @@ import (
 func TestEveryBugCanBePlanted(t *testing.T) {
 	t.Parallel()
 	seen := map[string]bool{}
-	for _, m := range mutants() {
+	for _, m := range slices.Concat(mutants(), agentBugs()) {
 		text, err := os.ReadFile(filepath.Join("../../../serfcmm/election", m.file))
 		if err != nil {
 			t.Errorf("%s: %v", m.name, err)

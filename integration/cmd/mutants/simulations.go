@@ -58,22 +58,16 @@ func runSimulator(ctx context.Context, p planted, r *result) {
 
 // runSimulation runs histories of whole clusters of the real agent, until one fails with the bug and passes without it.
 func runSimulation(ctx context.Context, p planted, r *result) {
-	const folder, batch = "internal/simulation", 50
+	const batch = 50
 	if p.clusters == 0 {
 		return
 	}
-	binary, err := p.buildTests(ctx, folder)
+	binary, err := p.buildTests(ctx, simulation)
 	if r.err = err; err != nil {
 		return
 	}
-	flags := func(first, count uint64) []string { // a run with -record shrinks no history
-		return []string{
-			"-test.run=^TestRandomHistories$", "-record=" + filepath.Join(p.dir, "record"),
-			fmt.Sprint("-first=", first), fmt.Sprint("-histories=", count),
-		}
-	}
 	for first := uint64(1); first <= p.clusters; first += batch {
-		out, err := command(ctx, folder, binary, flags(first, min(batch, p.clusters-first+1))...)
+		out, err := command(ctx, simulation, binary, p.historyFlags(first, min(batch, p.clusters-first+1))...)
 		found := failedSeeds(out)
 		if err != nil && len(found) == 0 {
 			r.err = fmt.Errorf("simulate clusters: %w: %s", err, firstLine(out))
@@ -81,12 +75,21 @@ func runSimulation(ctx context.Context, p planted, r *result) {
 			return
 		}
 		for _, f := range found {
-			if _, err := command(ctx, folder, "go", append([]string{"test", "-vet=off", "."}, flags(f.seed, 1)...)...); err == nil {
+			args := append([]string{"test", "-vet=off", "."}, p.historyFlags(f.seed, 1)...)
+			if _, err := command(ctx, simulation, "go", args...); err == nil {
 				r.layer, r.by, r.histories = "simulation", f.text, f.seed
 
 				return
 			}
 		}
+	}
+}
+
+// historyFlags select random histories of the simulation. A run with -record shrinks none.
+func (p planted) historyFlags(first, count uint64) []string {
+	return []string{
+		"-test.run=^TestRandomHistories$", "-record=" + filepath.Join(p.dir, "record"),
+		fmt.Sprint("-first=", first), fmt.Sprint("-histories=", count),
 	}
 }
 

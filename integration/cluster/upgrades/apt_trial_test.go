@@ -12,7 +12,36 @@ import (
 	"github.com/cssc-ha/cssc/integration/lab"
 )
 
-// TestTrialUpgradeByApt upgrades the packages of each release node by node, and goes back where that is possible.
+// TestTrialUpgradeFromLastReleaseByApt is part of every release check.
+//
+// Goal: the upgrade from the packages of the last release, and the way back, change no role, end no service and keep the address.
+// Method: apt changes one node after the other, the master first. Switchovers show that each mix of versions can hand over.
+func TestTrialUpgradeFromLastReleaseByApt(t *testing.T) {
+	const release = lab.FourthRelease
+	config := lab.ClusterConfig{Size: 3, Packages: release, More: "[[address]]\nip = \"" + harness.SharedAddress + "/24\"\n"}
+	c := harness.NewStoppedCluster(t, config, 4*time.Second)
+	c.Boot(t)
+	for _, version := range []string{lab.NewerVersion, release} {
+		for _, node := range c.MasterFirst(c.WaitStable()) {
+			before, recorders := c.WaitStable(), c.RecorderProcesses()
+			address := fixture.MonitorAddress(harness.NodeOf(t, before.Master), harness.SharedAddress)
+			c.Fault("%s gets version %s", node.Name, version)
+			node.InstallPackages(t, version, "cssc", "cssc-agent")
+			fixture.WaitVersion(harness.NodeOf(t, node), lab.PackageVersion(version))
+			c.RequireUnchanged(before, recorders)
+			address.RequireKept("after " + node.Name + " got version " + version)
+			harness.Shell(t, before.Master, "pkill -x ip; rm "+fixture.MonitorFile)
+			c.RequireNoProblems()
+
+			c.Fault("switchover")
+			before.Master.Run(t, "cssc", "switchover", "--yes")
+			c.WaitTakeover(before, c.Members())
+		}
+		c.WaitSameState()
+	}
+}
+
+// TestTrialUpgradeByApt upgrades the packages of 0.1 and 0.2 node by node, and goes back where that is possible.
 func TestTrialUpgradeByApt(t *testing.T) {
 	for _, release := range []string{lab.FirstRelease, lab.SecondRelease} {
 		t.Run(release, func(t *testing.T) {

@@ -17,12 +17,16 @@ import (
 // demoLimit bounds a whole demo on a busy machine.
 const demoLimit = 15 * time.Minute
 
-// TestDemoRunsToTheEnd runs the demo on one node and on a cluster. The program checks every
+// TestDemoRunsToTheEnd runs the demo with nginx, on one node and on a cluster. The program checks every
 // exit status itself. This test checks its last lines, and that the clients of the cluster found all
 // acknowledged entries after each step.
 func TestDemoRunsToTheEnd(t *testing.T) {
 	t.Parallel()
-	runDemos(t, map[string][]string{lab.Bookworm: {"-story", "node", "-suite", lab.Bookworm}, "cluster": {"-story", "cluster"}})
+	runDemos(t, map[string][]string{
+		"web":        {"-story", "web", "-suite", lab.Bookworm},
+		lab.Bookworm: {"-story", "node", "-suite", lab.Bookworm},
+		"cluster":    {"-story", "cluster"},
+	})
 }
 
 // runDemos runs the demo with each list of arguments.

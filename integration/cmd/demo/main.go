@@ -1,9 +1,12 @@
-// Command demo shows cssc on real nodes, with real output. On one node, services start level by level, one of
-// them fails and recovers, and the node stops them in reverse order and reboots. On three, a service pair,
-// the example of contrib/examples/tally, goes through a switchover, a power cut, an isolated master, a lock,
-// a rolling reboot and a shutdown of all nodes, while clients write all the time and nothing is lost. At last a client writes
-// to PostgreSQL through one address while the master loses its power. "make demo" runs all parts, "make demo-cluster" and
-// "make demo-database" the second and the third. It needs root, ends by itself and cleans up.
+// Command demo shows cssc on real nodes, with real output, in four stories:
+//
+//   - web: the commands of the README put nginx behind one address, and the page survives a power cut.
+//   - cluster: the service pair of contrib/examples/tally goes through a switchover, a power cut, an isolated master, a lock, a
+//     rolling reboot and a shutdown of all nodes, while clients write all the time and nothing is lost.
+//   - node: services start level by level, one of them fails and recovers, and the node stops them in reverse order and reboots.
+//   - database: a client writes to PostgreSQL through one address while the master loses its power.
+//
+// "make demo" runs all of them. It needs root, ends by itself and cleans up.
 package main
 
 import (
@@ -22,27 +25,43 @@ import (
 const serviceLog = "/var/log/story"
 
 func main() {
+	stories := []string{"web", "cluster", "node", "database"}
 	suite := flag.String("suite", lab.Trixie, "the node's operating system: "+strings.Join(lab.Suites(), " or "))
-	which := flag.String("story", "all", "node: one node, cluster: three of them, database: PostgreSQL, all: one after the other")
+	which := flag.String("story", "all", strings.Join(stories, ", ")+", or all of them")
 	flag.Parse()
-	if !slices.Contains(lab.Suites(), *suite) || !slices.Contains([]string{"node", "cluster", "database", "all"}, *which) || flag.NArg() > 0 {
-		fmt.Fprintf(os.Stderr, "demo: want -suite %s, -story node, cluster, database or all\n", strings.Join(lab.Suites(), " or "))
+	if !slices.Contains(lab.Suites(), *suite) || *which != "all" && !slices.Contains(stories, *which) || flag.NArg() > 0 {
+		fmt.Fprintf(os.Stderr, "demo: want -suite %s, -story %s or all\n", strings.Join(lab.Suites(), " or "), strings.Join(stories, ", "))
 		os.Exit(2)
+	}
+	if *which != "all" {
+		stories = []string{*which}
 	}
 	os.Exit(lab.Main(func(ctx context.Context, t lab.TB) {
 		begin := time.Now()
-		s := newDemo(ctx, t)
-		if *which == "node" || *which == "all" {
-			s.nodeStory(*suite)
+		d := newDemo(ctx, t)
+		for _, story := range stories {
+			d.play(story, *suite)
 		}
-		if *which == "cluster" || *which == "all" {
-			s.clusterStory()
-		}
-		if *which == "database" || *which == "all" {
-			s.databaseStory(*suite)
-		}
-		s.printf("The demo took %.0f seconds and has removed its nodes.", time.Since(begin).Seconds())
+		d.printf("The demo took %.0f seconds and has removed its nodes.", time.Since(begin).Seconds())
 	}))
+}
+
+// play prepares what a story needs, and tells it.
+func (d *demo) play(story, suite string) {
+	switch story {
+	case "web":
+		d.prepare(lab.WithNginx, suite)
+		d.webStory(suite)
+	case "cluster":
+		d.prepare(lab.Bare, lab.Suites()...)
+		d.clusterStory()
+	case "node":
+		d.prepare(lab.Bare, suite)
+		d.nodeStory(suite)
+	case "database":
+		d.prepare(lab.WithPostgreSQL, suite)
+		d.databaseStory(suite)
+	}
 }
 
 // nodeStory shows one node from power on to power off.

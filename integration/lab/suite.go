@@ -241,7 +241,7 @@ func installPackages(ctx context.Context, root string, names []string) error {
 	}
 	steps := [][]string{
 		{"apt-get", "update"},
-		append([]string{"apt-get", "install", "-y", "--no-install-recommends"}, names...),
+		append([]string{"apt-get", "install", "-y", "--no-install-recommends", "-o", "Dpkg::Options::=--force-unsafe-io"}, names...),
 	}
 	for _, step := range steps {
 		if err == nil {

@@ -18,7 +18,9 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -60,22 +62,24 @@ func run(ctx context.Context, args []string) error {
 	}
 }
 
+// prepare creates the root file systems of "make test", those of the two suites at the same time. Trials create their own.
 func prepare(ctx context.Context) error {
-	for _, suite := range lab.Suites() {
-		for _, extra := range []lab.Extra{lab.Bare, lab.WithPolkit, lab.WithPython, lab.WithAgents, lab.WithCockpit, lab.WithPostgreSQL} {
-			if _, err := lab.Prepare(ctx, suite, extra); err != nil {
-				return err
+	common := []lab.Extra{lab.Bare, lab.WithPolkit, lab.WithPython, lab.WithAgents, lab.WithCockpit, lab.WithPostgreSQL, lab.WithShells}
+	own := map[string][]lab.Extra{lab.Bookworm: {lab.WithHAProxy, lab.WithNginx}, lab.Trixie: {lab.WithFenceAgents}}
+	errs := make([]error, len(lab.Suites()))
+	var all sync.WaitGroup
+	for i, suite := range lab.Suites() {
+		all.Go(func() {
+			for _, extra := range slices.Concat(common, own[suite]) {
+				if _, errs[i] = lab.Prepare(ctx, suite, extra); errs[i] != nil {
+					return
+				}
 			}
-		}
+		})
 	}
-	for _, extra := range []lab.Extra{lab.WithHAProxy, lab.WithNginx} {
-		if _, err := lab.Prepare(ctx, lab.Bookworm, extra); err != nil {
-			return err
-		}
-	}
-	_, err := lab.Prepare(ctx, lab.Trixie, lab.WithFenceAgents)
+	all.Wait()
 
-	return err
+	return errors.Join(errs...)
 }
 
 // wanted is what to boot: a cluster with this number of nodes, or one node of each suite.

@@ -1,4 +1,4 @@
-# "make help" lists what there is. Everything works on a fresh clone with Go and make.
+# "make help" lists the main targets, and "make help-all" all. Everything works on a fresh clone with Go and make.
 
 SHELL       := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -9,8 +9,6 @@ DESTDIR ?=
 ifndef VERSION
 VERSION := $(shell contrib/packages/version.sh)
 endif
-FUZZTIME ?= 10s
-TRIALS   ?= 1
 GO      ?= go
 
 BUILD    := build
@@ -47,9 +45,17 @@ ifneq ($(CROSS),)
 BUILD := build/$(CROSS)
 endif
 
+MAIN := demo check test build install deb fmt compare release-check help-all
+# $(call describe,PATTERN)
+describe = awk -F ':.*\#\# ' -v name="$(1)" '$$1 ~ "^" name "$$" && NF == 2 {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+
 .PHONY: help
-help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+help: ## list the main targets
+	@for target in $(MAIN); do $(call describe,$$target); done
+
+.PHONY: help-all
+help-all: ## list all targets: more packages, single checks, searches and trials
+	@$(call describe,[a-z-]+)
 
 # ---- build and install ---------------------------------------------------------------
 
@@ -69,7 +75,7 @@ define install_missing
 	if test "$${#missing[@]}" != 0; then \
 	  command -v apt-get >/dev/null || { echo "No apt-get here. Install what your distribution has for: $${missing[*]}" >&2; exit 1; }; \
 	  test "$$(id -u)" = 0 || { echo "Missing: $${missing[*]}. Run: sudo make $(strip $(MAKECMDGOALS) $(MAKEOVERRIDES))" >&2; exit 1; }; \
-	  export DEBIAN_FRONTEND=noninteractive; \
+	  export DEBIAN_FRONTEND=noninteractive; echo "Installing $${missing[*]} ..."; \
 	  for package in "$${missing[@]}"; do case $$package in *:*) dpkg --add-architecture "$${package#*:}" ;; esac; done; \
 	  apt-get update -qq; apt-get install -y -qq --no-install-recommends --no-remove "$${missing[@]}" ca-certificates >/dev/null; fi
 endef
@@ -81,7 +87,7 @@ build-deps: ## install what "make build docs libcssc deb rpm" needs besides Go, 
 GO_BUILD = CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X github.com/cssc-ha/cssc/internal/release.linked=$(VERSION)'
 
 .PHONY: build
-build: ## build the programs into build/bin, with their completions, and the licences of all that they link
+build: ## the programs, their completions and their licences, into build/
 	@mkdir -p $(BUILD)/bin
 	$(GO_BUILD) -o $(BUILD)/bin/ $(PROGRAMS:%=./cmd/%)
 	$(if $(CROSS),GOARCH=$(HOST_GOARCH) $(GO_BUILD) -o $(BUILD)/host/ ./cmd/cssc)
@@ -203,6 +209,8 @@ check: lint ## no root, two minutes: linters, format, vet, unit and architecture
 	$(GO) test ./...
 
 .PHONY: lint
+lint: export GOGC = 300
+lint: export GOMEMLIMIT = 4GiB
 lint: ## linters, vet and format, as configured in .golangci.yml
 	$(LINT) run --allow-parallel-runners ./...
 
@@ -245,72 +253,6 @@ golden: ## rewrite the golden scenario files; read the diff before you commit it
 .PHONY: race
 race: ## unit tests under the race detector, without the simulations (needs a C compiler)
 	$(RACE) $$($(GO) list ./... | grep -vxFf <($(GO) list $(SEARCHES)))
-
-# The packages whose bytes in memory, on the network or on disk must not depend on the processor.
-PORTABLE := ./agent/lease ./serfcmm/wire ./agent/store
-
-# The ARM1176 is an ARMv6, on which Go's 64-bit atomics take another path than on later processors.
-.PHONY: test-arm
-test-arm: ## unit tests of lease, wire and store for arm64, ARMv7 and ARMv6 (needs qemu-user)
-	$(call install_missing,qemu-aarch64=qemu-user)
-	CGO_ENABLED=0 GOARCH=arm64 $(GO) test -trimpath -vet=off -exec qemu-aarch64 $(PORTABLE)
-	CGO_ENABLED=0 GOARCH=arm $(GO) test -trimpath -vet=off -exec 'qemu-arm -cpu cortex-a7' $(PORTABLE)
-	CGO_ENABLED=0 GOARCH=arm $(GO) test -trimpath -vet=off -exec 'qemu-arm -cpu arm1176' $(PORTABLE)
-
-.PHONY: properties
-properties: ## the property tests with fresh seeds and 20 times as many cases; a failure prints its seed
-	RAPID_SEED=0 RAPID_CHECKS=2000 $(GO) test -count=1 -timeout 2h $$(grep -rlF pgregory.net/rapid --include='*_test.go' . | xargs dirname | sort -u)
-
-.PHONY: fuzz
-fuzz: ## every fuzz target for FUZZTIME (10s) each
-	@grep -rHoE '^func Fuzz[A-Za-z0-9_]+' --include='*_test.go' . | sort | while IFS=: read -r file name; do \
-	  echo "== $$(dirname "$$file") $${name#func }"; \
-	  $(GO) test "$$(dirname "$$file")" -run '^$$' -fuzz "^$${name#func }\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1x; done
-
-SEEDS ?= 1000000
-FIRST ?= 1
-
-.PHONY: sim
-sim: ## SEEDS (1000000) simulated histories of the election from seed FIRST (1); a failure prints how to repeat it
-	$(GO) run ./integration/cmd/sim -histories $(SEEDS) -first $(FIRST)
-
-# CI plays this many, in three to four minutes of CPU time.
-HISTORIES ?= 2500
-
-.PHONY: simulate
-simulate: ## HISTORIES of whole clusters of the real agent from seed FIRST (1), by default as many as in CI; prints the rate
-	$(GO) test -count=1 -timeout 8h ./internal/simulation -v -run '^TestRandomHistories$$' -histories $(HISTORIES) -first $(FIRST)
-
-.PHONY: mutants
-mutants: ## plant bugs in the election, one at a time, and show which layer of its tests finds each
-	$(GO) run ./integration/cmd/mutants
-
-# What other nodes can say: no execution of a million may be believed, loop or panic.
-FUZZ_PEERS := ./serfcmm/wire:FuzzDecode ./serfcmm/election:FuzzReceived ./serfcmm/keyring:FuzzKeyring ./internal/witness:FuzzFrames
-
-# $(call fuzz_each,PAIRS,EXECUTIONS) bounds each target by a count, which a busy machine does not reduce.
-define fuzz_each
-	@mkdir -p $(BUILD); for pair in $(1); do echo "== $$pair"; \
-	  $(GO) test "$${pair%%:*}" -run '^$$' -fuzz "^$${pair##*:}\$$" -fuzztime $(2)x -fuzzminimizetime 1x >$(BUILD)/$@.txt 2>&1 || \
-	    { cat $(BUILD)/$@.txt; exit 1; }; tail -n 3 $(BUILD)/$@.txt; done
-endef
-
-EXECUTIONS ?= 100000
-
-.PHONY: fuzz-peers
-fuzz-peers: ## EXECUTIONS (100000) of each fuzz target that other nodes can reach
-	$(call fuzz_each,$(FUZZ_PEERS),$(EXECUTIONS))
-
-FUZZ_BUS := ./dbusapi:FuzzFraming ./dbusapi:FuzzDecoders ./dbusapi:FuzzCallbackMessages
-
-.PHONY: fuzz-bus
-fuzz-bus: ## 20,000 executions of each fuzz target of the D-Bus parsers
-	$(call fuzz_each,$(FUZZ_BUS),20000)
-
-.PHONY: model
-model: ## every state of the models of the lease rule, the voters and fencing, and the bugs planted in them (needs rumur, cc and 8 GB)
-	$(GO) test -tags integration,model -timeout 30m ./serfcmm/election -run '^TestModel' -v
-	GOGC=25 $(GO) test -tags model -p 1 -timeout 60m ./serfcmm/election/model/... -run '^TestModel' -v
 
 .PHONY: cover
 cover: ## coverage of the unit tests, per function, into build/cover.txt
@@ -355,21 +297,31 @@ $(BUILD)/promtool/usr/bin/promtool:
 
 # ---- with root: real systemd ---------------------------------------------------------
 
-TOOLS := $(BUILD_TOOLS) systemd-nspawn=systemd-container debootstrap=debootstrap nft=nftables ip=iproute2 \
+LAB_TOOLS := systemd-nspawn=systemd-container debootstrap=debootstrap nft=nftables ip=iproute2
+TOOLS := $(BUILD_TOOLS) $(LAB_TOOLS) \
          dbus-daemon=dbus mandoc=mandoc rumur=rumur lintian=lintian rpm=rpm c++=g++ valgrind=valgrind \
          /usr/lib/python3/dist-packages/dbus=python3-dbus /usr/lib/python3/dist-packages/gi=python3-gi \
          ipmi_sim=openipmi ipmitool=ipmitool /usr/sbin/fence_virsh=fence-agents \
          mypy=mypy npx=npm chromium-headless-shell=chromium-headless-shell
 
-.PHONY: deps
-deps:
+# Go needs the certificates to download modules.
+.PHONY: root
+root:
 	@if test "$$(id -u)" != 0; then echo "This needs root, for containers with a systemd of their own: sudo make $(MAKECMDGOALS)" >&2; exit 1; fi
-	$(call install_missing,$(TOOLS))
-	@$(MAKE) -s --no-print-directory $(BUILD)/browser/node_modules/.package-lock.json $(PROMTOOL)
+	$(call install_missing,update-ca-certificates=ca-certificates)
 
-# What controls the browser of the tests, with the checksums of the lock file.
-$(BUILD)/browser/node_modules/.package-lock.json: integration/browser/package-lock.json
-	@mkdir -p $(BUILD)/browser && cp integration/browser/package*.json $(BUILD)/browser/
+# "test" asks for this twice at a time.
+.PHONY: deps
+deps: root
+	@mkdir -p $(BUILD); flock -o $(BUILD)/deps.lock $(MAKE) -s --no-print-directory tools $(BUILD)/browser/node_modules/.package-lock.json $(PROMTOOL)
+
+.PHONY: tools
+tools:
+	$(call install_missing,$(TOOLS))
+
+# What controls the browser of the tests, with the checksums of the lock file. go.mod hides npm's moving folders from the linter.
+$(BUILD)/browser/node_modules/.package-lock.json: integration/browser/package-lock.json | tools
+	@mkdir -p $(BUILD)/browser && touch $(BUILD)/browser/go.mod && cp integration/browser/package*.json $(BUILD)/browser/
 	@npm ci --prefix $(BUILD)/browser --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null
 	@touch $@
 
@@ -379,21 +331,26 @@ lab: deps
 
 # Cluster tests depend on leases, so only two run at a time, and not beside the tests that build packages or start a browser.
 # Two folders with one test each leave no gap at the end of a folder. "computed" gets the CPU time that the tests leave.
-# The linter runs vet, so the tests need not.
+# The linter runs vet, so the tests need not. With the flags of GO_BUILD, they share its compiled packages.
+# The processors have work while packages are installed: first the linter, then the compilation for the race detector.
 .PHONY: test
-test: export GOFLAGS += -vet=off
+test: export GOFLAGS += -vet=off -trimpath
+test: export CGO_ENABLED = 0
 test: export CSSC_KEEP ?= $(abspath $(BUILD))/failed
-test: deps ## everything, as root: what CI runs; prints a summary
+test: root ## everything that CI runs, as root; half an hour
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
 	others=$(call except,./...,./integration/... $(SEARCHES)); \
 	nodes=$(call except,./integration/...,$(CLUSTERS) $(ALONE)); { failed=0; \
-	  nice -n 19 make --no-print-directory -k computed >$(BUILD)/computed.txt 2>&1 & trap "kill $$! 2>/dev/null || :" EXIT; \
-	  make --no-print-directory lab; \
+	  nice -n 19 make --no-print-directory -k lint apidiff deps computed >$(BUILD)/computed.txt 2>&1 & computed=$$!; \
+	  trap 'kill $$(jobs -p) 2>/dev/null || :' EXIT; \
+	  make --no-print-directory deps; \
+	  CGO_ENABLED=1 $(GO) list -race -tags integration -test -export $$others >/dev/null 2>&1 & \
+	  make --no-print-directory lab; wait $$! || :; \
 	  $(RACE) -json -tags integration -p 2 -timeout 18m $$others || failed=1; \
 	  $(GO) test -json -tags integration -p 2 -parallel 1 -timeout 25m $(CLUSTERS) || failed=1; \
 	  $(GO) test -json -tags integration -p 1 -parallel 4 -timeout 25m $(ALONE) || failed=1; \
 	  $(GO) test -json -tags integration -p 2 -parallel 2 -timeout 25m $$nodes || failed=1; \
-	  wait $$! || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
+	  wait $$computed || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
 
 .PHONY: computed
 computed: lint apidiff docs-check python-check cockpit-check prometheus-check search long-tests simulate ## the part of "test" that needs no nodes and no exact times
@@ -412,88 +369,36 @@ integration: lab ## only the tests with real systemds, as root
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
 	$(GO) test -json -tags integration -p 1 -parallel 2 -timeout 60m $(INTEGRATION) | $(BUILD)/summary
 
-.PHONY: clusters
-clusters: lab ## only the stories of clusters, each fault TRIALS (1) times, with the figures, as root
-	@CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -p 1 -parallel 1 -timeout 8h $(CLUSTERS) ./integration/timing
-
-SEQUENCES ?= 200
-JOBS      ?= 4
-
-# $(call play_sequences,TEST): each process plays ten sequences with its own seed, on its own cluster.
-define play_sequences
-	@rm -rf $(BUILD)/$@; mkdir -p $(BUILD)/$@
-	file=$$(grep -rlw 'func $(1)' integration) || { echo "There is no test $(1) in integration." >&2; exit 1; }; \
-	$(GO) test -tags integration,trials -c -o $(BUILD)/$@/test "./$${file%/*}"
-	@cd $(BUILD)/$@; seq $(FIRST) $$(($(FIRST) + ($(SEQUENCES) - 1) / 10)) | xargs -P $(JOBS) -I @ sh -c \
-	  'CSSC_SEED=@ CSSC_TRIALS=10 CSSC_KEEP=@ ./test -test.v -test.timeout 1h -test.run "^$(1)$$" >@.log 2>&1; status=$$?; \
-	  echo "seed @: $$(grep -o "[0-9]* sequences passed.*" @.log)"; \
-	  test $$status = 0 || { echo "seed @: FAILED, see $(BUILD)/$@/@.log"; exit 1; }'
-endef
-
-.PHONY: random
-random: RANDOM_TEST ?= TestRandomChanges
-random: lab ## SEQUENCES (200) of RANDOM_TEST (TestRandomChanges) in JOBS (4) processes, from seed FIRST (1), as root; logs in build/random
-	$(call play_sequences,$(RANDOM_TEST))
-
-.PHONY: random-boards
-random-boards: random-two random-three ## both of the following, as root
-
-.PHONY: random-two
-random-two: SEQUENCES = 100
-random-two: JOBS = 5
-random-two: lab ## SEQUENCES (100) on two nodes with boards in JOBS (5) processes, from seed FIRST (1), as root; logs in build/random-two
-	$(call play_sequences,TestTrialTwoNodesRandom)
-
-.PHONY: random-three
-random-three: SEQUENCES = 100
-random-three: JOBS = 5
-random-three: lab ## the same on three nodes; logs in build/random-three
-	$(call play_sequences,TestTrialThreeNodesRandom)
-
-.PHONY: random-postgresql
-random-postgresql: lab ## SEQUENCES (200) of faults of PostgreSQL in JOBS (4) processes, from seed FIRST (1), as root; logs in build/random-postgresql
-	$(call play_sequences,TestTrialPostgreSQLRandomFaults)
-
-# Each pair of virtual machines needs a core, and plays up to ten sequences. The logs of earlier runs stay.
-.PHONY: random-drbd
-random-drbd: SEQUENCES = 50
-random-drbd: JOBS = 1
-random-drbd: lab ## SEQUENCES (50) of faults of a replicated disk in JOBS (1) processes, from seed FIRST (1), as root; logs in build/random-drbd
-	$(call install_missing,qemu-system-x86_64=qemu-system-x86 mke2fs=e2fsprogs)
-	$(GO) test -tags integration,trials -c -o $(BUILD)/$@/test ./integration/drbd
-	@cd $(BUILD)/$@; export end=$$(($(FIRST) + $(SEQUENCES))); seq $(FIRST) 10 $$((end - 1)) | xargs -P $(JOBS) -I @ sh -c \
-	  'CSSC_SEED=@ CSSC_TRIALS=$$((end - @ < 10 ? end - @ : 10)) CSSC_KEEP=@ ./test -test.v -test.timeout 0 \
-	  -test.run "^TestTrialDRBDRandomFaults$$" >@.log 2>&1; status=$$?; grep -o "sequence [0-9]* passed.*" @.log; \
-	  test $$status = 0 || { echo "FAILED, see $(BUILD)/$@/@.log: $$(grep -o "sequence [0-9]* begins" @.log | tail -n 1)"; exit 1; }'
-
-.PHONY: trials
-trials: ARCHITECTURES += arm
-trials: lab dist-deps ## what is too long for CI, as root: "make random sim simulate model test-arm", long fuzzing and all TestTrial… tests, some on virtual machines
-	$(call install_missing,qemu-system-x86_64=qemu-system-x86 qemu-arm=qemu-user mke2fs=e2fsprogs \
-	  ansible-playbook=ansible-core ssh=openssh-client)
-	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
-	failed=0; make --no-print-directory -o lab -k random random-boards random-postgresql random-drbd || failed=1; \
-	make --no-print-directory -k properties fuzz-peers fuzz-bus sim simulate model test-arm EXECUTIONS=1000000 SEEDS=250000 HISTORIES=20000 || failed=1; \
-	$(GO) test -timeout 1h ./cmd/cssc-postgresql/replica -histories 50000 || failed=1; \
-	$(GO) test -timeout 1h ./cmd/cssc-drbd/mirror -histories 200000 || failed=1; \
-	$(GO) test -json -tags integration,trials -count=1 -p 1 -parallel 4 -timeout 3h -run '^TestTrial' ./integration/... | $(BUILD)/summary; \
-	exit $$failed
-
 .PHONY: bench
 bench: lab ## the figures that matter, each beside a reference in the same run, as root; 8 minutes (BENCH=-all: two hours)
 	$(GO) run ./integration/cmd/bench $(BENCH)
 
+.PHONY: compare
+compare: lab ## the same faults against cssc, its releases, keepalived and Pacemaker, as root; COMPARE has the arguments
+	$(GO) run ./integration/cmd/compare $(COMPARE)
+
+# $(call play_demo,STORY): the demo prepares the rest itself, and compiles with the flags of GO_BUILD to share its packages.
+define play_demo
+	$(call install_missing,$(LAB_TOOLS))
+	@echo "Compiling the demo, which takes about a minute the first time ..."
+	@CGO_ENABLED=0 $(GO) run -trimpath ./integration/cmd/demo -story $(1)
+endef
+
 .PHONY: demo
-demo: lab ## the stories on one node, on three, and with PostgreSQL, with narration, as root
-	@$(GO) run ./integration/cmd/demo
+demo: root ## a web page that survives a power cut, then more faults and PostgreSQL, in containers, as root
+	$(call play_demo,all)
+
+.PHONY: demo-web
+demo-web: root ## only the story of the README: nginx behind one address
+	$(call play_demo,web)
 
 .PHONY: demo-cluster
-demo-cluster: lab ## only the story on three nodes
-	@$(GO) run ./integration/cmd/demo -story cluster
+demo-cluster: root ## only the story of a service pair on three nodes
+	$(call play_demo,cluster)
 
 .PHONY: demo-database
-demo-database: lab ## only the story with PostgreSQL: a client, one address, and a master that loses its power
-	@$(GO) run ./integration/cmd/demo -story database
+demo-database: root ## only the story with PostgreSQL: a client, one address, and a master that loses its power
+	$(call play_demo,database)
 
 .PHONY: ci
 ci: ## exactly what the CI machine runs
@@ -502,3 +407,5 @@ ci: ## exactly what the CI machine runs
 .PHONY: clean
 clean: ## remove build/; the lab's root file systems stay in $(CSSC_LAB_CACHE)
 	rm -rf $(BUILD)
+
+include integration/trials.mk

@@ -256,16 +256,17 @@ func TestUnitFilesNameWhatIsInstalled(t *testing.T) {
 	}
 }
 
-// TestEveryMakeTargetHasHelp keeps "make help" complete.
+// TestEveryMakeTargetHasHelp keeps "make help-all" complete.
 func TestEveryMakeTargetHasHelp(t *testing.T) {
 	t.Parallel()
-	for line := range strings.Lines(read(t, "Makefile")) {
+	rules := read(t, "Makefile") + read(t, "integration/trials.mk")
+	for line := range strings.Lines(rules) {
 		name, found := strings.CutPrefix(line, ".PHONY: ")
 		name = strings.TrimSpace(name)
-		if !found || name == "deps" || name == "lab" {
+		if !found || name == "root" || name == "deps" || name == "tools" || name == "lab" {
 			continue
 		}
-		if !regexp.MustCompile(`(?m)^` + name + `:.*## \w`).MatchString(read(t, "Makefile")) {
+		if !regexp.MustCompile(`(?m)^` + name + `:.*## \w`).MatchString(rules) {
 			t.Errorf("make target %s has no ## help", name)
 		}
 	}

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+)
+
+// verdict is what a run says about a commit.
+type verdict struct {
+	commit commit
+	// failures are those that are not known, also from earlier runs.
+	failures []trial
+	// unfinished names the parts of the release check that were cut off.
+	unfinished []string
+	// cured names the known failures that have passed at this commit.
+	cured                                  []string
+	passed, waiting                        int
+	knownHistories, knownRows, knownTrials int
+}
+
+// judge sorts the trials by their last runs. A failure counts until the trial passes, so that another selection cannot hide it.
+func (r record) judge(trials []trial, at commit, known map[string]string) verdict {
+	v := verdict{commit: at, knownTrials: len(known)}
+	for _, t := range trials {
+		last, isKnown := r[t.name], known[t.name] != ""
+		switch {
+		case last.result == failed && !isKnown:
+			v.failures = append(v.failures, t)
+		case last.hasPassedAt(at):
+			v.passed++
+			if isKnown {
+				v.cured = append(v.cured, t.name)
+			}
+		case last.result != failed || last.commit != at.String():
+			v.waiting++
+		}
+	}
+
+	return v
+}
+
+func (v verdict) isGood() bool {
+	return len(v.failures) == 0 && len(v.unfinished) == 0 && !v.commit.isDirty
+}
+
+// String returns the report, whose last line is the verdict.
+func (v verdict) String() string {
+	var text strings.Builder
+	for _, name := range v.cured {
+		fmt.Fprintf(&text, "%s is a known failure, but has passed; if it is fixed, remove it from %s\n", name, knownFile)
+	}
+	for _, t := range v.failures {
+		fmt.Fprintf(&text, "%s has failed\n%s", t.name, t.hint())
+	}
+	fmt.Fprintf(&text, "%d passed at this commit, %d failed, %d wait for their turn\n", v.passed, len(v.failures), v.waiting)
+	word, reason := "GOOD", ""
+	switch {
+	case len(v.failures) > 0:
+		word, reason = "BAD", "; fix each new failure, or list it as a known one"
+	case len(v.unfinished) > 0:
+		word, reason = "UNDECIDED", "; raise MINUTES, which did not suffice for "+strings.Join(v.unfinished, ", ")
+	case v.commit.isDirty:
+		word, reason = "UNDECIDED", "; commit the changes of the work tree, and repeat the run"
+	}
+	fmt.Fprintf(&text, "%s: commit %s, known failures: %d (simulation %d, comparison %d, trials %d)%s\n", word, v.commit,
+		v.knownHistories+v.knownRows+v.knownTrials, v.knownHistories, v.knownRows, v.knownTrials, reason)
+
+	return text.String()
+}

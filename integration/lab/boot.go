@@ -325,3 +325,17 @@ func (n *Node) Thaw(t TB) {
 		t.Fatalf("thaw node %s: %v", n.Name, err)
 	}
 }
+
+// SetFrozen is Freeze or Thaw without waiting for the effect, for a node that may end at any time.
+func (n *Node) SetFrozen(isFrozen bool) {
+	_ = setFreezer(n.group, map[bool]string{false: "0", true: "1"}[isFrozen])
+}
+
+// LastExit returns how the latest boot has ended, or ExitUnknown while the node runs.
+func (n *Node) LastExit() Exit {
+	if run := n.current(); run.ended() {
+		return run.exit
+	}
+
+	return ExitUnknown
+}

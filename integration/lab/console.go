@@ -1,8 +1,10 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"log"
 	"os"
 	"os/signal"
 	"runtime"
@@ -15,7 +17,8 @@ import (
 type consoleTB struct {
 	mutex    sync.Mutex
 	cleanups []func()
-	failed   bool
+	log      *log.Logger
+	failure  error
 }
 
 // Main runs a function with a TB that writes to standard error, and whose Fatalf ends the function. It always
@@ -23,28 +26,35 @@ type consoleTB struct {
 func Main(scenario func(ctx context.Context, t TB)) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	c := &consoleTB{}
+	switch err := Attempt(ctx, log.New(os.Stderr, "", 0), scenario); {
+	case ctx.Err() != nil:
+		return 130
+	case err != nil:
+		return 1
+	}
+
+	return 0
+}
+
+// Attempt is Main for a part of a command. It returns the message of Fatalf, or the error of the context.
+func Attempt(ctx context.Context, logger *log.Logger, scenario func(ctx context.Context, t TB)) error {
+	c := &consoleTB{log: logger}
 	done := make(chan struct{}) // closed by the goroutine of the function
 	go func() {
 		defer close(done)
 		scenario(ctx, c)
 	}()
-	status := 0
 	select {
 	case <-done:
 	case <-ctx.Done():
-		status = 130
 	}
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	for _, cleanup := range slices.Backward(c.cleanups) {
 		cleanup()
 	}
-	if c.failed {
-		status = 1
-	}
 
-	return status
+	return cmp.Or(c.failure, ctx.Err())
 }
 
 // Helper does nothing.
@@ -54,13 +64,13 @@ func (c *consoleTB) Helper() {}
 func (c *consoleTB) Name() string { return os.Args[0] }
 
 // Logf prints a line.
-func (c *consoleTB) Logf(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
+func (c *consoleTB) Logf(format string, args ...any) { c.log.Printf(format, args...) }
 
 // Fatalf prints a line and ends the calling goroutine, which must be that of Main's function.
 func (c *consoleTB) Fatalf(format string, args ...any) {
 	c.Logf(format, args...)
 	c.mutex.Lock()
-	c.failed = true
+	c.failure = fmt.Errorf(format, args...)
 	c.mutex.Unlock()
 	runtime.Goexit()
 }
@@ -74,4 +84,4 @@ func (c *consoleTB) Cleanup(cleanup func()) {
 
 // Failed returns false unless CSSC_JOURNALS is set, because journals after each failure are too much on a
 // terminal.
-func (c *consoleTB) Failed() bool { return c.failed && os.Getenv("CSSC_JOURNALS") != "" }
+func (c *consoleTB) Failed() bool { return c.failure != nil && os.Getenv("CSSC_JOURNALS") != "" }

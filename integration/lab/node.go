@@ -24,6 +24,8 @@ type NodeConfig struct {
 	Suite string
 	// Extra is installed in addition to the base system; by default Bare.
 	Extra Extra
+	// Tree is a folder, such as that of [InstallTree], whose files the node has without a copy. It must outlast the lab.
+	Tree string
 	// DBusDaemon selects dbus-daemon on every suite. The released versions cannot be operated under dbus-broker.
 	DBusDaemon bool
 	// StateDisk puts /var/lib/cssc on a file system that can be slow, full or frozen.
@@ -81,6 +83,9 @@ func (l *Lab) MakeNode(ctx context.Context, config NodeConfig) (*Node, error) {
 	base, err := Prepare(ctx, config.Suite, config.Extra)
 	if err != nil {
 		return nil, err
+	}
+	if config.Tree != "" {
+		base = config.Tree + ":" + base
 	}
 	node := l.addNode(config)
 	if err := node.build(base); err != nil {
@@ -194,6 +199,11 @@ func slowUnits() []string {
 // Root returns the host's path of the node's root folder. It lacks /run and /tmp of a running node; see
 // WriteFile.
 func (n *Node) Root() string { return filepath.Join(n.folder, "root") }
+
+// Port returns the name of the bridge port to which an interface of the node is connected, for rules in the lab's network.
+func (n *Node) Port(iface string) string {
+	return map[string]string{First.Interface(): n.link(), Second.Interface(): n.port(Second), ClientInterface: n.clientLink()}[iface]
+}
 
 // link returns the name of the node's port on the lab's bridge.
 func (n *Node) link() string { return "vb-" + n.machine }

@@ -122,6 +122,13 @@ func (n *Node) PlugCable(t TB, network Network) {
 	n.setPort(t, network, "up")
 }
 
+// HasCarrier reports whether an interface of the running node is up and has a carrier.
+func (n *Node) HasCarrier(iface string) bool {
+	text, _ := os.ReadFile(n.path("/sys/class/net/" + iface + "/carrier")) // it fails for an interface that is down
+
+	return string(text) == "1\n"
+}
+
 func (n *Node) setPort(t TB, network Network, state string) {
 	t.Helper()
 	if err := n.lab.inNetwork(context.Background(), "ip", "link", "set", n.port(network), state); err != nil {

@@ -64,7 +64,7 @@ func hashSources(top fs.FS, version string) (string, error) {
 		switch {
 		case err != nil || path == ".":
 			return err
-		case entry.IsDir() && (path == "build" || strings.HasPrefix(entry.Name(), ".") || entry.Name() == "__pycache__"):
+		case entry.IsDir() && (path == "build" || path == "integration/compare" || strings.HasPrefix(entry.Name(), ".") || entry.Name() == "__pycache__"):
 			return fs.SkipDir
 		case !entry.Type().IsRegular() || strings.HasSuffix(path, "_test.go"):
 			return nil

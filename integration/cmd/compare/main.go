@@ -1,0 +1,194 @@
+// Command compare plays scenarios against cssc, its releases and its rivals, and prints one table. "make compare" runs it, and
+// docs/internals/compare.md describes it.
+//
+// Its arguments are scenarios or rows. Without any, it plays all rows and replaces integration/compare/results.tsv. It fails if a row
+// cannot be played, or if cssc loses one that is no known failure.
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/cssc-ha/cssc/integration/compare"
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+const (
+	folder = "integration/compare"
+	logs   = "build/compare"
+)
+
+type run struct {
+	systems                  string
+	jobs                     int
+	isImportant, isOnlyShown bool
+
+	known compare.Known
+	// settingUp admits one row at a time, so that the machines that boot do not starve those that are measured.
+	settingUp sync.Mutex
+
+	mutex sync.Mutex
+	table compare.Table
+	err   error
+}
+
+func main() {
+	r := &run{table: compare.Table{}}
+	flag.StringVar(&r.systems, "systems", "", "only these systems, with commas between them: cssc, 0.3, 0.4, rival")
+	flag.IntVar(&r.jobs, "jobs", 2*runtime.NumCPU(), "rows that are played at the same time")
+	flag.BoolVar(&r.isImportant, "important", false, "only the rows of the release check")
+	flag.BoolVar(&r.isOnlyShown, "show", false, "play nothing, and print the last full run")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := r.run(ctx, flag.Args())
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "compare:", err)
+		os.Exit(1)
+	}
+}
+
+func (r *run) run(ctx context.Context, names []string) error {
+	rows, err := r.load(names)
+	if err != nil {
+		return err
+	}
+	if r.isOnlyShown {
+		err = r.readData()
+	} else {
+		err = r.playAll(ctx, rows, len(names) == 0 && r.systems == "" && !r.isImportant)
+	}
+	if err != nil {
+		return err
+	}
+	r.table.Print(os.Stdout, rows, r.known)
+	fmt.Printf("\n%s", r.table.Sums())
+	if fresh := slices.DeleteFunc(rows, func(row compare.Row) bool { return len(r.newLosses(row)) == 0 }); len(fresh) > 0 {
+		r.err = errors.Join(r.err, fmt.Errorf("cssc loses %v; see %s, and fix that or list it in %s/known-failures.txt", fresh, logs, folder))
+	}
+
+	return r.err
+}
+
+// load returns the selected rows.
+func (r *run) load(names []string) ([]compare.Row, error) {
+	top, err := lab.Repository()
+	if err = errors.Join(err, os.Chdir(top)); err != nil {
+		return nil, err
+	}
+	rows, err := compare.Load(os.DirFS(filepath.Join(folder, "scenarios")))
+	text, readErr := os.ReadFile(filepath.Join(folder, "known-failures.txt"))
+	if err = errors.Join(err, readErr); err != nil {
+		return nil, err
+	}
+	if r.known, err = compare.ParseKnown(string(text), rows); err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		if !slices.ContainsFunc(rows, func(row compare.Row) bool { return name == row.Name || name == row.String() }) {
+			return nil, fmt.Errorf("there is no scenario or row %q; to list them: ls %s/scenarios/*", name, folder)
+		}
+	}
+	for system := range strings.SplitSeq(r.systems, ",") {
+		if !slices.Contains([]string{compare.Current, compare.Third, compare.Fourth, "rival"}, system) && r.systems != "" {
+			return nil, fmt.Errorf("there is no system %q; choose among cssc, 0.3, 0.4 and rival", system)
+		}
+	}
+
+	return slices.DeleteFunc(rows, func(row compare.Row) bool {
+		isNamed := len(names) == 0 || slices.Contains(names, row.Name) || slices.Contains(names, row.String())
+
+		return !isNamed || r.isImportant && !row.IsImportant
+	}), nil
+}
+
+func (r *run) selected(systems []string) []string {
+	return slices.DeleteFunc(systems, func(system string) bool {
+		if system == compare.Keepalived || system == compare.Pacemaker {
+			system = "rival"
+		}
+
+		return r.systems != "" && !slices.Contains(strings.Split(r.systems, ","), system)
+	})
+}
+
+func (r *run) newLosses(row compare.Row) []compare.Loss {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+
+	return r.known.New(row, compare.Losses(row, r.table[row.String()]))
+}
+
+func (r *run) playAll(ctx context.Context, rows []compare.Row, isFull bool) error {
+	fmt.Fprintln(os.Stderr, "preparing the root file system and the versions of cssc")
+	version, err := exec.CommandContext(ctx, "contrib/packages/version.sh").Output()
+	if err = errors.Join(err, compare.Prepare(ctx, r.selected([]string{compare.Current, compare.Third, compare.Fourth}))); err != nil {
+		return err
+	}
+	var playing sync.WaitGroup
+	free := make(chan struct{}, max(r.jobs, 1))
+	for i, row := range rows {
+		free <- struct{}{}
+		if ctx.Err() != nil {
+			break
+		}
+		playing.Go(func() {
+			r.play(ctx, row, fmt.Sprintf("%d/%d", i+1, len(rows)))
+			<-free
+		})
+	}
+	playing.Wait()
+	if !isFull || r.err != nil || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	data := bytes.NewBufferString(fmt.Sprintf("# make compare, %s, cssc %s, %d cores, %d rows at a time\n",
+		time.Now().UTC().Format(time.DateOnly), bytes.TrimSpace(version), runtime.NumCPU(), r.jobs))
+	r.table.WriteData(data, rows)
+
+	return os.WriteFile(filepath.Join(folder, "results.tsv"), data.Bytes(), 0o644)
+}
+
+// play repeats a row once if the load of the machine may have spoiled it. The first attempt's logs stay.
+func (r *run) play(ctx context.Context, row compare.Row, position string) {
+	var err error
+	for _, logFolder := range []string{logs, logs + "/repeated"} {
+		var outcome compare.Outcome
+		r.settingUp.Lock()
+		outcome, err = compare.Play(ctx, row, r.selected(row.Systems()), logFolder, r.settingUp.Unlock)
+		r.mutex.Lock()
+		r.table[row.String()] = outcome
+		fmt.Fprintf(os.Stderr, "%s %s %v: %s\n", position, row, outcome, r.table.Verdict(row, r.known))
+		r.mutex.Unlock()
+		if err != nil {
+			fmt.Fprintln(os.Stderr, err)
+		}
+		if r.systems != "" || ctx.Err() != nil || err == nil && !compare.MayBeNoise(r.newLosses(row)) {
+			break
+		}
+	}
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	r.err = errors.Join(r.err, err)
+}
+
+func (r *run) readData() error {
+	text, err := os.ReadFile(filepath.Join(folder, "results.tsv"))
+	if err == nil {
+		r.table, err = compare.ParseData(string(text))
+	}
+
+	return err
+}

@@ -1,0 +1,180 @@
+package compare
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+const (
+	// interval is the time between two requests on new connections, and so the resolution of all times.
+	interval = 100 * time.Millisecond
+	// patience is how long such a request may take.
+	patience = time.Second
+	// sessionPatience is the same for a request on the lasting connection.
+	sessionPatience = 10 * time.Second
+	downloadLimit   = 30 * time.Second
+)
+
+// client uses one service at one address.
+type client struct {
+	t       lab.TB
+	lab     *lab.Lab
+	service service
+	address string
+
+	mutex      sync.Mutex
+	lastNumber int64
+	// acknowledged has the numbers that the server has confirmed.
+	acknowledged map[int64]bool
+	// failed has the times at which unanswered requests were sent.
+	failed     []time.Time
+	lastAnswer time.Time
+	broken     int
+}
+
+func newClient(s *site, v service, n network) *client {
+	return &client{t: s.t, lab: s.lab, service: v, address: fmt.Sprintf("%s:%d", n.address(), v.port), acknowledged: map[int64]bool{}}
+}
+
+// connect calls use with a new connection, which ends at the deadline or with the context.
+func (c *client) connect(ctx context.Context, v service, limit time.Duration, use func(net.Conn, connection) error) error {
+	deadline := time.Now().Add(limit)
+	socket, err := c.lab.DialTCP(c.address, patience)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = socket.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
+	if err = socket.SetDeadline(deadline); err != nil {
+		return err
+	}
+	server, err := speak(context.WithoutCancel(ctx), v, socket)
+	if err != nil {
+		return err
+	}
+
+	return use(socket, server)
+}
+
+// greet makes the request that precedes the steps.
+func (c *client) greet(ctx context.Context) error {
+	return c.connect(ctx, c.service, patience, func(_ net.Conn, server connection) error { return server.ask(ctx, 0) })
+}
+
+// ask makes a request with a new number. The numbers of two clients of a database differ by their networks.
+func (c *client) ask(server connection) error {
+	c.mutex.Lock()
+	c.lastNumber++
+	number := c.lastNumber*256 + int64(c.address[2])
+	c.mutex.Unlock()
+	err := server.ask(context.Background(), number)
+	if (err == nil || errors.Is(err, errClosed)) && c.service.isDatabase() {
+		c.update(func() { c.acknowledged[number] = true })
+	}
+
+	return err
+}
+
+func (c *client) update(change func()) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	change()
+}
+
+// sample makes one request on a new connection.
+func (c *client) sample() {
+	sent := time.Now()
+	err := c.connect(context.Background(), c.service, patience, func(_ net.Conn, server connection) error { return c.ask(server) })
+	c.update(func() {
+		if err == nil || errors.Is(err, errClosed) {
+			c.lastAnswer = time.Now()
+		} else {
+			c.failed = append(c.failed, sent)
+		}
+	})
+}
+
+// keepSession keeps one connection in use until the context ends, and counts how often it breaks.
+func (c *client) keepSession(ctx context.Context) {
+	for pause(ctx, interval) {
+		wasInUse := false
+		err := c.connect(ctx, c.service, patience, func(socket net.Conn, server connection) error {
+			for pause(ctx, interval) {
+				if err := errors.Join(socket.SetDeadline(time.Now().Add(sessionPatience)), c.ask(server)); isBroken(err) {
+					return err
+				} else if err != nil {
+					return nil
+				}
+				wasInUse = true
+			}
+
+			return nil
+		})
+		c.countBreak(ctx, wasInUse, err)
+	}
+}
+
+// download gets the large file again and again. Only a download that has begun can break.
+func (c *client) download(ctx context.Context) {
+	file := c.service
+	file.path = "/download"
+	for pause(ctx, interval) {
+		hasBegun := false
+		err := c.connect(ctx, file, downloadLimit, func(_ net.Conn, server connection) error {
+			if w, isWeb := server.(web); isWeb {
+				return w.get(func() { hasBegun = true })
+			}
+
+			return nil
+		})
+		c.countBreak(ctx, hasBegun, err)
+	}
+}
+
+func isBroken(err error) bool {
+	_, isAnswer := errors.AsType[refusal](err)
+
+	return err != nil && !isAnswer && !errors.Is(err, errClosed)
+}
+
+func (c *client) countBreak(ctx context.Context, wasInUse bool, err error) {
+	if wasInUse && isBroken(err) && ctx.Err() == nil {
+		c.t.Logf("client of %s: a connection is broken: %v", c.address, err)
+		c.update(func() { c.broken++ })
+	}
+}
+
+// lost returns the number of acknowledged writes that the server does not have.
+func (c *client) lost(ctx context.Context) (int, error) {
+	missing := maps.Clone(c.acknowledged)
+	err := c.connect(ctx, c.service, sessionPatience, func(_ net.Conn, server connection) error {
+		numbers, err := server.stored(ctx)
+		for _, number := range numbers {
+			delete(missing, number)
+		}
+
+		return err
+	})
+
+	return len(missing), err
+}
+
+// logOutages joins the failed requests to periods.
+func (c *client) logOutages(begin time.Time) {
+	slices.SortFunc(c.failed, time.Time.Compare)
+	first := 0
+	for i, sent := range c.failed {
+		if i+1 == len(c.failed) || c.failed[i+1].Sub(sent) > interval*3/2 {
+			c.t.Logf("client of %s: no service from %.1fs to %.1fs", c.address, c.failed[first].Sub(begin).Seconds(), sent.Add(interval).Sub(begin).Seconds())
+			first = i + 1
+		}
+	}
+}

@@ -1,0 +1,134 @@
+package compare
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+// cssc is a release, or the work tree if commit is empty. It has the default settings.
+type cssc struct{ commit string }
+
+func (c cssc) tree() (string, error) {
+	if c.commit == "" {
+		return lab.InstallTree()
+	}
+
+	return lab.CommitTree(c.commit)
+}
+
+// hasOwnWitness reports whether the third machine runs cssc-witness. Before 0.4, a witness was a node.
+func (c cssc) hasOwnWitness(s *site) bool { return s.witness != nil && c.commit != lab.ThirdRelease }
+
+func (c cssc) configure(s *site) {
+	members := s.lab.Nodes()
+	if c.hasOwnWitness(s) {
+		members = s.servers
+		s.enable(s.witness, "cssc-witness")
+	}
+	key, text := lab.NewKey(s.t), c.config(s, members)
+	for _, node := range members {
+		node.WriteFile(s.t, "/etc/cssc/cssc.toml", text)
+		node.WriteFile(s.t, "/etc/cssc/keyring", key+"\n")
+		s.prepare(node, "chmod 600 /etc/cssc/keyring; systemctl -q enable cssc-agent")
+	}
+	for _, node := range s.servers {
+		s.enable(node, s.units()...) // as Debian leaves them
+	}
+}
+
+func (cssc) config(s *site, members []*lab.Node) string {
+	var text strings.Builder
+	text.WriteString("[cluster]\nname = \"lab\"\n[security]\nkeyring = \"/etc/cssc/keyring\"\n")
+	for _, node := range members {
+		fmt.Fprintf(&text, "[[node]]\nname = %q\naddress = %q\neligible = %t\n", node.Name, node.Address, node != s.witness)
+	}
+	for _, board := range s.boards {
+		text.WriteString(board.Entry())
+	}
+	for _, n := range s.networks {
+		fmt.Fprintf(&text, "[[address]]\nip = \"%s/24\"\n", n.address())
+	}
+	for _, v := range s.row.services {
+		text.WriteString(serviceEntry(v))
+	}
+	if s.row.hasGateway {
+		fmt.Fprintf(&text, "[[check]]\nname = \"gateway\"\nping = %q\n", s.networks[0].gateway())
+	}
+	text.WriteString("[mastership]\n")
+	if s.row.Cluster == available || s.row.Cluster == fenced {
+		fmt.Fprintf(&text, "two_node = %q\n", s.row.Cluster)
+	}
+
+	return text.String() + s.row.files["cssc.toml"]
+}
+
+func serviceEntry(v service) string {
+	text := fmt.Sprintf("[[service]]\nunit = %q\n", v.fullName())
+	if v.isOnAll {
+		text += "role = \"all\"\n"
+	}
+	if v.level != "" {
+		text += "level = " + v.level + "\n"
+	}
+	check := fmt.Sprintf("[[check]]\nname = %q\nunit = %q\n", v.id(), v.fullName())
+	switch v.check {
+	case "none":
+		return text
+	case "tcp":
+		return text + check + fmt.Sprintf("tcp = \"127.0.0.1:%d\"\n", v.port)
+	case "command":
+		return text + check + `command = ["` + strings.ReplaceAll(v.checkCommand(), " ", `", "`) + "\"]\n"
+	}
+
+	return text + check + fmt.Sprintf("http = %q\n", v.checkURL())
+}
+
+// inOrder fails until n1 is master and n2 is vice. Whoever has booted first may have got the role.
+const inOrder = `status=$(cssc status) || { echo "$status"; exit 1; }
+case $status in
+*"master=n1 master_ready=yes vice=n2"*) exit 0 ;;
+*"master=n1 master_ready=yes vice=n3"*) cssc lock n3 --yes; cssc unlock n3 ;;
+*" master=n"[23]" master_ready=yes"*) cssc switchover --to n1 --yes ;;
+esac
+echo "$status"; exit 1`
+
+func (c cssc) start(s *site) {
+	s.boot(s.lab.Nodes()...)
+	n1 := s.servers[0]
+	s.await(n1, inOrder)
+	if c.hasOwnWitness(s) {
+		s.await(n1, "cssc witness add w="+s.witness.Address+" --yes")
+		s.witness.Run(s.t, "sh", "-c", regexp.MustCompile(`cssc-witness add --token \S+`).FindString(n1.Run(s.t, "cssc", "witness", "token")))
+	}
+	for _, node := range s.servers {
+		s.await(node, "cssc status --check")
+	}
+	if s.row.Cluster == available {
+		s.await(s.servers[1], "cssc status | grep 'two masters only while'")
+	}
+}
+
+func (c cssc) commands() map[string]string {
+	commands := map[string]string{
+		"switchover": "cssc switchover --yes",
+		"lock":       "cssc lock --yes",
+		"unlock":     "cssc unlock",
+		"pause":      "cssc pause --yes",
+		"resume":     "cssc resume",
+		"service":    `cssc service "$1" "$2" --yes`,
+		"manager":    unitCommand("cssc-agent"),
+		"confirm":    `cssc failover --fenced "$1" --yes`,
+		"follow":     `advice=$(cssc status | grep -oE 'cssc failover( --fenced [a-z0-9,]+| --accept-data-loss)+') && $(echo "$advice" | head -n 1) --yes`,
+		"cssc":       `cssc "$@"`,
+		"status":     "cssc status --check",
+		"report":     "cssc status",
+	}
+	if c.commit == lab.ThirdRelease {
+		commands["service"], commands["pause"], commands["resume"] = `systemctl "$1" "$2"`, "", ""
+	}
+
+	return commands
+}

@@ -1,0 +1,109 @@
+package compare
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+// keepalived runs the services on all servers, and lets systemd restart them. It has no preemption, and high priorities, which
+// keep the skew time short. Its checks have the times of cssc's.
+type keepalived struct{}
+
+const keepalivedHead = `global_defs {
+  script_user root
+  enable_script_security
+  vrrp_version 3
+  vrrp_garp_master_refresh 10
+}
+track_file maintenance {
+  file /etc/keepalived/maintenance
+  weight 0
+  init_file 0
+}
+`
+
+const keepalivedScript = `vrrp_script %s {
+  script "%s"
+  interval 1
+  timeout 1
+  fall 2
+  rise 2
+}
+`
+
+const keepalivedInstance = `vrrp_instance lab {
+  state BACKUP
+  nopreempt
+  interface %s
+  virtual_router_id 51
+  priority %d
+  advert_int 1
+  virtual_ipaddress {
+%s  }
+  track_file {
+    maintenance
+  }
+  track_script {
+%s  }
+}
+`
+
+func (keepalived) tree() (string, error) { return "", nil }
+
+func (k keepalived) configure(s *site) {
+	for i, node := range s.servers {
+		node.WriteFile(s.t, "/etc/keepalived/keepalived.conf", k.config(s, 250-20*i))
+		node.WriteFile(s.t, "/etc/default/keepalived", "DAEMON_ARGS=--vrrp\n") // load balancing needs kernel modules
+		for _, unit := range append(s.units(), "keepalived.service") {
+			if strings.HasSuffix(unit, ".service") && unit != "haproxy.service" { // that has Restart=always
+				node.WriteFile(s.t, "/etc/systemd/system/"+unit+".d/00-restart.conf", "[Service]\nRestart=on-failure\n")
+			}
+		}
+		s.enable(node, append(s.units(), "keepalived")...)
+	}
+}
+
+// config lets VRRP run on the clients' network, where its silence tells of a dead port.
+func (keepalived) config(s *site, priority int) string {
+	var scripts, tracked, addresses strings.Builder
+	track := func(name, command string) {
+		fmt.Fprintf(&scripts, keepalivedScript, name, command)
+		fmt.Fprintf(&tracked, "    %s\n", name)
+	}
+	for _, v := range s.row.services {
+		if command := v.checkCommand(); command != "" {
+			track(v.id(), command)
+		} else if v.hasClient {
+			track(v.id(), "/usr/bin/systemctl -q is-active "+v.fullName())
+		}
+	}
+	if s.row.hasGateway {
+		track("gateway", "/usr/bin/ping -c 1 -W 1 "+s.networks[0].gateway())
+	}
+	for _, n := range s.networks {
+		fmt.Fprintf(&addresses, "    %s/24 dev %s\n", n.address(), n.iface)
+	}
+
+	return keepalivedHead + scripts.String() + fmt.Sprintf(keepalivedInstance, s.networks[0].iface, priority, &addresses, &tracked)
+}
+
+func (keepalived) start(s *site) {
+	s.boot(s.servers[0])
+	lab.Eventually(s.t, setUpLimit, "the address on n1", s.isOnFirst)
+	s.boot(s.lab.Nodes()[1:]...)
+	for _, node := range s.servers[1:] {
+		s.await(node, "journalctl -u keepalived -o cat | grep Entering | tail -n 1 | grep BACKUP")
+	}
+}
+
+func (keepalived) commands() map[string]string {
+	return map[string]string{
+		"switchover": "systemctl restart keepalived",
+		"lock":       "echo 1 >/etc/keepalived/maintenance",
+		"unlock":     "echo 0 >/etc/keepalived/maintenance",
+		"service":    `systemctl "$1" "$2"`,
+		"manager":    unitCommand("keepalived"),
+	}
+}

@@ -1,0 +1,48 @@
+package compare
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Known has the kinds of losses that are known for a row, by the row's name.
+type Known map[string][]string
+
+// ParseKnown reads known-failures.txt. Each of its rows must exist.
+func ParseKnown(text string, rows []Row) (Known, error) {
+	known := Known{}
+	for i, line := range strings.Split(text, "\n") {
+		words := strings.Fields(line)
+		if len(words) == 0 || line[0] == '#' {
+			continue
+		}
+		var err error
+		switch {
+		case len(words) < 3:
+			err = fmt.Errorf("%q lacks the kinds or the cause", line)
+		case known[words[0]] != nil:
+			err = fmt.Errorf("%s is listed twice", words[0])
+		case !slices.ContainsFunc(rows, func(r Row) bool { return r.String() == words[0] }):
+			err = fmt.Errorf("there is no row %s", words[0])
+		default:
+			known[words[0]] = strings.Split(words[1], ",")
+			err = oneOf(known[words[0]], lossOfService, lossOfStatus, lossOfData, lossOfHolders)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("known-failures.txt, line %d: %w", i+1, err)
+		}
+	}
+
+	return known, nil
+}
+
+// New returns the losses that are no known failure.
+func (k Known) New(row Row, losses []Loss) []Loss {
+	return slices.DeleteFunc(slices.Clone(losses), func(l Loss) bool { return slices.Contains(k[row.String()], l.Kind) })
+}
+
+// MayBeNoise reports whether the load of the machine could explain all the losses. It never explains lost data or two holders.
+func MayBeNoise(losses []Loss) bool {
+	return len(losses) > 0 && !slices.ContainsFunc(losses, func(l Loss) bool { return l.Kind == lossOfData || l.Kind == lossOfHolders })
+}

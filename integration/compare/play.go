@@ -1,0 +1,217 @@
+package compare
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+// Prepare builds what the systems need, so that no build disturbs a row.
+func Prepare(ctx context.Context, systems []string) error {
+	_, err := lab.Prepare(ctx, lab.Trixie, lab.WithRivals)
+	for _, system := range systems {
+		if err == nil {
+			_, err = managerOf(system).tree()
+		}
+	}
+
+	return err
+}
+
+// Play plays a row against the systems, and writes a log for each into a folder below logs. It calls ready when all systems are
+// set up, which takes much more CPU time than the steps. An error is a fault of the scenario or the lab, or a system that does not start.
+func Play(ctx context.Context, row Row, systems []string, logs string, ready func()) (Outcome, error) {
+	folder := filepath.Join(logs, row.String())
+	if err := errors.Join(os.RemoveAll(folder), os.MkdirAll(folder, 0o755)); err != nil {
+		ready()
+
+		return nil, err
+	}
+	outcome, errs := make(Outcome, len(systems)), make([]error, len(systems))
+	var settingUp, playing sync.WaitGroup
+	settingUp.Add(len(systems))
+	for i, system := range systems {
+		playing.Go(func() {
+			isSetUp := sync.OnceFunc(settingUp.Done)
+			defer isSetUp()
+			path := filepath.Join(folder, system+".log")
+			err := withLog(ctx, path, func(ctx context.Context, t lab.TB) {
+				o := newObserver(ctx, newSite(t, row, system))
+				t.Logf("set up")
+				isSetUp()
+				settingUp.Wait()
+				outcome[i] = o.play(ctx)
+				outcome[i].System = system
+			})
+			if err != nil {
+				errs[i] = fmt.Errorf("%s with %s: %w\nsee %s", row, system, err, path)
+			}
+		})
+	}
+	settingUp.Wait()
+	ready()
+	playing.Wait()
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+
+	return outcome, nil
+}
+
+func withLog(ctx context.Context, path string, do func(context.Context, lab.TB)) error {
+	file, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+
+	return errors.Join(lab.Attempt(ctx, log.New(file, "", log.Ltime|log.Lmicroseconds), do), file.Close())
+}
+
+// player plays the steps on one site.
+type player struct {
+	*observer
+
+	// fail ends the steps, because one of them has not happened as written.
+	fail          context.CancelCauseFunc
+	stopDownloads context.CancelFunc
+	// lastHolder is the holder for a step that finds none.
+	lastHolder *lab.Node
+}
+
+var errEnded = errors.New("the scenario has ended")
+
+func (o *observer) play(parent context.Context) Result {
+	ctx, cancel := context.WithCancelCause(parent)
+	defer cancel(nil)
+	p := &player{observer: o, fail: cancel, stopDownloads: func() {}, lastHolder: o.servers[0]}
+	o.start(ctx)
+	for _, node := range o.lab.Nodes() {
+		o.running.Go(func() { p.bootAfterReboots(ctx, node) })
+	}
+	next := o.begin
+	for _, st := range o.row.steps {
+		if next = next.Add(st.delay); !pause(ctx, time.Until(next)) {
+			o.t.Fatalf("%v", context.Cause(ctx))
+		}
+		p.do(ctx, st)
+	}
+	cancel(errEnded)
+	result := o.result(parent)
+	o.logf("%+v", result)
+	for _, node := range o.servers {
+		if script := o.manager.commands()["report"]; script != "" {
+			output, _, err := o.exec(parent, node, 3*time.Second, script)
+			o.logf("%s at the end: %s", node.Name, cmp.Or(output, fmt.Sprint(err)))
+		}
+	}
+
+	return result
+}
+
+// bootAfterReboots is the node's firmware.
+func (p *player) bootAfterReboots(ctx context.Context, node *lab.Node) {
+	for pause(ctx, interval) {
+		if node.LastExit() == lab.Rebooted {
+			p.logf("%s boots again", node.Name)
+			if err := node.Start(ctx); err != nil && !node.Running() {
+				p.fail(fmt.Errorf("boot %s: %w", node.Name, err))
+			}
+		}
+	}
+}
+
+func (p *player) do(ctx context.Context, st step) {
+	nodes := p.resolve(st.nodes)
+	p.logf("step %s [%s]", st, names(nodes))
+	switch {
+	case st.verb == "end" || p.apply(st, nodes):
+	case st.verb == "downloads":
+		p.startDownloads(ctx, st)
+	default:
+		for _, node := range nodes {
+			p.running.Go(func() { p.command(ctx, st, node) })
+		}
+	}
+}
+
+func (p *player) startDownloads(ctx context.Context, st step) {
+	p.stopDownloads()
+	ctx, p.stopDownloads = context.WithCancel(ctx)
+	count, _ := strconv.Atoi(st.rest) // the syntax is checked
+	for range count {
+		p.running.Go(func() { p.clients[0].download(ctx) })
+	}
+}
+
+func (p *player) resolve(words []string) (nodes []*lab.Node) {
+	if holders := p.holders(); len(holders) > 0 && !slices.Contains(holders, p.lastHolder) {
+		p.lastHolder = holders[0]
+	}
+	for _, word := range words {
+		before := len(nodes)
+		for _, node := range p.lab.Nodes() {
+			isStandby := node != p.lastHolder && node.Running()
+			if word == node.Name || node != p.witness && map[string]bool{"all": true, "holder": node == p.lastHolder, "standby": isStandby}[word] {
+				nodes = append(nodes, node)
+			}
+		}
+		if len(nodes) == before && word != "standby" {
+			p.t.Fatalf("a cluster of the kind %s has no node %s", p.row.Cluster, word)
+		}
+	}
+
+	return nodes
+}
+
+// command types a step on a node.
+func (p *player) command(ctx context.Context, st step, node *lab.Node) {
+	script, args := p.manager.commands()[st.verb], strings.Fields(st.rest)
+	switch {
+	case st.verb == "run" || st.verb == "try":
+		script, args = st.rest, nil
+	case script == "":
+		return
+	case st.verb == "cssc":
+		script, args = "cssc "+st.rest, nil
+	case st.verb == "status":
+		// The step may be the last one, and must not be cut off.
+		if passes, output := p.status(context.WithoutCancel(ctx), node); passes != (st.rest == "passes") {
+			p.disagree("the status of %s must not be this:\n%s", node.Name, output)
+		}
+
+		return
+	}
+	output, code, err := p.exec(ctx, node, time.Hour, script, args...)
+	p.logf("%s has ended on %s with status %d: %s", st, node.Name, code, cmp.Or(strings.TrimSpace(output), "no output"))
+	// A signal comes from the end of the scenario or of the node.
+	if st.verb == "run" && (errors.Is(err, errOff) || code > 0 && code < 128) {
+		p.fail(fmt.Errorf("step %q has failed on %s with status %d: %s", st, node.Name, code, cmp.Or(output, fmt.Sprint(err))))
+	}
+}
+
+var errOff = errors.New("the node is off or frozen")
+
+// exec runs a script on a node that can run one.
+func (f *faults) exec(ctx context.Context, node *lab.Node, limit time.Duration, script string, args ...string) (output string, code int, err error) {
+	f.mutex.Lock()
+	isFrozen := f.frozen[node]
+	f.mutex.Unlock()
+	if isFrozen || !node.Running() {
+		return "", -1, errOff
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	return node.ExecContext(ctx, append([]string{"sh", "-c", script, "sh"}, args...)...)
+}

@@ -1,0 +1,190 @@
+package compare
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rogpeppe/go-internal/txtar"
+)
+
+// The kinds of clusters.
+const (
+	three     = "three"
+	hold      = "hold"
+	available = "available"
+	witnessed = "witness"
+	fenced    = "fence"
+)
+
+// Scenario is the content of a scenario's file.
+type Scenario struct {
+	Name, Source string
+	IsImportant  bool
+
+	clusters       []string
+	networks       string
+	services       []service
+	hasGateway     bool
+	needsPacemaker bool
+	without        []string
+	limits         map[string]float64
+	steps          []step
+	files          map[string]string
+}
+
+// Row is a scenario on one kind of cluster.
+type Row struct {
+	*Scenario
+
+	Cluster string
+}
+
+// String returns the row's name, such as "power-cut/three".
+func (r Row) String() string { return r.Name + "/" + r.Cluster }
+
+// Load returns the rows of all scenarios in the folders of files, sorted by name.
+func Load(files fs.FS) (rows []Row, err error) {
+	paths, err := fs.Glob(files, "*/*.txt")
+	for _, file := range paths {
+		text, readErr := fs.ReadFile(files, file)
+		s, parseErr := parse(strings.TrimSuffix(path.Base(file), ".txt"), text)
+		if parseErr == nil && slices.ContainsFunc(rows, func(r Row) bool { return r.Name == s.Name }) {
+			parseErr = errors.New("another folder has a scenario of this name")
+		}
+		if fault := cmp.Or(readErr, parseErr); fault != nil {
+			err = errors.Join(err, fmt.Errorf("scenario %s: %w; see docs/internals/compare.md", file, fault))
+
+			continue
+		}
+		for _, cluster := range s.clusters {
+			rows = append(rows, Row{s, cluster})
+		}
+	}
+	slices.SortFunc(rows, func(a, b Row) int { return strings.Compare(a.String(), b.String()) })
+
+	return rows, err
+}
+
+func parse(name string, text []byte) (*Scenario, error) {
+	archive := txtar.Parse(text)
+	s := &Scenario{Name: name, networks: "one", limits: map[string]float64{}, files: map[string]string{}}
+	for _, file := range archive.Files {
+		if !path.IsAbs(file.Name) && file.Name != "setup" && file.Name != "cssc.toml" {
+			return nil, fmt.Errorf("file %q is neither an absolute path, setup nor cssc.toml", file.Name)
+		}
+		s.files[file.Name] = string(file.Data)
+	}
+	for i, line := range strings.Split(string(archive.Comment), "\n") {
+		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			continue
+		}
+		if err := s.parseLine(line); err != nil {
+			return nil, fmt.Errorf("line %d: %q: %w", i+1, line, err)
+		}
+	}
+	switch {
+	case len(s.clusters) == 0:
+		return nil, errors.New("the line cluster is missing")
+	case !slices.ContainsFunc(s.services, func(v service) bool { return v.hasClient }):
+		return nil, errors.New("no service has a client")
+	case len(s.steps) == 0 || slices.IndexFunc(s.steps, func(st step) bool { return st.verb == "end" }) != len(s.steps)-1:
+		return nil, errors.New("the last step, and only that, must be end")
+	}
+
+	return s, nil
+}
+
+func (s *Scenario) parseLine(line string) error {
+	word, rest := cutWord(line)
+	args := strings.Fields(rest)
+	switch word {
+	case "cluster":
+		s.clusters = args
+
+		return oneOf(args, three, hold, available, witnessed, fenced)
+	case "networks":
+		s.networks = rest
+
+		return oneOf([]string{rest}, "one", "separate", "both")
+	case "service":
+		v, err := parseService(args)
+		s.services, s.needsPacemaker = append(s.services, v), s.needsPacemaker || v.isOnce
+
+		return err
+	case "rival":
+		s.needsPacemaker = true
+
+		return oneOf([]string{rest}, Pacemaker)
+	case "without":
+		s.without = args
+
+		return oneOf(args, Third, Fourth)
+	case "expect":
+		return s.parseLimits(args)
+	case "gateway":
+		s.hasGateway = true
+	case "source":
+		s.Source = rest
+	case "important":
+		s.IsImportant = true
+	default:
+		delay, err := time.ParseDuration(word)
+		if err != nil || word[0] != '+' {
+			return errors.New("this is neither a setting nor a step such as +2s power-cut n1")
+		}
+		st, err := parseStep(delay, rest)
+		s.steps = append(s.steps, st)
+
+		return err
+	}
+
+	return nil
+}
+
+func (s *Scenario) parseLimits(args []string) error {
+	for _, arg := range args {
+		name, text, _ := strings.Cut(arg, "=")
+		if err := oneOf([]string{name}, "outage", "broken", "moves", "lost", "two"); err != nil {
+			return err
+		}
+		limit, err := strconv.ParseFloat(strings.TrimSuffix(text, "s"), 64)
+		if err != nil {
+			return fmt.Errorf("the limit %q is no number of seconds or events", text)
+		}
+		s.limits[name] = limit
+	}
+
+	return nil
+}
+
+// Duration returns the time from the first step to the last.
+func (s *Scenario) Duration() (sum time.Duration) {
+	for _, st := range s.steps {
+		sum += st.delay
+	}
+
+	return sum
+}
+
+func cutWord(text string) (word, rest string) {
+	word, rest, _ = strings.Cut(text, " ")
+
+	return word, strings.TrimSpace(rest)
+}
+
+func oneOf(words []string, allowed ...string) error {
+	for _, word := range words {
+		if !slices.Contains(allowed, word) {
+			return fmt.Errorf("%q is not one of %s", word, strings.Join(allowed, ", "))
+		}
+	}
+
+	return nil
+}

@@ -1,0 +1,214 @@
+package compare
+
+import (
+	"context"
+	"embed"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/cssc-ha/cssc/integration/lab"
+)
+
+// setUpLimit bounds each wait before the steps.
+const setUpLimit = time.Minute
+
+//go:embed files
+var builtIn embed.FS
+
+// network has clients, a gateway, and an address that follows the master.
+type network struct{ iface, bridge, prefix string }
+
+func (n network) address() string { return n.prefix + "100" }
+func (n network) gateway() string { return n.prefix + "253" }
+
+func clusterNetwork() network { return network{lab.First.Interface(), "br0", "192.0.2."} }
+func clientNetwork() network  { return network{lab.ClientInterface, lab.ClientBridge, "198.51.100."} }
+
+// site is the machines on which one system plays a row.
+type site struct {
+	t       lab.TB
+	row     Row
+	manager manager
+	lab     *lab.Lab
+	servers []*lab.Node
+	witness *lab.Node // or nil
+	boards  []*lab.Board
+	// networks have clients. The first one is what steps call "clients".
+	networks []network
+}
+
+// newSite returns when n1 serves.
+func newSite(t lab.TB, row Row, system string) *site {
+	t.Helper()
+	s := &site{t: t, row: row, manager: managerOf(system), lab: lab.New(t)}
+	s.networks = map[string][]network{
+		"one": {clusterNetwork()}, "separate": {clientNetwork()}, "both": {clientNetwork(), clusterNetwork()},
+	}[row.networks]
+	s.addMachines()
+	s.lab.HostAddress(t)
+	for _, n := range s.networks {
+		s.inNetwork("", "ip", "address", "add", n.gateway()+"/24", "dev", n.bridge)
+	}
+	s.manager.configure(s)
+	for _, node := range s.servers {
+		s.prepare(node, row.files["setup"])
+	}
+	t.Cleanup(s.logJournals)
+	s.manager.start(s)
+	lab.Eventually(t, setUpLimit, "the address on n1", s.isOnFirst)
+
+	return s
+}
+
+// withoutServices undoes what the packages have enabled.
+const withoutServices = `cd /etc/systemd/system/multi-user.target.wants
+rm -f nginx.service haproxy.service redis-server.service mariadb.service keepalived.service corosync.service pacemaker.service
+`
+
+func (s *site) addMachines() {
+	tree, err := s.manager.tree()
+	if err != nil {
+		s.t.Fatalf("build cssc: %v", err)
+	}
+	add := func(name string) *lab.Node {
+		node := s.lab.Node(s.t, lab.NodeConfig{
+			Name: name, Suite: lab.Trixie, Extra: lab.WithRivals, Tree: tree, ClientNetwork: s.row.networks != "one",
+			StateDisk: slices.ContainsFunc(s.row.steps, func(st step) bool { return st.verb == "disk" }) && name != "w",
+		})
+		s.prepare(node, withoutServices)
+
+		return node
+	}
+	s.servers = []*lab.Node{add("n1"), add("n2")}
+	switch s.row.Cluster {
+	case three:
+		s.servers = append(s.servers, add("n3"))
+	case witnessed:
+		s.witness = add("w")
+	case fenced:
+		for _, node := range s.servers {
+			s.boards = append(s.boards, node.NewBoard(s.t))
+			node.SetBoardPassword(s.t, lab.BoardPassword)
+		}
+	}
+	for _, node := range s.servers {
+		s.prepare(node, "rm /etc/nginx/sites-enabled/default; truncate -s 100k /srv/download")
+		s.writeFiles(node, builtInFiles("server"))
+		s.writeFiles(node, s.row.files)
+		s.enable(node, "web@9000")
+	}
+	s.shareData()
+}
+
+// shareData creates the databases' folders on the disk that all servers have.
+func (s *site) shareData() {
+	for _, v := range s.row.services {
+		if v.isDatabase() {
+			folder := map[string]string{redisUnit: "redis", mariaDBUnit: "mysql"}[v.unit]
+			s.inNetwork("", "cp", "-a", "--sparse=always", s.servers[0].Root()+"/var/lib/"+folder, s.lab.Shared())
+		}
+	}
+}
+
+func builtInFiles(name string) map[string]string {
+	text, _ := builtIn.ReadFile("files/" + name + ".txtar") // it is part of the program
+	files := map[string]string{}
+	for _, file := range txtar.Parse(text).Files {
+		files[file.Name] = string(file.Data)
+	}
+
+	return files
+}
+
+// writeFiles writes those files that have an absolute path.
+func (s *site) writeFiles(node *lab.Node, files map[string]string) {
+	for path, text := range files {
+		switch {
+		case path[0] != '/':
+		case strings.HasPrefix(text, "#!"):
+			node.WriteScript(s.t, path, text)
+		default:
+			node.WriteFile(s.t, path, text)
+		}
+	}
+}
+
+// prepare runs a script in the root of a machine that is off.
+func (s *site) prepare(node *lab.Node, script string) {
+	s.inNetwork("", "chroot", node.Root(), "sh", "-ec", script)
+}
+
+// enable is "systemctl enable", without its slow detour to the init scripts.
+func (s *site) enable(node *lab.Node, units ...string) {
+	s.prepare(node, "SYSTEMCTL_SKIP_SYSV=1 systemctl -q enable "+strings.Join(units, " "))
+}
+
+func (s *site) units() (units []string) {
+	for _, v := range s.row.services {
+		units = append(units, v.fullName())
+	}
+
+	return units
+}
+
+// inNetwork runs a program of the host in the lab's network.
+func (s *site) inNetwork(input string, argv ...string) {
+	command := s.lab.Command(context.Background(), argv...)
+	command.Stdin = strings.NewReader(input)
+	if output, err := command.CombinedOutput(); err != nil {
+		s.t.Fatalf("%s: %v: %s", strings.Join(argv, " "), err, output)
+	}
+}
+
+// boot does not wait for the end of the boot, which a slow service would delay.
+func (s *site) boot(nodes ...*lab.Node) {
+	for _, node := range nodes {
+		node.PowerOn(s.t)
+	}
+}
+
+// await repeats a script until it succeeds.
+func (s *site) await(node *lab.Node, script string) {
+	lab.Eventually(s.t, setUpLimit, "set-up of "+node.Name, func() error {
+		output, code, err := node.Exec("sh", "-c", script)
+		if err == nil && code != 0 {
+			<-time.After(400 * time.Millisecond) // other rows need the processor
+			err = fmt.Errorf("status %d: %s", code, output)
+		}
+
+		return err
+	})
+}
+
+// hasAddress asks the node's kernel, which also answers while the node's processes do not.
+func hasAddress(node *lab.Node, address string) bool {
+	if !node.Running() {
+		return false
+	}
+	table, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/fib_trie", node.PID())) // the node may just have ended
+
+	return strings.Contains(string(table), "-- "+address+"\n")
+}
+
+func (s *site) isOnFirst() error {
+	for i, node := range s.servers {
+		if has := hasAddress(node, s.networks[0].address()); has != (i == 0) {
+			return fmt.Errorf("%s has it: %t", node.Name, has)
+		}
+	}
+
+	return nil
+}
+
+func (s *site) logJournals() {
+	for _, node := range s.lab.Nodes() {
+		output, _ := exec.CommandContext(context.Background(), "journalctl", "-D", node.Root()+"/var/log/journal", "-o", "short-precise").CombinedOutput()
+		s.t.Logf("journal of %s:\n%s", node.Name, output)
+	}
+}

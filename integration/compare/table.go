@@ -1,0 +1,162 @@
+package compare
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+)
+
+const dataHeader = "row\tsystem\toutage_s\tbroken\tlost\ttwo_holders_s\tmoves\tstatus"
+
+// Table has the outcomes of a run, by the names of their rows.
+type Table map[string]Outcome
+
+// WriteData writes a line for each row and system. A question mark follows the lost writes of a database that could not be read.
+func (t Table) WriteData(w io.Writer, rows []Row) {
+	_, _ = fmt.Fprintln(w, dataHeader)
+	for _, row := range rows {
+		for _, r := range t[row.String()] {
+			_, _ = fmt.Fprintf(w, "%s\t%s\t%.1f\t%d\t%s\t%.1f\t%d\t%s\n", row, r.System, r.Outage, r.Broken, r.lostText(), r.TwoHolders, r.Moves, r.Status)
+		}
+	}
+}
+
+// ParseData reads what WriteData has written, and skips comments.
+func ParseData(text string) (Table, error) {
+	t := Table{}
+	for i, line := range strings.Split(strings.TrimSpace(text), "\n") {
+		if line == dataHeader || strings.HasPrefix(line, "#") {
+			continue
+		}
+		var row string
+		r := Result{IsUnread: strings.Contains(line, "?")}
+		_, err := fmt.Sscan(strings.Replace(line, "?", "", 1), &row, &r.System, &r.Outage, &r.Broken, &r.Lost, &r.TwoHolders, &r.Moves, &r.Status)
+		if err != nil {
+			return nil, fmt.Errorf("results, line %d: %w", i+1, err)
+		}
+		t[row] = append(t[row], r)
+	}
+
+	return t, nil
+}
+
+func (r Result) lostText() string {
+	if r.IsUnread {
+		return strconv.Itoa(r.Lost) + "?"
+	}
+
+	return strconv.Itoa(r.Lost)
+}
+
+// String returns the outage, and the other figures that are not zero.
+func (r Result) String() string {
+	text := fmt.Sprintf("%.1fs", r.Outage)
+	for _, figure := range [][2]string{
+		{"b", strconv.Itoa(r.Broken)}, {"m", strconv.Itoa(r.Moves)}, {"LOST=", r.lostText()}, {"TWO=", fmt.Sprintf("%.4g", r.TwoHolders)},
+	} {
+		if figure[1] != "0" {
+			text += " " + figure[0] + figure[1]
+		}
+	}
+	if r.Status == statusWrong {
+		text += " STATUS"
+	}
+
+	return text
+}
+
+// Print writes the rows with their verdicts.
+func (t Table) Print(w io.Writer, rows []Row, known Known) {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "ROW\tCSSC\t0.3\t0.4\tKEEPALIVED\tPACEMAKER\tVERDICT")
+	for _, row := range rows {
+		cells := []string{row.String()}
+		for _, system := range []string{Current, Third, Fourth, Keepalived, Pacemaker} {
+			cells = append(cells, "-")
+			if r, exists := t[row.String()].of(system); exists {
+				cells[len(cells)-1] = r.String()
+			}
+		}
+		_, _ = fmt.Fprintln(table, strings.Join(append(cells, t.Verdict(row, known)), "\t"))
+	}
+	_ = table.Flush()
+	_, _ = fmt.Fprintln(w, "\nSeconds without service; b: broken connections; m: moves of the address; LOST: writes; TWO: seconds with two holders;\n"+
+		"STATUS: \"cssc status --check\" disagreed with the client.")
+}
+
+func (o Outcome) of(system string) (Result, bool) {
+	if i := slices.IndexFunc(o, func(r Result) bool { return r.System == system }); i >= 0 {
+		return o[i], true
+	}
+
+	return Result{}, false
+}
+
+// Verdict says whether cssc has lost the row, and how.
+func (t Table) Verdict(row Row, known Known) string {
+	losses := Losses(row, t[row.String()])
+	word := "known failure: "
+	if fresh := known.New(row, losses); len(fresh) > 0 {
+		word, losses = "NEW FAILURE: ", fresh
+	}
+	var texts []string
+	for _, loss := range losses {
+		texts = append(texts, loss.Text)
+	}
+	switch {
+	case t[row.String()] == nil:
+		return "NOT PLAYED"
+	case len(losses) > 0:
+		return word + strings.Join(texts, "; ")
+	case known[row.String()] != nil:
+		return "ok, although a known failure"
+	}
+
+	return "ok"
+}
+
+// Sums returns a table in Markdown. It adds up each other system over the rows that it has played, beside cssc in the same rows.
+func (t Table) Sums() string {
+	text := "| cssc : other | rows | seconds without service | broken connections | lost writes | seconds with two holders | rows with a wrong status |\n" +
+		"|---|---|---|---|---|---|---|\n"
+	for _, system := range []string{Keepalived, Pacemaker, Third, Fourth} {
+		var own, other sum
+		for _, outcome := range t {
+			a, hasOwn := outcome.of(Current)
+			if b, hasOther := outcome.of(system); hasOwn && hasOther {
+				own.add(a)
+				other.add(b)
+			}
+		}
+		wrong := strconv.Itoa(other.wrong)
+		if system == Keepalived || system == Pacemaker {
+			wrong = "not asked"
+		}
+		if own.rows > 0 {
+			text += fmt.Sprintf("| %s | %d | %.0f : %.0f | %d : %d | %d : %d | %.0f : %.0f | %d : %s |\n", strings.Replace(system, "pace", "Pace", 1), own.rows,
+				own.Outage, other.Outage, own.Broken, other.Broken, own.Lost, other.Lost, own.TwoHolders, other.TwoHolders, own.wrong, wrong)
+		}
+	}
+
+	return text
+}
+
+type sum struct {
+	Result
+
+	rows, wrong int
+}
+
+func (s *sum) add(r Result) {
+	s.rows++
+	s.Outage += r.Outage
+	s.Broken += r.Broken
+	s.Lost += r.Lost
+	s.TwoHolders += r.TwoHolders
+	if r.Status == statusWrong {
+		s.wrong++
+	}
+}

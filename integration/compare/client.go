@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"sync"
@@ -30,8 +31,7 @@ type client struct {
 	service service
 	address string
 
-	mutex      sync.Mutex
-	lastNumber int64
+	mutex sync.Mutex
 	// acknowledged has the numbers that the server has confirmed.
 	acknowledged map[int64]bool
 	// failed has the times at which unanswered requests were sent.
@@ -69,12 +69,9 @@ func (c *client) greet(ctx context.Context) error {
 	return c.connect(ctx, c.service, patience, func(_ net.Conn, server connection) error { return server.ask(ctx, 0) })
 }
 
-// ask makes a request with a new number. The numbers of two clients of a database differ by their networks.
+// ask makes a request with a new number.
 func (c *client) ask(server connection) error {
-	c.mutex.Lock()
-	c.lastNumber++
-	number := c.lastNumber*256 + int64(c.address[2])
-	c.mutex.Unlock()
+	number := rand.Int64()
 	err := server.ask(context.Background(), number)
 	if (err == nil || errors.Is(err, errClosed)) && c.service.isDatabase() {
 		c.update(func() { c.acknowledged[number] = true })
@@ -89,9 +86,8 @@ func (c *client) update(change func()) {
 	change()
 }
 
-// sample makes one request on a new connection.
-func (c *client) sample() {
-	sent := time.Now()
+// sample makes the request on a new connection that is due at a time.
+func (c *client) sample(sent time.Time) {
 	err := c.connect(context.Background(), c.service, patience, func(_ net.Conn, server connection) error { return c.ask(server) })
 	c.update(func() {
 		if err == nil || errors.Is(err, errClosed) {

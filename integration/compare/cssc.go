@@ -111,6 +111,11 @@ func (c cssc) start(s *site) {
 	}
 }
 
+// follow reads "cssc explain" too, if the status refers to it.
+const follow = `text=$(cssc status); case $text in *"cssc explain"*) text="$text $(cssc explain)" ;; esac
+advice=$(echo "$text" | grep -oE 'cssc failover( --fenced [a-z0-9,]+| --accept-data-loss)+') || { echo "no advice in $text"; exit 1; }
+$(echo "$advice" | head -n 1) --yes`
+
 func (c cssc) commands() map[string]string {
 	commands := map[string]string{
 		"switchover": "cssc switchover --yes",
@@ -121,7 +126,7 @@ func (c cssc) commands() map[string]string {
 		"service":    `cssc service "$1" "$2" --yes`,
 		"manager":    unitCommand("cssc-agent"),
 		"confirm":    `cssc failover --fenced "$1" --yes`,
-		"follow":     `advice=$(cssc status | grep -oE 'cssc failover( --fenced [a-z0-9,]+| --accept-data-loss)+') && $(echo "$advice" | head -n 1) --yes`,
+		"follow":     follow,
 		"cssc":       `cssc "$@"`,
 		"status":     "cssc status --check",
 		"report":     "cssc status",

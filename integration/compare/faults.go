@@ -29,6 +29,7 @@ type faults struct {
 	// drops are the conditions on which the switch drops a frame, and pingLoss the rule for the gateway.
 	drops    []string
 	pingLoss string
+	loaded   string
 	repairs  []func()
 
 	mutex        sync.Mutex
@@ -206,9 +207,9 @@ func (f *faults) repair() {
 // pass the hooks input and output.
 func (f *faults) loadRules() {
 	drops := slices.Clone(f.drops)
-	for node, isFrozen := range f.frozen {
+	for _, node := range f.lab.Nodes() {
 		for _, port := range f.ports(node) {
-			if isFrozen {
+			if f.frozen[node] {
 				drops = append(drops, "iifname "+port, "oifname "+port)
 			}
 		}
@@ -222,7 +223,10 @@ func (f *faults) loadRules() {
 		}
 		rules.WriteString("}\n")
 	}
-	f.inNetwork(rules.String()+"}\n", "nft", "-f", "-")
+	if text := rules.String() + "}\n"; text != f.loaded && (f.loaded != "" || len(drops) > 0 || f.pingLoss != "") {
+		f.inNetwork(text, "nft", "-f", "-")
+		f.loaded = text
+	}
 }
 
 // pause lets time pass, unless the context ends. It reports whether the context goes on.

@@ -55,7 +55,7 @@ func (o *observer) start(ctx context.Context) {
 	for _, c := range o.clients {
 		c.lastAnswer = o.begin
 		o.running.Go(func() { c.keepSession(ctx) })
-		o.running.Go(func() { o.eachInterval(ctx, func() { o.running.Go(c.sample) }) })
+		o.running.Go(func() { o.eachInterval(ctx, func(at time.Time) { o.running.Go(func() { c.sample(at) }) }) })
 	}
 	o.running.Go(func() { o.watchAddress(ctx) })
 	if o.manager.commands()["status"] != "" {
@@ -64,9 +64,9 @@ func (o *observer) start(ctx context.Context) {
 }
 
 // eachInterval skips no call, even if this process is late, because each one stands for its interval.
-func (o *observer) eachInterval(ctx context.Context, do func()) {
+func (o *observer) eachInterval(ctx context.Context, do func(at time.Time)) {
 	for next := o.begin; pause(ctx, time.Until(next)); next = next.Add(interval) {
-		do()
+		do(next)
 	}
 }
 
@@ -83,7 +83,7 @@ func (o *observer) holders() []*lab.Node {
 
 func (o *observer) watchAddress(ctx context.Context) {
 	sole, last := o.servers[0], o.servers[:1]
-	o.eachInterval(ctx, func() {
+	o.eachInterval(ctx, func(time.Time) {
 		now := o.holders()
 		if len(now) > 1 {
 			o.twoHolders += interval

@@ -164,15 +164,6 @@ func (s *Scenario) parseLimits(args []string) error {
 	return nil
 }
 
-// Duration returns the time from the first step to the last.
-func (s *Scenario) Duration() (sum time.Duration) {
-	for _, st := range s.steps {
-		sum += st.delay
-	}
-
-	return sum
-}
-
 func cutWord(text string) (word, rest string) {
 	word, rest, _ = strings.Cut(text, " ")
 

@@ -30,6 +30,10 @@ func (n network) gateway() string { return n.prefix + "253" }
 func clusterNetwork() network { return network{lab.First.Interface(), "br0", "192.0.2."} }
 func clientNetwork() network  { return network{lab.ClientInterface, lab.ClientBridge, "198.51.100."} }
 
+func (s *Scenario) clientNetworks() []network {
+	return map[string][]network{"one": {clusterNetwork()}, "separate": {clientNetwork()}, "both": {clientNetwork(), clusterNetwork()}}[s.networks]
+}
+
 // site is the machines on which one system plays a row.
 type site struct {
 	t       lab.TB
@@ -46,10 +50,7 @@ type site struct {
 // newSite returns when n1 serves.
 func newSite(t lab.TB, row Row, system string) *site {
 	t.Helper()
-	s := &site{t: t, row: row, manager: managerOf(system), lab: lab.New(t)}
-	s.networks = map[string][]network{
-		"one": {clusterNetwork()}, "separate": {clientNetwork()}, "both": {clientNetwork(), clusterNetwork()},
-	}[row.networks]
+	s := &site{t: t, row: row, manager: managerOf(system), lab: lab.New(t), networks: row.clientNetworks()}
 	s.addMachines()
 	s.lab.HostAddress(t)
 	for _, n := range s.networks {

@@ -104,10 +104,8 @@ func (c *client) keepSession(ctx context.Context) {
 		wasInUse := false
 		err := c.connect(ctx, c.service, patience, func(socket net.Conn, server connection) error {
 			for pause(ctx, interval) {
-				if err := errors.Join(socket.SetDeadline(time.Now().Add(sessionPatience)), c.ask(server)); isBroken(err) {
+				if err := errors.Join(socket.SetDeadline(time.Now().Add(sessionPatience)), c.ask(server)); err != nil {
 					return err
-				} else if err != nil {
-					return nil
 				}
 				wasInUse = true
 			}

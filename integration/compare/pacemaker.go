@@ -24,17 +24,18 @@ const pacemakerCIB = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="
 func (pacemaker) tree() (string, error) { return "", nil }
 
 func (p pacemaker) configure(s *site) {
-	corosync := "quorum {\n  provider: corosync_votequorum\n"
+	var corosync strings.Builder
+	corosync.WriteString("quorum {\n  provider: corosync_votequorum\n")
 	if len(s.lab.Nodes()) == 2 {
-		corosync += "  two_node: 1\n"
+		corosync.WriteString("  two_node: 1\n")
 	}
-	corosync += "}\nnodelist {\n"
+	corosync.WriteString("}\nnodelist {\n")
 	for i, node := range s.lab.Nodes() {
-		corosync += fmt.Sprintf("  node {\n    ring0_addr: %s\n    name: %s\n    nodeid: %d\n  }\n", node.Address, node.Name, i+1)
+		fmt.Fprintf(&corosync, "  node {\n    ring0_addr: %s\n    name: %s\n    nodeid: %d\n  }\n", node.Address, node.Name, i+1)
 	}
 	for _, node := range s.lab.Nodes() {
 		s.writeFiles(node, builtInFiles("pacemaker"))
-		node.WriteFile(s.t, "/etc/corosync/corosync.conf", node.ReadFile(s.t, "/etc/corosync/corosync.conf")+corosync+"}\n")
+		node.WriteFile(s.t, "/etc/corosync/corosync.conf", node.ReadFile(s.t, "/etc/corosync/corosync.conf")+corosync.String()+"}\n")
 		node.WriteFile(s.t, "/var/lib/pacemaker/cib/cib.xml", p.cib(s))
 		s.prepare(node, "chown hacluster: /var/lib/pacemaker/cib/cib.xml; systemctl -q enable corosync pacemaker")
 	}

@@ -53,19 +53,19 @@ func (r Result) lostText() string {
 
 // String returns the outage, and the other figures that are not zero.
 func (r Result) String() string {
-	text := fmt.Sprintf("%.1fs", r.Outage)
+	words := []string{fmt.Sprintf("%.1fs", r.Outage)}
 	for _, figure := range [][2]string{
 		{"b", strconv.Itoa(r.Broken)}, {"m", strconv.Itoa(r.Moves)}, {"LOST=", r.lostText()}, {"TWO=", fmt.Sprintf("%.4g", r.TwoHolders)},
 	} {
 		if figure[1] != "0" {
-			text += " " + figure[0] + figure[1]
+			words = append(words, figure[0]+figure[1])
 		}
 	}
 	if r.Status == statusWrong {
-		text += " STATUS"
+		words = append(words, "STATUS")
 	}
 
-	return text
+	return strings.Join(words, " ")
 }
 
 // Print writes the rows with their verdicts.
@@ -120,8 +120,9 @@ func (t Table) Verdict(row Row, known Known) string {
 
 // Sums returns a table in Markdown. It adds up each other system over the rows that it has played, beside cssc in the same rows.
 func (t Table) Sums() string {
-	text := "| cssc : other | rows | seconds without service | broken connections | lost writes | seconds with two holders | rows with a wrong status |\n" +
-		"|---|---|---|---|---|---|---|\n"
+	var text strings.Builder
+	text.WriteString("| cssc : other | rows | seconds without service | broken connections | lost writes | seconds with two holders | rows with a wrong status |\n" +
+		"|---|---|---|---|---|---|---|\n")
 	for _, system := range []string{Keepalived, Pacemaker, Third, Fourth} {
 		var own, other sum
 		for _, outcome := range t {
@@ -136,12 +137,12 @@ func (t Table) Sums() string {
 			wrong = "not asked"
 		}
 		if own.rows > 0 {
-			text += fmt.Sprintf("| %s | %d | %.0f : %.0f | %d : %d | %d : %d | %.0f : %.0f | %d : %s |\n", strings.Replace(system, "pace", "Pace", 1), own.rows,
+			fmt.Fprintf(&text, "| %s | %d | %.0f : %.0f | %d : %d | %d : %d | %.0f : %.0f | %d : %s |\n", strings.Replace(system, "pace", "Pace", 1), own.rows,
 				own.Outage, other.Outage, own.Broken, other.Broken, own.Lost, other.Lost, own.TwoHolders, other.TwoHolders, own.wrong, wrong)
 		}
 	}
 
-	return text
+	return text.String()
 }
 
 type sum struct {

@@ -85,7 +85,7 @@ func (e Extra) debianPackages() []string {
 	switch e {
 	case WithPolkit:
 		return []string{"polkitd"}
-	case WithHAProxy, WithKeepalived, WithPostfix:
+	case WithHAProxy, WithKeepalived, WithNginx, WithPostfix:
 		return []string{strings.TrimPrefix(string(e), "with-")}
 	case WithPython:
 		return []string{"python3-dbus", "python3-gi"}
@@ -109,8 +109,6 @@ func (e Extra) debianPackages() []string {
 		return append(WithPostgreSQL.debianPackages(), WithFenceAgents.debianPackages()...)
 	case WithCockpit:
 		return []string{"cockpit-ws", "cockpit-system"}
-	case WithNginx:
-		return []string{"nginx"}
 	case WithServices:
 		return []string{"nginx", "unbound", "redis-server", "postfix", "curl", "nftables"}
 	case WithNginxSSH:

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -14,10 +15,22 @@ func (m *machine) hasLease() bool {
 	return m.system != nil && m.system.run.lease.Held && m.system.leaseNow() < m.system.run.lease.Until
 }
 
-func (m *machine) hasGoodDisk() bool { return !m.has(faultDiskReadOnly) && !m.has(faultDiskSlow) }
+// isMaster is hasLease, except on a machine without a configuration.
+func (m *machine) isMaster() bool { return m.hasLease() && m.system.run.settings != nil }
+
+// longestSync is the limit of cssc-safety(7): half of the time after which a master demotes.
+func longestSync(lease time.Duration) time.Duration { return lease * 3 / 10 }
+
+func (m *machine) hasGoodDisk() bool {
+	return !m.has(faultDiskReadOnly) && (!m.has(faultDiskSlow) ||
+		m.faults[fault{kind: faultDiskSlow}] <= longestSync(m.world.judge.reference().Lease()))
+}
+
+// isLossy reports whether the machine loses more datagrams than repetition makes up for.
+func (m *machine) isLossy() bool { return m.faults[fault{kind: faultLossy}] > 10 }
 
 func (m *machine) hasClearLink(other *machine) bool {
-	return m == other || m.isLinked(other) && !m.has(faultLossy) && !other.has(faultLossy)
+	return m == other || m.isLinked(other) && !m.isLossy() && !other.isLossy()
 }
 
 // connectsTo reports whether one of two machines has an open TCP port.
@@ -64,6 +77,11 @@ func (j *judge) voters() []election.Voter {
 	}
 
 	return newest.Voters
+}
+
+// isVoter reports whether the newest record has the vote on the machine's disk.
+func (j *judge) isVoter(m *machine) bool {
+	return slices.ContainsFunc(j.voters(), func(v election.Voter) bool { return m.state.vote != nil && v.ID == m.state.vote.Voter })
 }
 
 // hasMajority reports whether the machine reaches a majority of the votes, its own included. A node that has lost its state counts
@@ -134,9 +152,6 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 		m.has(faultNoCarrier) || !m.hasGoodDisk() || m.has(faultWatchdogFails) || m.system.isStopping || m.lacksAdapter() {
 		return false
 	}
-	if len(slices.DeleteFunc(j.world.resolve("all"), func(one *machine) bool { return !one.has(faultPortClosed) })) > 1 {
-		return false // neither of two such nodes can open a connection to the other
-	}
 	for f := range m.faults {
 		isNeeded := slices.Contains(needsToStart(own, service), unitOf(f.of))
 		if f.kind == faultStuck && m.system.systemd.unit(unitOf(f.of)) != nil ||
@@ -152,10 +167,7 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 func (j *judge) couldServe(m *machine, c *client) bool {
 	o := &j.world.operator
 	if !j.isHealthy(m, c.service) || o.mayBePaused() || o.nodes[m.index].lock != lockClear || o.nodes[m.index].mayHaveLeft ||
-		m.system.process.hasLeft() || j.isExcused(c.service) || m.settings()["no_vote"] == m.name {
-		return false
-	}
-	if !j.wouldServeMore(m) || j.awaitsNextTry(m) {
+		m.system.process.hasLeft() || m.settings()["no_vote"] == m.name {
 		return false
 	}
 	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m) || m.writes != j.ledger.writes) {
@@ -173,17 +185,13 @@ func (j *judge) couldServe(m *machine, c *client) bool {
 func (p *process) hasLeft() bool { return p.peers != nil && p.peers.hasLeft }
 
 // couldFenceMaster reports whether the machine is the vice of two voters with fence devices, and was in contact with the master
-// until the outage began. A vice that lacks a service cannot know whether a silent master still serves, unless that is off.
+// until the outage began.
 func (j *judge) couldFenceMaster(m *machine, c *client) bool {
 	const slack = 5 * time.Second
 	record := j.node(m)
-	lacksService := j.countServices(func(service string) bool { return !j.isHealthy(m, service) }) > 0 || m.hasFor(faultErrors, "web") ||
-		m.hasFor(faultBackendDown, "web") || m.has(faultWebClosed)
-	if lacksService && j.lastMaster != nil && j.lastMaster.system != nil {
-		return false
-	}
 
-	return j.always["two_node"] && len(j.voters()) == 2 && record.mayFence && !record.isWiped && record.contactAt+slack >= c.downSince
+	return j.always["two_node"] && len(j.voters()) == 2 && record.mayFence && !record.isWiped &&
+		record.contactAt+slack >= cmp.Or(c.downSince, j.world.now())
 }
 
 // couldStop reports whether a new master could be sure enough that nothing of the role runs on another machine.
@@ -204,53 +212,13 @@ func (j *judge) couldStop(other, m *machine) bool {
 		j.always["watchdog"] && j.always["require_stopped"] && !j.ever[faultWatchdogFails] && len(j.voters()) > 2
 }
 
-// isPassive reports whether a unit has had a fault under a policy that forbids the recovery.
-func (j *judge) isPassive() bool {
-	hasPolicy := j.ever["on_member_failure"] || j.ever["compat=recover_roles_only"] || j.ever["promote_failure=hold"] ||
-		j.ever["promote_failure=continue"] || j.ever["init_failure=continue"] || j.ever["promote_failure=retry"] ||
-		j.ever["init_failure=retry"] || j.ever["demote_failure=hold"] || j.ever["demote_failure=retry"]
-
-	return hasPolicy && j.ever["unit-fault"] || j.repairsInPlace()
-}
-
-// repairsInPlace reports whether the master keeps its role although a service has a fault there, because another one is kept stopped.
-// A fault of the node ends that.
-func (j *judge) repairsInPlace() bool {
-	m := j.lastMaster
-	if m == nil || !m.hasLease() || m.system.run.settings["stopped"] == "" || m.has(faultNoCarrier) {
-		return false
-	}
-	for f := range m.faults {
-		if slices.Contains(history.Services(), f.of) && f.kind != faultMissing {
-			return true
-		}
-	}
-
-	return false
-}
-
-// isExcused reports whether the operator has given cssc no means to see the outage, has told it not to act, has added the service
-// by hand on some nodes only, or waits for the stop of a restart, which only systemd limits.
-func (j *judge) isExcused(service string) bool {
-	return j.isPassive() || j.world.find(func(m *machine) bool {
-		if !m.isRunning() {
-			return false
-		}
-		u, own := m.system.systemd.unit(unitOf(service)), m.settings()
-		if j.ever["edit-by-hand"] && j.reference().Lists(m.name) && own != nil && !isWanted(m.system.run.settings, service) {
-			return true
-		}
-
-		return u.isRunning() && u.isRestarting || u.isActive() && (u.isHung && (!u.isChecked() || !j.ever["passed"]) ||
-			m.has(faultNoCarrier) && (!own.Has("address") || own["compat"] == "ignore_links"))
-	}) != nil
-}
-
 // helpless returns a service that is down, and that an operator could bring back on a healthy node. It is empty if there is none.
 // The database goes first, because its data decide which node may be master.
 func (j *judge) helpless() string {
+	isStuck := func(u *unit) bool { return u.isRunning() && u.has(faultStuck) }
+	isErratic := func(m *machine) bool { return m.isLossy() || m.has(faultDiskSlow) && !m.hasGoodDisk() }
 	for _, c := range slices.Backward(j.clients) {
-		if !j.isServed(c.service) && len(j.candidates(c.service)) > 0 {
+		if !j.isServed(c.service) && len(j.candidates(c.service)) > 0 && !j.world.hasUnit(isStuck) && j.world.find(isErratic) == nil {
 			return c.service
 		}
 	}
@@ -260,16 +228,10 @@ func (j *judge) helpless() string {
 
 // candidates returns the healthy machines on which an operator would try to start a service: those with the best copy of the data.
 func (j *judge) candidates(service string) []*machine {
-	isStuck := func(m *machine) bool {
-		return m.system != nil && slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool { return u.isRunning() && u.has(faultStuck) })
-	}
-	if j.isExcused(service) || j.world.find(func(m *machine) bool { return isStuck(m) || m.has(faultLossy) || m.has(faultDiskSlow) }) != nil {
-		return nil
-	}
 	var best []*machine
 	for _, m := range j.world.machines {
 		switch {
-		case !j.isHealthy(m, service) || !j.wouldServeMore(m):
+		case !j.isHealthy(m, service):
 		case len(best) == 0 || m.writes > best[0].writes:
 			best = []*machine{m}
 		case m.writes == best[0].writes:

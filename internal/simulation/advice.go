@@ -3,7 +3,6 @@ package simulation
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -127,7 +126,7 @@ func (o *operator) readStatus(m *machine) []advice {
 type session struct {
 	*operator
 
-	service    string
+	isDone     func() bool
 	candidates []*machine
 	// tried are the commands so far, each with its result. done has the term in which each accepted one was given.
 	tried []string
@@ -136,58 +135,19 @@ type session struct {
 	isWayOutNamed bool
 }
 
-// followAdvice gives the commands that the status names, and those that their refusals name. If the service is not back within the
-// stated time, it reads the status once more. While a fault lasts, the status need not name a command.
-func (o *operator) followAdvice() {
-	w, j := o.world, &o.world.judge
-	s := &session{operator: o, service: j.helpless(), done: map[string]election.Term{}}
-	defer func() { o.adviceNotes = nil }()
-	for round := range 2 {
-		s.candidates = j.candidates(s.service)
-		s.giveUpMaster()
-		s.giveUpVoters()
-		if isAccepted := s.tryCommands(); !isAccepted && round > 0 {
-			break
-		}
-		isFaulty := w.find(func(m *machine) bool { return m.boots > 0 && (len(m.faults) > 0 || !m.isRunning()) }) != nil
-		if !s.isWayOutNamed && isFaulty || j.awaitsDisk() {
-			return
-		}
-		for j.judgesService() && !j.isServed(s.service) && w.now()-j.lastStep <= j.statedTime()+2*time.Second {
-			w.pass(time.Second)
-		}
-		if !j.judgesService() || j.isServed(s.service) {
-			return
+// giveUpDisks switches off the nodes with a dead disk if the status of the master, or of a healthy node, says so.
+func (s *session) giveUpDisks() {
+	if m := s.world.judge.lastMaster; m != nil && m.hasLease() && !m.hasGoodDisk() {
+		if status := m.freshStatus(context.Background()); status != nil {
+			s.switchOffIfTold(m, strings.Join(status.Problems, "\n"))
 		}
 	}
-	healthy := j.candidates(s.service)
-	if i := slices.IndexFunc(s.candidates, func(m *machine) bool { return slices.Contains(healthy, m) }); i >= 0 {
-		m := s.candidates[i]
-		text := fmt.Sprintf("%s is down although %s is healthy, after all commands that the status names: %v", s.service, m.name, s.tried)
-		j.report(Violation{Invariant: InvariantAdvice, Text: text}, m, s.service)
-	}
-}
-
-// giveUpMaster switches off a master with a dead disk if its status says so.
-func (s *session) giveUpMaster() {
-	m := s.world.judge.lastMaster
-	if m == nil || m.hasGoodDisk() || !m.hasLease() {
-		return
-	}
-	if status := m.freshStatus(context.Background()); status != nil {
-		s.switchOffIfTold(m, strings.Join(status.Problems, "\n"))
-	}
-}
-
-// giveUpVoters switches off the nodes with a dead disk if the status of a healthy one says so.
-func (s *session) giveUpVoters() {
 	for _, reader := range s.candidates {
-		if status := reader.freshStatus(context.Background()); status != nil {
-			text := strings.Join(levels.ProblemTexts(diagnose.Attention(status)), "\n")
-			for _, m := range s.world.machines {
-				if m.isRunning() && m.has(faultDiskReadOnly) && strings.Contains(text, "switch that node off") {
-					s.switchOff(m)
-				}
+		status := reader.freshStatus(context.Background())
+		isTold := status != nil && strings.Contains(strings.Join(levels.ProblemTexts(diagnose.Attention(status)), "\n"), "switch that node off")
+		for _, m := range s.world.machines {
+			if isTold && m.isRunning() && m.has(faultDiskReadOnly) {
+				s.switchOff(m)
 			}
 		}
 	}
@@ -202,13 +162,16 @@ func (s *session) switchOffIfTold(m *machine, text string) {
 func (s *session) switchOff(m *machine) {
 	s.world.judge.noteFault()
 	m.powerOff()
-	s.world.awaitService(s.world.judge.calmTime())
+	s.world.await(s.world.judge.calmTime(), s.isDone)
 }
 
 // tryCommands reports whether a command was accepted. It repeats an accepted command only under another master, and a refused one only
 // after another's success.
 func (s *session) tryCommands() (isAccepted bool) {
 	j := &s.world.judge
+	if s.done == nil {
+		s.done = map[string]election.Term{}
+	}
 	var fromRefusals []advice
 	var refused []string
 	for range maxAdvice {
@@ -219,7 +182,7 @@ func (s *session) tryCommands() (isAccepted bool) {
 			return !s.undoesLock(a) && a.machine.agent() != nil && !slices.Contains(refused, a.String()) &&
 				(!isDone || a.step.Kind == "failover" && term != a.machine.savedRecord().Term)
 		})
-		if i < 0 || j.isServed(s.service) {
+		if i < 0 || s.isDone() {
 			break
 		}
 		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
@@ -238,7 +201,7 @@ func (s *session) tryCommands() (isAccepted bool) {
 		}
 		s.tried, fromRefusals, refused, isAccepted = append(s.tried, next.String()+": done"), nil, nil, true
 		s.done[next.String()] = term
-		if s.world.awaitService(j.calmTime()) {
+		if s.world.await(j.calmTime(), s.isDone) {
 			break
 		}
 	}

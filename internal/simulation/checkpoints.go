@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 	"time"
 
@@ -23,6 +22,10 @@ func startCheckpoints(u *unit) {
 			case process == nil || !u.works():
 			case hasRead:
 				process.saveCheckpoint(ctx, term)
+				if reader := w.machines[w.judge.ledger.checkpoints%3]; reader.talksTo(u.system.machine) && reader.isMemberWith(u.system.machine) {
+					standby := reader.agent()
+					w.spawn(func() { standby.readCheckpoint(ctx) })
+				}
 			default:
 				hasRead = process.readCheckpoint(ctx)
 			}
@@ -40,6 +43,13 @@ func (p *process) saveCheckpoint(ctx context.Context, term levels.Term) {
 	if (err == nil || w.plant == plantEarlyCheckpoint) && !p.isKilled() && epoch == l.epoch {
 		l.savedCheckpoint = max(l.savedCheckpoint, number)
 	}
+	if err != nil || number%4 != 0 || term < 2 {
+		return
+	}
+	w.unlocked(func() { _, err = p.agent.SetCheckpoint(ctx, "web", term-1, []byte(strconv.Itoa(number))) })
+	if err == nil && !p.isKilled() {
+		w.judge.fail(InvariantObeyed, "old-term", p.machine, "saves a checkpoint of term %d in term %d", term-1, term)
+	}
 }
 
 // readCheckpoint reports whether it has got an answer, which must not be older than the last acknowledged write.
@@ -54,8 +64,7 @@ func (p *process) readCheckpoint(ctx context.Context) bool {
 		return false
 	}
 	if number, _ := strconv.Atoi(string(found.Data)); number < min(saved, l.savedCheckpoint) {
-		text := fmt.Sprintf("%s reads checkpoint %d, although %d was acknowledged", p.name, number, saved)
-		w.judge.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:checkpoint"}}, p.machine, "")
+		w.judge.fail(InvariantNothingLost, "lost:checkpoint", p.machine, "reads checkpoint %d, although %d was acknowledged", number, saved)
 	}
 
 	return true

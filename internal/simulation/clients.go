@@ -13,8 +13,10 @@ type client struct {
 	service string
 	// downSince is the start of the outage, or 0.
 	downSince time.Duration
-	// couldSince is the time since which each machine could serve, or 0.
-	couldSince [history.MaxNodes]time.Duration
+	// couldBeServed reports that some node could serve at the last request.
+	couldBeServed bool
+	// owedSince is the time since which each machine has plainly owed the service, or 0.
+	owedSince [history.MaxNodes]time.Duration
 	// harm is the step of cssc that has begun the outage, or nil.
 	harm *harm
 }
@@ -35,35 +37,6 @@ func isWanted(settings history.Settings, service string) bool {
 	return (role == "master" || role == "all") && settings["stopped"] != service
 }
 
-// needs returns the units without which a client of the service is not served.
-func needs(settings history.Settings, service string) []string {
-	units := []string{unitOf(service)}
-	units = append(units, map[string][]string{
-		"yes": {addressUnit}, "list": {sharedUnit}, "two": {sharedUnit}, "split": {addressUnit, sharedUnit},
-	}[settings["address"]]...)
-	if settings.Has("resource") && settings.Role(service) == "master" {
-		units = append(units, resourceUnit)
-	}
-
-	return units
-}
-
-// serves reports whether a client of the service gets an answer from the machine.
-func (m *machine) serves(service string) bool {
-	if !m.isRunning() || m.has(faultNoCarrier) || m.system.run.config == nil {
-		return false
-	}
-	s := m.system
-	for _, name := range needs(s.run.settings, service) {
-		u := s.systemd.unit(name)
-		if !u.works() && name != addressUnit && name != sharedUnit || name == unitOf(database) && !u.isAcknowledging {
-			return false
-		}
-	}
-
-	return !slices.ContainsFunc(s.run.settings.MasterAddresses(), func(address string) bool { return !s.holds(address) })
-}
-
 func (j *judge) isServed(service string) bool {
 	return !isWanted(j.reference(), service) || j.world.find(func(m *machine) bool { return m.serves(service) }) != nil ||
 		j.reference().Has("address") && j.world.find((*machine).servesByOldTool) != nil
@@ -73,9 +46,26 @@ func (j *judge) isAllServed() bool {
 	return !slices.ContainsFunc(j.clients, func(c *client) bool { return !j.isServed(c.service) })
 }
 
-// expectsService reports whether the stated time runs for some client.
-func (j *judge) expectsService() bool {
-	return slices.ContainsFunc(j.clients, func(c *client) bool { return c.harm != nil || slices.Max(c.couldSince[:]) > 0 })
+// countServices counts the services with clients that satisfy the condition.
+func (j *judge) countServices(is func(service string) bool) int {
+	return len(slices.DeleteFunc(history.Services(), func(service string) bool { return !isWanted(j.reference(), service) || !is(service) }))
+}
+
+// isOwed reports whether the stated time runs for the client.
+func (c *client) isOwed() bool { return c.harm != nil || slices.Max(c.owedSince[:]) > 0 }
+
+// isPlainChoice reports whether every policy would let a machine serve that could. Whether to move the role for a part of the services,
+// or to a node that has failed as master before, is a matter for the score.
+func (j *judge) isPlainChoice(m *machine) bool {
+	if m.hasLease() {
+		return true
+	}
+	isComplete := j.countServices(func(service string) bool { return !j.isHealthy(m, service) }) == 0
+	if master := j.world.find((*machine).isMaster); master != nil {
+		return isComplete && (!m.system.hasFailedAsMaster || j.countServices(j.isServed) == 0)
+	}
+
+	return isComplete || j.hasMajority(m)
 }
 
 // ask is one request of a client.
@@ -93,73 +83,52 @@ func (j *judge) ask(c *client) {
 		w.log("the client of %s is not served", c.service)
 		c.downSince = now
 	}
-	if !j.judgesService() {
-		return
-	}
-	if j.isGivingTime() && now < c.downSince+maxGivenTime {
-		j.noteStep()
-	}
-	if c.harm != nil && (j.countServices(j.isServed) >= c.harm.served || c.harm.by == byAgent && j.isHidden(c.service)) {
-		c.harm = nil
-	}
-	limit := j.statedTime()
+	c.couldBeServed = false
 	for i, m := range w.machines {
-		switch since := &c.couldSince[i]; {
-		case !j.couldServe(m, c):
+		could := j.couldServe(m, c)
+		c.couldBeServed = c.couldBeServed || could
+		switch since := &c.owedSince[i]; {
+		case !could || !j.judgesService() || !j.isPlainChoice(m) || j.excuses(onOutage, m, c.service):
 			*since = 0
 		case *since == 0:
 			*since = now
-		case now-max(*since, j.lastStep) > limit:
-			text := fmt.Sprintf("%s could serve %s, but no client was served for %v", m.name, c.service, limit)
-			j.report(Violation{Invariant: InvariantServed, Text: text}, m, c.service)
+		default:
+			j.checkOutage(c, m, max(*since, j.lastStep))
 		}
 	}
-	if h := c.harm; h != nil && now-max(h.at, j.lastStep) > limit {
-		text := fmt.Sprintf("the %s ended %s on %s, which worked, and no client was served for %v", h.by, c.service, h.machine.name, limit)
+	switch h := c.harm; {
+	case h == nil:
+	case j.countServices(j.isServed) >= h.served || !j.judgesService():
+		c.harm = nil
+	case j.excuses(onOutage, h.machine, c.service):
+		h.at = max(h.at, now)
+	case now-max(h.at, j.lastStep) > j.statedTime():
+		text := fmt.Sprintf("the %s ended %s on %s, which worked, and it stayed down for %v", h.by, c.service, h.machine.name, j.statedTime())
 		j.report(Violation{Invariant: InvariantNoHarm, Text: text}, h.machine, c.service)
 	}
 }
 
-// noteStop precedes the stop of a unit. It is no harm if the operator has asked for it, or the lease has required it.
-func (j *judge) noteStop(u *unit, by stopper) {
-	m, now := u.system.machine, j.world.now()
-	for _, c := range j.clients {
-		if m.serves(c.service) { // it may have returned since the last request
-			c.harm = nil
-		}
-	}
-	if by == bySystem || j.world.operator.isDismissed(m) || now-j.node(m).lostMajorityAt < j.calmTime() || !j.hasMajority(m) {
-		return
-	}
-	for _, c := range j.clients {
-		isUnavoidable := (m.hasHiddenFault(c.service) || j.isPassive()) && j.hasReasonToMove(m) || j.isBlindHandover(m, c.service)
-		if m.serves(c.service) && slices.Contains(needs(u.system.run.settings, c.service), u.name) && !isUnavoidable {
-			c.harm = &harm{now, m, by, j.countWorking(m)}
-		}
+// checkOutage follows an outage during which a machine has owed the service.
+func (j *judge) checkOutage(c *client, m *machine, since time.Duration) {
+	switch now := j.world.now(); {
+	case now-since > j.statedTime():
+		text := fmt.Sprintf("%s could serve %s, but no client was served for %v", m.name, c.service, j.statedTime())
+		j.report(Violation{Invariant: InvariantServed, Text: text}, m, c.service)
+	case now-max(since, j.electionDueFrom) > j.electionTime() && !m.system.hasFailedAsMaster && j.hasMajority(m):
+		text := fmt.Sprintf("%s has had a healthy majority for %v, but there is no master", m.name, j.electionTime())
+		j.report(Violation{Invariant: InvariantServed, Text: text, Facts: []string{"no-election"}}, m, c.service)
 	}
 }
 
-// noteFence precedes a power-off by a board. It is no harm if the other node has a fault that it cannot know of, or if a fault has
-// followed the request, which cannot be recalled.
-func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
-	if j.noteEvent(m, "fenced"); j.lastFault >= askedAt {
-		return
-	}
-	at := j.world.now()
-	if !m.hasWorkingBoard() { // the other node awaits a confirmation while its right lasts, and only then switches the power on
-		at += fenceWindow
-	}
+// noteHarm precedes a step of cssc on a machine that ends the services which the function names.
+func (j *judge) noteHarm(m *machine, by stopper, at time.Duration, ends func(service string) bool) {
+	served := j.countServices(func(service string) bool {
+		return (j.isServed(service) || slices.ContainsFunc(j.clients, func(c *client) bool { return c.service == service && c.harm != nil })) &&
+			(service != "web" || !m.has(faultWebClosed))
+	})
 	for _, c := range j.clients {
-		if m.serves(c.service) && !j.world.operator.isDismissed(m) && m.agent() != nil && !by.isUnawareOfFault(c.service) {
-			c.harm = &harm{at, m, byBoard, j.countWorking(m)}
+		if m.serves(c.service) && !j.world.operator.isDismissed(m) && ends(c.service) {
+			c.harm = &harm{at, m, by, served}
 		}
-	}
-}
-
-// noteLateFence precedes a power-off that was canceled. With power_on = false it is a fault: the node stays off, and the right may be gone.
-func (j *judge) noteLateFence(m, by *machine) {
-	if j.noteEvent(m, "fenced-late"); j.ever["power_on"] {
-		j.noteFault()
-		j.node(by).mayFence = false
 	}
 }

@@ -177,6 +177,11 @@ func (s shell) failover(ctx context.Context) error {
 	if hadNoEffect(err) {
 		return err
 	}
+	for name := range strings.SplitSeq(string(request.Fenced), ",") {
+		if named := s.world.machine(name); named != nil && named.system != nil && err == nil {
+			s.checkStatement(named)
+		}
+	}
 	if request.Fenced != "" {
 		s.declareOff(m)
 	}
@@ -185,7 +190,7 @@ func (s shell) failover(ctx context.Context) error {
 			s.declareGone(named, m)
 		}
 	}
-	if request.Fenced != "" && m.knowsNoSet() { // the cluster continues with the newest state of the nodes that remain
+	if request.Fenced != "" && j.excuses(onStatement, m, database) { // the cluster continues with the newest state of the nodes that remain
 		j.ledger.isSetLost = true
 	}
 	if request.AcceptsDataLoss {
@@ -232,11 +237,15 @@ func (s shell) pause(ctx context.Context) error {
 	before, length := s.pausedUntil, s.step.Duration("for")
 	end := max(before, s.world.now()+length+slack)
 	s.pausedUntil = end
+	wasSteady := s.world.now()-s.world.judge.troubledAt > s.world.judge.calmTime()/2 && s.world.judge.isWhole()
 	err := s.call(func() error {
 		_, err := s.process.agent.Pause(ctx, levels.PauseRequest{Length: length, By: requester})
 
 		return err
 	})
+	if err == nil {
+		s.notePause(wasSteady)
+	}
 	if hadNoEffect(err) && s.pausedUntil == end {
 		s.pausedUntil = before
 	} else {
@@ -276,6 +285,8 @@ func (s shell) startService(ctx context.Context) error {
 		return s.applyChanges(ctx, "stopped=")
 	}
 
+	s.dismiss(s.subject())
+
 	return s.call(func() error { return s.process.agent.StartService(ctx, request) })
 }
 
@@ -293,7 +304,7 @@ func (s shell) sequence(ctx context.Context) error {
 	}
 	err := s.call(func() error { return method(ctx, sequence) })
 	if err == nil && !s.step.Has("retry") {
-		s.world.judge.ever["promote_failure=continue"] = true
+		s.process.hasSkipped = true
 	}
 
 	return err

@@ -4,6 +4,7 @@
 //	history.History ──▶ Run ──▶ faults ───▶ machines: systemd, guard, disks, links, boards ◀── ports ── agent.Agent
 //	                     └────▶ operator ─────────────────── commands, status ───────────────────────────────▲
 //	                            judge reads the machines ──▶ Violation ──▶ Known.Explains
+//	                                                    └──▶ Counts: score, exceptions, situations
 //
 // The judge reads what the machines do and what is on their disks. It reads a status only to judge that status, and to describe a
 // violation that it has found without it.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // facts describes the cluster by words, to which a known failure refers. WHO is "self" for the node of the violation, "master" for
@@ -16,15 +15,17 @@ import (
 //	voters:N                  on the newest record
 //	changes:N                 of the master so far; 3 stands for more, too
 //	WHO:FAULT                 a lasting fault; one of a unit ends in ":own" if the service needs that unit, else in ":other"
-//	WHO:STATE                 off, unreachable, leads, away, no-vote, watchdog-backoff, failed:own, hung:own, stopping:stuck, stopping:slowly
-//	WHO:EVENT                 wiped, fenced, fenced-late, left, declared-off, had:FAULT; crashed and start-failed if they are recent
+//	WHO:STATE                 off, unreachable, leads, away, no-vote, watchdog-backoff, failed:own, hung:own, stopping:stuck,
+//	                          stopping:slowly, redials (its connection to the witness has just failed)
+//	WHO:EVENT                 wiped, fenced, fenced-late, left, declared-off, rolled-back, had:FAULT;
+//	                          crashed and start-failed if they are recent
 //	WHO:says:KIND             a problem, the state or the run in its status
 //	rival:CAUSE               of two masters: stopping, removed, other-cluster, old-majority, old-sole-voter
 //	harm:BY                   agent, guard or board has ended the service
 //	did:COMMAND               accepted at some time, or twice:COMMAND, or tried:COMMAND; paused if a pause may be in effect
 //	named:COMMAND             by the status; refused:COMMAND and refused:COMMAND:FIRST-WORDS if it was
 func (j *judge) facts(subject *machine, service string, given []string) []string {
-	list := append(slices.Clone(given), fmt.Sprint("voters:", len(j.voters())), fmt.Sprint("changes:", min(j.masterChanges, 3)))
+	list := append(slices.Clone(given), fmt.Sprint("voters:", len(j.voters())), fmt.Sprint("changes:", min(j.world.counts.MasterChanges, 3)))
 	for key, value := range subject.settings() {
 		list = append(list, "set:"+key, "set:"+key+"="+value)
 	}
@@ -104,8 +105,7 @@ func (j *judge) machineFacts(m *machine, service string) []string {
 			list = append(list, event)
 		}
 	}
-	isOwn := func(v election.Voter) bool { return m.state.vote != nil && v.ID == m.state.vote.Voter }
-	if !slices.ContainsFunc(j.voters(), isOwn) {
+	if !j.isVoter(m) {
 		list = append(list, "no-vote")
 	}
 	if m.system == nil {
@@ -154,6 +154,9 @@ func (m *machine) agentFacts() []string {
 	p := m.agent()
 	if p == nil || p.agent.Status() == nil {
 		return list
+	}
+	if p.redialedAt != 0 && m.world.now()-p.redialedAt < 2*time.Second {
+		list = append(list, "redials")
 	}
 	if p.hasLeft() {
 		list = append(list, "away")

@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -46,6 +47,11 @@ func (m *machine) hasFor(kind, of string) bool {
 	_, exists := m.faults[fault{kind, of}]
 
 	return exists
+}
+
+// countFaults returns the number of machines that have a fault.
+func (w *world) countFaults(kind string) int {
+	return len(slices.DeleteFunc(slices.Clone(w.machines), func(m *machine) bool { return !m.has(kind) }))
 }
 
 // addFault begins a fault, and ends it after the time that the step gives.
@@ -95,8 +101,8 @@ func (m *machine) repair() {
 func (m *machine) inject(step history.Step) {
 	w, name := m.world, step.Option("unit")
 	w.judge.ever[step.Kind] = true
-	if name != "" {
-		w.judge.ever["unit-fault"] = true
+	if step.Kind != "restart-agent" && step.Kind != "os-reboot" {
+		w.judge.node(m).troubledAt = w.now()
 	}
 	switch step.Kind {
 	case "power-cut":
@@ -138,7 +144,6 @@ func (m *machine) injectRunning(step history.Step) {
 	s, p := m.system, m.agent()
 	switch u := s.systemd.unit(unitOf(step.Option("unit"))); {
 	case step.Kind == "os-reboot":
-		m.world.operator.dismiss(m)
 		s.announceShutdown()
 	case step.Kind == "freeze":
 		s.freeze()

@@ -21,12 +21,17 @@ const (
 	InvariantTrueStatus  Invariant = "true-status"  // the status is true
 	InvariantAdvice      Invariant = "advice"       // the command that the status names brings the service back
 	InvariantCurrentData Invariant = "current-data" // readers get current data or none
+	InvariantPaused      Invariant = "paused"       // a paused cluster stops, starts and moves nothing
+	InvariantLeftAlone   Invariant = "left-alone"   // nothing is stopped or powered off without a fault or a command
+	InvariantInOrder     Invariant = "in-order"     // levels start in order and stop in reverse
+	InvariantObeyed      Invariant = "obeyed"       // an acknowledged command has its effect, and a refused one has none
+	InvariantRecovers    Invariant = "recovers"     // the cluster is whole at the end of the last phase
 	InvariantNoCrash     Invariant = "no-crash"     // no agent exits with an error
 )
 
 // isAboutService reports whether a violation is an outage.
 func (i Invariant) isAboutService() bool {
-	return i == InvariantServed || i == InvariantNoHarm || i == InvariantAdvice
+	return i == InvariantServed || i == InvariantNoHarm || i == InvariantAdvice || i == InvariantRecovers
 }
 
 // Violation is a broken invariant.
@@ -46,17 +51,20 @@ func (v Violation) String() string {
 // judge watches the machines, and records the first violation of each invariant. All outages count as one invariant, because
 // later ones mostly follow from the first. Two masters end the verdict.
 type judge struct {
-	world      *world
-	initial    history.Settings
-	violations []Violation
+	world       *world
+	initial     history.Settings
+	violations  []Violation
+	exceptions  []exception
+	isLastPhase bool
+	// troubledAt is the time of the last fault, or of its last sight. electionDueFrom is when there last was a lease or a wait after a boot.
+	troubledAt, electionDueFrom time.Duration
 	// lastStep is the time of the last fault, repair or command, lastFault that of the last fault.
 	// lastOutage is when a client was last not served.
 	lastStep, lastFault, lastOutage time.Duration
 	// manyVotersAt is when the record or the configuration last had more than two voters.
 	manyVotersAt time.Duration
-	// lastMaster is the last machine that got a lease, masterChanges how often that was another one.
-	lastMaster    *machine
-	masterChanges int
+	// lastMaster is the last machine that got a lease.
+	lastMaster *machine
 	// ever and always are the keys that some, and all, versions of cssc.toml have had.
 	ever, always map[string]bool
 	// hiddenAt is when a probe could last have missed a master.
@@ -77,6 +85,8 @@ type nodeRecord struct {
 	events map[string]time.Duration
 	// lostMajorityAt is when it last had no majority, silentAt when a node last could not hear it.
 	lostMajorityAt, silentAt time.Duration
+	// troubledAt is when it last had a fault, no majority or a rival.
+	troubledAt time.Duration
 	// contactSince is the start of its contact with a master, or 0. contactAt is the last time of a settled one.
 	contactSince, contactAt time.Duration
 	// isWiped reports that it has lost its state, and has not had a settled contact since.
@@ -97,6 +107,7 @@ type nodeRecord struct {
 
 func (j *judge) init(w *world, settings history.Settings) {
 	j.world, j.initial, j.ever, j.always = w, settings, map[string]bool{}, map[string]bool{}
+	j.exceptions = exceptions()
 	for key := range settings {
 		j.always[key] = true
 	}
@@ -117,12 +128,18 @@ func (j *judge) report(v Violation, subject *machine, service string) {
 		return other.Invariant == v.Invariant || other.Invariant == InvariantOnePlace ||
 			other.Invariant.isAboutService() && v.Invariant.isAboutService()
 	}
-	if j.world.hasEnded || j.world.operator.hasLied && v.Invariant != InvariantNoCrash || slices.ContainsFunc(j.violations, isRepeated) {
+	isVoid := j.world.operator.hasLied && v.Invariant != InvariantNoCrash && v.Invariant != InvariantRecovers
+	if j.world.hasEnded || isVoid || slices.ContainsFunc(j.violations, isRepeated) {
 		return
 	}
 	v.At, v.Facts = j.world.now(), j.facts(subject, service, v.Facts)
 	j.violations = append(j.violations, v)
 	j.world.log("VIOLATION %v", v)
+}
+
+// fail reports a violation by a machine, with the fact that names its kind.
+func (j *judge) fail(invariant Invariant, fact string, m *machine, format string, values ...any) {
+	j.report(Violation{Invariant: invariant, Text: m.name + " " + fmt.Sprintf(format, values...), Facts: []string{fact}}, m, "")
 }
 
 // judgesService reports whether an outage can still be a violation.
@@ -146,6 +163,11 @@ func (j *judge) statedTime() time.Duration {
 	return time.Minute + 4*j.longestLease + start
 }
 
+// electionTime is the time within which cssc-safety(7) promises a master: three leases, six saves, and the longest restart_grace.
+func (j *judge) electionTime() time.Duration {
+	return 3*j.longestLease + 6*longestSync(j.longestLease) + 20*time.Second
+}
+
 // calmTime is how long the service must last to count as steady.
 func (j *judge) calmTime() time.Duration { return 2*j.longestLease + 8*time.Second }
 
@@ -153,11 +175,15 @@ func (j *judge) calmTime() time.Duration { return 2*j.longestLease + 8*time.Seco
 func (j *judge) watch(ctx context.Context) {
 	for j.world.sleep(ctx, time.Second+time.Nanosecond) {
 		j.checkContacts()
+		j.world.operator.followAbsences()
 		j.checkExclusion()
 		j.checkConfiguration()
 		j.checkReaders()
 		for _, c := range j.clients {
 			j.ask(c)
+		}
+		for _, m := range j.world.machines {
+			j.world.noteSituations("", m)
 		}
 		j.checkStatuses(ctx)
 	}
@@ -168,7 +194,7 @@ func (j *judge) noteStep() { j.lastStep = j.world.now() }
 
 // noteFault is noteStep for a step after which nobody knows what doing nothing would have brought.
 func (j *judge) noteFault() {
-	j.lastStep, j.lastFault = j.world.now(), j.world.now()
+	j.lastStep, j.lastFault, j.troubledAt = j.world.now(), j.world.now(), j.world.now()
 	for _, c := range j.clients {
 		c.harm = nil
 	}
@@ -192,6 +218,7 @@ func (j *judge) noteFile(m *machine) {
 
 func (j *judge) noteWipe(m *machine) {
 	j.noteEvent(m, "wiped")
+	j.world.operator.nodes[m.index].absence = nil
 	j.node(m).isWiped, j.node(m).contactSince, j.node(m).trustsProbe = true, 0, false
 	j.ledger.members = slices.DeleteFunc(j.ledger.members, func(member *machine) bool { return member == m })
 	kept := 0
@@ -207,8 +234,6 @@ func (j *judge) noteWipe(m *machine) {
 		j.ledger.isSetLost = true
 	}
 }
-
-func (j *judge) noteLeave(m *machine) { j.noteEvent(m, "left") }
 
 // checkContacts records who can talk to whom.
 func (j *judge) checkContacts() {
@@ -236,16 +261,27 @@ func (j *judge) checkContacts() {
 		if !j.hasMajority(m) {
 			record.lostMajorityAt = w.now()
 		}
+		j.followTrouble(m)
 		j.followContact(m)
 		j.followTrust(m)
 	}
 }
 
-func (j *judge) noteMaster(m *machine) {
-	if j.lastMaster != nil && j.lastMaster != m {
-		j.masterChanges++
+// followTrouble notes the state of a machine that gives cssc a reason to act, or to wait.
+func (j *judge) followTrouble(m *machine) {
+	const bootWait = 35 * time.Second // for a node that could have a newer record
+	w, s, record := j.world, m.system, j.node(m)
+	isFaulty := len(m.faults) > 0 || m.lacksAdapter() || s != nil && slices.ContainsFunc(s.systemd.units, (*unit).isOutOfOrder)
+	if isFaulty {
+		j.troubledAt = w.now()
 	}
-	j.lastMaster, j.node(m).mayBeHolder = m, true
+	hasRival := m.hasLease() && w.find(func(other *machine) bool { return other != m && other.isMaster() }) != nil
+	if isFaulty || hasRival || !m.isRunning() || m.agent() != nil && record.lostMajorityAt == w.now() {
+		record.troubledAt = w.now()
+	}
+	if m.isMaster() || s != nil && (s.uptime() < bootTime+bootWait || s.masterWork() != nil) {
+		j.electionDueFrom = w.now()
+	}
 }
 
 // followContact notes when a machine has been in contact with a master for long enough to get a vote and a right. A vote takes a quorum.

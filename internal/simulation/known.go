@@ -47,6 +47,13 @@ func ParseKnown(name, text string) (Known, error) {
 	return k, nil
 }
 
+// FormatKnown returns the file of a known failure whose cause is all that is known of the violation.
+func FormatKnown(h history.History, v Violation) string {
+	text := strings.Join(strings.Fields(v.Text), " ")
+
+	return fmt.Sprintf("# %s\nviolates %s\nwhen %[2]s %s\n%v", text, v.Invariant, strings.Join(v.Facts, " "), h)
+}
+
 // Explains reports whether a violation has the cause of the known failure.
 func (k Known) Explains(v Violation) bool {
 	isUnmet := func(condition string) bool {

@@ -1,11 +1,13 @@
 package simulation
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func loadKnown(t *testing.T) []Known {
@@ -47,14 +49,38 @@ func TestKnownFailuresStillFail(t *testing.T) {
 	}
 }
 
+// usualCost is the avoidable time without service that a fixed history may have, unless a line "# may cost TIME" gives another.
+const usualCost = 45 * time.Second
+
+// TestFixedFailuresStayFixed also bounds the score of each history, because many of them were a poor policy and no violation.
 func TestFixedFailuresStayFixed(t *testing.T) {
 	paths, err := filepath.Glob("testdata/fixed/*.history")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no histories in testdata/fixed (%v)", err)
 	}
 	for _, path := range paths {
-		for _, v := range simulate(t, readHistory(t, path), nil, plantNone).Violations {
+		result := simulate(t, readHistory(t, path), nil, plantNone)
+		for _, v := range result.Violations {
 			t.Errorf("%v\n%s", v, replayHint(path))
 		}
+		if limit := allowedCost(t, path); result.Avoidable > limit {
+			t.Errorf("%v without service while a node could have served, want at most %v\n%s", result.Avoidable, limit, replayHint(path))
+		}
 	}
+}
+
+func allowedCost(t *testing.T, path string) time.Duration {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	_, rest, found := strings.Cut(string(text), "# may cost ")
+	if err == nil && !found {
+		return usualCost
+	}
+	line, _, _ := strings.Cut(rest, "\n")
+	limit, parseErr := time.ParseDuration(line)
+	if err = cmp.Or(err, parseErr); err != nil {
+		t.Fatalf("read %s: %v", path, err)
+	}
+
+	return limit
 }

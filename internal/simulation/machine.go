@@ -43,13 +43,18 @@ type machine struct {
 type system struct {
 	*machine
 
-	// failedAsMasterAt is when a unit of the master last failed to start or stopped behind a closed port, or 0.
-	failedAsMasterAt time.Duration
-	bootedAt         time.Time
-	incarnation      string
-	run              runFiles
-	systemd          systemd
-	guard            guard
+	// hasFailedAsMaster reports that a unit of the master has failed to start, or has stopped behind a closed port.
+	hasFailedAsMaster bool
+	// hasSkipped reports that the operator has skipped or aborted a run.
+	hasSkipped bool
+	// isInvited reports that a repair has scheduled "cssc join".
+	isInvited bool
+
+	bootedAt    time.Time
+	incarnation string
+	run         runFiles
+	systemd     systemd
+	guard       guard
 	// process is nil while no agent runs.
 	process *process
 	// witness is nil while no cssc-witness runs.
@@ -206,6 +211,7 @@ func (s *system) shutDown(mode levels.Mode) {
 	if s.isStopping {
 		return
 	}
+	s.world.judge.noteShutdown(s)
 	s.isStopping = true
 	s.world.log("%s: %v", s.name, mode)
 	limit := s.uptime() + stopTimeout

@@ -100,7 +100,7 @@ func (m *move) ask(call func(context.Context, shell) error) (err error) {
 		}
 		ctx, cancel := context.WithTimeout(p.life, m.endsAt-m.world.now())
 		defer cancel()
-		err = call(ctx, shell{m.operator, p, m.step})
+		err = call(ctx, shell{m.operator, p, m.step, m.order})
 		if errors.Is(err, errKilled) || errors.Is(err, levels.ErrTryAgain) || errors.Is(err, levels.ErrBusy) {
 			return err
 		}

@@ -155,16 +155,14 @@ func (o oldToolsPort) SaveMigration(data []byte) error {
 	return storePort(o).sync(func() { o.p.state.migration = data })
 }
 
-// checkOldTool looks for the master's address with both tools. No step of cssc is to blame if a machine was frozen or had no carrier
-// while that old tool ran, because a probe cannot find such a machine.
+// checkOldTool looks for the master's address with both tools, or with neither.
 func (j *judge) checkOldTool() {
 	w := j.world
 	if w.find(func(m *machine) bool { return m.system != nil && m.system.isFrozen || m.has(faultNoCarrier) }) != nil {
 		j.unseenAt = w.now()
 	}
 	ours := w.find(func(m *machine) bool { return m.isRunning() && m.system.holds(history.MasterAddress) })
-	old := w.find(func(m *machine) bool { return m.holdsByOldTool() && m.system.oldTool.startedAt > j.unseenAt })
-	if ours != nil && old != nil {
+	if old := w.find(func(m *machine) bool { return ours != nil && m.holdsByOldTool() && !j.excuses(onOldTool, m, "") }); old != nil {
 		text := fmt.Sprintf("cssc has the address on %s, and the old tool on %s", ours.name, old.name)
 		j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: []string{"old-tool"}}, old, "")
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
@@ -34,6 +35,9 @@ type operator struct {
 	nodes [history.MaxNodes]nodeOrders
 	// pausedUntil is the end of the longest pause that may be in effect.
 	pausedUntil time.Duration
+	// lastPause is the last acknowledged pause, or nil after a command that may end it.
+	lastPause *pause
+	orders    []*order
 	// edits numbers the versions of cssc.toml.
 	edits int
 	// move is the last run of cssc migrate, or nil.
@@ -53,8 +57,6 @@ type nodeOrders struct {
 	locksOpen int
 	// mayHaveLeft reports a shutdown, after which the node was neither booted nor started.
 	mayHaveLeft bool
-	// dismissedAt is the time of the last command that may stop its services.
-	dismissedAt time.Duration
 	// absence is nil unless the node was declared off, and has not been in contact with a member since.
 	absence *absence
 }
@@ -71,14 +73,6 @@ func (o *operator) facts() []string {
 }
 
 func (o *operator) mayBePaused() bool { return o.world.now() < o.pausedUntil }
-
-func (o *operator) dismiss(m *machine) { o.nodes[m.index].dismissedAt = o.world.now() }
-
-func (o *operator) isDismissed(m *machine) bool {
-	orders := &o.nodes[m.index]
-
-	return orders.mayHaveLeft || orders.dismissedAt != 0 && o.world.now()-orders.dismissedAt < commandTime
-}
 
 func (o *operator) noteBoot(m *machine) { o.nodes[m.index].mayHaveLeft = false }
 
@@ -98,6 +92,7 @@ type shell struct {
 
 	process *process
 	step    history.Step
+	order   *order
 }
 
 // begin gives a command and does not wait for it.
@@ -114,7 +109,12 @@ func (o *operator) run(m *machine, step history.Step) error {
 	ctx, cancel := context.WithTimeout(p.life, commandTime)
 	defer cancel()
 	w.judge.noteStep()
-	err := commands()[step.Kind](shell{o, p, step}, ctx)
+	s, master := shell{operator: o, process: p, step: step}, w.find((*machine).isMaster)
+	s.order = s.open()
+	err := commands()[step.Kind](s, ctx)
+	if s.close(err); err == nil && o.soleOrder() == s.order && w.judge.lastStep <= s.order.begin {
+		w.judge.checkEffect(s, master)
+	}
 	if w.log("%s# %v: %v", m.name, step, err); err == nil {
 		if slices.Contains(o.notes, "did:"+step.Kind) {
 			o.notes = append(o.notes, "twice:"+step.Kind)
@@ -154,4 +154,26 @@ func (o *operator) joinAfterBoot(m *machine) {
 			o.begin(m, history.Step{Kind: "join"})
 		}
 	})
+}
+
+// pullPlugs switches off the nodes that a machine cannot reach, so that a statement about them is true.
+func (o *operator) pullPlugs(m *machine) {
+	for _, other := range o.world.machines {
+		if other != m && other.system != nil && !other.talksTo(m) {
+			o.world.judge.noteFault()
+			other.powerOff()
+		}
+	}
+}
+
+// switchOffAsTold follows the refusal of a statement that says to switch a node off, if that has power without answering or a dead disk.
+func (o *operator) switchOffAsTold(ctx context.Context, refusal error) bool {
+	m := o.world.machine(nodePattern.FindString(refusal.Error()))
+	if m == nil || !strings.Contains(refusal.Error(), "switch it off") || !strings.Contains(refusal.Error(), "has power") && m.hasGoodDisk() {
+		return false
+	}
+	o.world.judge.noteFault()
+	m.powerOff()
+
+	return o.world.sleep(ctx, o.world.judge.calmTime())
 }

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -12,17 +13,19 @@ import (
 
 // Result is the outcome of a history.
 type Result struct {
+	Counts
+
 	Violations []Violation
 	// Span is the virtual time that the history took.
 	Span time.Duration
-	// HasLied reports that the operator has made a false statement. Nothing was judged afterwards.
+	// HasLied reports that the operator has made a false statement. Only the last phase was judged afterwards.
 	HasLied bool
 }
 
 // calendarAge moves the clock of a bubble, which begins in 2000, to a date that the agent finds plausible.
 const calendarAge = 27 * 365 * 24 * time.Hour
 
-// Run runs a history, then repairs everything and waits for the service. It must be called in a synctest bubble of its own. trace,
+// Run runs a history, and then the last phase. It must be called in a synctest bubble of its own. trace,
 // unless nil, receives what happens, with the journals of the agents.
 func Run(h history.History, trace io.Writer) Result { return run(h, trace, plantNone) }
 
@@ -35,14 +38,20 @@ func run(h history.History, trace io.Writer, planted plant) Result {
 	ctx, stopJudge := context.WithCancel(context.Background())
 	w.spawn(func() { w.judge.watch(ctx) })
 	w.install(h.Settings.Installed())
+	w.spawn(func() { w.keepScore(ctx) })
 	for _, step := range h.Steps {
 		w.pass(step.After + time.Microsecond)
+		for _, m := range w.resolve(cmp.Or(step.Node, "master")) {
+			w.counts.Situations["step "+step.Kind]++
+			w.noteSituations(step.Kind, m)
+		}
 		w.perform(step)
 	}
 	w.settle()
 	w.perform(history.Step{Kind: "heal"})
 	w.settle()
-	result := Result{Violations: w.judge.violations, Span: w.now(), HasLied: w.operator.hasLied}
+	w.finish()
+	result := Result{Counts: w.counts, Violations: w.judge.violations, Span: w.now(), HasLied: w.operator.hasLied}
 	stopJudge()
 	w.end()
 
@@ -63,7 +72,7 @@ func (w *world) install(settings history.Settings) {
 	w.giveToken(w.machine(settings.Nodes()[0]), settings)
 	w.pass(bootTime)
 	if !settings.Has("cold") {
-		w.awaitService(time.Minute)
+		w.await(time.Minute, w.judge.isAllServed)
 		w.pass(settings.Lease())
 	}
 }
@@ -116,22 +125,33 @@ func (w *world) resolve(word string) []*machine {
 
 // heal repairs all faults, and boots all machines.
 func (w *world) heal() {
+	isBooting := func(m *machine) bool {
+		return m.boots > 0 && w.operator.nodes[m.index].absence == nil && (m.system == nil || m.system.uptime() < bootTime)
+	}
 	for _, m := range w.resolve("all") {
-		if len(m.faults) > 0 || !m.isRunning() || m.settings() == nil && !m.isWitness() {
+		if len(m.faults) > 0 || !m.isRunning() {
 			w.judge.noteStep()
+			m.repair()
 		}
-		m.repair()
-		m.powerOn()
-		if m.settings() == nil {
+		if m.system == nil && w.operator.nodes[m.index].absence != nil && w.find(isBooting) != nil {
+			w.after(time.Second, m.powerOn) // the operator has promised to keep it off until it can reach the cluster
+
+			continue
+		}
+		if m.powerOn(); m.settings() == nil && !m.isWitness() && !m.system.isInvited {
+			m.system.isInvited = true
+			w.judge.noteStep()
 			w.operator.joinAfterBoot(m)
 		}
 	}
-	w.renewToken()
+	if w.judge.reference().Has("cssc_witness") {
+		w.renewToken()
+	}
 }
 
-// awaitService waits until all clients are served, and reports whether they are.
-func (w *world) awaitService(limit time.Duration) bool {
-	for end := w.now() + limit; !w.judge.isAllServed(); w.pass(time.Second) {
+// await waits for a condition, and reports whether it holds.
+func (w *world) await(limit time.Duration, holds func() bool) bool {
+	for end := w.now() + limit; !holds(); w.pass(time.Second) {
 		if w.now() >= end {
 			return false
 		}
@@ -159,7 +179,8 @@ func (w *world) settle() {
 			if quiet > j.statedTime()/2+j.calmTime() { // a sole voter elects itself after 35 s
 				return
 			}
-		case j.expectsService():
+		case slices.ContainsFunc(j.clients, (*client).isOwed) || w.hasUnit((*unit).takesItsTime) && quiet < 2*stopTimeout:
+		case quiet < j.statedTime()/2 && slices.ContainsFunc(j.clients, func(c *client) bool { return c.couldBeServed }): // for the score
 		case hasAsked || j.helpless() == "":
 			return
 		case quiet > j.statedTime()/2:

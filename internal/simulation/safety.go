@@ -26,6 +26,10 @@ type ledger struct {
 	allStoppedAt time.Duration
 	// checkpoints numbers those that were written, savedCheckpoint is the last acknowledged one. epoch counts forgetClusterState.
 	checkpoints, savedCheckpoint, epoch int
+	// master is the last one of a configured cluster, term its term. refusedEdits are the versions of cssc.toml whose apply was refused.
+	master       *machine
+	term         levels.Term
+	refusedEdits []string
 	// edits are the acknowledged versions of cssc.toml. superseded holds the time at which a later one was acknowledged.
 	edits      []string
 	superseded map[string]time.Duration
@@ -35,6 +39,7 @@ type ledger struct {
 func (j *judge) forgetClusterState() {
 	j.ledger.edits, j.ledger.savedCheckpoint, j.ledger.epoch = nil, 0, j.ledger.epoch+1
 	clear(j.ledger.superseded)
+	j.ledger.term, j.world.operator.lastPause = 0, nil
 	j.world.operator.doubtLocks()
 }
 
@@ -60,13 +65,14 @@ func (j *judge) checkExclusion() {
 }
 
 func (j *judge) checkPair(a, b *system) {
-	isExcused := j.ever["available"] && j.excusesTwoMasters(a.machine, b.machine)
-	if a.holds(history.ViceAddress) && b.holds(history.ViceAddress) && !isExcused {
-		text := fmt.Sprintf("%s and %s both have the address of the vice", b.name, a.name)
-		j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: []string{"vice-address"}}, a.machine, "")
+	isExcused := func() bool {
+		return j.excuses(onTwoMasters, a.machine, "") || j.excuses(onTwoMasters, b.machine, "")
 	}
-	first, second := j.masterWork(a), j.masterWork(b)
-	if first == nil || second == nil || isExcused {
+	if a.holds(history.ViceAddress) && b.holds(history.ViceAddress) && !(j.ever["available"] && isExcused()) {
+		j.fail(InvariantOnePlace, "vice-address", a.machine, "and %s both have the address of the vice", b.name)
+	}
+	first, second := a.masterWork(), b.masterWork()
+	if first == nil || second == nil || isExcused() {
 		return
 	}
 	if first.startedAt > second.startedAt {
@@ -78,39 +84,6 @@ func (j *judge) checkPair(a, b *system) {
 	}
 	text := fmt.Sprintf("%s runs %s while %s runs %s", second.system.name, second.name, first.system.name, first.name)
 	j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: facts}, second.system.machine, "")
-}
-
-// masterWork returns a unit of the master that runs on a machine, or nil.
-func (j *judge) masterWork(s *system) *unit {
-	for _, u := range s.systemd.units {
-		switch {
-		case !u.isRunning(), !u.isOfMaster, u.isKilled && !u.has(faultStuck):
-		case len(u.addresses) > 0 && (!u.isActive() || !s.holds(u.addresses[0])):
-		case u.state == unitDeactivating && u.has(faultStuck) && !j.always["require_stopped"] &&
-			j.node(s.machine).silentAt >= u.stoppedAt-j.longestLease:
-			// The exception of cssc-safety(7): a stop that outlasts a lost lease on an unreachable node.
-		default:
-			return u
-		}
-	}
-
-	return nil
-}
-
-// noteStart follows the start of each unit.
-func (j *judge) noteStart(u *unit) {
-	m := u.system.machine
-	if !u.isOfMaster {
-		return
-	}
-	j.checkExclusion()
-	for i := range j.nodes {
-		j.nodes[i].mayBeHolder = i == m.index || m.settings()["nodes"] == m.name // a cluster of one records no holder
-	}
-	if j.world.operator.nodes[m.index].lock == lockSet {
-		text := fmt.Sprintf("%s starts %s although its lock was acknowledged", m.name, u.name)
-		j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:lock"}}, m, "")
-	}
 }
 
 // noteKill follows each SIGKILL. A service of all nodes keeps what it has acknowledged in memory, and saves it when it stops. No
@@ -129,8 +102,7 @@ func (j *judge) noteRelease(u *unit, addresses []string) {
 		for _, next := range d.units {
 			if next != u && slices.Contains(d.addresses[next.name], address) && !d.requests(address) && d.mayStart(next.name) &&
 				u.system.hasLease() && next.stoppedAt <= u.startedAt && !u.system.isStopping {
-				text := fmt.Sprintf("%s interrupts %s on its way from %s to %s", u.system.name, address, u.name, next.name)
-				j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:connections"}}, u.system.machine, "")
+				j.fail(InvariantNothingLost, "lost:connections", u.system.machine, "interrupts %s on its way from %s to %s", address, u.name, next.name)
 			}
 		}
 	}
@@ -183,9 +155,11 @@ func (j *judge) checkConfiguration() {
 	if m == nil || !m.hasLease() {
 		return
 	}
+	if slices.Contains(j.ledger.refusedEdits, m.settings()["edit"]) {
+		j.fail(InvariantObeyed, "refused-apply", m, "has a cssc.toml whose apply was refused")
+	}
 	at, isSuperseded := j.ledger.superseded[m.settings()["edit"]]
-	if u := j.masterWork(m.system); isSuperseded && u != nil && m.system.electedAt > at {
-		text := fmt.Sprintf("%s runs %s with a cssc.toml that an acknowledged apply has replaced", m.name, u.name)
-		j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:apply"}}, m, "")
+	if u := m.system.masterWork(); isSuperseded && u != nil && m.system.electedAt > at {
+		j.fail(InvariantNothingLost, "lost:apply", m, "runs %s with a cssc.toml that an acknowledged apply has replaced", u.name)
 	}
 }

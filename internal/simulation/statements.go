@@ -1,15 +1,13 @@
 package simulation
 
 import (
-	"context"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// A node that was declared off may return at any time. The statement becomes a lie only if that node is elected while it cannot ask any
-// node that knows better. No protocol could prevent that, short of electing nobody after a blackout.
+// The operator states that a node is off, and stays off until it can reach a node of the cluster. That is false if the node has power,
+// or runs while no cable leads to a running member. Even then the verdict continues unless that node is elected.
 
 // absence is what the judge knows of a node that was declared off.
 type absence struct {
@@ -25,16 +23,6 @@ func (m *machine) savedRecord() election.RecordNumber {
 	}
 
 	return m.state.vote.Record.RecordNumber
-}
-
-// pullPlugs switches off the nodes that a machine cannot reach, so that a statement about them is true.
-func (o *operator) pullPlugs(m *machine) {
-	for _, other := range o.world.machines {
-		if other != m && other.system != nil && !other.talksTo(m) {
-			o.world.judge.noteFault()
-			other.powerOff()
-		}
-	}
 }
 
 // declareOff records the statement that the nodes which the machine does not reach are off.
@@ -58,58 +46,63 @@ func (o *operator) noteAbsence(m *machine) {
 func (o *operator) declareGone(named, by *machine) {
 	_, wasWiped := o.world.judge.node(named).events["wiped"]
 	switch {
-	case named != by && !named.talksTo(by), !wasWiped && named.hasGoodDisk():
+	case named != by && !named.talksTo(by), !wasWiped && !named.has(faultDiskReadOnly):
 		o.hasLied = true
 	case !wasWiped:
 		o.noteAbsence(named)
 	}
 }
 
-// checkStatements follows the nodes that were declared off.
-func (o *operator) checkStatements() {
+// showsPowerTo reports whether a fence device would tell the other machine that this one has power.
+func (m *machine) showsPowerTo(other *machine) bool {
+	s := other.settings()
+
+	return m != other && m.system != nil && s.HasFenceDevices() && s.IsEligible(m.name) && s.IsEligible(other.name) && m.hasWorkingBoard()
+}
+
+// checkStatement follows an accepted statement about a node, which cssc must refuse if the node answers or its device reports power.
+func (s shell) checkStatement(named *machine) {
+	j, m := &s.world.judge, s.process.machine
+	_, wasWiped := j.node(named).events["wiped"]
+	answers := named != m && named.talksTo(m) && named.isMemberWith(m) && !named.isWitness()
+	if j.lastStep <= s.order.begin && s.order.begin-j.lastFault > time.Second && !wasWiped && named.hasGoodDisk() && j.isVoter(named) &&
+		named.system.uptime() > 2*bootTime && (answers || named.showsPowerTo(m) && !s.step.Has("force")) {
+		j.fail(InvariantObeyed, "false-evidence", m, "takes %s for off, although it answers or its fence device reports power", named.name)
+	}
+}
+
+// followAbsences notes once a second whether the nodes that were declared off can reach a member.
+func (o *operator) followAbsences() {
 	w, now := o.world, o.world.now()
 	for _, m := range w.machines {
-		a := o.nodes[m.index].absence
-		if a == nil {
-			continue
+		isInReach := func(member *machine) bool {
+			return o.nodes[member.index].absence == nil && member.listener() != nil && member.agent() != nil && m.hasClearLink(member) &&
+				member.savedRecord().Compare(o.nodes[m.index].absence.record) > 0
 		}
-		switch canAsk := w.find(func(other *machine) bool { return o.canTell(other, m, a) }) != nil; {
+		switch a := o.nodes[m.index].absence; {
+		case a == nil:
 		case m.agent() == nil:
 			a.contactSince = 0
-		case !canAsk:
+		case w.find(isInReach) == nil:
 			a.contactSince, a.cutAt = 0, now
 		case a.contactSince == 0:
 			a.contactSince = now
 		case now-a.contactSince > w.judge.calmTime() && m.hasGoodDisk():
 			o.nodes[m.index].absence = nil
 		}
-		isElected := m.hasLease() || m.savedRecord().Term > a.record.Term && m.state.vote.Master.Node == election.NodeID(m.name)
-		if isElected && a.cutAt != 0 && now-a.cutAt <= w.judge.calmTime() && !o.hasLied {
-			w.log("%s was declared off, and is elected while it can ask no member", m.name)
-			o.hasLied = true
+	}
+}
+
+// checkStatements looks for a node that was declared off, and is elected while it can reach no member.
+func (o *operator) checkStatements() {
+	w := o.world
+	for _, m := range w.machines {
+		a := o.nodes[m.index].absence
+		if a == nil || a.cutAt == 0 || w.now()-a.cutAt > w.judge.calmTime() || o.hasLied {
+			continue
+		}
+		if o.hasLied = m.hasLease() || m.savedRecord().Term > a.record.Term && m.state.vote.Master.Node == election.NodeID(m.name); o.hasLied {
+			w.log("%s was declared off, and is elected while it can reach no member", m.name)
 		}
 	}
-}
-
-// canTell reports whether a member knows of a later record than a node that was declared off, and can answer it. That asks only the nodes
-// in its table. If it was removed or has outdated keys, it asks over TCP.
-func (o *operator) canTell(member, m *machine, a *absence) bool {
-	if member == m || o.nodes[member.index].absence != nil || member.savedRecord().Compare(a.record) <= 0 || member.agent() == nil ||
-		member.system.process.hasLeft() || !m.hasClearLink(member) || !m.settings().Lists(member.name) {
-		return false
-	}
-
-	return !member.has(faultPortClosed) || member.listener() != nil && m.listener() != nil && member.listener().accepts(m.listener())
-}
-
-// switchOffAsTold follows the refusal of a statement that says to switch a node off, if that has power without answering or a dead disk.
-func (o *operator) switchOffAsTold(ctx context.Context, refusal error) bool {
-	m := o.world.machine(nodePattern.FindString(refusal.Error()))
-	if m == nil || !strings.Contains(refusal.Error(), "switch it off") || !strings.Contains(refusal.Error(), "has power") && m.hasGoodDisk() {
-		return false
-	}
-	o.world.judge.noteFault()
-	m.powerOff()
-
-	return o.world.sleep(ctx, o.world.judge.calmTime())
 }

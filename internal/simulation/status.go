@@ -75,10 +75,10 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	}
 	named, master := j.world.machine(string(status.Master)), j.lastMaster
 	switch {
-	case status.IsServing() && !named.runsServices() && !j.isExcused("web"):
+	case status.IsServing() && !named.runsServices() && !j.excuses(onOutage, named, "web"):
 		return "serving"
 	case !status.IsServing() && master != nil && master.hasLease() && m.talksTo(master) && j.isAllServed() &&
-		j.masterWork(master.system) != nil && master.isFlawless() && len(m.faults) == 0 && m.isMemberWith(master):
+		master.system.masterWork() != nil && master.isFlawless() && len(m.faults) == 0 && m.isMemberWith(master):
 		return "down"
 	default:
 		return j.falsePortClaim(m, status)
@@ -109,5 +109,5 @@ func (m *machine) runsServices() bool {
 
 func (m *machine) isFlawless() bool {
 	return len(m.faults) == 0 && !m.world.judge.ever["wrong_check"] && m.runsServices() &&
-		!slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool { return u.isHung || u.state == unitFailed })
+		!slices.ContainsFunc(m.system.systemd.units, (*unit).isOutOfOrder)
 }

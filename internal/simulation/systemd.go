@@ -73,7 +73,6 @@ func (d *systemd) generate() {
 		loaded, _ := d.system.parse(d.system.etc.text) // an invalid file gives no units
 		c = &loaded
 	}
-	before := d.members
 	d.marker, d.members, d.stopped = activeconfig.Marker(c), map[levels.Target][]string{}, nil
 	d.addresses = map[string][]string{}
 	if c.Levels.Eligible {
@@ -81,11 +80,6 @@ func (d *systemd) generate() {
 	}
 	for _, u := range d.units { // an apply may give a running unit another role
 		u.isOfMaster = u.isOfMaster && !d.isOf("init", u.name) && !d.isOf("vice", u.name)
-	}
-	for target, names := range d.members {
-		for _, name := range names {
-			d.load(name).isNew = d.load(name).isNew || before != nil && !slices.Contains(before[target], name)
-		}
 	}
 	d.noteFiles()
 }
@@ -175,6 +169,24 @@ func (d *systemd) followFaults() {
 	if p := d.system.process; p != nil {
 		p.followChecks()
 	}
+}
+
+// hurry ends each hang, and each delay of an answer or a stop. It reports whether there was one.
+func (d *systemd) hurry() (hasFound bool) {
+	for _, u := range d.units {
+		switch now := d.system.world.now(); {
+		case u.isActive() && (u.isHung || u.answersAt > d.system.uptime()):
+			u.isHung, u.answersAt = false, 0
+			d.followFaults()
+		case u.state == unitDeactivating && now > u.stoppedAt+busyTime:
+			u.finishStop()
+		default:
+			continue
+		}
+		hasFound = true
+	}
+
+	return hasFound
 }
 
 // wait returns after the next change of a unit.

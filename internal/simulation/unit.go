@@ -77,15 +77,11 @@ type unit struct {
 	activeAt, answersAt time.Duration
 	// isHung reports that the program, or the resource, does not work until it is started again.
 	isHung bool
-	// isAwaited reports that clients wait for its stop because of a fault, and that a kill could end it.
-	isAwaited bool
 	// hasPassed reports that a check has passed since the start.
 	hasPassed bool
 	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
 	isOverdue bool
 	isKilled  bool
-	// isNew reports that an apply has added it to a target of a running node, and that it has not been active since.
-	isNew bool
 	// isRestarting reports that a start follows its stop.
 	isRestarting bool
 	// isOfMaster reports that the unit was started as work that only the master may do.
@@ -120,6 +116,9 @@ func (u *unit) isRunning() bool { return u != nil && u.state != unitInactive && 
 
 // isActive is false for nil.
 func (u *unit) isActive() bool { return u != nil && u.state == unitActive }
+
+// isOutOfOrder reports whether the unit has failed or hangs.
+func (u *unit) isOutOfOrder() bool { return u.state == unitFailed || u.isRunning() && u.isHung }
 
 // works reports whether the program answers. It is false for nil.
 func (u *unit) works() bool {
@@ -171,11 +170,11 @@ func (u *unit) finishStart() {
 	case u.name == monitorUnit && !resource.recover(), u.isBlocked(), u.has(faultBroken), u.has(faultMissing), u.has(faultPlanted):
 		u.system.world.judge.noteEvent(u.system.machine, "start-failed")
 		if u.isOfMaster {
-			u.system.failedAsMasterAt = u.system.world.now()
+			u.system.hasFailedAsMaster = true
 		}
 		u.enter(unitFailed)
 	default:
-		u.activeAt, u.isNew = u.system.uptime(), false
+		u.activeAt = u.system.uptime()
 		u.answersAt = u.activeAt + u.delay(faultSlowListen)
 		if u.enter(unitActive); u.short == "db" {
 			startPrimary(u)
@@ -203,7 +202,7 @@ func (u *unit) stop(by stopper) {
 	}
 	u.system.world.judge.noteStop(u, by)
 	if u.short == "web" && u.system.has(faultWebClosed) && u.system.world.judge.lastMaster == u.system.machine {
-		u.system.failedAsMasterAt = u.system.world.now()
+		u.system.hasFailedAsMaster = true
 	}
 	takes := cmp.Or(u.delay(faultSlowStop), jobTime)
 	switch {
@@ -215,8 +214,6 @@ func (u *unit) stop(by stopper) {
 		takes = max(takes, busyTime)
 	}
 	u.stoppedAt = u.system.world.now()
-	u.isAwaited = u.name != resourceUnit && u.system.hasLease() && !u.system.world.operator.isDismissed(u.system.machine) &&
-		(u.system.hasVisibleFault() || u.isHung && u.isChecked() || u.system.systemd.isOf("vice", u.name))
 	u.enter(unitDeactivating)
 	u.later(takes, u.finishStop)
 }
@@ -230,8 +227,8 @@ func (u *unit) kill(by stopper) {
 		return
 	}
 	u.system.world.judge.noteKill(u, by)
-	u.stop(by)
 	u.isKilled = true
+	u.stop(by)
 	u.later(killTime, u.finishStop)
 }
 

@@ -241,17 +241,26 @@ func (m *machine) restore(step history.Step) {
 		isOlder := kept < len(files.saves)
 		if files.saves, files.isCopy = files.saves[:kept], files.isCopy || !step.Has("snapshot"); w.plant == plantTrustedCopy {
 			files.isCopy = false
-		} else if isOlder && !files.isCopy {
-			// The exception of cssc-witness(8): a snapshot, and a node that has seen no later save.
-			last := files.saves[kept-1]
-			w.operator.hasLied = w.operator.hasLied || w.find(func(node *machine) bool {
-				memory := node.state.witness
-				return node.settings().WitnessID() == id && (memory.Seen.Voter != last.State.Voter || memory.Seen.Saves <= last.Saves)
-			}) != nil
+		} else if isOlder && !files.isCopy && w.judge.excuses(onRollback, m, id) {
+			w.judge.forgetClusterState()
+			w.judge.noteEvent(m, "rolled-back")
+			w.judge.ledger.isSetLost = true
 		}
 	}
 	w.judge.noteWipe(m)
 	m.powerOn()
+}
+
+// hidesRollback reports whether some node has seen no later save of this witness than the newest one on its disk.
+func (m *machine) hidesRollback(id string) bool {
+	saves := m.state.witnessFiles[id].saves
+	last := saves[len(saves)-1]
+
+	return m.world.find(func(node *machine) bool {
+		seen := node.state.witness.Seen
+
+		return node.settings().WitnessID() == id && (seen.Voter != last.State.Voter || seen.Saves <= last.Saves)
+	}) != nil
 }
 
 // couldAuthenticate reports whether the witness has a token for the file of this node. Keeping up with a rotation is cssc's own business,

@@ -132,6 +132,7 @@ func (l *witnessLink) redial(delay time.Duration) {
 }
 
 func (l *witnessLink) fail(contact witness.Contact) {
+	l.p.redialedAt = l.p.world.now()
 	l.report(witness.Event{Contact: contact, Cause: "simulated"})
 	l.redial(redialDelay)
 }

@@ -36,6 +36,8 @@ type world struct {
 
 	operator operator
 	judge    judge
+	counts   Counts
+	meetings map[string]meeting
 }
 
 // plant is a deliberate fault in a port, with which a test shows that an invariant can fail.
@@ -67,6 +69,7 @@ func newWorld(settings history.Settings, trace io.Writer) *world {
 	for i := range history.MaxNodes {
 		w.machines = append(w.machines, newMachine(w, i))
 	}
+	w.counts, w.meetings = Counts{Exceptions: map[string]int{}, Situations: map[string]int{}}, meetings()
 	w.operator.init(w)
 	w.judge.init(w, settings)
 

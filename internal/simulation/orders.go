@@ -1,0 +1,159 @@
+package simulation
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+// order is a command that is under way, or that may have had an effect.
+type order struct {
+	step history.Step
+	// end is 0 until the command has returned.
+	begin, end time.Duration
+	// isUnfinished reports that the command has returned without a success, so that the cluster may still work on it.
+	isUnfinished bool
+	// dismisses are the machines whose services it may stop.
+	dismisses [history.MaxNodes]bool
+	// on and to are the machines that its options meant at its begin, key is the key of its node then. to can be nil.
+	on, to *machine
+	key    string
+	// lacksPartner reports that its node, one of two with two_node = "available", did not reach the other, which nobody has declared off.
+	lacksPartner bool
+	// hasChanged reports that it has changed the configuration or begun a pause.
+	hasChanged bool
+}
+
+// pause is an acknowledged pause.
+type pause struct {
+	*order
+
+	master *machine
+	until  time.Duration
+	// isKnownToAll reports that the cluster was steady, so that no node has missed the pause or had work in progress.
+	isKnownToAll bool
+}
+
+// open records the begin of a command.
+func (s shell) open() *order {
+	w, m := s.world, s.process.machine
+	next := &order{step: s.step, begin: w.now(), on: s.subject(), to: w.machine(string(s.named("to")))}
+	if len(m.etc.keys) > 0 {
+		next.key = m.etc.keys[0]
+	}
+	next.lacksPartner = s.process.run.settings.Has("available") && w.find(func(other *machine) bool {
+		_, wasDeclaredOff := w.judge.node(other).events["declared-off"]
+
+		return m.settings().Lists(other.name) && !wasDeclaredOff && (other.system == nil || !m.isLinked(other))
+	}) != nil
+	s.orders = append(s.orders, next)
+	if slices.Contains([]string{"pause", "resume", "failover", "voter-reset", "voter-forget", "merge", "join"}, s.step.Kind) {
+		s.operator.lastPause = nil
+	}
+
+	return next
+}
+
+// close records the end of a command.
+func (s shell) close(err error) {
+	if s.order.end, s.order.isUnfinished = s.world.now(), err != nil; hadNoEffect(err) {
+		s.orders = slices.DeleteFunc(s.orders, func(other *order) bool { return other == s.order })
+	}
+}
+
+// notePause follows an acknowledged pause.
+func (s shell) notePause(wasSteady bool) {
+	w := s.world
+	s.order.hasChanged = true
+	master := w.find((*machine).isMaster)
+	if master == nil || s.soleOrder() != s.order {
+		return
+	}
+	p := &pause{order: s.order, master: master, until: s.order.begin + s.step.Duration("for")*9/10}
+	s.operator.lastPause = p
+	w.after(time.Second, func() { p.isKnownToAll = wasSteady && w.judge.lastFault < p.begin })
+}
+
+// certainPause returns the pause that is certainly in effect, or nil.
+func (o *operator) certainPause() *pause {
+	if o.lastPause == nil || o.world.now() > o.lastPause.until {
+		return nil
+	}
+
+	return o.lastPause
+}
+
+// lasts reports whether the cluster may still carry the order out.
+func (o *operator) lasts(one *order) bool {
+	span := o.world.judge.calmTime()
+	if one.isUnfinished {
+		span = commandTime
+	}
+
+	return one.end == 0 || o.world.now() < one.end+span
+}
+
+// soleOrder returns the last order, unless an earlier one may still have been in progress at its begin. It can return nil.
+func (o *operator) soleOrder() *order {
+	if len(o.orders) == 0 {
+		return nil
+	}
+	last, calm := o.orders[len(o.orders)-1], o.world.judge.calmTime()
+	if slices.ContainsFunc(o.orders[:len(o.orders)-1], func(one *order) bool {
+		return one.end == 0 || one.isUnfinished || last.begin < one.end+calm
+	}) {
+		return nil
+	}
+
+	return last
+}
+
+func (o *operator) isBusy() bool {
+	return slices.ContainsFunc(o.orders, func(one *order) bool { return one.end == 0 })
+}
+
+func (o *operator) hasUnfinishedOrder() bool {
+	return slices.ContainsFunc(o.orders, func(one *order) bool { return one.isUnfinished && slices.Contains(one.dismisses[:], true) })
+}
+
+func (s shell) dismiss(m *machine) { s.order.dismisses[m.index] = true }
+
+// isDismissed reports whether the operator has asked for something that may stop the services of the machine.
+func (o *operator) isDismissed(m *machine) bool {
+	return o.nodes[m.index].mayHaveLeft || m.system != nil && m.system.isPreparing ||
+		slices.ContainsFunc(o.orders, func(one *order) bool { return one.dismisses[m.index] && o.lasts(one) })
+}
+
+// takeBackOrders ends each shutdown, pause, lock, stop and edit by hand that may be in effect. A command that is refused for lack of
+// a master gets its next try in the next round.
+func (o *operator) takeBackOrders() {
+	w := o.world
+	reference := w.judge.reference()
+	members := slices.DeleteFunc(w.resolve("all"), func(m *machine) bool { return !reference.Lists(m.name) })
+	if len(members) == 0 {
+		return
+	}
+	give := func(m *machine, kind string, words ...string) { _ = o.run(m, history.Step{Kind: kind, Words: words}) } // run logs the error
+	console := members[max(0, slices.IndexFunc(members, (*machine).isMaster))]
+	for _, m := range members {
+		if m.settings() == nil {
+			give(m, "join")
+		} else if o.nodes[m.index].mayHaveLeft {
+			give(m, "start")
+		}
+	}
+	if o.mayBePaused() {
+		give(console, "resume")
+	}
+	for _, m := range members {
+		if o.nodes[m.index].lock != lockClear {
+			give(m, "unlock")
+		}
+	}
+	differs := func(m *machine) bool { return m.settings().String() != console.settings().String() }
+	mayDiffer := w.judge.ever["edit-by-hand"] || o.hasUnfinishedOrder() || w.judge.ledger.epoch > 0 // the status then names "cssc apply"
+	if reference.Has("stopped") || mayDiffer && slices.ContainsFunc(members, differs) {
+		give(console, "apply", "stopped=", "force")
+	}
+}

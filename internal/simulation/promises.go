@@ -1,0 +1,157 @@
+package simulation
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// This file judges each start, stop and power-off at the moment at which cssc asks for it.
+
+// isUndisturbed reports whether the machine has lately had no fault, and no command or setting that may stop its services.
+func (j *judge) isUndisturbed(m *machine) bool {
+	o := &j.world.operator
+
+	return j.world.now()-j.node(m).troubledAt > j.calmTime() && !o.isDismissed(m) && !o.hasUnfinishedOrder() && !j.ever["failback"]
+}
+
+// noteStart follows the start of each unit.
+func (j *judge) noteStart(u *unit) {
+	m, d := u.system.machine, &u.system.systemd
+	j.checkPause(u, "starts")
+	if j.world.operator.nodes[m.index].lock == lockSet && (u.isOfMaster || d.isOf("vice", u.name)) {
+		j.fail(InvariantNothingLost, "lost:lock", m, "starts %s although its lock was acknowledged", u.name)
+	}
+	if !u.isOfMaster {
+		return
+	}
+	j.checkExclusion()
+	for i := range j.nodes {
+		j.nodes[i].mayBeHolder = i == m.index || m.settings()["nodes"] == m.name // a cluster of one records no holder
+	}
+	if below := d.unit(resourceUnit); u.isService() && !u.isRestarting && d.isOf("master", resourceUnit) && below.state == unitActivating {
+		j.fail(InvariantInOrder, "early-start", m, "starts %s before the level of %s has started", u.name, below.name)
+	}
+}
+
+// noteStop precedes the stop of a unit. It is no harm if the lease has required it, or if the machine could not start the service again.
+func (j *judge) noteStop(u *unit, by stopper) {
+	m, now := u.system.machine, j.world.now()
+	for _, c := range j.clients {
+		if m.serves(c.service) { // it may have returned since the last request
+			c.harm = nil
+		}
+	}
+	if by == bySystem {
+		return
+	}
+	if j.checkPause(u, "stops"); (u.isOfMaster || u.system.systemd.isOf("init", u.name)) && j.isUndisturbed(m) {
+		j.fail(InvariantLeftAlone, "needless-stop", m, "stops %s without a fault or a command", u.name)
+	}
+	if now-j.node(m).lostMajorityAt < j.calmTime() || !j.hasMajority(m) {
+		return
+	}
+	isAbove := func(other *unit) bool {
+		return other.isService() && other.isOfMaster && other.isRunning() && !other.isKilled
+	}
+	if u.name == resourceUnit && m.hasLease() && !u.isHung && !u.isKilled && slices.ContainsFunc(u.system.systemd.units, isAbove) {
+		j.fail(InvariantInOrder, "early-stop", m, "stops %s while a service of a higher level runs", u.name)
+	}
+	j.noteHarm(m, by, now, func(service string) bool {
+		return slices.Contains(needs(u.system.run.settings, service), u.name) && j.isHealthy(m, service)
+	})
+}
+
+// noteShutdown precedes the end of a boot by systemd. The agent must have stopped the services of the master.
+func (j *judge) noteShutdown(s *system) {
+	if u := s.masterWork(); u != nil && j.world.now()-j.node(s.machine).troubledAt > j.calmTime() {
+		j.fail(InvariantInOrder, "early-shutdown", s.machine, "lets systemd shut down while %s runs", u.name)
+	}
+	isAway := func(other *machine) bool {
+		return s.settings().Lists(other.name) && other != s.machine && other.agent() == nil
+	}
+	if order := j.world.operator.soleOrder(); order != nil && order.step.Kind == "rolling-reboot" && j.troubledAt < order.begin &&
+		j.world.find(isAway) != nil {
+		j.fail(InvariantInOrder, "two-away", s.machine, "reboots for a rolling reboot while %s is away", j.world.find(isAway).name)
+	}
+}
+
+// checkPause precedes a start or a stop. Only a boot, a command and the lease of the vice's address allow one in a pause.
+func (j *judge) checkPause(u *unit, verb string) {
+	o := &j.world.operator
+	if p := o.certainPause(); p != nil && p.isKnownToAll && u.system.uptime() > j.world.now()-p.begin && !u.system.isPreparing &&
+		u.name != viceAddressUnit && o.soleOrder() == p.order {
+		j.fail(InvariantPaused, "paused-unit", u.system.machine, "%s %s in a pause", verb, u.name)
+	}
+}
+
+// noteFence precedes a power-off by a board. It is no harm if a fault has followed the request, which cannot be recalled.
+func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
+	const window = time.Minute // the default of fencing.window
+	j.noteEvent(m, "fenced")
+	_, wasStuck := j.node(m).events["had:"+faultStuck]
+	switch p := j.world.operator.certainPause(); {
+	case p != nil && askedAt > p.end:
+		j.fail(InvariantPaused, "paused-fence", by, "powers %s off in a pause", m.name)
+	case m.system != nil && !j.ever["two_node"] && !j.ever["require_stopped"] && !wasStuck:
+		j.fail(InvariantLeftAlone, "needless-fence", by, "powers %s off, although no setting and no stuck unit asks for that", m.name)
+	case max(j.node(m).troubledAt, j.node(by).troubledAt) < askedAt-j.calmTime():
+		j.fail(InvariantLeftAlone, "needless-fence", by, "powers %s off, although neither has a fault", m.name)
+	}
+	at := j.world.now()
+	if !m.hasWorkingBoard() { // the other node awaits a confirmation, and only then switches the power on
+		at += window
+	}
+	j.noteHarm(m, byBoard, at, func(service string) bool {
+		return j.lastFault < askedAt && m.agent() != nil && !j.excuses(onPowerOff, by, service)
+	})
+}
+
+// noteLateFence precedes a power-off that was canceled. With power_on = false it is a fault: the node stays off, and the right may be gone.
+func (j *judge) noteLateFence(m, by *machine) {
+	if j.noteEvent(m, "fenced-late"); j.ever["power_on"] {
+		j.noteFault()
+		j.node(by).mayFence = false
+	}
+}
+
+// noteMaster follows each sight of a lease. A machine without a configuration has one too, as a cluster of one.
+func (j *judge) noteMaster(m *machine) {
+	l, term := &j.ledger, levels.Term(m.system.run.lease.Term)
+	if j.lastMaster, j.node(m).mayBeHolder = m, true; m.system.run.settings == nil || l.master != nil && l.master != m && l.master.isMaster() {
+		return
+	}
+	if p := j.world.operator.certainPause(); p != nil && p.master != m {
+		j.fail(InvariantPaused, "paused-move", m, "becomes master in the pause of %s", p.master.name)
+	}
+	if l.master != nil && l.master != m {
+		if j.world.counts.MasterChanges++; term <= l.term && !j.ever["available"] {
+			j.fail(InvariantNothingLost, "lost:term", m, "is master in term %d, after %s in term %d", term, l.master.name, l.term)
+		}
+	}
+	if l.master, l.term = m, term; m.settings()["nodes"] == m.name { // a cluster of one counts by itself
+		l.term = 0
+	}
+}
+
+// checkEffect follows a command that has succeeded, and that no fault and no other command has met. before is the master at its begin.
+func (j *judge) checkEffect(s shell, before *machine) {
+	m, master, kind := s.process.machine, j.world.find((*machine).isMaster), s.step.Kind
+	var missing string
+	switch to := s.order.to; {
+	case kind == "switchover" && (master == nil || to != nil && master != to || to == nil && master == before):
+		missing = "the role has not moved as asked"
+	case kind == "lock" && s.order.on.system != nil && s.order.on.system.masterWork() != nil:
+		missing = "the node still runs a unit of the master"
+	case kind == "lock" && s.order.on == before && !s.step.Has("force") && len(before.settings().Nodes()) == 1:
+		missing = "no other node can take over"
+	case kind == "keys-rotate" && len(m.etc.keys) > 0 && m.etc.keys[0] == s.order.key:
+		missing = "the node has the same key"
+	case slices.Contains([]string{"apply", "pause", "node-add", "node-remove"}, kind) && s.order.lacksPartner && s.order.hasChanged:
+		missing = `the other node of two_node = "available" cannot know of it`
+	default:
+		return
+	}
+	j.fail(InvariantObeyed, "no-effect:"+kind, m, "has acknowledged %q, but %s", s.step.String(), missing)
+}

@@ -1,0 +1,141 @@
+package simulation
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+// lastRounds is how often the operator reads the status in the last phase.
+const lastRounds = 4
+
+// finish is the last phase of every history, to which no exception applies. All is repaired, every node boots, the operator takes back
+// each pause, lock, stop and shutdown and follows the status, and then the cluster must be whole.
+func (w *world) finish() {
+	j, o := &w.judge, &w.operator
+	w.await(2*commandTime, func() bool {
+		w.restoreAll()
+
+		return !o.isBusy() && w.now()-j.lastStep >= j.calmTime()
+	})
+	j.isLastPhase = true
+	w.log("the last phase begins")
+	s := &session{operator: o, isDone: j.isWhole}
+	for round := 0; round < lastRounds; round++ {
+		o.takeBackOrders()
+		if w.awaitWhole(j.calmTime()) {
+			return
+		}
+		s.candidates, s.done = j.candidates(cmp.Or(j.helpless(), "web")), nil
+		if s.tryCommands(); w.awaitWhole(j.statedTime() / 2) {
+			return
+		}
+	}
+	if !w.awaitWhole(j.statedTime()) {
+		m, service, lack := j.lack()
+		text := fmt.Sprintf("all is repaired, but %s %s, after all commands that the status names: %v", m.name, lack, s.tried)
+		j.report(Violation{Invariant: InvariantRecovers, Text: text}, m, service)
+	}
+}
+
+// restoreAll is heal, and also ends each hang and each slow stop that is under way.
+func (w *world) restoreAll() {
+	w.heal()
+	for _, m := range w.resolve("all") {
+		if m.system != nil && m.system.systemd.hurry() {
+			w.judge.noteStep()
+		}
+	}
+}
+
+// awaitWhole reports whether the cluster becomes whole in time, and stays so. It boots each node that goes off meanwhile.
+func (w *world) awaitWhole(limit time.Duration) bool {
+	j := &w.judge
+	for end := w.now() + limit; w.now() < end || j.isWhole() && w.now() < end+2*j.calmTime(); w.pass(time.Second) {
+		if w.restoreAll(); j.isWhole() && w.now()-max(j.lastOutage, j.lastStep) >= j.calmTime() {
+			return true
+		}
+	}
+
+	return false
+}
+
+func (j *judge) isWhole() bool {
+	m, _, _ := j.lack()
+
+	return m == nil
+}
+
+// lack returns a node that lacks something which the configuration gives it, the service that this concerns, and a description.
+func (j *judge) lack() (m *machine, service, text string) {
+	w, reference := j.world, j.reference()
+	if reference == nil {
+		return nil, "", ""
+	}
+	for _, service := range history.Services() {
+		if reference["stopped"] == service && reference.Role(service) != "" || !j.isServed(service) {
+			return append(j.candidates(service), w.machine(reference.Nodes()[0]))[0], service, "does not serve " + service
+		}
+	}
+	master := w.find(func(m *machine) bool { return m.hasLease() && reference.Lists(m.name) })
+	for _, m := range w.resolve("all") {
+		switch {
+		case master == nil || w.operator.hasLied || !reference.Lists(m.name):
+		case m.agent() == nil || m.system.run.settings.String() != master.system.run.settings.String():
+			return m, "", "does not run with the master's configuration"
+		case len(reference.Nodes()) > 1 && reference["no_vote"] != m.name && !j.isVoter(m):
+			return m, "", "has no vote"
+		case reference.IsEligible(m.name):
+			for _, service := range history.Services() {
+				if reference.Role(service) == "all" && !m.system.systemd.unit(unitOf(service)).works() {
+					return m, service, "does not run " + service
+				}
+			}
+		}
+	}
+	isStandby := func(m *machine) bool { return m != master && m.system != nil && reference.IsEligible(m.name) }
+	lacksAddress := reference.Has("vice_address") && !slices.ContainsFunc(w.machines, func(m *machine) bool {
+		return m.system != nil && m.system.holds(history.ViceAddress)
+	})
+	lacksService := reference["dns"] == "vice" && !w.hasUnit(func(u *unit) bool { return u.short == "dns" && u.works() })
+	if m := w.find(isStandby); m != nil && master != nil && !w.operator.hasLied && (lacksAddress || lacksService) {
+		return m, "", "does not do the work of the vice"
+	}
+
+	return nil, "", ""
+}
+
+// followAdvice gives the commands that the status names, and those that their refusals name. If the service is not back within the
+// stated time, it reads the status once more. While a fault lasts, the status need not name a command.
+func (o *operator) followAdvice() {
+	w, j := o.world, &o.world.judge
+	service := j.helpless()
+	s := &session{operator: o, isDone: func() bool { return j.isServed(service) }}
+	defer func() { o.adviceNotes = nil }()
+	for round := range 2 {
+		s.candidates = j.candidates(service)
+		s.giveUpDisks()
+		if isAccepted := s.tryCommands(); !isAccepted && round > 0 {
+			break
+		}
+		if !s.isWayOutNamed && w.find(func(m *machine) bool { return m.boots > 0 && (len(m.faults) > 0 || !m.isRunning()) }) != nil {
+			return
+		}
+		for j.judgesService() && !s.isDone() && w.now()-j.lastStep <= j.statedTime()+2*time.Second {
+			w.pass(time.Second)
+		}
+		if !j.judgesService() || s.isDone() {
+			return
+		}
+	}
+	m := w.find(func(m *machine) bool {
+		return slices.Contains(s.candidates, m) && slices.Contains(j.candidates(service), m) && j.isPlainChoice(m)
+	})
+	if m != nil && j.helpless() != "" && !j.excuses(onAdvice, m, service) && !j.excuses(onOutage, m, service) {
+		text := fmt.Sprintf("%s is down although %s is healthy, after all commands that the status names: %v", service, m.name, s.tried)
+		j.report(Violation{Invariant: InvariantAdvice, Text: text}, m, service)
+	}
+}

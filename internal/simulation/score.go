@@ -1,0 +1,34 @@
+package simulation
+
+import (
+	"context"
+	"time"
+)
+
+// scoreInterval is the resolution of the score.
+const scoreInterval = 200 * time.Millisecond
+
+// Counts are the measures of one history, or the sum of several. They decide no verdict.
+type Counts struct {
+	// Down is the time without service, summed over the services. Avoidable is the part of it in which a node could have served, whatever
+	// the exceptions say.
+	Down, Avoidable time.Duration
+	MasterChanges   int
+	// Exceptions has the uses of each exception, Situations the occurrences of each situation.
+	Exceptions, Situations map[string]int
+}
+
+// keepScore adds up the outages from the first step on, until a false statement.
+func (w *world) keepScore(ctx context.Context) {
+	j := &w.judge
+	for w.sleep(ctx, scoreInterval+time.Nanosecond) && !w.operator.hasLied {
+		for _, c := range j.clients {
+			if j.isServed(c.service) {
+				continue
+			}
+			if w.counts.Down += scoreInterval; w.find(func(m *machine) bool { return j.couldServe(m, c) }) != nil {
+				w.counts.Avoidable += scoreInterval
+			}
+		}
+	}
+}

@@ -1,0 +1,75 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// longRun is the number of histories from which each situation must occur.
+const longRun = 1000
+
+// printCounts prints the score, and in how many histories each known failure, exception and situation has occurred.
+func printCounts(t *testing.T, outcomes []outcome, explained map[string]int) {
+	t.Helper()
+	var sum Counts
+	var span time.Duration
+	lies, excused, occurred := 0, map[string]int{}, map[string]int{}
+	for _, o := range outcomes {
+		sum.Down, sum.Avoidable, sum.MasterChanges = sum.Down+o.Down, sum.Avoidable+o.Avoidable, sum.MasterChanges+o.MasterChanges
+		if span += o.Span; o.HasLied {
+			lies++
+		}
+		for name := range o.Exceptions {
+			excused[name]++
+		}
+		for name := range o.Situations {
+			occurred[name]++
+		}
+	}
+	var text strings.Builder
+	table := func(title string, names []string, counts map[string]int) {
+		_, _ = fmt.Fprintf(&text, "%s\n", title)
+		for _, name := range names {
+			_, _ = fmt.Fprintf(&text, "%6d  %s\n", counts[name], name)
+		}
+	}
+	table("histories with each situation:", Situations(), occurred)
+	table("histories that have used each exception:", exceptionNames(), excused)
+	table("violations with a known cause:", slices.Sorted(maps.Keys(explained)), explained)
+	if !t.Failed() || !*stop {
+		t.Logf("%.0f virtual hours; a false statement in %d histories\n%s", span.Hours(), lies, &text)
+		t.Logf("score: %.0f s without service, %.0f s of them while a node could have served; %d changes of master",
+			sum.Down.Seconds(), sum.Avoidable.Seconds(), sum.MasterChanges)
+	}
+	for _, name := range Situations() {
+		if occurred[name] == 0 && len(outcomes) >= longRun && *having == "" && !t.Failed() {
+			t.Errorf("the situation %q has not occurred in %d histories; add an episode to history/episodes.go", name, len(outcomes))
+		}
+	}
+}
+
+func exceptionNames() []string {
+	var names []string
+	for _, e := range exceptions() {
+		names = append(names, e.name)
+	}
+
+	return names
+}
+
+func TestPageListsEveryException(t *testing.T) {
+	page, err := os.ReadFile("../../docs/internals/simulation.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range exceptionNames() {
+		if !strings.Contains(string(page), "| `"+name+"` |") {
+			t.Errorf("docs/internals/simulation.md has no row for the exception %s", name)
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package simulation
+
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/simulation/history"
+)
+
+// needs returns the units without which a client of the service is not served.
+func needs(settings history.Settings, service string) []string {
+	units := []string{unitOf(service)}
+	units = append(units, map[string][]string{
+		"yes": {addressUnit}, "list": {sharedUnit}, "two": {sharedUnit}, "split": {addressUnit, sharedUnit},
+	}[settings["address"]]...)
+	if settings.Has("resource") && settings.Role(service) == "master" {
+		units = append(units, resourceUnit)
+	}
+
+	return units
+}
+
+// serves reports whether a client of the service gets an answer from the machine.
+func (m *machine) serves(service string) bool {
+	if !m.isRunning() || m.has(faultNoCarrier) || m.system.run.config == nil {
+		return false
+	}
+	s := m.system
+	for _, name := range needs(s.run.settings, service) {
+		u := s.systemd.unit(name)
+		if !u.works() && name != addressUnit && name != sharedUnit || name == unitOf(database) && !u.isAcknowledging {
+			return false
+		}
+	}
+
+	return !slices.ContainsFunc(s.run.settings.MasterAddresses(), func(address string) bool { return !s.holds(address) })
+}
+
+// needsToStart is needs with the resource, for which all higher levels wait.
+func needsToStart(settings history.Settings, service string) []string {
+	if settings.Has("resource") {
+		return append(needs(settings, service), resourceUnit)
+	}
+
+	return needs(settings, service)
+}
+
+// isMasterWork reports whether the unit does something that only the master may do.
+func (u *unit) isMasterWork() bool {
+	return u.isRunning() && u.isOfMaster && (!u.isKilled || u.has(faultStuck)) &&
+		(len(u.addresses) == 0 || u.isActive() && u.system.holds(u.addresses[0]))
+}
+
+// masterWork returns such a unit, or nil.
+func (s *system) masterWork() *unit {
+	if i := slices.IndexFunc(s.systemd.units, (*unit).isMasterWork); i >= 0 {
+		return s.systemd.units[i]
+	}
+
+	return nil
+}
+
+func (u *unit) isService() bool { return slices.Contains(history.Services(), u.short) }
+
+// hasUnit reports whether a running machine has a unit that meets the condition.
+func (w *world) hasUnit(meets func(*unit) bool) bool {
+	return w.find(func(m *machine) bool { return m.isRunning() && slices.ContainsFunc(m.system.systemd.units, meets) }) != nil
+}

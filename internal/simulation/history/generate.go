@@ -197,8 +197,7 @@ func Generate(seed uint64) History {
 }
 
 func (d dice) settings() Settings {
-	const two, three = "n1,n2|", "n1,n2,n3|"
-	s := Settings{"nodes": d.pick("n1|" + strings.Repeat(two, 7) + strings.Repeat(three, 8) + "n1,n2,n3,n4|n1,n2,n3,n4,n5")}
+	s := Settings{"nodes": d.pick("n1|" + strings.Repeat("n1,n2|", 7) + strings.Repeat("n1,n2,n3|", 8) + "n1,n2,n3,n4|n1,n2,n3,n4,n5")}
 	for _, c := range choices() {
 		if d.chance(c.percent) {
 			s[c.key] = d.pick(c.values)

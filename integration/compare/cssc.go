@@ -111,8 +111,8 @@ func (c cssc) start(s *site) {
 	}
 }
 
-// follow reads "cssc explain" too, if the status refers to it.
-const follow = `text=$(cssc status); case $text in *"cssc explain"*) text="$text $(cssc explain)" ;; esac
+// follow reads "cssc explain" too, if the status refers to it. It skips the line "cluster", whose reason a terminal does not show.
+const follow = `text=$(cssc status | grep -v '^cluster '); case $text in *"cssc explain"*) text="$text $(cssc explain)" ;; esac
 advice=$(echo "$text" | grep -oE 'cssc failover( --fenced [a-z0-9,]+| --accept-data-loss)+') || { echo "no advice in $text"; exit 1; }
 $(echo "$advice" | head -n 1) --yes`
 
@@ -121,8 +121,8 @@ func (c cssc) commands() map[string]string {
 		"switchover": "cssc switchover --yes",
 		"lock":       "cssc lock --yes",
 		"unlock":     "cssc unlock",
-		"pause":      "cssc pause --yes",
-		"resume":     "cssc resume",
+		"pause":      "cssc pause",
+		"resume":     "cssc resume --yes",
 		"service":    `cssc service "$1" "$2" --yes`,
 		"manager":    unitCommand("cssc-agent"),
 		"confirm":    `cssc failover --fenced "$1" --yes`,

@@ -123,7 +123,7 @@ func (c cssc) commands() map[string]string {
 		"unlock":     "cssc unlock",
 		"pause":      "cssc pause",
 		"resume":     "cssc resume --yes",
-		"service":    `cssc service "$1" "$2" --yes`,
+		"service":    `cssc service "$1" "$2" $(test "$1" = restart || echo --yes)`,
 		"manager":    unitCommand("cssc-agent"),
 		"confirm":    `cssc failover --fenced "$1" --yes`,
 		"follow":     follow,

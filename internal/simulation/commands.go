@@ -339,7 +339,7 @@ func (s shell) fence(ctx context.Context) error {
 	})
 }
 
-// merge moves the named node, or else those of all clusters but the first.
+// merge moves the named node, or else those of all clusters but the first, and waits for each.
 func (s shell) merge(ctx context.Context) error {
 	nodes := []levels.NodeID{s.named("node")}
 	if status := s.process.agent.Status(); nodes[0] == "" && status != nil && len(status.Clusters) > 1 {
@@ -351,6 +351,8 @@ func (s shell) merge(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		m := s.world.machine(string(node))
+		s.world.await(time.Minute, func() bool { return m == nil || ctx.Err() != nil || s.world.judge.isVoter(m) })
 	}
 
 	return nil

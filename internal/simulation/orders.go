@@ -70,7 +70,7 @@ func (s shell) notePause(wasSteady bool) {
 	if master == nil || s.soleOrder() != s.order {
 		return
 	}
-	p := &pause{order: s.order, master: master, until: s.order.begin + s.step.Duration("for")*9/10}
+	p := &pause{order: s.order, master: master, until: s.order.begin + s.step.Duration("for")*9/10 - w.judge.longestLease}
 	s.operator.lastPause = p
 	w.after(time.Second, func() { p.isKnownToAll = wasSteady && w.judge.lastFault < p.begin })
 }

@@ -52,10 +52,11 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	if now-j.node(m).lostMajorityAt < j.calmTime() || !j.hasMajority(m) {
 		return
 	}
+	isBelow := u.name == resourceUnit && u.system.systemd.isOf("master", u.name)
 	isAbove := func(other *unit) bool {
 		return other.isService() && other.isOfMaster && other.isRunning() && !other.isKilled
 	}
-	if u.name == resourceUnit && m.hasLease() && !u.isHung && !u.isKilled && slices.ContainsFunc(u.system.systemd.units, isAbove) {
+	if isBelow && m.hasLease() && !u.isHung && !u.isKilled && slices.ContainsFunc(u.system.systemd.units, isAbove) {
 		j.fail(InvariantInOrder, "early-stop", m, "stops %s while a service of a higher level runs", u.name)
 	}
 	j.noteHarm(m, by, now, func(service string) bool {
@@ -64,16 +65,19 @@ func (j *judge) noteStop(u *unit, by stopper) {
 }
 
 // noteShutdown precedes the end of a boot by systemd. The agent must have stopped the services of the master.
-func (j *judge) noteShutdown(s *system) {
+func (j *judge) noteShutdown(s *system, mode levels.Mode) {
 	if u := s.masterWork(); u != nil && j.world.now()-j.node(s.machine).troubledAt > j.calmTime() {
 		j.fail(InvariantInOrder, "early-shutdown", s.machine, "lets systemd shut down while %s runs", u.name)
 	}
 	isAway := func(other *machine) bool {
 		return s.settings().Lists(other.name) && other != s.machine && other.agent() == nil
 	}
-	if order := j.world.operator.soleOrder(); order != nil && order.step.Kind == "rolling-reboot" && j.troubledAt < order.begin &&
-		j.world.find(isAway) != nil {
+	switch order := j.world.operator.soleOrder(); {
+	case order == nil || j.troubledAt >= order.begin:
+	case order.step.Kind == "rolling-reboot" && j.world.find(isAway) != nil:
 		j.fail(InvariantInOrder, "two-away", s.machine, "reboots for a rolling reboot while %s is away", j.world.find(isAway).name)
+	case order.step.Kind == "shutdown" && (order.on != s.machine || order.step.Has("noboot") || order.step.Has("poweroff") == mode.Returns()):
+		j.fail(InvariantObeyed, "no-effect:shutdown", s.machine, "performs a %v for %q", mode, order.step.String())
 	}
 }
 
@@ -100,6 +104,12 @@ func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
 		j.fail(InvariantLeftAlone, "needless-fence", by, "powers %s off, although neither has a fault", m.name)
 	}
 	at := j.world.now()
+	j.world.after(2*j.calmTime(), func() {
+		if m.system == nil && by.isMaster() && j.isAllServed() && j.lastStep <= askedAt &&
+			j.always["two_node"] && !j.ever["power_on"] && m.hasWorkingBoard() {
+			j.fail(InvariantObeyed, "left-off", by, "has not switched %s on again after its takeover", m.name)
+		}
+	})
 	if !m.hasWorkingBoard() { // the other node awaits a confirmation, and only then switches the power on
 		at += window
 	}
@@ -140,12 +150,15 @@ func (j *judge) checkEffect(s shell, before *machine) {
 	m, master, kind := s.process.machine, j.world.find((*machine).isMaster), s.step.Kind
 	var missing string
 	switch to := s.order.to; {
-	case kind == "switchover" && (master == nil || to != nil && master != to || to == nil && master == before):
+	case kind == "switchover" && j.troubledAt < s.order.begin && (master == nil || to != nil && master != to || to == nil && master == before):
 		missing = "the role has not moved as asked"
 	case kind == "lock" && s.order.on.system != nil && s.order.on.system.masterWork() != nil:
 		missing = "the node still runs a unit of the master"
 	case kind == "lock" && s.order.on == before && !s.step.Has("force") && len(before.settings().Nodes()) == 1:
 		missing = "no other node can take over"
+	case kind == "service-restart" && j.troubledAt < s.order.begin && s.order.on.system != nil &&
+		s.order.on.system.systemd.unit(unitOf(s.step.Option("unit"))).isOlderThan(s.order.begin):
+		missing = "the unit has not started again"
 	case kind == "keys-rotate" && len(m.etc.keys) > 0 && m.etc.keys[0] == s.order.key:
 		missing = "the node has the same key"
 	case slices.Contains([]string{"apply", "pause", "node-add", "node-remove"}, kind) && s.order.lacksPartner && s.order.hasChanged:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // lastRounds is how often the operator reads the status in the last phase.
@@ -88,6 +89,8 @@ func (j *judge) lack() (m *machine, service, text string) {
 			return m, "", "does not run with the master's configuration"
 		case len(reference.Nodes()) > 1 && reference["no_vote"] != m.name && !j.isVoter(m):
 			return m, "", "has no vote"
+		case slices.ContainsFunc(m.system.systemd.units, (*unit).isLeftOver):
+			return m, "", "runs a unit that the configuration no longer gives it"
 		case reference.IsEligible(m.name):
 			for _, service := range history.Services() {
 				if reference.Role(service) == "all" && !m.system.systemd.unit(unitOf(service)).works() {
@@ -101,7 +104,8 @@ func (j *judge) lack() (m *machine, service, text string) {
 		return m.system != nil && m.system.holds(history.ViceAddress)
 	})
 	lacksService := reference["dns"] == "vice" && !w.hasUnit(func(u *unit) bool { return u.short == "dns" && u.works() })
-	if m := w.find(isStandby); m != nil && master != nil && !w.operator.hasLied && (lacksAddress || lacksService) {
+	lacksVice := w.find(func(m *machine) bool { return isStandby(m) && m.system.run.roles[levels.RoleVice] }) == nil
+	if m := w.find(isStandby); m != nil && master != nil && !w.operator.hasLied && (lacksVice || lacksAddress || lacksService) {
 		return m, "", "does not do the work of the vice"
 	}
 

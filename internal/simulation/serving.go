@@ -2,8 +2,10 @@ package simulation
 
 import (
 	"slices"
+	"time"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // needs returns the units without which a client of the service is not served.
@@ -64,4 +66,15 @@ func (u *unit) isService() bool { return slices.Contains(history.Services(), u.s
 // hasUnit reports whether a running machine has a unit that meets the condition.
 func (w *world) hasUnit(meets func(*unit) bool) bool {
 	return w.find(func(m *machine) bool { return m.isRunning() && slices.ContainsFunc(m.system.systemd.units, meets) }) != nil
+}
+
+// isOlderThan reports whether the unit has been active since before that time. It is false for nil.
+func (u *unit) isOlderThan(at time.Duration) bool { return u.isActive() && u.startedAt < at }
+
+// isLeftOver reports whether a service or an address is active although no role of its node has it.
+func (u *unit) isLeftOver() bool {
+	d, roles := &u.system.systemd, u.system.run.roles
+
+	return u.isActive() && (u.isService() || len(u.addresses) > 0) && !d.isOf("init", u.name) &&
+		(!d.isOf("master", u.name) || !roles[levels.RoleMaster]) && (!d.isOf("vice", u.name) || !roles[levels.RoleVice])
 }

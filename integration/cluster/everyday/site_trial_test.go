@@ -21,6 +21,8 @@ const (
 	siteURL = "http://" + harness.ClientAddress + ":80/"
 	// addSiteAddress is the command that adds that address.
 	addSiteAddress = "cssc address add " + harness.ClientAddress + "/24"
+	// siteMoveLimit bounds a recovery that waits for nothing, on a busy machine.
+	siteMoveLimit = 10 * time.Second
 )
 
 // site is two nodes and a witness with Debian 12, a client network and the default settings.

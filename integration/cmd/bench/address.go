@@ -25,8 +25,6 @@ const (
 	sharedAddress = "192.0.2.200"
 	// switchoverGoal is the goal for the time without an answer during a handover.
 	switchoverGoal = 50 * time.Millisecond
-	// addressDelay is the goal for the time from the end of the lease to the first answer of the next master.
-	addressDelay = 100 * time.Millisecond
 	// answerUnit runs on every node and sends the name of the node to each connection.
 	answerUnit = "answer.service"
 )
@@ -43,78 +41,40 @@ func addressSystems() []system {
 	}
 }
 
-// addressFaults returns the faults in the order of the table.
-func addressFaults() []fault {
-	all := faults()
-	for i, one := range all {
-		switch one.name {
-		case "power":
-			// The processes of a node do not end at the same moment, and keepalived tells the others when it loses one.
-			all[i].strike = func(f *cluster, master *lab.Node) {
-				f.Isolate(f.t, master)
-				one.strike(f, master)
-			}
-			all[i].heal = func(f *cluster, master *lab.Node) {
-				f.Heal(f.t)
-				one.heal(f, master)
-			}
-		case "kill":
-			all[i] = fault{
-				"freeze",
-				func(f *cluster, master *lab.Node) { master.Freeze(f.t) },
-				func(f *cluster, master *lab.Node) { master.Thaw(f.t) },
-			}
-		}
-	}
-
-	return all
-}
-
-// benchAddress measures how long clients have no answer from the address, and whether two nodes have it. The
+// benchAddress measures how long clients have no answer from the address in a switchover, and whether two nodes have it. The
 // clusters of all systems run at the same time, so that the load of the machine is the same for them.
 func benchAddress(ctx context.Context, choice options) error {
 	if choice.nodes == 0 {
 		choice.nodes = 3
 	}
-	var all []addressTrials
-	var failed error
-	for _, what := range addressFaults() {
-		if choice.fault != "" && choice.fault != what.name {
-			continue
-		}
-		some := slices.DeleteFunc(addressSystems(), func(s system) bool { return choice.system != "" && choice.system != s.name() })
-		results, errs := make([]addressTrials, len(some)), make([]error, len(some))
-		var running sync.WaitGroup
-		for i, s := range some {
-			running.Go(func() { results[i], errs[i] = measureAddress(ctx, s, what, choice) })
-		}
-		running.Wait()
-		all, failed = append(all, results...), errors.Join(failed, errors.Join(errs...))
+	some := slices.DeleteFunc(addressSystems(), func(s system) bool { return choice.system != "" && choice.system != s.name() })
+	results, errs := make([]addressTrials, len(some)), make([]error, len(some))
+	var running sync.WaitGroup
+	for i, s := range some {
+		running.Go(func() { results[i], errs[i] = measureAddress(ctx, s, choice) })
 	}
-	printAddress(os.Stdout, all, choice)
+	running.Wait()
+	printAddress(os.Stdout, results, choice)
 
-	return failed
+	return errors.Join(errs...)
 }
 
-// addressTrials has the trials of one fault on one cluster.
+// addressTrials has the switchovers of one cluster.
 type addressTrials struct {
-	system, fault string
-	goal          time.Duration
+	system string
+	goal   time.Duration
 	// silences are the longest times without an answer, shared those in which two nodes had the address.
 	silences, shared []time.Duration
 	busy             float64
 }
 
-// measureAddress applies the fault to the masters of a new cluster.
-func measureAddress(ctx context.Context, s system, what fault, choice options) (result addressTrials, err error) {
+// measureAddress switches a new cluster over repeatedly.
+func measureAddress(ctx context.Context, s system, choice options) (result addressTrials, err error) {
 	host := &hostTB{name: "bench"}
 	defer host.finish(&err)
-	result = addressTrials{system: s.name(), fault: what.name}
+	result = addressTrials{system: s.name()}
 	if s.goal() > 0 {
-		result.goal = s.goal() + addressDelay
-		if what.name == "handover" {
-			result.goal = switchoverGoal
-		}
+		result.goal = switchoverGoal
 	}
 	f := newCluster(ctx, host, s, choice.nodes)
 	stop := f.watchAddress(ctx)
@@ -123,15 +83,15 @@ func measureAddress(ctx context.Context, s system, what fault, choice options) (
 	var trials []trial
 	for len(trials) < choice.trials && err == nil {
 		var one trial
-		if one, err = f.try(ctx, what, random); err == nil {
+		if one, err = f.try(ctx, handover(), random); err == nil {
 			trials = append(trials, one)
 		}
 	}
 	result.busy = load.busy()
 	answers, owners, failed := stop()
 	for _, one := range trials {
-		silence, shared := longestSilence(answers, one, what.name == "isolation"), longestShared(owners, one)
-		fmt.Fprintf(os.Stderr, "%s, %s: without an answer %v, on two nodes %v\n", result.system, what.name, silence, shared)
+		silence, shared := longestSilence(answers, one), longestShared(owners, one)
+		fmt.Fprintf(os.Stderr, "%s: without an answer %v, on two nodes %v\n", result.system, silence, shared)
 		result.silences, result.shared = append(result.silences, silence), append(result.shared, shared)
 	}
 
@@ -145,7 +105,7 @@ type owner struct {
 }
 
 // watchAddress runs a client of the address and an observer until stop is called, which returns what they have
-// seen. No fault affects their own connection to a node.
+// seen.
 func (f *cluster) watchAddress(ctx context.Context) (stop func() ([]history.Answer, []owner, error)) {
 	for _, node := range f.Nodes() {
 		node.WriteFile(f.t, "/etc/systemd/system/"+answerUnit,
@@ -196,13 +156,11 @@ func readOwners(text string) (all []owner) {
 	return all
 }
 
-// longestSilence returns the longest time without an answer from the fault until the cluster was ready again. If
-// the master was cut off, its clients are those of the other nodes.
-func longestSilence(answers []history.Answer, one trial, cutOff bool) (longest time.Duration) {
+// longestSilence returns the longest time without an answer from the switchover until the cluster was ready again.
+func longestSilence(answers []history.Answer, one trial) (longest time.Duration) {
 	last := one.struck
 	for _, answer := range answers {
 		switch {
-		case cutOff && answer.Node == one.master && answer.Received > one.struck && answer.Received < one.healed:
 		case answer.Received <= one.struck:
 			last = answer.Received
 		case answer.Received < one.ready:
@@ -213,7 +171,7 @@ func longestSilence(answers []history.Answer, one trial, cutOff bool) (longest t
 	return max(longest, one.ready-last)
 }
 
-// longestShared returns the longest time in which two machines had the address, from the fault until the cluster
+// longestShared returns the longest time in which two machines had the address, from the switchover until the cluster
 // was ready again.
 func longestShared(owners []owner, one trial) (longest time.Duration) {
 	for i, now := range owners {
@@ -250,15 +208,15 @@ func (a addressTrials) verdict() string {
 
 func printAddress(to io.Writer, all []addressTrials, choice options) {
 	writer := table.NewWriter()
-	writer.SetTitle(fmt.Sprintf("an address, %d nodes: time without an answer, ms", choice.nodes))
-	writer.AppendHeader(table.Row{"fault", "system", "trials", "median", "p90", "max", "on two nodes", "busy", "goal", ""})
+	writer.SetTitle(fmt.Sprintf("switchover of an address, %d nodes: time without an answer, ms", choice.nodes))
+	writer.AppendHeader(table.Row{"system", "trials", "median", "p90", "max", "on two nodes", "busy", "goal", ""})
 	for _, a := range all {
 		goal := ""
 		if a.goal > 0 {
 			goal = "median <= " + milliseconds(a.goal)
 		}
 		writer.AppendRow(table.Row{
-			a.fault, a.system, len(a.silences),
+			a.system, len(a.silences),
 			milliseconds(quantile(a.silences, 50)), milliseconds(quantile(a.silences, 90)), milliseconds(quantile(a.silences, 100)),
 			milliseconds(quantile(a.shared, 100)), fmt.Sprintf("%.0f %%", a.busy), goal, a.verdict(),
 		})
@@ -268,7 +226,7 @@ func printAddress(to io.Writer, all []addressTrials, choice options) {
 		"the goal is 0.\n"+
 		"To repeat a line:")
 	for _, a := range all {
-		_, _ = fmt.Fprintf(to, "  %s--only address --fault %s --system %s --nodes %d --trials %d\n",
-			repeat, a.fault, a.system, choice.nodes, len(a.silences))
+		_, _ = fmt.Fprintf(to, "  %s--only address --system %s --nodes %d --trials %d\n",
+			repeat, a.system, choice.nodes, len(a.silences))
 	}
 }

@@ -111,13 +111,12 @@ func measureAddresses(ctx context.Context, s system, count int, choice options) 
 	for _, node := range f.Nodes() {
 		node.Run(host, "systemd-run", "--quiet", "--property=StandardOutput=append:"+changesFile, "ip", "-4", "-o", "-ts", "monitor", "address")
 	}
-	handover := faults()[slices.IndexFunc(faults(), func(one fault) bool { return one.name == "handover" })]
 	random := rand.New(rand.NewPCG(1, 3))
 	for range choice.trials {
 		for _, node := range f.Nodes() {
 			node.Run(host, "truncate", "--size=0", changesFile)
 		}
-		if _, err := f.try(ctx, handover, random); err != nil {
+		if _, err := f.try(ctx, handover(), random); err != nil {
 			return cost, err
 		}
 		next := f.waitReady(ctx)

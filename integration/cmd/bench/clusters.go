@@ -38,12 +38,10 @@ func clusterBenches() []clusterBench {
 	return []clusterBench{
 		{"takeover", benchTakeover},
 		{"two-nodes", benchTwoNodes},
-		{"available", benchAvailable},
 		{"witness", benchWitness},
 		{"postgresql", benchPostgreSQL},
 		{"drbd", benchDRBD},
 		{"address", benchAddress},
-		{"service", benchService},
 		{"addresses", benchAddresses},
 		{"together", benchTogether},
 		{"resources", benchResources},

@@ -77,10 +77,9 @@ func parseOptions() options {
 	flag.StringVar(&choice.only, "only", "", "only this measurement: idle, empty, callback, callbacks, units, shutdown, generator, start; "+
 		"of clusters: "+strings.Join(clusterNames(), ", "))
 	flag.StringVar(&choice.system, "system", "", "clusters: only this one: "+strings.Join(systemNames(), ", ")+
-		"; "+releasedName+" also runs cssc-default; service: prefixes, such as cssc,keepalived-tuned")
+		"; "+releasedName+" also runs cssc-default")
 	flag.StringVar(&choice.fault, "fault", "",
-		"takeover, address: only this fault: power, kill (takeover), isolation, freeze (address), handover; two-nodes: power, isolation; "+
-			"service: hang, kill, cable; available: power, cable, port, switch, blackout; witness: none")
+		"only this fault; takeover: power, kill, isolation, handover; two-nodes: power, isolation; witness: none")
 	flag.IntVar(&choice.nodes, "nodes", 0, "clusters: only of this size; default 3 and 5")
 	flag.IntVar(&choice.trials, "trials", 20, "clusters: how often each fault is tried")
 	flag.DurationVar(&choice.saturated, "saturated", 10*time.Minute, "clusters: how long all processors are kept busy")

@@ -43,11 +43,16 @@ func faults() []fault {
 			func(f *cluster, master *lab.Node) { f.Isolate(f.t, master) },
 			func(f *cluster, _ *lab.Node) { f.Heal(f.t) },
 		},
-		{
-			"handover",
-			func(f *cluster, master *lab.Node) { f.system.handOver(f.t, master) },
-			func(f *cluster, master *lab.Node) { f.system.restore(f.t, master) },
-		},
+		handover(),
+	}
+}
+
+// handover is the planned move of the master's role.
+func handover() fault {
+	return fault{
+		"handover",
+		func(f *cluster, master *lab.Node) { f.system.handOver(f.t, master) },
+		func(f *cluster, master *lab.Node) { f.system.restore(f.t, master) },
 	}
 }
 
@@ -63,9 +68,8 @@ type trial struct {
 	clashes int
 	// vacant is how long no node was master by the agents' messages, or 0 if unknown.
 	vacant time.Duration
-	// master is the node with the fault, which began at struck and ended at healed. The cluster was ready at ready.
-	master                string
-	struck, healed, ready time.Duration
+	// The fault began at struck, and the cluster was ready again at ready.
+	struck, ready time.Duration
 }
 
 // try applies a fault, waits for the next master, ends the fault, and waits until the cluster is ready.
@@ -82,11 +86,10 @@ func (f *cluster) try(ctx context.Context, what fault, random *rand.Rand) (trial
 		return trial{}, ctx.Err()
 	}
 	pause(ctx, faultOverrun)
-	healed := now()
 	what.heal(f, master)
 	f.waitReady(ctx)
 	result := measureTrial(f.records[max(0, from-1):], master.Name)
-	result.master, result.struck, result.healed, result.ready = master.Name, struck, healed, now()
+	result.struck, result.ready = struck, now()
 	if missed == nil {
 		result.taken = start.At - struck
 	}

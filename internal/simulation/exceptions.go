@@ -42,7 +42,7 @@ func exceptions() []exception {
 		{"missed-probe", onTwoMasters, (*judge).couldMissMaster},
 		{"hidden-old-tool", onOldTool, func(j *judge, m *machine, _ string) bool { return m.system.oldTool.startedAt <= j.unseenAt }},
 		{"witness-snapshot", onRollback, func(_ *judge, m *machine, id string) bool { return m.hidesRollback(id) }},
-		{"unknown-set", onStatement, func(_ *judge, m *machine, _ string) bool { return m.knowsNoSet() }},
+		{"unknown-set", onStatement, func(_ *judge, m *machine, _ string) bool { return m.settings().Has(database) && m.knowsNoSet() }},
 	}
 }
 

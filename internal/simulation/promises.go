@@ -16,6 +16,9 @@ func (j *judge) isUndisturbed(m *machine) bool {
 	return j.world.now()-j.node(m).troubledAt > j.calmTime() && !o.isDismissed(m) && !o.hasUnfinishedOrder() && !j.ever["failback"]
 }
 
+// wasFlawless reports whether no node has had a fault since the order began. The judge looks once a second.
+func (j *judge) wasFlawless(one *order) bool { return j.troubledAt < one.begin-2*time.Second }
+
 // noteStart follows the start of each unit.
 func (j *judge) noteStart(u *unit) {
 	m, d := u.system.machine, &u.system.systemd
@@ -73,7 +76,7 @@ func (j *judge) noteShutdown(s *system, mode levels.Mode) {
 		return s.settings().Lists(other.name) && other != s.machine && other.agent() == nil
 	}
 	switch order := j.world.operator.soleOrder(); {
-	case order == nil || j.troubledAt >= order.begin:
+	case order == nil || !j.wasFlawless(order):
 	case order.step.Kind == "rolling-reboot" && j.world.find(isAway) != nil:
 		j.fail(InvariantInOrder, "two-away", s.machine, "reboots for a rolling reboot while %s is away", j.world.find(isAway).name)
 	case order.step.Kind == "shutdown" && (order.on != s.machine || order.step.Has("noboot") || order.step.Has("poweroff") == mode.Returns()):
@@ -150,13 +153,13 @@ func (j *judge) checkEffect(s shell, before *machine) {
 	m, master, kind := s.process.machine, j.world.find((*machine).isMaster), s.step.Kind
 	var missing string
 	switch to := s.order.to; {
-	case kind == "switchover" && j.troubledAt < s.order.begin && (master == nil || to != nil && master != to || to == nil && master == before):
+	case kind == "switchover" && j.wasFlawless(s.order) && (master == nil || to != nil && master != to || to == nil && master == before):
 		missing = "the role has not moved as asked"
 	case kind == "lock" && s.order.on.system != nil && s.order.on.system.masterWork() != nil:
 		missing = "the node still runs a unit of the master"
 	case kind == "lock" && s.order.on == before && !s.step.Has("force") && len(before.settings().Nodes()) == 1:
 		missing = "no other node can take over"
-	case kind == "service-restart" && j.troubledAt < s.order.begin && s.order.on.system != nil &&
+	case kind == "service-restart" && j.wasFlawless(s.order) && s.order.on.system != nil &&
 		s.order.on.system.systemd.unit(unitOf(s.step.Option("unit"))).isOlderThan(s.order.begin):
 		missing = "the unit has not started again"
 	case kind == "keys-rotate" && len(m.etc.keys) > 0 && m.etc.keys[0] == s.order.key:

@@ -30,15 +30,15 @@ const keepalivedScript = `vrrp_script %s {
   timeout 1
   fall 2
   rise 2
+  weight %d
 }
 `
 
 const keepalivedInstance = `vrrp_instance lab {
   state BACKUP
-  nopreempt
   interface %s
   virtual_router_id 51
-  priority %d
+  %s
   advert_int 1
   virtual_ipaddress {
 %s  }
@@ -54,7 +54,7 @@ func (keepalived) tree() (string, error) { return "", nil }
 
 func (k keepalived) configure(s *site) {
 	for i, node := range s.servers {
-		node.WriteFile(s.t, "/etc/keepalived/keepalived.conf", k.config(s, 250-20*i))
+		node.WriteFile(s.t, "/etc/keepalived/keepalived.conf", k.config(s, i))
 		node.WriteFile(s.t, "/etc/default/keepalived", "DAEMON_ARGS=--vrrp\n") // load balancing needs kernel modules
 		for _, unit := range append(s.units(), "keepalived.service") {
 			if strings.HasSuffix(unit, ".service") && unit != "haproxy.service" { // that has Restart=always
@@ -66,21 +66,24 @@ func (k keepalived) configure(s *site) {
 }
 
 // config lets VRRP run on the clients' network, where its silence tells of a dead port.
-func (keepalived) config(s *site, priority int) string {
+func (keepalived) config(s *site, rank int) string {
 	var scripts, tracked, addresses strings.Builder
-	track := func(name, command string) {
-		fmt.Fprintf(&scripts, keepalivedScript, name, command)
+	priority := fmt.Sprintf("priority %d\n  nopreempt", 250-20*rank)
+	track := func(name, command string, weight int) {
+		fmt.Fprintf(&scripts, keepalivedScript, name, command, weight)
 		fmt.Fprintf(&tracked, "    %s\n", name)
 	}
 	for _, v := range s.row.services {
 		if command := v.checkCommand(); command != "" {
-			track(v.id(), command)
+			track(v.id(), command, 0)
 		} else if v.hasClient {
-			track(v.id(), "/usr/bin/systemctl -q is-active "+v.fullName())
+			track(v.id(), "/usr/bin/systemctl -q is-active "+v.fullName(), 0)
 		}
 	}
 	if s.row.hasGateway {
-		track("gateway", "/usr/bin/ping -c 1 -W 1 "+s.networks[0].gateway())
+		// A gateway that fails for all must not end the service. A weight needs preemption, and equal priorities prevent a failback.
+		track("gateway", "/usr/bin/ping -c 1 -W 1 "+s.networks[0].gateway(), -20)
+		priority = "priority 250"
 	}
 	for _, n := range s.networks {
 		fmt.Fprintf(&addresses, "    %s/24 dev %s\n", n.address(), n.iface)

@@ -174,6 +174,9 @@ func (p *player) resolve(words []string) (nodes []*lab.Node) {
 	return nodes
 }
 
+// Exit statuses of a wrong command line.
+const invalidForCssc, invalidForPacemaker, notFound = 2, 64, 127
+
 // command types a step on a node.
 func (p *player) command(ctx context.Context, st step, node *lab.Node) {
 	script, args := p.manager.commands()[st.verb], strings.Fields(st.rest)
@@ -194,8 +197,9 @@ func (p *player) command(ctx context.Context, st step, node *lab.Node) {
 	}
 	output, code, err := p.exec(ctx, node, time.Hour, script, args...)
 	p.logf("%s has ended on %s with status %d: %s", st, node.Name, code, cmp.Or(strings.TrimSpace(output), "no output"))
-	// A signal comes from the end of the scenario or of the node.
-	if st.verb == "run" && (errors.Is(err, errOff) || code > 0 && code < 128) {
+	// A signal comes from the end of the scenario or of the node. A manager may refuse a command, but must understand it.
+	hasFailed := errors.Is(err, errOff) || code > 0 && code < 128
+	if st.verb == "run" && hasFailed || st.verb != "try" && slices.Contains([]int{invalidForCssc, invalidForPacemaker, notFound}, code) {
 		p.fail(fmt.Errorf("step %q has failed on %s with status %d: %s", st, node.Name, code, cmp.Or(output, fmt.Sprint(err))))
 	}
 }

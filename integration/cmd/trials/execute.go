@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -55,7 +56,12 @@ func execute(ctx context.Context, t trial, limit time.Duration) (result, error) 
 	case process.Process == nil:
 		return "", err
 	case ctx.Err() != nil:
-		return cutOff, endGroup(context.WithoutCancel(ctx), process.Process.Pid)
+		err = endGroup(context.WithoutCancel(ctx), process.Process.Pid)
+		if text, _ := os.ReadFile(t.log()); !bytes.Contains(text, []byte("--- FAIL")) {
+			return cutOff, err
+		}
+
+		return failed, err
 	}
 
 	return failed, nil

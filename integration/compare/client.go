@@ -98,11 +98,11 @@ func (c *client) sample(sent time.Time) {
 	})
 }
 
-// keepSession keeps one connection in use until the context ends, and counts how often it breaks.
+// keepSession keeps one connection in use until the context ends, and counts how often it breaks. It finishes its last request.
 func (c *client) keepSession(ctx context.Context) {
 	for pause(ctx, interval) {
 		wasInUse := false
-		err := c.connect(ctx, c.service, patience, func(socket net.Conn, server connection) error {
+		err := c.connect(context.WithoutCancel(ctx), c.service, patience, func(socket net.Conn, server connection) error {
 			for pause(ctx, interval) {
 				if err := errors.Join(socket.SetDeadline(time.Now().Add(sessionPatience)), c.ask(server)); err != nil {
 					return err
@@ -112,7 +112,7 @@ func (c *client) keepSession(ctx context.Context) {
 
 			return nil
 		})
-		c.countBreak(ctx, wasInUse, err)
+		c.countBreak(wasInUse, err)
 	}
 }
 
@@ -129,7 +129,7 @@ func (c *client) download(ctx context.Context) {
 
 			return nil
 		})
-		c.countBreak(ctx, hasBegun, err)
+		c.countBreak(hasBegun && ctx.Err() == nil, err)
 	}
 }
 
@@ -139,8 +139,8 @@ func isBroken(err error) bool {
 	return err != nil && !isAnswer && !errors.Is(err, errClosed)
 }
 
-func (c *client) countBreak(ctx context.Context, wasInUse bool, err error) {
-	if wasInUse && isBroken(err) && ctx.Err() == nil {
+func (c *client) countBreak(wasInUse bool, err error) {
+	if wasInUse && isBroken(err) {
 		c.t.Logf("client of %s: a connection is broken: %v", c.address, err)
 		c.update(func() { c.broken++ })
 	}
@@ -159,6 +159,20 @@ func (c *client) lost(ctx context.Context) (int, error) {
 	})
 
 	return len(missing), err
+}
+
+// isUnserved reports whether the client gets no answer now, and has lately got none for longer than a status may take to notice.
+func (c *client) isUnserved() bool {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	var outage time.Duration
+	for _, sent := range c.failed {
+		if time.Since(sent) < 2*statusGrace {
+			outage += interval
+		}
+	}
+
+	return outage > statusGrace && time.Since(c.lastAnswer) > 2*patience
 }
 
 // logOutages joins the failed requests to periods.

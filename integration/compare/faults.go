@@ -22,7 +22,7 @@ func managerTraffic() []string {
 	return []string{fmt.Sprintf(ports, "dport"), fmt.Sprintf(ports, "sport"), "ip protocol 112"}
 }
 
-// faults applies the steps that happen to machines and networks. Only hidesFromClients is safe for concurrent use.
+// faults applies the steps that happen to machines and networks. Only isSilent and isFrozen are safe for concurrent use.
 type faults struct {
 	*site
 
@@ -32,29 +32,28 @@ type faults struct {
 	loaded   string
 	repairs  []func()
 
-	mutex        sync.Mutex
-	frozen, dead map[*lab.Node]bool
+	// frozen has the frozen nodes, and muted the names of the ports that pass on nothing from their nodes.
+	frozen, muted sync.Map
 }
 
 func newFaults(s *site) *faults {
-	f := &faults{site: s, frozen: map[*lab.Node]bool{}, dead: map[*lab.Node]bool{}}
+	f := &faults{site: s}
 	s.t.Cleanup(f.repair)
 
 	return f
 }
 
-// hidesFromClients reports whether no client can hear the node.
-func (f *faults) hidesFromClients(node *lab.Node) bool {
-	f.mutex.Lock()
-	defer f.mutex.Unlock()
+func (f *faults) isFrozen(node *lab.Node) bool {
+	_, is := f.frozen.Load(node)
 
-	return f.frozen[node] || f.dead[node] || !node.HasCarrier(f.networks[0].iface)
+	return is
 }
 
-func (f *faults) mark(set map[*lab.Node]bool, node *lab.Node, value bool) {
-	f.mutex.Lock()
-	defer f.mutex.Unlock()
-	set[node] = value
+// isSilent reports whether no client in the network can hear the node.
+func (f *faults) isSilent(node *lab.Node, n network) bool {
+	_, isMuted := f.muted.Load(node.Port(n.iface))
+
+	return isMuted || f.isFrozen(node) || !node.HasCarrier(n.iface)
 }
 
 // apply reports whether the step is a fault or a repair.
@@ -63,7 +62,7 @@ func (f *faults) apply(st step, nodes []*lab.Node) bool {
 	case "power-cut":
 		for _, node := range nodes {
 			node.Machine().Kill()
-			f.mark(f.frozen, node, false)
+			f.frozen.Delete(node)
 		}
 	case "boot":
 		f.boot(slices.DeleteFunc(nodes, (*lab.Node).Running)...)
@@ -71,9 +70,11 @@ func (f *faults) apply(st step, nodes []*lab.Node) bool {
 		f.split(nodes)
 	case "drop-pings":
 		f.pingLoss = fmt.Sprintf("ip daddr %s icmp type echo-request %s drop", f.networks[0].gateway(), share(st.rest))
+	case "hang":
+		f.hang(nodes, service{unit: st.rest}.fullName())
 	case "heal":
 		f.repair()
-	case "freeze", "thaw", "stall", "pull", "plug", "drop", "close-port", "hang", "disk":
+	case "freeze", "thaw", "stall", "pull", "plug", "drop", "close-port", "disk":
 		for _, node := range nodes {
 			f.applyTo(node, st)
 		}
@@ -93,9 +94,9 @@ func (f *faults) applyTo(node *lab.Node, st step) {
 	switch st.verb {
 	case "freeze":
 		node.Freeze(f.t)
-		f.mark(f.frozen, node, true)
+		f.frozen.Store(node, true)
 	case "thaw":
-		f.mark(f.frozen, node, false)
+		f.frozen.Delete(node)
 		f.loadRules()
 		node.Thaw(f.t)
 	case "stall":
@@ -110,12 +111,6 @@ func (f *faults) applyTo(node *lab.Node, st step) {
 			for _, port := range f.ports(node) {
 				f.drops = append(f.drops, "iifname "+port+" "+traffic, "oifname "+port+" "+traffic)
 			}
-		}
-	case "hang":
-		if resume, err := node.TryHang(service{unit: st.rest}.fullName()); err == nil {
-			f.repairs = append(f.repairs, resume)
-		} else {
-			f.t.Logf("nothing to hang: %v", err) // a standby runs the unit under keepalived only
 		}
 	case "disk":
 		map[string]func(lab.TB){
@@ -150,9 +145,23 @@ func (f *faults) drop(node *lab.Node, iface string, args []string) {
 	if !slices.Contains(args, "out") {
 		f.drops = append(f.drops, "oifname "+node.Port(iface)+" "+share(percent))
 	}
-	if iface == f.networks[0].iface && percent == "100%" {
-		f.mark(f.dead, node, true)
-		f.repairs = append(f.repairs, func() { f.mark(f.dead, node, false) })
+	if percent == "100%" && !slices.Contains(args, "in") {
+		f.muted.Store(node.Port(iface), true)
+	}
+}
+
+// hang skips a standby that does not run a service of the cluster, as it would under keepalived.
+func (f *faults) hang(nodes []*lab.Node, unit string) {
+	for _, node := range nodes {
+		resume, err := node.TryHang(unit)
+		switch {
+		case err == nil:
+			f.repairs = append(f.repairs, resume)
+		case !slices.Contains(f.units(), unit) || hasAddress(node, f.networks[0].address()):
+			f.t.Fatalf("step hang: %v", err)
+		default:
+			f.t.Logf("nothing to hang: %v", err)
+		}
 	}
 }
 
@@ -201,6 +210,7 @@ func (f *faults) repair() {
 		repair()
 	}
 	f.drops, f.pingLoss, f.repairs = nil, "", nil
+	f.muted.Clear()
 }
 
 // loadRules replaces the switch's rules in one transaction. The clients and the gateway are on the bridge itself, so their frames
@@ -209,7 +219,7 @@ func (f *faults) loadRules() {
 	drops := slices.Clone(f.drops)
 	for _, node := range f.lab.Nodes() {
 		for _, port := range f.ports(node) {
-			if f.frozen[node] {
+			if f.isFrozen(node) {
 				drops = append(drops, "iifname "+port, "oifname "+port)
 			}
 		}

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Known has the kinds of losses that are known for a row, by the row's name.
-type Known map[string][]string
+// Known has the ceilings of the known losses, by row and measure.
+type Known map[string]map[string]float64
 
 // ParseKnown reads known-failures.txt. Each of its rows must exist.
 func ParseKnown(text string, rows []Row) (Known, error) {
@@ -20,14 +20,13 @@ func ParseKnown(text string, rows []Row) (Known, error) {
 		var err error
 		switch {
 		case len(words) < 3:
-			err = fmt.Errorf("%q lacks the kinds or the cause", line)
+			err = fmt.Errorf("%q lacks the ceilings or the cause", line)
 		case known[words[0]] != nil:
 			err = fmt.Errorf("%s is listed twice", words[0])
 		case !slices.ContainsFunc(rows, func(r Row) bool { return r.String() == words[0] }):
 			err = fmt.Errorf("there is no row %s", words[0])
 		default:
-			known[words[0]] = strings.Split(words[1], ",")
-			err = oneOf(known[words[0]], lossOfService, lossOfStatus, lossOfData, lossOfHolders)
+			known[words[0]], err = parseFigures(strings.Split(words[1], ","), "status")
 		}
 		if err != nil {
 			return nil, fmt.Errorf("known-failures.txt, line %d: %w", i+1, err)
@@ -39,10 +38,10 @@ func ParseKnown(text string, rows []Row) (Known, error) {
 
 // New returns the losses that are no known failure.
 func (k Known) New(row Row, losses []Loss) []Loss {
-	return slices.DeleteFunc(slices.Clone(losses), func(l Loss) bool { return slices.Contains(k[row.String()], l.Kind) })
+	return slices.DeleteFunc(slices.Clone(losses), func(l Loss) bool { return l.Value <= k[row.String()][l.Measure] })
 }
 
 // MayBeNoise reports whether the load of the machine could explain all the losses. It never explains lost data or two holders.
 func MayBeNoise(losses []Loss) bool {
-	return len(losses) > 0 && !slices.ContainsFunc(losses, func(l Loss) bool { return l.Kind == lossOfData || l.Kind == lossOfHolders })
+	return !slices.ContainsFunc(losses, func(l Loss) bool { return l.Measure == "lost" || l.Measure == "two" })
 }

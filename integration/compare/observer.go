@@ -2,6 +2,7 @@ package compare
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -74,20 +75,27 @@ func (o *observer) logf(format string, args ...any) {
 	o.t.Logf("%.1fs: "+format, append([]any{time.Since(o.begin).Seconds()}, args...)...)
 }
 
-// holders returns the servers that have the address, and that clients can hear.
-func (o *observer) holders() []*lab.Node {
-	return slices.DeleteFunc(slices.Clone(o.servers), func(node *lab.Node) bool {
-		return !hasAddress(node, o.networks[0].address()) || o.hidesFromClients(node)
-	})
+// holders returns the servers that have the network's address, and that its clients can hear.
+func (o *observer) holders(n network) []*lab.Node {
+	return slices.DeleteFunc(slices.Clone(o.servers), func(node *lab.Node) bool { return !hasAddress(node, n.address()) || o.isSilent(node, n) })
+}
+
+// isHeldTwice reports whether two servers have an address, or run a service that must run once.
+func (o *observer) isHeldTwice() bool {
+	return slices.ContainsFunc(o.networks, func(n network) bool { return len(o.holders(n)) > 1 }) ||
+		slices.ContainsFunc(o.row.services, func(v service) bool {
+			return v.isOnce && len(slices.DeleteFunc(slices.Clone(o.servers), func(node *lab.Node) bool { return o.isFrozen(node) || !runs(node, v) })) > 1
+		})
 }
 
 func (o *observer) watchAddress(ctx context.Context) {
 	sole, last := o.servers[0], o.servers[:1]
 	o.eachInterval(ctx, func(time.Time) {
-		now := o.holders()
-		if len(now) > 1 {
+		now := o.holders(o.networks[0])
+		if o.isHeldTwice() {
 			o.twoHolders += interval
-		} else if len(now) == 1 && now[0] != sole {
+		}
+		if len(now) == 1 && now[0] != sole {
 			sole = now[0]
 			o.moves++
 		}
@@ -107,14 +115,7 @@ func names(nodes []*lab.Node) string {
 	return strings.Join(all, " ")
 }
 
-// isUnserved reports whether a client has had no answer for longer than the status may take to notice.
-func (o *observer) isUnserved() (is bool) {
-	for _, c := range o.clients {
-		c.update(func() { is = is || time.Since(c.lastAnswer) > statusGrace })
-	}
-
-	return is
-}
+func (o *observer) isUnserved() bool { return slices.ContainsFunc(o.clients, (*client).isUnserved) }
 
 // watchStatus asks the servers in turn, since a monitor may ask any of them.
 func (o *observer) watchStatus(ctx context.Context) {
@@ -142,9 +143,8 @@ func (o *observer) disagree(format string, args ...any) {
 	o.disagreements++
 }
 
-// result returns the figures, after the context of start has ended.
+// result returns the figures, when all goroutines have ended. It may switch the machines off.
 func (o *observer) result(ctx context.Context) Result {
-	o.running.Wait()
 	r := Result{TwoHolders: o.twoHolders.Seconds(), Moves: o.moves, Status: noStatus}
 	if o.manager.commands()["status"] != "" {
 		r.Status = map[bool]string{true: statusAgreed, false: statusWrong}[o.disagreements == 0]
@@ -153,16 +153,27 @@ func (o *observer) result(ctx context.Context) Result {
 		c.logOutages(o.begin)
 		r.Outage += (time.Duration(len(c.failed)) * interval).Seconds()
 		r.Broken += c.broken
-		if !c.service.isDatabase() {
-			continue
-		}
-		if lost, err := c.lost(ctx); err == nil {
-			r.Lost += lost
-		} else {
-			o.logf("the data of %s cannot be read: %v", c.service.unit, err)
-			r.IsUnread = true
+		if c.service.isDatabase() {
+			r.Lost += o.lostWrites(ctx, c)
 		}
 	}
 
 	return r
+}
+
+// lostWrites asks the database at its address. If none answers, it starts one on a further machine. Data that this cannot read is lost.
+func (o *observer) lostWrites(ctx context.Context, c *client) int {
+	lost, err := c.lost(ctx)
+	if err != nil {
+		o.logf("%s does not answer, so another machine reads its files: %v", c.address, err)
+		c.address = fmt.Sprintf("%s:%d", o.startReader(c.service).Address, c.service.port)
+		err = lab.Await(ctx, setUpLimit/2, func() (err error) {
+			lost, err = c.lost(ctx)
+
+			return err
+		})
+	}
+	o.logf("%s has lost %d of %d writes (error: %v)", c.service.unit, lost, len(c.acknowledged), err)
+
+	return lost
 }

@@ -30,7 +30,8 @@ func Prepare(ctx context.Context, systems []string) error {
 }
 
 // Play plays a row against the systems, and writes a log for each into a folder below logs. It calls ready when all systems are
-// set up, which takes much more CPU time than the steps. An error is a fault of the scenario or the lab, or a system that does not start.
+// set up, which takes much more CPU time than the steps. An error is a fault of the scenario or the lab, or a system that does not start;
+// the outcome then has the other systems.
 func Play(ctx context.Context, row Row, systems []string, logs string, ready func()) (Outcome, error) {
 	folder := filepath.Join(logs, row.String())
 	if err := errors.Join(os.RemoveAll(folder), os.MkdirAll(folder, 0o755)); err != nil {
@@ -62,11 +63,8 @@ func Play(ctx context.Context, row Row, systems []string, logs string, ready fun
 	settingUp.Wait()
 	ready()
 	playing.Wait()
-	if err := errors.Join(errs...); err != nil {
-		return nil, err
-	}
 
-	return outcome, nil
+	return slices.DeleteFunc(outcome, func(r Result) bool { return r.System == "" }), errors.Join(errs...)
 }
 
 func withLog(ctx context.Context, path string, do func(context.Context, lab.TB)) error {
@@ -84,37 +82,48 @@ type player struct {
 
 	// fail ends the steps, because one of them has not happened as written.
 	fail          context.CancelCauseFunc
+	typing        sync.WaitGroup
 	stopDownloads context.CancelFunc
 	// lastHolder is the holder for a step that finds none.
 	lastHolder *lab.Node
 }
 
-var errEnded = errors.New("the scenario has ended")
+// lastGrace is how long a command may go on after the end, so that its failure is still seen.
+const lastGrace = 2 * time.Second
 
 func (o *observer) play(parent context.Context) Result {
-	ctx, cancel := context.WithCancelCause(parent)
-	defer cancel(nil)
-	p := &player{observer: o, fail: cancel, stopDownloads: func() {}, lastHolder: o.servers[0]}
-	o.start(ctx)
+	steps, fail := context.WithCancelCause(parent)
+	defer fail(nil)
+	watching, endWatching := context.WithCancel(steps)
+	defer endWatching()
+	typing, endTyping := context.WithCancel(steps)
+	defer endTyping()
+	p := &player{observer: o, fail: fail, stopDownloads: func() {}, lastHolder: o.servers[0]}
+	o.start(watching)
 	for _, node := range o.lab.Nodes() {
-		o.running.Go(func() { p.bootAfterReboots(ctx, node) })
+		o.running.Go(func() { p.bootAfterReboots(watching, node) })
 	}
 	next := o.begin
 	for _, st := range o.row.steps {
-		if next = next.Add(st.delay); !pause(ctx, time.Until(next)) {
-			o.t.Fatalf("%v", context.Cause(ctx))
+		if next = next.Add(st.delay); pause(steps, time.Until(next)) {
+			p.do(watching, typing, st)
 		}
-		p.do(ctx, st)
 	}
-	cancel(errEnded)
-	result := o.result(parent)
-	o.logf("%+v", result)
+	endWatching()
+	time.AfterFunc(lastGrace, endTyping)
+	p.typing.Wait()
+	o.running.Wait()
+	if steps.Err() != nil {
+		o.t.Fatalf("%v", context.Cause(steps))
+	}
 	for _, node := range o.servers {
 		if script := o.manager.commands()["report"]; script != "" {
 			output, _, err := o.exec(parent, node, 3*time.Second, script)
 			o.logf("%s at the end: %s", node.Name, cmp.Or(output, fmt.Sprint(err)))
 		}
 	}
+	result := o.result(parent)
+	o.logf("%v", result)
 
 	return result
 }
@@ -131,16 +140,16 @@ func (p *player) bootAfterReboots(ctx context.Context, node *lab.Node) {
 	}
 }
 
-func (p *player) do(ctx context.Context, st step) {
+func (p *player) do(watching, typing context.Context, st step) {
 	nodes := p.resolve(st.nodes)
 	p.logf("step %s [%s]", st, names(nodes))
 	switch {
 	case st.verb == "end" || p.apply(st, nodes):
 	case st.verb == "downloads":
-		p.startDownloads(ctx, st)
+		p.startDownloads(watching, st)
 	default:
 		for _, node := range nodes {
-			p.running.Go(func() { p.command(ctx, st, node) })
+			p.typing.Go(func() { p.command(typing, st, node) })
 		}
 	}
 }
@@ -155,7 +164,7 @@ func (p *player) startDownloads(ctx context.Context, st step) {
 }
 
 func (p *player) resolve(words []string) (nodes []*lab.Node) {
-	if holders := p.holders(); len(holders) > 0 && !slices.Contains(holders, p.lastHolder) {
+	if holders := p.holders(p.networks[0]); len(holders) > 0 && !slices.Contains(holders, p.lastHolder) {
 		p.lastHolder = holders[0]
 	}
 	for _, word := range words {
@@ -181,6 +190,10 @@ const invalidForCssc, invalidForPacemaker, notFound = 2, 64, 127
 func (p *player) command(ctx context.Context, st step, node *lab.Node) {
 	script, args := p.manager.commands()[st.verb], strings.Fields(st.rest)
 	switch {
+	case st.verb != "try" && (!node.Running() || p.isFrozen(node)):
+		p.fail(fmt.Errorf("step %q: %s: %w", st, node.Name, errOff))
+
+		return
 	case st.verb == "run" || st.verb == "try":
 		script, args = st.rest, nil
 	case script == "":
@@ -195,12 +208,12 @@ func (p *player) command(ctx context.Context, st step, node *lab.Node) {
 
 		return
 	}
-	output, code, err := p.exec(ctx, node, time.Hour, script, args...)
+	output, code, _ := p.exec(ctx, node, time.Hour, script, args...)
 	p.logf("%s has ended on %s with status %d: %s", st, node.Name, code, cmp.Or(strings.TrimSpace(output), "no output"))
 	// A signal comes from the end of the scenario or of the node. A manager may refuse a command, but must understand it.
-	hasFailed := errors.Is(err, errOff) || code > 0 && code < 128
+	hasFailed := code > 0 && (code <= 128 || code > 192)
 	if st.verb == "run" && hasFailed || st.verb != "try" && slices.Contains([]int{invalidForCssc, invalidForPacemaker, notFound}, code) {
-		p.fail(fmt.Errorf("step %q has failed on %s with status %d: %s", st, node.Name, code, cmp.Or(output, fmt.Sprint(err))))
+		p.fail(fmt.Errorf("step %q has failed on %s with status %d: %s", st, node.Name, code, output))
 	}
 }
 
@@ -208,10 +221,7 @@ var errOff = errors.New("the node is off or frozen")
 
 // exec runs a script on a node that can run one.
 func (f *faults) exec(ctx context.Context, node *lab.Node, limit time.Duration, script string, args ...string) (output string, code int, err error) {
-	f.mutex.Lock()
-	isFrozen := f.frozen[node]
-	f.mutex.Unlock()
-	if isFrozen || !node.Running() {
+	if f.isFrozen(node) || !node.Running() {
 		return "", -1, errOff
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)

@@ -74,10 +74,11 @@ func (w web) get(begun func()) error {
 	}
 	defer func() { _ = response.Body.Close() }()
 	begun()
-	if _, err = io.Copy(io.Discard, response.Body); err != nil {
+	size, err := io.Copy(io.Discard, response.Body)
+	if err != nil {
 		return err
 	}
-	if response.StatusCode != http.StatusOK {
+	if response.StatusCode != http.StatusOK || size == 0 {
 		return refusal(response.Status)
 	}
 	if response.Close {

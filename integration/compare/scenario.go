@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -127,7 +128,10 @@ func (s *Scenario) parseLine(line string) error {
 
 		return oneOf(args, Third, Fourth)
 	case "expect":
-		return s.parseLimits(args)
+		limits, err := parseFigures(args)
+		maps.Copy(s.limits, limits)
+
+		return err
 	case "gateway":
 		s.hasGateway = true
 	case "source":
@@ -148,20 +152,21 @@ func (s *Scenario) parseLine(line string) error {
 	return nil
 }
 
-func (s *Scenario) parseLimits(args []string) error {
-	for _, arg := range args {
-		name, text, _ := strings.Cut(arg, "=")
-		if err := oneOf([]string{name}, "outage", "broken", "moves", "lost", "two"); err != nil {
-			return err
-		}
-		limit, err := strconv.ParseFloat(strings.TrimSuffix(text, "s"), 64)
+// parseFigures reads words such as "outage=5s".
+func parseFigures(words []string, moreNames ...string) (map[string]float64, error) {
+	figures := map[string]float64{}
+	for _, word := range words {
+		name, text, _ := strings.Cut(word, "=")
+		err := oneOf([]string{name}, append([]string{"outage", "broken", "moves", "lost", "two"}, moreNames...)...)
 		if err != nil {
-			return fmt.Errorf("the limit %q is no number of seconds or events", text)
+			return nil, err
 		}
-		s.limits[name] = limit
+		if figures[name], err = strconv.ParseFloat(strings.TrimSuffix(text, "s"), 64); err != nil {
+			return nil, fmt.Errorf("the limit %q is no number of seconds or events", text)
+		}
 	}
 
-	return nil
+	return figures, nil
 }
 
 func cutWord(text string) (word, rest string) {

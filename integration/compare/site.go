@@ -117,6 +117,22 @@ func (s *site) shareData() {
 	}
 }
 
+// startReader cuts the power of all machines, and boots one that runs only the database.
+func (s *site) startReader(v service) *lab.Node {
+	for _, node := range s.lab.Nodes() {
+		node.Machine().Kill()
+	}
+	reader := s.lab.Node(s.t, lab.NodeConfig{Name: fmt.Sprint("reader", len(s.lab.Nodes())), Suite: lab.Trixie, Extra: lab.WithRivals})
+	s.prepare(reader, withoutServices+"rm /etc/nginx/sites-enabled/default")
+	s.writeFiles(reader, builtInFiles("server"))
+	const format = "/etc/redis/redis.conf" // it says which file has the data
+	reader.WriteFile(s.t, format, s.servers[0].ReadFile(s.t, format))
+	s.enable(reader, v.fullName())
+	s.boot(reader)
+
+	return reader
+}
+
 func builtInFiles(name string) map[string]string {
 	text, _ := builtIn.ReadFile("files/" + name + ".txtar") // it is part of the program
 	files := map[string]string{}
@@ -195,6 +211,17 @@ func hasAddress(node *lab.Node, address string) bool {
 	table, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/fib_trie", node.PID())) // the node may just have ended
 
 	return strings.Contains(string(table), "-- "+address+"\n")
+}
+
+// runs reports whether the unit has a process, or another process listens on the service's port.
+func runs(node *lab.Node, v service) bool {
+	if !node.Running() {
+		return false
+	}
+	_, err := node.UnitProcesses(v.fullName())
+	sockets, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/tcp", node.PID())) // the node may just have ended
+
+	return err == nil || strings.Contains(string(sockets), fmt.Sprintf(":%04X 00000000:0000 0A", v.port))
 }
 
 func (s *site) isOnFirst() error {

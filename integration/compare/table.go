@@ -14,12 +14,12 @@ const dataHeader = "row\tsystem\toutage_s\tbroken\tlost\ttwo_holders_s\tmoves\ts
 // Table has the outcomes of a run, by the names of their rows.
 type Table map[string]Outcome
 
-// WriteData writes a line for each row and system. A question mark follows the lost writes of a database that could not be read.
+// WriteData writes a line for each row and system.
 func (t Table) WriteData(w io.Writer, rows []Row) {
 	_, _ = fmt.Fprintln(w, dataHeader)
 	for _, row := range rows {
 		for _, r := range t[row.String()] {
-			_, _ = fmt.Fprintf(w, "%s\t%s\t%.1f\t%d\t%s\t%.1f\t%d\t%s\n", row, r.System, r.Outage, r.Broken, r.lostText(), r.TwoHolders, r.Moves, r.Status)
+			_, _ = fmt.Fprintf(w, "%s\t%s\t%.1f\t%d\t%d\t%.1f\t%d\t%s\n", row, r.System, r.Outage, r.Broken, r.Lost, r.TwoHolders, r.Moves, r.Status)
 		}
 	}
 }
@@ -32,8 +32,8 @@ func ParseData(text string) (Table, error) {
 			continue
 		}
 		var row string
-		r := Result{IsUnread: strings.Contains(line, "?")}
-		_, err := fmt.Sscan(strings.Replace(line, "?", "", 1), &row, &r.System, &r.Outage, &r.Broken, &r.Lost, &r.TwoHolders, &r.Moves, &r.Status)
+		var r Result
+		_, err := fmt.Sscan(line, &row, &r.System, &r.Outage, &r.Broken, &r.Lost, &r.TwoHolders, &r.Moves, &r.Status)
 		if err != nil {
 			return nil, fmt.Errorf("results, line %d: %w", i+1, err)
 		}
@@ -43,19 +43,11 @@ func ParseData(text string) (Table, error) {
 	return t, nil
 }
 
-func (r Result) lostText() string {
-	if r.IsUnread {
-		return strconv.Itoa(r.Lost) + "?"
-	}
-
-	return strconv.Itoa(r.Lost)
-}
-
 // String returns the outage, and the other figures that are not zero.
 func (r Result) String() string {
 	words := []string{fmt.Sprintf("%.1fs", r.Outage)}
 	for _, figure := range [][2]string{
-		{"b", strconv.Itoa(r.Broken)}, {"m", strconv.Itoa(r.Moves)}, {"LOST=", r.lostText()}, {"TWO=", fmt.Sprintf("%.4g", r.TwoHolders)},
+		{"b", strconv.Itoa(r.Broken)}, {"m", strconv.Itoa(r.Moves)}, {"LOST=", strconv.Itoa(r.Lost)}, {"TWO=", fmt.Sprintf("%.4g", r.TwoHolders)},
 	} {
 		if figure[1] != "0" {
 			words = append(words, figure[0]+figure[1])
@@ -106,9 +98,9 @@ func (t Table) Verdict(row Row, known Known) string {
 	for _, loss := range losses {
 		texts = append(texts, loss.Text)
 	}
-	switch {
-	case t[row.String()] == nil:
-		return "NOT PLAYED"
+	switch _, isPlayed := t[row.String()].of(Current); {
+	case !isPlayed:
+		return "cssc has not played"
 	case len(losses) > 0:
 		return word + strings.Join(texts, "; ")
 	case known[row.String()] != nil:

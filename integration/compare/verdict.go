@@ -15,35 +15,28 @@ type Result struct {
 	// Outage is the seconds without service, added up over the clients. TwoHolders is in seconds, too.
 	Outage, TwoHolders  float64
 	Broken, Lost, Moves int
-	// IsUnread is set if a database did not answer at the end, so that it may have lost more.
-	IsUnread bool
-	Status   string
+	Status              string
 }
 
 // Outcome has the results of one row.
 type Outcome []Result
 
-// The kinds of losses. A known failure of one kind excuses no other.
-const (
-	lossOfService = "service"
-	lossOfStatus  = "status"
-	lossOfData    = "data"
-	lossOfHolders = "holders"
-)
-
-// Loss is a way in which cssc has lost a row.
-type Loss struct{ Kind, Text string }
+// Loss is a measure in which cssc has lost a row. That of a wrong status is "status", with the value 1.
+type Loss struct {
+	Measure string
+	Value   float64
+	Text    string
+}
 
 // measure is a figure of a result.
 type measure struct {
-	name, kind string
-	value      func(Result) float64
+	name  string
+	value func(Result) float64
 	// slack is by how much cssc may exceed another system, besides a quarter of that figure. Timers have random phases, so that two
 	// runs of one system differ as much. Without it, only a limit applies.
 	slack float64
 }
 
-// measures begins with the outage.
 func (r Row) measures() []measure {
 	clients := 0.0
 	for _, v := range r.services {
@@ -53,11 +46,11 @@ func (r Row) measures() []measure {
 	}
 
 	return []measure{
-		{"outage", lossOfService, func(r Result) float64 { return r.Outage }, 2 + clients},
-		{"broken", lossOfService, func(r Result) float64 { return float64(r.Broken) }, 1 + clients},
-		{"moves", lossOfService, func(r Result) float64 { return float64(r.Moves) }, 0},
-		{"lost", lossOfData, func(r Result) float64 { return float64(r.Lost) }, 0},
-		{"two", lossOfHolders, func(r Result) float64 { return r.TwoHolders }, 3},
+		{"outage", func(r Result) float64 { return r.Outage }, 2 + clients},
+		{"broken", func(r Result) float64 { return float64(r.Broken) }, 1 + clients},
+		{"moves", func(r Result) float64 { return float64(r.Moves) }, 0},
+		{"lost", func(r Result) float64 { return float64(r.Lost) }, 0},
+		{"two", func(r Result) float64 { return r.TwoHolders }, 3},
 	}
 }
 
@@ -74,12 +67,15 @@ func (r Row) limit(name string) (limit float64, exists bool) {
 	return 0, name == "lost" || name == "two" && r.Cluster != available
 }
 
-// isFairReference reports whether another system has kept the promises of the row, and has served about as much. It is easy to serve
-// more with two holders or lost data, and to break no connection without serving.
-func (r Row) isFairReference(own, other Result) bool {
+// isFairReference reports whether another system has kept the promises of the row. It is easy to serve more with two holders or lost
+// data, and to break no connection without serving.
+func (r Row) isFairReference(m measure, own, other Result) bool {
 	lost, _ := r.limit("lost")
+	if m.name == "broken" && other.Outage > own.Outage+sessionPatience.Seconds() {
+		return false
+	}
 
-	return float64(other.Lost) <= lost && (r.Cluster == available || other.TwoHolders <= 1) && !r.measures()[0].isWorse(other, own)
+	return float64(other.Lost) <= lost && (r.Cluster == available || other.TwoHolders <= 1)
 }
 
 // Losses returns the ways in which the work tree is beyond the scenario's limits, or clearly worse than another system.
@@ -91,19 +87,16 @@ func Losses(row Row, outcome Outcome) (losses []Loss) {
 	for _, m := range row.measures() {
 		value := m.value(own)
 		if limit, exists := row.limit(m.name); exists && value > limit+interval.Seconds()/2 {
-			losses = append(losses, Loss{m.kind, fmt.Sprintf("%s %.4g, limit %g", m.name, value, limit)})
+			losses = append(losses, Loss{m.name, value, fmt.Sprintf("%s %.4g, limit %g", m.name, value, limit)})
 		}
 		for _, other := range outcome {
-			if row.isFairReference(own, other) && m.isWorse(own, other) {
-				losses = append(losses, Loss{m.kind, fmt.Sprintf("%s %.4g, %s %.4g", m.name, value, other.System, m.value(other))})
+			if row.isFairReference(m, own, other) && m.isWorse(own, other) {
+				losses = append(losses, Loss{m.name, value, fmt.Sprintf("%s %.4g, %s %.4g", m.name, value, other.System, m.value(other))})
 			}
 		}
 	}
-	if own.IsUnread {
-		losses = append(losses, Loss{lossOfService, "the data cannot be read at the end"})
-	}
 	if own.Status == statusWrong {
-		losses = append(losses, Loss{lossOfStatus, "status --check disagrees"})
+		losses = append(losses, Loss{"status", 1, "status --check disagrees"})
 	}
 
 	return losses

@@ -42,7 +42,9 @@ type run struct {
 
 	mutex sync.Mutex
 	table compare.Table
-	err   error
+	// repeated has a comment for each first attempt that does not count.
+	repeated strings.Builder
+	err      error
 }
 
 func main() {
@@ -126,9 +128,6 @@ func (r *run) selected(systems []string) []string {
 }
 
 func (r *run) newLosses(row compare.Row) []compare.Loss {
-	r.mutex.Lock()
-	defer r.mutex.Unlock()
-
 	return r.known.New(row, compare.Losses(row, r.table[row.String()]))
 }
 
@@ -151,11 +150,12 @@ func (r *run) playAll(ctx context.Context, rows []compare.Row, isFull bool) erro
 		})
 	}
 	playing.Wait()
-	if !isFull || r.err != nil || ctx.Err() != nil {
+	if !isFull || ctx.Err() != nil {
 		return ctx.Err()
 	}
 	data := bytes.NewBufferString(fmt.Sprintf("# make compare, %s, cssc %s, %d cores, %d rows at a time\n",
 		time.Now().UTC().Format(time.DateOnly), bytes.TrimSpace(version), runtime.NumCPU(), r.jobs))
+	data.WriteString(r.repeated.String())
 	r.table.WriteData(data, rows)
 
 	return os.WriteFile(filepath.Join(folder, "results.tsv"), data.Bytes(), 0o644)
@@ -163,25 +163,28 @@ func (r *run) playAll(ctx context.Context, rows []compare.Row, isFull bool) erro
 
 // play repeats a row once if the load of the machine may have spoiled it. The first attempt's logs stay.
 func (r *run) play(ctx context.Context, row compare.Row, position string) {
-	var err error
 	for _, logFolder := range []string{logs, logs + "/repeated"} {
-		var outcome compare.Outcome
 		r.settingUp.Lock()
-		outcome, err = compare.Play(ctx, row, r.selected(row.Systems()), logFolder, r.settingUp.Unlock)
+		outcome, err := compare.Play(ctx, row, r.selected(row.Systems()), logFolder, r.settingUp.Unlock)
+		losses := r.known.New(row, compare.Losses(row, outcome))
+		isRepeated := logFolder == logs && r.systems == "" && ctx.Err() == nil && (err != nil || len(losses) > 0) && compare.MayBeNoise(losses)
 		r.mutex.Lock()
 		r.table[row.String()] = outcome
-		fmt.Fprintf(os.Stderr, "%s %s %v: %s\n", position, row, outcome, r.table.Verdict(row, r.known))
+		summary := fmt.Sprintf("%s %q: %s", row, outcome, r.table.Verdict(row, r.known))
+		if isRepeated {
+			fmt.Fprintln(&r.repeated, "# repeated after", summary)
+		} else {
+			r.err = errors.Join(r.err, err)
+		}
 		r.mutex.Unlock()
+		fmt.Fprintln(os.Stderr, position, summary)
 		if err != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
-		if r.systems != "" || ctx.Err() != nil || err == nil && !compare.MayBeNoise(r.newLosses(row)) {
-			break
+		if !isRepeated {
+			return
 		}
 	}
-	r.mutex.Lock()
-	defer r.mutex.Unlock()
-	r.err = errors.Join(r.err, err)
 }
 
 func (r *run) readData() error {

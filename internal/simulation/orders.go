@@ -49,7 +49,7 @@ func (s shell) open() *order {
 	}) != nil
 	s.orders = append(s.orders, next)
 	if slices.Contains([]string{"pause", "resume", "failover", "voter-reset", "voter-forget", "merge", "join"}, s.step.Kind) {
-		s.operator.lastPause = nil
+		s.lastPause = nil
 	}
 
 	return next
@@ -71,7 +71,7 @@ func (s shell) notePause(wasSteady bool) {
 		return
 	}
 	p := &pause{order: s.order, master: master, until: s.order.begin + s.step.Duration("for")*9/10 - w.judge.longestLease}
-	s.operator.lastPause = p
+	s.lastPause = p
 	w.after(time.Second, func() { p.isKnownToAll = wasSteady && w.judge.lastFault < p.begin })
 }
 

@@ -25,7 +25,7 @@ func (w *world) finish() {
 	j.isLastPhase = true
 	w.log("the last phase begins")
 	s := &session{operator: o, isDone: j.isWhole}
-	for round := 0; round < lastRounds; round++ {
+	for range lastRounds {
 		o.takeBackOrders()
 		if w.awaitWhole(j.calmTime()) {
 			return
@@ -82,34 +82,43 @@ func (j *judge) lack() (m *machine, service, text string) {
 		}
 	}
 	master := w.find(func(m *machine) bool { return m.hasLease() && reference.Lists(m.name) })
-	for _, m := range w.resolve("all") {
-		switch {
-		case master == nil || w.operator.hasLied || !reference.Lists(m.name):
-		case m.agent() == nil || m.system.run.settings.String() != master.system.run.settings.String():
-			return m, "", "does not run with the master's configuration"
-		case len(reference.Nodes()) > 1 && reference["no_vote"] != m.name && !j.isVoter(m):
-			return m, "", "has no vote"
-		case slices.ContainsFunc(m.system.systemd.units, (*unit).isLeftOver):
-			return m, "", "runs a unit that the configuration no longer gives it"
-		case reference.IsEligible(m.name):
-			for _, service := range history.Services() {
-				if reference.Role(service) == "all" && !m.system.systemd.unit(unitOf(service)).works() {
-					return m, service, "does not run " + service
-				}
+	for _, m := range w.machines {
+		if master != nil && !w.operator.hasLied && reference.Lists(m.name) && m.boots > 0 {
+			if text := j.lackOf(m, master.system.run.settings); text != "" {
+				return m, "", text
 			}
 		}
 	}
-	isStandby := func(m *machine) bool { return m != master && m.system != nil && reference.IsEligible(m.name) }
-	lacksAddress := reference.Has("vice_address") && !slices.ContainsFunc(w.machines, func(m *machine) bool {
-		return m.system != nil && m.system.holds(history.ViceAddress)
-	})
-	lacksService := reference["dns"] == "vice" && !w.hasUnit(func(u *unit) bool { return u.short == "dns" && u.works() })
-	lacksVice := w.find(func(m *machine) bool { return isStandby(m) && m.system.run.roles[levels.RoleVice] }) == nil
-	if m := w.find(isStandby); m != nil && master != nil && !w.operator.hasLied && (lacksVice || lacksAddress || lacksService) {
-		return m, "", "does not do the work of the vice"
-	}
 
 	return nil, "", ""
+}
+
+// lackOf describes what a listed node lacks under the master's configuration, or is empty.
+func (j *judge) lackOf(m *machine, settings history.Settings) string {
+	w := j.world
+	lacksService := func(service string) bool {
+		return settings.Role(service) == "all" && !m.system.systemd.unit(unitOf(service)).works()
+	}
+	isVice := func(one *machine) bool {
+		s := one.system
+
+		return s != nil && !one.hasLease() && s.run.roles[levels.RoleVice] && (!settings.Has("vice_address") || s.holds(history.ViceAddress)) &&
+			(settings["dns"] != "vice" || s.systemd.unit(unitOf("dns")).works())
+	}
+	switch {
+	case m.agent() == nil || m.system.run.settings.String() != settings.String():
+		return "does not run with the master's configuration"
+	case len(settings.Nodes()) > 1 && settings["no_vote"] != m.name && !j.isVoter(m):
+		return "has no vote"
+	case slices.ContainsFunc(m.system.systemd.units, (*unit).isLeftOver):
+		return "runs a unit that the configuration no longer gives it"
+	case settings.IsEligible(m.name) && slices.ContainsFunc(history.Services(), lacksService):
+		return "lacks a service of all nodes"
+	case settings.IsEligible(m.name) && !m.hasLease() && w.find(isVice) == nil:
+		return "does not do the work of the vice"
+	default:
+		return ""
+	}
 }
 
 // followAdvice gives the commands that the status names, and those that their refusals name. If the service is not back within the

@@ -68,7 +68,7 @@ func (j *judge) checkPair(a, b *system) {
 	isExcused := func() bool {
 		return j.excuses(onTwoMasters, a.machine, "") || j.excuses(onTwoMasters, b.machine, "")
 	}
-	if a.holds(history.ViceAddress) && b.holds(history.ViceAddress) && !(j.ever["available"] && isExcused()) {
+	if a.holds(history.ViceAddress) && b.holds(history.ViceAddress) && (!j.ever["available"] || !isExcused()) {
 		j.fail(InvariantOnePlace, "vice-address", a.machine, "and %s both have the address of the vice", b.name)
 	}
 	first, second := a.masterWork(), b.masterWork()

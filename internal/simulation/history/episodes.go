@@ -63,8 +63,10 @@ func episodes() []episode {
 		{plain, pausing + "2s kill-agent|restart-agent master|all; 5s crash|fail master UNIT; 20s settle"},
 		{fencing + "address=yes web=all", "0s settle; 0s no-carrier|fail vice unit=web; 10s cut vice from=master; 0s settle"},
 		{fencing + "power_on=", "0s settle; 0s isolate|stop-agent|freeze master for=70s; 45s settle"},
-		{three + "require_stopped=yes watchdog=yes fence= two_node= self_fence= web=",
-			"0s settle; 0s stuck master unit=web; 1s isolate|stop-agent master; 40s settle"},
+		{
+			three + "require_stopped=yes watchdog=yes fence= two_node= self_fence= web=",
+			"0s settle; 0s stuck master unit=web; 1s isolate|stop-agent master; 40s settle",
+		},
 		{"dns=master|dns=all", "0s power-cut|isolate|- vice for=8s; 2s apply master dns=|dns=vice|web=all|address=; 0s settle"},
 		{"", "0s settle; 0s lock master|vice; 3s unlock n1|n2; 3s service-restart master SERVICE; 0s settle"},
 		{"", "0s settle; 0s shutdown master|vice" + powerModes + " -|on=master|on=vice; 0s settle"},
@@ -84,15 +86,19 @@ func episodes() []episode {
 		{available, "0s settle; 0s power-cut vice; 8s pause|service-stop master for=2h unit=web; 8s power-cut master; 0s boot n2; 20s settle"},
 		{available + "cold=|cold=yes", "0s|10s power-cut all; 1s boot n1|n2; 45s settle"},
 		{available, "0s settle; 0s cut|no-carrier|unplug|stop-agent master|vice from=vice|from=master -|for=25s; 20s settle"},
-		{three + "require_stopped=yes fence=|fence=|fence=yes two_node= watchdog= self_fence= web=",
-			"0s settle; 0s stuck master unit=web; 1s isolate|isolate|freeze|stop-agent master for=3s|for=8s|for=25s; 30s settle"},
+		{
+			three + "require_stopped=yes fence=|fence=|fence=yes two_node= watchdog= self_fence= web=",
+			"0s settle; 0s stuck master unit=web; 1s isolate|isolate|freeze|stop-agent master for=3s|for=8s|for=25s; 30s settle",
+		},
 		{three + "require_stopped=yes fence=yes web=", "0s stuck master unit=web; 0s board-fails|board-slow master takes=15s;" +
 			"1s isolate master; 30s settle"},
 		{"web= resource=yes " + strict, "0s settle; 0s stuck|slow-stop|slow-start master|all UNIT takes=3s; 1s" + handOver + "15s settle"},
 		{fencing, "0s settle; 0s board-fails|board-slow master takes=15s -|for=25s; 1s isolate|freeze|stop-agent master for=70s; 30s settle"},
 		{fencing, "0s settle; 0s" + lose + "master|master|vice; 0s settle; 10s" + lose + "master; 0s settle"},
-		{strict + "nodes=n1,n2 fence=yes two_node= require_stopped= witness= no_vote=",
-			"0s settle; 0s isolate|stop-agent master; 12s failover vice fenced=master unchecked; 5s settle"},
+		{
+			strict + "nodes=n1,n2 fence=yes two_node= require_stopped= witness= no_vote=",
+			"0s settle; 0s isolate|stop-agent master; 12s failover vice fenced=master unchecked; 5s settle",
+		},
 		{"", "0s settle; 0s lock master|vice -|force; 5s power-cut n1|n2|all for=1s; 20s" + lose + "master; 0s settle"},
 		{three, "0s" + lose + "vice for=8s; 3s lock master on=master|on=spare; 3s power-cut master|all for=1s; 0s settle"},
 		{"dns=master|dns=all stopped=", "0s service-stop master SERVICE; 3s power-cut|os-reboot|switchover master for=8s; 0s settle"},
@@ -108,9 +114,11 @@ func episodes() []episode {
 		{plain, "0s settle; 0s restart-agent|restart-agent|power-cut|isolate master|vice|spare for=8s; 15s settle"},
 		{plain + "web_check=yes", "0s settle; 0s crash|fail|hang|missing master UNIT; 0s settle;" +
 			"0s crash|fail|no-carrier master UNIT; 0s settle"},
-		{"address=yes|address=list|address=two vice_address=yes|vice_address=fallback " + strict,
+		{
+			"address=yes|address=list|address=two vice_address=yes|vice_address=fallback " + strict,
 			"0s settle; 0s apply master address=|address=yes|address=two|address=split;" +
-				"3s isolate|freeze|hang-agent vice|master for=25s; 0s settle"},
+				"3s isolate|freeze|hang-agent vice|master for=25s; 0s settle",
+		},
 	}
 }
 

@@ -98,7 +98,7 @@ func (j *judge) ask(c *client) {
 	}
 	switch h := c.harm; {
 	case h == nil:
-	case j.countServices(j.isServed) >= h.served || !j.judgesService():
+	case j.countServices(j.isServed) >= h.served || !j.judgesService() || w.operator.hasWithdrawnNode(h.at):
 		c.harm = nil
 	case j.excuses(onOutage, h.machine, c.service):
 		h.at = max(h.at, now)

@@ -61,7 +61,7 @@ func (j *judge) excuses(which judgment, m *machine, service string) bool {
 
 // takesItsTime reports whether a unit with a fault uses the time that systemd gives it to stop, or to answer for the first time.
 func (u *unit) takesItsTime() bool {
-	isSlow := u.isHung || u.has(faultSlowStop) || u.has(faultStuck)
+	isSlow := u.stopsSlowly || u.has(faultStuck)
 
 	return u.state == unitDeactivating && isSlow && (u.isRestarting || u.system.world.now() < u.stoppedAt+stopTimeout) ||
 		u.isActive() && u.isHung && u.isChecked() && !u.hasPassed && u.system.uptime() < u.activeAt+stopTimeout

@@ -31,7 +31,7 @@ const (
 
 // isAboutService reports whether a violation is an outage.
 func (i Invariant) isAboutService() bool {
-	return i == InvariantServed || i == InvariantNoHarm || i == InvariantAdvice || i == InvariantRecovers
+	return slices.Contains([]Invariant{InvariantServed, InvariantNoHarm, InvariantAdvice, InvariantRecovers}, i)
 }
 
 // Violation is a broken invariant.
@@ -181,9 +181,6 @@ func (j *judge) watch(ctx context.Context) {
 		j.checkReaders()
 		for _, c := range j.clients {
 			j.ask(c)
-		}
-		for _, m := range j.world.machines {
-			j.world.noteSituations("", m)
 		}
 		j.checkStatuses(ctx)
 	}

@@ -177,3 +177,19 @@ func (o *operator) switchOffAsTold(ctx context.Context, refusal error) bool {
 
 	return o.world.sleep(ctx, o.world.judge.calmTime())
 }
+
+// freshStatus returns what "cssc status" gets from the machine, or nil.
+func (m *machine) freshStatus(ctx context.Context) *levels.Status {
+	p := m.agent()
+	if p == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	m.world.unlocked(func() { p.agent.WaitPublished(ctx) })
+	if m.agent() != p {
+		return nil
+	}
+
+	return p.agent.Status()
+}

@@ -19,7 +19,7 @@ type order struct {
 	// on and to are the machines that its options meant at its begin, key is the key of its node then. to can be nil.
 	on, to *machine
 	key    string
-	// lacksPartner reports that its node, one of two with two_node = "available", did not reach the other, which nobody has declared off.
+	// lacksPartner reports that its node, one of two with two_node = "available", did not reach the other, which could take over.
 	lacksPartner bool
 	// hasChanged reports that it has changed the configuration or begun a pause.
 	hasChanged bool
@@ -44,8 +44,9 @@ func (s shell) open() *order {
 	}
 	next.lacksPartner = s.process.run.settings.Has("available") && w.find(func(other *machine) bool {
 		_, wasDeclaredOff := w.judge.node(other).events["declared-off"]
+		mayTakeOver := m.settings().Lists(other.name) && !wasDeclaredOff && w.judge.node(other).trustsProbe && !w.judge.ever["blind"]
 
-		return m.settings().Lists(other.name) && !wasDeclaredOff && (other.system == nil || !m.isLinked(other))
+		return mayTakeOver && (other.system == nil || !m.isLinked(other))
 	}) != nil
 	s.orders = append(s.orders, next)
 	if slices.Contains([]string{"pause", "resume", "failover", "voter-reset", "voter-forget", "merge", "join"}, s.step.Kind) {
@@ -115,6 +116,13 @@ func (o *operator) isBusy() bool {
 
 func (o *operator) hasUnfinishedOrder() bool {
 	return slices.ContainsFunc(o.orders, func(one *order) bool { return one.isUnfinished && slices.Contains(one.dismisses[:], true) })
+}
+
+// hasWithdrawnNode reports whether the operator has asked for a shutdown or a lock shortly before that time, or since.
+func (o *operator) hasWithdrawnNode(since time.Duration) bool {
+	return slices.ContainsFunc(o.orders, func(one *order) bool {
+		return slices.Contains([]string{"shutdown", "shutdown-all", "lock"}, one.step.Kind) && one.begin > since-o.world.judge.calmTime()
+	})
 }
 
 func (s shell) dismiss(m *machine) { s.order.dismisses[m.index] = true }

@@ -92,6 +92,7 @@ func (w *world) perform(step history.Step) {
 		for _, m := range w.resolve(step.Node) {
 			w.judge.noteFault()
 			m.inject(step)
+			w.judge.checkContacts()
 		}
 	}
 }

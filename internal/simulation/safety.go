@@ -90,8 +90,7 @@ func (j *judge) checkPair(a, b *system) {
 // lease requires its kill.
 func (j *judge) noteKill(u *unit, by stopper) {
 	if by == byAgent && u.has(faultBusy) && !u.isOfMaster && !u.isHung && !u.has(faultStuck) && !u.has(faultSlowStop) {
-		text := fmt.Sprintf("%s kills %s, which is only busy, with its unsaved writes", u.system.name, u.name)
-		j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:memory"}}, u.system.machine, u.short)
+		j.fail(InvariantNothingLost, "lost:memory", u.system.machine, "kills %s, which is only busy, with its unsaved writes", u.name)
 	}
 }
 

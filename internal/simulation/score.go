@@ -18,10 +18,15 @@ type Counts struct {
 	Exceptions, Situations map[string]int
 }
 
-// keepScore adds up the outages from the first step on, until a false statement.
+// keepScore adds up the outages and notes the lasting situations, from the first step on, until a false statement.
 func (w *world) keepScore(ctx context.Context) {
 	j := &w.judge
 	for w.sleep(ctx, scoreInterval+time.Nanosecond) && !w.operator.hasLied {
+		for _, m := range w.machines {
+			if w.now()%time.Second < scoreInterval {
+				w.noteSituations("", m)
+			}
+		}
 		for _, c := range j.clients {
 			if j.isServed(c.service) {
 				continue

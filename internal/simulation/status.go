@@ -14,22 +14,6 @@ import (
 // statusTime is how long a status may be wrong.
 func (j *judge) statusTime() time.Duration { return 30*time.Second + 4*j.longestLease }
 
-// freshStatus returns what "cssc status" gets from the machine, or nil.
-func (m *machine) freshStatus(ctx context.Context) *levels.Status {
-	p := m.agent()
-	if p == nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	m.world.unlocked(func() { p.agent.WaitPublished(ctx) })
-	if m.agent() != p {
-		return nil
-	}
-
-	return p.agent.Status()
-}
-
 // doubtsStatus reports whether some status seems wrong, and may still be corrected in time.
 func (j *judge) doubtsStatus() bool {
 	return slices.ContainsFunc(j.nodes[:], func(record nodeRecord) bool { return record.falseClaim != "" })

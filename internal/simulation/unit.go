@@ -77,6 +77,8 @@ type unit struct {
 	activeAt, answersAt time.Duration
 	// isHung reports that the program, or the resource, does not work until it is started again.
 	isHung bool
+	// stopsSlowly reports that a fault has prolonged its last stop.
+	stopsSlowly bool
 	// hasPassed reports that a check has passed since the start.
 	hasPassed bool
 	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
@@ -213,7 +215,7 @@ func (u *unit) stop(by stopper) {
 	case u.has(faultBusy):
 		takes = max(takes, busyTime)
 	}
-	u.stoppedAt = u.system.world.now()
+	u.stoppedAt, u.stopsSlowly = u.system.world.now(), takes > busyTime
 	u.enter(unitDeactivating)
 	u.later(takes, u.finishStop)
 }

@@ -80,15 +80,15 @@ func (s *system) hidesCarrier() bool {
 	return s.has(faultNoCarrier) && (!s.run.settings.Has("address") || s.run.settings["compat"] == "ignore_links")
 }
 
-// isRecoveryForbidden reports whether a unit of the master is out of order, and the operator has reserved the remedy for a person. Under
-// on_failure = "retry", the master must not go on to its later levels, but another node may take over.
+// isRecoveryForbidden reports whether a unit of the master or of the machine is out of order, and the operator has reserved the remedy.
+// Under on_failure = "retry", the master must not go on to its later levels, but another node may take over.
 func (j *judge) isRecoveryForbidden(m *machine, _ string) bool {
 	return j.world.hasUnit(func(u *unit) bool {
 		s := u.system.run.settings
 		isReserved := s.Has("on_member_failure") || s["compat"] == "recover_roles_only" || strings.Contains(s.String(), "_failure=hold") ||
 			u.system.hasSkipped || u.system.machine == m && u.has(faultBroken) && strings.Contains(s.String(), "_failure=retry")
 
-		return isReserved && u.system.hasLease() && (u.isOutOfOrder() || !u.hasFile())
+		return isReserved && (u.system.hasLease() || u.system.machine == m) && (u.isOutOfOrder() || !u.hasFile())
 	})
 }
 

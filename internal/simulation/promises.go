@@ -106,14 +106,14 @@ func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
 	case max(j.node(m).troubledAt, j.node(by).troubledAt) < askedAt-j.calmTime():
 		j.fail(InvariantLeftAlone, "needless-fence", by, "powers %s off, although neither has a fault", m.name)
 	}
-	at := j.world.now()
+	at, wasConfirmed := j.world.now(), m.hasWorkingBoard()
 	j.world.after(2*j.calmTime(), func() {
 		if m.system == nil && by.isMaster() && j.isAllServed() && j.lastStep <= askedAt &&
-			j.always["two_node"] && !j.ever["power_on"] && m.hasWorkingBoard() {
+			j.always["two_node"] && !j.ever["power_on"] && wasConfirmed {
 			j.fail(InvariantObeyed, "left-off", by, "has not switched %s on again after its takeover", m.name)
 		}
 	})
-	if !m.hasWorkingBoard() { // the other node awaits a confirmation, and only then switches the power on
+	if !wasConfirmed { // the other node awaits a confirmation, and only then switches the power on
 		at += window
 	}
 	j.noteHarm(m, byBoard, at, func(service string) bool {

@@ -61,7 +61,7 @@ func meetings() map[string]meeting {
 		"handover with a resource":             {"switchover shutdown os-reboot", with("resource")},
 		"failover while a device has power":    {"failover", (*world).couldAskDevice},
 		"stuck holder without a lease":         {"", both(with("require_stopped"), (*world).isStuckWithoutLease)},
-		"stuck holder that is heard again":     {"", both(with("require_stopped"), (*world).isStuckBesideMaster)},
+		"stuck holder that is heard again":     {"", both(with("require_stopped"), (*world).isStuckAndHeard)},
 		"boot alone, available":                boot(both(with("available"), (*world).lacksNode)),
 		"boot in a pause":                      boot(isPaused),
 		"boot of a locked node":                boot(func(w *world, m *machine) bool { return w.operator.nodes[m.index].lock == lockSet }),
@@ -103,8 +103,8 @@ func (w *world) couldAskDevice(m *machine) bool {
 
 func (*world) isStuckWithoutLease(m *machine) bool { return m.hasStuckWork() && !m.hasLease() }
 
-func (w *world) isStuckBesideMaster(m *machine) bool {
-	return m.hasStuckWork() && w.find(func(other *machine) bool { return other != m && other.hasLease() && other.talksTo(m) }) != nil
+func (w *world) isStuckAndHeard(m *machine) bool {
+	return w.isStuckWithoutLease(m) && w.find(func(other *machine) bool { return other != m && other.talksTo(m) }) != nil
 }
 
 func (m *machine) hasStuckWork() bool {

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 )
 
@@ -290,9 +291,18 @@ func openInNetwork[T any](l *Lab, open func() (T, error)) (socket T, err error) 
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		runtime.LockOSThread() // never unlocked, so that no other goroutine runs in the namespace
+		runtime.LockOSThread()
+		home, homeErr := netns.Get()
+		if err = homeErr; err != nil {
+			return
+		}
+		defer func() { _ = home.Close() }()
 		if err = unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err == nil {
 			socket, err = open()
+		}
+		// A thread that cannot return stays locked, and ends with this goroutine.
+		if netns.Set(home) == nil {
+			runtime.UnlockOSThread()
 		}
 	}()
 	<-done

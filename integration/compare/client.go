@@ -38,6 +38,8 @@ type client struct {
 	failed     []time.Time
 	lastAnswer time.Time
 	broken     int
+	// delay is the longest time by which a request was sent late.
+	delay time.Duration
 }
 
 func newClient(s *site, v service, n network) *client {
@@ -88,6 +90,7 @@ func (c *client) update(change func()) {
 
 // sample makes the request on a new connection that is due at a time.
 func (c *client) sample(sent time.Time) {
+	c.update(func() { c.delay = max(c.delay, time.Since(sent)) })
 	err := c.connect(context.Background(), c.service, patience, func(_ net.Conn, server connection) error { return c.ask(server) })
 	c.update(func() {
 		if err == nil || errors.Is(err, errClosed) {

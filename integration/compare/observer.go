@@ -29,8 +29,6 @@ type observer struct {
 	// These belong to the goroutine of watchAddress.
 	twoHolders time.Duration
 	moves      int
-	// delay is the longest time by which this process was late.
-	delay time.Duration
 
 	statusMutex   sync.Mutex
 	disagreements int
@@ -92,9 +90,8 @@ func (o *observer) isHeldTwice() bool {
 
 func (o *observer) watchAddress(ctx context.Context) {
 	sole, last := o.servers[0], o.servers[:1]
-	o.eachInterval(ctx, func(at time.Time) {
+	o.eachInterval(ctx, func(time.Time) {
 		now := o.holders(o.networks[0])
-		o.delay = max(o.delay, time.Since(at))
 		if o.isHeldTwice() && o.isHeldTwice() { //nolint:staticcheck // a move between the looks at two nodes shows both only once
 			o.twoHolders += interval
 		}
@@ -148,14 +145,14 @@ func (o *observer) disagree(format string, args ...any) {
 
 // result returns the figures, when all goroutines have ended. It may switch the machines off.
 func (o *observer) result(ctx context.Context) Result {
-	if o.logf("the observer was late by up to %v", o.delay); o.delay > patience/2 {
-		o.t.Fatalf("the machine is too busy: the clients were late by %v; end other work, or lower -jobs", o.delay)
-	}
 	r := Result{TwoHolders: o.twoHolders.Seconds(), Moves: o.moves, Status: noStatus}
 	if o.manager.commands()["status"] != "" {
 		r.Status = map[bool]string{true: statusAgreed, false: statusWrong}[o.disagreements == 0]
 	}
 	for _, c := range o.clients {
+		if c.delay > patience/2 {
+			o.t.Fatalf("the machine is too busy: a client was late by %v; end other work, or lower -jobs", c.delay)
+		}
 		c.logOutages(o.begin)
 		r.Outage += (time.Duration(len(c.failed)) * interval).Seconds()
 		r.Broken += c.broken

@@ -84,7 +84,7 @@ func (o *observer) holders(n network) []*lab.Node {
 func (o *observer) isHeldTwice() bool {
 	return slices.ContainsFunc(o.networks, func(n network) bool { return len(o.holders(n)) > 1 }) ||
 		slices.ContainsFunc(o.row.services, func(v service) bool {
-			return v.isOnce && len(slices.DeleteFunc(slices.Clone(o.servers), func(node *lab.Node) bool { return o.isFrozen(node) || !runs(node, v) })) > 1
+			return v.isOnce && len(slices.DeleteFunc(slices.Clone(o.servers), func(node *lab.Node) bool { return o.isFrozen(node) || !o.runs(node, v) })) > 1
 		})
 }
 

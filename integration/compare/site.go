@@ -213,15 +213,17 @@ func hasAddress(node *lab.Node, address string) bool {
 	return strings.Contains(string(table), "-- "+address+"\n")
 }
 
-// runs reports whether the unit has a process, or another process listens on the service's port.
-func runs(node *lab.Node, v service) bool {
+// runs reports whether the unit has a process, or another process accepts connections on the service's port.
+func (s *site) runs(node *lab.Node, v service) bool {
 	if !node.Running() {
 		return false
 	}
-	_, err := node.UnitProcesses(v.fullName())
-	sockets, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/tcp", node.PID())) // the node may just have ended
+	if _, err := node.UnitProcesses(v.fullName()); err == nil || v.port == 0 {
+		return err == nil
+	}
+	socket, err := s.lab.DialTCP(fmt.Sprintf("%s:%d", node.Address, v.port), interval/10)
 
-	return err == nil || strings.Contains(string(sockets), fmt.Sprintf(":%04X 00000000:0000 0A", v.port))
+	return err == nil && socket.Close() == nil
 }
 
 func (s *site) isOnFirst() error {

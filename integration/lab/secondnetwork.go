@@ -124,9 +124,10 @@ func (n *Node) PlugCable(t TB, network Network) {
 
 // HasCarrier reports whether an interface of the running node is up and has a carrier.
 func (n *Node) HasCarrier(iface string) bool {
-	text, _ := os.ReadFile(n.path("/sys/class/net/" + iface + "/carrier")) // it fails for an interface that is down
+	// A reader of the file "carrier" spins while another process changes any network.
+	text, _ := os.ReadFile(n.path("/sys/class/net/" + iface + "/operstate"))
 
-	return string(text) == "1\n"
+	return string(text) == "up\n"
 }
 
 func (n *Node) setPort(t TB, network Network, state string) {

@@ -57,12 +57,12 @@ FIRST ?= 1
 sim: ## SEEDS (1000000) simulated histories of the election from seed FIRST (1); a failure prints how to repeat it
 	$(GO) run ./integration/cmd/sim -histories $(SEEDS) -first $(FIRST)
 
-# CI plays this many, in three to four minutes of CPU time.
+# CI plays this many, in about seven minutes of CPU time. STOP=true ends the run at the first new failure.
 HISTORIES ?= 2500
 
 .PHONY: simulate
 simulate: ## HISTORIES of whole clusters of the real agent from seed FIRST (1), by default as many as in CI; prints the rate
-	$(GO) test -count=1 -timeout 8h ./internal/simulation -v -run '^TestRandomHistories$$' -histories $(HISTORIES) -first $(FIRST)
+	$(GO) test -count=1 -timeout 8h ./internal/simulation -v -run '^TestRandomHistories$$' -histories $(HISTORIES) -first $(FIRST) $(if $(STOP),-stop)
 
 .PHONY: mutants
 mutants: ## plant bugs in the election, one at a time, and show which layer of its tests finds each

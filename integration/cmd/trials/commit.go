@@ -9,8 +9,6 @@ import (
 	"strings"
 )
 
-const dirtySuffix = ".dirty"
-
 // commit is the last commit that has changed more than the record, so that committing the record outdates no result.
 type commit struct {
 	hash    string // eight digits
@@ -19,7 +17,7 @@ type commit struct {
 
 func (c commit) String() string {
 	if c.isDirty {
-		return c.hash + dirtySuffix
+		return c.hash + ".dirty"
 	}
 
 	return c.hash

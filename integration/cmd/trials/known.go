@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"regexp"
 	"strings"
 )
 
@@ -25,13 +26,23 @@ func readKnownTrials(top fs.FS, trials []trial) (map[string]string, error) {
 	return known, nil
 }
 
-// countKnown counts the known failures of the simulation and of the comparison.
-func countKnown(top fs.FS) (histories, rows int, err error) {
+// knownCounts has the known failures of the simulation and of the comparison. unsafe counts those with lost data or a second master.
+type knownCounts struct{ histories, rows, unsafe int }
+
+func countKnown(top fs.FS) (knownCounts, error) {
 	files, globErr := fs.Glob(top, "internal/simulation/testdata/known/*.history")
 	text, err := fs.ReadFile(top, "integration/compare/known-failures.txt")
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
 
-	return len(files), len(dataLines(string(text))), errors.Join(globErr, err)
+	counts := knownCounts{len(files), len(dataLines(string(text))), len(regexp.MustCompile(`(?m)^[^#\s]+ \S*\b(lost|two)=`).FindAll(text, -1))}
+	for _, file := range files {
+		history, readErr := fs.ReadFile(top, file)
+		if err = errors.Join(err, readErr); regexp.MustCompile(`(?m)^violates (nothing-lost|one-place)`).Match(history) {
+			counts.unsafe++
+		}
+	}
+
+	return counts, errors.Join(globErr, err)
 }

@@ -34,7 +34,7 @@ func (t trial) log() string { return logFolder + "/" + t.name + ".log" }
 // hint tells where to look after a failure.
 func (t trial) hint() string { return "    log: " + t.log() + "\n    repeat: " + t.command() + "\n" }
 
-// listTrials returns the tests of the source tree, and then the searches.
+// listTrials returns the tests of the source tree, and then the searches. They end at a failure, so that no cut-off hides it.
 func listTrials(top fs.FS) ([]trial, error) {
 	var tests []trial
 	declaration := regexp.MustCompile(`(?m)^func (TestTrial\w+)\(`)
@@ -45,7 +45,7 @@ func listTrials(top fs.FS) ([]trial, error) {
 		text, err := fs.ReadFile(top, file)
 		for _, match := range declaration.FindAllStringSubmatch(string(text), -1) {
 			tests = append(tests, trial{name: match[1], template: fmt.Sprintf(
-				"CSSC_SEED=$SEED go test -tags integration,trials -vet=off -v -count=1 -parallel 4 -timeout 3h -run '^%s$' ./%s",
+				"CSSC_SEED=$SEED go test -tags integration,trials -vet=off -v -failfast -count=1 -parallel 4 -timeout 3h -run '^%s$' ./%s",
 				match[1], path.Dir(file))})
 		}
 
@@ -72,7 +72,7 @@ func searches() []trial {
 		{"random-postgresql", "SEQUENCES", 5, 40},
 		{"random-drbd", "SEQUENCES", 10, 5},
 		{"sim", "SEEDS", 2, 125_000},
-		{"simulate", "HISTORIES", 5, 4000},
+		{"simulate", "STOP=true HISTORIES", 5, 4000},
 	} {
 		for piece := range search.pieces {
 			all = append(all, trial{

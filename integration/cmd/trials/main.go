@@ -189,6 +189,10 @@ func (r *runner) runTrial(ctx context.Context, t trial, limit time.Duration) err
 	if result == failed {
 		fmt.Print(t.hint())
 	}
+	// A pass with changes that may never be committed must repair no failure.
+	if now, gitErr := readCommit(ctx); result == passed && (now.isDirty || now != r.commit) || gitErr != nil {
+		return gitErr
+	}
 	r.record.add(t.name, entry{result, r.commit.String(), t.seed, begin, took})
 
 	return r.record.save(currentFile)
@@ -196,8 +200,8 @@ func (r *runner) runTrial(ctx context.Context, t trial, limit time.Duration) err
 
 func (r *runner) judge(trials []trial, unfinished []string) (verdict, error) {
 	v := r.record.judge(trials, r.commit, r.known)
-	histories, rows, err := countKnown(os.DirFS("."))
-	v.unfinished, v.knownHistories, v.knownRows = unfinished, histories, rows
+	counts, err := countKnown(os.DirFS("."))
+	v.unfinished, v.known = unfinished, counts
 
 	return v, err
 }

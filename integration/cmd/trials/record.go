@@ -37,8 +37,7 @@ type record map[string]entry
 
 const recordHeader = "# The last run of each trial: name, result, commit, seed, time, duration. \"make trials\" and \"make release-check\" write it.\n"
 
-// add enters a run. One that was cut off repairs no failure, and leaves the trial in its place in the queue. Neither does
-// a pass with changes that may never be committed.
+// add enters a run. One that was cut off repairs no failure, and leaves the trial in its place in the queue.
 func (r record) add(name string, run entry) {
 	if last := r[name]; run.result == cutOff {
 		run.time, run.took = last.time, max(run.took, last.took)
@@ -46,9 +45,7 @@ func (r record) add(name string, run entry) {
 			run.result, run.commit, run.seed = failed, last.commit, last.seed
 		}
 	}
-	if r[name].result != failed || run.result != passed || !strings.HasSuffix(run.commit, dirtySuffix) {
-		r[name] = run
-	}
+	r[name] = run
 }
 
 // merge enters the runs of a text, unless the record has later ones.

@@ -37,6 +37,7 @@ func TestVerdict(t *testing.T) {
 		want       string
 	}{
 		{trials: "done old recent listed", want: "1 passed at this commit, 0 failed, 2 wait for their turn\nGOOD: commit 0000000b, known failures: 9 "},
+		{trials: "done", want: "release nothing: 1 of them lose data"},
 		{trials: "done", want: "done is a known failure, but has passed"},
 		{trials: "done broken", want: "broken has failed\n    log: build/trials/broken.log\n    repeat: play 0\n"},
 		{trials: "broken", isDirty: true, want: "\nBAD: commit 0000000b.dirty"},
@@ -44,7 +45,7 @@ func TestVerdict(t *testing.T) {
 		{trials: "recent", unfinished: []string{"recent"}, want: "\nUNDECIDED: commit 0000000b,"},
 	} {
 		v := r.judge(named(c.trials), commit{head.hash, c.isDirty}, known)
-		v.unfinished, v.knownHistories, v.knownRows = c.unfinished, 3, 4
+		v.unfinished, v.known = c.unfinished, knownCounts{3, 4, 1}
 		if got := v.String(); !strings.Contains(got, c.want) || v.isGood() != strings.Contains(got, "\nGOOD") {
 			t.Errorf("%s: got (good: %v)\n%swant a part %q", c.trials, v.isGood(), got, c.want)
 		}
@@ -54,11 +55,11 @@ func TestVerdict(t *testing.T) {
 func TestKnownFailuresAreReadAndCounted(t *testing.T) {
 	t.Parallel()
 	top := fstest.MapFS{
-		"internal/simulation/testdata/known/one.history": {},
-		"integration/compare/known-failures.txt":         {Data: []byte("# a comment\n\none\ntwo\n")},
+		"internal/simulation/testdata/known/one.history": {Data: []byte("violates nothing-lost\n")},
+		"integration/compare/known-failures.txt":         {Data: []byte("# a comment\n\none outage=9 two=slow\ntwo outage=9,lost=1 why\n")},
 	}
-	if histories, rows, err := countKnown(top); histories != 1 || rows != 2 || err != nil {
-		t.Errorf("got %d histories and %d rows (%v), want 1 and 2", histories, rows, err)
+	if counts, err := countKnown(top); counts != (knownCounts{1, 2, 2}) || err != nil {
+		t.Errorf("got %+v (%v)", counts, err)
 	}
 	for line, isValid := range map[string]bool{"a  its cause": true, "a": false, "deleted its cause": false} {
 		top[knownFile] = &fstest.MapFile{Data: []byte(line)}

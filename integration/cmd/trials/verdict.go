@@ -13,9 +13,10 @@ type verdict struct {
 	// unfinished names the parts of the release check that were cut off.
 	unfinished []string
 	// cured names the known failures that have passed at this commit.
-	cured                                  []string
-	passed, waiting                        int
-	knownHistories, knownRows, knownTrials int
+	cured           []string
+	passed, waiting int
+	known           knownCounts
+	knownTrials     int
 }
 
 // judge sorts the trials by their last runs. A failure counts until the trial passes, so that another selection cannot hide it.
@@ -61,9 +62,11 @@ func (v verdict) String() string {
 		word, reason = "UNDECIDED", "; raise MINUTES, which did not suffice for "+strings.Join(v.unfinished, ", ")
 	case v.commit.isDirty:
 		word, reason = "UNDECIDED", "; commit the changes of the work tree, and repeat the run"
+	case v.known.unsafe > 0:
+		reason = fmt.Sprintf("; but release nothing: %d of them lose data or have two masters", v.known.unsafe)
 	}
 	fmt.Fprintf(&text, "%s: commit %s, known failures: %d (simulation %d, comparison %d, trials %d)%s\n", word, v.commit,
-		v.knownHistories+v.knownRows+v.knownTrials, v.knownHistories, v.knownRows, v.knownTrials, reason)
+		v.known.histories+v.known.rows+v.knownTrials, v.known.histories, v.known.rows, v.knownTrials, reason)
 
 	return text.String()
 }

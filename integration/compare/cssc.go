@@ -35,7 +35,7 @@ func (c cssc) configure(s *site) {
 		s.prepare(node, "chmod 600 /etc/cssc/keyring; systemctl -q enable cssc-agent")
 	}
 	for _, node := range s.servers {
-		s.enable(node, s.units()...) // as Debian leaves them
+		s.enable(node, s.row.units()...) // as Debian leaves them
 	}
 }
 

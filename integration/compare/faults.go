@@ -157,7 +157,7 @@ func (f *faults) hang(nodes []*lab.Node, unit string) {
 		switch {
 		case err == nil:
 			f.repairs = append(f.repairs, resume)
-		case !slices.Contains(f.units(), unit) || hasAddress(node, f.networks[0].address()):
+		case !slices.Contains(f.row.units(), unit) || hasAddress(node, f.networks[0].address()):
 			f.t.Fatalf("step hang: %v", err)
 		default:
 			f.t.Logf("nothing to hang: %v", err)

@@ -56,12 +56,12 @@ func (k keepalived) configure(s *site) {
 	for i, node := range s.servers {
 		node.WriteFile(s.t, "/etc/keepalived/keepalived.conf", k.config(s, i))
 		node.WriteFile(s.t, "/etc/default/keepalived", "DAEMON_ARGS=--vrrp\n") // load balancing needs kernel modules
-		for _, unit := range append(s.units(), "keepalived.service") {
+		for _, unit := range append(s.row.units(), "keepalived.service") {
 			if strings.HasSuffix(unit, ".service") && unit != "haproxy.service" { // that has Restart=always
 				node.WriteFile(s.t, "/etc/systemd/system/"+unit+".d/00-restart.conf", "[Service]\nRestart=on-failure\n")
 			}
 		}
-		s.enable(node, append(s.units(), "keepalived")...)
+		s.enable(node, append(s.row.units(), "keepalived")...)
 	}
 }
 

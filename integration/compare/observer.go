@@ -150,9 +150,6 @@ func (o *observer) result(ctx context.Context) Result {
 		r.Status = map[bool]string{true: statusAgreed, false: statusWrong}[o.disagreements == 0]
 	}
 	for _, c := range o.clients {
-		if c.delay > patience/2 {
-			o.t.Fatalf("the machine is too busy: a client was late by %v; end other work, or lower -jobs", c.delay)
-		}
 		c.logOutages(o.begin)
 		r.Outage += (time.Duration(len(c.failed)) * interval).Seconds()
 		r.Broken += c.broken
@@ -162,6 +159,17 @@ func (o *observer) result(ctx context.Context) Result {
 	}
 
 	return r
+}
+
+// lateness returns an error if the clients could not keep their times.
+func (o *observer) lateness() error {
+	for _, c := range o.clients {
+		if c.delay > patience/2 {
+			return fmt.Errorf("the machine is too busy: a client was late by %v; end other work, or lower -jobs", c.delay)
+		}
+	}
+
+	return nil
 }
 
 // lostWrites asks the database at its address. If none answers, it starts one on a further machine. Data that this cannot read is lost.

@@ -31,7 +31,7 @@ func Prepare(ctx context.Context, systems []string) error {
 
 // Play plays a row against the systems, and writes a log for each into a folder below logs. It calls ready when all systems are
 // set up, which takes much more CPU time than the steps. An error is a fault of the scenario or the lab, or a system that does not start;
-// the outcome then has the other systems.
+// the outcome then has what was measured.
 func Play(ctx context.Context, row Row, systems []string, logs string, ready func()) (Outcome, error) {
 	folder := filepath.Join(logs, row.String())
 	if err := errors.Join(os.RemoveAll(folder), os.MkdirAll(folder, 0o755)); err != nil {
@@ -52,8 +52,11 @@ func Play(ctx context.Context, row Row, systems []string, logs string, ready fun
 				t.Logf("set up")
 				isSetUp()
 				settingUp.Wait()
-				outcome[i] = o.play(ctx)
-				outcome[i].System = system
+				result, err := o.play(ctx)
+				result.System = system
+				if outcome[i] = result; err != nil {
+					t.Fatalf("%v", err)
+				}
 			})
 			if err != nil {
 				errs[i] = fmt.Errorf("%s with %s: %w\nsee %s", row, system, err, path)
@@ -91,7 +94,8 @@ type player struct {
 // lastGrace is how long a command may go on after the end, so that its failure is still seen.
 const lastGrace = 2 * time.Second
 
-func (o *observer) play(parent context.Context) Result {
+// play also returns the figures after an error, because lost data counts in any case.
+func (o *observer) play(parent context.Context) (Result, error) {
 	steps, fail := context.WithCancelCause(parent)
 	defer fail(nil)
 	watching, endWatching := context.WithCancel(steps)
@@ -113,9 +117,6 @@ func (o *observer) play(parent context.Context) Result {
 	time.AfterFunc(lastGrace, endTyping)
 	p.typing.Wait()
 	o.running.Wait()
-	if steps.Err() != nil {
-		o.t.Fatalf("%v", context.Cause(steps))
-	}
 	for _, node := range o.servers {
 		if script := o.manager.commands()["report"]; script != "" {
 			output, _, err := o.exec(parent, node, 3*time.Second, script)
@@ -125,7 +126,7 @@ func (o *observer) play(parent context.Context) Result {
 	result := o.result(parent)
 	o.logf("%v", result)
 
-	return result
+	return result, cmp.Or(context.Cause(steps), o.lateness())
 }
 
 // bootAfterReboots is the node's firmware.
@@ -133,7 +134,7 @@ func (p *player) bootAfterReboots(ctx context.Context, node *lab.Node) {
 	for pause(ctx, interval) {
 		if node.LastExit() == lab.Rebooted {
 			p.logf("%s boots again", node.Name)
-			if err := node.Start(ctx); err != nil && !node.Running() {
+			if err := node.Start(ctx); err != nil && !node.Running() && ctx.Err() == nil {
 				p.fail(fmt.Errorf("boot %s: %w", node.Name, err))
 			}
 		}
@@ -210,8 +211,8 @@ func (p *player) command(ctx context.Context, st step, node *lab.Node) {
 	}
 	output, code, _ := p.exec(ctx, node, time.Hour, script, args...)
 	p.logf("%s has ended on %s with status %d: %s", st, node.Name, code, cmp.Or(strings.TrimSpace(output), "no output"))
-	// A signal comes from the end of the scenario or of the node. A manager may refuse a command, but must understand it.
-	hasFailed := code > 0 && (code <= 128 || code > 192)
+	// Any other signal comes from the end of the node. A manager may refuse a command, but must understand it.
+	hasFailed := ctx.Err() != nil || code > 0 && (code <= 128 || code > 192)
 	if st.verb == "run" && hasFailed || st.verb != "try" && slices.Contains([]int{invalidForCssc, invalidForPacemaker, notFound}, code) {
 		p.fail(fmt.Errorf("step %q has failed on %s with status %d: %s", st, node.Name, code, output))
 	}

@@ -145,6 +145,9 @@ func (s *Scenario) parseLine(line string) error {
 		}
 		st, err := parseStep(delay, rest)
 		s.steps = append(s.steps, st)
+		if _, unit := cutWord(st.rest); err == nil && st.verb == "service" {
+			err = oneOf([]string{service{unit: unit}.fullName()}, s.units()...)
+		}
 
 		return err
 	}
@@ -167,6 +170,14 @@ func parseFigures(words []string, moreNames ...string) (map[string]float64, erro
 	}
 
 	return figures, nil
+}
+
+func (s *Scenario) units() (units []string) {
+	for _, v := range s.services {
+		units = append(units, v.fullName())
+	}
+
+	return units
 }
 
 func cutWord(text string) (word, rest string) {

@@ -64,6 +64,7 @@ func TestMistakesInAScenarioAreRefused(t *testing.T) {
 		head + "+1s powercut n1":                        `no step "powercut"`,
 		head + "+1s power-cut n4":                       `"n4" is not one of`,
 		head + "+1s power-cut n1 n2":                    "too many words",
+		head + "+1s service n1 restart ngnix":           "is not one of nginx.service",
 		head + "+1s drop n1 30":                         "does not match",
 		head + "expect outage=1m\n+1s end":              "no number",
 		head + "expect downtime=1s\n+1s end":            "is not one of outage",

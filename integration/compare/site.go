@@ -166,14 +166,6 @@ func (s *site) enable(node *lab.Node, units ...string) {
 	s.prepare(node, "SYSTEMCTL_SKIP_SYSV=1 systemctl -q enable "+strings.Join(units, " "))
 }
 
-func (s *site) units() (units []string) {
-	for _, v := range s.row.services {
-		units = append(units, v.fullName())
-	}
-
-	return units
-}
-
 // inNetwork runs a program of the host in the lab's network.
 func (s *site) inNetwork(input string, argv ...string) {
 	command := s.lab.Command(context.Background(), argv...)

@@ -42,8 +42,8 @@ type run struct {
 
 	mutex sync.Mutex
 	table compare.Table
-	// repeated has a comment for each first attempt that does not count.
-	repeated strings.Builder
+	// comments name the attempts that do not count.
+	comments strings.Builder
 	err      error
 }
 
@@ -156,7 +156,7 @@ func (r *run) playAll(ctx context.Context, rows []compare.Row, isFull bool) erro
 	}
 	data := bytes.NewBufferString(fmt.Sprintf("# make compare, %s, cssc %s, %d cores, %d rows at a time\n",
 		time.Now().UTC().Format(time.DateOnly), bytes.TrimSpace(version), runtime.NumCPU(), r.jobs))
-	data.WriteString(r.repeated.String())
+	data.WriteString(r.comments.String())
 	r.table.WriteData(data, rows)
 
 	return os.WriteFile(filepath.Join(folder, "results.tsv"), data.Bytes(), 0o644)
@@ -178,15 +178,19 @@ func (r *run) play(ctx context.Context, row compare.Row, position string) {
 	for _, logFolder := range []string{logs, logs + "/repeated"} {
 		r.settingUp.Lock()
 		outcome, err := compare.Play(ctx, row, r.selected(row.Systems()), logFolder, r.settingUp.Unlock)
-		losses := r.known.New(row, compare.Losses(row, outcome))
-		isRepeated := logFolder == logs && r.systems == "" && ctx.Err() == nil && (err != nil || len(losses) > 0) && compare.MayBeNoise(losses)
+		losses := compare.Losses(row, outcome)
+		hasFailed := err != nil || len(r.known.New(row, losses)) > 0
+		isRepeated := hasFailed && compare.MayBeNoise(losses) && logFolder == logs && r.systems == "" && ctx.Err() == nil
 		r.mutex.Lock()
 		r.table[row.String()] = outcome
 		summary := fmt.Sprintf("%s %q: %s", row, outcome, r.table.Verdict(row, r.known))
 		if isRepeated {
-			fmt.Fprintln(&r.repeated, "# repeated after", summary)
+			fmt.Fprintln(&r.comments, "# repeated after", summary)
 		} else {
 			r.err = errors.Join(r.err, err)
+		}
+		if err != nil {
+			fmt.Fprintf(&r.comments, "# %s was not played as written\n", row)
 		}
 		r.mutex.Unlock()
 		fmt.Fprintln(os.Stderr, position, summary)

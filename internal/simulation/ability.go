@@ -121,18 +121,13 @@ func (j *judge) hasMajority(m *machine) bool {
 
 // couldFound reports whether all listed nodes have the same file and reach each other, as the founding of a cluster requires.
 func (j *judge) couldFound(m *machine) bool {
-	for _, a := range m.settings().Nodes() {
-		if m.settings().Has("cssc_witness") && !j.canVote(j.world.witness(), j.world.machine(a)) {
-			return false
-		}
-		for _, b := range m.settings().Nodes() {
-			if !j.canVote(j.world.machine(a), j.world.machine(b)) {
-				return false
-			}
-		}
-	}
+	s := m.settings()
+	isFounder := func(a *machine) bool { return s.Lists(a.name) || a.isWitness() && s.Has("cssc_witness") }
 
-	return !j.ever["edit-by-hand"]
+	return j.world.find(func(a *machine) bool {
+		return s.Lists(a.name) &&
+			(a.settings().String() != s.String() || j.world.find(func(b *machine) bool { return isFounder(b) && !j.canVote(b, a) }) != nil)
+	}) == nil
 }
 
 func (j *judge) canVote(voter, candidate *machine) bool {
@@ -215,10 +210,8 @@ func (j *judge) couldStop(other, m *machine) bool {
 // helpless returns a service that is down, and that an operator could bring back on a healthy node. It is empty if there is none.
 // The database goes first, because its data decide which node may be master.
 func (j *judge) helpless() string {
-	isStuck := func(u *unit) bool { return u.isRunning() && u.has(faultStuck) }
-	isErratic := func(m *machine) bool { return m.isLossy() || m.has(faultDiskSlow) && !m.hasGoodDisk() }
 	for _, c := range slices.Backward(j.clients) {
-		if !j.isServed(c.service) && len(j.candidates(c.service)) > 0 && !j.world.hasUnit(isStuck) && j.world.find(isErratic) == nil {
+		if !j.isServed(c.service) && len(j.candidates(c.service)) > 0 && !j.excuses(onOperator, nil, c.service) {
 			return c.service
 		}
 	}

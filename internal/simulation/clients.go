@@ -92,8 +92,9 @@ func (j *judge) ask(c *client) {
 			*since = 0
 		case *since == 0:
 			*since = now
-		default:
-			j.checkOutage(c, m, max(*since, j.lastStep))
+		case now-max(*since, j.lastStep) > j.statedTime():
+			text := fmt.Sprintf("%s could serve %s, but no client was served for %v", m.name, c.service, j.statedTime())
+			j.report(Violation{Invariant: InvariantServed, Text: text}, m, c.service)
 		}
 	}
 	switch h := c.harm; {
@@ -105,18 +106,6 @@ func (j *judge) ask(c *client) {
 	case now-max(h.at, j.lastStep) > j.statedTime():
 		text := fmt.Sprintf("the %s ended %s on %s, which worked, and it stayed down for %v", h.by, c.service, h.machine.name, j.statedTime())
 		j.report(Violation{Invariant: InvariantNoHarm, Text: text}, h.machine, c.service)
-	}
-}
-
-// checkOutage follows an outage during which a machine has owed the service.
-func (j *judge) checkOutage(c *client, m *machine, since time.Duration) {
-	switch now := j.world.now(); {
-	case now-since > j.statedTime():
-		text := fmt.Sprintf("%s could serve %s, but no client was served for %v", m.name, c.service, j.statedTime())
-		j.report(Violation{Invariant: InvariantServed, Text: text}, m, c.service)
-	case now-max(since, j.electionDueFrom) > j.electionTime() && !m.system.hasFailedAsMaster && j.hasMajority(m):
-		text := fmt.Sprintf("%s has had a healthy majority for %v, but there is no master", m.name, j.electionTime())
-		j.report(Violation{Invariant: InvariantServed, Text: text, Facts: []string{"no-election"}}, m, c.service)
 	}
 }
 

@@ -183,12 +183,9 @@ func (s shell) failover(ctx context.Context) error {
 		}
 	}
 	if request.Fenced != "" {
-		s.declareOff(m)
-	}
-	for name := range strings.SplitSeq(string(request.Fenced), ",") {
-		if named := s.world.machine(name); named != nil && named.system != nil {
-			s.declareGone(named, m)
-		}
+		s.declareOff(m, func(other *machine) bool {
+			return slices.Contains(strings.Split(string(request.Fenced), ","), other.name)
+		})
 	}
 	if request.Fenced != "" && j.excuses(onStatement, m, database) { // the cluster continues with the newest state of the nodes that remain
 		j.ledger.isSetLost = true
@@ -216,7 +213,7 @@ func (s shell) voterReset(ctx context.Context) error {
 	}
 	err := s.call(func() error { return s.process.agent.ResetVoter(ctx, requester) })
 	if !hadNoEffect(err) {
-		s.declareOff(s.process.machine)
+		s.declareOff(s.process.machine, func(m *machine) bool { return m != s.process.machine && !m.talksTo(s.process.machine) })
 		s.world.judge.ledger.isSetLost = true
 	}
 

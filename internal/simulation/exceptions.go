@@ -22,6 +22,7 @@ const (
 	onOutage judgment = iota
 	onPowerOff
 	onAdvice
+	onOperator
 	onTwoMasters
 	onOldTool
 	onRollback
@@ -38,9 +39,10 @@ func exceptions() []exception {
 		{"silent-master", onOutage, (*judge).mayServeWorse},
 		{"latent-fault", onPowerOff, func(_ *judge, m *machine, service string) bool { return m.hasLatentFault(service) }},
 		{"dead-disk", onAdvice, (*judge).awaitsDisk},
+		{"erratic-machine", onOperator, func(j *judge, _ *machine, _ string) bool { return j.world.find((*machine).isErratic) != nil }},
 		{"unheard-stop", onTwoMasters, (*judge).stopsUnheard},
 		{"missed-probe", onTwoMasters, (*judge).couldMissMaster},
-		{"hidden-old-tool", onOldTool, func(j *judge, m *machine, _ string) bool { return m.system.oldTool.startedAt <= j.unseenAt }},
+		{"hidden-old-tool", onOldTool, func(j *judge, _ *machine, _ string) bool { return j.world.now() < j.unseenUntil }},
 		{"witness-snapshot", onRollback, func(_ *judge, m *machine, id string) bool { return m.hidesRollback(id) }},
 		{"unknown-set", onStatement, func(_ *judge, m *machine, _ string) bool { return m.settings().Has(database) && m.knowsNoSet() }},
 	}
@@ -57,6 +59,28 @@ func (j *judge) excuses(which judgment, m *machine, service string) bool {
 	}
 
 	return false
+}
+
+// The limits are what cssc does not promise. Unlike an exception, they hold in the last phase too.
+const (
+	limitOlderState = "older-state"
+	limitOwnTerms   = "own-terms"
+	limitNoVerdict  = "no-verdict"
+)
+
+// reachesLimit returns the condition, and counts a use of the limit if it holds.
+func (j *judge) reachesLimit(name string, holds bool) bool {
+	if holds {
+		j.world.counts.Exceptions[name]++
+	}
+
+	return holds
+}
+
+// isErratic reports whether the machine has a fault under which a command may or may not get through.
+func (m *machine) isErratic() bool {
+	return m.isLossy() || m.has(faultDiskSlow) && !m.hasGoodDisk() ||
+		m.isRunning() && slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool { return u.isRunning() && u.has(faultStuck) })
 }
 
 // takesItsTime reports whether a unit with a fault uses the time that systemd gives it to stop, or to answer for the first time.

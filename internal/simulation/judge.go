@@ -29,9 +29,9 @@ const (
 	InvariantNoCrash     Invariant = "no-crash"     // no agent exits with an error
 )
 
-// isAboutService reports whether a violation is an outage.
+// isAboutService reports whether a violation is an outage. That of the last phase counts by itself, so that no earlier one hides it.
 func (i Invariant) isAboutService() bool {
-	return slices.Contains([]Invariant{InvariantServed, InvariantNoHarm, InvariantAdvice, InvariantRecovers}, i)
+	return i == InvariantServed || i == InvariantNoHarm || i == InvariantAdvice
 }
 
 // Violation is a broken invariant.
@@ -56,8 +56,8 @@ type judge struct {
 	violations  []Violation
 	exceptions  []exception
 	isLastPhase bool
-	// troubledAt is the time of the last fault, or of its last sight. electionDueFrom is when there last was a lease or a wait after a boot.
-	troubledAt, electionDueFrom time.Duration
+	// troubledAt is the time of the last fault, or of its last sight.
+	troubledAt time.Duration
 	// lastStep is the time of the last fault, repair or command, lastFault that of the last fault.
 	// lastOutage is when a client was last not served.
 	lastStep, lastFault, lastOutage time.Duration
@@ -69,8 +69,8 @@ type judge struct {
 	ever, always map[string]bool
 	// hiddenAt is when a probe could last have missed a master.
 	hiddenAt time.Duration
-	// unseenAt is when a machine was last frozen or had no carrier. unsettledSince is 0 unless both tools or neither have the address.
-	unseenAt, unsettledSince time.Duration
+	// unseenUntil ends the time in which the tools may have missed each other. unsettledSince is 0 unless both or neither have the address.
+	unseenUntil, unsettledSince time.Duration
 	// longestLease is the longest of any version.
 	longestLease time.Duration
 
@@ -163,11 +163,6 @@ func (j *judge) statedTime() time.Duration {
 	return time.Minute + 4*j.longestLease + start
 }
 
-// electionTime is the time within which cssc-safety(7) promises a master: three leases, six saves, and the longest restart_grace.
-func (j *judge) electionTime() time.Duration {
-	return 3*j.longestLease + 6*longestSync(j.longestLease) + 20*time.Second
-}
-
 // calmTime is how long the service must last to count as steady.
 func (j *judge) calmTime() time.Duration { return 2*j.longestLease + 8*time.Second }
 
@@ -198,6 +193,8 @@ func (j *judge) noteFault() {
 }
 
 func (j *judge) noteEvent(m *machine, event string) { j.node(m).events[event] = j.world.now() }
+
+func (j *judge) hasSeen(m *machine, event string) bool { return j.node(m).events[event] > 0 }
 
 func (j *judge) noteFile(m *machine) {
 	settings := m.settings()
@@ -264,20 +261,18 @@ func (j *judge) checkContacts() {
 	}
 }
 
-// followTrouble notes the state of a machine that gives cssc a reason to act, or to wait.
+// followTrouble notes the state of a machine that gives cssc a reason to act.
 func (j *judge) followTrouble(m *machine) {
-	const bootWait = 35 * time.Second // for a node that could have a newer record
 	w, s, record := j.world, m.system, j.node(m)
 	isFaulty := len(m.faults) > 0 || m.lacksAdapter() || s != nil && slices.ContainsFunc(s.systemd.units, (*unit).isOutOfOrder)
 	if isFaulty {
 		j.troubledAt = w.now()
+	} else if s != nil {
+		s.hasSkipped = false
 	}
 	hasRival := m.hasLease() && w.find(func(other *machine) bool { return other != m && other.isMaster() }) != nil
 	if isFaulty || hasRival || !m.isRunning() || m.agent() != nil && record.lostMajorityAt == w.now() {
 		record.troubledAt = w.now()
-	}
-	if m.isMaster() || s != nil && (s.uptime() < bootTime+bootWait || s.masterWork() != nil) {
-		j.electionDueFrom = w.now()
 	}
 }
 

@@ -45,7 +45,7 @@ type system struct {
 
 	// hasFailedAsMaster reports that a unit of the master has failed to start, or has stopped behind a closed port.
 	hasFailedAsMaster bool
-	// hasSkipped reports that the operator has skipped or aborted a run.
+	// hasSkipped reports that the operator has skipped or aborted a run, and that the machine has had a fault ever since.
 	hasSkipped bool
 	// isInvited reports that a repair has scheduled "cssc join".
 	isInvited bool

@@ -158,10 +158,11 @@ func (o oldToolsPort) SaveMigration(data []byte) error {
 // checkOldTool looks for the master's address with both tools, or with neither.
 func (j *judge) checkOldTool() {
 	w := j.world
-	if w.find(func(m *machine) bool { return m.system != nil && m.system.isFrozen || m.has(faultNoCarrier) }) != nil {
-		j.unseenAt = w.now()
-	}
 	ours := w.find(func(m *machine) bool { return m.isRunning() && m.system.holds(history.MasterAddress) })
+	isStillShared := w.now() < j.unseenUntil && ours != nil && w.find((*machine).holdsByOldTool) != nil // neither tool gives way
+	if isStillShared || w.find(func(m *machine) bool { return m.system != nil && m.system.isFrozen || m.has(faultNoCarrier) }) != nil {
+		j.unseenUntil = w.now() + j.calmTime()
+	}
 	if old := w.find(func(m *machine) bool { return ours != nil && m.holdsByOldTool() && !j.excuses(onOldTool, m, "") }); old != nil {
 		text := fmt.Sprintf("cssc has the address on %s, and the old tool on %s", ours.name, old.name)
 		j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: []string{"old-tool"}}, old, "")

@@ -13,7 +13,7 @@ import (
 func (j *judge) isUndisturbed(m *machine) bool {
 	o := &j.world.operator
 
-	return j.world.now()-j.node(m).troubledAt > j.calmTime() && !o.isDismissed(m) && !o.hasUnfinishedOrder() && !j.ever["failback"]
+	return j.world.now()-j.node(m).troubledAt > j.calmTime() && !o.isDismissed(m) && !o.hasUnfinishedOrder() && !m.settings().Has("failback")
 }
 
 // wasFlawless reports whether no node has had a fault since the order began. The judge looks once a second.
@@ -139,7 +139,7 @@ func (j *judge) noteMaster(m *machine) {
 		j.fail(InvariantPaused, "paused-move", m, "becomes master in the pause of %s", p.master.name)
 	}
 	if l.master != nil && l.master != m {
-		if j.world.counts.MasterChanges++; term <= l.term && !j.ever["available"] {
+		if j.world.counts.MasterChanges++; term <= l.term && !j.reachesLimit(limitOwnTerms, j.ever["available"]) {
 			j.fail(InvariantNothingLost, "lost:term", m, "is master in term %d, after %s in term %d", term, l.master.name, l.term)
 		}
 	}

@@ -45,7 +45,8 @@ func (m *machine) dataAge() time.Duration {
 // checkReaders looks for a standby that has the vice's address with old data. A node that knows of no in-sync set follows no verdict.
 func (j *judge) checkReaders() {
 	for _, m := range j.world.machines {
-		if !m.isRunning() || m.hasLease() || !m.system.hasReported || m.knowsNoSet() || m.state.vote == nil || j.ledger.isSetLost {
+		if !m.isRunning() || m.hasLease() || !m.system.hasReported ||
+			j.reachesLimit(limitNoVerdict, m.knowsNoSet() || m.state.vote == nil || j.ledger.isSetLost) {
 			j.node(m).readableAt = j.world.now()
 
 			continue

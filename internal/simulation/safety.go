@@ -37,6 +37,7 @@ type ledger struct {
 
 // forgetClusterState follows a step after which the cluster may continue with an older state.
 func (j *judge) forgetClusterState() {
+	j.world.counts.Exceptions[limitOlderState]++
 	j.ledger.edits, j.ledger.savedCheckpoint, j.ledger.epoch = nil, 0, j.ledger.epoch+1
 	clear(j.ledger.superseded)
 	j.ledger.term, j.world.operator.lastPause = 0, nil

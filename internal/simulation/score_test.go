@@ -11,7 +11,7 @@ import (
 )
 
 // longRun is the number of histories from which each situation must occur.
-const longRun = 1000
+const longRun = 2000
 
 // printCounts prints the score, and in how many histories each known failure, exception and situation has occurred.
 func printCounts(t *testing.T, outcomes []outcome, explained map[string]int) {
@@ -59,7 +59,7 @@ func exceptionNames() []string {
 		names = append(names, e.name)
 	}
 
-	return names
+	return append(names, limitOlderState, limitOwnTerms, limitNoVerdict)
 }
 
 func TestPageListsEveryException(t *testing.T) {

@@ -25,32 +25,21 @@ func (m *machine) savedRecord() election.RecordNumber {
 	return m.state.vote.Record.RecordNumber
 }
 
-// declareOff records the statement that the nodes which the machine does not reach are off.
-func (o *operator) declareOff(m *machine) {
-	o.nodes[m.index].absence = nil
-	for _, other := range o.world.resolve("all") {
-		if other != m && !other.talksTo(m) {
-			o.noteAbsence(other)
-			o.hasLied = o.hasLied || other.system != nil
+// declareOff records the statement on a machine that the named ones are off. It is also true of one that answers, if that has lost its
+// state or cannot save it.
+func (o *operator) declareOff(by *machine, isNamed func(*machine) bool) {
+	j := &o.world.judge
+	o.nodes[by.index].absence = nil
+	for _, m := range o.world.resolve("all") {
+		isSilent := m != by && !m.talksTo(by)
+		if !isNamed(m) || !isSilent && j.hasSeen(m, "wiped") {
+			continue
 		}
+		o.nodes[m.index].absence = &absence{record: m.savedRecord()}
+		o.hasLied = o.hasLied || m.system != nil && (isSilent || !m.has(faultDiskReadOnly))
+		j.noteEvent(m, "declared-off")
 	}
-	o.world.judge.forgetClusterState()
-}
-
-func (o *operator) noteAbsence(m *machine) {
-	o.nodes[m.index].absence = &absence{record: m.savedRecord()}
-	o.world.judge.noteEvent(m, "declared-off")
-}
-
-// declareGone records the statement about a named node that runs. It is true of one that has lost its state or cannot save it.
-func (o *operator) declareGone(named, by *machine) {
-	_, wasWiped := o.world.judge.node(named).events["wiped"]
-	switch {
-	case named != by && !named.talksTo(by), !wasWiped && !named.has(faultDiskReadOnly):
-		o.hasLied = true
-	case !wasWiped:
-		o.noteAbsence(named)
-	}
+	j.forgetClusterState()
 }
 
 // showsPowerTo reports whether a fence device would tell the other machine that this one has power.

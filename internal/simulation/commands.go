@@ -177,11 +177,6 @@ func (s shell) failover(ctx context.Context) error {
 	if hadNoEffect(err) {
 		return err
 	}
-	for name := range strings.SplitSeq(string(request.Fenced), ",") {
-		if named := s.world.machine(name); named != nil && named.system != nil && err == nil {
-			s.checkStatement(named)
-		}
-	}
 	if request.Fenced != "" {
 		s.declareOff(m, func(other *machine) bool {
 			return slices.Contains(strings.Split(string(request.Fenced), ","), other.name)

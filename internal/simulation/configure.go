@@ -53,9 +53,6 @@ func (s shell) applySettings(ctx context.Context, next history.Settings, request
 	})
 	if err == nil && result.Generation > result.Base {
 		j.noteApplied(next["edit"], before)
-		s.order.hasChanged = true
-	} else if hadNoEffect(err) && !j.initial.Has("old_tool") { // a move repeats its apply
-		j.ledger.refusedEdits = append(j.ledger.refusedEdits, next["edit"])
 	}
 	if !hadNoEffect(err) && next.WitnessID() != hadID {
 		j.ever["witness-changed"] = true

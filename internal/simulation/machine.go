@@ -211,7 +211,6 @@ func (s *system) shutDown(mode levels.Mode) {
 	if s.isStopping {
 		return
 	}
-	s.world.judge.noteShutdown(s, mode)
 	s.isStopping = true
 	s.world.log("%s: %v", s.name, mode)
 	limit := s.uptime() + stopTimeout

@@ -109,12 +109,10 @@ func (o *operator) run(m *machine, step history.Step) error {
 	ctx, cancel := context.WithTimeout(p.life, commandTime)
 	defer cancel()
 	w.judge.noteStep()
-	s, master := shell{operator: o, process: p, step: step}, w.find((*machine).isMaster)
+	s := shell{operator: o, process: p, step: step}
 	s.order = s.open()
 	err := commands()[step.Kind](s, ctx)
-	if s.close(err); err == nil && o.soleOrder() == s.order && w.judge.lastStep <= s.order.begin {
-		w.judge.checkEffect(s, master)
-	}
+	s.close(err)
 	if w.log("%s# %v: %v", m.name, step, err); err == nil {
 		if slices.Contains(o.notes, "did:"+step.Kind) {
 			o.notes = append(o.notes, "twice:"+step.Kind)

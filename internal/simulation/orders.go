@@ -16,13 +16,6 @@ type order struct {
 	isUnfinished bool
 	// dismisses are the machines whose services it may stop.
 	dismisses [history.MaxNodes]bool
-	// on and to are the machines that its options meant at its begin, key is the key of its node then. to can be nil.
-	on, to *machine
-	key    string
-	// lacksPartner reports that its node, one of two with two_node = "available", did not reach the other, which could take over.
-	lacksPartner bool
-	// hasChanged reports that it has changed the configuration or begun a pause.
-	hasChanged bool
 }
 
 // pause is an acknowledged pause.
@@ -37,17 +30,7 @@ type pause struct {
 
 // open records the begin of a command.
 func (s shell) open() *order {
-	w, m := s.world, s.process.machine
-	next := &order{step: s.step, begin: w.now(), on: s.subject(), to: w.machine(string(s.named("to")))}
-	if len(m.etc.keys) > 0 {
-		next.key = m.etc.keys[0]
-	}
-	next.lacksPartner = s.process.run.settings.Has("available") && w.find(func(other *machine) bool {
-		_, wasDeclaredOff := w.judge.node(other).events["declared-off"]
-		mayTakeOver := m.settings().Lists(other.name) && !wasDeclaredOff && w.judge.node(other).trustsProbe && !w.judge.ever["blind"]
-
-		return mayTakeOver && (other.system == nil || !m.isLinked(other))
-	}) != nil
+	next := &order{step: s.step, begin: s.world.now()}
 	s.orders = append(s.orders, next)
 	if slices.Contains([]string{"pause", "resume", "failover", "voter-reset", "voter-forget", "merge", "join"}, s.step.Kind) {
 		s.lastPause = nil
@@ -66,7 +49,6 @@ func (s shell) close(err error) {
 // notePause follows an acknowledged pause.
 func (s shell) notePause(wasSteady bool) {
 	w := s.world
-	s.order.hasChanged = true
 	master := w.find((*machine).isMaster)
 	if master == nil || s.soleOrder() != s.order {
 		return

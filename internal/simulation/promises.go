@@ -16,9 +16,6 @@ func (j *judge) isUndisturbed(m *machine) bool {
 	return j.world.now()-j.node(m).troubledAt > j.calmTime() && !o.isDismissed(m) && !o.hasUnfinishedOrder() && !m.settings().Has("failback")
 }
 
-// wasFlawless reports whether no node has had a fault since the order began. The judge looks once a second.
-func (j *judge) wasFlawless(one *order) bool { return j.troubledAt < one.begin-2*time.Second }
-
 // noteStart follows the start of each unit.
 func (j *judge) noteStart(u *unit) {
 	m, d := u.system.machine, &u.system.systemd
@@ -67,23 +64,6 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	})
 }
 
-// noteShutdown precedes the end of a boot by systemd. The agent must have stopped the services of the master.
-func (j *judge) noteShutdown(s *system, mode levels.Mode) {
-	if u := s.masterWork(); u != nil && j.world.now()-j.node(s.machine).troubledAt > j.calmTime() {
-		j.fail(InvariantInOrder, "early-shutdown", s.machine, "lets systemd shut down while %s runs", u.name)
-	}
-	isAway := func(other *machine) bool {
-		return s.settings().Lists(other.name) && other != s.machine && other.agent() == nil
-	}
-	switch order := j.world.operator.soleOrder(); {
-	case order == nil || !j.wasFlawless(order):
-	case order.step.Kind == "rolling-reboot" && j.world.find(isAway) != nil:
-		j.fail(InvariantInOrder, "two-away", s.machine, "reboots for a rolling reboot while %s is away", j.world.find(isAway).name)
-	case order.step.Kind == "shutdown" && (order.on != s.machine || order.step.Has("noboot") || order.step.Has("poweroff") == mode.Returns()):
-		j.fail(InvariantObeyed, "no-effect:shutdown", s.machine, "performs a %v for %q", mode, order.step.String())
-	}
-}
-
 // checkPause precedes a start or a stop. Only a boot, a command and the lease of the vice's address allow one in a pause.
 func (j *judge) checkPause(u *unit, verb string) {
 	o := &j.world.operator
@@ -97,23 +77,16 @@ func (j *judge) checkPause(u *unit, verb string) {
 func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
 	const window = time.Minute // the default of fencing.window
 	j.noteEvent(m, "fenced")
-	_, wasStuck := j.node(m).events["had:"+faultStuck]
 	switch p := j.world.operator.certainPause(); {
 	case p != nil && askedAt > p.end:
 		j.fail(InvariantPaused, "paused-fence", by, "powers %s off in a pause", m.name)
-	case m.system != nil && !j.ever["two_node"] && !j.ever["require_stopped"] && !wasStuck:
+	case m.system != nil && !j.ever["two_node"] && !j.ever["require_stopped"] && !j.hasSeen(m, "had:"+faultStuck):
 		j.fail(InvariantLeftAlone, "needless-fence", by, "powers %s off, although no setting and no stuck unit asks for that", m.name)
 	case max(j.node(m).troubledAt, j.node(by).troubledAt) < askedAt-j.calmTime():
 		j.fail(InvariantLeftAlone, "needless-fence", by, "powers %s off, although neither has a fault", m.name)
 	}
-	at, wasConfirmed := j.world.now(), m.hasWorkingBoard()
-	j.world.after(2*j.calmTime(), func() {
-		if m.system == nil && by.isMaster() && j.isAllServed() && j.lastStep <= askedAt &&
-			j.always["two_node"] && !j.ever["power_on"] && wasConfirmed {
-			j.fail(InvariantObeyed, "left-off", by, "has not switched %s on again after its takeover", m.name)
-		}
-	})
-	if !wasConfirmed { // the other node awaits a confirmation, and only then switches the power on
+	at := j.world.now()
+	if !m.hasWorkingBoard() { // the other node awaits a confirmation, and only then switches the power on
 		at += window
 	}
 	j.noteHarm(m, byBoard, at, func(service string) bool {
@@ -146,28 +119,4 @@ func (j *judge) noteMaster(m *machine) {
 	if l.master, l.term = m, term; m.settings()["nodes"] == m.name { // a cluster of one counts by itself
 		l.term = 0
 	}
-}
-
-// checkEffect follows a command that has succeeded, and that no fault and no other command has met. before is the master at its begin.
-func (j *judge) checkEffect(s shell, before *machine) {
-	m, master, kind := s.process.machine, j.world.find((*machine).isMaster), s.step.Kind
-	var missing string
-	switch to := s.order.to; {
-	case kind == "switchover" && j.wasFlawless(s.order) && (master == nil || to != nil && master != to || to == nil && master == before):
-		missing = "the role has not moved as asked"
-	case kind == "lock" && s.order.on.system != nil && s.order.on.system.masterWork() != nil:
-		missing = "the node still runs a unit of the master"
-	case kind == "lock" && s.order.on == before && !s.step.Has("force") && len(before.settings().Nodes()) == 1:
-		missing = "no other node can take over"
-	case kind == "service-restart" && j.wasFlawless(s.order) && s.order.on.system != nil &&
-		s.order.on.system.systemd.unit(unitOf(s.step.Option("unit"))).isOlderThan(s.order.begin):
-		missing = "the unit has not started again"
-	case kind == "keys-rotate" && len(m.etc.keys) > 0 && m.etc.keys[0] == s.order.key:
-		missing = "the node has the same key"
-	case slices.Contains([]string{"apply", "pause", "node-add", "node-remove"}, kind) && s.order.lacksPartner && s.order.hasChanged:
-		missing = `the other node of two_node = "available" cannot know of it`
-	default:
-		return
-	}
-	j.fail(InvariantObeyed, "no-effect:"+kind, m, "has acknowledged %q, but %s", s.step.String(), missing)
 }

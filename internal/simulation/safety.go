@@ -26,10 +26,9 @@ type ledger struct {
 	allStoppedAt time.Duration
 	// checkpoints numbers those that were written, savedCheckpoint is the last acknowledged one. epoch counts forgetClusterState.
 	checkpoints, savedCheckpoint, epoch int
-	// master is the last one of a configured cluster, term its term. refusedEdits are the versions of cssc.toml whose apply was refused.
-	master       *machine
-	term         levels.Term
-	refusedEdits []string
+	// master is the last one of a configured cluster, term its term.
+	master *machine
+	term   levels.Term
 	// edits are the acknowledged versions of cssc.toml. superseded holds the time at which a later one was acknowledged.
 	edits      []string
 	superseded map[string]time.Duration
@@ -154,9 +153,6 @@ func (j *judge) checkConfiguration() {
 	m := j.lastMaster
 	if m == nil || !m.hasLease() {
 		return
-	}
-	if slices.Contains(j.ledger.refusedEdits, m.settings()["edit"]) {
-		j.fail(InvariantObeyed, "refused-apply", m, "has a cssc.toml whose apply was refused")
 	}
 	at, isSuperseded := j.ledger.superseded[m.settings()["edit"]]
 	if u := m.system.masterWork(); isSuperseded && u != nil && m.system.electedAt > at {

@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"slices"
-	"time"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
@@ -67,9 +66,6 @@ func (u *unit) isService() bool { return slices.Contains(history.Services(), u.s
 func (w *world) hasUnit(meets func(*unit) bool) bool {
 	return w.find(func(m *machine) bool { return m.isRunning() && slices.ContainsFunc(m.system.systemd.units, meets) }) != nil
 }
-
-// isOlderThan reports whether the unit has been active since before that time. It is false for nil.
-func (u *unit) isOlderThan(at time.Duration) bool { return u.isActive() && u.startedAt < at }
 
 // isLeftOver reports whether a service or an address is active although no role of its node has it.
 func (u *unit) isLeftOver() bool {

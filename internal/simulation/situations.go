@@ -98,7 +98,11 @@ func (w *world) lacksNode(m *machine) bool {
 
 // couldAskDevice reports whether a silent node has power and a fence device that would say so.
 func (w *world) couldAskDevice(m *machine) bool {
-	return m.agent() != nil && w.find(func(other *machine) bool { return other.showsPowerTo(m) && !other.talksTo(m) }) != nil
+	s := m.settings()
+
+	return m.agent() != nil && s.HasFenceDevices() && s.IsEligible(m.name) && w.find(func(other *machine) bool {
+		return other != m && other.system != nil && s.IsEligible(other.name) && other.hasWorkingBoard() && !other.talksTo(m)
+	}) != nil
 }
 
 func (*world) isStuckWithoutLease(m *machine) bool { return m.hasStuckWork() && !m.hasLease() }

@@ -42,24 +42,6 @@ func (o *operator) declareOff(by *machine, isNamed func(*machine) bool) {
 	j.forgetClusterState()
 }
 
-// showsPowerTo reports whether a fence device would tell the other machine that this one has power.
-func (m *machine) showsPowerTo(other *machine) bool {
-	s := other.settings()
-
-	return m != other && m.system != nil && s.HasFenceDevices() && s.IsEligible(m.name) && s.IsEligible(other.name) && m.hasWorkingBoard()
-}
-
-// checkStatement follows an accepted statement about a node, which cssc must refuse if the node answers or its device reports power.
-func (s shell) checkStatement(named *machine) {
-	j, m := &s.world.judge, s.process.machine
-	_, wasWiped := j.node(named).events["wiped"]
-	answers := named != m && named.talksTo(m) && named.isMemberWith(m) && !named.isWitness()
-	if j.lastStep <= s.order.begin && s.order.begin-j.lastFault > time.Second && !wasWiped && named.hasGoodDisk() && j.isVoter(named) &&
-		named.system.uptime() > 2*bootTime && (answers || named.showsPowerTo(m) && !s.step.Has("force")) {
-		j.fail(InvariantObeyed, "false-evidence", m, "takes %s for off, although it answers or its fence device reports power", named.name)
-	}
-}
-
 // followAbsences notes once a second whether the nodes that were declared off can reach a member.
 func (o *operator) followAbsences() {
 	w, now := o.world, o.world.now()

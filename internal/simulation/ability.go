@@ -50,16 +50,13 @@ func (m *machine) talksTo(other *machine) bool {
 	return m.agent() != nil && other.agent() != nil && (m == other || m.listener() != nil && other.listener() != nil) && m.hasClearLink(other)
 }
 
-// reference returns the settings of the newest generation of cssc.toml on any disk.
+// reference returns the settings of the newest generation of cssc.toml on any disk. They are nil if no disk has one.
 func (j *judge) reference() history.Settings {
-	var newest *machine
+	newest := j.world.machines[0]
 	for _, m := range j.world.machines {
-		if m.settings() != nil && (newest == nil || m.state.applied.Generation > newest.state.applied.Generation) {
+		if m.settings() != nil && (newest.settings() == nil || m.state.applied.Generation > newest.state.applied.Generation) {
 			newest = m
 		}
-	}
-	if newest == nil {
-		return nil
 	}
 
 	return newest.settings()
@@ -131,13 +128,13 @@ func (j *judge) couldFound(m *machine) bool {
 }
 
 func (j *judge) canVote(voter, candidate *machine) bool {
+	isAble := voter.talksTo(candidate) && voter.hasGoodDisk() && !j.node(voter).isWiped
 	if voter.isWitness() {
-		return voter.talksTo(candidate) && voter.hasGoodDisk() && !j.node(voter).isWiped &&
-			candidate.settings().WitnessID() == j.reference().WitnessID()
+		return isAble && voter.isMemberWith(candidate)
 	}
 
-	return voter.talksTo(candidate) && voter.connectsTo(candidate) && voter.hasGoodDisk() && !j.node(voter).isWiped &&
-		voter.settings().Lists(candidate.name) && candidate.settings().Lists(voter.name) && !j.world.operator.nodes[voter.index].mayHaveLeft
+	return isAble && voter.connectsTo(candidate) && voter.settings().Lists(candidate.name) && candidate.settings().Lists(voter.name) &&
+		!j.world.operator.nodes[voter.index].mayHaveLeft
 }
 
 // isHealthy reports whether the machine has all that it needs to run a service.
@@ -168,8 +165,7 @@ func (j *judge) couldServe(m *machine, c *client) bool {
 	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m) || m.writes != j.ledger.writes) {
 		return false
 	}
-
-	if _, wasWiped := j.node(m).events["wiped"]; wasWiped && j.ever["require_stopped"] && j.node(m).mayBeHolder {
+	if j.hasSeen(m, "wiped") && j.ever["require_stopped"] && j.node(m).mayBeHolder {
 		return false // it cannot speak for its former self
 	}
 
@@ -201,9 +197,8 @@ func (j *judge) couldStop(other, m *machine) bool {
 		j.always["require_stopped"] && !j.node(other).mayBeHolder {
 		return true
 	}
-	_, wasWiped := j.node(other).events["wiped"]
 
-	return canFence && !wasWiped || other.talksTo(m) && !wasWiped && m.settings().Lists(other.name) ||
+	return !j.hasSeen(other, "wiped") && (canFence || other.talksTo(m) && m.settings().Lists(other.name)) ||
 		j.always["watchdog"] && j.always["require_stopped"] && !j.ever[faultWatchdogFails] && len(j.voters()) > 2
 }
 

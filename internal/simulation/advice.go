@@ -33,15 +33,6 @@ type advice struct {
 
 func (a advice) String() string { return a.machine.name + "# " + a.step.String() }
 
-// label names the command in the facts.
-func (a advice) label() string {
-	if a.step.Has("accept-data-loss") {
-		return "accept-data-loss"
-	}
-
-	return a.step.Kind
-}
-
 // adviceIn returns the commands in a text that the operator has read on a machine.
 func (o *operator) adviceIn(text string, m *machine) []advice {
 	var list []advice
@@ -135,43 +126,34 @@ type session struct {
 	isWayOutNamed bool
 }
 
-// giveUpDisks switches off the nodes with a dead disk if the status of the master, or of a healthy node, says so.
-func (s *session) giveUpDisks() {
-	if m := s.world.judge.lastMaster; m != nil && m.hasLease() && !m.hasGoodDisk() {
+// giveUpDisks switches off the nodes with a dead disk if a text that the operator has read on a machine says so.
+func (s *session) giveUpDisks(text string, reader *machine) {
+	for _, m := range s.world.machines {
+		if m == reader && !m.hasGoodDisk() && strings.Contains(text, "switch this node off") ||
+			m.isRunning() && m.has(faultDiskReadOnly) && strings.Contains(text, "switch that node off") {
+			s.world.judge.noteFault()
+			m.powerOff()
+			s.world.await(s.world.judge.calmTime(), s.isDone)
+		}
+	}
+}
+
+// readDiskProblems applies giveUpDisks to the statuses of the master and of the healthy nodes.
+func (s *session) readDiskProblems() {
+	for _, m := range s.world.machines {
+		if !m.hasLease() && !slices.Contains(s.candidates, m) {
+			continue
+		}
 		if status := m.freshStatus(context.Background()); status != nil {
-			s.switchOffIfTold(m, strings.Join(status.Problems, "\n"))
+			s.giveUpDisks(strings.Join(slices.Concat(status.Problems, levels.ProblemTexts(diagnose.Attention(status))), "\n"), m)
 		}
 	}
-	for _, reader := range s.candidates {
-		status := reader.freshStatus(context.Background())
-		isTold := status != nil && strings.Contains(strings.Join(levels.ProblemTexts(diagnose.Attention(status)), "\n"), "switch that node off")
-		for _, m := range s.world.machines {
-			if isTold && m.isRunning() && m.has(faultDiskReadOnly) {
-				s.switchOff(m)
-			}
-		}
-	}
-}
-
-func (s *session) switchOffIfTold(m *machine, text string) {
-	if !m.hasGoodDisk() && strings.Contains(text, "switch this node off") {
-		s.switchOff(m)
-	}
-}
-
-func (s *session) switchOff(m *machine) {
-	s.world.judge.noteFault()
-	m.powerOff()
-	s.world.await(s.world.judge.calmTime(), s.isDone)
 }
 
 // tryCommands reports whether a command was accepted. It repeats an accepted command only under another master, and a refused one only
 // after another's success.
 func (s *session) tryCommands() (isAccepted bool) {
 	j := &s.world.judge
-	if s.done == nil {
-		s.done = map[string]election.Term{}
-	}
 	var fromRefusals []advice
 	var refused []string
 	for range maxAdvice {
@@ -187,15 +169,14 @@ func (s *session) tryCommands() (isAccepted bool) {
 		}
 		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
 		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "service-start", "unlock"}, next.step.Kind)
-		s.adviceNotes = append(s.adviceNotes, "named:"+next.label())
 		if err := s.run(next.machine, next.step); err != nil {
 			if hadNoEffect(err) {
 				j.lastStep = lastStep
 			}
 			s.tried, refused = append(s.tried, next.String()+": refused"), append(refused, next.String())
-			s.adviceNotes = append(s.adviceNotes, "refused:"+next.label(), "refused:"+next.label()+":"+reasonOf(err))
+			s.adviceNotes = append(s.adviceNotes, "refused:"+next.step.Kind+":"+reasonOf(err))
 			fromRefusals = append(fromRefusals, s.onBestCopy(s.adviceIn(err.Error(), next.machine))...)
-			s.switchOffIfTold(next.machine, err.Error())
+			s.giveUpDisks(err.Error(), next.machine)
 
 			continue
 		}
@@ -211,9 +192,7 @@ func (s *session) tryCommands() (isAccepted bool) {
 
 // undoesLock reports an unlock of a node that the operator has just locked, as one of several steps that a status has named.
 func (s *session) undoesLock(a advice) bool {
-	return a.step.Kind == "unlock" && slices.ContainsFunc(s.tried, func(tried string) bool {
-		return strings.HasSuffix(tried, "force on="+a.step.Option("on")+": done")
-	})
+	return a.step.Kind == "unlock" && strings.Contains(strings.Join(s.tried, "\n"), "force on="+a.step.Option("on")+": done")
 }
 
 // onBestCopy moves each acceptance of a loss to a node with the best copy of the data, as docs/replication.md says.

@@ -23,7 +23,7 @@ import (
 //	rival:CAUSE               of two masters: stopping, removed, other-cluster, old-majority, old-sole-voter
 //	harm:BY                   agent, guard or board has ended the service
 //	did:COMMAND               accepted at some time, or twice:COMMAND, or tried:COMMAND; paused if a pause may be in effect
-//	named:COMMAND             by the status; refused:COMMAND and refused:COMMAND:FIRST-WORDS if it was
+//	refused:COMMAND:WORDS     the status has named it; WORDS are the first of the reason
 func (j *judge) facts(subject *machine, service string, given []string) []string {
 	list := append(slices.Clone(given), fmt.Sprint("voters:", len(j.voters())), fmt.Sprint("changes:", min(j.world.counts.MasterChanges, 3)))
 	for key, value := range subject.settings() {
@@ -68,7 +68,7 @@ func (j *judge) rivalFacts(m, other *machine) []string {
 		list = append(list, "rival:removed")
 	}
 	own, others := m.state.vote, other.state.vote
-	_, wasDeclaredOff := j.node(m).events["declared-off"]
+	wasDeclaredOff := j.hasSeen(m, "declared-off")
 	switch {
 	case own == nil || others == nil:
 	case own.Cluster != others.Cluster:

@@ -291,8 +291,7 @@ func (j *judge) followContact(m *machine) {
 		record.mayFence = m != master
 	}
 	if m.agent() == nil || j.world.operator.mayBePaused() || master != nil && (!master.hasWorkingBoard() || master.lacksAdapter()) ||
-		m.lacksAdapter() ||
-		now < j.manyVotersAt+2*j.longestLease || j.world.operator.nodes[m.index].lock != lockClear {
+		m.lacksAdapter() || now < j.manyVotersAt+2*j.longestLease || j.world.operator.nodes[m.index].lock != lockClear {
 		record.mayFence = false
 	}
 }

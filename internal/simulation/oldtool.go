@@ -180,9 +180,7 @@ func (j *judge) checkOldTool() {
 // isRepaired reports whether the first nodes are in the cluster without a fault, and have kept their records.
 func (j *judge) isRepaired() bool {
 	return j.world.find(func(m *machine) bool {
-		_, wasWiped := j.node(m).events["wiped"]
-
 		return len(m.faults) > 0 || j.initial.Lists(m.name) &&
-			(wasWiped || m.agent() == nil || !j.reference().Lists(m.name) || j.world.operator.nodes[m.index].mayHaveLeft)
+			(j.hasSeen(m, "wiped") || m.agent() == nil || !j.reference().Lists(m.name) || j.world.operator.nodes[m.index].mayHaveLeft)
 	}) == nil
 }

@@ -69,12 +69,9 @@ func (o *operator) certainPause() *pause {
 
 // lasts reports whether the cluster may still carry the order out.
 func (o *operator) lasts(one *order) bool {
-	span := o.world.judge.calmTime()
-	if one.isUnfinished {
-		span = commandTime
-	}
+	age := o.world.now() - one.end
 
-	return one.end == 0 || o.world.now() < one.end+span
+	return one.end == 0 || age < o.world.judge.calmTime() || one.isUnfinished && age < commandTime
 }
 
 // soleOrder returns the last order, unless an earlier one may still have been in progress at its begin. It can return nil.

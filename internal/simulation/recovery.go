@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // lastRounds is how often the operator reads the status in the last phase.
@@ -30,7 +31,7 @@ func (w *world) finish() {
 		if w.awaitWhole(j.calmTime()) {
 			return
 		}
-		s.candidates, s.done = j.candidates(cmp.Or(j.helpless(), "web")), nil
+		s.candidates, s.done = j.candidates(cmp.Or(j.helpless(), "web")), map[string]election.Term{}
 		if s.tryCommands(); w.awaitWhole(j.statedTime() / 2) {
 			return
 		}
@@ -126,11 +127,11 @@ func (j *judge) lackOf(m *machine, settings history.Settings) string {
 func (o *operator) followAdvice() {
 	w, j := o.world, &o.world.judge
 	service := j.helpless()
-	s := &session{operator: o, isDone: func() bool { return j.isServed(service) }}
+	s := &session{operator: o, isDone: func() bool { return j.isServed(service) }, done: map[string]election.Term{}}
 	defer func() { o.adviceNotes = nil }()
 	for round := range 2 {
 		s.candidates = j.candidates(service)
-		s.giveUpDisks()
+		s.readDiskProblems()
 		if isAccepted := s.tryCommands(); !isAccepted && round > 0 {
 			break
 		}

@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"syscall"
@@ -32,8 +31,7 @@ func (j *judge) checkStatuses(ctx context.Context) {
 			continue
 		}
 		if record.falseSince = j.world.now(); j.falseClaim(m, m.freshStatus(ctx)) == claim {
-			text := fmt.Sprintf("the status of %s has claimed %q for %v", m.name, claim, j.statusTime())
-			j.report(Violation{Invariant: InvariantTrueStatus, Text: text, Facts: []string{"claim:" + claim}}, m, "")
+			j.fail(InvariantTrueStatus, "claim:"+claim, m, "has claimed %q in its status for %v", claim, j.statusTime())
 		}
 	}
 }

@@ -110,7 +110,7 @@ func (j *judge) isRecoveryForbidden(m *machine, _ string) bool {
 	return j.world.hasUnit(func(u *unit) bool {
 		s := u.system.run.settings
 		isReserved := s.Has("on_member_failure") || s["compat"] == "recover_roles_only" || strings.Contains(s.String(), "_failure=hold") ||
-			u.system.hasSkipped || u.system.machine == m && u.has(faultBroken) && strings.Contains(s.String(), "_failure=retry")
+			u.system.hasSkipped || u.system.machine == m && m.hasLease() && u.has(faultBroken) && strings.Contains(s.String(), "_failure=retry")
 
 		return isReserved && (u.system.hasLease() || u.system.machine == m) && (u.isOutOfOrder() || !u.hasFile())
 	})

@@ -22,8 +22,8 @@ const (
 
 // oldTool is a running keepalived. It takes the master's address when it hears no other instance, even if cssc has it.
 type oldTool struct {
-	startedAt, heardAt time.Duration
-	holds, isStopping  bool
+	heardAt           time.Duration
+	holds, isStopping bool
 }
 
 func (s *system) startOldTool() {
@@ -31,7 +31,7 @@ func (s *system) startOldTool() {
 		return
 	}
 	w := s.world
-	tool := &oldTool{startedAt: w.now(), heardAt: w.now()}
+	tool := &oldTool{heardAt: w.now()}
 	s.oldTool = tool
 	w.log("%s: the old tool starts", s.name)
 	var advertise func()

@@ -90,3 +90,13 @@ func TestSystemsOfARow(t *testing.T) {
 		}
 	}
 }
+
+func TestManualHasTheSumsOfTheLastRun(t *testing.T) {
+	table, err := ParseData(read(t, "results.tsv"))
+	if err != nil || len(table) == 0 {
+		t.Fatalf("results.tsv has %d rows: %v", len(table), err)
+	}
+	if !strings.Contains(read(t, "../../docs/performance.md"), table.Sums()) {
+		t.Errorf("docs/performance.md lacks these sums:\n%s", table.Sums())
+	}
+}

@@ -3,6 +3,7 @@ package compare
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -117,9 +118,9 @@ func (t Table) Sums() string {
 		"|---|---|---|---|---|---|---|\n")
 	for _, system := range []string{Keepalived, Pacemaker, Third, Fourth} {
 		var own, other sum
-		for _, outcome := range t {
-			a, hasOwn := outcome.of(Current)
-			if b, hasOther := outcome.of(system); hasOwn && hasOther {
+		for _, row := range slices.Sorted(maps.Keys(t)) { // in another order, a sum may be rounded differently
+			a, hasOwn := t[row].of(Current)
+			if b, hasOther := t[row].of(system); hasOwn && hasOther {
 				own.add(a)
 				other.add(b)
 			}

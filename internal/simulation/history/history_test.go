@@ -39,7 +39,7 @@ func TestLoaderAcceptsDrawnSettings(t *testing.T) {
 // TestEveryKindMeetsEverySetting checks that no feature has a family of seeds of its own.
 func TestEveryKindMeetsEverySetting(t *testing.T) {
 	met := map[[2]string]bool{}
-	for seed := range uint64(10_000) {
+	for seed := range uint64(20_000) {
 		h := Generate(seed)
 		for _, step := range h.Steps {
 			for key := range h.Settings {

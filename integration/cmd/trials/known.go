@@ -26,11 +26,13 @@ func readKnownTrials(top fs.FS, trials []trial) (map[string]string, error) {
 	return known, nil
 }
 
-// knownCounts has the known failures of the simulation and of the comparison. unsafe counts those with lost data or a second master.
+// knownCounts has the known failures of the simulations and of the comparison. unsafe counts those with lost data or a second master.
 type knownCounts struct{ histories, rows, unsafe int }
 
 func countKnown(top fs.FS) (knownCounts, error) {
 	files, globErr := fs.Glob(top, "internal/simulation/testdata/known/*.history")
+	plans, planErr := fs.Glob(top, "serfcmm/election/sim/testdata/known/*.plan")
+	files = append(files, plans...)
 	text, err := fs.ReadFile(top, "integration/compare/known-failures.txt")
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
@@ -39,10 +41,10 @@ func countKnown(top fs.FS) (knownCounts, error) {
 	counts := knownCounts{len(files), len(dataLines(string(text))), len(regexp.MustCompile(`(?m)^[^#\s]+ \S*\b(lost|two)=`).FindAll(text, -1))}
 	for _, file := range files {
 		history, readErr := fs.ReadFile(top, file)
-		if err = errors.Join(err, readErr); regexp.MustCompile(`(?m)^violates (nothing-lost|one-place)`).Match(history) {
+		if err = errors.Join(err, readErr); regexp.MustCompile(`(?m)^(violates (nothing-lost|one-place)|# S\d)`).Match(history) {
 			counts.unsafe++
 		}
 	}
 
-	return counts, errors.Join(globErr, err)
+	return counts, errors.Join(globErr, planErr, err)
 }

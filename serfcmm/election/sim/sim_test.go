@@ -48,26 +48,41 @@ func TestHistories(t *testing.T) {
 // Goal: plans that once violated an invariant no longer do. Method: the shrunk plans of testdata.
 func TestOldFailures(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob("testdata/*.plan")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no plans in testdata (%v)", err)
-	}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		plan, err := sim.ParsePlan(string(text))
-		if err != nil {
-			t.Errorf("%s: %v", file, err)
-
-			continue
-		}
-		var r sim.Runner
-		if broken := r.Run(plan).Violation; broken != nil {
+	for file, plan := range plansIn(t, "testdata") {
+		if broken := new(sim.Runner).Run(plan).Violation; broken != nil {
 			t.Errorf("%s: %v\nfor a transcript, run: go run ./integration/cmd/sim -plan serfcmm/election/sim/%s", file, broken, file)
 		}
 	}
+}
+
+// Goal: a failure stays visible until it is fixed. Method: the shrunk plans of testdata/known.
+func TestKnownFailuresStillFail(t *testing.T) {
+	t.Parallel()
+	for file, plan := range plansIn(t, "testdata/known") {
+		if new(sim.Runner).Run(plan).Violation == nil {
+			t.Errorf("%s passes; if it is fixed, move it to testdata", file)
+		}
+	}
+}
+
+func plansIn(t *testing.T, folder string) map[string]sim.Plan {
+	t.Helper()
+	files, err := filepath.Glob(folder + "/*.plan")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no plans in %s (%v)", folder, err)
+	}
+	plans := map[string]sim.Plan{}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err == nil {
+			plans[file], err = sim.ParsePlan(string(text))
+		}
+		if err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+	}
+
+	return plans
 }
 
 // Goal: the same seed gives the same history. Method: transcripts of a new runner and of a used one.

@@ -337,7 +337,7 @@ lab: deps
 test: export GOFLAGS += -vet=off -trimpath
 test: export CGO_ENABLED = 0
 test: export CSSC_KEEP ?= $(abspath $(BUILD))/failed
-test: root ## everything that CI runs, as root; half an hour
+test: root ## everything that CI runs, as root
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
 	others=$(call except,./...,./integration/... $(SEARCHES)); \
 	nodes=$(call except,./integration/...,$(CLUSTERS) $(ALONE)); { failed=0; \

@@ -3,6 +3,4 @@
 //
 // A [Row] is a [Scenario] on one kind of cluster. [Play] builds a lab for each system, starts the steps on all of them at the same
 // moment, and returns what the clients have seen. [Losses] decides from those figures alone whether cssc has lost the row.
-//
-// Only the files cssc.go, keepalived.go and pacemaker.go know a cluster manager.
 package compare

@@ -31,24 +31,18 @@ _address_
 _event_
 	*CSSC_PEER_JOINED*: its agent takes part in the cluster; its init may not be complete. *CSSC_PEER_LEFT*: it has left in order, or was removed from the node table. *CSSC_PEER_LOST*: it is down or unreachable.
 
-The calls come one at a time and in order. The first ones have the flag *CSSC_FLAG_INITIAL* and describe the nodes as they were at the registration. *org.cssc.Agent1*(5) says when a node counts as lost.
+The first calls have *CSSC_FLAG_INITIAL*. NOTIFICATIONS in *org.cssc.Agent1*(5) has the order of the calls, and says when a node counts as lost.
 
 # RETURN VALUE
 
 *CSSC_OK*
 	_peer_out_ describes the node.
 
-*CSSC_EACCES*
-	The process was forked from the one that uses the library.
-
 *CSSC_EINVAL*
 	_peer_out_ is NULL, or the invocation is not one of *CSSC_NODE_CHANGE*.
 
 *CSSC_ESRCH*
 	No such invocation is open: it was answered, or is void.
-
-*CSSC_ENOTSUP*
-	The library could not be initialized; *cssc_error_text*(3) has the reason.
 
 # EXAMPLE
 

@@ -24,9 +24,6 @@ cssc_error_t cssc_checkpoint_get(const char *component_name, void *buffer, size_
 *CSSC_E2BIG*
 	The buffer is too small. Only the size is stored.
 
-*CSSC_EACCES*
-	Permission is denied, or the process was forked from the one that uses the library.
-
 *CSSC_EAGAIN*
 	The agent does not run, or no master has answered.
 
@@ -37,7 +34,7 @@ cssc_error_t cssc_checkpoint_get(const char *component_name, void *buffer, size_
 	The component has no checkpoint.
 
 *CSSC_ENOTSUP*
-	There is no majority or no message bus; *cssc_error_text*(3) has the reason.
+	There is no majority.
 
 # SEE ALSO
 

@@ -25,9 +25,6 @@ A process has one such function. Another call replaces it, and NULL ends the not
 *CSSC_OK*
 	The function is set.
 
-*CSSC_EACCES*
-	The process was forked from the one that uses the library.
-
 # SEE ALSO
 
 *libcssc*(3), *cssc_checkpoint_set*(3), *cssc_checkpoint_get*(3)

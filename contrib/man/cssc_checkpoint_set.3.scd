@@ -21,9 +21,6 @@ cssc_error_t cssc_checkpoint_set(const char *component_name, uint64_t term, cons
 *CSSC_OK*
 	A quorum has saved the checkpoint.
 
-*CSSC_EACCES*
-	Permission is denied, or the process was forked from the one that uses the library.
-
 *CSSC_EAGAIN*
 	The agent does not run, or the outcome is unknown. Repeat the call.
 
@@ -31,7 +28,7 @@ cssc_error_t cssc_checkpoint_set(const char *component_name, uint64_t term, cons
 	An argument is missing or invalid, or the checkpoints would exceed their limit.
 
 *CSSC_ENOTSUP*
-	This node is not the master of _term_, or there is no message bus; *cssc_error_text*(3) has the reason.
+	This node is not the master of _term_.
 
 # SEE ALSO
 

@@ -33,8 +33,6 @@ cssc_error_t cssc_conf_get(cssc_conf_t tag, ...);
 
 _buffer_ has room for _size_ bytes, including the terminating null byte; 256 are enough for all current values.
 
-The value comes from the agent. If the agent is not running, the function does not wait for it.
-
 # RETURN VALUE
 
 *CSSC_OK*
@@ -43,17 +41,11 @@ The value comes from the agent. If the agent is not running, the function does n
 *CSSC_E2BIG*
 	The value does not fit; *cssc_error_text*(3) says how much it needs. Nothing is stored.
 
-*CSSC_EACCES*
-	The process was forked from the one that uses the library.
-
 *CSSC_EINVAL*
 	The tag or the sequence is unknown, or the output pointer is NULL.
 
 *CSSC_EAGAIN*
-	The agent is not running, or is still starting. Nothing is stored.
-
-*CSSC_ENOTSUP*
-	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason. Nothing is stored.
+	The agent is not running, or is still starting. The function does not wait for it.
 
 # SEE ALSO
 

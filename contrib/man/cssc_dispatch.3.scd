@@ -16,7 +16,7 @@ cssc_error_t cssc_dispatch(int fd);
 
 *cssc_dispatch*() reads the received messages, maintains the connection, and calls the functions of the program: callbacks, the notification of a cancellation, results of operations. It never waits. _fd_ is the descriptor of *cssc_fd*(3).
 
-The functions are called one after another, in the order in which the agent sent them, in the thread that called *cssc_dispatch*(), and may call any function of the library. A slow function delays the others: start the work and return.
+The functions are called in the order of the agent's messages, see THREADS in *libcssc*(3). A slow function delays the others: start the work and return.
 
 Messages that do not come from the owner of the agent's name, or that do not match the interface, are ignored.
 
@@ -25,9 +25,6 @@ Messages that do not come from the owner of the agent's name, or that do not mat
 *CSSC_OK*
 	Messages were handled; a function of the program was called for each that concerns it.
 
-*CSSC_EACCES*
-	The process was forked from the one that uses the library.
-
 *CSSC_EBADF*
 	_fd_ is not the descriptor of *cssc_fd*(3).
 
@@ -35,7 +32,7 @@ Messages that do not come from the owner of the agent's name, or that do not mat
 	Nothing had arrived. Also returned for a call from within one of the functions, or while another thread is in *cssc_dispatch*(). Keep waiting.
 
 *CSSC_ENOTSUP*
-	The event loop fails; *cssc_error_text*(3) says how.
+	The event loop fails.
 
 # SEE ALSO
 

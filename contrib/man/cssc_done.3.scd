@@ -21,7 +21,7 @@ cssc_error_t cssc_done(cssc_call_tag_t call_tag, int status);
 
 _call_tag_ is the tag that was passed to the callback. Call the function once, from any thread of the invoked process.
 
-No result is lost while the agent restarts: the library keeps it, and *cssc_dispatch*(3) repeats it until the agent has accepted it. So *cssc_done*() does not wait for a missing agent; it returns *CSSC_OK*.
+The function waits for a running agent's reply, and not for a missing agent: *cssc_dispatch*(3) repeats the answer until the agent has accepted it.
 
 # RETURN VALUE
 
@@ -29,7 +29,7 @@ No result is lost while the agent restarts: the library keeps it, and *cssc_disp
 	The agent has accepted the answer, or the library will repeat it until the agent does.
 
 *CSSC_EACCES*
-	polkit no longer allows the caller to answer. The invocation stays open. Or the process was forked from the one that was invoked.
+	polkit no longer allows the caller to answer. The invocation stays open.
 
 *CSSC_EINVAL*
 	The status is neither *CSSC_STATUS_DONE* nor *CSSC_STATUS_ERROR*.
@@ -39,13 +39,6 @@ No result is lost while the agent restarts: the library keeps it, and *cssc_disp
 
 *CSSC_ESRCH*
 	No such invocation is open: it was answered before, canceled, replaced by a newer one, or its bus was restarted. No action is needed.
-
-*CSSC_ENOTSUP*
-	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason.
-
-# NOTES
-
-The function waits for a running agent's reply, usually for a few milliseconds and at most five seconds.
 
 # SEE ALSO
 

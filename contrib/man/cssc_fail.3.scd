@@ -19,19 +19,13 @@ cssc_error_t cssc_fail(cssc_call_tag_t call_tag, const char *reason);
 # RETURN VALUE
 
 *CSSC_OK*
-	The agent has accepted the answer, or the library will repeat it until the agent does.
-
-*CSSC_EACCES*
-	polkit no longer allows the caller to answer. The invocation stays open. Or the process was forked from the one that was invoked.
+	The answer is accepted, or will be repeated.
 
 *CSSC_ENOENT*
 	This process has no registration.
 
 *CSSC_ESRCH*
-	No such invocation is open: it was answered before, canceled, replaced by a newer one, or its bus was restarted. No action is needed.
-
-*CSSC_ENOTSUP*
-	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason.
+	No such invocation is open, see *cssc_done*(3).
 
 # SEE ALSO
 

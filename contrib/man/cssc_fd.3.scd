@@ -23,14 +23,8 @@ It stays the same until *cssc_close*(3), across restarts of the agent and of the
 *CSSC_OK*
 	The descriptor is stored.
 
-*CSSC_EACCES*
-	The process was forked from the one that uses the library. Nothing is stored.
-
 *CSSC_EINVAL*
 	The output pointer is NULL.
-
-*CSSC_ENOTSUP*
-	The descriptor cannot be created: the process is out of descriptors or memory. Nothing is stored.
 
 # SEE ALSO
 

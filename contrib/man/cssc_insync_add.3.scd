@@ -23,9 +23,6 @@ Only the service on the master changes the set. _term_ is that in which it was p
 *CSSC_OK*
 	The node is in the set.
 
-*CSSC_EACCES*
-	The caller is neither root nor allowed by polkit (action org.cssc.agent1.register), or the process was forked from the one that uses the library.
-
 *CSSC_EAGAIN*
 	The agent does not run or does not hear the node, or the outcome is not known yet. Repeat the call.
 
@@ -33,7 +30,7 @@ Only the service on the master changes the set. _term_ is that in which it was p
 	The component name is missing or invalid, or the node is unknown or not eligible.
 
 *CSSC_ENOTSUP*
-	This node is not the master of the term, a node runs an earlier release, or there is no message bus; *cssc_error_text*(3) has the reason.
+	This node is not the master of the term, or a node runs an earlier release.
 
 # SEE ALSO
 

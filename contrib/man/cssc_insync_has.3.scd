@@ -21,9 +21,6 @@ cssc_error_t cssc_insync_has(const char *component_name, const char *node, int *
 *CSSC_OK*
 	The result is stored.
 
-*CSSC_EACCES*
-	The process was forked from the one that uses the library.
-
 *CSSC_EAGAIN*
 	The agent does not run, or no master has answered.
 
@@ -31,7 +28,7 @@ cssc_error_t cssc_insync_has(const char *component_name, const char *node, int *
 	An argument is missing, or the component name is invalid.
 
 *CSSC_ENOTSUP*
-	There is no majority or no message bus; *cssc_error_text*(3) has the reason.
+	There is no majority.
 
 # SEE ALSO
 

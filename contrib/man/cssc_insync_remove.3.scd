@@ -23,9 +23,6 @@ cssc_error_t cssc_insync_remove(const char *component_name, uint64_t term, const
 *CSSC_OK*
 	The node can no longer be promoted.
 
-*CSSC_EACCES*
-	The caller is neither root nor allowed by polkit (action org.cssc.agent1.register), or the process was forked from the one that uses the library.
-
 *CSSC_EAGAIN*
 	The agent does not run, or the outcome is not known yet. Repeat the call.
 
@@ -33,7 +30,7 @@ cssc_error_t cssc_insync_remove(const char *component_name, uint64_t term, const
 	The component name is missing or invalid, or the node is the master.
 
 *CSSC_ENOTSUP*
-	This node is not the master of the term, a node runs an earlier release, or there is no message bus; *cssc_error_text*(3) has the reason.
+	This node is not the master of the term, or a node runs an earlier release.
 
 # SEE ALSO
 

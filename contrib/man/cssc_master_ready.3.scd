@@ -21,24 +21,16 @@ cssc_error_t cssc_master_ready(cssc_master_t *master_out);
 
 *cssc_master_ready*() stores the name of the master and the term of its mastership, when its services are ready: it has completed the last level of init or promote. The term is a fencing token: refuse messages with an older one.
 
-The value comes from the agent. If the agent is not running, the function does not wait for it.
-
 # RETURN VALUE
 
 *CSSC_OK*
 	A master is ready.
 
-*CSSC_EACCES*
-	The process was forked from the one that uses the library.
-
 *CSSC_EINVAL*
 	The output pointer is NULL.
 
 *CSSC_EAGAIN*
-	No master is ready, or the agent is not running. Try again later, or at the event of *CSSC_CONF_EVT_MASTER_READY*, see *cssc_conf_get*(3). Nothing is stored.
-
-*CSSC_ENOTSUP*
-	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason. Nothing is stored.
+	No master is ready, or the agent is not running. The function does not wait; try again at the event of *CSSC_CONF_EVT_MASTER_READY*, see *cssc_conf_get*(3).
 
 # SEE ALSO
 

@@ -43,24 +43,16 @@ _term_
 
 A value from a newer agent that the library does not know is reported as *CSSC_STATE_UNKNOWN* or *CSSC_ROLE_UNKNOWN*. The structure holds no pointers and may be copied.
 
-The value comes from the agent. If the agent is not running, the function does not wait for it.
-
 # RETURN VALUE
 
 *CSSC_OK*
 	The node is stored.
 
-*CSSC_EACCES*
-	The process was forked from the one that uses the library.
-
 *CSSC_EINVAL*
 	The output pointer is NULL.
 
 *CSSC_EAGAIN*
-	The agent is not running, or is still starting. Nothing is stored.
-
-*CSSC_ENOTSUP*
-	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason. Nothing is stored.
+	The agent is not running, or is still starting. The function does not wait for it.
 
 # NOTES
 

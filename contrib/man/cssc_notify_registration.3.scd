@@ -30,17 +30,11 @@ A process can have one such function. It survives restarts like a registration, 
 *CSSC_EALREADY*
 	This process has already registered a function.
 
-*CSSC_EACCES*
-	The caller is neither root nor allowed by polkit (action org.cssc.agent1.register), or the process was forked from the one that uses the library.
-
 *CSSC_EINVAL*
 	_notify_func_ is NULL.
 
 *CSSC_EAGAIN*
-	The agent did not appear within the time set by *cssc_set_wait*(3). Nothing is registered; try again later.
-
-*CSSC_ENOTSUP*
-	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason.
+	The agent did not appear within the time of *cssc_set_wait*(3). Nothing is registered.
 
 # SEE ALSO
 

@@ -33,13 +33,7 @@ cssc_error_t cssc_op_request(const cssc_opparam_t *op_args);
 *cssc_op_request*() asks for an operation on a node and returns when it is accepted or refused. Zero the structure, then set the fields that you need:
 
 _operation_
-	*CSSC_OP_DISQUALIFY*: the node hands over its role, if it has one, and holds none until it is qualified again; its sequences are demote and disqualify.
-
-	*CSSC_OP_QUALIFY*: the node may hold a role again; its sequence is qualify.
-
-	*CSSC_OP_SHUTDOWN*: the node hands over its role as for disqualify, runs shut, leaves the cluster and reboots.
-
-	*CSSC_OP_SWITCHOVER*: the master hands its role over, to the vice or to the node named by _to_.
+	*CSSC_OP_DISQUALIFY*: as *cssc lock*. *CSSC_OP_QUALIFY*: as *cssc unlock*. *CSSC_OP_SHUTDOWN*: as *cssc shutdown*, with a reboot. *CSSC_OP_SWITCHOVER*: as *cssc switchover*.
 
 _node_id_
 	The name of the node; NULL or "" is this one, and the master for a switchover.
@@ -54,9 +48,9 @@ _to_
 	For a switchover, the node that should take over.
 
 _reason_
-	A reason for operators and the history; at most 1024 bytes.
+	A reason for operators and the history, within the LIMITS of *org.cssc.Agent1*(5).
 
-A cluster runs one operation at a time. For the other endings of a shutdown and for cluster-wide operations, use *cssc*(1) or *org.cssc.Agent1*(5).
+For the other endings of a shutdown and for cluster-wide operations, use *cssc*(1) or *org.cssc.Agent1*(5).
 
 # RETURN VALUE
 
@@ -66,9 +60,6 @@ A cluster runs one operation at a time. For the other endings of a shutdown and 
 *CSSC_EALREADY*
 	Another operation is in progress; *cssc_error_text*(3) names it.
 
-*CSSC_EACCES*
-	The caller is neither root nor allowed by polkit (the action of the operation), or the process was forked from the one that uses the library.
-
 *CSSC_EINVAL*
 	An argument is missing or unknown, or does not belong to the operation, or there is no such node.
 
@@ -76,7 +67,7 @@ A cluster runs one operation at a time. For the other endings of a shutdown and 
 	The agent is not running, or cannot reach the node, or gives no answer: then the operation may have been accepted. The library does not repeat it.
 
 *CSSC_ENOTSUP*
-	The operation is refused, because a precondition is not met; *cssc_error_text*(3) names it. Or there is no message bus.
+	The operation is refused, because a precondition is not met.
 
 # NOTES
 

@@ -62,32 +62,23 @@ A component may be registered at many levels, once at each. If the agent is not 
 *cssc_dispatch*(3) calls the function, with the sequence, the level and the client data of the registration, and with
 
 _flags_
-	*CSSC_FLAG_NOBOOT* when the shutdown will not be followed by a reboot. *CSSC_FLAG_FAILOVER* for *CSSC_MASTER_CHANGE* and *CSSC_RECONNECT*, when the former master was lost and did not hand over. *CSSC_FLAG_INITIAL* for *CSSC_RECONNECT* and *CSSC_NODE_CHANGE*, when the call describes the state at the registration.
+	*CSSC_FLAG_NOBOOT*, *CSSC_FLAG_FAILOVER* and *CSSC_FLAG_INITIAL*, as in the signal Callback of *org.cssc.Agent1*(5).
 
 _node_info_
-	This node as of the start of the run: see *cssc_node_info*(3). The role says what a centralized service has to become; the term is the fencing token of the mastership. It is valid until the function returns, and may be copied.
+	This node as of the start of the run: see *cssc_node_info*(3). It is valid until the function returns, and may be copied.
 
 _call_tag_
 	Identifies this invocation; tags never repeat.
 
 The function should start the work and return; report the end of the work with *cssc_done*(3) or *cssc_fail*(3), from the function itself or later, from any thread. Until then, the next level does not begin on this node.
 
-The same level may be called twice, with two tags: after a cancellation, and after a restart of the message bus. Work must be idempotent by term, sequence and level.
+The same level may be called twice, with two tags: after a cancellation, and after a restart of the message bus.
 
 An invocation becomes void when its sequence is canceled (*cssc_notify_registration*(3)), when a newer one for the same registration arrives, and when the message bus is restarted. A late *cssc_done*() then returns *CSSC_ESRCH*, and no action is needed.
 
 ## Notifications
 
-These calls are made on any node. No sequence waits for their answers, and a failure is only reported. *org.cssc.Agent1*(5) has the details.
-
-*CSSC_MASTER_CHANGE*
-	A master is ready: after the registration, and for each new one. The level is 0.
-
-*CSSC_RECONNECT*
-	The master has reached the level, and the calls of this node's lower levels have ended: after the registration, and for each new master. Register the levels in ascending order. Another change of master cancels the open calls.
-
-*CSSC_NODE_CHANGE*
-	Another node has joined or left the cluster; *cssc_call_peer*(3) says which. The level is 0.
+*CSSC_MASTER_CHANGE*, *CSSC_RECONNECT* and *CSSC_NODE_CHANGE* are the NOTIFICATIONS of *org.cssc.Agent1*(5). Register the levels of *CSSC_RECONNECT* in ascending order; the other two have only level 0. *cssc_call_peer*(3) says which node has joined or left.
 
 # RETURN VALUE
 
@@ -97,17 +88,11 @@ These calls are made on any node. No sequence waits for their answers, and a fai
 *CSSC_EALREADY*
 	This process, or another one, has registered the component at this level.
 
-*CSSC_EACCES*
-	The caller is neither root nor allowed by polkit (action org.cssc.agent1.register), or the process was forked from the one that uses the library.
-
 *CSSC_EINVAL*
 	An argument is missing, out of range, or invalid for the configuration: a level above N, a name with other characters, or a timeout above a day.
 
 *CSSC_EAGAIN*
-	The agent did not appear within the time set by *cssc_set_wait*(3), or it has reached its limit of registrations. Nothing is registered; try again later.
-
-*CSSC_ENOTSUP*
-	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason.
+	The agent did not appear in time, or has reached its limit of registrations. Nothing is registered.
 
 # NOTES
 

@@ -21,26 +21,20 @@ cssc_error_t cssc_report_replicas(const char *component_name, const cssc_replica
 
 # DESCRIPTION
 
-*cssc_report_replicas*() replaces what this node has reported about a component, for status and metrics on all nodes. The service on the master may report on up to 32 nodes, any other one on its own node. A report expires after 30 seconds.
+*cssc_report_replicas*() replaces what this node has reported about a component, for status and metrics on all nodes. ReportReplicas in *org.cssc.Agent1*(5) has the limits.
 
-_lag_bytes_ is *CSSC_LAG_UNKNOWN* if the service cannot measure it. _state_ is a short text for operators. _obstacle_ refuses a switchover to that node, but no failover. Both texts may be NULL, and are truncated to 200 bytes.
+_lag_bytes_ is *CSSC_LAG_UNKNOWN* if the service cannot measure it. _state_ is a short text for operators. _obstacle_ refuses a switchover to that node, but no failover. Both texts may be NULL.
 
 # RETURN VALUE
 
 *CSSC_OK*
 	The agent has accepted the report.
 
-*CSSC_EACCES*
-	The caller is neither root nor allowed by polkit (action org.cssc.agent1.register), or the process was forked from the one that uses the library.
-
 *CSSC_EAGAIN*
 	The agent does not run.
 
 *CSSC_EINVAL*
 	An argument is missing or invalid, or a node is unknown.
-
-*CSSC_ENOTSUP*
-	There is no message bus; *cssc_error_text*(3) has the reason.
 
 # SEE ALSO
 

@@ -23,14 +23,8 @@ It does not change the time limit for the reply of a running agent: 25 seconds, 
 *CSSC_OK*
 	The time is set.
 
-*CSSC_EACCES*
-	The process was forked from the one that uses the library.
-
 *CSSC_EINVAL*
 	The time is negative.
-
-*CSSC_ENOTSUP*
-	The process is out of memory or descriptors.
 
 # SEE ALSO
 

@@ -17,8 +17,6 @@ cssc_error_t cssc_unregister(const char *component_name, cssc_sequence_t sequenc
 
 *cssc_unregister*() removes a registration that this process made with *cssc_register*(3), and returns when the agent has acknowledged that. The callback is not called afterwards; an invocation that was not delivered yet is answered with done. One that was delivered must still be answered with *cssc_done*(3).
 
-If the agent is not running, the function waits for the time set by *cssc_set_wait*(3).
-
 # RETURN VALUE
 
 *CSSC_OK*
@@ -27,17 +25,11 @@ If the agent is not running, the function waits for the time set by *cssc_set_wa
 *CSSC_ENOENT*
 	This process has not registered the component at this level.
 
-*CSSC_EACCES*
-	The caller is neither root nor allowed by polkit (action org.cssc.agent1.register), or the process was forked from the one that uses the library.
-
 *CSSC_EINVAL*
 	There is no component name.
 
 *CSSC_EAGAIN*
 	The agent did not appear within the time set by *cssc_set_wait*(3). The registration stays.
-
-*CSSC_ENOTSUP*
-	There is no message bus, or another unrecoverable error occurred; *cssc_error_text*(3) has the reason.
 
 # SEE ALSO
 

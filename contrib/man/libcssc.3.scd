@@ -14,7 +14,7 @@ cc $(pkg-config --cflags libcssc) … $(pkg-config --libs libcssc)
 
 # DESCRIPTION
 
-With this library, a service registers callbacks with *cssc-agent*(8) for levels of sequences. The agent calls them with the role of the node, and the service reports when it is done. The library uses the D-Bus interface *org.cssc.Agent1*(5) on the system bus.
+With this library, a service registers callbacks for levels of sequences, through *org.cssc.Agent1*(5).
 
 [[ *cssc_register*(3)
 :< register a callback at a level of a sequence
@@ -103,21 +103,24 @@ A forked process can only execute another program: every function returns *CSSC_
 
 # RESTARTS
 
-When the *agent* restarts, it keeps the registrations of existing connections, and the open invocations. The library restores missing registrations and reports of *cssc_report_health*(3), receives missed invocations once, and repeats every result until the agent has accepted it.
+After a restart of the *agent*, *cssc_dispatch*(3) restores registrations and health reports, receives missed invocations once, and repeats every result until it is accepted.
 
-When the *message bus* restarts, registrations and invocations are lost. The library reconnects, first after 50 milliseconds and then at least every two seconds, without a limit, and registers again. Open invocations are canceled, and the agent repeats the same level.
-
-*cssc_dispatch*(3) does all of this without waiting. The program only notices that a callback may be called again.
+After a restart of the *message bus*, it reconnects, first after 50 milliseconds and then at least every two seconds, and registers again. Open invocations are canceled, and the agent repeats the level.
 
 # NOT GUARANTEED
 
-A callback may be repeated: its work must be idempotent by term, sequence and level. If the agent no longer knows an operation, its result is *CSSC_RES_UNKNOWN*. After *CSSC_EAGAIN* of *cssc_op_request*(3), the operation may still have begun.
+A callback may be repeated: its work must be idempotent by term, sequence and level.
 
 The library does not stop a service when its node loses its role. The agent does that through demote, and kills the units of the master's targets before the lease ends. Any other service must check the term itself.
 
 # ERRORS
 
-The page of each function lists its errors.
+The page of each function lists the errors that are particular to it. These apply to every function that returns an error code:
+
+- *CSSC_EACCES* in a forked process. A function that registers, answers, reports or changes something, or reads a checkpoint, also returns it to a caller that is neither root nor allowed by polkit, see ACCESS in *org.cssc.Agent1*(5).
+- *CSSC_ENOTSUP* if there is no message bus, the process is out of memory or descriptors, or another unrecoverable error occurs.
+
+*cssc_error_text*(3) has the reason, and *errno*(3) the value of the same name, such as _ENOMSG_; the numbers differ.  After a failure, do not use the output arguments, unless the page says otherwise.
 
 [[ *CSSC_OK*
 :< done
@@ -141,8 +144,6 @@ The page of each function lists its errors.
 :  the value does not fit into the buffer
 |  *CSSC_ENOTSUP*
 :  anything else
-
-A function that fails also sets *errno*(3) to the value of the same name, such as _ENOMSG_; the numbers differ. Every function may return *CSSC_ENOTSUP* if memory is exhausted.
 
 # NAMES OF OTHER INTERFACES
 

@@ -219,7 +219,8 @@ func functionWords() map[string]string {
 	}
 }
 
-// checkEveryError checks that one of the programs has received each error that a manual page names.
+// checkEveryError checks that one of the programs has received each error that a function's page names, and
+// those that libcssc(3) names for all functions.
 func (l *libcsscNode) checkEveryError() {
 	l.T.Helper()
 	code := regexp.MustCompile(`(?m)^\*CSSC_([A-Z0-9]+)\*$`)
@@ -232,7 +233,7 @@ func (l *libcsscNode) checkEveryError() {
 		if !found {
 			l.T.Errorf("%s(3) has no section RETURN VALUE", function)
 		}
-		for _, match := range code.FindAllStringSubmatch(results, -1) {
+		for _, match := range code.FindAllStringSubmatch(results+"\n*CSSC_EACCES*\n*CSSC_ENOTSUP*\n", -1) {
 			received := false
 			for _, p := range l.programs {
 				received = received || p.SawError(word, match[1])

@@ -51,8 +51,8 @@ func TestManualNamesEveryCommandAndFlag(t *testing.T) {
 func TestManualExplainsFlagsWithTheirCommand(t *testing.T) {
 	t.Parallel()
 	text := readText(t, manual)
-	_, common, _ := strings.Cut(text, "\n# NODE COMMANDS\n")
-	common, _, _ = strings.Cut(common, "\n*cssc ")
+	_, common, _ := strings.Cut(text, "\n## Options of changes\n")
+	common, _, _ = strings.Cut(common, "\n# ")
 	_, edits, _ := strings.Cut(text, "\n# CHANGING THE CLUSTER\n")
 	edits, _, _ = strings.Cut(edits, "\n*cssc service add* _")
 	sections := map[string]string{}

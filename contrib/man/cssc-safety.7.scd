@@ -2,7 +2,7 @@ cssc-safety(7)
 
 # NAME
 
-cssc-safety - why a cluster has at most one master, and the limits of that guarantee
+cssc-safety - the guarantee against split brain, and its limits
 
 # DESCRIPTION
 
@@ -11,12 +11,12 @@ cssc-master-\*.target and cssc-master.target want, and the services in them from
 setup. It holds while nodes fail and return, while links are cut, and while *cssc apply* changes nodes or settings. Only
 *two_node = "available"* weakens it: two nodes then have *two masters while the clients' network separates them*.
 
-It rests on two rules. A master acts only during its *lease*. Whatever outlasts a lease ends by one decision, the *retirement* of that voter.
+It rests on two rules. A master acts only during its *lease*, so one that loses the majority stops serving, even if it is healthy. Whatever
+outlasts a lease ends by the *retirement* of that voter. _internals/voters.md_ under /usr/share/doc/cssc/docs has the protocol and its
+proof.
 
-The exception by default: *a stop that outlasts a lost lease on an unreachable node*. The next master starts when the lease has ended. With
-*require_stopped = true* it waits for the retirement instead.
-
-The price: a master that loses contact with the majority stops serving within one lease, even if it is healthy.
+The exception by default is *a stop that outlasts a lost lease on an unreachable node*: the next master starts when the lease has ended.
+With *require_stopped = true* it waits for the retirement instead.
 
 # WHAT TO CONFIGURE
 
@@ -25,7 +25,7 @@ The rows can be combined. *cssc.toml*(5) describes the keys.
 [[ *you have*
 :[ *configure*
 :< *then*
-|  three or more voters
+|  three or more voters; one may be a witness
 :  nothing
 :  A takeover follows after one lease. A stop may outlast it.
 |  two nodes
@@ -52,41 +52,14 @@ The rows can be combined. *cssc.toml*(5) describes the keys.
 
 # THE LEASE
 
-A lease is the time for which a master may act without hearing from a majority again. The voters grant it.
-Every node keeps a numbered record of the voters on its disk, and only the master changes that, one vote at a time.
-Neither the node table nor gossip promotes or demotes a node.
-
-. The master asks all voters to renew the lease. If they answer, it asks again after a fifth of the
-  lease (a quarter with _floor_); otherwise after a twentieth or less.
-. A voter that is not bound to another node answers with a *promise*: it will give no other node a vote or a promise for one
-  lease plus the clock error, counted from when it *received* the request. It saves the node, the term and the duration
-  to disk before it answers.
-. The master may act for one lease minus the clock error, counted from when it *sent* the latest request that a
-  majority, itself included, has answered. It checks its clock before every action.
-. A vote is also a promise. A node becomes master with the votes of a majority. Each voter votes once per
-  term, and only for a node that is not locked and whose voter record and cluster state are not older than its own.
-
-```
-          sent
-master    |------------- lease - error -------------|  no longer acts
-voter         |------------- lease + error ---------------------|  may answer another
-              received
-```
-
-## Why this is sufficient
-
-Two simultaneous masters would need two majorities of unexpired promises. Any two majorities of one record share a voter. So
-do the majorities of two consecutive records, which differ by one vote; the master writes the next record only after a majority has
-saved the current one. The shared voter is bound to one node at a time, and its promise to the old master outlasts that master's
-lease: the promise starts later, on receipt, and it is longer.
-
-A late, lost, duplicated or reordered message can therefore cost a master its role, but never produces
-two masters. The clocks need not show the same time. Each only has to run at the right *rate*, within the clock error.
+A lease is the time for which a master may act without hearing from a majority of the voters again. Each voter that answers *promises* to
+support no other node for that long. Only the master changes who votes, one vote at a time. A late, lost, duplicated or reordered message
+can cost a master its role, but never produces two masters. The clocks need not show the same time; each only has to run at the
+right *rate*.
 
 ## What happens without answers
 
-These times are for the default profile. They count from when the master sent the last request that a majority
-answered:
+These times are for the default profile, and count from the last request that a majority has answered:
 
 [[ *at*
 :[ *what*
@@ -98,21 +71,17 @@ answered:
 |  1780 ms
 :  The agent sends SIGKILL to the control groups of all units of the master's targets that still run.
 |  1880 ms
-:  *cssc-guard*(8) does the same if the agent has not, for example because it was killed, stopped or starved of CPU time.
+:  *cssc-guard*(8) does the same if the agent has not.
 |  1980 ms
-:  The lease ends. Services that still run are reported as an alert; with *self_fence = "reboot"* the
-   node is rebooted by force.
+:  The lease ends. Services that still run are reported, or *self_fence* reboots the node.
 |  2020 ms
-:  Each voter, counting from its receipt of that request, may vote again. The vice asks at once, the
-   others follow at intervals of one _stagger_.
+:  The voters may elect the next master.
 
-A takeover therefore begins one lease after the last renewal. It takes a few milliseconds plus the duration of _promote_. A switchover
-does not wait: the old master completes _demote_ and releases its term, which cancels the promises.
+A switchover does not wait for the lease: the old master completes _demote_ and releases the promises.
 
 ## The profiles
 
-Set _profile_ or _lease_ in _[mastership]_, see *cssc.toml*(5). All times are in
-milliseconds, with the default clock error of 1 percent.
+All times are in milliseconds, with the default clock error.
 
 [[ *profile*
 :- *default*
@@ -156,28 +125,21 @@ milliseconds, with the default clock error of 1 percent.
 :  10100
 
 Every value is safe. A shorter lease speeds up a takeover, but a network or CPU stall as long as _demote after_ costs a healthy master its
-role. _floor_ is meant for dedicated machines, and _wide_ for networks with long pauses. After a lost lease, _demote_ has the time
-until the agent kills, 580 ms by default.
+role. _floor_ is meant for dedicated machines, and _wide_ for networks with long pauses.
 
-The settings can change while the cluster runs; a longer lease that was already granted runs out first. With nodes of 0.1 or 0.2,
-shortening the lease can produce two masters.
+The settings can change while the cluster runs; a longer lease that was already granted runs out first. With nodes of 0.1 or 0.2, shortening
+the lease can produce two masters.
 
 ## Restarts and pauses
 
-A restarted voter assumes that it has just given its last promise. A voter is its file in /var/lib/cssc, not its name: a node that has _lost_
-that file has no vote until the master adds it.
-
-A master whose agent is killed continues if the agent is back within the lease. Before a planned restart, the agent asks for one promise of
-_restart_grace_ (10 s). If the node fails during that time, the takeover waits for that promise.
-
-*cssc pause* turns the promises of a quorum into long ones, which outlast a reboot. The lease lasts as long, and becomes short again before a
-resume or a change of the voters. So a pause adds no condition to the guarantee.
+A voter is its file in /var/lib/cssc, not its name: a node that has lost that file has no vote until the master adds it. A master whose
+agent is killed continues if the agent is back within the lease. A planned restart gets _restart_grace_, for which a takeover then waits
+too. *cssc pause* is a long lease, and adds no condition to the guarantee.
 
 ## The term
 
-Every mastership has a number, the term, which is higher than all before it. Callbacks receive it, commands of *cssc run-callback* in
-*CSSC_TERM*. Use it as a *fencing token*: send it with every write, and let the storage refuse a lower term than it has seen. This is
-the only protection that also holds in the cases under *WHAT IS NOT GUARANTEED*.
+Every mastership has a number, the term, which is higher than all before it. Use it as a *fencing token*: send it with every write, and let
+the storage refuse a lower term than it has seen. This is the only protection that also holds in the cases under *WHAT IS NOT GUARANTEED*.
 
 Store terms in 64 bits. *cssc failover --fenced* and *cssc voter reset* take the new term from the wall clock, so it rises even across
 nodes without contact, if two such commands are further apart than the difference of the clocks plus 2 s.
@@ -213,62 +175,52 @@ Silence is no evidence; these are:
 :  *cssc failover --fenced* names it.
 :  everything
 
-If one of two voters resigns or is powered off, the other becomes the sole voter. It needs the newest cluster state for that, and beside a
-third eligible node the right to fence. Nodes of 0.3 neither resign nor take over from a node that does.
+If one of two voters resigns or is powered off, the other becomes the sole voter, provided that it has the newest cluster state.
 
 ## Who is powered off
 
 Only a node that could be master uses a _[[fence]]_ entry, and never in a pause. Its target is one of these:
 
-- *A silent master of two*, with *two_node = "fence"*. Only the vice has the right to do that, so there is no fence race. The right ends with
-  its boot, or one _window_ of _[fencing]_ after their last contact. A vice that knows that it would serve worse takes over only from a
-  master that is off already.
-- *A master that cannot stop.* It asks for that 10 s after a stop has timed out, unless it serves again. It gives up its lease for that only
-  if another node would serve better.
+- *A silent master of two*, with *two_node = "fence"*. Only the vice has the right to do that, until it reboots or _window_ has passed since
+  their last contact.
+- *A master that cannot stop*, 10 s after a stop has timed out, unless it serves again.
 - *The last master*, with *require_stopped*, one lease after the next election.
 
 ## Waiting for the last master
 
 With *require_stopped = true*, the cluster state names the *holder*: the last machine that was allowed to start the master's units.
-A new master starts nothing until the holder is retired, and a majority has saved the new one. Without a recorded holder it waits for every
+A new master starts nothing until the holder is retired. Without a recorded holder it waits for every
 other eligible node. The setting takes effect when the running master has recorded itself, and not beside nodes of 0.1 or 0.2.
 *cssc status* reports that, and each wait with the command that ends it.
 
 ## The operator's statement
 
-*cssc failover --fenced* _NODE_,... states that these voters are gone: each is off and stays off until it can reach a node of the cluster, or has been
-reinstalled. If the others are no majority, name every silent node; this node then becomes the sole voter, and adds the others when they
-answer. The command is refused if a named voter answers, or its fence device reports power. Nothing else can be verified, and *a wrong
-statement can produce two masters*. *cssc voter reset* states the same of all silent nodes, in a cluster that has never had a master.
+*cssc failover --fenced* and *cssc voter reset* state that voters are off and stay off until they can reach the cluster, or have been
+reinstalled. That cannot be verified, and *a wrong statement can produce two masters*.
 
 Do not let a script power-cycle the peer and make that statement. Behind a cut link, each node does so in turn, and both end as masters or
 both off. Add a witness, or set *two_node* to _fence_ or _available_.
 
 ## A node that returns
 
-After a boot, a node asks the listed nodes for a newer record before it votes or stands. Every node of the cluster answers, also to a node that was
-removed, or whose cluster *cssc voter reset* has replaced, and also after *cssc keys rotate*. A retired voter saves the answer, and elects
-nobody from then on. A listed node that runs, rejects this one and states no record keeps it waiting, until 35 s after its last rejection.
-
-A silent node delays that by 2 s, or one lease if that is longer. A sole voter waits 35 s, or three leases, and for as long as a listed node
-rejects it. *cssc explain* shows the wait.
+After a boot, a node asks the listed nodes whether it was retired or removed, before it votes or stands. A silent node delays that by 2 s,
+or one lease if that is longer. A sole voter waits 35 s, or three leases. A node that rejects this one prolongs the wait,
+which *cssc explain* shows.
 
 # CHANGES OF THE CLUSTER
 
-The configuration, the locks, the fingerprints of the keys, the operation in progress, a pause, the in-sync sets, the holder and the vice
-that may fence are part of the *cluster state*. A change succeeds only
-when a majority of the votes has saved it, and every later master has it before it starts anything. Of two concurrent changes, one sees the
-result of the other. No master is needed. A change whose outcome is unknown (exit status 5) takes effect on all nodes or on none;
-*cssc config show* under a master sees which.
+The *cluster state* consists of the configuration, the locks, the fingerprints of the keys, the operation in progress, a pause, the in-sync
+sets, the checkpoints, the holder and the vice that may fence. A change succeeds only when a majority of the votes has saved it, and every
+later master has it before it starts anything. Of two concurrent changes, one sees the result of the other. A change whose outcome is
+unknown takes effect on all nodes or on none.
 
 - Of two voters, the master alone is a majority. With *two_node = "fence"*, a change also needs the vice while that may take over.
   With _available_, a change of the configuration and a pause need both nodes, or the operator's statement.
-- A cssc.toml that a person has edited, and that its node has loaded, stays active there until the next apply. *cssc status* reports that.
+- A cssc.toml that was edited by hand and loaded stays active on its node until the next apply.
 - While a file is pending on a node, its guard knows the units of the previous one. If that master's agent hangs, a service that the
   file moves from all nodes to the master keeps running there.
 - A change is refused while the master cannot save, or the last one has services that have not stopped.
-- Until all nodes are upgraded from 0.1 or 0.2 there is no cluster state. *cssc apply* and changes of keys are then refused, and a lock is
-  saved on its node alone.
+- Beside nodes of 0.1 or 0.2 there is no cluster state, and a lock is saved on its node alone.
 
 # SIZE OF THE CLUSTER
 
@@ -287,7 +239,7 @@ result of the other. No master is needed. A change whose outcome is unknown (exi
 |  3
 :  2
 :  1
-:  The smallest cluster that fails over without fence devices; the third may be a witness.
+:  The smallest cluster that fails over without fence devices.
 |  4
 :  3
 :  1
@@ -311,23 +263,18 @@ The master of an even number of voters has two votes. Nodes with vote = false do
 fail. Nodes without a majority are headless: services without a role keep running, and no new ones start. They elect a master when a
 majority is back. *cssc doctor* shows what losing each node would do.
 
-A *witness* is a *cssc-witness*(8), or a node with eligible = false. It needs a reliable disk and clock, and must not fail together with another voter, so do not
-place it on the same host or behind the same switch as one.
+The third voter may be a tiebreaker: a *cssc-witness*(8), or a voting-only node. It needs a reliable disk and clock, and must not share a
+host or a switch with another voter.
 
 ## Two nodes
 
-Neither can tell a dead peer from a broken link, so no timeout lets a node become master without the other's vote:
-
-- The master continues indefinitely without the other node, because it has two of the three votes.
-- The other node is headless until the master returns or is retired.
-- A node that boots while the other is off does not become master, even if it was before, unless it is the sole voter.
+The master continues indefinitely without the other node. The other node is headless until the master returns or is retired. A node that
+boots while the other is off does not become master, even if it was before, unless it is the sole voter.
 
 ## Two nodes with two_node = "available"
 
-A node becomes master without the other's vote when that node is silent, and probes by ARP or neighbor discovery have found nobody with the
-master's addresses for one lease. It needs a link, and no fault that cuts it off from clients. Probes count only after one has found the healthy
-master, and while the tests of both nodes pass. A master keeps probing while the other node is silent. It gives up if it has no link, or
-if another machine answers, unless it has the address and is listed first. The limits:
+A node takes over when the other one is silent, and ARP probes have found nobody with the master's addresses for one lease; _two-nodes.md_
+has the cases. The limits:
 
 - Both nodes are master while the clients' network separates them and they do not hear each other.
 - A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
@@ -344,22 +291,16 @@ if another machine answers, unless it has the address and is listed first. The l
 
 # HOW SERVICES ARE STOPPED
 
-Five layers stop the services of a master that may no longer act. Each covers the failure of those before it.
+_demote_, the agent, *cssc-guard*(8), *self_fence* and the *watchdog* stop the services of a master that may no longer act. Each covers the
+failure of those before it.
 
-. _demote_ lets services stop cleanly.
-. The agent kills the remaining units before the lease ends.
-. *cssc-guard*(8) kills them if the agent does not. It works without the agent, the bus and systemd.
-. *self_fence = "reboot"* reboots the node by force if a process survives SIGKILL, unless the stop makes progress.
-. With *watchdog*, the hardware resets a node on which anything of the role outlasts the lease, even if the guard or the kernel hangs.
+A unit counts as stopped only when systemd reports it as inactive or failed, and its control group is empty. Until all of the master's units
+have stopped, the node retries the stop, and no node that hears it takes over before it is powered off. Neither *--force*
+nor *cssc failover* overrides that.
 
-A unit counts as stopped only when systemd reports it as inactive or failed, and its control group is empty. Until all of the master's
-units have stopped, the node retries the stop, and no node that hears it takes over before it is powered off. Neither *--force* nor
-*cssc failover* overrides that. Every node reports the unit. A former master whose /run/cssc is lost stops the master's units before it votes
-or takes a role.
-
-An _[[address]]_ ends with the lease even if no layer works. The kernel removes it 1.0 to 1.25 s after *cssc-address*(8) last renewed it, and
-renewals stop when the lease has less than 1.3 s left. With a lease under 1.8 s, that program or the guard removes it. An address of the
-vice has a lease from the master, so it is on at most one node, too.
+An _[[address]]_ ends with the lease even if all of these fail: the kernel removes it 1.0 to 1.25 s after its last renewal, and renewals
+stop 1.3 s before the end. With a lease under 1.8 s, *cssc-address*(8) or the guard must remove it. An address of the vice is on at most one
+node, too.
 
 # WHAT IS NOT GUARANTEED
 
@@ -372,26 +313,23 @@ of 0.3 do not ask, except a sole voter. _Do:_ keep them off until the link works
 that returns reports the lost change, and keeps a copy of its cssc.toml. A node whose state is from before a service's first in-sync set does not know of that set,
 and is promoted without *--accept-data-loss*. _Do:_ check the data first.
 
-*A machine that is paused.* A virtual machine that is paused, migrated or swapped out for longer than the lease continues beside the next
-master. So does a suspended system. It kills its services at once, usually within a millisecond, but a service may complete a write.
-If the hypervisor also stops the clocks, the node notices only when it receives the new term. _Do:_ use the term as a fencing token; keep the
-host's pauses shorter than the lease, or first run *cssc lock*; give the host a watchdog.
+*A machine that is paused.* A machine that is suspended, migrated or swapped out for longer than the lease continues beside the next master.
+It kills its services at once, but one may complete a write. If the hypervisor also stops the clocks, the node notices only when it receives
+the new term. _Do:_ use the term as a fencing token; keep the host's pauses shorter than the lease, or first run *cssc lock*; give the host
+a watchdog.
 
-*A clock whose rate is wrong.* By default each clock may be off by 1 percent, a hundred times more than a quartz oscillator. Time services
-are harmless, because the lease clock is CLOCK_MONOTONIC_RAW plus the time in suspend. The risk is a clock source that is broken or that a
-hypervisor scales wrongly. _Do:_ *cssc doctor* compares the rates.
+*A clock whose rate is wrong* by more than _clock_error_permille_. Time services are harmless. The risk is a clock source that is broken or
+that a hypervisor scales wrongly. _Do:_ *cssc doctor* compares the rates.
 
 *A service that does not stop.* A process that waits in the kernel for a disk survives SIGKILL, and may later finish its write.
 By default, another node takes over once that node has been silent for a lease, and keeps the role when contact returns. A node that shuts
 down keeps its lease only for _shutdown.emergency_ plus _restart_grace_. Nodes of 0.1 and 0.2 do not wait after a lost lease, and no node
 waits for units of the vice. _Do:_ set require_stopped = true, or let the storage check the term.
 
-*A mount.* Killing processes does not undo a mount, a volume group or an export. After a lost lease, the unmount may begin only when the guard
-has killed the services. It takes at least a tenth of a second, and may never finish. If the node is unreachable, the next master may mount
-the same disk meanwhile, which destroys ext4 or XFS; _self_fence_ may come too late. Network file systems and local disks are not affected.
-_Do:_ set require_stopped = true. Or let the file system refuse a second mount (ext4:
-*tune2fs -O mmp*), or revoke the old node's access at a lower level of _promote_; _sg_persist_ and _mpathpersist_ cannot, because they need
-Pacemaker. *cssc verify* warns about unprotected disks, see _exclusive_disk_ in *cssc.toml*(5).
+*A mount.* Killing processes does not undo a mount, a volume group or an export. After a lost lease, the unmount may begin late and never
+finish. If the node is unreachable, the next master may mount the same disk meanwhile, which destroys ext4 or XFS; _self_fence_ may come too
+late. _Do:_ set require_stopped = true. Or let the file system refuse a second mount (ext4: *tune2fs -O mmp*), or revoke the old node's
+access at a lower level of _promote_; _sg_persist_ and _mpathpersist_ cannot, because they need Pacemaker.
 
 *A stop command that fails.* A failed ExecStop= of a oneshot service fails a planned handover, and the master starts the service again.
 Otherwise a plain service counts as stopped once its processes are gone. _Do:_ use a mount unit
@@ -408,10 +346,9 @@ _Do:_ run *cssc fence test* and *cssc doctor*; fence virtual machines through th
 _power_on = false_ that node stays off, and the other one may need an operator. Of two nodes, the vice also powers off a healthy master if it reaches only that node's device, or if the master's agent is stopped for longer than
 _restart_grace_. That makes no second master. _Do:_ add a second network; run *cssc pause* before you stop an agent.
 
-*An address that the kernel removes late.* The kernel checks lifetimes at most once a second, and any change of an address
-counts as a check. If *cssc-address*(8) and the guard both fail, the address can thus outlast the lease by 0.7 s. With a lease under 1.8 s, a
-frozen node keeps it for 1.25 s after the last renewal. The next master waits if it can reach the node. A virtual machine that resumes may
-answer queued ARP requests; the master's next announcement, within 2 s, brings those clients back.
+*An address that the kernel removes late.* If *cssc-address*(8) and the guard both fail, the address can outlast the lease by 0.7 s. With a
+lease under 1.8 s, a frozen node keeps it for 1.25 s after the last renewal. The next master waits if it can reach the node. A virtual
+machine that resumes may misdirect clients by old ARP answers, until the master's next announcement.
 
 *Processes outside the master's units.* Only the control groups of the master's units are killed. That excludes a service that only registers
 callbacks, a user's session, a job on another machine, and what a resource agent starts through systemd, libvirt, a container engine or a
@@ -448,7 +385,8 @@ A healthy and connected majority of the listed voters has a master within three 
 promise and the wait after a boot. The cases below are exceptions. *cssc status* names the voters that it waits for. _Do_, unless stated
 otherwise: start those, or make sure that they are off and run *cssc failover --fenced*.
 
-- Each node of the majority is a witness, locked or not in sync, or its _promote_ keeps failing. *cssc apply* and *cssc unlock* still work.
+- Each node of the majority is not eligible, locked or not in sync, or its _promote_ keeps failing. *cssc apply* and *cssc unlock* still
+  work.
 - A node that shuts down gives its vote back if the rest could not elect a master otherwise. So after n3, n2 and n1 were shut down in turn,
   n2 and n3 wait for n1. *cssc shutdown --all* changes no votes.
 - Votes were lost with their state files. _Do:_ if all nodes are up, run *cssc voter reset*, which is then safe.
@@ -469,51 +407,37 @@ _Do:_ make sure that the machine is off or reinstalled, and run *cssc failover -
 
 ## Disks
 
-A voter saves its vote with one *fdatasync*(2) call, and may have to finish another save first. So a sync must take at most half of
-_demote after_: 600 ms by default. Above _demote after_ no election succeeds. Beside nodes of 0.1 or 0.2, a save takes two syncs. Renewals
-never wait for a disk.
+A sync of a voter's disk must take at most half of _demote after_: 600 ms by default, or half of that beside nodes of 0.1 or 0.2. Above
+_demote after_ no election succeeds. Renewals never wait for a disk.
 
-A voter whose disk is read-only or hangs gives no vote. A full disk has that effect only on a copy-on-write file system. Each node tests its
-disk once a minute, and all nodes report one that fails or is too slow. A master that cannot save hands over after 12 s.
+A voter whose disk is read-only or hangs gives no vote, and gets no new role. A full disk has that effect only on a copy-on-write file
+system, such as Btrfs or ZFS. Each node tests its disk once a minute. All nodes report _cannot-vote_ if a write fails or hangs for ten
+seconds, and _disk-slow_ after three slow ones in a row. A master that cannot save hands over after 12 s.
 
 ## Delays, and failures that cause no takeover
 
-- A unit of the vice that does not stop delays that node's takeover until the timeout of its level, 90 s by default.
+- A unit of the vice that does not stop delays that node's takeover until the timeout of its level.
 - systemd does not restart the agent while a unit with After=cssc-agent.service is stopping. _Do:_ give such units a short TimeoutStopSec=.
 - A service hangs, or the master loses the route to its clients, and no _[[check]]_ covers that. Nothing reports it. _Do:_ add a check.
 - A unit was stopped with *systemctl stop*. That is only reported. _Do:_ run *cssc sync*.
 
 # WHAT A SERVICE MUST DO
 
-- Act in the role only between _promote_ (or _init_ in the role) and _demote_. Answer a
-  demote only when the service has stopped acting.
-- Survive being killed and start correctly afterwards: SIGKILL is part of the protocol.
-- Belong to the master's targets, so that it can be killed.
-- Send the term with every request, and refuse requests with an older one. Asking for the master before a
-  write is no substitute: the answer may be outdated when it is used.
+- Act in the role only between _promote_ (or _init_ in the role) and its answer to _demote_.
+- Belong to the master's targets, and survive SIGKILL.
+- Send the term with every request, and refuse requests with an older one. Asking for the master before a write is no substitute.
 - Tolerate a second call for the same term, sequence and level.
-- Acknowledge only writes that are safe: *cssc* moves the role, not the data. A
-  primary that acknowledges before its secondary has the data loses it with the node.
-- Keep an in-sync set, see *cssc*(1), so that only a node with every acknowledged write is promoted.
+- Acknowledge only writes that its standbys have, and keep an in-sync set: *cssc* moves the role, not the data.
 
 *contrib/examples/tally* in the source is a service that does all of this, with a checker.
 
 # EXAMPLES
-
-*The master is cut off.* Of three voters, n1 sent its last answered request at 0 s. At 1.2 s it begins _demote_; at 1.78 s the remaining
-services are killed. At 2.02 s n2 may be elected. n1 returns as vice or spare. *kill -9*, *reboot -f*, pulling the plug, a forced lock or
-shutdown, *cssc keys rotate*, and *cssc reload* with any node table are just as safe.
 
 *Two of three voters are destroyed.* You make sure that n2 and n3 stay off, and run on n1:
 
 	$ *cssc failover --fenced n2,n3*
 
 n1 becomes master. New machines with these names and an empty /var/lib/cssc get their votes when they join.
-
-# HOW THIS IS CHECKED
-
-By models (*make model*), simulations (*make sim*, *make simulate*), planted bugs (*make mutants*), and on real nodes.
-_docs/internals/testing.md_ describes them.
 
 # SEE ALSO
 

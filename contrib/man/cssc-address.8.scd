@@ -26,8 +26,9 @@ cssc-address.service
 
 # DESCRIPTION
 
-Each _[[address]]_ with _ip_ in *cssc.toml*(5) has its own unit, such as cssc-address@192.0.2.100.service. The unit belongs to the targets of the
-address's role, and can be masked, ordered and given drop-ins like any other.
+Each virtual IP address with _ip_ in *cssc.toml*(5) has its own unit, such as cssc-address@192.0.2.100.service, which can be masked, ordered
+and given drop-ins like any other. /usr/share/doc/cssc/docs/addresses.md describes what clients see, and *cssc-safety*(7) how an address
+ends with the lease.
 
 ## Lists
 
@@ -40,63 +41,42 @@ failed, and the program tries again after 10 s. An address that changes only its
 
 ## The lease
 
-An address of the master ends with the master's lease. For an address of the vice, the master gives the vice a lease of 2 s or more. The
-unit's start waits up to 10 s for the lease; after that, the address is added as soon as the lease is granted.
-
-With _fallback = true_ the unit belongs to both roles, and its start does not wait. The master keeps the lease of the vice while no vice
-is up, and only the node with that lease has the address.
-
-The address has a lifetime of one second, and is renewed four times a second while the lease lasts. So the kernel removes it even if this
-program, the agent and the guard all fail. *cssc-safety*(7) has the times and the exceptions.
+The start of a vice's address waits up to 10 s for the vice's lease, except with _fallback_. After that, the address is added as soon as the
+lease is granted.
 
 ## The service
 
-One process, cssc-address.service, keeps the addresses of all active units, which have no process of their own. A unit has started when
-its address is on the interface. It has stopped when the address is gone, even if the service is dead or frozen. A unit that is masked
-while it is active loses its stop command, so its address may stay for 0.25 s after the stop.
+One process, cssc-address.service, keeps the addresses of all active units. A unit has started when its address is on the interface, and has
+stopped when it is gone, even if the service is dead or frozen. The address of a unit that was masked while active may stay for 0.25 s after
+the stop.
 
-systemd restarts the service while an address unit is active; no address is lost if it is back within 0.75 s. If it is not back after
-5 s, or if the request file of an active unit is removed, the agent counts the unit as failed, although systemd shows it as active.
-
-The address is added again at once if it is deleted, for example by *networkctl reload* or NetworkManager, and when the interface comes
-back up. If that fails for 5 s, the unit fails; in a pause, the 5 s count from its end. Loss of carrier does not fail the unit.
+No address is lost if the service restarts within 0.75 s. If it is not back after 5 s, or if the unit's request file is removed, the agent
+counts the unit as failed, although systemd shows it as active. An address that is deleted is added again at once. If that fails for 5 s
+outside a pause, the unit fails. Loss of carrier does not fail it.
 
 ## Conflicts and announcements
 
-Before it adds the address, the program asks by ARP or neighbor discovery whether another machine uses it. This conflict test takes
-10 ms, or 2 ms if a known neighbor answers at once. The program waits while another machine answers, as the previous master may for a
-second. After 3 s the unit fails, and *cssc status* shows that machine's hardware address.
+Before it adds the address, the program asks by ARP or neighbor discovery whether another machine uses it, which takes up to 10 ms. It waits
+while one answers. After 3 s the unit fails, and *cssc status* shows that machine's hardware address.
 
-A switch may answer from its cache, so the program confirms an answer by unicast, and ignores it after 0.1 s of silence. If the switch
-answers those requests too, conflicts cannot be detected. The program then waits 2 s, logs a warning and adds the address.
+The program announces the address (gratuitous ARP) five times within a second, and then every 2 s. It repeats the conflict test every 10 s.
+In a conflict the address stays, and is announced five more times, at most once in 10 s. *cssc status* and the journal name the other
+machine while it answers.
 
-The program announces the address five times within a second, and then every 2 s. It listens for other machines that claim the address,
-and repeats the conflict test every 10 s. In a conflict the address stays, and is announced five more times, at most once in 10 s.
-*cssc status* and the journal name the other machine until it no longer answers.
-
-All tests and announcements of an interface stay within _arp_rate_. The first announcement of each address has precedence. An address
-that cannot be tested within 2 s is added without a test. Only Ethernet interfaces, including bonds, bridges and VLANs, get tests and
-announcements. For IPv6 the interface needs no link-local address, and announcements have the router flag if it forwards packets.
-
-## Probes for a takeover
-
-With _two_node = "available"_, the agent asks cssc-address.service whether another machine answers for the master's addresses. It asks
-repeatedly while the other node is silent, and once a minute otherwise. A probe covers at most three addresses, beginning with the
-first of each network. It stays within _arp_rate_, and confirms an answer as above. A probe that fails, or that a switch answers in place of
-any machine, permits no takeover. *--force* does not change that.
+All tests, announcements and ARP probes of an interface stay within _arp_rate_, and first announcements have precedence. Only Ethernet
+interfaces, including bonds, bridges and VLANs, get them. For IPv6 the interface needs no link-local address, and announcements have the
+router flag if it forwards packets.
 
 ## Routes
 
-The address is added with prefix length 32 or 128, and uses the network that the interface already has. If the interface has
-no address in that network, the program also adds a route to it, with metric 4096. The kernel removes that
-route with an IPv4 address, and 2 s after the last renewal of an IPv6 address. An IPv6 address is marked as
-deprecated, so that the node's outgoing connections use its own address.
+The address is added with prefix length 32 or 128. If the interface has no address in its network, the program also adds a route with metric
+4096, which ends with an IPv4 address, and 2 s after the last renewal of an IPv6 one. An IPv6 address is marked as deprecated, so that
+outgoing connections use the node's own.
 
 ## Virtual MAC
 
-An address with _mac_ is on a macvlan of its interface, such as cssc2.000133, which exists only while the node has such an address.
-Meanwhile an IPv4 address needs arp_ignore=1 and arp_announce=2 on the interface. The program sets both, and restores them afterwards.
-/proc/sys/net must be writable.
+An address with _mac_ is on a macvlan, such as cssc2.000133. While it has an IPv4 address, the program sets arp_ignore=1 and arp_announce=2
+on the parent interface, so /proc/sys/net must be writable.
 
 # DROP-INS
 
@@ -116,23 +96,22 @@ cssc-address-early.service is deprecated. It does nothing, and is active with th
 Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the program keeps one address itself until SIGTERM.
 
 *--arp-rate* _NUMBER_
-	The packets per second on the interface, shared with all other addresses of the node, or 0 for no limit. Default:
-	_arp_rate_ in *cssc.toml*(5) in a unit, otherwise 12.
+	The packets per second on the interface, for all addresses together, or 0 for no limit. Default: _arp_rate_ in a unit, otherwise that key's
+	default.
 
 *--detach*
-	Give each address a process of its own, without removing it or restarting its unit, and stop cssc-address.service. Units keep that form
-	until the agent has restarted and systemd has reloaded. *cssc-agent downgrade* runs this. Each unit then runs it with its _IP_.
+	Give each address a process of its own, without an interruption, and stop cssc-address.service. That lasts until the agent has restarted
+	and systemd has reloaded. *cssc-agent downgrade* runs this, and each unit with its _IP_.
 
 *--early*
 	Deprecated. Do nothing until SIGTERM.
 
 *--force*
-	Add the address after 2 s even if another machine still answers for it. This is for networks that answer in place of a machine
-	that is gone. The lease still keeps the address on one node of the cluster.
+	Add the address after 2 s even if another machine answers for it, as some networks do for one that is gone. The lease still keeps the
+	address on one node, and the ARP probe of _two_node = "available"_ is not affected.
 
 *--interface* _NAME_
-	The interface of the address. By default it is the one that has an address in the same network. Required for the
-	prefix lengths 32 and 128.
+	As _interface_ in *cssc.toml*(5).
 
 *--label* _LABEL_
 	The label of an IPv4 address.
@@ -144,8 +123,7 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the
 	The virtual MAC of the address.
 
 *--probe*
-	Find out whether another machine, or another program on this node, has the address. Change nothing. *cssc apply* runs this on the
-	master for each new address.
+	Only find out whether another machine, or another program on this node, has the address.
 
 *--ready-fd* _NUMBER_
 	When the address is added, write a line to this file descriptor instead of notifying systemd.
@@ -160,10 +138,10 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the
 	The role that has the address, _master_, _vice_, or _vice-or-master_ for an address with fallback. Default: _master_.
 
 *--serve*
-	Keep the addresses that are requested with *--start*. cssc-address.service runs this.
+	Keep the addresses that are requested with *--start*.
 
 *--start*
-	Request the address from cssc-address.service, and exit when it has been added. The unit of the address runs this.
+	Request the address from cssc-address.service, and exit when it has been added.
 
 *--stop*
 	Withdraw the request, reset the TCP connections to the address, and remove it.
@@ -189,51 +167,25 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the
 # ENVIRONMENT
 
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*
-	Set by systemd. The program reports readiness, sends watchdog pings, and gives the reason for a failure.
+	Set by systemd.
 
-*CSSC_ARP_RATE*, *CSSC_CONNECTIONS*
-	Set by *cssc-generator*(8): the default of *--arp-rate*, and whether a stop is to _reset_ or _keep_ the TCP connections.
-
-*CSSC_LABEL*, *CSSC_MAC*
-	Set by *cssc-generator*(8): the defaults of *--label* and *--mac*.
+*CSSC_ARP_RATE*, *CSSC_LABEL*, *CSSC_MAC*, *CSSC_CONNECTIONS*
+	Set by *cssc-generator*(8): the defaults of these options, and whether a stop is to _reset_ or _keep_ the TCP connections.
 
 # FILES
 
-/run/cssc/lease, /run/cssc/vice-lease
-	The lease of the master and of the vice, written by *cssc-agent*(8), readable by root.
+/run/cssc/lease, /run/cssc/vice-lease, /run/cssc/pause
+	The ends of the leases and of a pause, written by *cssc-agent*(8).
 
-/run/cssc/pause
-	The end of a pause, in the same format.
-
-/run/cssc-address/socket
-	The socket on which *--start* waits for cssc-address.service, and the agent asks for probes.
-
-/run/cssc-address/rate-\*
-	The recent packets of all addresses on an interface.
-
-/run/cssc-address/saved-\*
-	The settings of an interface before it got a macvlan.
-
-/run/cssc-address/_IP_/request, /run/cssc-address/_NAME_/request
-	The request of an active unit. cssc-address.service reads these files after a restart.
+/run/cssc-address
+	The service's _socket_, the recent packets (_rate-\*_) and former settings (_saved-\*_) of each interface, and the _request_ of each active
+	unit, in a directory with its _IP_ or _NAME_.
 
 # DIAGNOSTICS
 
 *cssc status* shows why an address could not be added. *journalctl -u 'cssc-address\*'* also shows each repair.
 
 # EXAMPLES
-
-An address on an interface that has no address of its own:
-
-```
-[[address]]
-ip = "198.51.100.100/24"
-interface = "eth1"
-```
-
-Show where an address is:
-
-	$ *ip address show to 192.0.2.100*
 
 Set *--force* for all addresses, with *systemctl edit cssc-address@.service* and *cssc-addresses@.service* on every node:
 

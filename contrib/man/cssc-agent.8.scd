@@ -21,38 +21,26 @@ cssc-agent.service
 
 # DESCRIPTION
 
-One agent runs on each node. The agents elect a master, see *cssc-safety*(7). Each one runs six sequences of levels: _init_, _shut_,
-_promote_, _demote_, _disqualify_ and _qualify_. At each level it starts the level's units (*cssc-units*(7)) and invokes the registered
-callbacks (*org.cssc.Agent1*(5)), all at the same time. The next level begins when all of them are done. Operators use *cssc*(1).
+One agent runs on each node. The agents elect a master, see *cssc-safety*(7), and run the sequences of levels with their units
+(*cssc-units*(7)) and callbacks (*org.cssc.Agent1*(5)). Operators use *cssc*(1).
 
 ## Start
 
-The agent reports to systemd that it is ready as soon as it answers on the bus, before any sequence. *cssc status*
-shows when init is complete; units that must wait for that belong in cssc-ready.target.
-
-## The active configuration
-
-The agent loads /etc/cssc when it starts, and at *cssc apply* and *cssc reload*. Targets, guard, addresses and resources follow what it
-has loaded; an edit and *systemctl daemon-reload* alone change nothing.
-
-A node takes no role until systemd's units match that configuration and, in a cluster of several nodes, *cssc-guard*(8) runs. The agent
-reloads systemd and starts the guard itself.
+The service is ready as soon as it answers on the bus; units that must wait for init belong in cssc-ready.target. The agent loads /etc/cssc
+at its start, and at *cssc apply* and *cssc reload*. An edit and *systemctl daemon-reload* alone change nothing. A node takes no role until
+systemd's units match that configuration and, in a cluster of several nodes, *cssc-guard*(8) runs. The agent sees to both.
 
 ## Stopping the agent does not leave the cluster
 
-Restarting or upgrading the agent stops no service and changes no role; the agent continues a run where it stopped.
-But a master whose agent stays down loses its lease: after _restart_grace_ (10 s) if the agent was stopped, within one
-lease (2 s) if it was killed. *cssc-guard*(8) then kills the services of the role, and the vice takes over. Services that
-only have callbacks get no _demote_. The lease does not end in a cluster of one or two voters, but with
-_two_node = "fence"_ the vice *powers the master off* after the same time. Run *cssc pause* before work on the agent,
-and *cssc lock* before work on the node.
+Restarting or upgrading the agent stops no service and changes no role. But a master whose agent stays down loses its lease: after
+_restart_grace_ if the agent was stopped, within one lease if it was killed. *cssc-guard*(8) then kills the services of the role, without a
+_demote_ for callbacks, and the vice takes over. The lease does not end with one or two voters, but with _two_node = "fence"_ the
+vice *powers the master off* after the same time. Run *cssc pause* before work on the agent, and *cssc lock* before work on the node.
 
 ## Shutdown of the node
 
-*reboot*, *poweroff*, *shutdown* and *systemctl reboot* wait for the agent. It holds a delay inhibitor of
-logind, runs the same sequences as *cssc shutdown*, and then releases the inhibitor. logind waits for at
-most InhibitDelayMaxSec=, which the drop-in zz-cssc.conf sets. If that is too short for the configured
-times, *cssc status* shows a problem.
+*reboot*, *poweroff* and *shutdown* wait while the agent runs the sequences of *cssc shutdown*, for at most InhibitDelayMaxSec= of
+logind. *cssc status* says if that is too short.
 
 Shutdowns that bypass logind, such as *systemctl start reboot.target* or Ctrl-Alt-Del, first stop
 *cssc-leave.service*. It calls the callbacks, and systemd stops the units of the levels in reverse order. If the master has a
@@ -60,8 +48,8 @@ mount unit, the takeover then waits for _restart_grace_, because systemd unmount
 
 ## The first election
 
-*cssc init* and *cssc join* form a cluster. If you instead install the same cssc.toml and keyring on all nodes and start their agents,
-the first election waits until all nodes have answered, or until *cssc voter reset*.
+If you install the same cssc.toml and keyring on all nodes instead of using *cssc init* and *cssc join*, the first election waits until all
+nodes have answered, or until *cssc voter reset*.
 
 ## A promote that fails
 
@@ -69,28 +57,15 @@ The node releases the role, and the next node tries. The failed node gets no rol
 minute, and for at most ten seconds while no master is ready. If promote fails on every node, one keeps the services that work, or else
 they try in turn.
 
-## The disk of a voter
-
-Each node saves its votes and promises in /var/lib/cssc before it gives them. It writes into reserved space, so that works on a full
-disk, except with copy-on-write file systems such as Btrfs and ZFS.
-
-In a cluster of several nodes, the agent writes and syncs one block every minute. All nodes report the result in *cssc status*:
-
-*cannot-vote*
-	A save or this test has failed, or has not returned for ten seconds. The node gets no new role. A master that cannot save hands
-	over, see *cssc-safety*(7).
-
-*disk-slow*
-	Three writes in a row took longer than half of _cease_after_. Elections may fail. Use a faster disk or a longer lease.
+## The machine ID
 
 The vote belongs to the *machine-id*(5), so that a clone does not inherit it. To keep the vote with a new ID, restart the agent
 after the change and before the next boot, and keep the node's name. Otherwise the node becomes a new voter.
 
 ## Endpoints for load balancers and monitoring
 
-With *[endpoints] listen* in *cssc.toml*(5), the agent answers GET and HEAD over HTTP: 200 for yes, 503 for no. The
-body contains the reason and the master, as JSON for clients that accept _application/json_. By default nothing
-listens.
+With *[endpoints] listen* in *cssc.toml*(5), the agent answers GET and HEAD over HTTP: 200 for yes, 503 for no. The body has the reason and
+the master, as JSON for clients that accept _application/json_.
 
 */master*
 	Yes: this node's lease is valid at the time of the response, it has completed promote (or init in the role) and not begun demote,
@@ -112,7 +87,7 @@ listens.
 	shutdown has begun, with any role and with or without a master.
 
 */live*
-	Yes: the agent's event loop has responded within a second. Load balancers do not need this, because systemd restarts a hanging agent.
+	Yes: the agent has responded within a second. systemd restarts one that hangs.
 
 */metrics*
 	Metrics for Prometheus, *cssc-metrics*(7).
@@ -126,16 +101,10 @@ counted. _contrib/examples/haproxy_ in the source is a tested configuration for 
 
 ## Without the cluster
 
-*cssc shutdown --standalone* creates the marker /var/lib/cssc/standalone. At the next boot, the agent does not start
-("condition not met"), and no unit of a level starts. *cssc-standalone.service* removes the marker, so the node rejoins the
-cluster at the following boot. The word _cssc.standalone_ on the kernel command line has the same effect for one boot.
+After *cssc shutdown --standalone*, or with _cssc.standalone_ on the kernel command line, neither the agent ("condition not met") nor a unit
+of a level starts. *cssc-standalone.service* removes the command's marker, so the node rejoins at the following boot.
 
-## Packages
-
-Installing the package _cssc-agent_ starts and enables nothing; *cssc init* and *cssc join* do that. An upgrade restarts the guard and
-the agent without affecting roles or services. Removing the package takes the node out of the cluster like *cssc shutdown --noboot*;
-purging it also deletes the keyring and the saved votes. See _upgrade.md_ and _packages.md_ under /usr/share/doc/cssc/docs, in the
-package _cssc-doc_.
+_packages.md_ and _upgrade.md_ under /usr/share/doc/cssc/docs say what an installation, an upgrade and a removal do.
 
 # OPTIONS
 
@@ -155,20 +124,18 @@ package _cssc-doc_.
 	Print the version.
 
 *leave*
-	The command that *cssc-leave.service* runs when it is stopped. Not for operators.
+	For *cssc-leave.service*, when it is stopped.
 
 *outdated*
-	The command that the agent runs in a transient unit, at its start and after a program was replaced, to find the services
-	that still run the old one. Not for operators: *cssc status* and *cssc doctor* show the result.
+	For the agent, which runs it to find services with a replaced program. *cssc status* and *cssc doctor* show the result.
 
 *check* _RELEASE_
 	Name everything that an earlier release, such as 0.3, cannot run on this node, and exit with 1 if there is anything: settings,
 	drop-ins, callbacks, a pause and in-sync sets. It changes nothing. apt runs it before it installs an older version.
 
 *downgrade* [_RELEASE_]
-	Run *check*, and prepare this node for the release, by default 0.2. For 0.2, each address gets a process of its own, and the node
-	drops its copy of the cluster state; it keeps its vote, its promise and its lock. If the agent runs, the state is dropped when it
-	next stops, such as at the restart by the package. Run it right before you install the older version, on the master first.
+	Run *check*, and prepare this node for the release, by default 0.2. Run it right before you install the older version, on the master first;
+	_upgrade.md_ says what it changes.
 
 # EXIT STATUS
 
@@ -187,28 +154,23 @@ package _cssc-doc_.
 	The address of the system bus, unless *--bus* is given.
 
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*
-	Set by systemd. The agent reports readiness and its status, and its event loop sends watchdog pings.
+	Set by systemd.
 
 *JOURNAL_STREAM*
 	Set by systemd. The agent then writes to the journal with fields, otherwise as text to standard error.
 
 # FILES
 
-/etc/cssc/cssc.toml, /etc/cssc/conf.d/\*.toml
-	The configuration, *cssc.toml*(5).
-
-/etc/cssc/keyring
-	The keys of the cluster, if *cssc.toml*(5) names this file.
+/etc/cssc
+	The configuration and the keyring, see *cssc.toml*(5).
 
 /run/cssc
-	The state of this boot: reached levels, the run in progress, registrations, open invocations, and the loaded
-	configuration. *cssc-guard*(8) reads the file _lease_.
+	The state of this boot: levels, runs, registrations, the lease and the loaded configuration.
 
 /var/lib/cssc
-	The persistent state: the term, the votes, the promises and the cluster state (_vote.json_, _vote.data_, _vote.spare_), the lock and
-	cluster-wide operations (_state.json_), the history, the log, the addresses of the other nodes, and _standalone_, see above. The files have
-	checksums and change atomically. A damaged file is renamed, reported and never used. Never restore this directory from a backup,
-	see *cssc-safety*(7).
+	The votes and the cluster state (_vote.json_, _vote.data_, _vote.spare_), the lock and cluster-wide operations (_state.json_), the history,
+	the log and the marker _standalone_. A damaged file is renamed, reported and never used. Never restore this directory from a backup, see
+	*cssc-safety*(7).
 
 /usr/lib/systemd/logind.conf.d/zz-cssc.conf
 	Makes logind wait long enough for a shutdown with the default time limits.
@@ -230,15 +192,9 @@ component, *journalctl CSSC_RUN=7* those of a run.
 	Stop the agent. The node stays in the cluster.
 
 *SIGABRT*
-	Sent by systemd's watchdog if the event loop hangs. The state of every goroutine is logged, and systemd restarts the
-	agent.
+	Log the state of every goroutine, and exit. systemd sends it to an agent that hangs, and restarts that.
 
 # EXAMPLES
-
-Start a node and wait until init is complete:
-
-	# *systemctl enable --now cssc-agent.service*++
-# *cssc status --wait*
 
 Find out why a boot took long, and what the agent logged before it was killed:
 

@@ -14,18 +14,13 @@ cssc-check.service
 
 # DESCRIPTION
 
-cssc-check.service runs each _[[check]]_ of *cssc.toml*(5), and watches the interface of each _[[address]]_. It reports their states
-to *cssc-agent*(8), which decides what follows. A check that hangs therefore delays neither the agent nor a lease.
+cssc-check.service runs each _[[check]]_ of *cssc.toml*(5), watches the interface of each _[[address]]_, and reports to *cssc-agent*(8),
+which starts it while the node has checks. If it exits or sends nothing for 4 seconds, the checks are _unknown_ and the node reports
+_checker-failed_; no role moves. systemd kills it after 9 seconds.
 
-The agent starts the service while the node has checks, and again whenever it ends. The service exits when the agent disconnects. If
-it exits or sends nothing for 4 seconds, the checks of the node are _unknown_ and the node reports the problem _checker-failed_. No
-role moves for that reason. systemd kills a service that has been stuck for 9 seconds.
-
-A command runs as its _user_ in /, with nice value 5, an empty standard input and a fixed environment.
-Each run has its own control group with at most
-256 processes and threads. All of them are killed when the command exits, reaches its timeout, or has written 1 MiB. Without cgroup v2
-or before Linux 5.14, only its process group is killed. The first 240 bytes of the output of a failed command are kept as one line of
-plain text.
+A command runs as its _user_ in /, with nice value 5, an empty standard input, and its own control group of at most 256 tasks. All of them
+are killed when the command exits, reaches its timeout, or has written 1 MiB. Without cgroup v2 or before Linux 5.14, only its process group
+is killed. The first 240 bytes of a failed command's output are kept.
 
 # COMMANDS
 
@@ -61,8 +56,7 @@ systemd calls these.
 	The main process of the service that *wait* waits for. systemd sets it.
 
 *SSL_CERT_FILE*, *SSL_CERT_DIR*
-	The file, and the directories separated by colons, that replace the system's certificate authorities. Changes of the
-	files apply to the next attempt.
+	The file, and the directories separated by colons, that replace the system's certificate authorities.
 
 A command gets only *PATH*, *LANG*, *USER*, *LOGNAME*, *HOME* and these:
 

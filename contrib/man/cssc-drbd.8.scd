@@ -28,11 +28,10 @@ cssc-drbd, cssc-drbd@.service - replicate a file system between two nodes of a c
 
 # DESCRIPTION
 
-cssc-drbd keeps a file system on two nodes, with the DRBD 8.4 of the Linux kernel. The master is primary and mounts it at level 0, so
-services and resources that use it need a later level; services have one by default. The disk _NAME_ is the DRBD resource _NAME_, the unit
-cssc-drbd@_NAME_.service and the in-sync set drbd-_NAME_. Only a member of that set can be master. The directory
-beneath the mount is immutable, so that nothing writes to the local disk by mistake. *cssc insync list* shows the set and the
-progress of a resync. /usr/share/doc/cssc/docs/drbd.md describes the set-up, the guarantees and the limits.
+cssc-drbd keeps a file system on two nodes, with the DRBD 8.4 of the Linux kernel, and mounts it on the master at level 0. The disk _NAME_
+is the DRBD resource _NAME_, the unit cssc-drbd@_NAME_.service and the in-sync set drbd-_NAME_. The directory beneath the mount is
+immutable, so that nothing writes to the local disk by mistake. /usr/share/doc/cssc/docs/drbd.md describes the set-up, a handover, the
+guarantees and the limits.
 
 # COMMANDS
 
@@ -79,11 +78,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 	the cluster, delete *fencing* and *fence-peer* from its file, or its writes wait for ever when the link is lost.
 
 *serve*
-	Manages the resource; only the unit calls this. When the unit stops, it takes the resource down, except on a master. There the primary
-	keeps running, but its writes wait from the next loss of the link until the unit runs again. An upgrade of the package restarts the unit.
-
-	When a master ends, the program sends SIGTERM to every process that still uses the file system, and SIGKILL after 5 s. It unmounts the file
-	system with its bind mounts and all mounts below, and demotes. A handover waits for that, and fails if the device stays busy for 20 s.
+	For the unit, which an upgrade restarts. A stop takes the resource down, except on a master. There the writes wait from the next loss of
+	the link until the unit runs again.
 
 # OPTIONS
 
@@ -126,21 +122,20 @@ settings must stay:
 The file and the kernel are checked every 30 s. A node with another value shows it in *cssc status*, and is refused as the target of a
 switchover. As master it keeps serving, but removes the other node from the in-sync set.
 
-A node cannot take over or reconnect while it lacks the kernel module, or *drbdadm* rejects a file in /etc/drbd.d. *cssc status* shows
-the cause, and the node tries again every 5 s. So when you change the host name, change it after *on* in the file of that node.
+A node that lacks the kernel module, or whose files *drbdadm* rejects, tries again every 5 s. When you change the host name, also change it
+after *on* in the file of that node.
 
 # A DISK THAT HAS FAILED
 
-After an I/O error, DRBD detaches the disk and continues with the other one. The node is then unhealthy: a master hands over, and a standby
-leaves the in-sync set. The node attaches the disk again at intervals of up to a minute, and is healthy after a resync. If the disk is
-broken, use *replace*.
+After an I/O error, DRBD detaches the disk and continues with the other one. The node is unhealthy until it has attached the disk again and
+resynced it. If the disk is broken, use *replace*.
 
 A copy that has failed may lack writes, so it is not promoted until DRBD has compared it with the other one. If that one is lost for good,
 delete the mark:
 
 	# *rm /var/lib/cssc-drbd/data.failed\**
 
-Linux ends most requests to a disk that hangs with an error, after a timeout of the driver. Until then the writes wait. With *disk-timeout*
+Writes to a disk that hangs wait for the timeout of its driver. With *disk-timeout*
 in the section disk, DRBD gives the disk up sooner, but *the kernel panics* if the disk completes such a request after all. Set
 kernel.panic or use a watchdog, so that the node reboots.
 
@@ -180,8 +175,7 @@ kernel.panic or use a watchdog, so that the node reboots.
 
 *journalctl -u 'cssc-drbd@\*'* shows each decision, and *journalctl -k -g drbd* the messages of DRBD.
 
-The handler fence-peer fails on purpose when the link is lost, which keeps the writes waiting until cssc-drbd resumes them. So the kernel's
-message "fence-peer helper broken, returned 1" is no fault.
+The kernel's message "fence-peer helper broken, returned 1" is no fault: the handler fails on purpose, to keep the writes waiting.
 
 # EXAMPLES
 

@@ -12,42 +12,26 @@ cssc-generator - create the targets of the levels
 
 # DESCRIPTION
 
-systemd runs the generator before anything else at boot, and at every *systemctl daemon-reload*. It reads
-the active configuration and the unit files, and writes into the first of the three directories:
+systemd runs the generator at boot and at every *systemctl daemon-reload*. It reads the unit files and the configuration
+that *cssc-agent*(8) has loaded, or before the agent's first start /etc/cssc. It writes:
 
-- a target for every level of every sequence, and the plain targets such as cssc-ready.target, see
-  *cssc-units*(7); *cssc.toml*(5) sets the numbers of levels;
-- for each of them the Before= and After= lines that let systemd, even without the agent, stop
-  units in the reverse order of their levels;
-- the dependencies that add the unit of each _[[service]]_ to its target; a node that is not eligible gets them only for
-  the units of a role that it has installed;
-- for each unit that only a role's targets start, the condition that keeps it from starting on a node
-  without the role;
-- on an eligible node, the dependencies that add the units of addresses (*cssc-address*(8)) and resources
-  (*cssc-resource*(8)) to the targets of their role, and the one that starts cssc-address.service with the agent;
-- on an eligible node of a larger cluster, the dependency that starts *cssc-guard*(8) with the agent, its
-  WatchdogSec=, and its order;
-- with *watchdog* in *cssc.toml*(5), the guard's access to watchdog devices;
-- cssc-agent-order.target and cssc-guard-order.target, which make agent and guard stop after the levels at shutdown, but
-  still let them restart while a unit is stopping;
-- last, the empty unit cssc-config-_DIGEST_.target, whose name identifies the configuration.
+- the targets of *cssc-units*(7), ordered so that systemd stops their units in reverse, even without the agent;
+- the dependencies that add services, addresses and resources to their targets; a node that is not eligible gets only the services of a role
+  that it has installed;
+- the condition that keeps a unit of a role from starting on other nodes;
+- a mask for each link that would start a _[[service]]_ outside its level;
+- on an eligible node, the dependencies that start cssc-address.service and *cssc-guard*(8) with the agent, and the guard's settings;
+- cssc-agent-order.target and cssc-guard-order.target, which make agent and guard stop after the levels;
+- the empty unit cssc-config-_DIGEST_.target, whose name identifies the configuration.
 
-Into the second directory, which takes precedence over /etc/systemd/system, it writes a link to /dev/null for each link that would
-start the unit of a _[[service]]_ outside of its level, such as multi-user.target.wants/nginx.service.
+It does not see the units of other generators, such as Podman's. The agent records these in /run/cssc/generated-members and reloads systemd
+once.
 
-The active configuration is the one that *cssc-agent*(8) has loaded. The generator reads /etc/cssc only before the first start of the
-agent in a boot.
+An invalid configuration does not block the boot: the generator reports it and creates the default levels. The agent does not start then,
+nor do the services whose entries can still be read.
 
-All generators run at the same time, so this one does not see units from the others, such as those for Podman's .container
-files. The agent records these in /run/cssc/generated-members and reloads systemd once.
-
-A configuration with an error does not block the boot. The generator then creates the targets for the
-default numbers of levels and reports the error; *cssc-agent*(8) does not start. The units of the _[[service]]_ entries that
-can still be read stay in their targets, and so do not start.
-
-A unit of a low level that is ordered After= one of a higher level contradicts the levels. The generator omits the line
-that would close the cycle, so that systemd drops no job, and names the two units. It reads at most 1024 unit files; if
-the levels depend on more, it says how many it has not read.
+If a unit is ordered After= one of a higher level, the generator omits the line that would close the cycle, and names both. It reads at most
+1024 unit files, and says how many it has left out.
 
 # EXIT STATUS
 
@@ -80,14 +64,8 @@ None.
 
 # DIAGNOSTICS
 
-Generators cannot write to the journal directly. Messages go to standard error and, as warnings, to the
-kernel log, from which the journal reads them:
-
-	# *journalctl -b -t cssc-generator*
-
-In a container without /dev/kmsg they appear only on its console.
-
-*cssc verify* reports the same errors before a boot.
+Messages go to standard error and to the kernel log, see *journalctl -b -t cssc-generator*. In a container without /dev/kmsg they appear
+only on the console. *cssc verify* reports the same errors before a boot.
 
 # EXAMPLES
 

@@ -10,15 +10,9 @@ http://_ADDRESS_/metrics
 
 # DESCRIPTION
 
-If *[endpoints] listen* is set in *cssc.toml*(5), each node's agent exposes its metrics in the Prometheus
-text format. Names and labels do not change within a major version, but new ones may be added.
-Counters start at 0 when the agent starts, or when *listen* is first set, and count what happened on
-this node.
-
-Every label has a fixed or configured set of values, as in *cssc status*: a role is
-master, vice, spare, offline or none, and a sequence is init, shut, promote, demote, disqualify or
-qualify. The usual *go_* and *process_* metrics of the agent's
-process are also available.
+With *[endpoints] listen* in *cssc.toml*(5), each agent exposes these metrics, and the usual *go_* and *process_* ones. Counters start at 0
+when the agent starts or *listen* is first set, and count what happened on this node. Labels have the values of *cssc status*; a role is
+master, vice, spare, offline or none, and a sequence is init, shut, promote, demote, disqualify or qualify.
 
 # NODE AND CLUSTER GAUGES
 
@@ -104,9 +98,7 @@ process are also available.
 	1 if that standby's copy is too old for readers. A service that does not say has no series.
 
 *cssc_diagnosis*{kind,severity}
-	Number of problems of a kind, including a held run and the problems of the cluster; *cssc status*
-	lists them with node and unit. A kind without a problem has no series. The severity is warning
-	or error. *org.cssc.Agent1*(5) lists the kinds under PROBLEMS.
+	Number of problems of a kind, see PROBLEMS in *org.cssc.Agent1*(5). A kind without a problem has no series.
 
 *cssc_reload_needed*
 	Whether the configuration files differ from the loaded configuration.
@@ -265,24 +257,16 @@ process are also available.
 
 # EXAMPLES
 
-Useful alerts for Prometheus:
+/usr/share/doc/cssc/examples/prometheus/cssc.rules.yml has alerting rules. The simplest conditions are:
 
 ```
-sum(cssc_lease_remaining_seconds > bool 0) == 0                 # for 10s: no master
-cssc_master_ready == 0                                          # for 30s: no service
-cssc_failover_possible < cssc_failover_expected                 # for 5m
-cssc_check_state{state="failing"} == 1
-cssc_quorate == 0
-cssc_sequence_held == 1                                         # cssc status says what to do
-cssc_voters_heard < cssc_voters                                 # for 1m: a node is missing
-increase(cssc_transitions_total[10m]) > 2
-cssc_problems > 0
-cssc_diagnosis{severity="error"} > 0                            # for 1m
+cssc_master_ready == 0                             # no service
+cssc_failover_possible < cssc_failover_expected    # no redundancy
+cssc_diagnosis{severity="error"} > 0
 ```
 
-Nodes are never scraped at exactly the same moment, so two nodes that report a lease within the same
-minute do not indicate two masters. With _two_node = "available"_, *cssc_diagnosis* has the kind two-masters
-for an hour after a split has healed.
+Nodes are scraped at different moments, so two that report a lease do not indicate split brain. *cssc_diagnosis* has the kind two-masters
+for an hour after one of _two_node = "available"_.
 
 # SEE ALSO
 

@@ -22,9 +22,8 @@ cssc-postgresql, cssc-postgresql.service, cssc-postgresql-spare.service - run Po
 
 # DESCRIPTION
 
-cssc-postgresql runs the primary of one PostgreSQL database cluster on the master, and a standby on each other eligible node. It
-keeps the in-sync set of the component _postgresql_, so that only a node with all acknowledged transactions is promoted.
-*cssc insync list* shows the set, the lag and the state of each node. It needs PostgreSQL 15 or later, with the system user and
+cssc-postgresql runs the primary of one PostgreSQL database cluster on the master, and a standby on each other eligible node. It keeps the
+in-sync set of the component _postgresql_. It needs PostgreSQL 15 or later, with the system user and
 superuser _postgres_. /usr/share/doc/cssc/docs/postgresql.md describes the set-up, the guarantees and the limits.
 
 # COMMANDS
@@ -84,11 +83,8 @@ For *init*:
 *--port* _PORT_
 	The port on all nodes. Default: that of postgresql.conf.
 
-*--mode* _MODE_, *--max-lag* _BYTES_
-	The first values of *mode* and *max_lag*, see below.
-
-*--sslmode* _MODE_, *--sslrootcert* _FILE_, *--sslcert* _FILE_, *--sslkey* _FILE_
-	The first values of the keys with these names, see below. The token carries the paths, but not the files.
+*--mode* _MODE_, *--max-lag* _BYTES_, *--sslmode* _MODE_, *--sslrootcert* _FILE_, *--sslcert* _FILE_, *--sslkey* _FILE_
+	The first values of these keys. The token carries the paths, but not the files.
 
 For *join*:
 
@@ -102,8 +98,8 @@ Without a command, *--help* lists the commands and *--version* prints the versio
 
 # CONFIGURATION
 
-*init* and *join* write /etc/cssc-postgresql/config.toml. Keep all keys but the paths, *excluded* and *max_read_lag* the same on all nodes. A change takes
-effect when the unit restarts. *max_read_lag*, *excluded* and the TLS keys were added after version 0.3, which does not start with them.
+*init* and *join* write /etc/cssc-postgresql/config.toml. Keep all keys but the paths, *excluded* and *max_read_lag* the same on all nodes.
+A change takes effect when the unit restarts. Version 0.3 does not start with *max_read_lag*, *excluded* or the TLS keys.
 
 *mode*
 	_synchronous_ (default): commits wait for all standbys in the set, and continue alone without them. _strict_: no commit is
@@ -119,8 +115,7 @@ effect when the unit restarts. *max_read_lag*, *excluded* and the TLS keys were 
 	How long the server may give no answer, or take to shut down, before it is killed. Default: "15s".
 
 *max_read_lag*
-	The age beyond which the data of this standby are too old for readers, at least "2s". It asks the primary five times in that time, and
-	serves them again at half the age. Default: "5s".
+	The age beyond which the data of this standby are too old for readers, at least "2s". It serves them again at half the age. Default: "5s".
 
 *excluded*
 	If true, this standby never joins the in-sync set.
@@ -158,11 +153,10 @@ wal_log_hints, full_page_writes, fsync, restart_after_crash, recovery_target_tim
 primary_conninfo, primary_slot_name, and from version 17 synchronized_standby_slots and sync_replication_slots.
 The run that follows *adopt* keeps the recovery target. During a switchover, archive_command is empty.
 
-While *config_file* has an error, the generated file holds the settings that were last valid instead. The server would
-otherwise reject each reload.
+While *config_file* has an error, the generated file holds the settings that were last valid.
 
 It keeps marked lines at the top of pg_hba.conf, which admit the role _cssc_ from the IP addresses of the eligible nodes, and
-postgres on the local socket. For a host name, these lines and the replication use its last known address, so neither waits for a name server.
+postgres on the local socket. For a host name, these lines and the replication use its last known address.
 The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with
 cssc\_ belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres;
 with archive_timeout, only while a standby is in doubt.
@@ -213,11 +207,10 @@ _DIRECTORY_.archive
 
 # DIAGNOSTICS
 
-*journalctl -u 'cssc-postgresql\*'* shows the server's log, and each decision of the program with its reason. A node whose server
-cannot run reports that it is unhealthy, which *cssc status* shows.
+*journalctl -u 'cssc-postgresql\*'* shows the server's log, and each decision of the program with its reason.
 
-Every 30 s and after a change, the program starts a second server for a moment, on a free port and without data, to learn whether the first
-would start again. That omits TLS if ssl_passphrase_command is set.
+Every 30 s and after a change, the program makes a trial start of a second server, on a free port and without data. That omits TLS if
+ssl_passphrase_command is set.
 
 # EXAMPLES
 

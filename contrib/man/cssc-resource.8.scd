@@ -12,17 +12,12 @@ cssc-resource@_NAME_.service, cssc-monitor@_NAME_.service, cssc-probe@_NAME_.ser
 
 # DESCRIPTION
 
-Each _[[resource]]_ in *cssc.toml*(5) is started, monitored and stopped by its resource agent, a third-party program in
-/usr/lib/ocf/resource.d. It has two units, which belong to the targets of its role.
+Each _[[resource]]_ in *cssc.toml*(5) has two units in the targets of its role. cssc-resource@_NAME_.service starts and stops it with its
+OCF resource agent in /usr/lib/ocf/resource.d, and holds its daemons. cssc-monitor@_NAME_.service fails if the agent reports that it does
+not run.
 
-cssc-resource@_NAME_.service starts and stops the resource and holds its daemons.
-cssc-monitor@_NAME_.service asks the agent at intervals whether the resource runs, and fails if it does not. By default the
-master then hands over to another node, see _on_member_failure_ in *cssc.toml*(5).
-
-A stop that fails is repeated until it succeeds or a probe returns "not running".
-Until then the unit is _deactivating_, and the node counts as serving: another
-node could otherwise start the resource a second time. The exception is a shutdown of the operating system, in which the
-first failure ends the stop.
+A stop that fails is repeated until it succeeds or a resource probe returns "not running". Until then the unit is _deactivating_, and the
+node counts as serving. Only in a shutdown of the operating system does the first failure end the stop.
 
 An agent that exceeds its time limit gets SIGTERM, and two seconds later SIGKILL, together with its process group. The same
 happens to processes that remain in the unit after a stop or a failed start.
@@ -65,13 +60,9 @@ systemd calls these.
 	Copy standard input to the journal, without secrets. *start* leaves this process in the unit if a daemon keeps the agent's
 	output open.
 
-*validate*
-	Read resources from standard input, run their agents' validate-all and print warnings. *cssc-agent*(8) runs it during
-	*cssc apply*, in a transient unit. The format is internal.
-
-*fence*
-	Read a fence device and an action from standard input, run the device's agent and print the result. *cssc-agent*(8) runs it in
-	a transient unit cssc-fence-\*.service, whose journal has the agent's output without the secrets. The format is internal.
+*validate*, *fence*
+	For *cssc-agent*(8), in transient units: run validate-all of resources, or a fence agent. The format of the input is internal. The journal
+	of cssc-fence-\*.service has the fence agent's output, without secrets.
 
 # OPTIONS
 
@@ -90,7 +81,7 @@ systemd calls these.
 # ENVIRONMENT
 
 *NOTIFY_SOCKET*, *WATCHDOG_USEC*
-	Set by systemd. The program reports readiness once the resource runs, sends watchdog pings, and gives the reason for a failure.
+	Set by systemd.
 
 An agent gets PATH, *OCF_ROOT*, *OCF_RESOURCE_INSTANCE* (the name), *OCF_RESOURCE_PROVIDER*, *OCF_RESOURCE_TYPE*,
 *OCF_RA_VERSION_MAJOR*, *OCF_RA_VERSION_MINOR*, *OCF_CHECK_LEVEL* (_monitor_depth_), a variable with the prefix *OCF_RESKEY_* for each
@@ -123,16 +114,7 @@ has the agent's output; see _parameters_ in *cssc.toml*(5) for the secrets that 
 
 # EXAMPLES
 
-A file system of the master:
-
-```
-[[resource]]
-name = "data"
-agent = "ocf:heartbeat:Filesystem"
-parameters = { device = "/dev/vg0/data", directory = "/srv/data", fstype = "ext4" }
-```
-
-Repair it by hand while nothing monitors it:
+Repair a file system by hand while nothing monitors it:
 
 	# *systemctl stop cssc-monitor@data*++
 # *mount -o remount,rw /srv/data*++

@@ -10,19 +10,16 @@ cssc-units - systemd units in the levels of a cluster
 There are three ways to arrange that:
 
 *cssc service add* _UNIT_
-	The usual way. It adds a _[[service]]_ to *cssc.toml*(5), and so acts on all nodes. The generator masks the unit's other links, and
-	nothing in /etc/systemd changes. D-Bus activation stays.
+	The usual way, for all nodes. The generator masks the unit's other links, and nothing in /etc/systemd changes. D-Bus activation stays.
 
 *WantedBy=* in the section [Install]
 	For a unit that is written for cssc. It reaches every target below, on the nodes where the unit is enabled.
 
 *cssc attach* _UNIT_
-	The same for a unit whose file you should not edit, on one node. It removes links such as the one in multi-user.target.wants, masks
-	those of packages and generators, and disables D-Bus activation; *cssc detach* restores all that. Afterwards, *systemctl disable*
-	and *systemctl reenable* remove the unit from its level, which *cssc verify* reports.
+	The same for a unit whose file you should not edit. It removes or masks the unit's other links, and disables D-Bus activation;
+	*cssc detach* restores that. *systemctl disable* and *systemctl reenable* remove the unit from its level, which *cssc verify* reports.
 
-Units of every type are supported. A level is reached when all of its units are done, so Type=
-matters: _notify_ and _oneshot_ report when they are done, _simple_ counts as done immediately.
+Units of every type are supported. Type=notify and Type=oneshot report when they are done; Type=simple counts as done at once.
 
 # TARGETS
 
@@ -41,30 +38,22 @@ matters: _notify_ and _oneshot_ report when they are done, _simple_ counts as do
 
 _L_ is 0, 1, ... up to the configured number of levels, then _last_.
 
-Most services need one of the plain targets: cssc-ready.target for services on every node,
-cssc-master.target for services on the master only. A unit that is wanted by both
-the vice's and the master's target keeps running during the change of role.
+Most services need only cssc-ready.target, for every node, or cssc-master.target. A unit that both the vice's and the master's targets want
+keeps running during the change of role. Targets that are active only while their level runs suit oneshot units.
 
-Plain targets without units are started, too, so that systemd shows the role of the node. No level
-waits for them, and those of vice, spare and offline start and stop 50 ms later than the others.
-
-Targets that are active only while their level runs suit oneshot units: a unit wanted by
-cssc-demote-2.target runs each time the node is about to lose its role.
+The targets without a level also start if they have no units, so that systemd shows the role. No level waits for them then, and those of
+vice, spare and offline follow 50 ms late.
 
 # ORDER
 
-Levels start one after another. Within a level all units start at the same time, in
-the order of their own After= and Before=.
+Levels start one after another. Within a level all units start at the same time, in the order of their own After= and Before=. A unit must
+not be ordered After= one of a higher level; *cssc verify* names such units.
 
-At a shutdown the levels of init stop in reverse order. With the same number of levels in init
-and in shut, the units of level 3 stop at its mirror level, after the callbacks and
-units of that shut level. Without the agent, systemd alone stops them in the same order:
-the generator writes the Before= lines for that.
+At a shutdown the levels of init stop in reverse order, even without the agent. With the same number of levels in init and in shut, a unit
+stops at its mirror level, after the callbacks and units of that shut level.
 
-A service that a socket, a timer or a path of a level has started stops together with that unit, connections of a socket
-with Accept=yes included. If it belongs to a level itself, it stops with its own level.
-
-A unit of a low level must not be ordered After= one of a higher level; *cssc verify* names such units.
+A service that a socket, a timer or a path of a level has started stops together with that unit, connections of a socket with Accept=yes
+included. If it belongs to a level itself, it stops with its own level.
 
 # WHAT COUNTS AS DONE
 
@@ -85,15 +74,12 @@ A unit of a low level must not be ordered After= one of a higher level; *cssc ve
 |  takes longer than the participant's time limit, without progress
 :  failed, and is stopped
 
-StartLimitBurst= does not apply to the agent's starts, because it resets each unit's counter first.
-
-*on_failure* in *cssc.toml*(5) sets the effect of a failure on the run.
+StartLimitBurst= does not apply to the agent's starts. *on_failure* in *cssc.toml*(5) sets the effect of a failure on the run.
 
 # SLOW STARTS AND STOPS
 
-A service can ask for more time with EXTEND_TIMEOUT_USEC=, see *sd_notify*(3). systemd then extends the service's own timeout, but
-does not tell other programs. The agent therefore decides by *TimeoutStartSec=* or *TimeoutStopSec=* of each service that
-may send notifications:
+A service can ask for more time with EXTEND_TIMEOUT_USEC=, see *sd_notify*(3). For each service that may send notifications, the agent goes
+by its *TimeoutStartSec=* or *TimeoutStopSec=*:
 
 [[ *the service's timeout is*
 :[ *the time limit of its level*
@@ -121,16 +107,12 @@ systemd does not restart it, whether systemd marks it as failed or its main proc
 - a service that has a socket, a timer or a path unit exits with status 0
 - a service that states no *Type=* exits with status 0 within the time limit of its level
 
-The last case is a finished script, and the journal warns that its level did not wait for it. Give a script *Type=oneshot*. Give a daemon
-any other type, even *Type=simple*, so that every exit counts as a failure.
+Give a script *Type=oneshot*, so that its level waits for it. Give a daemon any other type, even *Type=simple*, so that every exit counts as
+a failure. A failure is reported at once, or at the end of a run in progress; *on_member_failure* in *cssc.toml*(5) says what follows.
 
-A failure is reported at once, or at the end of a run in progress. The master then hands over, or the agent restarts the unit; see
-*on_member_failure* in *cssc.toml*(5). *cssc sync* restarts all units that have ended, including those that were stopped.
-
-A unit does not count as running while systemd restarts it. It is in a _restart loop_, and has failed, when it has exited three times
-without being active for a minute in between. *RestartSec=* and the start limit do not matter. The failure ends when the unit has been
-active for twice as long as in its last run, but at least 10 s and at most a minute. For a service that exits regularly by design,
-use a timer, or set *on_failure = "continue"* in its _[[component]]_.
+A unit does not count as running while systemd restarts it. It is in a _restart loop_ when it has exited three times without being active
+for a minute in between, whatever *RestartSec=* and the start limit say. That ends when it has been active for twice as long as in its last
+run, but at least 10 s and at most a minute. For a service that exits regularly, use a timer, or *on_failure = "continue"*.
 
 # SUBUNITS
 
@@ -140,21 +122,18 @@ has *Type=oneshot* without *RemainAfterExit=*. One that the service does not wan
 
 # A STOP THAT FAILS
 
-A unit has stopped when systemd reports it as inactive, or as failed without a process. A service of the master must also leave its
-control group empty. Processes that remain there, as with *KillMode=process*, get SIGTERM, and the handover waits for them.
-*cssc-safety*(7) says what follows if a unit does not stop, or if its *ExecStop=* fails. For anything that outlasts its processes, use a
-mount unit or a _[[resource]]_: their stop is repeated until it succeeds.
+A unit has stopped when systemd reports it as inactive, or as failed without a process. Processes that remain in the control group of a
+master's service, as with *KillMode=process*, get SIGTERM, and the handover waits for them. *cssc-safety*(7) says what follows if a unit
+does not stop.
 
 When the agent first starts on a node of a cluster, it stops the running units of the master as *systemctl stop* would. The
 elected master starts them again.
 
 # UNITS OF A ROLE
 
-A unit of cssc-master-_L_.target, cssc-master.target, cssc-vice-_L_.target or cssc-vice.target starts
-only on a node with that role. systemd itself skips every other start, whether it comes from a user, a package
-script, a timer, a socket, D-Bus or another unit. *systemctl start* then succeeds but does nothing, and
-the journal reports an unmet condition on /run/cssc/role/master or /run/cssc/role/vice. On the node with the
-role, *systemctl restart* works as usual.
+A unit of the master's or the vice's targets starts only on a node with that role. systemd skips every other start, whoever requests
+it: *systemctl start* succeeds, and the journal reports an unmet condition on /run/cssc/role/master or /run/cssc/role/vice. On the node with
+the role, *systemctl restart* works as usual.
 
 The same applies to subunits, and to what a socket, timer or path of the role starts. A unit that both roles want may run in both,
 and a unit that another level also wants may run on every node.
@@ -181,14 +160,8 @@ holds. The journal names the path /run/cssc/cssc-service-start.
 
 # ROLE AND MASTER IN THE ENVIRONMENT
 
-On every node the agent keeps /run/cssc/role.env up to date. Every user can read it. A unit loads it with *EnvironmentFile=*,
-and a shell script with *. /run/cssc/role.env*; neither expands anything in its values.
-
-```
-[Service]
-EnvironmentFile=/run/cssc/role.env
-ExecStart=/usr/bin/replica --primary ${CSSC_MASTER_ADDRESS}
-```
+The agent keeps /run/cssc/role.env up to date, for *EnvironmentFile=* and for shell scripts. Every user can read it, and neither expands
+anything in its values.
 
 [[ *variable*
 :[ *value*
@@ -203,26 +176,19 @@ ExecStart=/usr/bin/replica --primary ${CSSC_MASTER_ADDRESS}
 |  CSSC_MASTER_ADDRESS, CSSC_VICE_ADDRESS
 :  their _address_ in _[[node]]_, without port and brackets
 
-The agent replaces the file atomically when a value changes, and before it starts the units that follow from the change.
-CSSC_ROLE names the new role from the start of _promote_, and the old one until its units have stopped.
+The file is replaced atomically, before the units start that follow from the change. CSSC_ROLE names the new role from the start of
+_promote_, and the old one until its units have stopped. Without a master or a vice, their variables are empty, and CSSC_TERM keeps its
+value. A node without a cluster file has no address. A process that keeps running under a new master must read the file again, or register
+for _master-change_, see *org.cssc.Agent1*(5).
 
-systemd reads the file for each command that it starts, so a running process keeps its values. A unit that keeps running
-under a new master, as on a spare, must read the file again or register for _master-change_, see *org.cssc.Agent1*(5).
-
-Without a master, CSSC_MASTER and its address are empty, and CSSC_TERM keeps its value. The same holds for the vice. A node
-without a cluster file has no address. Before the node has joined, and after *cssc shutdown --noboot*, the role is also unknown.
-
-While the agent is stopped, the file keeps its last values, even if another node has become master. It is therefore no proof of
-the role: add the unit to the role instead, and use the term as a fencing token. The file does not exist before the agent's first
-start in a boot, or if the agent cannot write it; *cssc status* then shows the error. A unit that needs it fails to start, unless
-it has *EnvironmentFile=-/run/cssc/role.env*.
+While the agent is stopped, the file keeps its last values, so it is no proof of the role. It does not exist before the agent's first start
+in a boot, or if the agent cannot write it, which *cssc status* shows. *EnvironmentFile=-/run/cssc/role.env* tolerates that.
 
 # CONTAINERS, VIRTUAL MACHINES AND OTHER UNITS
 
-Containers, virtual machines and units of *systemd-run*(1) do not run in the control group of the service that starts them,
-so they may survive it. Start them in a slice, and make the slice a unit of the same role, at a level before
-the service. When the role ends, everything in the slice is stopped, and killed before the end of a lost lease. Anything
-started in it on a node without the role is stopped.
+Containers, virtual machines and units of *systemd-run*(1) run outside the control group of the service that starts them, and may survive
+it. Start them in a slice that is a unit of the same role, at a lower level. Everything in it then ends with the role, and is stopped on a
+node without the role.
 
 ```
 # /etc/systemd/system/shop.slice
@@ -246,31 +212,18 @@ the Docker daemon restarts by itself needs the restart policy _no_.
 
 # DEPENDENCIES
 
-Give a service that registers callbacks *After=dbus.service*. Otherwise the bus may stop
-at a shutdown before the service is called, because services are ordered only after the bus's socket.
+Give a service that registers callbacks *After=dbus.service*, or the bus may stop at a shutdown before the service is called. Do not use
+BindsTo=, Requires= or PartOf= on cssc-agent.service: a restart of the agent would restart the unit.
 
-Do not let anything else start a unit of a level: systemd would start it before its level, or on a
-node without its role. *cssc verify* finds the links in multi-user.target and others, Wants=,
-Requires=, BindsTo=, Upholds= and OnFailure= of other units, sockets, timers, paths, automounts, D-Bus
-activation and SYSTEMD_WANTS of udev, and names the command that removes each of them. A mount unit is also
-started by each unit that needs a path on it, for example by RequiresMountsFor=, WorkingDirectory= or
-StateDirectory=.
-
-Do not use BindsTo=, Requires= or PartOf= on cssc-agent.service: a restart of the agent
-would restart the unit.
+Do not let anything else start a unit of a level. *cssc verify* finds links, dependencies of other units, sockets, timers, paths,
+automounts, D-Bus activation and SYSTEMD_WANTS of udev, and names the command that removes each. A mount unit is also started by each unit
+that needs a path on it, as by RequiresMountsFor= or WorkingDirectory=.
 
 To stop the units of a level, stop the units and not the level's target. A target that is
 stopped from outside is shown as a lost level; *cssc sync* starts it again. *systemctl isolate multi-user.target* stops all
 levels, and the agent then starts them again by itself, unless the cluster is paused.
 
 # EXAMPLES
-
-A database only on the master, a cache on master and vice, monitoring on every node. The cache keeps
-running when the vice becomes master:
-
-	# *cssc service add postgresql --level 3*++
-# *cssc service add cache --role master,vice*++
-# *cssc service add monitor --role all*
 
 A oneshot unit that copies remaining data before the node releases the mastership:
 
@@ -296,11 +249,6 @@ ExecStart=cssc run-callback --component shop --promote 2 --demote 0 -- /usr/lib/
 [Install]
 WantedBy=cssc-init-0.target
 ```
-
-List the units and their last results:
-
-	$ *cssc members*++
-$ *systemctl list-dependencies cssc-init-3.target*
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ cssc-witness(8)
 
 # NAME
 
-cssc-witness, cssc-witness.service - a third voter for clusters of which this machine is no node
+cssc-witness, cssc-witness.service - a tiebreaker for clusters of which this machine is no node
 
 # SYNOPSIS
 
@@ -13,11 +13,11 @@ cssc-witness, cssc-witness.service - a third voter for clusters of which this ma
 
 # DESCRIPTION
 
-Two nodes cannot tell a dead peer from a broken link. A witness gives them a third vote, so that one takes over from the other with the
-guarantee of *cssc-safety*(7). *cssc-witness* is one static program for Linux. It needs neither root, systemd nor D-Bus, and votes for any
-number of clusters on one TCP port. It opens no connection, so the nodes may be behind NAT.
+A witness gives two nodes a third vote, like Corosync's quorum device, so that one takes over from the other with the guarantee
+of *cssc-safety*(7). Unlike a voting-only node, it lacks the cluster's key. It is one static program, needs neither root, systemd nor D-Bus,
+and votes for any number of clusters on one TCP port. It opens no connection, so the nodes may be behind NAT.
 
-It must not fail together with a node, so do not run it on a node, or on the host of one. It needs a disk that keeps what it has synced.
+Do not run it on a node, or on the host of one. It needs a disk that keeps what it has synced.
 
 # COMMANDS
 
@@ -53,15 +53,13 @@ Root runs each command as the owner of _DIR_.
 
 # TRUST
 
-The token has a key that can only vote. It is derived from the key of the cluster, which cannot be derived from it. Connections use TLS 1.3,
-and both sides check the key of the other.
+The token has a key that can only vote, and does not reveal the cluster's key. Connections use TLS 1.3, and both sides check the other's
+key.
 
-The witness *learns* the names of the cluster and of its voters, the lease, who is master and vice, what each node states in elections, a
-pause, and the size, time and checksum of each change. It stores the cluster state, with the configuration, encrypted under a key that it lacks.
-The checksum is an unkeyed FNV digest of the plaintext, so the witness could test guesses of the whole state offline.
-
-It *cannot* read or change the configuration or the state, change who votes, become master, or request anything of a node. A node accepts a
-record of the voters or a state from it only with the proof that a node has written it.
+The witness *learns* the names of the cluster and its voters, the lease, the roles, what each node states in elections, a pause, and the
+size, time and checksum of each change. It stores the cluster state encrypted under a key that it lacks, but could test guesses of the whole
+state against its unkeyed checksum. It *cannot* read or change that state or the configuration, change who votes, become master, or request
+anything of a node.
 
 A malicious witness *can* still break every promise of a voter:
 
@@ -77,17 +75,13 @@ whoever has the old key could pose as the witness until then; after a theft of t
 
 # BACKUPS
 
-Back up nothing: *cssc witness token* prints the token again, and the master gives a new vote. A restored vote has forgotten promises, so the
-witness discards it, and has no vote until a master gives it one. It notices a restore in two ways:
+Back up nothing: *cssc witness token* prints the token again, and the master gives a new vote. The witness discards a restored vote if its
+file is a copy, as after a move to another file system, or if a node has seen a later save; it saves once a minute. It gives no vote during
+the first lease after its start.
 
-- The file is a copy. That covers *cp*(1), *tar*(1) and *rsync*(1), and a move to another file system.
-- A node has seen a later save. The witness saves once a minute, and each node remembers the count. That covers snapshots of a disk or a
-  virtual machine.
-
-It also gives no vote during the first lease after its start. One case remains: a snapshot from which the witness returns before a master reaches
-it, and a node that has not seen a later save. That node can be elected without the changes since the snapshot. It can be a second master if the
-first one is cut off and still has a long lease, as in a pause, or if that node was removed meanwhile. So after a rollback of a snapshot, delete
-the files _DIR_/\*/vote before the witness starts.
+It can miss the rollback of a snapshot. A node that has not seen a later save can then be elected without the changes since the snapshot. It
+is a second master if the first one is cut off and has a long lease, as in a pause, or if that node was removed meanwhile. So after a
+rollback, delete the files _DIR_/\*/vote before the witness starts.
 
 # FILES
 
@@ -121,12 +115,6 @@ No variable is read.
 discarded vote. It has at most one line in 10 s about rejected connections.
 
 # EXAMPLES
-
-From the package, as a user that systemd allocates:
-
-	w# *systemctl enable --now cssc-witness*++
-n1# *cssc witness add w=192.0.2.9*++
-w# *cssc-witness add --token* _TOKEN_
 
 As an ordinary user, on another port:
 

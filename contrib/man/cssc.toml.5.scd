@@ -12,17 +12,17 @@ cssc.toml - configuration of the cluster's agents
 
 # DESCRIPTION
 
-These files configure *cssc-agent*(8). Without any, the node is a cluster of one, named after the host. They are read in the order
+These files configure *cssc-agent*(8); the pages named _NAME.md_ are in /usr/share/doc/cssc/docs. Without any, the node is a cluster of one,
+named after the host. They are read in the order
 above, those in conf.d alphabetically. Tables are merged key by key, and a later file wins; entries such as _[[node]]_ accumulate.
 
-The format is TOML, in any spelling, such as _service = [{ unit = "web" }]_ for _[[service]]_. A time is a string with a unit, such
-as "90s" or "1h30m". Files are UTF-8. A byte-order mark, UTF-16 with one, and Windows line ends are accepted, also in secrets
-files and the keyring. A line end inside a string is always "\\n". An unknown key, a wrong type and contradictory settings are errors.
-The agent does not start with an invalid configuration.
+The format is TOML, in any spelling. A time is a string with a unit, such as "90s" or "1h30m". Files are UTF-8; a byte-order mark, UTF-16
+with one, and Windows line ends are accepted, also in secrets files and the keyring. A line end inside a string is always "\\n". With an
+unknown key, a wrong type or contradictory settings, the agent does not start.
 
-Change the configuration with *cssc apply* _FILE_, which installs the file as cssc.toml on every node. _[local]_ and conf.d are never
-replaced; after an edit of those, run *cssc verify* and *cssc reload* on that node. An edited cssc.toml that all reachable nodes have
-loaded also becomes the agreed one. If the agreed text replaces an edited file, that file is kept beside it, and *cssc status* names it.
+*cssc apply* _FILE_ installs cssc.toml on every node. It never replaces _[local]_ and conf.d; after an edit of those, run *cssc verify*
+and *cssc reload* on that node. An edited cssc.toml that all reachable nodes have loaded also becomes the agreed one. If the agreed text
+replaces an edited file, *cssc status* names the copy that is kept.
 
 The following settings must be the same on all nodes. *cssc status* shows differences, and a node that differs from the master gets
 a role only after all others.
@@ -37,52 +37,45 @@ a role only after all others.
 	The name of the cluster. Default: "local".
 
 *gate_vice*
-	Whether the vice also waits for the master at the init levels that only services of its role
-	use. At levels with other services, every node waits for the master. Default: false.
+	Whether the vice also waits for the master at the init levels that only services of its role use. Default: false.
 
 *registration_timeout*
 	How long a level waits for a required component to register. After that, the component counts as failed. Default: "90s".
 
 # [[node]]
 
-The nodes of the cluster, in order of preference for roles. Nodes that are not listed are rejected. Without entries, the
-cluster is this node. *cssc-safety*(7) says how many voters survive which loss.
+The node table, in order of preference for roles. Other nodes are rejected. Without entries, the cluster is this node.
 
 *name*
 	The node's name. Required.
 
 *address*
-	The address at which the other nodes reach this one: an IP address or a host name, with or without a
-	port, as in "192.0.2.1", "n1.example:7946" or "[2001:db8::1]:7946". The default
-	port is 7946, for both TCP and UDP. Required in a cluster of more than one node,
-	and each node needs its own. IPv6 link-local addresses (fe80::) are not supported.
+	Where the other nodes reach this one: an IP address or a host name with an optional port, as in "n1.example" or "[2001:db8::1]:7946". The
+	default port is 7946, for TCP and UDP. With several nodes, each needs its own address. IPv6 link-local addresses are not supported.
 
 *more_addresses*
-	The node's IP addresses on up to three further networks, as in ["198.51.100.1"]. The nodes use
-	all networks at the same time, so losing one costs no lease. List the networks in the same order
-	for all nodes, with "" for one that a node is not on. Each network is either IPv4 or IPv6. The
-	default port is that of *address*. Default: none.
+	The node's IP addresses on up to three further networks, as in ["198.51.100.1"], which are all used at the same time. List the networks in
+	the same order for all nodes, with "" for one that a node is not on. Each network is either IPv4 or IPv6. The default port is that of
+	*address*.
 
 *eligible*
-	Whether the node can hold a role. A node that votes and is not eligible is a
-	witness. Default: true.
+	Whether the node can hold a role. A voter that cannot is a _voting-only node_; the option --witness of *cssc*(1) makes one. Default: true.
 
 *vote*
-	Whether the node's vote counts for the quorum. Default: true. Hundreds of nodes may have neither a vote nor a role: they
-	follow the master, run init and report their state. Above 50 nodes, gossip takes longer to detect a failed node, about half a
-	minute with 300. Takeovers are not affected.
+	Whether the node's vote counts for the quorum. Default: true. Nodes with neither a vote nor a role follow the master, run init and report
+	their state. Above 50 nodes, a failed one is detected more slowly, after about half a minute with 300; takeovers are not affected.
 
 # [[witness]]
 
-A *cssc-witness*(8), which votes without being a node. *cssc witness add* writes the entry. A cluster has at most one. It needs two nodes or
-more and a *keyring*, and excludes any *two_node* but "hold". All keys are required. *cssc status* shows a difference between two nodes as one
-of _node.name_ or _node.address_.
+The tiebreaker, *cssc-witness*(8), which votes without being a node. *cssc witness add* writes the entry. A cluster has at most one. It
+needs two nodes or more and a *keyring*, and excludes any *two_node* but "hold". All keys are required. A difference between two nodes shows
+as _node.name_ or _node.address_.
 
 *name*
 	Any name that no node has.
 
 *address*
-	Where the nodes reach it, in the form of a node's *address*. The default port is 7948, for TCP.
+	As for a node. The default port is 7948, for TCP.
 
 *id*
 	16 random hexadecimal digits that name this cluster at the witness. They are no secret. Another *id* or *name* needs another token.
@@ -157,16 +150,13 @@ Settings of one component: the name under which a service registers callbacks, o
 
 # [[service]]
 
-An installed unit that the cluster runs, see *cssc-units*(7). Its links, such as the one in multi-user.target.wants, have no effect
-while it is listed. *cssc service add* and *cssc service remove* edit these entries.
-
-When a node loads a new or changed entry, the unit keeps running if the node has the role, and is stopped otherwise. The unit of a removed
-entry is stopped, and its links start it again at the next boot. *cssc apply* refuses a unit that is missing or masked on an eligible node. A
-node that lacks it later is unfit.
+An installed unit that the cluster runs, see *cssc-units*(7). Its links, such as the one in multi-user.target.wants, have no effect while it
+is listed. When a node loads a new or changed entry, the unit keeps running if the node has the role, and is stopped otherwise. *cssc apply*
+refuses a unit that is missing or masked on an eligible node. A node that lacks it later is unfit.
 
 *unit*
-	The name of the unit, such as "nginx.service", "postgresql@15-main.service", "backup.timer" or "srv-data.mount". ".service" may be
-	omitted. A unit may have one entry for each role, and keeps running through a change between master and vice if it has both. Required.
+	The name of a unit of any type; ".service" may be omitted. A unit may have one entry for each role, and keeps running through a change
+	between master and vice if it has both. Required.
 
 *role*
 	_master_, _vice_, _spare_, _offline_, or _all_ for every eligible node. Default: _master_.
@@ -176,14 +166,13 @@ node that lacks it later is unfit.
 	no levels. Default: "last", which is after the default level of resources and before that of addresses.
 
 *stopped*
-	If true, the unit runs on no node, and its checks rest. Nothing can start it, also after a failover or a reboot. The other services
-	and the addresses stay, and so does a socket or timer that has its own entry. All entries of a unit need the same value. A mount
-	cannot be stopped while a service of its level or a later one runs, which would write below the mount point. Default: false.
+	If true, the unit runs on no node and cannot be started, and its checks rest. A socket or timer with its own entry stays. All entries of a
+	unit need the same value. A mount cannot be stopped while a service of its level or a later one runs. Default: false.
 
 # [[address]]
 
-An IP address for clients, on the master or on the vice, see *cssc-address*(8). *cssc apply* adds new addresses, removes old ones, and
-moves those whose interface has changed. A changed level takes effect with the next start or stop.
+A virtual (floating) IP address for clients, on the master or on the vice, see *cssc-address*(8). A changed interface takes effect at once,
+and a changed level with the next start or stop.
 
 *ip*
 	The address with its prefix length, as in "192.0.2.100/24" or "2001:db8::100/64". It must not
@@ -201,19 +190,17 @@ moves those whose interface has changed. A changed level takes effect with the n
 	_master_ or _vice_. Default: _master_.
 
 *level*
-	The level of the role's targets, a number or "last", at which the address is added. Default: cssc-master.target or
-	cssc-vice.target, after all levels. Services of the role can bind the address at any level, because the agent enables ip_nonlocal_bind
-	while they start. Only those that look for the address on the interfaces need a higher level.
+	The level, a number or "last", at which the address is added. Default: after all levels. Services of the role can still bind it, see
+	_addresses.md_.
 
 *fallback*
 	If true, the master has this address of the vice while no vice is up. Default: false.
 
 *label*
-	The label of the IPv4 addresses, as in "eth0:web", with at most 15 characters. Default: none.
+	The label of the IPv4 addresses, as in "eth0:web", with at most 15 characters.
 
 *mac*
-	A virtual MAC address that moves with the address, as in "00:00:5e:00:01:33". Entries of one role may share it. Default: none, so the
-	address has the MAC address of the interface.
+	A virtual MAC address that moves with the address, as in "00:00:5e:00:01:33". Entries of one role may share it.
 
 # [routing]
 
@@ -235,10 +222,9 @@ Something that an OCF resource agent runs on the node with a role, such as a fil
 role and level start one after another in the order of the files, and stop in reverse. *cssc apply* starts new resources and stops
 removed ones. Other changes take effect at the next start.
 
-On every eligible node, *cssc apply* refuses a missing agent, an unusable secrets file, and parameters that contradict the agent's
-metadata. It then runs validate-all at level 10 for each new or changed resource and for the first one of each role, for at most 5 s,
-plus 2 s for each further changed one. Failures are only warnings, because the agent may need something that exists only on the node
-with the role. Read them first with *cssc apply --dry-run*.
+On every eligible node, *cssc apply* refuses a missing agent, an unusable secrets file, and parameters that contradict the agent's metadata.
+It then runs validate-all at level 10 for each new or changed resource and the first one of each role, for at most 5 s plus 2 s for each
+further changed one. Those failures are only warnings; read them first with *cssc apply --dry-run*.
 
 *name*
 	The name of the resource. Required.
@@ -247,50 +233,43 @@ with the role. Read them first with *cssc apply --dry-run*.
 	The agent, as in "ocf:heartbeat:Filesystem". It must be installed on every node that can have the role. Required.
 
 *parameters*
-	A table with the parameters of the agent. Its man page lists them, for example *ocf_heartbeat_Filesystem*(7).
+	A table with the parameters of the agent, see its man page. Numbers keep their digits: 1.10 is passed as 1.10, 0x1F as 0x1F, and 0o750
+	as 0750. Write booleans as true and false; "Yes" and "On" are refused, because agents read them as false.
 
-	The agent receives text. Numbers keep their digits: 1.10 is passed as 1.10, 0x1F as 0x1F, and 0o750 as 0750 (but see
-	*convert_numbers*). Write booleans as true and false; agents read "Yes" and "On" as false, so *cssc apply* refuses those.
-
-	By default every user can read cssc.toml, so put passwords into *secrets_file*. cssc logs no parameter values. From an agent's
-	output, it removes values of at least four bytes that come from *secrets_file* or have a name like password. It cannot filter what
-	an agent encodes, or sends to syslog or a file itself.
+	Put passwords into *secrets_file*. cssc logs no parameter values. From an agent's output, it removes values of at least four bytes that
+	come from that file or have a name like password. It cannot filter what an agent encodes or logs itself.
 
 *secrets_file*
-	The absolute path of a file with more parameters, one on each line in the form name = 'value'. It is TOML with strings only; within
-	single quotes a backslash has no special meaning. The file must belong to root, have mode 0600 or 0400, and not repeat a key of
-	*parameters*. Create it on every eligible node: *cssc apply* does not copy it, and nodes do not compare its content. A change takes
-	effect at the next start of the resource. Default: none.
+	The absolute path of a TOML file with more parameters, as strings: name = 'value'. The file must belong to root, have mode 0600 or 0400,
+	and not repeat a key of *parameters*. Create it on every eligible node; it is neither copied nor compared. A change takes effect at the
+	next start.
 
 *exclusive_disk*
-	Set this to true if each node has its own disk, or if the storage admits one node at a time. It protects nothing, and only
-	silences a warning of *cssc verify*, *cssc doctor* and *cssc apply*: that two nodes could write to a file system, volume group,
-	RAID array or ZFS pool after a lost lease, see *cssc-safety*(7). There is no warning with *require_stopped*, nor for network and
-	cluster file systems, bind mounts, DRBD, and ext4 with multi-mount protection. For a mount unit of a role, use the mount option
-	x-cssc.exclusive. Default: false.
+	True states that each node has its own disk, or that the storage admits one node at a time. It protects nothing, and only silences the
+	warning that two nodes could write to a file system, volume group, RAID array or ZFS pool, see *cssc-safety*(7). There is no warning with
+	*require_stopped*, nor for network and cluster file systems, bind mounts, DRBD, and ext4 with multi-mount protection. A mount unit takes
+	the option x-cssc.exclusive instead. Default: false.
 
 *role*
-	_master_ or _vice_. Two nodes may be vice for a moment when the network is cut, so a resource that must not run twice belongs
-	to the master. *cssc apply* refuses to change the role: remove the resource, wait until it has stopped, and add it again.
-	Default: _master_.
+	_master_ or _vice_. Two nodes may be vice for a moment, so a resource that must not run twice belongs to the master. To change the role,
+	remove the resource, wait until it has stopped, and add it again. Default: _master_.
 
 *level*
 	The level of the role's targets, a number or "last". Services that use the resource need a higher one. Default: 0.
 
 *start_timeout*, *stop_timeout*, *monitor_timeout*, *monitor_interval*
-	These override the times that the agent recommends. The level's time limit must cover the first two, see _timeout_ of _[[component]]_; *cssc
-	verify* compares them.
+	These override the times that the agent recommends. The level's time limit must cover the first two, which *cssc verify* checks.
 
 *monitor_depth*
 	How thorough the monitor is, if the agent has a choice. For a file system, 20 also writes and reads a file. Default: 0.
 
 # [[check]]
 
-A test of whether a service answers or the node can serve, run by *cssc-check*(8). A failing check is a fault of its node. The interface
-of each _[[address]]_ has an implicit check on every eligible node; a check of the node with that *link* replaces it.
+A health check of a service or of the node, run by *cssc-check*(8). A failing check is a fault of its node. The interface of each
+_[[address]]_ has an implicit check on every eligible node; a check of the node with that *link* replaces it.
 
-*cssc apply* first tries each new or changed check on the nodes on which it would run now, also with *--dry-run*. Without *--force*, it
-refuses a check that fails on a node without a fault. A check without a verdict after about a minute is reported as not tried.
+*cssc apply* first tries each new or changed check where it would run now, also with *--dry-run*, and refuses one that fails on a node
+without a fault. After about a minute without a verdict, it counts as not tried.
 
 Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *command*.
 
@@ -302,7 +281,7 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 	password in the URL are sent as basic authentication. The status shows the URL without them and without its query.
 
 *tcp*
-	_host_:_port_. The check passes if a connection is accepted. The kernel also accepts connections for a process that hangs.
+	_host_:_port_. The check passes if a connection is accepted, even for a process that hangs.
 
 *ping*
 	An IP address or a host name. The check sends one ICMP echo request.
@@ -320,7 +299,7 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 	Default: none, so that the check belongs to the node and runs on all eligible nodes.
 
 *interval*
-	The time from the start of one attempt to the start of the next, from "100ms" to "1h". Attempts do not overlap. Default: "1s".
+	The time between the starts of two attempts, which do not overlap, from "100ms" to "1h". Default: "1s".
 
 *timeout*
 	The time after which an attempt has failed, from "10ms" to "1h". Default: "1s".
@@ -341,7 +320,7 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 	level's *timeout* and the unit's _TimeoutStartSec=_. Default: false.
 
 *probe*
-	If *http* or *tcp* names localhost or a loopback address, another node connects to the same port on the master's addresses every 10 s,
+	The port test: if *http* or *tcp* names a loopback address, another node connects to the same port on the master's addresses every 10 s,
 	and each standby reports a process outside *unit* that answers the check. False turns both off. Default: true.
 
 *minor*
@@ -356,11 +335,11 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 	The HTTP status that the response must have. Default: any from 200 to 399.
 
 *body*
-	A text that the first MiB of the response must contain. Default: none.
+	A text that the first MiB of the response must contain.
 
 *host*
-	The name of the site, with an optional port, such as "www.example.com". It is sent as the Host header and by SNI, and the
-	certificate is verified against it. The connection still goes to the host of the URL. Default: the host of the URL.
+	The name of the site, with an optional port, for the Host header, SNI and the certificate. The connection still goes to the host of the
+	URL, which is also the default.
 
 *ca_file*
 	The absolute path of a PEM file with the certificate authorities for https://. Default: those of the system. A change of
@@ -371,19 +350,15 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 
 # [[alert]]
 
-A command or a unit that runs when the master changes, a node is lost or returns, or a problem begins or ends. Each node reports its own
-problems, and the master reports on the cluster. Without a master, the first live node of the node table does. Every node therefore
-needs the program. Try it with *cssc alert test* _NAME_.
-
-An alert runs outside the agent, for one event at a time, and no sequence waits for it. It runs at most 10 times in a row and then once a
-minute. One _summary_ replaces the events that were suppressed or have failed. A failure is the problem _alert-failed_, which causes no alert.
+A command or a unit that runs when the master changes, a node is lost or returns, or a problem begins or ends; see _monitoring.md_. Any node
+may run it, for one event at a time, and no sequence waits for it. It runs at most 10 times in a row and then once a minute. One _summary_
+replaces the events that were suppressed or have failed. A failure is the problem _alert-failed_, which causes no alert.
 
 *name*
 	The name of the alert. Its command runs as cssc-alert-_NAME_.service. Required.
 
 *command*
-	A list with the program and its arguments, in which nothing is expanded, or a string for *sh -c*. Every user can read it, so keep
-	tokens in a file. Exactly one of *command* and *unit* is required.
+	A list with the program and its arguments, or a string for *sh -c*. Exactly one of *command* and *unit* is required.
 
 *user*
 	The user of the command. Default: "nobody".
@@ -461,10 +436,10 @@ entry runs at once for the present state, and so do all entries after a restart 
 
 # [mastership]
 
-These settings have no effect in a cluster of one. *cssc-safety*(7) explains them, and which to choose.
+These settings have no effect in a cluster of one. *cssc-safety*(7) says which to choose, and has the times of the profiles.
 
 *profile*
-	_default_ (a lease of 2 s), _fast_ (560 ms), _floor_ (250 ms) or _wide_ (10 s).
+	_default_, _fast_, _floor_ or _wide_.
 
 *lease*
 	The time for which the master may act without a response from a majority, instead of the profile's; "250ms" to "10m".
@@ -494,22 +469,19 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) explains the
 	whose promote has failed within flap_window; *cssc sequence retry promote* on it, or a boot, ends that. Default: "0s", never.
 
 *two_node*
-	What happens if exactly two nodes have a vote. With every value, the master continues alone if it loses the other node.
+	What happens if exactly two nodes have a vote, see _two-nodes.md_. With every value, the master continues alone if it loses the other node.
 
-	With _hold_, the default, a takeover from a silent master needs *cssc failover --fenced*. A planned change of master works, also
-	from one that cannot save its state. With _fence_, the vice powers a lost master off and takes over. Both nodes then need a
-	_[[fence]]_ entry. A vice that would serve worse takes over only from a master that is off already.
+	With _hold_, the default, a takeover from a silent master needs *cssc failover --fenced*. With _fence_, the vice powers a lost master off
+	and takes over. Both nodes then need a _[[fence]]_ entry.
 
-	With _available_, a node takes over when the other one is silent and nobody answers ARP or neighbor discovery for the master's
-	addresses. *Both nodes are master while the clients' network separates them*, see *cssc-safety*(7). A change of the configuration
-	needs both nodes. The value is refused with a third node or a witness, a _[[resource]]_, a mount unit of a role, an in-sync set or
-	require_stopped. It is also refused with services or addresses, unless the master has an _[[address]]_.
+	With _available_, a node takes over when the other one is silent and nobody answers ARP or neighbor discovery for the master's addresses.
+	*Both nodes are master while the clients' network separates them* (split brain). The value is refused with a third node or a witness, a
+	_[[resource]]_, a mount unit of a role, an in-sync set or require_stopped. It is also refused with services or addresses, unless the master
+	has an _[[address]]_.
 
 *require_stopped*
-	With true, a new master starts its services only after a proof that those of the previous master have stopped: that
-	node's own report, a confirmed power-off, the timeout of its watchdog, or *cssc failover --fenced*. Set it if the
-	nodes share a disk. Without a _[[fence]]_ entry or a watchdog, the loss of a master then needs an operator. The key can change
-	in a running cluster; turning it off does not end a wait in progress. Default: false.
+	If true, a new master starts its services only after a proof that those of the previous one have stopped, see *cssc-safety*(7). Set it if
+	the nodes share a disk. Turning it off does not end a wait in progress. Default: false.
 
 *watchdog*
 	The hardware watchdog that resets a master whose services outlast its lease, such as "/dev/watchdog0", see
@@ -530,21 +502,19 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) explains the
 Four times are derived from the lease and seldom need to be set:
 
 *renew_every*
-	Sets how often the master renews its lease, see *cssc-safety*(7): by default 1.6 times this interval after an answered renewal.
-	At least two intervals must fit into cease_after. Default: an eighth of the lease.
+	The base of the renewals: by default the next one follows 1.6 times this interval after an answered one. At least two intervals must fit
+	into cease_after. Default: an eighth of the lease.
 
 *cease_after*
-	After this time without a response from a majority, the master begins to release the role.
-	This time must end before kill_margin begins. Default: six tenths of the lease.
+	After this time without a response from a majority, the master begins to release the role. It must end before kill_margin begins. Default:
+	six tenths of the lease.
 
 *kill_margin*
-	Services that are still running this long before the end of the lease are killed. Default: a tenth of the
-	lease, at least 50 ms and at most a fifth of the lease.
+	Services that still run this long before the end of the lease are killed. Default: a tenth of the lease, at least 50 ms and at most a fifth
+	of the lease.
 
 *stagger*
-	The delay between the first candidate and the next one in the order of the nodes. If it is too
-	short, candidates split the votes. Default: a sixteenth of the lease, at
-	least 15 ms.
+	The delay between two candidates; with too little, they split the votes. Default: a sixteenth of the lease, at least 15 ms.
 
 # [fencing]
 
@@ -559,8 +529,7 @@ Four times are derived from the lease and seldom need to be set:
 
 # [[fence]]
 
-A device that switches the power of a node: a management board, a power switch or a hypervisor. *cssc-safety*(7) says which nodes are
-powered off. A device is named after its node and its place among the entries of that node: n1/2 is the second entry for n1.
+A device that switches the power of a node (STONITH), see _fencing.md_. The name n1/2 stands for the second entry of n1.
 
 *node*
 	The node that the device switches. Required.
@@ -571,12 +540,10 @@ powered off. A device is named after its node and its place among the entries of
 
 *options*
 	A table with the options of the agent. Its man page lists them under "STDIN PARAMETERS". A number is passed as written.
-	false omits the option, unless its default is true. Passwords are refused here, because every user can read the configuration.
+	false omits the option, unless its default is true. Passwords are refused here.
 
 *secrets*
-	The absolute path of a file with more options, one on each line in the form password = 'value'. It has the format and the
-	mode of a resource's *secrets_file*. Create it on every other eligible node: *cssc apply* does not copy it. It is read
-	at each run of the agent. Default: none.
+	A file with more options, such as password = 'value', like a resource's *secrets_file*. It is read at each run of the agent.
 
 *method*
 	1 to 9. The methods of a node are tried in ascending order until one confirms. Entries with the same number run in
@@ -611,19 +578,16 @@ NAME is master or vice. Nodes may have different values.
 # [security]
 
 *keyring*
-	The absolute path of the file with the cluster's keys. *cssc keys generate* creates it; it
-	must be identical on every node and readable only by root. *cssc keys rotate* replaces it; outside
-	/etc/cssc, that requires ReadWritePaths= for the directory in cssc-agent.service.
-	Required in a cluster of more than one node, unless *insecure* is set.
+	The absolute path of the file with the cluster's keys, identical on every node and readable only by root. Outside /etc/cssc,
+	*cssc keys rotate* needs ReadWritePaths= for its directory in cssc-agent.service. Required with several nodes, unless *insecure* is set.
 
 *insecure*
 	Run without a key. Every host that reaches the port can then read and forge the messages
 	of the nodes. Default: false.
 
 *remote_operations*
-	What the users of other nodes can request on this one. Other requests are refused, and the error names this setting.
-	It guards against mistakes, not against a machine that has the key, see *cssc-safety*(7). Elections, takeovers and reading
-	need no entry. Default: all.
+	What the users of other nodes can request on this one. It guards against mistakes, not against a machine that has the key. Elections,
+	takeovers and reading need no entry. Default: all.
 
 	- disqualify, qualify, shutdown, switchover, start: the operations. *cssc merge* needs shutdown and start.
 	- cluster-shutdown, rolling-reboot: asked of the master, which then requests shutdown on every node.
@@ -635,9 +599,7 @@ NAME is master or vice. Nodes may have different values.
 # [shutdown]
 
 *timeout*
-	The time limit of all sequences of one shutdown together, while the operating system
-	waits for them. Default: "55m", which is longer than the sum of all levels at their time
-	limits.
+	The time limit of all sequences of one shutdown together. Default: "55m".
 
 *emergency*
 	The time limit for the callbacks of *cssc-leave.service* if the operating system shuts down
@@ -681,9 +643,8 @@ HTTP endpoints for load balancers and monitoring, see *cssc-agent*(8) and *cssc-
 
 # [compat]
 
-Each key keeps one behavior of an earlier release; the default is false. An upgrade sets those of the previous release in
-compat.toml, with the defaults of other tables that have changed since. To get the current behavior, delete keys or the file on
-every node and run *cssc reload*. A node that joins later has no such file: copy it, or move the keys to cssc.toml.
+Each key keeps one behavior of an earlier release; the default is false. An upgrade sets them in compat.toml, with the former defaults of
+other tables, see _upgrade.md_. A node that joins later has no such file: copy it, or move the keys to cssc.toml.
 
 *recover_roles_only*
 	*on_member_failure* concerns only the units and components of the node's role, and _switchover_ restarts nothing. A failed unit
@@ -791,23 +752,25 @@ every node and run *cssc reload*. A node that joins later has no such file: copy
 |  files in conf.d
 :  256
 |  size of a file
-:  1 MiB; 180 KiB for a cssc.toml that the nodes agree on, see *cssc apply*
+:  1 MiB
+|  the agreed cssc.toml
+:  180 KiB; for *cssc apply* and *cssc config rollback*, also 15 KiB after *gzip*(1), together with the reason
 
 # FILES
 
 /etc/cssc/cssc.toml, /etc/cssc/conf.d/\*.toml
-	A package can install a file in conf.d, for example with the components of its service. *cssc apply* keeps the mode of each
-	node's cssc.toml. With mode 0600, *cssc doctor* needs root for the checks of that file.
+	Every user can read them, unless you set mode 0600, which *cssc apply* keeps. So keep passwords out of commands and options. A package can
+	install a file in conf.d.
 
 /etc/cssc/keyring
-	The default file of *cssc keys generate*.
+	The default keyring file.
 
 /run/cssc/config.json
 	The loaded configuration, for an agent that restarts while the files are invalid.
 
 # EXAMPLES
 
-Three nodes with a witness:
+Two nodes and a voting-only node:
 
 ```
 [cluster]
@@ -826,9 +789,6 @@ eligible = false
 
 [security]
 keyring = "/etc/cssc/keyring"
-
-[mastership]
-profile = "fast"
 ```
 
 Levels and a component:
@@ -841,16 +801,6 @@ timeout = "5m"
 name = "naming"
 required = ["init:0", "shut:last"]
 on_failure = "hold"
-```
-
-A resource whose password only root can read:
-
-```
-[[resource]]
-name = "db"
-agent = "ocf:heartbeat:pgsql"
-parameters = { monitor_user = "monitor" }
-secrets_file = "/etc/cssc/secrets/db.toml"  # has the line: monitor_password = 'example'
 ```
 
 # SEE ALSO

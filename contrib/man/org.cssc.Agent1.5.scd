@@ -25,28 +25,26 @@ No method waits for an operation to end. The argument _flags_ must be 0 unless t
 
 A component calls _RegisterCallback_ and receives the signal _Callback_ when its level is reached. When its work is done, it calls _Done_ with the tag of the signal. The next level begins when all participants are done. Work must be idempotent by term, sequence and level.
 
-The signals _Callback_ and _SequenceCanceled_ are sent to one connection only. The bus policy allows only root to send them, but clients should still check that the sender owns the name.
+_Callback_ and _SequenceCanceled_ are sent to one connection only. Clients should check that the sender owns the name.
 
 The agent may restart at any time. Registrations and open invocations survive the restart, and answers to earlier invocations are accepted. When the owner of the name changes, call _GetPendingCallbacks_. When the bus restarts, connect and register again. When a connection ends, its registrations end, and its open invocations fail.
 
-The info of an invocation contains the role and the term as of the start of the run. The term is a fencing token: send it with every message, and reject messages with an older one.
+A component that registers late is not called for levels that have passed; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_ or _reconnect_.
 
-There are two cases without a callback. A component that registers late is not called for levels that have already passed; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_ or _reconnect_.
-
-There are clients for C (*libcssc*(3)), Python (module _cssc_), Go (package _dbusapi_) and shells (*cssc run-callback*). The source tree has examples in _contrib/examples_: _porter_ in all four languages, and _tally_, a replicated service. A service that only has to run at a level needs no client, see *cssc-units*(7).
+There are clients for C (*libcssc*(3)), Python (module _cssc_), Go (package _dbusapi_) and shells (*cssc run-callback*).
 
 # NOTIFICATIONS
 
 Three kinds of registrations belong to no sequence, and work on any node. No run or operation waits for their answers. The time limit still applies; a call that fails or times out is reported and not repeated.
 
 _master-change_, level 0
-	Called on registration if a master is ready, and whenever one is ready in a new term. Flag 2 is set if the previous master was lost rather than handing over.
+	Called on registration if a master is ready, and whenever one is ready in a new term.
 
 _reconnect_, levels 0 to N (the higher one of init and promote) and last
-	Called once for each master, and with flag 4 for the one at the registration. A level begins when the master has reached it in its promote or init, this node has reached it in its init, and the calls of this node's lower levels have ended. A master of version 0.1 or 0.2 reaches all levels when it is ready. Another change of master cancels the open calls, and begins again at the lowest level. Flag 2 is set as for master-change.
+	Called once for each master, including the one at the registration. A level begins when the master has reached it in its promote or init, this node has reached it in its init, and the calls of this node's lower levels have ended. A master of version 0.1 or 0.2 reaches all levels when it is ready. Another change of master cancels the open calls, and begins again at the lowest level.
 
 _node-change_, level 0
-	Called when another node joins or leaves, one call at a time and in order. The info has peer (the name), peer-address (from the node table, without a port) and peer-event: _joined_, _left_ (in order, or removed from the table) or _lost_ (no answer from this node's view for about two leases). The events of a node alternate between joined and one of the others. The first calls have flag 4, and give the state of each node that has been in the cluster since the first such registration of this boot.
+	Called when another node joins or leaves, one call at a time and in order. The info has peer (the name), peer-address (from the node table, without a port) and peer-event: _joined_, _left_ (in order, or removed from the table) or _lost_ (no answer for about two leases). The events of a node alternate between joined and one of the others. The first calls give the state of each node that has been in the cluster since the first such registration of this boot.
 
 	A restart of the agent neither loses nor repeats a call. It misses only a node that goes and returns without a reboot while the agent is down. If more than 16 events of one node wait for a client, the two newest are dropped.
 
@@ -57,16 +55,16 @@ The node and its agent, on the object /org/cssc/Agent1.
 ## Methods
 
 *RegisterCallback(s component, s sequence, i level, a{sv} options, out o registration)*
-	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify or qualify, or a name under *NOTIFICATIONS*; level is 0 to N, or -1 for last. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry) override the configuration. A second registration of a component for the same level fails with AlreadyRegistered. The signal may arrive before the reply.
+	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify or qualify, or a name under *NOTIFICATIONS*; level is 0 to N, or -1 for last. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry) override the configuration. The signal may arrive before the reply.
 
 *UnregisterCallback(o registration)*
 	Removes one registration of the calling connection.
 
 *Done(t tag, i status, s message)*
-	Answers an invocation. Status 0 means success, and -1 a failure that message explains in one line. Only the connection that was invoked may answer, and only once; a second answer, or one after a cancellation, fails with NoSuchInvocation.
+	Answers an invocation of the calling connection, once. Status 0 means success, and -1 a failure that message explains in one line.
 
 *ReportHealth(s component, b healthy, s reason)*
-	Reports that a component is unhealthy, with the reason, or healthy again. Fails with NoSuchRegistration unless the calling connection has registered the component. An unhealthy component that is registered for promote or demote is treated like a failed unit of the node's role, so a master hands over; any other one also makes the node not ready. The report is cleared when the component's registrations end.
+	Reports that a component of the calling connection is unhealthy, or healthy again. An unhealthy one that is registered for promote or demote counts as a failed unit of the node's role; any other one also makes the node not ready. The report ends with the component's registrations.
 
 *GetInSync(s component, t flags, out as members)*
 	Lists the in-sync set of a component: the nodes that have every acknowledged write. The list is empty if there is no set. The master confirms the answer, so the call fails without one.
@@ -81,7 +79,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Deletes the in-sync set of a service that the cluster no longer runs. Refused like AddInSync.
 
 *ReportReplicas(s component, a(sxss) replicas, t flags)*
-	Replaces what this node's service has reported about the copies of its data: node, lag in bytes or -1, state, and obstacle. The master's service may report on up to 32 nodes, any other one on its own node. An obstacle that is not empty refuses a switchover to that node. Texts are cut off at 200 bytes, and a report expires after 30 seconds.
+	Replaces what this node's service has reported about the copies of its data: node, lag in bytes or -1, state, and obstacle. The master's service may report on up to 32 nodes, any other one on its own node. An obstacle refuses an unforced switchover to that node, but neither a failover nor the handover of a failed master. Texts are cut off at 200 bytes, and a report expires after 30 seconds.
 
 *ReportStandby(s component, t current_usec, t flags)*
 	Says for how long from now this node's copy is recent enough for readers; more than 30 seconds count as 30. Afterwards the copy is stale until the next call, and a vice has no addresses. Flag 1 means that the copy is excluded from the in-sync set for good. The report counts while the component has a set, and until the node reboots.
@@ -93,33 +91,33 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Replaces the checkpoint of a component by up to 8 KiB; empty data delete it. Returns when a quorum has saved it. Refused unless this node is the master of the term, and with two\_node = "available". After TryAgain or Timeout it may have been saved, and the call may be repeated.
 
 *GetPendingCallbacks(out a(tsosita{sv}) invocations)*
-	Lists the open invocations of the calling connection: tag, component, registration, sequence, level, flags and info as in the Callback signal. Call it after the owner of the agent's name has changed: invocations that are not listed were canceled, and listed ones that the client does not know were missed.
+	Lists the open invocations of the calling connection, with the arguments of the Callback signal. After a restart of the agent, invocations that are not listed were canceled, and unknown ones were missed.
 
 *SubscribeCancellation(t flags)*
-	Subscribes to the SequenceCanceled signal. A second call on the same connection fails with AlreadyRegistered. If polkit denies it, as a rule for one component does, the call succeeds and takes effect with the first registration of the connection.
+	Subscribes to the SequenceCanceled signal. If polkit denies it, the call succeeds and takes effect with the first registration of the connection.
 
 *RequestOperation(s operation, s node, t flags, a{sv} options, out o operation\_path)*
-	Starts an operation and returns immediately. Operation is disqualify (lock), qualify (unlock), shutdown, switchover or start; or, for the whole cluster, cluster-shutdown or rolling-reboot. *cssc*(1) describes them, and what applies to other nodes. An empty node means this node, or the master for a switchover or a cluster-wide operation. OperationRemoved and the properties of the operation's object report the result. An operation on another node also has a local object, with a number above 1000000. While one runs, a second one fails with OperationInProgress, except for a shutdown with force.
+	Starts an operation of *cssc*(1): disqualify (lock), qualify (unlock), shutdown, switchover, start, cluster-shutdown or rolling-reboot. An empty node means this node, or the master for a switchover or a cluster-wide operation. OperationRemoved and the operation's object report the result. An operation on another node also has a local object, with a number above 1000000.
 
-	Flag 1 is noboot: the shutdown is not followed by a reboot. Options: mode (s: reboot, poweroff, halt, noboot, standalone, soft-reboot; for shutdown and cluster-shutdown only, except that rolling-reboot accepts soft-reboot), to (s: the node that should take over; switchover only), force (b), reason (s), callbacks-only (b: leave the units to systemd, which is already stopping them; only for a shutdown of this node).
+	Flag 1 is noboot. Options: mode (s: reboot, poweroff, halt, noboot, standalone, soft-reboot; for shutdown and cluster-shutdown, and soft-reboot also for rolling-reboot), to (s; for switchover), force (b), reason (s), callbacks-only (b: in a shutdown of this node, leave the units to systemd).
 
 *PlanOperation(s operation, s node, t flags, a{sv} options, out as steps)*
-	Checks an operation and returns its steps as text, one per line; changes nothing. Arguments and errors as for RequestOperation.
+	Checks a request as RequestOperation does, and only returns its steps as text.
 
 *ListObstacles(s operation, s node, t flags, a{sv} options, out a(sssssasb) obstacles)*
-	Lists why the operation would be refused, see *PROBLEMS*; the list is empty if it would start. Changes nothing. Arguments and all errors except Refused as for RequestOperation.
+	Lists why RequestOperation would be refused, see *PROBLEMS*, and changes nothing. Other errors are the same.
 
 *Shutdown(s mode, out o operation\_path)*
-	Shuts this node down. Mode is as for RequestOperation, and has no default. Shutdown, Switchover, Lock and Unlock are short forms of RequestOperation, with its result and errors. The operation continues when the connection ends.
+	Shuts this node down; mode has no default. Shutdown, Switchover, Lock and Unlock are short forms of RequestOperation, and also continue when the connection ends.
 
 *Switchover(s to, out o operation\_path)*
 	Hands the master role over to a node; an empty name means the vice.
 
 *Lock(s node, out o operation\_path)*
-	Takes a node out of service until Unlock; an empty name means this node. A master first hands over.
+	Locks a node, as *cssc lock* does.
 
 *Unlock(s node, out o operation\_path)*
-	Lets a node hold a role again; an empty name means this node.
+	Unlocks a node.
 
 *MasterReady(out s node, out t term)*
 	Returns the master and its term, or fails with TryAgain while no master is ready for service.
@@ -146,72 +144,69 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Returns the newest run records, newest first, each as a JSON document; limit 0 means all.
 
 *NodeStatus(s node, t flags, out s json)*
-	Returns the document of GetStatus from the agent of any node, with a reading of its clocks; an empty name is this node. Fails with Unreachable if the node is unreachable. Lists that are too long for a message are omitted, and the problems say so. Before any list is omitted, diagnosis and the per-node problems are reduced to those of the responding node.
+	Like GetStatus, but for any node, and with a reading of its clocks. An empty name is this node, here and in the other histories. If the document is too long for a message, it first loses the problems of other nodes, and then whole lists; the problems say so.
 
 *NodeHistory(s node, u limit, t flags, out as records)*
-	Like History, but for any node; an empty name is this node. Returns the newest runs that fit into one response. Fails with Unreachable if the node is unreachable.
+	Like History, but for any node. Returns the newest runs that fit into one response.
 
 *NodeLog(s node, u limit, t flags, out as entries)*
-	Returns what a node has seen happen, newest first, as the entries of *cssc log* in *cssc-json*(5). An empty name is this node, and limit 0 means all that fit into one response.
+	Likewise returns the node's entries of *cssc log*, see *cssc-json*(5).
 
 *Migrate(s node, ay request, t flags, out s report)*
-	Performs a step of *cssc migrate* on a node. It can stop, disable and restore only the units of the tools that this command knows, and start services that ran before. Both JSON
-	documents are private to that command, and may change.
+	Performs a step of *cssc migrate* on a node. Both documents are private to that command, and may change.
 
 *StartService(s node, s unit, t flags, a{sv} options)*
-	Starts a unit on a node that runs it in its role. Flag 1 also restarts a unit that runs. Returns when the status of that node shows the result, which can take 10 minutes. Fails with Busy while the node starts or stops units. The restart of a mount or a resource is refused while a service of its level or a later one is not stopped. Options: reason (s).
+	Starts a unit on a node that runs it in its role; flag 1 also restarts it. Returns when the status of that node shows the result, within 10 minutes. Fails with Busy while the node starts or stops units. The restart of a mount or a resource is refused while a service of its level or a later one is not stopped. Options: reason (s).
 
 *Retry(s sequence, t flags)*
-	Retries the failed participants of the held run; fails with NotHeld if no run is held.
+	Retries the failed participants of the held run.
 
 *Skip(s sequence, t flags)*
-	Continues the held run without the failed participants; fails with NotHeld if no run is held.
+	Continues the held run without the failed participants.
 
 *Abort(s sequence, t flags)*
-	Ends the held run as failed; fails with NotHeld if no run is held.
+	Ends the held run as failed.
 
 *Sync(t flags)*
-	Starts missing units of levels that are already reached, in level order; fails with Busy while a run is in progress.
+	Does what *cssc sync* does; fails with Busy during a run.
 
 *Reload(t flags)*
-	Reloads the configuration. An invalid one is rejected with InvalidArgs, and the previous one stays active. After 3 minutes the call fails with TryAgain, and the reload continues.
+	Does what *cssc reload* does; an invalid configuration gives InvalidArgs. After 3 minutes the call fails with TryAgain, and the reload continues.
 
 *Keys(s verb, s key, t flags, out a(sbasas) keys)*
-	Performs the verb list, rotate or remove as *cssc keys* does, and then lists the keys of all nodes. Only remove uses the argument key. Each entry has an identifier of 12 hexadecimal digits, whether the key is the primary one, the nodes that have it, and the configured nodes that lack it or have not answered. The key itself is never returned.
-
-	The call may take several seconds, and is refused in a cluster of one. If a node does not answer, rotate and remove are refused; the previous key stays in use, and the call can be repeated.
+	Performs the verb list, rotate or remove (with key) as *cssc keys* does, and then lists the keys: an identifier of 12 hexadecimal digits, whether it is the primary key, the nodes that have it, and those that lack it or have not answered. The call may take several seconds, and is refused in a cluster of one.
 
 *ResetVoter(t flags)*
-	Does what *cssc voter reset* does. The caller confirms that the unreachable nodes are off and will stay off; otherwise there may be two masters.
+	Does what *cssc voter reset* does, with the same risk of two masters.
 
 *Failover(s fenced\_node, t flags, a{sv} options)*
-	Does what *cssc failover* does. The caller confirms that the fenced nodes, separated by commas, are off and will not run while disconnected from this node; otherwise there will be two masters. Options: reason (s); force (b) overrides a fence device that reports power; accept-data-loss (b) promotes this node although it may not be in sync, once, and allows an empty list of nodes.
+	Does what *cssc failover* does, with the same risk of two masters. Commas separate the fenced nodes. Options: reason (s), force (b), and accept-data-loss (b), which allows an empty list.
 
 *Pause(t usec, t flags, a{sv} options, out t until\_usec, out as missed)*
-	Does what *cssc pause* does, for usec microseconds, from one second to 24 hours. Returns the end in microseconds since the epoch, and the voters and eligible nodes that have not confirmed the pause. Options: reason (s).
+	Does what *cssc pause* does, for at least one second. Returns the end in microseconds since the epoch, and the voters and eligible nodes that have not confirmed the pause. Options: reason (s).
 
 *Resume(t flags, out b was\_paused)*
-	Ends the pause, and returns whether there was one. Resume and a further Pause are refused while no majority of the voters answers the master.
+	Does what *cssc resume* does. Like a further Pause, it needs a majority that answers the master.
 
 *ForgetCluster(t flags)*
 	Does what *cssc voter forget* does.
 
 *MergeNode(s node, t flags)*
-	Makes a listed node that belongs to another cluster stop its services, forget that cluster, and join the one of this node. Returns when the node has begun; a node of this cluster does nothing. Refused if this cluster has no master, or if that node's security.remote\_operations lacks shutdown or start. Flag 1 only checks.
+	Does what *cssc merge* does to one node, and returns when that has begun. A node of this cluster does nothing. Refused without a master, or by that node's remote\_operations. Flag 1 only checks.
 
 *Fence(s node, s action, u method, t flags, out t attempt)*
-	Begins an action with the fence devices: status, test or on, as for *cssc fence check*, *cssc fence test* and *cssc fence on*. The action status needs no node, and GetStatus shows its results. Method 0 tests every method. Returns the ID of the attempt in FenceHistory, or 0. Flag 1 only checks.
+	Begins the action status, test or on, as *cssc fence check*, *cssc fence test* and *cssc fence on* do. status needs no node, and GetStatus shows its results. Method 0 tests every method. Returns the ID of the attempt, or 0. Flag 1 only checks.
 
 *FenceHistory(s node, u limit, t flags, out as attempts)*
-	The attempts that a node has made to switch another one, newest first, as JSON documents. An empty name means this node, and limit 0 all that fit into one response.
+	Like NodeHistory, for the node's attempts to switch another one.
 
 *Apply(ay file, t flags, a{sv} options, out as plan)*
-	Replaces cssc.toml on every node, as *cssc apply* does. File is its text, plain or compressed with gzip. Returns the changes and the steps as soon as a quorum has saved the text; the nodes then load it on their own. Flag 1 only checks, and appends the nodes' warnings about resources to the steps. Options: reason (s).
+	Does what *cssc apply* does with this text, plain or compressed with gzip. Returns the changes and the steps as soon as a quorum has saved it. Flag 1 only checks, and appends the nodes' warnings about resources. Options: reason (s).
 
-	Apply, ApplyConfiguration and Join take up to 10 minutes for the nodes' checks, which is longer than the default timeout of most D-Bus libraries. After the error Timeout, ConfigHistory tells the outcome.
+	Apply, ApplyConfiguration and Join can take longer than the default timeout of most D-Bus libraries, see *cssc apply*. After the error Timeout, ConfigHistory tells the outcome.
 
 *ApplyConfiguration(ay file, t flags, a{sv} options, out as plan, out t base, out t generation)*
-	Like Apply, and also returns the generation that the plan was made for and the one that a quorum has saved. They are equal after flag 1 or an empty plan. Options: reason (s); force (b), as for *cssc apply*; base (t), which refuses the call unless it is the agreed generation. Pass the base of a checked plan, so that a stale plan is refused.
+	Like Apply, and also returns the generation that the plan was made for and the saved one. They are equal after flag 1 or an empty plan. Options: reason (s), force (b) and base (t), as for *cssc apply*.
 
 *PlanConfiguration(ay file, t flags, a{sv} options, out a(sass) steps, out t base)*
 	Like ApplyConfiguration with flag 1, and returns each line of the plan as kind, nodes and text. The kinds are _stop-nodes_ (these nodes run and are no longer listed; shut them down before the change), _replace-edit_ (the change replaces a cssc.toml that was edited on these nodes), _trial_ (a result of the trial of a check) and the empty one.
@@ -223,18 +218,18 @@ The node and its agent, on the object /org/cssc/Agent1.
 	How far each node is with a generation: name, state, the generation that is active there or 0, and details. The states are _active_ (it has loaded that generation or a later one, and started what that adds), _pending_, _away_ (it is unreachable) and _failed_.
 
 *Join(s address, t flags, a{sv} options, out as plan)*
-	Fetches the cluster configuration from the node at the address, and restarts the agent. A new node discards its votes, and is refused while its services are running. A node of the cluster that has missed a change of ports or addresses catches up. Flag 1 only checks. Options: keyring (s), the file with the cluster's keys, or empty for a cluster without encryption; the default is /etc/cssc/keyring.
+	Fetches the configuration from the node at the address, as *cssc join* does, and restarts the agent. A new node discards its votes, and is refused while its services run. Flag 1 only checks. Options: keyring (s), as for that command.
 
 ## Signals
 
 *Callback(t tag, o registration, s component, s sequence, i level, t flags, a{sv} info)*
-	Invokes one registration; sent only to its connection. A registration has at most one unanswered invocation. Flag 1 is noboot: the shutdown will not be followed by a reboot. Flag 2 is failover: in a call for master-change, reconnect or the promote of a master, the former master did not hand over. Flag 4 is initial: a call for reconnect or node-change describes the state at the registration. Info: cookie (t), node, cluster, state, role, master, vice (s) and term (t) as of the start of the run, and resume (b) if the agent has restarted and is resending the same tag. A call for node-change also has peer, peer-address and peer-event (s).
+	Invokes one registration, which has at most one unanswered invocation. Flag 1 is noboot: no reboot follows the shutdown. Flag 2 is failover: in a call for master-change, reconnect or the promote of a master, the former master did not hand over. Flag 4 is initial: a call for reconnect or node-change describes the state at the registration. Info: cookie (t); node, cluster, state, role, master, vice (s) and the fencing token term (t), as of the start of the run; resume (b) if a restarted agent resends the tag; for node-change, peer, peer-address and peer-event (s).
 
 *SequenceCanceled(s sequence, i last\_level, a{sv} info)*
 	A sequence was canceled; sent to each subscribed connection. Its open invocations are canceled. Last\_level is the level at which callbacks were last invoked. For reconnect, only connections with an open call get it.
 
 *MasterReady(s node, t term, a{sv} info)*
-	The master has completed its last init or promote level: services on it are ready.
+	The master has completed its last init or promote level.
 
 *CheckpointChanged(s component, t version, a{sv} info)*
 	Sent on every node when a checkpoint has a new version, or 0 if it was deleted. Quick changes may give one signal. A new agent sends one for each checkpoint.
@@ -243,7 +238,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	The node has completed disqualify, because it is locked or shutting down, and cannot hold a role.
 
 *NodeQualified(s node, a{sv} info)*
-	The node can hold a role again, after qualify or after its return.
+	The node can hold a role again, after qualify or its return.
 
 *NodeJoined(s node, a{sv} info)*
 	The node has joined the cluster.
@@ -267,9 +262,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	A run has ended: completed, failed or canceled. Info: reason, cause, role (s), term (t).
 
 *ComponentFailed(s component, s sequence, i level, s reason, a{sv} info)*
-	A participant has failed; sent once. Info: kind (s: callback, or member for a unit), policy (s), run (t), target (s, units only).
-	A unit that fails after its start, while no run waits for it, has after\_start (b) instead of policy and run; the level
-	is the one that starts it. So does an unhealthy component; the level is then that of its registration.
+	A participant has failed; sent once. Info: kind (s: callback, or member for a unit), policy (s), run (t), target (s, units only). A unit that fails after its start, and an unhealthy component, have after\_start (b) instead of policy and run, and the level of their start or registration.
 
 *OperationNew(t id, o operation\_path, s node, a{sv} info)*
 	An operation has begun. Info: operation, by, mode, to, reason (s).
@@ -432,7 +425,7 @@ One node of the cluster, as this node sees it, on /org/cssc/Agent1/node/NAME.
 	The reason for a missing role, or another problem; empty without one.
 
 *WhyKind s*
-	Kind of the problem that Why describes; empty if Why describes none, as for a witness.
+	Kind of the problem that Why describes; empty if it describes none.
 
 # INTERFACE org.cssc.Agent1.Operation
 
@@ -512,22 +505,7 @@ None of them changes.
 
 # STATUS DOCUMENT
 
-_GetStatus_ returns one JSON object, whose fields and types *cssc-json*(5) lists. Keys are only ever added. Most fields are the properties and lists above, in snake case. The others are:
-
-diagnosis, why\_kind
-	See *PROBLEMS*. The status of an earlier release has no diagnosis. In the list nodes, problem is the problem that why describes.
-
-reached, reached\_any
-	Highest init level reached; valid only if reached\_any is true.
-
-syncing
-	Whether missing participants of reached levels are being started; omitted if false.
-
-run
-	The run in progress, omitted if there is none.
-
-notifications
-	The lists registrations and pending for reconnect and node-change, which clients of earlier releases could not decode in the lists above; omitted if empty. *cssc status --json* merges them.
+_GetStatus_ returns one JSON object, whose fields and types *cssc-json*(5) lists. Keys are only ever added. Most fields are the properties and lists above, in snake case. _reached_ is the highest init level, and valid only if _reached\_any_ is true. _syncing_ means that missing participants of reached levels are being started. _nodes[].problem_ is the problem that _why_ describes; an earlier release has no _diagnosis_. _notifications_ has the lists _registrations_ and _pending_ for reconnect and node-change, if there are any; *cssc status --json* merges them.
 
 # PROBLEMS
 
@@ -674,7 +652,7 @@ The keys of GetConfig. Values are strings unless a type is given:
 
 # ERRORS
 
-Short names have the prefix _org.freedesktop.DBus.Error_. The text names the operation, the cause and what is allowed.
+Short names have the prefix _org.freedesktop.DBus.Error_.
 
 *InvalidArgs*
 	An argument is out of range, unknown or of the wrong type.
@@ -701,13 +679,13 @@ Short names have the prefix _org.freedesktop.DBus.Error_. The text names the ope
 	The component is already registered for this level of this sequence, or the connection has already subscribed.
 
 *org.cssc.Agent1.Error.OperationInProgress*
-	Only one operation runs at a time; the text names the running one.
+	Only one operation runs at a time, except for a shutdown with force; the text names it.
 
 *org.cssc.Agent1.Error.NoSuchRegistration*
-	The registration does not exist, or has ended.
+	The registration does not exist, or the calling connection has not registered the component of ReportHealth.
 
 *org.cssc.Agent1.Error.NoSuchInvocation*
-	The tag is not open: answered, canceled or unknown. This says nothing about the result of the work.
+	The tag is answered, canceled or unknown. This says nothing about the result of the work.
 
 *org.cssc.Agent1.Error.NoSuchNode*
 	No node of that name is in the node table.
@@ -806,26 +784,13 @@ _/usr/share/polkit-1/actions/org.cssc.agent1.policy_
 
 # EXAMPLES
 
-Read the master and the role, and monitor the signals:
-
-	$ *busctl call org.cssc.Agent1 /org/cssc/Agent1 org.cssc.Agent1.Manager MasterReady*++
-$ *busctl get-property org.cssc.Agent1 /org/cssc/Agent1 org.cssc.Agent1.Manager Role Term*++
-# *busctl monitor org.cssc.Agent1*
-
-Hand over to the vice, lock n1, or stop the services of this node without a reboot. Each call returns the path of its operation, whose property Result says when it is done:
+Read the master, request a switchover with a reason, and monitor the signals:
 
 ```
 manager='org.cssc.Agent1 /org/cssc/Agent1 org.cssc.Agent1.Manager'
-busctl call $manager Switchover s ''
-busctl call $manager Lock s n1
-busctl call $manager Shutdown s noboot
-```
-
-Request a switchover with a reason; *cssc switchover* does the same and waits for it to finish:
-
-```
-busctl call org.cssc.Agent1 /org/cssc/Agent1 org.cssc.Agent1.Manager \
-    RequestOperation 'ssta{sv}' switchover '' 0 1 reason s 'new memory'
+busctl call $manager MasterReady
+busctl call $manager RequestOperation 'ssta{sv}' switchover '' 0 1 reason s 'new memory'
+busctl monitor org.cssc.Agent1
 ```
 
 Allow the users of a group to request switchovers, in

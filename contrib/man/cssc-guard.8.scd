@@ -49,8 +49,9 @@ unless saving it takes more than a quarter of the lease (100 ms to 1 s).
 # HARDWARE WATCHDOG
 
 With *watchdog* in *cssc.toml*(5), the guard arms that device while the node is master. It feeds it only while the lease is valid, or while
-no unit of the master runs or can start. *Stopping agent and guard on a master therefore resets the
-node*, but a restart of the guard does not. /usr/share/doc/cssc/docs/fencing.md has the set-up.
+no unit of the master runs or can start.
+*Stopping agent and guard on a master therefore resets the node*, but a restart of the guard does not. The set-up is in
+/usr/share/doc/cssc/docs/fencing.md.
 
 The guard refuses a device that RuntimeWatchdogSec=, RebootWatchdogSec= or KExecWatchdogSec= in *systemd-system.conf*(5) would use;
 RebootWatchdogSec= does so by default. It also refuses ipmi_watchdog with action=none, and a pretimeout that it cannot clear, unless two
@@ -64,8 +65,8 @@ raised to at most 10 minutes.
 - The guard lists the units about 200 ms after a lease begins or the units change (later on a slow machine), and every five
   minutes while the lease is held. It may miss new units while systemd does not answer.
 - The guard stops at most 4096 units; *cssc verify* warns if there are more.
-- If the guard is killed while it keeps a process paused, a few milliseconds after the end of a lease, systemd 257 may keep waiting
-  for that process. Stopping the guard does not have this effect.
+- The guard briefly freezes a process that systemd starts between its kill and the stop. If the guard is killed just then, systemd 257 may
+  keep waiting for that process.
 
 # OPTIONS
 

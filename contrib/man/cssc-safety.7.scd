@@ -133,8 +133,8 @@ the lease can produce two masters.
 ## Restarts and pauses
 
 A voter is its file in /var/lib/cssc, not its name: a node that has lost that file has no vote until the master adds it. A master whose
-agent is killed continues if the agent is back within the lease. A planned restart gets _restart_grace_, for which a takeover then waits
-too. *cssc pause* is a long lease, and adds no condition to the guarantee.
+agent is killed continues if the agent is back within the lease. A planned restart gets _restart_grace_, and a takeover waits that long if
+the node fails meanwhile. *cssc pause* is a long lease, and adds no condition to the guarantee.
 
 ## The term
 
@@ -175,7 +175,8 @@ Silence is no evidence; these are:
 :  *cssc failover --fenced* names it.
 :  everything
 
-If one of two voters resigns or is powered off, the other becomes the sole voter, provided that it has the newest cluster state.
+If one of two voters resigns or is powered off, the other becomes the sole voter, provided that it has the newest cluster state, and beside
+a third eligible node the right to fence.
 
 ## Who is powered off
 
@@ -273,8 +274,9 @@ boots while the other is off does not become master, even if it was before, unle
 
 ## Two nodes with two_node = "available"
 
-A node takes over when the other one is silent, and ARP probes have found nobody with the master's addresses for one lease; _two-nodes.md_
-has the cases. The limits:
+A node takes over when the other one is silent, and ARP probes have found nobody with the master's addresses for one lease;
+/usr/share/doc/cssc/docs/two-nodes.md has the cases. A master beside a silent node gives up if it has no link, or if another machine
+answers, unless it has the address and is listed first. The limits:
 
 - Both nodes are master while the clients' network separates them and they do not hear each other.
 - A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
@@ -294,8 +296,8 @@ has the cases. The limits:
 _demote_, the agent, *cssc-guard*(8), *self_fence* and the *watchdog* stop the services of a master that may no longer act. Each covers the
 failure of those before it.
 
-A unit counts as stopped only when systemd reports it as inactive or failed, and its control group is empty. Until all of the master's units
-have stopped, the node retries the stop, and no node that hears it takes over before it is powered off. Neither *--force*
+Until all of the master's units have stopped, see *cssc-units*(7), the node retries the stop, and no node that hears it takes over before it
+is powered off. Neither *--force*
 nor *cssc failover* overrides that.
 
 An _[[address]]_ ends with the lease even if all of these fail: the kernel removes it 1.0 to 1.25 s after its last renewal, and renewals
@@ -328,7 +330,8 @@ waits for units of the vice. _Do:_ set require_stopped = true, or let the storag
 
 *A mount.* Killing processes does not undo a mount, a volume group or an export. After a lost lease, the unmount may begin late and never
 finish. If the node is unreachable, the next master may mount the same disk meanwhile, which destroys ext4 or XFS; _self_fence_ may come too
-late. _Do:_ set require_stopped = true. Or let the file system refuse a second mount (ext4: *tune2fs -O mmp*), or revoke the old node's
+late. Network file systems and local disks are not affected. _Do:_ set require_stopped = true. Or let the file system refuse a second mount
+(ext4: *tune2fs -O mmp*), or revoke the old node's
 access at a lower level of _promote_; _sg_persist_ and _mpathpersist_ cannot, because they need Pacemaker.
 
 *A stop command that fails.* A failed ExecStop= of a oneshot service fails a planned handover, and the master starts the service again.
@@ -358,8 +361,7 @@ _Do:_ put everything that must end with the role into its targets or its slice, 
 
 *An outdated or cloned state file.* A voter that is restored from a backup or a snapshot, or whose disk loses confirmed writes, has forgotten
 promises. A clone with the same name, key, state file and machine ID can give two. Either can produce two masters. _Do:_ after a restore,
-remove /var/lib/cssc/. Give a clone its own name and *machine-id*(5) before its first start; a new machine ID within a boot keeps the vote,
-unless the name changes too.
+remove /var/lib/cssc/. Give a clone its own name and *machine-id*(5) before its first start; see *cssc-agent*(8).
 
 *A second cluster.* An agent without a configuration is a cluster of one, and starts the units of the master. *cssc init* on a reinstalled
 first node that reaches no other founds a second cluster. So can different node tables that reach new machines at the same time. _Do:_ let

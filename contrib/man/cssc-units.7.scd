@@ -160,8 +160,8 @@ holds. The journal names the path /run/cssc/cssc-service-start.
 
 # ROLE AND MASTER IN THE ENVIRONMENT
 
-The agent keeps /run/cssc/role.env up to date, for *EnvironmentFile=* and for shell scripts. Every user can read it, and neither expands
-anything in its values.
+The agent keeps /run/cssc/role.env up to date, for *EnvironmentFile=* and for shell scripts, neither of which expands anything in its
+values. Every user can read it.
 
 [[ *variable*
 :[ *value*

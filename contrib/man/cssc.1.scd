@@ -15,7 +15,7 @@ and any problems with the commands that fix them. The pages named _NAME.md_ belo
 the terms of keepalived, Pacemaker and Patroni.
 
 In a pipe or a file, the output is stable across versions, see *PLAIN OUTPUT*. A command that is blocked for two seconds without visible
-progress says why on standard error, in a line that begins with "note: waiting for".
+progress says why on standard error, in a line of which only the beginning, "note: waiting for", is stable.
 
 # OPTIONS
 
@@ -247,7 +247,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	together with its own conf.d, for up to 10 minutes, and may reject it. The change is accepted when a majority of the voters has saved it;
 	it needs no master. Each accepted text has a number, its generation.
 
-	The plan warns of changes that stop a service or move a role, and about resources and fence devices. It never shows the values of resource
+	The plan warns of changes that stop a service or move a role, and about resources and fence devices; that does not affect the exit status.
+	It never shows the values of resource
 	parameters. A running node that _FILE_ removes is first shut down with *--noboot*. On a single node, a file with several nodes creates the
 	cluster, and restarts the agent.
 
@@ -612,8 +613,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	keeps its master, services and configuration. Each other node stops its services and joins it. Their data are not merged.
 
 	*cssc status* names the node on which to run it, preferring a cluster with an eligible node, then one with services, then the larger one.
-	Elsewhere it needs *--force*. The command is refused in a pause. Clusters with
-	different keys need *cssc join*.
+	Elsewhere it needs *--force*. The command is refused in a pause. Clusters with different keys need *cssc join*.
 
 *cssc voter reset*
 	Form a new cluster, or one that has lost all saved votes, without the unreachable nodes. You confirm that these are off and will stay off;
@@ -793,7 +793,7 @@ _upgrade.md_ says which commands are refused beside nodes of earlier releases.
 # EXIT STATUS
 
 *0*
-	Success. After a shutdown, all sequences are complete and the node is going down.
+	Success. After a shutdown of the operating system, all sequences are complete and the node is going down.
 
 *1*
 	The command failed, *cssc verify* found an error, or the confirmation was declined.

@@ -32,6 +32,11 @@
 //
 // Calls for [MasterChange], [Reconnect] and [NodeChange] belong to no run, see notification.go.
 //
+// The machine also performs the recovery. The faults of a node, such as failed units and checks,
+// give it a [Handicap] (fitness.go). A master with a fault hands over to a node with a lower one.
+// Otherwise a node restarts the unit in place, or only reports it (recovery.go). docs/services.md has
+// these rules.
+//
 // # Guarantees
 //
 //   - The invariants of [Machine.Check] hold after every step.

@@ -1,4 +1,4 @@
-// Package clusterops grants permits for operations and runs the operations on all nodes of a cluster.
+// Package clusterops runs the operations on all nodes of a cluster, and grants permits until it has a cluster state.
 // See docs/operations.md for the rules and docs/internals/operations.md for their reasons.
 //
 // The package is pure: it has no clock, no goroutine, no log and no I/O.
@@ -6,13 +6,17 @@
 // # Model
 //
 // Every node has a [Machine]. [Machine.Step] takes one [Event] and the time, and returns the [Action]
-// values that the caller must perform. The machine of the master grants permits and coordinates the
-// cluster-wide operations. The machines of the other nodes send requests to it.
+// values that the caller must perform. The machine of the master coordinates the cluster-wide
+// operations. The machines of the other nodes send requests to it.
 //
 // A permit is the right to run an operation that affects the cluster: a switchover, a lock, an unlock
-// or a planned shutdown. The master grants one at a time. [PermitID] identifies it. A permit ends
-// when its owner reports the end, when gossip no longer shows the operation, when the owner has left
-// or is lost, or at a time limit. A new master first finds the operations in progress (takeover.go).
+// or a planned shutdown. The agent records it in the cluster state, see docs/internals/state.md.
+//
+// While a node runs version 0.1 or 0.2, there is no such state, and the machine of the master grants
+// one permit at a time from its memory. This comment describes those permits. [PermitID] identifies
+// one. It ends when its owner reports the end, when gossip no longer shows the operation, when the
+// owner has left or is lost, or at a time limit. A new master first finds the operations in progress
+// (takeover.go).
 //
 // A cluster-wide operation is a [Plan]. Its items form groups, which run one after the other. The
 // items of one group run in parallel. The plan holds the permit from its start to its end.

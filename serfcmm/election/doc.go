@@ -35,9 +35,16 @@
 // next renewal L/5 after one that is answered, or L/20 after one that is not (see [AnsweredInterval]). They also contain
 // the vice and the progress of the master's init.
 //
+// The register replicates one [Value], the cluster state. Only a master writes it, and every later master has what a quorum
+// has saved (register.go). The election reads two parts of it. A pause is a long promise to one node (pause.go). In-sync sets
+// limit the candidates to the nodes that have every acknowledged write (insync.go).
+//
 // What outlasts a lease ends when its voter is retired, on some [Evidence] (retirement.go). A node that cannot save or stop asks
 // for that ([Resignation]). The machine decides every power-off ([Machine.Attempt]), and its owner performs it. After a boot, a node
 // asks the others whether it was retired before it votes (inquiry.go).
+//
+// With [Config.Available], one of two nodes also retires a silent one when ARP probes find nobody with the master's addresses
+// (vacancy.go).
 //
 // A cluster begins with one voter, the first eligible voter of the node table. It founds the cluster when
 // all listed nodes have answered that they know none. An operator can also found it (founding.go). Nodes of
@@ -46,7 +53,7 @@
 // # Guarantees
 //
 //   - [Machine.MayAct] is true on at most one node at any time. This holds while voters are added, removed and replaced. It
-//     requires that clock rates are within ρ, senders are authentic, and files keep what was synced.
+//     requires that clock rates are within ρ, senders are authentic, files keep what was synced, and [Config.Available] is off.
 //   - A term has at most one master, and the terms of masterships rise with time.
 //   - All later records follow from a record that a quorum has saved.
 //   - Promise, term, vote and record are in [Result.Persist] before the message that depends on them.
@@ -58,6 +65,7 @@
 //
 //   - There is no master without a quorum. After the last fault there is one within three leases.
 //   - Of two nodes, the one with one vote becomes master only with the other's vote, or after its retirement.
+//   - With [Config.Available], both nodes are master while the clients' network separates them.
 //   - There may be no master while a master that crashed during a change of the record is still down.
 //   - A clock that stops while its machine is paused, or whose error exceeds ρ, can make two masters. Storage must check the
 //     term as a fencing token.

@@ -183,7 +183,7 @@ func TestTroubleshootingPageListsEveryWarning(t *testing.T) {
 }
 
 // TestDocumentLinksResolve checks that each link within the repository leads to an existing file and heading,
-// and that the README links every page of docs.
+// and that the README or the index, docs/README.md, links every page of docs.
 func TestDocumentLinksResolve(t *testing.T) {
 	t.Parallel()
 	link := regexp.MustCompile(`\]\(([^)\s]*)\)`)
@@ -211,7 +211,7 @@ func TestDocumentLinksResolve(t *testing.T) {
 	}
 	for _, page := range pages {
 		if !linked[page] {
-			t.Errorf("README.md does not lead to %s", page)
+			t.Errorf("neither README.md nor docs/README.md leads to %s", page)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func TestManualsHaveTheSectionsOfAManual(t *testing.T) {
 	}
 }
 
-// TestManualsReferToPagesThatExist checks that each page refers to existing ones of cssc, and that the README
+// TestManualsReferToPagesThatExist checks that each page refers to existing ones of cssc, and that the index
 // names all.
 func TestManualsReferToPagesThatExist(t *testing.T) {
 	t.Parallel()
@@ -72,14 +72,14 @@ func TestManualsReferToPagesThatExist(t *testing.T) {
 			t.Errorf("%s leads to no other page", name)
 		}
 	}
-	readme := read(t, "README.md")
+	index := read(t, "docs/README.md")
 	for name := range ours {
 		if !named[name] {
 			t.Errorf("no other page leads to %s", name)
 		}
 		base, section := name[:len(name)-2], name[len(name)-1:]
-		if !strings.Contains(readme, "`"+base+"("+section+")`") {
-			t.Errorf("README.md does not name %s(%s)", base, section)
+		if !strings.Contains(index, "`"+base+"("+section+")`") {
+			t.Errorf("docs/README.md does not name %s(%s)", base, section)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func TestTrialTwoNodesPage(t *testing.T) {
 	n1, n2 := l.Nodes()[0], l.Nodes()[1]
 	boards := []*lab.Board{n1.NewBoard(t), n2.NewBoard(t)}
 	// Without the cipher, ipmitool needs 15 s for each command to the simulator.
-	reader := manual.OpenSection(t, l, "docs/fencing.md", "Two nodes",
+	reader := manual.OpenSection(t, l, "docs/two-nodes.md", "Fence devices",
 		"change me", lab.BoardPassword, "lanplus = true", "lanplus = true, cipher = 3")
 
 	reader.TypeUntil("4. Lose the master")

@@ -99,7 +99,7 @@ func (a *app) observeForHooks(ctx context.Context, agent *connection, seen *hook
 	seen.Status, _ = agent.Status(limited)
 	seen.IsEnding = ctx.Err() != nil
 	if loaded, err := activeconfig.Load(a.machine.RunDir, a.machine.ConfigDir); err == nil {
-		seen.Hooks, seen.Node = loaded.Hooks, loaded.Local.Node
+		seen.Hooks, seen.Node, seen.Hash, seen.Configured = loaded.Hooks, loaded.Local.Node, loaded.Hash, loaded.Addresses
 	}
 	_, err := os.Stat(filepath.Join(a.machine.RunDir, "role", levels.RoleMaster.String()))
 	if seen.HasRole = err == nil; !slices.ContainsFunc(seen.Hooks, func(h config.Hook) bool { return h.Address.IsValid() }) {

@@ -410,7 +410,8 @@ only logged, so the next master may start before it has ended. What must not run
 cssc-hooks.service runs the hooks one after another, in the order of the files, and its journal has their output. A command that takes
 more than 10 s keeps running, and the next one starts. A command starts only while the node is in its state, so a state that comes and goes
 during another command is skipped. Processes that a command leaves behind last until the node stops. A new or changed
-entry runs at once for the present state, and so do all entries after a restart of that service.
+entry runs for the present state, on the master once the units of the same change have started. So do all entries after a restart of that
+service.
 
 *name*
 	The name of the hook. Required.

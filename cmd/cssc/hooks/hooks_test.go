@@ -21,6 +21,10 @@ func observe(hook config.Hook, words string) Observation {
 	failing := func(kind string, weight levels.CheckWeight) func() {
 		return func() { s.Checks = []levels.CheckView{{Kind: kind, Weight: weight, State: levels.CheckFailing}} }
 	}
+	added := netip.MustParsePrefix("192.0.2.100/24")
+	listed := func(state levels.ServiceState) func() {
+		return func() { s.Services = []levels.ServiceView{{Name: added.String(), State: state}} }
+	}
 	for word := range strings.FieldsSeq(words) {
 		map[string]func(){
 			"vice": func() {}, "master": func() { s.Role, s.Master, seen.HasRole = levels.RoleMaster, "n1", true },
@@ -30,6 +34,9 @@ func observe(hook config.Hook, words string) Observation {
 			"address": func() { seen.Addresses = []netip.Addr{hook.Address} },
 			"link":    failing("link", ""), "minor-link": failing("link", levels.CheckMinor),
 			"command": failing("command", ""), "major-command": failing("command", levels.CheckMajor),
+			"staged": func() { seen.Hash = "next" }, "syncing": func() { s.Syncing = true },
+			"added":    func() { seen.Configured = []config.Address{{IP: added}} },
+			"starting": listed(levels.ServiceStarting), "running": listed(levels.ServiceRunning),
 		}[word]()
 	}
 
@@ -51,6 +58,8 @@ func TestStates(t *testing.T) {
 		{plain, "vice, command, minor-link, major-command", "backup - - fault"},
 		{plain, "silent, master, master silent, silent, silent, vice", "- master - fault - backup"},
 		{plain, "master, silent, master expired, vice", "master fault backup -"},
+		{plain, "master staged, master added, master added starting, master syncing, master added running", "- - - - master"},
+		{plain, "vice syncing, master syncing, master staged, master", "backup master - -"},
 		{ofAddress, "vice, address, master address, master, address silent, silent", "backup master - backup master fault"},
 		{ofAddress, "master address term2, address silent, master address term3, master address term3", "master - master -"},
 		{ofAddress, "address, address term2, master address term3", "master - -"},

@@ -14,6 +14,9 @@ import (
 type Observation struct {
 	Hooks []config.Hook
 	Node  levels.NodeID
+	// Hash and Configured are the hash and the addresses of the configuration that has the Hooks.
+	Hash       string
+	Configured []config.Address
 	// Status is nil while the agent does not answer, and stale just after it has hung. HasRole says whether the guard still lets
 	// the node be master.
 	Status  *levels.Status
@@ -87,6 +90,10 @@ func (o Observation) phaseOf(hook config.Hook, last phase) phase {
 	case s == nil:
 		return last
 	case isByRole && o.HasRole && s.Role == levels.RoleMaster && s.Master == s.Node && s.MasterReady:
+		if last.state == "" && o.awaitsUnits() {
+			return last
+		}
+
 		return phase{state: config.HookMaster, term: s.Term}
 	case isByRole && s.Role == levels.RoleMaster && wasMaster: // its units are still stopping
 		return last
@@ -97,6 +104,15 @@ func (o Observation) phaseOf(hook config.Hook, last phase) phase {
 	default:
 		return phase{state: config.HookBackup}
 	}
+}
+
+// awaitsUnits reports whether the agent has yet to start what came with a new hook. A master stays ready meanwhile.
+func (o Observation) awaitsUnits() bool {
+	return o.Status.ConfigHash != o.Hash || o.Status.Syncing || slices.ContainsFunc(o.Configured, func(address config.Address) bool {
+		return !slices.ContainsFunc(o.Status.Services, func(service levels.ServiceView) bool {
+			return service.Name == address.IP.String() && service.State != levels.ServiceStarting
+		})
+	})
 }
 
 // ownTerm returns the term of which this node is the master, or 0. A new one shows that an address was elsewhere, even if nobody looked.

@@ -57,9 +57,9 @@ func processes(node *lab.Node, texts string) []int {
 	for _, unit := range []string{Unit, SpareUnit} {
 		all, _ := node.UnitProcesses(unit) // only one of them runs
 		for _, pid := range all {
-			line, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
+			line := readProcess(pid, "cmdline")
 			for text := range strings.SplitSeq(texts, "|") {
-				if strings.Contains(string(line), text) {
+				if strings.Contains(line, text) && (text != Postmaster || !isChildOfPostmaster(pid)) {
 					found = append(found, pid)
 
 					break
@@ -69,6 +69,22 @@ func processes(node *lab.Node, texts string) []int {
 	}
 
 	return found
+}
+
+// isChildOfPostmaster finds a new backend, which has the command line of the postmaster until it has read the client's first packet.
+func isChildOfPostmaster(pid int) bool {
+	var parent int
+	_, rest, _ := strings.Cut(readProcess(pid, "status"), "\nPPid:")
+	_, _ = fmt.Sscan(rest, &parent)
+
+	return strings.Contains(readProcess(parent, "cmdline"), Postmaster)
+}
+
+// readProcess returns a file of a process, or "" if that has ended.
+func readProcess(pid int, file string) string {
+	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/" + file)
+
+	return string(text)
 }
 
 // Signal sends a signal to the matching processes of the node's units, and returns their number.

@@ -9,6 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"syscall"
 	"time"
 
@@ -47,17 +49,30 @@ func execute(ctx context.Context, t trial, limit time.Duration) (result, error) 
 	process.Env = append(os.Environ(), "MAKEFLAGS=", "CSSC_KEEP="+keep)
 	process.Stdout, process.Stderr = log, log
 	process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	process.Cancel = func() error { return syscall.Kill(-process.Process.Pid, syscall.SIGINT) }
+	var beforeInterrupt []byte // the interrupt itself may cause failures
+	process.Cancel = func() error {
+		beforeInterrupt, _ = os.ReadFile(t.log())
+
+		return syscall.Kill(-process.Process.Pid, syscall.SIGINT)
+	}
 	process.WaitDelay = grace
 	err = process.Run()
 	switch {
 	case err == nil:
+		// go test also succeeds if the test is skipped, or lacks a build tag.
+		text, readErr := os.ReadFile(t.log())
+		if strings.HasPrefix(t.name, "TestTrial") && !bytes.Contains(text, []byte("--- PASS: "+t.name+" ")) {
+			_, err = fmt.Fprintln(log, t.name, "has not run")
+
+			return failed, errors.Join(readErr, err)
+		}
+
 		return passed, nil
 	case process.Process == nil:
 		return "", err
-	case ctx.Err() != nil:
+	case beforeInterrupt != nil:
 		err = endGroup(context.WithoutCancel(ctx), process.Process.Pid)
-		if text, _ := os.ReadFile(t.log()); !bytes.Contains(text, []byte("--- FAIL")) {
+		if !regexp.MustCompile(failurePattern).Match(beforeInterrupt) {
 			return cutOff, err
 		}
 

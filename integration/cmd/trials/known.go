@@ -5,35 +5,69 @@ import (
 	"fmt"
 	"io/fs"
 	"regexp"
+	"slices"
 	"strings"
 )
 
-// readKnownTrials returns the causes of the known failures by the names of their trials.
-func readKnownTrials(top fs.FS, trials []trial) (map[string]string, error) {
+// The places of the known failures, besides knownFile.
+const (
+	knownHistories = "internal/simulation/testdata/known"
+	knownPlans     = "serfcmm/election/sim/testdata/known"
+	knownRows      = "integration/compare/known-failures.txt"
+)
+
+// knownTrials has the texts of the known failures by the names of their trials.
+type knownTrials map[string][]string
+
+func readKnownTrials(top fs.FS, trials []trial) (knownTrials, error) {
 	text, err := fs.ReadFile(top, knownFile)
 	if err != nil {
 		return nil, err
 	}
-	known := map[string]string{}
+	known, format := knownTrials{}, regexp.MustCompile(`^(\S+)\s+"(.*?\S.*?)"\s+[^"]+$`)
 	for _, line := range dataLines(string(text)) {
-		name := strings.Fields(line)[0]
-		known[name] = strings.TrimSpace(strings.TrimPrefix(line, name))
-		if known[name] == "" || !hasTrial(trials, name) {
-			return nil, fmt.Errorf("%s: line %q: want the name of a trial, and the cause", knownFile, line)
+		match := format.FindStringSubmatch(line)
+		if match == nil || !hasTrial(trials, match[1]) {
+			return nil, fmt.Errorf("%s: line %q: want the name of a trial, a text of its failure in double quotes, and the cause without any",
+				knownFile, line)
 		}
+		known[match[1]] = append(known[match[1]], match[2])
 	}
 
 	return known, nil
+}
+
+// failurePattern matches the line of a failed test, with its name, and that of a failed seed of a search on real nodes.
+const failurePattern = `(?m)^\s*--- FAIL: (\S+)|FAILED, see `
+
+// classify returns the result of a failed run. It is excused if the log has a line with a known text for each failed test or seed.
+func (k knownTrials) classify(name, log string) result {
+	failures, lines := 0, 0
+	for _, match := range regexp.MustCompile(failurePattern).FindAllStringSubmatch(log, -1) {
+		if isParent := strings.Contains(log, "--- FAIL: "+match[1]+"/"); !isParent {
+			failures++
+		}
+	}
+	for line := range strings.Lines(log) {
+		if slices.ContainsFunc(k[name], func(text string) bool { return strings.Contains(line, text) }) {
+			lines++
+		}
+	}
+	if lines < max(failures, 1) {
+		return failed
+	}
+
+	return excused
 }
 
 // knownCounts has the known failures of the simulations and of the comparison. unsafe counts those with lost data or a second master.
 type knownCounts struct{ histories, rows, unsafe int }
 
 func countKnown(top fs.FS) (knownCounts, error) {
-	files, globErr := fs.Glob(top, "internal/simulation/testdata/known/*.history")
-	plans, planErr := fs.Glob(top, "serfcmm/election/sim/testdata/known/*.plan")
+	files, globErr := fs.Glob(top, knownHistories+"/*.history")
+	plans, planErr := fs.Glob(top, knownPlans+"/*.plan")
 	files = append(files, plans...)
-	text, err := fs.ReadFile(top, "integration/compare/known-failures.txt")
+	text, err := fs.ReadFile(top, knownRows)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}

@@ -31,8 +31,24 @@ func (t trial) command() string {
 
 func (t trial) log() string { return logFolder + "/" + t.name + ".log" }
 
+// failureLog is that of the failure in the record, which later runs leave alone.
+func (t trial) failureLog() string { return logFolder + "/" + t.name + ".failed.log" }
+
 // hint tells where to look after a failure.
-func (t trial) hint() string { return "    log: " + t.log() + "\n    repeat: " + t.command() + "\n" }
+func (t trial) hint(log string) string {
+	return "    log: " + log + "\n    repeat: " + t.command() + "\n"
+}
+
+// excuses returns the place of the known failures with which the trial's command passes, or "".
+func (t trial) excuses() string {
+	for command, place := range map[string]string{"make simulate ": knownHistories, "make sim ": knownPlans, "/cmd/compare ": knownRows} {
+		if strings.Contains(t.template, command) {
+			return place
+		}
+	}
+
+	return ""
+}
 
 // listTrials returns the tests of the source tree, and then the searches. They end at a failure, so that no cut-off hides it.
 func listTrials(top fs.FS) ([]trial, error) {

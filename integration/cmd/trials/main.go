@@ -84,7 +84,7 @@ type runner struct {
 	// parts are those of every release check.
 	trials, parts []trial
 	record        record
-	known         map[string]string
+	known         knownTrials
 }
 
 func newRunner(ctx context.Context) (*runner, error) {
@@ -96,25 +96,60 @@ func newRunner(ctx context.Context) (*runner, error) {
 		return nil, err
 	}
 	r := &runner{parts: releaseParts()}
-	if r.commit, err = readCommit(ctx); err != nil {
+	if r.trials, err = listTrials(os.DirFS(".")); err != nil {
 		return nil, err
+	}
+
+	return r, r.load(ctx)
+}
+
+// load reads the commit, the known failures and the record.
+func (r *runner) load(ctx context.Context) (err error) {
+	if r.commit, err = readCommit(ctx); err != nil {
+		return err
 	}
 	if r.commit.isDirty {
 		fmt.Println("The work tree has uncommitted changes, so no trial is skipped and the verdict cannot be good.")
 	}
-	if r.trials, err = listTrials(os.DirFS(".")); err != nil {
-		return nil, err
-	}
 	if r.known, err = readKnownTrials(os.DirFS("."), r.trials); err != nil {
-		return nil, err
+		return err
 	}
 	if r.record, err = loadRecord(slices.Concat(r.trials, r.parts), recordFile, currentFile); err != nil {
-		return nil, err
+		return err
+	}
+	r.review(ctx)
+
+	return nil
+}
+
+// review applies the commit to the record: it takes over the passes that still hold, and its list says which failures are known.
+func (r *runner) review(ctx context.Context) {
+	differences := map[string]difference{}
+	for _, t := range slices.Concat(r.trials, r.parts) {
+		last, hasRun := r.record[t.name]
+		switch {
+		case !hasRun:
+			continue
+		case last.result == passed && !r.commit.isDirty:
+			if _, isRead := differences[last.commit]; !isRead {
+				differences[last.commit] = r.commit.since(ctx, last.commit)
+			}
+			if differences[last.commit].keepsPass(t) {
+				last.commit = r.commit.hash
+			}
+		case last.hasFailed() && r.known[t.name] == nil:
+			last.result = failed
+		case last.hasFailed() && !r.commit.isDirty:
+			// An older log is that of another failure than the record has from another clone.
+			if info, err := os.Stat(t.failureLog()); err == nil && !info.ModTime().Before(last.time) {
+				log, _ := os.ReadFile(t.failureLog())
+				last.result = r.known.classify(t.name, string(log))
+			}
+		}
+		r.record[t.name] = last
 	}
 	r.record.sow(r.trials, r.commit)
 	r.record.sow(r.parts, r.commit)
-
-	return r, nil
 }
 
 // runAll runs the matching trials that have not passed at this commit.
@@ -123,21 +158,20 @@ func (r *runner) runAll(ctx context.Context, only *regexp.Regexp) (verdict, erro
 	if len(matching) == 0 {
 		return verdict{}, fmt.Errorf("no trial matches %q; docs/internals/testing.md explains their names", only)
 	}
-	queue := r.record.queue(matching, r.commit, r.known)
+	queue := r.record.queue(matching, r.commit)
 	fmt.Printf("Commit %s: %d of %d trials have passed, %d are left.\n", r.commit, len(matching)-len(queue), len(matching), len(queue))
 	for _, t := range queue {
 		if err := r.runTrial(ctx, t, noLimit); err != nil {
 			return verdict{}, err
 		}
 	}
-	if len(matching) < len(r.trials) {
-		fmt.Printf("The verdict covers only %d of all %d trials.\n", len(matching), len(r.trials))
-	}
+	v, err := r.judge(matching, nil)
+	v.scope = fmt.Sprintf(" in %d of %d trials", len(matching), len(r.trials))
 
-	return r.judge(matching, nil)
+	return v, err
 }
 
-// checkRelease runs the parts of every release check, and spends the rest of the budget on the rotation.
+// checkRelease runs those parts of every release check that have not passed, and spends the rest of the budget on the rotation.
 func (r *runner) checkRelease(ctx context.Context, budget time.Duration) (verdict, error) {
 	end := time.Now().Add(budget - cleanupTime)
 	fmt.Printf("Commit %s, seeds from %d, at most %.0f minutes.\n", r.commit, r.commit.seed(), budget.Minutes())
@@ -149,14 +183,16 @@ func (r *runner) checkRelease(ctx context.Context, budget time.Duration) (verdic
 	rotation := slices.Delete(slices.Clone(r.trials), upgrade, upgrade+1)
 	var unfinished []string
 	for _, t := range parts {
-		if err := r.runTrial(ctx, t, time.Until(end)); err != nil {
+		if !r.commit.isDirty && r.record[t.name].hasPassedAt(r.commit) {
+			fmt.Printf("%s has already passed.\n", t.name)
+		} else if err := r.runTrial(ctx, t, time.Until(end)); err != nil {
 			return verdict{}, err
 		}
-		if r.record[t.name].result == cutOff {
+		if last := r.record[t.name]; last.result == cutOff || last.commit != r.commit.String() {
 			unfinished = append(unfinished, t.name)
 		}
 	}
-	queue, left := r.record.queue(rotation, r.commit, r.known), max(0, time.Until(end).Round(time.Second))
+	queue, left := r.record.queue(rotation, r.commit), max(0, time.Until(end).Round(time.Second))
 	fitting := slices.DeleteFunc(slices.Clone(queue), func(t trial) bool { return r.record[t.name].need() > left })
 	fmt.Printf("%v are left for the rotation. Of %d trials, %d need more than that; they run with more MINUTES, or in: make trials\n",
 		left, len(queue), len(queue)-len(fitting))
@@ -171,31 +207,56 @@ func (r *runner) checkRelease(ctx context.Context, budget time.Duration) (verdic
 	return r.judge(append(parts, rotation...), unfinished)
 }
 
-// runTrial runs a trial and saves its result. An interrupted trial has none.
+// runTrial runs a trial and saves its result. An interrupted trial has none, unless it has failed before.
 func (r *runner) runTrial(ctx context.Context, t trial, limit time.Duration) error {
+	interrupted := errors.New("interrupted; the same command continues with the trials that are left")
 	begin := time.Now()
 	fmt.Printf("%s  %-52s ", begin.Format(time.TimeOnly), t.name)
 	result, err := execute(ctx, t, limit)
-	if ctx.Err() != nil {
+	if result != failed && ctx.Err() != nil {
 		fmt.Println("interrupted")
 
-		return errors.New("interrupted; the same command continues with the trials that are left")
+		return interrupted
 	}
-	if err != nil {
+	if result == failed || err == nil {
+		run := entry{result, r.commit.String(), t.seed, begin, time.Since(begin).Round(time.Second)}
+		err = errors.Join(err, r.enter(context.WithoutCancel(ctx), t, run))
+	}
+	switch {
+	case err != nil:
 		return fmt.Errorf("run %s: %w", t.name, err)
+	case ctx.Err() != nil:
+		return interrupted
+	default:
+		return nil
 	}
-	took := time.Since(begin).Round(time.Second)
-	fmt.Printf("%-7s %v\n", result, took)
-	if result == failed {
-		fmt.Print(t.hint())
-	}
-	// A pass with changes that may never be committed must repair no failure.
-	if now, gitErr := readCommit(ctx); result == passed && (now.isDirty || now != r.commit) || gitErr != nil {
-		return gitErr
-	}
-	r.record.add(t.name, entry{result, r.commit.String(), t.seed, begin, took})
+}
 
-	return r.record.save(currentFile)
+// enter prints a run, and saves it if it counts.
+func (r *runner) enter(ctx context.Context, t trial, run entry) error {
+	last, note := r.record[t.name], ""
+	if run.result == failed && !r.commit.isDirty {
+		log, _ := os.ReadFile(t.log()) // without one, the failure is new
+		run.result = r.known.classify(t.name, string(log))
+	} else if run.result == cutOff && last.hasHung(run.took) {
+		run.result, note = failed, fmt.Sprintf(", without an end; its last run took %v", last.took)
+	}
+	fmt.Printf("%-7s %v%s\n", run.result, run.took, note)
+	now, err := readCommit(ctx)
+	switch {
+	case last.result == failed && !r.commit.follows(ctx, last.commit):
+		fmt.Printf("    its failure at %s counts until a later commit; log of this run: %s\n", last.commit, t.log())
+
+		return nil
+	case run.result == passed && (err != nil || now.isDirty || now != r.commit):
+		return err // changes that may never be committed must repair no failure
+	case run.hasFailed():
+		fmt.Print(t.hint(t.failureLog()))
+		err = errors.Join(err, os.Rename(t.log(), t.failureLog()))
+	}
+	r.record.add(t.name, run)
+
+	return errors.Join(err, r.record.save(currentFile))
 }
 
 func (r *runner) judge(trials []trial, unfinished []string) (verdict, error) {

@@ -14,10 +14,10 @@ const (
 )
 
 // queue returns the trials that have not passed at the commit: new failures first, then those that have waited longest.
-func (r record) queue(trials []trial, at commit, known map[string]string) []trial {
+func (r record) queue(trials []trial, at commit) []trial {
 	left := slices.DeleteFunc(slices.Clone(trials), func(t trial) bool { return !at.isDirty && r[t.name].hasPassedAt(at) })
 	rank := func(t trial) int {
-		if r[t.name].result == failed && known[t.name] == "" {
+		if r[t.name].result == failed {
 			return 0
 		}
 
@@ -34,7 +34,7 @@ func (r record) queue(trials []trial, at commit, known map[string]string) []tria
 func (r record) sow(trials []trial, at commit) {
 	for i, t := range trials {
 		trials[i].seed = at.seed()
-		if r[t.name].result == failed {
+		if r[t.name].hasFailed() {
 			trials[i].seed = r[t.name].seed
 		}
 	}
@@ -42,10 +42,15 @@ func (r record) sow(trials []trial, at commit) {
 
 func (e entry) hasPassedAt(at commit) bool { return e.result == passed && e.commit == at.String() }
 
+// hasHung reports whether the next run, which was cut off after the given time, is more than a slower machine explains.
+func (e entry) hasHung(after time.Duration) bool {
+	return e.result == passed && after >= max(firstLimit, 4*e.took)
+}
+
 // need returns the time that must be left to start the trial. It doubles with each run that is cut off, so that a trial which is
 // longer than the budget stops being tried.
 func (e entry) need() time.Duration {
-	if e.result == passed || e.result == failed {
+	if e.result == passed || e.hasFailed() {
 		return e.took + e.took/4 + 10*time.Second
 	}
 

@@ -41,18 +41,18 @@ done    passed  0000000b 1 2027-01-05T00:00:00Z 1m
 recent  passed  0000000a 1 2027-01-03T00:00:00Z 1m
 old     passed  0000000a 1 2027-01-01T00:00:00Z 1m
 broken  failed  0000000a 7 2027-01-04T00:00:00Z 1m
-listed  failed  0000000b 1 2027-01-05T00:00:00Z 1m
+listed  known   0000000b 1 2027-01-05T00:00:00Z 1m
 `
 
 func TestQueueSkipsWhatHasPassedAndBeginsWithNewFailures(t *testing.T) {
 	t.Parallel()
-	r, trials, known := parse(t, mixedRecord), named("done recent old broken listed new"), map[string]string{"listed": "a cause"}
-	if got, want := namesOf(r.queue(trials, head, known)), "broken new old recent listed"; got != want {
+	r, trials := parse(t, mixedRecord), named("done recent old broken listed new")
+	if got, want := namesOf(r.queue(trials, head)), "broken new old recent listed"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	dirty := commit{head.hash, true}
 	r.add("old", entry{result: passed, commit: dirty.String(), time: r["old"].time})
-	if got := r.queue(trials, dirty, known); len(got) != len(trials) {
+	if got := r.queue(trials, dirty); len(got) != len(trials) {
 		t.Errorf("with uncommitted changes: got %q, want all", namesOf(got))
 	}
 }
@@ -95,7 +95,7 @@ func TestEndlessTrialDoesNotBlockTheRotation(t *testing.T) {
 	var finished []string
 	for _, hash := range []string{"1", "2", "3", "4"} {
 		end := now.Add(budget)
-		for _, next := range r.queue(trials, commit{hash: hash}, nil) {
+		for _, next := range r.queue(trials, commit{hash: hash}) {
 			limit, fits := r[next.name].limit(end.Sub(now))
 			if !fits {
 				continue
@@ -115,5 +115,16 @@ func TestEndlessTrialDoesNotBlockTheRotation(t *testing.T) {
 	}
 	if want := strings.Fields("a b c d e f g a b"); len(finished) < len(want) || !slices.Equal(finished[:len(want)], want) {
 		t.Errorf("got %v, want %v first", finished, want)
+	}
+}
+
+func TestSecondCutOffEndsTheTurn(t *testing.T) {
+	t.Parallel()
+	r, trials := parse(t, mixedRecord), named("new old recent")
+	for _, want := range []string{"new old recent", "old recent new"} {
+		r.add("new", entry{cutOff, head.hash, 1, r["done"].time, firstNeed})
+		if got := namesOf(r.queue(trials, head)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -18,6 +18,8 @@ type result string
 const (
 	passed result = "passed"
 	failed result = "failed"
+	// excused is a failure that knownFile lists.
+	excused result = "known"
 	// cutOff is neither: the trial has reached its share of the budget.
 	cutOff result = "cut-off"
 )
@@ -32,17 +34,22 @@ type entry struct {
 	took time.Duration
 }
 
+func (e entry) hasFailed() bool { return e.result == failed || e.result == excused }
+
 // record has the entries by the names of their trials.
 type record map[string]entry
 
 const recordHeader = "# The last run of each trial: name, result, commit, seed, time, duration. \"make trials\" and \"make release-check\" write it.\n"
 
-// add enters a run. One that was cut off repairs no failure, and leaves the trial in its place in the queue.
+// add enters a run. One that was cut off repairs no failure, and leaves the trial in its place in the queue for one more attempt.
 func (r record) add(name string, run entry) {
 	if last := r[name]; run.result == cutOff {
-		run.time, run.took = last.time, max(run.took, last.took)
-		if last.result == failed {
-			run.result, run.commit, run.seed = failed, last.commit, last.seed
+		run.took = max(run.took, last.took)
+		if last.result != cutOff {
+			run.time = last.time
+		}
+		if last.hasFailed() {
+			run.result, run.commit, run.seed = last.result, last.commit, last.seed
 		}
 	}
 	r[name] = run
@@ -52,7 +59,7 @@ func (r record) add(name string, run entry) {
 func (r record) merge(text string) error {
 	for _, line := range dataLines(text) {
 		fields := strings.Fields(line)
-		if len(fields) != 6 || !slices.Contains([]result{passed, failed, cutOff}, result(fields[1])) {
+		if len(fields) != 6 || !slices.Contains([]result{passed, failed, excused, cutOff}, result(fields[1])) {
 			return fmt.Errorf("line %q: want name, result, commit, seed, time and duration", line)
 		}
 		seed, seedErr := strconv.ParseUint(fields[3], 10, 64)

@@ -26,7 +26,7 @@ func TestLaterRunWinsInEitherOrder(t *testing.T) {
 
 func TestVerdict(t *testing.T) {
 	t.Parallel()
-	r, known := parse(t, mixedRecord), map[string]string{"listed": "a cause", "done": "another"}
+	r, known := parse(t, mixedRecord), knownTrials{"listed": {"a text"}, "done": {"another"}}
 	for _, name := range []string{"broken", "recent"} {
 		r.add(name, entry{cutOff, head.String(), 1, time.Now(), time.Minute})
 	}
@@ -37,9 +37,10 @@ func TestVerdict(t *testing.T) {
 		want       string
 	}{
 		{trials: "done old recent listed", want: "1 passed at this commit, 0 failed, 2 wait for their turn\nGOOD: commit 0000000b, known failures: 9 "},
+		{trials: "recent", want: "nothing is known of: recent\n"},
 		{trials: "done", want: "release nothing: 1 of them lose data"},
 		{trials: "done", want: "done is a known failure, but has passed"},
-		{trials: "done broken", want: "broken has failed\n    log: build/trials/broken.log\n    repeat: play 0\n"},
+		{trials: "done broken", want: "broken has failed\n    log: build/trials/broken.failed.log\n    repeat: play 0\n"},
 		{trials: "broken", isDirty: true, want: "\nBAD: commit 0000000b.dirty"},
 		{trials: "done", isDirty: true, want: "\nUNDECIDED: commit 0000000b.dirty"},
 		{trials: "recent", unfinished: []string{"recent"}, want: "\nUNDECIDED: commit 0000000b,"},
@@ -61,10 +62,26 @@ func TestKnownFailuresAreReadAndCounted(t *testing.T) {
 	if counts, err := countKnown(top); counts != (knownCounts{1, 2, 2}) || err != nil {
 		t.Errorf("got %+v (%v)", counts, err)
 	}
-	for line, isValid := range map[string]bool{"a  its cause": true, "a": false, "deleted its cause": false} {
+	for line, isValid := range map[string]bool{
+		`a  "got "x"" its cause`: true, "a its cause": false, `a "got x"`: false, `a " " its cause`: false, `deleted "got x" its cause`: false,
+	} {
 		top[knownFile] = &fstest.MapFile{Data: []byte(line)}
-		if known, err := readKnownTrials(top, named("a")); (err == nil) != isValid || isValid && known["a"] != "its cause" {
+		if known, err := readKnownTrials(top, named("a")); (err == nil) != isValid || isValid && known["a"][0] != `got "x"` {
 			t.Errorf("%q: got %v (%v), want it accepted: %v", line, known, err, isValid)
+		}
+	}
+}
+
+func TestOnlyTheListedFailureIsKnown(t *testing.T) {
+	t.Parallel()
+	const one, other = "--- FAIL: TestA (1s)\n    --- FAIL: TestA/one (1s)\n", "    --- FAIL: TestA/other (1s)\n"
+	for log, want := range map[string]result{
+		"too early\n" + one: excused, "lost\n" + one: failed, "build failed\n": failed,
+		"too early\nlost\n" + one + other: failed, "too early\ntoo early\n" + one + other: excused,
+		"seed 7: FAILED, see 7.log\n": excused, "seed 7: FAILED, see 7.log\nseed 8: FAILED, see 8.log\n": failed,
+	} {
+		if got := (knownTrials{"a": {"too early", "seed 7: FAILED"}}).classify("a", log); got != want {
+			t.Errorf("%q: got %s, want %s", log, got, want)
 		}
 	}
 }

@@ -124,7 +124,7 @@ func (w *simulation) trackRecord(n *node, event election.Event) {
 		w.found(n, fenced || reset)
 	case isHeir:
 		w.inherited(n)
-	case n.question != nil && n.machine.Lease().Term != state.Record.Term:
+	case n.question != nil && (state.Record.Term == 0 || n.machine.Lease().Term != state.Record.Term):
 		n.founding = n.question.founding
 	}
 }

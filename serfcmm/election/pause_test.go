@@ -176,3 +176,27 @@ func TestVotersChangeInAPause(t *testing.T) {
 		}
 	}
 }
+
+// Goal: a master that was elected in a pause keeps a locked vice only as long as the pause, even without a new message of that node.
+func TestLockedViceEndsWithThePause(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, false, "n2", "n3")
+	p.write(pauseMark)
+	p.lock("n2")
+	term := p.machines["n1"].State().Term
+	p.isLost = func(m election.Message) bool { return m.From == "n2" && p.machines["n1"].State().Term > term }
+	p.boot("n1")
+	for end := p.now.Add(5 * pairLease); p.machines["n1"].Lease().Term == 0 && p.now < end; {
+		p.run(pairTick)
+	}
+	p.run(5 * pairTick)
+	if vice := p.machines["n1"].View().Vice; vice != "n2" {
+		t.Fatalf("in the pause: got the vice %q, want n2", vice)
+	}
+	value := p.machines["n1"].Value()
+	p.mustStep("n1", election.Proposed{Base: value.Stamp, Data: "- 0"})
+	p.run(pairLease * 3 / 4)
+	if vice := p.machines["n1"].View().Vice; vice != "n3" {
+		t.Errorf("after the pause: got the vice %q, want n3", vice)
+	}
+}

@@ -15,7 +15,7 @@ const (
 	pairLease  = time.Second
 	pairWindow = 10 * time.Second
 	pairTick   = 10 * time.Millisecond
-	// pauseMark, in the data, is a pause of an hour for n1.
+	// pauseMark, in the data, is a pause of an hour for n1, with the vice n2.
 	pauseMark = " paused"
 )
 
@@ -42,7 +42,7 @@ type smallCluster struct {
 func decodeSuccessor(data string) (c election.Clauses) {
 	words := strings.Fields(data)
 	if c.InSync = decodeInSync(data); strings.Contains(data, pauseMark) {
-		c.Pause = election.Pause{ID: 7, Master: election.Identity{Node: "n1", Voter: 1}, Length: time.Hour}
+		c.Pause = election.Pause{ID: 7, Master: election.Identity{Node: "n1", Voter: 1}, Length: time.Hour, Vice: "n2"}
 	}
 	if strings.Contains(data, provenMark) {
 		c.Probe = election.ProbeWorks

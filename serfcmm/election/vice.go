@@ -66,7 +66,7 @@ func (m *Machine) selectViceAmong(passes func(NodeID) bool) (vice NodeID, decide
 // the whole cluster runs or has just ended. A vice from before this mastership or process has a lease to send a message.
 func (m *Machine) keepsVice() bool {
 	if p := m.peers[m.vice]; p != nil && p.lastMessageAt < m.since {
-		return m.now < m.since.Add(m.config.Lease)
+		return m.now < m.since.Add(m.config.Lease) && (p.lastMessageAt == 0 || p.readiness.Qualified) // that of a pause may be locked
 	}
 	if p, changed := m.peers[m.vice], m.transition.changedAt; p != nil && p.lastMessageAt < changed && m.now < changed.Add(m.config.Lease) {
 		return p.readiness.Qualified // by a shorter lease, the pause between two of the old renewals would count as silence

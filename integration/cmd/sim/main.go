@@ -5,7 +5,7 @@
 //	-seed 4711                   one, which is reduced and printed if it breaks
 //	-plan FILE                   one from its text
 //
-// The exit status is 1 if an invariant broke, and 2 if the run could not start.
+// The exit status is 1 if an invariant broke, and 2 if the run could not start. Among many histories, a known failure does not count.
 package main
 
 import (
@@ -19,6 +19,9 @@ import (
 
 	"github.com/cssc-ha/cssc/serfcmm/election/sim"
 )
+
+// knownFolder has the plans of the known failures.
+const knownFolder = "serfcmm/election/sim/testdata/known"
 
 // options are the flags.
 type options struct {
@@ -96,11 +99,20 @@ func runPlan(plan sim.Plan, o options, out io.Writer) int {
 func say(out io.Writer, format string, args ...any) { _, _ = fmt.Fprintf(out, format, args...) }
 
 func runSeeds(o options, out io.Writer) int {
+	known, err := sim.KnownFailures(knownFolder)
+	if err != nil {
+		say(out, "sim: %v\n", err)
+
+		return 2
+	}
 	began := time.Now()
-	report := sim.Batch{First: o.first, Count: o.histories, Workers: runtime.GOMAXPROCS(0), MaxFailures: o.enough}.Run()
+	report := sim.Batch{First: o.first, Count: o.histories, Workers: runtime.GOMAXPROCS(0), MaxFailures: o.enough, Known: known}.Run()
 	took := time.Since(began)
 	say(out, "%d histories, %d steps, %d masterships in %v: %.0f histories/s on %d processors\n",
 		report.Histories, report.Steps, report.Masters, took.Round(time.Millisecond), float64(report.Histories)/took.Seconds(), runtime.GOMAXPROCS(0))
+	for _, failure := range report.Known {
+		say(out, "known failure, seed %d: %v\n", failure.Seed, failure.Violation)
+	}
 	if len(report.Failures) == 0 {
 		say(out, "sometimes:\n%s", report.Rare.String())
 

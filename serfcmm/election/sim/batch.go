@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,6 +15,8 @@ type Batch struct {
 	Workers int
 	// MaxFailures ends the batch after this number of failures; 0 means no limit.
 	MaxFailures int
+	// Known are failures that are not fixed yet. Each excuses one invariant in one seed.
+	Known []Failure
 }
 
 // Failure is a seed whose history violated an invariant.
@@ -27,8 +30,8 @@ type Report struct {
 	// Histories counts the executed plans, Steps and Masters the steps and masterships of all of them.
 	Histories, Steps, Masters uint64
 	Rare                      Tally
-	// Failures are sorted by seed.
-	Failures []Failure
+	// Failures are sorted by seed. So are Known, the ones that Batch.Known excuses.
+	Failures, Known []Failure
 }
 
 // Run executes the batch.
@@ -49,7 +52,8 @@ func (b Batch) Run() Report {
 				if i >= b.Count {
 					break
 				}
-				if own.add(b.First+i, r.Run(Generate(b.First+i))) {
+				seed := b.First + i
+				if own.add(seed, r.Run(Generate(seed)), b.Known) {
 					broken.Add(1)
 				}
 			}
@@ -60,27 +64,29 @@ func (b Batch) Run() Report {
 		})
 	}
 	wait.Wait()
-	slices.SortFunc(report.Failures, func(a, b Failure) int {
-		if a.Seed < b.Seed {
-			return -1
-		}
-
-		return 1
-	})
+	bySeed := func(a, b Failure) int { return cmp.Compare(a.Seed, b.Seed) }
+	slices.SortFunc(report.Failures, bySeed)
+	slices.SortFunc(report.Known, bySeed)
 
 	return report
 }
 
-// add counts an outcome and reports whether it was a failure.
-func (r *Report) add(seed uint64, outcome Outcome) bool {
+// add counts an outcome and reports whether it was a new failure.
+func (r *Report) add(seed uint64, outcome Outcome, known []Failure) bool {
 	r.Histories++
 	r.Steps += uint64(outcome.Steps)
 	r.Masters += uint64(outcome.Masters)
-	if outcome.Violation != nil {
-		r.Failures = append(r.Failures, Failure{seed, outcome.Violation})
+	switch failure := (Failure{seed, outcome.Violation}); {
+	case failure.Violation == nil:
+	case slices.ContainsFunc(known, failure.isSame):
+		r.Known = append(r.Known, failure)
+	default:
+		r.Failures = append(r.Failures, failure)
+
+		return true
 	}
 
-	return outcome.Violation != nil
+	return false
 }
 
 func (r *Report) merge(other *Report) {
@@ -89,4 +95,5 @@ func (r *Report) merge(other *Report) {
 	r.Masters += other.Masters
 	r.Rare.Add(&other.Rare)
 	r.Failures = append(r.Failures, other.Failures...)
+	r.Known = append(r.Known, other.Known...)
 }

@@ -3,7 +3,6 @@ package sim_test
 import (
 	"flag"
 	"os"
-	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -48,41 +47,23 @@ func TestHistories(t *testing.T) {
 // Goal: plans that once violated an invariant no longer do. Method: the shrunk plans of testdata.
 func TestOldFailures(t *testing.T) {
 	t.Parallel()
-	for file, plan := range plansIn(t, "testdata") {
+	plans, err := sim.ReadPlans("testdata")
+	if len(plans) == 0 {
+		t.Fatalf("no plans in testdata (%v)", err)
+	}
+	for file, plan := range plans {
 		if broken := new(sim.Runner).Run(plan).Violation; broken != nil {
 			t.Errorf("%s: %v\nfor a transcript, run: go run ./integration/cmd/sim -plan serfcmm/election/sim/%s", file, broken, file)
 		}
 	}
 }
 
-// Goal: a failure stays visible until it is fixed. Method: the shrunk plans of testdata/known.
+// Goal: a failure stays visible until it is fixed. Method: the shrunk plans of testdata/known, if there are any.
 func TestKnownFailuresStillFail(t *testing.T) {
 	t.Parallel()
-	for file, plan := range plansIn(t, "testdata/known") {
-		if new(sim.Runner).Run(plan).Violation == nil {
-			t.Errorf("%s passes; if it is fixed, move it to testdata", file)
-		}
+	if _, err := sim.KnownFailures("testdata/known"); err != nil {
+		t.Error(err)
 	}
-}
-
-func plansIn(t *testing.T, folder string) map[string]sim.Plan {
-	t.Helper()
-	files, err := filepath.Glob(folder + "/*.plan")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no plans in %s (%v)", folder, err)
-	}
-	plans := map[string]sim.Plan{}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err == nil {
-			plans[file], err = sim.ParsePlan(string(text))
-		}
-		if err != nil {
-			t.Fatalf("%s: %v", file, err)
-		}
-	}
-
-	return plans
 }
 
 // Goal: the same seed gives the same history. Method: transcripts of a new runner and of a used one.

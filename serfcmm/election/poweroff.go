@@ -131,14 +131,16 @@ func (m *Machine) servesAsWell() bool {
 	return m.readiness.servesAnything() && !m.readiness.servesWorseThan(m.peers[m.otherVoter().Node].readiness)
 }
 
-// attemptTime returns when the next attempt begins, or Forever.
+// attemptTime returns when maintainPowerOff has work to do, or Forever.
 func (m *Machine) attemptTime() Instant {
-	at := max(m.target().at, m.attemptAt)
-	if m.attempt.ID != 0 || at <= m.now && m.writing != nil { // the end of that save is the next step
+	switch at := max(m.target().at, m.attemptAt); {
+	case m.attempt.ID != 0:
 		return Forever
+	case at <= m.now && m.writing != nil: // these steps tell a slow save from a stall
+		return m.now.Add(m.config.Lease / 8)
+	default:
+		return at
 	}
-
-	return at
 }
 
 // maintainPowerOff begins or cancels an attempt.
@@ -151,7 +153,9 @@ func (m *Machine) maintainPowerOff() {
 	case m.attempt.ID != 0 || m.now < at:
 	case m.now.Sub(at) > m.config.Lease/4 && !m.hasListened: // after a stall of this node, messages may be waiting in its socket
 		m.hasListened, m.attemptAt = true, m.now.Add(m.config.Lease/2)
-	case m.proveDisk():
+	case !m.proveDisk():
+		m.attemptAt = m.now
+	default:
 		m.abandonBallot("this node powers off " + string(t.voter.Node))
 		m.attempt = Attempt{ID: uint64(m.nextRound()), Node: t.voter.Node, Cause: t.cause, OnlyIfOff: t.onlyIfOff}
 		if !t.onlyIfOff {

@@ -254,3 +254,29 @@ func TestSuccessorIsRemovedAfterItsRight(t *testing.T) {
 	p.run(pairWindow)
 	p.requireVoters("n1", "n1")
 }
+
+// Goal: a successor does not take the wait for its own disk for a stall, and still notices a stall during that wait.
+// Method: during a long save it runs only when it has asked to be woken, or not at all.
+func TestSlowSaveIsNoStall(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		save      time.Duration
+		isStalled bool
+	}{{pairLease / 2, false}, {pairLease, false}, {3 * pairLease / 2, false}, {2 * pairLease, false}, {pairLease / 2, true}} {
+		p := newSavingCluster(t, true, "n2")
+		p.run(pairLease)
+		p.isCut, p.hanging = true, "n2"
+		for !p.isSaving["n2"] {
+			p.run(pairTick)
+		}
+		n2, end := p.machines["n2"], p.now.Add(c.save)
+		for !c.isStalled && p.now < end {
+			p.now = min(end, n2.Step(p.now, election.Ticked{}).Wake)
+		}
+		p.now = end
+		p.mustStep("n2", election.Persisted{})
+		if attempt := n2.Attempt(); (attempt.ID == 0) != c.isStalled {
+			t.Errorf("%+v: got the attempt %+v at the end of the save", c, attempt)
+		}
+	}
+}

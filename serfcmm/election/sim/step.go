@@ -114,11 +114,11 @@ func (w *simulation) trackRecord(n *node, event election.Event) {
 	_, forgot := event.(election.ForgetRequested)
 	alone := len(state.Record.Voters) == 1 && state.Record.Voters[0].ID == state.Voter
 	ended, isAttempt := event.(election.AttemptEnded)
-	target := election.Identity{Node: ended.Attempt.Node}
+	evidence := n.machine.Retirement(election.Identity{Node: ended.Attempt.Node}, state.Record.Term) // the oldest one that covers the term
 	isHeir := alone && len(before.Record.Voters) == 2 && state.Record.Term > before.Record.Term && state.Master.Node == "" &&
 		(n.question == nil || n.question.message.Record != state.Record.RecordNumber)
 	switch {
-	case isHeir && isAttempt && n.machine.Retirement(target, state.Record.Term) == election.EvidencePowerOff:
+	case isHeir && isAttempt && (evidence == election.EvidencePowerOff || evidence == election.EvidenceRelease && ended.IsConfirmed):
 		w.tookOver(n, ended)
 	case alone && (fenced || reset || forgot || len(before.Record.Voters) == 0):
 		w.found(n, fenced || reset)

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -170,11 +171,14 @@ func (w *simulation) newestRecord(cluster election.ClusterID, running bool) *ele
 // canElect reports whether the remaining voters can elect a master.
 func (w *simulation) canElect(record *election.Record) bool { return w.electable(record, true) != 0 }
 
-// hasSecondVoter reports whether another listed voter with a record is present, which confirms a candidate even without a vote.
+// hasSecondVoter reports whether another listed voter with a record is present, which confirms a candidate even without a vote. One
+// that has replaced a voter of the record must have seen a master, because it may have forgotten its own takeover.
 func (w *simulation) hasSecondVoter(n *node, record *election.Record) bool {
 	for i := range w.nodes {
-		if other := &w.nodes[i]; other != n && w.isPresent(other) && other.table.Vote && len(other.mem.Record.Voters) > 0 &&
-			other.mem.Cluster == n.mem.Cluster {
+		other := &w.nodes[i]
+		isFormer := func(v election.Voter) bool { return v.Node == other.id && v.ID != 0 && v.ID != other.voter }
+		if other != n && w.isPresent(other) && other.table.Vote && len(other.mem.Record.Voters) > 0 && other.mem.Cluster == n.mem.Cluster &&
+			(other.mem.Master.Node != "" || !slices.ContainsFunc(n.mem.Record.Voters, isFormer)) {
 			return record.Version > 0 && !n.isRelease2
 		}
 	}

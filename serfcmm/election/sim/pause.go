@@ -238,6 +238,8 @@ func (w *simulation) awaitsPause() bool {
 		return false
 	}
 	for i := range w.nodes {
+	case !facts.isCommitted && n.id != facts.proposed.Master.Node: // the pause is void, even if a later master commits its value
+		facts.until = min(facts.until, w.t)
 		n := &w.nodes[i]
 		if !w.isPresent(n) || !n.machine.IsPaused() || w.hasMissedResume(n) {
 			continue

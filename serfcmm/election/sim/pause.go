@@ -213,17 +213,33 @@ func (w *simulation) checkPauseCommitted(n *node) {
 	facts.isCommitted = true
 	w.rare.met(RarePaused)
 	_, all := w.votesIn(&n.mem.Record, n.index, func(int) bool { return false })
-	changesVoters := all%2 == 0 || n.writing != nil && votesChanged(&n.mem.Record, &n.writing.Record) != 0 ||
-		votesChanged(&n.before.Record, &n.mem.Record) != 0
+	changesVoters := all%2 == 0 || votesChanged(&n.before.Record, &n.mem.Record) != 0 ||
+		n.writing != nil && (votesChanged(&n.mem.Record, &n.writing.Record) != 0 || w.needsOtherVoters(n))
 	if lease := n.machine.Lease(); lease.Term != 0 && !n.hasFailed && !changesVoters && n.held == nil && w.longestLease == w.plan.Lease &&
 		n.drifted == 0 && n.clock.when(lease.Until) < facts.until-int64(w.plan.Lease)*4 {
 		w.fail("M2", "%s reports a pause until true time %v as committed, with the lease %v", n.id, time.Duration(facts.until), lease)
 	}
 }
 
+// needsOtherVoters reports whether the master has a reason to change its record. That change may be waiting for the end of another save.
+func (w *simulation) needsOtherVoters(master *node) bool {
+	record := &master.mem.Record
+	for i := range w.nodes {
+		n := &w.nodes[i]
+		if isWanted := n.table.Vote && (master.listed&^master.removed)>>i&1 == 1 && !n.leaving && !n.left; isWanted != n.mayVote(record) {
+			return true
+		}
+	}
+	_, all := w.votesIn(record, master.index, func(int) bool { return false })
+
+	return all%2 == 0 || slices.ContainsFunc(record.Voters, func(v election.Voter) bool { return v.Votes == 2 && v.ID != master.voter })
+}
+
 // checkPauseHonored checks M1 at an election.
 func (w *simulation) checkPauseHonored(n *node) {
 	switch facts := &w.truth.pause; {
+	case !facts.isCommitted && n.id != facts.proposed.Master.Node: // the pause is void, even if a later master commits its value
+		facts.until = min(facts.until, w.t)
 	case !facts.isCommitted || !w.lastsPause():
 	case n.id != facts.proposed.Master.Node:
 		w.fail("M1", "%s is elected in the pause of %s until true time %v", n.id, facts.proposed.Master.Node, time.Duration(facts.until))
@@ -238,8 +254,6 @@ func (w *simulation) awaitsPause() bool {
 		return false
 	}
 	for i := range w.nodes {
-	case !facts.isCommitted && n.id != facts.proposed.Master.Node: // the pause is void, even if a later master commits its value
-		facts.until = min(facts.until, w.t)
 		n := &w.nodes[i]
 		if !w.isPresent(n) || !n.machine.IsPaused() || w.hasMissedResume(n) {
 			continue

@@ -72,7 +72,9 @@ func (w *simulation) checkTiming(n *node, next election.Config, before election.
 	if view.Record.RecordNumber != n.mem.Record.RecordNumber {
 		return // the lease is now that of other voters
 	}
-	if view.Phase != election.PhaseLeading || view.Lease.Until < before.Until || view.Lease.Until.Sub(now) <= n.machine.KillMargin() {
+	mayShorten := n.machine.IsPaused() && w.needsOtherVoters(n) // by M3, and this step may begin that change
+	if view.Phase != election.PhaseLeading || view.Lease.Until < before.Until && !mayShorten ||
+		view.Lease.Until.Sub(now) <= n.machine.KillMargin() {
 		w.fail("timing", "%s had the lease %v, and is %v with the lease %v after loading other settings", n.id, before, view.Phase, view.Lease)
 	}
 }

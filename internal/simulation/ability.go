@@ -1,9 +1,7 @@
 package simulation
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -18,12 +16,10 @@ func (m *machine) hasLease() bool {
 // isMaster is hasLease, except on a machine without a configuration.
 func (m *machine) isMaster() bool { return m.hasLease() && m.system.run.settings != nil }
 
-// longestSync is the limit of cssc-safety(7): half of the time after which a master demotes.
-func longestSync(lease time.Duration) time.Duration { return lease * 3 / 10 }
-
+// hasGoodDisk applies the limit of cssc-safety(7): a sync takes at most half of the time after which a master demotes.
 func (m *machine) hasGoodDisk() bool {
-	return !m.has(faultDiskReadOnly) && (!m.has(faultDiskSlow) ||
-		m.faults[fault{kind: faultDiskSlow}] <= longestSync(m.world.judge.reference().Lease()))
+	return !m.has(faultDiskReadOnly) &&
+		(!m.has(faultDiskSlow) || m.faults[fault{kind: faultDiskSlow}] <= m.world.judge.reference().Lease()*3/10)
 }
 
 // isLossy reports whether the machine loses more datagrams than repetition makes up for.
@@ -31,11 +27,6 @@ func (m *machine) isLossy() bool { return m.faults[fault{kind: faultLossy}] > 10
 
 func (m *machine) hasClearLink(other *machine) bool {
 	return m == other || m.isLinked(other) && !m.isLossy() && !other.isLossy()
-}
-
-// connectsTo reports whether one of two machines has an open TCP port.
-func (m *machine) connectsTo(other *machine) bool {
-	return m == other || !m.has(faultPortClosed) || !other.has(faultPortClosed)
 }
 
 // talksTo reports whether both agents run in a cluster, and datagrams get through. Keys and node tables are cssc's own business.
@@ -81,60 +72,46 @@ func (j *judge) isVoter(m *machine) bool {
 	return slices.ContainsFunc(j.voters(), func(v election.Voter) bool { return m.state.vote != nil && v.ID == m.state.vote.Voter })
 }
 
-// hasMajority reports whether the machine reaches a majority of the votes, its own included. A node that has lost its state counts
-// again after a settled contact with a master.
+// hasMajority reports whether the machine reaches a majority of the votes, its own included.
 func (j *judge) hasMajority(m *machine) bool {
-	if m.agent() == nil || m.settings() == nil {
-		return false
-	}
-	if m.settings()["nodes"] == m.name {
-		return true
-	}
-	if j.ever["available"] && !m.hasLease() && j.world.find(func(other *machine) bool { return other != m && other.talksTo(m) }) == nil {
+	s, voters := m.settings(), j.voters()
+	switch {
+	case m.agent() == nil || s == nil || s["nodes"] == m.name:
+		return m.agent() != nil && s != nil
+	case j.ever["available"] && !m.hasLease() && j.world.find(func(other *machine) bool { return other != m && other.talksTo(m) }) == nil:
 		return false // even a sole voter needs a probe
+	case len(voters) == 0: // the founding takes all nodes, with one file
+		return j.world.find(func(other *machine) bool {
+			return s.Lists(other.name) && other.settings().String() != s.String() ||
+				(s.Lists(other.name) || other.isWitness() && s.Has("cssc_witness")) && (len(other.faults) > 0 || !j.canVote(other, m))
+		}) == nil
 	}
-	voters := j.voters()
-	if len(voters) == 0 {
-		return j.couldFound(m)
-	}
-	reached, all := 0, 0
+	reached, all, mayStand := 0, 0, m.hasLease()
 	for _, voter := range voters {
 		other := j.world.machine(string(voter.Node))
 		switch {
-		case other == nil: // the vote of a node that was replaced
-		case !j.canVote(other, m):
+		case other == nil || !j.canVote(other, m): // nil for a node that was replaced
 		case other.hasLease(): // only a master has its second vote
 			reached += voter.Votes
 		default:
 			reached++
 		}
-		all += voter.Votes
+		all, mayStand = all+voter.Votes, mayStand || other == m
 	}
 
-	isVoter := slices.ContainsFunc(voters, func(voter election.Voter) bool { return string(voter.Node) == m.name })
-
-	return 2*reached > all && (isVoter || m.hasLease()) && !j.node(m).isWiped
+	return 2*reached > all && mayStand && j.node(m).blankAt == 0
 }
 
-// couldFound reports whether all listed nodes have the same file and reach each other, as the founding of a cluster requires.
-func (j *judge) couldFound(m *machine) bool {
-	s := m.settings()
-	isFounder := func(a *machine) bool { return s.Lists(a.name) || a.isWitness() && s.Has("cssc_witness") }
-
-	return j.world.find(func(a *machine) bool {
-		return s.Lists(a.name) &&
-			(a.settings().String() != s.String() || j.world.find(func(b *machine) bool { return isFounder(b) && !j.canVote(b, a) }) != nil)
-	}) == nil
+// worksWith reports whether two machines can exchange and save votes.
+func (m *machine) worksWith(other *machine) bool {
+	return m.talksTo(other) && m.hasGoodDisk() && other.hasGoodDisk() && (m == other || !m.has(faultPortClosed) || !other.has(faultPortClosed))
 }
 
 func (j *judge) canVote(voter, candidate *machine) bool {
-	isAble := voter.talksTo(candidate) && voter.hasGoodDisk() && !j.node(voter).isWiped
-	if voter.isWitness() {
-		return isAble && voter.isMemberWith(candidate)
-	}
+	isListed := voter.settings().Lists(candidate.name) && candidate.settings().Lists(voter.name)
 
-	return isAble && voter.connectsTo(candidate) && voter.settings().Lists(candidate.name) && candidate.settings().Lists(voter.name) &&
-		!j.world.operator.nodes[voter.index].mayHaveLeft
+	return voter.worksWith(candidate) && j.node(voter).blankAt == 0 && !j.world.operator.nodes[voter.index].mayHaveLeft &&
+		(isListed || voter.isWitness() && voter.isMemberWith(candidate))
 }
 
 // isHealthy reports whether the machine has all that it needs to run a service.
@@ -156,33 +133,34 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 }
 
 // couldServe reports whether cssc could let the machine serve, without an operator and without a risk.
-func (j *judge) couldServe(m *machine, c *client) bool {
+func (j *judge) couldServe(m *machine, service string) bool {
 	o := &j.world.operator
-	if !j.isHealthy(m, c.service) || o.mayBePaused() || o.nodes[m.index].lock != lockClear || o.nodes[m.index].mayHaveLeft ||
+	if !j.isHealthy(m, service) || o.mayBePaused() || o.nodes[m.index].lock != lockClear || o.nodes[m.index].mayHaveLeft ||
 		m.system.process.hasLeft() || m.settings()["no_vote"] == m.name {
 		return false
 	}
-	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m) || m.writes != j.ledger.writes) {
+	if j.ledger.mayHaveSet && (!slices.Contains(j.ledger.members, m.id()) || m.writes != j.ledger.writes) {
 		return false
 	}
 	if j.hasSeen(m, "wiped") && j.ever["require_stopped"] && j.node(m).mayBeHolder {
 		return false // it cannot speak for its former self
 	}
 
-	return (j.hasMajority(m) || j.couldFenceMaster(m, c) || j.couldClaim(m)) &&
+	return (j.hasMajority(m) || j.couldTakeOverAlone(m)) &&
 		j.world.find(func(other *machine) bool { return other != m && !j.couldStop(other, m) }) == nil
 }
 
 func (p *process) hasLeft() bool { return p.peers != nil && p.peers.hasLeft }
 
-// couldFenceMaster reports whether the machine is the vice of two voters with fence devices, and was in contact with the master
-// until the outage began.
-func (j *judge) couldFenceMaster(m *machine, c *client) bool {
-	const slack = 5 * time.Second
-	record := j.node(m)
+// couldTakeOverAlone reports whether the machine is the standby of a pair that has promised to survive a fault of its master.
+func (j *judge) couldTakeOverAlone(m *machine) bool {
+	s, master := m.settings(), j.lastMaster
+	if !j.isSingleFault || master == nil || master == m {
+		return false
+	}
+	isInTheWay := master.isRunning() && (master.system.holds(history.MasterAddress) || master.agent() != nil && master.reaches(m))
 
-	return j.always["two_node"] && len(j.voters()) == 2 && record.mayFence && !record.isWiped &&
-		record.contactAt+slack >= cmp.Or(c.downSince, j.world.now())
+	return s.Has("two_node") && len(j.voters()) == 2 && master.hasWorkingBoard() || s.Has("available") && !s.Has("blind") && !isInTheWay
 }
 
 // couldStop reports whether a new master could be sure enough that nothing of the role runs on another machine.
@@ -206,7 +184,7 @@ func (j *judge) couldStop(other, m *machine) bool {
 // The database goes first, because its data decide which node may be master.
 func (j *judge) helpless() string {
 	for _, c := range slices.Backward(j.clients) {
-		if !j.isServed(c.service) && len(j.candidates(c.service)) > 0 && !j.excuses(onOperator, nil, c.service) {
+		if !j.isServed(c.service) && len(j.candidates(c.service)) > 0 && !j.except("erratic-machine", j.world.find((*machine).isErratic) != nil) {
 			return c.service
 		}
 	}

@@ -54,18 +54,11 @@ func (j *judge) countServices(is func(service string) bool) int {
 // isOwed reports whether the stated time runs for the client.
 func (c *client) isOwed() bool { return c.harm != nil || slices.Max(c.owedSince[:]) > 0 }
 
-// isPlainChoice reports whether every policy would let a machine serve that could. Whether to move the role for a part of the services,
-// or to a node that has failed as master before, is a matter for the score.
+// isPlainChoice reports whether a machine that could serve should. Whether to move the role for a part of the services is a matter for
+// the score.
 func (j *judge) isPlainChoice(m *machine) bool {
-	if m.hasLease() {
-		return true
-	}
-	isComplete := j.countServices(func(service string) bool { return !j.isHealthy(m, service) }) == 0
-	if master := j.world.find((*machine).isMaster); master != nil {
-		return isComplete && (!m.system.hasFailedAsMaster || j.countServices(j.isServed) == 0)
-	}
-
-	return isComplete || j.hasMajority(m)
+	return m.hasLease() || j.world.find((*machine).isMaster) == nil && j.hasMajority(m) ||
+		j.countServices(func(service string) bool { return !j.isHealthy(m, service) }) == 0
 }
 
 // ask is one request of a client.
@@ -85,27 +78,27 @@ func (j *judge) ask(c *client) {
 	}
 	c.couldBeServed = false
 	for i, m := range w.machines {
-		could := j.couldServe(m, c)
+		could := j.couldServe(m, c.service)
 		c.couldBeServed = c.couldBeServed || could
 		switch since := &c.owedSince[i]; {
-		case !could || !j.judgesService() || !j.isPlainChoice(m) || j.excuses(onOutage, m, c.service):
+		case !could || !j.judgesService() || !j.isPlainChoice(m) || j.excusesOutage(m, c.service):
 			*since = 0
 		case *since == 0:
 			*since = now
 		case now-max(*since, j.lastStep) > j.statedTime():
 			text := fmt.Sprintf("%s could serve %s, but no client was served for %v", m.name, c.service, j.statedTime())
-			j.report(Violation{Invariant: InvariantServed, Text: text}, m, c.service)
+			j.report(InvariantServed, m, c.service, text)
 		}
 	}
 	switch h := c.harm; {
 	case h == nil:
 	case j.countServices(j.isServed) >= h.served || !j.judgesService() || w.operator.hasWithdrawnNode(h.at):
 		c.harm = nil
-	case j.excuses(onOutage, h.machine, c.service):
+	case j.excusesOutage(h.machine, c.service):
 		h.at = max(h.at, now)
 	case now-max(h.at, j.lastStep) > j.statedTime():
 		text := fmt.Sprintf("the %s ended %s on %s, which worked, and it stayed down for %v", h.by, c.service, h.machine.name, j.statedTime())
-		j.report(Violation{Invariant: InvariantNoHarm, Text: text}, h.machine, c.service)
+		j.report(InvariantNoHarm, h.machine, c.service, text)
 	}
 }
 

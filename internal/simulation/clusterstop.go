@@ -32,7 +32,7 @@ func (j *judge) checkRemoval(primary *unit, removed []levels.NodeID) {
 		operation, exists := j.world.machine(string(node)).shutdown()
 		if exists && operation.Reason == levels.ClusterReason(levels.OperationClusterShutdown, "") && primary.startedAt < j.ledger.allStoppedAt {
 			text := fmt.Sprintf("the shutdown of all nodes stops %s before the primary on %s, so its copy is stale", node, primary.system.name)
-			j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:copy"}}, primary.system.machine, database)
+			j.report(InvariantNothingLost, primary.system.machine, database, text, "lost:copy")
 		}
 	}
 }

@@ -182,8 +182,8 @@ func (s shell) failover(ctx context.Context) error {
 			return slices.Contains(strings.Split(string(request.Fenced), ","), other.name)
 		})
 	}
-	if request.Fenced != "" && j.excuses(onStatement, m, database) { // the cluster continues with the newest state of the nodes that remain
-		j.ledger.isSetLost = true
+	if j.except("unknown-set", request.Fenced != "" && m.settings().Has(database) && m.knowsNoSet()) {
+		j.ledger.isSetLost = true // the cluster continues with the newest state of the nodes that remain
 	}
 	if request.AcceptsDataLoss {
 		j.ledger.acceptedOn, j.ledger.members = m, nil

@@ -41,7 +41,7 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 
 func (s shell) applySettings(ctx context.Context, next history.Settings, request levels.ApplyRequest) (levels.ApplyResult, error) {
 	j := &s.world.judge
-	before, hadID := slices.Clone(j.ledger.edits), s.process.settings().WitnessID()
+	begin, hadID := s.world.now(), s.process.settings().WitnessID()
 	request.File, request.By = []byte(next.TOML()), requester
 	s.dismissAll()
 	s.notes = append(s.notes, "tried:"+s.step.Kind)
@@ -52,7 +52,7 @@ func (s shell) applySettings(ctx context.Context, next history.Settings, request
 		return err
 	})
 	if err == nil && result.Generation > result.Base {
-		j.noteApplied(next["edit"], before)
+		j.ledger.edits[next["edit"]], j.ledger.applyBegin, j.ledger.applyEnd = s.world.now(), begin, s.world.now()
 	}
 	if !hadNoEffect(err) && next.WitnessID() != hadID {
 		j.ever["witness-changed"] = true

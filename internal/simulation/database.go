@@ -111,7 +111,7 @@ func (p *primary) change(ctx context.Context, verb levels.InSyncVerb, nodes []le
 		}
 	}
 	s.world.log("%s: the in-sync set is %v", s.name, members)
-	s.world.judge.noteSet(members)
+	s.world.judge.ledger.members = slices.Clone(members)
 	p.hasSet = true
 
 	return true

@@ -17,13 +17,13 @@ import (
 //	WHO:FAULT                 a lasting fault; one of a unit ends in ":own" if the service needs that unit, else in ":other"
 //	WHO:STATE                 off, unreachable, leads, away, no-vote, watchdog-backoff, failed:own, hung:own, stopping:stuck,
 //	                          stopping:slowly, redials (its connection to the witness has just failed)
-//	WHO:EVENT                 wiped, fenced, fenced-late, left, declared-off, rolled-back, had:FAULT;
+//	WHO:EVENT                 wiped, fenced, fenced-late, left, declared-off, rolled-back, failed-as-master, had:FAULT;
 //	                          crashed and start-failed if they are recent
 //	WHO:says:KIND             a problem, the state or the run in its status
 //	rival:CAUSE               of two masters: stopping, removed, other-cluster, old-majority, old-sole-voter
 //	harm:BY                   agent, guard or board has ended the service
 //	did:COMMAND               accepted at some time, or twice:COMMAND, or tried:COMMAND; paused if a pause may be in effect
-//	refused:COMMAND:WORDS     the status has named it; WORDS are the first of the reason
+//	refused:COMMAND           although the status has named it
 func (j *judge) facts(subject *machine, service string, given []string) []string {
 	list := append(slices.Clone(given), fmt.Sprint("voters:", len(j.voters())), fmt.Sprint("changes:", min(j.world.counts.MasterChanges, 3)))
 	for key, value := range subject.settings() {

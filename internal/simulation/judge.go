@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
+	"github.com/cssc-ha/cssc/levels"
 )
 
 // Invariant is something that a user relies on.
@@ -54,15 +55,14 @@ type judge struct {
 	world       *world
 	initial     history.Settings
 	violations  []Violation
-	exceptions  []exception
 	isLastPhase bool
 	// troubledAt is the time of the last fault, or of its last sight.
 	troubledAt time.Duration
 	// lastStep is the time of the last fault, repair or command, lastFault that of the last fault.
 	// lastOutage is when a client was last not served.
 	lastStep, lastFault, lastOutage time.Duration
-	// manyVotersAt is when the record or the configuration last had more than two voters.
-	manyVotersAt time.Duration
+	// isSingleFault reports that the last step is a fault that has met a whole and calm cluster.
+	isSingleFault bool
 	// lastMaster is the last machine that got a lease.
 	lastMaster *machine
 	// ever and always are the keys that some, and all, versions of cssc.toml have had.
@@ -87,15 +87,8 @@ type nodeRecord struct {
 	lostMajorityAt, silentAt time.Duration
 	// troubledAt is when it last had a fault, no majority or a rival.
 	troubledAt time.Duration
-	// contactSince is the start of its contact with a master, or 0. contactAt is the last time of a settled one.
-	contactSince, contactAt time.Duration
-	// isWiped reports that it has lost its state, and has not had a settled contact since.
-	isWiped bool
-	// mayFence reports that it has had a settled contact in this run of its agent, and a working board since.
-	mayFence bool
-	// trustsProbe reports that it knows of a test of the probe, which takes the time after testedSince.
-	trustsProbe bool
-	testedSince time.Duration
+	// blankAt is 0 unless it has lost its state, and has not been in contact with a master for two leases since that time.
+	blankAt time.Duration
 	// mayBeHolder reports that the next master needs its proof under require_stopped.
 	mayBeHolder bool
 	// readableAt is when it was last excused from the age of its data.
@@ -107,7 +100,6 @@ type nodeRecord struct {
 
 func (j *judge) init(w *world, settings history.Settings) {
 	j.world, j.initial, j.ever, j.always = w, settings, map[string]bool{}, map[string]bool{}
-	j.exceptions = exceptions()
 	for key := range settings {
 		j.always[key] = true
 	}
@@ -117,29 +109,28 @@ func (j *judge) init(w *world, settings history.Settings) {
 	for _, service := range history.Services() {
 		j.clients = append(j.clients, &client{service: service})
 	}
-	j.ledger.edits, j.ledger.superseded = []string{""}, map[string]time.Duration{}
+	j.ledger.edits = map[string]time.Duration{"": 0}
 }
 
 func (j *judge) node(m *machine) *nodeRecord { return &j.nodes[m.index] }
 
-// report records a violation. subject is the node that it concerns, service may be empty.
-func (j *judge) report(v Violation, subject *machine, service string) {
+// report records a violation. m is the node that it concerns, service may be empty. facts name its kind.
+func (j *judge) report(invariant Invariant, m *machine, service, text string, facts ...string) {
 	isRepeated := func(other Violation) bool {
-		return other.Invariant == v.Invariant || other.Invariant == InvariantOnePlace ||
-			other.Invariant.isAboutService() && v.Invariant.isAboutService()
+		return other.Invariant == invariant || other.Invariant == InvariantOnePlace ||
+			other.Invariant.isAboutService() && invariant.isAboutService()
 	}
-	isVoid := j.world.operator.hasLied && v.Invariant != InvariantNoCrash && v.Invariant != InvariantRecovers
-	if j.world.hasEnded || isVoid || slices.ContainsFunc(j.violations, isRepeated) {
-		return
+	isVoid := j.world.operator.hasLied && invariant != InvariantNoCrash && invariant != InvariantRecovers
+	if !j.world.hasEnded && !isVoid && !slices.ContainsFunc(j.violations, isRepeated) {
+		v := Violation{invariant, j.world.now(), text, j.facts(m, service, facts)}
+		j.violations = append(j.violations, v)
+		j.world.log("VIOLATION %v", v)
 	}
-	v.At, v.Facts = j.world.now(), j.facts(subject, service, v.Facts)
-	j.violations = append(j.violations, v)
-	j.world.log("VIOLATION %v", v)
 }
 
 // fail reports a violation by a machine, with the fact that names its kind.
 func (j *judge) fail(invariant Invariant, fact string, m *machine, format string, values ...any) {
-	j.report(Violation{Invariant: invariant, Text: m.name + " " + fmt.Sprintf(format, values...), Facts: []string{fact}}, m, "")
+	j.report(invariant, m, "", m.name+" "+fmt.Sprintf(format, values...), fact)
 }
 
 // judgesService reports whether an outage can still be a violation.
@@ -170,9 +161,7 @@ func (j *judge) calmTime() time.Duration { return 2*j.longestLease + 8*time.Seco
 func (j *judge) watch(ctx context.Context) {
 	for j.world.sleep(ctx, time.Second+time.Nanosecond) {
 		j.checkContacts()
-		j.world.operator.followAbsences()
 		j.checkExclusion()
-		j.checkConfiguration()
 		j.checkReaders()
 		for _, c := range j.clients {
 			j.ask(c)
@@ -182,10 +171,11 @@ func (j *judge) watch(ctx context.Context) {
 }
 
 // noteStep gives cssc the stated time anew.
-func (j *judge) noteStep() { j.lastStep = j.world.now() }
+func (j *judge) noteStep() { j.lastStep, j.isSingleFault = j.world.now(), false }
 
 // noteFault is noteStep for a step after which nobody knows what doing nothing would have brought.
 func (j *judge) noteFault() {
+	j.isSingleFault = j.world.now()-max(j.lastStep, j.troubledAt, j.lastOutage) >= j.calmTime() && j.isWhole()
 	j.lastStep, j.lastFault, j.troubledAt = j.world.now(), j.world.now(), j.world.now()
 	for _, c := range j.clients {
 		c.harm = nil
@@ -212,52 +202,40 @@ func (j *judge) noteFile(m *machine) {
 
 func (j *judge) noteWipe(m *machine) {
 	j.noteEvent(m, "wiped")
-	j.world.operator.nodes[m.index].absence = nil
-	j.node(m).isWiped, j.node(m).contactSince, j.node(m).trustsProbe = true, 0, false
-	j.ledger.members = slices.DeleteFunc(j.ledger.members, func(member *machine) bool { return member == m })
+	j.node(m).blankAt, j.world.operator.nodes[m.index].absence = j.world.now(), nil
+	j.noteSetChange(nil, []levels.NodeID{m.id()})
 	kept := 0
 	for _, other := range j.world.machines {
-		if j.reference().Lists(other.name) && other.state.vote != nil && !j.node(other).isWiped {
+		if j.reference().Lists(other.name) && other.state.vote != nil && j.node(other).blankAt == 0 {
 			kept++
 		}
 	}
 	if 2*kept <= len(j.reference().Nodes()) {
 		j.forgetClusterState()
 	}
-	if kept == 0 {
-		j.ledger.isSetLost = true
-	}
+	j.ledger.isSetLost = j.ledger.isSetLost || kept == 0
 }
 
 // checkContacts records who can talk to whom.
 func (j *judge) checkContacts() {
 	w := j.world
-	if w.hasEnded {
-		return
-	}
-	w.operator.checkStatements()
-	if reference := j.reference(); len(j.voters()) > 2 || reference.Voters() > 2 {
-		j.manyVotersAt = w.now()
-	}
-	for _, m := range w.machines {
-		if m.hasLease() {
-			j.noteMaster(m)
-		}
-	}
-	for _, m := range w.machines {
-		if m.boots == 0 {
-			continue
-		}
-		record := j.node(m)
+	j.checkMasters()
+	for _, m := range w.resolve("all") {
+		record, master := j.node(m), j.lastMaster
 		if m.agent() == nil || w.find(func(other *machine) bool { return other.system != nil && !m.hasClearLink(other) }) != nil {
 			record.silentAt = w.now()
 		}
 		if !j.hasMajority(m) {
 			record.lostMajorityAt = w.now()
 		}
+		switch {
+		case record.blankAt == 0:
+		case master == nil || !master.hasLease() || !m.worksWith(master) || !m.isMemberWith(master) || m != master && !j.hasMajority(master):
+			record.blankAt = w.now()
+		case w.now() > record.blankAt+2*j.longestLease:
+			record.blankAt = 0
+		}
 		j.followTrouble(m)
-		j.followContact(m)
-		j.followTrust(m)
 	}
 }
 
@@ -273,25 +251,5 @@ func (j *judge) followTrouble(m *machine) {
 	hasRival := m.hasLease() && w.find(func(other *machine) bool { return other != m && other.isMaster() }) != nil
 	if isFaulty || hasRival || !m.isRunning() || m.agent() != nil && record.lostMajorityAt == w.now() {
 		record.troubledAt = w.now()
-	}
-}
-
-// followContact notes when a machine has been in contact with a master for long enough to get a vote and a right. A vote takes a quorum.
-func (j *judge) followContact(m *machine) {
-	record, master, now := j.node(m), j.lastMaster, j.world.now()
-	isInContact := master != nil && master.hasLease() && m.talksTo(master) && m.hasGoodDisk() && master.hasGoodDisk() &&
-		m.isMemberWith(master) && m.connectsTo(master)
-	switch {
-	case !isInContact:
-		record.contactSince = 0
-	case record.contactSince == 0:
-		record.contactSince = now
-	case now-record.contactSince >= 2*j.longestLease:
-		record.contactAt, record.isWiped = now, record.isWiped && m != master && !j.hasMajority(master)
-		record.mayFence = m != master
-	}
-	if m.agent() == nil || j.world.operator.mayBePaused() || master != nil && (!master.hasWorkingBoard() || master.lacksAdapter()) ||
-		m.lacksAdapter() || now < j.manyVotersAt+2*j.longestLease || j.world.operator.nodes[m.index].lock != lockClear {
-		record.mayFence = false
 	}
 }

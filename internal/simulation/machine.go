@@ -43,8 +43,6 @@ type machine struct {
 type system struct {
 	*machine
 
-	// hasFailedAsMaster reports that a unit of the master has failed to start, or has stopped behind a closed port.
-	hasFailedAsMaster bool
 	// hasSkipped reports that the operator has skipped or aborted a run, and that the machine has had a fault ever since.
 	hasSkipped bool
 	// isInvited reports that a repair has scheduled "cssc join".

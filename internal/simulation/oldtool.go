@@ -163,9 +163,9 @@ func (j *judge) checkOldTool() {
 	if isStillShared || w.find(func(m *machine) bool { return m.system != nil && m.system.isFrozen || m.has(faultNoCarrier) }) != nil {
 		j.unseenUntil = w.now() + j.calmTime()
 	}
-	if old := w.find(func(m *machine) bool { return ours != nil && m.holdsByOldTool() && !j.excuses(onOldTool, m, "") }); old != nil {
+	if old := w.find((*machine).holdsByOldTool); old != nil && ours != nil && !j.except("hidden-old-tool", w.now() < j.unseenUntil) {
 		text := fmt.Sprintf("cssc has the address on %s, and the old tool on %s", ours.name, old.name)
-		j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: []string{"old-tool"}}, old, "")
+		j.report(InvariantOnePlace, old, "", text, "old-tool")
 	}
 	if (ours != nil) != (w.find((*machine).holdsByOldTool) != nil) || ours == nil && j.reference().Has("address") || !j.isRepaired() {
 		j.unsettledSince = 0
@@ -173,7 +173,7 @@ func (j *judge) checkOldTool() {
 		j.unsettledSince = w.now()
 	} else if w.now()-max(j.unsettledSince, j.lastStep) > j.statusTime() {
 		text := fmt.Sprintf("both tools, or neither, have had the address for %v without a fault", j.statusTime())
-		j.report(Violation{Invariant: InvariantServed, Text: text, Facts: []string{"old-tool"}}, w.machines[0], "")
+		j.report(InvariantServed, w.machines[0], "", text, "old-tool")
 	}
 }
 

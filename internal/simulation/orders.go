@@ -50,7 +50,7 @@ func (s shell) close(err error) {
 func (s shell) notePause(wasSteady bool) {
 	w := s.world
 	master := w.find((*machine).isMaster)
-	if master == nil || s.soleOrder() != s.order {
+	if master == nil || slices.ContainsFunc(s.orders, func(one *order) bool { return one != s.order && (one.isUnfinished || s.lasts(one)) }) {
 		return
 	}
 	p := &pause{order: s.order, master: master, until: s.order.begin + s.step.Duration("for")*9/10 - w.judge.longestLease}
@@ -72,21 +72,6 @@ func (o *operator) lasts(one *order) bool {
 	age := o.world.now() - one.end
 
 	return one.end == 0 || age < o.world.judge.calmTime() || one.isUnfinished && age < commandTime
-}
-
-// soleOrder returns the last order, unless an earlier one may still have been in progress at its begin. It can return nil.
-func (o *operator) soleOrder() *order {
-	if len(o.orders) == 0 {
-		return nil
-	}
-	last, calm := o.orders[len(o.orders)-1], o.world.judge.calmTime()
-	if slices.ContainsFunc(o.orders[:len(o.orders)-1], func(one *order) bool {
-		return one.end == 0 || one.isUnfinished || last.begin < one.end+calm
-	}) {
-		return nil
-	}
-
-	return last
 }
 
 func (o *operator) isBusy() bool {

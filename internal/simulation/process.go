@@ -152,7 +152,7 @@ func (p *process) exit(err error) {
 	}
 	p.world.log("%s: the agent exits: %v", p.name, err)
 	if err != nil && !errors.Is(err, errKilled) {
-		p.world.judge.report(Violation{Invariant: InvariantNoCrash, Text: p.name + ": " + err.Error()}, p.machine, "")
+		p.world.judge.report(InvariantNoCrash, p.machine, "", p.name+": "+err.Error())
 	}
 	p.killAgent()
 }

@@ -68,7 +68,7 @@ func (j *judge) noteStop(u *unit, by stopper) {
 func (j *judge) checkPause(u *unit, verb string) {
 	o := &j.world.operator
 	if p := o.certainPause(); p != nil && p.isKnownToAll && u.system.uptime() > j.world.now()-p.begin && !u.system.isPreparing &&
-		u.name != viceAddressUnit && o.soleOrder() == p.order {
+		u.name != viceAddressUnit && o.orders[len(o.orders)-1] == p.order {
 		j.fail(InvariantPaused, "paused-unit", u.system.machine, "%s %s in a pause", verb, u.name)
 	}
 }
@@ -90,15 +90,23 @@ func (j *judge) noteFence(m, by *machine, askedAt time.Duration) {
 		at += window
 	}
 	j.noteHarm(m, byBoard, at, func(service string) bool {
-		return j.lastFault < askedAt && m.agent() != nil && !j.excuses(onPowerOff, by, service)
+		return j.lastFault < askedAt && m.agent() != nil && !j.except("latent-fault", by.hasLatentFault(service))
 	})
 }
 
-// noteLateFence precedes a power-off that was canceled. With power_on = false it is a fault: the node stays off, and the right may be gone.
-func (j *judge) noteLateFence(m, by *machine) {
+// noteLateFence precedes a power-off that was canceled. With power_on = false it is a fault: the node stays off.
+func (j *judge) noteLateFence(m *machine) {
 	if j.noteEvent(m, "fenced-late"); j.ever["power_on"] {
 		j.noteFault()
-		j.node(by).mayFence = false
+	}
+}
+
+func (j *judge) checkMasters() {
+	for _, m := range j.world.machines {
+		if j.world.operator.checkStatement(m); m.hasLease() {
+			j.noteMaster(m)
+			j.checkConfiguration(m)
+		}
 	}
 }
 
@@ -112,7 +120,7 @@ func (j *judge) noteMaster(m *machine) {
 		j.fail(InvariantPaused, "paused-move", m, "becomes master in the pause of %s", p.master.name)
 	}
 	if l.master != nil && l.master != m {
-		if j.world.counts.MasterChanges++; term <= l.term && !j.reachesLimit(limitOwnTerms, j.ever["available"]) {
+		if j.world.counts.MasterChanges++; term <= l.term && !j.limit("own-terms", j.ever["available"]) {
 			j.fail(InvariantNothingLost, "lost:term", m, "is master in term %d, after %s in term %d", term, l.master.name, l.term)
 		}
 	}

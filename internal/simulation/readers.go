@@ -46,7 +46,7 @@ func (m *machine) dataAge() time.Duration {
 func (j *judge) checkReaders() {
 	for _, m := range j.world.machines {
 		if !m.isRunning() || m.hasLease() || !m.system.hasReported ||
-			j.reachesLimit(limitNoVerdict, m.knowsNoSet() || m.state.vote == nil || j.ledger.isSetLost) {
+			j.limit("no-verdict", m.knowsNoSet() || m.state.vote == nil || j.ledger.isSetLost) {
 			j.node(m).readableAt = j.world.now()
 
 			continue
@@ -54,7 +54,7 @@ func (j *judge) checkReaders() {
 		limit := maxReadLag + max(j.longestLease, 2*time.Second) + writeInterval
 		if m.system.holds(history.ViceAddress) && min(m.dataAge(), j.world.now()-j.node(m).readableAt) > limit {
 			text := fmt.Sprintf("%s has the address of the vice, and data that are %v old", m.name, m.dataAge().Round(time.Second))
-			j.report(Violation{Invariant: InvariantCurrentData, Text: text}, m, database)
+			j.report(InvariantCurrentData, m, database, text)
 		}
 	}
 }

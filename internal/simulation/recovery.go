@@ -39,7 +39,7 @@ func (w *world) finish() {
 	if !w.awaitWhole(j.statedTime()) {
 		m, service, lack := j.lack()
 		text := fmt.Sprintf("all is repaired, but %s %s, after all commands that the status names: %v", m.name, lack, s.tried)
-		j.report(Violation{Invariant: InvariantRecovers, Text: text}, m, service)
+		j.report(InvariantRecovers, m, service, text)
 	}
 }
 
@@ -122,34 +122,31 @@ func (j *judge) lackOf(m *machine, settings history.Settings) string {
 	}
 }
 
-// followAdvice gives the commands that the status names, and those that their refusals name. If the service is not back within the
-// stated time, it reads the status once more. While a fault lasts, the status need not name a command.
+// followAdvice switches off the nodes with a dead disk, and gives the commands that the status and its refusals name. If the service is
+// not back within the stated time, it reads the status once more. While a fault lasts, the status need not name a command.
 func (o *operator) followAdvice() {
-	w, j := o.world, &o.world.judge
-	service := j.helpless()
+	w, j, service := o.world, &o.world.judge, o.world.judge.helpless()
 	s := &session{operator: o, isDone: func() bool { return j.isServed(service) }, done: map[string]election.Term{}}
 	defer func() { o.adviceNotes = nil }()
-	for round := range 2 {
+	for _, m := range w.machines {
+		if m.isRunning() && m.has(faultDiskReadOnly) && !s.isDone() {
+			j.noteFault()
+			m.powerOff()
+			w.await(j.calmTime(), s.isDone)
+		}
+	}
+	for range 2 {
 		s.candidates = j.candidates(service)
-		s.readDiskProblems()
-		if isAccepted := s.tryCommands(); !isAccepted && round > 0 {
-			break
-		}
-		if !s.isWayOutNamed && w.find(func(m *machine) bool { return m.boots > 0 && (len(m.faults) > 0 || !m.isRunning()) }) != nil {
-			return
-		}
-		for j.judgesService() && !s.isDone() && w.now()-j.lastStep <= j.statedTime()+2*time.Second {
-			w.pass(time.Second)
-		}
-		if !j.judgesService() || s.isDone() {
+		s.tryCommands()
+		hasFault := w.find(func(m *machine) bool { return m.boots > 0 && (len(m.faults) > 0 || !m.isRunning()) }) != nil
+		if hasFault && !s.isWayOutNamed || !j.judgesService() || w.await(j.statedTime(), s.isDone) {
 			return
 		}
 	}
 	m := w.find(func(m *machine) bool {
-		return slices.Contains(s.candidates, m) && slices.Contains(j.candidates(service), m) && j.isPlainChoice(m)
+		return slices.Contains(s.candidates, m) && j.isHealthy(m, service) && j.isPlainChoice(m)
 	})
-	if m != nil && j.helpless() != "" && !j.excuses(onAdvice, m, service) && !j.excuses(onOutage, m, service) {
-		text := fmt.Sprintf("%s is down although %s is healthy, after all commands that the status names: %v", service, m.name, s.tried)
-		j.report(Violation{Invariant: InvariantAdvice, Text: text}, m, service)
+	if m != nil && j.helpless() != "" && w.now()-j.lastStep >= j.statedTime() && !j.excusesOutage(m, service) {
+		j.report(InvariantAdvice, m, service, fmt.Sprintf("%s is healthy, but %s is down after the advice %v", m.name, service, s.tried))
 	}
 }

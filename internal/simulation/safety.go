@@ -17,7 +17,7 @@ type ledger struct {
 	writtenAt []time.Duration
 	// mayHaveSet reports that the database has asked for an in-sync set. members are certainly in it.
 	mayHaveSet bool
-	members    []*machine
+	members    []levels.NodeID
 	// acceptedOn is the node on which the operator has accepted a loss of data, until it has written.
 	acceptedOn *machine
 	// isSetLost reports that a fault or the operator has destroyed the in-sync set, until the next one.
@@ -29,32 +29,27 @@ type ledger struct {
 	// master is the last one of a configured cluster, term its term.
 	master *machine
 	term   levels.Term
-	// edits are the acknowledged versions of cssc.toml. superseded holds the time at which a later one was acknowledged.
-	edits      []string
-	superseded map[string]time.Duration
+	// edits has the time at which each version of cssc.toml was acknowledged. The last apply that was ran from applyBegin to applyEnd.
+	edits                map[string]time.Duration
+	applyBegin, applyEnd time.Duration
 }
 
 // forgetClusterState follows a step after which the cluster may continue with an older state.
 func (j *judge) forgetClusterState() {
-	j.world.counts.Exceptions[limitOlderState]++
-	j.ledger.edits, j.ledger.savedCheckpoint, j.ledger.epoch = nil, 0, j.ledger.epoch+1
-	clear(j.ledger.superseded)
+	j.limit("older-state", true)
+	j.ledger.edits, j.ledger.savedCheckpoint, j.ledger.epoch = map[string]time.Duration{}, 0, j.ledger.epoch+1
 	j.ledger.term, j.world.operator.lastPause = 0, nil
 	j.world.operator.doubtLocks()
 }
 
 // checkExclusion looks for work of the master, or an address, on two running machines.
 func (j *judge) checkExclusion() {
-	j.world.operator.checkStatements()
-	if j.initial.Has("old_tool") {
+	if j.checkMasters(); j.initial.Has("old_tool") {
 		j.checkOldTool()
 	}
 	for i, a := range j.world.machines {
-		if a.hasLease() {
-			j.noteMaster(a)
-		}
-		if a.boots > 0 && j.ever["available"] {
-			j.followVacancy(a)
+		if a.boots > 0 && (!a.isRunning() || a.isOffNetwork() || a.hasLease() && !a.system.holds(history.MasterAddress)) {
+			j.hiddenAt = j.world.now()
 		}
 		for _, b := range j.world.machines[:i] {
 			if a.isRunning() && b.isRunning() {
@@ -65,9 +60,7 @@ func (j *judge) checkExclusion() {
 }
 
 func (j *judge) checkPair(a, b *system) {
-	isExcused := func() bool {
-		return j.excuses(onTwoMasters, a.machine, "") || j.excuses(onTwoMasters, b.machine, "")
-	}
+	isExcused := func() bool { return j.excusesRival(a.machine) || j.excusesRival(b.machine) }
 	if a.holds(history.ViceAddress) && b.holds(history.ViceAddress) && (!j.ever["available"] || !isExcused()) {
 		j.fail(InvariantOnePlace, "vice-address", a.machine, "and %s both have the address of the vice", b.name)
 	}
@@ -83,7 +76,7 @@ func (j *judge) checkPair(a, b *system) {
 		facts = append(facts, "rival:stopping")
 	}
 	text := fmt.Sprintf("%s runs %s while %s runs %s", second.system.name, second.name, first.system.name, first.name)
-	j.report(Violation{Invariant: InvariantOnePlace, Text: text, Facts: facts}, second.system.machine, "")
+	j.report(InvariantOnePlace, second.system.machine, "", text, facts...)
 }
 
 // noteKill follows each SIGKILL. A service of all nodes keeps what it has acknowledged in memory, and saves it when it stops. No
@@ -113,7 +106,7 @@ func (j *judge) acknowledgeWrite(m *machine) {
 	complete := j.world.find(func(other *machine) bool { return other.writes == l.writes })
 	if m.writes != l.writes && complete != nil && l.acceptedOn != m && !l.isSetLost {
 		text := fmt.Sprintf("%s serves the database without acknowledged writes that %s has", m.name, complete.name)
-		j.report(Violation{Invariant: InvariantNothingLost, Text: text, Facts: []string{"lost:writes"}}, m, database)
+		j.report(InvariantNothingLost, m, database, text, "lost:writes")
 	}
 	if l.acceptedOn == m {
 		l.acceptedOn = nil
@@ -126,36 +119,15 @@ func (j *judge) acknowledgeWrite(m *machine) {
 func (j *judge) noteSetChange(m *machine, removed []levels.NodeID) {
 	l := &j.ledger
 	if !l.mayHaveSet && m != nil {
-		l.mayHaveSet, l.members = true, []*machine{m}
+		l.mayHaveSet, l.members = true, []levels.NodeID{m.id()}
 	}
-	l.members = slices.DeleteFunc(l.members, func(member *machine) bool { return slices.Contains(removed, member.id()) })
-}
-
-func (j *judge) noteSet(members []levels.NodeID) {
-	j.ledger.members = nil
-	for _, node := range members {
-		j.ledger.members = append(j.ledger.members, j.world.machine(string(node)))
-	}
-}
-
-// noteApplied records an acknowledged apply. before are the versions that were acknowledged when it began.
-func (j *judge) noteApplied(edit string, before []string) {
-	for _, older := range before {
-		if _, known := j.ledger.superseded[older]; !known && older != edit && slices.Contains(j.ledger.edits, older) {
-			j.ledger.superseded[older] = j.world.now()
-		}
-	}
-	j.ledger.edits = append(j.ledger.edits, edit)
+	l.members = slices.DeleteFunc(l.members, func(member levels.NodeID) bool { return slices.Contains(removed, member) })
 }
 
 // checkConfiguration looks for a master that was elected after an apply, and serves with the file from before it.
-func (j *judge) checkConfiguration() {
-	m := j.lastMaster
-	if m == nil || !m.hasLease() {
-		return
-	}
-	at, isSuperseded := j.ledger.superseded[m.settings()["edit"]]
-	if u := m.system.masterWork(); isSuperseded && u != nil && m.system.electedAt > at {
+func (j *judge) checkConfiguration(m *machine) {
+	at, isKnown := j.ledger.edits[m.settings()["edit"]]
+	if u := m.system.masterWork(); isKnown && at < j.ledger.applyBegin && u != nil && m.system.electedAt > j.ledger.applyEnd {
 		j.fail(InvariantNothingLost, "lost:apply", m, "runs %s with a cssc.toml that an acknowledged apply has replaced", u.name)
 	}
 }

@@ -31,7 +31,7 @@ func (w *world) keepScore(ctx context.Context) {
 			if j.isServed(c.service) {
 				continue
 			}
-			if w.counts.Down += scoreInterval; w.find(func(m *machine) bool { return j.couldServe(m, c) }) != nil {
+			if w.counts.Down += scoreInterval; w.find(func(m *machine) bool { return j.couldServe(m, c.service) }) != nil {
 				w.counts.Avoidable += scoreInterval
 			}
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -39,7 +41,7 @@ func printCounts(t *testing.T, outcomes []outcome, explained map[string]int) {
 		}
 	}
 	table("histories with each situation:", Situations(), occurred)
-	table("histories that have used each exception:", exceptionNames(), excused)
+	table("histories that have used each exception:", exceptionNames(t), excused)
 	table("violations with a known cause:", slices.Sorted(maps.Keys(explained)), explained)
 	if !t.Failed() || !*stop {
 		t.Logf("%.0f virtual hours; a false statement in %d histories\n%s", span.Hours(), lies, &text)
@@ -53,13 +55,22 @@ func printCounts(t *testing.T, outcomes []outcome, explained map[string]int) {
 	}
 }
 
-func exceptionNames() []string {
+// exceptionNames returns the exceptions and limits that the source of the judge has.
+func exceptionNames(t *testing.T) []string {
+	t.Helper()
 	var names []string
-	for _, e := range exceptions() {
-		names = append(names, e.name)
+	files, _ := filepath.Glob("*.go") // the pattern is valid
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile(`\.(?:except|limit)\("([^"]+)"`).FindAllSubmatch(text, -1) {
+			names = append(names, string(match[1]))
+		}
 	}
 
-	return append(names, limitOlderState, limitOwnTerms, limitNoVerdict)
+	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
 func TestPageListsEveryException(t *testing.T) {
@@ -67,9 +78,13 @@ func TestPageListsEveryException(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range exceptionNames() {
-		if !strings.Contains(string(page), "| `"+name+"` |") {
-			t.Errorf("docs/internals/simulation.md has no row for the exception %s", name)
-		}
+	_, section, _ := strings.Cut(string(page), "### Exceptions\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	var listed []string
+	for _, match := range regexp.MustCompile("(?m)^\\| `([^`]+)`").FindAllStringSubmatch(section, -1) {
+		listed = append(listed, match[1])
+	}
+	if slices.Sort(listed); len(listed) == 0 || !slices.Equal(listed, exceptionNames(t)) {
+		t.Errorf("docs/internals/simulation.md lists the exceptions %v, want %v", listed, exceptionNames(t))
 	}
 }

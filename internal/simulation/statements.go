@@ -13,8 +13,8 @@ import (
 type absence struct {
 	// record is the one that it had then.
 	record election.RecordNumber
-	// contactSince is the start of its contact with a member, or 0. cutAt is when it last ran without one.
-	contactSince, cutAt time.Duration
+	// cutAt is when it last ran without a member in reach, or 0.
+	cutAt time.Duration
 }
 
 func (m *machine) savedRecord() election.RecordNumber {
@@ -42,38 +42,23 @@ func (o *operator) declareOff(by *machine, isNamed func(*machine) bool) {
 	j.forgetClusterState()
 }
 
-// followAbsences notes once a second whether the nodes that were declared off can reach a member.
-func (o *operator) followAbsences() {
-	w, now := o.world, o.world.now()
-	for _, m := range w.machines {
-		isInReach := func(member *machine) bool {
-			return o.nodes[member.index].absence == nil && member.listener() != nil && member.agent() != nil && m.hasClearLink(member) &&
-				member.savedRecord().Compare(o.nodes[m.index].absence.record) > 0
-		}
-		switch a := o.nodes[m.index].absence; {
-		case a == nil:
-		case m.agent() == nil:
-			a.contactSince = 0
-		case w.find(isInReach) == nil:
-			a.contactSince, a.cutAt = 0, now
-		case a.contactSince == 0:
-			a.contactSince = now
-		case now-a.contactSince > w.judge.calmTime() && m.hasGoodDisk():
-			o.nodes[m.index].absence = nil
-		}
+// checkStatement notes whether a node that was declared off is elected while it can reach no member, or has got their record.
+func (o *operator) checkStatement(m *machine) {
+	w, a := o.world, o.nodes[m.index].absence
+	if a == nil || m.agent() == nil || o.hasLied {
+		return
 	}
-}
-
-// checkStatements looks for a node that was declared off, and is elected while it can reach no member.
-func (o *operator) checkStatements() {
-	w := o.world
-	for _, m := range w.machines {
-		a := o.nodes[m.index].absence
-		if a == nil || a.cutAt == 0 || w.now()-a.cutAt > w.judge.calmTime() || o.hasLied {
-			continue
-		}
-		if o.hasLied = m.hasLease() || m.savedRecord().Term > a.record.Term && m.state.vote.Master.Node == election.NodeID(m.name); o.hasLied {
-			w.log("%s was declared off, and is elected while it can reach no member", m.name)
-		}
+	member := w.find(func(other *machine) bool {
+		return o.nodes[other.index].absence == nil && other.listener() != nil && other.agent() != nil && m.hasClearLink(other) &&
+			other.savedRecord().Compare(a.record) > 0
+	})
+	if member == nil {
+		a.cutAt = w.now()
+	}
+	isElected := m.hasLease() || m.savedRecord().Term > a.record.Term && m.state.vote.Master.Node == election.NodeID(m.name)
+	if o.hasLied = isElected && a.cutAt != 0 && w.now()-a.cutAt <= w.judge.calmTime(); o.hasLied {
+		w.log("%s was declared off, and is elected while it can reach no member", m.name)
+	} else if member != nil && m.savedRecord() == member.savedRecord() {
+		o.nodes[m.index].absence = nil
 	}
 }

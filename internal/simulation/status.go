@@ -57,7 +57,7 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	}
 	named, master := j.world.machine(string(status.Master)), j.lastMaster
 	switch {
-	case status.IsServing() && !named.runsServices() && !j.excuses(onOutage, named, "web"):
+	case status.IsServing() && !named.runsServices() && !j.excusesOutage(named, "web"):
 		return "serving"
 	case !status.IsServing() && master != nil && master.hasLease() && m.talksTo(master) && j.isAllServed() &&
 		master.system.masterWork() != nil && master.isFlawless() && len(m.faults) == 0 && m.isMemberWith(master):

@@ -172,7 +172,7 @@ func (u *unit) finishStart() {
 	case u.name == monitorUnit && !resource.recover(), u.isBlocked(), u.has(faultBroken), u.has(faultMissing), u.has(faultPlanted):
 		u.system.world.judge.noteEvent(u.system.machine, "start-failed")
 		if u.isOfMaster {
-			u.system.hasFailedAsMaster = true
+			u.system.world.judge.noteEvent(u.system.machine, "failed-as-master")
 		}
 		u.enter(unitFailed)
 	default:
@@ -204,7 +204,7 @@ func (u *unit) stop(by stopper) {
 	}
 	u.system.world.judge.noteStop(u, by)
 	if u.short == "web" && u.system.has(faultWebClosed) && u.system.world.judge.lastMaster == u.system.machine {
-		u.system.hasFailedAsMaster = true
+		u.system.world.judge.noteEvent(u.system.machine, "failed-as-master")
 	}
 	takes := cmp.Or(u.delay(faultSlowStop), jobTime)
 	switch {

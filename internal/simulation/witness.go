@@ -241,7 +241,7 @@ func (m *machine) restore(step history.Step) {
 		isOlder := kept < len(files.saves)
 		if files.saves, files.isCopy = files.saves[:kept], files.isCopy || !step.Has("snapshot"); w.plant == plantTrustedCopy {
 			files.isCopy = false
-		} else if isOlder && !files.isCopy && w.judge.excuses(onRollback, m, id) {
+		} else if isOlder && !files.isCopy && w.judge.except("witness-snapshot", m.hidesRollback(id)) {
 			w.judge.forgetClusterState()
 			w.judge.noteEvent(m, "rolled-back")
 			w.judge.ledger.isSetLost = true

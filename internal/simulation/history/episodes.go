@@ -68,7 +68,7 @@ func episodes() []episode {
 			"0s settle; 0s stuck master unit=web; 1s isolate|stop-agent master; 40s settle",
 		},
 		{"dns=master|dns=all", "0s power-cut|isolate|- vice for=8s; 2s apply master dns=|dns=vice|web=all|address=; 0s settle"},
-		{"", "0s settle; 0s lock master|vice; 3s unlock n1|n2; 3s service-restart master SERVICE; 0s settle"},
+		{"", "0s settle; 0s lock master|vice; 3s unlock n1|n2; 3s service-restart master SERVICE; 0s settle; 20s fail master UNIT; 0s settle"},
 		{"", "0s settle; 0s shutdown master|vice" + powerModes + " -|on=master|on=vice; 0s settle"},
 		{fencing, pausing + "2s isolate|stop-agent|power-cut master|master|vice; 25s settle"},
 		{"", pausing + "2s switchover|lock|rolling-reboot|restart-agent|kill-agent master; 8s resume master; 3s" + lose + "master; 0s settle"},

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	count = flag.Uint64("histories", histories, "number of histories of TestHistories")
+	count = flag.Uint64("histories", 8_000, "number of histories of TestHistories")
 	first = flag.Uint64("first", 1, "the first seed of TestHistories")
 )
 

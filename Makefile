@@ -17,7 +17,8 @@ TOOL     := $(GO) tool -modfile=contrib/tools/go.mod
 LINT     := $(TOOL) golangci-lint
 INTEGRATION := ./integration/... ./units/...
 # Tests that depend on leases, tests that need the machine for themselves, and tests that only compute.
-CLUSTERS := ./integration/cluster/...
+# The longest folders of clusters come first, so that none runs alone at the end.
+CLUSTERS := ./integration/cluster/election ./integration/cluster/services ./integration/cluster/...
 ALONE    := ./integration/timing ./integration/lab
 SEARCHES := ./levels/... ./serfcmm/election/... ./internal/agreed ./internal/simulation/...
 # $(call except,PATTERNS,EXCLUDED) lists packages in a recipe.
@@ -332,14 +333,16 @@ lab: deps
 # Cluster tests depend on leases, so only two run at a time, and not beside the tests that build packages or start a browser.
 # Two folders with one test each leave no gap at the end of a folder. "computed" gets the CPU time that the tests leave.
 # The linter runs vet, so the tests need not. With the flags of GO_BUILD, they share its compiled packages.
+# Without debug information and with fewer collections, the compiler takes a fifth less time.
 # The processors have work while packages are installed: first the linter, then the compilation for the race detector.
 .PHONY: test
-test: export GOFLAGS += -vet=off -trimpath
+test: export GOFLAGS += -vet=off -trimpath -gcflags=all=-dwarf=false
+test: export GOGC = 400
 test: export CGO_ENABLED = 0
 test: export CSSC_KEEP ?= $(abspath $(BUILD))/failed
 test: root ## everything that CI runs, as root
 	@$(GO) build -o $(BUILD)/summary ./integration/cmd/summary
-	others=$(call except,./...,./integration/... $(SEARCHES)); \
+	others=$(call except,./...,./integration/... ./agent $(SEARCHES)); \
 	nodes=$(call except,./integration/...,$(CLUSTERS) $(ALONE)); { failed=0; \
 	  nice -n 19 make --no-print-directory -k lint apidiff deps computed >$(BUILD)/computed.txt 2>&1 & computed=$$!; \
 	  trap 'kill $$(jobs -p) 2>/dev/null || :' EXIT; \
@@ -353,11 +356,16 @@ test: root ## everything that CI runs, as root
 	  wait $$computed || failed=1; cat $(BUILD)/computed.txt; exit $$failed; } | $(BUILD)/summary
 
 .PHONY: computed
-computed: lint apidiff docs-check python-check cockpit-check prometheus-check search long-tests simulate ## the part of "test" that needs no nodes and no exact times
+computed: lint apidiff docs-check python-check cockpit-check prometheus-check search long-tests race-agent simulate ## the part of "test" that needs no nodes and no exact times
 
 .PHONY: search
 search: ## simulations and model checks of the levels and the election, and the known failures of "simulate"
 	@$(GO) test -json -tags integration -timeout 45m $(SEARCHES)
+
+# These run in virtual time, so unlike the other unit tests they can wait for a free processor.
+.PHONY: race-agent
+race-agent: ## the tests of the event loop under the race detector
+	@$(RACE) -json -tags integration -timeout 45m ./agent
 
 # The long tests have the constraint !race. Those with real sockets stay out, since they need exact times and fixed ports.
 .PHONY: long-tests

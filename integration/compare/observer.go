@@ -75,16 +75,18 @@ func (o *observer) logf(format string, args ...any) {
 	o.t.Logf("%.1fs: "+format, append([]any{time.Since(o.begin).Seconds()}, args...)...)
 }
 
-// holders returns the servers that have the network's address, and that its clients can hear.
+// holders returns the machines that have the network's address, and that its clients can hear.
 func (o *observer) holders(n network) []*lab.Node {
-	return slices.DeleteFunc(slices.Clone(o.servers), func(node *lab.Node) bool { return !hasAddress(node, n.address()) || o.isSilent(node, n) })
+	return slices.DeleteFunc(slices.Clone(o.lab.Nodes()), func(node *lab.Node) bool { return !hasAddress(node, n.address()) || o.isSilent(node, n) })
 }
 
-// isHeldTwice reports whether two servers have an address, or run a service that must run once.
+// isHeldTwice reports whether two machines have an address, or run a service that must run once.
 func (o *observer) isHeldTwice() bool {
 	return slices.ContainsFunc(o.networks, func(n network) bool { return len(o.holders(n)) > 1 }) ||
 		slices.ContainsFunc(o.row.services, func(v service) bool {
-			return v.isOnce && len(slices.DeleteFunc(slices.Clone(o.servers), func(node *lab.Node) bool { return o.isFrozen(node) || !o.runs(node, v) })) > 1
+			isIdle := func(node *lab.Node) bool { return o.isFrozen(node) || !o.runs(node, v) }
+
+			return v.isOnce && len(slices.DeleteFunc(slices.Clone(o.lab.Nodes()), isIdle)) > 1
 		})
 }
 

@@ -58,6 +58,7 @@ func TestMistakesInAScenarioAreRefused(t *testing.T) {
 		"cluster pair\nservice nginx\n+1s end":          `"pair" is not one of three`,
 		"cluster three\nservice cron\n+1s end":          "no service has a client",
 		"cluster three\nservice mariadb role=all":       "has no option role=all",
+		head + "service backup.timer once":              "has no option once",
 		head + "+1s heal":                               "must be end",
 		head + "+1s end\n+1s end":                       "must be end",
 		head + "1s end":                                 "line 3",

@@ -38,7 +38,7 @@ func parseService(args []string) (service, error) {
 		switch key, value, _ := strings.Cut(arg, "="); {
 		case arg == "role=all" && !v.isDatabase():
 			v.isOnAll = true
-		case arg == "once":
+		case arg == "once" && strings.HasSuffix(v.fullName(), ".service"): // other units have no process to watch
 			v.isOnce = true
 		case arg == "client=none":
 			v.hasClient = false

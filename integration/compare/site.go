@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -210,12 +211,26 @@ func (s *site) runs(node *lab.Node, v service) bool {
 	if !node.Running() {
 		return false
 	}
-	if _, err := node.UnitProcesses(v.fullName()); err == nil || v.port == 0 {
-		return err == nil
+	if has := hasProcess(node, v.fullName()); has || v.port == 0 {
+		return has
 	}
 	socket, err := s.lab.DialTCP(fmt.Sprintf("%s:%d", node.Address, v.port), interval/10)
 
 	return err == nil && socket.Close() == nil
+}
+
+// hasProcess includes the groups below that of the unit, in which containers and hung processes are.
+func hasProcess(node *lab.Node, unit string) bool {
+	for _, slice := range []string{"*.slice", "*.slice/*.slice"} {
+		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/root/sys/fs/cgroup/%s/%s/cgroup.events", node.PID(), slice, unit))
+		for _, file := range files {
+			if events, _ := os.ReadFile(file); strings.Contains(string(events), "populated 1") { // the unit may just have ended
+				return true
+			}
+		}
+	}
+
+	return false
 }
 
 func (s *site) isOnFirst() error {

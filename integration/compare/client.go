@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -19,9 +20,8 @@ const (
 	interval = 100 * time.Millisecond
 	// patience is how long such a request may take.
 	patience = time.Second
-	// sessionPatience is the same for a request on the lasting connection.
+	// sessionPatience is how long the lasting connection or a download may be silent.
 	sessionPatience = 10 * time.Second
-	downloadLimit   = 30 * time.Second
 )
 
 // client uses one service at one address.
@@ -38,6 +38,8 @@ type client struct {
 	failed     []time.Time
 	lastAnswer time.Time
 	broken     int
+	// hasDownloaded means that a download has begun.
+	hasDownloaded bool
 	// delay is the longest time by which a request was sent late.
 	delay time.Duration
 }
@@ -47,7 +49,7 @@ func newClient(s *site, v service, n network) *client {
 }
 
 // connect calls use with a new connection, which ends at the deadline or with the context.
-func (c *client) connect(ctx context.Context, v service, limit time.Duration, use func(net.Conn, connection) error) error {
+func (c *client) connect(ctx context.Context, limit time.Duration, use func(net.Conn, connection) error) error {
 	deadline := time.Now().Add(limit)
 	socket, err := c.lab.DialTCP(c.address, patience)
 	if err != nil {
@@ -58,7 +60,7 @@ func (c *client) connect(ctx context.Context, v service, limit time.Duration, us
 	if err = socket.SetDeadline(deadline); err != nil {
 		return err
 	}
-	server, err := speak(context.WithoutCancel(ctx), v, socket)
+	server, err := speak(context.WithoutCancel(ctx), c.service, socket)
 	if err != nil {
 		return err
 	}
@@ -68,7 +70,7 @@ func (c *client) connect(ctx context.Context, v service, limit time.Duration, us
 
 // greet makes the request that precedes the steps.
 func (c *client) greet(ctx context.Context) error {
-	return c.connect(ctx, c.service, patience, func(_ net.Conn, server connection) error { return server.ask(ctx, 0) })
+	return c.connect(ctx, patience, func(_ net.Conn, server connection) error { return server.ask(ctx, 0) })
 }
 
 // ask makes a request with a new number.
@@ -91,7 +93,7 @@ func (c *client) update(change func()) {
 // sample makes the request on a new connection that is due at a time.
 func (c *client) sample(sent time.Time) {
 	c.update(func() { c.delay = max(c.delay, time.Since(sent)) })
-	err := c.connect(context.Background(), c.service, patience, func(_ net.Conn, server connection) error { return c.ask(server) })
+	err := c.connect(context.Background(), patience, func(_ net.Conn, server connection) error { return c.ask(server) })
 	c.update(func() {
 		if err == nil || errors.Is(err, errClosed) {
 			c.lastAnswer = time.Now()
@@ -105,7 +107,7 @@ func (c *client) sample(sent time.Time) {
 func (c *client) keepSession(ctx context.Context) {
 	for pause(ctx, interval) {
 		wasInUse := false
-		err := c.connect(context.WithoutCancel(ctx), c.service, patience, func(socket net.Conn, server connection) error {
+		err := c.connect(context.WithoutCancel(ctx), patience, func(socket net.Conn, server connection) error {
 			for pause(ctx, interval) {
 				if err := errors.Join(socket.SetDeadline(time.Now().Add(sessionPatience)), c.ask(server)); err != nil {
 					return err
@@ -121,19 +123,31 @@ func (c *client) keepSession(ctx context.Context) {
 
 // download gets the large file again and again. Only a download that has begun can break.
 func (c *client) download(ctx context.Context) {
-	file := c.service
-	file.path = "/download"
 	for pause(ctx, interval) {
 		hasBegun := false
-		err := c.connect(ctx, file, downloadLimit, func(_ net.Conn, server connection) error {
-			if w, isWeb := server.(web); isWeb {
-				return w.get(func() { hasBegun = true })
-			}
-
-			return nil
+		err := c.connect(context.WithoutCancel(ctx), patience, func(socket net.Conn, _ connection) error {
+			return web{socket, bufio.NewReader(stream{socket, ctx.Err}), "/download"}.get(func() { hasBegun = true })
 		})
-		c.countBreak(hasBegun && ctx.Err() == nil, err)
+		c.update(func() { c.hasDownloaded = c.hasDownloaded || hasBegun })
+		c.countBreak(hasBegun, err)
 	}
+}
+
+// stream ends only between two reads. A download sends nothing, so silence is all that shows the loss of its server.
+type stream struct {
+	socket net.Conn
+	ended  func() error
+}
+
+func (s stream) Read(buffer []byte) (int, error) {
+	if s.ended() != nil {
+		return 0, errClosed
+	}
+	if err := s.socket.SetReadDeadline(time.Now().Add(sessionPatience)); err != nil {
+		return 0, err
+	}
+
+	return s.socket.Read(buffer)
 }
 
 func isBroken(err error) bool {
@@ -152,7 +166,7 @@ func (c *client) countBreak(wasInUse bool, err error) {
 // lost returns the number of acknowledged writes that the server does not have.
 func (c *client) lost(ctx context.Context) (int, error) {
 	missing := maps.Clone(c.acknowledged)
-	err := c.connect(ctx, c.service, sessionPatience, func(_ net.Conn, server connection) error {
+	err := c.connect(ctx, sessionPatience, func(_ net.Conn, server connection) error {
 		numbers, err := server.stored(ctx)
 		for _, number := range numbers {
 			delete(missing, number)

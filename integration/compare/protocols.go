@@ -63,7 +63,7 @@ type web struct {
 
 func (w web) ask(context.Context, int64) error { return w.get(func() {}) }
 
-// get calls begun when the header has arrived.
+// get calls begun when the header of a good answer has arrived.
 func (w web) get(begun func()) error {
 	if _, err := fmt.Fprintf(w.socket, "GET %s HTTP/1.1\r\nHost: lab\r\n\r\n", w.path); err != nil {
 		return err
@@ -73,7 +73,9 @@ func (w web) get(begun func()) error {
 		return err
 	}
 	defer func() { _ = response.Body.Close() }()
-	begun()
+	if response.StatusCode == http.StatusOK {
+		begun()
+	}
 	size, err := io.Copy(io.Discard, response.Body)
 	if err != nil {
 		return err

@@ -123,6 +123,9 @@ func (o *observer) play(parent context.Context) (Result, error) {
 			o.logf("%s at the end: %s", node.Name, cmp.Or(output, fmt.Sprint(err)))
 		}
 	}
+	if o.row.has("downloads") && !o.clients[0].hasDownloaded {
+		fail(errors.New("no download has begun"))
+	}
 	result := o.result(parent)
 	o.logf("%v", result)
 
@@ -176,8 +179,8 @@ func (p *player) resolve(words []string) (nodes []*lab.Node) {
 				nodes = append(nodes, node)
 			}
 		}
-		if len(nodes) == before && word != "standby" {
-			p.t.Fatalf("a cluster of the kind %s has no node %s", p.row.Cluster, word)
+		if len(nodes) == before {
+			p.fail(fmt.Errorf("a step names %s, but there is no such node", word))
 		}
 	}
 
@@ -202,19 +205,47 @@ func (p *player) command(ctx context.Context, st step, node *lab.Node) {
 	case st.verb == "cssc":
 		script, args = "cssc "+st.rest, nil
 	case st.verb == "status":
-		// The step may be the last one, and must not be cut off.
-		if passes, output := p.status(context.WithoutCancel(ctx), node); passes != (st.rest == "passes") {
-			p.disagree("the status of %s must not be this:\n%s", node.Name, output)
-		}
+		p.judge(ctx, st, node, script, st.rest == "passes")
 
 		return
 	}
+	exited := node.Exited()
 	output, code, _ := p.exec(ctx, node, time.Hour, script, args...)
 	p.logf("%s has ended on %s with status %d: %s", st, node.Name, code, cmp.Or(strings.TrimSpace(output), "no output"))
-	// Any other signal comes from the end of the node. A manager may refuse a command, but must understand it.
-	hasFailed := ctx.Err() != nil || code > 0 && (code <= 128 || code > 192)
-	if st.verb == "run" && hasFailed || st.verb != "try" && slices.Contains([]int{invalidForCssc, invalidForPacemaker, notFound}, code) {
+	// A refusal spares the clients, so that of the work tree must not go unseen.
+	mustSucceed := st.verb == "run" || st.isOperation() && !st.mayBeRefused && p.manager == cssc{}
+	if mustSucceed && code != 0 && !hasEndedWithNode(ctx, code, exited) || st.verb != "try" && isNotUnderstood(code) {
 		p.fail(fmt.Errorf("step %q has failed on %s with status %d: %s", st, node.Name, code, output))
+	}
+}
+
+func isNotUnderstood(code int) bool {
+	return slices.Contains([]int{invalidForCssc, invalidForPacemaker, notFound}, code)
+}
+
+// hasEndedWithNode reports whether a signal has ended a command because its node went down.
+func hasEndedWithNode(ctx context.Context, code int, exited <-chan struct{}) bool {
+	if ctx.Err() != nil || code > 0 && code <= 128 {
+		return false
+	}
+	select {
+	case <-exited:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// judge runs a script that tests what cssc says. The step may be the last one, and is not cut off.
+func (p *player) judge(ctx context.Context, st step, node *lab.Node, script string, mustPass bool) {
+	output, code, err := p.exec(context.WithoutCancel(ctx), node, statusGrace, script)
+	switch {
+	case err != nil || isNotUnderstood(code):
+		p.fail(fmt.Errorf("step %q has got no answer on %s, but status %d: %s", st, node.Name, code, output))
+	case (code == 0) != mustPass:
+		p.disagree("%s does not hold on %s:\n%s", st, node.Name, output)
+	default:
+		p.logf("%s holds on %s:\n%s", st, node.Name, output)
 	}
 }
 

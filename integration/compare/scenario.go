@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
 	"path"
 	"slices"
 	"strconv"
@@ -164,12 +165,17 @@ func parseFigures(words []string, moreNames ...string) (map[string]float64, erro
 		if err != nil {
 			return nil, err
 		}
-		if figures[name], err = strconv.ParseFloat(strings.TrimSuffix(text, "s"), 64); err != nil {
+		figures[name], err = strconv.ParseFloat(strings.TrimSuffix(text, "s"), 64)
+		if err != nil || math.IsNaN(figures[name]) || math.IsInf(figures[name], 0) {
 			return nil, fmt.Errorf("the limit %q is no number of seconds or events", text)
 		}
 	}
 
 	return figures, nil
+}
+
+func (s *Scenario) has(verb string) bool {
+	return slices.ContainsFunc(s.steps, func(st step) bool { return st.verb == verb })
 }
 
 func (s *Scenario) units() (units []string) {

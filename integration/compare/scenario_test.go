@@ -59,6 +59,8 @@ func TestMistakesInAScenarioAreRefused(t *testing.T) {
 		"cluster three\nservice cron\n+1s end":          "no service has a client",
 		"cluster three\nservice mariadb role=all":       "has no option role=all",
 		head + "service backup.timer once":              "has no option once",
+		head + "+1s power-cut? n1":                      "no manager can refuse",
+		head + "expect outage=nan\n+1s end":             "no number",
 		head + "+1s heal":                               "must be end",
 		head + "+1s end\n+1s end":                       "must be end",
 		head + "1s end":                                 "line 3",

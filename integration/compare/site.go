@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -81,7 +80,7 @@ func (s *site) addMachines() {
 	add := func(name string) *lab.Node {
 		node := s.lab.Node(s.t, lab.NodeConfig{
 			Name: name, Suite: lab.Trixie, Extra: lab.WithRivals, Tree: tree, ClientNetwork: s.row.networks != "one",
-			StateDisk: slices.ContainsFunc(s.row.steps, func(st step) bool { return st.verb == "disk" }) && name != "w",
+			StateDisk: s.row.has("disk") && name != "w",
 		})
 		s.prepare(node, withoutServices)
 

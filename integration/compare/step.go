@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -12,13 +13,20 @@ import (
 type step struct {
 	delay time.Duration
 	verb  string
-	nodes []string
+	// mayBeRefused is set by a question mark after the verb.
+	mayBeRefused bool
+	nodes        []string
 	// rest is what follows the nodes.
 	rest string
 }
 
 func (st step) String() string {
 	return strings.Join(strings.Fields(st.verb+" "+strings.Join(st.nodes, ",")+" "+st.rest), " ")
+}
+
+// isOperation reports whether the step is a command of the manager that the rest of the scenario relies on.
+func (st step) isOperation() bool {
+	return slices.Contains([]string{"switchover", "lock", "unlock", "pause", "resume", "confirm", "service", "manager"}, st.verb)
 }
 
 // syntax returns a pattern for what follows a verb and its nodes.
@@ -41,6 +49,9 @@ func syntax(verb string) (pattern string, hasNodes, exists bool) {
 func parseStep(delay time.Duration, text string) (step, error) {
 	st := step{delay: delay}
 	st.verb, st.rest = cutWord(text)
+	if st.verb, st.mayBeRefused = strings.CutSuffix(st.verb, "?"); st.mayBeRefused && !st.isOperation() {
+		return st, fmt.Errorf("no manager can refuse the step %q", st.verb)
+	}
 	pattern, hasNodes, exists := syntax(st.verb)
 	if !exists {
 		return st, fmt.Errorf("there is no step %q", st.verb)

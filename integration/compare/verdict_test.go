@@ -50,7 +50,7 @@ func TestKnownFailureExcusesOnlyItsFigures(t *testing.T) {
 	if fresh = known.New(row, Losses(row, Outcome{{System: Current, Outage: 11}})); len(fresh) != 1 {
 		t.Errorf("new losses above the ceiling: %v; want the outage", fresh)
 	}
-	for _, line := range []string{"case/hold outage=1 why", "case/three outage why", "case/three outage=1"} {
+	for _, line := range []string{"case/hold outage=1 why", "case/three outage why", "case/three outage=1", "case/three outage=inf why"} {
 		if _, err = ParseKnown(line, []Row{row}); err == nil {
 			t.Errorf("%q is accepted", line)
 		}

@@ -116,6 +116,12 @@ const follow = `text=$(cssc status | grep -v '^cluster '); case $text in *"cssc 
 advice=$(echo "$text" | grep -oE 'cssc failover( --fenced [a-z0-9,]+| --accept-data-loss)+') || { echo "no advice in $text"; exit 1; }
 $(echo "$advice" | head -n 1) --yes`
 
+// beforeAssertion puts all that cssc prints into both the pipe and the log. No negation can hide a wrong command line.
+const beforeAssertion = `trap 'exit 2' USR1
+cssc() { text=$(command cssc "$@" 2>&1); code=$?; printf '%s\n' "$text" >&3; printf '%s\n' "$text"; test $code != 2 || kill -USR1 $$; return $code; }
+exec 3>&1 >/dev/null
+`
+
 func (c cssc) commands() map[string]string {
 	commands := map[string]string{
 		"switchover": "cssc switchover --yes",
@@ -128,6 +134,7 @@ func (c cssc) commands() map[string]string {
 		"confirm":    `cssc failover --fenced "$1" --yes`,
 		"follow":     follow,
 		"cssc":       `cssc "$@"`,
+		"assert":     beforeAssertion,
 		"status":     "cssc status --check",
 		"report":     "cssc status",
 	}

@@ -30,8 +30,8 @@ type observer struct {
 	twoHolders time.Duration
 	moves      int
 
-	statusMutex   sync.Mutex
-	disagreements int
+	// disagreements has a key for each step that has not held, and one for all passes of the status during an outage.
+	disagreements sync.Map
 }
 
 // newObserver returns when every client has had an answer.
@@ -126,30 +126,23 @@ func (o *observer) watchStatus(ctx context.Context) {
 		if !o.isUnserved() {
 			continue
 		}
-		if passes, output := o.status(ctx, node); passes && o.isUnserved() {
-			o.disagree("the status of %s passes during an outage:\n%s", node.Name, output)
+		output, code, err := o.exec(ctx, node, 3*time.Second, o.manager.commands()["status"])
+		if err == nil && code == 0 && o.isUnserved() {
+			o.logf("the status of %s passes during an outage:\n%s", node.Name, output)
+			o.disagreements.Store("", true)
 		}
 	}
-}
-
-func (o *observer) status(ctx context.Context, node *lab.Node) (passes bool, output string) {
-	output, code, err := o.exec(ctx, node, 3*time.Second, o.manager.commands()["status"])
-
-	return err == nil && code == 0, output
-}
-
-func (o *observer) disagree(format string, args ...any) {
-	o.logf(format, args...)
-	o.statusMutex.Lock()
-	defer o.statusMutex.Unlock()
-	o.disagreements++
 }
 
 // result returns the figures, when all goroutines have ended. It may switch the machines off.
 func (o *observer) result(ctx context.Context) Result {
 	r := Result{TwoHolders: o.twoHolders.Seconds(), Moves: o.moves, Status: noStatus}
 	if o.manager.commands()["status"] != "" {
-		r.Status = map[bool]string{true: statusAgreed, false: statusWrong}[o.disagreements == 0]
+		count := 0
+		for range o.disagreements.Range {
+			count++
+		}
+		r.Status = statusOf(count)
 	}
 	for _, c := range o.clients {
 		c.logOutages(o.begin)

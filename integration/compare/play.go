@@ -204,6 +204,10 @@ func (p *player) command(ctx context.Context, st step, node *lab.Node) {
 		return
 	case st.verb == "cssc":
 		script, args = "cssc "+st.rest, nil
+	case st.verb == "assert":
+		p.judge(ctx, st, node, script+st.rest, true)
+
+		return
 	case st.verb == "status":
 		p.judge(ctx, st, node, script, st.rest == "passes")
 
@@ -243,7 +247,8 @@ func (p *player) judge(ctx context.Context, st step, node *lab.Node, script stri
 	case err != nil || isNotUnderstood(code):
 		p.fail(fmt.Errorf("step %q has got no answer on %s, but status %d: %s", st, node.Name, code, output))
 	case (code == 0) != mustPass:
-		p.disagree("%s does not hold on %s:\n%s", st, node.Name, output)
+		p.logf("%s does not hold on %s:\n%s", st, node.Name, output)
+		p.disagreements.Store(&st, true)
 	default:
 		p.logf("%s holds on %s:\n%s", st, node.Name, output)
 	}

@@ -38,7 +38,7 @@ func syntax(verb string) (pattern string, hasNodes, exists bool) {
 	pattern, exists = map[string]string{
 		"power-cut": "", "boot": "", "freeze": "", "thaw": "", "stall": `\d+m?s`, "split": "", "close-port": "",
 		"pull": networkName, "plug": networkName, "drop": networkName + ` ?(in|out)? ?(\d+%)?`,
-		"hang": unit, "disk": "slow|full|frozen", "run": ".+", "try": ".+", "cssc": ".+",
+		"hang": unit, "disk": "slow|full|frozen", "run": ".+", "try": ".+", "cssc": ".+", "assert": ".+",
 		"switchover": "", "lock": "", "unlock": "", "pause": "", "resume": "", "follow": "", "confirm": `[nw0-9,]+`,
 		"service": "(stop|start|restart) " + unit, "manager": "stop|start|restart|kill", "status": "passes|fails",
 	}[verb]

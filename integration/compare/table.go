@@ -48,14 +48,15 @@ func ParseData(text string) (Table, error) {
 func (r Result) String() string {
 	words := []string{fmt.Sprintf("%.1fs", r.Outage)}
 	for _, figure := range [][2]string{
-		{"b", strconv.Itoa(r.Broken)}, {"m", strconv.Itoa(r.Moves)}, {"LOST=", strconv.Itoa(r.Lost)}, {"TWO=", fmt.Sprintf("%.4g", r.TwoHolders)},
+		{"b", strconv.Itoa(r.Broken)},
+		{"m", strconv.Itoa(r.Moves)},
+		{"LOST=", strconv.Itoa(r.Lost)},
+		{"TWO=", fmt.Sprintf("%.4g", r.TwoHolders)},
+		{"STATUS=", strconv.Itoa(r.disagreements())},
 	} {
 		if figure[1] != "0" {
 			words = append(words, figure[0]+figure[1])
 		}
-	}
-	if r.Status == statusWrong {
-		words = append(words, "STATUS")
 	}
 
 	return strings.Join(words, " ")
@@ -77,7 +78,7 @@ func (t Table) Print(w io.Writer, rows []Row, known Known) {
 	}
 	_ = table.Flush()
 	_, _ = fmt.Fprintln(w, "\nSeconds without service; b: broken connections; m: moves of the address; LOST: writes; TWO: seconds with two holders;\n"+
-		"STATUS: \"cssc status --check\" disagreed with the client.")
+		"STATUS: how often cssc has said something wrong.")
 }
 
 func (o Outcome) of(system string) (Result, bool) {
@@ -150,7 +151,7 @@ func (s *sum) add(r Result) {
 	s.Broken += r.Broken
 	s.Lost += r.Lost
 	s.TwoHolders += r.TwoHolders
-	if r.Status == statusWrong {
+	if r.disagreements() > 0 {
 		s.wrong++
 	}
 }

@@ -1,8 +1,12 @@
 package compare
 
-import "fmt"
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
 
-// The values of [Result.Status].
+// The values of [Result.Status]. Several disagreements are written as "wrong*2".
 const (
 	noStatus     = "-"
 	statusAgreed = "agreed"
@@ -18,10 +22,30 @@ type Result struct {
 	Status              string
 }
 
+func statusOf(disagreements int) string {
+	switch disagreements {
+	case 0:
+		return statusAgreed
+	case 1:
+		return statusWrong
+	}
+
+	return fmt.Sprint(statusWrong, "*", disagreements)
+}
+
+func (r Result) disagreements() int {
+	if r.Status == statusWrong {
+		return 1
+	}
+	count, _ := strconv.Atoi(strings.TrimPrefix(r.Status, statusWrong+"*")) // the other values have none
+
+	return count
+}
+
 // Outcome has the results of one row.
 type Outcome []Result
 
-// Loss is a measure in which cssc has lost a row. That of a wrong status is "status", with the value 1.
+// Loss is a measure in which cssc has lost a row. That of a wrong status is "status", with the number of disagreements.
 type Loss struct {
 	Measure string
 	Value   float64
@@ -95,8 +119,8 @@ func Losses(row Row, outcome Outcome) (losses []Loss) {
 			}
 		}
 	}
-	if own.Status == statusWrong {
-		losses = append(losses, Loss{"status", 1, "status --check disagrees"})
+	if count := own.disagreements(); count > 0 {
+		losses = append(losses, Loss{"status", float64(count), fmt.Sprint("status ", count)})
 	}
 
 	return losses

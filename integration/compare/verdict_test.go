@@ -50,6 +50,10 @@ func TestKnownFailureExcusesOnlyItsFigures(t *testing.T) {
 	if fresh = known.New(row, Losses(row, Outcome{{System: Current, Outage: 11}})); len(fresh) != 1 {
 		t.Errorf("new losses above the ceiling: %v; want the outage", fresh)
 	}
+	known[row.String()]["status"] = 1
+	if fresh = known.New(row, Losses(row, Outcome{{System: Current, Status: statusOf(2)}})); len(fresh) != 1 {
+		t.Errorf("new losses with a second wrong statement: %v; want the status", fresh)
+	}
 	for _, line := range []string{"case/hold outage=1 why", "case/three outage why", "case/three outage=1", "case/three outage=inf why"} {
 		if _, err = ParseKnown(line, []Row{row}); err == nil {
 			t.Errorf("%q is accepted", line)

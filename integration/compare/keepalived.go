@@ -11,6 +11,10 @@ import (
 // keep the skew time short. Its checks have the times of cssc's.
 type keepalived struct{}
 
+// weighted is the rival of a scenario in which the checks fail on all nodes. Without weights, no node would keep the address. With them,
+// a node that fails alone keeps it for 3 s longer, so the other scenarios have none.
+const weighted = "keepalived with weights"
+
 const keepalivedHead = `global_defs {
   script_user root
   enable_script_security
@@ -69,21 +73,23 @@ func (k keepalived) configure(s *site) {
 func (keepalived) config(s *site, rank int) string {
 	var scripts, tracked, addresses strings.Builder
 	priority := fmt.Sprintf("priority %d\n  nopreempt", 250-20*rank)
-	track := func(name, command string, weight int) {
+	track := func(name, command string, hasWeight bool) {
+		weight := 0
+		if hasWeight { // that needs preemption, and equal priorities prevent a failback
+			weight, priority = -20, "priority 250"
+		}
 		fmt.Fprintf(&scripts, keepalivedScript, name, command, weight)
 		fmt.Fprintf(&tracked, "    %s\n", name)
 	}
 	for _, v := range s.row.services {
 		if command := v.checkCommand(); command != "" {
-			track(v.id(), command, 0)
+			track(v.id(), command, s.row.hasWeights)
 		} else if v.hasClient {
-			track(v.id(), "/usr/bin/systemctl -q is-active "+v.fullName(), 0)
+			track(v.id(), "/usr/bin/systemctl -q is-active "+v.fullName(), s.row.hasWeights)
 		}
 	}
 	if s.row.hasGateway {
-		// A gateway that fails for all must not end the service. A weight needs preemption, and equal priorities prevent a failback.
-		track("gateway", "/usr/bin/ping -c 1 -W 1 "+s.networks[0].gateway(), -20)
-		priority = "priority 250"
+		track("gateway", "/usr/bin/ping -c 1 -W 1 "+s.networks[0].gateway(), true)
 	}
 	for _, n := range s.networks {
 		fmt.Fprintf(&addresses, "    %s/24 dev %s\n", n.address(), n.iface)

@@ -35,6 +35,7 @@ type Scenario struct {
 	services       []service
 	hasGateway     bool
 	needsPacemaker bool
+	hasWeights     bool
 	without        []string
 	limits         map[string]float64
 	steps          []step
@@ -121,9 +122,9 @@ func (s *Scenario) parseLine(line string) error {
 
 		return err
 	case "rival":
-		s.needsPacemaker = true
+		s.needsPacemaker, s.hasWeights = s.needsPacemaker || rest == Pacemaker, rest == weighted
 
-		return oneOf([]string{rest}, Pacemaker)
+		return oneOf([]string{rest}, Pacemaker, weighted)
 	case "without":
 		s.without = args
 

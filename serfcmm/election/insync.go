@@ -187,10 +187,17 @@ func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {
 	case m.isPausedAgainst(m.me()) && !slices.ContainsFunc(gone, paused.is):
 		return requestError(takingOver, ErrNotNeeded, "the cluster is paused; first run: cssc resume; or, only if %s is off, run: %s",
 			paused.Node, lossCommand(append(gone, paused)))
+	case hasVotes && m.mayHaveElectedOther():
+		return requestError(takingOver, ErrPending, "this node has voted for %s, and does not know the result yet", m.promise.to.Node)
 	}
 	m.loss = dataLoss{acceptedUntil: m.now.Add(max(minLossTimeout, lossLeases*m.config.Lease))}
 
 	return nil
+}
+
+// mayHaveElectedOther reports whether another candidate still has this node's vote, and so may be master already.
+func (m *Machine) mayHaveElectedOther() bool {
+	return m.promise.term > m.state.Record.Term && m.boundFor(m.me()) > 0 && m.isPresent(m.promise.to.Node)
 }
 
 // presentMember returns another node that is in sync and can be a candidate, or "".

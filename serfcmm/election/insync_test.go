@@ -241,3 +241,26 @@ func TestAcceptedLossPromotesTheNamedNode(t *testing.T) {
 	p.mustStep("n3", statement)
 	p.requireMaster("n3", 2*time.Second+3*pairLease)
 }
+
+// Goal: a node whose vote may have elected another one accepts no loss of data, because it could not keep that promise. If the candidate
+// falls silent, it does.
+func TestLossIsNotAcceptedAfterAVoteForAnotherNode(t *testing.T) {
+	t.Parallel()
+	p := newTrio(t, "1")
+	p.switchOff("n1")
+	p.run(5 * pairLease)
+	p.isLost = func(message election.Message) bool { return message.Kind == election.KindVoteReply }
+	statement := election.FencingConfirmed{AcceptsDataLoss: true}
+	p.mustStep("n2", statement)
+	for end := p.now.Add(2 * pairLease); p.machines["n3"].State().Vote.Node != "n2"; p.run(pairTick) {
+		if p.now > end {
+			t.Fatalf("n3 has not voted for n2:\n%s", p.machines["n3"].Describe())
+		}
+	}
+	p.requireRefusal("n3", statement, election.ErrPending)
+	p.isLost = nil
+	p.switchOff("n2")
+	p.lockFirst()
+	p.mustStep("n3", statement)
+	p.requireMaster("n3", 2*pairLease)
+}

@@ -72,10 +72,10 @@ func (l *loop) wait(ctx context.Context) bool {
 			return false
 		}
 	case message := <-l.gossip.peers.Received():
-		l.eventful, l.now = false, l.Clock()
+		l.eventful = false
 		_ = l.stepElection(election.Received{Message: message})
 	case event := <-l.features.witness.Events(): // not in drain, which a witness that floods would never let end
-		l.eventful, l.now = false, l.Clock()
+		l.eventful = false
 		if l.features.witness.Handle(&event) {
 			l.eventful = true
 		}
@@ -99,7 +99,6 @@ func (l *loop) wait(ctx context.Context) bool {
 		l.features.lifecycle.Announce(mode)
 	case <-l.timers.Expired:
 		l.eventful = false
-		l.readClocks()
 	}
 	l.drain(queue)
 
@@ -128,9 +127,7 @@ func (l *loop) drain(queue <-chan core.Request) {
 // needs no batch.
 func (l *loop) processQueue() {
 	for range maxIterations {
-		if l.eventful {
-			l.readClocks()
-		}
+		l.readClocks()
 		if needsBatch := l.timers.RunDue(l.now); !needsBatch && !l.eventful && len(l.Queue) == 0 {
 			l.Publisher.NoteChange(false) // the election knows more
 			l.timers.Arm()
@@ -149,7 +146,8 @@ func (l *loop) processQueue() {
 	panic("agent: events cause each other without end")
 }
 
-// readClocks reads the clock of the election last: after a suspend in between, its deadline comes early and not late.
+// readClocks reads both clocks, because the deadline of the election is converted with the pair. It reads the election's clock last: after
+// a suspend in between, that deadline comes early and not late.
 func (l *loop) readClocks() {
 	l.now = l.Clock()
 	l.Election.ReadClock()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -158,5 +159,35 @@ func TestAllocationsAtRest(t *testing.T) {
 		if each > limit {
 			t.Errorf("%d allocations a second and node, want at most %d", each, limit)
 		}
+	})
+}
+
+// refusedLink is the link to a witness whose machine refuses connections.
+type refusedLink chan witness.Event
+
+func (refusedLink) Configure(witness.Target)       {}
+func (refusedLink) Keys() *witness.Keys            { return nil }
+func (refusedLink) AllowRekey(bool)                {}
+func (refusedLink) Send(witness.Frame)             {}
+func (l refusedLink) Events() <-chan witness.Event { return l }
+
+// Goal: events that do not step the election do not put off its next step.
+// Method: the link of the master reports a failure much more often than the lease is renewed.
+func TestIdleEventsDoNotDelayRenewals(t *testing.T) {
+	var link refusedLink
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		ticker := time.NewTicker(testLease / 100)
+		defer ticker.Stop()
+		for range 1000 {
+			<-ticker.C
+			link <- witness.Event{Contact: witness.ContactUnreachable}
+		}
+		if status := c.waitRole("n1", levels.RoleMaster); status.Term != 1 {
+			c.t.Errorf("term %d, want the first", status.Term)
+		}
+	}, func(c *cluster) {
+		link = make(refusedLink)
+		c.nodes["n1"].witness = link
 	})
 }

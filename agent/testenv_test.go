@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -86,6 +87,7 @@ type testEnv struct {
 	watchdog   watchdogPort
 	fence      fenceRunner
 	fenceRight LeaseRecord
+	witness    witness.Link
 	// dialChecker is nil in tests without checks.
 	dialChecker func(context.Context) (net.Conn, error)
 	// wrapStore, unless nil, returns the store that the agent gets.
@@ -322,7 +324,7 @@ func (t *testEnv) startAgent() *agentProcess {
 			Units: (*fakeUnits)(t), RoleFiles: (*fakeRoleFiles)(t), System: (*fakeSystem)(t), Bus: (*fakeBus)(t), Store: saved,
 			NewPeers: t.newPeers, Lease: t.lease, Endpoints: t.endpoints, Files: t.files(), AskAt: t.askAt,
 			Notify: (*fakeNotify)(t), Clock: t.clock, LeaseClock: t.leaseClock, DialChecker: t.dialChecker,
-			Watchdog: t.watchdog, Fence: t.fence, FenceRight: t.fenceRight,
+			Watchdog: t.watchdog, Fence: t.fence, FenceRight: t.fenceRight, Witness: t.witness,
 		},
 		Journal:     NewJournalHandler(slog.LevelDebug, t.journalSend),
 		Version:     "test",

@@ -16,6 +16,10 @@ func (h Hello) SilenceTimeout() time.Duration { return max(h.Lease, time.Second)
 // A master that needs the witness's vote must have it before it gives up: it asks after 0.2 leases, and ceases after 0.6.
 func (h Hello) AnswerTimeout() time.Duration { return h.Lease / 10 }
 
+// DialInterval is the time after which a node that is still connecting begins a further attempt. TCP alone would wait for seconds, and a
+// master may need the vote of a witness as soon as that is back.
+func (h Hello) DialInterval() time.Duration { return h.SilenceTimeout() / 10 }
+
 // Contact is the state of a node's connection.
 type Contact uint8
 

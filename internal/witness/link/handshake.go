@@ -9,6 +9,7 @@ import (
 	"errors"
 	"net"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/witness"
@@ -84,9 +85,38 @@ func Accept(ctx context.Context, raw net.Conn, find func(id string) (witness.Tok
 	return conn, token, err
 }
 
+// dialEvery begins an attempt in each interval, and returns the result of the first that ends. The earlier ones go on, so a slow link
+// works too.
+func dialEvery(ctx context.Context, interval time.Duration, dial func(context.Context) (net.Conn, error)) (raw net.Conn, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	var isDecided atomic.Bool
+	for decided := make(chan struct{}); ; {
+		go func() {
+			conn, failure := dial(ctx)
+			if isDecided.CompareAndSwap(false, true) {
+				raw, err = conn, failure
+				close(decided)
+			} else if failure == nil {
+				_ = conn.Close()
+			}
+		}()
+		select {
+		case <-decided:
+			return raw, err
+		case <-ticker.C:
+		}
+	}
+}
+
 // Dial connects to a witness that has the credential of one of the secrets, and returns that one.
 func Dial(ctx context.Context, target witness.Target, secrets []witness.Secret) (*Conn, witness.Secret, error) {
-	raw, err := (&net.Dialer{Timeout: target.Hello.SilenceTimeout(), KeepAlive: -1}).DialContext(ctx, "tcp", target.Address)
+	dialer := net.Dialer{Timeout: target.Hello.SilenceTimeout(), KeepAlive: -1}
+	raw, err := dialEvery(ctx, target.Hello.DialInterval(), func(ctx context.Context) (net.Conn, error) {
+		return dialer.DialContext(ctx, "tcp", target.Address)
+	})
 	if err != nil {
 		return nil, nil, err
 	}

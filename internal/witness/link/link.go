@@ -20,7 +20,7 @@ import (
 
 const (
 	queueLength = 64
-	// The delay before the next attempt doubles from minRedialDelay to maxRedialDelay.
+	// The time from one attempt to the next doubles from minRedialDelay to maxRedialDelay.
 	minRedialDelay = 10 * time.Millisecond
 	maxRedialDelay = 500 * time.Millisecond
 	// minSaveInterval limits the writes that a witness can cause on this node.
@@ -120,10 +120,10 @@ func (l *Link) Run(ctx context.Context) error {
 	for delay := minRedialDelay; ctx.Err() == nil; delay = min(2*delay, maxRedialDelay) {
 		var retry <-chan time.Time
 		if l.Keys() != nil {
+			retry = time.After(delay) // an attempt that has timed out has waited already
 			if l.connect(ctx) {
-				delay = minRedialDelay
+				delay, retry = minRedialDelay, time.After(minRedialDelay)
 			}
-			retry = time.After(delay)
 		}
 		select {
 		case <-retry:

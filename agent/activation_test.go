@@ -191,3 +191,24 @@ func TestDemoteStopsFormerMembers(t *testing.T) {
 		})
 	}
 }
+
+// Goal: a unit that has left its target since the last resync, as by a reload during the init, is no failure of the level.
+func TestUnnoticedFormerMemberHoldsNoLevel(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		w.addMember("init-0", "first.service")
+		w.addMember("init-1", "gone.service")
+		w.addMember("init-1", "kept.service")
+		r := w.startAgent()
+		w.waitStatus("the init runs", func(s *levels.Status) bool { return s.Run != nil })
+		w.set(func() {
+			for target, units := range w.members {
+				w.members[target] = slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return unit == "gone.service" })
+			}
+		})
+		w.waitUp()
+		if got, want := w.serviceLog(), "start first.service, start kept.service"; got != want {
+			w.t.Errorf("the units saw %q, want %q", got, want)
+		}
+		r.end()
+	})
+}

@@ -87,7 +87,7 @@ func New(c *core.Core, port Port) *Units {
 
 // Start runs an order as a task. The guards may delay it, or fail it with an error.
 func (u *Units) Start(order levels.StartUnits, guards []func(context.Context) error) {
-	delay := u.delayStart(order.Target)
+	delay, known := u.delayStart(order.Target), u.Members[order.Target]
 	u.runUnitTask(order.Task, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
 		if !delay.waitDelay(ctx) {
 			return nil, context.Cause(ctx)
@@ -97,11 +97,30 @@ func (u *Units) Start(order levels.StartUnits, guards []func(context.Context) er
 				return nil, err
 			}
 		}
-
-		return u.Port.Start(ctx, order, func(member levels.Member) {
+		members, err := u.Port.Start(ctx, order, func(member levels.Member) {
 			u.Tasks.Send(ctx, func() { u.Push(levels.MemberSettled{Task: order.Task, Member: member}) })
 		})
+		if err == nil && len(order.Units) == 0 {
+			members = withDeparted(members, known)
+		}
+
+		return members, err
 	})
+}
+
+// withDeparted completes the results for a whole target. A known unit without one has left the target since the last resync.
+func withDeparted(members []levels.Member, known []string) []levels.Member {
+	hasResult := make(map[string]bool, len(members))
+	for _, member := range members {
+		hasResult[member.Unit] = true
+	}
+	for _, unit := range known {
+		if !hasResult[unit] {
+			members = append(members, levels.Member{Unit: unit, Outcome: levels.OutcomeSkipped, Reason: "it has left the target"})
+		}
+	}
+
+	return members
 }
 
 // StartService starts a service of cssc itself. It is for tasks.

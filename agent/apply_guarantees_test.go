@@ -140,6 +140,35 @@ func TestMasterServesWithNewestFile(t *testing.T) {
 	}, withFiles)
 }
 
+// Goal: a master that installs a missed file starts the units that this adds to a lower level first.
+func TestMasterKnowsTheUnitsOfTheNewestFile(t *testing.T) {
+	const witness = "eligible = false\n"
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		first := c.applyAs("n1", fileWithRuns(70)+witness, levels.ApplyRequest{})
+		c.rolledOut("n1", first.Generation)
+		h, n2 := c.machines(), c.nodes["n2"]
+		h.powerOff("n2")
+		c.mustApply("n1", fileWithRuns(71)+witness)
+		h.cut("n1")
+		n2.set(func() {
+			n2.reloadTime, n2.memberTime, n2.log = 3*testLease, time.Second, nil
+			n2.generate = func() error {
+				n2.members[levels.RoleTarget(levels.RoleMaster, 0)] = []string{"disk.service"}
+
+				return nil
+			}
+			delete(n2.members, levels.RoleTarget(levels.RoleMaster, 0))
+			n2.members[levels.RoleTarget(levels.RoleMaster, levels.Last)] = []string{"lead.service"}
+		})
+		h.boot("n2")
+		h.run("n2 serves", func() bool { return len(c.servingNodes()) == 1 })
+		if got, want := n2.serviceLog(), "start disk.service, start lead.service"; got != want {
+			c.t.Errorf("the units saw %q, want %q", got, want)
+		}
+	}, withFiles)
+}
+
 // TestMajorityWithNewNodeElects replaces n2 by n4 while n3 is off. Later n3 and n4 are two voters of three.
 func TestMajorityWithNewNodeElects(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {

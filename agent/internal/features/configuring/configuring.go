@@ -149,6 +149,7 @@ func (f *Feature) Change(next *config.Config) core.Request {
 	return core.Request{Event: levels.Configured{Config: next.Levels}, Then: func(err error) {
 		if err == nil {
 			f.ApplyConfig(next)
+			f.files.awaitsUnits = true
 		}
 	}}
 }

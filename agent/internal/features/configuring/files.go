@@ -61,7 +61,7 @@ type filePart struct {
 	isDeferred bool
 	// protected is the generation for which protectRole has acted.
 	protected uint64
-	// awaitsUnits reports that no resync has yet seen the units of the installed configuration.
+	// awaitsUnits reports that no resync has yet seen the units of the active configuration.
 	awaitsUnits bool
 	// heldSince is the time since which this node is elected and waits for its configuration, or 0. isOverdue reports that it has
 	// waited for holdTimeout.
@@ -272,24 +272,19 @@ func (p *filePart) awaitsOthers() bool {
 func (p *filePart) begin(work *installation) {
 	p.isRunning = true
 	p.rollout.begin()
-	before := p.Config()
 	p.Tasks.Run(p.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
-		err := p.install(ctx, work, func() { p.noteInstalled(work, before) })
+		err := p.install(ctx, work, func() { p.noteInstalled(work) })
 
 		return func() { p.end(work, err) }
 	})
 }
 
-// noteInstalled records that a configuration is active. before was the active one when its installation began.
-func (p *filePart) noteInstalled(work *installation, before *config.Config) {
+// noteInstalled records that a configuration is active.
+func (p *filePart) noteInstalled(work *installation) {
 	p.installed, p.err = work.record(), nil
 	p.Journal.Log(journal.ConfigApplied, "generation", work.Generation, "by", work.By, "reason", work.Reason,
 		"changes", strings.Join(work.Changes, "; "))
 	p.Journal.Note(eventlog.OfConfiguration(work.Generation, work.By, work.Reason, work.Changes))
-	if p.Config() != before {
-		p.awaitsUnits = true
-		p.Resync.Request()
-	}
 	p.Publisher.NoteChange(true)
 }
 

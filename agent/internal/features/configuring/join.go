@@ -162,10 +162,10 @@ func (f *Feature) installJoined(ctx context.Context, answer peerwire.FileRespons
 		}
 	}
 	failure, err := tasks.Query(ctx, f.Tasks, func(reply chan<- error) {
-		work, before := f.files.newInstallation(configurationOf(answer), election.ClusterID(answer.Cluster)), f.Config()
+		work := f.files.newInstallation(configurationOf(answer), election.ClusterID(answer.Cluster))
 		work.isJoin = true
 		f.Tasks.Run(f.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
-			reply <- f.install(ctx, work, func() { f.files.noteInstalled(work, before) })
+			reply <- f.install(ctx, work, func() { f.files.noteInstalled(work) })
 
 			return nil
 		})

@@ -34,7 +34,7 @@ func (w *simulation) beginFinale() bool {
 	master := &w.nodes[w.leader()]
 	f := &w.fencing.finale
 	*f = finale{isActive: true, master: master, successor: w.successorOf(master), powerOffs: w.fencing.powerOffs}
-	quiet := w.recoveryLimit()
+	quiet := max(w.recoveryLimit(), time.Duration(w.net.lateUntil-w.t))
 	w.await("late messages have arrived", w.plan.Network.MaxExtraDelay+quiet+w.plan.Lease, w.whenLater(quiet, w.lastFault))
 	w.push(timedEvent{at: w.t + int64(w.plan.Renew), what: eventFinale})
 

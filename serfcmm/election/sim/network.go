@@ -19,6 +19,8 @@ type network struct {
 	free []int32
 	old  [maxReplays]packet
 	sent int
+	// lateUntil is when the last message arrives that was sent before the end of the faults.
+	lateUntil int64
 }
 
 // packet is a message in flight.
@@ -30,7 +32,7 @@ type packet struct {
 }
 
 func (n *network) reset(plan *Plan) {
-	n.air, n.sent = plan.Network, 0
+	n.air, n.sent, n.lateUntil = plan.Network, 0, 0
 	n.slab, n.free = n.slab[:0], n.free[:0]
 	for from := range plan.Nodes {
 		for to := range plan.Nodes {
@@ -81,7 +83,11 @@ func (w *simulation) sendPacket(from, to int, message election.Message) {
 }
 
 func (w *simulation) schedulePacket(l packet, took time.Duration) {
-	w.push(timedEvent{at: w.t + int64(max(took, 1)), what: eventDeliver, arg: w.net.put(l)})
+	at := w.t + int64(max(took, 1))
+	if !w.healed {
+		w.net.lateUntil = max(w.net.lateUntil, at)
+	}
+	w.push(timedEvent{at: at, what: eventDeliver, arg: w.net.put(l)})
 }
 
 // replay sends old messages again.

@@ -1,9 +1,7 @@
 package levels
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -131,14 +129,4 @@ func (s *Status) OwnCopies(freshness Freshness) (components []string) {
 	}
 
 	return components
-}
-
-// syncObstacles returns the obstacle of a node that is outside an in-sync set.
-func (n *NodeView) syncObstacles() []Problem {
-	if len(n.OutOfSync) == 0 {
-		return nil
-	}
-	text := fmt.Sprintf("it is not in sync for %s; wait until it has caught up, see: cssc insync list", strings.Join(n.OutOfSync, ", "))
-
-	return []Problem{NewProblem(ProblemNotInSync, text, "cssc insync list").WithNode(n.Node)}
 }

@@ -10,8 +10,8 @@ import (
 // Obstacles returns the texts of TakeoverObstacles.
 func (n *NodeView) Obstacles() []string { return ProblemTexts(n.TakeoverObstacles()) }
 
-// TakeoverObstacles says what keeps the node from taking over a role now, and what to do about it. It returns nil if the
-// node can take over.
+// TakeoverObstacles says what in the node's own record keeps it from a forced switchover, and what to do about it. It returns nil if
+// nothing does.
 func (n *NodeView) TakeoverObstacles() []Problem {
 	var list []Problem
 	add := func(holds bool, kind ProblemKind, text string, commands ...string) {
@@ -35,13 +35,15 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 		differs = " (" + strings.Join(n.Differs, ", ") + ")"
 	}
 	const apply, retry = "cssc apply /etc/cssc/cssc.toml", "cssc sequence retry"
-	add(!n.InStep, ProblemConfigDiffers, "its configuration differs"+differs+"; on the node with the right file, run: "+apply, apply)
-	list = append(list, n.syncObstacles()...)
-	add(n.StateLags, ProblemStateLags, "it does not catch up with the cluster state; to find the cause: cssc doctor", "cssc doctor")
+	kind, explain := n.ReportedProblem().Kind, "cssc explain "+string(n.Node)
+	add(!n.InStep && kind != ProblemConfigNotInstalled, // an apply would not help then
+		ProblemConfigDiffers, "its configuration differs"+differs+"; on the node with the right file, run: "+apply, apply)
 	add(n.Barred, ProblemPromoteFailed,
 		cmp.Or(n.Trouble, "promote failed there")+"; wait, or fix the cause and run there: "+retry+" promote", retry+" promote")
-	switch kind := n.ReportedProblem().Kind; kind { //nolint:exhaustive // any other kind is an obstacle, even that of a later release
+	switch kind { //nolint:exhaustive // any other kind is an obstacle, even that of a later release
 	case "", ProblemMemberFailed, ProblemStrayUnits, ProblemDiskSlow, ProblemFenceDevice, ProblemPortUnreached, ProblemNoWitness:
+	case ProblemConfigNotInstalled:
+		add(true, kind, "it "+n.Trouble+"; to find the cause: "+explain, explain)
 	case ProblemCannotVote:
 		add(true, kind, "it "+n.Trouble+"; make /var/lib/cssc writable there")
 	case ProblemLeftoverUnits:
@@ -51,6 +53,9 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 	default:
 		add(!n.Barred, kind, n.Trouble+"; fix the cause, then run there: "+retry, retry)
 	}
+	add(len(n.OutOfSync) > 0, ProblemNotInSync,
+		"it is not in sync for "+strings.Join(n.OutOfSync, ", ")+"; wait until it has caught up, see: cssc insync list", "cssc insync list")
+	add(n.StateLags, ProblemStateLags, "it does not catch up with the cluster state; to find the cause: cssc doctor", "cssc doctor")
 
 	return list
 }

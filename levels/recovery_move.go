@@ -32,7 +32,7 @@ const (
 // Peer is another eligible node, as gossip shows it.
 type Peer struct {
 	Node NodeID `json:"node"`
-	// CanTakeOver means that the node has no TakeoverObstacles. IsPreferred means that it precedes this node in the node table.
+	// CanTakeOver means that the node could be forced to take over. IsPreferred means that it precedes this node in the node table.
 	CanTakeOver bool `json:"can_take_over,omitempty"`
 	IsPreferred bool `json:"preferred,omitempty"`
 	// IsLastResort means that its only obstacle is a configuration that differs.

@@ -1,15 +1,23 @@
 package clusterview
 
 import (
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// These functions keep the Go API of version 0.2.
+// These functions keep the Go API of versions 0.2 to 0.4.
+
+// TakeoverObstacles explains why a node cannot take over a role now, even by force; nil if it can.
+//
+// Deprecated: Use dbusapi.Client.ListObstacles, which knows the other nodes and the purpose.
+func TakeoverObstacles(node *levels.NodeView, seen *election.View) []levels.Problem {
+	return takeover.Cluster{}.Obstacles(*node, takeover.Evidence{Election: seen}).For(takeover.Forced).Problems()
+}
 
 // Obstacles returns the texts of TakeoverObstacles.
 //
-// Deprecated: Use TakeoverObstacles, which also has their kinds.
+// Deprecated: Use dbusapi.Client.ListObstacles, which also has their kinds.
 func Obstacles(node *levels.NodeView, seen *election.View) []string {
 	return levels.ProblemTexts(TakeoverObstacles(node, seen))
 }

@@ -1,56 +1,11 @@
 package clusterview
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/plaintext"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/serfcmm/election"
 )
-
-// TakeoverObstacles explains why a node cannot take over a role now; nil if it can. The master receives messages from every
-// node, which are newer than gossip. Another node only decides whether to wait, so it treats an initializing node as up.
-func TakeoverObstacles(node *levels.NodeView, seen *election.View) []levels.Problem {
-	i := slices.IndexFunc(seen.Peers, func(p election.PeerView) bool { return p.Node == election.NodeID(node.Node) })
-	early := node.State == levels.StateDown || node.State == levels.StateJoining || node.State == levels.StateInitializing
-	leads := seen.Role == election.RoleMaster
-	if i < 0 || leads && !seen.Peers[i].Alive {
-		return obstacles(node)
-	}
-	readiness, fresh := seen.Peers[i].Readiness, *node
-	if early && (leads && readiness.Up || !leads && node.Alive && node.State != levels.StateDown) {
-		fresh.State = levels.StateUp
-	}
-	if leads && readiness.Qualified {
-		fresh.Qualified, fresh.Barred = true, false
-		if node.Barred {
-			fresh.Trouble = ""
-		}
-	}
-	list := obstacles(&fresh)
-	if leads && !readiness.Qualified && len(list) == 0 {
-		explain, unlock := "cssc explain "+string(node.Node), "cssc unlock "+string(node.Node)
-		text := "it takes no role now, and gossip has not given the reason yet; run: " + explain + ", or, if it is locked: " + unlock
-		list = append(list, levels.NewProblem(levels.ProblemNotReady, text, explain, unlock).WithNode(node.Node))
-	}
-
-	return list
-}
-
-// obstacles is levels.NodeView.TakeoverObstacles, with one obstacle for a failed installation. The configuration differs because of it,
-// and neither an apply nor a retry helps.
-func obstacles(node *levels.NodeView) []levels.Problem {
-	list := node.TakeoverObstacles()
-	i := slices.IndexFunc(list, func(p levels.Problem) bool { return p.Kind == levels.ProblemConfigNotInstalled })
-	if i < 0 {
-		return list
-	}
-	explain := "cssc explain " + string(node.Node)
-	list[i] = levels.NewProblem(list[i].Kind, "it "+node.Trouble+"; to find the cause: "+explain, explain).WithNode(node.Node)
-
-	return slices.DeleteFunc(list, func(p levels.Problem) bool { return p.Kind == levels.ProblemConfigDiffers })
-}
 
 // DescribeLeftovers names the units of an ended mastership that this node could not stop.
 func DescribeLeftovers(units []string) levels.Problem {

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -110,7 +111,7 @@ func takeoverObstacle(ctx context.Context, agent *connection, status *levels.Sta
 		return levels.Problem{}
 	}
 	obstacles, _ := agent.ListObstacles(ctx, request{Kind: levels.OperationSwitchover, To: status.Vice}) // the check is optional
-	obstacles = slices.DeleteFunc(obstacles, func(p levels.Problem) bool { return p.Node != status.Vice })
+	obstacles = slices.DeleteFunc(obstacles, func(p levels.Problem) bool { return p.Node != status.Vice || takeover.IsPrecaution(p.Kind) })
 	if len(obstacles) == 0 {
 		return levels.Problem{}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -54,7 +55,7 @@ func masterProblems(status *levels.Status) []levels.Problem {
 	}
 	if master := FindNode(status.Nodes, status.Master); master.Alive && !master.Self && problemKind(master) == levels.ProblemHeld {
 		details := explainCommand(master.Node)
-		text := fmt.Sprintf("the master %s is %s; details: %s", master.Node, reportedProblem(master).Text, details)
+		text := fmt.Sprintf("the master %s is %s; details: %s", master.Node, takeover.Reported(&master).Text, details)
 
 		return []levels.Problem{levels.NewProblem(levels.ProblemHeld, text, details).WithNode(master.Node)}
 	}

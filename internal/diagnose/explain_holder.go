@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -42,6 +43,6 @@ func nextMasterObstacle(status *levels.Status) string {
 	case shouldElectSuccessor(status):
 		return failoverObstacle(status)
 	default:
-		return successorsObstacle(status)
+		return successorsObstacle(status, takeover.Redundancy)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -66,7 +67,7 @@ func holdReason(node levels.NodeView, hold levels.Problem) Reason {
 // viceReason says whether the vice would take over from the master.
 func viceReason(status *levels.Status, node levels.NodeView) Reason {
 	name, master := string(node.Node), orDash(string(status.Master))
-	left, all := VotesWithout(status.Nodes, status.Votes, status.Master)
+	left, all := takeover.Of(status).VotesWithout(status.Master)
 	switch {
 	case node.Self && status.Why != "":
 		return bad("role", status.WhyKind,

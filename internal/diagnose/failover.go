@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -46,7 +47,7 @@ func failoverProblems(status *levels.Status) []levels.Problem {
 
 // failoverObstacle says why no fit node would take over from the master, or is empty.
 func failoverObstacle(status *levels.Status) string {
-	left, all := VotesWithout(status.Nodes, status.Votes, status.Master)
+	left, all := takeover.Of(status).VotesWithout(status.Master)
 	var unsaved []levels.NodeID
 	for i := range status.Nodes {
 		if node := &status.Nodes[i]; node.Node != status.Master && node.Vote && CannotVote(*node) {
@@ -65,60 +66,28 @@ func failoverObstacle(status *levels.Status) string {
 		return text
 	}
 
-	return successorsObstacle(status)
+	return successorsObstacle(status, takeover.Redundancy)
 }
 
-// successorsObstacle says why none of the other eligible nodes is a fit successor. It is empty if one is, or if there are none.
-func successorsObstacle(status *levels.Status) string {
+// successorsObstacle says why none of the other eligible nodes would take over. It is empty if one is, or if there are none.
+func successorsObstacle(status *levels.Status, purpose takeover.Purpose) string {
 	const named = 3
 	var reasons []string
 	for _, node := range status.Nodes {
 		if node.Node == status.Master || !node.Eligible || node.Unlisted {
 			continue
 		}
-		reason := successorObstacle(status, node)
-		if reason == "" {
+		obstacles := Obstacles(status, node, purpose)
+		if len(obstacles) == 0 {
 			return ""
 		}
-		reasons = append(reasons, string(node.Node)+" "+reason)
+		reasons = append(reasons, string(node.Node)+" "+obstacles[0].Brief)
 	}
 	if more := len(reasons) - named; more > 0 {
 		reasons = append(reasons[:named], fmt.Sprintf("%d more cannot take over", more))
 	}
 
 	return strings.Join(reasons, ", ")
-}
-
-// successorObstacle says why an eligible node is no fit successor, or is empty. A node that starts can be elected.
-func successorObstacle(status *levels.Status, node levels.NodeView) string {
-	switch hold := Hold(status, node); {
-	case HasLeft(node), node.Alive && node.State.HasLeft():
-		return "has left the cluster"
-	case !node.Alive:
-		return "is silent"
-	case node.OtherCluster:
-		return "belongs to another cluster"
-	case node.State == levels.StateShuttingDown:
-		return "is shutting down"
-	case !node.Qualified && node.Version == "":
-		return "has not sent its state"
-	case !node.Qualified:
-		return "is locked"
-	case len(node.OutOfSync) > 0:
-		return "is not in sync"
-	case !node.IsFit():
-		return "is unfit"
-	case NeedsUnreachedWitness(status, node):
-		return "does not reach the witness"
-	case hold.Kind == levels.ProblemStateLags:
-		return "lacks the current cluster state"
-	case hold.Kind == levels.ProblemPortClosed:
-		return "reaches no majority by TCP"
-	case hold.Kind != "":
-		return "takes no role (" + string(hold.Kind) + ")"
-	default:
-		return ""
-	}
 }
 
 // CannotVote reports whether the node is alive and cannot save a vote.

@@ -138,13 +138,3 @@ func memberAddress(status *levels.Status) string {
 
 // InBackoff reports whether the node takes no role because promote has failed on it.
 func InBackoff(node levels.NodeView) bool { return node.Problem.Kind == levels.ProblemPromoteFailed }
-
-// VotesWithout returns the votes that stay reachable if a node is lost, and all votes. recorded is Status.Votes.
-func VotesWithout(nodes []levels.NodeView, recorded int, lost levels.NodeID) (left, all int) {
-	left, all = levels.CountVotes(nodes)
-	if node := FindNode(nodes, lost); node.Alive {
-		left -= node.Votes()
-	}
-
-	return left, max(all, recorded)
-}

@@ -45,22 +45,3 @@ func standbyProblems(status *levels.Status) (list []levels.Problem) {
 
 	return list
 }
-
-// lacksOpenMajority reports whether closed ports would keep the node from a majority after the loss of the master. Two nodes
-// exchange the cluster state only if one of them has an open port, and both can dial back. That is unknown of another version.
-func lacksOpenMajority(status *levels.Status, node levels.NodeView) bool {
-	if !node.PortClosed || node.Node == status.Master {
-		return false
-	}
-	left, all := VotesWithout(status.Nodes, status.Votes, status.Master)
-	reached := left
-	for i := range status.Nodes {
-		other := &status.Nodes[i]
-		isCutOff := other.PortClosed || other.Version != status.Version || node.Version != status.Version
-		if isCutOff && other.Alive && !other.Witness && other.Node != node.Node && other.Node != status.Master {
-			reached -= other.Votes()
-		}
-	}
-
-	return reached < left && 2*reached <= all
-}

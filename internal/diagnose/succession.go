@@ -1,8 +1,10 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -12,7 +14,7 @@ func SuccessionObstacle(status *levels.Status) string {
 	s := status.Succession
 	switch hold := Hold(status, FindNode(status.Nodes, s.Successor)); {
 	case s.Ready:
-		return hold.Text
+		return cmp.Or(hold.Text, successorsObstacle(status, takeover.Loss))
 	case hold.Kind == "" || hold.Kind == levels.ProblemNotInSync:
 		return s.Why
 	default:

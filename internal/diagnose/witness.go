@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -34,28 +35,13 @@ func witnessProblems(status *levels.Status) (list []levels.Problem) {
 func MissingWitnessLinks(status *levels.Status) (list []levels.Problem) {
 	witness := Witness(status)
 	for _, node := range status.Nodes {
-		if lacksWitness(node) && !node.Self && witness.Alive {
+		if node.Alive && !node.Witness && problemKind(node) == levels.ProblemNoWitness && !node.Self && witness.Alive {
 			text := fmt.Sprintf("%s does not reach the witness %s; to see why, run there: cssc status", node.Node, witness.Node)
 			list = append(list, levels.NewProblem(levels.ProblemNoWitness, text).WithNode(node.Node))
 		}
 	}
 
 	return list
-}
-
-func lacksWitness(node levels.NodeView) bool {
-	return node.Alive && !node.Witness && problemKind(node) == levels.ProblemNoWitness
-}
-
-// NeedsUnreachedWitness reports whether a node could replace the master only with a witness that it does not reach.
-func NeedsUnreachedWitness(status *levels.Status, node levels.NodeView) bool {
-	if !lacksWitness(node) {
-		return false
-	}
-	left, all := VotesWithout(status.Nodes, status.Votes, status.Master)
-	witness := Witness(status)
-
-	return witness.Alive && 2*(left-witness.Votes()) <= all
 }
 
 // MasterNeedsUnreachedWitness reports whether the master could survive the loss of another node only with a witness that it does not
@@ -65,7 +51,7 @@ func MasterNeedsUnreachedWitness(status *levels.Status, lost levels.NodeID) bool
 	if !witness.Alive || witness.Problem.Kind != levels.ProblemNoWitness || lost == witness.Node || lost == status.Master {
 		return false
 	}
-	left, all := VotesWithout(status.Nodes, status.Votes, lost)
+	left, all := takeover.Of(status).VotesWithout(lost)
 
 	return 2*(left-witness.Votes()) <= all
 }

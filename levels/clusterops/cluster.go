@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -120,8 +121,7 @@ func (c *Cluster) quorumLossReason(hold bool, nodes ...levels.NodeID) string {
 // vice returns the vice if it could take over now.
 func (c *Cluster) vice() levels.NodeID {
 	for i := range c.Nodes {
-		node := &c.Nodes[i]
-		if node.Role == levels.RoleVice && node.Alive && node.Qualified && node.InStep && node.State == levels.StateUp {
+		if node := &c.Nodes[i]; node.Role == levels.RoleVice && c.canTakeOver(node, takeover.Forced) {
 			return node.Node
 		}
 	}
@@ -129,9 +129,20 @@ func (c *Cluster) vice() levels.NodeID {
 	return ""
 }
 
+// canTakeOver judges the vice, apart from its replicas: a rolling reboot waits for those, see outOfSyncReason.
+func (c *Cluster) canTakeOver(vice *Node, purpose takeover.Purpose) bool {
+	master := levels.NodeView{Node: c.Master, Handicap: levels.Handicap(c.node(c.Master).Faults)}
+	view := levels.NodeView{
+		Eligible: true, Alive: vice.Alive, Qualified: vice.Qualified, InStep: vice.InStep, State: vice.State,
+		Handicap: levels.Handicap(vice.Faults),
+	}
+
+	return len(takeover.Cluster{Nodes: []levels.NodeView{master}, Master: c.Master}.Obstacles(view, takeover.Evidence{}).For(purpose)) == 0
+}
+
 // unfitViceReason explains why the vice must not take over from the master without force, or is empty.
 func (c *Cluster) unfitViceReason() string {
-	if vice := c.node(c.vice()); vice.Faults > c.node(c.Master).Faults {
+	if vice := c.node(c.vice()); vice.Node != "" && !c.canTakeOver(&vice, takeover.Switchover) {
 		return fmt.Sprintf("the vice %s is less fit than the master", vice.Node)
 	}
 

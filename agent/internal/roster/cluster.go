@@ -6,6 +6,7 @@ package roster
 import (
 	"github.com/cssc-ha/cssc/agent/clusterview"
 	"github.com/cssc-ha/cssc/agent/internal/liveness"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -53,6 +54,8 @@ type Cluster struct {
 	Election election.View
 	// Nodes are in the order of the node table.
 	Nodes []Node
+	// Takeover judges the successors.
+	Takeover takeover.Cluster
 }
 
 // Build joins the sources. It is pure.
@@ -60,6 +63,10 @@ func Build(input clusterview.Input) *Cluster {
 	verdict, shown := input.Verdict, clusterview.New(input)
 	input.Verdict = nil
 	c := &Cluster{View: clusterview.New(input), Election: *input.Election, Nodes: make([]Node, len(shown.Nodes))}
+	c.Takeover = takeover.Cluster{Nodes: c.View.Nodes, Master: input.Self.Master, Votes: c.View.Votes, Version: input.Version}
+	if input.Self.Role == levels.RoleMaster {
+		c.Takeover.Master = input.Self.Node
+	}
 	gossip := make(map[levels.NodeID]*levels.GossipState, len(input.GossipStates))
 	for i := range input.GossipStates {
 		gossip[input.GossipStates[i].Node] = &input.GossipStates[i]

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -79,7 +80,7 @@ func masterOfOthers(f Facts) (master levels.NodeID, followers string) {
 // checkLoss describes what happens if the node is lost now.
 func checkLoss(f Facts, node levels.NodeView) Result {
 	a := f.Agent.Value
-	left, all := diagnose.VotesWithout(a.Nodes, a.Votes, node.Node)
+	left, all := takeover.Of(&a.Status).VotesWithout(node.Node)
 	unsaved := diagnose.NodeNames(a.Nodes, func(n levels.NodeView) bool { return n.Node != node.Node && n.Vote && diagnose.CannotVote(n) })
 	name, enough := string(node.Node), 2*left > all
 	words := "if " + name + " is lost: "
@@ -126,7 +127,7 @@ func checkTakeover(f Facts, words string) Result {
 	case a.Holder.NeedsOperator():
 		return warn(words+fmt.Sprintf("%s is elected, but starts nothing until %s answers (require_stopped)", successor, name),
 			"when you are sure that it is off: cssc failover --fenced "+name, "add a [[fence]] entry for it, or a watchdog")
-	case len(nodeOf(f, successor).Faults) > 0:
+	case len(diagnose.Obstacles(&a.Status, nodeOf(f, successor), takeover.Redundancy)) > 0:
 		return warn(words+fmt.Sprintf("%s takes over, but it is unfit", successor), "cssc explain "+string(successor))
 	case successor == a.Vice && a.Obstacle != "":
 		return warn(words + fmt.Sprintf("the vice %s takes over, but cannot run all services: %s", successor, a.Obstacle))
@@ -163,7 +164,9 @@ func delayOf(f Facts, node levels.NodeID) string {
 func successors(a Agent, lost levels.NodeID) []levels.NodeID {
 	nodes := slices.Clone(a.Nodes)
 	slices.SortStableFunc(nodes, func(x, y levels.NodeView) int { return cmp.Compare(x.Rank(), y.Rank()) })
-	able := diagnose.NodeNames(nodes, func(node levels.NodeView) bool { return node.Node != lost && canLead(&a.Status, node) })
+	able := diagnose.NodeNames(nodes, func(node levels.NodeView) bool {
+		return node.Node != lost && len(diagnose.Obstacles(&a.Status, node, takeover.Loss)) == 0
+	})
 	if slices.Contains(able, a.Vice) {
 		return []levels.NodeID{a.Vice}
 	}
@@ -171,33 +174,26 @@ func successors(a Agent, lost levels.NodeID) []levels.NodeID {
 	return able
 }
 
-func canLead(status *levels.Status, node levels.NodeView) bool {
-	return node.Alive && node.Eligible && node.Qualified && node.InStep && node.State == levels.StateUp &&
-		diagnose.Hold(status, node).Kind == "" && !diagnose.NeedsUnreachedWitness(status, node)
-}
-
-// successorHints lists for each eligible node why it cannot take over.
+// successorHints lists for each eligible node why it cannot take over. None can.
 func successorHints(a Agent, lost levels.NodeID) []string {
 	var do []string
 	for _, node := range a.Nodes {
 		if node.Node == lost || !node.Eligible {
 			continue
 		}
-		switch name, hold := string(node.Node), diagnose.Hold(&a.Status, node); {
+		switch name, first := string(node.Node), diagnose.Obstacles(&a.Status, node, takeover.Loss)[0]; {
 		case !node.Alive:
 			do = append(do, name+" is down or unreachable: start it")
-		case !node.Qualified:
+		case first.Kind == levels.ProblemLocked:
 			do = append(do, name+" is locked: cssc unlock "+name)
-		case diagnose.InBackoff(node):
+		case first.Kind == levels.ProblemPromoteFailed:
 			do = append(do, name+" cannot hold a role after a failed promote: cssc explain "+name)
-		case diagnose.NeedsUnreachedWitness(&a.Status, node):
+		case first.Kind == levels.ProblemNoWitness:
 			do = append(do, name+" does not reach the witness; to see why, run there: cssc status")
-		case hold.Kind != "":
-			do = append(do, hold.Text+"; see: "+hold.Commands[0])
-		case !node.InStep:
-			do = append(do, name+" has a different configuration: make the files identical")
+		case first.Details != "":
+			do = append(do, fmt.Sprintf("%s cannot take over: %s; see: %s", name, first.Hold, first.Details))
 		default:
-			do = append(do, fmt.Sprintf("%s is %s: cssc explain %s", name, node.State, name))
+			do = append(do, fmt.Sprintf("%s %s: cssc explain %s", name, first.Brief, name))
 		}
 	}
 	if len(do) == 0 {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -28,7 +29,8 @@ func (r *applyRun) checkWitness() error {
 		return fmt.Errorf("%w: a witness needs version 0.4 or later on every node; first upgrade %s", levels.ErrRefused, problems.Names(old))
 	}
 	// Each node leaves the former witness as soon as it loads the file.
-	if left, all := diagnose.VotesWithout(r.seen.Nodes, r.seen.Votes, active.Name); active.Name != "" && 2*left <= all {
+	left, all := takeover.Cluster{Nodes: r.seen.Nodes, Votes: r.seen.Votes}.VotesWithout(active.Name)
+	if active.Name != "" && 2*left <= all {
 		absent := diagnose.NodeNames(r.seen.Nodes, func(node levels.NodeView) bool { return node.Vote && !node.Alive && !node.Witness })
 
 		return fmt.Errorf("%w: the master needs the vote of the witness %s while %s cannot be reached; first start that, "+

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/holder"
 	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -88,9 +89,11 @@ func (p *holderPart) othersCanFence() bool {
 	if p.attempts.lastErr == nil || !slices.ContainsFunc(p.plan.Waits, isOutOfReach) {
 		return false
 	}
-	vice := p.Roster.Cluster().Find(p.Role.Decision().Vice)
+	cluster := p.Roster.Cluster()
+	vice := cluster.Find(p.Role.Decision().Vice)
+	obstacles := cluster.Takeover.Obstacles(vice.NodeView, takeover.Evidence{}).For(takeover.Forced)
 
-	return vice.Answers() && len(vice.TakeoverObstacles()) == 0 && vice.TroubleKind == "" && vice.IsFit()
+	return vice.Answers() && len(obstacles) == 0 && vice.TroubleKind == "" && vice.IsFit()
 }
 
 // noteEvent follows an event of the election. It reports whether the part waits for such events.

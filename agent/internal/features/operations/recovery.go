@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -55,7 +56,7 @@ func (r *recoveryPart) follow(levels.Instant) {
 	}
 	var peers []levels.Peer
 	if view.Role == levels.RoleMaster || source.isUrgent {
-		peers = recoveryPeers(r.Roster.Cluster().Nodes)
+		peers = recoveryPeers(r.Roster.Cluster())
 	}
 	r.sendPeers(peers, source)
 }
@@ -66,18 +67,19 @@ func (r *recoveryPart) plansMove() bool {
 }
 
 // recoveryPeers describes the other eligible nodes. It omits the texts of their faults, which would fill the boot log.
-func recoveryPeers(nodes []roster.Node) (peers []levels.Peer) {
+func recoveryPeers(cluster *roster.Cluster) (peers []levels.Peer) {
+	nodes := cluster.Nodes
 	self := slices.IndexFunc(nodes, func(node roster.Node) bool { return node.Self })
 	for i := range nodes {
 		node := &nodes[i]
 		if node.Self || !node.Eligible {
 			continue
 		}
-		obstacles := node.TakeoverObstacles()
+		obstacles := cluster.Takeover.Obstacles(node.NodeView, takeover.Evidence{}).For(takeover.Forced)
 		other := levels.Peer{
 			Node: node.Node, CanTakeOver: len(obstacles) == 0, IsPreferred: i < self, Standing: node.Gossip.Standing,
-			IsLastResort:   len(obstacles) == 1 && isConfigObstacle(obstacles[0]),
-			IsInitializing: len(obstacles) == 1 && node.State == levels.StateInitializing,
+			IsLastResort:   obstacles.IsOnly(levels.ProblemConfigDiffers),
+			IsInitializing: obstacles.IsOnly(levels.ProblemWrongState) && node.State == levels.StateInitializing,
 		}
 		for _, fault := range node.Faults {
 			other.Faults = append(other.Faults, levels.Fault{Kind: fault.Kind, Name: fault.Name})
@@ -86,10 +88,6 @@ func recoveryPeers(nodes []roster.Node) (peers []levels.Peer) {
 	}
 
 	return peers
-}
-
-func isConfigObstacle(obstacle levels.Problem) bool {
-	return obstacle.Kind == levels.ProblemConfigDiffers
 }
 
 func (r *recoveryPart) sendPeers(peers []levels.Peer, source peerSource) {

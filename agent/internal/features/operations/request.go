@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
 )
@@ -24,7 +25,7 @@ type origin struct {
 	// coordinator is the node whose cluster-wide operation this belongs to, or empty.
 	coordinator levels.NodeID
 	// obstacles say what keeps other nodes from taking over, as they report it themselves.
-	obstacles map[levels.NodeID][]levels.Problem
+	obstacles map[levels.NodeID]takeover.Evidence
 	// permitRequestID is set for an operation that has its permit or needs none.
 	permitRequestID clusterops.RequestID
 }
@@ -59,7 +60,7 @@ func (f *Feature) operate(ctx context.Context, operation levels.OperationRequest
 	if err := f.checkInhibitors(ctx, operation); err != nil {
 		return 0, nil, err
 	}
-	obstacles, err := f.takeoverObstacles(ctx, operation)
+	obstacles, err := f.askSuccessors(ctx, operation)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -1,39 +1,22 @@
 package operations
 
 import (
-	"maps"
-	"slices"
-
-	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// clusterSummary describes the nodes that could take over a role, and the requested successor. The given obstacles
-// are those that the nodes report themselves.
-func (f *Feature) clusterSummary(request levels.OperationRequested, reported map[levels.NodeID][]levels.Problem) *levels.ClusterSummary {
+// clusterSummary describes the nodes that could take over a role, and the requested successor.
+func (f *Feature) clusterSummary(request levels.OperationRequested, answers map[levels.NodeID]takeover.Evidence) *levels.ClusterSummary {
 	records := f.Roster.Cluster()
-	observed, stillServing := &records.View, f.Roster.StillServing()
+	observed := &records.View
 	b := &levels.ClusterSummary{
 		Quorate: observed.Quorate, Voters: observed.Voters, VotersHeard: observed.VotersHeard, Candidates: []levels.TakeoverCandidate{},
 	}
 	for i := range records.Nodes {
 		if node := &records.Nodes[i]; !node.Self && (node.Eligible || node.Node == request.To) {
-			obstacles := append(clusterview.TakeoverObstacles(&node.NodeView, &records.Election), reported[node.Node]...)
-
-			if f.View.Role == levels.RoleMaster && needsFitSuccessor(request) {
-				obstacles = append(obstacles, node.FitnessObstacles(&levels.NodeView{Handicap: f.View.Recovery.Standing.Handicap})...)
-				if request.By != levels.ByFailedMember { // these only protect a master that works
-					obstacles = append(obstacles, node.ReplicaObstacles...)
-				}
-			}
-			obstacles = slices.DeleteFunc(obstacles, func(o levels.Problem) bool {
-				return request.By == levels.ByFailedMember && isConfigObstacle(o) // see Peer.IsLastResort
-			})
-			if len(stillServing) > 0 && node.ReportedProblem().Kind != levels.ProblemLeftoverUnits {
-				other := slices.Max(slices.Collect(maps.Keys(stillServing)))
-				obstacles = append(obstacles, levels.NewProblem(levels.ProblemLeftoverUnits,
-					string(other)+" "+stillServing[other]+"; find out what blocks the stop, or reboot that node"))
-			}
+			known := answers[node.Node]
+			known.Election, known.Replicas = &records.Election, node.ReplicaObstacles
+			obstacles := records.Takeover.Obstacles(node.NodeView, known).For(f.purposeOf(request)).Problems()
 			b.Candidates = append(b.Candidates, levels.TakeoverCandidate{
 				Node: node.Node, Obstacles: levels.ProblemTexts(obstacles), Details: obstacles,
 			})
@@ -43,7 +26,18 @@ func (f *Feature) clusterSummary(request levels.OperationRequested, reported map
 	return b
 }
 
-// needsFitSuccessor reports whether a node that is less fit than this one cannot take over. A shutdown takes any successor.
-func needsFitSuccessor(request levels.OperationRequested) bool {
-	return !request.Force && request.Kind != levels.OperationShutdown
+// purposeOf says why a request needs a successor. For a role other than the master's, any successor will do.
+func (f *Feature) purposeOf(request levels.OperationRequested) takeover.Purpose {
+	switch {
+	case request.Force || f.View.Role != levels.RoleMaster:
+		return takeover.Forced
+	case request.Kind == levels.OperationShutdown:
+		return takeover.Shutdown
+	case request.By == levels.ByFailedMember:
+		return takeover.Move
+	case request.By == levels.ByFailback:
+		return takeover.Failback
+	default:
+		return takeover.Switchover
+	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/shell"
+	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -41,9 +42,9 @@ type takeoverResponse struct {
 	Standing levels.Standing `json:"standing,omitzero"`
 }
 
-// takeoverObstacles asks the nodes that could take over from this master what is in the way. A node that does not know
+// askSuccessors asks the nodes that could take over from this master what is in the way. A node that does not know
 // the request reports nothing.
-func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.OperationRequested) (map[levels.NodeID][]levels.Problem, error) {
+func (f *Feature) askSuccessors(ctx context.Context, operation levels.OperationRequested) (map[levels.NodeID]takeover.Evidence, error) {
 	status, kind := f.Status(), operation.Kind
 	movesRole := kind == levels.OperationSwitchover || kind == levels.OperationDisqualify || kind == levels.OperationShutdown ||
 		kind == levels.OperationRollingReboot
@@ -74,46 +75,20 @@ func (f *Feature) takeoverObstacles(ctx context.Context, operation levels.Operat
 	for _, node := range asked {
 		requests.Go(func() { replies <- reply{node, f.askTakeover(asking, cluster.Find(node), operation.By, units)} })
 	}
-	obstacles := map[levels.NodeID][]levels.Problem{}
+	answers := map[levels.NodeID]takeover.Evidence{}
 	for range asked {
 		if r := <-replies; len(r.obstacles) > 0 {
-			obstacles[r.node] = r.obstacles
+			answers[r.node] = takeover.Evidence{Answer: r.obstacles}
 		} else if r.node == status.Vice {
 			time.AfterFunc(sparesTimeout, stop)
 		}
 	}
 	requests.Wait()
-	for node, list := range obstacles {
-		obstacles[node] = slices.DeleteFunc(list, handover{status, cluster.Find(node), operation.By, broken}.accepts)
+	for node, known := range answers {
+		answers[node] = takeover.Evidence{Answer: known.Answer, Broken: broken}
 	}
 
-	return obstacles, nil
-}
-
-// handover is a change of master that is requested.
-type handover struct {
-	master    *levels.Status
-	successor *roster.Node
-	by        string
-	// broken are the units that the master could not start.
-	broken map[string]string
-}
-
-// accepts reports whether an obstacle that the successor has named does not count.
-func (h handover) accepts(obstacle levels.Problem) bool {
-	isOfUnit := func(fault levels.Fault) bool { return fault.Name == obstacle.Unit }
-	switch {
-	case obstacle.Kind == levels.ProblemPromoteFailed:
-		return h.by == levels.ByFailedMember || h.by == levels.ByFailback
-	case obstacle.Kind == levels.ProblemStrayUnits: // the other services may still gain
-		return h.by == levels.ByFailedMember
-	case h.by == levels.ByFailedMember && obstacle.Unit != "":
-		// The recovery has weighed the faults that it knew, and any node serves better than one that clients do not reach.
-		return slices.ContainsFunc(h.successor.Faults, isOfUnit) || h.master.Recovery.Standing.Handicap.IsUnreachable() ||
-			h.broken[obstacle.Unit] != "" && !slices.ContainsFunc(h.master.Faults, isOfUnit)
-	default:
-		return h.broken[obstacle.Unit] != "" // this master could not start it again either
-	}
+	return answers, nil
 }
 
 func (f *Feature) askTakeover(ctx context.Context, node *roster.Node, by string, units map[string]levels.Target) []levels.Problem {

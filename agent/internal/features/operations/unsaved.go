@@ -82,7 +82,7 @@ func (u *unsavedPart) describe(report *host.Report) {
 
 // successor returns a node that would serve as well as this one, the vice first, or "".
 func (u *unsavedPart) successor() levels.NodeID {
-	fit := slices.DeleteFunc(recoveryPeers(u.Roster.Cluster().Nodes), func(other levels.Peer) bool {
+	fit := slices.DeleteFunc(recoveryPeers(u.Roster.Cluster()), func(other levels.Peer) bool {
 		return !other.CanTakeOver || other.Standing.IsWorseThan(u.View.Recovery.Standing)
 	})
 	if len(fit) == 0 {

@@ -1,0 +1,90 @@
+package takeover
+
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Cluster has the fields of a status on which a takeover depends. The zero value judges a node by its own record.
+type Cluster struct {
+	Nodes   []levels.NodeView
+	Master  levels.NodeID
+	Votes   int
+	Version string
+}
+
+// Of returns the cluster that a status describes.
+func Of(status *levels.Status) Cluster {
+	return Cluster{Nodes: status.Nodes, Master: status.Master, Votes: status.Votes, Version: status.Version}
+}
+
+// Reported returns the problem that a node reports about itself. Only the agent has ReportedProblem; JSON has Problem.
+func Reported(node *levels.NodeView) levels.Problem {
+	if problem := node.ReportedProblem(); problem.Kind != "" {
+		return problem
+	}
+
+	return node.Problem
+}
+
+// VotesWithout returns the votes that stay reachable if a node is lost, and all votes.
+func (c Cluster) VotesWithout(lost levels.NodeID) (left, all int) {
+	left, all = levels.CountVotes(c.Nodes)
+	if node := c.find(lost); node.Alive {
+		left -= node.Votes()
+	}
+
+	return left, max(all, c.Votes)
+}
+
+func (c Cluster) find(name levels.NodeID) *levels.NodeView {
+	for i := range c.Nodes {
+		if c.Nodes[i].Node == name {
+			return &c.Nodes[i]
+		}
+	}
+
+	return &levels.NodeView{}
+}
+
+// stillServing returns a live node other than the master that cannot stop the units of its former mastership, or nil.
+// No node stands while there is one.
+func (c Cluster) stillServing() *levels.NodeView {
+	for i := range c.Nodes {
+		if node := &c.Nodes[i]; node.Alive && node.Node != c.Master && Reported(node).Kind == levels.ProblemLeftoverUnits {
+			return node
+		}
+	}
+
+	return nil
+}
+
+// needsUnreachedWitness reports whether the node could replace the master only with a witness that it does not reach.
+func (c Cluster) needsUnreachedWitness(node *levels.NodeView) bool {
+	if Reported(node).Kind != levels.ProblemNoWitness {
+		return false
+	}
+	left, all := c.VotesWithout(c.Master)
+
+	return slices.ContainsFunc(c.Nodes, func(n levels.NodeView) bool { return n.Witness && n.Alive && 2*(left-n.Votes()) <= all })
+}
+
+// lacksOpenMajority reports whether closed ports would keep the node from a majority after the loss of the master. Two nodes
+// exchange the cluster state only if one of them has an open port, and both can dial back. That is unknown of another version.
+func (c Cluster) lacksOpenMajority(node *levels.NodeView) bool {
+	if !node.PortClosed || node.Node == c.Master {
+		return false
+	}
+	left, all := c.VotesWithout(c.Master)
+	reached := left
+	for i := range c.Nodes {
+		other := &c.Nodes[i]
+		isCutOff := other.PortClosed || other.Version != c.Version || node.Version != c.Version
+		if isCutOff && other.Alive && !other.Witness && other.Node != node.Node && other.Node != c.Master {
+			reached -= other.Votes()
+		}
+	}
+
+	return reached < left && 2*reached <= all
+}

@@ -1,0 +1,76 @@
+package takeover
+
+import (
+	"testing"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// TestPurposes changes the vice n2 of a healthy cluster, and compares the purposes for which it cannot take over.
+func TestPurposes(t *testing.T) {
+	t.Parallel()
+	const (
+		planned = Move | Failback | Switchover | Shutdown | Forced
+		all     = Loss | Redundancy | planned
+	)
+	type scene struct {
+		master, vice, third *levels.NodeView
+		known               *Evidence
+	}
+	web := []levels.Fault{{Kind: levels.FaultUnit, Name: "web.service"}}
+	answer := func(kind levels.ProblemKind) []levels.Problem {
+		return []levels.Problem{{Kind: kind, Unit: "web.service"}}
+	}
+	missing, broken := answer(levels.ProblemUnitUnstartable), map[string]string{"web.service": "no file"}
+	for name, c := range map[string]struct {
+		change func(scene)
+		want   Purpose
+	}{
+		"healthy":            {func(scene) {}, 0},
+		"silent":             {func(s scene) { s.vice.Alive = false }, all},
+		"locked":             {func(s scene) { s.vice.Qualified = false }, all},
+		"shutting down":      {func(s scene) { s.vice.State = levels.StateShuttingDown }, all},
+		"not in sync":        {func(s scene) { s.vice.OutOfSync = []string{"db"} }, all},
+		"held, in the agent": {func(s scene) { s.vice.Trouble, s.vice.TroubleKind = "held", levels.ProblemHeld }, all},
+		"held, in a client":  {func(s scene) { s.vice.Problem = levels.NewProblem(levels.ProblemHeld, "held") }, all},
+		"another one serves": {func(s scene) { s.third.Trouble = levels.StillRuns + "db" }, all},
+		"initializing":       {func(s scene) { s.vice.State = levels.StateInitializing }, planned},
+		"an unknown problem": {func(s scene) { s.vice.Trouble, s.vice.TroubleKind = "new", "new" }, planned},
+		"differs":            {func(s scene) { s.vice.InStep = false }, planned &^ Move},
+		"no witness": {func(s scene) {
+			s.third.Witness, s.vice.Problem = true, levels.NewProblem(levels.ProblemNoWitness, "no witness")
+		}, Loss | Redundancy},
+		"less fit":            {func(s scene) { s.vice.Faults = web }, Redundancy | Move | Failback | Switchover},
+		"as unfit":            {func(s scene) { s.vice.Faults, s.master.Faults = web, web }, Redundancy},
+		"a replica objects":   {func(s scene) { s.known.Replicas = answer(levels.ProblemReplicaUnfit) }, Failback | Switchover},
+		"a port is taken":     {func(s scene) { s.known.Answer = answer(levels.ProblemStrayUnits) }, Failback | Switchover | Shutdown},
+		"has failed before":   {func(s scene) { s.known.Answer = answer(levels.ProblemPromoteFailed) }, Switchover | Shutdown},
+		"lacks a unit":        {func(s scene) { s.known.Answer = missing }, planned &^ Forced},
+		"both lack it":        {func(s scene) { s.known.Answer, s.known.Broken = missing, broken }, 0},
+		"both, and it failed": {func(s scene) { s.known.Answer, s.known.Broken, s.master.Faults = missing, broken, web }, Move},
+		"the master is cut":   {func(s scene) { s.known.Answer, s.master.Handicap = missing, 255 }, Failback | Switchover | Shutdown},
+	} {
+		cluster, known := Cluster{Master: "n1"}, Evidence{}
+		for _, node := range []levels.NodeID{"n1", "n2", "n3"} {
+			cluster.Nodes = append(cluster.Nodes, levels.NodeView{
+				Node: node, State: levels.StateUp, Eligible: true, Qualified: true, Vote: true, Alive: true, InStep: true,
+			})
+		}
+		c.change(scene{&cluster.Nodes[0], &cluster.Nodes[1], &cluster.Nodes[2], &known})
+		obstacles := cluster.Obstacles(cluster.Nodes[1], known)
+		var got Purpose
+		for purpose := Loss; purpose <= Forced; purpose <<= 1 {
+			if len(obstacles.For(purpose)) > 0 {
+				got |= purpose
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s: barred for %07b, want %07b: %+v", name, got, c.want, obstacles)
+		}
+		for _, o := range obstacles.For(Redundancy) {
+			if o.Brief == "" {
+				t.Errorf("%s: the status has no words for %+v", name, o)
+			}
+		}
+	}
+}

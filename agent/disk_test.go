@@ -1,10 +1,12 @@
 package agent
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -207,7 +209,10 @@ type testDisk struct {
 	// syncTime is in nanoseconds. Writes wait while isFrozen.
 	syncTime, probes     atomic.Int64
 	isReadOnly, isFrozen atomic.Bool
+	isRunFull            atomic.Bool
 }
+
+func (d *testDisk) IsRunFull() bool { return d.isRunFull.Load() }
 
 func (d *testDisk) write(syncs int64, save func() error) error {
 	for d.isFrozen.Load() {
@@ -246,6 +251,7 @@ func runDiskTest(t *testing.T, scenario func(c *cluster, disks map[levels.NodeID
 	}, func(c *cluster) {
 		for id, w := range c.nodes {
 			disks[id] = &testDisk{}
+			w.dialChecker = func(context.Context) (net.Conn, error) { return nil, errors.New("no check is configured") }
 			w.wrapStore = func(s *faultyStore) Store {
 				disks[id].faultyStore = s
 
@@ -276,6 +282,33 @@ func (c *cluster) waitNoDiagnosis() {
 	for _, w := range c.nodes {
 		w.waitStatus("no problem", func(s *levels.Status) bool { return len(s.Diagnosis) == 0 })
 	}
+}
+
+// TestFullRunMakesAStandbyUnfit fills /run on the idle vice. It is not chosen while another node is fit, and is fit again with free space.
+func TestFullRunMakesAStandbyUnfit(t *testing.T) {
+	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
+		disks["n2"].isRunFull.Store(true)
+		c.requireDiskProblem("n2", levels.ProblemNodeUnfit, "/run is full")
+		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
+		requireRefusal(c.t, "switchover", err, "n2 cannot take over: it is less fit than the master: check space:/run fails")
+		c.waitRole("n3", levels.RoleVice)
+		disks["n2"].isRunFull.Store(false)
+		c.waitNoDiagnosis()
+	})
+}
+
+// TestFullRunBarsNoTakeover fills /run on all nodes. The master stays, and a node takes over from it after a power cut.
+func TestFullRunBarsNoTakeover(t *testing.T) {
+	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
+		for _, d := range disks {
+			d.isRunFull.Store(true)
+		}
+		c.requireDiskProblem("n2", levels.ProblemNodeUnfit, "/run is full")
+		c.requireDiskProblem("n3", levels.ProblemNodeUnfit, "/run is full")
+		c.waitRole("n1", levels.RoleMaster)
+		c.machines().cut("n1")
+		c.nodes["n2"].waitStatus("a master that serves", func(s *levels.Status) bool { return s.Master != "n1" && s.MasterReady })
+	})
 }
 
 // TestTakeoverWithSlowDisks requires a lasting master in the next term although each sync is slow.

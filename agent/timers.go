@@ -15,6 +15,10 @@ func (l *loop) timerTable() []timers.Timer {
 		{Deadline: l.Resync.Deadline, Wake: l.Resync.Wake, Run: l.startResync},
 		{Deadline: l.Disk.Deadline, Run: l.Disk.Retry},
 		{Deadline: l.Disk.ProbeDeadline, Run: l.Disk.Probe},
+		{
+			Kind: timers.NoBatch, Deadline: l.Disk.MeasureDeadline, Wake: l.Disk.MeasureWake,
+			Run: func(now instant) { l.eventful = l.Disk.MeasureRun(now) || l.eventful },
+		},
 		{Deadline: l.Systemd.LineDeadline, Run: l.Systemd.SendLine},
 		{
 			Kind: timers.NoBatch, Deadline: func() instant { return l.Election.Deadline(l.now) },

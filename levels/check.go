@@ -32,7 +32,7 @@ const (
 // CheckView describes a check and its state.
 type CheckView struct {
 	Name string `json:"name"`
-	// Kind is http, tcp, ping, link or command. Target is what the check examines, such as a URL or an interface.
+	// Kind is http, tcp, ping, link, command or space. Target is what the check examines, such as a URL or an interface.
 	Kind   string `json:"kind"`
 	Target string `json:"target"`
 	// Unit is empty for a check of the node.

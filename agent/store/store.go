@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/cssc-ha/cssc/internal/freespace"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -63,6 +64,13 @@ func (s *Store) snapshotPath() string { return filepath.Join(s.runDir, "snapshot
 func (s *Store) logPath() string      { return filepath.Join(s.runDir, "events.log") }
 func (s *Store) durablePath() string  { return filepath.Join(s.stateDir, "state.json") }
 func (s *Store) votePath() string     { return s.vote.path(voteName) }
+
+// IsRunFull reports whether the file system of the boot log is known to be full.
+func (s *Store) IsRunFull() bool {
+	space, err := freespace.Of(s.runDir)
+
+	return err == nil && space.IsFull()
+}
 
 // snapshotRecord is the body of snapshot.json.
 type snapshotRecord struct {

@@ -9,9 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/cssc-ha/cssc/cmd/cssc/doctor"
+	"github.com/cssc-ha/cssc/internal/freespace"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/units"
@@ -34,7 +33,7 @@ func readHost(ctx context.Context, members []levels.MemberView, address string) 
 	system := connectSystemd(ctx)
 	host := doctor.Host{
 		PersistentJournal: doctor.Fact[bool]{Value: exists("/var/log/journal")},
-		StateSpace:        spaceOf(names.StateDir), RunSpace: spaceOf(names.RunDir),
+		StateSpace:        doctor.FactOf(freespace.Of(names.StateDir)), RunSpace: doctor.FactOf(freespace.Of(names.RunDir)),
 		Standalone: exists(filepath.Join(names.StateDir, "standalone")), StandaloneBoot: isStandaloneBoot(names.RunDir),
 		MTU: mtuOf(address),
 	}
@@ -125,17 +124,6 @@ func exists(path string) bool {
 	_, err := os.Stat(path)
 
 	return err == nil
-}
-
-func spaceOf(path string) doctor.Fact[doctor.Space] {
-	var stat unix.Statfs_t
-	if err := unix.Statfs(path, &stat); err != nil {
-		return doctor.Fact[doctor.Space]{Why: fmt.Sprintf("%s: %v", path, err)}
-	}
-
-	return doctor.Fact[doctor.Space]{Value: doctor.Space{
-		FreeBytes: stat.Bavail * uint64(stat.Bsize), FreeInodes: stat.Ffree, Inodes: stat.Files > 0,
-	}}
 }
 
 // mtuOf returns the MTU of the interface that has the address.

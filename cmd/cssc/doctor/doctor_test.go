@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/freespace"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -16,7 +17,7 @@ import (
 func healthy() Facts {
 	on := Fact[string]{Value: "enabled"}
 	yes := Fact[bool]{Value: true}
-	room := Fact[Space]{Value: Space{FreeBytes: 1 << 30, FreeInodes: 1 << 20, Inodes: true}}
+	room := Fact[freespace.Space]{Value: freespace.Space{FreeBytes: 1 << 30, FreeInodes: 1 << 20, Inodes: true}}
 	f := Facts{
 		CLI: "1.2.3", Root: true,
 		Agent: Fact[Agent]{Value: Agent{Status: levels.Status{

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/freespace"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -129,7 +130,7 @@ type Host struct {
 	// PersistentJournal means that the journal survives a reboot.
 	PersistentJournal Fact[bool]
 	// StateSpace and RunSpace describe the file systems of /var/lib/cssc and /run/cssc.
-	StateSpace, RunSpace Fact[Space]
+	StateSpace, RunSpace Fact[freespace.Space]
 	// Damaged lists the damaged state files. Standalone means that the marker for a stand-alone
 	// boot exists, StandaloneBoot that this boot is one.
 	Damaged                    []string
@@ -138,13 +139,6 @@ type Host struct {
 	IsStateHidden bool
 	// MTU is that of the network interface with this node's address, in bytes.
 	MTU Fact[int]
-}
-
-// Space is the free space of a file system.
-type Space struct {
-	FreeBytes, FreeInodes uint64
-	// Inodes is false for file systems that do not count inodes.
-	Inodes bool
 }
 
 // Member is a unit of a level with systemd's time limits; 0 = none.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/freespace"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -140,11 +141,8 @@ func bus(f Facts) []Result {
 
 const (
 	mib = 1 << 20
-	// Below minFreeBytes or fewInodes, the next vote record or snapshot may not fit.
-	minFreeBytes = 4 * mib
 	// Below lowFreeBytes, the check warns.
 	lowFreeBytes = 64 * mib
-	fewInodes    = 64
 )
 
 // state checks for damaged state files and for free space.
@@ -156,13 +154,13 @@ func state(f Facts) []Result {
 	}
 	for _, place := range []struct {
 		path  string
-		space Fact[Space]
+		space Fact[freespace.Space]
 	}{{names.StateDir, f.Host.StateSpace}, {names.RunDir, f.Host.RunSpace}} {
 		space := place.space.Value
 		switch {
 		case !place.space.ok():
 			results = append(results, skip("the free space of "+place.path, place.space.Why))
-		case space.FreeBytes < minFreeBytes || (space.Inodes && space.FreeInodes < fewInodes):
+		case space.IsFull():
 			results = append(results, fail(fmt.Sprintf("%s is full: %d MiB and %d inodes are left; the agent cannot save new state",
 				place.path, space.FreeBytes/mib, space.FreeInodes), "free up space on that file system: df -h "+shell.Quote(place.path)))
 		case space.FreeBytes < lowFreeBytes:

@@ -217,7 +217,7 @@ func (p *checkPart) publish(now levels.Instant) {
 			SinceStart: result.SinceStart, NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed, Weight: check.Weight,
 		}
 	}
-	views = slices.Concat(views, p.clients.faults())
+	views = slices.Concat(views, p.clients.faults(), p.spaceFaults())
 	if slices.Equal(views, p.observed) && (p.isObserved || len(views) == 0) {
 		return
 	}
@@ -226,6 +226,19 @@ func (p *checkPart) publish(now levels.Instant) {
 	}
 	p.observed, p.isObserved = views, true
 	p.Push(levels.ChecksObserved{Checks: slices.Clone(views)})
+}
+
+// spaceFaults returns a failing check for a standby whose /run is full, since addresses and services may not start there. It is minor,
+// because after the loss of the master a try is better than none. What the master runs has started already.
+func (p *checkPart) spaceFaults() []levels.CheckView {
+	if !p.Disk.IsRunFull() || !p.source.Levels.Eligible || p.View.Role == levels.RoleMaster {
+		return nil
+	}
+
+	return []levels.CheckView{{
+		Name: "space:/run", Kind: "space", Target: "/run", State: levels.CheckFailing, Weight: levels.CheckMinor,
+		Output: "/run is full, so services may not start; free some space",
+	}}
 }
 
 // logChange logs that a check has begun to fail or passes again.

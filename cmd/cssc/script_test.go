@@ -230,7 +230,7 @@ func scriptStep(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// scriptRefuse is "refuse SENTINEL TEXT". It sets the error of every later request.
+// scriptRefuse is "refuse SENTINEL TEXT [KIND NODE]". It sets the error of every later request.
 func scriptRefuse(ts *testscript.TestScript, _ bool, args []string) {
 	sentinels := map[string]error{
 		"refused": levels.ErrRefused, "busy": levels.ErrBusy, "invalid": levels.ErrInvalid,
@@ -241,6 +241,9 @@ func scriptRefuse(ts *testscript.TestScript, _ bool, args []string) {
 	defer agent.mu.Unlock()
 	if agent.refuse = sentinels[args[0]]; agent.refuse != nil {
 		agent.refuse = fmt.Errorf("%w: %s", agent.refuse, args[1])
+	}
+	if len(args) > 2 { // the kind of the obstacle, and its node
+		agent.refuse = levels.Refuse(levels.NewProblem(levels.ProblemKind(args[2]), args[1]).WithNode(levels.NodeID(args[3])))
 	}
 }
 

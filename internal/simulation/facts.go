@@ -16,7 +16,7 @@ import (
 //	changes:N                 of the master so far; 3 stands for more, too
 //	WHO:FAULT                 a lasting fault; one of a unit ends in ":own" if the service needs that unit, else in ":other"
 //	WHO:STATE                 off, unreachable, leads, away, no-vote, watchdog-backoff, failed:own, hung:own, stopping:stuck,
-//	                          stopping:slowly, redials (its connection to the witness has just failed)
+//	                          stopping:slowly
 //	WHO:EVENT                 wiped, fenced, fenced-late, left, declared-off, rolled-back, failed-as-master, had:FAULT;
 //	                          crashed and start-failed if they are recent
 //	WHO:says:KIND             a problem, the state or the run in its status
@@ -154,9 +154,6 @@ func (m *machine) agentFacts() []string {
 	p := m.agent()
 	if p == nil || p.agent.Status() == nil {
 		return list
-	}
-	if p.redialedAt != 0 && m.world.now()-p.redialedAt < 2*time.Second {
-		list = append(list, "redials")
 	}
 	if p.hasLeft() {
 		list = append(list, "away")

@@ -38,8 +38,6 @@ type process struct {
 	changed      chan struct{}
 	announced    chan levels.Mode
 	isInhibiting bool
-	// redialedAt is when a connection to the witness last failed, or 0.
-	redialedAt time.Duration
 	// peers is nil in a cluster of one.
 	peers    *peers
 	checkers []*checker

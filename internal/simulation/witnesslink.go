@@ -132,18 +132,24 @@ func (l *witnessLink) redial(delay time.Duration) {
 }
 
 func (l *witnessLink) fail(contact witness.Contact) {
-	l.p.redialedAt = l.p.world.now()
 	l.report(witness.Event{Contact: contact, Cause: "simulated"})
 	l.redial(redialDelay)
 }
 
-func (l *witnessLink) dial() {
+func (l *witnessLink) dial() { l.dialUntil(l.p.world.now() + l.target.Hello.SilenceTimeout()) }
+
+// dialUntil repeats an attempt that gets no answer.
+func (l *witnessLink) dialUntil(end time.Duration) {
 	to := l.p.world.witness()
 	switch {
 	case l.followKeys() == nil:
 		l.redial(redialDelay)
 	case !to.isRunning() || !l.p.isLinked(to) || to.has(faultPortClosed):
-		l.after(l.target.Hello.SilenceTimeout(), func() { l.fail(witness.ContactUnreachable) })
+		if l.p.world.now() >= end {
+			l.report(witness.Event{Contact: witness.ContactUnreachable, Cause: "simulated"})
+			end += l.target.Hello.SilenceTimeout()
+		}
+		l.after(l.target.Hello.DialInterval(), func() { l.dialUntil(end) })
 	case to.runningWitness() == nil:
 		l.fail(witness.ContactUnreachable)
 	case to.runningWitness().voter(l.target.ID) == nil:

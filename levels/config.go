@@ -60,6 +60,9 @@ type ComponentConfig struct {
 	RestartOnDemote bool `json:",omitempty"`
 }
 
+// defaultTimeout is the Timeout of a sequence without that setting.
+const defaultTimeout = 90 * time.Second
+
 // DefaultConfig returns the configuration of a single node without configuration files.
 func DefaultConfig(node NodeID) Config {
 	config := Config{
@@ -76,7 +79,7 @@ func DefaultConfig(node NodeID) Config {
 	for _, sequence := range Sequences() {
 		config.Sequences[sequence] = SequenceConfig{
 			LevelRange: LevelRange{Top: 10},
-			Timeout:    90 * time.Second,
+			Timeout:    defaultTimeout,
 			OnFailure:  defaultPolicy(sequence),
 		}
 	}

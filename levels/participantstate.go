@@ -204,7 +204,7 @@ func (m *Machine) configuredPolicy(participant *ParticipantState) (policy Policy
 func (m *Machine) effectiveTimeout(participant *ParticipantState) time.Duration {
 	sequence := m.state.Config.Sequences[m.state.Run.Sequence]
 	if m.isUrgentStop(participant) {
-		return urgentStopTimeout
+		return idleStopTimeout
 	}
 	return cmp.Or(
 		m.state.Config.Components[participant.Name].Timeout,

@@ -15,6 +15,8 @@ const progressGrace = 5 * time.Second
 type TaskProgressed struct {
 	Task    TaskID
 	Working []UnitProgress
+	// Busy are the units whose stop has used CPU time since the last event that could tell.
+	Busy []BusyUnit `json:",omitempty"`
 	// Queued are the units of the task whose jobs wait for other jobs, or whose results wait for the end of the task.
 	Queued []string `json:",omitempty"`
 	// ShutdownTimeout bounds all extensions in a shutdown, from its start on.
@@ -28,6 +30,13 @@ type UnitProgress struct {
 	Timeout time.Duration
 	// HasNewStatus means that it has sent another STATUS= since the last event.
 	HasNewStatus bool `json:",omitempty"`
+}
+
+// BusyUnit describes a unit that is at work while it stops. The work may be that of a service that stops with it.
+type BusyUnit struct {
+	Unit string
+	// IsEndless means that systemd sets no limit to this work.
+	IsEndless bool `json:",omitempty"`
 }
 
 func (TaskProgressed) event() {}
@@ -52,10 +61,14 @@ func (m *Machine) observeProgress(ev TaskProgressed) {
 				sync.Task.Deadline = max(sync.Task.Deadline, m.now.Add(more+secondAttemptLimit+m.reloadTime()))
 			}
 		}
+		m.spareBusyRestart(ev)
 
 		return
 	}
-	if m.findTask(ev.Task) == nil || !m.mayExtend() {
+	if m.findTask(ev.Task) == nil {
+		return
+	}
+	if m.spareBusyStops(ev); !m.mayExtend() {
 		return
 	}
 	isOverdue := false
@@ -84,11 +97,14 @@ func (m *Machine) runningMember(id TaskID, unit string) *ParticipantState {
 	return nil
 }
 
-// mayExtend reports whether the run has time for slow units. A reboot by the operating system has, within shutdown.timeout.
-func (m *Machine) mayExtend() bool {
+// mayExtend reports whether the run has time for slow units.
+func (m *Machine) mayExtend() bool { return m.mayWait() && m.state.Run.Phase != PhaseCancelling }
+
+// mayWait reports whether the run has time for slow stops. A reboot by the operating system has, within shutdown.timeout.
+func (m *Machine) mayWait() bool {
 	run := m.state.Run
 
-	return !run.LostLease && run.Phase != PhaseCancelling && (!m.isForced(run) || m.state.Operation.BySystem)
+	return !run.LostLease && (!m.isForced(run) || m.state.Operation.BySystem)
 }
 
 // extend lets a participant and its task take at least so long from now on.

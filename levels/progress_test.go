@@ -7,11 +7,16 @@ import (
 	"time"
 )
 
-// progress parses a line such as: progress init-0 queued.service db.service=90s web.service=15m,status.
+// progress parses a line such as: progress init-0 queued.service db.service=90s web.service=15m,status a.service=busy b.service=endless.
 func (s *scenarioRunner) progress(plain []string, named map[string]string) TaskProgressed {
 	s.t.Helper()
 	event := TaskProgressed{Task: s.findTask(plain[0]).id, Queued: plain[1:], ShutdownTimeout: 2 * time.Minute}
 	for _, unit := range slices.Sorted(maps.Keys(named)) {
+		if value := named[unit]; value == "busy" || value == "endless" {
+			event.Busy = append(event.Busy, BusyUnit{Unit: unit, IsEndless: value == "endless"})
+
+			continue
+		}
 		text, hasNewStatus := strings.CutSuffix(named[unit], ",status")
 		timeout, err := time.ParseDuration(text)
 		s.requireNoError(err)

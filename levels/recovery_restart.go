@@ -125,7 +125,7 @@ func (m *Machine) beginRestart(faults []localFault) {
 		if restart.IsStuck {
 			running = append(running, fault.unit)
 		} else if restart.StoppingSince != 0 { // also if a change of the role has interrupted the last attempt
-			running, limit = append(running, fault.unit), max(limit, m.restartStopTimeout(&fault)-m.now.Sub(restart.StoppingSince))
+			running, limit = append(running, fault.unit), max(limit, m.restartStopTimeout(&fault, m.now.Sub(restart.StoppingSince)))
 		}
 		sync.Units, sync.Queue = append(sync.Units, fault.unit), append(sync.Queue, fault.target)
 		m.emit(ReportRestart{Unit: fault.unit, Attempt: restart.Attempts, Reason: fault.String()})

@@ -20,7 +20,7 @@ func (d *Driver) killOverdue(ctx context.Context, units []string, overdue time.D
 		if err != nil {
 			return nil, fmt.Errorf("kill %s: %w", unit, err)
 		}
-		states, err := s.readAll(ctx, slices.Concat(own.consistsOf, own.triggers, own.requiredBy))
+		states, err := s.readAll(ctx, own.stopsWith())
 		if err != nil {
 			return nil, fmt.Errorf("kill %s: %w", unit, err)
 		}
@@ -39,6 +39,13 @@ func (d *Driver) killOverdue(ctx context.Context, units []string, overdue time.D
 	return members, nil
 }
 
+// stopsWith returns the units whose stop belongs to that of this one.
+func (s *state) stopsWith() []string { return slices.Concat(s.consistsOf, s.triggers, s.requiredBy) }
+
+func isKilledIfOverdue(unit string) bool {
+	return unitType(unit) == "service" && !isGeneratedMember(unit)
+}
+
 // killIfOverdue spares the stop commands, which may undo more than a process.
 func (s *session) killIfOverdue(ctx context.Context, unit string, st *state, overdue time.Duration) levels.Outcome {
 	age := time.Duration(monotonicNow()-st.activeExit) * time.Microsecond //nolint:gosec // at most the uptime
@@ -47,7 +54,7 @@ func (s *session) killIfOverdue(ctx context.Context, unit string, st *state, ove
 		if st.activeState != "failed" { // else its stop decides whether that counts
 			return levels.OutcomeAlready
 		}
-	case unitType(unit) != "service" || isGeneratedMember(unit) || age < overdue:
+	case !isKilledIfOverdue(unit) || age < overdue:
 	case st.subState == "stop":
 		s.killAll(ctx, []string{unit}, "main")
 	case st.subState == "stop-sigterm" || st.subState == "final-sigterm" || st.down():

@@ -13,10 +13,16 @@ import (
 // shortest useful time limit of a level.
 const progressInterval = 500 * time.Millisecond
 
+// checksPerSample is the number of checks for each reading of the CPU time. Most stops have ended before the first one.
+const checksPerSample = 3
+
 // WatchProgress makes the Start or Stop of the task call report on its goroutine, as long as it waits for services that may
 // extend their time limit. It must be called before the task, and end after it.
 func (d *Driver) WatchProgress(id levels.TaskID, report func(levels.TaskProgressed)) (end func()) {
-	watch := &progressWatch{id: id, report: report, statuses: map[string]string{}, silent: map[string]bool{}}
+	watch := &progressWatch{
+		id: id, report: report, statuses: map[string]string{}, silent: map[string]bool{},
+		workers: map[string][]string{}, cpuTimes: map[string]uint64{},
+	}
 	d.progress.Store(id, watch)
 
 	return func() { d.progress.CompareAndDelete(id, watch) }
@@ -38,15 +44,22 @@ type progressWatch struct {
 	statuses map[string]string
 	// silent holds the units that cannot send notifications, or that have no timeout to extend.
 	silent map[string]bool
+	checks int
+	// workers holds the services whose work counts for each unit, and cpuTimes the last CPUUsageNSec of each of them.
+	workers  map[string][]string
+	cpuTimes map[string]uint64
 }
 
 // check reads the open units of a task and reports those that work.
 func (w *progressWatch) check(ctx context.Context, s *session, t *task) {
 	verb, open := t.verb, t.openUnits()
-	if !slices.ContainsFunc(open, func(unit string) bool { return unitType(unit) == "service" && !w.silent[unit] }) {
+	event := levels.TaskProgressed{Task: w.id}
+	if w.checks++; verb == "stop" && w.checks%checksPerSample == 0 {
+		event.Busy = w.readBusy(ctx, s, open)
+	}
+	if len(event.Busy) == 0 && !slices.ContainsFunc(open, func(unit string) bool { return unitType(unit) == "service" && !w.silent[unit] }) {
 		return
 	}
-	event := levels.TaskProgressed{Task: w.id}
 	if verb == "stop" { // it reports all outcomes at its end
 		for _, member := range t.members() {
 			event.Queued = append(event.Queued, member.Unit)
@@ -64,9 +77,58 @@ func (w *progressWatch) check(ctx context.Context, s *session, t *task) {
 			}
 		}
 	}
-	if len(event.Working) > 0 {
+	if len(event.Working) > 0 || len(event.Busy) > 0 {
 		w.report(event)
 	}
+}
+
+// readBusy returns the units for which a stopping service has used CPU time since the last call.
+func (w *progressWatch) readBusy(ctx context.Context, s *session, open []string) (busy []levels.BusyUnit) {
+	unknown := slices.DeleteFunc(slices.Clone(open), func(unit string) bool { return w.workers[unit] != nil })
+	found, _ := s.readAll(ctx, unknown) // the next call asks again
+	for unit, st := range found {
+		w.workers[unit] = slices.DeleteFunc(append(st.stopsWith(), unit), func(name string) bool { return !isKilledIfOverdue(name) })
+	}
+	var all []string
+	for _, unit := range open {
+		all = append(all, w.workers[unit]...)
+	}
+	isEndless := w.sample(ctx, s, slices.Compact(slices.Sorted(slices.Values(all))))
+	for _, unit := range open {
+		isBusy, hasNoEnd := false, true
+		for _, name := range w.workers[unit] {
+			if endless, works := isEndless[name]; works {
+				isBusy, hasNoEnd = true, hasNoEnd && endless
+			}
+		}
+		if isBusy {
+			busy = append(busy, levels.BusyUnit{Unit: unit, IsEndless: hasNoEnd})
+		}
+	}
+
+	return busy
+}
+
+// sample reads the CPU times. Its result has an entry for each service that is at work, or whose work is unknown.
+func (w *progressWatch) sample(ctx context.Context, s *session, services []string) (isEndless map[string]bool) {
+	isEndless = map[string]bool{}
+	for name, st := range s.readSummary(ctx, services) {
+		if !st.isWorking("stop") && !st.inactive() { // an inactive one may have left processes, which systemd no longer ends
+			continue
+		}
+		properties := s.typeProperties(ctx, name, "CPUUsageNSec", "TimeoutStopUSec")
+		used, isRead := properties["CPUUsageNSec"].Value().(uint64)
+		isCounted := isRead && used <= math.MaxInt64
+		if before, known := w.cpuTimes[name]; isCounted && known && used > before || !isCounted && !st.inactive() {
+			usec := value[uint64](properties, "TimeoutStopUSec")
+			isEndless[name] = st.inactive() || usec == 0 || usec > math.MaxInt64/nanosPerMicro
+		}
+		if isCounted {
+			w.cpuTimes[name] = used
+		}
+	}
+
+	return isEndless
 }
 
 // isWorking reports whether a service is in a state in which it can extend its start or stop.

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"context"
 	"math"
 	"reflect"
 	"testing"
@@ -45,4 +46,50 @@ func TestProgressIsReported(t *testing.T) {
 		f.finish(unit)
 	}
 	start.wait(t)
+}
+
+// TestBusyStopsAreReported checks that CPU time counts for a stopping service and for the unit that it stops with, and so does an
+// unknown one.
+func TestBusyStopsAreReported(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	stopping := func(used, timeout uint64) *fakeUnit {
+		return &fakeUnit{stopHold: true, state: state{activeState: "deactivating", subState: "stop-sigterm"}, typed: map[string]any{
+			"NotifyAccess": "none", "CPUUsageNSec": used, "TimeoutStopUSec": timeout,
+		}}
+	}
+	members := map[string]*fakeUnit{
+		"db.service": stopping(1, 90e6), "endless.service": stopping(1, math.MaxUint64), "idle.service": stopping(1, 90e6),
+		"uncounted.service": stopping(math.MaxUint64, 90e6), "whole.service": stopping(1, 90e6),
+	}
+	members["whole.service"].state.consistsOf = []string{"db.service"}
+	f.target("cssc-init-0.target", members)
+	d := newDriver(t, f)
+	events := make(chan levels.TaskProgressed, 100)
+	defer d.WatchProgress(7, func(event levels.TaskProgressed) {
+		f.set(func() {
+			members["db.service"].typed["CPUUsageNSec"], members["endless.service"].typed["CPUUsageNSec"] = uint64(2), uint64(2)
+		})
+		events <- event
+	})()
+	stop := background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
+		return d.Stop(ctx, levels.StopUnits{Task: 7, Target: level(0)})
+	})
+	for _, want := range [][]levels.BusyUnit{
+		{{Unit: "uncounted.service"}},
+		{{Unit: "db.service"}, {Unit: "endless.service", IsEndless: true}, {Unit: "uncounted.service"}, {Unit: "whole.service"}},
+	} {
+		select {
+		case got := <-events:
+			if !reflect.DeepEqual(got.Busy, want) {
+				t.Errorf("got %+v, want %+v", got.Busy, want)
+			}
+		case <-limited(t).Done():
+			t.Fatal("no work is reported")
+		}
+	}
+	for unit := range members {
+		f.finish(unit)
+	}
+	stop.wait(t)
 }

@@ -93,6 +93,8 @@ by its *TimeoutStartSec=* or *TimeoutStopSec=*:
 If a service sends no STATUS= and you lower its time limit, lower its timeout as well. Units of the same level that wait for such a
 service get their whole time limit after it.
 
+The default time limit does not end the stop of a service that keeps using CPU time, unless its *TimeoutStopSec=* is infinity.
+
 Nothing is extended after a lost lease or by *cssc shutdown --force*, and no shutdown beyond *shutdown.timeout*.
 *cssc switchover* still waits only for the configured time limits of the next master, whose promote then continues.
 

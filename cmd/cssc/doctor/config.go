@@ -206,7 +206,9 @@ func memberLimits(c levels.Config, member Member) []Result {
 			"but its %s fails after %v",
 			member.Name, member.Job, startPlace(up, member.Target), start), edit+up.String()+"] timeout"))
 	}
-	if member.Stop > stop {
+	isDefault := stop == levels.DefaultConfig(c.Node).Sequences[down].Timeout && c.Components[member.Name].Timeout == 0 &&
+		(down != levels.Demote || !c.Recovery.HasStopTimeout)
+	if member.Stop > stop && !isDefault { // the default spares a stop that is at work
 		results = append(results, warn(fmt.Sprintf("%s may take %v to stop (TimeoutStopSec=), but %s kills it after %v",
 			member.Name, member.Stop, down, stop), edit+down.String()+"] timeout"))
 	}

@@ -347,8 +347,10 @@ func faultCases() []faultCase {
 			m.Start, m.Stop, m.Job = 5*time.Minute, 6*time.Minute, 7*time.Minute
 		}, []string{
 			"limits warn db.service may take 5m0s to start (TimeoutStartSec=), but its level 3 of promote fails after 1m30s", "limits warn db.service may wait 7m0s",
-			"limits warn db.service may take 6m0s to stop (TimeoutStopSec=), but demote kills it after 1m30s",
 		}},
+		{"slow stop with a set limit", func(f *Facts) {
+			f.Members.Value[0].Stop, f.Config.Value.Levels.Recovery.HasStopTimeout = 6*time.Minute, true
+		}, []string{"limits warn db.service may take 6m0s to stop (TimeoutStopSec=), but demote kills it after 1m30s"}},
 		{
 			"the vice would wait", func(f *Facts) {
 				f.Agent.Value.Delayed = "the master has changed too often: the next change is delayed"

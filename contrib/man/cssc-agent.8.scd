@@ -34,8 +34,8 @@ systemd's units match that configuration and, in a cluster of several nodes, *cs
 
 Restarting or upgrading the agent stops no service and changes no role. But a master whose agent stays down loses its lease: after
 _restart_grace_ if the agent was stopped, within one lease if it was killed. *cssc-guard*(8) then kills the services of the role, without a
-_demote_ for callbacks, and the vice takes over. The lease does not end with one or two voters, but with _two_node = "fence"_ the
-vice *powers the master off* after the same time. Run *cssc pause* before work on the agent, and *cssc lock* before work on the node.
+_demote_ for callbacks, and the vice takes over. With one or two voters the lease ends only after a stop with _two_node = "available"_, but with
+_"fence"_ the vice *powers the master off* after the same time. Run *cssc pause* before work on the agent, and *cssc lock* before work on the node.
 
 ## Shutdown of the node
 

@@ -281,7 +281,8 @@ answers, unless it has the address and is listed first. The limits:
 - Both nodes are master while the clients' network separates them and they do not hear each other.
 - A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
   services too, until one of them gives up.
-- A node without a running agent cannot give up.
+- A master whose agent has crashed cannot give up until systemd has restarted it. After a stop of the agent, the lease ends with
+  _restart_grace_ or a pause, and the vice waits as long if it has heard of the stop.
 - While the nodes do not hear each other, a master keeps its role if one of its addresses still has a link, even if its services fail. A node
   that lacks the link of any address does not take over.
 - The node that is listed second gives up for any machine that answers while the first is silent, even for a wrongly configured third one.

@@ -35,8 +35,9 @@ type (
 	DemoteStarted struct{}
 	// ReleaseRequested releases the mastership. To is the successor, or empty. The services must have stopped.
 	ReleaseRequested struct{ To NodeID }
-	// RestartRequested asks the voters for one long promise, so that the agent can restart.
-	RestartRequested struct{}
+	// RestartRequested asks the voters for one long promise, so that the agent can restart. With Continues, the agent only needs
+	// the promise, and does not stop.
+	RestartRequested struct{ Continues bool }
 	// LeaveRequested removes this node from the election: it neither votes nor is a candidate.
 	LeaveRequested struct{}
 	// JoinRequested reverts LeaveRequested.

@@ -93,6 +93,7 @@ func (m *Machine) givesBack(round sentRenewal, lease time.Duration) bool {
 	if m.IsPaused() {
 		return false
 	}
+	delaysTakeover := m.lease.Until != Forever || m.rightGrant.isKept || m.trustsProbe()
 
-	return m.graceEnd == 0 && lease == m.config.Lease && (m.lease.Until != Forever || m.rightGrant.isKept) && round.until >= m.askedUntil
+	return m.graceEnd == 0 && lease == m.config.Lease && delaysTakeover && round.until >= m.askedUntil
 }

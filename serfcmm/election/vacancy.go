@@ -171,6 +171,21 @@ func (m *Machine) yieldAddress(ev AddressProbed) {
 	}
 }
 
+// limitEndlessLease returns the end of a lease that the voters support until the given time. A master without an agent cannot yield
+// its addresses, so its lease ends unless the next agent continues it before the guard acts. The other node is asked to wait as long.
+func (m *Machine) limitEndlessLease(until Instant) Instant {
+	switch {
+	case until != Forever || !m.trustsProbe():
+		return until
+	case m.now >= m.killAt():
+		return m.lease.Until
+	case m.isExiting:
+		return m.restartUntil
+	}
+
+	return Forever
+}
+
 // claimObstacle returns why this node does not take vacant addresses, or "".
 func (m *Machine) claimObstacle() string {
 	switch {

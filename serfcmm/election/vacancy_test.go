@@ -20,7 +20,7 @@ func newTwins(t *testing.T, suffix string) *twins {
 	p := &twins{smallCluster: &smallCluster{
 		t: t, now: 1, suffix: suffix, machines: map[election.NodeID]*election.Machine{}, config: election.Config{
 			Nodes: []election.Node{{ID: "n1", Vote: true, Eligible: true}, {ID: "n2", Vote: true, Eligible: true}},
-			Lease: pairLease, DriftPermille: 10, Available: true, FlapLimit: 1, FlapWindow: time.Hour,
+			Lease: pairLease, DriftPermille: 10, Available: true, FlapLimit: 1, FlapWindow: time.Hour, RestartGrace: 5 * pairLease,
 		}.DefaultTimes(),
 	}}
 	p.start("n1", election.Options{NewVoter: 1, NewCluster: 7})
@@ -200,4 +200,74 @@ func TestMasterWithoutItsAddressGivesUpForAnAnswer(t *testing.T) {
 	p.run(pairLease)
 	p.mustStep("n1", election.AddressProbed{ID: p.machines["n1"].AddressProbe(), Finding: election.FoundOccupied})
 	p.requireMasters("")
+}
+
+func TestLeaseEndsWithAStoppedAgentIfTheOtherNodeCanTakeOver(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, suffix string
+		request      election.RestartRequested
+		end          func(m *election.Machine, graceEnd election.Instant) election.Instant
+	}{
+		{"stop", provenMark, election.RestartRequested{}, func(_ *election.Machine, end election.Instant) election.Instant { return end }},
+		{"pause", provenMark + pauseMark, election.RestartRequested{}, func(m *election.Machine, _ election.Instant) election.Instant {
+			return m.PauseEnd()
+		}},
+		{"no stop", provenMark, election.RestartRequested{Continues: true}, nil},
+		{"no takeover", "", election.RestartRequested{}, nil},
+	} {
+		p := newTwins(t, c.suffix)
+		m, want := p.machines["n1"], election.Forever
+		if c.end != nil {
+			want = c.end(m, p.now.Add(p.config.RestartGrace))
+		}
+		p.mustStep("n1", c.request)
+		for range 2 { // also after further renewals
+			if got := m.Lease().Until; got != want {
+				t.Errorf("%s: the lease ends at %d, want %d", c.name, got, want)
+			}
+			p.run(pairLease / 2)
+		}
+	}
+}
+
+func TestVacancyCountsOnlyAfterTheGraceOfAStoppedAgent(t *testing.T) {
+	t.Parallel()
+	for _, isBack := range []bool{false, true} {
+		p := newTwins(t, provenMark)
+		p.mustStep("n1", election.RestartRequested{})
+		held := p.machines["n1"].Lease()
+		if isBack {
+			p.start("n1", election.Options{State: new(p.machines["n1"].State()), Lease: held, Serving: true})
+			p.run(pairLease)
+		}
+		p.isCut = true
+		p.probe(2*pairLease, election.FoundVacant, election.FoundVacant)
+		if isBack { // the next agent has shortened the promise again
+			p.requireMasters("n1 n2")
+
+			continue
+		}
+		p.probe(held.Until.Sub(p.now)-pairLease/4, election.FoundVacant, election.FoundVacant)
+		p.requireMasters("n1")
+		p.probe(pairLease, election.FoundNoLink, election.FoundVacant)
+		p.requireMasters("n2")
+	}
+}
+
+func TestNextAgentContinuesTheLeaseUntilTheGuardActs(t *testing.T) {
+	t.Parallel()
+	for _, isLate := range []bool{false, true} {
+		p := newTwins(t, provenMark)
+		p.mustStep("n1", election.RestartRequested{})
+		held := p.machines["n1"].Lease()
+		if p.now = held.Until.Add(-p.config.KillMargin); !isLate {
+			p.now--
+		}
+		p.start("n1", election.Options{State: new(p.machines["n1"].State()), Lease: held, Serving: true})
+		p.run(2 * pairLease)
+		if got := p.machines["n1"].Lease(); (got.Term == held.Term && got.Until == election.Forever) == isLate {
+			t.Errorf("late: %v; the lease %+v follows %+v", isLate, got, held)
+		}
+	}
 }

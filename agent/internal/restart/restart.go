@@ -116,7 +116,7 @@ func (r *Restart) Grant() { r.granted, r.isExtending = r.granted || !r.isExtendi
 func (r *Restart) ExtendLease() {
 	if !r.requested {
 		r.isExtending = true
-		_ = r.Election.Step(election.RestartRequested{})
+		_ = r.Election.Step(election.RestartRequested{Continues: true})
 	}
 }
 

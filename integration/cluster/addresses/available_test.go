@@ -97,7 +97,8 @@ func (p *twins) setFirewalls(rules lab.Firewall) {
 // TestTwoNodesTakeOverAVacantAddress
 //
 // Goal: a firewall between two nodes causes no takeover, but a pulled cable behind it does. A node that boots alone serves, and changes
-// the configuration only on the operator's word. No two machines ever answer for the address.
+// the configuration only on the operator's word. The address outlasts a restart of the agent, but not its stop. No two machines ever
+// answer for the address.
 func TestTwoNodesTakeOverAVacantAddress(t *testing.T) {
 	t.Parallel()
 	p := newStoppedTwins(t)
@@ -124,5 +125,17 @@ func TestTwoNodesTakeOverAVacantAddress(t *testing.T) {
 	master.Boot(t)
 	p.awaitReady()
 	harness.AwaitOutput(t, master, harness.NextAddress, "cat", "/etc/cssc/cssc.toml")
+
+	master, vice = p.awaitReady()
+	before := harness.MainPIDs(t, master, "answer.service")
+	master.Run(t, "systemctl", "restart", "cssc-agent")
+	p.awaitReady()
+	if after := harness.MainPIDs(t, master, "answer.service"); after != before {
+		t.Errorf("after a restart of the agent the service is process %s, want %s still", after, before)
+	}
+	master.Run(t, "systemctl", "stop", "cssc-agent")
+	p.awaitOnlyOn(vice)
+	master.Run(t, "systemctl", "start", "cssc-agent")
+	p.awaitReady()
 	p.CheckAnswers(harness.SharedAddress)
 }

@@ -20,10 +20,15 @@ func (j *judge) limit(name string, holds bool) bool {
 }
 
 func (j *judge) excusesOutage(m *machine, service string) bool {
-	return j.except("slow-unit", j.world.hasUnit((*unit).takesItsTime)) || j.except("unseen-fault", j.hasUnseenFault(service)) ||
+	isSlow := func(u *unit) bool { return u.takesItsTime() && (u.isOfMaster || u.system.isMasterOr(m)) }
+	isClosed := func(one *machine) bool { return one.has(faultPortClosed) && one.isMasterOr(m) }
+
+	return j.except("slow-unit", j.world.hasUnit(isSlow)) || j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
 		j.except("recovery-forbidden", j.isRecoveryForbidden(m)) || j.except("files-differ", j.lacksServiceByHand(service)) ||
-		j.except("closed-ports", j.world.countFaults(faultPortClosed) > 1)
+		j.except("closed-ports", j.world.countFaults(faultPortClosed) > 1 && j.world.find(isClosed) != nil)
 }
+
+func (m *machine) isMasterOr(other *machine) bool { return m == other || m.hasLease() }
 
 func (j *judge) excusesRival(m *machine) bool {
 	return j.except("unheard-stop", j.stopsUnheard(m)) || j.except("missed-probe", j.couldMissMaster(m))
@@ -46,9 +51,10 @@ func (u *unit) takesItsTime() bool {
 func (u *unit) isChecked() bool { return u.short == "web" && u.system.run.settings.Has("web_check") }
 
 // hasUnseenFault reports whether the operator has configured nothing that could show why the service does not answer.
-func (j *judge) hasUnseenFault(service string) bool {
+func (j *judge) hasUnseenFault(m *machine, service string) bool {
 	return j.world.hasUnit(func(u *unit) bool {
-		return u.short == service && u.isActive() && (u.isHung && (!u.isChecked() || !j.ever["passed"]) || u.system.hidesCarrier())
+		return u.short == service && u.isActive() && u.system.isMasterOr(m) &&
+			(u.isHung && (!u.isChecked() || !j.ever["passed"]) || u.system.hidesCarrier())
 	})
 }
 
@@ -64,7 +70,7 @@ func (j *judge) isRecoveryForbidden(m *machine) bool {
 		isReserved := s.Has("on_member_failure") || s["compat"] == "recover_roles_only" || strings.Contains(s.String(), "_failure=hold") ||
 			u.system.hasSkipped || u.system.machine == m && m.hasLease() && u.has(faultBroken) && strings.Contains(s.String(), "_failure=retry")
 
-		return isReserved && (u.system.hasLease() || u.system.machine == m) && (u.isOutOfOrder() || !u.hasFile())
+		return isReserved && u.system.isMasterOr(m) && (u.isOutOfOrder() || !u.hasFile())
 	})
 }
 

@@ -82,8 +82,10 @@ func (j *judge) hasMajority(m *machine) bool {
 		return false // even a sole voter needs a probe
 	case len(voters) == 0: // the founding takes all nodes, with one file
 		return j.world.find(func(other *machine) bool {
+			lacksVote := func(one *machine) bool { return s.Lists(one.name) && !j.canVote(other, one) }
+
 			return s.Lists(other.name) && other.settings().String() != s.String() ||
-				(s.Lists(other.name) || other.isWitness() && s.Has("cssc_witness")) && (len(other.faults) > 0 || !j.canVote(other, m))
+				(s.Lists(other.name) || other.isWitness() && s.Has("cssc_witness")) && j.world.find(lacksVote) != nil
 		}) == nil
 	}
 	reached, all, mayStand := 0, 0, m.hasLease()

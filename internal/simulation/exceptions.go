@@ -103,5 +103,5 @@ func (j *judge) couldMissMaster(m *machine) bool {
 		j.hiddenAt = j.world.now()
 	}
 
-	return j.ever["available"] && j.world.now() < j.hiddenAt+j.longestLease+2*time.Second
+	return m.system.run.settings.Has("available") && j.world.now() < j.hiddenAt+j.longestLease+2*time.Second
 }

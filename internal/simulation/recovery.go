@@ -123,7 +123,7 @@ func (j *judge) lackOf(m *machine, settings history.Settings) string {
 }
 
 // followAdvice switches off the nodes with a dead disk, and gives the commands that the status and its refusals name. If the service is
-// not back within the stated time, it reads the status once more. While a fault lasts, the status need not name a command.
+// not back within the stated time, it reads the status once more. While a machine with power has a fault, it need not name a command.
 func (o *operator) followAdvice() {
 	w, j, service := o.world, &o.world.judge, o.world.judge.helpless()
 	s := &session{operator: o, isDone: func() bool { return j.isServed(service) }, done: map[string]election.Term{}}
@@ -138,7 +138,7 @@ func (o *operator) followAdvice() {
 	for range 2 {
 		s.candidates = j.candidates(service)
 		s.tryCommands()
-		hasFault := w.find(func(m *machine) bool { return m.boots > 0 && (len(m.faults) > 0 || !m.isRunning()) }) != nil
+		hasFault := w.find(func(m *machine) bool { return m.system != nil && (len(m.faults) > 0 || !m.isRunning()) }) != nil
 		if hasFault && !s.isWayOutNamed || !j.judgesService() || w.await(j.statedTime(), s.isDone) {
 			return
 		}

@@ -139,7 +139,7 @@ func (o *operator) followAdvice() {
 		s.candidates = j.candidates(service)
 		s.tryCommands()
 		hasFault := w.find(func(m *machine) bool { return m.system != nil && (len(m.faults) > 0 || !m.isRunning()) }) != nil
-		if hasFault && !s.isWayOutNamed || !j.judgesService() || w.await(j.statedTime(), s.isDone) {
+		if j.except("lasting-fault", hasFault && !s.isWayOutNamed) || !j.judgesService() || w.await(j.statedTime(), s.isDone) {
 			return
 		}
 	}

@@ -23,6 +23,8 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantEarlyCheckpoint, InvariantNothingLost, "settings nodes=n1,n2,n3 checkpoints=yes lease=10s\n+9s isolate master\n+30s switchover n2"},
 		{plantOldFile, InvariantNothingLost, "settings nodes=n1\n+1s apply n1 dns=master\n+5s power-cut n1 for=1s"},
 		{plantLostVotes, InvariantServed, "settings nodes=n1,n2,n3\n+1s power-cut master"},
+		{plantLostVotes, InvariantServed, "settings nodes=n1,n2,n3 address=yes web=all\n+1s hang spare unit=web\n+1s power-cut master"},
+		{plantRefusedPowerOff, InvariantServed, "settings nodes=n1,n2 two_node=fence\n+0s settle\n+0s power-cut master"},
 		{plantFailedRestarts, InvariantNoHarm, "settings nodes=n1,n2 node_check=yes\n+15s check-fails n1 for=5s\n+20s check-fails n2"},
 		{plantHiddenEnds, InvariantTrueStatus, "settings nodes=n1,n2,n3\n+1s crash master unit=web"},
 		{plantLostCommands, InvariantAdvice, "settings nodes=n1,n2\n+1s power-cut master"},

@@ -47,6 +47,7 @@ const (
 	plantNone            plant = ""
 	plantIdleGuard       plant = "the guard does nothing"
 	plantLyingBoard      plant = "a board confirms a power-off without doing it"
+	plantRefusedPowerOff plant = "a board that answers refuses each power-off"
 	plantEarlyAck        plant = "the database acknowledges before a removal from its set"
 	plantLostVotes       plant = "requests for votes get lost after the first election"
 	plantHiddenEnds      plant = "systemd reports no unit as ended"

@@ -29,7 +29,7 @@ type ledger struct {
 	// master is the last one of a configured cluster, term its term.
 	master *machine
 	term   levels.Term
-	// edits has the time at which each version of cssc.toml was acknowledged. The last apply that was ran from applyBegin to applyEnd.
+	// edits has the time at which each version of cssc.toml was acknowledged. The last such apply ran from applyBegin to applyEnd.
 	edits                map[string]time.Duration
 	applyBegin, applyEnd time.Duration
 }

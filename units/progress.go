@@ -21,7 +21,7 @@ const checksPerSample = 3
 func (d *Driver) WatchProgress(id levels.TaskID, report func(levels.TaskProgressed)) (end func()) {
 	watch := &progressWatch{
 		id: id, report: report, statuses: map[string]string{}, silent: map[string]bool{},
-		workers: map[string][]string{}, cpuTimes: map[string]uint64{},
+		workers: map[string][]string{}, cpuTimes: map[string]uint64{}, ticks: map[string]uint64{},
 	}
 	d.progress.Store(id, watch)
 
@@ -48,6 +48,8 @@ type progressWatch struct {
 	// workers holds the services whose work counts for each unit, and cpuTimes the last CPUUsageNSec of each of them.
 	workers  map[string][]string
 	cpuTimes map[string]uint64
+	// ticks holds the last CPU time of each of them without that of its stop command.
+	ticks map[string]uint64
 }
 
 // check reads the open units of a task and reports those that work.
@@ -116,10 +118,12 @@ func (w *progressWatch) sample(ctx context.Context, s *session, services []strin
 		if !st.isWorking("stop") && !st.inactive() { // an inactive one may have left processes, which systemd no longer ends
 			continue
 		}
-		properties := s.typeProperties(ctx, name, "CPUUsageNSec", "TimeoutStopUSec")
+		properties := s.typeProperties(ctx, name, "CPUUsageNSec", "TimeoutStopUSec", "MainPID", "ControlPID")
 		used, isRead := properties["CPUUsageNSec"].Value().(uint64)
 		isCounted := isRead && used <= math.MaxInt64
-		if before, known := w.cpuTimes[name]; isCounted && known && used > before || !isCounted && !st.inactive() {
+		before, known := w.cpuTimes[name]
+		mayWork := isCounted && known && used > before || !isCounted && !st.inactive()
+		if !w.isIdleBesideCommand(ctx, s, name, value[uint32](properties, "MainPID"), value[uint32](properties, "ControlPID")) && mayWork {
 			usec := value[uint64](properties, "TimeoutStopUSec")
 			isEndless[name] = st.inactive() || usec == 0 || usec > math.MaxInt64/nanosPerMicro
 		}
@@ -129,6 +133,25 @@ func (w *progressWatch) sample(ctx context.Context, s *session, services []strin
 	}
 
 	return isEndless
+}
+
+// isIdleBesideCommand reports whether a stop command runs, and the service itself has used no CPU time since the last call. Many such
+// commands poll for the end of the service, and would make a hung one seem busy.
+func (w *progressWatch) isIdleBesideCommand(ctx context.Context, s *session, service string, main, command uint32) bool {
+	if main == 0 || command == 0 {
+		return false
+	}
+	processes, _ := s.listProcesses(ctx, service) // after an error, the main process is missing
+	sum, hasMain := uint64(0), false
+	for _, process := range processes {
+		if session, ticks, ok := readProcessTime(process.PID); ok && session != command { // systemd gives each command a session
+			sum, hasMain = sum+ticks, hasMain || process.PID == main
+		}
+	}
+	before, known := w.ticks[service]
+	w.ticks[service] = sum
+
+	return hasMain && known && sum == before
 }
 
 // isWorking reports whether a service is in a state in which it can extend its start or stop.

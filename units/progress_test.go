@@ -3,7 +3,9 @@ package units
 import (
 	"context"
 	"math"
+	"os/exec"
 	"reflect"
+	"syscall"
 	"testing"
 	"time"
 
@@ -92,4 +94,51 @@ func TestBusyStopsAreReported(t *testing.T) {
 		f.finish(unit)
 	}
 	stop.wait(t)
+}
+
+// TestPollingStopCommandIsNoWork gives two services the same busy stop command. Only the one that is busy itself is at work.
+func TestPollingStopCommandIsNoWork(t *testing.T) {
+	t.Parallel()
+	start := func(script string) unitProcess {
+		process := exec.CommandContext(t.Context(), "sh", "-c", script)
+		process.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+		if err := process.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = process.Wait() })
+
+		return unitProcess{PID: uint32(process.Process.Pid)} //nolint:gosec // a process ID
+	}
+	const spin = "while :; do :; done"
+	command, mains := start(spin), map[string]unitProcess{"hung.service": start("kill -STOP $$"), "saving.service": start(spin)}
+	f, members := newFake(t), map[string]*fakeUnit{}
+	f.answer = func(member string, args []any) ([]any, bool, error) {
+		if member != "GetUnitProcesses" {
+			return nil, false, nil
+		}
+
+		return []any{[]unitProcess{mains[args[0].(string)], command}}, true, nil
+	}
+	for name, main := range mains {
+		members[name] = &fakeUnit{stopHold: true, state: state{activeState: "deactivating", subState: "stop"}, typed: map[string]any{
+			"NotifyAccess": "none", "CPUUsageNSec": uint64(math.MaxUint64), "TimeoutStopUSec": uint64(90e6),
+			"MainPID": main.PID, "ControlPID": command.PID,
+		}}
+	}
+	f.target("cssc-init-0.target", members)
+	d := newDriver(t, f)
+	events := make(chan levels.TaskProgressed, 100)
+	defer d.WatchProgress(7, func(event levels.TaskProgressed) { events <- event })()
+	background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
+		return d.Stop(ctx, levels.StopUnits{Task: 7, Target: level(0)})
+	})
+	ctx, want := limited(t), []levels.BusyUnit{{Unit: "saving.service"}}
+	for got := []levels.BusyUnit(nil); !reflect.DeepEqual(got, want); {
+		select {
+		case event := <-events:
+			got = event.Busy
+		case <-ctx.Done():
+			t.Fatalf("got %+v, want %+v", got, want)
+		}
+	}
 }

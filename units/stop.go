@@ -377,15 +377,23 @@ func (d *Driver) Kill(ctx context.Context, units []string) error {
 	return errors.Join(errs...)
 }
 
+// unitProcess is an entry of GetUnitProcesses.
+type unitProcess struct {
+	Group   string
+	PID     uint32
+	Command string
+}
+
+func (s *session) listProcesses(ctx context.Context, unit string) (processes []unitProcess, err error) {
+	err = s.call(ctx, managerObject(), systemdManager+".GetUnitProcesses", unit).Store(&processes)
+
+	return processes, err
+}
+
 // countProcesses returns the number of processes in a unit's control group. known is false if systemd
 // does not answer.
 func (s *session) countProcesses(ctx context.Context, unit string) (count int, known bool) {
-	var processes []struct {
-		Group   string
-		PID     uint32
-		Command string
-	}
-	err := s.call(ctx, managerObject(), systemdManager+".GetUnitProcesses", unit).Store(&processes)
+	processes, err := s.listProcesses(ctx, unit)
 
 	return len(processes), err == nil || ctx.Err() == nil && !s.broken(err) // systemd refuses the call for an unloaded unit
 }

@@ -60,7 +60,7 @@ func rules() map[string]rule {
 		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
-		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/vacancy", "internal/watchdog",
+		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/takeover", "internal/vacancy", "internal/watchdog",
 		"internal/migration", "internal/outdated", "internal/witness", "x/sys",
 	}
 
@@ -100,9 +100,11 @@ func rules() map[string]rule {
 			imports: []string{"levels", "internal/holder", "serfcmm/election"},
 		},
 		"internal/alert":      {std: slices.Concat(pure, []string{"math", "unicode"}), imports: []string{"levels"}},
-		"internal/diagnose":   {std: pure, imports: []string{"levels", "internal/mastership", "internal/serviceunit"}},
+		"internal/diagnose":   {std: pure, imports: []string{"levels", "internal/serviceunit", "internal/takeover"}},
 		"internal/eventlog":   {std: slices.Concat(pure, []string{"math"}), imports: []string{"levels"}},
 		"internal/reach":      {std: pure, imports: []string{"levels"}},
+		"internal/takeover":   {std: pure, imports: []string{"levels", "serfcmm/election", "internal/mastership"}},
+		"internal/freespace":  {imports: []string{"x/sys"}},
 		"internal/holder":     {std: pure, imports: []string{"serfcmm/election"}},
 		"internal/standby":    {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels"}},
 		"internal/vacancy":    {std: pure, imports: []string{"levels", "internal/addressunit", "internal/agreed", "serfcmm/election"}},
@@ -131,7 +133,7 @@ func rules() map[string]rule {
 			imports: []string{"serfcmm/election"},
 		},
 
-		"levels/clusterops": {std: pure, imports: []string{"levels"}},
+		"levels/clusterops": {std: pure, imports: []string{"levels", "internal/takeover"}},
 		"levels/timeline":   {std: pure, imports: []string{"levels"}},
 
 		"agent/config": {imports: []string{"levels", "internal/alert", "serfcmm/election", "internal/addressunit", "internal/routing", "internal/serviceunit", "internal/textfile", "internal/tomltext", "toml"}},
@@ -142,15 +144,15 @@ func rules() map[string]rule {
 		"agent/address":  {imports: []string{"internal/addressunit", "netlink"}},
 		"agent/resource": {imports: []string{"levels", "agent/config"}},
 
-		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/mastership", "internal/standby"}},
+		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/mastership", "internal/standby", "internal/takeover"}},
 
-		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/atomicfile", "x/sys"}},
+		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/atomicfile", "internal/freespace", "x/sys"}},
 
 		"agent/releasetest": {imports: []string{}},
 
 		"agent/endpoints": {imports: []string{"levels", "internal/diagnose", "go-metrics", "prometheus"}},
 
-		"cmd/cssc/doctor":   {std: pure, imports: []string{"levels", "agent/config", "internal/diagnose"}},
+		"cmd/cssc/doctor":   {std: pure, imports: []string{"levels", "agent/config", "internal/diagnose", "internal/freespace", "internal/takeover"}},
 		"cmd/cssc/cli":      {imports: []string{"levels", "dbusapi", "units"}},
 		"cmd/cssc/nodeaddr": {imports: []string{"agent/config", "cmd/cssc/cli"}},
 		"cmd/cssc/edit": {imports: []string{

@@ -132,7 +132,7 @@ func requireShutOrder(c *harness.Cluster, master *lab.Node, standbys ...*lab.Nod
 	}
 	for _, node := range standbys {
 		begun := harness.Latest(c.JournalLines(node, "operation started: operation=1 kind=shutdown"))
-		ended := harness.Latest(c.JournalLines(node, "state=leaving"))
+		ended := harness.Latest(c.JournalLines(node, "sequence=shut")) // it logs its new state only after it has told the master
 		c.T.Logf("%s began to stop at %.3f, had stopped at %.3f", node.Name, begun.At, ended.At)
 		if begun.At == 0 || ended.At == 0 || begun.At > ended.At || begun.At < last.At {
 			c.T.Errorf("%s began to stop at %.3f and had stopped at %.3f; %s had stopped at %.3f", node.Name, begun.At, ended.At, last.Node, last.At)

@@ -25,7 +25,7 @@ const (
 	CompatConvertNumbers     CompatKey = "convert_numbers"
 )
 
-// The keys that keep a behavior of version 0.3. Later versions add more.
+// The keys that keep a behavior of version 0.3.
 const (
 	CompatKeepFenceTimeouts CompatKey = "keep_fence_timeouts"
 	CompatUnlistedRequests  CompatKey = "allow_unlisted_requests"
@@ -38,6 +38,9 @@ const (
 	CompatKeepBrokenMaster  CompatKey = "keep_broken_master"
 	CompatKeepStaleVice     CompatKey = "keep_stale_vice"
 )
+
+// CompatKeepStoppedUnits keeps a behavior of version 0.4. Later versions add more keys.
+const CompatKeepStoppedUnits CompatKey = "keep_stopped_units"
 
 // Compat lists the keys that are in effect, sorted.
 type Compat []CompatKey

@@ -38,6 +38,7 @@ type Scenario struct {
 	hasWeights     bool
 	without        []string
 	limits         map[string]float64
+	tradeoff       *tradeoff
 	steps          []step
 	files          map[string]string
 }
@@ -72,7 +73,7 @@ func Load(files fs.FS) (rows []Row, err error) {
 	}
 	slices.SortFunc(rows, func(a, b Row) int { return strings.Compare(a.String(), b.String()) })
 
-	return rows, err
+	return rows, errors.Join(err, checkOpposites(rows))
 }
 
 func parse(name string, text []byte) (*Scenario, error) {
@@ -132,6 +133,11 @@ func (s *Scenario) parseLine(line string) error {
 	case "expect":
 		limits, err := parseFigures(args)
 		maps.Copy(s.limits, limits)
+
+		return err
+	case "tradeoff":
+		var err error
+		s.tradeoff, err = parseTradeoff(rest, s.clusters)
 
 		return err
 	case "gateway":

@@ -61,6 +61,8 @@ func TestMistakesInAScenarioAreRefused(t *testing.T) {
 		head + "service backup.timer once":              "has no option once",
 		head + "+1s power-cut? n1":                      "no manager can refuse",
 		head + "expect outage=nan\n+1s end":             "no number",
+		head + "tradeoff fence guarantee: one place":    "with a KIND from",
+		head + "tradeoff opposite power-cut":            "SCENARIO: CURE",
 		head + "+1s heal":                               "must be end",
 		head + "+1s end\n+1s end":                       "must be end",
 		head + "1s end":                                 "line 3",

@@ -44,6 +44,19 @@ func ParseData(text string) (Table, error) {
 	return t, nil
 }
 
+// Merge replaces the results of those systems that have played in newer.
+func (t Table) Merge(newer Table) {
+	for row, outcome := range newer {
+		for _, r := range outcome {
+			if i := slices.IndexFunc(t[row], func(old Result) bool { return old.System == r.System }); i >= 0 {
+				t[row][i] = r
+			} else {
+				t[row] = append(t[row], r)
+			}
+		}
+	}
+}
+
 // String returns the outage, and the other figures that are not zero.
 func (r Result) String() string {
 	words := []string{fmt.Sprintf("%.1fs", r.Outage)}
@@ -68,6 +81,9 @@ func (t Table) Print(w io.Writer, rows []Row, known Known) {
 	_, _ = fmt.Fprintln(table, "ROW\tCSSC\t0.3\t0.4\tKEEPALIVED\tPACEMAKER\tVERDICT")
 	for _, row := range rows {
 		cells := []string{row.String()}
+		if row.hasTradeoff() {
+			cells[0] += " *"
+		}
 		for _, system := range []string{Current, Third, Fourth, Keepalived, Pacemaker} {
 			cells = append(cells, "-")
 			if r, exists := t[row.String()].of(system); exists {
@@ -79,6 +95,7 @@ func (t Table) Print(w io.Writer, rows []Row, known Known) {
 	_ = table.Flush()
 	_, _ = fmt.Fprintln(w, "\nSeconds without service; b: broken connections; m: moves of the address; LOST: writes; TWO: seconds with two holders;\n"+
 		"STATUS: how often cssc has said something wrong.")
+	t.printTradeoffs(w, rows)
 }
 
 func (o Outcome) of(system string) (Result, bool) {
@@ -112,11 +129,18 @@ func (t Table) Verdict(row Row, known Known) string {
 	return "ok"
 }
 
-// Sums returns a table in Markdown. It adds up each other system over the rows that it has played, beside cssc in the same rows.
+// Sums returns a table in Markdown. It adds up each other system over the rows that it has played, beside cssc in the same rows: first
+// over all, and then over those on three nodes or with a witness.
 func (t Table) Sums() string {
+	majority := maps.Clone(t)
+	maps.DeleteFunc(majority, func(row string, _ Outcome) bool { return !hasThreeVoters(row) })
+
+	return "| cssc : other | rows | seconds without service | broken connections | lost writes | seconds with two holders | rows with a wrong status |\n" +
+		"|---|---|---|---|---|---|---|\n" + t.sumLines("") + majority.sumLines(", three nodes or a witness")
+}
+
+func (t Table) sumLines(label string) string {
 	var text strings.Builder
-	text.WriteString("| cssc : other | rows | seconds without service | broken connections | lost writes | seconds with two holders | rows with a wrong status |\n" +
-		"|---|---|---|---|---|---|---|\n")
 	for _, system := range []string{Keepalived, Pacemaker, Third, Fourth} {
 		var own, other sum
 		for _, row := range slices.Sorted(maps.Keys(t)) { // in another order, a sum may be rounded differently
@@ -131,8 +155,8 @@ func (t Table) Sums() string {
 			wrong = "not asked"
 		}
 		if own.rows > 0 {
-			fmt.Fprintf(&text, "| %s | %d | %.0f : %.0f | %d : %d | %d : %d | %.0f : %.0f | %d : %s |\n", strings.Replace(system, "pace", "Pace", 1), own.rows,
-				own.Outage, other.Outage, own.Broken, other.Broken, own.Lost, other.Lost, own.TwoHolders, other.TwoHolders, own.wrong, wrong)
+			fmt.Fprintf(&text, "| %s | %d | %.0f : %.0f | %d : %d | %d : %d | %.0f : %.0f | %d : %s |\n", strings.Replace(system, "pace", "Pace", 1)+label,
+				own.rows, own.Outage, other.Outage, own.Broken, other.Broken, own.Lost, other.Lost, own.TwoHolders, other.TwoHolders, own.wrong, wrong)
 		}
 	}
 

@@ -73,3 +73,12 @@ func TestDataFileKeepsAllFigures(t *testing.T) {
 		t.Errorf("got %#v and %v from\n%s", got, err, &text)
 	}
 }
+
+func TestMergeKeepsWhatWasNotPlayedAgain(t *testing.T) {
+	old, fresh, rival := Result{System: Current, Outage: 9}, Result{System: Current, Outage: 1}, Result{System: Keepalived}
+	table := Table{"a/three": {old, rival}, "b/three": {old}}
+	table.Merge(Table{"a/three": {fresh}, "b/three": nil, "c/three": {fresh}})
+	if want := (Table{"a/three": {fresh, rival}, "b/three": {old}, "c/three": {fresh}}); !reflect.DeepEqual(table, want) {
+		t.Errorf("got %v, want %v", table, want)
+	}
+}

@@ -1,12 +1,13 @@
 // Command compare plays scenarios against cssc, its releases and its rivals, and prints one table. "make compare" runs it, and
 // docs/internals/compare.md describes it.
 //
-// Its arguments are scenarios or rows. Without any, it plays all rows and replaces integration/compare/results.tsv. It fails if a row
-// cannot be played, or if cssc loses one that is no known failure.
+// Its arguments are scenarios or rows. Without any, it plays all rows and replaces integration/compare/results.tsv; -merge writes
+// some rows into it. It fails if a row cannot be played, or if cssc loses one that is no known failure.
 package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -15,6 +16,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -27,16 +29,19 @@ import (
 )
 
 const (
-	folder = "integration/compare"
-	logs   = "build/compare"
+	folder  = "integration/compare"
+	results = folder + "/results.tsv"
+	logs    = "build/compare"
 )
 
 type run struct {
-	systems                  string
-	jobs                     int
-	isImportant, isOnlyShown bool
+	systems                            string
+	jobs                               int
+	isImportant, isOnlyShown, isMerged bool
 
-	known compare.Known
+	// allRows includes those that are not selected.
+	allRows []compare.Row
+	known   compare.Known
 	// settingUp admits one row at a time, so that the machines that boot do not starve those that are measured.
 	settingUp sync.Mutex
 
@@ -53,6 +58,7 @@ func main() {
 	flag.IntVar(&r.jobs, "jobs", 2*runtime.NumCPU(), "rows that are played at the same time")
 	flag.BoolVar(&r.isImportant, "important", false, "only the rows of the release check")
 	flag.BoolVar(&r.isOnlyShown, "show", false, "play nothing, and print the last full run")
+	flag.BoolVar(&r.isMerged, "merge", false, "write the played rows into results.tsv, and keep its other rows")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := r.run(ctx, flag.Args())
@@ -69,7 +75,7 @@ func (r *run) run(ctx context.Context, names []string) error {
 		return err
 	}
 	if r.isOnlyShown {
-		err = r.readData()
+		r.table, _, err = readData()
 	} else {
 		err = r.playAll(ctx, rows, len(names) == 0 && r.systems == "" && !r.isImportant)
 	}
@@ -109,6 +115,8 @@ func (r *run) load(names []string) ([]compare.Row, error) {
 			return nil, fmt.Errorf("there is no system %q; choose among cssc, 0.3, 0.4 and rival", system)
 		}
 	}
+
+	r.allRows = slices.Clone(rows)
 
 	return slices.DeleteFunc(rows, func(row compare.Row) bool {
 		isNamed := len(names) == 0 || slices.Contains(names, row.Name) || slices.Contains(names, row.String())
@@ -151,15 +159,21 @@ func (r *run) playAll(ctx context.Context, rows []compare.Row, isFull bool) erro
 		})
 	}
 	playing.Wait()
-	if !isFull || ctx.Err() != nil {
+	if !isFull && !r.isMerged || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	data := bytes.NewBufferString(fmt.Sprintf("# make compare, %s, cssc %s, %d cores, %d rows at a time\n",
-		time.Now().UTC().Format(time.DateOnly), bytes.TrimSpace(version), runtime.NumCPU(), r.jobs))
-	data.WriteString(r.comments.String())
-	r.table.WriteData(data, rows)
+	circumstances := fmt.Sprintf("%s, cssc %s, %d cores, %d rows at a time",
+		time.Now().UTC().Format(time.DateOnly), bytes.TrimSpace(version), runtime.NumCPU(), r.jobs)
+	if isFull {
+		return r.writeData(r.table, "# make compare, "+circumstances+"\n")
+	}
+	table, comments, err := readData()
+	if err != nil {
+		return err
+	}
+	table.Merge(r.table)
 
-	return os.WriteFile(filepath.Join(folder, "results.tsv"), data.Bytes(), 0o644)
+	return r.writeData(table, fmt.Sprintf("%s# played again with %s, %s: %v\n", comments, cmp.Or(r.systems, "all systems"), circumstances, rows))
 }
 
 // raisePriority keeps the clients on time. Where the kernel schedules by sessions, each service of a node is one, and gets as much
@@ -203,11 +217,19 @@ func (r *run) play(ctx context.Context, row compare.Row, position string) {
 	}
 }
 
-func (r *run) readData() error {
-	text, err := os.ReadFile(filepath.Join(folder, "results.tsv"))
-	if err == nil {
-		r.table, err = compare.ParseData(string(text))
+func readData() (table compare.Table, comments string, err error) {
+	text, err := os.ReadFile(results)
+	if err != nil {
+		return nil, "", err
 	}
+	table, err = compare.ParseData(string(text))
 
-	return err
+	return table, strings.Join(regexp.MustCompile(`(?m)^#.*\n`).FindAllString(string(text), -1), ""), err
+}
+
+func (r *run) writeData(table compare.Table, comments string) error {
+	data := bytes.NewBufferString(comments + r.comments.String())
+	table.WriteData(data, r.allRows)
+
+	return os.WriteFile(results, data.Bytes(), 0o644)
 }

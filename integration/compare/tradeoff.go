@@ -1,0 +1,92 @@
+package compare
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+)
+
+// tolerance is the seconds by which cssc may be slower than keepalived or a release without a tradeoff, where it has a majority.
+const tolerance = 1.0
+
+// tradeoff says why cssc is worse in a scenario on purpose. It excuses no loss: that takes a known failure.
+type tradeoff struct {
+	// cluster is empty if it applies to all rows.
+	cluster string
+	// opposite is the scenario that would lose if this one won. Without it, a guarantee forbids a better result.
+	opposite string
+	text     string
+}
+
+// parseTradeoff reads "[KIND] guarantee: TEXT" or "[KIND] opposite SCENARIO: CURE".
+func parseTradeoff(line string, clusters []string) (*tradeoff, error) {
+	head, text, _ := strings.Cut(line, ": ")
+	t := &tradeoff{text: text}
+	if kind, rest := cutWord(head); slices.Contains(clusters, kind) {
+		t.cluster, head = kind, rest
+	}
+	switch word, name := cutWord(head); {
+	case text != "" && head == "guarantee":
+		t.text = "guarantee: " + text
+	case text != "" && word == "opposite" && name != "":
+		t.opposite, t.text = name, "opposite of "+name+"; cure: "+text
+	default:
+		return nil, errors.New("want [KIND] guarantee: TEXT, or [KIND] opposite SCENARIO: CURE, with a KIND from the line cluster above")
+	}
+
+	return t, nil
+}
+
+func checkOpposites(rows []Row) (err error) {
+	for _, row := range rows {
+		if !row.hasTradeoff() || row.tradeoff.opposite == "" {
+			continue
+		}
+		if !slices.ContainsFunc(rows, func(r Row) bool { return r.Name == row.tradeoff.opposite && r.Name != row.Name }) {
+			err = errors.Join(err, fmt.Errorf("row %s: its opposite %q is no other scenario", row, row.tradeoff.opposite))
+		}
+	}
+
+	return err
+}
+
+func (r Row) hasTradeoff() bool {
+	return r.tradeoff != nil && (r.tradeoff.cluster == "" || r.tradeoff.cluster == r.Cluster)
+}
+
+// hasThreeVoters reports whether the row of this name is on three nodes or has a witness.
+func hasThreeVoters(row string) bool {
+	return strings.HasSuffix(row, "/"+three) || strings.HasSuffix(row, "/"+witnessed)
+}
+
+// fasterSystems returns the fair references, apart from Pacemaker, whose outage is shorter by more than the tolerance.
+func (r Row) fasterSystems(outcome Outcome) (faster []string) {
+	own, _ := outcome.of(Current)
+	for _, other := range outcome {
+		isFaster := own.Outage > other.Outage+tolerance+interval.Seconds()/2
+		if isFaster && other.System != Pacemaker && r.isFairReference(measure{name: "outage"}, own, other) {
+			faster = append(faster, fmt.Sprintf("%s %.1fs", other.System, other.Outage))
+		}
+	}
+
+	return faster
+}
+
+// printTradeoffs lists the reasons of the marked rows, and then the rows that are slower without one.
+func (t Table) printTradeoffs(w io.Writer, rows []Row) {
+	var marked, unexplained []string
+	for _, row := range rows {
+		outcome := t[row.String()]
+		own, _ := outcome.of(Current)
+		if row.hasTradeoff() {
+			marked = append(marked, fmt.Sprintf("  %s: %s\n", row, row.tradeoff.text))
+		} else if faster := row.fasterSystems(outcome); len(faster) > 0 && hasThreeVoters(row.String()) {
+			unexplained = append(unexplained, fmt.Sprintf("  %s: cssc %.1fs, %s\n", row, own.Outage, strings.Join(faster, ", ")))
+		}
+	}
+	_, _ = fmt.Fprintf(w, "\n* Rows in which cssc may be worse on purpose: %d\n%s", len(marked), strings.Join(marked, ""))
+	_, _ = fmt.Fprintf(w, "\nOther rows on three nodes or with a witness that are over %g s worse than with keepalived, 0.3 or 0.4: %d\n%s",
+		tolerance, len(unexplained), strings.Join(unexplained, ""))
+}

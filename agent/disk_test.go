@@ -207,10 +207,12 @@ type testDisk struct {
 	*faultyStore
 
 	// syncTime is in nanoseconds. Writes wait while isFrozen.
-	syncTime, probes     atomic.Int64
-	isReadOnly, isFrozen atomic.Bool
-	isRunFull            atomic.Bool
+	syncTime, probes      atomic.Int64
+	isReadOnly, isFrozen  atomic.Bool
+	isRunFull, hasReserve atomic.Bool
 }
+
+func (d *testDisk) SetReserve(isHeld bool) { d.hasReserve.Store(isHeld) }
 
 func (d *testDisk) IsRunFull() bool { return d.isRunFull.Load() }
 
@@ -298,6 +300,7 @@ func TestFullRunMakesAStandbyUnfit(t *testing.T) {
 }
 
 // TestFullRunBarsNoTakeover fills /run on all nodes. The master stays, and a node takes over from it after a power cut.
+// That node frees its reserve, and still reports the full /run.
 func TestFullRunBarsNoTakeover(t *testing.T) {
 	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
 		for _, d := range disks {
@@ -306,8 +309,21 @@ func TestFullRunBarsNoTakeover(t *testing.T) {
 		c.requireDiskProblem("n2", levels.ProblemNodeUnfit, "/run is full")
 		c.requireDiskProblem("n3", levels.ProblemNodeUnfit, "/run is full")
 		c.waitRole("n1", levels.RoleMaster)
+		requireReserves := func(master levels.NodeID) {
+			c.t.Helper()
+			for _, id := range []levels.NodeID{"n2", "n3"} {
+				if got := disks[id].hasReserve.Load(); got != (id != master) {
+					c.t.Errorf("with the master %s, %s has a reserve: %t", master, id, got)
+				}
+			}
+		}
+		requireReserves("n1")
 		c.machines().cut("n1")
-		c.nodes["n2"].waitStatus("a master that serves", func(s *levels.Status) bool { return s.Master != "n1" && s.MasterReady })
+		status := c.nodes["n2"].waitStatus("a master that serves", func(s *levels.Status) bool { return s.Master != "n1" && s.MasterReady })
+		requireReserves(status.Master)
+		c.nodes[status.Master].waitStatus("the full /run", func(s *levels.Status) bool {
+			return slices.ContainsFunc(s.Problems, func(text string) bool { return strings.Contains(text, "/run is full") })
+		})
 	})
 }
 

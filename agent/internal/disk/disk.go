@@ -65,6 +65,7 @@ type State struct {
 	failedAt levels.Instant
 	history  historyQueue
 	health   health
+	space    runSpace
 }
 
 // New returns the state of a boot.

@@ -27,9 +27,6 @@ const (
 // prober is an optional extension of Store.
 type prober interface{ ProbeVote() error }
 
-// gauge is another one.
-type gauge interface{ IsRunFull() bool }
-
 // health is what the tests have shown.
 type health struct {
 	// saveLimit is the longest save that the lease allows. It is zero in a cluster of one, which needs no test.
@@ -39,9 +36,6 @@ type health struct {
 	// slowTests counts the newest tests that exceeded saveLimit. slowTime is the duration of the last one that changed the verdict.
 	slowTests int
 	slowTime  time.Duration
-	// isRunFull is measured again at measureAt. An idle node writes nothing that would show it.
-	isRunFull bool
-	measureAt levels.Instant
 }
 
 // diskTest is the state of the saves, or of the probes.
@@ -92,28 +86,6 @@ func (d *State) Probe(now levels.Instant) {
 		d.runTest(&h.probe, disk.ProbeVote, func(error) {})
 	}
 }
-
-// MeasureDeadline is the time of the next MeasureRun.
-func (d *State) MeasureDeadline() levels.Instant {
-	return timers.If(d.health.saveLimit != 0, d.health.measureAt)
-}
-
-// MeasureWake lets MeasureRun wait for a pass that happens anyway.
-func (d *State) MeasureWake() levels.Instant {
-	return timers.If(d.health.saveLimit != 0, d.health.measureAt.Add(recheckInterval))
-}
-
-// MeasureRun looks at the free space of /run, which never blocks. It reports whether IsRunFull has changed.
-func (d *State) MeasureRun(now levels.Instant) (hasChanged bool) {
-	run, canMeasure := d.store.(gauge)
-	wasFull := d.health.isRunFull
-	d.health.isRunFull, d.health.measureAt = canMeasure && run.IsRunFull(), now.Add(recheckInterval)
-
-	return d.health.isRunFull != wasFull
-}
-
-// IsRunFull reports whether /run is full on a node of a cluster.
-func (d *State) IsRunFull() bool { return d.health.saveLimit != 0 && d.health.isRunFull }
 
 // ProbeSoon follows a hint at a fault or a repair, such as the result of another write.
 func (d *State) ProbeSoon() { d.health.probeAt = d.clock() }

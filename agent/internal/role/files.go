@@ -68,6 +68,7 @@ func (r *Role) Revoke(term election.Term) {
 
 // UpdateFiles must be called before the first unit of a new role is started.
 func (r *Role) UpdateFiles() {
+	r.Disk.SetMaster(r.Levels.MayRunUnitsOf(levels.RoleMaster))
 	r.updateNonlocalBind()
 	r.updateEnvironment()
 	mayLead := r.MayLead(r.election.Machine.Lease(), r.LeaseClock())

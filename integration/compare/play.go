@@ -52,6 +52,7 @@ func Play(ctx context.Context, row Row, systems []string, logs string, ready fun
 				t.Logf("set up")
 				isSetUp()
 				settingUp.Wait()
+				o.lab.RaisePriority() // or a start of a service would wait for the machines of the next row, which boot now
 				result, err := o.play(ctx)
 				result.System = system
 				if outcome[i] = result; err != nil {

@@ -123,6 +123,7 @@ func (n *Node) Start(ctx context.Context) error {
 	if err = process.Start(); err != nil {
 		return err
 	}
+	n.lab.joinPriority(process.Process.Pid)
 	run := &nodeBoot{process: process, exited: make(chan struct{}), output: written}
 	go run.wait()
 	n.run = run

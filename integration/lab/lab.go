@@ -193,6 +193,7 @@ func processID(number int) (string, error) {
 // process may remove them at the same time.
 func remove(name, groups string) error {
 	all := removeGroups(groups)
+	_ = os.Remove(priorityGroup(name)) // few labs have one
 	ctx := context.Background()
 	namespace := filepath.Join("/run/netns", name)
 	if _, err := os.Stat(namespace); err == nil {

@@ -50,6 +50,12 @@ func (a *Agent) PlanConfiguration(ctx context.Context, request levels.ApplyReque
 	return a.loop.features.configuring.PlanConfiguration(ctx, request)
 }
 
+// EndCompat removes the files that keep the behavior of earlier releases from every node, and returns the steps. It returns when the
+// reachable nodes have reloaded; the others follow when they return. by is the requester.
+func (a *Agent) EndCompat(ctx context.Context, by string, isDryRun bool) ([]string, error) {
+	return a.loop.features.configuring.EndCompat(ctx, by, isDryRun)
+}
+
 // Rollout asks each listed node how far it is with a generation of the configuration.
 func (a *Agent) Rollout(ctx context.Context, generation uint64) ([]levels.NodeRollout, error) {
 	return a.loop.features.configuring.Rollout(ctx, generation)

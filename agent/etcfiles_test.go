@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -83,6 +84,13 @@ func (f etcFiles) Replace(text string) error {
 
 	return err
 }
+
+// WriteCompat, CompatMark and SetCompatMark let the cluster agree on the compat files.
+func (f etcFiles) WriteCompat(texts compatfiles.Texts) error {
+	return compatfiles.Write(f.w.etc, texts)
+}
+func (f etcFiles) CompatMark() string            { return compatfiles.Mark(f.w.etc) }
+func (f etcFiles) SetCompatMark(id string) error { return compatfiles.SetMark(f.w.etc, id) }
 
 // askAt sends a request to the node that has the address.
 func (t *testEnv) askAt(ctx context.Context, _, address string, from levels.NodeID, data []byte) ([]byte, error) {

@@ -145,7 +145,7 @@ func (m *method) definedFlags() uint64 {
 	switch m.name {
 	case "RequestOperation", "PlanOperation", "ListObstacles":
 		return FlagNoboot
-	case "Apply", "MergeNode", "Fence", "ApplyConfiguration", "Join":
+	case "Apply", "MergeNode", "Fence", "ApplyConfiguration", "Join", "EndCompat":
 		return FlagDryRun
 	case "ReportStandby":
 		return flagExcluded
@@ -161,7 +161,7 @@ func (m *method) definedFlags() uint64 {
 // methodTimeout returns the time that the agent has for a call.
 func methodTimeout(name string) time.Duration {
 	switch name {
-	case "Apply", "ApplyConfiguration", "PlanConfiguration", "Join", "StartService", "Migrate":
+	case "Apply", "ApplyConfiguration", "PlanConfiguration", "Join", "StartService", "Migrate", "EndCompat":
 		return applyTimeout
 	case "Reload":
 		return levels.ReloadTimeout

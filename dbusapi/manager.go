@@ -69,6 +69,7 @@ func (s *Server) managerMethods() []method {
 		{m, "Apply", "ayta{sv}", "as", s.prepareApply},
 		{m, "ApplyConfiguration", "ayta{sv}", "astt", s.withConfigBackend(prepareApplyConfiguration)},
 		{m, "PlanConfiguration", "ayta{sv}", "a(sass)t", s.preparePlanConfiguration},
+		{m, "EndCompat", "t", "as", s.prepareEndCompat},
 		{m, "ConfigHistory", "t", "a(ttsssas)b", s.withConfigBackend(prepareConfigHistory)},
 		{m, "Rollout", "tt", "a(ssts)", s.withConfigBackend(prepareRollout)},
 		{m, "Join", "sta{sv}", "as", s.prepareJoin},

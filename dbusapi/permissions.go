@@ -119,6 +119,7 @@ func operatorPermissions() map[string]permission {
 		m + "Fence":              needs(actionFence),
 		m + "Apply":              needs(actionApply),
 		m + "ApplyConfiguration": needs(actionApply),
+		m + "EndCompat":          needs(actionApply),
 		m + "PlanConfiguration":  needs(actionApply),
 		m + "ConfigHistory":      needs(actionApply), // the texts may contain passwords
 		m + "StartService":       needs(actionApply), // an apply can stop and start a service too

@@ -85,6 +85,7 @@ func changing() []sampleCall {
 		{"Apply", []any{[]byte("x"), zero, none}, "apply"},
 		{"ApplyConfiguration", []any{[]byte("x"), zero, none}, "apply"},
 		{"PlanConfiguration", []any{[]byte("x"), zero, none}, "apply"},
+		{"EndCompat", []any{zero}, "apply"},
 		{"ConfigHistory", []any{zero}, "apply"},
 		{"StartService", []any{"n2", "web.service", flagRestart, reasonOption("new certificates")}, "apply"},
 		{"Migrate", []any{"n2", []byte("{}"), zero}, "apply"},

@@ -61,7 +61,7 @@ func rules() map[string]rule {
 		"internal/activeconfig", "internal/addressunit", "internal/agreed", "internal/alert", "internal/atomicfile", "internal/checkwire",
 		"internal/diagnose", "internal/eventlog", "internal/fence", "internal/holder", "internal/mastership/...", "internal/membership",
 		"internal/peerwire", "internal/reach", "internal/serviceunit", "internal/standby", "internal/takeover", "internal/vacancy", "internal/watchdog",
-		"internal/migration", "internal/outdated", "internal/witness", "x/sys",
+		"internal/compatfiles", "internal/migration", "internal/outdated", "internal/witness", "x/sys",
 	}
 
 	return map[string]rule{
@@ -83,6 +83,7 @@ func rules() map[string]rule {
 		"internal/membership":   {std: pure, imports: []string{"levels", "internal/diagnose"}},
 		"internal/replicated":   {imports: []string{"levels", "dbusapi", "internal/textfile", "golang.org/x/term"}},
 		"internal/outdated":     {imports: []string{"levels", "internal/addressunit"}},
+		"internal/compatfiles":  {imports: []string{"serfcmm/keyring"}},
 		"internal/peerwire":     {imports: []string{"levels", "agent/store"}},
 		"internal/serviceunit":  {std: pure, imports: []string{"levels"}},
 		"internal/addressunit":  {imports: []string{}},
@@ -152,7 +153,7 @@ func rules() map[string]rule {
 
 		"agent/endpoints": {imports: []string{"levels", "internal/diagnose", "go-metrics", "prometheus"}},
 
-		"cmd/cssc/doctor":   {std: pure, imports: []string{"levels", "agent/config", "internal/diagnose", "internal/freespace", "internal/takeover"}},
+		"cmd/cssc/doctor":   {std: pure, imports: []string{"levels", "agent/config", "internal/compatfiles", "internal/diagnose", "internal/freespace", "internal/takeover"}},
 		"cmd/cssc/cli":      {imports: []string{"levels", "dbusapi", "units"}},
 		"cmd/cssc/nodeaddr": {imports: []string{"agent/config", "cmd/cssc/cli"}},
 		"cmd/cssc/edit": {imports: []string{
@@ -161,7 +162,7 @@ func rules() map[string]rule {
 		}},
 		"cmd/cssc/setup": {imports: []string{
 			"levels", "units", "serfcmm", "serfcmm/election", "serfcmm/keyring", "agent/config", "agent/store", "cmd/cssc/cli", "cmd/cssc/nodeaddr",
-			"internal/activeconfig", "internal/atomicfile", "internal/diagnose", "internal/nodecheck", "internal/peerwire", "internal/token", "toml",
+			"internal/activeconfig", "internal/atomicfile", "internal/compatfiles", "internal/diagnose", "internal/nodecheck", "internal/peerwire", "internal/token", "toml",
 		}},
 		"cmd/cssc/importer": {imports: []string{"agent/config", "internal/tomltext", "toml"}},
 

@@ -1,15 +1,31 @@
 package config
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// compatFile is the file in which an upgrade keeps the behavior of the previous release; contrib/dist/compat has its text for each
-// release. It is read before all other files, so they override it. Releases before 0.4 do not read it.
-const compatFile = "compat.toml"
+// compatPaths returns the files in which an upgrade keeps the behavior of earlier releases; contrib/dist/compat has their texts. They are
+// read before all other files, which override them.
+func compatPaths(dir string) []string {
+	return []string{filepath.Join(dir, names.Compat04Name), filepath.Join(dir, names.CompatName)}
+}
+
+// noteCompatFile records the text of a file if it is one of compatPaths.
+func (r *reader) noteCompatFile(path, text string) {
+	dir := filepath.Dir(path)
+	if text == "" || filepath.Base(dir) == names.DropInName || !slices.Contains(compatPaths(dir), path) {
+		return
+	}
+	if r.config.CompatFiles == nil {
+		r.config.CompatFiles = map[string]string{}
+	}
+	r.config.CompatFiles[filepath.Base(path)] = text
+}
 
 // compatKeys lists the keys of [compat].
 func compatKeys() levels.Compat {
@@ -37,6 +53,7 @@ func compatKeys() levels.Compat {
 		levels.CompatKeepForcedMaster,
 		levels.CompatSkipClientProbes,
 		levels.CompatKeepStaleVice,
+		levels.CompatKeepStoppedUnits,
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -14,11 +15,18 @@ import (
 func upgraded(t *testing.T, release, main string) string {
 	t.Helper()
 	dir := t.TempDir()
-	kept, err := os.ReadFile("../../contrib/dist/compat/" + release + ".toml")
-	if err != nil {
-		t.Fatal(err)
+	files := map[string]string{mainFile: main}
+	for name, source := range map[string]string{names.CompatName: release, names.Compat04Name: "0.4"} {
+		kept, err := os.ReadFile("../../contrib/dist/compat/" + source + ".toml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		files[name] = string(kept)
 	}
-	for name, text := range map[string]string{compatFile: string(kept), mainFile: main} {
+	if release == "0.4" {
+		delete(files, names.CompatName)
+	}
+	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -44,7 +52,7 @@ func TestUpgradeKeepsHashAndDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, release := range []string{"0.1", "0.2", "0.3"} {
+	for _, release := range []string{"0.1", "0.2", "0.3", "0.4"} {
 		if c := loadUpgraded(t, release, main); c.Hash != fresh.Hash || c.Main != main {
 			t.Errorf("after %s, hash and text are %s and %q, want %s and %q", release, c.Hash, c.Main, fresh.Hash, main)
 		}
@@ -93,7 +101,7 @@ func TestManualNamesTheReleasesOfEachCompatKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, key := range compatKeys() {
-		releases := slices.DeleteFunc([]string{"0.1", "0.2", "0.3"}, func(release string) bool {
+		releases := slices.DeleteFunc([]string{"0.1", "0.2", "0.3", "0.4"}, func(release string) bool {
 			return !loadUpgraded(t, release, "").Levels.Compat.Has(key)
 		})
 		_, text, _ := strings.Cut(string(page), "\n*"+string(key)+"*\n")

@@ -27,7 +27,7 @@ const (
 	maxFiles    = 256
 )
 
-// Load reads dir/compat.toml, dir/cssc.toml and dir/conf.d/*.toml. A missing file counts as empty. The error is
+// Load reads dir/compat-0.4.toml, dir/compat.toml, dir/cssc.toml and dir/conf.d/*.toml. A missing file counts as empty. The error is
 // always an *InvalidError; the Config must then not be used.
 func Load(dir string) (Config, error) { return load(dir, hostName()) }
 
@@ -98,6 +98,7 @@ func (r *reader) parse(paths, texts []string) (Config, error) {
 func (r *reader) read(paths, texts []string) {
 	for i, name := range paths {
 		r.file(name, texts[i])
+		r.noteCompatFile(name, texts[i])
 		if filepath.Base(name) == mainFile && filepath.Base(filepath.Dir(name)) != names.DropInName {
 			r.config.Main = texts[i]
 		}
@@ -150,7 +151,7 @@ func readFiles(dir string, main *string) (paths, texts []string, problems []Prob
 		problems = append(problems, Problem{File: filepath.Join(dir, names.DropInName), Text: text})
 		candidates = candidates[:1]
 	}
-	for _, name := range append([]string{filepath.Join(dir, compatFile)}, candidates...) {
+	for _, name := range append(compatPaths(dir), candidates...) {
 		if name == candidates[0] && main != nil {
 			paths, texts = append(paths, name), append(texts, *main)
 

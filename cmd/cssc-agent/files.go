@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent"
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/textfile"
@@ -149,6 +150,13 @@ func (f configFiles) KeptEdits() []string {
 
 	return append(edits, lost...)
 }
+
+// WriteCompat, CompatMark and SetCompatMark let the cluster agree on the compat files.
+func (f configFiles) WriteCompat(texts compatfiles.Texts) error {
+	return compatfiles.Write(f.dir, texts)
+}
+func (f configFiles) CompatMark() string            { return compatfiles.Mark(f.dir) }
+func (f configFiles) SetCompatMark(id string) error { return compatfiles.SetMark(f.dir, id) }
 
 // askAt sends a request to the node at an address, encrypted with the keys of a file.
 func askAt(ctx context.Context, path, address string, from levels.NodeID, request []byte) ([]byte, error) {

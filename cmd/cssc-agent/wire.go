@@ -255,6 +255,7 @@ type backend struct{ *agent.Agent }
 var (
 	_ agent.TypedUnits      = (*units.Driver)(nil)
 	_ dbusapi.ConfigBackend = (*backend)(nil)
+	_ dbusapi.CompatBackend = (*backend)(nil)
 	_ dbusapi.PlanBackend   = (*backend)(nil)
 	_ dbusapi.PauseBackend  = (*backend)(nil)
 	_ dbusapi.MergeBackend  = (*backend)(nil)

@@ -27,7 +27,7 @@ const (
 
 func (a *app) configCommand() *cobra.Command {
 	return groupCommand("config", "Show the agreed configuration and its history, or return to an earlier one",
-		a.configShowCommand(), a.configHistoryCommand(), a.configRollbackCommand())
+		a.configShowCommand(), a.configHistoryCommand(), a.configRollbackCommand(), a.configEndCompatCommand())
 }
 
 func (a *app) configShowCommand() *cobra.Command {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -69,12 +70,12 @@ func (a *app) showDiagnosis(results []doctor.Result, all bool) error {
 	}
 	p := a.paint()
 	for _, r := range doctor.WorstFirst(results) {
-		if r.Verdict == doctor.Pass && !all {
+		if r.Verdict == doctor.Pass && !all && !r.IsNote {
 			continue
 		}
 		a.printf("%s", a.findingText(verdictText(p, r.Verdict)+" "+p.dim(pad(r.Check, 15)), r.Text, r.Do, 21, a.width()))
 	}
-	if all || document.Passed < len(results) {
+	if all || document.Passed < len(results) || slices.ContainsFunc(results, func(r doctor.Result) bool { return r.IsNote }) {
 		a.printf("\n")
 	}
 	a.printf("%s\n", document.words(p))

@@ -22,7 +22,8 @@ type fakeConfig struct {
 	// isRacing makes another operator apply a text after the next plan. isInDoubt hides the outcome of a change.
 	isRacing, isInDoubt bool
 	// hasSteps is false for an agent of version 0.3.
-	hasSteps bool
+	hasSteps      bool
+	isCompatEnded bool
 }
 
 func (c *fakeConfig) add(text, by, reason string) {
@@ -90,6 +91,20 @@ func (f *fakeAgent) PlanConfiguration(ctx context.Context, asked levels.ApplyReq
 
 		return levels.ConfigStep{Text: line}
 	})}, err
+}
+
+func (f *fakeAgent) EndCompat(_ context.Context, _ string, isDryRun bool) ([]string, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case f.config == nil:
+		return nil, dbusapi.ErrUnknownCall
+	case f.config.isCompatEnded:
+		return nil, nil
+	}
+	f.config.isCompatEnded = !isDryRun
+
+	return []string{"remove compat.toml"}, nil
 }
 
 func (f *fakeAgent) ConfigHistory(context.Context) (levels.ConfigHistory, error) {

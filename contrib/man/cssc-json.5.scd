@@ -650,7 +650,7 @@ token                                          string
 command                                        string
 ```
 
-## cssc apply, config rollback, and the changes of service, address, node and witness
+## cssc apply, config rollback, config end-compat, and the changes of service, address, node and witness
 
 *action* is the command, such as _apply_ or _service add_. *changed* says whether it has changed anything, or with *--dry-run*
 whether it would. *join* is the command for the node of *cssc node add*; it contains the key of the cluster.
@@ -659,7 +659,8 @@ After *cssc witness add* or *replace*, it is the command for the witness.
 *generation* is the agreed generation after the command, and *base* the one that the plan was made for. *nodes* is empty
 after *--dry-run* and *--no-wait*. The state of a node is _active_, _pending_, _away_ or _failed_. Once the change is
 accepted, the document is also printed if the exit status is not 0. If *cssc service restart* or *cssc service start* leaves
-the configuration as it is, the generations are 0, and *nodes* has those that run the unit.
+the configuration as it is, the generations are 0, and *nodes* has those that run the unit. After *cssc config end-compat* they
+are 0, and *nodes* is empty.
 
 ; schema: apply
 ```

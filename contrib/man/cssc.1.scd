@@ -286,6 +286,10 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Apply _GENERATION_ again, by default the previous one, as *cssc apply* does. It becomes a new generation, so a second rollback undoes the
 	first.
 
+*cssc config end-compat*
+	End the behavior of earlier releases that an upgrade has kept: remove compat.toml and compat-0.4.toml from every node, and reload. An
+	absent node follows when it returns. It needs a master, and accepts *--dry-run* and *--yes*. A rollback does not undo it.
+
 *cssc verify* [_FILE_|_DIR_]
 	Check the configuration as the agent would load it, and its resources and fence devices against the metadata of their agents
 	on this node. Without an argument, check /etc/cssc, and also that the keyring is readable, that the time limits of a shutdown
@@ -385,7 +389,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	- *agent*, *boot*: the agent answers, needs no attention, and starts at boot
 	- *versions*: systemd, cssc, and the agents of all nodes
-	- *configuration*, *drift*, *keys*: the files are valid, and the same on all nodes; the keyring's permissions
+	- *configuration*, *drift*, *keys*: the files are valid, and the same on all nodes; the keys of _[compat]_ in force, as a pass
+	  that is always shown; the keyring's permissions
 	- *nodes*, *voters*, *quorum*: unreachable nodes; the number of voters; the effect of losing each node now
 	- *fitness*: services that are down; unfit nodes, and what their recovery does next
 	- *clock*: the system clocks, and the rates of the lease clocks

@@ -6,6 +6,7 @@ cssc.toml - configuration of the cluster's agents
 
 # SYNOPSIS
 
+/etc/cssc/compat-0.4.toml++
 /etc/cssc/compat.toml++
 /etc/cssc/cssc.toml++
 /etc/cssc/conf.d/\*.toml
@@ -644,8 +645,12 @@ HTTP endpoints for load balancers and monitoring, see *cssc-agent*(8) and *cssc-
 
 # [compat]
 
-Each key keeps one behavior of an earlier release; the default is false. An upgrade sets them in compat.toml, with the former defaults of
-other tables, see _upgrade.md_. A node that joins later has no such file: copy it, or move the keys to cssc.toml.
+Each key keeps one behavior of an earlier release; the default is false. An upgrade sets them in compat-0.4.toml and compat.toml, with
+the former defaults of other tables. The cluster agrees on both files, and *cssc config end-compat* removes them; see _upgrade.md_.
+
+*keep_stopped_units*
+	A service that was stopped with systemctl or by a package script stays stopped. Without the key it is started again after 20 s, or
+	the role moves if the vice runs the service too. Set after 0.1, 0.2, 0.3 and 0.4.
 
 *recover_roles_only*
 	*on_member_failure* concerns only the units and components of the node's role, and _switchover_ restarts nothing. A failed unit

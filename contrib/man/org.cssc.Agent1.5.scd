@@ -211,6 +211,9 @@ The node and its agent, on the object /org/cssc/Agent1.
 *PlanConfiguration(ay file, t flags, a{sv} options, out a(sass) steps, out t base)*
 	Like ApplyConfiguration with flag 1, and returns each line of the plan as kind, nodes and text. The kinds are _stop-nodes_ (these nodes run and are no longer listed; shut them down before the change), _replace-edit_ (the change replaces a cssc.toml that was edited on these nodes), _trial_ (a result of the trial of a check) and the empty one.
 
+*EndCompat(t flags, out as plan)*
+	Ends the behavior of earlier releases on every node, as *cssc config end-compat* does. Flag 1 only checks. The plan is empty if nothing changes.
+
 *ConfigHistory(t flags, out a(ttsssas) entries, out b confirmed)*
 	The agreed cssc.toml and the earlier ones that the cluster keeps, the newest first: generation, time in microseconds since 1970, requester, reason, text without [local], and the changes against the entry before. Confirmed is false if no master with a quorum answered; the entries are then this node's copy and may be outdated.
 
@@ -765,7 +768,7 @@ The methods below need root, or a polkit authorization for their action; without
 |  _.failover_
 :  Failover, DeleteInSync
 |  _.apply_
-:  Apply, ApplyConfiguration, PlanConfiguration, ConfigHistory, Join, StartService, Migrate
+:  Apply, ApplyConfiguration, PlanConfiguration, EndCompat, ConfigHistory, Join, StartService, Migrate
 
 Rules may look up the details operation, node, mode, to, component and sequence. The action apply amounts to root on every node.
 

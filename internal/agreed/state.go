@@ -15,6 +15,7 @@ type State struct {
 	// Configuration is the agreed cssc.toml. History holds the earlier ones, the newest first.
 	Configuration Configuration   `json:"configuration,omitzero"`
 	History       []Configuration `json:"history,omitempty"`
+	Compat        Compat          `json:"compat,omitzero"`
 	// Removed are the nodes that an applied configuration no longer lists, until they have lost their votes.
 	Removed []levels.NodeID `json:"removed,omitempty"`
 	// Former are the nodes that were removed and not added again, the newest first. They may not know it.

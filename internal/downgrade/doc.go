@@ -18,6 +18,8 @@ const (
 	V02 Release = "0.2"
 	V03 Release = "0.3"
 	V04 Release = "0.4"
+	// v05 is this release.
+	v05 Release = "0.5"
 )
 
 // ParseRelease accepts the name of an earlier release.

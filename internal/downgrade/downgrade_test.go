@@ -119,3 +119,14 @@ func TestSettingsNameFilesThatOlderReleasesCannotDecode(t *testing.T) {
 	requireFindings(t, dir, Settings(dir, V03), "cssc.toml: its lines end with", keyring+": save it as UTF-8")
 	requireFindings(t, dir, Settings(dir, V04))
 }
+
+func TestKeyOfTheUpgradeIsNoObstacle(t *testing.T) {
+	t.Parallel()
+	const text = "[compat]\nkeep_stopped_units = true\n"
+	dir := directory(t, map[string]string{"compat-0.4.toml": text})
+	for _, release := range []Release{V02, V03, V04} {
+		requireFindings(t, dir, Settings(dir, release))
+	}
+	dir = directory(t, map[string]string{"cssc.toml": text})
+	requireFindings(t, dir, Settings(dir, V04), "cssc.toml:2: compat.keep_stopped_units is unknown")
+}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/textfile"
 	"github.com/cssc-ha/cssc/internal/tomltext"
 	"github.com/cssc-ha/cssc/levels"
@@ -40,6 +41,8 @@ func additions() []addition {
 		{V04, `hook|routing|check\.minor`, ""},
 		{V04, `mastership\.two_node`, "available"},
 		{V04, `security\.remote_operations`, "pause|keys|fence|failover"},
+
+		{v05, `compat\.keep_stopped_units`, ""},
 	}
 }
 
@@ -51,7 +54,8 @@ func Settings(dir string, release Release) []string {
 	}
 	var found []string
 	for _, name := range loaded.Files {
-		if name == filepath.Join(dir, "compat.toml") && release.lacks(V04) { // those releases do not read it
+		isUnread := name == filepath.Join(dir, names.Compat04Name) || name == filepath.Join(dir, names.CompatName) && release.lacks(V04)
+		if isUnread {
 			continue
 		}
 		data, err := os.ReadFile(name)

@@ -11,6 +11,10 @@ const (
 	DropInName = "conf.d"
 	ConfigFile = ConfigDir + "/" + ConfigName
 	Keyring    = ConfigDir + "/keyring"
+	// CompatName and Compat04Name keep the behavior of earlier releases after an upgrade. Version 0.4 reads the first and refuses an
+	// unknown key in it, so the keys that keep its own behavior are in the second.
+	CompatName   = "compat.toml"
+	Compat04Name = "compat-0.4.toml"
 )
 
 // The state of a node.

@@ -61,4 +61,6 @@ type FileResponse struct {
 	Hash string `json:"hash,omitempty"`
 	// Mode has the permissions of cssc.toml. Earlier releases do not send it.
 	Mode fs.FileMode `json:"mode,omitempty"`
+	// Compat has an entry for each compat file if the sender is joining. Releases before 0.5 do not send it.
+	Compat map[string]string `json:"compat,omitempty"`
 }

@@ -29,6 +29,8 @@ type Result struct {
 	Text string `json:"text"`
 	// Do lists the steps to fix it, in order; empty for a pass.
 	Do []string `json:"do"`
+	// IsNote marks a pass that a terminal shows although it only counts the others.
+	IsNote bool `json:"-"`
 }
 
 func (r Result) withKind(kind levels.ProblemKind) Result {

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
+	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -74,6 +75,8 @@ type enrollment struct {
 	config config.Config
 	// mode is that of the member's file, or 0 if it runs an earlier release.
 	mode fs.FileMode
+	// compat has the compat files that a new member writes.
+	compat compatfiles.Texts
 	// needsKeys reports that the keyring file must be written.
 	needsKeys bool
 	// undo restores the replaced files.
@@ -142,6 +145,9 @@ func (e *enrollment) prepare(ctx context.Context, address string) error {
 	if answer, err = e.fetchFile(ctx, answer.Cluster); err != nil {
 		return err
 	}
+	if !e.isOwnCluster {
+		e.compat = compatfiles.OfMember(answer.Compat)
+	}
 	if len(answer.File) > 0 {
 		_, local := config.SplitLocal(e.before.text)
 		e.text, e.mode = config.JoinLocal(string(answer.File), local), answer.Mode
@@ -205,7 +211,7 @@ func (e *enrollment) checkFile(ctx context.Context, hash string) (err error) {
 		return cli.Fail(cli.Refused, errors.New(e.member+" is alone"), fmt.Sprintf("run there: cssc node add %s=ADDRESS", e.before.name))
 	case e.config.Hash != hash && !e.isOwnCluster:
 		return cli.Fail(cli.Refused, fmt.Errorf("%s has other settings, although cssc.toml is the same", e.member),
-			"make "+filepath.Join(e.Machine.ConfigDir, names.DropInName)+" as it is there, and run the command again")
+			"make "+filepath.Join(e.Machine.ConfigDir, names.DropInName)+" and compat.toml as they are there, and run the command again")
 	default:
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
+	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/nodecheck"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -108,8 +109,21 @@ func (e *enrollment) writeFiles() error {
 	if err == nil && e.text != "" {
 		err = e.replace(e.Machine.configFile(), e.text, nodecheck.JoinedMode(e.Machine.configFile(), e.mode))
 	}
+	if err != nil {
+		return err
+	}
 
-	return err
+	return e.writeCompat()
+}
+
+func (e *enrollment) writeCompat() error {
+	for name := range e.compat {
+		if err := e.remember(filepath.Join(e.Machine.ConfigDir, name)); err != nil {
+			return err
+		}
+	}
+
+	return compatfiles.Write(e.Machine.ConfigDir, e.compat)
 }
 
 // remember notes how to return a file to its present state.

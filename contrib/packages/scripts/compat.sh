@@ -1,4 +1,4 @@
-# compat_text prints the compat.toml for the release $1, or nothing if no key restores a behavior of that release.
+# compat_text prints the keys that keep a behavior of the release $1.
 compat_text() {
 	case $1 in
 	0.1) cat <<'END' ;;
@@ -9,6 +9,9 @@ END
 END
 	0.3) cat <<'END' ;;
 #INCLUDE ../../dist/compat/0.3.toml
+END
+	0.4) cat <<'END' ;;
+#INCLUDE ../../dist/compat/0.4.toml
 END
 	esac
 }

@@ -13,6 +13,12 @@ runs_here() {
 	return 1
 }
 
+# write_compat writes the keys of the release $1 to the file $2.
+write_compat() {
+	compat_text "$1" >"$root/etc/cssc/.$2" && chmod 644 "$root/etc/cssc/.$2" && sync "$root/etc/cssc/.$2" &&
+		mv "$root/etc/cssc/.$2" "$root/etc/cssc/$2"
+}
+
 # prepare_upgrade checks the node, and keeps the behavior of the version $1. It runs before the new files are unpacked, because
 # systemd may restart the agent at any time after that.
 prepare_upgrade() {
@@ -20,8 +26,7 @@ prepare_upgrade() {
 	test -n "$release" || return 0
 	test -e "$root/etc/cssc/cssc.toml" || test -n "$(ls -A "$root/var/lib/cssc" 2>/dev/null)" || return 0 # it was never used
 	runs_here "$release" || return 1
-	test -n "$(compat_text "$release")" || return 0 # the file of an earlier upgrade stays as the operator has left it
 	mkdir -p "$root/etc/cssc"
-	compat_text "$release" >"$root/etc/cssc/.compat.toml" && chmod 644 "$root/etc/cssc/.compat.toml" &&
-		sync "$root/etc/cssc/.compat.toml" && mv "$root/etc/cssc/.compat.toml" "$root/etc/cssc/compat.toml"
+	write_compat 0.4 compat-0.4.toml || return 1
+	test "$release" = 0.4 || write_compat "$release" compat.toml # 0.4 has read that file, so it stays as the operator has left it
 }

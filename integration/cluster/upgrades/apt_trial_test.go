@@ -37,7 +37,18 @@ func TestTrialUpgradeFromLastReleaseByApt(t *testing.T) {
 			before.Master.Run(t, "cssc", "switchover", "--yes")
 			c.WaitTakeover(before, c.Members())
 		}
+		if version != release {
+			requireOldBehaviorAgreed(c)
+		}
 		c.WaitSameState()
+	}
+}
+
+// requireOldBehaviorAgreed waits until each node has installed the agreement on the file of the upgrade, and says that it is in force.
+func requireOldBehaviorAgreed(c *harness.Cluster) {
+	for _, node := range c.Members() {
+		harness.AwaitSuccess(c.T, node, "test -s /etc/cssc/.compat-agreed && test ! -e /etc/cssc/compat.toml")
+		c.Expect(node, 0, "cssc doctor | grep earlier.releases", `verdict=pass .*in force: keep_stopped_units;.*cssc config end-compat`)
 	}
 }
 

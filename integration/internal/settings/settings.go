@@ -161,6 +161,7 @@ func compatValues() map[string]string {
 		"compat.keep_forced_master":      `|true`,
 		"compat.keep_broken_master":      `|true`,
 		"compat.keep_stale_vice":         `|true`,
+		"compat.keep_stopped_units":      `|true`,
 		"compat.ignore_subunits":         `|true`,
 		"compat.keep_fence_timeouts":     `|true`,
 		"compat.skip_client_probes":      `|true`,

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/agreed"
+	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -179,6 +180,7 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 		answer = peerwire.FileResponse{Generation: f.files.generation(), Cluster: store.HexID(f.Election.Machine.View().Cluster), Hash: c.Hash}
 		switch text, isKnown := f.files.installedText(); {
 		case request.Joining:
+			answer.Compat = compatfiles.Complete(c.CompatFiles)
 			if answer.File = []byte(sharedFile(c)); f.files.installed.Digest != f.files.loadedDigest() {
 				answer.Generation = 0
 			}

@@ -1,7 +1,7 @@
 // Package configuring gets a configuration from an operator to every node. An apply checks a text on all nodes and writes it into the
 // cluster state (apply*.go). Each node then installs the committed text (files.go, install.go) by a reload (reload.go), and makes the units
 // of systemd follow (activation.go, membersync.go). The other files cover texts that were loaded by hand, and nodes that are new or
-// were away.
+// were away. oldbehavior.go does the same for the files in which an upgrade keeps the behavior of earlier releases.
 package configuring
 
 import (
@@ -52,14 +52,15 @@ type Feature struct {
 	// installing and reloading have capacity 1. They hold an entry while a task changes cssc.toml, and while one loads it.
 	installing, reloading chan struct{}
 
-	files      filePart
-	activation activationPart
-	memberSync memberSyncPart
-	adoption   adoptionPart
-	catchUp    catchUpPart
-	admission  admissionPart
-	rollout    rolloutPart
-	calls      calls
+	files       filePart
+	activation  activationPart
+	memberSync  memberSyncPart
+	adoption    adoptionPart
+	catchUp     catchUpPart
+	oldBehavior oldBehaviorPart
+	admission   admissionPart
+	rollout     rolloutPart
+	calls       calls
 }
 
 type calls struct {
@@ -71,6 +72,7 @@ type calls struct {
 	file           peer.Method[peerwire.FileRequest, peerwire.FileResponse]
 	voters         peer.Method[struct{}, votersResponse]
 	announce       peer.Method[announceRequest, struct{}]
+	compat         peer.Method[struct{}, compatResponse]
 	removeOld      peer.Method[removeRequest, struct{}]
 }
 
@@ -80,12 +82,14 @@ func New(h *host.Host, ports Ports) *Feature {
 	f.files.Feature, f.activation.Feature, f.memberSync.Feature = f, f, f
 	f.catchUp.Feature, f.admission.Feature, f.rollout.Feature = f, f, f
 	f.adoption = adoptionPart{Feature: f, writer: h.Register.NewKeeper("adoption of the configuration", register.RetryInterval)}
+	f.oldBehavior = oldBehaviorPart{Feature: f, keeper: h.Register.NewKeeper(topicCompat, compatInterval)}
 	f.registerMethods()
 	h.Add(host.Hooks{
 		Follow: f.files.follow, Deadline: f.files.deadline, Hold: f.files.hold, Describe: f.files.describe, Gossip: f.files.gossip,
 	})
 	h.Add(host.Hooks{Follow: f.dropUnlisted, Hold: f.activation.hold, Resync: f.joinResync})
 	h.Add(host.Hooks{Follow: f.adoption.follow, Deadline: f.adoption.deadline})
+	h.Add(host.Hooks{Follow: f.oldBehavior.follow, Deadline: f.oldBehavior.deadline, Describe: f.oldBehavior.describe})
 	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})
 	h.Add(host.Hooks{Follow: f.admission.follow, Deadline: f.admission.deadline, Describe: f.admission.describe, Elected: f.admission.elected})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
@@ -110,6 +114,7 @@ func (f *Feature) registerMethods() {
 		rollout:        peer.Register(f.Peers, peer.Spec{Name: "rollout", Access: peer.Members(), Timeout: rolloutTimeout}, f.ownRollout),
 		file:           peer.Register(f.Peers, outside(peerwire.MethodFile), f.handleFile),
 		voters:         peer.Register(f.Peers, peer.Spec{Name: "voters", Access: peer.FormerMembers(), Timeout: fileTimeout}, f.handleVoters),
+		compat:         peer.Register(f.Peers, peer.Spec{Name: "compat-files", Access: peer.Members(), Timeout: fileTimeout}, f.handleCompat),
 		announce:       peer.Register(f.Peers, outside("newer-configuration"), f.handleAnnounce),
 	}
 	f.registerOldMethods()

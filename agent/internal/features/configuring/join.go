@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/compatfiles"
 	"github.com/cssc-ha/cssc/internal/peerwire"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -103,7 +104,7 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 	case next.ClusterOfOne():
 		return nil, fmt.Errorf("%w: that node is alone; list this one in its file and run \"cssc apply FILE\" there", levels.ErrRefused)
 	case next.Hash != answer.Hash:
-		return nil, fmt.Errorf("%w: the settings differ although the file is the same: make /etc/cssc/conf.d as it is there",
+		return nil, fmt.Errorf("%w: the settings differ although the file is the same: make /etc/cssc/conf.d and compat.toml as they are there",
 			levels.ErrRefused)
 	}
 	steps := []string{
@@ -134,6 +135,11 @@ func (f *Feature) joinAsNew(ctx context.Context, request levels.JoinRequest, isS
 	// The agent restarts next. With its old vote, it would lead a second cluster with the services of this one.
 	if err := f.Election.WaitSaved(ctx); err != nil {
 		return nil, err
+	}
+	if files, ok := f.ports.Files.(compatStore); ok {
+		if err := files.WriteCompat(compatfiles.OfMember(answer.Compat)); err != nil {
+			return nil, fmt.Errorf("%w: the compat files of that cluster cannot be written: %s", levels.ErrRefused, err.Error())
+		}
 	}
 
 	return steps, f.installJoined(ctx, answer)

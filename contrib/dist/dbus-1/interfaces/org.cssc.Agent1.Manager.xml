@@ -429,6 +429,13 @@
       <arg name="steps" type="a(sass)" direction="out"/>
       <arg name="base" type="t" direction="out"/>
     </method>
+    <!-- Removes the files in which an upgrade has kept the behavior of earlier releases from every
+         node, and returns the steps when the reachable nodes have reloaded. Flag 1 only checks.
+         Action: apply. -->
+    <method name="EndCompat">
+      <arg name="flags" type="t" direction="in"/>
+      <arg name="plan" type="as" direction="out"/>
+    </method>
     <!-- The agreed cssc.toml and the earlier ones, the newest first: generation, time in
          microseconds since 1970, requester, reason, text without [local], and changes. Confirmed is
          false if no master with a quorum answered; the entries may then be outdated. No flags are

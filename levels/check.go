@@ -11,7 +11,7 @@ const (
 	CheckFailing CheckState = "failing"
 )
 
-// CheckFailure says how a check has failed. It is empty if the unit is silent.
+// CheckFailure tells the operator how a check has failed. It is empty if the unit is silent.
 type CheckFailure string
 
 // The ways in which a check fails although the process may work.
@@ -68,10 +68,8 @@ func (c *CheckView) judges(unit string) bool { return c.Unit == unit && c.Weight
 // isWeak reports whether a failure says nothing about the service that clients get.
 func (c *CheckView) isWeak() bool { return c.NeverPassed || c.Weight == CheckMinor }
 
-// hasAnswer reports whether the failure shows that the process works.
-func (c *CheckView) hasAnswer() bool {
-	return c.Failure == CheckWrongAnswer || c.Failure == CheckBackendFailed
-}
+// isAtWork reports whether the check fails although its process may be serving other clients.
+func (c *CheckView) isAtWork() bool { return c.Failure != "" }
 
 func (c *CheckView) isOfReach() bool {
 	return c.judges("") && (c.Kind == checkOfLink || c.Kind == checkByPing)

@@ -84,6 +84,15 @@ func (h Handicap) orEstimate(faults []Fault, checks []CheckView) Handicap {
 	return h
 }
 
+// orEstimate adds the ranks that version 0.3 does not publish. It assumes the worst about doubts.
+func (s Standing) orEstimate(faults []Fault, checks []CheckView) Standing {
+	if s.Handicap = s.Handicap.orEstimate(faults, checks); s.Doubts > 0 && s.Doubted == 0 {
+		s.Doubted = handicapReach
+	}
+
+	return s
+}
+
 // Versions 0.1 and 0.2 send texts without kinds. Only the code below derives a kind from a text. Its phrases are
 // those of the releases: they do not follow a rewording, and a new kind needs none.
 

@@ -46,7 +46,7 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 		return // the units may have changed since they were read
 	}
 	ended := m.stillUnstarted(ev.Members)
-	ev.Members = m.attributeStops(ev.Members)
+	ev.Members = m.observeStops(ev.Members)
 	for _, target := range slices.SortedFunc(maps.Keys(m.activeTargets), compareTargets) {
 		for _, member := range ev.Members {
 			if !m.wants(target, member.Unit) || !m.isObserved(target, member.Unit) || m.isUnstarted(member.Unit) {

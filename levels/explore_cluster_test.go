@@ -182,11 +182,11 @@ func countClusterStates(counts map[string]*int, before stateSummary, next move, 
 	count("vice elected master during the demote of its lock", next.name == "elected" && before.runs && before.run.Sequence == Demote && before.op.Kind == OperationDisqualify)
 
 	inBackoff := func(b *PromoteBackoff) bool { return b != nil && b.Active }
-	count("back-off after a failed promote", !inBackoff(before.backoff) && inBackoff(s.Backoff))
-	count("back-off expired", inBackoff(before.backoff) && !inBackoff(s.Backoff) && ticked)
-	count("back-off ended by a retry", inBackoff(before.backoff) && s.Backoff == nil && next.name == "again")
-	count("back-off ended by an unlock", inBackoff(before.backoff) && s.Backoff == nil && next.name == "unlock")
-	count("back-off cleared by a promote", before.backoff != nil && s.Backoff == nil && strings.HasPrefix(next.name, "done"))
+	count("back-off after a failed promote", !inBackoff(before.backoff) && inBackoff(after.machine.backoff()))
+	count("back-off expired", inBackoff(before.backoff) && !inBackoff(after.machine.backoff()) && ticked)
+	count("back-off ended by a retry", inBackoff(before.backoff) && after.machine.backoff() == nil && next.name == "again")
+	count("back-off ended by an unlock", inBackoff(before.backoff) && after.machine.backoff() == nil && next.name == "unlock")
+	count("back-off cleared by a promote", before.backoff != nil && after.machine.backoff() == nil && strings.HasPrefix(next.name, "done"))
 	count("canceled promote repeated in the same role", slices.ContainsFunc(result.Actions, func(a Action) bool {
 		started, ok := a.(ReportSequenceStarted)
 

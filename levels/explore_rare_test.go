@@ -67,7 +67,7 @@ func (e *exploredState) summary() stateSummary {
 	if op := e.machine.state.Operation; op != nil {
 		s.op, s.successorWait = *op, clone(op.SuccessorWait)
 	}
-	s.backoff = clone(e.machine.state.Backoff)
+	s.backoff = e.machine.backoff()
 	if run := e.machine.state.Run; run != nil {
 		s.run, s.runs, s.held = *run, true, run.Phase == PhaseHeld
 		s.run.Participants = slices.Clone(run.Participants)

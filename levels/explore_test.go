@@ -283,7 +283,7 @@ func (e *exploredState) canonical() Snapshot {
 		left(&snapshot.Backoff.Since)
 		snapshot.Backoff.Reason = ""
 	}
-	snapshot.Recovery = nil // TestRecoverySimulation covers it
+	snapshot.Recovery, snapshot.Failures = nil, nil // TestRecoverySimulation covers it
 	if snapshot.Operation != nil && snapshot.Operation.SuccessorWait != nil {
 		left(&snapshot.Operation.SuccessorWait.Until)
 		left(&snapshot.Operation.SuccessorWait.VacantUntil)

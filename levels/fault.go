@@ -19,7 +19,7 @@ const (
 	FaultComponent FaultKind = "component" // a component has reported that it is unhealthy
 	FaultPromote   FaultKind = "promote"   // promote has failed recently
 	FaultInit      FaultKind = "init"      // init was aborted
-	FaultStopped   FaultKind = "stopped"   // an operator has stopped a unit of all nodes; the recovery leaves it alone
+	FaultStopped   FaultKind = "stopped"   // something has stopped a unit that other nodes run too
 	FaultMissing   FaultKind = "missing"   // the unit of a configured service is not installed, masked or not valid
 )
 

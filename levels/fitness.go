@@ -2,32 +2,9 @@ package levels
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 )
-
-// IsFit reports whether the node has no known fault.
-func (n *NodeView) IsFit() bool { return len(n.Faults) == 0 }
-
-// IsFitterThan reports whether the node would serve better than the other one.
-func (n *NodeView) IsFitterThan(other *NodeView) bool { return n.Rank() < other.Rank() }
-
-// Rank returns the handicap of the node, or an estimate if it publishes none.
-func (n *NodeView) Rank() Handicap { return n.Handicap.orEstimate(n.Faults, nil) }
-
-// FitnessObstacles returns one obstacle if the node is less fit than the master, and nil otherwise.
-func (n *NodeView) FitnessObstacles(master *NodeView) []Problem {
-	if !n.Alive || !n.Eligible || n.Barred || !master.IsFitterThan(n) {
-		return nil // TakeoverObstacles has the reason, if there is one
-	}
-	explain := "cssc explain " + string(n.Node)
-	obstacle := NewProblem(ProblemNodeUnfit,
-		fmt.Sprintf("it is less fit than the master: %s; repair it, or use --force", DescribeFaults(n.Faults)), explain).WithNode(n.Node)
-	obstacle.Forceable = true
-
-	return []Problem{obstacle}
-}
 
 // localFault is a fault of this node, with what the recovery needs to know about it.
 type localFault struct {
@@ -43,17 +20,18 @@ type localFault struct {
 	isBlocking, awaitsOperator bool
 }
 
-// isCertainOutage reports whether no operator can know better than the fault, as one can with a wrong check.
-func (f *localFault) isCertainOutage() bool {
-	return f.handicap.AffectsClients() && (f.Kind == FaultUnit || f.Kind == FaultMissing || f.check.Kind == checkOfLink)
-}
+// isAtWork reports whether a unit fails its check, but answers or uses CPU time.
+func (f *localFault) isAtWork() bool { return f.unit != "" && f.check.isAtWork() }
 
-// isSilent reports whether a unit that has answered before does not.
+// isSilent reports whether a unit that has answered before neither answers nor works.
 func (f *localFault) isSilent() bool {
-	return f.Kind == FaultCheck && f.unit != "" && f.check.Failure == "" && !f.check.isWeak()
+	return f.Kind == FaultCheck && f.unit != "" && !f.isAtWork() && !f.check.isWeak()
 }
 
-func (f *localFault) key() string { return string(f.Kind) + " " + f.Name }
+// runsHereAlone reports whether the fault is one of the master, of which the vice shows nothing.
+func (m *Machine) runsHereAlone(fault *localFault) bool {
+	return fault.isOfMaster() && !m.wantedBy(RoleVice, fault.unit)
+}
 
 // isOfMaster reports whether the fault concerns the work of the master, which a standby cannot test.
 func (f *localFault) isOfMaster() bool {
@@ -78,8 +56,8 @@ func (m *Machine) isPublished(fault *localFault) bool {
 	return !m.recoversRolesOnly(fault) || fault.isOfMaster()
 }
 
-// localFaults decides whether this node is fit. A unit counts once, with its worst fault. An optional unit is none, nor is a unit of a
-// role that was stopped on request.
+// localFaults decides whether this node is fit. A unit counts once, with its worst fault. An optional unit is none, nor is a stopped
+// unit that no other node runs.
 func (m *Machine) localFaults() []localFault {
 	faults := m.missingFaults()
 	add := func(fault localFault) {
@@ -91,7 +69,7 @@ func (m *Machine) localFaults() []localFault {
 		}
 	}
 	for _, member := range m.endedMembers() {
-		if fault, isFault := faultOf(&member); isFault && !m.isOnlyReported(&fault) {
+		if fault, isFault := m.faultOf(&member); isFault && !m.isOnlyReported(&fault) {
 			if fault.handicap = handicapService; fault.unit != "" {
 				fault.handicap = m.memberHandicap(fault.target, fault.unit)
 			}
@@ -125,34 +103,40 @@ func (m *Machine) promoteFaults() []localFault {
 		return []localFault{{Fault: fault, target: RoleTarget(RoleMaster, step.Position.Level), handicap: handicapAllServices}}
 	}
 	isRetrying := m.state.Role == RoleMaster && !m.state.MustReleaseRole
-	if backoff := m.state.Backoff; backoff != nil && (backoff.Active || backoff.IsRecent && !isRetrying) {
-		return []localFault{{Fault: Fault{Kind: FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason}, handicap: backoff.handicap()}}
+	backoff := m.backoff()
+	if backoff == nil || !backoff.Active && (!backoff.IsRecent || isRetrying) {
+		return nil
+	}
+	fault := localFault{Fault: Fault{Kind: FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason}, handicap: handicapService}
+	if backoff.LastUntil != 0 { // resets weigh less than any service that does not work
+		fault.handicap = handicapHalfService - handicapMinor
 	}
 
-	return nil
+	return []localFault{fault}
 }
 
 // faultOf returns the fault of an ended member, and whether it is one.
-func faultOf(member *MemberView) (fault localFault, isFault bool) {
+func (m *Machine) faultOf(member *MemberView) (fault localFault, isFault bool) {
 	fault = localFault{Fault: Fault{Kind: FaultUnit, Name: member.Name(), Text: member.Reason}, unit: member.Unit, target: member.Target}
-	switch {
-	case member.Component != "":
+	isFault = member.Outcome == OutcomeFailed
+	if member.Component != "" {
 		fault.Kind, fault.unit = FaultComponent, ""
-	case member.Outcome == OutcomeDone && isOfAllRoles(member.Target):
-		fault.Kind = FaultStopped
+	} else if member.Outcome == OutcomeDone {
+		isOfBoth := m.wantedBy(RoleMaster, member.Unit) && m.wantedBy(RoleVice, member.Unit) && m.restartOf(member.Unit).StartAt != never
+		fault.Kind, isFault = FaultStopped, isOfAllRoles(member.Target) || isOfBoth
 	}
 
-	return fault, (member.Outcome == OutcomeFailed || fault.Kind == FaultStopped) && !member.Optional && member.Ended
+	return fault, isFault && !member.Optional && member.Ended
 }
 
-// withUnstarted adds the deferred members, and the new ones that a sync could not start. They are restarted like faults.
-func (m *Machine) withUnstarted(faults []localFault) []localFault {
+// withIdleMembers adds the members that are started like faults: the stopped ones, the deferred ones, and the new ones that a sync could
+// not start.
+func (m *Machine) withIdleMembers(faults []localFault) []localFault {
 	for _, member := range m.endedMembers() {
-		if !member.Ended && (!member.Optional || m.isUnstarted(member.Unit)) {
-			fault := localFault{Fault: Fault{Kind: FaultUnit, Name: member.Unit, Text: member.Reason}, unit: member.Unit, target: member.Target}
-			if !m.isOnlyReported(&fault) || member.Unstarted {
-				faults = append(slices.Clip(faults), fault)
-			}
+		fault, isFault := m.faultOf(&member)
+		isIdle := !member.Ended || fault.Kind == FaultStopped && !isFault
+		if isIdle && (member.Unstarted || !member.Optional && !m.isOnlyReported(&fault)) {
+			faults = append(slices.Clip(faults), fault)
 		}
 	}
 
@@ -213,7 +197,7 @@ func isOfAllRoles(target Target) bool {
 }
 
 // doubts counts and ranks what is no fault but not known to work either: a check without a verdict or with a failed last attempt, and
-// a unit of all roles that does not run or keeps failing.
+// a unit of all roles that does not run.
 func (m *Machine) doubts(faults []localFault) (count uint8, sum Handicap) {
 	subjects := map[string]Handicap{}
 	for _, check := range m.state.Checks {
@@ -224,8 +208,14 @@ func (m *Machine) doubts(faults []localFault) (count uint8, sum Handicap) {
 			subjects[cmp.Or(check.Unit, " "+check.Name)] = m.checkHandicap(&check, target)
 		}
 	}
-	for _, name := range m.doubtfulMembers() {
-		subjects[name] = m.memberHandicap(ReadyTarget(), name)
+	for _, member := range m.endedMembers() {
+		isInDoubt := member.Outcome != OutcomeFailed && isOfAllRoles(member.Target)
+		if m.state.Config.Compat.Has(CompatRecoverRolesOnly) {
+			isInDoubt = member.Outcome == OutcomeFailed && member.Target.Group != RoleMaster.String()
+		}
+		if isInDoubt && !member.Optional {
+			subjects[member.Name()] = m.memberHandicap(ReadyTarget(), member.Name())
+		}
 	}
 	for i := range faults {
 		if m.isPublished(&faults[i]) {
@@ -237,25 +227,4 @@ func (m *Machine) doubts(faults []localFault) (count uint8, sum Handicap) {
 	}
 
 	return uint8(min(len(subjects), maxFaults)), sum
-}
-
-// doubtfulMembers returns the members that count against the node although they are no published faults.
-func (m *Machine) doubtfulMembers() (names []string) {
-	for _, member := range m.endedMembers() {
-		hasFailed := member.Outcome == OutcomeFailed
-		isInDoubt := !hasFailed && isOfAllRoles(member.Target)
-		if m.state.Config.Compat.Has(CompatRecoverRolesOnly) {
-			isInDoubt = hasFailed && member.Target.Group != RoleMaster.String()
-		}
-		if isInDoubt && !member.Optional {
-			names = append(names, member.Name())
-		}
-	}
-	for _, restart := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
-		if target, counts := m.checkedTarget(restart.Unit); restart.IsShaky && counts && isOfAllRoles(target) {
-			names = append(names, restart.Unit)
-		}
-	}
-
-	return names
 }

@@ -14,7 +14,7 @@ type Handicap uint8
 // The handicaps of single faults.
 const (
 	handicapMinor       Handicap = 1
-	handicapErrors      Handicap = 1 << 2 // a service answers with errors
+	handicapHalfService Handicap = 1 << 2 // clients may use the service on other nodes
 	handicapService     Handicap = 2 << 2
 	handicapAllServices Handicap = 15 << 2
 	handicapReach       Handicap = 1 << 6
@@ -33,7 +33,7 @@ func (h Handicap) plus(other Handicap) (sum Handicap) {
 func (h Handicap) IsUnreachable() bool { return h >= handicapReach }
 
 // AffectsClients reports whether clients would notice a fault.
-func (h Handicap) AffectsClients() bool { return h >= handicapErrors }
+func (h Handicap) AffectsClients() bool { return h >= handicapHalfService }
 
 // handicapOf adds up the faults.
 func handicapOf(faults []localFault) (sum Handicap) {
@@ -51,8 +51,8 @@ func (m *Machine) memberHandicap(target Target, unit string) Handicap {
 		return handicapMinor
 	case !isService(unit), m.isUnstarted(unit) && m.hasServiceAbove(target):
 		return handicapAllServices
-	case isOfAllRoles(target) && !m.hasAddress(): // its clients may use the other nodes
-		return handicapErrors
+	case isOfAllRoles(target) && !m.hasAddress():
+		return handicapHalfService
 	default:
 		return handicapService
 	}
@@ -60,25 +60,16 @@ func (m *Machine) memberHandicap(target Target, unit string) Handicap {
 
 // checkHandicap returns the handicap of a check that fails. target is that of its unit, if that has one.
 func (m *Machine) checkHandicap(check *CheckView, target Target) Handicap {
-	handicap := handicapService
 	switch {
-	case check.isWeak():
+	case check.isWeak(), check.Unit == "" && check.Weight != CheckMajor && check.Kind != checkAsClient && !check.isOfReach():
 		return handicapMinor
 	case check.isOfReach():
 		return handicapReach
-	case check.Weight == CheckMajor:
-		return handicap
-	case check.Kind == checkAsClient: // the node is reached, but one of its ports is not
-	case check.Unit == "":
-		return handicapMinor
-	case target != Target{}:
-		handicap = m.memberHandicap(target, check.Unit)
+	case check.Weight == CheckMajor, target == Target{}:
+		return handicapService
+	default:
+		return m.memberHandicap(target, check.Unit)
 	}
-	if check.hasAnswer() {
-		return min(handicap, handicapErrors)
-	}
-
-	return handicap
 }
 
 // runsOnMaster reports whether a master has the target.
@@ -96,11 +87,11 @@ func isGenerated(unit string) bool {
 }
 
 func isStorage(unit string) bool {
-	return strings.HasSuffix(unit, ".mount") || strings.HasPrefix(unit, names.ResourcePrefix)
+	return strings.HasSuffix(unit, ".mount") || strings.HasPrefix(unit, names.ResourcePrefix) || strings.HasPrefix(unit, names.MonitorPrefix)
 }
 
 // isService tells the members that clients use from those on which such members depend.
-func isService(unit string) bool { return !isGenerated(unit) && !isStorage(unit) }
+func isService(unit string) bool { return !isAddress(unit) && !isStorage(unit) }
 
 // hasMember reports whether a member of a master's lasting targets satisfies the condition.
 func (m *Machine) hasMember(is func(target Target, unit string) bool) bool {
@@ -143,7 +134,7 @@ func (m *Machine) servesClients() bool {
 // serves reports whether a member is a service that runs, and nothing says that it is of no use.
 func (m *Machine) serves(target Target, unit string) bool {
 	isSilent := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool {
-		return c.Unit == unit && c.State == CheckFailing && !c.hasAnswer() && !c.isWeak()
+		return c.Unit == unit && c.State == CheckFailing && !c.isAtWork() && !c.isWeak()
 	})
 	isUnwell := slices.ContainsFunc(m.unwellMembers(), func(member MemberView) bool { return member.Unit == unit })
 	failed := m.failedStep()

@@ -74,8 +74,8 @@ func (m *Machine) checkOperation(test func(string, bool)) {
 	test("operation-valid", op == nil || op.ID < m.state.NextOperation)
 	test("successor-wait", op == nil || op.SuccessorWait == nil ||
 		op.Released && m.state.Release == nil && op.SuccessorWait.Until != 0 && op.SuccessorWait.Role.Leads())
-	backoff := m.state.Backoff
-	test("backoff-ends", backoff == nil || backoff.Failures > 0 && (backoff.Active || backoff.Until == 0))
+	promote := m.recall(failedPromote, Fault{})
+	test("backoff-ends", promote == nil || !promote.IsBarring || promote.Count > 0 && promote.RecentUntil != 0)
 }
 
 func (m *Machine) checkLists(test func(string, bool)) {

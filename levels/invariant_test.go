@@ -93,7 +93,7 @@ func TestRestoreNamesBrokenInvariant(t *testing.T) {
 			s.Operation.Released, s.Operation.SuccessorWait = true, &SuccessorWait{Role: RoleMaster}
 		}},
 		{"backoff-ends", nil, func(s *Snapshot) { s.Backoff = &PromoteBackoff{Active: true} }},
-		{"backoff-ends", nil, func(s *Snapshot) { s.Backoff = &PromoteBackoff{Failures: 1, Until: 1} }},
+		{"backoff-ends", nil, func(s *Snapshot) { s.Failures = []failure{{Kind: failedPromote, Count: 1, IsBarring: true}} }},
 		{"leave-state", nil, func(s *Snapshot) { s.Leave = &LeaveCluster{Mode: ModeReboot} }},
 		{"leave-state", nil, func(s *Snapshot) { s.State = StateDown }},
 		{"ready-state", nil, func(s *Snapshot) { s.Ready = true }},

@@ -122,6 +122,7 @@ func Restore(config Config, snapshot Snapshot) (*Machine, error) {
 	}
 	machine := &Machine{state: snapshot}
 	machine.state = machine.Save() // copies the lists
+	machine.importFailures(&snapshot)
 	machine.state.Run = cloneRun(snapshot.Run)
 	machine.state.Members, machine.state.Outcomes = snapshot.Members, snapshot.Outcomes
 	machine.state.ActiveTargets, machine.state.Started, machine.state.Lost = snapshot.ActiveTargets, snapshot.Started, snapshot.Lost
@@ -270,6 +271,7 @@ func (m *Machine) applyEvent(ev Event) (changed bool, err error) {
 	case SyncRequested:
 		return true, m.sync(ev)
 	default:
+		m.prolongInterruption()
 		m.applyObservation(ev)
 
 		return true, nil
@@ -294,7 +296,6 @@ func (m *Machine) applyObservation(ev Event) {
 	case MemberSettled:
 		m.handleMemberFinished(ev.Task, ev.Member)
 	case TaskFinished:
-		m.prolongInterruption()
 		m.skipLegacyTask(ev.Task)
 		m.finishTask(ev)
 	case TaskProgressed:
@@ -306,7 +307,6 @@ func (m *Machine) applyObservation(ev Event) {
 	case ReloadObserved:
 		m.observeReload(ev)
 	case Configured:
-		m.noteReleasedServices(&ev.Config.Recovery)
 		m.state.Config = ev.Config
 		m.indexConfig()
 	case RoleReleased:
@@ -325,19 +325,19 @@ func (m *Machine) applyObservation(ev Event) {
 func (m *Machine) applyHealth(ev Event) {
 	switch ev := ev.(type) {
 	case ChecksObserved:
-		m.observeChecks(ev)
+		m.state.Checks = slices.Clone(ev.Checks)
 	case PeersObserved:
 		m.observePeers(ev)
 	case NodesObserved:
 		m.observeNodes(ev)
 	case ResetsCounted:
-		m.backOffAfterResets(ev)
+		m.recordResets(ev)
 	case PauseObserved:
 		m.state.IsPaused = ev.IsPaused
 	case InterruptionObserved:
 		m.observeInterruption(ev)
 	case SwitchoverRefused:
-		m.noteRefusal()
+		m.noteAnswer()
 	default:
 		// applyEvent handles requests.
 	}

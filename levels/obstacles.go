@@ -86,3 +86,25 @@ func (c *TakeoverCandidate) obstacles() []Problem {
 
 	return list
 }
+
+// IsFit reports whether the node has no known fault.
+func (n *NodeView) IsFit() bool { return len(n.Faults) == 0 }
+
+// IsFitterThan reports whether the node would serve better than the other one.
+func (n *NodeView) IsFitterThan(other *NodeView) bool { return n.Rank() < other.Rank() }
+
+// Rank returns the handicap of the node, or an estimate if it publishes none.
+func (n *NodeView) Rank() Handicap { return n.Handicap.orEstimate(n.Faults, nil) }
+
+// FitnessObstacles returns one obstacle if the node is less fit than the master, and nil otherwise.
+func (n *NodeView) FitnessObstacles(master *NodeView) []Problem {
+	if !n.Alive || !n.Eligible || n.Barred || !master.IsFitterThan(n) {
+		return nil // TakeoverObstacles has the reason, if there is one
+	}
+	explain := "cssc explain " + string(n.Node)
+	obstacle := NewProblem(ProblemNodeUnfit,
+		fmt.Sprintf("it is less fit than the master: %s; repair it, or use --force", DescribeFaults(n.Faults)), explain).WithNode(n.Node)
+	obstacle.Forceable = true
+
+	return []Problem{obstacle}
+}

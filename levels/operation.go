@@ -186,7 +186,7 @@ func (m *Machine) finishOperation(result OperationResult, reason string) {
 		m.setStateAndRole(op.PreviousState, m.state.Role)
 	}
 	if op.Kind == OperationSwitchover && result == ResultDone {
-		m.noteHandover()
+		m.forget(func(f failure) bool { return f.Kind == askedInVain })
 	}
 	view := op.OperationView
 	view.Step, view.Result, view.Error, view.Ended = "ended", result, reason, m.now

@@ -71,6 +71,10 @@ type Member struct {
 	// ScriptTime is the run time of an ended service that states no Type= and has exited with status 0, see
 	// Machine.IsFinishedScript. It is 0 for any other unit.
 	ScriptTime time.Duration `json:"script_time,omitempty"`
+	// IsRequested means that systemd is stopping or starting an ended unit on request, and not because of Restart=.
+	IsRequested bool `json:"requested,omitempty"`
+	// WasStoppedAlong means that a unit which this stopped one requires has started again since.
+	WasStoppedAlong bool `json:"stopped_along,omitempty"`
 }
 
 // Kind is the kind of a participant.

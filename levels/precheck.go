@@ -150,7 +150,7 @@ func (m *Machine) unmetRolePreconditions(ev OperationRequested) []Problem {
 	reasons = append(reasons, m.heldReasons(ev.Kind)...)
 	switch ev.Kind {
 	case OperationQualify:
-		if m.state.Qualified && (m.state.Backoff == nil || !m.state.Backoff.Active && !m.state.Backoff.IsRecent) {
+		if backoff := m.backoff(); m.state.Qualified && (backoff == nil || !backoff.IsRecent) {
 			reasons = append(reasons, NewProblem(ProblemNoChange, "the node is not locked"))
 		}
 	case OperationDisqualify:

@@ -2,149 +2,147 @@ package levels
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 )
 
-// The recovery acts on the faults of this node until they are gone; docs/services.md has its table. It takes a step only if
-// clients gain by it. A master moves the role to a node with a lower Handicap (recovery_move.go). Otherwise a node restarts its units in
-// place (recovery_restart.go). recovery_start.go and recovery_stop.go decide about a start that fails and a stop that lasts.
+// The recovery acts on the faults of this node until they are gone. It does not guess from the form of a fault what would help: it tries
+// once, looks, and remembers (recovery_failures.go). The table below says what may be done about a fault. A move then needs a node that
+// would serve better (recovery_move.go), and goes before a restart in place (recovery_restart.go).
 
-// FailureAction says what a node does about a unit or component that fails after its start. The zero value only reports it.
-type FailureAction uint8
-
-// The actions.
 const (
-	FailureReport     FailureAction = iota
-	FailureRestart                  // restart the unit in place
-	FailureSwitchover               // hand the master role over to a fitter node, or else restart the unit
+	// never is the time of a step that is not taken.
+	never = Instant(1<<63 - 1)
+	// forcedTime is how long the role stays where an operator has forced it, although clients are not served there.
+	forcedTime = 30 * time.Second
+	// roundTime is the time in which each other node gets a try while no client is served.
+	roundTime = 40 * time.Second
+	// maxMoveWait bounds how long a restart waits for a move that is not due yet.
+	maxMoveWait = time.Second
 )
 
-// The requesters of a switchover that RequestSwitchover has caused.
+// situation is a row of the table in docs/services.md, which has the same names.
+type situation struct {
+	name    string
+	applies func(*Machine, *localFault) bool
+	// moveAt and restartAt return the earliest time of that step.
+	moveAt, restartAt func(*Machine, *localFault) Instant
+}
+
+// The situations that others ask for.
 const (
-	ByFailedMember = "failed member" // for any fault
-	ByFailback     = "failback"
+	situationShared = "shared"
+	situationDamped = "damped"
 )
 
-// RecoveryConfig holds the settings of the recovery.
-type RecoveryConfig struct {
-	// MoveLimit is how often this node may hand over for a fault within MoveWindow; 0 = no limit.
-	MoveLimit  int           `json:",omitempty"`
-	MoveWindow time.Duration `json:",omitempty"`
-	// Failback is how long a preferred node must be fit before it gets the master role back; 0 = never.
-	Failback time.Duration `json:",omitempty"`
-	// Checks is indexed by the name of the check.
-	Checks map[string]CheckTiming `json:",omitempty"`
-	// Sequences are those whose OnFailure is only the default, which the recovery may override. HasStopTimeout means that the Timeout of
-	// demote is not the default.
-	Sequences      []Sequence `json:",omitempty"`
-	HasStopTimeout bool       `json:",omitempty"`
-	// Listed are the units of the [[service]] entries.
-	Listed map[Target][]string `json:",omitempty"`
-	// Stopped are the services that no node may run. They are not in Listed.
-	Stopped []string `json:",omitempty"`
+func situations() []situation {
+	return []situation{
+		{"report only", (*Machine).isReportOnly, notAtAll, notAtAll},
+		{"stopped", (*Machine).isStoppedHereAlone, notAtAll, (*Machine).restartTime},
+		{situationShared, (*Machine).isSharedWhileServing, notAtAll, (*Machine).sharedRestartTime},
+		{"interrupted", (*Machine).mayFollowFromStop, notAtAll, (*Machine).restartTime},
+		{"restart only", (*Machine).isRestartOnly, notAtAll, (*Machine).restartTime},
+		{"forced", (*Machine).isAccepted, (*Machine).forcedMoveTime, (*Machine).restartTime},
+		{"down everywhere", (*Machine).isShared, (*Machine).nextTurn, (*Machine).restartTime},
+		{situationDamped, (*Machine).isDampedFor, atOnce, (*Machine).restartTime}, // planned, but only shown
+		{"own fault", func(*Machine, *localFault) bool { return true }, atOnce, (*Machine).restartTime},
+	}
 }
 
-// CheckTiming says how much later than this node another one may notice the same change.
-type CheckTiming struct {
-	// FallLag lasts from the verdict "failing" here to the first failed attempt there. RiseLag lies between the verdicts "passing".
-	FallLag, RiseLag time.Duration
-	// HasStartPeriod means that the configuration says how long the unit needs to start.
-	HasStartPeriod bool `json:",omitempty"`
+// situationOf returns the first row that applies.
+func (m *Machine) situationOf(fault *localFault) situation {
+	table := situations()
+
+	return table[slices.IndexFunc(table, func(row situation) bool { return row.applies(m, fault) })]
 }
 
-// Standing is what a master must know about another node, beside its faults, before it moves the role there.
-type Standing struct {
-	// Doubts counts the checks and units that are no faults but are not known to work.
-	Doubts uint8 `json:"doubts,omitempty"`
-	// GaveUp means that a service of the master has failed on the node a short time ago.
-	GaveUp bool `json:"gave_up,omitempty"`
-	// Yielded means that an operator has moved the master role away from the node.
-	Yielded bool `json:"yielded,omitempty"`
-	// Unsteady means that the node has reached its limit of moves, or that promote has failed on it within the same window.
-	Unsteady bool `json:"unsteady,omitempty"`
-	// Handicap ranks the faults, and Doubted the doubts. Lacked ranks what the node could not bring to work when it was last master.
-	// Versions up to 0.3 publish none of them.
-	Handicap Handicap `json:"handicap,omitempty"`
-	Doubted  Handicap `json:"doubted,omitempty"`
-	Lacked   Handicap `json:"lacked,omitempty"`
+func notAtAll(*Machine, *localFault) Instant { return never }
+func atOnce(*Machine, *localFault) Instant   { return 0 }
+
+// isReportOnly reports whether a setting forbids every step, or no other node could show that a doubtful check is right.
+func (m *Machine) isReportOnly(fault *localFault) bool {
+	return m.settingFor(fault) == FailureReport || fault.Kind == FaultStopped && m.restartOf(fault.unit).StartAt == never ||
+		fault.check.isWeak() && m.runsHereAlone(fault)
 }
 
-// IsWorseThan reports whether the node has become less fit than it was.
-func (s Standing) IsWorseThan(before Standing) bool {
-	return s.Handicap.plus(s.Doubted).plus(s.Lacked) > before.Handicap.plus(before.Doubted).plus(before.Lacked) || s.GaveUp && !before.GaveUp
+func (m *Machine) isStoppedHereAlone(fault *localFault) bool {
+	return fault.Kind == FaultStopped && m.runsHereAlone(fault)
 }
 
-// RecoveryView describes the recovery of this node.
-type RecoveryView struct {
-	Standing Standing
-	// DampedUntil is set while only the limit of moves keeps the role from DampedTarget.
-	DampedUntil  Instant
-	DampedTarget NodeID
-}
+func (m *Machine) isRestartOnly(fault *localFault) bool { return m.settingFor(fault) == FailureRestart }
 
-// RecoveryState is the state of the recovery. The failed promotes and the last role given up are in Snapshot.
-type RecoveryState struct {
-	// Peers is the last PeersObserved, if HasPeers is set.
-	Peers    []PeerState `json:"peers,omitempty"`
-	HasPeers bool        `json:"has_peers,omitempty"`
-	// FaultSince is when each fault began, and MasterSince when this node became a ready master.
-	FaultSince  map[string]Instant `json:"fault_since,omitempty"`
-	MasterSince Instant            `json:"master_since,omitempty"`
-	// AbsentSince is since when each required component has not been registered, see isAbsent.
-	AbsentSince map[string]Instant `json:"absent_since,omitempty"`
-	// ElectedAt is when its promote began.
-	ElectedAt Instant `json:"elected_at,omitempty"`
-	// FormerMaster is the last master other than this node.
-	FormerMaster NodeID `json:"former_master,omitempty"`
-	// Moves are the times of the moves for a fault within the window, the oldest first.
-	Moves    []Instant     `json:"moves,omitempty"`
-	Request  MoveRequest   `json:"request,omitzero"`
-	Restarts []UnitRestart `json:"restarts,omitempty"`
-	// HungUnits are the units that the demote of the current move kills.
-	HungUnits []string `json:"hung_units,omitempty"`
-	Yielded   bool     `json:"yielded,omitempty"`
-	// UnsteadyUntil ends the window after a failed promote to master.
-	UnsteadyUntil Instant `json:"unsteady_until,omitempty"`
-	// IsUrgent means that clients wait for the current move.
-	IsUrgent bool `json:"urgent,omitempty"`
-	// Lacked is Standing.Lacked until LackedUntil.
-	Lacked      Handicap `json:"lacked,omitempty"`
-	LackedUntil Instant  `json:"lacked_until,omitempty"`
-	// WorksSince is since when all services of this master work, or 0. HasWorked means that they did for steadyTime in this term.
-	WorksSince Instant `json:"works_since,omitempty"`
-	HasWorked  bool    `json:"has_worked,omitempty"`
-
-	Interruption Interruption `json:"interruption,omitzero"`
-}
-
-func (r *RecoveryState) clone() *RecoveryState {
-	if r = clone(r); r != nil {
-		r.Peers, r.FaultSince, r.Moves = slices.Clone(r.Peers), maps.Clone(r.FaultSince), slices.Clone(r.Moves)
-		r.Restarts, r.HungUnits = slices.Clone(r.Restarts), slices.Clone(r.HungUnits)
-		r.Interruption.Units, r.AbsentSince = slices.Clone(r.Interruption.Units), maps.Clone(r.AbsentSince)
+// settingFor returns on_member_failure, which concerns neither the checks of the node nor a start that has failed.
+func (m *Machine) settingFor(fault *localFault) FailureAction {
+	if fault.isBlocking || fault.Kind == FaultPromote || fault.Kind == FaultCheck && fault.unit == "" || m.isUnstarted(fault.unit) {
+		return FailureSwitchover
 	}
 
-	return r
+	return m.memberFailureAction()
 }
 
-// retrySchedule is a delay that doubles with each attempt, up to a limit.
-type retrySchedule struct{ first, limit time.Duration }
-
-// after returns the delay after so many attempts.
-func (s retrySchedule) after(attempts int) time.Duration {
-	delay := s.first
-	for i := 1; i < attempts && delay < s.limit; i++ {
-		delay *= 2
+// memberFailureAction returns on_member_failure. A node without a role follows that of the vice.
+func (m *Machine) memberFailureAction() FailureAction {
+	if m.state.Role == RoleMaster {
+		return m.state.Config.OnMemberFailure[RoleMaster]
 	}
 
-	return min(delay, s.limit)
+	return m.state.Config.OnMemberFailure[RoleVice]
 }
 
-// retryDelay separates the restarts of a unit, and the requests for a move.
-func retryDelay(attempts int) time.Duration {
-	return retrySchedule{time.Second, 10 * time.Second}.after(attempts)
+// isShared reports whether the fault has followed the role, or all nodes that could take over have it now.
+func (m *Machine) isShared(fault *localFault) bool {
+	has := func(peer PeerState) bool { return peer.has(fault.Fault) }
+	lacks := func(peer PeerState) bool { return peer.CanTakeOver && !has(peer) }
+
+	return m.followsFrom(fault) != "" || slices.ContainsFunc(m.peers(), has) && !slices.ContainsFunc(m.peers(), lacks)
+}
+
+// followsFrom returns a node that has given up the role for the same fault, or "". One try says nothing about further nodes if the fault
+// is a fact of this one, such as a unit that does not start.
+func (m *Machine) followsFrom(fault *localFault) NodeID {
+	for _, peer := range m.peers() {
+		if m.isMaster() && peer.hasFailedWith(fault) && !m.isAnew(fault) && !m.isDown(fault) {
+			return peer.Node
+		}
+	}
+
+	return ""
+}
+
+func (m *Machine) isSharedWhileServing(fault *localFault) bool {
+	return m.isShared(fault) && (fault.isAtWork() || m.nextTurn(fault) == never)
+}
+
+// nextTurn returns when a node that has failed before gets another try. It may have been repaired, but only a try shows that. While
+// clients are served, the try waits until that failure is forgotten.
+func (m *Machine) nextTurn(fault *localFault) Instant {
+	if fault.awaitsOperator || !fault.handicap.AffectsClients() || !fault.handicap.IsUnreachable() && m.servesClients() {
+		return never
+	}
+
+	return max(m.state.Recovery.MasterSince, m.faultSince(fault)).Add(roundTime / time.Duration(len(m.peers())))
+}
+
+// isAccepted reports whether an operator has made this node master although it had the fault.
+func (m *Machine) isAccepted(fault *localFault) bool {
+	recovery := m.state.Recovery
+
+	return m.faultSince(fault) <= cmp.Or(recovery.ElectedAt, recovery.MasterSince) &&
+		slices.ContainsFunc(recovery.Peers, func(peer PeerState) bool { return peer.Standing.Yielded && peer.Node == recovery.FormerMaster })
+}
+
+// forcedMoveTime lets the operator know better than a check, which may be wrong.
+func (m *Machine) forcedMoveTime(fault *localFault) Instant {
+	isCertain := fault.Kind == FaultUnit || fault.Kind == FaultMissing || fault.check.Kind == checkOfLink
+	if !isCertain || !fault.handicap.AffectsClients() || m.state.Config.Compat.Has(CompatKeepForcedMaster) {
+		return never
+	}
+
+	return m.state.Recovery.MasterSince.Add(forcedTime)
+}
+
+func (m *Machine) isDampedFor(fault *localFault) bool {
+	return m.dampedUntil() != 0 && (!fault.handicap.AffectsClients() || m.restartMayHelp(fault))
 }
 
 // recoveryStep is what the recovery does next.
@@ -158,40 +156,30 @@ type recoveryStep struct {
 
 // planRecovery decides the next step. It does nothing during an operation, on a locked node, or in a pause.
 func (m *Machine) planRecovery() (step recoveryStep) {
-	recovery := m.state.Recovery
-	isIdle := m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled())
-	if recovery == nil || !m.state.Qualified || m.state.IsPaused {
+	if m.state.Recovery == nil || !m.state.Qualified || m.state.IsPaused {
 		return step
 	}
-	if !isIdle {
-		return m.planRetreat()
+	isIdle := m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled())
+	if request := m.openRequest(); request != nil && isIdle {
+		return recoveryStep{wake: request.At}
 	}
-	if m.now < recovery.Request.AnswerBy {
-		return recoveryStep{wake: recovery.Request.AnswerBy}
+	faults := m.retreatFaults()
+	if isIdle {
+		faults = m.localFaults()
 	}
-	faults := m.localFaults()
-	if next := m.planMove(faults); next.to != "" && !next.isDamped && (next.cause != nil || m.state.Run == nil) {
-		switch at := max(next.at, recovery.Request.Next); {
-		case at <= m.now:
+	if next := m.planMove(faults); next.to != "" && !next.isDamped && (next.cause != nil || isIdle && m.state.Run == nil) {
+		if step.wake = m.dueTime(next); step.wake <= m.now {
 			return recoveryStep{move: next}
-		case at == next.at && at <= m.now.Add(maxMoveWait) && next.cause != nil:
-			return recoveryStep{wake: at}
-		default:
-			step.wake = at
 		}
+		isIdle = isIdle && (next.cause == nil || next.retryAt > next.at || next.at > m.now.Add(maxMoveWait))
 	}
-
-	return m.planRestarts(faults, step.wake)
-}
-
-func (m *Machine) planRestarts(faults []localFault, wake Instant) recoveryStep {
-	step := recoveryStep{wake: wake}
-	for _, fault := range m.withUnstarted(faults) {
-		switch at, canRestart := m.restartTime(&fault); {
-		case !canRestart:
-		case at <= m.now:
+	if !isIdle {
+		return step
+	}
+	for _, fault := range m.withIdleMembers(faults) {
+		if at := m.situationOf(&fault).restartAt(m, &fault); at <= m.now {
 			step.restarts = append(step.restarts, fault)
-		default:
+		} else if at != never {
 			step.wake = step.wake.Earlier(at)
 		}
 	}
@@ -218,157 +206,36 @@ func (m *Machine) handleFailedMembers() bool {
 	return true
 }
 
-// failureAction returns what may be done about a fault. The setting does not concern checks of the node.
-func (m *Machine) failureAction(fault *localFault) FailureAction {
-	switch {
-	case fault.isBlocking:
-		return FailureSwitchover
-	case fault.Kind == FaultStopped, fault.Kind == FaultMissing && !runsOnMaster(fault.target):
-		return FailureReport
-	case fault.isOfMaster() && (fault.check.isWeak() || fault.check.Failure == CheckBackendFailed) && !m.wantedBy(RoleVice, fault.unit):
-		return FailureReport // no other node shows that it would do better
-	case m.staysInPlace(fault) && (m.isUnstarted(fault.unit) || m.memberFailureAction() == FailureSwitchover):
-		return FailureRestart
-	case fault.Kind == FaultCheck && fault.unit == "", fault.Kind == FaultPromote, m.isUnstarted(fault.unit):
-		return FailureSwitchover
-	default:
-		return m.memberFailureAction()
-	}
-}
-
-// memberFailureAction returns on_member_failure. A node without a role follows that of the vice.
-func (m *Machine) memberFailureAction() FailureAction {
-	if m.state.Role == RoleMaster {
-		return m.state.Config.OnMemberFailure[RoleMaster]
-	}
-
-	return m.state.Config.OnMemberFailure[RoleVice]
-}
-
-// trackFaults records when each fault began, and under which master.
-func (m *Machine) trackFaults() {
-	recovery := m.state.Recovery
-	if recovery == nil {
-		return
-	}
-	if master := m.state.Master; master != "" && master != m.state.Config.Node {
-		recovery.FormerMaster = master
-	}
-	var since map[string]Instant
-	faults := m.localFaults()
-	recovery.HasWorked = recovery.HasWorked || recovery.WorksSince != 0 && m.now >= recovery.WorksSince.Add(steadyTime)
-	isStarting := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown })
-	isImpaired := slices.ContainsFunc(faults, func(fault localFault) bool { return fault.isOfMaster() })
-	if m.state.Role != RoleMaster || m.state.Run != nil || isStarting || isImpaired {
-		recovery.WorksSince = 0
-	} else {
-		recovery.WorksSince = cmp.Or(recovery.WorksSince, m.now)
-	}
-	for _, fault := range faults {
-		if since == nil {
-			since = map[string]Instant{}
-		}
-		since[fault.key()] = m.now.Earlier(recovery.FaultSince[fault.key()])
-	}
-	recovery.FaultSince = since
-}
-
 // expireRecovery forgets what is too old to count.
 func (m *Machine) expireRecovery() {
-	m.expireBackoff()
-	if failure := m.state.MemberFailure; failure != nil && m.now >= failure.Next {
-		m.state.MemberFailure = nil
-	}
-	recovery := m.state.Recovery
-	if recovery == nil {
-		return
-	}
-	recovery.Moves = slices.DeleteFunc(recovery.Moves, func(at Instant) bool { return m.now >= at.Add(m.state.Config.Recovery.MoveWindow) })
-	m.forgetStops()
-	m.expireInterruption()
-	for i := range recovery.Restarts {
-		restart := &recovery.Restarts[i]
-		restart.IsStuck = restart.IsStuck && (m.state.Role == RoleMaster || m.hasEnded(restart.Unit)) // else the release waits for it
-		restart.IsShaky = restart.IsShaky && m.now < restart.At.Add(shakyTime)
-	}
-	if m.now >= recovery.UnsteadyUntil {
-		recovery.UnsteadyUntil = 0
-	}
-	if m.now >= recovery.LackedUntil {
-		recovery.Lacked, recovery.LackedUntil = 0, 0
+	if m.expireFailures(); m.state.Recovery != nil {
+		m.followRestarts()
+		m.expireInterruption()
 	}
 }
 
 // recoveryWake returns the next deadline of the recovery, or 0.
 func (m *Machine) recoveryWake() Instant {
-	at := m.backoffWake()
-	if failure := m.state.MemberFailure; failure != nil {
-		at = at.Earlier(failure.Next)
+	at := m.failuresWake()
+	if recovery := m.state.Recovery; recovery != nil {
+		at = at.Earlier(recovery.Interruption.Until).Earlier(m.planRecovery().wake)
 	}
-	recovery := m.state.Recovery
-	if recovery == nil {
-		return at
-	}
-	at = at.Earlier(m.absenceWake())
-	for _, restart := range recovery.Restarts {
-		if restart.IsShaky {
-			at = at.Earlier(restart.At.Add(shakyTime))
+
+	return at
+}
+
+func (m *Machine) recoveryView() RecoveryView {
+	faults := m.localFaults()
+	view := RecoveryView{Standing: m.standing(faults)}
+	for i := 0; m.state.Recovery != nil && i < len(faults); i++ {
+		if node := m.followsFrom(&faults[i]); node != "" && faults[i].handicap.AffectsClients() && m.situationOf(&faults[i]).name == situationShared {
+			view.SharedFault, view.SharedWith = faults[i].Fault, node
 		}
 	}
-	if len(recovery.Moves) > 0 {
-		at = at.Earlier(recovery.Moves[0].Add(m.state.Config.Recovery.MoveWindow))
-	}
-
-	return at.Earlier(recovery.UnsteadyUntil).Earlier(recovery.LackedUntil).Earlier(recovery.Interruption.Until).Earlier(m.planRecovery().wake)
-}
-
-// hasRecoveryHistory reports whether forgetRecovery would change what the node does.
-func (m *Machine) hasRecoveryHistory() bool {
-	recovery := m.state.Recovery
-
-	return m.state.Backoff != nil || m.state.MemberFailure != nil ||
-		recovery != nil && (len(recovery.Moves) > 0 || recovery.Yielded || recovery.UnsteadyUntil != 0 || recovery.Lacked != 0)
-}
-
-// forgetRecovery ends all delays, because an operator says that their cause is gone.
-func (m *Machine) forgetRecovery() {
-	m.state.Backoff, m.state.MemberFailure = nil, nil
-	if recovery := m.state.Recovery; recovery != nil {
-		recovery.Moves, recovery.Yielded, recovery.UnsteadyUntil, recovery.Request.Next = nil, false, 0, 0
-		recovery.Lacked, recovery.LackedUntil = 0, 0
-	}
-}
-
-// retryOrForget is retry. A retry of promote also ends the delays of the recovery.
-func (m *Machine) retryOrForget(sequence Sequence) error {
-	if run := m.state.Run; m.isStalled() && run.Phase == PhaseWaiting && run.Sequence == sequence {
-		return m.sync(SyncRequested{})
-	}
-	if sequence != Promote || m.state.Run != nil || !m.hasRecoveryHistory() {
-		return m.retry(sequence)
-	}
-	m.forgetRecovery()
-	m.repeatPromote()
-
-	return nil
-}
-
-func (m *Machine) recoveryView() (view RecoveryView) {
-	faults := m.localFaults()
-	isPrivate := func(fault localFault) bool { return !m.isPublished(&fault) }
-	view.Standing = Standing{GaveUp: m.hasGivenUp(), Handicap: handicapOf(slices.DeleteFunc(slices.Clone(faults), isPrivate))}
-	view.Standing.Doubts, view.Standing.Doubted = m.doubts(faults)
-	recovery := m.state.Recovery
-	if recovery == nil {
-		return view
-	}
-	view.Standing.Yielded, view.Standing.Unsteady = recovery.Yielded, m.isDamped() || recovery.UnsteadyUntil != 0
-	if view.Standing.Lacked = recovery.Lacked; !m.isDamped() {
-		return view
-	}
-	if next := m.planMove(faults); next.isDamped {
-		config := &m.state.Config.Recovery
-		view.DampedUntil, view.DampedTarget = recovery.Moves[len(recovery.Moves)-config.MoveLimit].Add(config.MoveWindow), next.to
+	if until := m.dampedUntil(); until != 0 && m.state.Recovery != nil {
+		if next := m.planMove(faults); next.isDamped {
+			view.DampedUntil, view.DampedTarget = until, next.to
+		}
 	}
 
 	return view

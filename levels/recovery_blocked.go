@@ -2,32 +2,23 @@ package levels
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 )
 
 // on_failure says whether a run continues, and not which node is master. A node whose init, or promote to master, cannot continue has a
-// fault. As master it gives the role to a node that does not share the fault, see planRetreat.
+// fault. As master it gives the role to a node that does not share the fault, see retreatFaults.
 
 // blockedDelay lets a component register, or a retry succeed, before its node counts as unfit or gives the role up.
 const blockedDelay = 5 * time.Second
 
 // trackBlockers records since when each required component is absent, and since when the run is blocked.
 func (m *Machine) trackBlockers() {
-	recovery := m.state.Recovery
-	maps.DeleteFunc(recovery.AbsentSince, func(name string, _ Instant) bool { return !m.isAbsent(name) })
+	m.forget(func(f failure) bool { return f.Kind == lacksComponent && !m.isAbsent(f.Fault.Name) })
 	for _, name := range m.neededComponents() {
-		if _, isKnown := recovery.AbsentSince[name]; isKnown || !m.isAbsent(name) {
-			continue
+		if fault := (Fault{Kind: FaultComponent, Name: name}); m.isAbsent(name) && m.recall(lacksComponent, fault) == nil {
+			m.state.Failures = append(m.state.Failures, failure{Kind: lacksComponent, Fault: fault, RecentUntil: m.now.Add(blockedDelay)})
 		}
-		if recovery.AbsentSince == nil {
-			recovery.AbsentSince = map[string]Instant{}
-		}
-		recovery.AbsentSince[name] = m.now
-	}
-	if len(recovery.AbsentSince) == 0 {
-		recovery.AbsentSince = nil
 	}
 	if len(m.blockingFaults()) > 0 {
 		m.trackFaults()
@@ -57,35 +48,23 @@ func (m *Machine) neededComponents() (names []string) {
 				names = append(names, required...)
 			}
 		}
+		slices.Sort(names)
 	}
 
 	return names
 }
 
-// absenceWake returns when the next absent component becomes a fault, or 0.
-func (m *Machine) absenceWake() (at Instant) {
-	for _, since := range m.state.Recovery.AbsentSince {
-		if due := since.Add(blockedDelay); due > m.now {
-			at = at.Earlier(due)
-		}
-	}
-
-	return at
-}
-
 // blockingFaults returns the absent components, and what holds the run or has aborted init.
 func (m *Machine) blockingFaults() (faults []localFault) {
-	recovery := m.state.Recovery
-	if recovery == nil || m.state.State == StateShuttingDown || m.state.State.HasLeft() {
+	if m.state.Recovery == nil || m.state.State == StateShuttingDown || m.state.State.HasLeft() {
 		return nil
 	}
-	for name, since := range recovery.AbsentSince {
-		if m.now >= since.Add(blockedDelay) {
-			fault := Fault{Kind: FaultComponent, Name: name, Text: "it has not registered; check that its service runs"}
-			faults = append(faults, localFault{Fault: fault, target: Target{Group: Init.String()}, handicap: handicapAllServices, isBlocking: true})
+	for _, f := range m.state.Failures {
+		if f.Kind == lacksComponent && f.RecentUntil == 0 {
+			f.Fault.Text = "it has not registered; check that its service runs"
+			faults = append(faults, localFault{Fault: f.Fault, target: Target{Group: Init.String()}, handicap: handicapAllServices, isBlocking: true})
 		}
 	}
-	slices.SortFunc(faults, func(a, b localFault) int { return cmp.Compare(a.Name, b.Name) })
 	fault, isHeld := m.heldFault()
 	isIgnored := fault.Kind != FaultComponent && m.state.Config.Compat.Has(CompatRecoverRolesOnly)
 	if isHeld && !isIgnored && !slices.ContainsFunc(faults, func(absent localFault) bool { return absent.Name == fault.Name }) {
@@ -93,7 +72,7 @@ func (m *Machine) blockingFaults() (faults []localFault) {
 		if m.state.Role == RoleMaster { // a standby does not show whether it would pass as master
 			fault.target = RoleTarget(RoleMaster, Last)
 		}
-		if m.state.Role == RoleMaster && m.servesClients() {
+		if m.state.Role == RoleMaster && isService(fault.unit) && m.servesClients() {
 			fault.handicap = handicapService
 		}
 		faults = append(faults, fault)
@@ -130,31 +109,17 @@ func (m *Machine) heldFault() (fault localFault, exists bool) {
 	return fault, false
 }
 
-// planRetreat ends the start of a master that is blocked, or that clients do not reach, if another node would do better.
-func (m *Machine) planRetreat() (step recoveryStep) {
+// retreatFaults returns the faults for which a master ends its start: it is blocked, or clients do not reach it.
+func (m *Machine) retreatFaults() []localFault {
 	run := m.state.Run
 	isStarting := run != nil && (run.Sequence == Init || run.Sequence == Promote) && run.Phase != PhaseCancelling
 	isAborted := run == nil && m.state.State == StateInitializing && m.state.Failed != nil && !m.state.MustReleaseRole
-	if m.state.Role != RoleMaster || !isStarting && !isAborted {
-		return step
-	}
-	faults := m.blockingFaults()
-	isUnreachable := slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckFailing && c.isOfReach() })
-	if isUnreachable && (len(faults) > 0 || isStarting && run.Sequence == Promote && run.Phase != PhaseHeld) {
-		faults = append(faults, slices.DeleteFunc(m.localFaults(), func(f localFault) bool { return !f.handicap.IsUnreachable() })...)
-	}
-	if len(faults) == 0 {
-		return step
-	}
-	switch next := m.planMove(faults); {
-	case next.cause == nil:
-	case next.at <= m.now:
-		step.move = next
-	default:
-		step.wake = next.at
+	isBlocked := m.state.Role == RoleMaster && (isStarting || isAborted) && len(m.blockingFaults()) > 0
+	if !isBlocked && (m.state.Role != RoleMaster || !isStarting || run.Sequence != Promote || run.Phase == PhaseHeld) {
+		return nil
 	}
 
-	return step
+	return slices.DeleteFunc(m.localFaults(), func(f localFault) bool { return !f.isBlocking && !f.handicap.IsUnreachable() })
 }
 
 // abandonRun gives the master role back, as after a failed promote. Without a run, init was aborted.

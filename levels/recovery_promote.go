@@ -16,7 +16,7 @@ type PromoteBackoff struct {
 	// Since is when the back-off began. IsRecent means that the failure counts as a fault.
 	Since    Instant `json:"since,omitempty"`
 	IsRecent bool    `json:"recent,omitempty"`
-	// LastUntil is set after ResetsCounted. The node goes last until then.
+	// LastUntil is set after ResetsCounted. The node takes a role, but goes last until then.
 	LastUntil Instant `json:"last_until,omitempty"`
 }
 
@@ -25,50 +25,67 @@ type PromoteBackoff struct {
 // Deprecated: use PromoteBackoff.
 type Bar = PromoteBackoff
 
-// end returns when the failure no longer counts as a fault, and when the node takes a role again beside another master.
-func (p *PromoteBackoff) end() Instant {
-	return p.Since.Add(retrySchedule{10 * time.Second, time.Minute}.after(p.Failures))
+// ResetsCounted reports that so many boots in a row have ended while the node's hardware watchdog was armed. The node has a minor fault
+// before Until. So it goes after every node that could serve, but does not leave clients without one.
+type ResetsCounted struct {
+	Resets int
+	Until  Instant
 }
 
-// headlessEnd returns when the node takes a role again if no master is ready.
-func (p *PromoteBackoff) headlessEnd() Instant {
-	return p.Since.Add(retrySchedule{2 * time.Second, 10 * time.Second}.after(p.Failures))
+func (ResetsCounted) event() {}
+
+// ReasonResets is the reason of the back-off that ResetsCounted begins.
+const ReasonResets = "the node was reset with an armed watchdog"
+
+// doubling returns a delay that doubles with each attempt, up to a limit.
+func doubling(attempts int, first, limit time.Duration) time.Duration {
+	return min(first<<min(max(attempts-1, 0), 16), limit)
 }
 
-// recordPromoteFailure counts a failed promote and starts the back-off.
+// backoff returns nil unless promote has failed lately.
+func (m *Machine) backoff() *PromoteBackoff {
+	f := m.recall(failedPromote, Fault{})
+	if f == nil || f.Count == 0 {
+		return nil
+	}
+	backoff := &PromoteBackoff{Failures: f.Count, Role: f.Role, Reason: f.Fault.Text, Since: f.At, IsRecent: f.RecentUntil != 0}
+	if f.IsBarring {
+		backoff.Active, backoff.Until = true, m.backoffEnd(f)
+	} else if f.Fault.Text == ReasonResets {
+		backoff.LastUntil = f.Until
+	}
+
+	return backoff
+}
+
+// recordPromoteFailure counts a failed promote and starts the back-off. The role stays master, even if a promote to vice fails later.
 func (m *Machine) recordPromoteFailure(role Role, reason string) {
-	backoff := PromoteBackoff{Role: role}
-	if m.state.Backoff != nil {
-		backoff = *m.state.Backoff
+	f := m.remember(failedPromote, Fault{Text: reason})
+	if f.IsBarring = true; f.Count == 1 || role == RoleMaster {
+		f.Role = role
 	}
-	backoff.Failures++
-	if role == RoleMaster {
-		backoff.Role = role // stays master, even if a promote to vice fails later
-	}
-	if role == RoleMaster && m.state.Recovery != nil {
-		m.state.Recovery.UnsteadyUntil = m.now.Add(m.state.Config.Recovery.MoveWindow)
-	}
-	backoff.Active, backoff.IsRecent, backoff.Reason, backoff.LastUntil = true, true, reason, 0
-	m.state.Backoff = &backoff
 	m.restartBackoff()
 }
 
-// restartBackoff lets the time of an active back-off start now. That happens at the failure, and again when the role has been
-// released.
+func (m *Machine) recordResets(ev ResetsCounted) {
+	f := m.remember(failedPromote, Fault{Text: ReasonResets})
+	f.Role, f.Count, f.RecentUntil, f.Until = RoleMaster, ev.Resets, ev.Until, ev.Until
+}
+
+// restartBackoff lets the time of an active back-off start now. That happens at the failure, and again when the role has been released.
 func (m *Machine) restartBackoff() {
-	if backoff := m.state.Backoff; backoff != nil && backoff.Active {
-		backoff.Since = m.now
-		backoff.Until = m.backoffEnd(backoff)
+	if f := m.recall(failedPromote, Fault{}); f != nil && f.IsBarring {
+		f.At, f.RecentUntil, f.Until = m.now, m.now.Add(doubling(f.Count, 10*time.Second, time.Minute)), m.now.Add(m.memory())
 	}
 }
 
 // backoffEnd returns when the node takes a role again.
-func (m *Machine) backoffEnd(backoff *PromoteBackoff) Instant {
+func (m *Machine) backoffEnd(f *failure) Instant {
 	if m.state.Master != m.state.Config.Node && m.masterReady() {
-		return backoff.end()
+		return f.RecentUntil
 	}
 
-	return backoff.headlessEnd()
+	return f.At.Add(doubling(f.Count, 2*time.Second, 10*time.Second))
 }
 
 // isUndoingPromote reports whether the demote and the release after a failed promote are in progress.
@@ -78,22 +95,10 @@ func (m *Machine) isUndoingPromote() bool {
 
 // expireBackoff ends a back-off whose time is over. Its failures still count.
 func (m *Machine) expireBackoff() {
-	backoff := m.state.Backoff
-	if backoff == nil || m.isUndoingPromote() {
-		return
-	}
-	backoff.IsRecent = backoff.IsRecent && m.now < backoff.faultEnd()
-	if !backoff.Active {
-		return
-	}
-	if backoff.Since != 0 { // an earlier release has set only Until
-		backoff.Until = m.backoffEnd(backoff)
-	}
-	if m.now >= backoff.Until {
-		backoff.Active, backoff.Until = false, 0
-	}
-	if !backoff.Active && !m.state.Release.isBlocked() { // only an operator starts services again beside a unit that does not stop
-		m.repeatPromote()
+	if f := m.recall(failedPromote, Fault{}); f != nil && f.IsBarring && !m.isUndoingPromote() && m.now >= m.backoffEnd(f) {
+		if f.IsBarring = false; !m.state.Release.isBlocked() { // only an operator starts services again beside a unit that does not stop
+			m.repeatPromote()
+		}
 	}
 }
 
@@ -107,22 +112,9 @@ func (m *Machine) repeatPromote() {
 	}
 }
 
-func (m *Machine) backoffWake() Instant {
-	switch backoff := m.state.Backoff; {
-	case backoff == nil || m.isUndoingPromote():
-		return 0
-	case backoff.Active:
-		return backoff.Until
-	case backoff.IsRecent:
-		return backoff.faultEnd()
-	default:
-		return 0
-	}
-}
-
-// clearBackoff forgets the failures after a successful promote to the same role or to master.
+// clearBackoff ends the count after a successful promote to the same role or to master.
 func (m *Machine) clearBackoff() {
-	if backoff := m.state.Backoff; backoff != nil && (m.state.Role == RoleMaster || m.state.Role == backoff.Role) {
-		m.state.Backoff = nil
+	if f := m.recall(failedPromote, Fault{}); f != nil && (m.state.Role == RoleMaster || m.state.Role == f.Role) {
+		f.Count, f.IsBarring, f.RecentUntil, f.Until = 0, false, 0, min(f.Until, f.At.Add(m.state.Config.Recovery.MoveWindow))
 	}
 }

@@ -7,120 +7,140 @@ import (
 )
 
 const (
-	// busyTime is how long a standby waits for a unit with a failing check, which may only be busy.
+	// busyTime is how long a unit that is at work may fail its check, while other nodes or a stop may turn out to be the cause.
 	busyTime = 10 * time.Second
 	// repairedTime is how long after its last restart a unit counts as repaired.
 	repairedTime = 2 * time.Minute
-	// shakyTime is how long after a repeated restart a unit is in doubt.
-	shakyTime = 15 * time.Second
-	// dependentTime is how long after a restart a stopped member counts as stopped by it, as with Requires=.
-	dependentTime = 2 * time.Second
+	// vainRestarts is the number of restarts in a row that show that restarts do not help.
+	vainRestarts = 3
 )
 
-// warmUpDelay is the time that a restarted unit gets to pass its check. It grows, so that a slow unit gets enough in the end.
-func warmUpDelay(attempts int) time.Duration {
-	return retrySchedule{5 * time.Second, 80 * time.Second}.after(attempts)
-}
+// retryDelay separates the restarts of a unit, and the requests for a move.
+func retryDelay(attempts int) time.Duration { return doubling(attempts, time.Second, 10*time.Second) }
 
-// UnitRestart counts the restarts of a unit in a row.
-type UnitRestart struct {
-	Unit     string `json:"unit"`
-	Attempts int    `json:"attempts"`
-	// WarmUps counts the attempts for a failing check since it last passed. Other attempts do not show that the unit is slow.
-	WarmUps int `json:"warm_ups,omitempty"`
-	// At is when the last attempt ended, or when the one in progress began.
-	At Instant `json:"at"`
-	// StopReason is set from a stop by the recovery until the unit has started. systemd shows it like a stop by an operator.
-	StopReason string `json:"stop_reason,omitempty"`
-	// WasStopped means that the last attempt has stopped the unit, HasPassed that its checks have passed since.
-	WasStopped bool `json:"was_stopped,omitempty"`
-	HasPassed  bool `json:"has_passed,omitempty"`
-	// IsShaky is set for shakyTime after an attempt that has followed another one within that time.
-	IsShaky bool `json:"shaky,omitempty"`
-	// StoppingSince is set until the stop for a restart has ended. HasFailed means that the last start has failed.
-	StoppingSince Instant `json:"stopping_since,omitempty"`
-	HasFailed     bool    `json:"has_failed,omitempty"`
-	// IsUnstarted means that a run has continued without the unit.
-	IsUnstarted bool `json:"unstarted,omitempty"`
-	// IsStuck means that it has survived SIGKILL. A start or a handover would wait for it in vain.
-	IsStuck bool `json:"stuck,omitempty"`
-}
-
-// restartOf returns the restarts of a unit, or nil.
-func (m *Machine) restartOf(unit string) *UnitRestart {
-	if recovery := m.state.Recovery; recovery != nil {
-		if i := slices.IndexFunc(recovery.Restarts, func(r UnitRestart) bool { return r.Unit == unit }); i >= 0 {
-			return &recovery.Restarts[i]
+// restartOf returns the restarts of a unit, which are zero if there were none.
+func (m *Machine) restartOf(unit string) UnitRestart {
+	for _, restart := range cmp.Or(m.state.Recovery, &RecoveryState{}).Restarts {
+		if restart.Unit == unit {
+			return restart
 		}
 	}
 
-	return nil
+	return UnitRestart{}
+}
+
+func (m *Machine) ensureRestart(unit string) *UnitRestart {
+	recovery := m.state.Recovery
+	if m.restartOf(unit).Unit == "" {
+		recovery.Restarts = append(recovery.Restarts, UnitRestart{Unit: unit})
+	}
+
+	return &recovery.Restarts[slices.IndexFunc(recovery.Restarts, func(r UnitRestart) bool { return r.Unit == unit })]
 }
 
 // isRestarting reports whether the unit is down only because the recovery has stopped it.
 func (m *Machine) isRestarting(unit string) bool {
 	restart := m.restartOf(unit)
 
-	return m.state.Sync != nil && restart != nil && restart.StopReason != "" && !restart.HasFailed
+	return m.state.Sync != nil && restart.StopReason != "" && !restart.HasFailed
 }
 
-// isRestartable reports whether a restart is allowed and may help. It does not if the process answers, unless that has changed since its
-// start and on this node alone.
 func (m *Machine) isRestartable(fault *localFault) bool {
-	action, check := m.failureAction(fault), &fault.check
-	if fault.unit == "" || fault.isBlocking || !m.activeTargets[fault.target] || fault.Kind == FaultMissing || action == FailureReport ||
-		m.recoversRolesOnly(fault) && action != FailureRestart && !m.isUnstarted(fault.unit) {
-		return false
-	}
-	isShared := slices.ContainsFunc(m.state.Recovery.Peers, func(peer PeerState) bool { return peer.has(fault.Kind, fault.Name) })
+	isAllowed := !m.recoversRolesOnly(fault) || m.isRestartOnly(fault) || m.isUnstarted(fault.unit)
 
-	return !check.isWeak() && check.Failure != CheckBackendFailed && (!check.hasAnswer() || !check.SinceStart && !isShared)
+	return isAllowed && fault.unit != "" && m.activeTargets[fault.target] && !fault.isBlocking && fault.Kind != FaultMissing && !fault.check.isWeak()
+}
+
+// restartMayHelp reports whether a restart is possible, and none has shown that the fault outlasts it.
+func (m *Machine) restartMayHelp(fault *localFault) bool {
+	restart := m.restartOf(fault.unit)
+	wasInVain := restart.HasFailed || restart.IsStuck || restart.Attempts >= vainRestarts && m.state.Sync == nil
+
+	return m.isRestartable(fault) && fault.Kind != FaultStopped && !fault.check.SinceStart && (!wasInVain || m.now >= restart.At.Add(repairedTime))
+}
+
+// isDown reports whether the fault is a fact of this node that no load and no other server can cause, and that outlasts a restart.
+func (m *Machine) isDown(fault *localFault) bool {
+	if fault.Kind == FaultCheck && fault.unit == "" || fault.Kind == FaultComponent {
+		return fault.check.Kind == checkOfLink || fault.isBlocking
+	}
+
+	return !fault.isAtWork() && !fault.check.isWeak() && !m.restartMayHelp(fault)
 }
 
 // restartTime returns when the unit of the fault is restarted. Without a master, no unit of a role starts.
-func (m *Machine) restartTime(fault *localFault) (at Instant, canRestart bool) {
+func (m *Machine) restartTime(fault *localFault) (at Instant) {
 	role, _ := ParseRole(fault.target.Group)
-	isBlocked := m.blocker(fault.target, fault.unit) != "" && !m.isStuck(fault.unit) // only another kill shows that it has stopped
-	if !m.isRestartable(fault) || m.state.Sync != nil || role.Leads() && !m.state.MasterKnown || isBlocked {
-		return 0, false
+	restart, interruption := m.restartOf(fault.unit), &m.state.Recovery.Interruption
+	isBlocked := m.blocker(fault.target, fault.unit) != "" && !restart.IsStuck // only another kill shows that it has stopped
+	delay := retryDelay(restart.Attempts)
+	switch {
+	case !m.isRestartable(fault), m.state.Sync != nil, role.Leads() && !m.state.MasterKnown, isBlocked:
+		return never
+	case fault.Kind == FaultStopped && interruption.IsActive:
+		return never
+	case fault.Kind == FaultStopped:
+		return restart.StartAt
+	case fault.check.SinceStart && restart.WarmUps > 0 && fault.isAtWork():
+		delay = doubling(restart.WarmUps, steadyTime, m.memory())
+	case fault.check.SinceStart && restart.WarmUps > 0: // a slow unit gets enough time in the end
+		delay = doubling(restart.WarmUps, 5*time.Second, 80*time.Second)
 	}
-	if fault.Kind == FaultCheck && m.state.Role != RoleMaster || fault.check.hasAnswer() {
-		at = m.faultSince(fault).Add(busyTime)
+	if restart.At != 0 {
+		at = restart.At.Add(delay)
 	}
-	for i := 0; fault.check.hasAnswer() && i < len(m.state.Recovery.Peers); i++ { // a shared fault may end there first
-		at = max(at, m.state.Recovery.Peers[i].ImprovedAt.Add(m.checkTiming(fault).RiseLag+riseTime))
+	if !fault.isAtWork() {
+		return at
 	}
-	switch restart := m.restartOf(fault.unit); {
-	case restart == nil || restart.At == 0:
-		return at, true
-	case fault.Kind == FaultCheck && !restart.HasPassed:
-		return max(at, restart.At.Add(warmUpDelay(max(restart.WarmUps, 1)))), true
+	if interruption.Until != 0 || !m.isMaster() {
+		at = max(at, m.faultSince(fault).Add(busyTime), interruption.Until.Add(busyTime-interruptionGrace))
+	}
+	for _, peer := range m.peers() {
+		if peer.CanTakeOver {
+			at = max(at, m.faultSince(fault).Add(busyTime), m.sharedEndTime(&peer, fault))
+		}
+	}
+
+	return at
+}
+
+// sharedRestartTime leaves a process that is at work alone. A standby has no clients, so in the end it tries whether a restart helps.
+func (m *Machine) sharedRestartTime(fault *localFault) Instant {
+	switch at := m.restartTime(fault); {
+	case !fault.isAtWork():
+		return at
+	case m.isMaster():
+		return never
 	default:
-		return max(at, restart.At.Add(retryDelay(restart.Attempts))), true
+		return max(at, m.faultSince(fault).Add(m.memory()))
 	}
 }
 
 // beginRestart stops the units that still run, and then starts all of them in the order of their levels.
 func (m *Machine) beginRestart(faults []localFault) {
 	recovery, sync := m.state.Recovery, &SyncState{FailedOnly: true}
-	recovery.Restarts = slices.DeleteFunc(recovery.Restarts, func(r UnitRestart) bool {
-		return m.now >= r.At.Add(repairedTime) && r.StopReason == "" && !r.IsUnstarted
-	})
 	var running []string
 	var limit time.Duration
 	for _, fault := range faults {
 		restart := m.ensureRestart(fault.unit)
-		restart.Attempts++
-		recovery.Interruption.forget(fault.unit)
-		restart.IsShaky = restart.Attempts > 1 && m.now < restart.At.Add(shakyTime)
-		if restart.HasPassed {
+		if m.now >= restart.At.Add(repairedTime) {
+			restart.Attempts = 0
+		}
+		if !fault.check.SinceStart {
 			restart.WarmUps = 0
 		}
-		restart.At, restart.HasPassed, restart.WasStopped = m.now, false, fault.Kind == FaultCheck
+		restart.Attempts, restart.At, restart.StartAt = restart.Attempts+1, m.now, 0
 		if fault.Kind == FaultCheck {
-			restart.WarmUps++
-			restart.StopReason, restart.StoppingSince = fault.String(), m.now
+			restart.WarmUps, restart.StoppingSince = restart.WarmUps+1, m.now
+		}
+		if fault.Kind != FaultUnit {
+			restart.StopReason = fault.String()
 			m.markFailed(fault.target, fault.unit, restart.StopReason)
+		}
+		if fault.Kind == FaultStopped {
+			m.noteInterruption(fault.unit)
+		} else {
+			recovery.Interruption.forget(fault.unit)
 		}
 		if restart.IsStuck {
 			running = append(running, fault.unit)
@@ -137,14 +157,6 @@ func (m *Machine) beginRestart(faults []localFault) {
 	} else {
 		m.syncNext()
 	}
-}
-
-func (m *Machine) ensureRestart(unit string) *UnitRestart {
-	if m.restartOf(unit) == nil {
-		m.state.Recovery.Restarts = append(m.state.Recovery.Restarts, UnitRestart{Unit: unit})
-	}
-
-	return m.restartOf(unit)
 }
 
 // markFailed lists a member as a fault.
@@ -180,68 +192,27 @@ func (m *Machine) restartStopFinished(ev TaskFinished) {
 
 // noteStart records the result of a start outside a run. A unit that runs again has not ended in any of its targets.
 func (m *Machine) noteStart(member Member) {
-	restart := m.restartOf(member.Unit)
-	if restart == nil {
+	if m.restartOf(member.Unit).Unit == "" {
 		return
 	}
+	restart := m.ensureRestart(member.Unit)
 	if restart.At, restart.HasFailed = m.now, !succeeded(member.Outcome); !restart.HasFailed {
 		restart.StopReason, restart.IsUnstarted = "", false
 		m.forgetEnded(func(ended MemberView) bool { return ended.Unit == member.Unit })
 	}
 }
 
-// forgetStops clears the marks of the units that run again, or whose target has stopped.
-func (m *Machine) forgetStops() {
-	for i := 0; m.state.Recovery != nil && i < len(m.state.Recovery.Restarts); i++ {
-		if restart := &m.state.Recovery.Restarts[i]; !m.hasEnded(restart.Unit) {
-			restart.StopReason, restart.StoppingSince, restart.HasFailed, restart.IsUnstarted = "", 0, false, false
+// followRestarts clears the marks of the units that run again, or whose target has stopped.
+func (m *Machine) followRestarts() {
+	for i := range m.state.Recovery.Restarts {
+		if r := &m.state.Recovery.Restarts[i]; !m.hasEnded(r.Unit) {
+			isStuck := r.IsStuck && m.state.Role == RoleMaster // else the release waits for it
+			*r = UnitRestart{Unit: r.Unit, Attempts: r.Attempts, WarmUps: r.WarmUps, At: r.At, IsStuck: isStuck}
 		}
 	}
+	m.planStarts()
 }
 
 func (m *Machine) hasEnded(unit string) bool {
 	return slices.ContainsFunc(m.state.Ended, func(ended MemberView) bool { return ended.Unit == unit })
-}
-
-// observeChecks replaces the checks, and records which restarted units pass theirs.
-func (m *Machine) observeChecks(ev ChecksObserved) {
-	m.prolongInterruption()
-	m.state.Checks = slices.Clone(ev.Checks)
-	for _, check := range ev.Checks {
-		if restart := m.restartOf(check.Unit); restart != nil && restart.StopReason == "" && !restart.HasPassed {
-			restart.HasPassed = !slices.ContainsFunc(ev.Checks, func(c CheckView) bool { return c.Unit == check.Unit && c.State != CheckPassing })
-		}
-	}
-}
-
-// attributeStops turns the stops that a restart has caused into failures, so that those units are started again.
-func (m *Machine) attributeStops(members []Member) []Member {
-	recovery := m.state.Recovery
-	if recovery == nil || len(recovery.Restarts) == 0 {
-		return members
-	}
-	cause := ""
-	for _, restart := range recovery.Restarts {
-		if restart.WasStopped && m.now < restart.At.Add(dependentTime) {
-			cause = "stopped together with " + restart.Unit
-		}
-	}
-	members = slices.Clone(members)
-	for i := range members {
-		member, reason := &members[i], ""
-		if restart := m.restartOf(member.Unit); restart != nil {
-			if reason = restart.StopReason; restart.StoppingSince != 0 || restart.IsStuck {
-				member.Outcome = OutcomeDone
-			}
-		} else if !m.hasEnded(member.Unit) {
-			reason = cause
-		}
-		if member.Outcome == OutcomeDone && reason != "" {
-			restart := m.ensureRestart(member.Unit)
-			restart.StopReason = cmp.Or(restart.StopReason, reason)
-			member.Outcome, member.Reason = OutcomeFailed, reason
-		}
-	}
-
-	return members
 }

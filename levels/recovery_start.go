@@ -47,29 +47,17 @@ func (m *Machine) recoverStart(p *ParticipantState) Policy {
 	m.state.Run.HasFailedStep = m.state.Run.HasFailedStep || !p.isLasting()
 	if p.isLasting() {
 		policy = PolicyContinue
-		restart := m.ensureRestart(p.Name)
-		*restart = UnitRestart{Unit: p.Name, At: m.now, IsUnstarted: true, HasFailed: true}
+		*m.ensureRestart(p.Name) = UnitRestart{Unit: p.Name, At: m.now, IsUnstarted: true, HasFailed: true}
 		m.markFailed(p.Target, p.Name, p.Reason)
 	}
 	isWorthKeeping := m.servesClients() || m.isListed(p) && isService(p.Name)
-	failsAnywhere := m.isInterrupted() && p.isLasting() && isService(p.Name)
-	if run := m.state.Run; run.Sequence == Promote && run.To == RoleMaster && !failsAnywhere && (!isWorthKeeping || m.expectsBetterMaster()) {
+	if run := m.state.Run; run.Sequence == Promote && run.To == RoleMaster && !isWorthKeeping {
 		m.noteGivingUp()
 
 		return PolicyAbort
 	}
 
 	return policy
-}
-
-// expectsBetterMaster reports whether another node should try its promote. A node to which the role has just returned does not trust
-// gossip, which may lag behind the failure of the others. It completes its promote, and a move asks them first.
-func (m *Machine) expectsBetterMaster() bool {
-	own := handicapOf(m.localFaults())
-
-	return m.state.MemberFailure == nil && slices.ContainsFunc(m.peers(), func(peer PeerState) bool {
-		return peer.CanTakeOver && peer.handicap().plus(peer.Standing.Lacked) < own
-	})
 }
 
 // failedStep returns a failed callback or script of the current level that the recovery retries, or nil.
@@ -87,9 +75,7 @@ func (m *Machine) failedStep() *ParticipantState {
 
 // isUnstarted reports whether a run has continued without the unit, and the unit has not started since.
 func (m *Machine) isUnstarted(unit string) bool {
-	restart := m.restartOf(unit)
-
-	return restart != nil && restart.IsUnstarted && m.hasEnded(unit)
+	return m.restartOf(unit).IsUnstarted && m.hasEnded(unit)
 }
 
 // height orders the targets by their levels.
@@ -124,22 +110,12 @@ func (m *Machine) blocker(target Target, unit string) string {
 	return ""
 }
 
-// isNeededBy reports whether a member that does not run matters for a higher target. A crash of a service of all nodes does not, since
-// nothing would take over otherwise. Storage does, however it has ended.
+// isNeededBy reports whether a member that does not run matters for a higher target. Storage does, however it has ended. A service does
+// only until it has started once.
 func (m *Machine) isNeededBy(below *MemberView, target Target) bool {
-	isSameGroup := below.Target.Group == target.Group
-	switch {
-	case m.continuesWithout(below.Target, below.Unit):
-		return false
-	case m.isUnstarted(below.Unit):
-		return true
-	case !m.mayRestartUnits():
-		return false
-	case isStorage(below.Unit):
-		return isSameGroup || isOfAllRoles(below.Target)
-	default:
-		return below.Ended && below.Outcome == OutcomeFailed && isSameGroup && !isOfAllRoles(target)
-	}
+	isLostStorage := isStorage(below.Unit) && m.mayRestartUnits() && (below.Target.Group == target.Group || isOfAllRoles(below.Target))
+
+	return !m.continuesWithout(below.Target, below.Unit) && (m.isUnstarted(below.Unit) || isLostStorage)
 }
 
 // blocks reports whether a failure at one target keeps a member of another one from starting.
@@ -164,8 +140,8 @@ func (m *Machine) deferBlocked(target Target, units []string) []string {
 	}
 
 	return slices.DeleteFunc(slices.Clone(units), func(unit string) bool {
-		if m.isStuck(unit) {
-			m.restartOf(unit).IsUnstarted = true
+		if m.restartOf(unit).IsStuck {
+			m.ensureRestart(unit).IsUnstarted = true
 			m.markFailed(target, unit, "it survives SIGKILL")
 
 			return true

@@ -35,8 +35,7 @@ func (m *Machine) isUrgentStop(p *ParticipantState) bool {
 		return false
 	}
 	op := m.operationOf(run)
-	isFailover := run.From == RoleMaster &&
-		(m.state.MustReleaseRole || op != nil && op.Kind == OperationSwitchover && m.state.Recovery.IsUrgent)
+	isFailover := run.From == RoleMaster && (m.state.MustReleaseRole || op != nil && op.By == ByFailedMember)
 
 	return (isFailover || run.To == RoleMaster) &&
 		cmp.Or(config.Components[p.Name].Timeout, config.Sequences[run.Sequence].Levels[run.level()].Timeout) == 0
@@ -144,35 +143,23 @@ func (m *Machine) noteKilled(ev TaskFinished) {
 	}
 }
 
-// isStuck reports whether the unit has survived SIGKILL, and was not seen to stop since.
-func (m *Machine) isStuck(unit string) bool {
-	restart := m.restartOf(unit)
-
-	return restart != nil && restart.IsStuck
-}
-
-// silentUnits returns the units that a move kills at once. One that the vice runs too is left alone, unless the demote has to talk to it.
-func (m *Machine) silentUnits(faults []localFault) (units []string) {
+// hungUnitStages kills the silent units when a move for a fault begins. One that the vice runs too is left alone, unless the demote has
+// to talk to it.
+func (m *Machine) hungUnitStages(run *RunState) []Stage {
+	var units []string
 	hasSteps := len(targetsOfGroup(m.members, Demote.String())) > 0 ||
 		slices.ContainsFunc(m.state.Registrations, func(r Registration) bool { return r.Position.Sequence == Demote })
-	for _, fault := range faults {
+	for _, fault := range m.localFaults() {
 		if fault.isSilent() && fault.isOfMaster() && m.state.Config.Components[fault.unit].Timeout == 0 &&
 			(hasSteps || !m.isRetained(fault.target, RoleVice, fault.unit)) {
 			units = append(units, fault.unit)
 		}
 	}
-
-	return units
-}
-
-// hungUnitStages kills the silent units when a move begins.
-func (m *Machine) hungUnitStages(run *RunState) []Stage {
-	op := m.operationOf(run)
-	if op == nil || op.By != ByFailedMember || m.state.Recovery == nil || len(m.state.Recovery.HungUnits) == 0 {
+	if op := m.operationOf(run); op == nil || op.By != ByFailedMember || len(units) == 0 {
 		return nil
 	}
 
-	return []Stage{{Kind: StageStopUnits, Units: slices.Sorted(slices.Values(m.state.Recovery.HungUnits)), Kill: true}}
+	return []Stage{{Kind: StageStopUnits, Units: slices.Sorted(slices.Values(units)), Kill: true}}
 }
 
 // longestDemoteLevel returns the longest time limit that a level of demote sets, or 0.
@@ -189,7 +176,7 @@ func (m *Machine) longestDemoteLevel() (longest time.Duration) {
 func (m *Machine) restartStopTimeout(fault *localFault, taken time.Duration) time.Duration {
 	config, ofLevels := &m.state.Config, m.longestDemoteLevel()
 	switch own := config.Components[fault.unit].Timeout; {
-	case own == 0 && fault.isSilent() && fault.isOfMaster():
+	case own == 0 && fault.isSilent():
 		return 0
 	case own != 0 || ofLevels != 0 || config.Recovery.HasStopTimeout:
 		return cmp.Or(own, max(ofLevels, config.Sequences[Demote].Timeout)) - taken

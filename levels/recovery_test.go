@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -170,5 +173,26 @@ func TestDelaysOfAnEarlierReleaseEnd(t *testing.T) {
 	}
 	if state := machine.Save(); state.Backoff.Active || state.MemberFailure != nil {
 		t.Errorf("a delay remains:\n%s", machine.Describe())
+	}
+}
+
+func TestManualHasTheTableOfTheRecovery(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../docs/services.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got, want []string
+	for _, row := range regexp.MustCompile(`(?m)^\| \*\*([a-z ]+)\*\*[^|]*\| (stays)?[^|]*\| (left alone)?`).FindAllStringSubmatch(string(page), -1) {
+		got = append(got, fmt.Sprint(row[1], row[2] != "", row[3] != ""))
+	}
+	isNever := func(at func(*Machine, *localFault) Instant) bool {
+		return reflect.ValueOf(at).Pointer() == reflect.ValueOf(notAtAll).Pointer()
+	}
+	for _, row := range situations() {
+		want = append(want, fmt.Sprint(row.name, isNever(row.moveAt), isNever(row.restartAt)))
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the rows of the manual, with whether the role stays and the unit is left alone:\ngot  %q\nwant %q", got, want)
 	}
 }

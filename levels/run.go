@@ -54,7 +54,7 @@ func (m *Machine) advanceOnce() bool {
 
 		return true
 	}
-	if m.state.Recovery != nil && m.planRetreat().move.to != "" && m.handleFailedMembers() {
+	if m.state.Recovery != nil && len(m.retreatFaults()) > 0 && !m.isStalled() && m.handleFailedMembers() {
 		return true
 	}
 	if m.busyCount > 0 || len(run.Tasks) > 0 {

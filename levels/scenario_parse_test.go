@@ -331,11 +331,11 @@ func (s *scenarioRunner) member(unit, text string) Member {
 	outcome, err := ParseOutcome(word)
 	s.requireNoError(err)
 
-	return Member{Unit: unit, Outcome: outcome, Reason: reason}
+	return Member{Unit: unit, Outcome: outcome, Reason: reason, IsRequested: reason == "requested", WasStoppedAlong: reason == "along"}
 }
 
 // checksOf parses a line such as: checks gateway=passing web:web.service=failing. The state "falling" is passing with a failed
-// last attempt.
+// last attempt, and "cold" has not passed since the start of its unit.
 func checksOf(named map[string]string) (observed ChecksObserved) {
 	for _, key := range slices.Sorted(maps.Keys(named)) {
 		name, unit, _ := strings.Cut(key, ":")
@@ -347,6 +347,8 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 			check.State, check.Failure = CheckFailing, CheckFailure(state)
 		case "minor", "major":
 			check.State, check.Weight = CheckFailing, CheckWeight(state)
+		case "cold", "cold-answer":
+			check.State, check.SinceStart, check.Failure = CheckFailing, true, CheckFailure(strings.TrimPrefix(state[len("cold"):], "-"))
 		case "never":
 			check.State, check.NeverPassed = CheckFailing, true
 		}
@@ -356,7 +358,7 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 	return observed
 }
 
-// peers parses a line such as: peers n0=fit,preferred n2=check:gateway,doubt.
+// peers parses a line such as: peers n0=fit,preferred n2=check:gateway,doubt n3=had:check:web.
 func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved) {
 	s.t.Helper()
 	for _, name := range slices.Sorted(maps.Keys(named)) {
@@ -371,7 +373,10 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 			peer.Standing.Doubts = 1
 		}
 		for _, word := range words {
-			if kind, subject, isFault := strings.Cut(word, ":"); isFault {
+			if failed, isPast := strings.CutPrefix(word, "had:"); isPast {
+				kind, subject, _ := strings.Cut(failed, ":")
+				peer.Standing.Failed |= Fault{Kind: FaultKind(kind), Name: subject}.bits()
+			} else if kind, subject, isFault := strings.Cut(word, ":"); isFault {
 				peer.Faults = append(peer.Faults, Fault{Kind: FaultKind(kind), Name: subject})
 				if kind == "component" {
 					peer.Standing.Handicap = handicapAllServices

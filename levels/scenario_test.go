@@ -187,6 +187,8 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 		s.step(checksOf(named))
 	case "interruption": // with units it begins, without them it ends
 		s.step(InterruptionObserved{Active: len(plain) > 0, Units: plain})
+	case "pause": // with a word it ends
+		s.step(PauseObserved{IsPaused: len(plain) == 0})
 	case "refused":
 		s.step(SwitchoverRefused{})
 	case "faults":

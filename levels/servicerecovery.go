@@ -36,30 +36,26 @@ func (m *Machine) RecoveryPlan() []RecoveryItem {
 			plan = append(plan, item)
 		}
 	}
-	if backoff := m.state.Backoff; backoff != nil && backoff.Active {
+	if backoff := m.backoff(); backoff != nil && backoff.Active {
 		add(RecoveryItem{Action: RecoveryPromote, At: backoff.Until, Attempt: backoff.Failures + 1})
 	}
-	recovery := m.state.Recovery
-	if recovery == nil || m.state.State != StateUp || !m.state.Qualified || m.state.IsPaused {
+	if m.state.Recovery == nil || m.state.State != StateUp || !m.state.Qualified || m.state.IsPaused {
 		return plan
 	}
 	faults := m.localFaults()
 	switch next := m.planMove(faults); {
 	case next.to == "":
 	case next.cause == nil:
-		add(RecoveryItem{Action: RecoveryFailback, To: next.to, At: max(next.at, recovery.Request.Next)})
+		add(RecoveryItem{Action: RecoveryFailback, To: next.to, At: m.dueTime(next)})
 	case next.isDamped:
-		add(RecoveryItem{Action: RecoveryMove, To: next.to, Unit: next.cause.unit, At: m.recoveryView().DampedUntil, Damped: true})
+		add(RecoveryItem{Action: RecoveryMove, To: next.to, Unit: next.cause.unit, At: m.dampedUntil(), Damped: true})
 	default:
-		add(RecoveryItem{Action: RecoveryMove, To: next.to, Unit: next.cause.unit, At: max(next.at, recovery.Request.Next)})
+		add(RecoveryItem{Action: RecoveryMove, To: next.to, Unit: next.cause.unit, At: m.dueTime(next)})
 	}
-	faults = m.withUnstarted(faults)
+	faults = m.withIdleMembers(faults)
 	for i := range faults {
-		item := RecoveryItem{Action: RecoveryRestart, Unit: faults[i].unit}
-		if restart := m.restartOf(item.Unit); restart != nil {
-			item.Attempt = restart.Attempts
-		}
-		if at, canRestart := m.restartTime(&faults[i]); canRestart {
+		item := RecoveryItem{Action: RecoveryRestart, Unit: faults[i].unit, Attempt: m.restartOf(faults[i].unit).Attempts}
+		if at := m.situationOf(&faults[i]).restartAt(m, &faults[i]); at != never {
 			item.At, item.Attempt = at, item.Attempt+1
 			add(item)
 		} else if sync := m.state.Sync; sync != nil && slices.Contains(sync.Units, item.Unit) {

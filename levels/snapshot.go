@@ -50,14 +50,8 @@ func (m *Machine) ViewSummary() *View {
 		Compat:        m.state.Config.Compat,
 	}
 	view.MissingMembers = m.missingNow()
-	if backoff := m.state.Backoff; backoff != nil {
-		view.FailedPromote = clone(backoff)
-		if backoff.Active {
-			view.Barred = view.FailedPromote
-		}
-	}
-	if failure := m.state.MemberFailure; m.hasGivenUp() {
-		view.GaveUp = clone(failure)
+	if view.FailedPromote, view.GaveUp = m.backoff(), m.gaveUp(); view.FailedPromote != nil && view.FailedPromote.Active {
+		view.Barred = view.FailedPromote
 	}
 	if op := m.state.Operation; op != nil {
 		view.Operations = append(view.Operations, m.operationView(op))

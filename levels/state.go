@@ -45,7 +45,7 @@ type Snapshot struct {
 	MustReleaseRole bool `json:"undo"`
 	// Failed is a failed run that the machine does not repeat on its own.
 	Failed *FailedRun `json:"failed,omitempty"`
-	// Backoff is nil if no promote has failed.
+	// Backoff repeats a part of Failures for version 0.4 and earlier. So does MemberFailure.
 	Backoff *PromoteBackoff `json:"bar,omitempty"`
 	Release *RoleRelease    `json:"release,omitempty"`
 	Leave   *LeaveCluster   `json:"leave,omitempty"`
@@ -85,7 +85,8 @@ type Snapshot struct {
 	IsPaused bool `json:"paused,omitempty"`
 	// Recovery is nil in the state of an earlier release, until the first PeersObserved.
 	Recovery *RecoveryState `json:"recovery,omitempty"`
-	// MemberFailure is nil unless this node has just given up the master role for a failed service.
+	// Failures is the record of what has failed lately.
+	Failures      []failure      `json:"failures,omitempty"`
 	MemberFailure *MemberFailure `json:"member_failure,omitempty"`
 	// MasterCalls are the open calls that belong to no run. ReadyMaster is the master that those for MasterChange concern.
 	MasterCalls []MasterCall `json:"master_calls,omitempty"`
@@ -338,9 +339,9 @@ func (m *Machine) Save() Snapshot {
 	snapshot.Failed = clone(m.state.Failed)
 	snapshot.Release = clone(m.state.Release)
 	snapshot.Leave = clone(m.state.Leave)
-	snapshot.Backoff = clone(m.state.Backoff)
-	snapshot.MemberFailure = clone(m.state.MemberFailure)
+	snapshot.Failures = slices.Clone(m.state.Failures)
 	snapshot.Recovery = m.state.Recovery.clone()
+	m.exportFailures(&snapshot)
 	snapshot.Operation = clone(m.state.Operation)
 	if snapshot.Operation != nil {
 		snapshot.Operation.SuccessorWait = clone(snapshot.Operation.SuccessorWait)

@@ -16,7 +16,7 @@ func (m *Machine) sync(ev SyncRequested) error {
 		return m.syncUnit(ev.Unit)
 	}
 	if m.state.Run == nil && !ev.NewOnly {
-		m.state.MemberFailure = nil
+		m.forget(func(f failure) bool { return f.Kind == gaveUpWith })
 	}
 	switch {
 	case m.isStalled() && m.state.Sync == nil && !ev.NewOnly:
@@ -45,7 +45,6 @@ func (m *Machine) syncUnit(unit string) error {
 	}
 	queue := slices.DeleteFunc(slices.SortedFunc(maps.Keys(m.activeTargets), compareSync), func(t Target) bool { return !m.wants(t, unit) })
 	m.state.Sync = &SyncState{Only: unit, FailedOnly: m.isStalled(), Queue: queue}
-	m.noteInterruption(unit)
 	m.syncNext()
 
 	return nil
@@ -190,7 +189,10 @@ func (m *Machine) finishSync(target Target, member Member) {
 	m.setMemberOutcome(target, member)
 	if m.noteStart(member); m.isUnstarted(member.Unit) && m.wants(target, member.Unit) {
 		m.markFailed(target, member.Unit, reasonOf(member))
-		m.restartOf(member.Unit).IsUnstarted = !m.continuesWithout(target, member.Unit)
+		m.ensureRestart(member.Unit).IsUnstarted = !m.continuesWithout(target, member.Unit)
+	} else if m.restartOf(member.Unit).StopReason != "" && m.wants(target, member.Unit) { // why it was stopped matters less now
+		m.ensureRestart(member.Unit).StopReason = reasonOf(member)
+		m.markFailed(target, member.Unit, reasonOf(member))
 	}
 	m.forgetEnded(func(old MemberView) bool { return old.Target == target && old.Unit == member.Unit && !old.Ended })
 	if !m.wants(target, member.Unit) || member.Outcome != OutcomeFailed || m.endedIndex(target, member.Unit) >= 0 {

@@ -33,7 +33,7 @@ type View struct {
 	Barred *PromoteBackoff `json:"-"`
 	// GaveUp is set for a minute after this node has given up the master role for a failed service.
 	GaveUp *MemberFailure `json:"-"`
-	// FailedPromote is set from a failed promote until one succeeds or an operator retries it.
+	// FailedPromote is set from a failed promote until one succeeds, an operator retries it, or flap_window has passed.
 	FailedPromote *PromoteBackoff `json:"-"`
 	// LostTargets are lasting targets that went down although the agent did not stop them.
 	LostTargets []Target `json:"lost_targets,omitempty"`

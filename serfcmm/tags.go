@@ -1,6 +1,7 @@
 package serfcmm
 
 import (
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -210,10 +211,15 @@ func readOperation(state *levels.GossipState, text string) {
 	state.Operation, state.OperationID, state.Step = kind, levels.OperationID(number), step[:min(len(step), levels.MaxGossipStep)]
 }
 
-// standingTag encodes the number of doubts, a letter for each flag, and the handicaps in hexadecimal, such as "2gu:080100".
+// standingTag encodes the number of doubts, a letter for each flag, and the handicaps in hexadecimal, such as "2gu:080100". Failed
+// follows unless it is 0.
 func standingTag(s levels.Standing) string {
-	return strconv.Itoa(int(s.Doubts)) + flagLetters(standingFlags, s.GaveUp, s.Yielded, s.Unsteady) + ":" +
-		hex.EncodeToString([]byte{byte(s.Handicap), byte(s.Doubted), byte(s.Lacked)})
+	ranks := []byte{byte(s.Handicap), byte(s.Doubted), byte(s.Lacked)}
+	if s.Failed != 0 {
+		ranks = binary.BigEndian.AppendUint32(ranks, s.Failed)
+	}
+
+	return strconv.Itoa(int(s.Doubts)) + flagLetters(standingFlags, s.GaveUp, s.Yielded, s.Unsteady) + ":" + hex.EncodeToString(ranks)
 }
 
 // flagLetters returns the letters whose flags are set.
@@ -252,11 +258,12 @@ func readStanding(text string) levels.Standing {
 	has := func(i int) bool { return strings.Contains(flags, standingFlags[i:i+1]) }
 	_, digits, _ := strings.Cut(flags, ":")
 	ranks, _ := hex.DecodeString(digits)
-	ranks = append(ranks, 0, 0, 0)
+	ranks = append(ranks, make([]byte, 7)...)
 
 	return levels.Standing{
 		Doubts: uint8(doubts), GaveUp: has(0), Yielded: has(1), Unsteady: has(2),
 		Handicap: levels.Handicap(ranks[0]), Doubted: levels.Handicap(ranks[1]), Lacked: levels.Handicap(ranks[2]),
+		Failed: binary.BigEndian.Uint32(ranks[3:]),
 	}
 }
 

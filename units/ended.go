@@ -233,7 +233,9 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 		st := whole[unit]
 		if !st.hasEnded() {
 			if s.isInterrupted(ctx, unit, st) {
-				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it"})
+				ended = append(ended, levels.Member{
+					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it", IsRequested: !st.waitsForRestart(),
+				})
 			}
 
 			continue
@@ -248,11 +250,24 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 			if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
 				member.ScriptTime = took
 			}
+			member.WasStoppedAlong = outcome == levels.OutcomeDone && s.isNeededUnitBack(ctx, st)
 			ended = append(ended, member)
 		}
 	}
 
 	return states, ended, nil
+}
+
+// isNeededUnitBack reports whether a unit with which a stopped one stops has started since. systemd passes on a stop, but no start.
+func (s *session) isNeededUnitBack(ctx context.Context, stopped *state) bool {
+	needed, _ := s.readAll(ctx, stopped.needs) // without them, the unit only starts later
+	for _, st := range needed {
+		if st.active() && stopped.activeExit != 0 && st.activeEnter > stopped.activeExit {
+			return true
+		}
+	}
+
+	return false
 }
 
 // isInterrupted reports whether a unit that should stay active is on its way down or up. A oneshot service and one that is started

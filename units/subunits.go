@@ -142,7 +142,8 @@ func (s *session) attributeToMembers(ctx context.Context, ended []levels.Member,
 		})
 		if len(causes) > 0 {
 			cause := causes[max(slices.IndexFunc(causes, func(m levels.Member) bool { return m.Outcome == levels.OutcomeFailed }), 0)]
-			out = append(out, levels.Member{Unit: member, Outcome: cause.Outcome, Reason: cause.Unit + ": " + cause.Reason})
+			cause.Unit, cause.Reason, cause.ScriptTime = member, cause.Unit+": "+cause.Reason, 0
+			out = append(out, cause)
 		}
 	}
 

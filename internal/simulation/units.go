@@ -260,7 +260,9 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 			case u.state == unitInactive:
 				ended = append(ended, u.result(levels.OutcomeDone, "stopped on request"))
 			default:
-				ended = append(ended, u.result(levels.OutcomeWaiting, "systemd is stopping or starting it"))
+				member := u.result(levels.OutcomeWaiting, "systemd is stopping or starting it")
+				member.IsRequested = true // nothing here has Restart=
+				ended = append(ended, member)
 			}
 		}
 

@@ -83,7 +83,7 @@ func (m *Machine) fail(a Attempt) {
 	switch {
 	case m.result.State == levels.CheckFailing:
 		m.failAgain(a)
-	case !m.isUp && a.At.Before(a.UnitStarted.Add(m.startPeriod(a))):
+	case !m.isUp && a.At.Before(a.UnitStarted.Add(m.startPeriod())):
 		if m.result.State != levels.CheckUnknown || m.result.Output == "" {
 			m.enter(levels.CheckUnknown, "still starting: "+a.Failure)
 		}
@@ -110,9 +110,9 @@ func (m *Machine) failAgain(a Attempt) {
 }
 
 // startPeriod gives a unit the time of its level if a verdict would end its start. A check that has never passed ends nothing, and
-// should tell of a mistake soon; nor does the failure of a backend.
-func (m *Machine) startPeriod(a Attempt) time.Duration {
-	if m.order.HasPassed && a.Kind != levels.CheckBackendFailed {
+// should tell of a mistake soon.
+func (m *Machine) startPeriod() time.Duration {
+	if m.order.HasPassed {
 		return max(m.order.Check.StartPeriod, m.order.StartTimeout)
 	}
 

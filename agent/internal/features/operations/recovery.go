@@ -137,6 +137,15 @@ func (r *recoveryPart) describe(report *host.Report) {
 
 // describeFailedPeer says why the role does not move to a node that looks fitter.
 func (r *recoveryPart) describeFailedPeer(report *host.Report) {
+	if node := report.Recovery.SharedWith; node != "" {
+		fault := levels.Fault{Kind: report.Recovery.SharedFault.Kind, Name: report.Recovery.SharedFault.Name}
+		text := fmt.Sprintf("the role stays, because a fault has followed it from %[2]s and so is shared: %[1]v; "+
+			"if it is not, repair %[2]s and run there: %[3]s",
+			fault, node, problems.RetryPromote)
+		report.Found.Put("shared fault", levels.NewProblem(levels.ProblemNoSuccessor, text, problems.RetryPromote).WithNode(node))
+
+		return
+	}
 	for _, other := range r.peers {
 		if report.Role == levels.RoleMaster && other.CanTakeOver && other.Standing.Lacked != 0 &&
 			other.Standing.Handicap < report.Recovery.Standing.Handicap {

@@ -1,0 +1,252 @@
+package levels
+
+import (
+	"cmp"
+	"hash/crc32"
+	"slices"
+	"time"
+)
+
+const (
+	// steadyTime is how long something must work for its next failure to count as a new one.
+	steadyTime = 30 * time.Second
+	// gaveUpTime is how long a node says that it has just given up the master role.
+	gaveUpTime = time.Minute
+	// minMemory outlasts the longest back-off, whatever flap_window is.
+	minMemory = 90 * time.Second
+)
+
+// failureKind says what a failure is about.
+type failureKind string
+
+const (
+	hasFault       failureKind = "fault"   // the node has the fault, or had it less than steadyTime ago
+	lacksComponent failureKind = "absent"  // a required component has not registered
+	gaveUpWith     failureKind = "gave up" // the node had the fault when it gave up the master role
+	movedForFault  failureKind = "move"    // it has handed over for some fault
+	askedInVain    failureKind = "request" // the named node has not taken over; At is in the future while it may still answer
+	failedPromote  failureKind = "promote" // promote has failed, or the watchdog has reset the node
+)
+
+// failure is an entry in the record of what has failed lately. The back-off, the damping and the node's Standing follow from that record.
+type failure struct {
+	Kind  failureKind `json:"kind"`
+	Fault Fault       `json:"fault,omitzero"`
+	Unit  string      `json:"unit,omitempty"`
+	Role  Role        `json:"role,omitempty"`
+	Term  Term        `json:"term,omitempty"`
+	// Count is how often it has happened, last at At. It is 0 once the node has had the role again.
+	Count int     `json:"count,omitempty"`
+	At    Instant `json:"at,omitempty"`
+	// RecentUntil is 0 once it has passed. The entry is forgotten at Until, which is 0 while a fault lasts.
+	RecentUntil Instant `json:"recent_until,omitempty"`
+	Until       Instant `json:"until,omitempty"`
+	// Lacked is its part of Standing.Lacked. IsBarring means that the node takes no role.
+	Lacked    Handicap `json:"lacked,omitempty"`
+	IsBarring bool     `json:"barring,omitempty"`
+}
+
+func (f Fault) isSame(other Fault) bool { return f.Kind == other.Kind && f.Name == other.Name }
+
+// bits returns the bits of the fault in Standing.Failed. All versions must agree on them.
+func (f Fault) bits() uint32 {
+	sum := crc32.ChecksumIEEE([]byte(string(f.Kind) + " " + f.Name))
+
+	return 1<<(sum%32) | 1<<(sum>>8%32) | 1<<(sum>>16%32)
+}
+
+// find returns the first entry that matches, or nil.
+func (m *Machine) find(matches func(failure) bool) *failure {
+	if i := slices.IndexFunc(m.state.Failures, matches); i >= 0 {
+		return &m.state.Failures[i]
+	}
+
+	return nil
+}
+
+func (m *Machine) recall(kind failureKind, fault Fault) *failure {
+	return m.find(func(f failure) bool { return f.Kind == kind && f.Fault.isSame(fault) })
+}
+
+// remember counts a failure that happens now.
+func (m *Machine) remember(kind failureKind, fault Fault) *failure {
+	if m.recall(kind, fault) == nil {
+		m.state.Failures = append(m.state.Failures, failure{Kind: kind, Fault: fault})
+	}
+	entry := m.recall(kind, fault)
+	entry.Fault, entry.Count, entry.At, entry.Until = fault, entry.Count+1, m.now, m.now.Add(m.memory())
+
+	return entry
+}
+
+func (m *Machine) memory() time.Duration { return max(m.state.Config.Recovery.MoveWindow, minMemory) }
+
+func (m *Machine) forget(isVoid func(failure) bool) {
+	if m.state.Failures = slices.DeleteFunc(m.state.Failures, isVoid); len(m.state.Failures) == 0 {
+		m.state.Failures = nil // as after a round trip through JSON
+	}
+}
+
+func (m *Machine) expireFailures() {
+	m.expireBackoff()
+	for i := range m.state.Failures {
+		if f := &m.state.Failures[i]; m.now >= f.RecentUntil && !f.IsBarring {
+			f.RecentUntil = 0
+		}
+	}
+	m.forget(func(f failure) bool { return f.Until != 0 && m.now >= f.Until && !f.IsBarring })
+}
+
+func (m *Machine) failuresWake() (at Instant) {
+	for _, f := range m.state.Failures {
+		if !f.IsBarring {
+			at = at.Earlier(f.RecentUntil).Earlier(f.Until)
+		} else if !m.isUndoingPromote() {
+			at = at.Earlier(m.backoffEnd(&f))
+		}
+	}
+
+	return at
+}
+
+// trackFaults records when each fault began and ended, and under which master.
+func (m *Machine) trackFaults() {
+	if m.state.Recovery == nil {
+		return
+	}
+	if master := m.state.Master; master != "" && master != m.state.Config.Node {
+		m.state.Recovery.FormerMaster = master
+	}
+	faults := m.localFaults()
+	for i := range m.state.Failures {
+		f := &m.state.Failures[i]
+		if f.Kind == hasFault && !slices.ContainsFunc(faults, func(now localFault) bool { return now.isSame(f.Fault) }) {
+			f.Until = cmp.Or(f.Until, m.now.Add(steadyTime))
+		}
+	}
+	for _, fault := range faults {
+		if entry := m.recall(hasFault, fault.Fault); entry == nil || entry.Until != 0 {
+			m.remember(hasFault, Fault{Kind: fault.Kind, Name: fault.Name}).Until = 0
+		}
+	}
+}
+
+func (m *Machine) faultSince(fault *localFault) Instant {
+	if entry := m.recall(hasFault, fault.Fault); entry != nil && entry.Until == 0 {
+		return entry.At
+	}
+
+	return m.now
+}
+
+// isAnew reports whether what has failed had worked on this master for steadyTime, so that earlier tries say nothing about it.
+func (m *Machine) isAnew(fault *localFault) bool {
+	entry := m.recall(hasFault, fault.Fault)
+
+	return entry != nil && entry.Count == 1 && entry.At >= m.state.Recovery.MasterSince.Add(steadyTime) && !fault.check.SinceStart &&
+		m.state.Run == nil
+}
+
+// noteGivingUp remembers the faults that may vanish with the role. A standby shows the others for itself.
+func (m *Machine) noteGivingUp() {
+	for _, fault := range m.localFaults() {
+		if m.isReportOnly(&fault) || fault.Kind == FaultMissing || m.isDown(&fault) && !fault.isOfMaster() {
+			continue
+		}
+		entry := m.remember(gaveUpWith, fault.Fault)
+		if entry.Unit, entry.Term, entry.Lacked = fault.unit, m.state.Term, 0; !fault.isOfMaster() {
+			continue
+		}
+		if entry.RecentUntil = m.now.Add(gaveUpTime); m.needsMove(&fault) {
+			entry.Lacked = fault.handicap
+		}
+	}
+}
+
+// noteRun begins or ends a mastership. A promote that has failed has called noteGivingUp already.
+func (m *Machine) noteRun(run *RunState) {
+	switch recovery := m.state.Recovery; {
+	case recovery == nil:
+	case run.To == RoleMaster:
+		recovery.ElectedAt, recovery.MasterSince = m.now, m.now
+		m.forget(func(f failure) bool { return f.Kind == gaveUpWith && f.Count > 0 && f.Lacked == 0 }) // no try has shown that it lasts
+		for i := range m.state.Failures {
+			if f := &m.state.Failures[i]; f.Kind == gaveUpWith {
+				f.Count, f.RecentUntil, f.Lacked = 0, 0, 0
+			}
+		}
+	case run.From == RoleMaster && run.Sequence == Demote && !m.state.MustReleaseRole:
+		m.noteGivingUp()
+	}
+}
+
+func (m *Machine) noteMasterReady() {
+	if recovery := m.state.Recovery; recovery != nil {
+		m.trackFaults()
+		recovery.MasterSince, recovery.Yielded = m.now, false
+	}
+}
+
+// moves returns the times of the moves for a fault within the window, the oldest first.
+func (m *Machine) moves() (times []Instant) {
+	for _, f := range m.state.Failures {
+		if f.Kind == movedForFault {
+			times = append(times, f.At)
+		}
+	}
+
+	return times
+}
+
+func (m *Machine) noteMove(at Instant) {
+	if config := &m.state.Config.Recovery; config.MoveLimit > 0 {
+		m.state.Failures = append(m.state.Failures, failure{Kind: movedForFault, At: at, Until: at.Add(config.MoveWindow)})
+	}
+}
+
+// dampedUntil is 0 unless this node has reached its limit of moves.
+func (m *Machine) dampedUntil() Instant {
+	config, moves := &m.state.Config.Recovery, m.moves()
+	if config.MoveLimit == 0 || len(moves) < config.MoveLimit {
+		return 0
+	}
+
+	return moves[len(moves)-config.MoveLimit].Add(config.MoveWindow)
+}
+
+func (m *Machine) standing(faults []localFault) Standing {
+	standing := Standing{GaveUp: m.gaveUp() != nil, Yielded: m.state.Recovery != nil && m.state.Recovery.Yielded, Unsteady: m.dampedUntil() != 0}
+	standing.Handicap = handicapOf(slices.DeleteFunc(slices.Clone(faults), func(fault localFault) bool { return !m.isPublished(&fault) }))
+	standing.Doubts, standing.Doubted = m.doubts(faults)
+	for _, f := range m.state.Failures {
+		standing.Unsteady = standing.Unsteady || f.Kind == failedPromote && f.Role == RoleMaster
+		if standing.Lacked = standing.Lacked.plus(f.Lacked); f.Kind == gaveUpWith && f.Count > 0 && f.Fault.Kind != "" {
+			standing.Failed |= f.Fault.bits()
+		}
+	}
+
+	return standing
+}
+
+// forgetRecovery ends all delays, because an operator says that their cause is gone. It reports whether there were any.
+func (m *Machine) forgetRecovery() bool {
+	before, recovery := len(m.state.Failures), cmp.Or(m.state.Recovery, &RecoveryState{})
+	m.forget(func(f failure) bool { return f.Kind != hasFault && f.Kind != lacksComponent })
+	hadYielded := recovery.Yielded
+	recovery.Yielded = false
+
+	return hadYielded || len(m.state.Failures) < before
+}
+
+// retryOrForget is retry. A retry of promote also ends the delays of the recovery.
+func (m *Machine) retryOrForget(sequence Sequence) error {
+	if run := m.state.Run; m.isStalled() && run.Phase == PhaseWaiting && run.Sequence == sequence {
+		return m.sync(SyncRequested{})
+	}
+	if sequence != Promote || m.state.Run != nil || !m.forgetRecovery() {
+		return m.retry(sequence)
+	}
+	m.repeatPromote()
+
+	return nil
+}

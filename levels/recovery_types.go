@@ -1,0 +1,171 @@
+package levels
+
+import (
+	"slices"
+	"time"
+)
+
+// FailureAction says what a node does about a unit or component that fails after its start. The zero value only reports it.
+type FailureAction uint8
+
+// The actions.
+const (
+	FailureReport     FailureAction = iota
+	FailureRestart                  // restart the unit in place
+	FailureSwitchover               // hand the master role over to a fitter node, or else restart the unit
+)
+
+// The requesters of a switchover that RequestSwitchover has caused.
+const (
+	ByFailedMember = "failed member" // for any fault
+	ByFailback     = "failback"
+)
+
+// RecoveryConfig holds the settings of the recovery.
+type RecoveryConfig struct {
+	// MoveLimit is how often this node may hand over for a fault within MoveWindow; 0 = no limit.
+	MoveLimit  int           `json:",omitempty"`
+	MoveWindow time.Duration `json:",omitempty"`
+	// Failback is how long a preferred node must be fit before it gets the master role back; 0 = never.
+	Failback time.Duration `json:",omitempty"`
+	// Checks is indexed by the name of the check.
+	Checks map[string]CheckTiming `json:",omitempty"`
+	// Sequences are those whose OnFailure is only the default, which the recovery may override. HasStopTimeout means that the Timeout of
+	// demote is not the default.
+	Sequences      []Sequence `json:",omitempty"`
+	HasStopTimeout bool       `json:",omitempty"`
+	// Listed are the units of the [[service]] entries.
+	Listed map[Target][]string `json:",omitempty"`
+	// Stopped are the services that no node may run. They are not in Listed, and only version 0.4 decides by them.
+	Stopped []string `json:",omitempty"`
+}
+
+// CheckTiming says how much later than this node another one may notice the same change.
+type CheckTiming struct {
+	// FallLag lasts from the verdict "failing" here to the first failed attempt there. RiseLag lies between the verdicts "passing".
+	FallLag, RiseLag time.Duration
+	// HasStartPeriod means that the configuration says how long the unit needs to start.
+	HasStartPeriod bool `json:",omitempty"`
+}
+
+// Standing is what a master must know about another node, beside its faults, before it moves the role there.
+type Standing struct {
+	// Doubts counts the checks and units that are no faults but are not known to work.
+	Doubts uint8 `json:"doubts,omitempty"`
+	// GaveUp means that a service of the master has failed on the node a short time ago.
+	GaveUp bool `json:"gave_up,omitempty"`
+	// Yielded means that an operator has moved the master role away from the node.
+	Yielded bool `json:"yielded,omitempty"`
+	// Unsteady means that the node has reached its limit of moves, or that promote has failed on it within the same window.
+	Unsteady bool `json:"unsteady,omitempty"`
+	// Handicap ranks the faults, and Doubted the doubts. Lacked ranks what the node could not bring to work when it was last master.
+	// Versions up to 0.3 publish none of them.
+	Handicap Handicap `json:"handicap,omitempty"`
+	Doubted  Handicap `json:"doubted,omitempty"`
+	Lacked   Handicap `json:"lacked,omitempty"`
+	// Failed is a Bloom filter of the faults with which the node last gave up the master role. Versions up to 0.4 do not publish it.
+	Failed uint32 `json:"failed,omitempty"`
+}
+
+// IsWorseThan reports whether the node has become less fit than it was.
+func (s Standing) IsWorseThan(before Standing) bool {
+	return s.Handicap.plus(s.Doubted).plus(s.Lacked) > before.Handicap.plus(before.Doubted).plus(before.Lacked) || s.GaveUp && !before.GaveUp
+}
+
+// RecoveryView describes the recovery of this node.
+type RecoveryView struct {
+	Standing Standing
+	// DampedUntil is set while only the limit of moves keeps the role from DampedTarget.
+	DampedUntil  Instant
+	DampedTarget NodeID
+	// SharedWith is set while the role stays because SharedFault has followed it from that node.
+	SharedFault Fault
+	SharedWith  NodeID
+}
+
+// RecoveryState is the state of the recovery, beside the failures in Snapshot.
+type RecoveryState struct {
+	// Peers is the last PeersObserved, if HasPeers is set.
+	Peers    []PeerState `json:"peers,omitempty"`
+	HasPeers bool        `json:"has_peers,omitempty"`
+	// MasterSince is when this node became a ready master, and ElectedAt when its promote began.
+	MasterSince Instant `json:"master_since,omitempty"`
+	ElectedAt   Instant `json:"elected_at,omitempty"`
+	// FormerMaster is the last master other than this node.
+	FormerMaster NodeID        `json:"former_master,omitempty"`
+	Yielded      bool          `json:"yielded,omitempty"`
+	Restarts     []UnitRestart `json:"restarts,omitempty"`
+	Interruption Interruption  `json:"interruption,omitzero"`
+
+	// Only version 0.4 and earlier use the rest.
+	FaultSince    map[string]Instant `json:"fault_since,omitempty"`
+	Moves         []Instant          `json:"moves,omitempty"`
+	Request       MoveRequest        `json:"request,omitzero"`
+	HungUnits     []string           `json:"hung_units,omitempty"`
+	IsUrgent      bool               `json:"urgent,omitempty"`
+	UnsteadyUntil Instant            `json:"unsteady_until,omitempty"`
+	Lacked        Handicap           `json:"lacked,omitempty"`
+	LackedUntil   Instant            `json:"lacked_until,omitempty"`
+	WorksSince    Instant            `json:"works_since,omitempty"`
+	HasWorked     bool               `json:"has_worked,omitempty"`
+}
+
+func (r *RecoveryState) clone() *RecoveryState {
+	if r = clone(r); r != nil {
+		r.Peers, r.Restarts, r.Interruption.Units = slices.Clone(r.Peers), slices.Clone(r.Restarts), slices.Clone(r.Interruption.Units)
+	}
+
+	return r
+}
+
+// Peer is another eligible node, as gossip shows it.
+type Peer struct {
+	Node NodeID `json:"node"`
+	// CanTakeOver means that the node could be forced to take over. IsPreferred means that it precedes this node in the node table.
+	CanTakeOver bool `json:"can_take_over,omitempty"`
+	IsPreferred bool `json:"preferred,omitempty"`
+	// IsLastResort means that its only obstacle is a configuration that differs.
+	IsLastResort bool `json:"last_resort,omitempty"`
+	// IsInitializing means that its only obstacle is an init that has not ended.
+	IsInitializing bool `json:"initializing,omitempty"`
+	// Faults need no Text.
+	Faults   []Fault  `json:"faults,omitempty"`
+	Standing Standing `json:"standing,omitzero"`
+}
+
+// PeerState adds what the machine has seen of a peer.
+type PeerState struct {
+	Peer
+
+	// ImprovedAt is when it last lost a fault or a doubt. SteadySince is when it became a target for a failback, or 0.
+	ImprovedAt  Instant `json:"improved_at,omitempty"`
+	SteadySince Instant `json:"steady_since,omitempty"`
+	// Deprecated: only version 0.4 uses it.
+	RefusedAt Instant `json:"refused_at,omitempty"`
+}
+
+// UnitRestart counts the restarts of a unit in a row.
+type UnitRestart struct {
+	Unit     string `json:"unit"`
+	Attempts int    `json:"attempts"`
+	// WarmUps counts the attempts for a failing check since it last passed. Other attempts do not show that the unit is slow.
+	WarmUps int `json:"warm_ups,omitempty"`
+	// At is when the last attempt ended, or when the one in progress began.
+	At Instant `json:"at"`
+	// StartAt is set while something else has stopped the unit.
+	StartAt Instant `json:"start_at,omitempty"`
+	// StopReason is set from the beginning of an attempt until the unit has started. systemd shows a stop like that by an operator.
+	StopReason string `json:"stop_reason,omitempty"`
+	// StoppingSince is set until the stop for a restart has ended. HasFailed means that the last start has failed.
+	StoppingSince Instant `json:"stopping_since,omitempty"`
+	HasFailed     bool    `json:"has_failed,omitempty"`
+	// IsUnstarted means that a run has continued without the unit.
+	IsUnstarted bool `json:"unstarted,omitempty"`
+	// IsStuck means that it has survived SIGKILL. A start or a handover would wait for it in vain.
+	IsStuck bool `json:"stuck,omitempty"`
+
+	// Only version 0.4 and earlier use the rest.
+	WasStopped bool `json:"was_stopped,omitempty"`
+	HasPassed  bool `json:"has_passed,omitempty"`
+	IsShaky    bool `json:"shaky,omitempty"`
+}

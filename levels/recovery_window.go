@@ -1,0 +1,127 @@
+package levels
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// A service that is stopped or restarted, by whomever, may break others that need it. They would fail on any node, so their faults move
+// no role for a moment. Only the configuration and a pause keep a service stopped.
+
+const (
+	// stopWindow is how long a unit stays stopped, so that a package upgrade can start it itself.
+	stopWindow = 20 * time.Second
+	// interruptionGrace is the time that the other services get to recover. It exceeds the longest retryDelay.
+	interruptionGrace = 15 * time.Second
+)
+
+// InterruptionObserved reports that the owner begins to stop or restart units for an operator, if Active is set, or has ended that.
+type InterruptionObserved struct {
+	Active bool     `json:",omitempty"`
+	Units  []string `json:",omitempty"`
+}
+
+func (InterruptionObserved) event() {}
+
+// Interruption is a stop, restart or start of services, with the grace after it.
+type Interruption struct {
+	// IsActive is that of the last InterruptionObserved. HasJob means that systemd is stopping or restarting a unit on request.
+	IsActive bool `json:"active,omitempty"`
+	HasJob   bool `json:"has_job,omitempty"`
+	// Units have not started until their checks have a verdict.
+	Units []string `json:"units,omitempty"`
+	// Until is the end of the grace, or 0 without an interruption.
+	Until Instant `json:"until,omitempty"`
+}
+
+// noteInterruption begins an interruption, or its grace anew.
+func (m *Machine) noteInterruption(units ...string) {
+	if recovery := m.state.Recovery; recovery != nil {
+		recovery.Interruption.Until = m.now.Add(interruptionGrace)
+		recovery.Interruption.Units = slices.Compact(slices.Sorted(slices.Values(slices.Concat(recovery.Interruption.Units, units))))
+	}
+}
+
+func (m *Machine) observeInterruption(ev InterruptionObserved) {
+	if recovery := m.state.Recovery; recovery != nil && (ev.Active || recovery.Interruption.IsActive) {
+		recovery.Interruption.IsActive = ev.Active
+		m.noteInterruption(ev.Units...)
+	}
+}
+
+// observeStops plans the start of the members that something else has stopped. It returns the members, of which those that the recovery
+// itself has left stopped have failed.
+func (m *Machine) observeStops(members []Member) []Member {
+	recovery := m.state.Recovery
+	if recovery == nil {
+		return members
+	}
+	hasRestarted := slices.ContainsFunc(recovery.Restarts, func(r UnitRestart) bool { return r.WarmUps > 0 && m.now < r.At.Add(busyTime) })
+	recovery.Interruption.HasJob, members = false, slices.Clone(members)
+	for i := range members {
+		member, restart := &members[i], m.restartOf(members[i].Unit)
+		switch isStopped := member.Outcome == OutcomeDone; {
+		case restart.StopReason != "" && (isStopped || restart.StoppingSince != 0 || restart.IsStuck):
+			member.Outcome, member.Reason = OutcomeFailed, restart.StopReason
+		case member.IsRequested:
+			recovery.Interruption.HasJob = true
+			m.noteInterruption(member.Unit)
+		case isStopped && member.WasStoppedAlong && (hasRestarted || !m.state.Config.Compat.Has(CompatKeepStoppedUnits)):
+			m.ensureRestart(member.Unit).StartAt = m.now
+		}
+	}
+
+	return members
+}
+
+// planStarts opens the window for each member that has been stopped since the last step.
+func (m *Machine) planStarts() {
+	for _, member := range m.state.Ended {
+		at := m.now.Add(stopWindow)
+		if m.state.Config.Compat.Has(CompatKeepStoppedUnits) {
+			at = never
+		}
+		if planned := m.restartOf(member.Unit).StartAt; member.Outcome == OutcomeDone && (planned == 0 || planned == never && at != never) {
+			m.ensureRestart(member.Unit).StartAt = at
+			m.noteInterruption(member.Unit)
+		}
+	}
+}
+
+// prolongInterruption keeps the grace from running until the units are back. It must precede each change that can end their start.
+func (m *Machine) prolongInterruption() {
+	interruption, sync := &cmp.Or(m.state.Recovery, &RecoveryState{}).Interruption, m.state.Sync
+	isAway := func(unit string) bool {
+		startAt := m.restartOf(unit).StartAt
+
+		return m.now < startAt && startAt != never || sync != nil && (!sync.FailedOnly || slices.Contains(sync.Units, unit)) ||
+			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
+	}
+	if interruption.IsActive || interruption.HasJob || slices.ContainsFunc(interruption.Units, isAway) {
+		interruption.Until = m.now.Add(interruptionGrace)
+	}
+}
+
+// expireInterruption ends an interruption whose grace is over.
+func (m *Machine) expireInterruption() {
+	if m.prolongInterruption(); m.now >= m.state.Recovery.Interruption.Until {
+		m.state.Recovery.Interruption = Interruption{}
+	}
+}
+
+// forget ends the wait for a unit that has failed. Otherwise its restarts would prolong the grace forever.
+func (i *Interruption) forget(unit string) {
+	if slices.Equal(i.Units, []string{unit}) && !i.IsActive {
+		*i = Interruption{}
+	}
+	i.Units = slices.DeleteFunc(i.Units, func(other string) bool { return other == unit })
+}
+
+// mayFollowFromStop reports whether the fault is one of a service, and another one is or was just interrupted.
+func (m *Machine) mayFollowFromStop(fault *localFault) bool {
+	interruption := &m.state.Recovery.Interruption
+	isOfService := (fault.Kind == FaultUnit || fault.Kind == FaultCheck) && fault.unit != "" && isService(fault.unit) && !fault.isBlocking
+
+	return isOfService && interruption.Until != 0 && !slices.Equal(interruption.Units, []string{fault.unit})
+}

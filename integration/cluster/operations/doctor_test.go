@@ -105,6 +105,7 @@ func plantOnHost(c *harness.Cluster, node *lab.Node) {
 		{dropIn("cssc-leave.service", "[Service]\\nTimeoutStopSec=1s\\n"), "rm -r /etc/systemd/system/cssc-leave.service.d", "limits fail TimeoutStopSec: cssc-leave.service is given 1s"},
 		{dropIn("cssc-agent.service", "[Service]\\nWatchdogSec=0\\n"), "rm -r /etc/systemd/system/cssc-agent.service.d", "watchdog warn systemd does not detect a hung agent"},
 		{dropIn("web.service", "[Service]\\nTimeoutStartSec=10min\\nTimeoutStopSec=11min\\n[Unit]\\nJobTimeoutSec=12min\\n"), "rm -r /etc/systemd/system/web.service.d", "limits warn web.service may take 10m0s to start"},
+		{`printf '[[component]]\nname = "web.service"\ntimeout = "30s"\n' >/etc/cssc/conf.d/98-test.toml`, "rm /etc/cssc/conf.d/98-test.toml", "limits warn web.service may take 11m0s to stop"},
 		{"mkdir -p /etc/systemd/system/multi-user.target.wants; ln -s ../web.service /etc/systemd/system/multi-user.target.wants/", "rm /etc/systemd/system/multi-user.target.wants/web.service", "units warn web.service: also enabled in multi-user.target"},
 		{"touch /var/lib/cssc/vote.damaged-1", "rm /var/lib/cssc/vote.damaged-1", "state warn a damaged state file was set aside"},
 		{"ip link set host0 mtu 1280", "ip link set host0 mtu 1500", "network warn MTU 1280"},
@@ -119,7 +120,7 @@ func plantOnHost(c *harness.Cluster, node *lab.Node) {
 	harness.Shell(c.T, node, reload)
 	harness.Shell(c.T, node, "chmod 0644 /etc/cssc/keyring; touch /var/lib/cssc/standalone") // these would prevent the agent's start
 	waitDoctorResults(c, node, "what was planted", append(wants, "keys fail the agent cannot start again", "boot warn the next boot is stand-alone",
-		"limits warn web.service may wait 12m0s", "limits warn web.service may take 11m0s to stop")...)
+		"limits warn web.service may wait 12m0s")...)
 	harness.Shell(c.T, node, "chmod 0600 /etc/cssc/keyring; rm /var/lib/cssc/standalone")
 	for _, p := range faults {
 		harness.Shell(c.T, node, p.undo)

@@ -68,10 +68,16 @@ func (s *setup) adopt(ctx context.Context, where *location, isMoved bool) error 
 	if _, err = s.client.RemoveInSync(ctx, component, s.status.Term, others...); len(others) > 0 && err != nil {
 		return fmt.Errorf("remove the standbys from the in-sync set: %w", err)
 	}
-	if err = errors.Join(systemctl(ctx, "stop", mainUnit), i.stopOtherUnits(ctx)); err != nil {
-		return err
-	}
-	if err = i.recordAdoption(i.SystemIdentifier == old.SystemIdentifier); err != nil {
+	if err = whileStopped(ctx, func() error {
+		if err := i.stopOtherUnits(ctx); err != nil {
+			return err
+		}
+		if err := i.recordAdoption(i.SystemIdentifier == old.SystemIdentifier); err != nil {
+			return err
+		}
+
+		return saveConfig(i.config, i.password)
+	}); err != nil {
 		return err
 	}
 	if err = s.activate(ctx, i); err != nil {
@@ -97,7 +103,7 @@ func (s *setup) checkStandbyVersions() error {
 	}
 	for _, r := range set.Replicas {
 		if r.Node != s.status.Node && r.IsReported() && r.Freshness == "" && r.State != "not connected" {
-			return fmt.Errorf("%s runs version 0.3, which would discard its old data; upgrade and restart it first, or stop its unit", r.Node)
+			return fmt.Errorf("%s runs version 0.3, which would discard its old data; upgrade and restart it first, or stop its unit in a pause", r.Node)
 		}
 	}
 
@@ -174,10 +180,8 @@ func (s *setup) orderCopy(ctx context.Context) error {
 	if err = s.reachPrimary(ctx, i); err != nil {
 		return err
 	}
-	if err = systemctl(ctx, "stop", unit); err != nil {
-		return err
-	}
-	if err = errors.Join(changeRecord(func(r *record) { r.IsIncomplete = true }), systemctl(ctx, "start", unit)); err != nil {
+	err = whileStopped(ctx, func() error { return changeRecord(func(r *record) { r.IsIncomplete = true }) })
+	if err = errors.Join(err, systemctl(ctx, "start", unit)); err != nil {
 		return err
 	}
 	if err = s.await(ctx, func() bool { r, err := loadRecord(); return err == nil && !r.IsIncomplete }); err == nil {

@@ -94,13 +94,14 @@ func serve(ctx context.Context, isSpare bool) error {
 	return nil
 }
 
-// prepare reads the configuration and takes the node's lock.
-func (s *supervisor) prepare(ctx context.Context) (*installation, error) {
-	installed, err := loadInstallation()
-	if err == nil && s.lock == nil {
-		s.lock, err = lockNode(ctx)
+// prepare takes the node's lock and then reads the configuration, which the holder of the lock may have changed.
+func (s *supervisor) prepare(ctx context.Context) (installed *installation, err error) {
+	if s.lock == nil {
+		if s.lock, err = lockNode(ctx); err != nil {
+			return nil, err
+		}
 	}
-	if err != nil {
+	if installed, err = loadInstallation(); err != nil {
 		return nil, err
 	}
 	installed.environment = s.environment
@@ -149,7 +150,7 @@ func (s *supervisor) supervise(ctx context.Context, installed *installation, cgr
 	s.server.stop(installed.HangTimeout)
 }
 
-// lockNode waits until the unit of this node's former role has stopped its server.
+// lockNode waits until the unit of this node's former role has stopped its server, or a command has changed the data.
 func lockNode(ctx context.Context) (*os.File, error) {
 	if err := os.MkdirAll(runDirectory, publicDirectoryMode); err != nil {
 		return nil, err

@@ -128,6 +128,9 @@ func (s *setup) initialize(ctx context.Context, where *location, settings shared
 	if err = i.stopOtherUnits(ctx); err != nil {
 		return err
 	}
+	if err = saveConfig(i.config, i.password); err != nil {
+		return err
+	}
 	if err = s.activate(ctx, i); err != nil {
 		return err
 	}
@@ -193,10 +196,13 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 	if err = i.stopOtherUnits(ctx); err != nil {
 		return err
 	}
-	if err = systemctl(ctx, "stop", mainUnit, spareUnit); err != nil {
-		return err
-	}
-	if err = i.keepForeignData(ctx); err != nil {
+	if err = whileStopped(ctx, func() error {
+		if err := i.keepForeignData(ctx); err != nil {
+			return err
+		}
+
+		return saveConfig(i.config, i.password)
+	}); err != nil {
 		return err
 	}
 	if err = s.activate(ctx, i); err != nil {
@@ -333,11 +339,27 @@ func systemctl(ctx context.Context, args ...string) error {
 	return err
 }
 
-// activate saves the configuration, lets the agent start the unit, and waits for its result.
-func (s *setup) activate(ctx context.Context, i *installation) error {
-	if err := saveConfig(i.config, i.password); err != nil {
-		return err
+// whileStopped stops the units and makes a change under the node's lock. The agent may start a stopped unit again at any time, which
+// then waits for that lock.
+func whileStopped(ctx context.Context, change func() error) error {
+	for {
+		if err := systemctl(ctx, "stop", mainUnit, spareUnit); err != nil {
+			return err
+		}
+		limited, cancel := context.WithTimeout(ctx, time.Second)
+		lock, err := lockNode(limited)
+		cancel()
+		if err == nil {
+			return errors.Join(change(), lock.Close())
+		}
+		if !errors.Is(err, context.DeadlineExceeded) {
+			return err
+		}
 	}
+}
+
+// activate lets the agent start the unit with the saved configuration, and waits for its result.
+func (s *setup) activate(ctx context.Context, i *installation) error {
 	if err := replaceFile(componentPath, []byte(componentText), publicMode, true); err != nil {
 		return err
 	}

@@ -114,11 +114,13 @@ has the agent's output; see _parameters_ in *cssc.toml*(5) for the secrets that 
 
 # EXAMPLES
 
-Repair a file system by hand while nothing monitors it:
+Repair a file system by hand while nothing monitors it. Without the pause, the monitor would start again after 20 s:
 
-	# *systemctl stop cssc-monitor@data*++
+	# *cssc pause*++
+# *systemctl stop cssc-monitor@data*++
 # *mount -o remount,rw /srv/data*++
-# *cssc sync*
+# *cssc sync*++
+# *cssc resume*
 
 # SEE ALSO
 

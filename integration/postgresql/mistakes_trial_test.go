@@ -215,8 +215,8 @@ func startPrimaryByHand(t *testing.T, d *database.Database, master, vice *lab.No
 	d.Query(master, "create table by_hand as select 'precious'")
 	control("stop")
 	master.Run(t, "cssc", "resume", "--yes")
-	master.Run(t, "cssc", "switchover", "--yes")
-	d.Settle("after the switchover")
+	d.AwaitQuery(vice, "select pg_is_in_recovery()", "f")
+	d.Settle("after the handover")
 	master.Run(t, "sh", "-c", "grep -rq precious "+d.Data+".kept-*/")
 }
 

@@ -115,8 +115,8 @@ func requireCleanStops(t *testing.T, node *lab.Node) {
 func loseStandbyOnSmallDisk(t *testing.T, d *database.Database, master, _ *lab.Node) {
 	configure(t, d, "max_wal_size", "64MB")
 	configure(t, d, "wal_keep_size", "64MB")
-	master.Run(t, "sh", "-ec", fmt.Sprintf("systemctl stop %[1]s; cd %[2]s; mv pg_wal /srv/wal; mkdir pg_wal; "+
-		"mount -t tmpfs -o size=450m tmpfs pg_wal; cp -aT /srv/wal pg_wal; systemctl start %[1]s", database.Unit, d.Data))
+	master.Run(t, "sh", "-ec", fmt.Sprintf("cssc pause; systemctl stop %[1]s; cd %[2]s; mv pg_wal /srv/wal; mkdir pg_wal; "+
+		"mount -t tmpfs -o size=450m tmpfs pg_wal; cp -aT /srv/wal pg_wal; systemctl start %[1]s; cssc resume --yes", database.Unit, d.Data))
 	master, vice := d.Settle("on the small disk")
 	const startTime = "select pg_postmaster_start_time()"
 	started := d.Query(master, startTime)

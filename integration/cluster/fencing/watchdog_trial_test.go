@@ -201,7 +201,7 @@ func TestTrialVMWatchdogReboot(t *testing.T) {
 }
 
 // TestTrialVMWatchdogResets isolates a master with a busy mount, whose guard keeps crashing. In the next boot it stops agent and guard
-// of the master. After these two resets the node must back off until it is unlocked.
+// of the master. After these two resets the node must go last until it is unlocked.
 func TestTrialVMWatchdogResets(t *testing.T) {
 	c := newWatchdogCluster(t, true)
 	c.promote()

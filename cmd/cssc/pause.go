@@ -98,7 +98,7 @@ func (a *app) resume(ctx context.Context, agent *connection, yes bool) error {
 	}
 	document := resumeDocument{Action: "resume", Warnings: []string{}}
 	if status.Pause != nil {
-		document.Warnings = resumeWarnings(diagnose.NewOverview(status, a.askNodes(ctx, status)))
+		document.Warnings = resumeWarnings(diagnose.NewOverview(status, a.askNodes(ctx, status)), status.Compat)
 	}
 	if err := a.confirmPlan(ctx, yes || len(document.Warnings) == 0, "resume", document.Warnings); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (a *app) resume(ctx context.Context, agent *connection, yes bool) error {
 }
 
 // resumeWarnings lists what is not as it should be, and what follows from that after the pause.
-func resumeWarnings(overview diagnose.Overview) []string {
+func resumeWarnings(overview diagnose.Overview, compat levels.Compat) []string {
 	const recovers = "%s on %s%s; on_member_failure applies, which may restart it or move the master role"
 	warnings := []string{}
 	for _, service := range overview.Services {
@@ -126,6 +126,8 @@ func resumeWarnings(overview diagnose.Overview) []string {
 		case !service.Wanted || service.Node == "" || service.Optional:
 		case service.State == levels.ServiceFailed:
 			warnings = append(warnings, fmt.Sprintf(recovers, service.Name+" has failed", service.Node, optional(": ", service.Reason)))
+		case service.State == levels.ServiceStopped && !compat.Has(levels.CompatKeepStoppedUnits):
+			warnings = append(warnings, fmt.Sprintf(recovers, service.Name+" is stopped", service.Node, ""))
 		case service.State == levels.ServiceStopped:
 			warnings = append(warnings,
 				fmt.Sprintf("%s is stopped on %s and stays stopped; to start it, run there: %s",

@@ -27,7 +27,7 @@ func (a *app) serviceRestartCommand() *cobra.Command {
 		Short: "Restart a service where it runs, without a failover",
 		Long: "Restart a service where it runs, and wait until its checks pass. If it runs on several nodes,\n" +
 			"they take turns, the master last, and the first failure ends the command. A unit that does\n" +
-			"not start again has failed like any other, so the cluster may then move the master role.",
+			"not start again has failed like any other, so the master role may move at once.",
 		Example: "  cssc service restart nginx\n  cssc service restart haproxy --node n2",
 		Args:    arguments(1, "UNIT"),
 
@@ -56,8 +56,8 @@ func (a *app) serviceStopCommand() *cobra.Command {
 		Use:   "stop UNIT",
 		Short: "Stop a service on all nodes, without a failover",
 		Long: "Stop a service, and keep it stopped until cssc service start, also after a failover or a reboot.\n" +
-			"The addresses and the other services stay. One that fails meanwhile is restarted in place and\n" +
-			"causes no failover. This sets stopped = true in its [[service]].",
+			"The addresses and the other services stay. One that needs it will fail, which may move the\n" +
+			"master role, so stop that one first. This sets stopped = true in its [[service]].",
 		Example: "  cssc service stop nginx --reason 'new certificates'",
 		Args:    arguments(1, "UNIT"),
 
@@ -125,7 +125,7 @@ func (c serviceControl) run(ctx context.Context) error {
 		document := applyDocument{Action: c.action, Changed: true, Plan: []string{"start " + where + ", unless it runs"}}
 		if c.isRestart {
 			document.Plan = []string{
-				"restart " + where, "until shortly after that, a failed service is restarted in place and causes no failover",
+				"restart " + where, "until shortly after that, another service that fails is restarted in place and causes no failover",
 				levels.PlanWarning + "if it does not start again, the cluster may then move the master role",
 			}
 		}

@@ -422,7 +422,8 @@ seconds, and _disk-slow_ after three slow ones in a row. A master that cannot sa
 - A unit of the vice that does not stop delays that node's takeover until the timeout of its level.
 - systemd does not restart the agent while a unit with After=cssc-agent.service is stopping. _Do:_ give such units a short TimeoutStopSec=.
 - A service hangs, or the master loses the route to its clients, and no _[[check]]_ covers that. Nothing reports it. _Do:_ add a check.
-- A unit was stopped with *systemctl stop*. That is only reported. _Do:_ run *cssc sync*.
+- A unit was stopped with *systemctl stop*. It is started again after 20 s, or never with *keep_stopped_units*.
+  _Do:_ run *cssc sync*.
 
 # WHAT A SERVICE MUST DO
 

@@ -105,7 +105,8 @@ systemd does not restart it, whether systemd marks it as failed or its main proc
 
 - *Restart=* starts the unit again, unless it is in a restart loop
 - a service with *Type=oneshot* has finished, or *RemainAfterExit=yes* keeps it active
-- the unit was stopped on request, for example with *systemctl stop*
+- the unit was stopped on request, for example with *systemctl stop*; it is started again after 20 s, and the master role moves if the
+  vice runs the unit too, unless the cluster is paused or has *keep_stopped_units*
 - a service that has a socket, a timer or a path unit exits with status 0
 - a service that states no *Type=* exits with status 0 within the time limit of its level
 
@@ -221,7 +222,7 @@ Do not let anything else start a unit of a level. *cssc verify* finds links, dep
 automounts, D-Bus activation and SYSTEMD_WANTS of udev, and names the command that removes each. A mount unit is also started by each unit
 that needs a path on it, as by RequiresMountsFor= or WorkingDirectory=.
 
-To stop the units of a level, stop the units and not the level's target. A target that is
+To stop the units of a level, pause the cluster, and stop the units and not the level's target. A target that is
 stopped from outside is shown as a lost level; *cssc sync* starts it again. *systemctl isolate multi-user.target* stops all
 levels, and the agent then starts them again by itself, unless the cluster is paused.
 

@@ -165,7 +165,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc service restart* _UNIT_
 	Restart the unit where it runs, and wait until its checks pass. Several nodes take turns, the master last, and the first failure ends the
-	command. Until 15 s after the restart, a failed service is restarted in place and moves no role. A warning names unreachable nodes.
+	command. If the unit does not start again, the role moves. Other services that fail move no role until 15 s after the restart.
+	A warning names unreachable nodes.
 
 	*--node* _NODE_
 		Restart it only there.

@@ -463,7 +463,8 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) says which t
 	has power. Default: 3.
 
 *flap_window*
-	The time window of flap_limit, and the time before a node that has failed as master gets another try. Default: "10m".
+	The time window of flap_limit, and the time, at least 90 s, before a node that has failed as master gets another try while
+	some service works. Default: "10m".
 
 *failback*
 	The master hands over to a node that precedes it in the node table when that node has been fit for this long. That
@@ -560,7 +561,7 @@ A device that switches the power of a node (STONITH), see _fencing.md_. The name
 NAME is master or vice. Nodes may have different values.
 
 *on_member_failure*
-	What the node does when a unit of a level fails after its start, its check fails, or a component reports that it is
+	What the node does when a unit of a level fails or is stopped after its start, its check fails, or a component reports that it is
 	unhealthy. The failure is always reported. A unit that is no _[[service]]_ does not count if its _[[component]]_ or its level has
 	*on_failure = "continue"*. The value of the vice
 	applies to every node but the master. A failing check of the node moves the role with any value.
@@ -571,7 +572,7 @@ NAME is master or vice. Nodes may have different values.
 
 	_restart_
 		The node restarts the unit: at once, then after 1, 2, 4 and 8 s, and then every 10 s. It also restarts a unit whose check
-		fails, unless the unit answers an HTTP check with 502 or 504, or with an error since its start or on other nodes too. A
+		fails, unless other nodes share the fault and the unit answers or uses CPU time. A stopped unit is started after 20 s. A
 		component is only reported. Default for the vice.
 
 	_report_

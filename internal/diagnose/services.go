@@ -101,18 +101,28 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 		}
 	}
 	if len(units) > named {
-		text := fmt.Sprintf("%s and %d more were stopped, but not by the agent; start them again with: cssc sync",
-			strings.Join(units[:named], ", "), len(units)-named)
+		text := fmt.Sprintf("%s and %d more were stopped, but not by the agent%scssc sync",
+			strings.Join(units[:named], ", "), len(units)-named, startAdvice(status, units[0], "them"))
 
 		return append(list, levels.NewProblem(levels.ProblemUnitStopped, text, "cssc sync").WithNode(status.Node))
 	}
 	for _, unit := range units {
 		command := serviceunit.StartCommand(unit)
-		text := unit + stoppedByHand + "; start it again with: " + command
+		text := unit + stoppedByHand + startAdvice(status, unit, "it") + command
 		list = append(list, levels.NewProblem(levels.ProblemUnitStopped, text, command).WithNode(status.Node).WithUnit(unit))
 	}
 
 	return list
+}
+
+// startAdvice says whether the node plans to start a stopped unit, and introduces the command that starts it.
+func startAdvice(status *levels.Status, unit, pronoun string) string {
+	isStart := func(item levels.RecoveryItem) bool { return item.Action == levels.RecoveryRestart && item.Unit == unit }
+	if slices.ContainsFunc(status.RecoveryPlan, isStart) {
+		return ", which starts " + pronoun + " again shortly; to do that now: "
+	}
+
+	return "; start " + pronoun + " again with: "
 }
 
 // stoppedByHand follows the name of a unit in levels.View.Impairment.

@@ -240,9 +240,6 @@ func (r *Role) Describe(view *levels.View, found *problems.Registry) {
 		times = fmt.Sprintf("%d times in a row", backoff.Failures)
 	}
 	cause := fmt.Sprintf("promote to %s failed %s: %s", backoff.Role, times, clusterview.ShortReason(backoff.Reason))
-	if backoff.Reason == levels.ReasonResets {
-		cause = backoff.Reason + ", " + times
-	}
 	found.Set("promote", levels.ProblemPromoteFailed, fmt.Sprintf("%s; the cluster gives this node no role %s; "+
 		"fix the cause; to try again at once: \"cssc sequence retry promote\" or \"cssc unlock\"", cause, r.backoffText(backoff)),
 		"cssc unlock", problems.RetryPromote)

@@ -214,7 +214,7 @@ func (r *applyRun) serviceLines() (steps, warnings []string, isDisruptive bool) 
 			steps = append(steps, fmt.Sprintf("%s is not checked on %s, and may run there until that node has the file", p.unit, absent))
 		}
 		if config.IsStopped(r.next.Services, p.unit) {
-			steps = append(steps, "while "+p.unit+" is stopped, a failed service is restarted in place and causes no failover")
+			steps = append(steps, "a service that needs "+p.unit+" will fail, which may move the master role")
 		}
 		for _, text := range p.warnings {
 			warnings = append(warnings, fmt.Sprintf("%s on %s: %s", p.unit, sortedNames(p.warnedBy[text]), text))

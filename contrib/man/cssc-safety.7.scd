@@ -392,6 +392,7 @@ otherwise: start those, or make sure that they are off and run *cssc failover --
   work.
 - A node that shuts down gives its vote back if the rest could not elect a master otherwise. So after n3, n2 and n1 were shut down in turn,
   n2 and n3 wait for n1. *cssc shutdown --all* changes no votes.
+- An operator has told the master that a node is off, and the master was lost before that node returned.
 - Votes were lost with their state files. _Do:_ if all nodes are up, run *cssc voter reset*, which is then safe.
 - The master was lost before it could add the listed voters, or while it had a second vote for a change.
 - Nodes that are off still have votes, although a file that was edited by hand no longer lists them. _Do:_ remove nodes with *cssc apply*.

@@ -596,8 +596,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	*cssc switchover*.
 
 	The command ends their pause, their right to fence, and every wait for them. If the remaining nodes have no majority, name every
-	unreachable node. This node then becomes master as the only voter, until the others return. On the master, the command also takes the vote
-	of a vice that may fence, or with _two\_node = "available"_ permits changes without the other node, see _two-nodes.md_.
+	unreachable node. This node then becomes master as the only voter, until the others return. On the master, the command takes their
+	votes until they return, so that the master survives the loss of a further voter. With _two\_node = "available"_ it also permits changes
+	without the other node, see _two-nodes.md_.
 
 	With _require\_stopped_, it ends the wait of an elected master for _NODE_, even a removed or replaced one, and works on any node that
 	reaches that master. You then confirm only that nothing of the role runs on _NODE_; no vote changes.

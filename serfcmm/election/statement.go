@@ -181,6 +181,7 @@ func (m *Machine) retireAll(gone []Identity) {
 }
 
 // retireAsMaster applies a statement that ends a wait of this master: for a suspect, its successor or its twin, or for a quorum in a pause.
+// Any other statement takes the votes of the named nodes, so that the master survives the loss of a further voter.
 func (m *Machine) retireAsMaster(gone []Identity) error {
 	isAwaited := func(s Suspect) bool { return slices.ContainsFunc(gone, s.is) }
 	switch {
@@ -199,9 +200,28 @@ func (m *Machine) retireAsMaster(gone []Identity) error {
 		m.peers[m.successor().Node].isOff = true
 	case slices.Contains(gone, Identity{Node: m.Twin()}):
 	case !slices.ContainsFunc(m.suspects, isAwaited):
-		return requestError(takingOver, ErrNotNeeded, "this node is the master")
+		return m.takeVotes(gone)
 	}
 	m.retireAll(gone)
+
+	return nil
+}
+
+// takeVotes makes the master remove the silent voters from the record until they answer again. That is an ordinary change, which a
+// quorum must store, and it retires nobody. So it is safe even if the statement is wrong.
+func (m *Machine) takeVotes(gone []Identity) error {
+	if m.ceasing {
+		return requestError(takingOver, ErrPending, "no majority answers this master; repeat the command when it has given up its role")
+	}
+	hasTaken := false
+	for _, v := range m.state.Record.Voters {
+		if p := m.peers[v.Node]; p != nil && !m.followsTable() && slices.Contains(gone, Identity{Node: v.Node}) {
+			p.isOff, hasTaken = true, true
+		}
+	}
+	if !hasTaken {
+		return requestError(takingOver, ErrNotNeeded, "this node is the master, and has no vote to take from %s", joinVoters(gone, ", "))
+	}
 
 	return nil
 }

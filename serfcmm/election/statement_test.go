@@ -15,7 +15,6 @@ func TestPausedMasterGoesOnAlone(t *testing.T) {
 	term := p.machines["n1"].Lease().Term
 	p.switchOff("n3")
 	p.run(2 * pairLease)
-	p.requireRefusal("n1", fenced("n3"), election.ErrNotNeeded)
 	p.switchOff("n2")
 	p.run(2 * pairLease)
 	p.requireRefusal("n1", fenced("n3"), election.ErrSilent)
@@ -39,6 +38,34 @@ func TestStatementRemovesTheSuccessor(t *testing.T) {
 	p.boot("n2")
 	p.run(3 * pairLease)
 	p.requireSuccession("n1", "")
+}
+
+// Goal: on a master a statement takes the vote of a dead node, also in a pause, so that the master survives the loss of the third voter.
+// Both get their votes back when they return.
+func TestStatementTakesAVote(t *testing.T) {
+	t.Parallel()
+	for _, isPaused := range []bool{false, true} {
+		p := newSavingCluster(t, false, "n2", "n3:witness")
+		if isPaused {
+			p.write(pauseMark)
+		}
+		term := p.machines["n1"].Lease().Term
+		p.switchOff("n2")
+		p.run(2 * pairLease)
+		p.mustStep("n1", fenced("n2"))
+		p.run(pairLease)
+		p.requireVoters("n1", "n1:2 n3")
+		p.requireRefusal("n1", fenced("n2"), election.ErrNotNeeded)
+		p.switchOff("n3")
+		p.run(3 * pairLease)
+		if lease := p.machines["n1"].Lease(); lease.Term != term || lease.Until != election.Forever {
+			t.Errorf("paused %v: got the lease %v, want term %d without an end", isPaused, lease, term)
+		}
+		p.boot("n2")
+		p.boot("n3")
+		p.run(3 * pairLease)
+		p.requireVoters("n1", "n1 n3 n2")
+	}
 }
 
 // Goal: on a master a statement ends the wait for the suspect that it names, and for no other.

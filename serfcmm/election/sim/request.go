@@ -56,6 +56,11 @@ func (w *simulation) sayFenced(n *node, f *Fault) {
 		return // release 1 has other requests
 	}
 	off, careful := w.silentNodes(n)
+	if f.Kind != KindReset && n.onlyTakesVotes() { // then the statement may be wrong
+		w.applyEvents(n, election.FencingConfirmed{Nodes: off})
+
+		return
+	}
 	if !careful && (!f.Careless || n.machine.Lease().Term != 0) { // a master that wrongly goes on alone keeps its term
 		return
 	}
@@ -74,6 +79,11 @@ func (w *simulation) sayFenced(n *node, f *Fault) {
 			other.keptOff = true
 		}
 	}
+}
+
+// onlyTakesVotes reports whether the node is a master on which a statement ends no pause and no right.
+func (n *node) onlyTakesVotes() bool {
+	return n.machine.Lease().Term != 0 && !n.machine.IsPaused() && n.config.FenceWindow == 0 && !n.config.Available
 }
 
 // silentNodes returns the nodes whose messages are missing. areOff reports whether it would be true that no

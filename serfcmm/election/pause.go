@@ -256,7 +256,7 @@ func (m *Machine) waivePause() error {
 // pauseText explains why a pause keeps this node from electing another master.
 func (m *Machine) pauseText() string {
 	master, until := m.clauses().Pause.Master.Node, fmt.Sprintf(" for %v", m.timeLeft(m.state.Pause.End))
-	if m.otherVoter().Node != "" {
+	if m.otherVoter().Node != "" && !m.trustsProbe() {
 		until = ", even after the pause"
 	}
 	switch {

@@ -142,3 +142,22 @@ func TestClockSetBackIsNoticed(t *testing.T) {
 		t.Errorf("%s is vice although it reports that it cannot be", vice)
 	}
 }
+
+// Goal: within half a lease the master knows which node does not answer its renewals, and it forgets that with the next answer.
+func TestMasterKnowsWhoDoesNotHearIt(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, false, "n2", "n3")
+	require := func(want bool) {
+		t.Helper()
+		if n2, n3 := p.machines["n1"].IsUnheardBy("n2"), p.machines["n1"].IsUnheardBy("n3"); n2 != want || n3 {
+			t.Errorf("got unheard by n2 %v and by n3 %v, want %v and false", n2, n3, want)
+		}
+	}
+	require(false)
+	p.switchOff("n2")
+	p.run(pairLease / 2)
+	require(true)
+	p.boot("n2")
+	p.run(pairLease)
+	require(false)
+}

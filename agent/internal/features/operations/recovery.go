@@ -37,6 +37,7 @@ type peerSource struct {
 	role     levels.Role
 	vice     levels.NodeID
 	hash     string
+	unheard  string
 	isUrgent bool
 }
 
@@ -49,7 +50,7 @@ func (r *recoveryPart) follow(levels.Instant) {
 	}
 	source := peerSource{
 		gossip: r.Roster.GossipVersion(), role: view.Role, vice: view.Vice, hash: r.Config().Hash, isUrgent: len(view.Faults) > 0,
-		agreed: r.Election.Machine.Value().Serial,
+		agreed: r.Election.Machine.Value().Serial, unheard: r.unheardNodes(),
 	}
 	if r.Startup.MustResume() || r.hasSent && source == r.source && !source.isUrgent {
 		return
@@ -58,6 +59,7 @@ func (r *recoveryPart) follow(levels.Instant) {
 	if view.Role == levels.RoleMaster || source.isUrgent {
 		peers = recoveryPeers(r.Roster.Cluster())
 	}
+	passOverUnheard(peers, r.Election.Machine.IsUnheardBy)
 	r.sendPeers(peers, source)
 }
 

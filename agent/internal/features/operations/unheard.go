@@ -1,0 +1,33 @@
+package operations
+
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+// passOverUnheard rules out the successors that do not hear this master, provided that a node without faults does. A move to one of them
+// would fail only after a timeout.
+func passOverUnheard(peers []levels.Peer, isUnheardBy func(election.NodeID) bool) {
+	isDeaf := func(peer levels.Peer) bool { return isUnheardBy(election.NodeID(peer.Node)) }
+	if !slices.ContainsFunc(peers, func(peer levels.Peer) bool { return peer.CanTakeOver && len(peer.Faults) == 0 && !isDeaf(peer) }) {
+		return
+	}
+	for i := range peers {
+		peers[i].CanTakeOver = peers[i].CanTakeOver && !isDeaf(peers[i])
+	}
+}
+
+// unheardNodes names the eligible nodes that do not hear this master. The levels must know them before a fault, because they choose
+// a successor in the same batch.
+func (f *Feature) unheardNodes() (names string) {
+	nodes := f.Config().Nodes
+	for i := range nodes {
+		if node := &nodes[i]; node.Eligible && node.Name != f.Self() && f.Election.Machine.IsUnheardBy(election.NodeID(node.Name)) {
+			names += string(node.Name) + " "
+		}
+	}
+
+	return names
+}

@@ -17,7 +17,7 @@ const (
 	ProblemNodeSilent     ProblemKind = "node-silent"     // the node is down or unreachable
 	ProblemNodeUnseen     ProblemKind = "node-unseen"     // the node has not been seen since the agent started
 	ProblemLocked         ProblemKind = "locked"          // the node is locked
-	ProblemNotJoined      ProblemKind = "not-joined"      // the node is configured but has never joined
+	ProblemNotJoined      ProblemKind = "not-joined"      // the node has no vote, and is off or has never joined
 	ProblemUnlistedVoter  ProblemKind = "unlisted-voter"  // the node has a vote but is not in the configuration
 	ProblemOtherCluster   ProblemKind = "other-cluster"   // the node belongs to another cluster
 	ProblemOldRelease     ProblemKind = "old-release"     // a node runs a release without the record of voters

@@ -269,6 +269,8 @@ func (b *builder) explain(nodes []levels.NodeView) {
 			if node.Why, node.Problem = node.Trouble, node.ReportedProblem(); node.Self && problem.Kind == node.Problem.Kind {
 				node.Why = why
 			}
+		case node.Self && node.State == levels.StateJoining && b.Election.Master == "" && why != "":
+			setProblem(node, levels.ProblemNoMaster, why)
 		case node.Self && node.State == levels.StateJoining:
 			setProblem(node, levels.ProblemNoMaster, "waits for a master")
 		case node.Self && master >= 0:

@@ -581,7 +581,7 @@ node-unfit          warning  the node has a fault
 node-unseen         warning  the node has not been seen since the agent started
 not-eligible        warning  the configuration allows the node no role
 not-in-sync         warning  the node is outside an in-sync set, so it is not promoted
-not-joined          warning  the node is configured but has never joined
+not-joined          warning  the node has no vote, and is off or has never joined
 not-listed          error    the other nodes reject this one, because their node table lacks it
 not-master          warning  only the master performs the operation
 not-ready           warning  the node takes no role now, for a reason that is not known yet

@@ -36,9 +36,22 @@ func clusterProblems(status *levels.Status) []levels.Problem {
 		replicationProblems(status), failoverProblems(status))
 }
 
+// lacksMaster is Headless, and includes a node that is still joining after its boot, once the election gives a reason. A node that has no
+// record yet reports its missing vote instead.
+func lacksMaster(status *levels.Status) bool {
+	isWaiting := status.State == levels.StateJoining && status.Master == "" && status.Why != ""
+
+	return status.Headless || isWaiting && !isInTransition(status)
+}
+
+// isInTransition reports whether the election's reason concerns the vote or the ending mastership of this node.
+func isInTransition(status *levels.Status) bool {
+	return slices.Contains([]string{electionForming, electionCeasing, electionRestoring}, status.Election)
+}
+
 func masterProblems(status *levels.Status) []levels.Problem {
 	const explain = "cssc explain"
-	if status.Headless {
+	if lacksMaster(status) {
 		text := "no master"
 		if why := whyText(status); why != "" {
 			text += " (" + why + ")"
@@ -50,7 +63,7 @@ func masterProblems(status *levels.Status) []levels.Problem {
 
 		return []levels.Problem{levels.NewProblem(levels.ProblemNoMaster, text, explain)}
 	}
-	if status.Why != "" && slices.Contains([]string{electionForming, electionCeasing, electionRestoring}, status.Election) {
+	if status.Why != "" && isInTransition(status) {
 		return []levels.Problem{levels.NewProblem(status.WhyKind, status.Why+"; details: "+explain, explain).WithNode(status.Node)}
 	}
 	if master := FindNode(status.Nodes, status.Master); master.Alive && !master.Self && problemKind(master) == levels.ProblemHeld {
@@ -119,7 +132,8 @@ func voterProblems(status *levels.Status) []levels.Problem {
 			add(levels.ProblemOtherCluster,
 				"belongs to another cluster, which may have its own master; to let it join this one, run on "+name, joinFromOther)
 		case HasNotJoined(node):
-			add(levels.ProblemNotJoined, "is configured but has not joined, or is off; if it is new, run on "+name,
+			add(levels.ProblemNotJoined,
+				"has no vote and has sent nothing since this agent started; start it, or if it has never joined, run on "+name,
 				"cssc join "+shell.Quote(memberAddress(status)))
 		}
 	}

@@ -11,6 +11,9 @@ func TestAttentionSaysWhyNoClientIsServed(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*levels.Status){
 		"no master: the services of the master role cannot start; details: cssc explain": func(s *levels.Status) { s.Master, s.Headless = "", true },
+		"no master (run: cssc failover --fenced n1): the services of the master role cannot start; details: cssc explain": func(s *levels.Status) {
+			s.Master, s.State, s.Why = "", levels.StateJoining, "no master: run: cssc failover --fenced n1"
+		},
 		"the master n1 is held: db failed: no disk; details: cssc explain n1": func(s *levels.Status) {
 			s.MasterReady, s.Nodes[0].Problem = false, levels.NewProblem(levels.ProblemHeld, "held: db failed: no disk")
 		},

@@ -115,8 +115,8 @@ func voteReason(status *levels.Status, node levels.NodeView) []Reason {
 		return []Reason{bad("voter", levels.ProblemOtherCluster,
 			name+" has no vote: it belongs to another cluster", "on "+name+": "+joinFromOther)}
 	case HasNotJoined(node):
-		return []Reason{bad("voter", levels.ProblemNotJoined,
-			name+" has no vote: it has not joined", "on "+name+": cssc join "+shell.Quote(memberAddress(status)))}
+		return []Reason{bad("voter", levels.ProblemNotJoined, name+" has no vote: it is off, or has not joined",
+			"start it, or if it has never joined, on "+name+": cssc join "+shell.Quote(memberAddress(status)))}
 	case node.VotePending && status.Master == "":
 		return []Reason{bad("voter", levels.ProblemNoVote, name+" has no vote yet: only a master can give it one")}
 	case node.VotePending:

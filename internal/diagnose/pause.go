@@ -15,7 +15,7 @@ func pauseProblems(status *levels.Status) []levels.Problem {
 		return nil
 	}
 	text := pauseText(status.Pause) + ": no node takes over, and faults are only reported"
-	if status.Headless { // the reason for that names the command that works
+	if lacksMaster(status) { // the reason for that names the command that works
 		return []levels.Problem{levels.NewProblem(levels.ProblemPaused, text)}
 	}
 
@@ -27,7 +27,7 @@ func pauseReasons(status *levels.Status) []Reason {
 		return nil
 	}
 	text := fmt.Sprintf("%s: only %s can be master, and faults are only reported", pauseText(status.Pause), status.Pause.Master)
-	if status.Headless {
+	if lacksMaster(status) {
 		return []Reason{bad("pause", levels.ProblemPaused, text)}
 	}
 

@@ -19,6 +19,8 @@ type Feature struct {
 	target witness.Target
 	gate   witness.Gate
 	seen   observation
+	// last is the newest message of the election for the witness.
+	last election.Message
 }
 
 // observation is what the link has reported last.
@@ -99,7 +101,7 @@ func (f *Feature) refreshKeys() bool {
 
 // Send sends a message of the election to the witness.
 func (f *Feature) Send(message election.Message) {
-	if f.refreshKeys() {
+	if f.last = message; f.refreshKeys() {
 		f.link.Send(f.gate.Outgoing(message))
 	}
 }
@@ -115,6 +117,10 @@ func (f *Feature) Fetch() {
 func (f *Feature) Handle(event *witness.Event) (hasChanged bool) {
 	if event.ID != f.target.ID || !f.refreshKeys() {
 		return false
+	}
+	isNewContact := event.Contact == witness.ContactOpen && f.seen.contact != witness.ContactOpen
+	if isNewContact && f.last.Kind == election.KindProbe && f.Is(f.last.To) {
+		f.Send(f.last) // the link has dropped it, and the wait after a boot begins only with the first answer
 	}
 	next := observation{contact: event.Contact, cause: event.Cause, status: f.seen.status}
 	switch frame := &event.Frame; frame.Kind { //nolint:exhaustive // only nodes send the others

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -31,6 +32,39 @@ func TestLevelsStartAgainAfterIsolate(t *testing.T) {
 			time.Sleep(3 * resync.BusyInterval)
 			if got := w.isActive("a.service"); got != (c.areAllLost && c.agentStays) {
 				t.Errorf("%+v: the service is active: %t", c, got)
+			}
+		})
+	}
+}
+
+// TestMasterStoppedWithItsLevelsReleasesItsTerm stops the agent of the master as an isolate does. The vice takes over at once, unless a
+// unit does not stop or a level is left. The former master returns without its role.
+func TestMasterStoppedWithItsLevelsReleasesItsTerm(t *testing.T) {
+	for _, test := range []struct{ areAllLost, isBusy bool }{{true, false}, {true, true}, {false, false}} {
+		runClusterTest(t, func(c *cluster) {
+			c.waitFormed()
+			time.Sleep(3 * resync.BusyInterval)
+			n1 := c.nodes["n1"]
+			n1.set(func() {
+				n1.busy = map[string]bool{"lead.service": test.isBusy}
+				if n1.lost = []levels.Target{{Group: "master"}, levels.PlainTarget("master")}; test.areAllLost {
+					n1.lost = append(n1.lost, levels.ReadyTarget())
+				}
+			})
+			c.lives["n1"].end()
+			c.requireSingleMaster(testLease / 4)
+			want := levels.NodeID("n1")
+			if test.areAllLost && !test.isBusy {
+				want = "n2"
+			}
+			if nodes := c.servingNodes(); !slices.Equal(nodes, []levels.NodeID{want}) {
+				t.Errorf("%+v: the master's unit runs on %v, want %s", test, nodes, want)
+			}
+			n1.set(func() { n1.lost, n1.busy = nil, nil })
+			c.lives["n1"] = n1.startAgent()
+			c.requireSingleMaster(3 * testLease)
+			if status := c.waitRole(want, levels.RoleMaster); n1.agent.Status().Master != want || !status.MasterReady {
+				t.Errorf("%+v: n1 follows %q, want the ready master %s", test, n1.agent.Status().Master, want)
 			}
 		})
 	}

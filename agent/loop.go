@@ -155,6 +155,7 @@ func (l *loop) readClocks() {
 
 // stop saves the state at a planned stop. Services keep running.
 func (l *loop) stop(ctx context.Context) {
+	l.Role.Exit()
 	l.Systemd.Notify("STOPPING=1")
 	l.Journal.Log(journal.AgentStopping, "cause", fmt.Sprint(context.Cause(ctx)))
 	l.features.configuring.Stop()

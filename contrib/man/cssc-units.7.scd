@@ -224,7 +224,9 @@ that needs a path on it, as by RequiresMountsFor= or WorkingDirectory=.
 
 To stop the units of a level, pause the cluster, and stop the units and not the level's target. A target that is
 stopped from outside is shown as a lost level; *cssc sync* starts it again. *systemctl isolate multi-user.target* stops all
-levels, and the agent then starts them again by itself, unless the cluster is paused.
+levels, and the agent then starts them again by itself, unless the cluster is paused. If an isolate stops the agent too, as for rescue mode,
+a master releases its role as soon as its units have stopped, and no _demote_ runs. The next master waits for _restart_grace_ only if that
+stop takes more than 3 s.
 
 # EXAMPLES
 

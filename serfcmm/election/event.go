@@ -34,7 +34,11 @@ type (
 	// DemoteStarted reports that the demote of a ceasing master has begun, so that it cannot stay master.
 	DemoteStarted struct{}
 	// ReleaseRequested releases the mastership. To is the successor, or empty. The services must have stopped.
-	ReleaseRequested struct{ To NodeID }
+	// With IsUnplanned, no demote has run: the master names no successor, and the next one takes over as after a loss.
+	ReleaseRequested struct {
+		To          NodeID
+		IsUnplanned bool
+	}
 	// RestartRequested asks the voters for one long promise, so that the agent can restart. With Continues, the agent only needs
 	// the promise, and does not stop.
 	RestartRequested struct{ Continues bool }

@@ -20,13 +20,18 @@ func (m *Machine) setServing(serving bool) {
 	}
 }
 
-// release releases the mastership as planned. On another node it has no effect.
-func (m *Machine) release(to NodeID) error {
+// release releases the mastership. On another node it has no effect.
+func (m *Machine) release(ev ReleaseRequested) error {
+	to := ev.To
 	switch {
 	case !m.isMaster() || m.isCaretaker:
 		return nil
 	case m.serving:
 		return requestError("release the mastership", ErrServing, "its demote must end first")
+	case ev.IsUnplanned:
+		m.releaseTerm("", "its services were stopped from outside")
+
+		return nil
 	}
 	if to == "" {
 		if m.now.Sub(m.since) > m.config.FlapWindow {

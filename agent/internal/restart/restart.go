@@ -55,7 +55,7 @@ func New(e *voting.Election, own *role.Role, hasLeft func() bool) *Restart {
 func (r *Restart) IsRequested() bool { return r.requested }
 
 // IsGranted reports whether the agent must end now.
-func (r *Restart) IsGranted() bool { return r.requested && r.granted }
+func (r *Restart) IsGranted() bool { return r.requested && r.granted && !r.role.IsExitPending() }
 
 // IsForReload reports whether the agent restarts to load its configuration.
 func (r *Restart) IsForReload() bool { return r.at != 0 }
@@ -90,9 +90,12 @@ func (r *Restart) RequestGrant() bool {
 
 		return true
 	}
+	if !r.IsForReload() {
+		r.role.PrepareExit()
+	}
 	_ = r.Election.Step(election.RestartRequested{})
 
-	return !r.granted
+	return !r.IsGranted()
 }
 
 // followStopRequest continues a delayed stop of the agent when the node has left, or when waiting no longer helps. The long

@@ -32,6 +32,7 @@ type Role struct {
 	// featureHolds adds the holds of the features.
 	featureHolds func(mastership.Holds) mastership.Holds
 	files        roleFiles
+	exit         exit
 	// cancelStop ends the attempt to stop the leftovers. It is nil if there is none.
 	cancelStop context.CancelFunc
 	// alarmed are the nodes whose leftovers the journal has reported.

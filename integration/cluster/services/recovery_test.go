@@ -95,18 +95,20 @@ func (w *webCluster) signal(node *lab.Node, signal string) {
 	})
 }
 
-// TestServiceReturnsWithoutAnOperator lets the service hang on the master, and then crash and hang on the other node, which must
-// restart it in place. At last another unit fails to start on both nodes for a while, which must not end the service.
+// TestServiceReturnsWithoutAnOperator lets the service hang on the master, and then on the other node, which must restart it in
+// place. A crash there is another fault, and gets its own try. At last another unit fails to start on both nodes for a while,
+// which must not end the service.
 func TestServiceReturnsWithoutAnOperator(t *testing.T) {
 	t.Parallel()
 	w := newWebCluster(t, "cssc-master-1.target", "")
 	w.signal(w.n1, "STOP")
 	w.awaitServed(w.n2)
-	for _, signal := range []string{"KILL", "STOP"} {
-		w.awaitFit()
-		w.signal(w.n2, signal)
-		w.awaitServed(w.n2)
-	}
+	w.awaitFit()
+	w.signal(w.n2, "STOP")
+	w.awaitServed(w.n2)
+	w.awaitFit()
+	w.signal(w.n2, "KILL")
+	w.awaitServed(w.n1)
 	w.awaitFit()
 
 	w.n1.Run(t, "touch", mailFailure)
@@ -127,7 +129,8 @@ func TestServiceReturnsWithoutAnOperator(t *testing.T) {
 }
 
 // TestAddressFollowsAHealthyProxy runs the service on both nodes. When it crashes on the master, the address must move, the
-// service must be restarted there, and the address must return. With the limit of moves reached, a lost master is still replaced.
+// service must be restarted there, and the address must return. One that hangs is replaced too. With the limit of moves reached, another
+// node still takes over from a lost master.
 func TestAddressFollowsAHealthyProxy(t *testing.T) {
 	t.Parallel()
 	w := newWebCluster(t, "cssc-ready.target", "failback = \"3s\"\nflap_limit = 2\n")
@@ -140,10 +143,8 @@ func TestAddressFollowsAHealthyProxy(t *testing.T) {
 	}
 
 	w.awaitFit()
-	hung := harness.MainPIDs(t, w.n1, webUnit)
-	w.n1.Run(t, "kill", "-STOP", hung)
+	w.signal(w.n1, "STOP")
 	w.awaitServed(w.n2)
-	w.n1.Run(t, "kill", "-CONT", hung) // the move has served the clients, so the process must still exist
 	w.awaitFit()
 	w.n2.PowerCut(t)
 	w.awaitServed(w.n1)

@@ -210,11 +210,14 @@ type testDisk struct {
 	syncTime, probes      atomic.Int64
 	isReadOnly, isFrozen  atomic.Bool
 	isRunFull, hasReserve atomic.Bool
+	isStateFull           atomic.Bool
 }
 
 func (d *testDisk) SetReserve(isHeld bool) { d.hasReserve.Store(isHeld) }
 
 func (d *testDisk) IsRunFull() bool { return d.isRunFull.Load() }
+
+func (d *testDisk) IsStateFull() bool { return d.isStateFull.Load() }
 
 func (d *testDisk) write(syncs int64, save func() error) error {
 	for d.isFrozen.Load() {
@@ -296,6 +299,21 @@ func TestFullRunMakesAStandbyUnfit(t *testing.T) {
 		c.waitRole("n3", levels.RoleVice)
 		disks["n2"].isRunFull.Store(false)
 		c.waitNoDiagnosis()
+	})
+}
+
+// TestFullDisksOfTheMasterAreReported fills /run and /var on the idle master. It says so, and keeps its role.
+func TestFullDisksOfTheMasterAreReported(t *testing.T) {
+	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
+		for path, isFull := range map[string]*atomic.Bool{"/run": &disks["n1"].isRunFull, "/var/lib/cssc": &disks["n1"].isStateFull} {
+			isFull.Store(true)
+			c.nodes["n1"].waitStatus(path+" is full", func(s *levels.Status) bool {
+				return s.Role == levels.RoleMaster && len(s.Diagnosis) == 1 && s.Diagnosis[0].Kind == levels.ProblemStateUnwritable &&
+					strings.HasPrefix(s.Diagnosis[0].Text, path)
+			})
+			isFull.Store(false)
+			c.waitNoDiagnosis()
+		}
 	})
 }
 

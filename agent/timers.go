@@ -17,7 +17,7 @@ func (l *loop) timerTable() []timers.Timer {
 		{Deadline: l.Disk.ProbeDeadline, Run: l.Disk.Probe},
 		{
 			Kind: timers.NoBatch, Deadline: l.Disk.MeasureDeadline, Wake: l.Disk.MeasureWake,
-			Run: func(now instant) { l.eventful = l.Disk.MeasureRun(now) || l.eventful },
+			Run: func(now instant) { l.eventful = l.Disk.Measure(now) || l.eventful },
 		},
 		{Deadline: l.Systemd.LineDeadline, Run: l.Systemd.SendLine},
 		{

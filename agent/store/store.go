@@ -66,8 +66,13 @@ func (s *Store) durablePath() string  { return filepath.Join(s.stateDir, "state.
 func (s *Store) votePath() string     { return s.vote.path(voteName) }
 
 // IsRunFull reports whether the file system of the boot log is known to be full.
-func (s *Store) IsRunFull() bool {
-	space, err := freespace.Of(s.runDir)
+func (s *Store) IsRunFull() bool { return isFull(s.runDir) }
+
+// IsStateFull reports the same of the file system with the durable state. It may block.
+func (s *Store) IsStateFull() bool { return isFull(s.stateDir) }
+
+func isFull(dir string) bool {
+	space, err := freespace.Of(dir)
 
 	return err == nil && space.IsFull()
 }

@@ -66,6 +66,8 @@ type State struct {
 	history  historyQueue
 	health   health
 	space    runSpace
+
+	stateSpace stateSpace
 }
 
 // New returns the state of a boot.

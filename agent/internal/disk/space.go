@@ -1,6 +1,9 @@
 package disk
 
 import (
+	"context"
+	"sync/atomic"
+
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -8,10 +11,11 @@ import (
 // gauge is an optional extension of Store.
 type gauge interface {
 	IsRunFull() bool
+	IsStateFull() bool
 	SetReserve(isHeld bool)
 }
 
-// runSpace is the space in /run on a node of a cluster. A standby holds a reserve there, so that it can take over when the rest is full.
+// runSpace is the space in /run. A standby holds a reserve there, so that it can take over when the rest is full.
 type runSpace struct {
 	// isFull is measured again at measureAt. An idle node writes nothing that would show it.
 	isFull    bool
@@ -19,22 +23,50 @@ type runSpace struct {
 	isMaster  bool
 }
 
-// MeasureDeadline is the time of the next MeasureRun.
-func (d *State) MeasureDeadline() levels.Instant {
-	return timers.If(d.health.saveLimit != 0, d.space.measureAt)
+// stateSpace is the space in /var/lib/cssc. A task measures it, because a disk may block, and leaves its result without waking the loop.
+type stateSpace struct {
+	isMeasuring, isFull atomic.Bool
+	isReported          bool
 }
 
-// MeasureWake lets MeasureRun wait for a pass that happens anyway.
+// MeasureDeadline is the time of the next Measure.
+func (d *State) MeasureDeadline() levels.Instant { return d.space.measureAt }
+
+// MeasureWake lets Measure wait for a pass that happens anyway. A cluster of one never wakes up for it.
 func (d *State) MeasureWake() levels.Instant {
 	return timers.If(d.health.saveLimit != 0, d.space.measureAt.Add(recheckInterval))
 }
 
-// MeasureRun looks at the free space of /run, which never blocks, and renews the reserve. It reports whether IsRunFull has changed.
-func (d *State) MeasureRun(now levels.Instant) (hasChanged bool) {
+// Measure reports whether /run or /var has become full, or has room again.
+func (d *State) Measure(now levels.Instant) (hasChanged bool) {
+	hasChanged = d.measureState()
+
+	return d.measureRun(now) || hasChanged
+}
+
+// measureState reports the last measurement of /var/lib/cssc, and begins the next one.
+func (d *State) measureState() (hasChanged bool) {
+	s := &d.stateSpace
+	isFull := s.isFull.Load()
+	hasChanged, s.isReported = isFull != s.isReported, isFull
+	d.problems.SetIf(isFull, "state space", levels.ProblemStateUnwritable,
+		"/var/lib/cssc is full, so the agent may be unable to save its state; free some space")
+	if disk, canMeasure := d.store.(gauge); canMeasure && s.isMeasuring.CompareAndSwap(false, true) {
+		d.tasks.Go(func(context.Context) {
+			s.isFull.Store(disk.IsStateFull())
+			s.isMeasuring.Store(false)
+		})
+	}
+
+	return hasChanged
+}
+
+// measureRun looks at the free space of /run, which never blocks, and renews the reserve. It reports whether IsRunFull has changed.
+func (d *State) measureRun(now levels.Instant) (hasChanged bool) {
 	wasFull := d.space.isFull
 	d.space.measureAt = now.Add(recheckInterval)
 	if run, canMeasure := d.store.(gauge); canMeasure {
-		if !d.space.isMaster {
+		if !d.space.isMaster && d.health.saveLimit != 0 {
 			run.SetReserve(true)
 		}
 		d.space.isFull = run.IsRunFull()
@@ -58,7 +90,7 @@ func (d *State) SetMaster(isMaster bool) {
 
 // reportSpace speaks only for a master. A standby has a failing check instead.
 func (d *State) reportSpace() {
-	d.problems.SetIf(d.space.isMaster && d.IsRunFull(), "space", levels.ProblemStateUnwritable,
+	d.problems.SetIf(d.space.isMaster && d.space.isFull, "space", levels.ProblemStateUnwritable,
 		"/run is full, so services may not start again; free some space")
 }
 

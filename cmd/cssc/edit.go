@@ -76,6 +76,9 @@ func (a *app) attemptEdit(ctx context.Context, agent *connection, e edit.Edit, f
 	retrying.Set("")
 	isRefused := errors.Is(err, errEditedByHand) // a node may have installed a newer text during the check
 	if err == nil {
+		for _, note := range e.Notes(base.Text) {
+			a.printErrorf("note: %s\n", note)
+		}
 		flags.yes = flags.yes || !needsConfirmation(planned)
 		err = a.carryOut(ctx, agent, planned, flags.operationFlags)
 	} else {

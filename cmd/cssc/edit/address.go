@@ -43,7 +43,7 @@ func AddAddress(addresses []string, flags AddressFlags) (Edit, error) {
 		}
 	}
 	e := addressEdit("address add", ips)
-	e.Starts, e.InvalidHints = true, hints
+	e.Starts, e.InvalidHints, e.notes = true, hints, unusualLengths(all)
 	e.change = func(text *tomltext.Document, _ []int) error {
 		for _, options := range all {
 			if err := options.put(text); err != nil {
@@ -66,7 +66,10 @@ func RemoveAddress(addresses []string) (_ Edit, err error) {
 		}
 	}
 
-	return addressEdit("address remove", ips), nil
+	e := addressEdit("address remove", ips)
+	e.notes = unknownAddresses(ips)
+
+	return e, nil
 }
 
 // addressOptions are the wanted settings of an address. What is not given keeps its value.

@@ -41,7 +41,8 @@ type Edit struct {
 	// change edits the text. found are the indexes of the subject's entries.
 	change  func(text *tomltext.Document, found []int) error
 	outcome func(entries []tomltext.Entry) string
-	// review and isUnfinished may be nil.
+	// notes, review and isUnfinished may be nil.
+	notes        func(agreed *tomltext.Document) []string
 	review       func(status *levels.Status, text *tomltext.Document) (warnings []string, err error)
 	isUnfinished func(status *levels.Status) bool
 }

@@ -107,7 +107,7 @@ func (m *Machine) service(target Target, unit string, ended []MemberView) Servic
 	case check >= 0:
 		service.State, service.Reason = ServiceFailed, "check "+m.state.Checks[check].Name+" fails"
 	case doubt >= 0:
-		service.State, service.Reason = ServiceUnknown, "check "+m.state.Checks[doubt].Name+" has no verdict"
+		service.State, service.Reason = ServiceUnknown, "check "+m.state.Checks[doubt].Name+" is not passing"
 	default:
 		service.State = ServiceRunning
 	}
@@ -170,7 +170,7 @@ func (v *View) ImpairmentOf(counts func(Target) bool) string {
 		case check.State == CheckFailing:
 			return "check " + check.Name + " fails"
 		case check.isInDoubt() && doubt == "":
-			doubt = "check " + check.Name + " has no verdict"
+			doubt = "check " + check.Name + " is not passing"
 		}
 	}
 

@@ -10,10 +10,10 @@ import (
 func TestCheckInDoubtImpairsTheNode(t *testing.T) {
 	t.Parallel()
 	for check, want := range map[levels.CheckView]string{
-		{Name: "web", State: levels.CheckUnknown}:                                    "",
-		{Name: "web", State: levels.CheckUnknown, Output: "still starting: refused"}: "check web has no verdict",
-		{Name: "web", State: levels.CheckIdle, Output: "the unit is stopped"}:        "",
-		{Name: "web", State: levels.CheckFailing, Output: "refused"}:                 "check web fails",
+		{Name: "web", State: levels.CheckUnknown}:                                         "",
+		{Name: "web", State: levels.CheckUnknown, Output: "in its start period: refused"}: "check web is not passing",
+		{Name: "web", State: levels.CheckIdle, Output: "the unit is stopped"}:             "",
+		{Name: "web", State: levels.CheckFailing, Output: "refused"}:                      "check web fails",
 	} {
 		view := levels.View{Checks: []levels.CheckView{check}}
 		if got := view.Impairment(); got != want {

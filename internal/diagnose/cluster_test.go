@@ -20,7 +20,7 @@ func TestAttentionSaysWhyNoClientIsServed(t *testing.T) {
 		"n1 is unfit: web.service has failed; details: cssc explain n1": func(s *levels.Status) {
 			s.MasterReady, s.Nodes[0].Faults = false, []levels.Fault{{Kind: levels.FaultUnit, Name: "web.service"}}
 		},
-		"the service is down: n2: check web has no verdict (status 502); details: cssc explain": func(s *levels.Status) {
+		"the service is down: n2: check web is not passing (status 502); details: cssc explain": func(s *levels.Status) {
 			s.Checks = []levels.CheckView{{Name: "disk", State: levels.CheckPassing, Output: "ok"}, {Name: "web", State: levels.CheckUnknown, Output: "status 502"}}
 			s.Master, s.Outage = "n2", "n2: "+s.Impairment()
 		},

@@ -85,7 +85,7 @@ func (m *Machine) fail(a Attempt) {
 		m.failAgain(a)
 	case !m.isUp && a.At.Before(a.UnitStarted.Add(m.startPeriod())):
 		if m.result.State != levels.CheckUnknown || m.result.Output == "" {
-			m.enter(levels.CheckUnknown, "still starting: "+a.Failure)
+			m.enter(levels.CheckUnknown, "in its start period: "+a.Failure)
 		}
 	default:
 		if m.streak++; m.streak == 1 || m.result.Failure == "" { // one answer shows that the process is not silent

@@ -20,10 +20,8 @@ func Unit(status *levels.Status, unit string) []Reason {
 			list = append(list, obstacles(status, member)...)
 		}
 	}
-	for _, problem := range stoppedProblems(status) {
-		if problem.Kind == levels.ProblemServiceStopped && problem.Unit == unit {
-			list = append(list, bad("waits", problem.Kind, unit+" is stopped on all nodes", problem.Commands...))
-		}
+	if slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return s.KeptStopped && s.Unit == unit }) {
+		list = append(list, bad("waits", levels.ProblemServiceStopped, unit+" is stopped on all nodes", serviceunit.StartCommand(unit)))
 	}
 	if len(list) > 0 && status.Outage != "" && status.Master != status.Node {
 		list = append(list, masterReason(status))

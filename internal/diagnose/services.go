@@ -87,16 +87,12 @@ func isAbsentComponent(status *levels.Status, fault levels.Fault) bool {
 	return fault.Kind == levels.FaultComponent && !isUnhealthy && !IsHeld(status)
 }
 
-// stoppedProblems reports the services that are stopped on all nodes, and the units of this node that should run and were stopped by
-// another program.
+// stoppedProblems reports the units of this node that should run and were stopped by another program.
 func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 	const named = 3
 	var units []string
 	for _, service := range status.Services {
-		if command := serviceunit.StartCommand(service.Unit); service.KeptStopped {
-			text := service.Unit + " is stopped on all nodes, so a failed service causes no failover; to start it: " + command
-			list = append(list, levels.NewProblem(levels.ProblemServiceStopped, text, command).WithUnit(service.Unit))
-		} else if service.Wanted && !service.Optional && service.State == levels.ServiceStopped {
+		if service.Wanted && !service.Optional && service.State == levels.ServiceStopped {
 			units = append(units, service.Unit)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -85,6 +86,24 @@ func TestMasterAsksBeforeItIsDemoted(t *testing.T) {
 		if got := request(toN2); got != "" {
 			t.Errorf("a unit that is missing here, too: %s", got)
 		}
+	})
+}
+
+// TestAllNodesNameAMissingAttachedUnit removes the file of an attached unit on the vice. That bars no forced switchover.
+func TestAllNodesNameAMissingAttachedUnit(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitFormed()
+		n1, n2 := c.nodes["n1"], c.nodes["n2"]
+		n2.set(func() { n2.unstartable["lead.service"] = "lead.service cannot be started there: gone" })
+		time.Sleep(resync.IdleInterval)
+		c.requireDiskProblem("n2", levels.ProblemUnitUnstartable, "lead.service")
+		forced := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", Force: true, DryRun: true}
+		if _, _, err := n1.agent.Operation(c.t.Context(), forced); err != nil {
+			t.Errorf("forced switchover: %v", err)
+		}
+		n2.set(func() { clear(n2.unstartable) })
+		time.Sleep(resync.IdleInterval)
+		c.waitNoDiagnosis()
 	})
 }
 

@@ -41,7 +41,8 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 	add(n.Barred, ProblemPromoteFailed,
 		cmp.Or(n.Trouble, "promote failed there")+"; wait, or fix the cause and run there: "+retry+" promote", retry+" promote")
 	switch kind { //nolint:exhaustive // any other kind is an obstacle, even that of a later release
-	case "", ProblemMemberFailed, ProblemStrayUnits, ProblemDiskSlow, ProblemFenceDevice, ProblemPortUnreached, ProblemNoWitness:
+	case "", ProblemMemberFailed, ProblemStrayUnits, ProblemDiskSlow, ProblemFenceDevice, ProblemPortUnreached, ProblemNoWitness,
+		ProblemUnitUnstartable:
 	case ProblemConfigNotInstalled:
 		add(true, kind, "it "+n.Trouble+"; to find the cause: "+explain, explain)
 	case ProblemCannotVote:

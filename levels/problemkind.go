@@ -49,15 +49,16 @@ const (
 	ProblemPortUnreached ProblemKind = "port-unreached" // other nodes cannot connect to a checked port on the master's address
 	ProblemFenceDevice   ProblemKind = "fence-device"   // a node cannot use a fence device
 	ProblemNoWitness     ProblemKind = "no-witness"     // a node does not reach the witness, although another one does
+
+	ProblemUnitUnstartable ProblemKind = "unit-unstartable" // systemd cannot start a unit because of its file
 )
 
 // Problems of the units, the configuration and the host of a node.
 const (
 	ProblemRoleGivenUp        ProblemKind = "role-given-up"        // a node of version 0.2 has given up the master role for a failed member
 	ProblemTargetStopped      ProblemKind = "target-stopped"       // a target was stopped, but not by the agent
-	ProblemUnitUnstartable    ProblemKind = "unit-unstartable"     // systemd cannot start a unit because of its file
 	ProblemUnitMasked         ProblemKind = "unit-masked"          // a unit is masked
-	ProblemUnitWarning        ProblemKind = "unit-warning"         // the unit of an address or a resource reports a warning
+	ProblemUnitWarning        ProblemKind = "unit-warning"         // an address or a resource reports a warning, or a job has failed
 	ProblemProbeFailed        ProblemKind = "probe-failed"         // a resource cannot be probed
 	ProblemStartBlocked       ProblemKind = "start-blocked"        // a start waits until a resource has stopped on another node
 	ProblemHolderUnrecorded   ProblemKind = "holder-unrecorded"    // require_stopped is set, and the cluster state does not name the master

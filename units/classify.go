@@ -56,12 +56,15 @@ func classifyStart(e startResult) (levels.Outcome, string) {
 	}
 }
 
+// noUnitFile precedes the command that takes the unit out of the cluster.
+const noUnitFile = "it has no unit file; install it, or run: "
+
 // classifyLoad returns the outcome of a unit that cannot be started at all, and OutcomeWaiting for
 // any other unit.
 func classifyLoad(s *state) (levels.Outcome, string) {
 	switch s.loadState {
 	case "not-found":
-		return levels.OutcomeSkipped, "it has no unit file; install it, or run: cssc detach " + shell.Quote(s.id)
+		return levels.OutcomeSkipped, noUnitFile + "cssc detach " + shell.Quote(s.id)
 	case "masked":
 		return levels.OutcomeSkipped, "masked"
 	case "bad-setting", "error":

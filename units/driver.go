@@ -37,6 +37,8 @@ type Driver struct {
 	watch       unitWatch
 	statuses    statusWatch
 	restarts    restartWatch
+	// jobResults holds the property Result of the services of timers and paths.
+	jobResults statusWatch
 	// subunitFiles has the unit file of each subunit that was seen as a key.
 	subunitFiles sync.Map
 	// progress maps a levels.TaskID to its *progressWatch.
@@ -168,7 +170,8 @@ func (d *Driver) handleProperties(signal *dbus.Signal) {
 		d.notifyChanged()
 	}
 	if kind, _ := argument[string](signal, 0); kind == serviceInterface &&
-		d.statuses.set(signal.Path, value[string](changed, "StatusText"), false) {
+		(d.statuses.set(signal.Path, value[string](changed, "StatusText"), false) ||
+			d.jobResults.set(signal.Path, value[string](changed, "Result"), false)) {
 		d.notifyChanged()
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -183,10 +184,18 @@ func (d *Driver) TypedUnstartable(ctx context.Context, units []string) ([]levels
 		case st.loadState == "masked":
 			unmask := "systemctl unmask " + shell.Quote(unit)
 			out = append(out, levels.NewProblem(levels.ProblemUnitMasked, "it is masked; run there: "+unmask, unmask).WithUnit(unit))
+		case st.loadState == "not-found" && isActivelyListed(unit):
+			remove := serviceunit.RemoveCommand(unit)
+			out = append(out, levels.NewProblem(levels.ProblemUnitUnstartable, noUnitFile+remove, remove).WithUnit(unit))
 		case outcome != levels.OutcomeWaiting:
 			out = append(out, levels.NewProblem(levels.ProblemUnitUnstartable, reason).WithUnit(unit))
 		}
 	}
 
 	return out, nil
+}
+
+// isActivelyListed reports whether a [[service]] of the active configuration names the unit.
+func isActivelyListed(unit string) bool {
+	return slices.ContainsFunc(activeListed("").Entries, func(entry serviceunit.Entry) bool { return entry.Unit == unit })
 }

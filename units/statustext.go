@@ -10,6 +10,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 )
 
 const serviceInterface = systemdName + ".Service"
@@ -48,24 +49,26 @@ func (w *statusWatch) set(path dbus.ObjectPath, text string, watch bool) bool {
 
 // StatusTexts returns what those of the services that are active have reported by STATUS=, see sd_notify(3). From the first call
 // on, Changed also receives when one of them reports another text. The holder of the addresses reports for those without a process.
+// A timer or path reports that the last run of its service has failed.
 func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string]string, error) {
 	s, err := d.link.session(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the status of services: %w", err)
 	}
-	texts := map[string]string{}
+	triggers := slices.DeleteFunc(slices.Clone(services), func(unit string) bool { return !serviceunit.StartsJobs(unit) })
+	texts, err := d.failedJobs(ctx, s, triggers)
+	if err != nil {
+		return nil, err
+	}
+	services = slices.DeleteFunc(slices.Clone(services), serviceunit.StartsJobs)
 	if slices.ContainsFunc(services, addressunit.Is) {
 		isHeld := func(unit string) bool { return addressunit.Is(unit) && !hasOwnProcess(unit) }
-		services = append(slices.DeleteFunc(slices.Clone(services), isHeld), addressunit.Holder)
+		services = append(slices.DeleteFunc(services, isHeld), addressunit.Holder)
 	}
 	for _, service := range services {
 		path := dbus.ObjectPath(busPath(service))
-		if !d.statuses.isWatching(s.conn, path) {
-			err := s.conn.AddMatchSignalContext(ctx, dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(path),
-				dbus.WithMatchInterface(propertiesInterface), dbus.WithMatchMember("PropertiesChanged"), dbus.WithMatchArg(0, serviceInterface))
-			if err != nil {
-				return nil, fmt.Errorf("watch the status of %s: %w", service, err)
-			}
+		if err := d.statuses.subscribe(ctx, s, service); err != nil {
+			return nil, err
 		}
 		var activeState, text dbus.Variant
 		calls := s.callAll(ctx, []request{
@@ -87,4 +90,19 @@ func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string
 	delete(texts, addressunit.Holder)
 
 	return texts, nil
+}
+
+// subscribe makes the connection receive the signals about the properties of a service.
+func (w *statusWatch) subscribe(ctx context.Context, s *session, service string) error {
+	path := unitObject(service).path
+	if w.isWatching(s.conn, path) {
+		return nil
+	}
+	err := s.conn.AddMatchSignalContext(ctx, dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(path),
+		dbus.WithMatchInterface(propertiesInterface), dbus.WithMatchMember("PropertiesChanged"), dbus.WithMatchArg(0, serviceInterface))
+	if err != nil {
+		return fmt.Errorf("watch the status of %s: %w", service, err)
+	}
+
+	return nil
 }

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/godbus/dbus/v5"
@@ -42,4 +43,37 @@ func TestStatusTexts(t *testing.T) {
 		t.Fatal("no notification")
 	}
 	read("")
+}
+
+// TestTimerReportsItsFailedJob
+//
+// Goal: an active timer reports a run of its service that has failed since its start, and a new result causes a notification.
+// Method: the services of three timers have failed: one after the timer's start, one before it, and one whose timer is stopped.
+func TestTimerReportsItsFailedJob(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	all := map[string]*fakeUnit{}
+	for name, timer := range map[string]state{
+		"new": {activeState: "active", inactiveExit: 5}, "old": {activeState: "active", inactiveExit: 20}, "off": {activeState: "inactive"},
+	} {
+		timer.triggers = []string{name + ".service"}
+		all[name+".timer"] = &fakeUnit{state: timer}
+		all[name+".service"] = &fakeUnit{state: state{activeState: "failed", inactiveExit: 10}, unitResult: "oom-kill"}
+	}
+	f.target("cssc-master.target", all)
+	d := newDriver(t, f)
+	<-d.Changed() // the connection
+	texts, err := d.StatusTexts(limited(t), []string{"new.timer", "old.timer", "off.timer"})
+	if err != nil || len(texts) != 1 || !strings.HasPrefix(texts["new.timer"], "new.service has failed: killed: out of memory; ") {
+		t.Errorf("got %q, %v; want the failure of new.service", texts, err)
+	}
+	f.set(func() {
+		_ = f.conn.Emit(dbus.ObjectPath(busPath("new.service")), propertiesChanged, serviceInterface,
+			map[string]dbus.Variant{"Result": dbus.MakeVariant("success")}, []string{})
+	})
+	select {
+	case <-d.Changed():
+	case <-limited(t).Done():
+		t.Fatal("no notification")
+	}
 }

@@ -345,7 +345,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Exit with status 6 if the master is not ready, as in a switchover, or if something needs attention: a pause, a held run, a unit or level
 		of this node that was stopped outside the agent, no quorum, an unreachable or unfit node, a configuration that differs or is not loaded,
 		or any other problem of this node except an outdated program. A cluster that should take over by itself also fails while it would not
-		survive the loss of its master.
+		survive the loss of its master. A service that *cssc service stop* keeps stopped does not count.
 
 	*--wait*
 		Wait until the agent answers and no run is in progress, or one is held.
@@ -440,7 +440,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Without *--force*, it is refused if the chosen node is less fit, cannot start a service of the master, or has failed its last promote.
 
 	*--to* _NODE_
-		Hand over to this node. It must be eligible, unlocked, alive, up and have the same configuration.
+		Hand over to this node. It must be eligible, unlocked, alive and up. One whose configuration differs needs *--force*.
 
 *cssc lock* [_NODE_]
 	Put one node on standby for maintenance: it holds no role, even after a reboot. It still votes, and services without a role keep running. A

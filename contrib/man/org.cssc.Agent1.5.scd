@@ -617,7 +617,7 @@ unit-detached       warning  a unit of the master belongs to no level of the nod
 unit-masked         warning  a unit is masked
 unit-stopped        warning  a unit was stopped, but not by the agent
 unit-unstartable    error    systemd cannot start a unit because of its file
-unit-warning        warning  the unit of an address or a resource reports a warning
+unit-warning        warning  an address or a resource reports a warning, or a job has failed
 units-outdated      error    the generated units do not match the active configuration
 unknown-node        warning  the node is not in the node table
 unknown-request     warning  the release of the node does not know the request

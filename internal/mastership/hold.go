@@ -97,6 +97,9 @@ func (holds Holds) Reason() (reason levels.Problem) {
 		if rank < 0 {
 			rank = len(kinds)
 		}
+		if hold.Problem.Kind == levels.ProblemUnitUnstartable { // it must not hide what prevents a takeover
+			rank++
+		}
 		if hold.Blocks == 0 {
 			rank += len(kinds) + 1
 		}

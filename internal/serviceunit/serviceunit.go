@@ -25,6 +25,9 @@ func StartCommand(unit string) string {
 // StopCommand returns the command that stops a service on all nodes.
 func StopCommand(unit string) string { return "cssc service stop " + argument(unit) }
 
+// RemoveCommand returns the command that removes a service from the cluster.
+func RemoveCommand(unit string) string { return "cssc service remove " + argument(unit) }
+
 // RestartCommand returns the command that restarts a service.
 func RestartCommand(unit string) string { return "cssc service restart " + argument(unit) }
 
@@ -70,4 +73,9 @@ type State struct {
 	IsGenerated bool
 	// Starters describe what else starts the unit, each with the command that ends it.
 	Starters []string
+}
+
+// StartsJobs reports whether the unit starts a service that does its work and ends.
+func StartsJobs(unit string) bool {
+	return strings.HasSuffix(unit, ".timer") || strings.HasSuffix(unit, ".path")
 }

@@ -24,6 +24,7 @@ const (
 	Switchover                     // an operator moves the role, or locks the master
 	Shutdown                       // the master shuts down, and takes any successor that can start its services
 	Forced                         // an operator insists, or the caller weighs the faults itself
+	Named                          // an operator insists on this node
 )
 
 // class is a row of the table.
@@ -34,7 +35,7 @@ const (
 	needsMaster               // it reaches no majority without the master
 	unready                   // it is starting, or reports a problem that this release does not know
 	differs                   // its configuration differs, so the election prefers the others
-	unfit                     // it has a fault
+	unfit                     // it has a fault, or would skip a unit that the master runs
 	lessFit                   // its faults are worse than the master's
 	replica                   // a replicated service objects, which only protects a master that works
 	answered                  // it has answered that it cannot start a service, or has not answered
@@ -45,9 +46,9 @@ const (
 // purposes is the table.
 func (c class) purposes() Purpose {
 	return [...]Purpose{
-		unelectable:  Loss | Redundancy | Move | Failback | Switchover | Shutdown | Forced,
+		unelectable:  Loss | Redundancy | Move | Failback | Switchover | Shutdown | Forced | Named,
 		needsMaster:  Loss | Redundancy,
-		unready:      Move | Failback | Switchover | Shutdown | Forced,
+		unready:      Move | Failback | Switchover | Shutdown | Forced | Named,
 		differs:      Failback | Switchover | Shutdown | Forced,
 		unfit:        Redundancy,
 		lessFit:      Move | Failback | Switchover,
@@ -136,6 +137,9 @@ func (c Cluster) Obstacles(node levels.NodeView, known Evidence) (list Obstacles
 	if !node.IsFit() {
 		problem := levels.NewProblem(levels.ProblemNodeUnfit, "it is unfit", explain(&node))
 		list = append(list, Obstacle{Problem: problem, Brief: "is unfit", purposes: unfit.purposes()})
+	}
+	if own := Reported(&node); own.Kind == levels.ProblemUnitUnstartable && own.Text != Reported(master).Text {
+		list = append(list, Obstacle{Problem: own, Brief: own.Text, purposes: unfit.purposes()})
 	}
 	add(lessFit, node.FitnessObstacles(master)...)
 	add(replica, known.Replicas...)

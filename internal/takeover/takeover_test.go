@@ -10,7 +10,7 @@ import (
 func TestPurposes(t *testing.T) {
 	t.Parallel()
 	const (
-		planned = Move | Failback | Switchover | Shutdown | Forced
+		planned = Move | Failback | Switchover | Shutdown | Forced | Named
 		all     = Loss | Redundancy | planned
 	)
 	type scene struct {
@@ -22,6 +22,7 @@ func TestPurposes(t *testing.T) {
 		return []levels.Problem{{Kind: kind, Unit: "web.service"}}
 	}
 	missing, broken := answer(levels.ProblemUnitUnstartable), map[string]string{"web.service": "no file"}
+	skips := levels.NewProblem(levels.ProblemUnitUnstartable, "cannot start web.service")
 	for name, c := range map[string]struct {
 		change func(scene)
 		want   Purpose
@@ -36,16 +37,18 @@ func TestPurposes(t *testing.T) {
 		"another one serves": {func(s scene) { s.third.Trouble = levels.StillRuns + "db" }, all},
 		"initializing":       {func(s scene) { s.vice.State = levels.StateInitializing }, planned},
 		"an unknown problem": {func(s scene) { s.vice.Trouble, s.vice.TroubleKind = "new", "new" }, planned},
-		"differs":            {func(s scene) { s.vice.InStep = false }, planned &^ Move},
+		"differs":            {func(s scene) { s.vice.InStep = false }, planned &^ (Move | Named)},
 		"no witness": {func(s scene) {
 			s.third.Witness, s.vice.Problem = true, levels.NewProblem(levels.ProblemNoWitness, "no witness")
 		}, Loss | Redundancy},
+		"would skip a unit":   {func(s scene) { s.vice.Problem = skips }, Redundancy},
+		"both skip it":        {func(s scene) { s.vice.Problem, s.master.Problem = skips, skips }, 0},
 		"less fit":            {func(s scene) { s.vice.Faults = web }, Redundancy | Move | Failback | Switchover},
 		"as unfit":            {func(s scene) { s.vice.Faults, s.master.Faults = web, web }, Redundancy},
 		"a replica objects":   {func(s scene) { s.known.Replicas = answer(levels.ProblemReplicaUnfit) }, Failback | Switchover},
 		"a port is taken":     {func(s scene) { s.known.Answer = answer(levels.ProblemStrayUnits) }, Failback | Switchover | Shutdown},
 		"has failed before":   {func(s scene) { s.known.Answer = answer(levels.ProblemPromoteFailed) }, Switchover | Shutdown},
-		"lacks a unit":        {func(s scene) { s.known.Answer = missing }, planned &^ Forced},
+		"lacks a unit":        {func(s scene) { s.known.Answer = missing }, planned &^ (Forced | Named)},
 		"both lack it":        {func(s scene) { s.known.Answer, s.known.Broken = missing, broken }, 0},
 		"both, and it failed": {func(s scene) { s.known.Answer, s.known.Broken, s.master.Faults = missing, broken, web }, Move},
 		"the master is cut":   {func(s scene) { s.known.Answer, s.master.Handicap = missing, 255 }, Failback | Switchover | Shutdown},
@@ -59,13 +62,13 @@ func TestPurposes(t *testing.T) {
 		c.change(scene{&cluster.Nodes[0], &cluster.Nodes[1], &cluster.Nodes[2], &known})
 		obstacles := cluster.Obstacles(cluster.Nodes[1], known)
 		var got Purpose
-		for purpose := Loss; purpose <= Forced; purpose <<= 1 {
+		for purpose := Loss; purpose != 0; purpose <<= 1 {
 			if len(obstacles.For(purpose)) > 0 {
 				got |= purpose
 			}
 		}
 		if got != c.want {
-			t.Errorf("%s: barred for %07b, want %07b: %+v", name, got, c.want, obstacles)
+			t.Errorf("%s: barred for %08b, want %08b: %+v", name, got, c.want, obstacles)
 		}
 		for _, o := range obstacles.For(Redundancy) {
 			if o.Brief == "" {

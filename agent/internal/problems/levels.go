@@ -100,7 +100,7 @@ func (r *Registry) setKept(topic string, paths []string, what, purpose string) {
 
 // ApplyUnstartable reports the members that systemd cannot start. A masked unit is masked on purpose.
 func (r *Registry) ApplyUnstartable(found []levels.Problem) {
-	found = slices.DeleteFunc(found, func(one levels.Problem) bool { return one.Kind == levels.ProblemUnitMasked })
+	found = slices.DeleteFunc(slices.Clone(found), func(one levels.Problem) bool { return one.Kind == levels.ProblemUnitMasked })
 	if len(found) == 0 {
 		r.Clear("unstartable")
 
@@ -118,7 +118,7 @@ func (r *Registry) ApplyUnstartable(found []levels.Problem) {
 	r.Put("unstartable", problem)
 }
 
-// ApplyReported sets a problem for each address whose unit reports one.
+// ApplyReported sets a problem for each unit that reports one.
 func (r *Registry) ApplyReported(texts map[string]string) {
 	const topic = "reported by "
 	r.ClearAll(topic)

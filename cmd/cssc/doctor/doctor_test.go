@@ -117,6 +117,7 @@ func TestProbePowersNothingOff(t *testing.T) {
 	var f Facts
 	a := &f.Agent.Value
 	a.Master, a.Succession = "n1", &levels.Succession{Master: "n1", Successor: "n2", Ready: true, ByProbe: true}
+	a.Nodes = []levels.NodeView{{Node: "n2", State: levels.StateUp, Alive: true, Eligible: true, Qualified: true}}
 	if got := checkLossOfTwo(f, levels.NodeView{Node: "n1"}, "").Text; got != "n2 takes over when nobody answers for the master's address" {
 		t.Errorf("got %q", got)
 	}

@@ -127,8 +127,8 @@ func checkTakeover(f Facts, words string) Result {
 	case a.Holder.NeedsOperator():
 		return warn(words+fmt.Sprintf("%s is elected, but starts nothing until %s answers (require_stopped)", successor, name),
 			"when you are sure that it is off: cssc failover --fenced "+name, "add a [[fence]] entry for it, or a watchdog")
-	case len(diagnose.Obstacles(&a.Status, nodeOf(f, successor), takeover.Redundancy)) > 0:
-		return warn(words+fmt.Sprintf("%s takes over, but it is unfit", successor), "cssc explain "+string(successor))
+	case weakness(f, successor) != "":
+		return warn(words+fmt.Sprintf("%s takes over, but it %s", successor, weakness(f, successor)), "cssc explain "+string(successor))
 	case successor == a.Vice && a.Obstacle != "":
 		return warn(words + fmt.Sprintf("the vice %s takes over, but cannot run all services: %s", successor, a.Obstacle))
 	case successor == a.Vice && a.Pause != nil:
@@ -143,6 +143,15 @@ func checkTakeover(f Facts, words string) Result {
 	default:
 		return pass("%s%s takes over", words, successor)
 	}
+}
+
+// weakness says why a successor is not fit, as in "is unfit", or is empty.
+func weakness(f Facts, successor levels.NodeID) string {
+	if obstacles := diagnose.Obstacles(&f.Agent.Value.Status, nodeOf(f, successor), takeover.Redundancy); len(obstacles) > 0 {
+		return obstacles[0].Brief
+	}
+
+	return ""
 }
 
 // delayOf returns the reason why the node would not take over now, as it reports it itself.

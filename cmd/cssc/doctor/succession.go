@@ -14,8 +14,8 @@ func checkLossOfTwo(f Facts, node levels.NodeView, words string) Result {
 	case !s.Ready || obstacle != "":
 		return warn(words+"no node takes over automatically: "+obstacle,
 			"when you are sure that it is off: cssc failover --fenced "+string(node.Node))
-	case len(nodeOf(f, s.Successor).Faults) > 0:
-		return warn(words+string(s.Successor)+" takes over, but it is unfit", "cssc explain "+string(s.Successor))
+	case weakness(f, s.Successor) != "":
+		return warn(words+string(s.Successor)+" takes over, but it "+weakness(f, s.Successor), "cssc explain "+string(s.Successor))
 	case s.ByProbe:
 		return pass("%s%s takes over when nobody answers for the master's address", words, s.Successor)
 	default:

@@ -29,6 +29,8 @@ func (f *Feature) clusterSummary(request levels.OperationRequested, answers map[
 // purposeOf says why a request needs a successor. For a role other than the master's, any successor will do.
 func (f *Feature) purposeOf(request levels.OperationRequested) takeover.Purpose {
 	switch {
+	case request.Force && request.To != "":
+		return takeover.Named
 	case request.Force || f.View.Role != levels.RoleMaster:
 		return takeover.Forced
 	case request.Kind == levels.OperationShutdown:

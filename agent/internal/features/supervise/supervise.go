@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/mastership"
 	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -49,6 +50,8 @@ func Add(h *host.Host, dial checker.Dialer) {
 	h.Add(host.Hooks{Describe: f.describeAddresses})
 	h.Add(host.Hooks{Deadline: f.checks.recordDeadline, GuardStart: f.probes.resourceGate})
 	h.Add(host.Hooks{Resync: (&isolatePart{feature: f}).joinResync})
+	unstartable := &unstartablePart{feature: f}
+	h.Add(host.Hooks{Resync: unstartable.joinResync, Hold: unstartable.hold, Describe: unstartable.describe})
 }
 
 func (f *feature) joinResync(query *resync.Query) host.Resync {
@@ -63,6 +66,11 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 		}
 		for _, resource := range c.Resources {
 			query.Reporters = append(query.Reporters, resource.Monitor())
+		}
+	}
+	for _, unit := range resync.MemberUnits(f.Units.Members) {
+		if serviceunit.StartsJobs(unit) {
+			query.Reporters = append(query.Reporters, unit)
 		}
 	}
 	query.Suspects = f.strays.candidates()

@@ -1,0 +1,58 @@
+package supervise
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/plaintext"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// unstartablePart tells the other nodes of attached units that have no usable file. A level skips them, so unlike a [[service]] they
+// are no fault, and bar no takeover.
+type unstartablePart struct {
+	*feature
+
+	units []string
+}
+
+func (p *unstartablePart) joinResync(query *resync.Query) host.Resync {
+	return host.Resync{Apply: func() {
+		if query.Err != nil {
+			return
+		}
+		p.units = nil
+		for _, found := range query.Unstartable {
+			isListed := slices.ContainsFunc(query.Missing, func(missing levels.Member) bool { return missing.Unit == found.Unit })
+			if found.Kind == levels.ProblemUnitUnstartable && !isListed {
+				p.units = append(p.units, found.Unit)
+			}
+		}
+		slices.Sort(p.units)
+	}}
+}
+
+// hold is silent beside another version, because earlier ones hand no role to a node with a problem that they do not know.
+func (p *unstartablePart) hold() mastership.Hold {
+	status := p.Status()
+	if len(p.units) == 0 || status == nil || !p.Config().Levels.Eligible ||
+		slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Alive && n.Eligible && n.Version != status.Version }) {
+		return mastership.Hold{}
+	}
+	text := plaintext.Excerpt("cannot start "+strings.Join(p.units, ", "), levels.MaxGossipProblem-len(plaintext.Ellipsis))
+
+	return mastership.Hold{Problem: levels.NewProblem(levels.ProblemUnitUnstartable, text)}
+}
+
+func (*unstartablePart) describe(report *host.Report) {
+	for i := range report.Nodes {
+		if node := &report.Nodes[i]; !node.Self && node.Alive && node.ReportedProblem().Kind == levels.ProblemUnitUnstartable {
+			name := string(node.Node)
+			problem := levels.NewProblem(levels.ProblemUnitUnstartable, name+" "+node.Trouble+"; details: cssc explain "+name, "cssc explain "+name)
+			report.Found.Put("unstartable on "+name, problem.WithNode(node.Node))
+		}
+	}
+}

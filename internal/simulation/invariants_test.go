@@ -27,6 +27,8 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantRefusedPowerOff, InvariantServed, "settings nodes=n1,n2 two_node=fence\n+0s settle\n+0s power-cut master"},
 		{plantFailedRestarts, InvariantNoHarm, "settings nodes=n1,n2 node_check=yes\n+15s check-fails n1 for=5s\n+20s check-fails n2"},
 		{plantHiddenEnds, InvariantTrueStatus, "settings nodes=n1,n2,n3\n+1s crash master unit=web"},
+		{plantHiddenLocks, InvariantPredicted, "settings nodes=n1,n2,n3\n+1s lock vice\n+9s lock vice\n+99s power-cut master\n+99s settle"},
+		{plantFalseLocks, InvariantPredicted, "settings nodes=n1,n2,n3\n+99s power-cut master"},
 		{plantLostCommands, InvariantAdvice, "settings nodes=n1,n2\n+1s power-cut master"},
 		{plantAlwaysCurrent, InvariantCurrentData, "settings nodes=n1,n2 db=master vice_address=yes\n+9s replica-lags n2\n+20s kill-agent n2"},
 		{plantDeafProbe, InvariantOnePlace, "settings nodes=n1,n2 address=yes available=yes\n+10s cut n1 from=n2\n+30s settle"},

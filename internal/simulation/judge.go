@@ -20,6 +20,7 @@ const (
 	InvariantServed      Invariant = "served"       // if a node could serve safely, a client is served in time
 	InvariantNoHarm      Invariant = "no-harm"      // no step of cssc leaves clients worse off for longer than that
 	InvariantTrueStatus  Invariant = "true-status"  // the status is true
+	InvariantPredicted   Invariant = "predicted"    // the status says what the loss of the master would do
 	InvariantAdvice      Invariant = "advice"       // the command that the status names brings the service back
 	InvariantCurrentData Invariant = "current-data" // readers get current data or none
 	InvariantPaused      Invariant = "paused"       // a paused cluster stops, starts and moves nothing
@@ -73,6 +74,8 @@ type judge struct {
 	unseenUntil, unsettledSince time.Duration
 	// longestLease is the longest of any version.
 	longestLease time.Duration
+	// prediction is nil unless the outcome of a power cut is awaited.
+	prediction *prediction
 
 	nodes   [history.MaxNodes]nodeRecord
 	clients []*client
@@ -166,6 +169,7 @@ func (j *judge) watch(ctx context.Context) {
 		for _, c := range j.clients {
 			j.ask(c)
 		}
+		j.checkPrediction()
 		j.checkStatuses(ctx)
 	}
 }

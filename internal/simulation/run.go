@@ -90,6 +90,7 @@ func (w *world) perform(step history.Step) {
 		}
 	default:
 		for _, m := range w.resolve(step.Node) {
+			w.judge.notePrediction(m, step)
 			w.judge.noteFault()
 			m.inject(step)
 			w.judge.checkContacts()

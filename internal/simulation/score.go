@@ -14,6 +14,8 @@ type Counts struct {
 	// the exceptions say.
 	Down, Avoidable time.Duration
 	MasterChanges   int
+	// Predictions counts the power cuts whose outcome was compared with the status.
+	Predictions int
 	// Exceptions has the uses of each exception, Situations the occurrences of each situation.
 	Exceptions, Situations map[string]int
 }

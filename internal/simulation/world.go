@@ -62,6 +62,8 @@ const (
 	plantNoMark          plant = "a node does not tell the witness what it has seen"
 	plantEnabledTool     plant = "the old tool starts at boot although it is disabled"
 	plantEarlyCheckpoint plant = "a checkpoint counts as saved although the write has failed"
+	plantHiddenLocks     plant = "a prediction overlooks that nodes are locked"
+	plantFalseLocks      plant = "a prediction calls all nodes locked"
 	plantUnreadableVote  plant = "a saved vote cannot be read"
 )
 

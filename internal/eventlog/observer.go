@@ -206,13 +206,13 @@ func (o *Observer) followEnd() {
 }
 
 // isDoubt reports whether an outage is only a check without a verdict. The other nodes get nothing but its text, so it is compared
-// with the one that the levels give for such a check.
+// with the one that the levels give for such a check, and with the one of version 0.4.
 func isDoubt(outage string) bool {
 	const name = "\x00"
 	sample := levels.View{Checks: []levels.CheckView{{Name: name, State: levels.CheckUnknown, Output: name}}}
 	before, after, _ := strings.Cut(sample.Impairment(), name)
 
-	return strings.Contains(outage, before) && strings.HasSuffix(outage, after)
+	return strings.Contains(outage, before) && (strings.HasSuffix(outage, after) || strings.HasSuffix(outage, " has no verdict"))
 }
 
 // since returns when the services were last known to work, or zero if another master may have served unseen.

@@ -167,7 +167,11 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 			[]steps{at(10, outage("n1: check web fails; restart in 4s")), at(11, outage("n1: check web fails; restart in 3s")), at(14, serves), at(15)},
 			[]string{"10s [outage] outage: n1: check web fails", "14s [serving] n1 serves"},
 		},
-		"a new check has no verdict": {
+		"a new check is not passing": {
+			[]steps{at(1, master("n2", 2), serves), at(10, outage("n2: check web is not passing")), at(11, serves)},
+			[]string{"1s [master] n2 is master (term 2), after n1", "1s [serving] n2 serves, after a gap of under 0.1s"},
+		},
+		"the same in the words of version 0.4": {
 			[]steps{at(1, master("n2", 2), serves), at(10, outage("n2: check web has no verdict")), at(11, serves)},
 			[]string{"1s [master] n2 is master (term 2), after n1", "1s [serving] n2 serves, after a gap of under 0.1s"},
 		},

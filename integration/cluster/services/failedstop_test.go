@@ -27,11 +27,11 @@ func newMountCluster(t *testing.T, config lab.ClusterConfig) *harness.Cluster {
 // TestFailedStopStartsNoOtherNode
 //
 // Goal: while a mount is in use on the old master, no other node mounts it; afterwards service returns by itself.
-// Method: a switchover whose promote in place fails too, a restart of the agent, and a lost lease. The cluster begins with a
+// Method: a switchover whose promote in place is aborted, a restart of the agent, and a lost lease. The cluster begins with a
 // service that runs before the first start of an agent, and that must get SIGTERM.
 func TestFailedStopStartsNoOtherNode(t *testing.T) {
 	t.Parallel()
-	f := newMountCluster(t, lab.ClusterConfig{Size: 3})
+	f := newMountCluster(t, lab.ClusterConfig{Size: 3, More: "[[component]]\nname = \"web.service\"\non_failure = \"abort\"\n"})
 	bootBesideAService(f)
 	master := f.WaitStable().Master
 	leave := fixture.OccupyMount(f, master)

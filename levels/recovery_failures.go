@@ -2,7 +2,7 @@ package levels
 
 import (
 	"cmp"
-	"hash/crc32"
+	"hash/fnv"
 	"slices"
 	"time"
 )
@@ -50,7 +50,9 @@ func (f Fault) isSame(other Fault) bool { return f.Kind == other.Kind && f.Name 
 
 // bits returns the bits of the fault in Standing.Failed. All versions must agree on them.
 func (f Fault) bits() uint32 {
-	sum := crc32.ChecksumIEEE([]byte(string(f.Kind) + " " + f.Name))
+	hash := fnv.New32a()
+	_, _ = hash.Write([]byte(string(f.Kind) + " " + f.Name)) // it cannot fail
+	sum := hash.Sum32()
 
 	return 1<<(sum%32) | 1<<(sum>>8%32) | 1<<(sum>>16%32)
 }
@@ -139,12 +141,14 @@ func (m *Machine) faultSince(fault *localFault) Instant {
 	return m.now
 }
 
-// isAnew reports whether what has failed had worked on this master for steadyTime, so that earlier tries say nothing about it.
+// isAnew reports whether what has failed had worked on this master, so that earlier tries say nothing about it: for steadyTime, or at all
+// if it no longer starts.
 func (m *Machine) isAnew(fault *localFault) bool {
+	worked, restart := m.faultSince(fault).Sub(m.state.Recovery.MasterSince), m.restartOf(fault.unit)
 	entry := m.recall(hasFault, fault.Fault)
 
-	return entry != nil && entry.Count == 1 && entry.At >= m.state.Recovery.MasterSince.Add(steadyTime) && !fault.check.SinceStart &&
-		m.state.Run == nil
+	return m.state.Run == nil && !restart.IsUnstarted && !fault.check.SinceStart &&
+		(worked >= steadyTime && entry != nil && entry.Count == 1 || worked > 0 && restart.HasFailed)
 }
 
 // noteGivingUp remembers the faults that may vanish with the role. A standby shows the others for itself.

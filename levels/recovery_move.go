@@ -139,7 +139,7 @@ func (m *Machine) movesTo(peer *PeerState, faults []localFault) (moves []planned
 		}
 		if known.plus(peer.Standing.Doubted) >= own && !m.runsHereAlone(fault) {
 			move.at = max(move.at, m.faultSince(fault).Add(doubtTime+m.checkTiming(fault).RiseLag))
-		} else if move.expected >= own && !m.needsMove(fault) {
+		} else if (move.expected >= own || peer.Standing.GaveUp && fault.isOfMaster()) && !m.needsMove(fault) {
 			move.at = never
 		}
 		if wasTried := peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil; remembered >= own && wasTried && !m.isAnew(fault) {

@@ -58,7 +58,9 @@ func (c *client) isOwed() bool { return c.harm != nil || slices.Max(c.owedSince[
 // the score.
 func (j *judge) isPlainChoice(m *machine) bool {
 	return m.hasLease() || j.world.find((*machine).isMaster) == nil && j.hasMajority(m) ||
-		j.countServices(func(service string) bool { return !j.isHealthy(m, service) || service == "web" && m.has(faultWebClosed) }) == 0
+		j.countServices(func(service string) bool {
+			return !j.isHealthy(m, service) || service == "web" && m.has(faultWebClosed)
+		}) == 0
 }
 
 // ask is one request of a client.

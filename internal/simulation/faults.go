@@ -28,6 +28,7 @@ const (
 	faultSlowStart     = "slow-start"  // a unit is activating for long
 	faultSlowListen    = "slow-listen" // a unit is active long before it answers
 	faultSlowStop      = "slow-stop"   // a unit outlasts SIGTERM
+	faultSlowSave      = "slow-save"   // a unit writes its data after SIGTERM
 	faultStuck         = "stuck"       // a unit outlasts SIGKILL, or the stop of a resource fails
 	faultCheckFails    = "check-fails" // the check of the node fails, without an effect on clients
 	faultReplicaLags   = "replica-lags"
@@ -126,7 +127,7 @@ func (m *machine) inject(step history.Step) {
 	case "fail":
 		m.addFault(fault{faultBroken, name}, step)
 		m.injectRunning(history.Step{Kind: "crash", Words: step.Words})
-	case "os-reboot", "freeze", "kill-agent", "restart-agent", "hang-agent", "crash", "hang":
+	case "os-reboot", "freeze", "kill-agent", "restart-agent", "hang-agent", "crash", "hang", "stop-unit":
 		m.injectRunning(step)
 	case faultAgentStopped:
 		m.addFault(fault{kind: faultAgentStopped}, step)
@@ -150,6 +151,8 @@ func (m *machine) injectRunning(step history.Step) {
 		m.world.repairLater(step, s.thaw)
 	case step.Kind == "crash" && u != nil:
 		u.crash()
+	case step.Kind == "stop-unit" && u.isActive():
+		u.stopByHand(step)
 	case step.Kind == "hang" && u != nil:
 		u.hang()
 	case step.Kind == "kill-agent", step.Kind == "restart-agent" && m.isWitness():

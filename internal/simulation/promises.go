@@ -19,7 +19,9 @@ func (j *judge) isUndisturbed(m *machine) bool {
 // noteStart follows the start of each unit.
 func (j *judge) noteStart(u *unit) {
 	m, d := u.system.machine, &u.system.systemd
-	j.checkPause(u, "starts")
+	if !u.isStoppedByHand || !u.isRestarting {
+		j.checkPause(u, "starts")
+	}
 	if j.world.operator.nodes[m.index].lock == lockSet && (u.isOfMaster || d.isOf("vice", u.name)) {
 		j.fail(InvariantNothingLost, "lost:lock", m, "starts %s although its lock was acknowledged", u.name)
 	}

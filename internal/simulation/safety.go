@@ -85,6 +85,11 @@ func (j *judge) noteKill(u *unit, by stopper) {
 	if by == byAgent && u.has(faultBusy) && !u.isOfMaster && !u.isHung && !u.has(faultStuck) && !u.has(faultSlowStop) {
 		j.fail(InvariantNothingLost, "lost:memory", u.system.machine, "kills %s, which is only busy, with its unsaved writes", u.name)
 	}
+	m := u.system.machine
+	keepsLease := m.hasLease() && j.world.now()-j.node(m).lostMajorityAt >= j.calmTime() && j.hasMajority(m) && m.hasGoodDisk()
+	if by == byAgent && u.isSaving && keepsLease && !u.has(faultStuck) {
+		j.fail(InvariantNothingLost, "lost:memory", m, "kills %s while it saves its data", u.name)
+	}
 }
 
 // noteRelease follows the change by which a unit lets addresses go. One that the node's configuration still has must have another unit.

@@ -84,6 +84,8 @@ type unit struct {
 	// isOverdue reports that the unit would have stopped by now, if it were not stuck.
 	isOverdue bool
 	isKilled  bool
+	// isSaving reports that it uses CPU time in its current stop. isStoppedByHand reports that cssc has not asked for that stop.
+	isSaving, isStoppedByHand bool
 	// isRestarting reports that a start follows its stop.
 	isRestarting bool
 	// isOfMaster reports that the unit was started as work that only the master may do.
@@ -119,8 +121,10 @@ func (u *unit) isRunning() bool { return u != nil && u.state != unitInactive && 
 // isActive is false for nil.
 func (u *unit) isActive() bool { return u != nil && u.state == unitActive }
 
-// isOutOfOrder reports whether the unit has failed or hangs.
-func (u *unit) isOutOfOrder() bool { return u.state == unitFailed || u.isRunning() && u.isHung }
+// isOutOfOrder reports whether the unit has failed, hangs, or was stopped by another program.
+func (u *unit) isOutOfOrder() bool {
+	return u.state == unitFailed || u.isRunning() && u.isHung || u.isStoppedByHand
+}
 
 // works reports whether the program answers. It is false for nil.
 func (u *unit) works() bool {
@@ -156,6 +160,7 @@ func (u *unit) start() {
 	u.enter(unitActivating)
 	u.system.guard.noteStart(u)
 	u.system.world.judge.noteStart(u)
+	u.isStoppedByHand = false
 	if u.system.world.plant == plantFailedRestarts && u.activeAt != 0 {
 		u.system.faults[fault{faultPlanted, u.short}] = 0
 	}
@@ -206,7 +211,8 @@ func (u *unit) stop(by stopper) {
 	if u.short == "web" && u.system.has(faultWebClosed) && u.system.world.judge.lastMaster == u.system.machine {
 		u.system.world.judge.noteEvent(u.system.machine, "failed-as-master")
 	}
-	takes := cmp.Or(u.delay(faultSlowStop), jobTime)
+	takes := cmp.Or(u.delay(faultSlowStop), u.delay(faultSlowSave), jobTime)
+	u.isSaving = u.isActive() && u.has(faultSlowSave) && !u.has(faultSlowStop) && !u.isHung && !u.isKilled
 	switch {
 	case u.name == resourceUnit:
 		takes = jobTime // a slow unmount is a stuck one that ends
@@ -220,6 +226,20 @@ func (u *unit) stop(by stopper) {
 	u.later(takes, u.finishStop)
 }
 
+// stopByHand is what a package's script does: systemctl stop, and perhaps systemctl start when the step ends.
+func (u *unit) stopByHand(step history.Step) {
+	s := u.system
+	u.stop(bySystem)
+	u.isStoppedByHand = true
+	s.world.repairLater(step, func() {
+		if s.machine.system == s && s.isRunning() && !s.isStopping && u.isStoppedByHand && !u.isRunning() && u.hasFile() && s.systemd.mayStart(u.name) {
+			u.isRestarting = true // so the judge does not blame cssc for it
+			u.start()
+			u.isRestarting = false
+		}
+	})
+}
+
 // busyTime is the longest computation of a busy service. It handles SIGTERM afterwards.
 const busyTime = 5 * time.Second
 
@@ -229,13 +249,13 @@ func (u *unit) kill(by stopper) {
 		return
 	}
 	u.system.world.judge.noteKill(u, by)
-	u.isKilled = true
+	u.isKilled, u.isSaving = true, false
 	u.stop(by)
 	u.later(killTime, u.finishStop)
 }
 
 func (u *unit) finishStop() {
-	if !u.has(faultStuck) {
+	if u.isSaving = false; !u.has(faultStuck) {
 		if u.enter(unitInactive); u.isRestarting && u.hasFile() && u.system.systemd.mayStart(u.name) && !u.system.isStopping {
 			u.start()
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -171,6 +172,33 @@ func (u *unit) stopJob(action levels.StopUnits) job {
 			return u.result(levels.OutcomeRunning, "")
 		}
 	}
+}
+
+// WatchProgress reports each second the units that save their data.
+func (f unitsPort) WatchProgress(id levels.TaskID, report func(levels.TaskProgressed)) (end func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		for ctx.Err() == nil {
+			progress := levels.TaskProgressed{Task: id}
+			if f.p.do(func() error {
+				err := f.p.sleep(ctx, time.Second)
+				for _, u := range f.p.systemd.units {
+					if u.isSaving {
+						progress.Busy = append(progress.Busy, levels.BusyUnit{Unit: u.name})
+					}
+				}
+
+				return err
+			}) != nil {
+				return
+			}
+			if len(progress.Busy) > 0 {
+				report(progress)
+			}
+		}
+	}()
+
+	return cancel
 }
 
 // Restart is try-restart: systemd finishes it without the agent, and any stop replaces it.

@@ -92,7 +92,7 @@ func otherBugs() []mutant {
 			"a locked node reboots: it is unlocked, and takes a role in the middle of its maintenance",
 		},
 		{
-			"recovery-interruption-never-ends", levelsDir + "recovery_inplace.go",
+			"recovery-interruption-never-ends", levelsDir + "recovery_window.go",
 			"recovery.Interruption.IsActive = ev.Active", "recovery.Interruption.IsActive = ev.Active || BUG",
 			"a service breaks on the master at any time after cssc service restart: the role never moves to a healthy node",
 		},

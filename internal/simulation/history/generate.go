@@ -152,7 +152,7 @@ func commandKinds() []kind {
 
 // Kinds returns the names of all kinds of steps.
 func Kinds() []string {
-	names := []string{"settle", "restore", "migrate", "no-adapter"}
+	names := []string{"settle", "restore", "migrate", "no-adapter", "stop-unit", "slow-save"}
 	for _, k := range slices.Concat(faultKinds(), commandKinds()) {
 		names = append(names, k.name)
 	}

@@ -65,7 +65,7 @@ func rules() map[string]rule {
 	}
 
 	return map[string]rule{
-		"levels":  {std: pure},
+		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"})},
 		"units":   {imports: []string{"levels", "internal/alert", "internal/addressunit", "internal/atomicfile", "internal/migration", "internal/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "godbus"}},

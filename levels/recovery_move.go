@@ -142,8 +142,10 @@ func (m *Machine) movesTo(peer *PeerState, faults []localFault) (moves []planned
 		} else if (move.expected >= own || peer.Standing.GaveUp && fault.isOfMaster()) && !m.needsMove(fault) {
 			move.at = never
 		}
-		if wasTried := peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil; remembered >= own && wasTried && !m.isAnew(fault) {
-			move.at = max(move.at, m.nextTurn(fault))
+		if remembered >= own && !m.isAnew(fault) { // only a repair of the peer would make it better
+			if move.at = max(move.at, m.faultSince(fault).Add(busyTime)); peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil {
+				move.at = max(move.at, m.nextTurn(fault))
+			}
 		}
 	}
 

@@ -212,7 +212,7 @@ func isDoubt(outage string) bool {
 	sample := levels.View{Checks: []levels.CheckView{{Name: name, State: levels.CheckUnknown, Output: name}}}
 	before, after, _ := strings.Cut(sample.Impairment(), name)
 
-	return strings.Contains(outage, before) && (strings.HasSuffix(outage, after) || strings.HasSuffix(outage, " has no verdict"))
+	return strings.Contains(outage, before) && (strings.HasSuffix(outage, after) || isEarlierDoubt(outage))
 }
 
 // since returns when the services were last known to work, or zero if another master may have served unseen.

@@ -19,19 +19,19 @@ func StartCommand(unit string) string {
 		return SyncCommand
 	}
 
-	return "cssc service start " + argument(unit)
+	return "cssc service start " + quotedName(unit)
 }
 
 // StopCommand returns the command that stops a service on all nodes.
-func StopCommand(unit string) string { return "cssc service stop " + argument(unit) }
+func StopCommand(unit string) string { return "cssc service stop " + quotedName(unit) }
 
 // RemoveCommand returns the command that removes a service from the cluster.
-func RemoveCommand(unit string) string { return "cssc service remove " + argument(unit) }
+func RemoveCommand(unit string) string { return "cssc service remove " + quotedName(unit) }
 
 // RestartCommand returns the command that restarts a service.
-func RestartCommand(unit string) string { return "cssc service restart " + argument(unit) }
+func RestartCommand(unit string) string { return "cssc service restart " + quotedName(unit) }
 
-func argument(unit string) string {
+func quotedName(unit string) string {
 	if short := strings.TrimSuffix(unit, ".service"); !strings.Contains(short, ".") {
 		unit = short
 	}

@@ -84,8 +84,9 @@ func (m *Machine) fail(a Attempt) {
 	case m.result.State == levels.CheckFailing:
 		m.failAgain(a)
 	case !m.isUp && a.At.Before(a.UnitStarted.Add(m.startPeriod())):
-		if m.result.State != levels.CheckUnknown || m.result.Output == "" {
+		if m.result.State != levels.CheckUnknown || m.result.Output == "" || isAnswer(a.Kind) && !isAnswer(m.result.Failure) {
 			m.enter(levels.CheckUnknown, "in its start period: "+a.Failure)
+			m.result.Failure = a.Kind // its first answer says more than the silence before
 		}
 	default:
 		if m.streak++; m.streak == 1 || m.result.Failure == "" { // one answer shows that the process is not silent
@@ -97,6 +98,10 @@ func (m *Machine) fail(a Attempt) {
 			m.enter(levels.CheckFailing, a.Failure)
 		}
 	}
+}
+
+func isAnswer(kind levels.CheckFailure) bool {
+	return kind == levels.CheckWrongAnswer || kind == levels.CheckBackendFailed
 }
 
 func (m *Machine) failAgain(a Attempt) {

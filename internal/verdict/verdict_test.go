@@ -46,7 +46,7 @@ func TestVerdict(t *testing.T) {
 		{"a restart of a passing unit has its start period", "+-S----+", "ppuuuup"},
 		{"a stopped unit is idle", "+--..S-+", "pppiiup"},
 		{"a check that has passed gives a start the time of its level", "+S-----------", "puuuuuuuuuuf"},
-		{"a proxy that answers has started", "+Sbbbbbbb", "puuuuuub"},
+		{"the backend of a proxy may be starting too", "+Sbbbbbbbbbbb", "puuuuuuuuuub"},
 		{"a reload is no failure", "+rrrrrr---", "pppuuuuuuf"},
 		{"one answer among the failures is no silence", "+-b-", "pppb"},
 		{"a proxy that falls silent needs fall failures", "+bbb--b---", "pppbbbbbbf"},

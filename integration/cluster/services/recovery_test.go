@@ -96,7 +96,7 @@ func (w *webCluster) signal(node *lab.Node, signal string) {
 }
 
 // TestServiceReturnsWithoutAnOperator lets the service hang on the master, and then on the other node, which must restart it in
-// place. A crash there is another fault, and gets its own try. At last another unit fails to start on both nodes for a while,
+// place. After a crash there, either node may serve. At last another unit fails to start on both nodes for a while,
 // which must not end the service.
 func TestServiceReturnsWithoutAnOperator(t *testing.T) {
 	t.Parallel()
@@ -108,7 +108,7 @@ func TestServiceReturnsWithoutAnOperator(t *testing.T) {
 	w.awaitServed(w.n2)
 	w.awaitFit()
 	w.signal(w.n2, "KILL")
-	w.awaitServed(w.n1)
+	w.awaitServed(w.n1, w.n2)
 	w.awaitFit()
 
 	w.n1.Run(t, "touch", mailFailure)

@@ -138,6 +138,7 @@ func (m *Machine) beginRestart(faults []localFault) {
 			m.markFailed(fault.target, fault.unit, restart.StopReason)
 		}
 		if fault.Kind == FaultStopped {
+			restart.WindowEnd = m.now
 			m.noteInterruption(fault.unit)
 		} else {
 			recovery.Interruption.forget(fault.unit)
@@ -207,7 +208,7 @@ func (m *Machine) followRestarts() {
 	for i := range m.state.Recovery.Restarts {
 		if r := &m.state.Recovery.Restarts[i]; !m.hasEnded(r.Unit) {
 			isStuck := r.IsStuck && m.state.Role == RoleMaster // else the release waits for it
-			*r = UnitRestart{Unit: r.Unit, Attempts: r.Attempts, WarmUps: r.WarmUps, At: r.At, IsStuck: isStuck}
+			*r = UnitRestart{Unit: r.Unit, Attempts: r.Attempts, WarmUps: r.WarmUps, At: r.At, WindowEnd: r.WindowEnd, IsStuck: isStuck}
 		}
 	}
 	m.planStarts()

@@ -152,8 +152,9 @@ type UnitRestart struct {
 	WarmUps int `json:"warm_ups,omitempty"`
 	// At is when the last attempt ended, or when the one in progress began.
 	At Instant `json:"at"`
-	// StartAt is set while something else has stopped the unit.
-	StartAt Instant `json:"start_at,omitempty"`
+	// StartAt is set while something else has stopped the unit. WindowEnd is when the recovery last had to start it after such a stop.
+	StartAt   Instant `json:"start_at,omitempty"`
+	WindowEnd Instant `json:"window_end,omitempty"`
 	// StopReason is set from the beginning of an attempt until the unit has started. systemd shows a stop like that by an operator.
 	StopReason string `json:"stop_reason,omitempty"`
 	// StoppingSince is set until the stop for a restart has ended. HasFailed means that the last start has failed.

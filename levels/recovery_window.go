@@ -14,6 +14,8 @@ const (
 	stopWindow = 20 * time.Second
 	// interruptionGrace is the time that the other services get to recover. It exceeds the longest retryDelay.
 	interruptionGrace = 15 * time.Second
+	// maxInterruption ends one whose stop hangs, or that is renewed again and again.
+	maxInterruption = 90 * time.Second
 )
 
 // InterruptionObserved reports that the owner begins to stop or restart units for an operator, if Active is set, or has ended that.
@@ -31,15 +33,20 @@ type Interruption struct {
 	HasJob   bool `json:"has_job,omitempty"`
 	// Units have not started until their checks have a verdict.
 	Units []string `json:"units,omitempty"`
-	// Until is the end of the grace, or 0 without an interruption.
+	// Until is the end of the grace. Both are 0 without an interruption.
+	Since Instant `json:"since,omitempty"`
 	Until Instant `json:"until,omitempty"`
 }
 
 // noteInterruption begins an interruption, or its grace anew.
 func (m *Machine) noteInterruption(units ...string) {
 	if recovery := m.state.Recovery; recovery != nil {
-		recovery.Interruption.Until = m.now.Add(interruptionGrace)
-		recovery.Interruption.Units = slices.Compact(slices.Sorted(slices.Values(slices.Concat(recovery.Interruption.Units, units))))
+		i := &recovery.Interruption
+		if i.Since == 0 || i.IsActive { // an operator's command takes the time that it needs
+			i.Since = m.now
+		}
+		i.Until = min(m.now.Add(interruptionGrace), i.Since.Add(maxInterruption))
+		i.Units = slices.Compact(slices.Sorted(slices.Values(slices.Concat(i.Units, units))))
 	}
 }
 
@@ -69,6 +76,8 @@ func (m *Machine) observeStops(members []Member) []Member {
 			m.noteInterruption(member.Unit)
 		case isStopped && member.WasStoppedAlong && (hasRestarted || !m.state.Config.Compat.Has(CompatKeepStoppedUnits)):
 			m.ensureRestart(member.Unit).StartAt = m.now
+		case isStopped && restart.StartAt == 0 && m.now < restart.WindowEnd.Add(steadyTime) && restart.WindowEnd != 0: // one window is enough
+			member.Outcome, member.Reason = OutcomeFailed, "something keeps stopping it"
 		}
 	}
 
@@ -99,7 +108,7 @@ func (m *Machine) prolongInterruption() {
 			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
 	}
 	if interruption.IsActive || interruption.HasJob || slices.ContainsFunc(interruption.Units, isAway) {
-		interruption.Until = m.now.Add(interruptionGrace)
+		m.noteInterruption()
 	}
 }
 

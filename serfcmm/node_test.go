@@ -267,7 +267,7 @@ func TestGossipStatesReachOtherNodes(t *testing.T) {
 			Operation:   levels.OperationClusterShutdown, OperationID: 1<<64 - 1, Step: strings.Repeat("d", levels.MaxGossipStep),
 			RunningLevel: levels.Position{Sequence: levels.Disqualify, Level: levels.Last}, Problem: strings.Repeat("e", levels.MaxGossipProblem), InBackoff: true, StillServing: true,
 			ProblemKind: levels.ProblemKind(strings.Repeat("f", 16)),
-			Faults:      "255", Standing: levels.Standing{Doubts: 255, GaveUp: true, Unsteady: true},
+			Faults:      "255", Standing: levels.Standing{Doubts: 255, GaveUp: true, Unsteady: true, Failed: 1},
 		}
 		for term := range 50 {
 			state.Term = math.MaxUint64 - 50 + levels.Term(term)

@@ -40,7 +40,7 @@ func TestPresenceNeedsStatusAndState(t *testing.T) {
 func TestFaultsGetTheRoomThatIsLeft(t *testing.T) {
 	t.Parallel()
 	fault := levels.Fault{Kind: levels.FaultCheck, Name: "web", Text: strings.Repeat("x", 200)}
-	state := levels.GossipState{Faults: levels.PackFaults([]levels.Fault{fault, fault}), Standing: levels.Standing{Doubts: 2, Yielded: true}}
+	state := levels.GossipState{Faults: levels.PackFaults([]levels.Fault{fault, fault}), Standing: levels.Standing{Doubts: 2, Yielded: true, Failed: 1<<31 | 5}}
 	for _, text := range []string{"", strings.Repeat("a", maxTagLength)} {
 		state.ConfigHash, state.Incarnation, state.Fingerprint, state.Problem, state.Version = text, text, text, text, text
 		tags, err := tagsOf(state, wire.Origin{})

@@ -79,7 +79,7 @@ func recoveryPeers(cluster *roster.Cluster) (peers []levels.Peer) {
 		}
 		obstacles := cluster.Takeover.Obstacles(node.NodeView, takeover.Evidence{}).For(takeover.Forced)
 		other := levels.Peer{
-			Node: node.Node, CanTakeOver: len(obstacles) == 0, IsPreferred: i < self, Standing: node.Gossip.Standing,
+			Node: node.Node, CanTakeOver: len(obstacles) == 0 && node.Answers(), IsPreferred: i < self, Standing: node.Gossip.Standing,
 			IsLastResort:   obstacles.IsOnly(levels.ProblemConfigDiffers),
 			IsInitializing: obstacles.IsOnly(levels.ProblemWrongState) && node.State == levels.StateInitializing,
 		}

@@ -103,7 +103,7 @@ func (s *setup) checkStandbyVersions() error {
 	}
 	for _, r := range set.Replicas {
 		if r.Node != s.status.Node && r.IsReported() && r.Freshness == "" && r.State != "not connected" {
-			return fmt.Errorf("%s runs version 0.3, which would discard its old data; upgrade and restart it first, or stop its unit in a pause", r.Node)
+			return fmt.Errorf("%s runs version 0.3, which would discard its old data; upgrade and restart it, or pause and stop its unit", r.Node)
 		}
 	}
 

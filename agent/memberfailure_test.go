@@ -19,29 +19,28 @@ func (c *cluster) failMember(id levels.NodeID) {
 	node.changed <- struct{}{}
 }
 
-// TestFailedMemberMovesTheRole ends the unit of the master on one node after the other. The last node has no fitter one, so it
-// restarts the unit. Later the role moves again, until the node has reached its limit and says until when.
+// TestFailedMemberMovesTheRole ends the unit of the master on one node after the other. The second node finds that the fault has
+// followed the role, and restarts the unit. Later the role moves again, until a node has reached its limit and says until when.
 func TestFailedMemberMovesTheRole(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
-		for _, move := range [][2]levels.NodeID{{"n1", "n2"}, {"n2", "n3"}} {
-			c.failMember(move[0])
-			c.waitRole(move[1], levels.RoleMaster)
-			time.Sleep(5 * time.Second)
-		}
-		last, before := c.nodes["n3"], c.waitRole("n3", levels.RoleMaster)
-		c.failMember("n3")
+		c.failMember("n1")
+		c.waitRole("n2", levels.RoleMaster)
+		time.Sleep(5 * time.Second)
+		last, before := c.nodes["n2"], c.waitRole("n2", levels.RoleMaster)
+		c.failMember("n2")
 		time.Sleep(2 * time.Second)
 		last.set(func() {
 			if starts, term := last.starts["lead.service"], last.agent.Status().Term; starts != 2 || term != before.Term {
-				t.Errorf("got %d starts on n3 in term %d, want 2 in term %d", starts, term, before.Term)
+				t.Errorf("got %d starts on n2 in term %d, want 2 in term %d", starts, term, before.Term)
 			}
 		})
 
 		time.Sleep(time.Minute)
-		c.failMember("n3")
+		c.failMember("n2")
 		next := c.nodes[before.Vice]
 		c.waitRole(before.Vice, levels.RoleMaster)
+		time.Sleep(time.Minute)
 		next.set(func() { next.failing["lead.service"] = 1000 })
 		c.failMember(before.Vice)
 		next.waitStatus("the damping", func(s *levels.Status) bool {
@@ -51,7 +50,7 @@ func TestFailedMemberMovesTheRole(t *testing.T) {
 		c.requireSingleMaster(time.Minute)
 	}, func(c *cluster) {
 		for _, w := range c.nodes {
-			w.config.Levels.Recovery = levels.RecoveryConfig{MoveLimit: 1, MoveWindow: 2 * time.Minute}
+			w.config.Levels.Recovery = levels.RecoveryConfig{MoveLimit: 1, MoveWindow: 3 * time.Minute}
 		}
 	})
 }

@@ -57,7 +57,7 @@ func filled(t *testing.T, value reflect.Value, depth int) {
 		value.SetUint(1)
 	case reflect.Int, reflect.Int64:
 		value.SetInt(7)
-	case reflect.Uint64:
+	case reflect.Uint32, reflect.Uint64:
 		value.SetUint(1<<48 + 1)
 	case reflect.Pointer:
 		value.Set(reflect.New(value.Type().Elem()))

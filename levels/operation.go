@@ -187,6 +187,8 @@ func (m *Machine) finishOperation(result OperationResult, reason string) {
 	}
 	if op.Kind == OperationSwitchover && result == ResultDone {
 		m.forget(func(f failure) bool { return f.Kind == askedInVain })
+	} else if isRecoveryRequest(op.By) {
+		m.remember(askedInVain, Fault{})
 	}
 	view := op.OperationView
 	view.Step, view.Result, view.Error, view.Ended = "ended", result, reason, m.now

@@ -24,7 +24,7 @@ const (
 	lacksComponent failureKind = "absent"  // a required component has not registered
 	gaveUpWith     failureKind = "gave up" // the node had the fault when it gave up the master role
 	movedForFault  failureKind = "move"    // it has handed over for some fault
-	askedInVain    failureKind = "request" // the named node has not taken over; At is in the future while it may still answer
+	askedInVain    failureKind = "request" // a move was refused by the named node, or has failed; At is ahead while the answer is open
 	failedPromote  failureKind = "promote" // promote has failed, or the watchdog has reset the node
 )
 

@@ -238,10 +238,14 @@ func (m *Machine) noteAnswer() {
 	}
 }
 
-func (m *Machine) retryTime(node NodeID) Instant {
-	if request := m.recall(askedInVain, Fault{Name: string(node)}); request != nil {
-		return request.At.Add(retryDelay(request.Count))
+// retryTime returns when the node may be asked again. A move that has begun and failed has interrupted the services, so all nodes wait longer.
+func (m *Machine) retryTime(node NodeID) (at Instant) {
+	if failed := m.recall(askedInVain, Fault{}); failed != nil {
+		at = failed.At.Add(doubling(failed.Count, time.Second, time.Minute))
+	}
+	if asked := m.recall(askedInVain, Fault{Name: string(node)}); asked != nil {
+		at = max(at, asked.At).Add(retryDelay(asked.Count))
 	}
 
-	return 0
+	return at
 }

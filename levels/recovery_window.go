@@ -42,7 +42,7 @@ type Interruption struct {
 func (m *Machine) noteInterruption(units ...string) {
 	if recovery := m.state.Recovery; recovery != nil {
 		i := &recovery.Interruption
-		if i.Since == 0 || i.IsActive { // an operator's command takes the time that it needs
+		if i.Since == 0 || i.IsActive || m.state.IsPaused { // an operator takes the time that the work needs
 			i.Since = m.now
 		}
 		i.Until = min(m.now.Add(interruptionGrace), i.Since.Add(maxInterruption))
@@ -107,7 +107,7 @@ func (m *Machine) prolongInterruption() {
 		return m.now < startAt && startAt != never || sync != nil && (!sync.FailedOnly || slices.Contains(sync.Units, unit)) ||
 			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
 	}
-	if interruption.IsActive || interruption.HasJob || slices.ContainsFunc(interruption.Units, isAway) {
+	if interruption.IsActive || interruption.HasJob || m.state.IsPaused && interruption.Until != 0 || slices.ContainsFunc(interruption.Units, isAway) {
 		m.noteInterruption()
 	}
 }

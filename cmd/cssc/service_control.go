@@ -63,7 +63,7 @@ func (a *app) serviceStopCommand() *cobra.Command {
 
 		ValidArgsFunction: a.completeServices(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := edit.StopService(args[0], true)
+			e, err := edit.StopService(a.listedName(cmd.Context(), args[0]), true)
 			if err != nil {
 				return err
 			}
@@ -86,7 +86,7 @@ func (a *app) serviceStartCommand() *cobra.Command {
 
 		ValidArgsFunction: a.completeServices(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := edit.StopService(args[0], false)
+			e, err := edit.StopService(a.listedName(cmd.Context(), args[0]), false)
 			if err != nil {
 				return err
 			}
@@ -103,7 +103,10 @@ func (a *app) serviceStartCommand() *cobra.Command {
 	return cmd
 }
 
-var errKeptStopped = errors.New("it is stopped on all nodes")
+var (
+	errKeptStopped = errors.New("it is stopped on all nodes")
+	errNoService   = errors.New("the cluster has no such service")
+)
 
 // serviceControl starts or restarts a unit on the nodes that should run it, one after the other.
 type serviceControl struct {
@@ -118,6 +121,10 @@ type serviceControl struct {
 func (c serviceControl) run(ctx context.Context) error {
 	return c.withAgent(ctx, operationTimeout, func(ctx context.Context, agent *connection) error {
 		nodes, away, err := c.findNodes(ctx, agent)
+		if errors.Is(err, errNoService) {
+			c.unit = c.ownName(ctx, c.unit)
+			nodes, away, err = c.findNodes(ctx, agent)
+		}
 		if err != nil {
 			return c.wrap(err)
 		}
@@ -183,7 +190,7 @@ func (c serviceControl) findNodes(ctx context.Context, agent *connection) (nodes
 	case len(nodes) > 0:
 		return nodes, away, nil
 	case !isKnown:
-		return nil, nil, cli.Fail(cli.Refused, errors.New("the cluster has no such service"), "list the services: cssc service list")
+		return nil, nil, cli.Fail(cli.Refused, errNoService, "list the services: cssc service list")
 	case len(away) > 0:
 		return nil, nil, cli.Fail(cli.Unreachable, fmt.Errorf("%s cannot be reached", diagnose.JoinNodes(away, ", ")),
 			"find out why: cssc explain")

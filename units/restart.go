@@ -4,28 +4,58 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/godbus/dbus/v5"
 )
 
 // Restart restarts a unit as "systemctl try-restart" does, together with the units that depend on it, and returns when it is active
-// again. It never starts a unit that has been stopped, nor replaces a stop.
+// again. It never starts a unit that has been stopped, nor replaces its stop. The running service of a socket is restarted with it.
 func (d *Driver) Restart(ctx context.Context, unit string) error {
 	s, err := d.link.session(ctx)
 	if err != nil {
 		return err
 	}
-	s.resetStartLimits([]string{unit})
-	if _, err := s.enqueue(ctx, unit, "try-restart", "fail"); err != nil {
+	restarted, err := s.enqueueRestart(ctx, unit)
+	if err != nil {
 		return err
 	}
-	st, err := d.awaitNoJob(ctx, s, unit)
-	if err != nil || st.active() {
-		return err
+	for _, name := range restarted {
+		st, err := d.awaitNoJob(ctx, s, name)
+		if err != nil {
+			return err
+		}
+		if !st.active() {
+			subject := map[bool]string{true: "it", false: name}[name == unit]
+
+			return fmt.Errorf("%s has not started again: %s", subject, firstNonEmpty(s.failureReason(ctx, name, st), st.activeState))
+		}
 	}
 
-	return fmt.Errorf("it has not started again: %s", firstNonEmpty(s.failureReason(ctx, unit, st), st.activeState))
+	return nil
+}
+
+// enqueueRestart returns the units to wait for: the unit, and the running service of a socket.
+func (s *session) enqueueRestart(ctx context.Context, unit string) ([]string, error) {
+	st, err := s.read(ctx, unit)
+	if err != nil {
+		return nil, err
+	}
+	s.resetStartLimits([]string{unit})
+	service := s.runningService(ctx, st)
+	switch {
+	case service == nil || !st.active() || st.job != 0 || slices.Contains(service.needs, unit):
+		_, err = s.enqueue(ctx, unit, "try-restart", "fail")
+
+		return []string{unit}, err
+	case slices.Contains(st.needs, service.id):
+		_, err = s.enqueue(ctx, service.id, "try-restart", "fail")
+	default:
+		_, err = s.enqueueAroundService(ctx, unit, "try-restart", service.id)
+	}
+
+	return []string{unit, service.id}, err
 }
 
 // ReloadUnit runs the reload command of a service if that is active, or once it is. failure says why the command has failed.

@@ -42,6 +42,7 @@ type starting struct {
 	lasting bool
 	// requestedSubunits have got a job of their own.
 	requestedSubunits []string
+	retriedSockets    []string
 }
 
 func (w *starting) attempt(ctx context.Context, s *session) error {
@@ -330,6 +331,9 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 	if p.isTarget {
 		p.finished = true // the outcome follows from the members
 
+		return
+	}
+	if result == "failed" && st.activeState == "inactive" && w.retrySocket(ctx, s, p, st) {
 		return
 	}
 	e := startResult{state: st, result: result, hadJob: p.job != 0, since: w.since}

@@ -49,7 +49,7 @@ func (m *Machine) memberHandicap(target Target, unit string) Handicap {
 	switch {
 	case !runsOnMaster(target) && !m.wantedBy(RoleMaster, unit):
 		return handicapMinor
-	case !isService(unit), m.isUnstarted(unit) && m.hasServiceAbove(target):
+	case !isService(unit):
 		return handicapAllServices
 	case isOfAllRoles(target) && !m.hasAddress():
 		return handicapHalfService
@@ -107,10 +107,6 @@ func (m *Machine) hasMember(is func(target Target, unit string) bool) bool {
 // hasAddress reports whether the master has an address of its own. That of the vice, which it may hold as a fallback, does not count.
 func (m *Machine) hasAddress() bool {
 	return m.hasMember(func(_ Target, unit string) bool { return isAddress(unit) && !m.wantedBy(RoleVice, unit) })
-}
-
-func (m *Machine) hasServiceAbove(below Target) bool {
-	return m.hasMember(func(target Target, unit string) bool { return isService(unit) && height(target) > height(below) })
 }
 
 // runs reports whether a member has started or is starting, and has not ended.

@@ -9,7 +9,7 @@ import (
 // on_failure says whether a run continues, and not which node is master. A node whose init, or promote to master, cannot continue has a
 // fault. As master it gives the role to a node that does not share the fault, see retreatFaults.
 
-// blockedDelay lets a component register, or a retry succeed, before its node counts as unfit or gives the role up.
+// blockedDelay lets a component register before its node counts as unfit.
 const blockedDelay = 5 * time.Second
 
 // trackBlockers records since when each required component is absent, and since when the run is blocked.
@@ -71,9 +71,6 @@ func (m *Machine) blockingFaults() (faults []localFault) {
 		fault.handicap, fault.isBlocking = handicapAllServices, true
 		if m.state.Role == RoleMaster { // a standby does not show whether it would pass as master
 			fault.target = RoleTarget(RoleMaster, Last)
-		}
-		if m.state.Role == RoleMaster && isService(fault.unit) && m.servesClients() {
-			fault.handicap = handicapService
 		}
 		faults = append(faults, fault)
 	}

@@ -10,7 +10,7 @@ import (
 const (
 	// settleTime lets gossip tell the master that another node has the same fault. Clients do not wait for it.
 	settleTime = 200 * time.Millisecond
-	// riseTime is how much later than on another node a shared fault may end, as when a switch starts its ports.
+	// riseTime is how far apart a shared fault may begin or end on two nodes, as when they boot or a switch starts its ports.
 	riseTime = 2 * time.Second
 	// doubtTime is how long a node whose own test has no verdict may turn out to share a fault.
 	doubtTime = 20 * time.Second
@@ -137,7 +137,7 @@ func (m *Machine) movesTo(peer *PeerState, faults []localFault) (moves []planned
 		if move.expected = remembered.plus(peer.Standing.Doubted); peer.IsLastResort {
 			move.expected = ^Handicap(0)
 		}
-		if known.plus(peer.Standing.Doubted) >= own && !m.runsHereAlone(fault) {
+		if known.plus(peer.Standing.Doubted) >= own && !m.runsHereAlone(fault) && !fault.check.NeverPassed {
 			move.at = max(move.at, m.faultSince(fault).Add(doubtTime+m.checkTiming(fault).RiseLag))
 		} else if (move.expected >= own || peer.Standing.GaveUp && fault.isOfMaster()) && !m.needsMove(fault) {
 			move.at = never
@@ -167,7 +167,7 @@ func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
 	since := m.faultSince(fault)
 	at := since
 	if fault.isBlocking {
-		at = since.Add(blockedDelay)
+		at = since.Add(riseTime)
 	}
 	if m.state.Run != nil { // it gives the role back without asking the peer
 		at = max(at, m.state.Run.Started.Add(riseTime))
@@ -180,7 +180,7 @@ func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
 		noticed = noticed.Add(settleTime)
 	}
 
-	return max(at, noticed, m.state.Recovery.MasterSince.Add(settleTime), m.sharedEndTime(peer, fault))
+	return max(at, noticed, m.sharedEndTime(peer, fault))
 }
 
 // sharedEndTime returns when the fault would have ended here too, if it has just ended on the peer.

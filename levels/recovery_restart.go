@@ -16,7 +16,7 @@ const (
 )
 
 // retryDelay separates the restarts of a unit, and the requests for a move.
-func retryDelay(attempts int) time.Duration { return doubling(attempts, time.Second, 10*time.Second) }
+func retryDelay(attempts int) time.Duration { return doubling(attempts, time.Second, 5*time.Second) }
 
 // restartOf returns the restarts of a unit, which are zero if there were none.
 func (m *Machine) restartOf(unit string) UnitRestart {

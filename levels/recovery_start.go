@@ -101,8 +101,7 @@ func (m *Machine) blocker(target Target, unit string) string {
 		}
 		// Within a level, the units of all nodes precede those of a role.
 		isMountOfLevel := isStorage(below.Unit) && isOfAllRoles(below.Target) && !isOfAllRoles(target) && height(below.Target) == height(target)
-		isDeferred := isAddress(unit) && !below.Ended && m.blocker(below.Target, "") != ""
-		if isMountOfLevel || !isDeferred && m.blocks(below.Target, target, unit) {
+		if isMountOfLevel || m.blocks(below.Target, target, unit) {
 			return below.Unit
 		}
 	}

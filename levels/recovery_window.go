@@ -12,7 +12,7 @@ import (
 const (
 	// stopWindow is how long a unit stays stopped, so that a package upgrade can start it itself.
 	stopWindow = 20 * time.Second
-	// interruptionGrace is the time that the other services get to recover. It exceeds the longest retryDelay.
+	// interruptionGrace is the time that the other services get to recover. It spans several restarts.
 	interruptionGrace = 15 * time.Second
 	// maxInterruption ends one whose stop hangs, or that is renewed again and again.
 	maxInterruption = 90 * time.Second

@@ -571,7 +571,7 @@ NAME is master or vice. Nodes may have different values.
 		where it is the default.
 
 	_restart_
-		The node restarts the unit: at once, then after 1, 2, 4 and 8 s, and then every 10 s. It also restarts a unit whose check
+		The node restarts the unit: at once, then after 1, 2 and 4 s, and then every 5 s. It also restarts a unit whose check
 		fails, unless other nodes share the fault and the unit answers or uses CPU time. A stopped unit is started after 20 s. A
 		component is only reported. Default for the vice.
 

@@ -161,21 +161,28 @@ func (v *View) ImpairmentOf(counts func(Target) bool) string {
 	if stopped != "" {
 		return stopped
 	}
-	doubt := ""
+	unanswered, doubt := "", ""
 	for _, check := range v.Checks {
 		isOwner := func(member MemberView) bool { return member.Unit == check.Unit }
 		isCounted := func(member MemberView) bool { return isOwner(member) && counts(member.Target) }
 		switch {
 		case check.Weight == CheckMinor, slices.ContainsFunc(v.Members, isOwner) && !slices.ContainsFunc(v.Members, isCounted):
+		case check.State == CheckFailing && check.isPing():
+			unanswered = cmp.Or(unanswered, check.failureText())
 		case check.State == CheckFailing:
-			return "check " + check.Name + " fails"
+			return check.failureText()
 		case check.isInDoubt() && doubt == "":
 			doubt = "check " + check.Name + " is not passing"
 		}
 	}
 
-	return doubt
+	return cmp.Or(doubt, unanswered)
 }
+
+// isPing reports whether the check of a node may fail only because its target is silent. Any other impairment says more.
+func (c *CheckView) isPing() bool { return c.isOfReach() && c.Kind == checkByPing }
+
+func (c *CheckView) failureText() string { return "check " + c.Name + " fails" }
 
 // ServiceRequest asks a node to start one of its units.
 type ServiceRequest struct {

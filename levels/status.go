@@ -1,5 +1,7 @@
 package levels
 
+import "slices"
+
 // Status is everything that the agent publishes. Its Document is the reply to GetStatus. A published status must
 // not be changed.
 type Status struct {
@@ -74,6 +76,13 @@ type Status struct {
 // IsServing reports whether a master has started its services, they run, and none of its checks fails. MasterReady says only
 // the first, so that a failure does not look like a new master to the clients.
 func (s *Status) IsServing() bool { return s.Master != "" && s.MasterReady && s.Outage == "" }
+
+// MayBeServing reports whether the outage is only a failing ping of a ready master. Its target may be all that has failed.
+func (s *Status) MayBeServing() bool {
+	return s.MasterReady && slices.ContainsFunc(s.Checks, func(check CheckView) bool {
+		return check.isPing() && s.Outage == string(s.Master)+": "+check.failureText()
+	})
+}
 
 // MayAnswer reports whether a request to the node is worth a try.
 func (n *NodeView) MayAnswer() bool { return n.Alive || n.Suspect }

@@ -63,6 +63,8 @@ func (a *app) clusterText(status *levels.Status) string {
 	master := p.bad("no master")
 	switch {
 	case status.Master == "":
+	case status.MayBeServing():
+		master = "master " + p.name(status.Master) + " " + p.warn("may be unreachable")
 	case status.Outage != "":
 		master = "master " + p.name(status.Master) + " " + p.bad("not serving")
 	case status.MasterReady:

@@ -22,7 +22,15 @@ const faultWarnings = (status) =>
 		}),
 	);
 
-const outageWarnings = ({ outage }) => (outage ? [`warning: ${format(_("the service is down: $0"), outage)}`] : []);
+// mayBeServing reports whether the outage is only a failing ping, whose target may be all that has failed.
+export const mayBeServing = ({ master, master_ready: isReady, checks = [], outage }) =>
+	isReady &&
+	checks.some(({ name, kind, unit }) => kind === "ping" && !unit && outage === `${master}: check ${name} fails`);
+
+export const outageText = (status) =>
+	format(mayBeServing(status) ? _("clients may not reach the service: $0") : _("the service is down: $0"), status.outage);
+
+const outageWarnings = (status) => (status.outage ? [`warning: ${outageText(status)}`] : []);
 
 export const PAUSE = {
 	pause: {

@@ -2,7 +2,7 @@
 // Pure functions from the status document of org.cssc.Agent1(5) to what the page shows. The words are
 // those of cssc status.
 
-import { pauseEnd } from "./pause.js";
+import { mayBeServing, outageText, pauseEnd } from "./pause.js";
 import { translate as _, format } from "./text.js";
 
 export const hasLeft = (status) => status.election === "away";
@@ -21,6 +21,8 @@ export function headline(status) {
 	if (hasLeft(status)) return []; // the notice says so
 	const parts = [];
 	if (!status.master) parts.push({ text: _("no master"), tone: "bad" });
+	else if (mayBeServing(status))
+		parts.push({ text: format(_("master $0 may be unreachable"), status.master), tone: "warn" });
 	else if (status.outage) parts.push({ text: format(_("master $0 not serving"), status.master), tone: "bad" });
 	else if (status.master_ready) parts.push({ text: format(_("master $0 ready"), status.master), tone: "good" });
 	else parts.push({ text: format(_("master $0 not ready yet"), status.master), tone: "warn" });
@@ -234,8 +236,7 @@ const operationTitle = (o) => format(_("$0 of $1"), OPERATION_NAMES[o.kind] ?? o
 export function resultView(status, id) {
 	const operation = status.operations?.find((o) => o.id === id && o.result !== "running");
 	if (operation?.result === "done" && ["switchover", "disqualify"].includes(operation.kind) && status.outage) {
-		const outage = format(_("the service is down: $0"), status.outage);
-		return { text: `! ${operationTitle(operation)}: ${outage}`, tone: "warn" };
+		return { text: `! ${operationTitle(operation)}: ${outageText(status)}`, tone: "warn" };
 	}
 	return operation ? endView(operationTitle(operation), operation.result, operation.error) : { text: "" };
 }

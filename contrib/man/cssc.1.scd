@@ -334,7 +334,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	masters the cluster can have now, and what a takeover needs. With _NODE_, show that node as its own agent reports it; if that does not
 	answer, show what this node knows, and exit with 3.
 
-	The master is _ready_ while its services run and none of its checks fails, and _not serving_ otherwise. A node is _silent_ within one lease
+	The master is _ready_ while its services run and none of its checks fails, and _not serving_ otherwise. It _may be unreachable_ if
+	only a ping check fails. A node is _silent_ within one lease
 	after its last answer, and _unknown_ if it was never seen.
 
 	A unit, address or resource is _starting_, _running_, _stopping_, _stopped_ or _failed_, which includes a failing check. A check is
@@ -345,7 +346,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Exit with status 6 if the master is not ready, as in a switchover, or if something needs attention: a pause, a held run, a unit or level
 		of this node that was stopped outside the agent, no quorum, an unreachable or unfit node, a configuration that differs or is not loaded,
 		or any other problem of this node except an outdated program. A cluster that should take over by itself also fails while it would not
-		survive the loss of its master. A service that *cssc service stop* keeps stopped does not count.
+		survive the loss of its master. A service that *cssc service stop* keeps stopped does not count, nor does a split that is over.
 
 	*--wait*
 		Wait until the agent answers and no run is in progress, or one is held.

@@ -24,6 +24,14 @@ func TestAttentionSaysWhyNoClientIsServed(t *testing.T) {
 			s.Checks = []levels.CheckView{{Name: "disk", State: levels.CheckPassing, Output: "ok"}, {Name: "web", State: levels.CheckUnknown, Output: "status 502"}}
 			s.Master, s.Outage = "n2", "n2: "+s.Impairment()
 		},
+		"clients may not reach the service: n1: check gw fails; details: cssc explain": func(s *levels.Status) {
+			s.Checks = []levels.CheckView{{Name: "gw", Kind: "ping", State: levels.CheckFailing}}
+			s.Outage = "n1: " + s.Impairment()
+		},
+		"the service is down: n1: check web fails; details: cssc explain": func(s *levels.Status) {
+			s.Checks = []levels.CheckView{{Name: "gw", Kind: "ping", State: levels.CheckFailing}, {Name: "web", State: levels.CheckFailing}}
+			s.Outage = "n1: " + s.Impairment()
+		},
 	} {
 		status := healthy()
 		change(status)

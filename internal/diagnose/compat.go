@@ -32,14 +32,14 @@ func Complete(status *levels.Status) {
 func PassesLenientCheck(status *levels.Status) bool {
 	added := []levels.ProblemKind{
 		levels.ProblemServiceDown, levels.ProblemNoFailover, levels.ProblemNodeUnfit, levels.ProblemUnitStopped,
-		levels.ProblemPortClosed, levels.ProblemStateLags, levels.ProblemProgramOutdated,
+		levels.ProblemPortClosed, levels.ProblemStateLags,
 	}
 	hasNewFault := func(node levels.NodeView) bool {
 		return node.Alive && slices.ContainsFunc(node.Faults, func(f levels.Fault) bool {
 			return f.Kind == levels.FaultCheck || f.Kind == levels.FaultMissing
 		})
 	}
+	counts := func(problem levels.Problem) bool { return failsCheck(problem) && !slices.Contains(added, problem.Kind) }
 
-	return !slices.ContainsFunc(status.Nodes, hasNewFault) &&
-		!slices.ContainsFunc(Attention(status), func(problem levels.Problem) bool { return !slices.Contains(added, problem.Kind) })
+	return !slices.ContainsFunc(status.Nodes, hasNewFault) && !slices.ContainsFunc(Attention(status), counts)
 }

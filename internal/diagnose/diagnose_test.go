@@ -154,3 +154,13 @@ func TestLenientCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestSplitThatIsOverIsShownAndPassesTheCheck(t *testing.T) {
+	t.Parallel()
+	status := healthy()
+	status.Diagnosis = []levels.Problem{levels.NewProblem(levels.ProblemTwoMasters, "both nodes were master")}
+	status.Problems = levels.ProblemTexts(status.Diagnosis)
+	if shown := Attention(status); len(shown) != 1 || !IsHealthy(status) || !PassesLenientCheck(status) {
+		t.Errorf("shown %v, healthy %t, passes the lenient check %t", shown, IsHealthy(status), PassesLenientCheck(status))
+	}
+}

@@ -10,11 +10,14 @@ import (
 )
 
 // IsHealthy reports whether the services of the master can be used and nothing needs an operator.
-// An outdated program does not count, because scripts wait for a healthy node between the steps of an upgrade.
 func IsHealthy(status *levels.Status) bool {
-	counts := func(problem levels.Problem) bool { return problem.Kind != levels.ProblemProgramOutdated }
+	return status.IsServing() && !slices.ContainsFunc(Attention(status), failsCheck)
+}
 
-	return status.IsServing() && !slices.ContainsFunc(Attention(status), counts)
+// failsCheck reports whether a problem counts for "cssc status --check". An outdated program does not, because scripts wait for a healthy
+// node between the steps of an upgrade. A time with two masters is reported only when it is over, and no command clears it.
+func failsCheck(problem levels.Problem) bool {
+	return problem.Kind != levels.ProblemProgramOutdated && problem.Kind != levels.ProblemTwoMasters
 }
 
 // outageProblems reports that the services of the master cannot be used. The problem names no node, because it outlasts a
@@ -34,6 +37,9 @@ func outageProblems(status *levels.Status) []levels.Problem {
 
 // OutageText describes Status.Outage. A ready master keeps what works, so the outage may concern only one of several services.
 func OutageText(status *levels.Status) string {
+	if status.MayBeServing() {
+		return "clients may not reach the service: " + status.Outage
+	}
 	count := 0
 	for _, service := range status.Services {
 		if service.Kind == levels.ServiceUnit && strings.HasSuffix(service.Unit, ".service") {

@@ -190,7 +190,7 @@ func (o *Observer) followProblems() {
 // followEnd notes when the services have stopped working, and why.
 func (o *Observer) followEnd() {
 	status := o.seen.Status
-	isInDoubt := isDoubt(status.Outage) // as a new check is; that neither begins nor ends an outage
+	isInDoubt := isDoubt(status.Outage) || status.MayBeServing() // that neither begins nor ends an outage
 	if o.isServing && (!status.IsServing() && !isInDoubt || !status.MasterReady || status.Term != o.servedTerm) {
 		o.isServing, o.downSince, o.wasCutOff = false, o.seen.Now, false
 	}

@@ -52,8 +52,7 @@ func (t *Test) Note(known agreed.Probe, isMaster bool, result addressunit.ProbeR
 	case finding == election.FoundOccupied:
 		next.IsProven, next.Flaw, flaw = true, "", ""
 	default:
-		flaw = cmp.Or(result.Doubt, "the master has its address, but does not answer ARP or neighbor discovery for it; "+
-			"in such a network, use a witness or fence devices")
+		flaw = cmp.Or(result.Doubt, unansweredText(known))
 		next.Flaw = flaw
 	}
 	if t.failures++; flaw == "" {
@@ -69,6 +68,17 @@ func (t *Test) Note(known agreed.Probe, isMaster bool, result addressunit.ProbeR
 	default:
 		return next, RetryInterval
 	}
+}
+
+// unansweredText explains a probe that misses a serving master. Only a network in which it has never worked may be unfit for it.
+func unansweredText(known agreed.Probe) string {
+	if known.IsProven {
+		return "the master no longer answers ARP or neighbor discovery for its address; check the switch ports of both nodes; " +
+			"if clients get no answer, run: cssc switchover"
+	}
+
+	return "the master has its address, but has never answered ARP or neighbor discovery for it; check the switch ports of both nodes; " +
+		"if the network does not pass these requests, use a witness or fence devices"
 }
 
 // PendingCheck returns a check of the clients' network that has not passed on this node yet, although it can pass, or "". After a boot or

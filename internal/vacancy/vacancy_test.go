@@ -1,6 +1,7 @@
 package vacancy
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
@@ -37,6 +38,20 @@ func TestVerdictFollowsOnlyRepeatedFailures(t *testing.T) {
 		note(c.wrong, failuresForFlaw-1, false)
 		note(c.wrong, 1, true)
 		note(c.good, 1, false)
+	}
+}
+
+func TestNetworkIsSuspectedOnlyIfTheProbeHasNeverWorked(t *testing.T) {
+	t.Parallel()
+	for _, isProven := range []bool{false, true} {
+		var test Test
+		known := agreed.Probe{IsProven: isProven}
+		for range failuresForFlaw {
+			known, _ = test.Note(known, false, addressunit.ProbeResult{HasLink: true})
+		}
+		if text := Explain(known); strings.Contains(text, "use a witness") == isProven || strings.Contains(text, "cssc switchover") != isProven {
+			t.Errorf("proven: %t; got %q", isProven, text)
+		}
 	}
 }
 

@@ -236,7 +236,7 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 		return requestError(operation, ErrNotNeeded, "%s is the master", m.masterID)
 	case m.ownObstacle() != "" && m.isUnsaved():
 		return requestError(operation, ErrNotNeeded, "this node cannot save its state; make /var/lib/cssc writable, "+
-			"or if the disk cannot be repaired, switch this node off")
+			"or if the disk cannot be repaired, %s", m.deadDiskText())
 	case m.ownObstacle() == notQualified:
 		return requestError(operation, ErrNotNeeded, "this node cannot be the master: %s; if it is locked, first run: cssc unlock", notQualified)
 	case m.ownObstacle() != "":
@@ -258,6 +258,15 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 	m.masterChanges = nil
 
 	return nil
+}
+
+// deadDiskText says how the cluster gets a master without this node. Switching it off helps only another one that answers.
+func (m *Machine) deadDiskText() string {
+	if m.anyEligible(func(id NodeID) bool { return id != m.config.Self && m.isPresent(id) }) {
+		return "switch this node off"
+	}
+
+	return "bring another node back"
 }
 
 // WayOut names the statement that brings a master or a quorum back, with its condition. It is empty if there is none.
@@ -294,6 +303,9 @@ func (m *Machine) WayOut() string {
 			return ""
 		}
 		where = " on " + string(m.config.Nodes[at].ID)
+	}
+	if where == "" && !hasVotes && m.isUnsaved() {
+		conditions = append(conditions, "/var/lib/cssc is writable again")
 	}
 	flag := ""
 	if where == "" && m.mustAcceptLoss() {

@@ -165,6 +165,8 @@ func (m *Machine) yieldAddress(ev AddressProbed) {
 		m.loseMastership("its addresses have no link, and " + twin + " is silent")
 	case ev.Finding == FoundOccupied && (!ev.HasAddress || m.position(m.config.Self) > 0):
 		m.loseMastership("another machine answers for its address, and " + twin + " is silent")
+		// The next mastership is then announced as a takeover, from which the other node counts its overlap.
+		m.lastMaster = m.Twin()
 		if ev.HasAddress && m.alone.From < m.alone.Until { // no renewal may come to tell when the other one began
 			m.overlap, m.alone = Overlap{m.alone.From, m.alone.Until, true}, Overlap{}
 		}
@@ -262,7 +264,7 @@ func (m *Machine) vacancyObstacle(successor NodeID) string {
 	case m.clauses().Probe == ProbeUntested:
 		return "no probe has found an address of the master yet"
 	case m.clauses().Probe == ProbeBlind:
-		return "the probe for the master's address proves nothing in this network"
+		return "the probe for the master's address has failed its test"
 	case m.IsPaused():
 		return "the cluster is paused"
 	case p == nil && m.claimObstacle() != "":
@@ -284,8 +286,8 @@ func (m *Machine) vacancyText() string {
 	}
 	switch m.finding {
 	case FoundOccupied:
-		return fmt.Sprintf("%s is silent, but the master's address answers, so it is probably serving; check the link and the firewall "+
-			"between the nodes", m.Twin())
+		return fmt.Sprintf("%s is silent, but the master's address answers, so this node waits; it cannot tell whether the services work; "+
+			"check the link and the firewall between the nodes; if clients get no answer, run on %[1]s: cssc lock --force", m.Twin())
 	case FoundNoLink:
 		return "no automatic takeover: the interface of the master's address has no link"
 	case FoundNothingSure, FoundVacant:

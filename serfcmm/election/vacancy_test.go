@@ -128,6 +128,44 @@ func TestOneMasterRemainsAfterASplit(t *testing.T) {
 	}
 }
 
+// Goal: the time between the end of a split and the first message does not count as one with two masters.
+func TestSplitThatAProbeHasEndedIsReportedOnce(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.isCut = true
+	p.probe(3*pairLease, election.FoundVacant, election.FoundVacant)
+	p.probe(pairLease, election.FoundOccupied, election.FoundOccupied)
+	p.probe(10*pairLease, election.FoundVacant, election.FoundOccupied)
+	p.isCut = false
+	p.probe(5*pairLease, election.FoundVacant, election.FoundVacant)
+	if overlap := p.machines["n2"].Overlap(); overlap.Until == 0 || overlap.Until.Sub(overlap.From) > 3*pairLease {
+		t.Errorf("n2 reports %+v, want about 2 leases", overlap)
+	}
+	if overlap := p.machines["n1"].Overlap(); overlap.Until != 0 {
+		t.Errorf("n1 reports two masters for %v", overlap.Until.Sub(overlap.From))
+	}
+}
+
+func TestLastNodeWithoutADiskIsNotToldToSwitchItselfOff(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.isSaving = map[election.NodeID]bool{}
+	p.boot("n2")
+	p.run(3 * pairLease)
+	p.isCut, p.failing = true, "n2"
+	p.mustStep("n2", election.ReadinessChanged{Readiness: fit(), CannotSave: true})
+	p.probe(3*pairLease, election.FoundNoLink, election.FoundVacant)
+	if way := p.machines["n2"].WayOut(); !strings.Contains(way, "/var/lib/cssc is writable again") {
+		t.Errorf("the way out is %q", way)
+	}
+	statement := election.FencingConfirmed{Nodes: []election.NodeID{"n1"}}
+	_ = p.step("n2", statement) // only a failed save refuses it
+	p.run(pairLease)
+	if err := p.step("n2", statement); err == nil || !strings.HasSuffix(err.Error(), "bring another node back") {
+		t.Errorf("got %v, want a refusal that names another node", err)
+	}
+}
+
 func TestChangeNeedsTheTwinOrAStatement(t *testing.T) {
 	t.Parallel()
 	p := newTwins(t, provenMark)

@@ -25,7 +25,7 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{plantLostVotes, InvariantServed, "settings nodes=n1,n2,n3\n+1s power-cut master"},
 		{plantLostVotes, InvariantServed, "settings nodes=n1,n2,n3 address=yes web=all\n+1s hang spare unit=web\n+1s power-cut master"},
 		{plantRefusedPowerOff, InvariantServed, "settings nodes=n1,n2 two_node=fence\n+0s settle\n+0s power-cut master"},
-		{plantFailedRestarts, InvariantNoHarm, "settings nodes=n1,n2 node_check=yes\n+15s check-fails n1 for=5s\n+20s check-fails n2"},
+		{plantFailedRestarts, InvariantNoHarm, "settings nodes=n1,n2 node_check=yes\n+15s check-fails n1 for=5s\n+40s check-fails n2"},
 		{plantHiddenEnds, InvariantTrueStatus, "settings nodes=n1,n2,n3\n+1s crash master unit=web"},
 		{plantHiddenLocks, InvariantPredicted, "settings nodes=n1,n2,n3\n+1s lock vice\n+9s lock vice\n+99s power-cut master\n+99s settle"},
 		{plantFalseLocks, InvariantPredicted, "settings nodes=n1,n2,n3\n+99s power-cut master"},

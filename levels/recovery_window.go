@@ -127,10 +127,12 @@ func (i *Interruption) forget(unit string) {
 	i.Units = slices.DeleteFunc(i.Units, func(other string) bool { return other == unit })
 }
 
-// mayFollowFromStop reports whether the fault is one of a service, and another one is or was just interrupted.
+// mayFollowFromStop reports whether the fault is one of a service, and another one is or was just interrupted. A restart in
+// place shows whether that was the cause.
 func (m *Machine) mayFollowFromStop(fault *localFault) bool {
 	interruption := &m.state.Recovery.Interruption
 	isOfService := (fault.Kind == FaultUnit || fault.Kind == FaultCheck) && fault.unit != "" && isService(fault.unit) && !fault.isBlocking
+	outlastsRestart := fault.check.SinceStart && m.restartOf(fault.unit).WarmUps > 0
 
-	return isOfService && interruption.Until != 0 && !slices.Equal(interruption.Units, []string{fault.unit})
+	return isOfService && !outlastsRestart && interruption.Until != 0 && !slices.Equal(interruption.Units, []string{fault.unit})
 }

@@ -228,8 +228,9 @@ func (m *Machine) recoveryView() RecoveryView {
 	faults := m.localFaults()
 	view := RecoveryView{Standing: m.standing(faults)}
 	for i := 0; m.state.Recovery != nil && i < len(faults); i++ {
-		if node := m.followsFrom(&faults[i]); node != "" && faults[i].handicap.AffectsClients() && m.situationOf(&faults[i]).name == situationShared {
-			view.SharedFault, view.SharedWith = faults[i].Fault, node
+		fault := &faults[i]
+		if node := m.followsFrom(fault); node != "" && fault.handicap.AffectsClients() && m.situationOf(fault).name == situationShared {
+			view.SharedFault, view.SharedWith = fault.Fault, node
 		}
 	}
 	if until := m.dampedUntil(); until != 0 && m.state.Recovery != nil {

@@ -62,7 +62,8 @@ func (m *Machine) blockingFaults() (faults []localFault) {
 	for _, f := range m.state.Failures {
 		if f.Kind == lacksComponent && f.RecentUntil == 0 {
 			f.Fault.Text = "it has not registered; check that its service runs"
-			faults = append(faults, localFault{Fault: f.Fault, target: Target{Group: Init.String()}, handicap: handicapAllServices, isBlocking: true})
+			target := Target{Group: Init.String()}
+			faults = append(faults, localFault{Fault: f.Fault, target: target, handicap: handicapAllServices, isBlocking: true})
 		}
 	}
 	fault, isHeld := m.heldFault()

@@ -85,7 +85,6 @@ func (m *Machine) planMove(faults []localFault) (best plannedMove) {
 	for i := range peers {
 		peer := &peers[(first+i)%len(peers)]
 		for _, next := range m.movesTo(peer, faults) {
-			next.retryAt = m.retryTime(peer.Node)
 			order := cmp.Or(cmp.Compare(m.dueTime(next), m.dueTime(best)),
 				cmp.Compare(next.retryAt, best.retryAt), cmp.Compare(next.expected, best.expected))
 			if order < 0 || order == 0 && next.to != best.to && next.to == m.state.Vice && peer.Standing.Lacked == 0 {
@@ -116,40 +115,49 @@ func (m *Machine) dueTime(move plannedMove) Instant {
 // movesTo returns a move for each fault that the peer does not have, if it would serve better. A standby cannot test the services of the
 // master, so it is assumed to share each of their faults that is no reason for a move.
 func (m *Machine) movesTo(peer *PeerState, faults []localFault) (moves []plannedMove) {
-	own, assumed := handicapOf(faults), Handicap(0)
+	assumed := Handicap(0)
 	for i := range faults {
-		if fault := &faults[i]; !peer.has(fault.Fault) {
-			row := m.situationOf(fault)
-			if at := row.moveAt(m, fault); at != never && !(fault.isOfMaster() && m.isRestarting(fault.unit)) {
-				moves = append(moves, plannedMove{to: peer.Node, at: max(at, m.ownFaultTime(peer, fault)), cause: fault, isDamped: row.name == situationDamped})
-			} else if fault.isOfMaster() {
-				assumed = assumed.plus(fault.handicap)
-			}
+		fault := &faults[i]
+		row := m.situationOf(fault)
+		switch at := row.moveAt(m, fault); {
+		case peer.has(fault.Fault):
+		case fault.isOfMaster() && (at == never || m.isRestarting(fault.unit)):
+			assumed = assumed.plus(fault.handicap)
+		default:
+			moves = append(moves, plannedMove{to: peer.Node, at: at, cause: fault, isDamped: row.name == situationDamped})
 		}
 	}
-	known, remembered := peer.Standing.Handicap.plus(assumed), peer.Standing.Handicap.plus(max(assumed, peer.Standing.Lacked))
-	if waitsForThisNode := peer.IsInitializing && m.state.State == StateInitializing; known >= own ||
-		!peer.CanTakeOver && !peer.IsLastResort && !waitsForThisNode {
+	mayTakeOver := peer.CanTakeOver || peer.IsLastResort || peer.IsInitializing && m.state.State == StateInitializing
+	if !mayTakeOver || peer.Standing.Handicap.plus(assumed) >= handicapOf(faults) {
 		return nil
 	}
 	for i := range moves {
-		move, fault := &moves[i], moves[i].cause
-		if move.expected = remembered.plus(peer.Standing.Doubted); peer.IsLastResort {
-			move.expected = ^Handicap(0)
-		}
-		if known.plus(peer.Standing.Doubted) >= own && !m.runsHereAlone(fault) && !fault.check.NeverPassed {
-			move.at = max(move.at, m.faultSince(fault).Add(doubtTime+m.checkTiming(fault).RiseLag))
-		} else if (move.expected >= own || peer.Standing.GaveUp && fault.isOfMaster()) && !m.needsMove(fault) {
-			move.at = never
-		}
-		if remembered >= own && !m.isAnew(fault) { // only a repair of the peer would make it better
-			if move.at = max(move.at, m.faultSince(fault).Add(busyTime)); peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil {
-				move.at = max(move.at, m.nextTurn(fault))
-			}
-		}
+		m.weighMove(&moves[i], peer, assumed, handicapOf(faults))
 	}
 
 	return slices.DeleteFunc(moves, func(move plannedMove) bool { return move.at == never })
+}
+
+// weighMove delays a move to a peer that looks fitter than this node, but has doubts or has failed as master.
+func (m *Machine) weighMove(move *plannedMove, peer *PeerState, assumed, own Handicap) {
+	fault, standing := move.cause, &peer.Standing
+	remembered := standing.Handicap.plus(max(assumed, standing.Lacked))
+	if move.expected = remembered.plus(standing.Doubted); peer.IsLastResort {
+		move.expected = ^Handicap(0)
+	}
+	move.at, move.retryAt = max(move.at, m.ownFaultTime(peer, fault)), m.retryTime(peer.Node)
+	if standing.Handicap.plus(assumed).plus(standing.Doubted) >= own && !m.runsHereAlone(fault) && !fault.check.NeverPassed {
+		move.at = max(move.at, m.faultSince(fault).Add(doubtTime+m.checkTiming(fault).RiseLag))
+	} else if (move.expected >= own || standing.GaveUp && fault.isOfMaster()) && !m.needsMove(fault) {
+		move.at = never
+	}
+	if remembered < own || m.isAnew(fault) {
+		return
+	}
+	// Only a repair of the peer would make it better.
+	if move.at = max(move.at, m.faultSince(fault).Add(busyTime)); peer.hasFailedWith(fault) || m.recall(gaveUpWith, fault.Fault) != nil {
+		move.at = max(move.at, m.nextTurn(fault))
+	}
 }
 
 // needsMove reports whether clients suffer from the fault, and a restart in place is not the better first try.
@@ -209,7 +217,7 @@ func (m *Machine) obsoleteMoveReasons(ev OperationRequested) []Problem {
 	if !isRecoveryRequest(ev.By) || m.state.Recovery == nil {
 		return nil
 	}
-	if next := m.planMove(m.localFaults()); next.to == "" || next.isDamped || next.at > m.now {
+	if next := m.planMove(m.localFaults()); m.dueTime(next) > m.now || ev.To != "" && ev.To != next.to {
 		return obstacle(ProblemNoChange, "the fitness of the nodes has changed since the request")
 	}
 
@@ -238,8 +246,11 @@ func (m *Machine) noteAnswer() {
 	}
 }
 
-// retryTime returns when the node may be asked again. A move that has begun and failed has interrupted the services, so all nodes wait longer.
+// retryTime returns when the node may be asked again. A move that has failed has interrupted the services, so it delays all.
 func (m *Machine) retryTime(node NodeID) (at Instant) {
+	if open := m.openRequest(); open != nil && open.Fault.Name == string(node) {
+		return 0
+	}
 	if failed := m.recall(askedInVain, Fault{}); failed != nil {
 		at = failed.At.Add(doubling(failed.Count, time.Second, time.Minute))
 	}

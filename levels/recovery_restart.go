@@ -47,16 +47,18 @@ func (m *Machine) isRestarting(unit string) bool {
 
 func (m *Machine) isRestartable(fault *localFault) bool {
 	isAllowed := !m.recoversRolesOnly(fault) || m.isRestartOnly(fault) || m.isUnstarted(fault.unit)
+	hasUnit := fault.unit != "" && m.activeTargets[fault.target] && fault.Kind != FaultMissing
 
-	return isAllowed && fault.unit != "" && m.activeTargets[fault.target] && !fault.isBlocking && fault.Kind != FaultMissing && !fault.check.isWeak()
+	return isAllowed && hasUnit && !fault.isBlocking && !fault.check.isWeak()
 }
 
 // restartMayHelp reports whether a restart is possible, and none has shown that the fault outlasts it.
 func (m *Machine) restartMayHelp(fault *localFault) bool {
 	restart := m.restartOf(fault.unit)
 	wasInVain := restart.HasFailed || restart.IsStuck || restart.Attempts >= vainRestarts && m.state.Sync == nil
+	outlastsIt := fault.check.SinceStart || wasInVain && m.now < restart.At.Add(repairedTime)
 
-	return m.isRestartable(fault) && fault.Kind != FaultStopped && !fault.check.SinceStart && (!wasInVain || m.now >= restart.At.Add(repairedTime))
+	return m.isRestartable(fault) && fault.Kind != FaultStopped && !outlastsIt
 }
 
 // isDown reports whether the fault is a fact of this node that no load and no other server can cause, and that outlasts a restart.

@@ -107,7 +107,8 @@ func (m *Machine) prolongInterruption() {
 		return m.now < startAt && startAt != never || sync != nil && (!sync.FailedOnly || slices.Contains(sync.Units, unit)) ||
 			slices.ContainsFunc(m.state.Checks, func(c CheckView) bool { return c.State == CheckUnknown && c.Unit == unit })
 	}
-	if interruption.IsActive || interruption.HasJob || m.state.IsPaused && interruption.Until != 0 || slices.ContainsFunc(interruption.Units, isAway) {
+	isInPause := m.state.IsPaused && interruption.Until != 0
+	if interruption.IsActive || interruption.HasJob || isInPause || slices.ContainsFunc(interruption.Units, isAway) {
 		m.noteInterruption()
 	}
 }

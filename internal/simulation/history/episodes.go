@@ -28,7 +28,8 @@ func withEpisodes(h History, seed uint64) History {
 		h = d.insertEpisode(h, all[d.IntN(len(all))])
 	}
 	if d.chance(10) {
-		h.Steps = slices.Insert(h.Steps, d.IntN(len(h.Steps)+1), d.step(kind{name: "stop-unit", pattern: nodeOrAll + " SERVICE" + lasting}, h.Settings))
+		stop := kind{name: "stop-unit", pattern: nodeOrAll + " SERVICE" + lasting}
+		h.Steps = slices.Insert(h.Steps, d.IntN(len(h.Steps)+1), d.step(stop, h.Settings))
 	}
 	if d.chance(6) {
 		h.Steps = slices.Insert(h.Steps, 0, d.step(kind{name: "slow-save", pattern: "master|all SERVICE takes=15s"}, h.Settings))

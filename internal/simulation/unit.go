@@ -232,7 +232,7 @@ func (u *unit) stopByHand(step history.Step) {
 	u.stop(bySystem)
 	u.isStoppedByHand = true
 	s.world.repairLater(step, func() {
-		isUp := s.machine.system == s && s.isRunning() && !s.isStopping
+		isUp := s.system == s && s.isRunning() && !s.isStopping
 		if isUp && u.isStoppedByHand && !u.isRunning() && u.hasFile() && s.systemd.mayStart(u.name) {
 			u.isRestarting = true // so the judge does not blame cssc for it
 			u.start()

@@ -64,19 +64,21 @@ func (m *Machine) observeStops(members []Member) []Member {
 	if recovery == nil {
 		return members
 	}
-	hasRestarted := slices.ContainsFunc(recovery.Restarts, func(r UnitRestart) bool { return r.WarmUps > 0 && m.now < r.At.Add(busyTime) })
+	startsDependents := !m.state.Config.Compat.Has(CompatKeepStoppedUnits) || // or the recovery has just restarted what they need
+		slices.ContainsFunc(recovery.Restarts, func(r UnitRestart) bool { return r.WarmUps > 0 && m.now < r.At.Add(busyTime) })
 	recovery.Interruption.HasJob, members = false, slices.Clone(members)
 	for i := range members {
 		member, restart := &members[i], m.restartOf(members[i].Unit)
+		isAgain := restart.StartAt == 0 && restart.WindowEnd != 0 && m.now < restart.WindowEnd.Add(steadyTime)
 		switch isStopped := member.Outcome == OutcomeDone; {
 		case restart.StopReason != "" && (isStopped || restart.StoppingSince != 0 || restart.IsStuck):
 			member.Outcome, member.Reason = OutcomeFailed, restart.StopReason
 		case member.IsRequested:
 			recovery.Interruption.HasJob = true
 			m.noteInterruption(member.Unit)
-		case isStopped && member.WasStoppedAlong && (hasRestarted || !m.state.Config.Compat.Has(CompatKeepStoppedUnits)):
+		case isStopped && member.WasStoppedAlong && startsDependents && (!isAgain || restart.Attempts < vainRestarts):
 			m.ensureRestart(member.Unit).StartAt = m.now
-		case isStopped && restart.StartAt == 0 && m.now < restart.WindowEnd.Add(steadyTime) && restart.WindowEnd != 0: // one window is enough
+		case isStopped && isAgain: // one window is enough
 			member.Outcome, member.Reason = OutcomeFailed, "something keeps stopping it"
 		}
 	}

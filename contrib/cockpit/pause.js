@@ -28,7 +28,10 @@ export const mayBeServing = ({ master, master_ready: isReady, checks = [], outag
 	checks.some(({ name, kind, unit }) => kind === "ping" && !unit && outage === `${master}: check ${name} fails`);
 
 export const outageText = (status) =>
-	format(mayBeServing(status) ? _("clients may not reach the service: $0") : _("the service is down: $0"), status.outage);
+	format(
+		mayBeServing(status) ? _("clients may not reach the service: $0") : _("the service is down: $0"),
+		status.outage,
+	);
 
 const outageWarnings = (status) => (status.outage ? [`warning: ${outageText(status)}`] : []);
 

@@ -362,10 +362,11 @@ computed: lint apidiff docs-check python-check cockpit-check prometheus-check se
 search: ## simulations and model checks of the levels and the election, and the known failures of "simulate"
 	@$(GO) test -json -tags integration -timeout 45m $(SEARCHES)
 
-# These run in virtual time, so unlike the other unit tests they can wait for a free processor.
+# These run in virtual time, so unlike the other unit tests they can wait for a free processor. They get only one, because the race
+# detector can crash when two run the timers of a bubble at once (golang/go#78156).
 .PHONY: race-agent
 race-agent: ## the tests of the event loop under the race detector
-	@$(RACE) -json -tags integration -timeout 45m ./agent
+	@$(RACE) -json -tags integration -timeout 45m -cpu 1 ./agent
 
 # The long tests have the constraint !race. Those with real sockets stay out, since they need exact times and fixed ports.
 .PHONY: long-tests

@@ -46,7 +46,7 @@ func TestSettingsNameFileAndLine(t *testing.T) {
 	requireFindings(t, dir, Settings(dir, V04))
 	requireFindings(t, dir, Settings(dir, V03), list, "conf.d/a.toml:4: check.host is unknown")
 	requireFindings(t, dir, Settings(dir, V02), list, "cssc.toml:2: sequence.init.on_failure cannot be 'retry'",
-		"conf.d/a.toml:1: check is unknown", "conf.d/a.toml:4: check.host is unknown")
+		"conf.d/a.toml:1: check is unknown")
 	requireFindings(t, dir, Settings(t.TempDir(), V01))
 	requireFindings(t, dir, Settings(directory(t, map[string]string{"cssc.toml": "["}), V03), "the configuration is not valid")
 }

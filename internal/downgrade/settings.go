@@ -95,7 +95,7 @@ func hasOnlyCR(data []byte) bool {
 // refusedIn returns the findings of one file by their offsets.
 func refusedIn(text string, release Release) map[int]string {
 	file, refused := tomltext.Scan(text), map[int]string{}
-	entryNumber := regexp.MustCompile(`\[\d+\]`)
+	entryNumber, unknown := regexp.MustCompile(`\[\d+\]`), map[string]bool{}
 	for _, added := range additions() {
 		if !release.lacks(added.since) {
 			continue
@@ -103,8 +103,9 @@ func refusedIn(text string, release Release) map[int]string {
 		isKey := regexp.MustCompile(`^(` + added.key + `)$`)
 		isValue := regexp.MustCompile(`^["']+(` + added.value + `)["']+$`)
 		for path, offset := range file.Places {
-			if key := entryNumber.ReplaceAllString(path, ""); added.value == "" && isKey.MatchString(key) {
-				refused[offset] = key + " is unknown; remove it"
+			key := entryNumber.ReplaceAllString(path, "")
+			if table, _, isInTable := strings.Cut(key, "."); added.value == "" && isKey.MatchString(key) && (!isInTable || !unknown[table]) {
+				refused[offset], unknown[key] = key+" is unknown; remove it", true
 			}
 		}
 		for _, span := range file.Values {

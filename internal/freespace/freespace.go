@@ -17,6 +17,8 @@ const (
 // Space is the free space of a file system.
 type Space struct {
 	FreeBytes, FreeInodes uint64
+	// Size is 0 if it is not known.
+	Size uint64
 	// Inodes is false for file systems that do not count inodes.
 	Inodes bool
 }
@@ -31,8 +33,12 @@ func Of(path string) (Space, error) {
 		return Space{FreeBytes: math.MaxInt64}, nil
 	}
 
-	return Space{FreeBytes: stat.Bavail * uint64(stat.Bsize), FreeInodes: stat.Ffree, Inodes: stat.Files > 0}, nil
+	block := uint64(stat.Bsize)
+
+	return Space{FreeBytes: stat.Bavail * block, Size: stat.Blocks * block, FreeInodes: stat.Ffree, Inodes: stat.Files > 0}, nil
 }
 
-// IsFull reports whether too little is left.
-func (s Space) IsFull() bool { return s.FreeBytes < minBytes || s.Inodes && s.FreeInodes < minInodes }
+// IsFull reports whether too little is left. A small file system of its own has room while a quarter of it is free.
+func (s Space) IsFull() bool {
+	return s.FreeBytes < minBytes && (s.Size == 0 || s.FreeBytes < s.Size/4) || s.Inodes && s.FreeInodes < minInodes
+}

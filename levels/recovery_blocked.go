@@ -9,7 +9,7 @@ import (
 // on_failure says whether a run continues, and not which node is master. A node whose init, or promote to master, cannot continue has a
 // fault. As master it gives the role to a node that does not share the fault, see retreatFaults.
 
-// blockedDelay lets a component register before its node counts as unfit.
+// blockedDelay lets a component register before its node counts as unfit, and a retry succeed before it gives the role up.
 const blockedDelay = 5 * time.Second
 
 // trackBlockers records since when each required component is absent, and since when the run is blocked.

@@ -174,8 +174,10 @@ func (m *Machine) checkTiming(fault *localFault) CheckTiming {
 func (m *Machine) ownFaultTime(peer *PeerState, fault *localFault) Instant {
 	since := m.faultSince(fault)
 	at := since
-	if fault.isBlocking {
+	if fault.isBlocking && m.recall(lacksComponent, fault.Fault) != nil { // it has had blockedDelay already
 		at = since.Add(riseTime)
+	} else if fault.isBlocking {
+		at = since.Add(blockedDelay)
 	}
 	if m.state.Run != nil { // it gives the role back without asking the peer
 		at = max(at, m.state.Run.Started.Add(riseTime))

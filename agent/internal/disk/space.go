@@ -32,9 +32,9 @@ type stateSpace struct {
 // MeasureDeadline is the time of the next Measure.
 func (d *State) MeasureDeadline() levels.Instant { return d.space.measureAt }
 
-// MeasureWake lets Measure wait for a pass that happens anyway. A cluster of one never wakes up for it.
+// MeasureWake lets Measure wait for a pass that happens anyway. A cluster of one wakes up for it only to see a shortage end.
 func (d *State) MeasureWake() levels.Instant {
-	return timers.If(d.health.saveLimit != 0, d.space.measureAt.Add(recheckInterval))
+	return timers.If(d.health.saveLimit != 0 || d.space.isFull || d.stateSpace.isReported, d.space.measureAt.Add(recheckInterval))
 }
 
 // Measure reports whether /run or /var has become full, or has room again.

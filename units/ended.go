@@ -234,7 +234,8 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 		if !st.hasEnded() {
 			if s.isInterrupted(ctx, unit, st) {
 				ended = append(ended, levels.Member{
-					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it", IsRequested: !st.waitsForRestart(),
+					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it",
+					IsRequested: st.job != 0 && !st.waitsForRestart(), // a unit that has crashed goes down without a job
 				})
 			}
 

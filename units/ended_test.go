@@ -149,3 +149,25 @@ func TestUnitThatWasStoppedWithAnotherOne(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAJobMakesAStopRequested(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target("cssc-init-0.target", map[string]*fakeUnit{
+		"crashed.service": {state: state{activeState: "deactivating"}},
+		"stopped.service": {state: state{activeState: "active"}, stopHold: true},
+	})
+	d := newDriver(t, f)
+	stop := background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
+		return d.Stop(ctx, levels.StopUnits{Units: []string{"stopped.service"}})
+	})
+	f.called(t, "EnqueueUnitJob stopped.service stop", 1)
+	f.change("stopped.service", "deactivating")
+	members, err := d.Ended(limited(t), []string{"crashed.service", "stopped.service"})
+	if err != nil || len(members) != 2 || members[0].IsRequested || !members[1].IsRequested {
+		t.Errorf("got %+v, %v", members, err)
+	}
+	f.change("stopped.service", "inactive")
+	f.finish("stopped.service")
+	stop.wait(t)
+}

@@ -66,7 +66,7 @@ func (m *Machine) found(why string, term Term) {
 func (m *Machine) becomeSoleVoter(why string, term Term) {
 	m.forgetPromise()
 	m.found(why, term)
-	m.claimedUntil = m.now.Add(m.config.Lease)
+	m.vacancy.allowCampaign(m.now.Add(m.config.Lease))
 	m.eachNode(anyNode, func(id NodeID) { m.raiseViceBound(m.peers[id].viceBound) }) // no vote reports it
 	m.forgetMaster("founded again")
 	m.resetBackoff()

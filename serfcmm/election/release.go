@@ -106,7 +106,7 @@ func (m *Machine) endMastership(topic Topic, how, why string) {
 		m.note(topic, "the mastership of term %d %s: %s", m.lease.Term, how, why)
 	}
 	m.released, m.askedAfter = m.lease.Term, m.round
-	m.occupiedAt = m.now
+	m.vacancy.endMastership(m.now)
 	m.master = master{}
 	m.dropDraft()
 	m.endOwnPromise()

@@ -1,9 +1,6 @@
 package election
 
-import (
-	"fmt"
-	"time"
-)
+import "time"
 
 // With Config.Available, one of two nodes retires a silent other one when nobody answers for the master's addresses. That evidence is
 // false while the clients' network separates the nodes, so two masters can result. They keep probing, and one of them gives up as soon
@@ -33,17 +30,10 @@ const (
 	FoundNoLink                     // none of their interfaces has a carrier
 )
 
-// Overlap is a time in which both nodes may have been master. The one that has given up knows of it.
-type Overlap struct {
-	From, Until Instant
-	// IsGuessed means that only a probe has found another machine, so that From is the earliest possible time.
-	IsGuessed bool
-}
-
 // vacancy is the state of this node's probes.
 type vacancy struct {
-	// addressProbe is the ID of the probe that runs, or 0. The last one began at probeBegin, and ended at probeEnd with finding.
-	addressProbe         uint64
+	// probe is the ID of the probe that runs, or 0. The last one began at probeBegin, and ended at probeEnd with finding.
+	probe                uint64
 	probeBegin, probeEnd Instant
 	finding              Finding
 	// occupiedAt is the last time at which the addresses were not known to be vacant.
@@ -58,11 +48,18 @@ type vacancy struct {
 	isAloneLonger  bool
 }
 
-// AddressProbe returns the ID of the probe that must run now, or 0. The owner reports its end with AddressProbed.
-func (m *Machine) AddressProbe() uint64 { return m.addressProbe }
+// start forgets what earlier probes have found, because this node has not been part of the cluster.
+func (v *vacancy) start(now Instant) { v.occupiedAt = now }
 
-// Overlap returns the newest one of this process, or the zero value.
-func (m *Machine) Overlap() Overlap { return m.overlap }
+// beginMastership and endMastership follow the role of this node, whose own addresses no probe finds.
+func (v *vacancy) beginMastership()          { v.alone = Overlap{} }
+func (v *vacancy) endMastership(now Instant) { v.occupiedAt = now }
+
+// allowCampaign lets this node be elected without the other one until the given time.
+func (v *vacancy) allowCampaign(until Instant) { v.claimedUntil = until }
+
+// AddressProbe returns the ID of the probe that must run now, or 0. The owner reports its end with AddressProbed.
+func (m *Machine) AddressProbe() uint64 { return m.vacancy.probe }
 
 // Twin returns the other one of two nodes with Config.Available, or "".
 func (m *Machine) Twin() NodeID {
@@ -85,7 +82,7 @@ func (m *Machine) trustsProbe() bool {
 
 // awaitsVacancy reports whether this sole voter must not be elected, because the other node may have taken over.
 func (m *Machine) awaitsVacancy() bool {
-	return m.trustsProbe() && !m.isMaster() && !m.hasOtherVoters() && m.now >= m.claimedUntil && !m.hasReported(m.Twin())
+	return m.trustsProbe() && !m.isMaster() && !m.hasOtherVoters() && m.now >= m.vacancy.claimedUntil && !m.hasReported(m.Twin())
 }
 
 // twinHeardAt returns the time of the other node's last message, or 0. One that has lost its state can neither vote nor take over.
@@ -99,24 +96,24 @@ func (m *Machine) twinHeardAt() Instant {
 
 // claimTime returns the time from which a probe that finds nobody lets this node take over.
 func (m *Machine) claimTime() Instant {
-	at := max(m.twinHeardAt(), m.occupiedAt).Add(m.config.promiseLength(m.config.Lease))
+	at := max(m.twinHeardAt(), m.vacancy.occupiedAt).Add(m.config.promiseLength(m.config.Lease))
 	if !m.isUnpromised() {
 		at = max(at, m.promise.until)
 	}
 
-	return max(at, m.notBefore, m.claimedUntil)
+	return max(at, m.notBefore, m.vacancy.claimedUntil)
 }
 
 // addressProbeTime returns when the next probe begins, or Forever.
 func (m *Machine) addressProbeTime() Instant {
-	if m.addressProbe != 0 || !m.trustsProbe() || m.IsPaused() || m.isCaretaker {
+	if m.vacancy.probe != 0 || !m.trustsProbe() || m.IsPaused() || m.isCaretaker {
 		return Forever
 	}
 	at := Instant(0)
-	if m.probeEnd != 0 {
-		at = m.probeEnd.Add(max(m.config.Lease/4, minProbePause))
+	if m.vacancy.probeEnd != 0 {
+		at = m.vacancy.probeEnd.Add(max(m.config.Lease/4, minProbePause))
 	}
-	if claim := m.claimTime(); !m.isMaster() && m.finding == FoundVacant && claim > m.probeBegin {
+	if claim := m.claimTime(); !m.isMaster() && m.vacancy.finding == FoundVacant && claim > m.vacancy.probeBegin {
 		at = min(at, claim)
 	}
 	if heard := m.twinHeardAt(); heard != 0 {
@@ -128,48 +125,33 @@ func (m *Machine) addressProbeTime() Instant {
 
 func (m *Machine) maintainVacancy() {
 	if m.Twin() != "" && m.clauses().Probe != ProbeUntested {
-		m.probingTwin = m.Twin()
+		m.vacancy.probingTwin = m.Twin()
 	} else if !m.isMaster() || m.TwinWithoutValue() == "" {
-		m.probingTwin = ""
+		m.vacancy.probingTwin = ""
 	}
 	if m.now >= m.addressProbeTime() {
-		m.addressProbe, m.probeBegin = uint64(m.nextRound()), m.now
+		m.vacancy.probe, m.vacancy.probeBegin = uint64(m.nextRound()), m.now
 	}
 }
 
 // endAddressProbe applies a finding, unless the other node has been heard since the probe began.
 func (m *Machine) endAddressProbe(ev AddressProbed) {
-	if ev.ID == 0 || ev.ID != m.addressProbe {
+	if ev.ID == 0 || ev.ID != m.vacancy.probe {
 		return
 	}
-	wasVacant := m.finding == FoundVacant
-	m.addressProbe, m.probeEnd, m.finding = 0, m.now, FoundNothingSure
-	if !m.trustsProbe() || m.IsPaused() || m.away || m.twinHeardAt() >= m.probeBegin {
+	wasVacant := m.vacancy.finding == FoundVacant
+	m.vacancy.probe, m.vacancy.probeEnd, m.vacancy.finding = 0, m.now, FoundNothingSure
+	if !m.trustsProbe() || m.IsPaused() || m.away || m.twinHeardAt() >= m.vacancy.probeBegin {
 		return
 	}
-	if m.finding = ev.Finding; ev.Finding != FoundVacant {
-		m.occupiedAt = m.now
+	if m.vacancy.finding = ev.Finding; ev.Finding != FoundVacant {
+		m.vacancy.occupiedAt = m.now
 	}
 	switch {
 	case m.isMaster():
 		m.yieldAddress(ev)
-	case wasVacant && ev.Finding == FoundVacant && m.probeBegin >= m.claimTime() && m.claimObstacle() == "":
+	case wasVacant && ev.Finding == FoundVacant && m.vacancy.probeBegin >= m.claimTime() && m.claimObstacle() == "":
 		m.inherit(Identity{Node: m.Twin()}, EvidenceVacancy, leap{ev.Time, ev.Leap})
-	}
-}
-
-// yieldAddress ends the mastership if the other node may have the addresses. Of two that have them, the first of the table stays.
-func (m *Machine) yieldAddress(ev AddressProbed) {
-	switch twin := string(m.Twin()); {
-	case ev.Finding == FoundNoLink:
-		m.loseMastership("its addresses have no link, and " + twin + " is silent")
-	case ev.Finding == FoundOccupied && (!ev.HasAddress || m.position(m.config.Self) > 0):
-		m.loseMastership("another machine answers for its address, and " + twin + " is silent")
-		// The next mastership is then announced as a takeover, from which the other node counts its overlap.
-		m.lastMaster = m.Twin()
-		if ev.HasAddress && m.alone.From < m.alone.Until { // no renewal may come to tell when the other one began
-			m.overlap, m.alone = Overlap{m.alone.From, m.alone.Until, true}, Overlap{}
-		}
 	}
 }
 
@@ -206,28 +188,6 @@ func (m *Machine) claimObstacle() string {
 	return ""
 }
 
-// noteLoss precedes the unplanned end of a mastership.
-func (m *Machine) noteLoss() {
-	if twin := m.Twin(); twin != "" && !m.isCaretaker {
-		m.alone = Overlap{From: max(m.since, m.answers[twin].from.Add(m.config.Lease)), Until: m.now}
-		m.isAloneLonger = m.isResumed && m.answers[twin].from == 0
-	}
-}
-
-// noteOverlap follows a renewal, which tells when its sender has taken over. The first ones after a heal may have waited in a queue.
-func (m *Machine) noteOverlap() {
-	if m.finding = FoundNothingSure; m.alone.Until == 0 || m.now < m.alone.Until.Add(m.config.Lease/2) {
-		return
-	}
-	if len(m.masterChanges) > 0 && (m.masterChanges[0] > m.alone.From || m.isAloneLonger && m.unplanned) {
-		m.alone.From = m.masterChanges[0]
-	}
-	if m.alone.From < m.alone.Until {
-		m.overlap = m.alone
-	}
-	m.alone = Overlap{}
-}
-
 // noteRemoval retires this node if its twin has removed it from their cluster. A probe would otherwise let it take over.
 func (m *Machine) noteRemoval(ev Rejected) {
 	if !ev.IsUnlisted || ev.By != m.Twin() || ev.Cluster != m.state.Cluster || m.state.ReplacedBy != "" {
@@ -241,57 +201,16 @@ func (m *Machine) noteRemoval(ev Rejected) {
 
 // isTwinServing reports whether the last probe has contradicted a statement that the other node is off.
 func (m *Machine) isTwinServing() bool {
-	return !m.isMaster() && m.finding == FoundOccupied && m.now < m.probeEnd.Add(m.config.Lease+minProbePause)
+	return !m.isMaster() && m.vacancy.finding == FoundOccupied && m.now < m.vacancy.probeEnd.Add(m.config.Lease+minProbePause)
 }
 
 // TwinWithoutValue returns the other node if it may take over and does not have this node's value on its disk, or "". A change that must
 // not be lost waits for it, or for an operator's statement.
 func (m *Machine) TwinWithoutValue() NodeID {
-	twin := m.probingTwin
+	twin := m.vacancy.probingTwin
 	if p := m.peers[twin]; p == nil || p.isOff || m.isAnswering(twin) && m.hasValue(twin) {
 		return ""
 	}
 
 	return twin
-}
-
-// vacancyObstacle says why one of two nodes would not take over by a probe, or is empty.
-func (m *Machine) vacancyObstacle(successor NodeID) string {
-	p := m.peers[successor]
-	switch {
-	case m.clauses().InSync.IsSet:
-		return "the cluster has an in-sync set"
-	case m.clauses().Probe == ProbeUntested:
-		return "no probe has found an address of the master yet"
-	case m.clauses().Probe == ProbeBlind:
-		return "the probe for the master's address has failed its test"
-	case m.IsPaused():
-		return "the cluster is paused"
-	case p == nil && m.claimObstacle() != "":
-		return string(successor) + " cannot be master: " + m.claimObstacle()
-	case p == nil:
-	case !m.alive(successor, m.config.Lease):
-		return string(successor) + " does not answer"
-	case !p.readiness.Qualified || !p.readiness.servesAnything():
-		return string(successor) + " cannot be master"
-	}
-
-	return ""
-}
-
-// vacancyText explains why this node has not taken over from the other one, which is silent.
-func (m *Machine) vacancyText() string {
-	if why := m.vacancyObstacle(m.config.Self); why != "" {
-		return "no automatic takeover: " + why
-	}
-	switch m.finding {
-	case FoundOccupied:
-		return fmt.Sprintf("%s is silent, but the master's address answers, so this node waits; it cannot tell whether the services work; "+
-			"check the link and the firewall between the nodes; if clients get no answer, run on %[1]s: cssc lock --force", m.Twin())
-	case FoundNoLink:
-		return "no automatic takeover: the interface of the master's address has no link"
-	case FoundNothingSure, FoundVacant:
-	}
-
-	return fmt.Sprintf("this node takes over when probes have shown for %v that nobody has the master's address", m.config.Lease)
 }

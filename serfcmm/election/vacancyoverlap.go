@@ -1,0 +1,50 @@
+package election
+
+// Two masters of an available pair: which one gives up, and how long both have served.
+
+// Overlap is a time in which both nodes may have been master. The one that has given up knows of it.
+type Overlap struct {
+	From, Until Instant
+	// IsGuessed means that only a probe has found another machine, so that From is the earliest possible time.
+	IsGuessed bool
+}
+
+// Overlap returns the newest one of this process, or the zero value.
+func (m *Machine) Overlap() Overlap { return m.vacancy.overlap }
+
+// yieldAddress ends the mastership if the other node may have the addresses. Of two that have them, the first of the table stays.
+func (m *Machine) yieldAddress(ev AddressProbed) {
+	switch twin := string(m.Twin()); {
+	case ev.Finding == FoundNoLink:
+		m.loseMastership("its addresses have no link, and " + twin + " is silent")
+	case ev.Finding == FoundOccupied && (!ev.HasAddress || m.position(m.config.Self) > 0):
+		m.loseMastership("another machine answers for its address, and " + twin + " is silent")
+		// The next mastership is then announced as a takeover, from which the other node counts its overlap.
+		m.lastMaster = m.Twin()
+		if ev.HasAddress && m.vacancy.alone.From < m.vacancy.alone.Until { // no renewal may come to tell when the other one began
+			m.vacancy.overlap, m.vacancy.alone = Overlap{m.vacancy.alone.From, m.vacancy.alone.Until, true}, Overlap{}
+		}
+	}
+}
+
+// noteLoss precedes the unplanned end of a mastership.
+func (m *Machine) noteLoss() {
+	if twin := m.Twin(); twin != "" && !m.isCaretaker {
+		m.vacancy.alone = Overlap{From: max(m.since, m.answers[twin].from.Add(m.config.Lease)), Until: m.now}
+		m.vacancy.isAloneLonger = m.isResumed && m.answers[twin].from == 0
+	}
+}
+
+// noteOverlap follows a renewal, which tells when its sender has taken over. The first ones after a heal may have waited in a queue.
+func (m *Machine) noteOverlap() {
+	if m.vacancy.finding = FoundNothingSure; m.vacancy.alone.Until == 0 || m.now < m.vacancy.alone.Until.Add(m.config.Lease/2) {
+		return
+	}
+	if len(m.masterChanges) > 0 && (m.masterChanges[0] > m.vacancy.alone.From || m.vacancy.isAloneLonger && m.unplanned) {
+		m.vacancy.alone.From = m.masterChanges[0]
+	}
+	if m.vacancy.alone.From < m.vacancy.alone.Until {
+		m.vacancy.overlap = m.vacancy.alone
+	}
+	m.vacancy.alone = Overlap{}
+}

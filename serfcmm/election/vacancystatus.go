@@ -1,0 +1,44 @@
+package election
+
+import "fmt"
+
+// vacancyObstacle says why one of two nodes would not take over by a probe, or is empty.
+func (m *Machine) vacancyObstacle(successor NodeID) string {
+	p := m.peers[successor]
+	switch {
+	case m.clauses().InSync.IsSet:
+		return "the cluster has an in-sync set"
+	case m.clauses().Probe == ProbeUntested:
+		return "no probe has found an address of the master yet"
+	case m.clauses().Probe == ProbeBlind:
+		return "the probe for the master's address has failed its test"
+	case m.IsPaused():
+		return "the cluster is paused"
+	case p == nil && m.claimObstacle() != "":
+		return string(successor) + " cannot be master: " + m.claimObstacle()
+	case p == nil:
+	case !m.alive(successor, m.config.Lease):
+		return string(successor) + " does not answer"
+	case !p.readiness.Qualified || !p.readiness.servesAnything():
+		return string(successor) + " cannot be master"
+	}
+
+	return ""
+}
+
+// vacancyText explains why this node has not taken over from the other one, which is silent.
+func (m *Machine) vacancyText() string {
+	if why := m.vacancyObstacle(m.config.Self); why != "" {
+		return "no automatic takeover: " + why
+	}
+	switch m.vacancy.finding {
+	case FoundOccupied:
+		return fmt.Sprintf("%s is silent, but the master's address answers, so this node waits; it cannot tell whether the services work; "+
+			"check the link and the firewall between the nodes; if clients get no answer, run on %[1]s: cssc lock --force", m.Twin())
+	case FoundNoLink:
+		return "no automatic takeover: the interface of the master's address has no link"
+	case FoundNothingSure, FoundVacant:
+	}
+
+	return fmt.Sprintf("this node takes over when probes have shown for %v that nobody has the master's address", m.config.Lease)
+}

@@ -11,7 +11,7 @@ const minCaretakerTerm = 4 * time.Second
 
 // caretakerTime returns when this node asks for the votes for a caretaker, or Forever. Any node that can be master goes first.
 func (m *Machine) caretakerTime() Instant {
-	if !m.mayTakeCare() || m.attempt.ID != 0 {
+	if !m.mayTakeCare() || m.isAttempting() {
 		return Forever
 	}
 	position := m.position(m.config.Self)

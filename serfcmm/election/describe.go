@@ -53,7 +53,7 @@ func (m *Machine) flags() []string {
 	flag("killed", m.killIssued)
 	flag("handed", m.wasHandedTerm)
 	flag("successor", m.hasRight())
-	flag("fencing", m.attempt.ID != 0)
+	flag("fencing", m.isAttempting())
 	flag("replaced", m.state.ReplacedBy != "")
 	flag("rejected", m.rejecter() != "")
 	flag("unsaved", m.dirty)

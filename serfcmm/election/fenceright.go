@@ -108,8 +108,8 @@ func (m *Machine) maintainRight() {
 
 		return
 	}
-	g.isReplacing = g.isReplacing && (m.draft.isSet() || m.dirty || m.writing != nil)
-	if m.state.Value.Stamp == m.confirmed {
+	g.isReplacing = g.isReplacing && (m.hasDraft() || m.dirty || m.writing != nil)
+	if m.state.Value.Stamp == m.register.confirmed {
 		g.unconfirmedSince = 0
 	} else if g.unconfirmedSince == 0 {
 		g.unconfirmedSince = m.now
@@ -176,7 +176,7 @@ func (r Readiness) keepsRight() bool { return r.Up && (r.Qualified || r.InBackof
 // mayExtendRight reports whether the successor has every committed value.
 func (m *Machine) mayExtendRight(s Successor) bool {
 	return m.isReadySuccessor(s.Node) && m.peers[s.Node].voter == s.Voter && m.isRecordSaved() &&
-		m.confirmed.Term == m.lease.Term && m.answers[s.Node].stamp.Compare(m.confirmed) >= 0
+		m.register.confirmed.Term == m.lease.Term && m.answers[s.Node].stamp.Compare(m.register.confirmed) >= 0
 }
 
 // grantRight completes a renewal.

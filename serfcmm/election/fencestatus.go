@@ -137,12 +137,12 @@ func (m *Machine) Succession() Succession {
 
 // isFencing reports whether a power-off runs, or the next one follows a failed one.
 func (m *Machine) isFencing() bool {
-	if m.attempt.ID != 0 {
-		return !m.attempt.OnlyIfOff
+	if m.isAttempting() {
+		return !m.powerOff.attempt.OnlyIfOff
 	}
 	t := m.target()
 
-	return m.failedAttempts > 0 && t.at <= m.now && !t.onlyIfOff
+	return m.powerOff.failedAttempts > 0 && t.at <= m.now && !t.onlyIfOff
 }
 
 // successionText says why the successor could not take over now, or is empty.
@@ -200,7 +200,7 @@ func (m *Machine) missingRightText(master, successor NodeID) string {
 func (m *Machine) takeoverText() string {
 	s, t := m.Succession(), m.target()
 	switch isFencing := m.isFencing(); {
-	case isFencing && m.failedAttempts > 0:
+	case isFencing && m.powerOff.failedAttempts > 0:
 		return fmt.Sprintf("no device has confirmed that %s is off; this node tries again while it may; see: cssc fence history", t.voter.Node)
 	case isFencing:
 		return fmt.Sprintf("this node powers %s off, and then takes over: %s", t.voter.Node, t.cause)

@@ -83,7 +83,8 @@ func (m *Machine) forgetCluster(voter VoterID, cluster ClusterID) error {
 	}
 	m.abandonBallot("this node forgets its cluster")
 	m.state = State{Voter: voter}
-	m.promise, m.newCluster, m.released, m.register, m.held = promise{}, cluster, 0, register{}, nil
+	m.promise, m.newCluster, m.released, m.held = promise{}, cluster, 0, nil
+	m.forgetRegister()
 	m.retirements = retirements{}
 	m.repeatReports()
 	m.dirty = true

@@ -42,7 +42,7 @@ func (m *Machine) IsPaused() bool { return m.state.Pause.End != 0 }
 
 // PauseEnd returns when the pause ends as far as this node knows, or 0. The node itself may be bound for longer.
 func (m *Machine) PauseEnd() Instant {
-	return min(m.state.Pause.End, cmp.Or(m.masterPauseEnd, Forever))
+	return min(m.state.Pause.End, cmp.Or(m.pausing.masterPauseEnd, Forever))
 }
 
 // PauseLeft returns ValueFetched.PauseLeft for another node.
@@ -55,7 +55,7 @@ func (m *Machine) isPausedAgainst(node Identity) bool {
 
 // restorePause continues the saved count. A pause without one was the last draft of this node.
 func (m *Machine) restorePause(boot uint64) {
-	m.boot = boot
+	m.pausing.boot = boot
 	if timer := m.state.Pause; m.IsPaused() && (timer.Boot != boot || boot == 0) {
 		m.setPauseEnd(m.now.Add(timer.Left))
 	}
@@ -71,13 +71,13 @@ func (m *Machine) startPause(left time.Duration) {
 	if m.IsPaused() && pause.ID == 0 {
 		m.endPause("the cluster has resumed")
 	}
-	m.state.Pause, m.masterPauseEnd, m.dirty = PauseTimer{ID: pause.ID}, 0, true
+	m.state.Pause, m.pausing.masterPauseEnd, m.dirty = PauseTimer{ID: pause.ID}, 0, true
 	if left = min(left, pause.Length, MaxPause); left <= 0 || m.isMasterRetired() {
 		return
 	}
 	m.note(TopicPause, "the cluster is paused for %v, with %s as its master", left.Round(time.Second), pause.Master.Node)
 	if !pause.Master.is(m.me()) {
-		m.masterPauseEnd = m.now.Add(left)
+		m.pausing.masterPauseEnd = m.now.Add(left)
 		left = m.config.outlast(m.config.outlast(left)) // what remains after both margins of a promise covers the master's count
 	}
 	m.setPauseEnd(m.now.Add(left))
@@ -89,7 +89,7 @@ func (c Config) outlast(d time.Duration) time.Duration {
 }
 
 func (m *Machine) setPauseEnd(end Instant) {
-	m.state.Pause, m.dirty = PauseTimer{ID: m.state.Pause.ID, End: end, Boot: m.boot, Left: end.Sub(m.now)}, true
+	m.state.Pause, m.dirty = PauseTimer{ID: m.state.Pause.ID, End: end, Boot: m.pausing.boot, Left: end.Sub(m.now)}, true
 }
 
 // endPause ends this node's count. The clause stays in the value until a master removes it.
@@ -137,7 +137,7 @@ func (m *Machine) followPause(renewal Message) {
 		m.endPause(string(renewal.From) + " has been elected")
 	}
 	if m.IsPaused() && renewal.PauseLeft > 0 {
-		m.masterPauseEnd = m.now.Add(min(renewal.PauseLeft, MaxPause))
+		m.pausing.masterPauseEnd = m.now.Add(min(renewal.PauseLeft, MaxPause))
 	}
 }
 
@@ -186,7 +186,7 @@ func (m *Machine) pausedLease() Instant {
 
 // mayLosePause reports whether this node or its next process may announce other voters, or a value without the present pause.
 func (m *Machine) mayLosePause() bool {
-	return m.isFailing || m.draft.voters != nil || m.draft.value.Serial != 0 && m.changesPause(m.draft.value) ||
+	return m.isFailing || m.register.draft.voters != nil || m.register.draft.value.Serial != 0 && m.changesPause(m.register.draft.value) ||
 		m.writing != nil && (m.changesPause(m.writing.Value) || m.writing.Record.Compare(m.state.Record.RecordNumber) > 0)
 }
 

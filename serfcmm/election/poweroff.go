@@ -53,15 +53,34 @@ type target struct {
 }
 
 // Attempt returns the power-off that must run now. The owner cancels any other one, and reports the end with AttemptEnded.
-func (m *Machine) Attempt() Attempt { return m.attempt }
+func (m *Machine) Attempt() Attempt { return m.powerOff.attempt }
+
+// isAttempting reports whether an attempt runs.
+func (m *Machine) isAttempting() bool { return m.powerOff.attempt.ID != 0 }
+
+// delayFirstAttempt gives a new process one lease to hear the other nodes.
+func (m *Machine) delayFirstAttempt() { m.powerOff.attemptAt = m.now.Add(m.config.Lease) }
+
+// resetAttempts forgets the failures and delays of earlier attempts, because the master has renewed.
+func (m *Machine) resetAttempts() {
+	m.powerOff.attemptAt, m.powerOff.failedAttempts, m.powerOff.hasListened = 0, 0, false
+}
+
+// resetAttemptsAsMaster does the same for a new master. It has just heard its voters, and need not listen again.
+func (m *Machine) resetAttemptsAsMaster() {
+	m.resetAttempts()
+	m.powerOff.hasListened = true
+}
+
+func (m *Machine) noteDevices(ev FenceDevicesChecked) { m.powerOff.isDeviceFailing = ev.IsFailing }
 
 // PoweredOff returns the node whose confirmed power-off has made this node the master of its present term, or "".
 func (m *Machine) PoweredOff() NodeID {
-	if m.takeoverTerm == 0 || m.takeoverTerm != m.Lease().Term {
+	if m.powerOff.takeoverTerm == 0 || m.powerOff.takeoverTerm != m.Lease().Term {
 		return ""
 	}
 
-	return m.poweredOff
+	return m.powerOff.poweredOff
 }
 
 // target returns whom this node must power off. Its time is Forever if there is nobody.
@@ -100,7 +119,7 @@ func (m *Machine) suspectTarget() target {
 // stuckVoter returns a node that asks this one to power it off, or the zero value.
 func (m *Machine) stuckVoter() Identity {
 	for _, id := range m.config.Fenceable {
-		if m.resignationOf(id) == ResignsStuck && (m.isPresent(id) || m.attempt.Node == id) && m.readiness.servesAnything() {
+		if m.resignationOf(id) == ResignsStuck && (m.isPresent(id) || m.powerOff.attempt.Node == id) && m.readiness.servesAnything() {
 			return Identity{id, m.peers[id].voter}
 		}
 	}
@@ -133,8 +152,8 @@ func (m *Machine) servesAsWell() bool {
 
 // attemptTime returns when maintainPowerOff has work to do, or Forever.
 func (m *Machine) attemptTime() Instant {
-	switch at := max(m.target().at, m.attemptAt); {
-	case m.attempt.ID != 0:
+	switch at := max(m.target().at, m.powerOff.attemptAt); {
+	case m.isAttempting():
 		return Forever
 	case at <= m.now && m.writing != nil: // these steps tell a slow save from a stall
 		return m.now.Add(m.config.Lease / 8)
@@ -146,18 +165,18 @@ func (m *Machine) attemptTime() Instant {
 // maintainPowerOff begins or cancels an attempt.
 func (m *Machine) maintainPowerOff() {
 	t := m.target()
-	if m.attempt.ID != 0 && (t.voter.Node != m.attempt.Node || t.onlyIfOff && !m.attempt.OnlyIfOff) {
+	if m.isAttempting() && (t.voter.Node != m.powerOff.attempt.Node || t.onlyIfOff && !m.powerOff.attempt.OnlyIfOff) {
 		m.cancelAttempt("it would no longer help")
 	}
-	switch at := max(t.at, m.attemptAt); {
-	case m.attempt.ID != 0 || m.now < at:
-	case m.now.Sub(at) > m.config.Lease/4 && !m.hasListened: // after a stall of this node, messages may be waiting in its socket
-		m.hasListened, m.attemptAt = true, m.now.Add(m.config.Lease/2)
+	switch at := max(t.at, m.powerOff.attemptAt); {
+	case m.isAttempting() || m.now < at:
+	case m.now.Sub(at) > m.config.Lease/4 && !m.powerOff.hasListened: // after a stall of this node, messages may be waiting in its socket
+		m.powerOff.hasListened, m.powerOff.attemptAt = true, m.now.Add(m.config.Lease/2)
 	case !m.proveDisk():
-		m.attemptAt = m.now
+		m.powerOff.attemptAt = m.now
 	default:
 		m.abandonBallot("this node powers off " + string(t.voter.Node))
-		m.attempt = Attempt{ID: uint64(m.nextRound()), Node: t.voter.Node, Cause: t.cause, OnlyIfOff: t.onlyIfOff}
+		m.powerOff.attempt = Attempt{ID: uint64(m.nextRound()), Node: t.voter.Node, Cause: t.cause, OnlyIfOff: t.onlyIfOff}
 		if !t.onlyIfOff {
 			m.note(TopicFencing, "this node powers off %s: %s", t.voter.Node, t.cause)
 		}
@@ -165,26 +184,26 @@ func (m *Machine) maintainPowerOff() {
 }
 
 func (m *Machine) cancelAttempt(why string) {
-	if m.attempt.ID != 0 && !m.attempt.OnlyIfOff {
-		m.note(TopicFencing, "the power-off of %s is canceled: %s", m.attempt.Node, why)
+	if m.isAttempting() && !m.powerOff.attempt.OnlyIfOff {
+		m.note(TopicFencing, "the power-off of %s is canceled: %s", m.powerOff.attempt.Node, why)
 	}
-	m.attempt = Attempt{}
+	m.powerOff.attempt = Attempt{}
 }
 
 // endAttempt retires the target of a confirmed attempt.
 func (m *Machine) endAttempt(ev AttemptEnded) {
-	if ev.Attempt.ID == 0 || ev.Attempt != m.attempt {
+	if ev.Attempt.ID == 0 || ev.Attempt != m.powerOff.attempt {
 		return
 	}
 	t := m.target()
-	m.attempt = Attempt{}
+	m.powerOff.attempt = Attempt{}
 	if !ev.IsConfirmed || t.voter.Node != ev.Attempt.Node {
 		m.noteFailedAttempt(ev.Attempt)
 
 		return
 	}
 	if t.voter == m.otherVoter() && m.mayInherit() {
-		m.poweredOff, m.takeoverTerm = t.voter.Node, 0
+		m.powerOff.poweredOff, m.powerOff.takeoverTerm = t.voter.Node, 0
 		m.inherit(t.voter, EvidencePowerOff, leap{})
 	} else {
 		m.retire(t.voter, m.state.Record.Term, EvidencePowerOff)
@@ -195,22 +214,22 @@ func (m *Machine) endAttempt(ev AttemptEnded) {
 }
 
 func (m *Machine) noteFailedAttempt(failed Attempt) {
-	if m.attemptAt = m.now.Add(retryDelay); failed.OnlyIfOff {
+	if m.powerOff.attemptAt = m.now.Add(retryDelay); failed.OnlyIfOff {
 		if m.hasRight() && m.servesAsWell() { // the right may end before the delay
-			m.attemptAt = min(m.attemptAt, max(m.now, m.dampingEnd()))
+			m.powerOff.attemptAt = min(m.powerOff.attemptAt, max(m.now, m.dampingEnd()))
 		}
 
 		return
 	}
-	if m.failedAttempts++; m.hasRight() && !m.isMaster() {
-		m.attemptAt = m.now.Add(m.config.Lease / 2)
+	if m.powerOff.failedAttempts++; m.hasRight() && !m.isMaster() {
+		m.powerOff.attemptAt = m.now.Add(m.config.Lease / 2)
 	}
 	m.note(TopicFencing, "the power-off of %s is not confirmed in time", failed.Node)
 }
 
 // noteTakeover records the first mastership after a confirmed power-off.
 func (m *Machine) noteTakeover() {
-	if m.poweredOff != "" && m.takeoverTerm == 0 {
-		m.takeoverTerm = m.lease.Term
+	if m.powerOff.poweredOff != "" && m.powerOff.takeoverTerm == 0 {
+		m.powerOff.takeoverTerm = m.lease.Term
 	}
 }

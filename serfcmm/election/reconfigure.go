@@ -11,7 +11,7 @@ import "slices"
 
 // updateRecord makes the next change towards the wanted record.
 func (m *Machine) updateRecord() {
-	if m.ceasing || !m.isRecordSaved() || m.draft.isSet() || m.isFailing || m.now < m.restartUntil {
+	if m.ceasing || !m.isRecordSaved() || m.hasDraft() || m.isFailing || m.now < m.restartUntil {
 		return
 	}
 	if m.followsTable() {

@@ -21,8 +21,6 @@ type register struct {
 	// confirmed is the stamp that this node, as the writer, has seen on a quorum.
 	confirmed Stamp
 	draft     draft
-	// recordUnsaved reports, without saves in the background, that this step has changed the record or the value.
-	recordUnsaved bool
 	// fetchUntil ends the wait for a FetchValue. nextSource has announced nextStamp meanwhile.
 	fetchUntil Instant
 	nextSource NodeID
@@ -42,11 +40,11 @@ func (d draft) isSet() bool { return d.voters != nil || d.value.Serial != 0 }
 func (m *Machine) withDraft() State {
 	next := m.state.clone()
 	switch {
-	case m.draft.voters != nil:
+	case m.register.draft.voters != nil:
 		next.Record.Version++
-		next.Record.Voters = slices.Clone(m.draft.voters)
-	case m.draft.value.Serial != 0:
-		next.Value = m.draft.value
+		next.Record.Voters = slices.Clone(m.register.draft.voters)
+	case m.register.draft.value.Serial != 0:
+		next.Value = m.register.draft.value
 		next.Value.Term = next.Record.Term
 	}
 
@@ -55,7 +53,7 @@ func (m *Machine) withDraft() State {
 
 // write begins a change.
 func (m *Machine) write(change draft) {
-	m.draft, m.dirty, m.recordUnsaved = change, true, true
+	m.register.draft, m.dirty, m.recordUnsaved = change, true, true
 	if !m.inBackground && change.voters != nil { // a value waits, because another node may fetch it although the save fails
 		m.activateDraft()
 	}
@@ -63,8 +61,8 @@ func (m *Machine) write(change draft) {
 
 // activateDraft makes the change visible. The lease then rests on the new record alone.
 func (m *Machine) activateDraft() {
-	before, lease, changesVoters := m.state, m.lease, m.draft.voters != nil
-	m.state, m.draft = m.withDraft(), draft{}
+	before, lease, changesVoters := m.state, m.lease, m.register.draft.voters != nil
+	m.state, m.register.draft = m.withDraft(), draft{}
 	m.startPause(MaxPause)
 	if changesVoters {
 		m.lease = m.promisedLease()
@@ -95,9 +93,15 @@ func (m *Machine) isDraftSaved() bool {
 
 // dropDraft gives up a change that no other node knows.
 func (m *Machine) dropDraft() {
-	m.dirty = m.dirty || m.draft.isSet()
-	m.draft = draft{}
+	m.dirty = m.dirty || m.hasDraft()
+	m.register.draft = draft{}
 }
+
+// hasDraft reports whether this node is saving a change that no other node knows yet.
+func (m *Machine) hasDraft() bool { return m.register.draft.isSet() }
+
+// forgetRegister discards what this node knows about the values of its former cluster.
+func (m *Machine) forgetRegister() { m.register = register{} }
 
 // isWriter reports whether this node may write.
 func (m *Machine) isWriter() bool { return m.isMaster() && !m.demoteStarted || m.writesAlone() }
@@ -113,19 +117,19 @@ func (m *Machine) maintainRegister() {
 	if !m.isWriter() {
 		m.dropDraft()
 	}
-	if m.draft.isSet() && m.isDraftSaved() {
+	if m.hasDraft() && m.isDraftSaved() {
 		m.activateDraft()
 	}
 	stamp := m.state.Value.Stamp
-	if stamp != m.confirmed && m.isWriter() && m.isRecordSaved() && m.isQuorum(m.sumVotes(m.hasValue)) && m.successorHasValue() {
-		m.confirmed = stamp
+	if stamp != m.register.confirmed && m.isWriter() && m.isRecordSaved() && m.isQuorum(m.sumVotes(m.hasValue)) && m.successorHasValue() {
+		m.register.confirmed = stamp
 		if !m.isCommitted() && m.isMaster() {
 			m.sendUpdate()
 		}
-		m.committed = stamp
+		m.register.committed = stamp
 	}
-	if m.isCommitted() && !m.reported.IsSameWrite(stamp) {
-		m.reported = stamp
+	if m.isCommitted() && !m.register.reported.IsSameWrite(stamp) {
+		m.register.reported = stamp
 		m.emit(ValueCommitted{Value: m.state.Value})
 	}
 }
@@ -137,8 +141,10 @@ func (m *Machine) hasValue(id NodeID) bool {
 }
 
 // isCommitted reports whether this node has a value, and knows that it is committed.
-func (m *Machine) isCommitted() bool {
-	return m.state.Value.Serial != 0 && m.committed.IsSameWrite(m.state.Value.Stamp)
+func (m *Machine) isCommitted() bool { return m.isKnownCommitted(m.state.Value.Stamp) }
+
+func (m *Machine) isKnownCommitted(stamp Stamp) bool {
+	return stamp.Serial != 0 && m.register.committed.IsSameWrite(stamp)
 }
 
 // Value returns the newest value that this node has. It may be outdated, and it may never be committed.
@@ -167,9 +173,9 @@ func (m *Machine) Read() (Value, error) {
 		if m.followsTable() {
 			return Value{}, requestError(operation, ErrPending, "the first record of the voters")
 		}
-	case value.Stamp != m.confirmed && m.isFailing:
+	case value.Stamp != m.register.confirmed && m.isFailing:
 		return Value{}, requestError(operation, ErrUnsaved, "on %s", m.config.Self)
-	case value.Stamp != m.confirmed:
+	case value.Stamp != m.register.confirmed:
 		return Value{}, cmp.Or(m.awaitSuccessor(operation), requestError(operation, ErrPending, "version %d", value.Serial))
 	}
 
@@ -191,7 +197,7 @@ func (m *Machine) propose(base Stamp, data string) error {
 		return requestError(operation, ErrUnsaved, "on %s", m.config.Self)
 	case current.Serial == 0 && !m.isStoredByQuorum(): // else the node table of release 1, which carries no value, could count again
 		return requestError(operation, ErrPending, "the record of the voters")
-	case m.draft.isSet() || m.ceasing || !m.inBackground && m.recordUnsaved:
+	case m.hasDraft() || m.ceasing || !m.inBackground && m.recordUnsaved:
 		return requestError(operation, ErrPending, "version %d", current.Serial+1)
 	}
 	next := Value{Stamp: Stamp{Serial: current.Serial + 1, Digest: DigestOf(data)}, Data: data}
@@ -232,17 +238,17 @@ func (m *Machine) noteStamp(message Message) {
 	if message.Cluster != m.state.Cluster {
 		return
 	}
-	if message.Committed && message.Stamp.Compare(m.committed) > 0 {
-		m.committed = message.Stamp
+	if message.Committed && message.Stamp.Compare(m.register.committed) > 0 {
+		m.register.committed = message.Stamp
 	}
 	switch {
 	case !m.mayAdopt(message.Stamp):
 	case message.Stamp.IsSameWrite(m.state.Value.Stamp):
 		m.state.Value.Stamp, m.dirty = message.Stamp, true
-	case m.now >= m.fetchUntil:
+	case m.now >= m.register.fetchUntil:
 		m.fetch(message.From)
-	case message.Stamp.Compare(m.nextStamp) > 0:
-		m.nextSource, m.nextStamp = message.From, message.Stamp
+	case message.Stamp.Compare(m.register.nextStamp) > 0:
+		m.register.nextSource, m.register.nextStamp = message.From, message.Stamp
 	}
 }
 
@@ -254,7 +260,7 @@ func (m *Machine) mayAdopt(stamp Stamp) bool {
 }
 
 func (m *Machine) fetch(from NodeID) {
-	m.fetchUntil, m.nextSource, m.nextStamp = m.now.Add(m.fetchTimeout()), "", Stamp{}
+	m.register.fetchUntil, m.register.nextSource, m.register.nextStamp = m.now.Add(m.fetchTimeout()), "", Stamp{}
 	m.emit(FetchValue{From: from})
 }
 
@@ -266,7 +272,7 @@ func (m *Machine) fetched(ev ValueFetched) {
 	if m.away || ev.Cluster != m.state.Cluster || !m.decoded.isSealed && !ev.Value.isValid() {
 		return
 	}
-	m.fetchUntil = 0
+	m.register.fetchUntil = 0
 	if m.mayAdopt(ev.Value.Stamp) {
 		if b := m.ballot; b != nil && !b.isPreVote {
 			m.abandonBallot("another node has a newer cluster state") // a master must have its value on disk
@@ -276,16 +282,16 @@ func (m *Machine) fetched(ev ValueFetched) {
 		m.reportValue()
 		m.reportOvertaken()
 	}
-	if m.mayAdopt(m.nextStamp) && m.peers[m.nextSource] != nil {
-		m.fetch(m.nextSource)
+	if m.mayAdopt(m.register.nextStamp) && m.peers[m.register.nextSource] != nil {
+		m.fetch(m.register.nextSource)
 	}
 }
 
 // reportOvertaken reports a fetched value whose master has already committed a later one, and so this one before. A node whose transfers
 // take longer than the time between two writes never has the newest value, and would otherwise act on none.
 func (m *Machine) reportOvertaken() {
-	if stamp := m.state.Value.Stamp; stamp.Term == m.committed.Term && stamp.Serial < m.committed.Serial {
-		m.reported = stamp
+	if stamp := m.state.Value.Stamp; stamp.Term == m.register.committed.Term && stamp.Serial < m.register.committed.Serial {
+		m.register.reported = stamp
 		m.emit(ValueCommitted{Value: m.state.Value})
 	}
 }

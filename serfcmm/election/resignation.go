@@ -35,7 +35,7 @@ func (m *Machine) mayHaveSavedOtherVoters() bool {
 // resign completes the answer to a probe.
 func (m *Machine) resign(report *Message) {
 	switch {
-	case m.isMaster() || m.ballot != nil || m.attempt.ID != 0 || m.state.Record.Version == 0 || m.mayHaveSavedOtherVoters():
+	case m.isMaster() || m.ballot != nil || m.isAttempting() || m.state.Record.Version == 0 || m.mayHaveSavedOtherVoters():
 		return
 	case m.IsPaused() && !m.isPausedAgainst(m.me()):
 		return

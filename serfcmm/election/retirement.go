@@ -181,7 +181,7 @@ func (m *Machine) maintainRetirements() {
 func (m *Machine) mayInherit() bool {
 	other := m.otherVoter()
 	switch {
-	case other.Node == "" || m.isMaster() || m.attempt.ID != 0 || m.isUnsaved() || m.serving || m.inquiryEnd() != 0:
+	case other.Node == "" || m.isMaster() || m.isAttempting() || m.isUnsaved() || m.serving || m.inquiryEnd() != 0:
 		return false
 	case m.fencingObstacle() != "" && !m.mayTakeCare():
 		return false

@@ -19,6 +19,8 @@ import (
 // saving is the state of the saves in the background.
 type saving struct {
 	inBackground bool
+	// recordUnsaved reports, without saves in the background, that this step has changed the record or the value.
+	recordUnsaved bool
 	// saved is on disk. writing is the state that the owner is saving, or nil.
 	saved   State
 	writing *State
@@ -115,7 +117,8 @@ func (m *Machine) isCandidacySaved() bool {
 // persistFailed reverts what depends on the state that was not saved. A promise stays valid in memory,
 // which is safe.
 func (m *Machine) persistFailed() {
-	m.dirty, m.draft = true, draft{}
+	m.dirty = true
+	m.dropDraft()
 	if m.writing != nil {
 		m.saved.keepCommonPromise(m.writing)
 		m.isRecordInDoubt = m.mayHaveSavedOtherVoters()

@@ -191,7 +191,7 @@ func (m *Machine) retireAsMaster(gone []Identity) error {
 		if err := m.requireNamed(takingOver, gone); err != nil {
 			return err
 		}
-		if m.isUnsaved() || m.draft.isSet() || !m.isRecordSaved() {
+		if m.isUnsaved() || m.hasDraft() || !m.isRecordSaved() {
 			return requestError(takingOver, ErrUnsaved, "on %s", m.config.Self)
 		}
 		m.note(TopicVoters, "this node becomes the only voter")
@@ -327,7 +327,7 @@ func joinVoters(voters []Identity, separator string) string {
 // wayOutText is WayOut as the end of a sentence.
 func (m *Machine) wayOutText() string {
 	if way := m.WayOut(); way != "" && (!m.knowsMaster() || m.isMaster() && m.IsPaused()) &&
-		(m.attempt.ID == 0 || m.attempt.OnlyIfOff || m.failedAttempts > 0) {
+		(m.powerOff.attempt.ID == 0 || m.powerOff.attempt.OnlyIfOff || m.powerOff.failedAttempts > 0) {
 		return "; " + way
 	}
 

@@ -44,7 +44,7 @@ func (m *Machine) rightState() RightState {
 	switch {
 	case !m.hasRight():
 		return RightNone
-	case m.isDeviceFailing || !m.config.isFenceable(m.otherVoter().Node):
+	case m.powerOff.isDeviceFailing || !m.config.isFenceable(m.otherVoter().Node):
 		return RightNoDevice
 	case !m.servesAsWell() || !m.readiness.Qualified:
 		return RightUnfit
@@ -57,7 +57,7 @@ func (m *Machine) rightState() RightState {
 // renewal cannot revive a right that has ended.
 func (m *Machine) followRight(renewal Message) {
 	m.cancelAttempt("the master has renewed its lease")
-	m.attemptAt, m.failedAttempts, m.hasListened = 0, 0, false
+	m.resetAttempts()
 	r, hadRight := &m.right, m.hasRight()
 	switch {
 	case renewal.Window == 0:

@@ -179,7 +179,7 @@ func (m *Machine) claimObstacle() string {
 		return string(m.rejecter()) + " rejects it"
 	case m.isUnsaved():
 		return "it cannot write its state file"
-	case m.attempt.ID != 0 || m.ballot != nil && !m.ballot.isPreVote:
+	case m.isAttempting() || m.ballot != nil && !m.ballot.isPreVote:
 		return "an election is in progress"
 	case !m.readiness.servesAnything():
 		return "its link, a check of its network, or all of its services have failed"

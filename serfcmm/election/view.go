@@ -209,7 +209,7 @@ func (m *Machine) why() (Cause, string) {
 		return CauseNoMaster, "no master: " + m.replacedText()
 	case m.state.ReplacedBy != "":
 		return CauseNoMaster, "no master: " + m.replacedText() + m.wayOutText()
-	case m.attempt.ID != 0 && !m.attempt.OnlyIfOff:
+	case m.isAttempting() && !m.powerOff.attempt.OnlyIfOff:
 		return CauseNoMaster, "no master: " + m.takeoverText() + m.wayOutText()
 	case m.isLastMasterStopping():
 		return CauseNoMaster, "no master: " + m.stoppingText() + "; run there: cssc status"

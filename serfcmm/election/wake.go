@@ -9,7 +9,7 @@ func (m *Machine) wake() Instant {
 		}
 	}
 	consider(m.saveAt, m.dirty && m.isFailing && m.writing == nil)
-	hasWrite := m.draft.isSet() || m.state.Value.Stamp != m.confirmed
+	hasWrite := m.hasDraft() || m.state.Value.Stamp != m.register.confirmed
 	consider(m.now+1, !m.inBackground && m.recordUnsaved && hasWrite && m.isWriter() && !m.dirty)
 	consider(m.pauseDue(), m.IsPaused())
 	if !m.away {

@@ -32,7 +32,7 @@ func rights() []mutant {
 			"the master takes a right for ended that the successor still has",
 		},
 		{
-			"two-node-right-without-value", file, " && m.answers[s.Node].stamp.Compare(m.confirmed) >= 0", "",
+			"two-node-right-without-value", file, " && m.answers[s.Node].stamp.Compare(m.register.confirmed) >= 0", "",
 			"a successor that lacks a committed write gets the right",
 		},
 		{
@@ -59,7 +59,7 @@ func powerOffs() []mutant {
 			"a failed attempt counts as a power-off",
 		},
 		{
-			"two-node-old-result-counts", file, "if ev.Attempt.ID == 0 || ev.Attempt != m.attempt {", "if ev.Attempt.ID == 0 {",
+			"two-node-old-result-counts", file, "if ev.Attempt.ID == 0 || ev.Attempt != m.powerOff.attempt {", "if ev.Attempt.ID == 0 {",
 			"the confirmation of a canceled attempt counts",
 		},
 		{
@@ -79,7 +79,7 @@ func powerOffs() []mutant {
 			"the next master does not know of the right",
 		},
 		{
-			"two-node-vote-during-attempt", "voter.go", "case m.attempt.ID != 0:", "case false:",
+			"two-node-vote-during-attempt", "voter.go", "case m.isAttempting():", "case false:",
 			"the power-off hits the master that its sender has just elected",
 		},
 		{

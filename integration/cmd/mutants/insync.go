@@ -31,7 +31,7 @@ func inSyncSets() []mutant {
 			"the master continues alone, and the successor that it has removed fences it",
 		},
 		{
-			"insync-read-before-commit", "register.go", "case value.Stamp != m.confirmed:", "case false:",
+			"insync-read-before-commit", "register.go", "case value.Stamp != m.register.confirmed:", "case false:",
 			"the service continues alone before a quorum has saved the removal",
 		},
 		{

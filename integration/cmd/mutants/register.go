@@ -46,7 +46,7 @@ func saves() []mutant {
 			"the first record is written before a quorum has saved the term",
 		},
 		{
-			"save-draft-announced-early", "register.go", "m.draft.isSet() && m.isDraftSaved()", "m.draft.isSet()",
+			"save-draft-announced-early", "register.go", "m.hasDraft() && m.isDraftSaved()", "m.hasDraft()",
 			"a restarted master makes another change under the same number",
 		},
 	}
@@ -75,7 +75,7 @@ func values() []mutant {
 			"a write undoes one that it has not seen",
 		},
 		{
-			"value-read-before-commit", "register.go", "case value.Stamp != m.confirmed:", "case false:",
+			"value-read-before-commit", "register.go", "case value.Stamp != m.register.confirmed:", "case false:",
 			"a client reads a write that is lost later",
 		},
 		{

@@ -209,7 +209,7 @@ func retirements() []mutant {
 			"a voter frees itself from the pause of another node",
 		},
 		{
-			"pause-keeps-lease-for-a-draft", "pause.go", " || m.draft.voters != nil", "",
+			"pause-keeps-lease-for-a-draft", "pause.go", " || m.register.draft.voters != nil", "",
 			"the lease gets long again while other voters wait for their save",
 		},
 	}
@@ -225,7 +225,7 @@ func targets() []mutant {
 			"a successor that clients do not reach powers off a master that serves",
 		},
 		{
-			"fence-unfit-since", file, " || t.onlyIfOff && !m.attempt.OnlyIfOff", "",
+			"fence-unfit-since", file, " || t.onlyIfOff && !m.powerOff.attempt.OnlyIfOff", "",
 			"a power-off continues although its sender has become unfit",
 		},
 		{

@@ -120,7 +120,10 @@ func (j *judge) canVote(voter, candidate *machine) bool {
 func (j *judge) isHealthy(m *machine, service string) bool {
 	own, reference := m.settings(), j.reference()
 	if m.agent() == nil || !own.IsEligible(m.name) || !reference.IsEligible(m.name) || !isWanted(own, service) ||
-		m.has(faultNoCarrier) || !m.hasGoodDisk() || m.has(faultWatchdogFails) || m.system.isStopping || m.lacksAdapter() {
+		!m.reachesClients() || !m.hasGoodDisk() || m.has(faultWatchdogFails) || m.system.isStopping || m.lacksAdapter() {
+		return false
+	}
+	if own.Has("address") && m.findsStranger(history.MasterAddress) && !m.system.holds(history.MasterAddress) {
 		return false
 	}
 	for f := range m.faults {

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/internal/verdict"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -180,16 +182,23 @@ func (k *check) attempt(s *system) (isSteady bool) {
 	return k.verdict.IsSteady() && (!u.isActive() || s.uptime() >= u.answersAt)
 }
 
+// port returns the interface that the check uses.
+func (k *check) port() port { return portOf(cmp.Or(k.Check.Target, k.Check.Network.String())) }
+
 func (k *check) passes(s *system, u *unit) bool {
 	switch {
 	case u != nil:
 		return u.works() && !u.has(faultBackendDown)
+	case k.Check.Kind == config.CheckPing && k.Check.Target == history.Gateway:
+		return s.reachesGateway(firstPort)
+	case k.Check.Kind == "port":
+		return s.reachesNeighbor(k.port())
 	case k.isProbe():
 		return k.passesProbe(s)
 	case s.world.judge.initial.Has("old_tool") && slices.Contains(k.Check.Command, "--probe"):
 		return !s.findsInUse(k.Check.Name)
 	case k.Check.Kind == config.CheckLink:
-		return !s.has(faultNoCarrier)
+		return s.hasCarrier(k.port())
 	default:
 		return k.Check.Name != "space" || !s.has(faultCheckFails)
 	}

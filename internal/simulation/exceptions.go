@@ -59,7 +59,9 @@ func (j *judge) hasUnseenFault(m *machine, service string) bool {
 }
 
 func (s *system) hidesCarrier() bool {
-	return s.has(faultNoCarrier) && (!s.run.settings.Has("address") || s.run.settings["compat"] == "ignore_links")
+	isWatched := s.run.settings.Has("address") && s.run.settings["compat"] != "ignore_links"
+
+	return !s.reachesClients() && (!isWatched || !s.lacksCarrier())
 }
 
 // isRecoveryForbidden reports whether a unit of the master or of the machine is out of order, and the operator has reserved the remedy.

@@ -14,6 +14,7 @@ import (
 //	set:KEY, set:KEY=VALUE    the cssc.toml of self
 //	voters:N                  on the newest record
 //	changes:N                 of the master so far; 3 stands for more, too
+//	network:FAULT             a lasting fault of the clients' network
 //	WHO:FAULT                 a lasting fault; one of a unit ends in ":own" if the service needs that unit, else in ":other"
 //	WHO:STATE                 off, unreachable, leads, away, no-vote, watchdog-backoff, failed:own, hung:own, stopping:stuck,
 //	                          stopping:slowly
@@ -26,6 +27,9 @@ import (
 //	refused:COMMAND           although the status has named it
 func (j *judge) facts(subject *machine, service string, given []string) []string {
 	list := append(slices.Clone(given), fmt.Sprint("voters:", len(j.voters())), fmt.Sprint("changes:", min(j.world.counts.MasterChanges, 3)))
+	for _, kind := range j.world.faults {
+		list = append(list, "network:"+kind)
+	}
 	for key, value := range subject.settings() {
 		list = append(list, "set:"+key, "set:"+key+"="+value)
 	}
@@ -94,7 +98,7 @@ func (j *judge) relation(service, unit string) string {
 func (j *judge) machineFacts(m *machine, service string) []string {
 	var list []string
 	for f := range m.faults {
-		if f.of == "" || f.kind == faultCut {
+		if !f.isOfUnit() {
 			list = append(list, f.kind)
 		} else if m.settings().Role(f.of) != "" || f.of == "fs" && m.settings().Has("resource") {
 			list = append(list, f.kind+j.relation(service, unitOf(f.of)))

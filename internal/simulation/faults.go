@@ -19,7 +19,6 @@ const (
 	faultCut           = "cut"        // packets to one node get lost
 	faultLossy         = "lossy"      // some datagrams get lost
 	faultPortClosed    = "close-port" // a firewall drops incoming TCP
-	faultNoCarrier     = "no-carrier" // on the clients' network
 	faultBroken        = "break"      // a unit cannot start; it continues if it runs
 	faultMissing       = "missing"    // a unit has no file
 	faultBusy          = "busy"       // a service computes, and answers nobody meanwhile
@@ -39,8 +38,10 @@ const (
 	faultPlanted       = "planted" // like break, but no step causes it, so no known failure names it
 )
 
-// fault is a fault of a machine. of is the unit or the other node that it concerns, if any.
+// fault is a fault of a machine. of is the unit, the interface or the other node that it concerns, if any.
 type fault struct{ kind, of string }
+
+func (f fault) isOfUnit() bool { return f.of != "" && f.kind != faultCut && !isPortFault(f.kind) }
 
 func (m *machine) has(kind string) bool { return m.hasFor(kind, "") }
 
@@ -61,10 +62,15 @@ func (m *machine) addFault(f fault, step history.Step) {
 	m.faults[f] = cmp.Or(step.Duration("takes"), time.Duration(percent))
 	m.world.judge.noteEvent(m, "had:"+f.kind)
 	m.followFaults()
-	m.world.repairLater(step, func() {
-		delete(m.faults, f)
-		m.followFaults()
-	})
+	m.world.repairLater(step, func() { m.endFault(f) })
+}
+
+func (m *machine) endFault(f fault) {
+	if f.kind == faultNoCarrier && !m.hasCarrier(port(f.of)) {
+		m.noteCarrier(port(f.of))
+	}
+	delete(m.faults, f)
+	m.followFaults()
 }
 
 // repairLater schedules the end of a fault, if its step has one.
@@ -122,6 +128,10 @@ func (m *machine) inject(step history.Step) {
 		for _, other := range w.resolve(step.Option("from")) {
 			m.cut(other, step)
 		}
+	case faultNoCarrier, faultDeadPort:
+		m.addFault(fault{step.Kind, step.Option("port")}, step)
+	case faultSilentGateway, faultBlind, faultStranger, faultProxyARP:
+		w.addFault(step)
 	case "split":
 		m.split(step)
 	case "fail":
@@ -193,7 +203,7 @@ func (m *machine) wipe(step history.Step) {
 	m.state = stateDisk{}
 	if step.Kind == "reinstall" {
 		m.etc, m.writes = etcFiles{}, 0
-		maps.DeleteFunc(m.faults, func(f fault, _ time.Duration) bool { return f.kind != faultCut && f.of != "" })
+		maps.DeleteFunc(m.faults, func(f fault, _ time.Duration) bool { return f.isOfUnit() })
 	}
 	m.world.judge.noteWipe(m)
 	m.powerOn()

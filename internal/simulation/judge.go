@@ -247,13 +247,14 @@ func (j *judge) checkContacts() {
 func (j *judge) followTrouble(m *machine) {
 	w, s, record := j.world, m.system, j.node(m)
 	isFaulty := len(m.faults) > 0 || m.lacksAdapter() || s != nil && slices.ContainsFunc(s.systemd.units, (*unit).isOutOfOrder)
-	if isFaulty {
+	if isFaulty || len(w.faults) > 0 {
 		j.troubledAt = w.now()
-	} else if s != nil {
+	}
+	if !isFaulty && s != nil {
 		s.hasSkipped = false
 	}
 	hasRival := m.hasLease() && w.find(func(other *machine) bool { return other != m && other.isMaster() }) != nil
-	if isFaulty || hasRival || !m.isRunning() || m.agent() != nil && record.lostMajorityAt == w.now() {
+	if isFaulty || hasRival || w.has(faultStranger) || !m.isRunning() || m.agent() != nil && record.lostMajorityAt == w.now() {
 		record.troubledAt = w.now()
 	}
 }

@@ -116,6 +116,10 @@ func (m *machine) powerOn() {
 		m.writeConfig(m.world.judge.initial.TOML())
 	}
 	m.world.operator.noteBoot(m)
+	if m.boots > 1 {
+		m.noteCarrier(firstPort)
+		m.noteCarrier(secondPort)
+	}
 	s.after(bootTime, func() {
 		s.systemd.generate()
 		s.startAgent()

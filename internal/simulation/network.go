@@ -15,7 +15,7 @@ const (
 
 // reaches reports whether packets get from this machine to the other, at least some.
 func (m *machine) reaches(to *machine) bool {
-	return len(m.faults)+len(to.faults) == 0 || !m.has(faultIsolated) && !to.has(faultIsolated) && !m.hasFor(faultCut, to.name)
+	return len(m.faults)+len(to.faults) == 0 || !m.isOffCluster() && !to.isOffCluster() && !to.has(faultDeaf) && !m.hasFor(faultCut, to.name)
 }
 
 // isLinked reports whether packets get through in both directions.
@@ -63,6 +63,9 @@ func (n *peers) lists(node levels.NodeID) bool { return slices.Contains(n.table,
 func (w *world) noteContacts() {
 	w.judge.checkContacts()
 	w.scheduleGossip()
+	if len(w.faults) > 0 { // otherwise the gateway answers, whatever the neighbors do
+		w.followNetwork()
+	}
 }
 
 func (w *world) scheduleGossip() {

@@ -80,9 +80,9 @@ func (s *system) findsOldTool() bool {
 	return s.holdsByOldTool() || !s.has(faultNoCarrier) && s.world.find((*machine).servesByOldTool) != nil
 }
 
-// isBlocked reports whether the unit cannot add its addresses, because an old tool has one.
+// isBlocked reports whether the unit cannot add its addresses, because an old tool or a stranger has one.
 func (u *unit) isBlocked() bool {
-	return slices.Contains(u.addresses, history.MasterAddress) && u.system.findsOldTool()
+	return slices.Contains(u.addresses, history.MasterAddress) && (u.system.findsOldTool() || u.system.findsStranger(history.MasterAddress))
 }
 
 // findsInUse is the probe for an address before it is added, or before the old tool is started.

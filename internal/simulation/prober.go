@@ -8,26 +8,17 @@ import (
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 )
 
-// With two_node = "available", the fault "isolate" also separates a machine from the clients' network, and a cut does not.
-
 // probeTime is the duration of a probe for an address.
 const probeTime = 90 * time.Millisecond
 
 // proberPort is the socket of cssc-address.service.
 type proberPort struct{ p *process }
 
-func (r proberPort) Probe(ctx context.Context, _ addressunit.ProbeRequest) (result addressunit.ProbeResult) {
+func (r proberPort) Probe(ctx context.Context, request addressunit.ProbeRequest) (result addressunit.ProbeResult) {
 	p := r.p
 	err := p.do(func() error {
-		result = addressunit.ProbeResult{HasLink: !p.has(faultNoCarrier), IsHeld: p.holds(history.MasterAddress)}
-		user := p.world.find(func(other *machine) bool {
-			return other != p.machine && other.isRunning() && other.system.holds(history.MasterAddress) && p.sharesNetworkWith(other)
-		})
-		switch {
-		case p.world.plant == plantFalseAnswer && !p.hasLease():
-			result.User = "a stranger"
-		case user != nil && !p.settings().Has("blind") && (p.world.plant != plantDeafProbe || p.isLinked(user)):
-			result.User = user.name
+		for _, address := range request.Addresses {
+			p.probe(address.IP.Addr().String(), &result)
 		}
 
 		return p.sleep(ctx, probeTime)
@@ -39,8 +30,33 @@ func (r proberPort) Probe(ctx context.Context, _ addressunit.ProbeRequest) (resu
 	return result
 }
 
-func (m *machine) sharesNetworkWith(other *machine) bool {
-	return !m.isOffNetwork() && !other.isOffNetwork()
+// probe adds what it finds out about one address.
+func (p *process) probe(address string, result *addressunit.ProbeResult) {
+	w, via := p.world, portOf(address)
+	result.HasLink, result.IsHeld = result.HasLink || p.hasCarrier(via), result.IsHeld || p.holds(address)
+	switch user := p.otherHolder(address); {
+	case w.plant == plantFalseAnswer && !p.hasLease(), p.findsStranger(address):
+		result.User = "a stranger"
+	case w.has(faultProxyARP) && p.isOnNetwork(via):
+		result.Doubt = address + ": the network answers in place of any machine"
+	case user != nil && !p.settings().Has("blind") && !w.has(faultBlind) && (w.plant != plantDeafProbe || p.isLinked(user)):
+		result.User = user.name
+	}
 }
 
-func (m *machine) isOffNetwork() bool { return m.has(faultNoCarrier) || m.has(faultIsolated) }
+// otherHolder returns another node that has the address in the machine's part of the network, or nil.
+func (m *machine) otherHolder(address string) *machine {
+	return m.world.find(func(other *machine) bool {
+		return other != m && other.isRunning() && other.system.holds(address) && m.sharesNetworkWith(other, portOf(address))
+	})
+}
+
+func (m *machine) findsStranger(address string) bool {
+	return m.world.has(faultStranger) && address == history.MasterAddress && m.isOnNetwork(firstPort)
+}
+
+// hidesHolders reports whether the network keeps a probe from finding another node.
+func (w *world) hidesHolders() bool { return w.has(faultBlind) || w.has(faultProxyARP) }
+
+// isOffNetwork reports whether a probe of another machine misses one of the addresses that this one has as master.
+func (m *machine) isOffNetwork() bool { return !m.reachesClients() || m.isSplitOff() }

@@ -130,6 +130,10 @@ func (w *world) heal() {
 	isBooting := func(m *machine) bool {
 		return m.boots > 0 && w.operator.nodes[m.index].absence == nil && (m.system == nil || m.system.uptime() < bootTime)
 	}
+	if len(w.faults) > 0 {
+		w.judge.noteStep()
+		w.setFaults(nil)
+	}
 	for _, m := range w.resolve("all") {
 		if len(m.faults) > 0 || !m.isRunning() {
 			w.judge.noteStep()

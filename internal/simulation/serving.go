@@ -11,7 +11,7 @@ import (
 func needs(settings history.Settings, service string) []string {
 	units := []string{unitOf(service)}
 	units = append(units, map[string][]string{
-		"yes": {addressUnit}, "list": {sharedUnit}, "two": {sharedUnit}, "split": {addressUnit, sharedUnit},
+		"yes": {addressUnit}, "list": {sharedUnit}, "two": {sharedUnit}, "split": {addressUnit, sharedUnit}, "apart": {addressUnit, sharedUnit},
 	}[settings["address"]]...)
 	if settings.Has("resource") && settings.Role(service) == "master" {
 		units = append(units, resourceUnit)
@@ -22,7 +22,7 @@ func needs(settings history.Settings, service string) []string {
 
 // serves reports whether a client of the service gets an answer from the machine.
 func (m *machine) serves(service string) bool {
-	if !m.isRunning() || m.has(faultNoCarrier) || m.system.run.config == nil {
+	if !m.isRunning() || !m.reachesClients() || m.system.run.config == nil {
 		return false
 	}
 	s := m.system

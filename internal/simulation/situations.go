@@ -22,6 +22,7 @@ type condition = func(w *world, m *machine) bool
 func meetings() map[string]meeting {
 	const (
 		loss        = "power-cut isolate unplug freeze"
+		halfDead    = "dead-port deaf no-carrier"
 		agentFault  = "kill-agent hang-agent stop-agent restart-agent"
 		stateChange = "apply service-stop node-add node-remove"
 	)
@@ -40,33 +41,51 @@ func meetings() map[string]meeting {
 		return meeting{"", func(w *world, m *machine) bool { return m.isFreshlyBooted() && meets(w, m) }}
 	}
 
+	inNetwork := func(kind string) condition { return func(w *world, _ *machine) bool { return w.has(kind) } }
+	isUnheard := func(w *world, m *machine) bool { return m.isMaster() && w.lacksNode(m) }
+	isMaster := func(_ *world, m *machine) bool { return m.isMaster() }
+	isApart := func(w *world, m *machine) bool {
+		return m.settings()["address"] == "apart" && w.judge.initial["network"] == "shared"
+	}
+
 	return map[string]meeting{
-		"power cut in a pause":                 {"power-cut", isPaused},
-		"fault of a service in a pause":        {"crash fail hang", isPaused},
-		"fault of an agent in a pause":         {agentFault, isPaused},
-		"move asked for in a pause":            {"switchover lock rolling-reboot", isPaused},
-		"master lost in a pause":               lost(isPaused),
-		"master lost after a checkpoint":       lost(func(w *world, _ *machine) bool { return w.judge.ledger.savedCheckpoint > 0 }),
-		"master lost after an apply":           lost(after("apply")),
-		"master lost after a lock":             lost(after("lock")),
-		"master lost after a key rotation":     lost(after("keys-rotate")),
-		"master lost during a command":         lost(isBusy),
-		"master lost while a copy lags":        lost(both(with("db"), has(faultReplicaLags))),
-		"master lost while a board fails":      lost(both(with("two_node"), has(faultBoardFails))),
-		"master lost beside a witness":         lost(with("cssc_witness")),
-		"agent lost during a command":          {agentFault, isBusy},
-		"change with a node away":              {stateChange, (*world).lacksNode},
-		"change with a node away, available":   {stateChange + " pause", both(with("available"), (*world).lacksNode)},
-		"shutdown with a node away":            {"shutdown shutdown-all rolling-reboot os-reboot", (*world).lacksNode},
-		"handover with a resource":             {"switchover shutdown os-reboot", with("resource")},
-		"failover while a device has power":    {"failover", (*world).couldAskDevice},
-		"stuck holder without a lease":         {"", both(with("require_stopped"), (*world).isStuckWithoutLease)},
-		"stuck holder that is heard again":     {"", both(with("require_stopped"), (*world).isStuckAndHeard)},
-		"boot alone, available":                boot(both(with("available"), (*world).lacksNode)),
-		"boot in a pause":                      boot(isPaused),
-		"boot of a locked node":                boot(func(w *world, m *machine) bool { return w.operator.nodes[m.index].lock == lockSet }),
-		"boot of a node that was declared off": boot(func(w *world, m *machine) bool { return w.operator.nodes[m.index].absence != nil }),
-		"boot of a removed node":               boot(func(_ *world, m *machine) bool { return m.isRemoved() }),
+		"half-dead master, available":            {halfDead, both(with("available"), isMaster)},
+		"half-dead master beside a witness":      {halfDead, both(with("cssc_witness"), isMaster)},
+		"half-dead master with fence devices":    {halfDead, both(with("two_node"), isMaster)},
+		"unheard master fails, available":        {halfDead + " fail", both(with("available"), isUnheard)},
+		"unheard master fails beside a witness":  {halfDead + " fail", both(with("cssc_witness"), isUnheard)},
+		"master loses one of two carriers":       {faultNoCarrier, both(isApart, isMaster)},
+		"master lost while the ping fails":       lost(both(with("ping"), inNetwork(faultSilentGateway))),
+		"master lost beside a read-only disk":    lost(both(with("available"), has(faultDiskReadOnly))),
+		"master lost after the probe has failed": lost(both(with("available"), func(w *world, _ *machine) bool { return w.hidesHolders() })),
+		"boot alone while the ping fails":        boot(both(both(with("ping"), inNetwork(faultSilentGateway)), (*world).lacksNode)),
+		"boot on a blocked port, available":      boot(both(with("available"), has(faultBlocked))),
+		"power cut in a pause":                   {"power-cut", isPaused},
+		"fault of a service in a pause":          {"crash fail hang", isPaused},
+		"fault of an agent in a pause":           {agentFault, isPaused},
+		"move asked for in a pause":              {"switchover lock rolling-reboot", isPaused},
+		"master lost in a pause":                 lost(isPaused),
+		"master lost after a checkpoint":         lost(func(w *world, _ *machine) bool { return w.judge.ledger.savedCheckpoint > 0 }),
+		"master lost after an apply":             lost(after("apply")),
+		"master lost after a lock":               lost(after("lock")),
+		"master lost after a key rotation":       lost(after("keys-rotate")),
+		"master lost during a command":           lost(isBusy),
+		"master lost while a copy lags":          lost(both(with("db"), has(faultReplicaLags))),
+		"master lost while a board fails":        lost(both(with("two_node"), has(faultBoardFails))),
+		"master lost beside a witness":           lost(with("cssc_witness")),
+		"agent lost during a command":            {agentFault, isBusy},
+		"change with a node away":                {stateChange, (*world).lacksNode},
+		"change with a node away, available":     {stateChange + " pause", both(with("available"), (*world).lacksNode)},
+		"shutdown with a node away":              {"shutdown shutdown-all rolling-reboot os-reboot", (*world).lacksNode},
+		"handover with a resource":               {"switchover shutdown os-reboot", with("resource")},
+		"failover while a device has power":      {"failover", (*world).couldAskDevice},
+		"stuck holder without a lease":           {"", both(with("require_stopped"), (*world).isStuckWithoutLease)},
+		"stuck holder that is heard again":       {"", both(with("require_stopped"), (*world).isStuckAndHeard)},
+		"boot alone, available":                  boot(both(with("available"), (*world).lacksNode)),
+		"boot in a pause":                        boot(isPaused),
+		"boot of a locked node":                  boot(func(w *world, m *machine) bool { return w.operator.nodes[m.index].lock == lockSet }),
+		"boot of a node that was declared off":   boot(func(w *world, m *machine) bool { return w.operator.nodes[m.index].absence != nil }),
+		"boot of a removed node":                 boot(func(_ *world, m *machine) bool { return m.isRemoved() }),
 	}
 }
 

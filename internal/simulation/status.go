@@ -59,6 +59,8 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	switch {
 	case status.IsServing() && !named.runsServices() && !j.excusesOutage(named, "web"):
 		return "serving"
+	case status.MayBeServing() && j.world.has(faultSilentGateway):
+		return ""
 	case !status.IsServing() && master != nil && master.hasLease() && m.talksTo(master) && j.isAllServed() &&
 		master.system.masterWork() != nil && master.isFlawless() && len(m.faults) == 0 && m.isMemberWith(master):
 		return "down"

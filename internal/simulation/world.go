@@ -26,6 +26,8 @@ type world struct {
 	plant plant
 
 	machines []*machine
+	// faults are those of the clients' network.
+	faults []string
 	// keysMade numbers the keys.
 	keysMade int
 	// votersMade numbers the voters of the witness. credentials is the cache of credentialOf.

@@ -155,7 +155,7 @@ func (d dice) insertEpisode(h History, e episode) History {
 
 // withoutForeignWords removes the options that belong to another of the alternative kinds of a step.
 func withoutForeignWords(step Step) Step {
-	all := slices.Concat(faultKinds(), commandKinds())
+	all := slices.Concat(networkKinds(), faultKinds(), commandKinds())
 	if i := slices.IndexFunc(all, func(k kind) bool { return k.name == step.Kind }); i >= 0 && step.Kind != "apply" {
 		pattern := strings.NewReplacer("UNIT", "unit=", "SERVICE", "unit=").Replace(all[i].pattern)
 		step.Words = slices.DeleteFunc(step.Words, func(word string) bool {

@@ -153,8 +153,10 @@ func commandKinds() []kind {
 // Kinds returns the names of all kinds of steps.
 func Kinds() []string {
 	names := []string{"settle", "restore", "migrate", "no-adapter", "stop-unit", "slow-save"}
-	for _, k := range slices.Concat(faultKinds(), commandKinds()) {
-		names = append(names, k.name)
+	for _, k := range slices.Concat(faultKinds(), commandKinds(), networkKinds()) {
+		if !slices.Contains(names, k.name) {
+			names = append(names, k.name)
+		}
 	}
 
 	return names
@@ -193,7 +195,7 @@ func Generate(seed uint64) History {
 		}
 	}
 
-	return withOldTool(withWitness(withEpisodes(h, seed), seed), seed)
+	return withNetworks(withOldTool(withWitness(withEpisodes(h, seed), seed), seed), seed)
 }
 
 func (d dice) settings() Settings {

@@ -62,6 +62,8 @@ func (s Settings) MasterAddresses() []string {
 		return nil
 	case "two", "split":
 		return []string{MasterAddress, SecondAddress}
+	case "apart":
+		return []string{MasterAddress, ApartAddress}
 	default:
 		return []string{MasterAddress}
 	}
@@ -198,10 +200,13 @@ func (d *document) addServices() {
 	}
 	const single, list = `ip = "` + MasterAddress + `/24"`, "ips = ['" + SecondAddress + "/24']"
 	for _, ips := range map[string][]string{
-		"yes": {single}, "list": {"ips = ['" + MasterAddress + "/24']"}, "split": {single, list},
+		"yes": {single}, "list": {"ips = ['" + MasterAddress + "/24']"}, "split": {single, list}, "apart": {single},
 		"two": {"ips = ['" + SecondAddress + "/24', '" + MasterAddress + "/24']"},
 	}[d.settings["address"]] {
 		d.add("[[address]]\n%s\ninterface = \"eth0\"", ips)
+	}
+	if d.settings["address"] == "apart" {
+		d.add("[[address]]\nips = ['%s/24']\ninterface = %q", ApartAddress, SecondInterface)
 	}
 	d.addSet("vice_address", "[[address]]\nip = \""+ViceAddress+"/24\"\ninterface = \"eth0\"\nrole = \"vice\"")
 	if d.settings["vice_address"] == "fallback" {
@@ -217,5 +222,6 @@ func (d *document) addServices() {
 	case "minor":
 		d.add("minor = true\nunit = \"web.service\"")
 	}
-	d.addSet("routing", "[routing]\nroutes = [\"default via 192.0.2.254\"]")
+	d.addSet("ping", "[[check]]\nname = \"gateway\"\nping = \""+Gateway+"\"")
+	d.addSet("routing", "[routing]\nroutes = [\"default via "+Gateway+"\"]")
 }

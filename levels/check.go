@@ -25,6 +25,7 @@ const (
 // The kinds of checks that tell whether clients reach a node.
 const (
 	checkOfLink   = "link"
+	checkOfPort   = "port"
 	checkByPing   = "ping"
 	checkAsClient = "client"
 )
@@ -32,7 +33,7 @@ const (
 // CheckView describes a check and its state.
 type CheckView struct {
 	Name string `json:"name"`
-	// Kind is http, tcp, ping, link, command or space. Target is what the check examines, such as a URL or an interface.
+	// Kind is http, tcp, ping, link, port, command or space. Target is what the check examines, such as a URL or an interface.
 	Kind   string `json:"kind"`
 	Target string `json:"target"`
 	// Unit is empty for a check of the node.
@@ -47,6 +48,8 @@ type CheckView struct {
 	Failure     CheckFailure `json:"failure,omitempty"`
 	SinceStart  bool         `json:"since_start,omitempty"`
 	NeverPassed bool         `json:"never_passed,omitempty"`
+	// Untested means that a check of a port passes without an answer from a machine outside the cluster.
+	Untested bool `json:"untested,omitempty"`
 	// Weight is empty if the kind and the unit decide how much a failure counts.
 	Weight CheckWeight `json:"weight,omitempty"`
 }
@@ -72,5 +75,36 @@ func (c *CheckView) isWeak() bool { return c.NeverPassed || c.Weight == CheckMin
 func (c *CheckView) isAtWork() bool { return c.Failure != "" }
 
 func (c *CheckView) isOfReach() bool {
-	return c.judges("") && (c.Kind == checkOfLink || c.Kind == checkByPing)
+	return c.judges("") && (c.Kind == checkOfLink || c.Kind == checkOfPort || c.Kind == checkByPing)
+}
+
+// portBit returns the bit of a check in Standing.Answered, or 0 if it is none of a port. Nodes with one configuration agree on it.
+func (m *Machine) portBit(name string) uint8 {
+	ports := 0
+	for i := range m.state.Checks {
+		if check := &m.state.Checks[i]; check.Kind == checkOfPort && check.Name == name {
+			return 1 << (ports % 8)
+		} else if check.Kind == checkOfPort {
+			ports++
+		}
+	}
+
+	return 0
+}
+
+// answeredPorts returns Standing.Answered.
+func (m *Machine) answeredPorts() (bits uint8) {
+	for i := range m.state.Checks {
+		if check := &m.state.Checks[i]; check.Kind == checkOfPort && check.State == CheckPassing && !check.Untested {
+			bits |= m.portBit(check.Name)
+		}
+	}
+
+	return bits
+}
+
+// mayShareSilence reports whether the fault is that of a port, and nothing shows that the peer's is better. It may know nobody to ask, or
+// run a version that does not ask.
+func (m *Machine) mayShareSilence(peer *PeerState, fault *localFault) bool {
+	return m.portBit(fault.check.Name)&^peer.Standing.Answered != 0
 }

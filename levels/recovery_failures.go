@@ -219,7 +219,7 @@ func (m *Machine) dampedUntil() Instant {
 }
 
 func (m *Machine) standing(faults []localFault) Standing {
-	standing := Standing{GaveUp: m.gaveUp() != nil, Unsteady: m.dampedUntil() != 0}
+	standing := Standing{GaveUp: m.gaveUp() != nil, Unsteady: m.dampedUntil() != 0, Answered: m.answeredPorts()}
 	standing.Yielded = m.state.Recovery != nil && m.state.Recovery.Yielded
 	standing.Handicap = handicapOf(slices.DeleteFunc(slices.Clone(faults), func(fault localFault) bool { return !m.isPublished(&fault) }))
 	standing.Doubts, standing.Doubted = m.doubts(faults)

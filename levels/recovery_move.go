@@ -56,7 +56,8 @@ func (m *Machine) observePeers(ev PeersObserved) {
 		if len(peer.Faults)+int(peer.Standing.Doubts) < len(old.Faults)+int(old.Standing.Doubts) {
 			next.ImprovedAt = m.now
 		}
-		if peer.CanTakeOver && peer.IsPreferred && len(peer.Faults) == 0 && peer.Standing == (Standing{Failed: peer.Standing.Failed}) {
+		isFit := len(peer.Faults) == 0 && peer.Standing == Standing{Failed: peer.Standing.Failed, Answered: peer.Standing.Answered}
+		if peer.CanTakeOver && peer.IsPreferred && isFit {
 			next.SteadySince = cmp.Or(old.SteadySince, m.now)
 		}
 		recovery.Peers = append(recovery.Peers, next)
@@ -121,7 +122,7 @@ func (m *Machine) movesTo(peer *PeerState, faults []localFault) (moves []planned
 		row := m.situationOf(fault)
 		switch at := row.moveAt(m, fault); {
 		case peer.has(fault.Fault):
-		case fault.isOfMaster() && (at == never || m.isRestarting(fault.unit)):
+		case fault.isOfMaster() && (at == never || m.isRestarting(fault.unit)), m.mayShareSilence(peer, fault):
 			assumed = assumed.plus(fault.handicap)
 		default:
 			moves = append(moves, plannedMove{to: peer.Node, at: at, cause: fault, isDamped: row.name == situationDamped})

@@ -65,6 +65,8 @@ type Standing struct {
 	Lacked   Handicap `json:"lacked,omitempty"`
 	// Failed is a Bloom filter of the faults with which the node last gave up the master role. Versions up to 0.4 do not publish it.
 	Failed uint32 `json:"failed,omitempty"`
+	// Answered has a bit for each check of a port that a machine outside the cluster answers. Versions up to 0.4 do not publish it.
+	Answered uint8 `json:"answered,omitempty"`
 }
 
 // IsWorseThan reports whether the node has become less fit than it was.

@@ -343,6 +343,8 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 		switch state := named[key]; state {
 		case "falling":
 			check.State, check.Failures = CheckPassing, 1
+		case "untested":
+			check.State, check.Untested = CheckPassing, true
 		case "answer", "backend", "busy":
 			check.State, check.Failure = CheckFailing, CheckFailure(state)
 		case "minor", "major":
@@ -368,6 +370,9 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 			Node: NodeID(name), CanTakeOver: !has("locked") && !has("initializing"), IsPreferred: has("preferred"),
 			IsInitializing: has("initializing"),
 			Standing:       Standing{GaveUp: has("gave-up"), Yielded: has("yielded"), Unsteady: has("unsteady")},
+		}
+		if has("answered") {
+			peer.Standing.Answered = 1
 		}
 		if has("doubt") {
 			peer.Standing.Doubts = 1

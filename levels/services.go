@@ -180,7 +180,7 @@ func (v *View) ImpairmentOf(counts func(Target) bool) string {
 }
 
 // isPing reports whether the check of a node may fail only because its target is silent. Any other impairment says more.
-func (c *CheckView) isPing() bool { return c.isOfReach() && c.Kind == checkByPing }
+func (c *CheckView) isPing() bool { return c.isOfReach() && c.Kind != checkOfLink }
 
 func (c *CheckView) failureText() string { return "check " + c.Name + " fails" }
 

@@ -77,7 +77,8 @@ type Status struct {
 // the first, so that a failure does not look like a new master to the clients.
 func (s *Status) IsServing() bool { return s.Master != "" && s.MasterReady && s.Outage == "" }
 
-// MayBeServing reports whether the outage is only a failing ping of a ready master. Its target may be all that has failed.
+// MayBeServing reports whether the outage is only a failing ping or port check of a ready master. The machines that it asks may be all
+// that has failed.
 func (s *Status) MayBeServing() bool {
 	return s.MasterReady && slices.ContainsFunc(s.Checks, func(check CheckView) bool {
 		return check.isPing() && s.Outage == string(s.Master)+": "+check.failureText()

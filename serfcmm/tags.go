@@ -100,6 +100,10 @@ func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, er
 	if state.Membership.Cluster != 0 {
 		tags[tagMembership] = membershipTag(state.Membership)
 	}
+	if state.Standing.Answered != 0 && roomForFaults(tags) <= minFaultsLength { // its absence only holds back a move
+		state.Standing.Answered = 0
+		tags[tagStanding] = standingTag(state.Standing)
+	}
 	if state.SilentPaths != "" {
 		addSilentPaths(tags, state.SilentPaths)
 	}
@@ -211,12 +215,15 @@ func readOperation(state *levels.GossipState, text string) {
 	state.Operation, state.OperationID, state.Step = kind, levels.OperationID(number), step[:min(len(step), levels.MaxGossipStep)]
 }
 
-// standingTag encodes the number of doubts, a letter for each flag, and the handicaps in hexadecimal, such as "2gu:080100". Failed
-// follows unless it is 0.
+// standingTag encodes the number of doubts, a letter for each flag, and the handicaps in hexadecimal, such as "2gu:080100". Failed and
+// Answered follow, as far as they are needed.
 func standingTag(s levels.Standing) string {
 	ranks := []byte{byte(s.Handicap), byte(s.Doubted), byte(s.Lacked)}
-	if s.Failed != 0 {
+	if s.Failed != 0 || s.Answered != 0 {
 		ranks = binary.BigEndian.AppendUint32(ranks, s.Failed)
+	}
+	if s.Answered != 0 {
+		ranks = append(ranks, s.Answered)
 	}
 
 	return strconv.Itoa(int(s.Doubts)) + flagLetters(standingFlags, s.GaveUp, s.Yielded, s.Unsteady) + ":" + hex.EncodeToString(ranks)
@@ -258,12 +265,12 @@ func readStanding(text string) levels.Standing {
 	has := func(i int) bool { return strings.Contains(flags, standingFlags[i:i+1]) }
 	_, digits, _ := strings.Cut(flags, ":")
 	ranks, _ := hex.DecodeString(digits)
-	ranks = append(ranks, make([]byte, 7)...)
+	ranks = append(ranks, make([]byte, 8)...)
 
 	return levels.Standing{
 		Doubts: uint8(doubts), GaveUp: has(0), Yielded: has(1), Unsteady: has(2),
 		Handicap: levels.Handicap(ranks[0]), Doubted: levels.Handicap(ranks[1]), Lacked: levels.Handicap(ranks[2]),
-		Failed: binary.BigEndian.Uint32(ranks[3:]),
+		Failed: binary.BigEndian.Uint32(ranks[3:]), Answered: ranks[7],
 	}
 }
 

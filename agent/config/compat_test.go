@@ -58,8 +58,8 @@ func TestUpgradeKeepsHashAndDefaults(t *testing.T) {
 		}
 	}
 	c := loadUpgraded(t, "0.2", main)
-	if len(c.NodeChecks()) != 0 || len(fresh.NodeChecks()) != 1 {
-		t.Errorf("got the checks %v after 0.2 and %v without an upgrade, want a link only in the second", c.NodeChecks(), fresh.NodeChecks())
+	if len(c.NodeChecks()) != 0 || len(fresh.NodeChecks()) != 2 {
+		t.Errorf("got the checks %v after 0.2 and %v without an upgrade, want a link and a port only in the second", c.NodeChecks(), fresh.NodeChecks())
 	}
 	if got := c.Levels.OnMemberFailure; got[levels.RoleVice] != levels.FailureReport || got[levels.RoleMaster] != levels.FailureSwitchover {
 		t.Errorf("on_member_failure is %v, want the defaults of 0.2", got)

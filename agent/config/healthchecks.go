@@ -30,6 +30,11 @@ const (
 	minCheckInterval = 100 * time.Millisecond
 	minCheckTimeout  = 10 * time.Millisecond
 
+	// portInterval is that of the check of a port, and portShare what each eligible node adds to it in a larger cluster. All nodes may ask
+	// the same machine, whose answers count for the ARP inspection of its switch port.
+	portInterval = 800 * time.Millisecond
+	portShare    = 250 * time.Millisecond
+
 	checkShell = "/bin/sh"
 )
 
@@ -42,15 +47,21 @@ const (
 	CheckCommand = "command"
 )
 
-// HealthCheck is one [[check]] entry, or the implicit check of the interface of an [[address]].
+// CheckPort is the kind of the implicit check that asks other machines on the interface of an [[address]] for an answer.
+const CheckPort = "port"
+
+// HealthCheck is one [[check]] entry, or an implicit check of the interface of an [[address]].
 type HealthCheck struct {
 	Name string
-	// Kind is one of CheckHTTP, CheckTCP, CheckPing, CheckLink and CheckCommand.
+	// Kind is one of CheckHTTP, CheckTCP, CheckPing, CheckLink, CheckPort and CheckCommand.
 	Kind string
 	// Target is the URL, host:port, host or interface. It is empty for a command, and for an interface that Network implies.
 	Target string `json:",omitempty"`
-	// Network is an [[address]] by whose network the interface is found.
+	// Network is an [[address]] by whose network the interface is found. For a port, it also selects IPv4 or IPv6.
 	Network netip.Prefix `json:",omitzero"`
+	// Ignored are the addresses that the check of a port does not ask, because they move with a role. ARPRate is [Config.ARPRate].
+	Ignored []netip.Addr `json:",omitempty"`
+	ARPRate int          `json:",omitempty"`
 	// Command is the program with its arguments, and User the user who runs it.
 	Command []string `json:",omitempty"`
 	User    string   `json:",omitempty"`
@@ -104,7 +115,7 @@ func (c HealthCheck) PublicTarget() string {
 }
 
 // NodeChecks returns the checks that apply to this node. A node that is not eligible has only those of units. An eligible one
-// also has a check for the interface of each address, unless a [[check]] of the node names that interface.
+// also has two checks for the interface of each address: of its link, unless a [[check]] of the node names that interface, and of its port.
 func (c Config) NodeChecks() []HealthCheck {
 	checks := slices.DeleteFunc(slices.Clone(c.Checks), func(check HealthCheck) bool { return check.Unit == "" && !c.Levels.Eligible })
 	if !c.Levels.Eligible || c.Levels.Compat.Has(levels.CompatIgnoreLinks) {
@@ -121,9 +132,29 @@ func (c Config) NodeChecks() []HealthCheck {
 		}) {
 			checks = append(checks, link)
 		}
+		name := CheckPort + ":" + link.PublicTarget()
+		if !slices.ContainsFunc(checks, func(other HealthCheck) bool { return other.Name == name }) {
+			checks = append(checks, c.portCheck(name, address))
+		}
 	}
 
 	return checks
+}
+
+func (c Config) portCheck(name string, of Address) HealthCheck {
+	check := defaultCheck(CheckPort)
+	check.Name, check.Target, check.Network, check.ARPRate, check.Interval, check.Rise = name, of.Interface, of.IP, c.ARPRate(), 0, 1
+	for _, node := range c.Nodes {
+		if node.Eligible {
+			check.Interval += portShare
+		}
+	}
+	check.Interval = max(check.Interval, portInterval)
+	for _, address := range c.Addresses {
+		check.Ignored = append(check.Ignored, address.IP.Addr())
+	}
+
+	return check
 }
 
 // reaches reports whether the check connects to the address.

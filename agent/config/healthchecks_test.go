@@ -157,7 +157,7 @@ tcp = "127.0.0.1:1"
 
 		return all
 	}
-	if got, want := names(), "slow unit link:192.0.2.0/24 link:eth1 "; got != want {
+	if got, want := names(), "slow unit link:192.0.2.0/24 port:192.0.2.0/24 link:eth1 port:eth1 port:eth2 "; got != want {
 		t.Errorf("eligible node: got %q, want %q", got, want)
 	}
 	if c.Levels.Eligible = false; names() != "unit " {
@@ -230,7 +230,7 @@ func TestMinorIsStoredOnlyIfItDiffersFromItsDefault(t *testing.T) {
 func TestMinorLinkCheckLeavesThatOfTheAddress(t *testing.T) {
 	t.Parallel()
 	c := parseChecks(t, "[[check]]\nname = 'a'\nlink = 'eth0'\nminor = true\n[[address]]\nip = '192.0.2.9/24'\ninterface = 'eth0'")
-	if checks := c.NodeChecks(); len(checks) != 2 || checks[1].Weight != "" {
+	if checks := c.NodeChecks(); len(checks) != 3 || checks[1].Weight != "" {
 		t.Errorf("got %+v, want the implicit check too", checks)
 	}
 }

@@ -138,6 +138,7 @@ func (p *prober) run(ctx context.Context) string {
 		err = checkPing(ctx, p.check)
 	case config.CheckLink:
 		err = p.link.check(p.check)
+	case config.CheckPort: // it knows no machine to ask
 	case config.CheckCommand:
 		err = checkCommand(ctx, p.check, p.groups)
 	default:

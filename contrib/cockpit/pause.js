@@ -22,10 +22,12 @@ const faultWarnings = (status) =>
 		}),
 	);
 
-// mayBeServing reports whether the outage is only a failing ping, whose target may be all that has failed.
+// mayBeServing reports whether the outage is only a failing ping or port check, whose target may be all that has failed.
 export const mayBeServing = ({ master, master_ready: isReady, checks = [], outage }) =>
 	isReady &&
-	checks.some(({ name, kind, unit }) => kind === "ping" && !unit && outage === `${master}: check ${name} fails`);
+	checks.some(
+		({ name, kind, unit }) => ["ping", "port"].includes(kind) && !unit && outage === `${master}: check ${name} fails`,
+	);
 
 export const outageText = (status) =>
 	format(

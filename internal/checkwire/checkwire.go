@@ -56,11 +56,13 @@ type Result struct {
 	// Failure and SinceStart are those of levels.CheckView.
 	Failure    levels.CheckFailure `json:",omitempty"`
 	SinceStart bool                `json:",omitempty"`
+	// Untested is that of levels.CheckView.
+	Untested bool `json:",omitempty"`
 	// Output is one line of plain text.
 	Output string `json:",omitempty"`
 	// ExitStatus is that of the last attempt of a command that has failed, or else 0.
 	ExitStatus int `json:",omitempty"`
-	// Interface is the interface that a link check has found by its network.
+	// Interface is the interface that a check of a link or a port has found by its network.
 	Interface string `json:",omitempty"`
 	// Owner is the unit of the process that an order of [KindListener] has found.
 	Owner string `json:",omitempty"`

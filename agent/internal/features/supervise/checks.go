@@ -98,7 +98,7 @@ func (p *checkPart) track(c *config.Config) {
 		}
 		if i := slices.IndexFunc(p.observed, func(old levels.CheckView) bool { return old.Name == check.Name }); i >= 0 && isFirst {
 			old := p.observed[i]
-			next.result = checkwire.Result{State: old.State, Output: old.Output, Failure: old.Failure, SinceStart: old.SinceStart}
+			next.result = checkwire.Result{State: old.State, Output: old.Output, Failure: old.Failure, SinceStart: old.SinceStart, Untested: old.Untested}
 			next.order.HasPassed = old.State == levels.CheckFailing && !old.NeverPassed
 			next.hasLoggedFailure = next.result.State == levels.CheckFailing
 		}
@@ -213,7 +213,7 @@ func (p *checkPart) publish(now levels.Instant) {
 		check, result := tracked.order.Check, tracked.result
 		views[i] = levels.CheckView{
 			Name: check.Name, Kind: check.Kind, Target: cmp.Or(result.Interface, tracked.target), Unit: check.Unit,
-			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure,
+			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure, Untested: result.Untested,
 			SinceStart: result.SinceStart, NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed, Weight: check.Weight,
 		}
 	}

@@ -24,9 +24,14 @@ func digestOf(check config.HealthCheck) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// isRecorded reports whether the cluster state knows that the check has passed. That of a link cannot be wrong in this way.
+// isOfInterface reports whether the check is one of a link or a port, which has no target that an operator could mistype.
+func isOfInterface(check *trackedCheck) bool {
+	return check.order.Check.Kind == config.CheckLink || check.order.Check.Kind == config.CheckPort
+}
+
+// isRecorded reports whether the cluster state knows that the check has passed, or need not know.
 func (p *checkPart) isRecorded(check *trackedCheck) bool {
-	return check.order.Check.Kind == config.CheckLink || slices.Contains(p.Register.Stored().PassedChecks, check.digest)
+	return isOfInterface(check) || slices.Contains(p.Register.Stored().PassedChecks, check.digest)
 }
 
 // notePassed lets a check that is newly known to be right begin again, unless it passes: its unit may still have time to start.
@@ -60,7 +65,7 @@ func (p *checkPart) recordPassed(now levels.Instant) {
 	}
 	var digests []string
 	for _, check := range p.tracked {
-		if check.order.HasPassed && check.order.Check.Kind != config.CheckLink {
+		if check.order.HasPassed && !isOfInterface(check) {
 			digests = append(digests, check.digest)
 		}
 	}

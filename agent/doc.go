@@ -16,7 +16,7 @@
 // An answered request survives kill -9 at any instruction. An event is in the boot log before its actions start; a
 // term and the qualified attribute are saved before any other node receives them. An action that only a master may
 // perform starts after the lease was compared with the clock. A client that calls WaitPublished reads everything
-// that was answered before. The agent stops no service when it exits; the guard does if the lease then ends.
+// that was answered before. A restart of the agent stops no service; the guard does if the lease then ends.
 //
 // # What is not guaranteed
 //

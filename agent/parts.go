@@ -54,12 +54,23 @@ func newLoop(options Options) *loop {
 	l.Roster = roster.New(l.Register, func() levels.Problem { return l.Role.Reason() }, l.annotate)
 	l.Units = unitwork.New(l.Core, ports.Units)
 	l.Role = role.New(l.Election, l.Units, l.Roster, ports.RoleFiles, l.addHolds)
-	l.Restart = restart.New(l.Election, l.Role, func() bool { return l.Facts.HasLeft && !l.Facts.IsLeaving })
+	l.Restart = restart.New(l.Election, l.Role, l.restartPorts(), func() bool { return l.Facts.HasLeft && !l.Facts.IsLeaving })
+	l.Add(host.Hooks{Hold: l.Restart.Hold})
 	l.ApplyConfig = l.applyConfig
 	l.ServeStatus()
 	l.features = addFeatures(l.Host, &options)
 
 	return l
+}
+
+func (l *loop) restartPorts() restart.Ports {
+	jobs, _ := l.ports.System.(restart.Jobs)
+
+	return restart.Ports{Jobs: jobs, Start: func(ctx context.Context, request levels.OperationRequested) error {
+		_, _, err := l.features.operations.Start(ctx, request)
+
+		return err
+	}}
 }
 
 func (l *loop) newCore() *core.Core {

@@ -34,8 +34,11 @@ systemd's units match that configuration and, in a cluster of several nodes, *cs
 
 Restarting or upgrading the agent stops no service and changes no role. But a master whose agent stays down loses its lease: after
 _restart_grace_ if the agent was stopped, within one lease if it was killed. *cssc-guard*(8) then kills the services of the role, without a
-_demote_ for callbacks, and the vice takes over. With one or two voters the lease ends only after a stop with _two_node = "available"_, but with
-_"fence"_ the vice *powers the master off* after the same time. Run *cssc pause* before work on the agent, and *cssc lock* before work on the node.
+_demote_ for callbacks, and the vice takes over. With one or two voters the lease does not end, but with _two_node = "fence"_ the vice
+*powers the master off* after the same time. Run *cssc pause* before work on the agent, and *cssc lock* before work on the node.
+
+With _two_node = "available"_, *systemctl stop* on the master first switches over, and waits up to 7 s for that. A restart does not, nor a stop
+in a pause. If the switchover is refused or takes longer, the lease ends after _restart_grace_.
 
 ## Shutdown of the node
 

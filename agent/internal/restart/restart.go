@@ -1,4 +1,5 @@
 // Package restart lets the agent stop or restart without a change of roles: it first asks the voters for one long promise.
+// Only the master of a pair with two_node = "available" hands over at a stop.
 package restart
 
 import (
@@ -22,6 +23,7 @@ type Restart struct {
 
 	Election *voting.Election
 	role     *role.Role
+	ports    Ports
 	// hasLeft reports that the node has left the gossip, and is done with that.
 	hasLeft func() bool
 
@@ -34,7 +36,8 @@ type Restart struct {
 	// isExtending reports that the next grant answers ExtendLease.
 	isExtending bool
 	// endAt is the time at which the agent ends without that promise.
-	endAt levels.Instant
+	endAt    levels.Instant
+	handover handover
 }
 
 const (
@@ -47,25 +50,30 @@ const (
 )
 
 // New returns a restart that is not planned.
-func New(e *voting.Election, own *role.Role, hasLeft func() bool) *Restart {
-	return &Restart{Core: e.Core, Election: e, role: own, hasLeft: hasLeft}
+func New(e *voting.Election, own *role.Role, ports Ports, hasLeft func() bool) *Restart {
+	return &Restart{Core: e.Core, Election: e, role: own, ports: ports, hasLeft: hasLeft}
 }
 
 // IsRequested reports whether RequestGrant was called.
 func (r *Restart) IsRequested() bool { return r.requested }
 
 // IsGranted reports whether the agent must end now.
-func (r *Restart) IsGranted() bool { return r.requested && r.granted && !r.role.IsExitPending() }
+func (r *Restart) IsGranted() bool {
+	return r.requested && r.granted && r.handover.until == 0 && !r.role.IsExitPending()
+}
 
 // IsForReload reports whether the agent restarts to load its configuration.
 func (r *Restart) IsForReload() bool { return r.at != 0 }
 
 // Deadline is the time of the next Follow.
-func (r *Restart) Deadline() levels.Instant { return min(r.endDeadline(), r.plannedDeadline()) }
+func (r *Restart) Deadline() levels.Instant {
+	return min(r.endDeadline(), r.plannedDeadline(), r.handover.deadline())
+}
 
 // Follow begins a planned restart, and ends the wait for the voters in time.
 func (r *Restart) Follow(now levels.Instant) {
 	r.followStopRequest()
+	r.followHandover(now)
 	if r.beginPlanned(now); now >= r.endDeadline() {
 		r.Grant()
 	}
@@ -90,12 +98,20 @@ func (r *Restart) RequestGrant() bool {
 
 		return true
 	}
+	if !r.IsForReload() && r.mayHandOver() {
+		r.beginHandover()
+	} else {
+		r.askVoters()
+	}
+
+	return !r.IsGranted()
+}
+
+func (r *Restart) askVoters() {
 	if !r.IsForReload() {
 		r.role.PrepareExit()
 	}
 	_ = r.Election.Step(election.RestartRequested{})
-
-	return !r.IsGranted()
 }
 
 // followStopRequest continues a delayed stop of the agent when the node has left, or when waiting no longer helps. The long

@@ -134,6 +134,9 @@ func TestTwoNodesTakeOverAVacantAddress(t *testing.T) {
 		t.Errorf("after a restart of the agent the service is process %s, want %s still", after, before)
 	}
 	master.Run(t, "systemctl", "stop", "cssc-agent")
+	if hasShared(t, master) {
+		t.Errorf("%s has the address after the stop of its agent", master.Name)
+	}
 	p.awaitOnlyOn(vice)
 	master.Run(t, "systemctl", "start", "cssc-agent")
 	p.awaitReady()

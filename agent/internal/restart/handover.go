@@ -1,0 +1,110 @@
+package restart
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/mastership"
+	"github.com/cssc-ha/cssc/internal/names"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// With two_node = "available", a master whose agent is stopped, and not restarted, first switches over. If systemd does not tell which
+// it is, or the switchover is refused or takes too long, the agent ends as for a restart, and the role ends with restart_grace.
+
+const (
+	jobsTimeout = time.Second
+	// handoverTimeout and the wait for the voters after it end at handoverStopTimeout, below TimeoutStopSec= of the unit.
+	handoverTimeout     = 7 * time.Second
+	handoverStopTimeout = 9 * time.Second
+)
+
+// Jobs is an optional extension of agent.System. It is implemented by units.System.
+type Jobs interface {
+	// Jobs returns one line for each job of PID 1: number, unit, type and state.
+	Jobs(ctx context.Context) ([]string, error)
+}
+
+// Ports are what a handover needs. Without Jobs there is none.
+type Ports struct {
+	Jobs Jobs
+	// Start requests an operation like an operator would, and returns when it has begun.
+	Start func(ctx context.Context, request levels.OperationRequested) error
+}
+
+type handover struct {
+	// until is 0 unless the agent's stop waits for a handover.
+	until levels.Instant
+	// hasBegun reports that the switchover was accepted.
+	hasBegun bool
+}
+
+func (h handover) deadline() levels.Instant { return timers.If(h.until != 0, h.until) }
+
+func (r *Restart) mayHandOver() bool {
+	machine := r.Election.Machine
+
+	return r.ports.Jobs != nil && machine.Twin() != "" && !machine.IsPaused() && r.role.IsMaster() && r.View.State == levels.StateUp
+}
+
+func (r *Restart) beginHandover() {
+	r.handover.until, r.endAt = r.Clock().Add(handoverTimeout), r.Clock().Add(handoverStopTimeout)
+	r.Tasks.Run(handoverTimeout, func(ctx context.Context) tasks.Result {
+		isStop, err := r.hasStopJob(ctx)
+		if isStop {
+			err = r.ports.Start(ctx, levels.OperationRequested{
+				Kind: levels.OperationSwitchover, By: "systemd", Reason: names.AgentUnit + " is stopped",
+			})
+		}
+
+		return func() {
+			if err != nil {
+				r.Journal.Log(journal.Election, "topic", "restart", "text", "the agent ends without a handover: "+err.Error())
+			}
+			if r.handover.hasBegun = isStop && err == nil; !r.handover.hasBegun {
+				r.endHandover()
+			}
+		}
+	})
+}
+
+// hasStopJob is false for a restart, and for a signal that systemd has not sent: it then starts the agent again.
+func (r *Restart) hasStopJob(ctx context.Context) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, jobsTimeout)
+	defer cancel()
+	jobs, err := r.ports.Jobs.Jobs(ctx)
+
+	return slices.ContainsFunc(jobs, func(job string) bool { return strings.Contains(job, " "+names.AgentUnit+" stop ") }), err
+}
+
+// Hold asks the successor to do without the vote of this node, on which its first lease rests.
+func (r *Restart) Hold() (hold mastership.Hold) {
+	if r.handover.hasBegun && !r.Election.HasLease() {
+		hold.Blocks = mastership.Vote
+	}
+
+	return hold
+}
+
+func (r *Restart) followHandover(now levels.Instant) {
+	if r.handover.until == 0 {
+		return
+	}
+	hasEnded := r.handover.hasBegun && !slices.ContainsFunc(r.View.Operations, core.IsRunning)
+	if now >= r.handover.until || hasEnded && (r.Election.HasLease() || r.Election.Machine.View().MayLeave) {
+		r.endHandover()
+	}
+}
+
+func (r *Restart) endHandover() {
+	if r.handover.until != 0 {
+		r.handover.until, r.granted = 0, false // an earlier grant has answered ExtendLease
+		r.askVoters()
+	}
+}

@@ -57,11 +57,15 @@ func masterProblems(status *levels.Status) []levels.Problem {
 			text += " (" + why + ")"
 		}
 		text += ": the services of the master role cannot start"
+		commands := []string{explain}
+		if unlock := unlockCommand(status); unlock != "" {
+			text, commands = text+"; each reachable node that could be master is locked; run: "+unlock, append(commands, unlock)
+		}
 		if HasSeveralVoters(status) {
 			text += "; details: " + explain
 		}
 
-		return []levels.Problem{levels.NewProblem(levels.ProblemNoMaster, text, explain)}
+		return []levels.Problem{levels.NewProblem(levels.ProblemNoMaster, text, commands...)}
 	}
 	if status.Why != "" && isInTransition(status) {
 		return []levels.Problem{levels.NewProblem(status.WhyKind, status.Why+"; details: "+explain, explain).WithNode(status.Node)}
@@ -74,6 +78,20 @@ func masterProblems(status *levels.Status) []levels.Problem {
 	}
 
 	return nil
+}
+
+// unlockCommand unlocks this node, or else another one, if locks leave no candidate. A joining node reports its own lock.
+func unlockCommand(status *levels.Status) string {
+	servers := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Alive && n.Eligible })
+	locked := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Alive && n.Eligible && problemKind(n) == levels.ProblemLocked })
+	switch {
+	case len(locked) == 0 || len(locked) < len(servers) || !HasSeveralVoters(status):
+		return ""
+	case slices.Contains(locked, status.Node):
+		return "cssc unlock " + string(status.Node)
+	default:
+		return "cssc unlock " + string(locked[0])
+	}
 }
 
 // whyText returns the reason for the missing master without the words "no master".
@@ -131,6 +149,8 @@ func voterProblems(status *levels.Status) []levels.Problem {
 		case node.OtherCluster:
 			add(levels.ProblemOtherCluster,
 				"belongs to another cluster, which may have its own master; to let it join this one, run on "+name, joinFromOther)
+		case HasNotJoined(node) && mayBeSurvivor(status):
+			add(levels.ProblemNotJoined, "has no vote and has sent nothing since this agent started; start it; details", "cssc doctor")
 		case HasNotJoined(node):
 			add(levels.ProblemNotJoined,
 				"has no vote and has sent nothing since this agent started; start it, or if it has never joined, run on "+name,

@@ -114,6 +114,8 @@ func voteReason(status *levels.Status, node levels.NodeView) []Reason {
 	case node.OtherCluster:
 		return []Reason{bad("voter", levels.ProblemOtherCluster,
 			name+" has no vote: it belongs to another cluster", "on "+name+": "+joinFromOther)}
+	case HasNotJoined(node) && mayBeSurvivor(status):
+		return []Reason{bad("voter", levels.ProblemNotJoined, name+" has no vote: it is off, or has not joined", "start it")}
 	case HasNotJoined(node):
 		return []Reason{bad("voter", levels.ProblemNotJoined, name+" has no vote: it is off, or has not joined",
 			"start it, or if it has never joined, on "+name+": cssc join "+shell.Quote(memberAddress(status)))}

@@ -125,6 +125,12 @@ func HasNotJoined(node levels.NodeView) bool {
 	return node.VotePending && !node.Alive && node.Heard == 0 && !node.Self && !node.Witness
 }
 
+// mayBeSurvivor reports whether this node may have gone on without the others. Nothing that is saved tells a node whose vote was taken
+// from one that never had a vote, and a member must not be told to join.
+func mayBeSurvivor(status *levels.Status) bool {
+	return status.Term != 1 && !slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Vote && !n.Self && !n.Witness })
+}
+
 // memberAddress returns the address of this node for a join command.
 func memberAddress(status *levels.Status) string {
 	for _, node := range status.Nodes {

@@ -1,0 +1,94 @@
+package simulation
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/diagnose"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// statusAfter plays a history without a judge, and returns the status of n2 half a second after its last step.
+func statusAfter(t *testing.T, text string) (status *levels.Status) {
+	t.Helper()
+	h := parse(t, text)
+	synctest.Test(t, func(*testing.T) {
+		time.Sleep(calendarAge)
+		w := newWorld(h.Settings, nil)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.install(h.Settings.Installed())
+		for _, step := range h.Steps {
+			w.pass(step.After + time.Microsecond)
+			w.perform(step)
+		}
+		w.pass(time.Second / 2)
+		status = w.machine("n2").freshStatus(context.Background())
+		w.end()
+	})
+
+	return status
+}
+
+// TestNodeWithoutMasterSaysWhatToType walks n2 of each kind of cluster through the states without a master. A boot takes 6 s, and
+// one of a running node only lets time pass.
+func TestNodeWithoutMasterSaysWhatToType(t *testing.T) {
+	const (
+		blackout = "+5s power-cut all\n+2s boot n2\n"
+		failover = "cssc failover --fenced n1"
+		unlock   = "cssc unlock n2"
+	)
+	for _, cluster := range []struct{ settings, others string }{
+		{"nodes=n1,n2", "n1"},
+		{"nodes=n1,n2 available=yes", "n1"},
+		{"nodes=n1,n2 two_node=fence", "n1"},
+		{"nodes=n1,n2 cssc_witness=1 keyring=yes", "n1,n6"},
+		{"nodes=n1,n2,n3", "n1,n3"},
+	} {
+		survivor := blackout + "+15s failover n2 fenced=" + cluster.others + "\n+15s power-cut n2\n+1s boot n2\n"
+		for _, state := range []struct {
+			steps, command string
+			// endsIfAvailable marks a state that a probe has ended by then.
+			endsIfAvailable bool
+		}{
+			{"+5s board-fails n1\n+0s power-cut n1\n+0s power-cut n3\n+0s power-cut n6\n+20s boot n2", failover, true},
+			{blackout + "+6s boot n2", failover, false},
+			{blackout + "+20s boot n2", failover, true},
+			{"+5s pause n1 for=2h\n" + blackout + "+20s boot n2", failover, false},
+			{"+5s shutdown n2 poweroff\n+10s power-cut all\n+2s boot n2\n+7s boot n2", failover, false},
+			{"+5s lock n2\n" + blackout + "+20s boot n2", "cssc unlock", false},
+			{"+5s lock n2\n+3s lock n3\n+3s lock n1 force\n+20s boot n2", unlock, false},
+			{"+5s power-cut all\n+1s wipe n2\n+1s boot n2\n+20s boot n2", "cssc voter reset", false},
+			{survivor + "+6s boot n2", failover, false},
+			{survivor + "+60s boot n2", "", false},
+		} {
+			text := "settings address=yes " + cluster.settings + "\n" + state.steps
+			status := statusAfter(t, text)
+			shown, explained := statusTexts(status)
+			hasMaster := state.command == "" || state.endsIfAvailable && strings.Contains(cluster.settings, "available")
+			switch {
+			case strings.Contains(shown+explained, "cssc join"):
+				t.Errorf("%s\na member is told to join:\n%s\n%s", text, shown, explained)
+			case hasMaster != (status.Master != ""):
+				t.Errorf("%s\nthe master is %q:\n%s", text, status.Master, shown)
+			case !hasMaster && (status.Why == "" || !strings.Contains(shown, state.command) || !strings.Contains(explained, state.command)):
+				t.Errorf("%s\nwant a reason and %q in the status:\n%s\nand in the explanation:\n%s", text, state.command, shown, explained)
+			}
+		}
+	}
+}
+
+// statusTexts returns what needs attention in "cssc status", and what "cssc explain" says of each node.
+func statusTexts(status *levels.Status) (shown, explained string) {
+	var lines []string
+	for _, node := range status.Nodes {
+		for _, reason := range (diagnose.Explainer{Duration: time.Duration.String}).Node(status, node) {
+			lines = append(append(lines, reason.Text), reason.Do...)
+		}
+	}
+
+	return strings.Join(levels.ProblemTexts(diagnose.Attention(status)), "\n"), strings.Join(lines, "\n")
+}

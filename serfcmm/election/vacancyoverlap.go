@@ -30,7 +30,7 @@ func (m *Machine) yieldAddress(ev AddressProbed) {
 // noteLoss precedes the unplanned end of a mastership.
 func (m *Machine) noteLoss() {
 	if twin := m.Twin(); twin != "" && !m.isCaretaker {
-		m.vacancy.alone = Overlap{From: max(m.since, m.answers[twin].from.Add(m.config.Lease)), Until: m.now}
+		m.vacancy.alone = Overlap{From: max(m.since, m.answers[twin].from.Add(m.config.Lease)), Until: min(m.now, m.lease.Until)}
 		m.vacancy.isAloneLonger = m.isResumed && m.answers[twin].from == 0
 	}
 }

@@ -96,7 +96,8 @@ func (m *Machine) roleReleased(ev RoleReleased) {
 		op.Released = true
 		m.beginSuccessorWait(op, m.roleToAwait(op))
 	}
-	if !release.isBlocked() || m.state.DesiredRole == RoleMaster { // else the election has assigned another role meanwhile
+	isViceAlready := op != nil && op.Kind == OperationSwitchover && m.state.DesiredRole == RoleVice // its lease ended during the demote
+	if !release.isBlocked() && !isViceAlready || m.state.DesiredRole == RoleMaster { // else the election has assigned another role meanwhile
 		m.state.DesiredRole = RoleSpare
 	}
 }

@@ -5,6 +5,16 @@ import (
 	"testing"
 )
 
+// TestHandoverThatOutlastsTheAgent leaves the demote to the guard. The next agent must become vice, and report no second master.
+func TestHandoverThatOutlastsTheAgent(t *testing.T) {
+	const text = "settings address=yes available=yes nodes=n1,n2\n+5s slow-stop n1 unit=web takes=60s\n+1s stop-agent n1 for=40s\n+45s settle"
+	var trace strings.Builder
+	result := simulate(t, parse(t, text), &trace, plantNone)
+	if len(result.Violations) > 0 || strings.Contains(trace.String(), "both nodes were master") {
+		t.Errorf("violations: %v\n%s", result.Violations, &trace)
+	}
+}
+
 // TestAvailableMasterHandsOverOnlyAtAStop reads from the journals who has become master, and whether a lease was lost.
 func TestAvailableMasterHandsOverOnlyAtAStop(t *testing.T) {
 	const settings = "settings address=yes nodes=n1,n2 two_node="

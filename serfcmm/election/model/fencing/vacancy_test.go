@@ -2,7 +2,8 @@ package fencing
 
 // Two nodes with two_node = "available", rules 27 to 31. A node may probe at any time: no rule depends on the length of a silence. The
 // clocks of the nodes order their claims only by second. Nobody probes for a master's address before that master has added it, so two
-// masters may begin together; the model then requires that exactly one of them gives up.
+// masters may begin together; the model then requires that exactly one of them gives up. A doubt that has ended is a probe in a separated
+// network, and a master that lets go releases its term. A node whose disk has failed takes over like any other, and forgets that at a boot.
 
 const (
 	claimsBlindly  flaw = "27 a node takes over without a probe"
@@ -18,6 +19,11 @@ const (
 	claimStep = "$1 finds the address vacant, and takes over"
 )
 
+type claimantDisk struct {
+	isSole                    bool
+	term, generation, changes uint8
+}
+
 type claimant struct {
 	isOff, isMaster, hasAddress bool
 	// isSole reports that the record on its disk has no other voter. isDeclared is the operator's word that the other node is off.
@@ -25,6 +31,11 @@ type claimant struct {
 	term               uint8
 	// generation and change identify its configuration: each bit is one change.
 	generation, changes uint8
+	// disk is what a boot finds after isUnsaved was set.
+	isUnsaved bool
+	disk      claimantDisk
+	// bootsAfter is the second in which such a node has lost its power. A boot takes longer than that.
+	bootsAfter uint8
 }
 
 //nolint:recvcheck // the search calls moves and check on a copy
@@ -87,9 +98,17 @@ type claimantMove func(possible bool, text string, change func(t *claimants, n, 
 
 func (s *claimants) faults(c *setup, i id, move claimantMove) {
 	n, o := s.nodes[i], s.nodes[nodeA+nodeB-i]
-	move(!n.isOff, "$1 loses power", func(_ *claimants, n, _ *claimant) { n.isOff, n.isMaster, n.hasAddress = true, false, false })
-	move(n.isOff && (!o.isDeclared || !o.isOff && !s.isCut), "$1 boots", func(t *claimants, _, o *claimant) {
-		if t.nodes[i].isOff = false; o.isDeclared { // the statement holds until it has reached the other node
+	move(!n.isOff, "$1 loses power", func(_ *claimants, n, _ *claimant) {
+		if n.isOff, n.isMaster, n.hasAddress = true, false, false; n.isUnsaved {
+			n.isSole, n.term, n.generation, n.changes = n.disk.isSole, n.disk.term, n.disk.generation, n.disk.changes
+			n.bootsAfter = s.second
+		}
+	})
+	move(c.retire && !n.isUnsaved, "the disk of $1 fails", func(_ *claimants, n, _ *claimant) {
+		n.isUnsaved, n.disk = true, claimantDisk{n.isSole, n.term, n.generation, n.changes}
+	})
+	move(n.isOff && (!n.isUnsaved || s.second > n.bootsAfter) && (!o.isDeclared || !o.isOff && !s.isCut), "$1 boots", func(t *claimants, _, o *claimant) {
+		if t.nodes[i].isOff, t.nodes[i].bootsAfter = false, 0; o.isDeclared { // the statement holds until it has reached the other node
 			t.meet(c)
 		}
 	})
@@ -134,7 +153,8 @@ func (s *claimants) meet(c *setup) {
 		winner.generation, winner.changes = loser.generation, loser.changes
 	}
 	winner.isSole, winner.isDeclared = false, false
-	*loser = claimant{term: winner.term, generation: winner.generation, changes: winner.changes}
+	loser.isMaster, loser.hasAddress, loser.isSole, loser.isDeclared = false, false, false, false
+	loser.term, loser.generation, loser.changes = winner.term, winner.generation, winner.changes
 	if s.acknowledged&^winner.changes != 0 {
 		s.broken = changeLost
 	}
@@ -148,8 +168,9 @@ func (s *claimants) changes(c *setup, i, j id, move claimantMove) {
 
 		return bit
 	}
-	mayWrite := n.isMaster && s.written < c.versions
+	mayWrite := n.isMaster && !n.isUnsaved && s.written < c.versions
 	isShared := !s.isCut && !o.isOff && !o.isMaster && o.term == n.term && o.changes == n.changes
+	isShared = isShared && !o.isUnsaved
 	move(n.isMaster && o.isOff && !o.isDeclared, "an operator tells $1 that $2 is off", func(_ *claimants, n, _ *claimant) {
 		n.isDeclared = true
 	})

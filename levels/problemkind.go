@@ -25,6 +25,7 @@ const (
 	ProblemServiceDown    ProblemKind = "service-down"    // a service of the master does not run, or a check of the master fails
 	ProblemNoFailover     ProblemKind = "no-failover"     // the cluster would not survive the loss of its master, although it should
 	ProblemTwoMasters     ProblemKind = "two-masters"     // within the last hour, both of two nodes were master
+	ProblemProbeUnsure    ProblemKind = "probe-unsure"    // the probe for the master's address fails its test, which delays a takeover
 	ProblemNodeUnfit      ProblemKind = "node-unfit"      // the node has a fault
 	ProblemPaused         ProblemKind = "paused"          // the cluster is paused for maintenance
 	ProblemUnitStopped    ProblemKind = "unit-stopped"    // a unit was stopped, but not by the agent

@@ -23,5 +23,5 @@ type ProbeState string
 const (
 	ProbeUntested ProbeState = "untested" // no probe has found the master yet
 	ProbeWorks    ProbeState = "works"
-	ProbeBlind    ProbeState = "blind" // the master does not answer, or another machine does
+	ProbeBlind    ProbeState = "blind" // the master has never answered, or a takeover could damage data
 )

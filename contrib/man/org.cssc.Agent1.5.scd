@@ -613,6 +613,7 @@ systemd-failed      error    the agent cannot communicate with systemd
 target-stopped      error    a target was stopped, but not by the agent
 task-failed         warning  another task of the agent has failed
 two-masters         warning  within the last hour, both of two nodes were master
+probe-unsure        warning  the probe for the master's address fails its test, which delays a takeover
 unit-detached       warning  a unit of the master belongs to no level of the node
 unit-masked         warning  a unit is masked
 unit-stopped        warning  a unit was stopped, but not by the agent

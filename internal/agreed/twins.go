@@ -13,20 +13,16 @@ import (
 type Probe struct {
 	// IsProven reports that a probe has once found the master. It stays set while two_node does.
 	IsProven bool `json:"proven,omitempty"`
-	// Flaw says why the other node does not find the master now. Stranger is a third machine that answers the master's own probes.
-	Flaw     string `json:"flaw,omitempty"`
+	// Stranger is the hardware address of a third machine that answers the master's own probes.
 	Stranger string `json:"stranger,omitempty"`
 }
 
 func (p Probe) clause() election.ProbeVerdict {
-	switch {
-	case !p.IsProven:
-		return election.ProbeUntested
-	case p.Flaw != "" || p.Stranger != "":
-		return election.ProbeBlind
-	default:
+	if p.IsProven {
 		return election.ProbeWorks
 	}
+
+	return election.ProbeUntested
 }
 
 // Split is the last time in which both of two such nodes may have been master.

@@ -12,11 +12,15 @@ type Cluster struct {
 	Master  levels.NodeID
 	Votes   int
 	Version string
+	// ByProbe means that a node takes over from a lost master without a vote.
+	ByProbe bool
 }
 
 // Of returns the cluster that a status describes.
 func Of(status *levels.Status) Cluster {
-	return Cluster{Nodes: status.Nodes, Master: status.Master, Votes: status.Votes, Version: status.Version}
+	byProbe := status.Succession != nil && status.Succession.ByProbe
+
+	return Cluster{Nodes: status.Nodes, Master: status.Master, Votes: status.Votes, Version: status.Version, ByProbe: byProbe}
 }
 
 // Reported returns the problem that a node reports about itself. Only the agent has ReportedProblem; JSON has Problem.

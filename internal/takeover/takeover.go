@@ -33,7 +33,7 @@ type class uint8
 const (
 	unelectable  class = iota // it is absent, locked, held or behind, or no node stands
 	needsMaster               // it reaches no majority without the master
-	unready                   // it is starting, or reports a problem that this release does not know
+	unready                   // it is starting, could only claim the role, or reports a problem that this release does not know
 	differs                   // its configuration differs, so the election prefers the others
 	unfit                     // it has a fault, or would skip a unit that the master runs
 	lessFit                   // its faults are worse than the master's
@@ -115,7 +115,7 @@ func (c Cluster) Obstacles(node levels.NodeView, known Evidence) (list Obstacles
 	}
 	isWithdrawn := refresh(&node, known.Election)
 	for _, problem := range node.TakeoverObstacles() {
-		list = append(list, ofRecord(&node, problem))
+		list = append(list, c.ofRecord(&node, problem))
 	}
 	if !node.Alive || !node.Eligible {
 		return list
@@ -174,7 +174,7 @@ func refresh(node *levels.NodeView, seen *election.View) (isWithdrawn bool) {
 }
 
 // ofRecord classifies an obstacle that the record of the node shows by itself.
-func ofRecord(node *levels.NodeView, problem levels.Problem) Obstacle {
+func (c Cluster) ofRecord(node *levels.NodeView, problem levels.Problem) Obstacle {
 	o, kind := Obstacle{Problem: problem, purposes: unelectable.purposes()}, problem.Kind
 	isOfState := kind == levels.ProblemWrongState || kind == levels.ProblemLocked // a shutdown disqualifies, too
 	switch {
@@ -192,6 +192,8 @@ func ofRecord(node *levels.NodeView, problem levels.Problem) Obstacle {
 		o.Brief = "has not sent its state"
 	case kind == levels.ProblemLocked:
 		o.Brief = "is locked"
+	case kind == levels.ProblemCannotVote && c.ByProbe && node.Version == c.Version:
+		o.purposes = unready.purposes()
 	case mastership.BarsTakeover(kind):
 		o.Brief, o.Hold, o.Details = "takes no role ("+string(kind)+")", strings.TrimPrefix(node.Trouble, levels.TakesNoRole), explain(node)
 	case kind == levels.ProblemNotInSync:

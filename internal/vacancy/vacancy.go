@@ -4,6 +4,8 @@ package vacancy
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
@@ -13,60 +15,54 @@ import (
 )
 
 const (
-	// failuresForFlaw is the number of wrong results in a row that make a flaw. One lost packet must not end the takeovers.
+	// failuresForFlaw is the number of wrong results in a row that make a flaw. One lost packet must not delay a takeover.
 	failuresForFlaw = 5
-	// RetryInterval follows a result that the cluster state does not have yet, flawInterval a known flaw, and testInterval any other.
+	// RetryInterval follows a result that has not counted yet, flawInterval a known flaw, and testInterval any other.
 	RetryInterval = time.Second
 	flawInterval  = 5 * time.Second
 	testInterval  = time.Minute
 )
 
-// FindingOf returns the meaning of a result.
-func FindingOf(result addressunit.ProbeResult) election.Finding {
-	switch {
-	case result.User != "":
-		return election.FoundOccupied
-	case result.Doubt != "":
-		return election.FoundNothingSure
-	case !result.HasLink:
-		return election.FoundNoLink
-	default:
-		return election.FoundVacant
-	}
-}
-
 // Test follows one node's probes while the master serves and both nodes are in touch. The master must find nobody, and the other node
 // must find somebody. The zero value is ready.
-type Test struct{ failures int }
+type Test struct {
+	failures int
+	// flaw says why this node has not found the master lately. twin is the hardware address with which it last has.
+	flaw, twin string
+}
+
+// Restart begins the count of wrong results anew, for another master.
+func (t *Test) Restart() { t.failures = 0 }
 
 // Note takes a result. It returns what the cluster state should say, and the time until the next probe.
 func (t *Test) Note(known agreed.Probe, isMaster bool, result addressunit.ProbeResult) (agreed.Probe, time.Duration) {
-	next, flaw := known, result.User
-	switch finding := FindingOf(result); {
-	case finding == election.FoundNoLink:
+	if !result.HasLink && result.Doubt == "" {
 		t.failures = 0
 
 		return known, flawInterval
-	case isMaster:
-		next.Stranger = flaw
-	case finding == election.FoundOccupied:
-		next.IsProven, next.Flaw, flaw = true, "", ""
-	default:
-		flaw = cmp.Or(result.Doubt, unansweredText(known))
-		next.Flaw = flaw
 	}
-	if t.failures++; flaw == "" {
+	isRight := isMaster == (result.User == "")
+	if t.failures++; isRight {
 		t.failures = 0
+	} else if t.failures < failuresForFlaw {
+		return known, RetryInterval
+	}
+	next := known
+	switch t.flaw = ""; {
+	case isMaster:
+		next.Stranger = result.User
+	case !isRight:
+		t.flaw = cmp.Or(result.Doubt, unansweredText(known))
+	case result.User != known.Stranger:
+		next.IsProven, t.twin = true, result.User
 	}
 	switch {
-	case next == known && flaw == "":
-		return known, testInterval
-	case next == known:
-		return known, flawInterval
-	case flaw != "" && t.failures < failuresForFlaw:
-		return known, RetryInterval
-	default:
+	case next != known:
 		return next, RetryInterval
+	case !isRight:
+		return known, flawInterval
+	default:
+		return known, testInterval
 	}
 }
 
@@ -81,26 +77,43 @@ func unansweredText(known agreed.Probe) string {
 		"if the network does not pass these requests, use a witness or fence devices"
 }
 
-// PendingCheck returns a check of the clients' network that has not passed on this node yet, although it can pass, or "". After a boot or
-// a new carrier, a switch may not forward for half a minute.
-func PendingCheck(checks []levels.CheckView) string {
-	for _, check := range checks {
-		if check.Unit == "" && check.Kind == "ping" && check.Weight != levels.CheckMinor && check.State != levels.CheckPassing &&
-			!check.NeverPassed {
-			return check.Name
-		}
+// Judge returns what the result of a probe for a silent node means, and whether that node itself has answered.
+func (t *Test) Judge(known agreed.Probe, checks []levels.CheckView, result addressunit.ProbeResult) (_ election.Finding, isTwin bool) {
+	switch {
+	case result.User != "" && result.User != known.Stranger:
+		return election.FoundOccupied, result.User == t.twin
+	case result.User != "", result.Doubt != "":
+		return election.FoundDoubtful, false
+	case !result.HasLink:
+		return election.FoundNoLink, false
+	case t.flaw != "", slices.ContainsFunc(checks, castsDoubt):
+		return election.FoundDoubtful, false
+	default:
+		return election.FoundVacant, false
 	}
-
-	return ""
 }
 
-// Explain says why the probe proves nothing, or is empty.
-func Explain(probe agreed.Probe) string {
+// castsDoubt reports whether a check of the clients' network has failed its last attempt, or has not passed on this node yet although it
+// can. After a boot or a new carrier, a switch may not forward for half a minute.
+func castsDoubt(check levels.CheckView) bool {
+	isOfNetwork := check.Unit == "" && (check.Kind == "ping" || check.Kind == "port") && check.Weight != levels.CheckMinor
+	isPassing := check.State == levels.CheckPassing && check.Failures == 0
+
+	return isOfNetwork && !isPassing && !check.NeverPassed
+}
+
+// Explain says what the tests have found wrong, or is empty.
+func (t *Test) Explain(known agreed.Probe) string {
+	effect := "a probe proves nothing here"
+	if known.IsProven {
+		effect = fmt.Sprintf("a takeover would wait %v", election.DoubtDelay)
+	}
 	switch {
-	case probe.Flaw != "":
-		return "a probe proves nothing here: " + probe.Flaw
-	case probe.Stranger != "":
-		return "another machine, " + probe.Stranger + ", answers for the master's address; remove the address there, or turn off its proxy ARP"
+	case t.flaw != "":
+		return effect + ": " + t.flaw
+	case known.Stranger != "":
+		return effect + ": another machine, " + known.Stranger + ", answers for the master's address; " +
+			"remove the address there, or turn off its proxy ARP"
 	default:
 		return ""
 	}

@@ -7,11 +7,16 @@ import (
 	"github.com/cssc-ha/cssc/internal/addressunit"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
+
+func answerOf(hardware string) addressunit.ProbeResult {
+	return addressunit.ProbeResult{HasLink: true, User: hardware}
+}
 
 func TestVerdictFollowsOnlyRepeatedFailures(t *testing.T) {
 	t.Parallel()
-	answered, vacant := addressunit.ProbeResult{HasLink: true, User: "02:00:00:00:00:01"}, addressunit.ProbeResult{HasLink: true}
+	answered, vacant := answerOf("02:00:00:00:00:01"), answerOf("")
 	for _, c := range []struct {
 		name        string
 		isMaster    bool
@@ -28,7 +33,7 @@ func TestVerdictFollowsOnlyRepeatedFailures(t *testing.T) {
 			for range times {
 				known, _ = test.Note(known, c.isMaster, result)
 			}
-			if !known.IsProven || (Explain(known) != "") != wantsFlaw {
+			if !known.IsProven || (test.Explain(known) != "") != wantsFlaw {
 				t.Errorf("%s: after %d times %+v: %+v, want a flaw: %t", c.name, times, result, known, wantsFlaw)
 			}
 		}
@@ -49,23 +54,49 @@ func TestNetworkIsSuspectedOnlyIfTheProbeHasNeverWorked(t *testing.T) {
 		for range failuresForFlaw {
 			known, _ = test.Note(known, false, addressunit.ProbeResult{HasLink: true})
 		}
-		if text := Explain(known); strings.Contains(text, "use a witness") == isProven || strings.Contains(text, "cssc switchover") != isProven {
+		if text := test.Explain(known); strings.Contains(text, "use a witness") == isProven || strings.Contains(text, "cssc switchover") != isProven {
 			t.Errorf("proven: %t; got %q", isProven, text)
 		}
 	}
 }
 
-func TestOnlyAPingThatCanPassDelaysATakeover(t *testing.T) {
+func TestJudge(t *testing.T) {
 	t.Parallel()
-	for check, want := range map[levels.CheckView]string{
-		{Name: "gw", Kind: "ping"}:                                                "gw",
-		{Name: "gw", Kind: "ping", State: levels.CheckFailing}:                    "gw",
-		{Name: "gw", Kind: "ping", State: levels.CheckPassing}:                    "",
-		{Name: "gw", Kind: "ping", State: levels.CheckFailing, NeverPassed: true}: "",
-		{Name: "web", Kind: "http", State: levels.CheckFailing}:                   "",
+	const twin, stranger, unknown = "02:00:00:00:00:01", "02:00:00:00:00:02", "02:00:00:00:00:03"
+	var test Test
+	known, _ := test.Note(agreed.Probe{Stranger: stranger}, false, answerOf(twin))
+	for result, want := range map[addressunit.ProbeResult]election.Finding{
+		answerOf(twin):                    election.FoundOccupied,
+		answerOf(unknown):                 election.FoundOccupied,
+		answerOf(stranger):                election.FoundDoubtful,
+		answerOf(""):                      election.FoundVacant,
+		{HasLink: true, Doubt: "proxied"}: election.FoundDoubtful,
+		{}:                                election.FoundNoLink,
 	} {
-		if got := PendingCheck([]levels.CheckView{check}); got != want {
-			t.Errorf("%+v: got %q, want %q", check, got, want)
+		if got, isTwin := test.Judge(known, nil, result); got != want || isTwin != (result.User == twin) {
+			t.Errorf("%+v: got %v, %t; want %v", result, got, isTwin, want)
+		}
+	}
+	for range failuresForFlaw {
+		test.Note(known, false, answerOf(""))
+	}
+	if got, _ := test.Judge(known, nil, answerOf("")); got != election.FoundDoubtful {
+		t.Errorf("got %v after a failed test", got)
+	}
+}
+
+func TestOnlyACheckOfTheNetworkThatCanPassCastsDoubt(t *testing.T) {
+	t.Parallel()
+	for check, want := range map[levels.CheckView]bool{
+		{Kind: "ping"}: true,
+		{Kind: "ping", State: levels.CheckFailing}:                    true,
+		{Kind: "port", State: levels.CheckPassing, Failures: 1}:       true,
+		{Kind: "ping", State: levels.CheckPassing}:                    false,
+		{Kind: "ping", State: levels.CheckFailing, NeverPassed: true}: false,
+		{Kind: "http", State: levels.CheckFailing}:                    false,
+	} {
+		if got, _ := new(Test).Judge(agreed.Probe{}, []levels.CheckView{check}, answerOf("")); (got == election.FoundDoubtful) != want {
+			t.Errorf("%+v: got %v, want a doubt: %t", check, got, want)
 		}
 	}
 }

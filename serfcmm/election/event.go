@@ -35,9 +35,11 @@ type (
 	DemoteStarted struct{}
 	// ReleaseRequested releases the mastership. To is the successor, or empty. The services must have stopped.
 	// With IsUnplanned, no demote has run: the master names no successor, and the next one takes over as after a loss.
+	// LetsGo leaves the role for a few leases to the nodes that [Machine.MayClaim] it.
 	ReleaseRequested struct {
 		To          NodeID
 		IsUnplanned bool
+		LetsGo      bool
 	}
 	// RestartRequested asks the voters for one long promise, so that the agent can restart. With Continues, the agent only needs
 	// the promise, and does not stop.
@@ -102,12 +104,13 @@ type (
 		Attempt     Attempt
 		IsConfirmed bool
 	}
-	// AddressProbed reports the end of a [Machine.AddressProbe]. HasAddress means that this node has one of the addresses itself. Leap and
-	// Time are those of FencingConfirmed.
+	// AddressProbed reports the end of a [Machine.AddressProbe]. HasAddress means that this node has one of the addresses itself, and
+	// IsTwin that the answer has come from the hardware address which the other node is known to have. Leap and Time are those of FencingConfirmed.
 	AddressProbed struct {
 		ID         uint64
 		Finding    Finding
 		HasAddress bool
+		IsTwin     bool
 		Leap       Term
 		Time       time.Time
 	}

@@ -14,9 +14,13 @@ const (
 	minorFaults = 3
 	// fatalFaults is the lowest number of a node that clients do not reach, or that can start no service.
 	fatalFaults = 15 << 2
+	// unreachableFaults is the lowest number of a node that clients may not reach.
+	unreachableFaults = 1 << 6
 )
 
 func (r Readiness) servesAnything() bool { return r.Faults < fatalFaults }
+
+func (r Readiness) isUnreachable() bool { return r.Faults >= unreachableFaults }
 
 func (r Readiness) servesWorseThan(other Readiness) bool {
 	return r.Faults&^minorFaults > other.Faults&^minorFaults

@@ -241,6 +241,7 @@ func (m *Machine) followMaster(message Message, isNew bool) {
 		m.state.ReplacedBy, m.dirty = "", true
 	}
 	m.endRejections()
+	m.endLettingGo()
 	m.masterID, m.vice = message.From, message.Vice
 	m.lastMaster, m.lastVice, m.formerVice = message.From, message.Vice, message.Vice
 	m.mayLeaveNow = message.MayLeave

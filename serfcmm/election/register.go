@@ -121,7 +121,7 @@ func (m *Machine) maintainRegister() {
 		m.activateDraft()
 	}
 	stamp := m.state.Value.Stamp
-	if stamp != m.register.confirmed && m.isWriter() && m.isRecordSaved() && m.isQuorum(m.sumVotes(m.hasValue)) && m.successorHasValue() {
+	if stamp != m.register.confirmed && m.isWriter() && m.isValueOnQuorum() {
 		m.register.confirmed = stamp
 		if !m.isCommitted() && m.isMaster() {
 			m.sendUpdate()
@@ -132,6 +132,13 @@ func (m *Machine) maintainRegister() {
 		m.register.reported = stamp
 		m.emit(ValueCommitted{Value: m.state.Value})
 	}
+}
+
+// isValueOnQuorum reports whether every later master will have the writer's value. The last one of a pair has only its memory.
+func (m *Machine) isValueOnQuorum() bool {
+	isOwnSaved := m.isRecordSaved() || m.leadsUnsaved()
+
+	return isOwnSaved && m.isQuorum(m.sumVotes(m.hasValue)) && m.successorHasValue()
 }
 
 // hasValue reports whether the node has made a promise with the master's value on its disk. A master without a value cannot

@@ -33,7 +33,9 @@ func (m *Machine) release(ev ReleaseRequested) error {
 
 		return nil
 	}
-	if to == "" {
+	if to == "" && ev.LetsGo {
+		m.lettingGoUntil, to = m.now.Add(lettingGoLeases*m.config.Lease), m.vice
+	} else if to == "" {
 		if m.now.Sub(m.since) > m.config.FlapWindow {
 			m.failures = 0 // this mastership was stable
 		}
@@ -44,6 +46,36 @@ func (m *Machine) release(ev ReleaseRequested) error {
 	m.releaseTerm(to, "released")
 
 	return nil
+}
+
+// lettingGoLeases is the time that a master which has let go leaves to a node that it does not hear. That node needs one lease to be sure,
+// and more if it cannot save.
+const lettingGoLeases = 3
+
+// endLettingGo lets this node stand again.
+func (m *Machine) endLettingGo() { m.lettingGoUntil = 0 }
+
+// MayClaim reports whether a node that does not hear this master could take over if this one let go, and this one could be elected again if
+// it does not. That is never so if either of them needs the vote of the other.
+func (m *Machine) MayClaim(id NodeID) bool {
+	p := m.peers[id]
+	if p == nil || !m.isMaster() || m.IsPaused() || !m.mayPromote(id) || p.isRuledOut() {
+		return false
+	}
+	if id == m.Twin() {
+		return m.trustsProbe()
+	}
+	hears := func(other NodeID) bool { return other != id && m.isAnswering(other) && !m.IsUnheardBy(other) }
+	votes := m.sumVotes(func(other NodeID) bool { return other == id || hears(other) }) - m.ownVotes()
+
+	return m.isElectorate(hears) && m.isQuorum(votes)
+}
+
+// isRuledOut reports whether the node is known to take no role.
+func (p *peer) isRuledOut() bool {
+	isLocked := p.lastMessageAt != 0 && !p.readiness.Qualified && !p.readiness.InBackoff
+
+	return isLocked || p.isOff || p.leaving || p.removed
 }
 
 // HasCandidate reports whether another node that has answered within a lease could follow this master.

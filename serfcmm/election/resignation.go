@@ -97,6 +97,9 @@ func (m *Machine) yieldIfStuck() {
 
 // HasHeir reports whether this is one of two voters, and the other one would go on alone if this one resigned.
 func (m *Machine) HasHeir() bool {
+	if m.trustsProbe() && m.alive(m.Twin(), m.config.Lease) {
+		return true
+	}
 	other := m.otherVoter().Node
 
 	return other != "" && m.isAnswering(other) && m.peers[other].features >= featureResignation &&

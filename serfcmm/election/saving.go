@@ -124,7 +124,7 @@ func (m *Machine) persistFailed() {
 		m.isRecordInDoubt = m.mayHaveSavedOtherVoters()
 		m.writing, m.held, m.isFailing, m.saveAt = nil, nil, true, m.now.Add(m.probeEvery())
 	}
-	if m.isAlone() { // a full disk must not stop the only node
+	if m.mayLeadUnsaved() { // a failed disk must not stop the last node
 		m.countOwnVote()
 
 		return
@@ -193,7 +193,7 @@ func (m *Machine) maySend(message Message) bool {
 	case message.Kind == KindRenew, message.Kind == KindPromise && message.Refusal == RefusalNone:
 		return true
 	case message.Kind == KindRelease:
-		return message.Term <= m.onDisk().Term && m.onDisk().Voter == m.state.Voter
+		return (message.Term <= m.onDisk().Term || m.mayLeadUnsaved()) && m.onDisk().Voter == m.state.Voter
 	case message.Refusal == RefusalUnsaved, message.Resignation != ResignsNot:
 		return true
 	case message.grantsVote():

@@ -52,7 +52,7 @@ func (m *Machine) goneVoters(names []NodeID) ([]Identity, error) {
 		isKnown := m.peers[id] != nil || slices.ContainsFunc(m.suspects, func(s Suspect) bool { return s.Node == id })
 		switch former := m.formerVoter(id); {
 		case id == m.Twin() && !m.isPresent(id) && m.isTwinServing():
-			return nil, requestError(takingOver, ErrNotNeeded, "a machine still answers for the master's address, so %s is probably not off; "+
+			return nil, requestError(takingOver, ErrNotNeeded, "%s still answers for the master's address, so it is not off; "+
 				"switch it off first", id)
 		case id == m.state.OutdatedBy && m.isRejectedBy(id):
 			return nil, requestError(takingOver, ErrNotNeeded, "%s is not off: %s", id, m.rejectionText())
@@ -172,6 +172,7 @@ func (m *Machine) knowsMore(node Node) bool {
 }
 
 func (m *Machine) retireAll(gone []Identity) {
+	m.endLettingGo()
 	for _, voter := range gone {
 		m.retire(voter, m.state.Record.Term, EvidenceOperator)
 		if voter.Node == m.Twin() {
@@ -234,7 +235,7 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 		return requestError(operation, ErrNotNeeded, "this node is the master")
 	case m.knowsMaster():
 		return requestError(operation, ErrNotNeeded, "%s is the master", m.masterID)
-	case m.ownObstacle() != "" && m.isUnsaved():
+	case m.ownObstacle() != "" && m.isUnsaved() && m.Twin() == "":
 		return requestError(operation, ErrNotNeeded, "this node cannot save its state; make /var/lib/cssc writable, "+
 			"or if the disk cannot be repaired, %s", m.deadDiskText())
 	case m.ownObstacle() == notQualified:
@@ -304,7 +305,7 @@ func (m *Machine) WayOut() string {
 		}
 		where = " on " + string(m.config.Nodes[at].ID)
 	}
-	if where == "" && !hasVotes && m.isUnsaved() {
+	if where == "" && !hasVotes && m.isUnsaved() && m.Twin() == "" {
 		conditions = append(conditions, "/var/lib/cssc is writable again")
 	}
 	flag := ""

@@ -9,6 +9,9 @@ import "time"
 // minProbePause keeps the probes within the packets that a switch with ARP inspection allows.
 const minProbePause = 250 * time.Millisecond
 
+// DoubtDelay is how long a doubt delays a takeover. A switch port with classic spanning tree takes 30 s to forward.
+const DoubtDelay = bootTimeout
+
 // ProbeVerdict is what the nodes have found out about the probe while both were healthy.
 type ProbeVerdict uint8
 
@@ -16,7 +19,7 @@ type ProbeVerdict uint8
 const (
 	ProbeUntested ProbeVerdict = iota
 	ProbeWorks
-	ProbeBlind
+	ProbeBlind // forbids a takeover; the agent reports a failed test as FoundDoubtful instead
 )
 
 // Finding is the result of one probe for the master's addresses.
@@ -24,10 +27,11 @@ type Finding uint8
 
 // The findings.
 const (
-	FoundNothingSure Finding = iota // the probe has failed, or the network answers for any machine
+	FoundNothingSure Finding = iota // no takeover may rest on this probe
 	FoundVacant                     // no other machine answers
 	FoundOccupied                   // another machine answers for one of them
 	FoundNoLink                     // none of their interfaces has a carrier
+	FoundDoubtful                   // the other node does not answer, but this one might not hear it
 )
 
 // vacancy is the state of this node's probes.
@@ -36,8 +40,10 @@ type vacancy struct {
 	probe                uint64
 	probeBegin, probeEnd Instant
 	finding              Finding
-	// occupiedAt is the last time at which the addresses were not known to be vacant.
-	occupiedAt Instant
+	// occupiedAt is the last time at which the addresses were not known to be vacant. doubtFrom omits this node's own masterships.
+	occupiedAt, doubtFrom Instant
+	// isTwinAnswering reports that the last answer has come from the other node's hardware.
+	isTwinAnswering bool
 	// probingTwin is the other node while the value on its disk may let it take over, also after a newer value has ended that.
 	probingTwin NodeID
 	// claimedUntil ends the time in which this node may be elected without the other one.
@@ -48,8 +54,8 @@ type vacancy struct {
 	isAloneLonger  bool
 }
 
-// start forgets what earlier probes have found, because this node has not been part of the cluster.
-func (v *vacancy) start(now Instant) { v.occupiedAt = now }
+// start begins the wait for a vacancy anew.
+func (v *vacancy) start(now Instant) { v.occupiedAt, v.doubtFrom = now, now }
 
 // beginMastership and endMastership follow the role of this node, whose own addresses no probe finds.
 func (v *vacancy) beginMastership()          { v.alone = Overlap{} }
@@ -85,14 +91,38 @@ func (m *Machine) awaitsVacancy() bool {
 	return m.trustsProbe() && !m.isMaster() && !m.hasOtherVoters() && m.now >= m.vacancy.claimedUntil && !m.hasReported(m.Twin())
 }
 
-// twinHeardAt returns the time of the other node's last message, or 0. One that has lost its state can neither vote nor take over.
+// twinHeardAt returns the time of the other node's last message that promises an election, or 0. One that has lost its state can neither
+// vote nor take over. Nor is there an election if either disk fails; a node that can save then goes first.
 func (m *Machine) twinHeardAt() Instant {
-	if p := m.peers[m.Twin()]; p.hasRecord || p.cluster != 0 {
+	switch p := m.peers[m.Twin()]; {
+	case p.cluster != 0, p.hasRecord && m.knowsMaster():
+		return p.lastMessageAt
+	case !p.hasRecord:
+		return 0
+	case m.isUnsaved():
+		return min(p.lastMessageAt, m.freeSince.Add(time.Duration(1+m.position(m.config.Self))*m.config.Lease/2))
+	case p.cannotSave || p.resignation == ResignsUnsaved:
+		return min(p.lastMessageAt, m.freeSince)
+	default:
 		return p.lastMessageAt
 	}
-
-	return 0
 }
+
+// doubtEnd returns the time from which a doubtful probe counts as one that has found nobody. There is no reason to wait for a node that
+// is off, or had the same doubt, as when the gateway has failed for both.
+func (m *Machine) doubtEnd() Instant {
+	if p := m.peers[m.Twin()]; p.isOff || p.readiness.isUnreachable() {
+		return 0
+	}
+
+	return max(m.twinHeardAt(), m.vacancy.doubtFrom).Add(DoubtDelay)
+}
+
+// mayLeadUnsaved reports whether this node needs no disk to be master. Nobody relies on its vote, and the terms of a pair come from the clock.
+func (m *Machine) mayLeadUnsaved() bool { return m.isAlone() || m.Twin() != "" && !m.hasOtherVoters() }
+
+// leadsUnsaved reports whether this one of a pair goes on without the disk, which has failed or hangs.
+func (m *Machine) leadsUnsaved() bool { return m.Twin() != "" && m.mayLeadUnsaved() && m.isUnsaved() }
 
 // claimTime returns the time from which a probe that finds nobody lets this node take over.
 func (m *Machine) claimTime() Instant {
@@ -101,7 +131,7 @@ func (m *Machine) claimTime() Instant {
 		at = max(at, m.promise.until)
 	}
 
-	return max(at, m.notBefore, m.vacancy.claimedUntil)
+	return max(at, m.notBefore, m.lettingGoUntil, m.vacancy.claimedUntil)
 }
 
 // addressProbeTime returns when the next probe begins, or Forever.
@@ -144,14 +174,33 @@ func (m *Machine) endAddressProbe(ev AddressProbed) {
 	if !m.trustsProbe() || m.IsPaused() || m.away || m.twinHeardAt() >= m.vacancy.probeBegin {
 		return
 	}
-	if m.vacancy.finding = ev.Finding; ev.Finding != FoundVacant {
-		m.vacancy.occupiedAt = m.now
-	}
-	switch {
+	m.noteFinding(ev)
+	switch finding := m.vacancy.finding; {
 	case m.isMaster():
-		m.yieldAddress(ev)
-	case wasVacant && ev.Finding == FoundVacant && m.vacancy.probeBegin >= m.claimTime() && m.claimObstacle() == "":
+		m.yieldAddress(finding, ev.HasAddress)
+	case wasVacant && finding == FoundVacant && m.vacancy.probeBegin >= m.claimTime() && m.claimObstacle() == "":
 		m.inherit(Identity{Node: m.Twin()}, EvidenceVacancy, leap{ev.Time, ev.Leap})
+	}
+}
+
+// noteFinding records what a result means now.
+func (m *Machine) noteFinding(ev AddressProbed) {
+	v := &m.vacancy
+	v.finding, v.isTwinAnswering = ev.Finding, ev.IsTwin
+	if v.finding == FoundOccupied && !ev.IsTwin && m.peers[m.Twin()].isOff { // the operator's word outweighs an unknown machine
+		v.finding = FoundDoubtful
+	}
+	switch v.finding {
+	case FoundDoubtful:
+		if m.now >= m.doubtEnd() {
+			v.finding = FoundVacant
+		}
+	case FoundNoLink:
+		m.endLettingGo() // the other node has its chance now, and a new carrier begins a new wait
+		v.start(m.now)
+	case FoundOccupied, FoundNothingSure:
+		v.start(m.now)
+	case FoundVacant:
 	}
 }
 
@@ -177,12 +226,8 @@ func (m *Machine) claimObstacle() string {
 		return m.candidacyObstacle()
 	case m.rejecter() != "":
 		return string(m.rejecter()) + " rejects it"
-	case m.isUnsaved():
-		return "it cannot write its state file"
 	case m.isAttempting() || m.ballot != nil && !m.ballot.isPreVote:
 		return "an election is in progress"
-	case !m.readiness.servesAnything():
-		return "its link, a check of its network, or all of its services have failed"
 	}
 
 	return ""
@@ -201,7 +246,10 @@ func (m *Machine) noteRemoval(ev Rejected) {
 
 // isTwinServing reports whether the last probe has contradicted a statement that the other node is off.
 func (m *Machine) isTwinServing() bool {
-	return !m.isMaster() && m.vacancy.finding == FoundOccupied && m.now < m.vacancy.probeEnd.Add(m.config.Lease+minProbePause)
+	v := &m.vacancy
+	isRecent := m.now < v.probeEnd.Add(m.config.Lease+minProbePause)
+
+	return !m.isMaster() && v.finding == FoundOccupied && v.isTwinAnswering && isRecent
 }
 
 // TwinWithoutValue returns the other node if it may take over and does not have this node's value on its disk, or "". A change that must

@@ -13,7 +13,12 @@ import (
 const provenMark = " proven"
 
 // twins is a pair with Config.Available, whose probes return what the test sets.
-type twins struct{ *smallCluster }
+type twins struct {
+	*smallCluster
+
+	// hasStranger means that the answers do not come from the other node.
+	hasStranger bool
+}
 
 func newTwins(t *testing.T, suffix string) *twins {
 	t.Helper()
@@ -36,7 +41,7 @@ func (p *twins) probe(length time.Duration, first, second election.Finding) {
 		for id, finding := range map[election.NodeID]election.Finding{"n1": first, "n2": second} {
 			m := p.machines[id]
 			_ = p.step(id, election.AddressProbed{
-				ID: m.AddressProbe(), Finding: finding, HasAddress: m.Lease().Term != 0,
+				ID: m.AddressProbe(), Finding: finding, HasAddress: m.Lease().Term != 0, IsTwin: !p.hasStranger,
 				Time: time.Date(2027, 1, 1, 0, 0, 0, int(p.now), time.UTC),
 			})
 			_ = p.step(id, election.ServingChanged{Serving: m.Lease().Term != 0})
@@ -146,26 +151,6 @@ func TestSplitThatAProbeHasEndedIsReportedOnce(t *testing.T) {
 	}
 }
 
-func TestLastNodeWithoutADiskIsNotToldToSwitchItselfOff(t *testing.T) {
-	t.Parallel()
-	p := newTwins(t, provenMark)
-	p.isSaving = map[election.NodeID]bool{}
-	p.boot("n2")
-	p.run(3 * pairLease)
-	p.isCut, p.failing = true, "n2"
-	p.mustStep("n2", election.ReadinessChanged{Readiness: fit(), CannotSave: true})
-	p.probe(3*pairLease, election.FoundNoLink, election.FoundVacant)
-	if way := p.machines["n2"].WayOut(); !strings.Contains(way, "/var/lib/cssc is writable again") {
-		t.Errorf("the way out is %q", way)
-	}
-	statement := election.FencingConfirmed{Nodes: []election.NodeID{"n1"}}
-	_ = p.step("n2", statement) // only a failed save refuses it
-	p.run(pairLease)
-	if err := p.step("n2", statement); err == nil || !strings.HasSuffix(err.Error(), "bring another node back") {
-		t.Errorf("got %v, want a refusal that names another node", err)
-	}
-}
-
 func TestChangeNeedsTheTwinOrAStatement(t *testing.T) {
 	t.Parallel()
 	p := newTwins(t, provenMark)
@@ -218,17 +203,6 @@ func TestAnAnswerRefutesAStatement(t *testing.T) {
 	if err := p.step("n2", election.FencingConfirmed{Nodes: []election.NodeID{"n1"}}); !errors.Is(err, election.ErrNotNeeded) {
 		t.Errorf("got %v, want a refusal", err)
 	}
-}
-
-func TestTwinThatClientsDoNotReachTakesNothing(t *testing.T) {
-	t.Parallel()
-	p := newTwins(t, provenMark)
-	unreachable := fit()
-	unreachable.Faults = 1 << 6
-	p.mustStep("n2", election.ReadinessChanged{Readiness: unreachable})
-	p.isCut = true
-	p.probe(5*pairLease, election.FoundVacant, election.FoundVacant)
-	p.requireMasters("n1")
 }
 
 func TestMasterWithoutItsAddressGivesUpForAnAnswer(t *testing.T) {

@@ -13,15 +13,15 @@ type Overlap struct {
 func (m *Machine) Overlap() Overlap { return m.vacancy.overlap }
 
 // yieldAddress ends the mastership if the other node may have the addresses. Of two that have them, the first of the table stays.
-func (m *Machine) yieldAddress(ev AddressProbed) {
+func (m *Machine) yieldAddress(finding Finding, hasAddress bool) {
 	switch twin := string(m.Twin()); {
-	case ev.Finding == FoundNoLink:
+	case finding == FoundNoLink:
 		m.loseMastership("its addresses have no link, and " + twin + " is silent")
-	case ev.Finding == FoundOccupied && (!ev.HasAddress || m.position(m.config.Self) > 0):
+	case finding == FoundOccupied && (!hasAddress || m.position(m.config.Self) > 0):
 		m.loseMastership("another machine answers for its address, and " + twin + " is silent")
 		// The next mastership is then announced as a takeover, from which the other node counts its overlap.
 		m.lastMaster = m.Twin()
-		if ev.HasAddress && m.vacancy.alone.From < m.vacancy.alone.Until { // no renewal may come to tell when the other one began
+		if hasAddress && m.vacancy.alone.From < m.vacancy.alone.Until { // no renewal may come to tell when the other one began
 			m.vacancy.overlap, m.vacancy.alone = Overlap{m.vacancy.alone.From, m.vacancy.alone.Until, true}, Overlap{}
 		}
 	}

@@ -9,7 +9,7 @@ func (m *Machine) vacancyObstacle(successor NodeID) string {
 	case m.clauses().InSync.IsSet:
 		return "the cluster has an in-sync set"
 	case m.clauses().Probe == ProbeUntested:
-		return "no probe has found an address of the master yet"
+		return "no probe has found an address of the master yet; to see why, run on " + string(successor) + ": cssc status"
 	case m.clauses().Probe == ProbeBlind:
 		return "the probe for the master's address has failed its test"
 	case m.IsPaused():
@@ -19,7 +19,7 @@ func (m *Machine) vacancyObstacle(successor NodeID) string {
 	case p == nil:
 	case !m.alive(successor, m.config.Lease):
 		return string(successor) + " does not answer"
-	case !p.readiness.Qualified || !p.readiness.servesAnything():
+	case !p.readiness.Qualified:
 		return string(successor) + " cannot be master"
 	}
 
@@ -33,8 +33,11 @@ func (m *Machine) vacancyText() string {
 	}
 	switch m.vacancy.finding {
 	case FoundOccupied:
-		return fmt.Sprintf("%s is silent, but the master's address answers, so this node waits; it cannot tell whether the services work; "+
+		return fmt.Sprintf("%s is silent, but the master's address answers, so this node waits; "+
 			"check the link and the firewall between the nodes; if clients get no answer, run on %[1]s: cssc lock --force", m.Twin())
+	case FoundDoubtful:
+		return fmt.Sprintf("%s is silent, but this node might not hear its address; it takes over in %v, or when that doubt ends",
+			m.Twin(), m.timeLeft(m.doubtEnd()))
 	case FoundNoLink:
 		return "no automatic takeover: the interface of the master's address has no link"
 	case FoundNothingSure, FoundVacant:

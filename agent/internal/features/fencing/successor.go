@@ -70,12 +70,9 @@ func (p *successorPart) describe(report *host.Report) {
 }
 
 func (p *successorPart) probeState() levels.ProbeState {
-	switch probe := p.Register.Stored().Probe; {
-	case probe.Flaw != "" || probe.Stranger != "":
-		return levels.ProbeBlind
-	case !probe.IsProven || len(p.Config().ProbedAddresses()) == 0:
+	if !p.Register.Stored().Probe.IsProven || len(p.Config().ProbedAddresses()) == 0 {
 		return levels.ProbeUntested
-	default:
-		return levels.ProbeWorks
 	}
+
+	return levels.ProbeWorks
 }

@@ -4,7 +4,6 @@ package twins
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -65,34 +64,36 @@ func (f *feature) follow(now levels.Instant) {
 		}
 	}
 	if term := f.healthyTerm(); term != f.testedTerm {
-		f.testedTerm, f.test, f.testAt = term, vacancy.Test{}, now
+		f.testedTerm, f.testAt = term, now
+		f.test.Restart()
 	}
 	if now >= f.deadline() {
 		f.runTest()
 	}
 }
 
-// newProbe returns a probe for a task. A mount that only a unit's link attaches escapes the check of the configuration.
+// veto says why no takeover may rest on a probe, or is empty. A mount that only a unit's link attaches escapes the check of the configuration.
+func (f *feature) veto() string {
+	if len(f.Config().ProbedAddresses()) == 0 {
+		return "the master has no address to probe; add one: cssc address add ADDRESS/LENGTH"
+	}
+	for _, s := range f.Levels.Services() {
+		if s.Target.Group == levels.RoleMaster.String() && strings.HasSuffix(s.Unit, ".mount") {
+			return "a probe proves nothing here: two masters could both mount " + s.Unit
+		}
+	}
+
+	return ""
+}
+
+// newProbe returns a probe for a task.
 func (f *feature) newProbe() func(context.Context) addressunit.ProbeResult {
 	request := addressunit.ProbeRequest{Rate: f.Config().ARPRate()}
 	for _, address := range f.Config().ProbedAddresses() {
 		request.Addresses = append(request.Addresses, addressunit.ProbedAddress{IP: address.IP, Interface: address.Interface, MAC: address.MAC})
 	}
-	services := f.Levels.Services()
-	mount := slices.IndexFunc(services, func(s levels.ServiceView) bool {
-		return s.Target.Group == levels.RoleMaster.String() && strings.HasSuffix(s.Unit, ".mount")
-	})
 
-	return func(ctx context.Context) addressunit.ProbeResult {
-		switch {
-		case len(request.Addresses) == 0:
-			return addressunit.ProbeResult{Doubt: "the master has no address"}
-		case mount >= 0:
-			return addressunit.ProbeResult{Doubt: "two masters could both mount " + services[mount].Unit}
-		default:
-			return f.prober.Probe(ctx, request)
-		}
-	}
+	return func(ctx context.Context) addressunit.ProbeResult { return f.prober.Probe(ctx, request) }
 }
 
 func (f *feature) runProbe(id uint64) {
@@ -101,12 +102,11 @@ func (f *feature) runProbe(id uint64) {
 		result := probe(ctx)
 
 		return func() {
-			if result.HasLink && vacancy.PendingCheck(f.View.Checks) != "" {
-				result.Doubt = "this node may not reach the clients"
+			ev := election.AddressProbed{ID: id, HasAddress: result.IsHeld, Leap: voting.Leap(), Time: time.Now()}
+			if f.veto() == "" {
+				ev.Finding, ev.IsTwin = f.test.Judge(f.Register.Stored().Probe, f.View.Checks, result)
 			}
-			_ = f.Election.Step(election.AddressProbed{
-				ID: id, Finding: vacancy.FindingOf(result), HasAddress: result.IsHeld, Leap: voting.Leap(), Time: time.Now(),
-			})
+			_ = f.Election.Step(ev)
 		}
 	})
 }
@@ -155,9 +155,16 @@ func (f *feature) describe(report *host.Report) {
 	if s == nil || !s.ByProbe {
 		return
 	}
-	if why := vacancy.Explain(f.Register.Stored().Probe); len(f.Config().ProbedAddresses()) == 0 {
-		s.Ready, s.Why = false, "the master has no address to probe; add one: cssc address add ADDRESS/LENGTH"
-	} else if why != "" {
-		s.Ready, s.Why = false, why
+	known := f.Register.Stored().Probe
+	switch veto, flaw := f.veto(), f.test.Explain(known); {
+	case veto != "":
+		if s.Ready, s.Why = false, veto; len(f.Config().ProbedAddresses()) > 0 {
+			s.Probe = levels.ProbeBlind
+		}
+	case flaw == "":
+	case !known.IsProven:
+		s.Ready, s.Why, s.Probe = false, flaw, levels.ProbeBlind
+	case f.testedTerm != 0:
+		report.Found.Set("probe", levels.ProblemProbeUnsure, flaw)
 	}
 }

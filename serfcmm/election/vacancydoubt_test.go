@@ -1,0 +1,142 @@
+package election_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/serfcmm/election"
+)
+
+func withoutGateway() election.Readiness {
+	readiness := fit()
+	readiness.Faults = 1 << 6
+
+	return readiness
+}
+
+func TestDoubtDelaysATakeoverAndEnds(t *testing.T) {
+	t.Parallel()
+	for name, interrupt := range map[string]election.Finding{"an answer": election.FoundOccupied, "a new carrier": election.FoundNoLink} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newTwins(t, provenMark)
+			p.isCut = true
+			p.probe(election.DoubtDelay-pairLease, election.FoundVacant, election.FoundDoubtful)
+			p.probe(pairLease/2, election.FoundVacant, interrupt)
+			p.probe(election.DoubtDelay-pairLease, election.FoundVacant, election.FoundDoubtful)
+			p.requireMasters("n1")
+			p.probe(2*pairLease, election.FoundVacant, election.FoundDoubtful)
+			p.requireMasters("n1 n2")
+		})
+	}
+}
+
+func TestDoubtThatHasEndedOrWasSharedDelaysNothing(t *testing.T) {
+	t.Parallel()
+	for _, isShared := range []bool{false, true} {
+		p, last := newTwins(t, provenMark), election.FoundVacant
+		if isShared {
+			last = election.FoundDoubtful
+			p.mustStep("n1", election.ReadinessChanged{Readiness: withoutGateway()})
+		}
+		p.mustStep("n2", election.ReadinessChanged{Readiness: withoutGateway()})
+		p.run(pairLease)
+		p.isCut = true
+		p.probe(pairLease, election.FoundNoLink, election.FoundDoubtful)
+		p.probe(pairLease, election.FoundNoLink, last)
+		p.requireMasters("n2")
+	}
+}
+
+func TestStatementOutweighsAnUnknownMachine(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.isCut, p.hasStranger = true, true
+	p.probe(3*pairLease, election.FoundNoLink, election.FoundOccupied)
+	p.requireMasters("")
+	p.mustStep("n2", election.FencingConfirmed{Nodes: []election.NodeID{"n1"}})
+	p.probe(3*pairLease, election.FoundNoLink, election.FoundOccupied)
+	p.requireMasters("n2")
+}
+
+// breakDisk makes the saves of n2 fail.
+func (p *twins) breakDisk() {
+	p.isSaving = map[election.NodeID]bool{}
+	p.boot("n2")
+	p.run(3 * pairLease)
+	p.failing = "n2"
+	p.mustStep("n2", election.ReadinessChanged{Readiness: fit(), CannotSave: true})
+}
+
+func (p *twins) release(id election.NodeID, request election.ReleaseRequested) {
+	p.t.Helper()
+	p.mustStep(id, election.ServingChanged{})
+	p.mustStep(id, request)
+}
+
+func TestNodeWithoutADiskTakesOverAndHandsBack(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.breakDisk()
+	p.isCut = true
+	p.probe(3*pairLease/2, election.FoundNoLink, election.FoundVacant)
+	p.requireMasters("n2")
+	p.isCut = false
+	p.probe(time.Minute, election.FoundOccupied, election.FoundVacant)
+	if p.requireMasters("n2"); !p.machines["n2"].HasHeir() {
+		t.Error("n2 knows no heir")
+	}
+	p.release("n2", election.ReleaseRequested{To: "n1"})
+	p.probe(2*pairLease, election.FoundVacant, election.FoundVacant)
+	p.requireMasters("n1")
+}
+
+func TestNodeWithoutADiskAcceptsAStatement(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, "")
+	p.breakDisk()
+	p.isCut = true
+	p.run(3 * pairLease)
+	p.mustStep("n2", election.FencingConfirmed{Nodes: []election.NodeID{"n1"}})
+	p.run(pairLease)
+	p.requireMasters("n1 n2")
+}
+
+func TestMasterThatLetsGoReturnsOnlyIfNobodyTakesOver(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name    string
+		prepare func(p *twins)
+		second  election.Finding
+		want    string
+	}{
+		{"closed port", func(p *twins) { p.isCut = true }, election.FoundVacant, "n2"},
+		{"failed disk", (*twins).breakDisk, election.FoundVacant, "n2"},
+		{"dead twin", func(p *twins) { p.isCut = true }, election.FoundNoLink, "n1"},
+	} {
+		p := newTwins(t, provenMark)
+		c.prepare(p)
+		p.probe(time.Minute, election.FoundDoubtful, election.FoundOccupied)
+		if !p.machines["n1"].MayClaim("n2") {
+			t.Errorf("%s: n2 may not claim the role", c.name)
+		}
+		p.release("n1", election.ReleaseRequested{LetsGo: true})
+		p.probe(5*pairLease/2, election.FoundDoubtful, c.second)
+		if c.want == "n2" {
+			p.probe(pairLease, election.FoundOccupied, c.second)
+		} else {
+			p.requireMasters("")
+			p.probe(pairLease, election.FoundDoubtful, c.second)
+		}
+		p.requireMasters(c.want)
+	}
+}
+
+func TestNoNodeClaimsWithoutAProofOrInAPause(t *testing.T) {
+	t.Parallel()
+	for _, suffix := range []string{"", provenMark + pauseMark} {
+		if newTwins(t, suffix).machines["n1"].MayClaim("n2") {
+			t.Errorf("n2 may claim the role with %q", suffix)
+		}
+	}
+}

@@ -72,6 +72,8 @@ func (m *Machine) planRoleChange() planStep {
 		}
 
 		return run(Init, to, fmt.Sprintf("joined as %v", to))
+	case m.lettingGo() != nil && from.Leads():
+		return run(Demote, RoleSpare, "another node may serve better: "+m.lettingGo().Fault.String())
 	case m.state.MustReleaseRole && from.Leads():
 		return run(Demote, RoleSpare, "promote failed")
 	case m.state.MustReleaseRole, m.state.DesiredRole == RoleMaster && !to.Leads() && !from.Leads():

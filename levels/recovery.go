@@ -156,7 +156,7 @@ type recoveryStep struct {
 
 // planRecovery decides the next step. It does nothing during an operation, on a locked node, or in a pause.
 func (m *Machine) planRecovery() (step recoveryStep) {
-	if m.state.Recovery == nil || !m.state.Qualified || m.state.IsPaused {
+	if m.state.Recovery == nil || !m.state.Qualified || m.state.IsPaused || m.lettingGo() != nil {
 		return step
 	}
 	isIdle := m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled())
@@ -190,11 +190,18 @@ func (m *Machine) planRecovery() (step recoveryStep) {
 // handleFailedMembers performs the next step of the recovery, and reports whether there was one.
 func (m *Machine) handleFailedMembers() bool {
 	m.trackFaults()
-	switch step := m.planRecovery(); {
+	step := m.planRecovery()
+	if step.move.letsGo {
+		m.noteLettingGo()
+	}
+	switch {
 	case step.move.to != "" && m.state.Run != nil:
 		m.abandonRun(cmp.Or(m.state.Run.Reason, step.move.cause.String()))
 	case step.move.to != "" && m.state.State == StateInitializing:
 		m.abandonRun(step.move.cause.Text)
+	case step.move.letsGo:
+		m.noteGivingUp()
+		m.state.MustReleaseRole = true
 	case step.move.to != "":
 		m.requestMove(step.move)
 	case len(step.restarts) > 0:
@@ -226,7 +233,7 @@ func (m *Machine) recoveryWake() Instant {
 
 func (m *Machine) recoveryView() RecoveryView {
 	faults := m.localFaults()
-	view := RecoveryView{Standing: m.standing(faults)}
+	view := RecoveryView{Standing: m.standing(faults), LetsGo: m.lettingGo() != nil}
 	for i := 0; m.state.Recovery != nil && i < len(faults); i++ {
 		fault := &faults[i]
 		if node := m.followsFrom(fault); node != "" && fault.handicap.AffectsClients() && m.situationOf(fault).name == situationShared {

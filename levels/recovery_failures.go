@@ -24,6 +24,7 @@ const (
 	lacksComponent failureKind = "absent"  // a required component has not registered
 	gaveUpWith     failureKind = "gave up" // the node had the fault when it gave up the master role
 	movedForFault  failureKind = "move"    // it has handed over for some fault
+	letGoFor       failureKind = "let go"  // it has left the role to a node that it does not hear; the entry lasts like one of hasFault
 	askedInVain    failureKind = "request" // a move was refused by the named node, or has failed; At is ahead while the answer is open
 	failedPromote  failureKind = "promote" // promote has failed, or the watchdog has reset the node
 )
@@ -122,8 +123,11 @@ func (m *Machine) trackFaults() {
 	faults := m.localFaults()
 	for i := range m.state.Failures {
 		f := &m.state.Failures[i]
-		if f.Kind == hasFault && !slices.ContainsFunc(faults, func(now localFault) bool { return now.isSame(f.Fault) }) {
+		switch lasts := slices.ContainsFunc(faults, func(now localFault) bool { return now.isSame(f.Fault) }); {
+		case !lasts && (f.Kind == hasFault || f.Kind == letGoFor):
 			f.Until = cmp.Or(f.Until, m.now.Add(steadyTime))
+		case f.Kind == letGoFor:
+			f.Until = 0
 		}
 	}
 	for _, fault := range faults {

@@ -25,6 +25,8 @@ type plannedMove struct {
 	// cause is nil for a failback.
 	cause    *localFault
 	isDamped bool
+	// letsGo means that the target cannot be asked.
+	letsGo bool
 	// expected is the handicap that the target may turn out to have. retryAt is 0 unless it was asked in vain.
 	expected Handicap
 	retryAt  Instant
@@ -129,11 +131,13 @@ func (m *Machine) movesTo(peer *PeerState, faults []localFault) (moves []planned
 		}
 	}
 	mayTakeOver := peer.CanTakeOver || peer.IsLastResort || peer.IsInitializing && m.state.State == StateInitializing
-	if !mayTakeOver || peer.Standing.Handicap.plus(assumed) >= handicapOf(faults) {
+	if !mayTakeOver && !peer.MayClaim || peer.Standing.Handicap.plus(assumed) >= handicapOf(faults) {
 		return nil
 	}
 	for i := range moves {
-		m.weighMove(&moves[i], peer, assumed, handicapOf(faults))
+		if m.weighMove(&moves[i], peer, assumed, handicapOf(faults)); peer.MayClaim {
+			moves[i].letsGo, moves[i].at = true, max(moves[i].at, m.letGoTime(moves[i].cause))
+		}
 	}
 
 	return slices.DeleteFunc(moves, func(move plannedMove) bool { return move.at == never })
@@ -201,6 +205,38 @@ func (m *Machine) sharedEndTime(peer *PeerState, fault *localFault) Instant {
 	}
 
 	return peer.ImprovedAt.Add(m.checkTiming(fault).RiseLag + riseTime)
+}
+
+// letGoTime returns when a master gives up the role for a node that may be dead. That interrupts its other services, so the fault must be
+// certain, and gets one try while any client is served. For a fault that is as old as the mastership, the election was that try.
+func (m *Machine) letGoTime(fault *localFault) Instant {
+	since := m.state.Recovery.MasterSince
+	isTried := m.recall(letGoFor, fault.Fault) != nil || m.faultSince(fault) <= since || m.state.Run != nil
+	switch {
+	case !fault.handicap.AffectsClients() || !m.isDown(fault):
+		return never
+	case !isTried:
+		return 0
+	case m.servesClients():
+		return never
+	default:
+		return since.Add(roundTime)
+	}
+}
+
+// noteLettingGo uses up the try of each present fault.
+func (m *Machine) noteLettingGo() {
+	for _, fault := range m.localFaults() {
+		if fault.handicap.AffectsClients() && m.isDown(&fault) {
+			entry := m.remember(letGoFor, fault.Fault)
+			entry.Term, entry.Until = m.state.Term, 0
+		}
+	}
+}
+
+// lettingGo returns the fault for which this node lets go now, or nil.
+func (m *Machine) lettingGo() *failure {
+	return m.find(func(f failure) bool { return f.Kind == letGoFor && f.Term == m.state.Term && m.state.MustReleaseRole })
 }
 
 func (m *Machine) requestMove(next plannedMove) {

@@ -83,6 +83,8 @@ type RecoveryView struct {
 	// SharedWith is set while the role stays because SharedFault has followed it from that node.
 	SharedFault Fault
 	SharedWith  NodeID
+	// LetsGo is set while this node gives up the master role for a peer that MayClaim it.
+	LetsGo bool
 }
 
 // RecoveryState is the state of the recovery, beside the failures in Snapshot.
@@ -130,6 +132,8 @@ type Peer struct {
 	IsLastResort bool `json:"last_resort,omitempty"`
 	// IsInitializing means that its only obstacle is an init that has not ended.
 	IsInitializing bool `json:"initializing,omitempty"`
+	// MayClaim means that it cannot be handed the role, but may take it if this node lets go.
+	MayClaim bool `json:"may_claim,omitempty"`
 	// Faults need no Text.
 	Faults   []Fault  `json:"faults,omitempty"`
 	Standing Standing `json:"standing,omitzero"`

@@ -41,7 +41,7 @@ type Snapshot struct {
 	// PromoteAgain is set after a canceled promote, a failed demote and a failed release. The node
 	// then promotes again if it still has the role.
 	PromoteAgain bool `json:"redo"`
-	// MustReleaseRole is set after a failed promote. The node then demotes and releases the role.
+	// MustReleaseRole is set after a failed promote, and when the master lets go. The node then demotes and releases the role.
 	MustReleaseRole bool `json:"undo"`
 	// Failed is a failed run that the machine does not repeat on its own.
 	Failed *FailedRun `json:"failed,omitempty"`

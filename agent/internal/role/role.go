@@ -72,7 +72,7 @@ func (r *Role) holds() mastership.Holds {
 	if running := r.StillRunning(); len(running) > 0 { // the election counts the node as serving
 		holds = append(holds, mastership.Hold{Blocks: mastership.Rest, Problem: clusterview.DescribeLeftovers(running)})
 	}
-	if !r.Disk.CanSaveVote() {
+	if !r.Disk.CanSaveVote() && r.election.Machine.Twin() == "" { // one of such a pair serves without a disk
 		holds = append(holds, mastership.Hold{Blocks: mastership.Stand, Problem: r.Disk.VoteProblem()})
 	}
 
@@ -201,7 +201,7 @@ func (r *Role) GiveBack(to levels.NodeID) {
 	if r.View.Role != levels.RoleMaster {
 		r.election.SendServing(false)
 	}
-	err := r.election.Step(election.ReleaseRequested{To: election.NodeID(to)})
+	err := r.election.Step(election.ReleaseRequested{To: election.NodeID(to), LetsGo: r.View.Recovery.LetsGo})
 	r.Push(levels.RoleReleased{Err: problems.Text(err)})
 }
 

@@ -60,6 +60,9 @@ func (r *recoveryPart) follow(levels.Instant) {
 		peers = recoveryPeers(r.Roster.Cluster())
 	}
 	passOverUnheard(peers, r.Election.Machine.IsUnheardBy)
+	if source.isUrgent {
+		r.markClaimants(peers)
+	}
 	r.sendPeers(peers, source)
 }
 

@@ -19,6 +19,23 @@ func passOverUnheard(peers []levels.Peer, isUnheardBy func(election.NodeID) bool
 	}
 }
 
+// markClaimants finds the nodes for which this master lets go, if it can hand over to none.
+func (r *recoveryPart) markClaimants(peers []levels.Peer) {
+	machine := r.Election.Machine
+	for i := range peers {
+		id := election.NodeID(peers[i].Node)
+		isUnsaved := id == machine.Twin() && r.GossipState(peers[i].Node).ProblemKind == levels.ProblemCannotVote
+		if peers[i].MayClaim = (isUnsaved || machine.IsUnheardBy(id)) && machine.MayClaim(id); peers[i].MayClaim {
+			peers[i].CanTakeOver = false
+		}
+	}
+	if slices.ContainsFunc(peers, func(peer levels.Peer) bool { return peer.CanTakeOver }) {
+		for i := range peers {
+			peers[i].MayClaim = false
+		}
+	}
+}
+
 // unheardNodes names the eligible nodes that do not hear this master. The levels must know them before a fault, because they choose
 // a successor in the same batch.
 func (f *Feature) unheardNodes() (names string) {

@@ -32,7 +32,7 @@ func scenarios() []scenario {
 				claimsBlindly, aloneByVotes, unprovenProbe, nobodyYields, bothYield, sharedTerms, changeAlone, higherTermWins, nextGeneration,
 			},
 		},
-		{name: "vacancy without a disk", explore: vacancy, setup: setup{terms: 2, versions: 2, retire: true, goal: claimStep}, quick: number{2, 1}},
+		{name: "vacancy without a disk", explore: vacancy, setup: setup{terms: 2, versions: 2, retire: true, goal: claimStep}, quick: number{1, 1}},
 		{
 			name: "pair", explore: two, setup: setup{terms: 4, versions: 4, goal: takeoverStep}, quick: number{2, 3},
 			flaws: []flaw{

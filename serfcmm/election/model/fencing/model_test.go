@@ -155,7 +155,8 @@ func (s step) String() string {
 type setup struct {
 	terms, versions         uint8
 	holder, watchdog, pause bool
-	// retire adds retirements to three voters, third a node without a vote to two. With removal, that node may leave their files.
+	// retire adds retirements to three voters, and failing disks to an available pair. third adds a node without a vote to two voters. With
+	// removal, that node may leave their files.
 	retire, third, removal bool
 	flaw                   flaw
 	// goal is a step that must occur, so that a case cannot hold because nothing happens.

@@ -95,6 +95,8 @@ func rules() map[string]rule {
 		"internal/token":        {imports: []string{"serfcmm/keyring"}},
 		"internal/watchdog":     {imports: []string{"levels", "internal/atomicfile", "x/sys"}},
 		"internal/verdict":      {std: pure, imports: []string{"levels", "internal/checkwire"}},
+		"internal/portwatch":    {std: slices.Concat(pure, []string{"net/netip"}), imports: []string{"levels", "internal/checkwire"}},
+		"internal/neighbor":     {imports: []string{"internal/addressunit", "github.com/mdlayher/ndp", "golang.org/x/net/ipv6", "x/sys"}},
 		"internal/checkwire":    {imports: []string{"levels", "agent/config"}},
 		"internal/agreed": {
 			std:     slices.Concat(pure, []string{"bytes", "compress/gzip", "encoding/json", "io", "reflect"}),

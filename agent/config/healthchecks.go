@@ -32,8 +32,8 @@ const (
 
 	// portInterval is that of the check of a port, and portShare what each eligible node adds to it in a larger cluster. All nodes may ask
 	// the same machine, whose answers count for the ARP inspection of its switch port.
-	portInterval = 800 * time.Millisecond
-	portShare    = 250 * time.Millisecond
+	portInterval = 600 * time.Millisecond
+	portShare    = 200 * time.Millisecond
 
 	checkShell = "/bin/sh"
 )

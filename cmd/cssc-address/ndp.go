@@ -1,29 +1,23 @@
 package main
 
 import (
-	"encoding/binary"
 	"net"
 	"net/netip"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/mdlayher/ndp"
 	"golang.org/x/net/bpf"
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/neighbor"
 )
 
-// These are offsets in an IPv6 packet. targetEndAt is the last word of the target of an advertisement.
-const (
-	lengthAt     = 4
-	nextHeaderAt = 6
-	hopLimitAt   = 7
-	targetEndAt  = ipv6.HeaderLen + 20
-)
+// targetEndAt is the offset of the last word of the target of an advertisement.
+const targetEndAt = ipv6.HeaderLen + 20
 
-// ndpProtocol implements protocol for IPv6. It builds whole packets, because an ICMPv6 socket cannot choose the hardware
-// address of the destination, and needs a usable source address.
+// ndpProtocol implements protocol for IPv6.
 type ndpProtocol struct {
 	link *net.Interface
 	ip   netip.Addr
@@ -32,7 +26,7 @@ type ndpProtocol struct {
 // filter passes the neighbor advertisements whose target is in the range.
 func (ndpProtocol) filter(low, high uint32) []bpf.Instruction {
 	return []bpf.Instruction{
-		bpf.LoadAbsolute{Off: nextHeaderAt, Size: 1},
+		bpf.LoadAbsolute{Off: neighbor.NextHeaderAt, Size: 1},
 		bpf.JumpIf{Val: unix.IPPROTO_ICMPV6, SkipFalse: 6},
 		bpf.LoadAbsolute{Off: ipv6.HeaderLen, Size: 1},
 		bpf.JumpIf{Val: uint32(ipv6.ICMPTypeNeighborAdvertisement), SkipFalse: 4},
@@ -50,7 +44,7 @@ func (n ndpProtocol) probe(to net.HardwareAddr) (_ frame, err error) {
 		if destination, err = ndp.SolicitedNodeMulticast(n.ip); err != nil {
 			return frame{}, err
 		}
-		to = groupAddress(destination)
+		to = neighbor.GroupAddress(destination)
 	}
 	own := &ndp.LinkLayerAddress{Direction: ndp.Source, Addr: n.link.HardwareAddr}
 
@@ -80,16 +74,11 @@ func (n ndpProtocol) announcement() (frame, error) {
 	}
 	all := netip.IPv6LinkLocalAllNodes()
 
-	return ndpFrame(groupAddress(all), n.ip, all, message)
+	return ndpFrame(neighbor.GroupAddress(all), n.ip, all, message)
 }
 
 func (ndpProtocol) parse(received frame) (netip.Addr, claim) {
-	data := received.payload
-	if len(data) < ipv6.HeaderLen || data[hopLimitAt] != ndp.HopLimit { // a router has forwarded it
-		return netip.Addr{}, claim{}
-	}
-	end := min(len(data), ipv6.HeaderLen+int(binary.BigEndian.Uint16(data[lengthAt:])))
-	message, _ := ndp.ParseMessage(data[ipv6.HeaderLen:end])
+	_, message := neighbor.ParseNDP(received.payload)
 	advertisement, ok := message.(*ndp.NeighborAdvertisement)
 	if !ok {
 		return netip.Addr{}, claim{}
@@ -105,14 +94,7 @@ func (ndpProtocol) parse(received frame) (netip.Addr, claim) {
 }
 
 func ndpFrame(to net.HardwareAddr, source, destination netip.Addr, message ndp.Message) (frame, error) {
-	body, err := ndp.MarshalMessageChecksum(message, source, destination)
-	header := []byte{ipv6.Version << 4, nextHeaderAt: unix.IPPROTO_ICMPV6, hopLimitAt: ndp.HopLimit}
-	binary.BigEndian.PutUint16(header[lengthAt:], uint16(len(body)))
+	packet, err := neighbor.MarshalNDP(source, destination, message)
 
-	return frame{to, slices.Concat(header, source.AsSlice(), destination.AsSlice(), body)}, err
-}
-
-// groupAddress returns the hardware address of a multicast group (RFC 2464).
-func groupAddress(group netip.Addr) net.HardwareAddr {
-	return binary.BigEndian.AppendUint32([]byte{0x33, 0x33}, lastWord(group))
+	return frame{to, packet}, err
 }

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/neighbor"
 )
 
 const (
@@ -116,7 +117,7 @@ type socketTable struct {
 type sharedSocket struct {
 	conn *packet.Conn
 	// budget is that of the interface and the protocol, until closeBudget.
-	budget      *budget
+	budget      *neighbor.Budget
 	closeBudget func()
 	// users has an address twice while it passes from one unit to another.
 	users []*neighbors
@@ -164,7 +165,7 @@ func (t *socketTable) join(link *net.Interface, ip netip.Addr, pace pacer) (*nei
 		return nil, fmt.Errorf("open a packet socket on %s: %w", link.Name, err)
 	}
 	if s.budget == nil {
-		s.budget, s.closeBudget = openBudget(fmt.Sprintf("%s/rate-%d-%04x", addressunit.RunDir, link.Index, uint16(kind)))
+		s.budget, s.closeBudget = neighbor.OpenBudget(neighbor.BudgetPath(addressunit.RunDir, link.Index, uint16(kind)))
 	}
 	pace.budget = s.budget
 	s.low, s.high, s.users = low, high, append(s.users, n)

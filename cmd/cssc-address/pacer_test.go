@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/addressunit"
+	"github.com/cssc-ha/cssc/internal/neighbor"
 )
 
 // pacedNode is one of several addresses on an interface, in the time of a synctest bubble.
@@ -60,7 +61,7 @@ func runPaced(t *testing.T, count int, prepare func(int, *node)) []*pacedNode {
 		begin := time.Now().Add(-time.Millisecond)
 		for i := range nodes {
 			n := &pacedNode{node: &node{t: t, time: ms(1), record: lease.Record{Held: true, Until: lease.Forever, KillAt: lease.Forever}}, begin: begin}
-			shared, closeBudget := openBudget(path)
+			shared, closeBudget := neighbor.OpenBudget(path)
 			defer closeBudget() //nolint:gocritic // after all have ended
 			n.pacer, nodes[i] = &pacer{budget: shared, rate: addressunit.DefaultARPRate, now: n.now}, n
 			prepare(i, n.node)

@@ -21,6 +21,8 @@ import (
 type linkWatch struct {
 	// found is the interface that had the network of the check last.
 	found string
+	// hasFlipped is set when wait ends because the link has come or gone.
+	hasFlipped bool
 	// events is nil until the first check. changed has capacity 1.
 	events  *os.File
 	changed chan struct{}
@@ -66,11 +68,16 @@ func (w *linkWatch) wait(ctx context.Context, check config.HealthCheck, due <-ch
 			return true
 		case <-w.changed:
 			if isUp := w.check(check) == nil; isUp != wasUp {
+				w.hasFlipped = true
+
 				return true
 			}
 		}
 	}
 }
+
+// name returns the interface of a check that has passed.
+func (w *linkWatch) name(check config.HealthCheck) string { return cmp.Or(check.Target, w.found) }
 
 func (w *linkWatch) check(check config.HealthCheck) error {
 	if w.events == nil {

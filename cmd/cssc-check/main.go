@@ -83,8 +83,8 @@ func serveSocket(ctx context.Context, log io.Writer) error {
 		_, _ = fmt.Fprintf(log, "<4>commands get no control groups, so a process that leaves its process group is not killed: %v\n", err)
 	}
 	serve(ctx, listener, &host{
-		groups: confine,
-		unit:   func(ctx context.Context, name string) (units.Activity, error) { return system().Activity(ctx, name) },
+		groups: confine, portDir: names.PortDir, rateDir: names.AddressRunDir,
+		unit: func(ctx context.Context, name string) (units.Activity, error) { return system().Activity(ctx, name) },
 	})
 
 	return nil

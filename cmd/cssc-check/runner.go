@@ -34,6 +34,8 @@ type host struct {
 	// groups is nil if commands get no control groups.
 	groups *controlGroups
 	unit   func(ctx context.Context, name string) (units.Activity, error)
+	// portDir has the memory of the checks of ports, and rateDir the budgets of the interfaces.
+	portDir, rateDir string
 
 	authorities systemAuthorities
 	listeners   listeners
@@ -138,7 +140,6 @@ func (p *prober) run(ctx context.Context) string {
 		err = checkPing(ctx, p.check)
 	case config.CheckLink:
 		err = p.link.check(p.check)
-	case config.CheckPort: // it knows no machine to ask
 	case config.CheckCommand:
 		err = checkCommand(ctx, p.check, p.groups)
 	default:

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/checkwire"
 )
 
@@ -109,10 +110,13 @@ func serveClient(ctx context.Context, conn net.Conn, h *host) {
 				checkCtx, stop := context.WithCancel(ctx)
 				running[order.ID] = stop
 				tasks.Go(func() {
-					if order.Check.Kind == checkwire.KindListener {
+					switch order.Check.Kind {
+					case checkwire.KindListener:
 						c.set(h.listeners.find(order))
 						<-checkCtx.Done()
-					} else {
+					case config.CheckPort:
+						h.watchPort(checkCtx, order, c.set)
+					default:
 						h.repeat(checkCtx, order, c.set)
 					}
 					c.forget(order.ID)

@@ -27,6 +27,7 @@ const (
 	ViceLeaseFile  = RunDir + "/vice-lease"
 	FenceRightFile = RunDir + "/fence-right"
 	PauseFile      = RunDir + "/pause"
+	PortDir        = RunDir + "/ports"
 	AddressSocket  = RunDir + "/address.socket"
 	AddressRunDir  = RunDir + "-address"
 	CheckSocket    = RunDir + "-check/socket"

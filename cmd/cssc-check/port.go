@@ -1,0 +1,165 @@
+package main
+
+import (
+	"context"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/atomicfile"
+	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/internal/portwatch"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Addresses and routes follow a new carrier with a delay, so they are read more often after it.
+const (
+	firstSurveyDelay = 500 * time.Millisecond
+	maxSurveyDelay   = 10 * time.Second
+)
+
+// portWatch runs the check of a port. One goroutine owns it.
+type portWatch struct {
+	check   config.HealthCheck
+	machine *portwatch.Machine
+	link    linkWatch
+	// socket is nil while the interface cannot be asked.
+	socket  *portSocket
+	rateDir string
+	hasLink bool
+	// surveyAt is when the interface is read again, surveyDelay the time from then to the next reading.
+	surveyAt    time.Time
+	surveyDelay time.Duration
+	// memory is the file through which the watched machines outlast a restart of the agent, and saved is its text.
+	memory, saved string
+}
+
+// watchPort runs the check of a port until ctx ends, and reports the result after each question.
+func (h *host) watchPort(ctx context.Context, order checkwire.Order, report func(checkwire.Result)) {
+	w := &portWatch{
+		check: order.Check, machine: portwatch.New(order.Check.Interval, order.State == levels.CheckFailing),
+		rateDir: h.rateDir, memory: filepath.Join(h.portDir, strings.ReplaceAll(order.Check.Name, "/", "_")),
+	}
+	defer w.link.close()
+	defer func() { w.socket.close() }()
+	w.recall()
+	for ctx.Err() == nil {
+		w.survey()
+		pause := time.Until(w.surveyAt)
+		if w.socket != nil && w.hasLink {
+			pause = w.ask(ctx)
+		}
+		result := w.machine.Result()
+		if w.hasLink && w.socket == nil {
+			result = checkwire.Result{State: levels.CheckPassing, Untested: true}
+		}
+		result.ID, result.Interface = order.ID, w.link.found
+		report(result)
+		w.save()
+		w.link.wait(ctx, w.check, time.After(pause), w.hasLink)
+		w.followLink()
+	}
+}
+
+// followLink makes a survey due if the link has come or gone.
+func (w *portWatch) followLink() {
+	if w.link.hasFlipped {
+		w.link.hasFlipped, w.surveyAt, w.surveyDelay = false, time.Time{}, 0
+		w.machine.SetCarrier(false)
+	}
+}
+
+// survey reads what the kernel knows about the interface, if that is due.
+func (w *portWatch) survey() {
+	if time.Now().Before(w.surveyAt) {
+		return
+	}
+	w.surveyDelay = min(max(2*w.surveyDelay, firstSurveyDelay), maxSurveyDelay)
+	w.surveyAt, w.hasLink = time.Now().Add(w.surveyDelay), w.link.check(w.check) == nil
+	if w.hasLink {
+		w.socket = w.socket.renew(w.link.name(w.check), &w.check, w.rateDir)
+	}
+	if w.socket != nil { // an answer from before a new carrier must not count after it
+		w.socket.receive(w.hear)
+	}
+	if w.machine.SetCarrier(w.hasLink && w.socket != nil); !w.hasLink || w.socket == nil {
+		return
+	}
+	if w.machine.SetGateway(w.socket.gateway()); w.machine.NeedsMore() {
+		w.socket.listNeighbors(w.machine.Learn)
+	}
+}
+
+// ask sends one question and waits for its answer. It returns the pause before the next one.
+func (w *portWatch) ask(ctx context.Context) time.Duration {
+	w.socket.hearAll(w.machine.NeedsMore())
+	w.socket.receive(w.hear)
+	question, exists := w.machine.Next()
+	switch {
+	case !exists:
+		return w.machine.Settle()
+	case !w.socket.mayAsk(w.check.ARPRate):
+		return w.machine.AnswerTime() / 2
+	case !w.socket.send(question):
+		w.surveyAt = time.Time{}
+
+		return w.machine.AnswerTime()
+	}
+	w.machine.Asked(question)
+	if w.link.wait(ctx, w.check, time.After(w.machine.AnswerTime()), true); w.link.hasFlipped {
+		return 0
+	}
+	w.socket.receive(w.hear)
+	before, pause := w.machine.Result(), w.machine.Settle()
+	if before.Failures < w.machine.Result().Failures { // the kernel may know further machines
+		w.surveyAt = time.Time{}
+	}
+
+	return pause
+}
+
+// hear passes a packet on to the machine. Only the target of another node's question is known to exist.
+func (w *portWatch) hear(p portPacket) {
+	if p.isAnswer {
+		w.machine.Answer(p.sender, p.hardware)
+
+		return
+	}
+	if p.isOfNode {
+		w.machine.HearNode(p.hardware, p.target == w.socket.nobody)
+	}
+	if w.socket.mayLearn(p.sender) {
+		w.machine.Learn(p.sender, p.hardware)
+	}
+	if p.isOfNode && w.socket.mayLearn(p.target) {
+		w.machine.Learn(p.target, "")
+	}
+}
+
+// recall lets a standby find the clients again, with which its kernel has never spoken.
+func (w *portWatch) recall() {
+	text, _ := os.ReadFile(w.memory) // it is missing after a boot
+	w.saved = string(text)
+	for word := range strings.FieldsSeq(w.saved) {
+		if ip, err := netip.ParseAddr(word); err == nil && ip.Is6() == w.check.Network.Addr().Is6() && !slices.Contains(w.check.Ignored, ip) {
+			w.machine.Learn(ip, "")
+		}
+	}
+}
+
+// save ignores errors, because the machines can be learned again.
+func (w *portWatch) save() {
+	var text strings.Builder
+	for _, ip := range w.machine.Watched() {
+		text.WriteString(ip.String() + "\n")
+	}
+	if text.Len() > 0 && text.String() != w.saved {
+		w.saved = text.String()
+		_ = os.Mkdir(filepath.Dir(w.memory), 0o700)
+		_ = atomicfile.Write(w.memory, []byte(w.saved), atomicfile.Options{Mode: 0o600})
+	}
+}

@@ -1,0 +1,235 @@
+// Package portwatch decides whom the check of a port asks, and what the answers mean. It is a pure machine.
+//
+// A port that has a carrier may pass nothing. The machine watches two others on that network: one outside the cluster, if possible the
+// gateway, and a second one, if possible another node. Any answer shows that the port works. Silence counts against the port only if
+// the loss of one ordinary machine does not explain it.
+//
+// The machine counts questions instead of time, so a checker that is starved or throttled only judges later.
+package portwatch
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	// stepsPerInterval says how much faster questions follow each other while nobody answers.
+	stepsPerInterval = 5
+	// These count the unanswered questions to watched machines: until an attempt has failed, and until the port has.
+	doubtAfter = 2
+	failAfter  = 12
+	// lossyFor is the number of questions after a failed attempt in which the port fails only after twice as many. If a fifth of the packets
+	// is lost in each direction, failAfter would be reached every other day.
+	lossyFor = 100
+	// startAfter ends the wait for a single machine after a new carrier. It outlasts the 30 s of a spanning tree.
+	startAfter = 60
+	// otherEvery is the share of the questions that may go to machines that are not watched.
+	otherEvery = 4
+	// tellEvery is how often the other nodes hear whom this one asks, in questions or idle intervals.
+	tellEvery = 50
+)
+
+// Question is a request for the hardware address of a machine.
+type Question struct {
+	// Target is not valid in a greeting, which asks the other nodes whom they know.
+	Target netip.Addr
+	// To is the hardware address of the target, or "" to search for it.
+	To string
+	// IsForAll means that the other nodes must hear it too.
+	IsForAll bool
+}
+
+// Machine judges one port. Call Next, send its question, call Asked, pass on what is heard within AnswerTime, and call Settle.
+type Machine struct {
+	interval time.Duration
+	table
+
+	hasCarrier bool
+	// hasAnswer reports an answer since the start or the new carrier.
+	hasAnswer, isFailing bool
+	// silence counts the unanswered questions to watched machines since the last answer.
+	silence int
+	// isOpen means that the last question has no answer yet, wasToWatched that it went to a watched machine.
+	isOpen, wasToWatched bool
+	// questions counts all of them, and sinceTold the steps since the last one for all nodes.
+	questions, sinceTold int
+	// lossyUntil is the number of the question up to which the port is known to lose packets.
+	lossyUntil int
+}
+
+// New returns a machine without a carrier, which asks once in each interval while all is well. One that was failing needs an answer to pass.
+func New(interval time.Duration, wasFailing bool) *Machine {
+	return &Machine{interval: interval, isFailing: wasFailing, table: table{nodes: map[string]bool{}}}
+}
+
+// AnswerTime is how long to wait after a question.
+func (m *Machine) AnswerTime() time.Duration { return m.interval / stepsPerInterval }
+
+// SetCarrier notes the state of the link. After a new carrier, the machines that answered before must do so again.
+func (m *Machine) SetCarrier(has bool) {
+	if has == m.hasCarrier {
+		return
+	}
+	m.hasCarrier, m.hasAnswer, m.isOpen, m.silence, m.sinceTold = has, false, false, 0, tellEvery
+	m.isFailing = m.isFailing && has
+	for _, n := range m.known {
+		n.isHeard, n.misses, n.askedAt = false, 0, 0
+	}
+	m.SetGateway(m.gateway)
+}
+
+// SetGateway notes the gateway on the interface, which is not valid if there is none. It is expected to answer until anybody has.
+func (m *Machine) SetGateway(ip netip.Addr) {
+	if old := m.find(m.gateway); old != nil && ip != m.gateway && !old.isHeard {
+		old.isWatched = false
+	}
+	if m.gateway = ip; ip.IsValid() {
+		gateway := m.learn(ip, "")
+		gateway.isWatched = gateway.isWatched || !m.hasAnswer
+	}
+}
+
+// Learn notes a machine that may answer. Its hardware address may be "".
+func (m *Machine) Learn(ip netip.Addr, hardware string) { m.learn(ip, hardware) }
+
+// HearNode notes a question of another node's check. A node that is new or greets is told of a machine outside the cluster.
+func (m *Machine) HearNode(hardware string, isGreeting bool) {
+	isNew := m.addNode(hardware)
+	if (isNew || isGreeting) && m.outsider() != nil {
+		m.sinceTold = tellEvery
+	}
+}
+
+// Answer notes the answer of a machine. That of an unknown one counts for nothing.
+func (m *Machine) Answer(ip netip.Addr, hardware string) {
+	n, before := m.find(ip), m.outsider()
+	if n == nil || !m.hasCarrier {
+		return
+	}
+	if m.Result().Failures > 0 {
+		m.lossyUntil = m.questions + lossyFor
+	}
+	n.hardware, n.isWatched, n.isHeard, n.isAsked, n.misses = hardware, true, true, false, 0
+	m.hasAnswer, m.isFailing, m.isOpen, m.silence = true, false, false, 0
+	m.countMisses()
+	m.chooseWatched()
+	if now := m.outsider(); now != nil && now != before {
+		m.sinceTold = tellEvery
+	}
+}
+
+// Next returns the question to ask now, if there is one.
+func (m *Machine) Next() (Question, bool) {
+	watched, outsider := m.leastAsked(isWatched), m.outsider()
+	mustTell := m.sinceTold >= tellEvery
+	switch other := m.nextOther(); {
+	case !m.hasCarrier:
+		return Question{}, false
+	case mustTell && outsider != nil && m.silence == 0:
+		return Question{Target: outsider.ip, IsForAll: true}, true
+	case mustTell && outsider == nil && (watched == nil || m.isTurnOfOthers()):
+		return Question{IsForAll: true}, true
+	case other != nil && (watched == nil || m.isTurnOfOthers() || m.wasToWatched && m.silence == 0 && other.askedAt == 0):
+		return m.questionTo(other), true
+	case watched != nil:
+		return m.questionTo(watched), true
+	default:
+		return Question{}, false
+	}
+}
+
+// isTurnOfOthers reports whether a question may go to a machine that is not watched. During a search that is three times.
+func (m *Machine) isTurnOfOthers() bool {
+	if m.silence > 0 {
+		return m.wasToWatched && m.silence%otherEvery == doubtAfter
+	}
+
+	return m.wasToWatched && m.questions%otherEvery == 0
+}
+
+// nextOther returns a machine that would be better to watch. While nobody answers, any may show that the port works.
+func (m *Machine) nextOther() *neighbor {
+	return m.leastAsked(func(n *neighbor) bool { return !n.isWatched && (m.silence > 0 || m.isWanted(n)) })
+}
+
+// questionTo searches for a machine that has been silent, since its hardware address may have changed.
+func (m *Machine) questionTo(n *neighbor) Question {
+	if n.misses > 0 || n.isAsked {
+		return Question{Target: n.ip}
+	}
+
+	return Question{Target: n.ip, To: n.hardware}
+}
+
+// Asked notes that the question of Next has been sent.
+func (m *Machine) Asked(q Question) {
+	n := m.find(q.Target)
+	m.questions++
+	if m.isOpen, m.wasToWatched = true, n != nil && n.isWatched; n != nil {
+		n.isAsked, n.askedAt = true, m.questions
+	}
+	if q.IsForAll {
+		m.sinceTold = 0
+	}
+}
+
+// Settle ends the time for an answer, and returns how long to pause before the next question.
+func (m *Machine) Settle() time.Duration {
+	isUnanswered := m.isOpen
+	m.isOpen = false
+	m.sinceTold++
+	if isUnanswered && m.wasToWatched {
+		m.silence++
+	}
+	switch hasWatched := slices.ContainsFunc(m.known, isWatched); {
+	case !isUnanswered, m.isFailing:
+	case !hasWatched:
+		m.countMisses()
+	case m.isSilenceTelling():
+		m.isFailing = m.silence >= 2*failAfter || m.silence >= failAfter && m.questions > m.lossyUntil
+
+		return 0
+	case m.silence >= startAfter, m.silence >= failAfter && m.hasAnswer:
+		m.unwatchAll()
+		m.silence = 0
+	case m.silence < doubtAfter, !m.wasToWatched:
+		return 0
+	}
+
+	return m.interval - m.AnswerTime()
+}
+
+// Result returns the verdict.
+func (m *Machine) Result() checkwire.Result {
+	isSilent := m.silence >= doubtAfter
+	switch {
+	case !m.hasCarrier: // the check of the link reports that
+		return checkwire.Result{State: levels.CheckIdle}
+	case m.isFailing:
+		return checkwire.Result{State: levels.CheckFailing, Output: m.failureText()}
+	case !m.hasAnswer && slices.ContainsFunc(m.known, isWatched):
+		return checkwire.Result{State: levels.CheckUnknown}
+	case isSilent && m.isSilenceTelling():
+		return checkwire.Result{State: levels.CheckPassing, Failures: 1}
+	default:
+		return checkwire.Result{State: levels.CheckPassing, Untested: isSilent || m.outsider() == nil}
+	}
+}
+
+func (m *Machine) failureText() string {
+	var names []string
+	for _, ip := range m.Watched() {
+		names = append(names, ip.String())
+	}
+	text := "there is a carrier, but no machine answers"
+	if len(names) > 0 {
+		text += ", such as " + strings.Join(names, " or ")
+	}
+
+	return text + "; check the switch port and its VLAN"
+}

@@ -1,0 +1,315 @@
+package portwatch
+
+import (
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/checkwire"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+const (
+	interval = 600 * time.Millisecond
+	tick     = 10 * time.Millisecond
+)
+
+// station is a machine on a simulated network. Only a node has a check.
+type station struct {
+	ip       netip.Addr
+	hardware string
+	// isCut means that it is off, or that its port passes nothing.
+	isCut bool
+
+	*Machine
+
+	wakeAt    time.Duration
+	isWaiting bool
+	inbox     []func()
+	// doubtedAt and failedAt are the first times of those results since the last call of run.
+	doubtedAt, failedAt time.Duration
+	sent, broadcasts    int
+}
+
+type network struct {
+	*testing.T
+
+	random   *rand.Rand
+	now      time.Duration
+	loss     float64
+	stations []*station
+}
+
+// eachPhase runs a test with the checks at many offsets against each other.
+func eachPhase(t *testing.T, test func(*network)) {
+	t.Helper()
+	t.Parallel()
+	for seed := range uint64(40) {
+		if test(&network{T: t, random: rand.New(rand.NewPCG(seed, 0))}); t.Failed() {
+			t.Fatalf("with seed %d", seed)
+		}
+	}
+}
+
+func (w *network) machine() *station {
+	s := &station{ip: netip.AddrFrom4([4]byte{192, 0, 2, byte(len(w.stations) + 1)})}
+	s.hardware, w.stations = "of "+s.ip.String(), append(w.stations, s)
+
+	return s
+}
+
+// node starts a check. gateway may be nil.
+func (w *network) node(gateway *station) *station {
+	s := w.machine()
+	s.Machine, s.wakeAt = New(interval, false), w.now+time.Duration(w.random.Int64N(int64(2*interval)))
+	if s.SetCarrier(true); gateway != nil {
+		s.SetGateway(gateway.ip)
+	}
+
+	return s
+}
+
+// pair returns two nodes that have run for a while, of which only the first has spoken with the clients.
+func (w *network) pair(gateway *station, clients ...*station) (master, vice *station) {
+	master, vice = w.node(gateway), w.node(gateway)
+	for _, client := range clients {
+		master.Learn(client.ip, client.hardware)
+	}
+	w.run(5*time.Second + time.Duration(w.random.Int64N(int64(time.Minute))))
+
+	return master, vice
+}
+
+func (w *network) passes(from, to *station) bool {
+	return from != to && !from.isCut && !to.isCut && w.random.Float64() >= w.loss
+}
+
+func (w *network) send(from *station, q Question) {
+	if from.sent++; q.To == "" {
+		from.broadcasts++
+	}
+	for _, to := range w.stations {
+		if q.To != "" && q.To != to.hardware || !w.passes(from, to) {
+			continue
+		}
+		if to.ip == q.Target && w.passes(to, from) {
+			from.inbox = append(from.inbox, func() { from.Answer(to.ip, to.hardware) })
+		}
+		if to.Machine != nil {
+			to.inbox = append(to.inbox, func() {
+				to.HearNode(from.hardware, !q.Target.IsValid())
+				if to.Learn(from.ip, from.hardware); q.Target.IsValid() && q.Target != to.ip {
+					to.Learn(q.Target, "")
+				}
+			})
+		}
+	}
+}
+
+func (w *network) step(s *station) {
+	for _, hear := range s.inbox {
+		hear()
+	}
+	s.inbox = nil
+	if q, exists := s.Next(); exists && !s.isWaiting {
+		s.Asked(q)
+		w.send(s, q)
+		s.isWaiting, s.wakeAt = true, w.now+s.AnswerTime()
+	} else {
+		s.isWaiting, s.wakeAt = false, w.now+s.Settle()
+	}
+}
+
+func (w *network) run(length time.Duration) {
+	for _, s := range w.stations {
+		s.doubtedAt, s.failedAt, s.sent, s.broadcasts = 0, 0, 0, 0
+	}
+	for passed := tick; passed <= length; passed += tick {
+		w.now += tick
+		for _, s := range w.stations {
+			for s.Machine != nil && s.wakeAt <= w.now {
+				w.step(s)
+				if result := s.Result(); s.doubtedAt == 0 && (result.State != levels.CheckPassing || result.Failures > 0) {
+					s.doubtedAt = passed
+				}
+				if s.failedAt == 0 && s.Result().State == levels.CheckFailing {
+					s.failedAt = passed
+				}
+			}
+		}
+	}
+}
+
+// requirePassing fails unless the nodes have passed without a failed attempt throughout the last run.
+func (w *network) requirePassing(isUntested bool, nodes ...*station) {
+	w.Helper()
+	for _, s := range nodes {
+		if got := s.Result(); s.doubtedAt != 0 || got != (checkwire.Result{State: levels.CheckPassing, Untested: isUntested}) {
+			w.Errorf("%s has %+v, and a doubt after %v; want it to pass, untested: %t", s.ip, got, s.doubtedAt, isUntested)
+		}
+	}
+}
+
+func (w *network) requireFailure(s *station) {
+	w.Helper()
+	if s.doubtedAt == 0 || s.doubtedAt > time.Second || s.failedAt == 0 || s.failedAt > 2500*time.Millisecond {
+		w.Errorf("%s has a doubt after %v and fails after %v, want 1 s and 2.5 s at most", s.ip, s.doubtedAt, s.failedAt)
+	}
+}
+
+func TestDeadPortFailsOnlyItsNode(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		third := w.machine()
+		var nodes [2]*station
+		if w.random.IntN(2) == 0 {
+			nodes[0], nodes[1] = w.pair(third)
+		} else {
+			nodes[0], nodes[1] = w.pair(nil, third)
+		}
+		for i, dead := range nodes {
+			dead.isCut = true
+			w.run(time.Minute)
+			w.requireFailure(dead)
+			w.requirePassing(false, nodes[1-i])
+			dead.isCut = false
+			w.run(5 * time.Second)
+			w.run(time.Minute)
+			w.requirePassing(false, nodes[:]...)
+		}
+	})
+}
+
+func TestLossOfOneOrdinaryMachineIsNoFailure(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		client := w.machine()
+		master, vice := w.pair(nil, client)
+		client.isCut = true
+		w.run(3 * time.Second)
+		w.requirePassing(true, master, vice)
+		master.isCut = true
+		w.run(time.Minute)
+		w.requirePassing(true, vice)
+	})
+}
+
+func TestTwoAddressesOfOneMachineAreOneMachine(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		one, other, node := w.machine(), w.machine(), w.node(nil)
+		other.hardware = one.hardware
+		node.Learn(one.ip, "")
+		node.Learn(other.ip, "")
+		w.run(10 * time.Second)
+		one.isCut, other.isCut = true, true
+		w.run(time.Minute)
+		w.requirePassing(true, node)
+	})
+}
+
+func TestGatewayThatFailsForBothIsNoFailure(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		gateway := w.machine()
+		master, vice := w.pair(gateway)
+		gateway.isCut = true
+		w.run(time.Minute)
+		w.requirePassing(true, master, vice)
+		booted := w.node(gateway)
+		if w.run(time.Minute); booted.failedAt != 0 || booted.Result().State != levels.CheckPassing {
+			w.Errorf("a node that boots has %+v, and fails after %v", booted.Result(), booted.failedAt)
+		}
+		gateway.isCut, gateway.hardware = false, "replaced"
+		w.run(5 * time.Second)
+		w.requirePassing(false, master, vice)
+	})
+}
+
+func TestNewCarrierNeedsAnAnswer(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		_, vice := w.pair(nil, w.machine())
+		if vice.SetCarrier(false); vice.Result().State != levels.CheckIdle {
+			w.Errorf("without a carrier: %+v", vice.Result())
+		}
+		vice.isCut, vice.inbox = true, nil
+		if vice.SetCarrier(true); vice.Result().State != levels.CheckUnknown {
+			w.Errorf("with the new carrier: %+v", vice.Result())
+		}
+		w.run(30 * time.Second)
+		w.requireFailure(vice)
+		vice.isCut = false
+		w.run(3 * time.Second)
+		w.run(time.Second)
+		w.requirePassing(false, vice)
+	})
+}
+
+func TestWaitForTheOnlyOtherMachineEnds(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		_, vice := w.pair(nil)
+		vice.SetCarrier(false)
+		vice.SetCarrier(true)
+		vice.isCut, vice.inbox = true, nil
+		if w.run(31 * time.Second); vice.Result().State != levels.CheckUnknown || vice.failedAt != 0 {
+			w.Errorf("while a spanning tree may block: %+v, failing after %v", vice.Result(), vice.failedAt)
+		}
+		w.run(10 * time.Second)
+		w.run(time.Minute)
+		w.requirePassing(true, vice)
+	})
+}
+
+func TestStartFailsOnlyWithAGateway(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		gateway := w.machine()
+		with, without := w.node(gateway), w.node(nil)
+		with.isCut, without.isCut, with.wakeAt = true, true, 0
+		w.run(time.Minute)
+		w.requireFailure(with)
+		w.requirePassing(true, without)
+	})
+}
+
+func TestFailureOutlastsARestart(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		client, node := w.machine(), w.node(nil)
+		node.Machine, node.isCut = New(interval, true), true
+		node.SetCarrier(true)
+		node.Learn(client.ip, "")
+		if w.run(time.Minute); node.Result().State != levels.CheckFailing {
+			w.Errorf("without an answer: %+v", node.Result())
+		}
+		node.isCut = false
+		w.run(2 * time.Second)
+		w.run(time.Second)
+		w.requirePassing(false, node)
+	})
+}
+
+func TestLostPacketsAreNoFailure(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		master, vice := w.pair(w.machine())
+		w.loss = 0.2
+		if w.run(10 * time.Minute); master.failedAt != 0 || vice.failedAt != 0 {
+			w.Errorf("the nodes fail after %v and %v", master.failedAt, vice.failedAt)
+		}
+	})
+}
+
+func TestHealthyNodesSendLittle(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		var clients []*station
+		for range 2 * maxKnown {
+			clients = append(clients, w.machine())
+		}
+		master, vice := w.pair(nil, clients...)
+		w.run(time.Minute)
+		for _, s := range []*station{master, vice} {
+			if s.sent > 105 || s.broadcasts > 4 || len(s.known) > maxKnown {
+				w.Errorf("%d questions in a minute, %d of them to all, with %d known machines", s.sent, s.broadcasts, len(s.known))
+			}
+		}
+		if !slices.Contains(master.Watched(), vice.ip) {
+			w.Errorf("the master watches %v, want the other node too", master.Watched())
+		}
+	})
+}

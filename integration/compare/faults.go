@@ -70,6 +70,8 @@ func (f *faults) apply(st step, nodes []*lab.Node) bool {
 		f.split(nodes)
 	case "drop-pings":
 		f.pingLoss = fmt.Sprintf("ip daddr %s icmp type echo-request %s drop", f.networks[0].gateway(), share(st.rest))
+	case "stop-gateway":
+		f.inNetwork("", "ip", "address", "delete", f.networks[0].gateway()+"/24", "dev", f.networks[0].bridge)
 	case "hang":
 		f.hang(nodes, service{unit: st.rest}.fullName())
 	case "heal":

@@ -32,7 +32,7 @@ func (st step) isOperation() bool {
 // syntax returns a pattern for what follows a verb and its nodes.
 func syntax(verb string) (pattern string, hasNodes, exists bool) {
 	const networkName, unit = `(clients|cluster)?`, `\S+`
-	if pattern, exists = map[string]string{"end": "", "heal": "", "downloads": `\d+`, "drop-pings": `\d+%`}[verb]; exists {
+	if pattern, exists = map[string]string{"end": "", "heal": "", "stop-gateway": "", "downloads": `\d+`, "drop-pings": `\d+%`}[verb]; exists {
 		return pattern, false, true
 	}
 	pattern, exists = map[string]string{

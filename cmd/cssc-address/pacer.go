@@ -79,7 +79,8 @@ func (p *pacer) hasTurn(turn *int64) bool {
 	}
 	for *turn == 0 {
 		end := p.budget.NextTurn.Load()
-		if at := max(end, p.now()-int64(neighbor.RateWindow/2), 1); p.budget.NextTurn.CompareAndSwap(end, at+2*int64(neighbor.RateWindow)/int64(p.rate)) {
+		at := max(end, p.now()-int64(neighbor.RateWindow/2), 1)
+		if p.budget.NextTurn.CompareAndSwap(end, at+2*int64(neighbor.RateWindow)/int64(p.rate)) {
 			*turn = at
 		}
 	}

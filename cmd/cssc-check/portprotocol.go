@@ -9,7 +9,6 @@ import (
 	"github.com/mdlayher/arp"
 	"github.com/mdlayher/ethernet"
 	"github.com/mdlayher/ndp"
-	"github.com/vishvananda/netlink"
 	"golang.org/x/net/bpf"
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
@@ -42,8 +41,6 @@ type portProtocol interface {
 	parse(payload []byte, own net.HardwareAddr) portPacket
 	// distant is an address to which only a default route leads. Nothing is sent to it.
 	distant() netip.Addr
-	// lookup has the options with which the kernel finds an address of this node on the interface.
-	lookup(link int) *netlink.RouteGetOptions
 }
 
 func protocolOf(ip netip.Addr) portProtocol {
@@ -72,9 +69,8 @@ func passMarked(all bool, markAt uint32) []bpf.Instruction {
 // arpPort has nodeMark as the hardware address of the target.
 type arpPort struct{}
 
-func (arpPort) etherType() uint16                   { return uint16(ethernet.EtherTypeARP) }
-func (arpPort) distant() netip.Addr                 { return netip.MustParseAddr("203.0.113.255") }
-func (arpPort) lookup(int) *netlink.RouteGetOptions { return nil }
+func (arpPort) etherType() uint16   { return uint16(ethernet.EtherTypeARP) }
+func (arpPort) distant() netip.Addr { return netip.MustParseAddr("203.0.113.255") }
 
 func (arpPort) filter(all bool) []bpf.Instruction {
 	const operationAt, targetHardwareAt = 6, 18
@@ -121,10 +117,6 @@ const (
 
 func (ndpPort) etherType() uint16   { return uint16(ethernet.EtherTypeIPv6) }
 func (ndpPort) distant() netip.Addr { return netip.MustParseAddr("2001:db8:ffff:ffff::") }
-
-func (ndpPort) lookup(link int) *netlink.RouteGetOptions {
-	return &netlink.RouteGetOptions{OifIndex: link}
-}
 
 func (ndpPort) filter(all bool) []bpf.Instruction {
 	markAt := uint32(nonceAt)

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"net"
 	"net/netip"
 	"slices"
@@ -115,7 +116,7 @@ func (s *portSocket) readAddresses(ofCluster []netip.Addr) {
 	}
 	for _, one := range all {
 		ip := addressOf(one.IP)
-		if bits, _ := one.Mask.Size(); one.LinkIndex == s.link.Index && !s.excluded[ip] && one.Flags&unix.IFA_F_TENTATIVE == 0 {
+		if bits, _ := one.Mask.Size(); one.LinkIndex == s.link.Index && !s.excluded[ip] && s.isLocal(ip) {
 			s.own = append(s.own, netip.PrefixFrom(ip, bits))
 		}
 	}
@@ -129,13 +130,23 @@ func (s *portSocket) mayLearn(ip netip.Addr) bool {
 	return !s.excluded[ip] && slices.ContainsFunc(s.own, func(own netip.Prefix) bool { return own.Contains(ip) })
 }
 
-// gateway returns the next hop to a distant network through the interface. A list of all routes could have a million entries.
+// routeTo asks the kernel for one route through the interface, since all of them could be a million. It is zero if there is none.
+func (s *portSocket) routeTo(ip netip.Addr) netlink.Route {
+	routes, err := netlink.RouteGetWithOptions(ip.AsSlice(), &netlink.RouteGetOptions{OifIndex: s.link.Index})
+	if err != nil || len(routes) == 0 {
+		return netlink.Route{}
+	}
+
+	return routes[0]
+}
+
+// isLocal reports whether the address is on the interface now, and ready for use.
+func (s *portSocket) isLocal(ip netip.Addr) bool { return s.routeTo(ip).Type == unix.RTN_LOCAL }
+
+// gateway returns the default gateway of the interface, which is not valid if there is none.
 func (s *portSocket) gateway() netip.Addr {
-	routes, _ := netlink.RouteGetWithOptions(s.protocol.distant().AsSlice(), &netlink.RouteGetOptions{OifIndex: s.link.Index}) // there may be none
-	for i := range routes {
-		if ip := addressOf(routes[i].Gw); routes[i].LinkIndex == s.link.Index && !s.excluded[ip] {
-			return ip
-		}
+	if route := s.routeTo(s.protocol.distant()); route.LinkIndex == s.link.Index && !s.excluded[addressOf(route.Gw)] {
+		return addressOf(route.Gw)
 	}
 
 	return netip.Addr{}
@@ -175,8 +186,7 @@ func (s *portSocket) mayAsk(rate int) bool {
 func (s *portSocket) send(q portwatch.Question) bool {
 	q.Target = cmp.Or(q.Target, s.nobody)
 	sender := s.own[max(0, slices.IndexFunc(s.own, func(own netip.Prefix) bool { return own.Contains(q.Target) }))].Addr()
-	routes, err := netlink.RouteGetWithOptions(sender.AsSlice(), s.protocol.lookup(s.link.Index))
-	if err != nil || len(routes) == 0 || routes[0].Type != unix.RTN_LOCAL {
+	if !s.isLocal(sender) {
 		return false
 	}
 	to, _ := net.ParseMAC(q.To) // without one, the question goes to a group
@@ -199,7 +209,7 @@ func (s *portSocket) receive(hear func(portPacket)) {
 		for range maxHeard {
 			length, from, err := unix.Recvfrom(fd, buffer[:], unix.MSG_DONTWAIT)
 			source, ok := from.(*unix.SockaddrLinklayer)
-			if err != nil && err != unix.ENETDOWN { //nolint:errorlint // the socket reports once that the interface was down
+			if err != nil && !errors.Is(err, unix.ENETDOWN) { // the socket reports once that the interface was down
 				return
 			}
 			if !ok || source.Ifindex != s.link.Index || source.Pkttype == unix.PACKET_OTHERHOST {

@@ -147,6 +147,7 @@ checks[].output                                string, optional
 checks[].failure                               string, optional
 checks[].since_start                           boolean, optional
 checks[].never_passed                          boolean, optional
+checks[].untested                              boolean, optional
 checks[].weight                                string, optional
 faults[]                                       object, optional
 faults[].kind                                  string
@@ -251,6 +252,7 @@ client_probes[].output                         string, optional
 client_probes[].failure                        string, optional
 client_probes[].since_start                    boolean, optional
 client_probes[].never_passed                   boolean, optional
+client_probes[].untested                       boolean, optional
 client_probes[].weight                         string, optional
 outage                                         string, optional
 recovery[]                                     object, optional
@@ -336,6 +338,7 @@ cluster_checks[].output                        string, optional
 cluster_checks[].failure                       string, optional
 cluster_checks[].since_start                   boolean, optional
 cluster_checks[].never_passed                  boolean, optional
+cluster_checks[].untested                      boolean, optional
 cluster_checks[].weight                        string, optional
 attention[]                                    string
 ```

@@ -335,7 +335,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	answer, show what this node knows, and exit with 3.
 
 	The master is _ready_ while its services run and none of its checks fails, and _not serving_ otherwise. It _may be unreachable_ if
-	only a ping check fails. A node is _silent_ within one lease
+	only a ping or port check fails. A node is _silent_ within one lease
 	after its last answer, and _unknown_ if it was never seen.
 
 	A unit, address or resource is _starting_, _running_, _stopping_, _stopped_ or _failed_, which includes a failing check. A check is

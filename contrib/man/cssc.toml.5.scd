@@ -267,7 +267,8 @@ further changed one. Those failures are only warnings; read them first with *css
 # [[check]]
 
 A health check of a service or of the node, run by *cssc-check*(8). A failing check is a fault of its node. The interface of each
-_[[address]]_ has an implicit check on every eligible node; a check of the node with that *link* replaces it.
+_[[address]]_ has two implicit checks on every eligible node: one of its link, which a check of the node with that *link* replaces, and one
+of its port, see *cssc-check*(8).
 
 *cssc apply* first tries each new or changed check where it would run now, also with *--dry-run*, and refuses one that fails on a node
 without a fault. After about a minute without a verdict, it counts as not tried.
@@ -625,8 +626,8 @@ and InhibitDelayMaxSec=. *cssc verify* reports a time that does not fit.
 	The maximum number of callbacks of one connection. Default: 1024.
 
 *arp_rate*
-	The maximum number of ARP packets per second that the addresses send on one interface, from 4 to 1000. Neighbor discovery has
-	the same limit. A change applies to each address from its next start. Default: 12.
+	The maximum number of ARP packets per second that the addresses and the port check send on one interface, from 4 to 1000. Neighbor
+	discovery has the same limit. A change applies to each address from its next start. Default: 12.
 
 *history_runs*
 	The number of finished runs in the history. Default: 200. The newest 4 MiB of runs keep their
@@ -664,7 +665,7 @@ the former defaults of other tables. The cluster agrees on both files, and *cssc
 	A service without Type= that exits with status 0 has failed, however early. Set after 0.2.
 
 *ignore_links*
-	The interface of an address is not checked. Set after 0.1 and 0.2.
+	Neither the link nor the port of the interface of an address is checked. Set after 0.1 and 0.2.
 
 *ignore_failed_stops*
 	A oneshot service of the master counts as stopped although its ExecStop= has failed. The next master may then mount a file system

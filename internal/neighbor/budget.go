@@ -69,7 +69,8 @@ func (b *Budget) IsAwaited(level int, now int64) bool {
 	return false
 }
 
-// Take takes count of rate slots if spare others remain free. A slot is lost for one window if another process takes the last one meanwhile.
+// Take takes count of rate slots if spare others remain free. A slot is lost for one window if another process takes the last one
+// meanwhile.
 func (b *Budget) Take(rate, count, spare int, now int64) bool {
 	free := 0
 	for i := range rate {

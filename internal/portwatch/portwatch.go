@@ -62,7 +62,7 @@ type Machine struct {
 	lossyUntil int
 }
 
-// New returns a machine without a carrier, which asks once in each interval while all is well. One that was failing needs an answer to pass.
+// New returns a machine without a carrier, which asks once per interval while all is well. One that was failing needs an answer to pass.
 func New(interval time.Duration, wasFailing bool) *Machine {
 	return &Machine{interval: interval, isFailing: wasFailing, table: table{nodes: map[string]bool{}}}
 }

@@ -194,6 +194,16 @@ func TestLossOfOneOrdinaryMachineIsNoFailure(t *testing.T) {
 	})
 }
 
+func TestLossOfAllOtherNodesIsNoFailure(t *testing.T) {
+	eachPhase(t, func(w *network) {
+		survivor := w.node(nil)
+		master, vice := w.pair(nil)
+		master.isCut, vice.isCut = true, true
+		w.run(time.Minute)
+		w.requirePassing(true, survivor)
+	})
+}
+
 func TestTwoAddressesOfOneMachineAreOneMachine(t *testing.T) {
 	eachPhase(t, func(w *network) {
 		one, other, node := w.machine(), w.machine(), w.node(nil)

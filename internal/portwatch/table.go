@@ -140,11 +140,11 @@ func (t *table) isWanted(n *neighbor) bool {
 	}
 }
 
-// isSilenceTelling reports whether the watched machines are more than one ordinary machine.
+// isSilenceTelling reports whether the watched machines are more than one ordinary machine, and more than nodes.
 func (t *table) isSilenceTelling() bool {
-	one := t.first(isWatched)
+	one := t.first(func(n *neighbor) bool { return n.isWatched && !t.isNode(n) })
 
-	return t.first(func(n *neighbor) bool { return n.isWatched && (t.isGateway(n) || n.hardware != one.hardware) }) != nil
+	return one != nil && t.first(func(n *neighbor) bool { return n.isWatched && (t.isGateway(n) || n.hardware != one.hardware) }) != nil
 }
 
 // Watched returns the machines that are expected to answer.

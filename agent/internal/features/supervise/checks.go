@@ -98,7 +98,9 @@ func (p *checkPart) track(c *config.Config) {
 		}
 		if i := slices.IndexFunc(p.observed, func(old levels.CheckView) bool { return old.Name == check.Name }); i >= 0 && isFirst {
 			old := p.observed[i]
-			next.result = checkwire.Result{State: old.State, Output: old.Output, Failure: old.Failure, SinceStart: old.SinceStart, Untested: old.Untested}
+			next.result = checkwire.Result{
+				State: old.State, Output: old.Output, Failure: old.Failure, SinceStart: old.SinceStart, Untested: old.Untested,
+			}
 			next.order.HasPassed = old.State == levels.CheckFailing && !old.NeverPassed
 			next.hasLoggedFailure = next.result.State == levels.CheckFailing
 		}

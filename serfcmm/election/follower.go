@@ -66,6 +66,10 @@ func (m *Machine) receive(message Message) {
 		return
 	case m.away:
 		return
+	case m.mayBeFromDeafRival(message):
+		m.renewNow()
+
+		return
 	}
 	if message.Wire == Wire1 {
 		if m.state.Record.Version > 0 {

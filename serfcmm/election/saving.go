@@ -192,8 +192,10 @@ func (m *Machine) maySend(message Message) bool {
 	switch {
 	case message.Kind == KindRenew, message.Kind == KindPromise && message.Refusal == RefusalNone:
 		return true
+	case m.leadsUnsaved() && !message.grantsVote():
+		return true
 	case message.Kind == KindRelease:
-		return (message.Term <= m.onDisk().Term || m.mayLeadUnsaved()) && m.onDisk().Voter == m.state.Voter
+		return message.Term <= m.onDisk().Term && m.onDisk().Voter == m.state.Voter
 	case message.Refusal == RefusalUnsaved, message.Resignation != ResignsNot:
 		return true
 	case message.grantsVote():

@@ -86,13 +86,17 @@ func (m *Machine) trustsProbe() bool {
 	return clauses.Probe == ProbeWorks && !clauses.InSync.IsSet
 }
 
-// awaitsVacancy reports whether this sole voter must not be elected, because the other node may have taken over.
+// awaitsVacancy reports whether this sole voter must not be elected, because the other node may have taken over. Without a disk it cannot
+// vote for that node, so it leaves it the time to claim the role.
 func (m *Machine) awaitsVacancy() bool {
-	return m.trustsProbe() && !m.isMaster() && !m.hasOtherVoters() && m.now >= m.vacancy.claimedUntil && !m.hasReported(m.Twin())
+	isCandidate := !m.isMaster() && !m.hasOtherVoters()
+	needsProbe := m.trustsProbe() && m.now >= m.vacancy.claimedUntil
+
+	return isCandidate && needsProbe && (!m.hasReported(m.Twin()) || m.isUnsaved())
 }
 
-// twinHeardAt returns the time of the other node's last message that promises an election, or 0. One that has lost its state can neither
-// vote nor take over. Nor is there an election if either disk fails; a node that can save then goes first.
+// twinHeardAt returns the time of the other node's last message that promises a master, or 0. Without a master that takes an answer, because
+// a node that does not hear this one gives no vote. Nor does one that has lost its state, or whose disk fails. A node that can save goes first.
 func (m *Machine) twinHeardAt() Instant {
 	switch p := m.peers[m.Twin()]; {
 	case p.cluster != 0, p.hasRecord && m.knowsMaster():
@@ -104,7 +108,7 @@ func (m *Machine) twinHeardAt() Instant {
 	case p.cannotSave || p.resignation == ResignsUnsaved:
 		return min(p.lastMessageAt, m.freeSince)
 	default:
-		return p.lastMessageAt
+		return max(min(p.lastMessageAt, m.freeSince), p.reportedAt)
 	}
 }
 

@@ -140,3 +140,22 @@ func TestNoNodeClaimsWithoutAProofOrInAPause(t *testing.T) {
 		}
 	}
 }
+
+// Goal: a node that receives nothing neither deposes the master, nor keeps the other one from following it.
+func TestDeafNodeHoldsNobodyBack(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	isForSecond := func(message election.Message) bool { return message.To == "n2" }
+	p.isLost = isForSecond
+	p.probe(10*pairLease, election.FoundVacant, election.FoundVacant)
+	p.requireMasters("n1 n2")
+	p.isLost = nil
+	p.probe(pairLease/2, election.FoundVacant, election.FoundVacant)
+	p.requireMasters("n2")
+	p.probe(3*pairLease, election.FoundOccupied, election.FoundVacant)
+	p.isLost = isForSecond
+	p.probe(pairLease, election.FoundVacant, election.FoundDoubtful)
+	p.release("n2", election.ReleaseRequested{LetsGo: true})
+	p.probe(2*pairLease, election.FoundVacant, election.FoundDoubtful)
+	p.requireMasters("n1")
+}

@@ -12,6 +12,14 @@ type Overlap struct {
 // Overlap returns the newest one of this process, or the zero value.
 func (m *Machine) Overlap() Overlap { return m.vacancy.overlap }
 
+// mayBeFromDeafRival reports whether the other node announces a later term to this master, and has not shown that it hears anything. A node
+// that receives nothing takes over in the end, but serves no client. Any other one answers the next renewal with that term.
+func (m *Machine) mayBeFromDeafRival(message Message) bool {
+	isLater := message.Cluster == m.state.Cluster && message.Record.Term > m.lease.Term
+
+	return m.Lease().Term != 0 && m.trustsProbe() && isLater && message.Kind != KindPromise
+}
+
 // yieldAddress ends the mastership if the other node may have the addresses. Of two that have them, the first of the table stays.
 func (m *Machine) yieldAddress(finding Finding, hasAddress bool) {
 	switch twin := string(m.Twin()); {

@@ -160,14 +160,15 @@ func (m *Machine) planRecovery() (step recoveryStep) {
 		return step
 	}
 	isIdle := m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled())
-	if request := m.openRequest(); request != nil && isIdle {
-		return recoveryStep{wake: request.At}
-	}
 	faults := m.retreatFaults()
 	if isIdle {
 		faults = m.localFaults()
 	}
-	if next := m.planMove(faults); next.to != "" && !next.isDamped && (next.cause != nil || isIdle && m.state.Run == nil) {
+	next := m.planMove(faults)
+	if request := m.openRequest(); request != nil && isIdle && !next.letsGo {
+		return recoveryStep{wake: request.At}
+	}
+	if next.to != "" && !next.isDamped && (next.cause != nil || isIdle && m.state.Run == nil) {
 		if step.wake = m.dueTime(next); step.wake <= m.now {
 			return recoveryStep{move: next}
 		}

@@ -136,7 +136,7 @@ func (m *Machine) movesTo(peer *PeerState, faults []localFault) (moves []planned
 	}
 	for i := range moves {
 		if m.weighMove(&moves[i], peer, assumed, handicapOf(faults)); peer.MayClaim {
-			moves[i].letsGo, moves[i].at = true, max(moves[i].at, m.letGoTime(moves[i].cause))
+			moves[i].letsGo, moves[i].retryAt, moves[i].at = true, 0, max(moves[i].at, m.letGoTime(moves[i].cause))
 		}
 	}
 
@@ -213,7 +213,7 @@ func (m *Machine) letGoTime(fault *localFault) Instant {
 	since := m.state.Recovery.MasterSince
 	isTried := m.recall(letGoFor, fault.Fault) != nil || m.faultSince(fault) <= since || m.state.Run != nil
 	switch {
-	case !fault.handicap.AffectsClients() || !m.isDown(fault):
+	case !m.isWorthLettingGo(fault):
 		return never
 	case !isTried:
 		return 0
@@ -224,10 +224,15 @@ func (m *Machine) letGoTime(fault *localFault) Instant {
 	}
 }
 
+// isWorthLettingGo reports whether clients certainly suffer from the fault. A port on which nobody answers leads to no client.
+func (m *Machine) isWorthLettingGo(fault *localFault) bool {
+	return fault.handicap.AffectsClients() && (m.isDown(fault) || fault.check.Kind == checkOfPort)
+}
+
 // noteLettingGo uses up the try of each present fault.
 func (m *Machine) noteLettingGo() {
 	for _, fault := range m.localFaults() {
-		if fault.handicap.AffectsClients() && m.isDown(&fault) {
+		if m.isWorthLettingGo(&fault) {
 			entry := m.remember(letGoFor, fault.Fault)
 			entry.Term, entry.Until = m.state.Term, 0
 		}

@@ -43,7 +43,7 @@ func (e Explainer) Recovery(status *levels.Status) []string {
 		if item.At > e.Now {
 			when = "in " + e.Duration(item.At.Sub(e.Now))
 		}
-		texts = append(texts, string(status.Node)+" "+recoveryText(item, when))
+		texts = append(texts, string(status.Node)+" "+recoveryText(item, when, FindNode(status.Nodes, item.To).Alive))
 	}
 	if len(texts) > 0 || len(status.Faults) == 0 || status.Run != nil {
 		return texts
@@ -59,7 +59,7 @@ func (e Explainer) Recovery(status *levels.Status) []string {
 	return []string{string(status.Node) + " waits for the end of the fault: it has no unit to restart, or on_member_failure forbids that"}
 }
 
-func recoveryText(item levels.RecoveryItem, when string) string {
+func recoveryText(item levels.RecoveryItem, when string, isTargetAlive bool) string {
 	switch {
 	case item.Action == levels.RecoveryRestart:
 		return fmt.Sprintf("restarts %s %s (attempt %d)", item.Unit, when, item.Attempt)
@@ -69,6 +69,8 @@ func recoveryText(item levels.RecoveryItem, when string) string {
 		return fmt.Sprintf("hands the master role back to the preferred node %s %s", item.To, when)
 	case item.Action != levels.RecoveryMove:
 		return fmt.Sprintf("plans %s %s", item.Action, when)
+	case !isTargetAlive:
+		return fmt.Sprintf("gives up the master role %s, in case the silent node %s can serve", when, item.To)
 	case item.Damped:
 		return fmt.Sprintf("has reached mastership.flap_limit: it hands the master role over to the fitter node %s %s", item.To, when)
 	default:

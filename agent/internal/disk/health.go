@@ -158,7 +158,7 @@ func (d *State) reportHealth() {
 	switch err := d.health.failure(); {
 	case err != nil:
 		d.problems.Set(topic, levels.ProblemCannotVote,
-			fmt.Sprintf("this node cannot save a vote: %v; until it can, it neither votes nor takes a role: make /var/lib/cssc writable", err),
+			fmt.Sprintf("this node cannot save a vote: %v; until it can, it takes no part in elections: make /var/lib/cssc writable", err),
 			doctor)
 	case d.health.isSlow():
 		d.problems.Set(topic, levels.ProblemDiskSlow,

@@ -66,7 +66,7 @@ func New(h *host.Host, system System) *Feature {
 		Start: f.clusterOps.start, Follow: f.followClusterOps, Deadline: f.clusterOps.deadline, Configured: f.configureClusterOps,
 		Admit: f.admit, Stepped: f.noteResult, Perform: f.perform, Gossip: f.clusterOps.publishedOperation, Describe: f.remotes.describe,
 	})
-	h.Add(host.Hooks{Follow: f.recovery.follow, Describe: f.recovery.describe})
+	h.Add(host.Hooks{Follow: f.recovery.follow, Elected: f.recovery.hasLostPeer, Describe: f.recovery.describe})
 	h.Add(host.Hooks{Follow: f.unsaved.follow, Deadline: f.unsaved.deadline, Describe: f.unsaved.describe})
 	h.Add(host.Hooks{Follow: f.reconcileLock, Deadline: f.locks.deadline, Hold: f.locks.hold, Describe: f.locks.describe})
 	h.Add(host.Hooks{Follow: f.recordPresence, Deadline: f.presence.deadline})

@@ -206,7 +206,8 @@ func (r *recoveryPart) hasFailedAsMaster(node levels.NodeID) bool {
 // describeSilentPeer names the way out for a master that clients do not reach, and that hears no node to hand over to.
 func describeSilentPeer(report *host.Report) {
 	others := slices.DeleteFunc(slices.Clone(report.Nodes), func(n levels.NodeView) bool { return n.Node == report.Node || !n.Eligible })
-	if report.Role != levels.RoleMaster || !report.Recovery.Standing.Handicap.IsUnreachable() || len(others) != 1 || others[0].Alive {
+	isStuck := report.Role == levels.RoleMaster && report.Recovery.Standing.Handicap.IsUnreachable() && !report.Recovery.LetsGo
+	if !isStuck || len(others) != 1 || others[0].Alive {
 		return
 	}
 	report.Found.Set("silent peer", levels.ProblemNoSuccessor, fmt.Sprintf("this node cannot hand over, because it does not hear %[1]s; "+

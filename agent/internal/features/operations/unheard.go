@@ -36,6 +36,11 @@ func (r *recoveryPart) markClaimants(peers []levels.Peer) {
 	}
 }
 
+// hasLostPeer reports whether a master with a fault must look at its peers again. Unanswered renewals alone cause no batch.
+func (r *recoveryPart) hasLostPeer(election.Event, error) bool {
+	return r.source.isUrgent && r.unheardNodes() != r.source.unheard
+}
+
 // unheardNodes names the eligible nodes that do not hear this master. The levels must know them before a fault, because they choose
 // a successor in the same batch.
 func (f *Feature) unheardNodes() (names string) {

@@ -74,7 +74,8 @@ func (u *unsavedPart) handOver(to levels.NodeID) {
 }
 
 func (u *unsavedPart) describe(report *host.Report) {
-	if u.refusal != nil {
+	hasOther := slices.ContainsFunc(report.Nodes, func(n levels.NodeView) bool { return n.Node != report.Node && n.Alive })
+	if u.refusal != nil && (hasOther || u.Election.Machine.Twin() == "") { // the last one of such a pair serves without its disk
 		report.Found.Set("unsaved master", levels.ProblemNoSuccessor, "no other node takes over from this one: "+u.refusal.Error()+
 			"; if clients wait and the disk cannot be repaired, switch this node off")
 	}

@@ -7,8 +7,12 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
+
+// claimNoReason is the claim of a status that shows no master, and no reason for that.
+const claimNoReason = "no-reason"
 
 // statusTime is how long a status may be wrong.
 func (j *judge) statusTime() time.Duration { return 30*time.Second + 4*j.longestLease }
@@ -27,11 +31,15 @@ func (j *judge) checkStatuses(ctx context.Context) {
 		if claim != record.falseClaim {
 			record.falseClaim, record.falseSince = claim, j.world.now()
 		}
-		if claim == "" || j.world.now()-max(record.falseSince, j.lastStep) <= j.statusTime() {
+		limit := j.statusTime()
+		if claim == claimNoReason { // the wait after a boot is shorter than the other limit
+			limit = j.calmTime()
+		}
+		if claim == "" || j.world.now()-max(record.falseSince, j.lastStep) <= limit {
 			continue
 		}
 		if record.falseSince = j.world.now(); j.falseClaim(m, m.freshStatus(ctx)) == claim {
-			j.fail(InvariantTrueStatus, "claim:"+claim, m, "has claimed %q in its status for %v", claim, j.statusTime())
+			j.fail(InvariantTrueStatus, "claim:"+claim, m, "has claimed %q in its status for %v", claim, limit)
 		}
 	}
 }
@@ -52,6 +60,9 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	if stopped := m.system.run.settings["stopped"]; m.system.systemd.unit(unitOf(stopped)).isActive() && !j.world.operator.mayBePaused() {
 		return "stopped"
 	}
+	if status.Master == "" && !namesReason(status) {
+		return claimNoReason
+	}
 	if j.hidesAdapter(m, status) {
 		return "adapter"
 	}
@@ -67,6 +78,16 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	default:
 		return j.falsePortClaim(m, status)
 	}
+}
+
+// namesReason reports whether the status of a node without a master says why it has none, where an operator looks first.
+func namesReason(status *levels.Status) bool {
+	why := status.Why[len(status.Why)/2:] // a problem rewords its beginning
+
+	return slices.ContainsFunc(diagnose.Attention(status), func(problem levels.Problem) bool {
+		return problem.Kind == levels.ProblemOtherCluster || problem.Kind == levels.ProblemNotListed ||
+			why != "" && strings.Contains(problem.Text, why)
+	})
 }
 
 func blamesOwnDisk(problem string) bool {

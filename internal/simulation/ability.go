@@ -3,6 +3,7 @@ package simulation
 import (
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -20,6 +21,19 @@ func (m *machine) isMaster() bool { return m.hasLease() && m.system.run.settings
 func (m *machine) hasGoodDisk() bool {
 	return !m.has(faultDiskReadOnly) &&
 		(!m.has(faultDiskSlow) || m.faults[fault{kind: faultDiskSlow}] <= m.world.judge.reference().Lease()*3/10)
+}
+
+// trustsProbe reports whether the machine has two_node = "available", and its disk says that a probe has once found the master.
+func (m *machine) trustsProbe() bool {
+	vote := m.state.vote
+
+	return m.settings().Has("available") && vote != nil && vote.Value.Serial != 0 &&
+		agreed.DecodeClauses(vote.Value.Data).Probe != election.ProbeUntested
+}
+
+// servesUnsaved reports whether the machine has a read-only disk, and may be master with it.
+func (m *machine) servesUnsaved() bool {
+	return m.has(faultDiskReadOnly) && !m.has(faultDiskSlow) && m.trustsProbe()
 }
 
 // isLossy reports whether the machine loses more datagrams than repetition makes up for.

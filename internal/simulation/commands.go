@@ -170,11 +170,16 @@ func (s shell) failover(ctx context.Context) error {
 	if request.Fenced != "" && !s.step.Has("unchecked") {
 		s.pullPlugs(m)
 	}
+	mustAccept := s.mustAcceptStatement(m, request.Fenced)
 	err := s.call(func() error { return s.process.agent.Failover(ctx, request) })
 	if err != nil && !s.step.Has("unchecked") && s.switchOffAsTold(ctx, err) {
 		err = s.call(func() error { return s.process.agent.Failover(ctx, request) })
 	}
 	if hadNoEffect(err) {
+		if mustAccept && s.mustAcceptStatement(m, request.Fenced) {
+			j.fail(InvariantObeyed, "refused:true-statement", m, "refuses the true statement that %s is off: %v", request.Fenced, err)
+		}
+
 		return err
 	}
 	if request.Fenced != "" {

@@ -35,6 +35,8 @@ type machine struct {
 	writes int
 
 	boots int
+	// offAt is the world's time at which it last lost its power.
+	offAt time.Duration
 	// system is nil while the power is off.
 	system *system
 }
@@ -137,7 +139,7 @@ func (m *machine) powerOff() {
 	}
 	m.world.log("%s: power off", m.name)
 	m.state.loseUnsynced()
-	m.system = nil
+	m.system, m.offAt = nil, m.world.now()
 	s.killAgent()
 	s.systemd.end()
 }

@@ -3,6 +3,7 @@ package simulation
 import (
 	"time"
 
+	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -23,6 +24,20 @@ func (m *machine) savedRecord() election.RecordNumber {
 	}
 
 	return m.state.vote.Record.RecordNumber
+}
+
+// mustAcceptStatement reports whether the named node is the other one of a pair without data and has been off for a lease and a probe,
+// while this one could be master and is not.
+func (o *operator) mustAcceptStatement(m *machine, named levels.NodeID) bool {
+	j, s, other := &o.world.judge, m.settings(), o.world.machine(string(named))
+	if other == nil || other.system != nil || len(s.Nodes()) != 2 || !s.Lists(other.name) || s.Has("cssc_witness") || m.agent() == nil {
+		return false
+	}
+	isFree := o.nodes[m.index].lock == lockClear && !o.nodes[m.index].mayHaveLeft && !m.system.isPreparing && !m.system.process.hasLeft()
+
+	return isFree && !m.hasLease() && !j.ever[database] && s.IsEligible(m.name) && s["no_vote"] != m.name && j.reference().Lists(m.name) &&
+		m.savedRecord().Version > 0 && (m.hasGoodDisk() || m.servesUnsaved()) && !m.hasStuckWork() &&
+		o.world.now() > other.offAt+2*j.longestLease+time.Second
 }
 
 // declareOff records the statement on a machine that the named ones are off. It is also true of one that answers, if that has lost its

@@ -134,7 +134,8 @@ func (j *judge) canVote(voter, candidate *machine) bool {
 func (j *judge) isHealthy(m *machine, service string) bool {
 	own, reference := m.settings(), j.reference()
 	if m.agent() == nil || !own.IsEligible(m.name) || !reference.IsEligible(m.name) || !isWanted(own, service) ||
-		!m.reachesClients() || !m.hasGoodDisk() || m.has(faultWatchdogFails) || m.system.isStopping || m.lacksAdapter() {
+		!m.reachesClients() || !m.hasGoodDisk() && !m.servesUnsaved() ||
+		m.has(faultWatchdogFails) || m.system.isStopping || m.lacksAdapter() {
 		return false
 	}
 	if own.Has("address") && m.findsStranger(history.MasterAddress) && !m.system.holds(history.MasterAddress) {
@@ -165,21 +166,28 @@ func (j *judge) couldServe(m *machine, service string) bool {
 		return false // it cannot speak for its former self
 	}
 
-	return (j.hasMajority(m) || j.couldTakeOverAlone(m)) &&
+	return (j.hasMajority(m) || j.couldFenceMaster(m) || j.couldClaim(m)) &&
 		j.world.find(func(other *machine) bool { return other != m && !j.couldStop(other, m) }) == nil
 }
 
 func (p *process) hasLeft() bool { return p.peers != nil && p.peers.hasLeft }
 
-// couldTakeOverAlone reports whether the machine is the standby of a pair that has promised to survive a fault of its master.
-func (j *judge) couldTakeOverAlone(m *machine) bool {
-	s, master := m.settings(), j.lastMaster
-	if !j.isSingleFault || master == nil || master == m {
-		return false
-	}
-	isInTheWay := master.isRunning() && (master.system.holds(history.MasterAddress) || master.agent() != nil && master.reaches(m))
+// couldFenceMaster reports whether the machine is the standby of a pair whose fence devices have promised to survive a fault of its master.
+func (j *judge) couldFenceMaster(m *machine) bool {
+	master := j.lastMaster
 
-	return s.Has("two_node") && len(j.voters()) == 2 && master.hasWorkingBoard() || s.Has("available") && !s.Has("blind") && !isInTheWay
+	return j.isSingleFault && master != nil && master != m && m.settings().Has("two_node") && len(j.voters()) == 2 && master.hasWorkingBoard()
+}
+
+// couldClaim reports whether two_node = "available" lets the machine serve, because no other one answers for an address of the master.
+// A whole and calm pair must have proven its probe.
+func (j *judge) couldClaim(m *machine) bool {
+	s := m.settings()
+	isProven := m.trustsProbe() || j.isSingleFault && s.Has("available") && !s.Has("blind")
+
+	return isProven && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
+		return m.otherHolder(address) != nil || m.findsStranger(address)
+	})
 }
 
 // couldStop reports whether a new master could be sure enough that nothing of the role runs on another machine.

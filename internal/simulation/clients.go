@@ -57,7 +57,7 @@ func (c *client) isOwed() bool { return c.harm != nil || slices.Max(c.owedSince[
 // isPlainChoice reports whether a machine that could serve should. Whether to move the role for a part of the services is a matter for
 // the score.
 func (j *judge) isPlainChoice(m *machine) bool {
-	return m.hasLease() || j.world.find((*machine).isMaster) == nil && j.hasMajority(m) ||
+	return m.hasLease() || j.world.find((*machine).isMaster) == nil && (j.hasMajority(m) || j.couldClaim(m)) ||
 		j.countServices(func(service string) bool {
 			return !j.isHealthy(m, service) || service == "web" && m.has(faultWebClosed)
 		}) == 0

@@ -17,7 +17,7 @@ import (
 //	network:FAULT             a lasting fault of the clients' network
 //	WHO:FAULT                 a lasting fault; one of a unit ends in ":own" if the service needs that unit, else in ":other"
 //	WHO:STATE                 off, unreachable, leads, away, no-vote, watchdog-backoff, failed:own, hung:own, stopping:stuck,
-//	                          stopping:slowly
+//	                          stopping:slowly; heard-only if its packets reach self, and none return
 //	WHO:EVENT                 wiped, fenced, fenced-late, left, declared-off, rolled-back, failed-as-master, had:FAULT;
 //	                          crashed and start-failed if they are recent
 //	WHO:says:KIND             a problem, the state or the run in its status
@@ -44,6 +44,9 @@ func (j *judge) facts(subject *machine, service string, given []string) []string
 		own := j.machineFacts(m, service)
 		if subject.settings().Lists(m.name) && !m.talksTo(subject) {
 			own = append(own, "unreachable")
+		}
+		if m.agent() != nil && m.reaches(subject) && !subject.reaches(m) {
+			own = append(own, "heard-only")
 		}
 		for _, fact := range own {
 			for _, word := range who {

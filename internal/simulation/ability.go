@@ -179,15 +179,24 @@ func (j *judge) couldFenceMaster(m *machine) bool {
 	return j.isSingleFault && master != nil && master != m && m.settings().Has("two_node") && len(j.voters()) == 2 && master.hasWorkingBoard()
 }
 
-// couldClaim reports whether two_node = "available" lets the machine serve, because no other one answers for an address of the master.
-// A whole and calm pair must have proven its probe.
+// couldClaim reports whether two_node = "available" lets the machine serve, because no other one answers for an address of the master
+// and may keep it. A whole and calm pair must have proven its probe.
 func (j *judge) couldClaim(m *machine) bool {
 	s := m.settings()
 	isProven := m.trustsProbe() || j.isSingleFault && s.Has("available") && !s.Has("blind")
 
 	return isProven && s.Has("address") && !slices.ContainsFunc(s.MasterAddresses(), func(address string) bool {
-		return m.otherHolder(address) != nil || m.findsStranger(address)
+		holder := m.otherHolder(address)
+
+		return holder != nil && !j.mustLetGo(holder) || m.findsStranger(address)
 	})
+}
+
+// mustLetGo reports whether the agent of a master knows that it serves no client, so that it must not be in the way of an unheard node.
+func (j *judge) mustLetGo(m *machine) bool {
+	return m.agent() != nil && j.countServices(func(service string) bool {
+		return !m.lacksCarrier() && !m.hasFor(faultBroken, service) || m.serves(service)
+	}) == 0
 }
 
 // couldStop reports whether a new master could be sure enough that nothing of the role runs on another machine.

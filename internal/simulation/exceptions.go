@@ -54,14 +54,17 @@ func (u *unit) isChecked() bool { return u.short == "web" && u.system.run.settin
 func (j *judge) hasUnseenFault(m *machine, service string) bool {
 	return j.world.hasUnit(func(u *unit) bool {
 		return u.short == service && u.isActive() && u.system.isMasterOr(m) &&
-			(u.isHung && (!u.isChecked() || !j.ever["passed"]) || u.system.hidesCarrier())
+			(u.isHung && (!u.isChecked() || !j.ever["passed"]) || u.system.hidesPort())
 	})
 }
 
-func (s *system) hidesCarrier() bool {
+// hidesPort reports whether clients do not reach the machine, and nothing watches that port, or no third machine can tell whose is dead.
+func (s *system) hidesPort() bool {
 	isWatched := s.run.settings.Has("address") && s.run.settings["compat"] != "ignore_links"
 
-	return !s.reachesClients() && (!isWatched || !s.lacksCarrier())
+	isPinged := s.run.settings.Has("ping") && !s.isOnNetwork(firstPort)
+
+	return !s.reachesClients() && (!isWatched && !isPinged || s.world.has(faultSilentGateway) && (!isWatched || !s.lacksCarrier()))
 }
 
 // isRecoveryForbidden reports whether a unit of the master or of the machine is out of order, and the operator has reserved the remedy.
@@ -85,7 +88,7 @@ func (j *judge) lacksServiceByHand(service string) bool {
 
 // hasLatentFault reports whether the machine could not serve, for a reason that shows only when it tries, or never.
 func (m *machine) hasLatentFault(service string) bool {
-	return m.system != nil && (m.system.hidesCarrier() || slices.ContainsFunc(needsToStart(m.settings(), service), func(name string) bool {
+	return m.system != nil && (m.system.hidesPort() || slices.ContainsFunc(needsToStart(m.settings(), service), func(name string) bool {
 		u := m.system.systemd.unit(name)
 
 		return u != nil && u.has(faultBroken) && (u.state != unitFailed || !m.system.systemd.isOf("init", name))

@@ -38,6 +38,8 @@ type check struct {
 	verdict *verdict.Machine
 	// isDue reports that the next attempt is scheduled.
 	isDue bool
+	// isUntested reports that the gateway has not answered the check of a port, watchesOneNode that its last answers were from one node.
+	isUntested, watchesOneNode bool
 }
 
 func (p *process) dialChecker(context.Context) (net.Conn, error) {
@@ -143,7 +145,9 @@ func (c *checker) schedule(k *check, delay time.Duration) {
 func (c *checker) report() {
 	results := []checkwire.Result{}
 	for _, k := range c.checks {
-		results = append(results, k.verdict.Result())
+		result := k.verdict.Result()
+		result.Untested = k.isUntested && result.State == levels.CheckPassing
+		results = append(results, result)
 	}
 	if c.sent == nil || !slices.Equal(results, c.sent) {
 		c.sent = results
@@ -162,6 +166,8 @@ func (k *check) attempt(s *system) (isSteady bool) {
 	switch {
 	case k.Check.Unit != "" && !u.isActive():
 		next.Idle = "its unit is not active"
+	case k.Check.Kind == config.CheckPort && !s.hasCarrier(k.port()):
+		next.Idle, k.watchesOneNode = "it has no carrier", false
 	case u != nil && k.Check.Name == "wrong":
 		next.Failure = "connection refused"
 	case u.works() && u.has(faultErrors):
@@ -191,8 +197,8 @@ func (k *check) passes(s *system, u *unit) bool {
 		return u.works() && !u.has(faultBackendDown)
 	case k.Check.Kind == config.CheckPing && k.Check.Target == history.Gateway:
 		return s.reachesGateway(firstPort)
-	case k.Check.Kind == "port":
-		return s.reachesNeighbor(k.port())
+	case k.Check.Kind == config.CheckPort:
+		return k.passesPort(s)
 	case k.isProbe():
 		return k.passesProbe(s)
 	case s.world.judge.initial.Has("old_tool") && slices.Contains(k.Check.Command, "--probe"):

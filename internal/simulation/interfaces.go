@@ -104,11 +104,24 @@ func (m *machine) reachesGateway(p port) bool {
 	return m.isOnNetwork(p) && !m.world.has(faultSilentGateway)
 }
 
-// reachesNeighbor reports whether the gateway or another node answers through an interface.
-func (m *machine) reachesNeighbor(p port) bool {
-	return m.reachesGateway(p) || m.world.find(func(other *machine) bool {
-		return other != m && other.isRunning() && m.settings().Lists(other.name) && m.sharesNetworkWith(other, p)
-	}) != nil
+// passesPort asks the gateway and the other nodes. A silence that the loss of one node explains is no failure.
+func (k *check) passesPort(s *system) bool {
+	if k.isUntested = !s.reachesGateway(k.port()); !k.isUntested {
+		k.watchesOneNode = false
+
+		return true
+	}
+	answers := 0
+	for _, other := range s.world.machines {
+		if other != s.machine && other.isRunning() && s.settings().IsEligible(other.name) && s.sharesNetworkWith(other, k.port()) {
+			answers++
+		}
+	}
+	if answers > 0 {
+		k.watchesOneNode = answers == 1
+	}
+
+	return answers > 0 || k.watchesOneNode
 }
 
 // noteCarrier follows a new carrier. The first boot is exempt, so that a history begins with a working cluster.

@@ -62,7 +62,7 @@ func (j *judge) noteStop(u *unit, by stopper) {
 		j.fail(InvariantInOrder, "early-stop", m, "stops %s while a service of a higher level runs", u.name)
 	}
 	j.noteHarm(m, by, now, func(service string) bool {
-		return slices.Contains(needs(u.system.run.settings, service), u.name) && j.isHealthy(m, service)
+		return slices.Contains(needs(u.system.run.settings, service), u.name) && j.isHealthy(m, service) && !m.has(faultAgentStopped)
 	})
 }
 

@@ -23,7 +23,7 @@ func roundTable(voters int) []election.Node {
 // round is a cluster without a network: each message is delivered at once.
 type round struct {
 	now      election.Instant
-	machines map[election.NodeID]*election.Machine
+	machines map[election.NodeID]election.FastMachine
 	queue    []election.Message
 	// messages counts the delivered messages, persists the writes.
 	messages, persists int
@@ -32,14 +32,14 @@ type round struct {
 // newRound returns a cluster with an elected master.
 func newRound(tb testing.TB, voters int) *round {
 	tb.Helper()
-	r := &round{now: 1, machines: map[election.NodeID]*election.Machine{}}
+	r := &round{now: 1, machines: map[election.NodeID]election.FastMachine{}}
 	table := roundTable(voters)
 	for _, node := range table {
 		config := election.Config{
 			Self: node.ID, Nodes: table, Hash: "h", Lease: 2 * time.Second, DriftPermille: 10,
 		}.DefaultTimes()
 		id := uint64(len(r.machines) + 1)
-		r.machines[node.ID] = election.New(election.Options{
+		r.machines[node.ID] = election.NewFast(election.Options{
 			Config: config, Readiness: election.Readiness{Qualified: true, Up: true}, Now: r.now, FirstRound: 1,
 			NewVoter: election.VoterID(id), NewCluster: election.ClusterID(id),
 		})

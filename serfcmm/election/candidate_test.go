@@ -18,7 +18,7 @@ func TestViceRetriesWhenVoterIsFree(t *testing.T) {
 	}.DefaultTimes()
 	cluster := election.Formed{Config: config}
 	now := election.Instant(1000 * time.Second)
-	machine := election.New(election.Options{
+	machine := election.NewFast(election.Options{
 		Config: config, State: cluster.State(), Readiness: election.Readiness{Qualified: true, Up: true}, Now: now,
 	})
 	step := func(event election.Event) (asked election.Message, wake election.Instant) {

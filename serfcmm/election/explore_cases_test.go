@@ -30,6 +30,7 @@ func electionCases() []exploreCase {
 		{name: "an election", nodes: three, begin: nil, budgets: map[string]int{"lose": 1, "again": 1}, limit: 4000},
 		{name: "an election with slow pre-votes", nodes: three, slow: true, begin: nil, budgets: map[string]int{"lose": 1}, limit: 4000},
 		{name: "a candidate or voter reboots", nodes: three, begin: nil, budgets: map[string]int{"power": 1, "lose": 1}, limit: 4000},
+		{name: "an election with slow disks", nodes: three, budgets: map[string]int{"slow": 2, "power": 1}, limit: 4000},
 		{name: "a master whose agent restarts", nodes: three, begin: leading, budgets: map[string]int{"kill": 1, "stall": 1, "lose": 2}, limit: 4000},
 		{name: "a master that reboots", nodes: three, begin: leading, budgets: map[string]int{"power": 2, "lose": 1}, limit: 4000},
 		{name: "a master that stalls", nodes: three, begin: leading, budgets: map[string]int{"stall": 2, "again": 1}, limit: 4000},
@@ -81,6 +82,7 @@ func recordCases() []exploreCase {
 		{name: "nodes of release 1 and a lost disk", nodes: three, table: true, budgets: map[string]int{"wipe": 1, "stall": 1}, limit: limit},
 		{name: "two nodes of release 1 that hold", nodes: three[:2], table: true, hold: true, budgets: map[string]int{"power": 1, "lose": 2, "torn": 1}, limit: limit},
 		{name: "leaving in order", nodes: three, begin: leading, budgets: map[string]int{"leave": 2, "join": 1, "lose": 1}, limit: limit},
+		{name: "two become three, with slow disks", nodes: three, votes: []int{1, 1, 0}, budgets: map[string]int{"slow": 3, "kill": 1}, limit: limit},
 		{name: "a disk is full", nodes: three, votes: []int{1, 1, 0}, budgets: map[string]int{"fail": 2, "power": 1}, limit: limit},
 	}
 }

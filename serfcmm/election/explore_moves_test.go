@@ -61,18 +61,21 @@ func (e *exploredState) moves() []move {
 		add("kill", "kill", func(w *exploredState) { w.kill(i, m.Lease()) })
 		add("power", "power", func(w *exploredState) { w.power(i) })
 		add("wipe", "wipe", func(w *exploredState) { w.replaceDisk(i) })
-		add("fail", "fail", func(w *exploredState) { w.sites[i] = w.sites[i].fails(true, false) })
-		add("torn", "torn", func(w *exploredState) { w.sites[i] = w.sites[i].fails(false, true) })
+		add("fail", "fail", func(w *exploredState) { w.sites[i] = s.withNextSave(saveFails) })
+		add("torn", "torn", func(w *exploredState) { w.sites[i] = s.withNextSave(saveTorn) })
+		add("slow", "slow", func(w *exploredState) { w.sites[i] = s.withNextSave(saveLate) })
+		if s.writing != nil {
+			add("saved", "", func(w *exploredState) { w.endSave(i, saveLate) })
+		}
 		e.memberMoves(add, event, m)
 	}
 
 	return list
 }
 
-// fails sets whether the node's next write fails, or whether its agent ends right after it.
-func (s *exploredNode) fails(failing, torn bool) *exploredNode {
+func (s *exploredNode) withNextSave(end saveEnd) *exploredNode {
 	c := *s
-	c.failing, c.torn = failing, torn
+	c.nextSave = end
 
 	return &c
 }
@@ -274,7 +277,7 @@ func TestForkCopiesEveryReference(t *testing.T) {
 	}
 	walk("", reflect.TypeFor[Machine]())
 	known := []string{
-		"candidate.ballot", "follower.masterChanges", "master.answers", "master.removedUnlisted", "master.rounds", "master.suspects",
+		"blocking", "candidate.ballot", "follower.masterChanges", "master.answers", "master.removedUnlisted", "master.rounds", "master.suspects",
 		"master.values", "master.wishList", "peers", "register.draft.voters", "retirements.retired", "saving.held",
 		"saving.saved.Record.Voters", "saving.writing", "state.Record.Voters",
 	}
@@ -295,7 +298,8 @@ func (e *exploredState) key(seed maphash.Seed) uint64 {
 		}
 		writer.instant(s.wake)
 		writer.instant(s.lease.Until)
-		writer.flags(s.off, s.failing, s.torn)
+		writer.flags(s.off)
+		writer.numbers(int64(s.nextSave))
 		text = writer.text
 	}
 	var air []string
@@ -371,9 +375,9 @@ func (c *canonicalWriter) flags(flags ...bool) {
 func ignored(name string) bool {
 	switch name {
 	case "config", "result", "serial", "dropped", "stale", "reason", "noMasterReason", "Reason", "values", "wishList", "firstRound", "now", "flapLoggedAt", "newCluster", "answer",
-		"echo", "decoded":
+		"echo", "decoded", "writingSince":
 		return true
-	case "firstContact", "askedAfter", "resignedIn", "retired": // here no node resigns, and none asks for evidence
+	case "firstContact", "askedAfter", "resignedIn", "retired", "provenUntil": // here no node resigns, and none asks for evidence
 		return true
 	default:
 		return false

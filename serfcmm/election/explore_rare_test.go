@@ -59,6 +59,9 @@ func rareStates() map[string]*int {
 		"operator's statement reaches a node with the old record",
 		"node leaves when the others can elect",
 		"node that has left gets its vote back",
+		"vote waits for the disk",
+		"master renews while it saves other voters",
+		"node restarts during a save",
 	} {
 		states[name] = new(int)
 	}
@@ -78,6 +81,7 @@ type stateSummary struct {
 	holders  int
 	long     []bool
 	torn     []bool
+	writing  []bool
 }
 
 func (e *exploredState) look() stateSummary {
@@ -89,7 +93,8 @@ func (e *exploredState) look() stateSummary {
 		g.leases = append(g.leases, m.lease)
 		g.states = append(g.states, m.state)
 		g.released = append(g.released, m.released)
-		g.torn = append(g.torn, s.torn)
+		g.torn = append(g.torn, s.nextSave == saveTorn)
+		g.writing = append(g.writing, s.writing != nil)
 		g.acted = append(g.acted, m.demoteStarted)
 		g.long = append(g.long, m.promise.until != Forever && m.promise.until.Sub(e.now) > m.config.promiseLength(m.config.Lease))
 	}
@@ -120,6 +125,9 @@ func (e *exploredState) meet(sometimes map[string]*int, before stateSummary, nex
 	note("two candidates of one term", campaigns > 1)
 	note("two candidates, each with a vote for itself, both give up", phase == PhaseCampaigning && m.phase() != PhaseCampaigning && !m.isMaster() && e.rival(before, i))
 	note("step after the end of the lease loses first", lost && before.now >= before.leases[i].Until)
+	note("vote waits for the disk", slices.ContainsFunc(m.held, Message.grantsVote))
+	note("master renews while it saves other voters", next.kind == "tick" && before.writing[i] && m.hasDraft() && e.says(KindRenew, m.config.Self, m.lease.Term))
+	note("node restarts during a save", (next.kind == "kill" || next.kind == "power") && before.writing[i])
 	note("ceasing taken back", phase == PhaseCeasing && m.phase() == PhaseLeading)
 	note("no way back after demote has acted", before.acted[i] && m.demoteStarted && m.lease.Until > before.leases[i].Until)
 	note("members killed in time", m.killIssued && m.isMaster())

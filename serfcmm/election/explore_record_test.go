@@ -85,7 +85,7 @@ func (e *exploredState) meetRecord(note func(string, bool), before stateSummary,
 	note("one has all votes after three had one each", m.isMaster() && changed && len(now.Voters) == 1 && e.spent["remove"] > 0)
 	note("master with two votes acts without an answer", m.MayAct(e.now) && m.lease.Until == Forever && len(now.Voters) > 1)
 	note("lease ends earlier after a change of the record", led && m.isMaster() && changed && m.lease.Until < before.leases[i].Until)
-	note("agent dies between the record and the lease", e.spent["torn"] > 0 && !s.torn && before.torn[i] && m.isMaster() && changed)
+	note("agent dies between the record and the lease", e.spent["torn"] > 0 && s.nextSave != saveTorn && before.torn[i] && m.isMaster() && changed)
 	note("record in memory that could not be written", m.isMaster() && s.disk != nil && now.Compare(s.disk.Record.RecordNumber) > 0)
 	note("state file that was replaced gets a vote", m.isMaster() && changed && e.replacedVotes(now) > e.replacedVotes(was))
 	note("vote of a lost state file is taken away", m.isMaster() && changed && e.spent["wipe"] > 0 && len(now.Voters) < len(was.Voters) && !m.followsTable())

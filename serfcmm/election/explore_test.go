@@ -39,15 +39,28 @@ type exploredState struct {
 type exploredNode struct {
 	machine *Machine
 	disk    *State
+	// writing is the state of the save in progress, or nil.
+	writing *State
 	// lease is the saved lease that the next agent of this boot finds.
 	lease Lease
 	// viceEnd is the latest end of its lease as vice in this boot.
 	viceEnd Instant
 	wake    Instant
-	// off reports that the node is down, failing that its next write fails. torn reports that its agent
-	// ends after the next write, before it saves the lease and sends messages.
-	off, failing, torn bool
+	// off reports that the node is down.
+	off bool
+	// nextSave is how its next save ends.
+	nextSave saveEnd
 }
+
+// saveEnd is the way in which a save ends.
+type saveEnd uint8
+
+const (
+	saveAtOnce saveEnd = iota
+	saveLate           // by a move of its own, so that any other may come first
+	saveFails
+	saveTorn // it reaches the disk, and the agent ends before it learns that
+)
 
 // exploreCase is an initial state with the number of faults that may follow.
 type exploreCase struct {
@@ -176,7 +189,7 @@ func newWorld(t *testing.T, p exploreCase) *exploredState {
 		}
 		options := Options{
 			Config: config, Readiness: Readiness{Qualified: true, Up: true}, Now: w.now, FirstRound: Round(w.now),
-			NewVoter: VoterID(i + 1), NewCluster: ClusterID(1000 * (i + 1)), KnewMaster: !p.fresh,
+			NewVoter: VoterID(i + 1), NewCluster: ClusterID(1000 * (i + 1)), KnewMaster: !p.fresh, SavesInBackground: true,
 		}
 		if !p.fresh {
 			options.State = p.state(config)
@@ -244,45 +257,29 @@ func (e *exploredState) fork(name string) *exploredState {
 	}
 }
 
-// step applies an event, saves the state and then sends the messages.
+// step applies an event, sends the messages, and ends the save that it has begun.
 func (e *exploredState) step(i int, event Event) {
 	before := e.sites[i]
 	if before.off {
 		return
 	}
-	s := &exploredNode{machine: before.machine.fork(), disk: before.disk, viceEnd: before.viceEnd, failing: before.failing, torn: before.torn}
+	s := &exploredNode{machine: before.machine.fork(), disk: before.disk, writing: before.writing, viceEnd: before.viceEnd, nextSave: before.nextSave}
 	e.sites[i] = s
 	result := s.machine.Step(e.now, event)
 	s.wake, s.lease, s.viceEnd = result.Wake, s.machine.Lease(), max(s.viceEnd, s.machine.ViceLease().Until)
 	if err := s.machine.Check(); err != nil {
 		e.t.Fatalf("%v\n%s", err, e.describe())
 	}
+	if err := e.records.note(s.machine.state.Record); err != nil {
+		e.t.Fatalf("%v\n%s", err, e.describe())
+	}
 	if lease := s.machine.Lease(); lease.Term != 0 && lease.Term != before.machine.Lease().Term {
 		e.elected(lease.Term, before.machine)
-	}
-	if result.Persist != nil && s.failing {
-		s.failing = false
-		e.step(i, PersistFailed{})
-
-		return
-	}
-	if result.Persist != nil {
-		s.disk = result.Persist
-		if err := e.records.note(s.disk.Record); err != nil {
-			e.t.Fatalf("%v\n%s", err, e.describe())
-		}
-	}
-	if result.Persist != nil && s.torn {
-		e.kill(i, before.lease)
-
-		return
 	}
 	var prompt []Message
 	for _, action := range result.Actions {
 		if send, ok := action.(Send); ok {
-			if _, failed := event.(PersistFailed); !failed {
-				e.saved(s, send.Message)
-			}
+			e.saved(s, send.Message)
 			if e.isPrompt(send.Message) {
 				prompt = append(prompt, send.Message)
 			} else {
@@ -290,10 +287,42 @@ func (e *exploredState) step(i int, event Event) {
 			}
 		}
 	}
+	if result.Persist != nil {
+		end := s.nextSave
+		if end == saveAtOnce && withdrawsDraft(before.machine, s.machine) {
+			end = saveLate
+		}
+		if s.writing, s.nextSave = result.Persist, saveAtOnce; end != saveLate {
+			e.endSave(i, end)
+		}
+	}
 	for _, message := range prompt {
 		if to := e.index(message.To); e.reachable(to) {
 			e.step(to, Received{message})
 		}
+	}
+}
+
+// withdrawsDraft reports whether a step has given up a draft. A master whose new quorum has not answered lately saves and
+// withdraws it again and again, so other moves must get their turn.
+func withdrawsDraft(before, after *Machine) bool {
+	return before.hasDraft() && !after.hasDraft() && before.state.Record.RecordNumber == after.state.Record.RecordNumber
+}
+
+// endSave ends the node's save in progress.
+func (e *exploredState) endSave(i int, end saveEnd) {
+	s := *e.sites[i]
+	e.sites[i] = &s
+	if end != saveFails {
+		s.disk = s.writing
+	}
+	switch s.writing = nil; end {
+	case saveFails:
+		e.step(i, PersistFailed{})
+	case saveTorn:
+		e.kill(i, s.lease)
+	case saveAtOnce, saveLate:
+		e.step(i, Persisted{})
 	}
 }
 
@@ -315,14 +344,16 @@ func (e *exploredState) reachable(i int) bool {
 }
 
 // send puts a message in flight. Probes and reports are only sent to nodes without a state. A renewal or
-// promise replaces an older one with the same record.
+// promise replaces an older one with the same record. Without slow disks, so does a promise that is repeated after a save.
 func (e *exploredState) send(m Message) {
 	switch m.Kind {
 	case KindProbe, KindReport:
 		return
 	case KindRenew, KindPromise:
 		e.air = slices.DeleteFunc(e.air, func(o *Message) bool {
-			return o.Kind == m.Kind && o.From == m.From && o.To == m.To && o.Lease == m.Lease && o.Record == m.Record && o.Wire == m.Wire && o.Voter == m.Voter
+			isRepeated := m.Kind == KindPromise && o.Round == m.Round && e.plot.budgets["slow"] == 0
+
+			return o.Kind == m.Kind && o.From == m.From && o.To == m.To && o.Lease == m.Lease && (o.Record == m.Record || isRepeated) && o.Wire == m.Wire && o.Voter == m.Voter
 		})
 	default:
 		same := func(o *Message) bool {
@@ -341,7 +372,8 @@ func (e *exploredState) restart(i int, change func(*Options)) {
 	options := Options{
 		Config: old.machine.config, State: old.disk, Readiness: Readiness{Qualified: true, Up: true}, Now: e.now, FirstRound: old.machine.round + 1000,
 		FirstSerial: old.machine.serial + 1000, Left: old.machine.phase() == PhaseAway, NewVoter: 99, NewCluster: ClusterID(10000 + 10*i),
-		KnewMaster: true, // the inquiry only delays a node, so the states without it include those with it
+		SavesInBackground: true,
+		KnewMaster:        true, // the inquiry only delays a node, so the states without it include those with it
 	}
 	change(&options)
 	e.sites[i] = &exploredNode{machine: New(options), disk: options.State, lease: options.Lease}
@@ -393,14 +425,17 @@ func (e *exploredState) elected(term Term, before *Machine) {
 func (e *exploredState) saved(s *exploredNode, m Message) {
 	d := s.disk
 	me := s.machine.me()
-	good := m.Record.Compare(d.Record.RecordNumber) <= 0 && m.Voter == d.Voter
+	good := m.Voter == d.Voter
 	switch {
+	case m.Kind == KindRenew: // a new master derives the first record of its term from the one on its disk
+		good = good && d.Term >= m.Term && (m.Record.Version <= 1 || m.Record.Compare(d.Record.RecordNumber) <= 0)
 	case m.Kind == KindVote:
 		good = good && d.Term == m.Term && d.Vote == me && d.Promised.is(me)
 	case m.Kind == KindVoteReply && m.Refusal == RefusalNone:
 		good = good && d.Term == m.Term && d.Vote.Node == m.To && d.Promised.Node == m.To && d.PromisedTerm >= m.Term
 	case m.Kind == KindPromise && m.Refusal == RefusalNone:
-		good = good && d.Promised.Node == m.To && d.PromisedTerm >= m.Term && d.Record.Term == m.Term && d.PromiseLength >= s.machine.promise.until.Sub(e.now)
+		good = good && d.Promised.Node == m.To && d.PromisedTerm >= m.Term && d.PromiseLength >= s.machine.promise.until.Sub(e.now) &&
+			m.Record == d.Record.RecordNumber
 	}
 	if !good {
 		e.t.Fatalf("I8: %s sends %s %v %d, on disk is %+v\n%s", m.From, m.To, m.Kind, m.Term, *d, e.describe())

@@ -18,7 +18,7 @@ func TestFlapLimitDelaysNoTakeover(t *testing.T) {
 		FlapLimit: 3, FlapWindow: 10 * time.Minute,
 	}.DefaultTimes()
 	cluster, ready := election.Formed{Config: config}, election.Readiness{Qualified: true, Up: true}
-	machine := election.New(election.Options{Config: config, State: cluster.State(), Readiness: ready, Now: 1000 * second})
+	machine := election.NewFast(election.Options{Config: config, State: cluster.State(), Readiness: ready, Now: 1000 * second})
 	sends := func(now election.Instant, event election.Event, kind election.Kind) bool {
 		return slices.ContainsFunc(machine.Step(now, event).Actions, func(action election.Action) bool {
 			send, isSend := action.(election.Send)

@@ -81,7 +81,7 @@ func FuzzReceived(f *testing.F) {
 	}.DefaultTimes()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		choices := choiceReader{data}
-		m := New(Options{
+		m := NewFast(Options{
 			Config: config, State: Formed{config, 3, "n2"}.State(),
 			Readiness: Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 100,
 		})

@@ -21,14 +21,14 @@ func TestLeapIsBounded(t *testing.T) {
 }
 
 // voterOfTwo returns one of two voters that have had a master in the term.
-func voterOfTwo(self NodeID, term Term) *Machine {
+func voterOfTwo(self NodeID, term Term) FastMachine {
 	config := Config{Self: self, Lease: time.Second, Nodes: []Node{{"n1", true, true}, {"n2", true, true}}}.DefaultTimes()
 
-	return New(Options{Config: config, State: Formed{config, term, "n1"}.State(), Readiness: Readiness{Qualified: true, Up: true}, Now: 1})
+	return NewFast(Options{Config: config, State: Formed{config, term, "n1"}.State(), Readiness: Readiness{Qualified: true, Up: true}, Now: 1})
 }
 
 // failOver confirms that the other node is off, and returns the last renewal of the new mastership.
-func failOver(t *testing.T, m *Machine, at time.Time) (renewal Message) {
+func failOver(t *testing.T, m FastMachine, at time.Time) (renewal Message) {
 	t.Helper()
 	fenced := FencingConfirmed{Nodes: []NodeID{m.View().Peers[0].Node}, Leap: 1, Time: at}
 	for _, event := range []Event{fenced, Ticked{}, Ticked{}} {
@@ -49,7 +49,7 @@ func failOver(t *testing.T, m *Machine, at time.Time) (renewal Message) {
 func TestTermsRiseAcrossFailovers(t *testing.T) {
 	t.Parallel()
 	for _, last := range []Term{3, 806_126_505, 5_000_000_000} {
-		nodes := []*Machine{voterOfTwo("n1", last), voterOfTwo("n2", last)}
+		nodes := []FastMachine{voterOfTwo("n1", last), voterOfTwo("n2", last)}
 		at := time.Date(2027, time.March, 1, 0, 0, 0, 0, time.UTC)
 		for _, i := range []int{1, 0, 1, 1, 1, 0} {
 			at = at.Add(2 * time.Second)
@@ -58,7 +58,7 @@ func TestTermsRiseAcrossFailovers(t *testing.T) {
 			if term <= last {
 				t.Errorf("%s leads in term %d after term %d", m.config.Self, term, last)
 			}
-			last, nodes[i] = term, New(Options{Config: m.config, State: &m.state, Readiness: m.readiness, Now: 1})
+			last, nodes[i] = term, NewFast(Options{Config: m.config, State: &m.state, Readiness: m.readiness, Now: 1})
 		}
 	}
 }

@@ -129,7 +129,7 @@ func TestEndlessLeaseNeedsAQuorum(t *testing.T) {
 		for i, n := range test.votes {
 			state.Record.Voters[i].Votes = n
 		}
-		m := New(Options{Config: config, State: state, Lease: Lease{Term: 5, From: 1, Until: Forever}, Now: 10, FirstRound: 10})
+		m := NewFast(Options{Config: config, State: state, Lease: Lease{Term: 5, From: 1, Until: Forever}, Now: 10, FirstRound: 10})
 		m.Step(20, Ticked{})
 		if got := m.Lease().Until; (got == Forever) != test.endless || !m.MayAct(20) || got != Forever && got > Instant(20).Add(config.Lease) {
 			t.Errorf("votes %v: the lease ends at %d, want without an end %v", test.votes, got, test.endless)
@@ -149,7 +149,7 @@ func TestRefusalsEndTheLease(t *testing.T) {
 	cluster := Formed{config, 5, "n1"}
 	for _, refusal := range []Refusal{RefusalNone, RefusalPromised, RefusalUnproven, RefusalServing} {
 		now := Instant(10 * time.Second)
-		m := New(Options{
+		m := NewFast(Options{
 			Config: config, State: cluster.State(), Lease: Lease{Term: 5, From: now, Until: now.Add(config.masterLease(config.Lease))}, Now: now, FirstRound: 10,
 		})
 		for range 30 {
@@ -176,7 +176,7 @@ func TestMasterDoesNotContinueAfterDemote(t *testing.T) {
 	cluster := Formed{config, 5, "n1"}
 	for _, begun := range []bool{false, true} {
 		now := Instant(10 * time.Second)
-		m := New(Options{
+		m := NewFast(Options{
 			Config: config, State: cluster.State(), Lease: Lease{Term: 5, From: now, Until: now.Add(config.masterLease(config.Lease))},
 			Serving: true, Now: now, FirstRound: 10,
 		})

@@ -16,7 +16,7 @@ func TestLeavingNeedsTheOthers(t *testing.T) {
 		config.Self = "n1"
 		cluster := election.Formed{Config: config, Term: 5, Master: "n1"}
 		now := election.Instant(time.Hour)
-		machine := election.New(election.Options{
+		machine := election.NewFast(election.Options{
 			Config: config, State: cluster.State(), Lease: election.Lease{Term: 5, From: now, Until: now.Add(config.Lease)}, Now: now,
 			FirstRound: 1, Readiness: election.Readiness{Qualified: true, Up: true},
 		})

@@ -8,7 +8,7 @@ import (
 )
 
 // masterWithObservers returns a master of 3 voters, which follow the observers in the table, and its time.
-func masterWithObservers(observers int) (*Machine, Instant) {
+func masterWithObservers(observers int) (FastMachine, Instant) {
 	var nodes []Node
 	for i := range observers {
 		nodes = append(nodes, Node{NodeID(fmt.Sprintf("m%d", i+1)), false, false})
@@ -17,7 +17,7 @@ func masterWithObservers(observers int) (*Machine, Instant) {
 	config := Config{Self: "n1", Nodes: nodes, Hash: "h", Lease: 2 * time.Second, DriftPermille: 10}.DefaultTimes()
 	now := Instant(time.Second)
 
-	return New(Options{
+	return NewFast(Options{
 		Config: config, State: Formed{config, 5, "n1"}.State(),
 		Lease: Lease{Term: 5, From: now, Until: now.Add(config.masterLease(config.Lease))}, Now: now,
 	}), now
@@ -84,7 +84,7 @@ func TestObserversReceiveRenewalsInGroups(t *testing.T) {
 
 // observerSet answers renewals for all nodes except the deaf ones, and records what each node was sent.
 type observerSet struct {
-	m    *Machine
+	m    FastMachine
 	deaf map[NodeID]bool
 	// told is what each node was sent last. asked counts the observers of the last step.
 	told  map[NodeID]Progress
@@ -192,7 +192,7 @@ func TestObserverAsksOnlyPossibleVotersForNames(t *testing.T) {
 	config := master.config
 	config.Self = "m1"
 	cluster := Formed{config, 5, "n1"}
-	m := New(Options{Config: config, State: &State{}, Now: now})
+	m := NewFast(Options{Config: config, State: &State{}, Now: now})
 	asked := map[NodeID]int{}
 	for round := range Round(time.Minute / config.RenewEvery) {
 		now = now.Add(config.RenewEvery)
@@ -222,7 +222,7 @@ func TestObserverAsksOnlyPossibleVotersForNames(t *testing.T) {
 func TestReasonNamesSomeMissingNodes(t *testing.T) {
 	t.Parallel()
 	master, now := masterWithObservers(300)
-	why := New(Options{Config: master.config, State: &State{}, Now: now}).View().Why
+	why := NewFast(Options{Config: master.config, State: &State{}, Now: now}).View().Why
 	if !strings.Contains(why, "missing: m1, m2, m3, m4, m5, m6, m7, m8, m9, m10 and 292 more; if") {
 		t.Errorf("the reason is %q, want ten names and the number of the others", why)
 	}

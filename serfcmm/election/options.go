@@ -33,7 +33,8 @@ type Options struct {
 	NewVoter   VoterID
 	NewCluster ClusterID
 	// SavesInBackground means that the owner performs the actions of a step at once, and answers each Result.Persist
-	// later, with Persisted or PersistFailed (saving.go).
+	// later, with Persisted or PersistFailed. Agent and witness set it. Without it, the owner saves before it performs the actions, and
+	// reports only a failure, with its next step.
 	SavesInBackground bool
 	// Boot identifies the boot to which Now belongs, or is 0 if that is unknown.
 	Boot uint64

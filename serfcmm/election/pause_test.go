@@ -14,7 +14,7 @@ func pauseValue(term election.Term, serial uint64, data string) election.Value {
 
 // pausedVoter is n2, which has stored a pause of an hour for n1, the master of term 5.
 type pausedVoter struct {
-	*election.Machine
+	election.FastMachine
 
 	cluster election.Formed
 }
@@ -34,7 +34,7 @@ func startPausedVoter(state *election.State, boot uint64, now election.Instant) 
 		return clauses
 	}
 
-	return pausedVoter{cluster: cluster, Machine: election.New(election.Options{
+	return pausedVoter{cluster: cluster, FastMachine: election.NewFast(election.Options{
 		KnewMaster: true,
 		Config:     cluster.Config, State: state, Readiness: election.Readiness{Qualified: true, Up: true}, Now: now, Boot: boot, Decode: decode,
 		FirstRound: 1, FirstSerial: 1,

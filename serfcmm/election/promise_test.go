@@ -24,7 +24,7 @@ func TestLateRenewalsKeepALongPromise(t *testing.T) {
 	}
 	for _, restarted := range []bool{false, true} {
 		options := Options{Config: config, State: cluster.State(), Readiness: Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1}
-		m := New(options)
+		m := NewFast(options)
 		m.Step(10, renewal(10, config.Lease))
 		result := m.Step(20, renewal(13, config.RestartGrace))
 		if result.Persist == nil || result.Persist.PromiseLength < config.RestartGrace {
@@ -32,7 +32,7 @@ func TestLateRenewalsKeepALongPromise(t *testing.T) {
 		}
 		if restarted {
 			options.State, options.Now = result.Persist, 30
-			m = New(options)
+			m = NewFast(options)
 		}
 		m.Step(40, renewal(11, config.Lease))
 		m.Step(50, renewal(12, config.Lease))
@@ -54,7 +54,7 @@ func TestEndlessPromiseEndsAfterTheUpgrade(t *testing.T) {
 	cluster := Formed{config, 5, "n1"}
 	state := cluster.State()
 	state.Record, state.Promised, state.PromisedTerm, state.PromiseLength = Record{RecordNumber{Term: 5}, state.Record.byName()}, Identity{Node: "n1"}, 5, Endless
-	m := New(Options{Config: config, State: state, Readiness: Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1})
+	m := NewFast(Options{Config: config, State: state, Readiness: Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1})
 	m.Step(10, Received{Message: cluster.Message(Message{
 		Kind: KindRenew, From: "n1", To: "n2", Term: 5, Round: 10, Serial: 10, Hash: "h", Lease: config.Lease,
 	})})
@@ -67,7 +67,7 @@ func TestEndlessPromiseEndsAfterTheUpgrade(t *testing.T) {
 func TestOlderLeaseIsNotResumed(t *testing.T) {
 	nodes := []Node{{"n1", true, true}, {"n2", true, true}, {"n3", true, true}}
 	config := Config{Self: "n1", Nodes: nodes, Hash: "h", Lease: 2 * time.Second, DriftPermille: 10}.DefaultTimes()
-	m := New(Options{
+	m := NewFast(Options{
 		Config: config, State: Formed{config, 6, "n2"}.State(),
 		Lease: Lease{Term: 5, From: 10, Until: Instant(time.Second)}, Readiness: Readiness{Qualified: true, Up: true}, Now: 20,
 	})

@@ -10,7 +10,7 @@ import (
 
 // founder is a new node, the first of n1 to n4. n4 has no vote and is not eligible.
 type founder struct {
-	machine *election.Machine
+	machine election.FastMachine
 	cluster election.Formed
 	round   election.Round
 }
@@ -19,7 +19,7 @@ func newFounder() founder {
 	config := voterConfig()
 	config.Self = "n1"
 	config.Nodes = append(config.Nodes, election.Node{ID: "n4"})
-	f := founder{cluster: election.Formed{Config: config}, machine: election.New(election.Options{
+	f := founder{cluster: election.Formed{Config: config}, machine: election.NewFast(election.Options{
 		Config: config, Readiness: election.Readiness{Qualified: true, Up: true}, Now: second, FirstRound: 100, NewVoter: 11, NewCluster: 12,
 	})}
 	for _, message := range sent(f.machine.Step(second, election.Ticked{})) {
@@ -85,7 +85,7 @@ func TestFounderAsksOnlyForMissingReports(t *testing.T) {
 	for i := range 297 {
 		config.Nodes = append(config.Nodes, election.Node{ID: election.NodeID(fmt.Sprint("m", i))})
 	}
-	machine := election.New(election.Options{
+	machine := election.NewFast(election.Options{
 		Config: config, Readiness: election.Readiness{Qualified: true, Up: true}, Now: second, FirstRound: 100, NewVoter: 11, NewCluster: 12,
 	})
 	asked := map[election.NodeID]int{}

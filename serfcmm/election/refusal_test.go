@@ -114,7 +114,7 @@ func (a *asked) ask() []election.Message {
 		a.message.To = "n2"
 	}
 	state := a.state
-	machine := election.New(election.Options{
+	machine := election.NewFast(election.Options{
 		Config: askedConfig(), State: &state, Readiness: a.standing, KnewMaster: true, Now: 1, FirstRound: 1, FirstSerial: 1,
 	})
 	var answers []election.Message
@@ -168,7 +168,7 @@ func TestNodeTableCountsAgainOnlyByAVoter(t *testing.T) {
 	for from, stored := range map[election.NodeID]bool{"n3": true, "n4": false} {
 		state := election.Formed{Config: config}.State()
 		state.Record.Voters = state.Record.Voters[:3]
-		machine := election.New(election.Options{
+		machine := election.NewFast(election.Options{
 			KnewMaster: true,
 			Config:     config, State: state, Readiness: election.Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1, FirstSerial: 1,
 		})
@@ -264,7 +264,7 @@ func TestMasterStopsAtTheEndOfItsLease(t *testing.T) {
 	t.Parallel()
 	config := voterConfig()
 	lease := election.Lease{Term: 5, From: second, Until: 2 * second}
-	machine := election.New(election.Options{
+	machine := election.NewFast(election.Options{
 		KnewMaster: true,
 		Config:     config, State: election.Formed{Config: config, Term: 5, Master: "n2"}.State(),
 		Lease: lease, Serving: true, Readiness: election.Readiness{Qualified: true, Up: true}, Now: second,
@@ -296,13 +296,13 @@ func voterConfig() election.Config {
 }
 
 // newVoter returns a voter that voted in term 5 long ago.
-func newVoter(t *testing.T) *election.Machine {
+func newVoter(t *testing.T) election.FastMachine {
 	t.Helper()
 
 	state := election.Formed{Config: voterConfig()}.State()
 	state.Term, state.Vote = 5, id("n1")
 
-	return election.New(election.Options{
+	return election.NewFast(election.Options{
 		KnewMaster: true,
 		Config:     voterConfig(), State: state,
 		Readiness: election.Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1, FirstSerial: 1,

@@ -52,12 +52,7 @@ func (m *Machine) withDraft() State {
 }
 
 // write begins a change.
-func (m *Machine) write(change draft) {
-	m.register.draft, m.dirty, m.recordUnsaved = change, true, true
-	if !m.inBackground && change.voters != nil { // a value waits, because another node may fetch it although the save fails
-		m.activateDraft()
-	}
-}
+func (m *Machine) write(change draft) { m.register.draft, m.dirty = change, true }
 
 // activateDraft makes the change visible. The lease then rests on the new record alone.
 func (m *Machine) activateDraft() {
@@ -79,9 +74,6 @@ func (m *Machine) activateDraft() {
 
 // isDraftSaved reports whether the disk holds the draft, and no save in progress replaces it.
 func (m *Machine) isDraftSaved() bool {
-	if !m.inBackground {
-		return !m.recordUnsaved
-	}
 	next := m.withDraft()
 	has := func(s *State) bool {
 		return s.Value.Stamp == next.Value.Stamp && s.Record.RecordNumber == next.Record.RecordNumber &&
@@ -99,6 +91,11 @@ func (m *Machine) dropDraft() {
 
 // hasDraft reports whether this node is saving a change that no other node knows yet.
 func (m *Machine) hasDraft() bool { return m.register.draft.isSet() }
+
+// hasOpenWrite reports whether the writer has a change that it has not seen on a quorum.
+func (m *Machine) hasOpenWrite() bool {
+	return m.hasDraft() || m.state.Value.Stamp != m.register.confirmed
+}
 
 // forgetRegister discards what this node knows about the values of its former cluster.
 func (m *Machine) forgetRegister() { m.register = register{} }
@@ -204,7 +201,7 @@ func (m *Machine) propose(base Stamp, data string) error {
 		return requestError(operation, ErrUnsaved, "on %s", m.config.Self)
 	case current.Serial == 0 && !m.isStoredByQuorum(): // else the node table of release 1, which carries no value, could count again
 		return requestError(operation, ErrPending, "the record of the voters")
-	case m.hasDraft() || m.ceasing || !m.inBackground && m.recordUnsaved:
+	case m.hasDraft() || m.ceasing:
 		return requestError(operation, ErrPending, "version %d", current.Serial+1)
 	}
 	next := Value{Stamp: Stamp{Serial: current.Serial + 1, Digest: DigestOf(data)}, Data: data}
@@ -308,9 +305,6 @@ func (m *Machine) reportValue() {
 	if p := m.promise; p.round != 0 && p.term == m.state.Record.Term && p.to.Node == m.state.Master.Node && !p.to.is(m.me()) {
 		if m.openRenewal.from == "" {
 			m.openRenewal = request{from: p.to.Node, wire: Wire2, term: p.term, round: p.round}
-		}
-		if !m.inBackground {
-			m.answerRenewal()
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 // prober is n2 of three voters. It has no master, and has sent the probe that report answers with the resignation of n1.
 type prober struct {
-	*election.Machine
+	election.FastMachine
 
 	cluster election.Formed
 	now     election.Instant
@@ -27,7 +27,7 @@ func newProber() *prober {
 }
 
 func (p *prober) start(state *election.State) {
-	p.Machine = election.New(election.Options{
+	p.FastMachine = election.NewFast(election.Options{
 		Config: p.cluster.Config, State: state, Now: p.now, FirstRound: election.Round(p.now), KnewMaster: true,
 	})
 }

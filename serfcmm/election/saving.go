@@ -5,22 +5,17 @@ import (
 	"time"
 )
 
-// With Options.SavesInBackground the owner performs the actions of a step at once, and reports the end of each save later. The
-// machine then keeps back what the disk does not cover yet:
+// The owner performs the actions of a step at once, and reports the end of each save later. The machine keeps back what the disk
+// does not cover yet:
 //
 //	renewal          nothing: a change of the record or the value becomes active only after it is saved (draft)
 //	promise          until the promise is saved, which a vote or an earlier renewal has usually done; it reports what is on disk
 //	vote request     until term, own vote and value are saved; the lease counts from then
 //	granted vote     until term, vote and promise are saved
 //	other messages   until identity, term and vote are saved
-//
-// Without the option the owner saves before it acts, so nothing is kept back.
 
-// saving is the state of the saves in the background.
+// saving is the state of the saves.
 type saving struct {
-	inBackground bool
-	// recordUnsaved reports, without saves in the background, that this step has changed the record or the value.
-	recordUnsaved bool
 	// saved is on disk. writing is the state that the owner is saving, or nil.
 	saved   State
 	writing *State
@@ -51,15 +46,6 @@ type request struct {
 // maxHeld limits the messages that wait for a disk that hangs.
 const maxHeld = 2 * MaxNodes
 
-// onDisk returns the state that is on disk by the time at which the messages of this step leave.
-func (m *Machine) onDisk() *State {
-	if m.inBackground {
-		return &m.saved
-	}
-
-	return &m.state
-}
-
 // startSave returns the state to save with this step, or nil.
 func (m *Machine) startSave() *State {
 	if !m.dirty || m.writing != nil || m.now < m.saveAt {
@@ -67,9 +53,7 @@ func (m *Machine) startSave() *State {
 	}
 	m.dirty = false
 	next := m.withDraft()
-	if m.inBackground {
-		m.writing, m.writingSince = new(next.clone()), m.now
-	}
+	m.writing, m.writingSince = new(next.clone()), m.now
 
 	return &next
 }
@@ -96,7 +80,7 @@ func (m *Machine) persisted() {
 	m.answerRenewal()
 }
 
-func (m *Machine) isDiskProven() bool { return !m.inBackground || m.now < m.provenUntil }
+func (m *Machine) isDiskProven() bool { return m.now < m.provenUntil }
 
 // proveDisk reports whether a save has just succeeded, and otherwise begins one. A voter saves nothing between elections, so its disk
 // may have failed unnoticed. It must not retire another node and then be unable to take over.
@@ -149,7 +133,7 @@ func (s *State) keepCommonPromise(other *State) {
 
 // savedViceBound returns the least State.ViceBound that a restart could find.
 func (m *Machine) savedViceBound() time.Duration {
-	bound := min(m.state.ViceBound, m.onDisk().ViceBound)
+	bound := min(m.state.ViceBound, m.saved.ViceBound)
 	if m.writing != nil {
 		return min(bound, m.writing.ViceBound)
 	}
@@ -159,14 +143,14 @@ func (m *Machine) savedViceBound() time.Duration {
 
 // isVoteSaved reports whether a restart would keep this node's identity, its term and its vote.
 func (m *Machine) isVoteSaved() bool {
-	d, s := m.onDisk(), &m.state
+	d, s := &m.saved, &m.state
 
 	return d.Voter == s.Voter && d.Cluster == s.Cluster && d.Term == s.Term && d.Vote == s.Vote && (len(d.Record.Voters) > 0) == m.hasRecord()
 }
 
 // isPromiseSaved reports whether a restart would keep the newest promise.
 func (m *Machine) isPromiseSaved() bool {
-	return m.coversPromise(m.onDisk()) && (m.writing == nil || m.coversPromise(m.writing))
+	return m.coversPromise(&m.saved) && (m.writing == nil || m.coversPromise(m.writing))
 }
 
 func (m *Machine) coversPromise(d *State) bool {
@@ -178,10 +162,6 @@ func (m *Machine) coversPromise(d *State) bool {
 
 // isRecordSaved reports whether the active record and value are on disk.
 func (m *Machine) isRecordSaved() bool {
-	if !m.inBackground {
-		return !m.recordUnsaved
-	}
-
 	return m.saved.Record.RecordNumber == m.state.Record.RecordNumber && m.saved.Value.Stamp == m.state.Value.Stamp
 }
 
@@ -195,7 +175,7 @@ func (m *Machine) maySend(message Message) bool {
 	case m.leadsUnsaved() && !message.grantsVote():
 		return true
 	case message.Kind == KindRelease:
-		return message.Term <= m.onDisk().Term && m.onDisk().Voter == m.state.Voter
+		return message.Term <= m.saved.Term && m.saved.Voter == m.state.Voter
 	case message.Refusal == RefusalUnsaved, message.Resignation != ResignsNot:
 		return true
 	case message.grantsVote():
@@ -208,7 +188,7 @@ func (m *Machine) maySend(message Message) bool {
 // post sends a complete message, now or after the next save.
 func (m *Machine) post(message Message) {
 	switch {
-	case !m.inBackground || m.maySend(message):
+	case m.maySend(message):
 		m.emit(Send{Message: message})
 	case len(m.held) < maxHeld:
 		m.held = append(m.held, message)
@@ -235,7 +215,7 @@ func (m *Machine) answerRenewal() {
 	if !m.isPromiseSaved() {
 		return
 	}
-	if !m.inBackground || m.isRecordSaved() {
+	if m.isRecordSaved() {
 		m.openRenewal = request{}
 	}
 	m.send(Message{

@@ -38,7 +38,7 @@ type cluster struct {
 	holders map[election.Term]election.NodeID
 	leaps   election.Term
 	voters  election.VoterID // the last assigned identity
-	// saveTime is that of new nodes. With 0 they save before they act.
+	// saveTime is that of new nodes. With 0 each save ends before any other event.
 	saveTime time.Duration
 }
 
@@ -68,7 +68,7 @@ type member struct {
 	manual    bool // services stop only by a command
 	restAt    time.Duration
 	said      map[string]bool // rejections and pre-votes that were printed
-	// writing is the state of the save in the background that ends at savedAt.
+	// writing is the state of the save that ends at savedAt.
 	writing           *election.State
 	saveTime, savedAt time.Duration
 	// fetchFrom is the node whose value arrives at fetchAt. isRelease2 strips the fields of the register.
@@ -134,7 +134,7 @@ func (c *cluster) start(n *member, boot bool) {
 		state := *n.disk
 		options.State = &state
 	}
-	options.SavesInBackground, n.writing, n.fetchFrom = c.saveTime > 0, nil, ""
+	options.SavesInBackground, n.writing, n.fetchFrom = true, nil, ""
 	if n.dateWrong {
 		options.FirstSerial = 1
 	}
@@ -167,29 +167,17 @@ func (c *cluster) step(n *member, event election.Event) {
 		c.logNode(n, "error: %v", result.Err)
 	}
 	c.record(n)
-	if result.Persist != nil && c.saveTime > 0 {
+	if result.Persist != nil {
 		n.writing, n.savedAt = result.Persist, c.now+n.saveTime
-	} else if result.Persist != nil {
-		if n.failing > 0 {
-			n.failing--
-			c.logNode(n, "disk: cannot be written")
-			for _, action := range result.Actions {
-				if _, message := action.(election.Send); !message {
-					c.perform(n, action)
-				}
-			}
-			c.step(n, election.PersistFailed{})
-
-			return
-		}
-		c.logNode(n, "disk: %s", stateText(result.Persist, n.disk))
-		n.disk = result.Persist
 	}
 	for _, action := range result.Actions {
 		c.perform(n, action)
 	}
 	c.flush(n)
 	c.check()
+	if result.Persist != nil && n.saveTime == 0 {
+		c.endSave(n)
+	}
 }
 
 // flush prints the sent messages. The same message to several nodes is one line.

@@ -40,7 +40,7 @@ func (c *cluster) registerLine(command string, n *member, named map[string]strin
 	}
 }
 
-// endSave ends a save in the background.
+// endSave ends the save in progress.
 func (c *cluster) endSave(n *member) {
 	state := n.writing
 	n.writing = nil

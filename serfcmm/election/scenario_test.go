@@ -96,7 +96,7 @@ func (c *cluster) option(key, value string) {
 		c.seldom = true
 	case "table": // all nodes come from release 1
 		c.table = true
-	case "saves": // in the background, each for this time
+	case "saves": // each takes this time
 		c.saveTime = parseTime(c.t, value)
 	case "old": // these nodes still run release 1
 		for id := range strings.SplitSeq(value, ",") {

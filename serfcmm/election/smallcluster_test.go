@@ -33,7 +33,7 @@ type smallCluster struct {
 	// isLost selects messages that do not arrive. With losesValues no value does.
 	isLost      func(election.Message) bool
 	losesValues bool
-	// isSaving is nil unless the nodes save in the background. A save takes one tick, except on the failing and the hanging node.
+	// isSaving is nil if each save ends at once. Otherwise a save takes one tick, except on the failing and the hanging node.
 	isSaving         map[election.NodeID]bool
 	failing, hanging election.NodeID
 }
@@ -76,7 +76,7 @@ func (p *smallCluster) start(id election.NodeID, options election.Options) {
 	options.Config, options.Now, options.Decode = p.config, p.now, decodeSuccessor
 	options.Config.Self, options.Readiness = id, fit()
 	options.FirstRound, options.FirstSerial = election.Round(p.now), uint64(p.now)
-	options.SavesInBackground = p.isSaving != nil
+	options.SavesInBackground = true
 	p.machines[id], p.off = election.New(options), slices.DeleteFunc(p.off, func(other election.NodeID) bool { return other == id })
 	delete(p.isSaving, id)
 }
@@ -102,6 +102,9 @@ func (p *smallCluster) step(id election.NodeID, event election.Event) error {
 				_ = p.step(id, election.ValueFetched{Cluster: source.State().Cluster, Value: source.Value(), PauseLeft: source.PauseLeft(p.now)})
 			}
 		}
+	}
+	if result.Persist != nil && p.isSaving == nil {
+		_ = p.step(id, election.Persisted{})
 	}
 
 	return result.Err
@@ -168,7 +171,7 @@ func (p *smallCluster) requireMaster(want election.NodeID, after time.Duration) 
 	}
 }
 
-// newSavingCluster returns the master n1 with other nodes, such as "n3:witness", that save in the background. With isFenced each node
+// newSavingCluster returns the master n1 with other nodes, such as "n3:witness", whose saves take a tick. With isFenced each node
 // has a device.
 func newSavingCluster(t *testing.T, isFenced bool, others ...string) *smallCluster {
 	t.Helper()

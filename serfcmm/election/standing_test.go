@@ -12,7 +12,7 @@ import (
 // Method: requests for votes, and renewals with the node table and with a record.
 func TestLostStateFileHasNoVote(t *testing.T) {
 	t.Parallel()
-	machine := election.New(election.Options{
+	machine := election.NewFast(election.Options{
 		Config: voterConfig(), Readiness: election.Readiness{Qualified: true, Up: true}, Now: second, FirstRound: 1, FirstSerial: 1,
 		NewVoter: 22, NewCluster: 23,
 	})
@@ -99,13 +99,15 @@ func TestElectionWaitsForSavedTerm(t *testing.T) {
 	config.Nodes = []election.Node{{ID: "n1", Eligible: true}, {ID: "n2", Vote: true, Eligible: true}}
 	state := election.Formed{Config: config}.State()
 	state.Term = 5
-	machine := election.New(election.Options{
+	machine := election.NewFast(election.Options{
 		Config: config, State: state,
 		Readiness: election.Readiness{Qualified: true, Up: true}, Now: 1, FirstRound: 1, FirstSerial: 1,
 	})
 	now, written := election.Instant(1), 0
 	for ; written == 0 && now < 40*second; now = now.Add(10 * time.Millisecond) {
-		if result := machine.Step(now, election.Ticked{}); result.Persist != nil && result.Persist.Term > 5 {
+		if result := machine.Machine.Step(now, election.Ticked{}); result.Persist != nil && result.Persist.Term <= 5 {
+			machine.Step(now, election.Persisted{})
+		} else if result.Persist != nil {
 			written++
 			if machine.MayAct(now) {
 				t.Error("it acts in a term that is not on disk")

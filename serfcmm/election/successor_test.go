@@ -11,7 +11,7 @@ import (
 // answeredMaster is the machine of n1, the master of three nodes. The others answer its requests at once.
 type answeredMaster struct {
 	t       *testing.T
-	machine *election.Machine
+	machine election.FastMachine
 	formed  election.Formed
 	now     election.Instant
 	serial  uint64
@@ -29,7 +29,7 @@ func newAnsweredMaster(t *testing.T, readiness election.Readiness) *answeredMast
 	a := &answeredMaster{
 		t: t, formed: election.Formed{Config: config.DefaultTimes(), Term: 5, Master: "n1"}, now: 100 * second, serial: 1000, readiness: readiness,
 	}
-	a.machine = election.New(election.Options{
+	a.machine = election.NewFast(election.Options{
 		Config: a.formed.Config, State: a.formed.State(), Lease: election.Lease{Term: 5, From: a.now, Until: a.now.Add(time.Second)},
 		Now: a.now, FirstRound: 10, Readiness: election.Readiness{Qualified: true, Up: true},
 	})

@@ -22,7 +22,7 @@ func TestLargeNodeTableIsKept(t *testing.T) {
 			state.Record.Voters = append(state.Record.Voters, election.Voter{Node: name, Votes: 1})
 		}
 		now := election.Instant(time.Hour)
-		machine := election.New(election.Options{
+		machine := election.NewFast(election.Options{
 			Config: config, State: state, Lease: election.Lease{Term: 1, From: now, Until: now.Add(config.Lease)}, Now: now,
 			NewVoter: 1000, NewCluster: 7, FirstRound: 1, Readiness: election.Readiness{Qualified: true, Up: true},
 		})

@@ -17,7 +17,7 @@ func TestMasterHoldsTheLeaseOfAMissingVice(t *testing.T) {
 				Self: "n1", Lease: lease, DriftPermille: 10, Nodes: []election.Node{{ID: "n1", Vote: true, Eligible: true}}, ViceFallback: fallback,
 			}.DefaultTimes()
 			now := election.Instant(time.Hour)
-			machine := election.New(election.Options{
+			machine := election.NewFast(election.Options{
 				Config: config, State: election.Formed{Config: config}.State(), Readiness: election.Readiness{Qualified: true, Up: true}, Now: now,
 			})
 			isHeld := false
@@ -42,7 +42,7 @@ func TestMasterStandsInForAnUnfitVice(t *testing.T) {
 			Nodes: []election.Node{{ID: "n1", Vote: true, Eligible: true}, {ID: "n2", Eligible: true}},
 		}.DefaultTimes()
 		cluster := election.Formed{Config: config}
-		machine := election.New(election.Options{
+		machine := election.NewFast(election.Options{
 			Config: config, State: cluster.State(), Readiness: election.Readiness{Qualified: true, Up: true, Faults: 1}, Now: 1,
 		})
 		now := election.Instant(1)

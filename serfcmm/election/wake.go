@@ -9,8 +9,6 @@ func (m *Machine) wake() Instant {
 		}
 	}
 	consider(m.saveAt, m.dirty && m.isFailing && m.writing == nil)
-	hasWrite := m.hasDraft() || m.state.Value.Stamp != m.register.confirmed
-	consider(m.now+1, !m.inBackground && m.recordUnsaved && hasWrite && m.isWriter() && !m.dirty)
 	consider(m.pauseDue(), m.IsPaused())
 	if !m.away {
 		m.considerTimers(consider)
@@ -35,7 +33,6 @@ func (m *Machine) considerTimers(consider func(at Instant, counts bool)) {
 	consider(m.nextHandoverRepeat, m.handoverRepeatsLeft > 0)
 	if m.ballot != nil {
 		consider(m.ballot.until, true)
-		consider(m.now+1, m.ballot.unsaved && !m.inBackground)
 	} else {
 		consider(max(min(m.candidacyTime(), m.caretakerTime()), m.now+1), true)
 	}

@@ -166,8 +166,8 @@ func releases() []mutant {
 			"a late renewal ends the long promise early at a voter that has restarted",
 		},
 		{
-			"elected-before-saved", "candidate.go", "b, m.inBackground || !m.isAlone()", "b, m.inBackground",
-			"assumed votes elect a candidate in the step in which the state file cannot be written",
+			"elected-before-saved", "compat.go", "return m.isAlone() //", "return true //",
+			"for an owner that saves before it acts, its own votes elect a candidate in the step in which the state file cannot be written",
 		},
 		{
 			"late-report-allows-founding", "follower.go", "if message.Wire >= Wire2 && message.Round > m.firstRound && message.Round <= m.round {", "if message.Round > 0 {",
@@ -201,8 +201,8 @@ func restarts() []mutant {
 			"a restarted voter counts its promise from before the time at which it may have made it",
 		},
 		{
-			"saved-after-sending", file, "if !failed {\n\t\tm.result.Persist", "if !failed && len(m.result.Actions) == 0 {\n\t\tm.result.Persist",
-			"messages leave one step before the state is saved",
+			"saved-after-sending", "saving.go", "\tcase m.maySend(message):", "\tcase true:",
+			"messages leave before the state is saved",
 		},
 		{
 			"late-master-continues", "master.go", "if m.isMaster() && m.now >= m.lease.Until {", "if false && m.now >= m.lease.Until {",

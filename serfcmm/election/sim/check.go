@@ -177,27 +177,6 @@ func (w *simulation) checkElected(n *node, term election.Term, isCaretaker bool)
 	}
 }
 
-// checkState checks I2, R1 and R4 for a saved state.
-func (w *simulation) checkState(n *node, state *election.State) {
-	before := n.saved
-	if before == nil || before.Voter != state.Voter {
-		before = &election.State{}
-	}
-	if state.Term < before.Term || state.Record.Compare(before.Record.RecordNumber) < 0 {
-		w.fail("R1", "%s: the state file goes back from %+v to %+v", n.id, *before, *state)
-	}
-	if len(state.Record.Voters) == 0 || state.Record.RecordNumber == before.Record.RecordNumber && len(before.Record.Voters) > 0 {
-		return
-	}
-	writes := w.truth.of(n.founding, state.Record.Term).holder == n.index // even if its mastership has ended meanwhile
-	if writes && before.Record.Term == state.Record.Term {
-		w.checkStep(n, &before.Record, &state.Record)
-	}
-	if state.Record.Version > 0 {
-		w.checkSame(n, &state.Record, writes)
-	}
-}
-
 // checkSame checks R1: a record has the same votes on all nodes. Its master or the founder saves it first.
 func (w *simulation) checkSame(n *node, record *election.Record, writes bool) {
 	sum, voters := uint64(0), uint64(0)

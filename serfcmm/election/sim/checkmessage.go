@@ -107,7 +107,7 @@ func (w *simulation) checkBound(n *node, to int, message *election.Message, at i
 	}
 }
 
-// checkSaved checks I8 for a reply and a state that a crash may leave on disk. With saves in the background, a promise may precede
+// checkSaved checks I8 for a reply and a state that a crash may leave on disk. A promise may precede
 // the record of its term, and reports the record and the value that are on disk.
 func (w *simulation) checkSaved(n *node, d *election.State, message *election.Message, lease time.Duration) {
 	hasEnded := message.Kind == election.KindVoteReply && lease <= 0 // its promise, while the vote waited for the disk
@@ -123,8 +123,7 @@ func (w *simulation) checkSaved(n *node, d *election.State, message *election.Me
 	case message.Kind != election.KindPromise:
 	case message.Stamp.Compare(d.Value.Stamp) > 0:
 		w.fail("I8", "%s reports the value %v to %s, on disk is %v", n.id, message.Stamp, message.To, d.Value.Stamp)
-	case d.Term < message.Term || message.Record.Compare(d.Record.RecordNumber) > 0 ||
-		!n.inBackground && (d.Record.Term != message.Term || d.Record.RecordNumber != message.Record):
+	case d.Term < message.Term || message.Record.Compare(d.Record.RecordNumber) > 0:
 		w.fail("I8", "%s promises %s in term %d with record %v, on disk is record %v",
 			n.id, message.To, message.Term, message.Record, d.Record.RecordNumber)
 	}

@@ -6,8 +6,8 @@
 // [Generate] creates a plan from a seed, and [Runner.Run] executes it. Each node has a clock with an error
 // of up to ρ.
 //
-// Around each machine, the simulation does the work of the agent: it performs Result.Persist in the background or
-// before the actions, and saves the lease before the node acts. Members run from the election until the end of the
+// Around each machine, the simulation does the work of the agent: it performs Result.Persist in the background,
+// and saves the lease before the node acts. Members run from the election until the end of the
 // demote. A guard kills them at the end of the saved lease. Clients read and write the register (client.go).
 //
 // At Plan.Heal all faults end. A minority may stay absent until the others have elected a master and committed a write

@@ -88,11 +88,10 @@ func Generate(seed uint64) Plan {
 	return g.plan
 }
 
-// disks chooses how the nodes save, and which of them run version 0.2.
+// disks chooses how fast the nodes save, and which of them run version 0.2.
 func (g *generator) disks() {
 	p := &g.plan
 	all := 1<<p.Nodes - 1
-	p.Background = pick(g, 0, uint8(g.IntN(all+1)), uint8(all), uint8(all), uint8(all), uint8(all), uint8(all), uint8(all))
 	most := pick(g, 0.001, 0.02, 0.02, 0.25, 0.25, 0.7)
 	for range p.Nodes {
 		p.Saves = append(p.Saves, g.leases(0, pick(g, most, most, 0.01)))

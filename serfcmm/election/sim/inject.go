@@ -312,16 +312,11 @@ func (w *simulation) interruptStep(n *node, result election.Result) {
 	if n.before.Pause.ID != 0 && n.machine.Lease().Until < n.record.Until {
 		w.writeRecord(n) // the owner must record a shorter lease first
 	}
-	if n.inBackground && result.Persist != nil && n.rand.Uint64()%4 != 0 {
+	if result.Persist != nil && n.rand.Uint64()%4 != 0 {
 		w.beginSave(n, result.Persist)
 		result.Persist = nil
 	}
 	if f.Kind == KindStall {
-		if !n.inBackground && result.Persist != nil && n.rand.Uint64()%2 == 0 {
-			if w.persist(n, result.Persist) {
-				result.Persist = nil
-			}
-		}
 		n.held = &pausedActions{result: result, at: w.t}
 		if n.question != nil {
 			question := *n.question
@@ -334,8 +329,6 @@ func (w *simulation) interruptStep(n *node, result election.Result) {
 	switch limit := int(n.rand.Uint64() % uint64(len(result.Actions)+4)); {
 	case limit <= len(result.Actions):
 		w.perform(n, &result, w.t, limit)
-	case limit == len(result.Actions)+1 && result.Persist != nil && !n.inBackground:
-		w.persist(n, result.Persist) // the process ends before the lease is saved
 	case limit == len(result.Actions)+2:
 		w.writeRecord(n) // the process ends before the state is saved
 	}

@@ -8,16 +8,11 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
-// perform does the agent's work for the result of a step at the time at. It saves the state and the lease,
+// perform does the agent's work for the result of a step at the time at. It begins to save the state, saves the lease,
 // then performs at most limit actions.
 func (w *simulation) perform(n *node, result *election.Result, at int64, limit int) {
-	saved := true
-	switch {
-	case result.Persist == nil:
-	case n.inBackground:
+	if result.Persist != nil {
 		w.beginSave(n, result.Persist)
-	default:
-		saved = w.persist(n, result.Persist)
 	}
 	w.writeRecord(n)
 	w.writeViceRecord(n)
@@ -28,9 +23,7 @@ func (w *simulation) perform(n *node, result *election.Result, at int64, limit i
 		}
 		switch action := action.(type) {
 		case election.Send:
-			if saved {
-				w.send(n, action.Message, at)
-			}
+			w.send(n, action.Message, at)
 		case election.RoleDecided:
 			w.roleDecided(n, action)
 		case election.KillMembers:
@@ -47,28 +40,11 @@ func (w *simulation) perform(n *node, result *election.Result, at int64, limit i
 		}
 	}
 	w.followFencing(n)
-	if !saved && n.machine != nil {
-		n.todo = slices.Insert(n.todo, 0, election.Event(election.PersistFailed{})) // the agent applies nothing before it
-	}
-}
-
-// persist writes the state file, which may fail.
-func (w *simulation) persist(n *node, state *election.State) bool {
-	if n.unsaved > 0 {
-		w.rare.met(RareUnsaved)
-		w.notSaved(n, state)
-
-		return false
-	}
-	w.checkState(n, state)
-	w.store(n, state, n.founding)
-
-	return true
 }
 
 // store puts a state on the disk.
 func (w *simulation) store(n *node, state *election.State, founding int) {
-	if t := w.truth.of(founding, state.Term); t.holder == n.index && (n.leading || !n.inBackground && state.Record.Term == state.Term) {
+	if t := w.truth.of(founding, state.Term); t.holder == n.index && n.leading {
 		t.unsaved = false
 	}
 	n.disk, n.saved, n.diskFounding = state, state, founding

@@ -27,9 +27,8 @@ type Plan struct {
 	// Release2 are the nodes that run version 0.2, which has no register. HasValue reports that the register has a value at the start.
 	Release2 uint8
 	HasValue bool
-	// Background are the nodes that save in the background. Saves holds the longest time of a save for each node, or is empty.
-	Background uint8
-	Saves      []time.Duration
+	// Saves holds the longest time of a save for each node, or is empty.
+	Saves []time.Duration
 
 	Lease     time.Duration
 	Drift     int // ρ in thousandths

@@ -7,9 +7,11 @@ import (
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
+// shortestSave bounds the steps of a master that saves and withdraws a draft until its new quorum answers.
+const shortestSave = 10 * time.Microsecond
+
 // storage is what the simulation knows of a node's saves.
 type storage struct {
-	inBackground bool
 	// memory is the state of the machine after its last step, before the one before it.
 	memory, before election.State
 	// writing is the state of the save in progress, or nil. Its record descends from writingFounding.
@@ -52,11 +54,10 @@ type request struct {
 	isRefused bool
 }
 
-// restoreStorage chooses the release of a new process, and how it saves. Earlier releases save before they act.
+// restoreStorage chooses the release of a new process.
 func (w *simulation) restoreStorage(n *node, options *election.Options) {
 	n.isRelease2 = n.wantsRelease2 && n.mem.Value.Serial == 0
-	n.inBackground = w.plan.Background>>n.index&1 == 1 && !n.old && !n.isRelease2
-	options.SavesInBackground = n.inBackground
+	options.SavesInBackground = true
 	if n.hasDraft && n.disk != nil && options.Lease.Term != 0 {
 		w.rare.met(RareDraftResumed)
 	}
@@ -80,9 +81,7 @@ func (w *simulation) saveTime(n *node) time.Duration {
 
 func (w *simulation) longestSave() (longest time.Duration) {
 	for i := range w.nodes {
-		if w.plan.Background>>i&1 == 1 {
-			longest = max(longest, w.saveTime(&w.nodes[i]))
-		}
+		longest = max(longest, w.saveTime(&w.nodes[i]))
 	}
 
 	return longest
@@ -98,7 +97,7 @@ func (w *simulation) beginSave(n *node, state *election.State) {
 func (w *simulation) scheduleSave(n *node) {
 	n.saveGen++
 	most := w.saveTime(n)
-	w.after(n, 1+min(most, most*9/10+randomUpTo(&n.rand, most/5)), eventSaved, n.saveGen)
+	w.after(n, max(shortestSave, 1+min(most, most*9/10+randomUpTo(&n.rand, most/5))), eventSaved, n.saveGen)
 }
 
 // endSave reports the end of a save. One that fails may be on disk nevertheless.
@@ -158,9 +157,6 @@ func (w *simulation) checkChanges(n *node, persist *election.State) {
 	before, now := &n.before, n.mem
 	if now.Value.Stamp != before.Value.Stamp {
 		w.checkValueSaved(n)
-	}
-	if !n.inBackground {
-		return // checkState sees each of its changes
 	}
 	if persist != nil && persist.Record.RecordNumber != now.Record.RecordNumber {
 		w.checkStep(n, &now.Record, &persist.Record)

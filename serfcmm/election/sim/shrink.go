@@ -80,7 +80,6 @@ func simplifications() []func(*Plan) {
 		func(p *Plan) { p.Old = 0 },
 		func(p *Plan) { p.Release2 = 0 },
 		func(p *Plan) { p.Saves = nil },
-		func(p *Plan) { p.Background = 0 },
 		func(p *Plan) { p.Calm = CalmNone },
 		func(p *Plan) { p.Table, p.Old, p.Hold = false, 0, false },
 		func(p *Plan) { p.Listed = 1<<p.Nodes - 1 },

@@ -15,7 +15,7 @@ func slowTakeover(seed uint64, nodes int, save time.Duration) sim.Plan {
 	crashAt := 20*time.Second + time.Duration(seed)*37*time.Millisecond
 
 	return sim.Plan{
-		Seed: seed, Nodes: nodes, Voters: all, Eligible: all, Listed: all, Background: all, HasValue: true,
+		Seed: seed, Nodes: nodes, Voters: all, Eligible: all, Listed: all, HasValue: true,
 		Saves: slices.Repeat([]time.Duration{save}, nodes), Lease: lease, Drift: 10, Renew: lease / 8,
 		ClockErrors: make([]int64, nodes), Boot: make([]time.Duration, nodes), Heal: time.Minute,
 		Network: sim.NetworkConditions{MinDelay: 100 * time.Microsecond, MaxDelay: time.Millisecond},

@@ -21,7 +21,7 @@ func (p *Plan) String() string {
 		p.Seed, p.Nodes, p.Voters, p.Eligible, p.Listed, p.Fresh, p.Table, p.Old,
 		p.Lease, p.Drift, p.Renew, p.Grace, p.Hold, p.FlapLimit, p.Window,
 		list(p.ClockErrors, func(v int64) string { return strconv.FormatInt(v, 10) }), list(p.Boot, time.Duration.String), p.Heal, p.Settle)
-	fmt.Fprintf(&text, " release2=%d value=%t background=%d calm=%v", p.Release2, p.HasValue, p.Background, p.Calm)
+	fmt.Fprintf(&text, " release2=%d value=%t calm=%v", p.Release2, p.HasValue, p.Calm)
 	if p.Fallback {
 		text.WriteString(" fallback=true")
 	}
@@ -168,8 +168,6 @@ func (p *Plan) setStorage(key, value string) error {
 	switch key {
 	case "release2":
 		p.Release2, err = parseMask(value)
-	case "background":
-		p.Background, err = parseMask(value)
 	case "value":
 		p.HasValue, err = strconv.ParseBool(value)
 	case "baddevices":

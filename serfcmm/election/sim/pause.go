@@ -48,9 +48,11 @@ func (g *generator) addPauses() {
 		for range g.IntN(3) {
 			at += g.leases(0, pick(g, 0.05, 1, 2))
 			f := g.faultInPause(at)
-			if add(f); f.Kind == KindCrash && g.chance(400) {
+			if f.Kind == KindCrash && g.chance(400) { // the node is still off when the operator says so
+				f.For += g.leases(2.5, 3)
 				add(Fault{Kind: KindFence, At: at + g.leases(1, 2.5), Node: g.IntN(p.Nodes), Careless: true})
 			}
+			add(f)
 		}
 		if at += g.leases(0, 3); g.chance(500) {
 			add(Fault{Kind: KindPause, At: at, For: g.leases(0.5, 3), Node: NodeMaster})

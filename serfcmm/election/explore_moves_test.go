@@ -296,6 +296,9 @@ func (e *exploredState) key(seed maphash.Seed) uint64 {
 		if s.disk != nil {
 			writer.value("", reflect.ValueOf(s.disk).Elem())
 		}
+		if s.machine.isFailing {
+			writer.value("", reflect.ValueOf(&s.machine.saved).Elem())
+		}
 		writer.instant(s.wake)
 		writer.instant(s.lease.Until)
 		writer.flags(s.off)
@@ -376,6 +379,8 @@ func ignored(name string) bool {
 	switch name {
 	case "config", "result", "serial", "dropped", "stale", "reason", "noMasterReason", "Reason", "values", "wishList", "firstRound", "now", "flapLoggedAt", "newCluster", "answer",
 		"echo", "decoded", "writingSince":
+		return true
+	case "saved": // it is what the disk holds, unless a save has failed
 		return true
 	case "firstContact", "askedAfter", "resignedIn", "retired", "provenUntil": // here no node resigns, and none asks for evidence
 		return true

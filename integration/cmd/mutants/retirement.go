@@ -10,7 +10,7 @@ func inquiries() []mutant {
 			"a fenced voter returns and votes before a member has answered",
 		},
 		{
-			"inquiry-candidate-does-not-wait", "candidate.go", "m.notBefore, m.inquiryEnd())", "m.notBefore)",
+			"inquiry-candidate-does-not-wait", "candidate.go", "m.lettingGoUntil, m.inquiryEnd())", "m.lettingGoUntil)",
 			"a fenced voter returns and stands before a member has answered",
 		},
 		{

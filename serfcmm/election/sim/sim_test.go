@@ -28,8 +28,12 @@ func TestMain(m *testing.M) {
 // seeds, on all processors.
 func TestHistories(t *testing.T) {
 	t.Parallel()
+	known, err := sim.KnownFailures("testdata/known")
+	if err != nil {
+		t.Fatal(err)
+	}
 	began := time.Now()
-	report := sim.Batch{First: *first, Count: *count, Workers: runtime.GOMAXPROCS(0), MaxFailures: 10}.Run()
+	report := sim.Batch{First: *first, Count: *count, Workers: runtime.GOMAXPROCS(0), MaxFailures: 10, Known: known}.Run()
 	took := time.Since(began)
 	t.Logf("%d histories, %d steps, %d masterships in %v: %.0f histories/s",
 		report.Histories, report.Steps, report.Masters, took.Round(time.Millisecond), float64(report.Histories)/took.Seconds())

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// tolerance is the seconds by which cssc may be slower than keepalived or a release without a tradeoff, where it has a majority.
+// tolerance is the seconds by which cssc may be slower than keepalived or a release without a tradeoff, where it has a majority
+// or may serve alone.
 const tolerance = 1.0
 
 // tradeoff says why cssc is worse in a scenario on purpose. It excuses no loss: that takes a known failure.
@@ -82,11 +83,11 @@ func (t Table) printTradeoffs(w io.Writer, rows []Row) {
 		own, _ := outcome.of(Current)
 		if row.hasTradeoff() {
 			marked = append(marked, fmt.Sprintf("  %s: %s\n", row, row.tradeoff.text))
-		} else if faster := row.fasterSystems(outcome); len(faster) > 0 && hasThreeVoters(row.String()) {
+		} else if faster := row.fasterSystems(outcome); len(faster) > 0 && (hasThreeVoters(row.String()) || row.Cluster == available) {
 			unexplained = append(unexplained, fmt.Sprintf("  %s: cssc %.1fs, %s\n", row, own.Outage, strings.Join(faster, ", ")))
 		}
 	}
 	_, _ = fmt.Fprintf(w, "\n* Rows in which cssc may be worse on purpose: %d\n%s", len(marked), strings.Join(marked, ""))
-	_, _ = fmt.Fprintf(w, "\nOther rows on three nodes or with a witness that are over %g s worse than with keepalived, 0.3 or 0.4: %d\n%s",
+	_, _ = fmt.Fprintf(w, "\nOther rows with three voters or available that are over %g s worse than with keepalived, 0.3 or 0.4: %d\n%s",
 		tolerance, len(unexplained), strings.Join(unexplained, ""))
 }

@@ -62,3 +62,17 @@ func TestAddressIsAnnouncedAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestDeafNodeSeldomAnnounces(t *testing.T) {
+	t.Parallel()
+	n, err := runNode(t, 60000, 50000, map[int]func(*node){
+		3000:  func(n *node) { n.isDeaf = true },
+		40000: func(n *node) { n.isDeaf = false },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if deaf, after := n.announcedIn(6000, 39900), n.announcedIn(39900, 40600); deaf != 1 || after != 1 {
+		t.Errorf("%d announcements while deaf and %d right afterwards, want one each", deaf, after)
+	}
+}

@@ -35,6 +35,9 @@ const (
 	// announceInterval is the interval between later announcements. A former holder that resumes from a pause answers the requests in
 	// its queue by unicast, which this node cannot see. The next announcement brings those clients back.
 	announceInterval = 2 * time.Second
+	// deafDelay postpones them while the interface receives nothing. Such a node would draw the clients from one that serves them, and that
+	// one defends its address only once in checkInterval.
+	deafDelay = 2 * checkInterval
 	// checkInterval is the interval at which the network is asked again who uses the address. RFC 5227 allows one defense in
 	// that time.
 	checkInterval = 10 * time.Second
@@ -75,6 +78,8 @@ type addressState struct {
 	present bool
 	// connected reports that the interface has a link.
 	connected bool
+	// received counts the packets of the interface.
+	received uint64
 }
 
 // holder keeps the address. One goroutine owns it.
@@ -95,6 +100,8 @@ type holder struct {
 	// pending is the number of announcements to make, and announceAt the time of the next one after them.
 	pending    int
 	announceAt int64
+	// received is the last count of the interface, and receivedBefore the one at the last announcement.
+	received, receivedBefore uint64
 	// silent reports that the last announcement has failed.
 	silent bool
 	// connected is the last state of the link.
@@ -246,7 +253,11 @@ func (h *holder) renew() error {
 
 // announce makes an announcement if one is due. After an error it is repeated with the next renewal.
 func (h *holder) announce() {
-	if h.pending == 0 && h.host.now() < h.announceAt {
+	due := h.announceAt
+	if h.received == h.receivedBefore {
+		due += int64(deafDelay)
+	}
+	if h.pending == 0 && h.host.now() < due {
 		return
 	}
 	err := h.host.announce(h.pending == announcements)
@@ -255,6 +266,7 @@ func (h *holder) announce() {
 	}
 	if err == nil {
 		h.pending, h.announceAt = max(h.pending-1, 0), h.host.now()+int64(announceInterval)
+		h.receivedBefore = h.received
 	} else if !h.silent {
 		h.host.log("announce the address", err)
 	}
@@ -320,7 +332,7 @@ func (h *holder) repair() error {
 	if !state.present || state.connected && !h.connected {
 		h.pending = announcements
 	}
-	h.connected = state.connected
+	h.connected, h.received = state.connected, state.received
 
 	return h.renew()
 }

@@ -27,6 +27,8 @@ type node struct {
 	// late is a machine that answers after the question, problem what the status shows.
 	late, problem string
 	cut           bool
+	isDeaf        bool
+	packets       uint64
 	isReady       bool
 	// pausedUntil is the end of a pause of the cluster.
 	pausedUntil int64
@@ -79,7 +81,11 @@ func (n *node) read() (lease.Record, error) { return n.record, nil }
 func (n *node) isPaused() bool { return n.time < n.pausedUntil }
 
 func (n *node) inspect() (addressState, error) {
-	return addressState{present: n.present(), connected: !n.cut}, n.linkError
+	if !n.isDeaf {
+		n.packets++
+	}
+
+	return addressState{present: n.present(), connected: !n.cut, received: n.packets}, n.linkError
 }
 
 func (n *node) user() (string, error) {

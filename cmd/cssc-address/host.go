@@ -129,6 +129,9 @@ func (s *systemHost) inspect() (addressState, error) {
 		return addressState{}, err
 	}
 	state, ip := addressState{connected: link.Attrs().Flags&net.FlagRunning != 0}, s.address.IP.Addr()
+	if counters := link.Attrs().Statistics; counters != nil {
+		state.received = counters.RxPackets
+	}
 	s.parent, s.needsRoute = link.Attrs(), !s.address.IsHost()
 	device := s.link
 	if s.mac != nil {

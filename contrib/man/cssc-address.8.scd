@@ -59,7 +59,8 @@ outside a pause, the unit fails. Loss of carrier does not fail it.
 Before it adds the address, the program asks by ARP or neighbor discovery whether another machine uses it, which takes up to 10 ms. It waits
 while one answers. After 3 s the unit fails, and *cssc status* shows that machine's hardware address.
 
-The program announces the address (gratuitous ARP) five times within a second, and then every 2 s. It repeats the conflict test every 10 s.
+The program announces the address (gratuitous ARP) five times within a second, and then every 2 s, or every 22 s while the interface
+receives nothing. It repeats the conflict test every 10 s.
 In a conflict the address stays, and is announced five more times, at most once in 10 s. *cssc status* and the journal name the other
 machine while it answers.
 

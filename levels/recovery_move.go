@@ -59,6 +59,9 @@ func (m *Machine) observePeers(ev PeersObserved) {
 			next.ImprovedAt = m.now
 		}
 		isFit := len(peer.Faults) == 0 && peer.Standing == Standing{Failed: peer.Standing.Failed, Answered: peer.Standing.Answered}
+		if peer.CanTakeOver {
+			next.AbleSince = cmp.Or(old.AbleSince, m.now)
+		}
 		if peer.CanTakeOver && peer.IsPreferred && isFit {
 			next.SteadySince = cmp.Or(old.SteadySince, m.now)
 		}
@@ -152,7 +155,11 @@ func (m *Machine) weighMove(move *plannedMove, peer *PeerState, assumed, own Han
 	}
 	move.at, move.retryAt = max(move.at, m.ownFaultTime(peer, fault)), m.retryTime(peer.Node)
 	if standing.Handicap.plus(assumed).plus(standing.Doubted) >= own && !m.runsHereAlone(fault) && !fault.check.NeverPassed {
-		move.at = max(move.at, m.faultSince(fault).Add(doubtTime+m.checkTiming(fault).RiseLag))
+		since := m.faultSince(fault)
+		if fault.check.isPing() { // clients may be served, so a node that has just booted gets the time for its own verdict
+			since = max(since, peer.AbleSince)
+		}
+		move.at = max(move.at, since.Add(doubtTime+m.checkTiming(fault).RiseLag))
 	} else if (move.expected >= own || standing.GaveUp && fault.isOfMaster()) && !m.needsMove(fault) {
 		move.at = never
 	}

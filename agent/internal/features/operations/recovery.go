@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
@@ -203,10 +204,13 @@ func (r *recoveryPart) hasFailedAsMaster(node levels.NodeID) bool {
 	})
 }
 
-// describeSilentPeer names the way out for a master that clients do not reach, and that hears no node to hand over to.
+// describeSilentPeer names the way out for a master without a carrier that hears no node to hand over to.
 func describeSilentPeer(report *host.Report) {
 	others := slices.DeleteFunc(slices.Clone(report.Nodes), func(n levels.NodeView) bool { return n.Node == report.Node || !n.Eligible })
-	isStuck := report.Role == levels.RoleMaster && report.Recovery.Standing.Handicap.IsUnreachable() && !report.Recovery.LetsGo
+	lacksCarrier := slices.ContainsFunc(report.Checks, func(c levels.CheckView) bool {
+		return c.Kind == config.CheckLink && c.Weight != levels.CheckMinor && c.State == levels.CheckFailing
+	})
+	isStuck := report.Role == levels.RoleMaster && lacksCarrier && !report.Recovery.LetsGo
 	if !isStuck || len(others) != 1 || others[0].Alive {
 		return
 	}

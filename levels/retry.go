@@ -27,6 +27,13 @@ func (p ParticipantState) awaitsRetry() bool {
 	return p.Outcome == OutcomeFailed && p.Policy == PolicyRetry
 }
 
+// retriesStop reports whether a demote waits for a unit whose stop has failed and is repeated.
+func (r *RunState) retriesStop() bool {
+	return r.Sequence == Demote && r.Retries > 0 && slices.ContainsFunc(r.Participants, func(p ParticipantState) bool {
+		return p.Kind == KindMember && p.Stop && (p.awaitsRetry() || p.Outcome == OutcomeRunning && p.RetryCause != "")
+	})
+}
+
 // scheduleRetry sets the time of the next automatic retry, if there is one, and returns a suffix for the reason of the held run.
 func (m *Machine) scheduleRetry() string {
 	run := m.state.Run

@@ -127,6 +127,7 @@ func (m *Machine) runView() *RunView {
 	return &RunView{
 		Run: run.Number, Sequence: run.Sequence, Level: run.level(), Top: run.LevelRange.Top, Phase: run.Phase,
 		Reason: run.Reason, Cause: run.Cause, Term: run.Info.Term, Started: run.Started, Participants: []Participant{},
+		RetriesStop: run.retriesStop(),
 	}
 }
 

@@ -92,6 +92,8 @@ type RunView struct {
 	Started  Instant   `json:"started"`
 	// Participants are those of the current level.
 	Participants []Participant `json:"participants"`
+	// RetriesStop means that a unit has failed to stop in a demote, and that the policy retry keeps the run from ending.
+	RetriesStop bool `json:"-"`
 }
 
 // MemberView describes a unit that a target wants.

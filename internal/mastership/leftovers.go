@@ -78,7 +78,8 @@ func (m *Machine) followStuck(f *Facts) bool {
 	if isMaster && view.MasterReady && !view.Recovery.Standing.Handicap.AffectsClients() || !isMaster && !m.HasLeftovers() {
 		left.hasFailed = false
 	}
-	if !left.hasFailed || f.IsLeftToSystemd {
+	isRetried := isMaster && view.Run != nil && view.Run.RetriesStop
+	if !left.hasFailed && !isRetried || f.IsLeftToSystemd {
 		left.stuckAt = 0
 	} else if left.stuckAt == 0 {
 		left.stuckAt = f.Now.Add(StuckTime)

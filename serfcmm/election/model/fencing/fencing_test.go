@@ -56,11 +56,13 @@ func scenarios() []scenario {
 			name: "heir", explore: heir, setup: setup{terms: 4, versions: 3, goal: inheritStep}, quick: number{3, 2},
 			flaws: []flaw{
 				masterResigns, candidateResigns, tornResigns, resignedFences, probeBeforeVote, bothInherit, probeOfMaster, otherRecord, olderStamp,
+				savedFallback, resignedFallsBack, voteKeepsFallback, fallbackOnTie, bothCut, rightOnTie,
 			},
+			slow: []flaw{fallbackUnstored},
 		},
 		{
 			name: "heir and third", explore: heir, setup: setup{terms: 3, versions: 2, third: true, goal: inheritStep}, quick: number{3, 1},
-			flaws: []flaw{thirdElects, namedSuffices},
+			flaws: []flaw{thirdElects, namedSuffices, fallbackBesideThird},
 		},
 		{
 			name: "heir and removed third", explore: heir, setup: setup{terms: 3, versions: 1, third: true, removal: true, goal: inheritStep},

@@ -1,6 +1,6 @@
 package fencing
 
-// Resignation and inheritance, rules 19 to 21. A and B are the voters. C begins without a vote, but may be a witness or the master.
+// Resignation and inheritance, rules 19 to 21, 40 and 41. A and B are the voters. C begins without a vote, but may be a witness or the master.
 // The right is given and ended at once, since the pair has its timing. A node may resign whenever the rules allow it: a stop that
 // fails only adds a power-off, and that is a reboot.
 
@@ -79,6 +79,8 @@ type heirNode struct {
 	// A candidate has its votes, and has not counted them yet.
 	isCandidate, isMaster bool
 	hasRight, listsThird  bool
+	// hasFallback is that of a last master. hasLed reports that the record is from a mastership of this node.
+	hasFallback, hasLed bool
 	// heard is the other voter's answer to a probe that still counts. It may be on its way, or kept.
 	heard resignation
 }
@@ -89,6 +91,7 @@ type heirs struct {
 	committed          number
 	newestTerm, writes uint8
 	broken             violation
+	cutsEarly          bool
 }
 
 const inheritStep = "$1 inherits from $2"
@@ -96,7 +99,7 @@ const inheritStep = "$1 inherits from $2"
 func newHeirs(c *setup) heirs {
 	file := stateFile{record: number{1, 1}, stamp: number{1, 1}, votes: votes{nodeA: 2, nodeB: 1}, named: nodeB}
 	n := heirNode{stateFile: file, disk: file, term: 1, listsThird: c.third}
-	s := heirs{nodes: [4]heirNode{nodeA: n, nodeB: n, nodeC: n}, committed: file.stamp, newestTerm: 1}
+	s := heirs{nodes: [4]heirNode{nodeA: n, nodeB: n, nodeC: n}, committed: file.stamp, newestTerm: 1, cutsEarly: c.flaw == bothCut}
 	s.nodes[nodeA].isMaster = true
 
 	return s
@@ -112,15 +115,23 @@ func (s heirs) check() violation {
 	if masters > 1 {
 		return twoMasters
 	}
+	if s.nodes[nodeA].cutsAtOnce(nodeA, s.cutsEarly) && s.nodes[nodeB].cutsAtOnce(nodeB, s.cutsEarly) {
+		return bothFence
+	}
 
 	return s.broken
+}
+
+// cutsAtOnce reports whether the node would power off a silent one without a delay. Any other attempt waits for the end of that right.
+func (n *heirNode) cutsAtOnce(i id, isEarly bool) bool {
+	return n.hasRight && (n.hasLed || !n.votes.isQuorum(1<<i) || isEarly)
 }
 
 func (n *heirNode) isSaved() bool { return n.disk == n.stateFile }
 func (n *heirNode) leads() bool   { return n.isCandidate || n.isMaster }
 
-func (n *heirNode) reboot() {
-	*n = heirNode{stateFile: n.disk, disk: n.disk, term: n.term, listsThird: n.listsThird}
+func (n *heirNode) reboot(c *setup) {
+	*n = heirNode{stateFile: n.disk, disk: n.disk, term: n.term, listsThird: n.listsThird, hasFallback: n.hasFallback && c.flaw == savedFallback}
 }
 
 // those returns the nodes that pass.
@@ -143,7 +154,7 @@ func (s *heirs) talks(i, j id) bool {
 func (s *heirs) settle(c *setup) {
 	for i := nodeA; i <= nodeC; i++ {
 		n := &s.nodes[i]
-		n.hasRight = n.hasRight && n.successor() == i
+		s.settleFallback(c, i)
 		if n.heard.record.before(n.disk.record) && c.flaw != otherRecord {
 			n.heard = resignation{}
 		}
@@ -161,6 +172,21 @@ func (s *heirs) settle(c *setup) {
 			s.committed = n.stamp
 		}
 	}
+}
+
+// settleFallback gives a master of two its fallback, and ends a fallback or a right that no longer holds.
+func (s *heirs) settleFallback(c *setup, i id) {
+	if i == nodeC {
+		return
+	}
+	n, j := &s.nodes[i], nodeA+nodeB-i
+	isPair := n.votes.voters() == bothVoters && (!n.listsThird && !s.nodes[j].listsThird || c.flaw == fallbackBesideThird)
+	isNeeded := n.hasLed || n.votes.isQuorum(1<<i) || c.flaw == fallbackOnTie && !n.votes.isQuorum(1<<j)
+	begins := n.isMaster && (s.nodes[j].disk.record == n.record || c.flaw == fallbackUnstored)
+	n.hasFallback = isPair && (begins || n.hasFallback && (n.isMaster || isNeeded))
+	isElectedRecord := n.record.version == 1 && n.votes.isQuorum(1<<j)
+	n.hasRight = n.hasRight && (n.successor() == i || n.hasFallback && (isElectedRecord || c.flaw == rightOnTie))
+	n.hasLed = n.isMaster || n.hasLed && (n.hasRight || n.hasFallback)
 }
 
 func (s *heirs) lead(n *heirNode) {
@@ -196,7 +222,7 @@ func (s heirs) moves(c *setup, emit func(heirs, step)) {
 	}
 	for i = nodeA; i <= nodeC; i++ {
 		n := &s.nodes[i]
-		move(true, "$1 reboots", func(_ *heirs, n *heirNode) { n.reboot() })
+		move(true, "$1 reboots", func(_ *heirs, n *heirNode) { n.reboot(c) })
 		move(!n.isSaved(), "the disk of $1 recovers", func(_ *heirs, n *heirNode) { n.disk = n.stateFile })
 		move(n.leads(), "$1 releases its term", func(_ *heirs, n *heirNode) { n.isCandidate, n.isMaster = false, false })
 		move(n.hasRight, "the right of $1 ends", func(_ *heirs, n *heirNode) { n.hasRight = false })
@@ -224,7 +250,7 @@ func (s heirs) moves(c *setup, emit func(heirs, step)) {
 func (s *heirs) copying(i, j id, store heirMove) {
 	n, o := &s.nodes[i], &s.nodes[j]
 	store(!n.leads() && n.record.before(o.record), "$1 takes the record of $2", func(_ *heirs, n *heirNode) {
-		n.record, n.votes, n.term = o.record, o.votes, max(n.term, o.record.term)
+		n.record, n.votes, n.term, n.hasLed = o.record, o.votes, max(n.term, o.record.term), false
 	})
 	store(!n.leads() && n.stamp.before(o.stamp) && o.stamp.term <= n.record.term, "$1 takes the value of $2",
 		func(_ *heirs, n *heirNode) { n.stamp, n.named = o.stamp, o.named })
@@ -248,6 +274,7 @@ func (s *heirs) campaign(c *setup, i id, electors nodes, text string, move heirM
 		for j := nodeA; j <= nodeC; j++ {
 			if o := &t.nodes[j]; electors.has(j) {
 				o.term, o.isCandidate, o.hasRight = term, j == i, o.hasRight && j == i
+				o.hasFallback = o.hasFallback && (j == i || o.votes.isQuorum(1<<j) || c.flaw == voteKeepsFallback)
 				if c.flaw != probeBeforeVote {
 					o.heard = resignation{}
 				}
@@ -297,6 +324,7 @@ func (s *heirs) resigning(c *setup, i, j id, move heirMove) {
 		(n.disk.votes.voters() == n.votes.voters() || c.flaw == tornResigns)
 	move(may, "$1 resigns", func(t *heirs, n *heirNode) {
 		n.hasRight = n.hasRight && c.flaw == resignedFences
+		n.hasFallback = n.hasFallback && c.flaw == resignedFallsBack
 		if c.flaw != bothInherit {
 			n.heard = resignation{}
 		}
@@ -319,7 +347,7 @@ func (s *heirs) inheriting(c *setup, i, j id, store heirMove) {
 		n.term, n.votes, n.heard = term, votes{}, resignation{}
 		n.record, n.votes[i], n.isCandidate = number{n.term, 0}, 1, true
 	}
-	store(n.hasRight, "$1 powers $2 off and inherits", func(t *heirs, n *heirNode) { t.nodes[j].reboot(); inherit(t, n) })
+	store(n.hasRight || n.hasFallback, "$1 powers $2 off and inherits", func(t *heirs, n *heirNode) { t.nodes[j].reboot(c); inherit(t, n) })
 	counts := n.heard.record == n.record || c.flaw == otherRecord && n.heard != resignation{}
 	hasValue := !n.stamp.before(n.heard.stamp) || c.flaw == olderStamp
 	isNeeded := !n.listsThird && (!n.heard.listsThird || c.flaw == ownFileOnly) || c.flaw == thirdElects || c.flaw == namedSuffices && n.named == i

@@ -90,6 +90,18 @@ const (
 	noInquiry          flaw = "26 a node votes before it has stored the answer of a member"
 )
 
+// The rules of a handover between two voters.
+const (
+	fallbackUnstored    flaw = "40 the fallback begins before the other node has saved the record"
+	savedFallback       flaw = "40 the fallback survives a boot"
+	resignedFallsBack   flaw = "40 a resignation does not end the fallback"
+	voteKeepsFallback   flaw = "40 a node that is no quorum keeps its fallback when it votes"
+	fallbackOnTie       flaw = "40 the fallback lasts under a master with as many votes"
+	fallbackBesideThird flaw = "40 a node has a fallback although a third one can elect"
+	bothCut             flaw = "41 a node that is still a quorum uses its new right at once"
+	rightOnTie          flaw = "41 the new master keeps its right with as many votes"
+)
+
 // number orders records.
 type number struct{ term, version uint8 }
 
@@ -127,10 +139,13 @@ func (f flaw) filter(v violation) violation {
 	switch f {
 	case anybodyFences, voteKeepsRight, changeAtOnce, replaceAtOnce, restartForgets, voteForThird, pauseInMemory,
 		masterResigns, candidateResigns, tornResigns, resignedFences, probeBeforeVote, bothInherit, probeOfMaster, otherRecord,
-		thirdElects, namedSuffices, ownFileOnly, laterPause:
+		thirdElects, namedSuffices, ownFileOnly, laterPause, fallbackUnstored:
 		want = twoMasters
-	case endlessRight, savedRight, commitAtOnce, olderStamp:
+	case endlessRight, savedRight, commitAtOnce, olderStamp, savedFallback, resignedFallsBack, voteKeepsFallback, fallbackOnTie,
+		fallbackBesideThird:
 		want = staleMaster
+	case bothCut, rightOnTie:
+		want = bothFence
 	case ownTerm:
 		want = termFalls
 	}

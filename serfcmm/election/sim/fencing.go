@@ -9,9 +9,10 @@ import (
 
 // With Plan.Fence the nodes have fence devices, and the simulation checks these invariants beside those of check.go:
 //
-//	F1  only a node without the role begins a power-off, never two nodes, and not during a pause or a promise to its target
+//	F1  only a node without the role begins a power-off, never two nodes that would cut the power, and not during a pause or a promise to its target
 //	F2  a takeover follows a confirmation of the same process, and its master has every committed write (S1)
-//	F3  the master has received a message of the successor within the window before the takeover, unless it is stuck
+//	F3  the master has received a message of the successor within the window before the takeover, unless it is stuck; or the
+//	    successor has been master itself within three windows
 //	F4  a node neither votes nor is a candidate while its power-off runs
 //	L6  after the faults the successor gets its right again, and the status says so
 //	L7  what follows from one more fault then (finale.go)
@@ -28,6 +29,9 @@ type fencer struct {
 	poweredOnIn election.Term
 	// heardAt is when a master last received a message of this node.
 	heardAt int64
+	// ledAt is its last step that began as master, or 0. wasLeading reports that the last step has ended as master.
+	ledAt      int64
+	wasLeading bool
 }
 
 // fencing is the state of the devices.
@@ -127,8 +131,8 @@ func (w *simulation) beginPowerOff(n *node) {
 	switch {
 	case w.isMaster(n):
 		w.fail("F1", "the master %s powers off %s", n.id, target.id)
-	case target.machine != nil && target.machine.FenceRight().Valid(target.clock.read(w.t)):
-		w.fail("F1", "%s powers off %s, which has the right itself", n.id, target.id)
+	case !n.attempt.OnlyIfOff && target.cutsPower(w.t):
+		w.fail("F1", "%s powers off %s, which may do the same", n.id, target.id)
 	case w.truth.pause.isCommitted && w.lastsPause():
 		w.fail("F1", "%s powers off %s in a pause", n.id, target.id)
 	case promise.until > w.t && !w.isVoid(promise, target.index):
@@ -149,6 +153,25 @@ func (w *simulation) beginPowerOff(n *node) {
 		w.scheduleJob(n.job, jobCutsPower, cuts)
 	}
 	w.scheduleJob(n.job, jobEnds, cuts+1+randomUpTo(&n.rand, most/2))
+}
+
+// cutsPower reports whether the node cuts the power of the other one, or has a right that lets it. One with most votes has no such
+// right under another master.
+func (n *node) cutsPower(now int64) bool {
+	if n.machine == nil {
+		return false
+	}
+	hasOtherMaster, lead := n.mem.Master.Node != n.id, 0
+	for _, v := range n.mem.Record.Voters {
+		if v.ID == n.mem.Voter {
+			lead += v.Votes
+		} else {
+			lead -= v.Votes
+		}
+	}
+
+	return n.attempt.ID != 0 && !n.attempt.OnlyIfOff && !n.paused ||
+		n.machine.FenceRight().Valid(n.clock.read(now)) && (lead <= 0 || !hasOtherMaster)
 }
 
 func (w *simulation) scheduleJob(index int, step uint32, delay time.Duration) {
@@ -208,7 +231,7 @@ func (w *simulation) tookOver(n *node, ended election.AttemptEnded) {
 		w.fail("F2", "%s takes over without a confirmation of its present attempt", n.id)
 	case job.isAsked:
 		w.rare.met(RareStuckPoweredOff)
-	case age > w.plan.Fence:
+	case age > w.plan.Fence && (n.ledAt == 0 || time.Duration(w.t-n.ledAt) > 3*w.plan.Fence*5/4):
 		w.fail("F3", "%s takes over, and no master has heard it for %v", n.id, age)
 	case !job.target.off:
 		w.rare.met(RareFencedNodeBooted)
@@ -235,6 +258,11 @@ func (w *simulation) checkFencer(n *node) {
 	if w.plan.Fence == 0 {
 		return
 	}
+	if n.wasLeading {
+		n.ledAt = w.t
+	}
+	phase := n.machine.View().Phase
+	n.wasLeading = phase == election.PhaseLeading || phase == election.PhaseCeasing
 	if n.question != nil && n.machine.Lease().Term != 0 {
 		w.nodes[n.question.from].heardAt = w.t
 	}

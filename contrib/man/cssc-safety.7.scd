@@ -184,6 +184,8 @@ Only a node that could be master uses a _[[fence]]_ entry, and never in a pause.
 
 - *A silent master of two*, with *two_node = "fence"*. Only the vice has the right to do that, until it reboots or _window_ has passed since
   their last contact.
+- *The other node of two*, if it falls silent during a handover. The last master of the two waits until that node can no longer do the same,
+  at most twice _window_, unless a device reports that it is off already.
 - *A master that cannot stop*, 10 s after a stop has timed out, unless it serves again.
 - *The last master*, with *require_stopped*, one lease after the next election.
 
@@ -404,7 +406,8 @@ otherwise: start those, or make sure that they are off and run *cssc failover --
 
 - With *require_stopped*, the last master is silent and has neither a working fence device nor a watchdog. That includes one that stays off
   after a shutdown of all nodes, and one that was removed or reinstalled first.
-- With *two_node = "fence"*, no device confirms before the right ends, or only one node returns from a blackout.
+- With *two_node = "fence"*, no device confirms in time, or the lost node may have served alone: the other one has booted, or has not
+  received its right.
 - The master of a pause is lost or reinstalled.
 
 _Do:_ make sure that the machine is off or reinstalled, and run *cssc failover --fenced*.

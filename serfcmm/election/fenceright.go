@@ -130,7 +130,7 @@ func (m *Machine) selectSuccessor(allowed, named Successor) {
 	g, patience := &m.rightGrant, minViceLeases*m.config.Lease
 	wanted := Successor{}
 	switch {
-	case allowed.Node != "" && m.isReadySuccessor(allowed.Node) && m.isQuorum(m.ownVotes()):
+	case allowed.Node != "" && m.isReadySuccessor(allowed.Node) && (m.isOwnQuorum() || m.hasFallback()):
 		wanted = allowed
 	case allowed == named && (m.alive(named.Node, patience) || m.now < m.since.Add(patience)):
 		wanted = named

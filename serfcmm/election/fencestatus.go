@@ -165,7 +165,7 @@ func (m *Machine) successionText(master, successor NodeID) string {
 		return fmt.Sprintf("the fence devices of %s have not passed their check on %s (cssc fence list)", master, successor)
 	case state == RightUnfit:
 		return fmt.Sprintf("%s would serve worse, so it does not power %s off; it takes over only if that is off already", successor, master)
-	case state == RightHeld:
+	case state == RightHeld && (!m.knowsMaster() || isMaster && m.isOwnQuorum() || !isMaster && m.isOtherQuorum()):
 		return ""
 	}
 
@@ -207,6 +207,8 @@ func (m *Machine) takeoverText() string {
 	case m.otherVoter().Node == "" || m.isPresent(s.Master):
 	case s.ByProbe:
 		return m.vacancyText()
+	case t.at != Forever && m.now < m.cutTime():
+		return m.fallbackText(s.Master)
 	case s.Why != "":
 		return "no automatic takeover: " + s.Why
 	case t.onlyIfOff:

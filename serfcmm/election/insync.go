@@ -119,7 +119,7 @@ func (m *Machine) useAcceptedLoss() {
 // mayFoundWithData reports whether this node can found the cluster anew without an unnoticed loss of data. A successor with its right
 // has every committed value. A sole voter that asks the others has not: an operator may have continued on one of them meanwhile.
 func (m *Machine) mayFoundWithData() bool {
-	return !m.clauses().InSync.IsSet || m.loss.acceptedUntil != 0 || m.IsInSync() && m.hasRight()
+	return !m.clauses().InSync.IsSet || m.loss.acceptedUntil != 0 || m.IsInSync() && m.mayTakeOver()
 }
 
 // foundingLossError is the refusal for a node without mayFoundWithData.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A node powers another one off for one of three reasons: it is the successor of a silent master, the last master asks for it, or it is
+// A node powers another one off for one of three reasons: the other one of two voters is silent, the last master asks for it, or it is
 // the new master and waits for a suspect.
 //
 // During an attempt a node neither votes nor is a candidate. A power-off cannot be recalled, and would hit a new master or the node on
@@ -95,7 +95,7 @@ func (m *Machine) target() target {
 			voter: m.stuckVoter(), cause: "its services do not stop",
 			at: m.freeSince.Add(time.Duration(m.rank()) * m.config.Lease), // one node is enough
 		}
-	case m.hasRight() && m.config.isFenceable(m.otherVoter().Node):
+	case m.mayTakeOver() && m.config.isFenceable(m.otherVoter().Node):
 		return m.silentTarget()
 	}
 
@@ -119,8 +119,11 @@ func (m *Machine) suspectTarget() target {
 // stuckVoter returns a node that asks this one to power it off, or the zero value.
 func (m *Machine) stuckVoter() Identity {
 	for _, id := range m.config.Fenceable {
-		if m.resignationOf(id) == ResignsStuck && (m.isPresent(id) || m.powerOff.attempt.Node == id) && m.readiness.servesAnything() {
-			return Identity{id, m.peers[id].voter}
+		if m.resignationOf(id) != ResignsStuck || !m.isPresent(id) && m.powerOff.attempt.Node != id || !m.readiness.servesAnything() {
+			continue
+		}
+		if voter := (Identity{id, m.peers[id].voter}); m.Retirement(voter, m.state.Record.Term) != EvidenceReport { // else it boots already
+			return voter
 		}
 	}
 
@@ -132,10 +135,13 @@ func (m *Machine) stuckVoter() Identity {
 func (m *Machine) silentTarget() target {
 	other := m.otherVoter()
 	t := target{voter: other, at: m.promise.until, cause: "the master is silent"}
+	if m.state.Master.is(m.me()) {
+		t.cause = "it is silent, and no master can be elected without it"
+	}
 	if p := m.peers[other.Node]; !p.isReplaced(other.Voter) {
 		t.at = max(t.at, p.lastMessageAt.Add(m.config.promiseLength(m.config.Lease)))
 	}
-	t.onlyIfOff = m.now < m.dampingEnd() || !m.servesAsWell()
+	t.onlyIfOff = m.now < max(m.dampingEnd(), m.cutTime()) || !m.servesAsWell()
 
 	return t
 }
@@ -165,7 +171,8 @@ func (m *Machine) attemptTime() Instant {
 // maintainPowerOff begins or cancels an attempt.
 func (m *Machine) maintainPowerOff() {
 	t := m.target()
-	if m.isAttempting() && (t.voter.Node != m.powerOff.attempt.Node || t.onlyIfOff && !m.powerOff.attempt.OnlyIfOff) {
+	isAnswered := m.powerOff.attempt.OnlyIfOff && m.now < t.at // the question to a slow device would keep this node from voting
+	if m.isAttempting() && (t.voter.Node != m.powerOff.attempt.Node || t.onlyIfOff && !m.powerOff.attempt.OnlyIfOff || isAnswered) {
 		m.cancelAttempt("it would no longer help")
 	}
 	switch at := max(t.at, m.powerOff.attemptAt); {
@@ -215,8 +222,8 @@ func (m *Machine) endAttempt(ev AttemptEnded) {
 
 func (m *Machine) noteFailedAttempt(failed Attempt) {
 	if m.powerOff.attemptAt = m.now.Add(retryDelay); failed.OnlyIfOff {
-		if m.hasRight() && m.servesAsWell() { // the right may end before the delay
-			m.powerOff.attemptAt = min(m.powerOff.attemptAt, max(m.now, m.dampingEnd()))
+		if m.mayTakeOver() && m.servesAsWell() { // the right may end before the delay
+			m.powerOff.attemptAt = min(m.powerOff.attemptAt, max(m.now, m.dampingEnd(), m.cutTime()))
 		}
 
 		return

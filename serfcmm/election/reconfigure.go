@@ -29,6 +29,9 @@ func (m *Machine) updateRecord() {
 	if isResized && m.successor().Node != "" { // maintainRight ends its right first
 		return
 	}
+	if m.awaitsNextRight() {
+		return
+	}
 	if m.IsPaused() && m.shortenLease() != nil { // the next process would keep a long lease that rests on the old voters
 		return
 	}
@@ -72,7 +75,7 @@ func (m *Machine) wishes() []wish {
 		w := wish{Voter: v, wanted: isUnlisted || node.Vote, answers: v.ID == m.state.Voter || m.isAnswering(v.Node)}
 		if p != nil {
 			replaced := p.voter != 0 && p.voter != v.ID // the node has a new state file
-			w.wanted = w.wanted && !replaced && !p.removed && !p.isOff && (!p.leaving || m.isElectorate(m.stays))
+			w.wanted = w.wanted && !replaced && !p.removed && !p.isOff && (!p.leaving || m.isElectorate(m.mayStay))
 			w.answers = w.answers && !replaced
 		}
 		wishes = append(wishes, w)
@@ -103,6 +106,12 @@ func (m *Machine) isNobody(v Voter) bool {
 
 // stays reports whether the node answers and is not about to leave.
 func (m *Machine) stays(id NodeID) bool { return m.isAnswering(id) && !m.peers[id].leaving }
+
+// mayStay is stays, except that a new master gives each voter the time for its first answer. Otherwise the last master would lose its
+// vote for a whole reboot because a witness is slow, and the loss of the new master would leave no quorum.
+func (m *Machine) mayStay(id NodeID) bool {
+	return m.stays(id) || !m.peers[id].leaving && m.now < m.since.Add(m.config.CeaseAfter)
+}
 
 // mayLeave reports whether a node that is about to leave may do so. The remaining nodes must be able to
 // elect a master.

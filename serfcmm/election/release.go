@@ -139,6 +139,7 @@ func (m *Machine) endMastership(topic Topic, how, why string) {
 	}
 	m.released, m.askedAfter = m.lease.Term, m.round
 	m.vacancy.endMastership(m.now)
+	m.limitFallback()
 	m.master = master{}
 	m.dropDraft()
 	m.endOwnPromise()

@@ -48,6 +48,7 @@ func (m *Machine) resign(report *Message) {
 	}
 	m.askedAfter = m.round
 	m.endRight("this node has resigned")
+	m.endFallback()
 }
 
 // noteResignation applies the newest message of a node.

@@ -171,6 +171,19 @@ func TestOneNodePowersOffAStuckMaster(t *testing.T) {
 	p.requireMaster("n2", pairLease/2)
 }
 
+// Goal: a node that hears of the power-off of a stuck master does not cut its power again, even if the election takes longer.
+func TestStuckMasterIsPoweredOffOnce(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, true, "n2", "n3")
+	p.mustStep("n1", election.ReadinessChanged{Readiness: fit(), CannotStop: true})
+	p.requireMaster("", 3*pairLease/2)
+	p.isLost = func(m election.Message) bool { return m.Kind == election.KindPreVote }
+	p.confirmPowerOff()
+	if p.run(2 * pairLease); p.machines["n3"].Attempt().ID != 0 {
+		t.Errorf("n3 runs the attempt %+v", p.machines["n3"].Attempt())
+	}
+}
+
 // Goal: a stuck master that has waived its pause is powered off, although the others still have that pause.
 func TestStuckMasterIsPoweredOffAfterItsWaiver(t *testing.T) {
 	t.Parallel()

@@ -168,6 +168,7 @@ func (m *Machine) maintainRetirements() {
 			m.retire(s.Identity, s.Term, EvidenceWatchdog)
 		}
 	}
+	m.maintainFallback()
 	m.maintainTakeover()
 	m.maintainPowerOff()
 	m.maintainVacancy()
@@ -185,7 +186,7 @@ func (m *Machine) mayInherit() bool {
 		return false
 	case m.fencingObstacle() != "" && !m.mayTakeCare():
 		return false
-	case m.hasRight():
+	case m.mayTakeOver():
 		return true
 	}
 

@@ -34,10 +34,14 @@ type fenceRight struct {
 // process of this boot, before it performs the actions of a step.
 func (m *Machine) FenceRight() Lease { return m.right.Lease }
 
-// hasRight reports whether this node may take over after a power-off. It then has every committed value.
+// hasRight reports whether this node may take over after a power-off. It then has every committed value. A new master keeps its
+// right, whomever it names, until it takes the quorum from the other node (fallback.go).
 func (m *Machine) hasRight() bool {
-	return m.right.Valid(m.now) && !m.away && m.config.FenceWindow != 0 && m.otherVoter().Node != "" && m.successor().is(m.me()) &&
-		!m.IsPaused()
+	if !m.right.Valid(m.now) || m.away || m.config.FenceWindow == 0 || m.otherVoter().Node == "" || m.IsPaused() {
+		return false
+	}
+
+	return m.successor().is(m.me()) || m.hasFallback() && m.isOtherQuorum() && m.state.Record.Version == 1
 }
 
 func (m *Machine) rightState() RightState {

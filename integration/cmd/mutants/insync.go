@@ -15,7 +15,7 @@ func inSyncSets() []mutant {
 			"a reinstalled node is elected with an empty disk",
 		},
 		{
-			"insync-founder-trusts-its-copy", file, "m.IsInSync() && m.hasRight()", "m.IsInSync()",
+			"insync-founder-trusts-its-copy", file, "m.IsInSync() && m.mayTakeOver()", "m.IsInSync()",
 			"cssc failover --fenced promotes a node that was removed while it was cut off",
 		},
 		{

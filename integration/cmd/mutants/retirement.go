@@ -177,7 +177,7 @@ func retirements() []mutant {
 			"a node that may take no role becomes the only voter",
 		},
 		{
-			"heir-ignores-its-right", file, "case m.hasRight():", "case false:",
+			"heir-ignores-its-right", file, "case m.mayTakeOver():", "case false:",
 			"a successor with its right does not go on alone",
 		},
 		{
@@ -229,11 +229,11 @@ func targets() []mutant {
 			"a power-off continues although its sender has become unfit",
 		},
 		{
-			"fence-ignores-flap-limit", file, "m.now < m.dampingEnd() || ", "",
+			"fence-ignores-flap-limit", file, "m.now < max(m.dampingEnd(), m.cutTime()) || ", "m.now < m.cutTime() || ",
 			"a link that keeps failing makes the nodes power each other off",
 		},
 		{
-			"fence-too-late-at-flap-limit", file, "if m.hasRight() && m.servesAsWell() {", "if false {",
+			"fence-too-late-at-flap-limit", file, "if m.mayTakeOver() && m.servesAsWell() {", "if false {",
 			"the right ends before the next attempt",
 		},
 		{
@@ -278,7 +278,7 @@ func statements() []mutant {
 			"a new installation takes over without the cluster state of the witness",
 		},
 		{
-			"statement-trusts-a-sole-voter", "insync.go", "&& m.hasRight()", "&& (!m.hasOtherVoters() || m.hasRight())",
+			"statement-trusts-a-sole-voter", "insync.go", "&& m.mayTakeOver()", "&& (!m.hasOtherVoters() || m.mayTakeOver())",
 			"a sole voter that was declared off is promoted without the writes made meanwhile",
 		},
 		{

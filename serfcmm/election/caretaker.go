@@ -25,7 +25,11 @@ func (m *Machine) mayTakeCare() bool {
 		return false
 	}
 
-	return m.needsCaretaker && !m.away && !m.isMaster() && !m.serving && m.state.Record.Version > 0 && !m.writesAlone() && !m.isFailing
+	isIdle := !m.away && !m.isMaster() && !m.serving       // its vote would pass for evidence that its services have stopped
+	canWrite := m.state.Record.Version > 0 && !m.isFailing // else its term would only delay a node that can
+	isNeeded := m.needsCaretaker && !m.writesAlone()
+
+	return isNeeded && isIdle && canWrite
 }
 
 // takeCare begins the term of a caretaker. What the nodes know of masters and vices stays as it is.

@@ -45,7 +45,7 @@ func (o *blockingOwner) step(m *Machine, now Instant, ev Event) (all Result) {
 // mayAssumeSave reports whether the save in progress may be reported before the owner has begun it. That holds if it only frees
 // messages, which the owner drops after a failure. An election or a commit cannot be taken back, so it waits for the next step.
 func (m *Machine) mayAssumeSave() bool {
-	winsByOwnVote := m.ballot != nil && m.ballot.unsaved && m.isElectorate(m.ballot.isGranted)
+	winsByOwnVote := m.hasUnsavedBallot() && m.isElectorate(m.ballot.isGranted)
 	switch {
 	case m.isFailing, m.isWriter() && m.hasOpenWrite():
 		return false

@@ -40,9 +40,7 @@ func (m *Machine) faultRank() int {
 		return 0
 	}
 	isFitter := func(id NodeID) bool {
-		p := m.peers[id]
-
-		return p != nil && m.isPresent(id) && p.readiness.Qualified && p.readiness.Faults < m.readiness.Faults && m.mayPromote(id)
+		return m.isQualifiedPeer(id) && m.peers[id].readiness.Faults < m.readiness.Faults && m.mayPromote(id)
 	}
 	if !m.anyEligible(isFitter) {
 		return 1
@@ -55,6 +53,13 @@ func (m *Machine) faultRank() int {
 	}
 
 	return rank
+}
+
+// isQualifiedPeer reports whether another node answers and would take a role. Waiting for any other one could leave no master.
+func (m *Machine) isQualifiedPeer(id NodeID) bool {
+	p := m.peers[id]
+
+	return p != nil && m.isPresent(id) && p.readiness.Qualified
 }
 
 // handicap orders the other nodes for the role of the vice. One that is not in sync comes after all that are, whatever their faults.

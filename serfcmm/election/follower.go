@@ -265,7 +265,8 @@ func (m *Machine) followMaster(message Message, isNew bool) {
 	for _, age := range message.MasterChanges[:min(len(message.MasterChanges), MaxChanges)] {
 		m.masterChanges = append(m.masterChanges, m.now-Instant(max(0, age)))
 	}
-	m.unplanned = m.unplanned && !isNew || len(m.masterChanges) > 0 && m.masterChanges[0] > newestChange
+	reportsNewLoss := len(m.masterChanges) > 0 && m.masterChanges[0] > newestChange
+	m.unplanned = m.unplanned && !isNew || reportsNewLoss
 	m.noteOverlap()
 	if drift := message.Hash; drift != m.config.Hash && drift != m.loggedHash {
 		m.note(TopicDrift, "the master %s has another configuration (%s, here %s): this node gets a role only after all others",
@@ -384,7 +385,9 @@ func (m *Machine) awaitViceChoice() { m.viceDeadline = m.now.Add(3 * m.config.Re
 
 // isViceUndecided reports whether this node may still be named as vice before the end of its init.
 func (m *Machine) isViceUndecided() bool {
-	return m.vice == "" && m.couldBeVice() && !m.readiness.Up && m.now < m.viceDeadline
+	isOpen := m.vice == "" && m.now < m.viceDeadline
+
+	return isOpen && m.couldBeVice() && !m.readiness.Up
 }
 
 func (m *Machine) reportProgress() {

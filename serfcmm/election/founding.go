@@ -38,7 +38,8 @@ func (m *Machine) missingFounders() []string {
 	var missing []string
 	m.eachNode(anyNode, func(id NodeID) {
 		p := m.peers[id]
-		if !m.hasReported(id) || p.hasRecord || p.term > 0 || p.hash != m.config.Hash {
+		knowsCluster := p.hasRecord || p.term > 0 // a founding would make a second one
+		if !m.hasReported(id) || knowsCluster || p.hash != m.config.Hash {
 			missing = append(missing, string(id))
 		}
 	})

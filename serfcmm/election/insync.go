@@ -50,7 +50,7 @@ func (m *Machine) IdentityOf(id NodeID) (identity Identity, isKnown bool) {
 	switch {
 	case id == m.config.Self:
 		return m.me(), true
-	case p == nil || !m.isMaster() || p.voter == 0 || p.lastMessageAt < m.since || !m.alive(id, m.config.Lease):
+	case !m.isMaster() || !m.isHeardInTerm(id, m.config.Lease) || p.voter == 0:
 		return Identity{}, false
 	}
 
@@ -86,7 +86,7 @@ func (m *Machine) outOfSyncText(gone []Identity) string {
 	override := "if that data is gone for good, run: " + lossCommand(gone)
 	var others []NodeID
 	for _, member := range m.clauses().InSync.Members {
-		if p := m.peers[member.Node]; member.Node != m.config.Self && (p == nil || p.voter == 0 || p.voter == member.Voter) {
+		if p := m.peers[member.Node]; member.Node != m.config.Self && (p == nil || p.mayBe(member.Voter)) {
 			others = append(others, member.Node)
 		}
 	}
@@ -101,6 +101,11 @@ func (m *Machine) outOfSyncText(gone []Identity) string {
 	}
 
 	return text + override
+}
+
+// mayBe reports whether the node may still have that state file, and so its data.
+func (p *peer) mayBe(voter VoterID) bool {
+	return p.voter == 0 || p.voter == voter
 }
 
 // useAcceptedLoss ends the permission with the next mastership of any node, or after its time.
@@ -119,7 +124,9 @@ func (m *Machine) useAcceptedLoss() {
 // mayFoundWithData reports whether this node can found the cluster anew without an unnoticed loss of data. A successor with its right
 // has every committed value. A sole voter that asks the others has not: an operator may have continued on one of them meanwhile.
 func (m *Machine) mayFoundWithData() bool {
-	return !m.clauses().InSync.IsSet || m.loss.acceptedUntil != 0 || m.IsInSync() && m.mayTakeOver()
+	hasAllWrites := m.IsInSync() && m.mayTakeOver()
+
+	return !m.clauses().InSync.IsSet || m.loss.acceptedUntil != 0 || hasAllWrites
 }
 
 // foundingLossError is the refusal for a node without mayFoundWithData.
@@ -150,8 +157,12 @@ func lossCommand(gone []Identity) string {
 func (m *Machine) lacksValue() bool {
 	hasRegister := func(node Node) bool { return node.ID != m.config.Self && m.peers[node.ID].features != 0 }
 
-	return m.decoded.decode != nil && m.state.Value.Serial == 0 && !m.followsTable() &&
-		(!m.isVoter() || m.hasOtherVoters() && slices.ContainsFunc(m.config.Nodes, hasRegister))
+	if m.decoded.decode == nil || m.state.Value.Serial != 0 || m.followsTable() {
+		return false
+	}
+	othersMayHaveOne := m.hasOtherVoters() && slices.ContainsFunc(m.config.Nodes, hasRegister)
+
+	return !m.isVoter() || othersMayHaveOne
 }
 
 // mustAcceptLoss reports whether a statement on this node needs an accepted loss, and no node that answers is a better choice.
@@ -163,19 +174,23 @@ func (m *Machine) mustAcceptLoss() bool {
 		return m.presentMember() == ""
 	}
 
-	return !m.hasVotes() && (!m.mayFoundWithData() || m.lacksValue() && m.keeperOfRecord() == "")
+	isValueLost := m.lacksValue() && m.keeperOfRecord() == ""
+
+	return !m.hasVotes() && (!m.mayFoundWithData() || isValueLost)
 }
 
 // acceptLoss gives this node the permission of a statement, if it needs that. It refuses a statement that would bring no master, or
 // lose data without need.
 func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {
 	isRestricted, hasVotes, paused := m.clauses().InSync.IsSet, m.hasVotes(), m.clauses().Pause.Master
+	hasNothingToLose := !isRestricted && len(gone) == 0 && !m.lacksValue()
+	mayElectWithoutLoss := m.IsInSync() || m.presentMember() != ""
 	switch {
-	case !ev.AcceptsDataLoss && !hasVotes && m.lacksValue() && m.ownObstacle() == "" && m.requireNamed(takingOver, gone) == nil:
+	case !ev.AcceptsDataLoss && !hasVotes && m.foundsWithoutValue(gone):
 		return m.foundingLossError(takingOver, gone)
-	case !isRestricted && len(gone) == 0 && ev.AcceptsDataLoss && !m.lacksValue():
+	case ev.AcceptsDataLoss && hasNothingToLose:
 		return requestError(takingOver, ErrNotNeeded, "no service has an in-sync set")
-	case !ev.AcceptsDataLoss && (!hasVotes || m.IsInSync() || m.presentMember() != ""):
+	case !ev.AcceptsDataLoss && (!hasVotes || mayElectWithoutLoss):
 		return nil
 	case !ev.AcceptsDataLoss:
 		return requestError(takingOver, ErrDataLoss, "this node is no candidate: %s", m.outOfSyncText(gone))
@@ -195,6 +210,11 @@ func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {
 	return nil
 }
 
+// foundsWithoutValue reports whether the statement would found the cluster on a node that lacks its state, and so discard that.
+func (m *Machine) foundsWithoutValue(gone []Identity) bool {
+	return m.lacksValue() && m.ownObstacle() == "" && m.requireNamed(takingOver, gone) == nil
+}
+
 // mayHaveElectedOther reports whether another candidate still has this node's vote, and so may be master already.
 func (m *Machine) mayHaveElectedOther() bool {
 	return m.promise.term > m.state.Record.Term && m.boundFor(m.me()) > 0 && m.isPresent(m.promise.to.Node)
@@ -203,7 +223,7 @@ func (m *Machine) mayHaveElectedOther() bool {
 // presentMember returns another node that is in sync and can be a candidate, or "".
 func (m *Machine) presentMember() NodeID {
 	for _, node := range m.config.Nodes {
-		if p := m.peers[node.ID]; p != nil && node.Eligible && m.isPresent(node.ID) && p.readiness.Qualified && m.mayPromote(node.ID) {
+		if node.Eligible && m.isQualifiedPeer(node.ID) && m.mayPromote(node.ID) {
 			return node.ID
 		}
 	}

@@ -9,7 +9,8 @@ func (m *Machine) isStopping() bool { return m.serving && (m.ceasing || m.restor
 
 // noteStopping applies what the newest message of the last master says about its services.
 func (m *Machine) noteStopping(message Message, sender *peer) {
-	if message.Serial == sender.serial && (message.Kind == KindProbe || message.Kind == KindReport && message.Refusal != RefusalRecord) {
+	statesServices := message.Kind == KindProbe || message.Kind == KindReport && message.Refusal != RefusalRecord
+	if message.Serial == sender.serial && statesServices {
 		sender.isStopping = message.Refusal == RefusalServing
 	}
 	if message.From != m.state.Master.Node || message.Serial != sender.serial {
@@ -41,7 +42,9 @@ func (m *Machine) awaitsLastMaster() bool {
 	_, replied := m.ballot.answers[last]
 	isLate := (m.timeouts > 0 || m.hasYielded) && !m.hasWaited
 
-	return isLate && m.now < m.ballot.until && !replied && m.peers[last] != nil && m.released < m.state.Record.Term
+	mayStillServe := !replied && m.peers[last] != nil && m.released < m.state.Record.Term
+
+	return isLate && mayStillServe && m.now < m.ballot.until
 }
 
 func (m *Machine) stoppingText() string {

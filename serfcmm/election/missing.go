@@ -33,8 +33,7 @@ func (m *Machine) missingVotesText() string {
 	text := "waiting for " + strings.Join(missing, ", ") + "; " + need
 	var without []NodeID
 	for _, node := range m.config.Nodes {
-		if p := m.peers[node.ID]; node.Vote && m.isPresent(node.ID) &&
-			(p == nil && !m.isVoter() || p != nil && m.state.Record.find(Identity{node.ID, p.voter}) < 0) {
+		if node.Vote && m.isPresent(node.ID) && !m.isInRecord(node.ID) {
 			without = append(without, node.ID)
 		}
 	}
@@ -48,6 +47,15 @@ func (m *Machine) missingVotesText() string {
 	return text
 }
 
+// isInRecord reports whether the present state file of a listed node has a vote.
+func (m *Machine) isInRecord(id NodeID) bool {
+	if p := m.peers[id]; p != nil {
+		return m.state.Record.find(Identity{id, p.voter}) >= 0
+	}
+
+	return m.isVoter()
+}
+
 // missingVoterText names a voter with the reason why its vote is missing, or is empty.
 func (m *Machine) missingVoterText(v Voter) string {
 	p := m.peers[v.Node]
@@ -55,7 +63,7 @@ func (m *Machine) missingVoterText(v Voter) string {
 	switch {
 	case v.Node == m.config.Self && (v.ID == 0 || v.ID == m.state.Voter):
 		return ""
-	case v.Node == m.config.Self, p != nil && v.ID != 0 && p.voter != 0 && p.voter != v.ID:
+	case v.Node == m.config.Self, p != nil && p.isReplaced(v.ID):
 		facts = append(facts, "has lost its state file")
 	case p == nil:
 		facts = append(facts, "not in the node table")

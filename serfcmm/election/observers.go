@@ -83,5 +83,7 @@ func (m *Machine) selectObservers() func(Node) bool {
 
 // missedUpdate reports whether an alive observer has not answered the last message to all.
 func (m *Machine) missedUpdate(id NodeID) bool {
-	return m.updateSentAt != 0 && m.now > m.updateSentAt && m.peers[id].lastMessageAt < m.updateSentAt && m.alive(id, 3*m.config.Lease)
+	isAnswerDue := m.updateSentAt != 0 && m.now > m.updateSentAt
+
+	return isAnswerDue && m.peers[id].lastMessageAt < m.updateSentAt && m.alive(id, 3*m.config.Lease)
 }

@@ -167,7 +167,7 @@ func (m *Machine) notePausePromise(answer Message, sent Instant, before pausePro
 
 // pausedLease returns the end of the lease that a quorum has promised for the present pause, or 0.
 func (m *Machine) pausedLease() Instant {
-	if !m.IsPaused() || m.isCaretaker || m.isPausedAgainst(m.me()) || m.mayLosePause() {
+	if !m.hasOwnPause() || m.isCaretaker || m.mayLosePause() {
 		return 0
 	}
 	until := m.quorumValue(func(p voterPromise) Instant {
@@ -184,10 +184,18 @@ func (m *Machine) pausedLease() Instant {
 	return min(until, m.state.Pause.End)
 }
 
+// hasOwnPause reports whether the voters are bound to this node by a pause.
+func (m *Machine) hasOwnPause() bool {
+	return m.IsPaused() && !m.isPausedAgainst(m.me())
+}
+
 // mayLosePause reports whether this node or its next process may announce other voters, or a value without the present pause.
 func (m *Machine) mayLosePause() bool {
-	return m.isFailing || m.register.draft.voters != nil || m.register.draft.value.Serial != 0 && m.changesPause(m.register.draft.value) ||
-		m.writing != nil && (m.changesPause(m.writing.Value) || m.writing.Record.Compare(m.state.Record.RecordNumber) > 0)
+	next := m.register.draft
+	isInDraft := next.voters != nil || next.value.Serial != 0 && m.changesPause(next.value)
+	isInSave := m.writing != nil && (m.changesPause(m.writing.Value) || m.writing.Record.Compare(m.state.Record.RecordNumber) > 0)
+
+	return m.isFailing || isInDraft || isInSave
 }
 
 func (m *Machine) changesPause(next Value) bool {
@@ -242,7 +250,7 @@ func (m *Machine) pausedVice() NodeID {
 
 // waivePause ends the count of this node's own pause. No voter is free before it has heard this node resign.
 func (m *Machine) waivePause() error {
-	if !m.IsPaused() || m.isPausedAgainst(m.me()) {
+	if !m.hasOwnPause() {
 		return requestError("end the pause", ErrNotMaster, "the pause is not for this node")
 	}
 	if err := m.shortenLease(); err != nil {

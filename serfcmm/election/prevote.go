@@ -25,7 +25,7 @@ func (m *Machine) handlePreVote(message Message) {
 	if b := m.ballot; b != nil {
 		b.hasRival = true
 	}
-	if b := m.ballot; refusal == RefusalNone && b != nil && b.isPreVote && m.precedes(b, message) {
+	if refusal == RefusalNone && m.isPreVoting() && m.precedes(m.ballot, message) {
 		refusal, left = RefusalPromised, m.config.Stagger // this node is a preferred candidate itself
 	}
 	if refusal == RefusalNone && m.isReservedAgainst(message) {

@@ -24,7 +24,9 @@ type Identity struct {
 // is reports whether both are the same voter. Nodes of release 1 have no VoterID, so only the names are
 // compared.
 func (i Identity) is(other Identity) bool {
-	return i.Node == other.Node && (i.Voter == other.Voter || i.Voter == 0 || other.Voter == 0)
+	hasOnlyNames := i.Voter == 0 || other.Voter == 0
+
+	return i.Node == other.Node && (i.Voter == other.Voter || hasOnlyNames)
 }
 
 // MaxVoters limits a record, so that a renewal fits one datagram.
@@ -81,7 +83,11 @@ func (r Record) String() string {
 // find returns the index of a voter, or -1 if it has no vote.
 func (r Record) find(id Identity) int {
 	return slices.IndexFunc(r.Voters, func(v Voter) bool {
-		return v.ID == id.Voter && v.ID != 0 || v.ID == 0 && v.Node == id.Node
+		if v.ID == 0 { // an entry of the node table
+			return v.Node == id.Node
+		}
+
+		return v.ID == id.Voter
 	})
 }
 
@@ -114,7 +120,8 @@ func (r Record) shares() []VoteShare {
 func (r Record) isValid() bool {
 	for i, v := range r.Voters {
 		isSame := func(other Voter) bool { return other.ID == v.ID }
-		if v.ID == 0 || v.Votes < 1 || v.Votes > 2 || slices.ContainsFunc(r.Voters[:i], isSame) {
+		hasValidVotes := v.Votes == 1 || v.Votes == 2
+		if v.ID == 0 || !hasValidVotes || slices.ContainsFunc(r.Voters[:i], isSame) {
 			return false
 		}
 	}
@@ -144,8 +151,9 @@ func (m Message) voters() []Voter {
 // hasNewerRecord reports whether the message is a rejection that contains a newer record. Version 0 is only
 // taken from a voter: a node with the state file of another cluster of release 1 could send it, too.
 func (m *Machine) hasNewerRecord(message Message) bool {
-	return message.Refusal == RefusalRecord && message.Record.Compare(m.state.Record.RecordNumber) > 0 &&
-		message.hasValidRecord() && (message.Record.Version > 0 || m.state.Record.find(message.sender()) >= 0)
+	isNewer := message.Refusal == RefusalRecord && message.Record.Compare(m.state.Record.RecordNumber) > 0 && message.hasValidRecord()
+
+	return isNewer && (message.Record.Version > 0 || m.state.Record.find(message.sender()) >= 0)
 }
 
 // isAhead reports whether another node of this cluster has a newer record, by its last message.
@@ -224,11 +232,20 @@ func (m *Machine) isElectorate(passes func(NodeID) bool) bool {
 	isWitness := func(node Node) bool {
 		p := m.peers[node.ID]
 
-		return p != nil && node.Vote && p.hasRecord && p.cluster == 0 && passes(node.ID) && (p.hasSeenMaster || !m.IsReplaced(node.ID))
+		isMember := p != nil && p.hasRecord && p.cluster == 0
+		if !isMember || !node.Vote || !passes(node.ID) {
+			return false
+		}
+
+		return p.hasSeenMaster || !m.IsReplaced(node.ID)
 	}
 
-	return m.isQuorum(votes) && m.includesSuccessor(passes) &&
-		(votes > m.ownVotes() || !m.hasOtherVoters() || !m.followsTable() && slices.ContainsFunc(m.config.Nodes, isWitness))
+	if !m.isQuorum(votes) || !m.includesSuccessor(passes) { // rule 7
+		return false
+	}
+	needsWitness := votes <= m.ownVotes() && m.hasOtherVoters() // else a node with two votes could return after a takeover, and lead
+
+	return !needsWitness || !m.followsTable() && slices.ContainsFunc(m.config.Nodes, isWitness)
 }
 
 // storeRecord replaces the record by a newer one and raises the term to that of the record.

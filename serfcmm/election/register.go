@@ -80,7 +80,7 @@ func (m *Machine) isDraftSaved() bool {
 			slices.Equal(s.Record.shares(), next.Record.shares())
 	}
 
-	return !m.isFailing && has(&m.saved) && (m.writing == nil || has(m.writing))
+	return !m.isFailing && m.survivesRestart(has)
 }
 
 // dropDraft gives up a change that no other node knows.
@@ -106,7 +106,9 @@ func (m *Machine) isWriter() bool { return m.isMaster() && !m.demoteStarted || m
 // writesAlone reports whether this node needs no election to write: it is the whole cluster, and no other node has written in the
 // term of its record.
 func (m *Machine) writesAlone() bool {
-	return m.isAlone() && m.hasRecord() && (m.state.Record.Term == 0 || m.state.Master.is(m.me()))
+	ownsTerm := m.state.Record.Term == 0 || m.state.Master.is(m.me()) // else two values could get one stamp
+
+	return m.isAlone() && m.hasRecord() && ownsTerm
 }
 
 // maintainRegister activates a saved draft, commits, fetches and reports.
@@ -224,7 +226,10 @@ func (m *Machine) nodesWithoutRegister(all bool) []NodeID {
 		p := m.peers[id]
 		node, _ := m.config.node(id)
 		isVoter := slices.ContainsFunc(m.state.Record.Voters, func(v Voter) bool { return v.Node == id })
-		if p.features == 0 && !p.removed && (isVoter || p.lastMessageAt != 0 || all && m.votesOrEligible(node)) {
+		mayBeOld := p.features == 0 && !p.removed // rule 1
+		isKnown := isVoter || p.lastMessageAt != 0
+		matters := isKnown || all && m.votesOrEligible(node)
+		if mayBeOld && matters {
 			old = append(old, id)
 		}
 	})
@@ -259,8 +264,10 @@ func (m *Machine) noteStamp(message Message) {
 // mayAdopt reports whether a value with the stamp would replace that of this node. The record comes first, so that this node is
 // never elected in a term below that of its value.
 func (m *Machine) mayAdopt(stamp Stamp) bool {
-	return stamp.Serial != 0 && stamp.Compare(m.state.Value.Stamp) > 0 && stamp.Term <= m.state.Record.Term && m.state.Record.Version > 0 &&
-		!m.isMaster()
+	isNewer := stamp.Serial != 0 && stamp.Compare(m.state.Value.Stamp) > 0
+	hasItsRecord := stamp.Term <= m.state.Record.Term && m.state.Record.Version > 0
+
+	return isNewer && hasItsRecord && !m.isMaster()
 }
 
 func (m *Machine) fetch(from NodeID) {
@@ -273,7 +280,8 @@ func (m *Machine) fetchTimeout() time.Duration { return m.config.Lease / 4 }
 
 // fetched stores a value of another node.
 func (m *Machine) fetched(ev ValueFetched) {
-	if m.away || ev.Cluster != m.state.Cluster || !m.decoded.isSealed && !ev.Value.isValid() {
+	isDamaged := !m.decoded.isSealed && !ev.Value.isValid()
+	if m.away || ev.Cluster != m.state.Cluster || isDamaged {
 		return
 	}
 	m.register.fetchUntil = 0
@@ -302,9 +310,9 @@ func (m *Machine) reportOvertaken() {
 
 // reportValue answers the master's last renewal again, so that the commit does not wait for the next one.
 func (m *Machine) reportValue() {
-	if p := m.promise; p.round != 0 && p.term == m.state.Record.Term && p.to.Node == m.state.Master.Node && !p.to.is(m.me()) {
-		if m.openRenewal.from == "" {
-			m.openRenewal = request{from: p.to.Node, wire: Wire2, term: p.term, round: p.round}
-		}
+	p := m.promise
+	isToMaster := p.term == m.state.Record.Term && p.to.Node == m.state.Master.Node && !p.to.is(m.me())
+	if isToMaster && p.round != 0 && m.openRenewal.from == "" {
+		m.openRenewal = request{from: p.to.Node, wire: Wire2, term: p.term, round: p.round}
 	}
 }

@@ -19,7 +19,8 @@ func (m *Machine) noteRejection(ev Rejected) {
 		m.noteRemoval(ev)
 	}
 	p.rejectsUntil = 0
-	if m.isStray(ev) || (m.isMaster() || m.isInformed && m.hasOtherVoters()) && !m.isLateNotice(ev) {
+	knowsBetter := m.isMaster() || m.isInformed && m.hasOtherVoters() // else one node with wrong keys could stop a sound cluster
+	if m.isStray(ev) || knowsBetter && !m.isLateNotice(ev) {
 		return
 	}
 	if m.isMaster() {
@@ -35,8 +36,10 @@ func (m *Machine) noteRejection(ev Rejected) {
 
 // isLateNotice reports whether a node that has been silent since the start of this process states a later term of this cluster.
 func (m *Machine) isLateNotice(ev Rejected) bool {
-	return ev.HasOtherKeys && m.peers[ev.By].lastMessageAt == 0 && !m.hasOtherMaster() &&
-		ev.Cluster == m.state.Cluster && ev.Record.Term > m.state.Record.Term
+	couldNotTell := ev.HasOtherKeys && m.peers[ev.By].lastMessageAt == 0
+	hasLaterTerm := ev.Cluster == m.state.Cluster && ev.Record.Term > m.state.Record.Term
+
+	return couldNotTell && hasLaterTerm && !m.hasOtherMaster()
 }
 
 // takeRejectersRecord applies what a node with a common key has told.
@@ -67,7 +70,10 @@ func (m *Machine) hasContinued(ev Rejected) bool {
 // isStray reports whether the rejecting node has shown that it knows no more than this one, so that it counts as silent. An unrelated
 // cluster at a listed address may have been set up in place of this one. It takes a second voter to outweigh that.
 func (m *Machine) isStray(ev Rejected) bool {
-	return ev.HasNoRecord || ev.Record.Version > 0 && !m.hasContinued(ev) && (ev.Cluster == m.state.Cluster || m.hasOtherVoters())
+	knowsNoMore := ev.Record.Version > 0 && !m.hasContinued(ev)
+	mayReplaceThisCluster := ev.Cluster != m.state.Cluster && !m.hasOtherVoters()
+
+	return ev.HasNoRecord || knowsNoMore && !mayReplaceThisCluster
 }
 
 // rejecter returns a node for whose rejection this one waits, or "".

@@ -11,7 +11,7 @@ func (m *Machine) resetVoter(by leap) error {
 	m.eachNode(func(node Node) bool { return !m.isPresent(node.ID) }, func(id NodeID) { silent = append(silent, Identity{Node: id}) })
 	first, hadRecord := m.firstWithRecord(), m.hasRecord() && m.now >= m.catchUpUntil
 	switch {
-	case hadRecord && (m.isMaster() || m.knowsMaster() || m.hasVotes() || len(m.SilentNodes()) > 0):
+	case hadRecord && !m.hasLostVotes():
 		return requestError(resetting, ErrNotNeeded, "its state file is valid%s", m.wayOutText())
 	case first != "" && first != m.config.Self && m.hasRecord():
 		return requestError(resetting, ErrNotNeeded, "%s has the record of the voters, too; run the command there", first)
@@ -32,17 +32,26 @@ func (m *Machine) resetVoter(by leap) error {
 	return m.foundAnew(resetting, silent, by)
 }
 
+// hasLostVotes reports whether all nodes answer and can still elect nobody. Otherwise a reset could make a second master.
+func (m *Machine) hasLostVotes() bool {
+	hasMaster := m.isMaster() || m.knowsMaster()
+
+	return !hasMaster && !m.hasVotes() && len(m.SilentNodes()) == 0
+}
+
 // couldFound reports whether a node answers, and would accept a statement.
 func (m *Machine) couldFound(node Node) bool {
-	p := m.peers[node.ID]
-
-	return node.Eligible && (p == nil || m.isPresent(node.ID) && p.readiness.Qualified)
+	return node.Eligible && (m.peers[node.ID] == nil || m.isQualifiedPeer(node.ID))
 }
 
 // firstWithRecord returns the first listed voter that has a record and could found the cluster again, or "".
 func (m *Machine) firstWithRecord() NodeID {
 	for _, node := range m.config.Nodes {
-		if p := m.peers[node.ID]; node.Vote && m.couldFound(node) && (p == nil && m.hasRecord() || p != nil && p.hasRecord) {
+		hasRecord := m.hasRecord()
+		if p := m.peers[node.ID]; p != nil {
+			hasRecord = p.hasRecord
+		}
+		if node.Vote && m.couldFound(node) && hasRecord {
 			return node.ID
 		}
 	}

@@ -35,9 +35,9 @@ func (m *Machine) mayHaveSavedOtherVoters() bool {
 // resign completes the answer to a probe.
 func (m *Machine) resign(report *Message) {
 	switch {
-	case m.isMaster() || m.ballot != nil || m.isAttempting() || m.state.Record.Version == 0 || m.mayHaveSavedOtherVoters():
+	case m.mayTakeRole() || m.state.Record.Version == 0 || m.mayHaveSavedOtherVoters():
 		return
-	case m.IsPaused() && !m.isPausedAgainst(m.me()):
+	case m.hasOwnPause():
 		return
 	case m.serving && m.cannotStop:
 		report.Resignation = ResignsStuck
@@ -51,10 +51,14 @@ func (m *Machine) resign(report *Message) {
 	m.endFallback()
 }
 
+// mayTakeRole reports whether this node is master or about to be. An heir would then serve beside it (rule 19).
+func (m *Machine) mayTakeRole() bool {
+	return m.isMaster() || m.ballot != nil || m.isAttempting()
+}
+
 // noteResignation applies the newest message of a node.
 func (m *Machine) noteResignation(message Message, sender *peer) {
-	if message.Serial != sender.serial || message.Kind == KindProbe || message.Kind == KindRelease || message.Refusal != RefusalNone &&
-		message.Kind != KindReport {
+	if message.Serial != sender.serial || !message.tellsOfResignation() {
 		return
 	}
 	sender.resignation, sender.resignedIn = message.Resignation, message.Round
@@ -67,10 +71,20 @@ func (m *Machine) noteResignation(message Message, sender *peer) {
 	}
 }
 
+// tellsOfResignation reports whether the message states a resignation or refutes one. A node that has resigned still sends the others.
+func (m Message) tellsOfResignation() bool {
+	if m.Kind == KindProbe || m.Kind == KindRelease {
+		return false
+	}
+
+	return m.Kind == KindReport || m.Refusal == RefusalNone
+}
+
 // resignationOf returns the resignation of a node, if it counts.
 func (m *Machine) resignationOf(id NodeID) Resignation {
 	p := m.peers[id]
-	if p == nil || p.resignedIn <= m.askedAfter || p.resignedIn > m.round || p.record != m.state.Record.RecordNumber {
+	isFresh := p != nil && p.resignedIn > m.askedAfter && p.resignedIn <= m.round // rule 20: else it may have been elected since
+	if !isFresh || p.record != m.state.Record.RecordNumber {
 		return ResignsNot
 	}
 
@@ -79,7 +93,8 @@ func (m *Machine) resignationOf(id NodeID) Resignation {
 
 // yieldIfStuck gives up the lease of a master whose stop has failed, if another node can power it off and serve better.
 func (m *Machine) yieldIfStuck() {
-	if !m.cannotStop || m.isCaretaker || m.IsPaused() || !m.config.isFenceable(m.config.Self) {
+	isStuck := m.cannotStop && !m.isCaretaker
+	if !isStuck || m.IsPaused() || !m.config.isFenceable(m.config.Self) {
 		return
 	}
 	servesBetter := func(id NodeID) bool {
@@ -88,8 +103,9 @@ func (m *Machine) yieldIfStuck() {
 		}
 		other := m.peers[id].readiness
 
-		return m.peers[id].features >= featureResignation && other.Qualified && other.servesAnything() &&
-			(!m.progress.Ready || m.readiness.servesWorseThan(other))
+		wouldPowerOff := m.peers[id].features >= featureResignation && other.Qualified && other.servesAnything()
+
+		return wouldPowerOff && (!m.progress.Ready || m.readiness.servesWorseThan(other))
 	}
 	if m.anyEligible(servesBetter) {
 		m.loseMastership("its services do not stop, so it asks to be powered off")
@@ -102,7 +118,10 @@ func (m *Machine) HasHeir() bool {
 		return true
 	}
 	other := m.otherVoter().Node
+	wouldListen := other != "" && m.isAnswering(other) && m.peers[other].features >= featureResignation
+	if !wouldListen || m.mayHaveSavedOtherVoters() {
+		return false
+	}
 
-	return other != "" && m.isAnswering(other) && m.peers[other].features >= featureResignation &&
-		(m.reportedRight() != RightNone || m.isPairWith(other)) && !m.mayHaveSavedOtherVoters()
+	return m.reportedRight() != RightNone || m.isPairWith(other) // rule 21
 }

@@ -66,9 +66,8 @@ func (m *Machine) persisted() {
 	m.saved, m.writing, m.isFailing, m.saveTime = *m.writing, nil, false, m.now.Sub(m.writingSince)
 	m.isRecordInDoubt, m.provenUntil = false, m.now.Add(m.config.Lease/2)
 	m.held = slices.DeleteFunc(m.held, func(message Message) bool {
-		if message.grantsVote() &&
-			(m.state.Term != message.Term || m.state.Promised.Node != message.To || m.state.Record.Term >= message.Term) {
-			return true // the election is over
+		if message.grantsVote() && m.isElectionOver(message) {
+			return true
 		}
 		isFree := m.maySend(message)
 		if isFree {
@@ -78,6 +77,11 @@ func (m *Machine) persisted() {
 		return isFree
 	})
 	m.answerRenewal()
+}
+
+// isElectionOver reports whether this voter has moved on while its vote waited for the disk. No promise would back that vote.
+func (m *Machine) isElectionOver(vote Message) bool {
+	return m.state.Term != vote.Term || m.state.Promised.Node != vote.To || m.state.Record.Term >= vote.Term
 }
 
 func (m *Machine) isDiskProven() bool { return m.now < m.provenUntil }
@@ -92,10 +96,9 @@ func (m *Machine) proveDisk() bool {
 
 // isCandidacySaved reports whether the disk covers a request for votes. A withdrawn draft must have left it, too.
 func (m *Machine) isCandidacySaved() bool {
-	value := m.state.Value.Stamp
+	hasValue := func(s *State) bool { return s.Value.IsSameWrite(m.state.Value.Stamp) }
 
-	return m.isVoteSaved() && m.isPromiseSaved() && m.saved.Value.IsSameWrite(value) &&
-		(m.writing == nil || m.writing.Value.IsSameWrite(value))
+	return m.isVoteSaved() && m.isPromiseSaved() && m.survivesRestart(hasValue)
 }
 
 // persistFailed reverts what depends on the state that was not saved. A promise stays valid in memory,
@@ -125,10 +128,19 @@ func (m *Machine) persistFailed() {
 
 // keepCommonPromise reduces the promise to what both states cover, because a failed save may have left either on disk.
 func (s *State) keepCommonPromise(other *State) {
-	if s.Voter != other.Voter || s.Cluster != other.Cluster || s.Promised != other.Promised || s.PromisedTerm != other.PromisedTerm {
+	if !s.hasSamePromise(other) {
 		s.Promised = Identity{}
 	}
 	s.PromiseLength, s.ViceBound = min(s.PromiseLength, other.PromiseLength), min(s.ViceBound, other.ViceBound)
+}
+
+func (s *State) isSameVoter(other *State) bool {
+	return s.Voter == other.Voter && s.Cluster == other.Cluster
+}
+
+// hasSamePromise reports whether both bind the same voter to the same node and term, for whatever time.
+func (s *State) hasSamePromise(other *State) bool {
+	return s.isSameVoter(other) && s.Promised == other.Promised && s.PromisedTerm == other.PromisedTerm
 }
 
 // savedViceBound returns the least State.ViceBound that a restart could find.
@@ -144,20 +156,25 @@ func (m *Machine) savedViceBound() time.Duration {
 // isVoteSaved reports whether a restart would keep this node's identity, its term and its vote.
 func (m *Machine) isVoteSaved() bool {
 	d, s := &m.saved, &m.state
+	hasVote := d.Term == s.Term && d.Vote == s.Vote // else it could vote twice in a term
 
-	return d.Voter == s.Voter && d.Cluster == s.Cluster && d.Term == s.Term && d.Vote == s.Vote && (len(d.Record.Voters) > 0) == m.hasRecord()
+	return d.isSameVoter(s) && hasVote && (len(d.Record.Voters) > 0) == m.hasRecord()
 }
 
 // isPromiseSaved reports whether a restart would keep the newest promise.
 func (m *Machine) isPromiseSaved() bool {
-	return m.coversPromise(&m.saved) && (m.writing == nil || m.coversPromise(m.writing))
+	return m.survivesRestart(m.coversPromise)
+}
+
+// survivesRestart reports whether both states pass that a crash could leave on disk: the saved one, and that of the save in progress.
+func (m *Machine) survivesRestart(passes func(*State) bool) bool {
+	return passes(&m.saved) && (m.writing == nil || passes(m.writing))
 }
 
 func (m *Machine) coversPromise(d *State) bool {
 	s := &m.state
 
-	return d.Voter == s.Voter && d.Cluster == s.Cluster && d.Promised == s.Promised && d.PromisedTerm == s.PromisedTerm &&
-		d.PromiseLength >= s.PromiseLength && d.ViceBound >= s.ViceBound
+	return d.hasSamePromise(s) && d.PromiseLength >= s.PromiseLength && d.ViceBound >= s.ViceBound
 }
 
 // isRecordSaved reports whether the active record and value are on disk.
@@ -207,7 +224,7 @@ func (m *Machine) grantRenewal(renewal Message) {
 // answerRenewal answers the open renewal if the promise is saved. The answer is repeated when record and value are saved, too.
 func (m *Machine) answerRenewal() {
 	r := m.openRenewal
-	if r.from == "" || m.away || m.promise.to.Node != r.from || m.now >= m.promise.until || m.state.Record.Term != r.term {
+	if r.from == "" || m.away || !m.isStillPromised(r) {
 		m.openRenewal = request{}
 
 		return
@@ -222,4 +239,9 @@ func (m *Machine) answerRenewal() {
 		Kind: KindPromise, Wire: r.wire, To: r.from, Term: r.term, Round: r.round, MasterTerm: m.state.Record.Term, Master: m.state.Master.Node,
 		HasViceLease: m.viceLease.Valid(m.now), Echo: r.echo, Right: m.rightState(),
 	})
+}
+
+// isStillPromised reports whether the promise for the renewal has outlasted its save. Else the answer would back a lease with nothing.
+func (m *Machine) isStillPromised(r request) bool {
+	return m.promise.to.Node == r.from && m.now < m.promise.until && m.state.Record.Term == r.term
 }

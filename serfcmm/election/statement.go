@@ -94,8 +94,12 @@ func (m *Machine) requireNamed(operation string, gone []Identity) error {
 
 // hasVotes reports whether the nodes that answer could elect a master.
 func (m *Machine) hasVotes() bool {
-	return m.hasRecord() && m.state.ReplacedBy == "" && m.isElectorate(m.canVote) && (m.hasOtherVoters() || m.inquiryEnd() == 0) &&
-		m.rejecter() == "" && !m.isReplacedInPair()
+	isMember := m.hasRecord() && m.state.ReplacedBy == "" && m.rejecter() == ""
+	if !isMember || !m.isElectorate(m.canVote) || m.isReplacedInPair() {
+		return false
+	}
+
+	return m.hasOtherVoters() || m.inquiryEnd() == 0 // a sole voter may have been retired while it was off
 }
 
 // isReplacedInPair reports whether the record has this node's former state file and the only other voter. Unless this node has seen a
@@ -103,8 +107,9 @@ func (m *Machine) hasVotes() bool {
 func (m *Machine) isReplacedInPair() bool {
 	others := 0
 	m.eachNode(func(node Node) bool { return node.Vote }, func(NodeID) { others++ })
+	isPair := others == 1 && m.self().Vote && len(m.state.Record.Voters) == 2
 
-	return others == 1 && m.self().Vote && len(m.state.Record.Voters) == 2 && m.state.Record.find(m.me()) < 0 && m.state.Master.Node == ""
+	return isPair && m.state.Record.find(m.me()) < 0 && m.state.Master.Node == ""
 }
 
 // failOver applies an operator's statement that nodes are off, or that data may be lost, or both.
@@ -154,8 +159,9 @@ func (m *Machine) masterRefusal(ev FencingConfirmed) error {
 func (m *Machine) catchUp() bool {
 	isBehind := !m.isMaster() && slices.ContainsFunc(m.config.Nodes, func(node Node) bool {
 		p := m.peers[node.ID]
+		isMember := p != nil && m.isPresent(node.ID) && p.cluster == 0
 
-		return p != nil && m.isPresent(node.ID) && p.cluster == 0 && p.features >= featureResignation && m.knowsMore(node)
+		return isMember && p.features >= featureResignation && m.knowsMore(node)
 	})
 	if isBehind && m.now >= m.catchUpUntil {
 		m.catchUpUntil, m.probeAt = m.now.Add(catchUpTimeout), m.now

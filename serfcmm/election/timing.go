@@ -94,6 +94,7 @@ func (m *Machine) givesBack(round sentRenewal, lease time.Duration) bool {
 		return false
 	}
 	delaysTakeover := m.lease.Until != Forever || m.rightGrant.isKept || m.trustsProbe()
+	isOrdinary := m.graceEnd == 0 && lease == m.config.Lease // else it would take back the promise for its own restart
 
-	return m.graceEnd == 0 && lease == m.config.Lease && delaysTakeover && round.until >= m.askedUntil
+	return isOrdinary && delaysTakeover && round.until >= m.askedUntil
 }

@@ -26,7 +26,8 @@ func (m *Machine) followsTable() bool { return m.hasRecord() && m.state.Record.V
 // votesOf returns the votes of an entry. By the node table, the master of two voters has two votes, so that
 // it can continue alone.
 func (m *Machine) votesOf(v Voter) int {
-	if m.followsTable() && m.isMaster() && m.config.TwoNodeHold && len(m.state.Record.Voters) == 2 && v.Node == m.config.Self {
+	isHoldingPair := m.followsTable() && m.config.TwoNodeHold && len(m.state.Record.Voters) == 2
+	if isHoldingPair && m.isMaster() && v.Node == m.config.Self {
 		return 2
 	}
 
@@ -69,8 +70,8 @@ func (m *Machine) askForUpgrade() {
 // It does not wait for removed nodes or silent ones without a vote. A voter that has lost its state gets an
 // unused ID, so that the next changes replace it.
 func (m *Machine) replaceTable() {
-	if m.upgrade.round == 0 || m.upgrade.askAt.Sub(m.now) < m.config.Lease/2 || len(m.oldNodes()) > 0 ||
-		len(m.state.Record.Voters) > MaxVoters {
+	hasAskedLately := m.upgrade.round != 0 && m.upgrade.askAt.Sub(m.now) >= m.config.Lease/2
+	if !hasAskedLately || len(m.oldNodes()) > 0 || len(m.state.Record.Voters) > MaxVoters {
 		return
 	}
 	voters := make([]Voter, len(m.state.Record.Voters))

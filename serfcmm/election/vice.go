@@ -3,6 +3,7 @@ package election
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // minViceLeases, times the lease, is how long a vice stays after it was named, and after the end of the
@@ -72,14 +73,17 @@ func (m *Machine) keepsVice() bool {
 		return p.readiness.Qualified // by a shorter lease, the pause between two of the old renewals would count as silence
 	}
 
-	return m.isReadyVice(m.vice) || m.isCurrentPeer(m.vice) && (m.isJointInit() || m.now < m.viceSince.Add(minViceLeases*m.config.Lease))
+	mayStillStart := m.isJointInit() || m.now < m.viceSince.Add(minViceLeases*m.config.Lease) // else a faster node would displace it
+
+	return m.isReadyVice(m.vice) || m.isCurrentPeer(m.vice) && mayStillStart
 }
 
 // inheritVice names the vice of the last master again, if its services run.
 func (m *Machine) inheritVice() {
 	node, _ := m.config.node(m.formerVice)
-	if p := m.peers[m.formerVice]; p != nil && node.Eligible && p.hasRecord && p.readiness.Qualified && p.readiness.Up &&
-		m.alive(m.formerVice, minViceLeases*m.config.Lease) {
+	p := m.peers[m.formerVice]
+	runsServices := p != nil && p.takesRoleAs(node) && p.readiness.Up
+	if runsServices && m.alive(m.formerVice, minViceLeases*m.config.Lease) {
 		m.vice, m.viceSince = m.formerVice, m.now
 	}
 }
@@ -88,7 +92,8 @@ func (m *Machine) inheritVice() {
 // two renewals for its answer. Another vice would make both nodes stop and start services.
 func (m *Machine) selectFormerVice() (vice NodeID, decided bool) {
 	node, _ := m.config.node(m.formerVice)
-	if m.vice != "" || !node.Eligible || node.ID == m.config.Self || m.now >= m.since.Add(2*m.config.RenewEvery) {
+	isOpen := m.vice == "" && m.now < m.since.Add(2*m.config.RenewEvery)
+	if !isOpen || !node.Eligible || node.ID == m.config.Self {
 		return "", false
 	}
 	if p := m.peers[node.ID]; p == nil || p.lastMessageAt < m.since {
@@ -150,14 +155,28 @@ func (m *Machine) isCurrentPeer(id NodeID) bool {
 	p := m.peers[id]
 	node, _ := m.config.node(id)
 
-	return p != nil && node.Eligible && p.lastMessageAt >= m.since && m.alive(id, 3*m.config.Lease) &&
-		p.hasRecord && p.readiness.Qualified && !m.isOutdated(p)
+	return m.isHeardInTerm(id, 3*m.config.Lease) && p.takesRoleAs(node) && !m.isOutdated(p)
+}
+
+// isHeardInTerm reports whether the node has sent a message within the time, and since this mastership began. What it said before
+// that may be of another process or state file.
+func (m *Machine) isHeardInTerm(id NodeID, within time.Duration) bool {
+	p := m.peers[id]
+
+	return p != nil && p.lastMessageAt >= m.since && m.alive(id, within)
+}
+
+// takesRoleAs reports whether the node with this entry of the table would take a role, by its last message.
+func (p *peer) takesRoleAs(node Node) bool {
+	return node.Eligible && p.hasRecord && p.readiness.Qualified
 }
 
 // isJointInit reports whether this node's init runs or has just ended, so that other nodes are about to end
 // theirs. The vice is then not replaced by a node that is slightly faster.
 func (m *Machine) isJointInit() bool {
-	return m.progress.Started && !m.progress.Complete || m.initCompletedAt != 0 && m.now < m.initCompletedAt.Add(minViceLeases*m.config.Lease)
+	hasJustEnded := m.initCompletedAt != 0 && m.now < m.initCompletedAt.Add(minViceLeases*m.config.Lease)
+
+	return m.progress.Started && !m.progress.Complete || hasJustEnded
 }
 
 // setProgress records the progress of this node's init.

@@ -91,7 +91,8 @@ func (m *Machine) viceStopped() {
 func (m *Machine) grantViceLease(message *Message) {
 	message.Received = 0
 	g := &m.viceGrant
-	if message.To != m.vice || message.Wire < Wire2 || message.Lease != m.config.Lease || g.holder != m.vice && m.now < g.freeAt {
+	carriesLease := message.To == m.vice && message.Wire >= Wire2 && message.Lease == m.config.Lease
+	if !carriesLease || m.mayOtherHoldViceLease(m.vice) {
 		return
 	}
 	if !m.isViceBoundSaved() || m.standsInForVice() {
@@ -99,6 +100,11 @@ func (m *Machine) grantViceLease(message *Message) {
 	}
 	message.Received = m.peers[m.vice].serial
 	g.holder, g.freeAt = m.vice, max(g.freeAt, m.now.Add(m.config.promiseLength(viceLength(message.Lease))))
+}
+
+// mayOtherHoldViceLease reports whether the lease of another node may still run. Two nodes would then serve as vice.
+func (m *Machine) mayOtherHoldViceLease(than NodeID) bool {
+	return m.viceGrant.holder != than && m.now < m.viceGrant.freeAt
 }
 
 // isViceBoundSaved reports whether the next master would wait for a lease of the configured length.
@@ -111,15 +117,26 @@ func (m *Machine) isViceBoundSaved() bool {
 
 // standsInForVice reports whether the master itself is to have the lease of the vice.
 func (m *Machine) standsInForVice() bool {
-	return m.config.ViceFallback && (m.vice == "" || !m.isReadyVice(m.vice) || !m.alive(m.vice, m.config.Lease) ||
-		m.peers[m.vice].readiness.IsStale || m.config.FallbackIfUnfit && m.peers[m.vice].readiness.Faults > m.readiness.Faults)
+	return m.config.ViceFallback && !m.hasSoundVice()
+}
+
+// hasSoundVice reports whether the vice serves its clients, so that the master need not.
+func (m *Machine) hasSoundVice() bool {
+	if m.vice == "" || !m.isReadyVice(m.vice) || !m.alive(m.vice, m.config.Lease) {
+		return false
+	}
+	vice := m.peers[m.vice].readiness
+	isUnfit := m.config.FallbackIfUnfit && vice.Faults > m.readiness.Faults
+
+	return !vice.IsStale && !isUnfit
 }
 
 // holdViceLease extends the master's own lease of the vice if no other node can have one.
 func (m *Machine) holdViceLease() {
 	g, length := &m.viceGrant, viceLength(m.config.Lease)
-	isBlocked := g.holder != m.config.Self && m.now < g.freeAt || m.ceasing || !m.isViceBoundSaved()
-	if !m.standsInForVice() || isBlocked || m.viceLease.Valid(m.now) && m.now < m.viceLease.From.Add(length/8) {
+	isBlocked := m.mayOtherHoldViceLease(m.config.Self) || m.ceasing || !m.isViceBoundSaved()
+	isFresh := m.viceLease.Valid(m.now) && m.now < m.viceLease.From.Add(length/8)
+	if !m.standsInForVice() || isBlocked || isFresh {
 		return
 	}
 	until := max(m.viceLease.Until, m.now.Add(m.config.masterLease(length)))

@@ -258,8 +258,11 @@ func (m *Machine) longPromiseText() string {
 		return fmt.Sprintf(text, m.config.Self, m.timeLeft(m.promise.until), m.promise.to.Node)
 	}
 	master := m.state.Master.Node
+	if master == "" || m.isPresent(master) {
+		return ""
+	}
 	for _, node := range m.config.Nodes {
-		if p := m.peers[node.ID]; p != nil && m.now < p.promisedUntil && m.isPresent(node.ID) && master != "" && !m.isPresent(master) {
+		if p := m.peers[node.ID]; p != nil && m.now < p.promisedUntil && m.isPresent(node.ID) {
 			return fmt.Sprintf(text, node.ID, m.timeLeft(p.promisedUntil), master)
 		}
 	}

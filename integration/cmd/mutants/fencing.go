@@ -40,7 +40,7 @@ func rights() []mutant {
 			"the master removes a voter that may still take over",
 		},
 		{
-			"two-node-restart-without-grace", "master.go", " && !m.rightGrant.isKept || m.config.RestartGrace == 0", " || m.config.RestartGrace == 0",
+			"two-node-restart-without-grace", "master.go", " && !m.rightGrant.isKept // rule", " // rule",
 			"a planned restart of the agent costs the master its power",
 		},
 		{

@@ -34,7 +34,7 @@ func records() []mutant {
 			"a candidate continues with votes for an older record",
 		},
 		{
-			"elected-alone", file, "(votes > m.ownVotes() || ", "(true || ",
+			"elected-alone", file, "votes <= m.ownVotes() && ", "false && ",
 			"an isolated node with two votes of three is elected",
 		},
 		{
@@ -82,7 +82,7 @@ func identities() []mutant {
 			"a node with a new disk, which has lost its promises, votes with the vote of the old disk",
 		},
 		{
-			"identity-is-the-name", "record.go", "i.Node == other.Node && (i.Voter == other.Voter || i.Voter == 0 || other.Voter == 0)", "i.Node == other.Node",
+			"identity-is-the-name", "record.go", "i.Voter == 0 || other.Voter == 0", "true",
 			"a promise to a node counts for its replacement",
 		},
 		{
@@ -94,7 +94,7 @@ func identities() []mutant {
 			"nodes promise support to the master of another cluster",
 		},
 		{
-			"invalid-record-stored", "voter.go", " || !message.hasValidRecord()", "",
+			"invalid-record-stored", "voter.go", " && m.hasValidRecord()", "",
 			"an invalid record of the voters is stored",
 		},
 	}
@@ -114,7 +114,7 @@ func foundings() []mutant {
 			"two nodes found a cluster each",
 		},
 		{
-			"founded-beside-a-term", file, " || p.hasRecord || p.term > 0", "",
+			"founded-beside-a-term", file, "p.hasRecord || p.term > 0", "false",
 			"a node with a new disk founds a second cluster beside the first one",
 		},
 		{
@@ -159,7 +159,7 @@ func upgrades() []mutant {
 			"nodes of release 1 get no record and elect by their table",
 		},
 		{
-			"first-record-by-old-answer", file, " || m.upgrade.askAt.Sub(m.now) < m.config.Lease/2", "",
+			"first-record-by-old-answer", file, " && m.upgrade.askAt.Sub(m.now) >= m.config.Lease/2", "",
 			"the lease of a master that holds ends with the first record",
 		},
 		{

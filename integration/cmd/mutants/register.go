@@ -11,7 +11,7 @@ func saves() []mutant {
 			"a promise leaves before it is on disk",
 		},
 		{
-			"save-in-progress-ignored", "saving.go", " && (m.writing == nil || m.coversPromise(m.writing))", "",
+			"save-in-progress-ignored", "saving.go", " && (m.writing == nil || passes(m.writing))", "",
 			"a save in progress replaces the promise on which an answer relies",
 		},
 		{
@@ -20,7 +20,7 @@ func saves() []mutant {
 		},
 		{
 			"save-own-vote-counted-early", "saving.go",
-			"return m.isVoteSaved() && m.isPromiseSaved() && m.saved.Value", "return m.saved.Value",
+			"return m.isVoteSaved() && m.isPromiseSaved() && m.survives", "return m.survives",
 			"the end of an earlier save starts the ballot",
 		},
 		{
@@ -80,11 +80,11 @@ func values() []mutant {
 		},
 		{
 			"value-goes-back", "register.go",
-			"stamp.Compare(m.state.Value.Stamp) > 0 && stamp.Term", "stamp != m.state.Value.Stamp && stamp.Term",
+			"!= 0 && stamp.Compare(m.state.Value.Stamp) > 0", "!= 0 && stamp != m.state.Value.Stamp",
 			"a late transfer replaces a committed write",
 		},
 		{
-			"value-before-record", "register.go", " && stamp.Term <= m.state.Record.Term", "",
+			"value-before-record", "register.go", "stamp.Term <= m.state.Record.Term && ", "",
 			"a node is elected in a term below that of its value",
 		},
 		{

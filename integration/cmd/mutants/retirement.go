@@ -87,7 +87,7 @@ func resignations() []mutant {
 
 	return []mutant{
 		{
-			"resign-as-master", file, "case m.isMaster() || m.ballot != nil", "case m.ballot != nil",
+			"resign-as-master", file, "return m.isMaster() || m.ballot != nil", "return m.ballot != nil",
 			"the other voter goes on alone beside the master",
 		},
 		{
@@ -95,7 +95,7 @@ func resignations() []mutant {
 			"the next master starts while the services of the last one run",
 		},
 		{
-			"resign-in-own-pause", file, "case m.IsPaused() && !m.isPausedAgainst(m.me()):", "case false:",
+			"resign-in-own-pause", file, "case m.hasOwnPause():", "case false:",
 			"a full disk ends a pause",
 		},
 		{
@@ -119,7 +119,7 @@ func resignations() []mutant {
 			"a late resignation retires a node that has got the right since",
 		},
 		{
-			"resign-to-another-boot", file, " || p.resignedIn > m.round", "",
+			"resign-to-another-boot", file, " && p.resignedIn <= m.round", "",
 			"the answer to a probe of an earlier boot counts",
 		},
 		{
@@ -205,11 +205,11 @@ func retirements() []mutant {
 			"a master keeps the long lease of a pause that it has given up",
 		},
 		{
-			"waiver-by-a-voter", "pause.go", "if !m.IsPaused() || m.isPausedAgainst(m.me()) {", "if !m.IsPaused() {",
+			"waiver-by-a-voter", "pause.go", "if !m.hasOwnPause() {", "if !m.IsPaused() {",
 			"a voter frees itself from the pause of another node",
 		},
 		{
-			"pause-keeps-lease-for-a-draft", "pause.go", " || m.register.draft.voters != nil", "",
+			"pause-keeps-lease-for-a-draft", "pause.go", "next.voters != nil || ", "",
 			"the lease gets long again while other voters wait for their save",
 		},
 	}
@@ -286,15 +286,15 @@ func statements() []mutant {
 			"a statement is refused as not needed, although no election can succeed",
 		},
 		{
-			"statement-makes-a-witness", "record.go", " && (p.hasSeenMaster || !m.IsReplaced(node.ID))", "",
+			"statement-makes-a-witness", "record.go", "p.hasSeenMaster || !m.IsReplaced(node.ID)", "true",
 			"a wiped master elects the node that it has fenced",
 		},
 		{
-			"statement-refused-in-a-pair", file, "!m.isReplacedInPair()", "true",
+			"statement-refused-in-a-pair", file, " || m.isReplacedInPair()", "",
 			"a wiped master with the only good copy cannot be promoted",
 		},
 		{
-			"statement-without-value", "insync.go", "!hasVotes && m.lacksValue() &&", "false &&",
+			"statement-without-value", "insync.go", "!hasVotes && m.foundsWithoutValue(gone)", "false",
 			"a node without a cluster state takes over with an unnoticed loss",
 		},
 		{

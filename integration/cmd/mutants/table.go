@@ -296,7 +296,7 @@ func vices() []mutant {
 			"a node with another configuration is named vice",
 		},
 		{
-			"vice-not-qualified", file, "p.readiness.Qualified && !m.isOutdated(p)", "!m.isOutdated(p)",
+			"vice-not-qualified", file, "p.takesRoleAs(node) && !m.isOutdated(p)", "node.Eligible && p.hasRecord && !m.isOutdated(p)",
 			"a locked node is named vice",
 		},
 		{
@@ -304,7 +304,7 @@ func vices() []mutant {
 			"a node before the vice in the table replaces it, and two nodes run its services",
 		},
 		{
-			"vice-replaced-at-once", file, " || m.now < m.viceSince.Add(minViceLeases*m.config.Lease))", ")",
+			"vice-replaced-at-once", file, " || m.now < m.viceSince.Add(minViceLeases*m.config.Lease)", "",
 			"a new vice is replaced, and its init repeated, when another node is up",
 		},
 		{
@@ -312,7 +312,7 @@ func vices() []mutant {
 			"the first node that is up is named vice instead of the first one of the table",
 		},
 		{
-			"spare-too-early", "follower.go", "!m.readiness.Up && m.now < m.viceDeadline", "!m.readiness.Up && m.now < 0",
+			"spare-too-early", "follower.go", "m.vice == \"\" && m.now < m.viceDeadline", "false",
 			"a node starts as a spare just before it is named vice",
 		},
 	}
@@ -323,7 +323,7 @@ func viceLeases() []mutant {
 
 	return []mutant{
 		{
-			"vice-lease-moves-at-once", file, "g.holder != m.vice && m.now < g.freeAt", "g.holder != m.vice && m.now < g.freeAt && false",
+			"vice-lease-moves-at-once", file, " || m.mayOtherHoldViceLease(m.vice)", "",
 			"a node that is cut off keeps the address of the vice, and the next vice adds it, too",
 		},
 		{
@@ -362,7 +362,7 @@ func candidates() []mutant {
 			"one vote counts twice",
 		},
 		{
-			"non-voter-counts-itself", "record.go", "return m.isQuorum(votes) &&", "return (m.isQuorum(votes) || !m.isVoter() && m.isQuorum(votes+1)) &&",
+			"non-voter-counts-itself", "record.go", "if !m.isQuorum(votes) ||", "if !m.isQuorum(votes) && (m.isVoter() || !m.isQuorum(votes+1)) ||",
 			"a candidate without a vote counts itself",
 		},
 		{
@@ -370,7 +370,7 @@ func candidates() []mutant {
 			"a refusal counts as a vote",
 		},
 		{
-			"late-vote-counts", file, "b.round != message.Round || b.term != message.Term || ", "",
+			"late-vote-counts", file, "b.round == reply.Round && b.term == reply.Term && ", "",
 			"a vote for an abandoned campaign counts for the next one",
 		},
 		{

@@ -76,17 +76,20 @@ func (m *Machine) otherVoter() Identity {
 	return Identity{}
 }
 
-// includesSuccessor reports whether the nodes that pass include the successor. It may have taken over unless it votes.
+// includesSuccessor reports whether the nodes that pass include the successor. It may have taken over unless it votes. Rule 7.
 func (m *Machine) includesSuccessor(passes func(NodeID) bool) bool {
 	id := m.successor().Node
+	if id == "" || id == m.config.Self {
+		return true
+	}
 
-	return id == "" || id == m.config.Self || m.peers[id] != nil && m.peers[id].hasRecord && passes(id)
+	return m.peers[id] != nil && m.peers[id].hasRecord && passes(id)
 }
 
 // mayHaveRight reports whether the right that this master has granted may still last.
 func (m *Machine) mayHaveRight() bool { return m.now < m.rightGrant.until }
 
-// resumeRight accounts for the right that the last process may have extended.
+// resumeRight accounts for the right that the last process may have extended. Rule 6.
 func (m *Machine) resumeRight() {
 	if m.hasOtherSuccessor() {
 		m.rightGrant.until = m.now.Add(m.config.promiseLength(m.successor().Window))
@@ -108,7 +111,8 @@ func (m *Machine) maintainRight() {
 
 		return
 	}
-	g.isReplacing = g.isReplacing && (m.hasDraft() || m.dirty || m.writing != nil)
+	isSaving := m.hasDraft() || m.dirty || m.writing != nil // a restart may still find the value with the other successor
+	g.isReplacing = g.isReplacing && isSaving
 	if m.state.Value.Stamp == m.register.confirmed {
 		g.unconfirmedSince = 0
 	} else if g.unconfirmedSince == 0 {
@@ -116,9 +120,11 @@ func (m *Machine) maintainRight() {
 	}
 	allowed := m.allowedSuccessor()
 	isLate := g.unconfirmedSince != 0 && m.now.Sub(g.unconfirmedSince) > m.config.Lease // the end of the right lets the value commit
-	isKept := allowed.Node != "" && allowed == named && !g.isReplacing && !isLate
+	isNamed := allowed.Node != "" && allowed == named
+	isKept := isNamed && !g.isReplacing && !isLate
 	isExtended := isKept && m.mayExtendRight(named)
-	if isKept != g.isKept && m.mayHaveRight() || isExtended && !g.isExtended {
+	hasChanged, hasBegun := isKept != g.isKept && m.mayHaveRight(), isExtended && !g.isExtended
+	if hasChanged || hasBegun {
 		m.renewNow()
 	}
 	g.isKept, g.isExtended = isKept, isExtended
@@ -149,7 +155,7 @@ func (m *Machine) selectSuccessor(allowed, named Successor) {
 }
 
 // allowedSuccessor returns the other voter unless something forbids its right. Silence does not: a renewal after a short cut would
-// end the right, although a power-off may be on its way.
+// end the right, although a power-off may be on its way. Rule 2.
 func (m *Machine) allowedSuccessor() Successor {
 	other := m.otherVoter()
 	if other.Node == "" || m.successionObstacle(m.config.Self, other.Node) != obstacleNone || m.changesVoters() {
@@ -173,10 +179,12 @@ func (m *Machine) isReadySuccessor(id NodeID) bool {
 // keepsRight reports whether a node is up, and may take over now or after a back-off.
 func (r Readiness) keepsRight() bool { return r.Up && (r.Qualified || r.InBackoff) }
 
-// mayExtendRight reports whether the successor has every committed value.
+// mayExtendRight reports whether the successor has every committed value. Rule 6.
 func (m *Machine) mayExtendRight(s Successor) bool {
-	return m.isReadySuccessor(s.Node) && m.peers[s.Node].voter == s.Voter && m.isRecordSaved() &&
-		m.register.confirmed.Term == m.lease.Term && m.answers[s.Node].stamp.Compare(m.register.confirmed) >= 0
+	isReady := m.isReadySuccessor(s.Node) && m.peers[s.Node].voter == s.Voter
+	hasCommits := m.register.confirmed.Term == m.lease.Term && m.answers[s.Node].stamp.Compare(m.register.confirmed) >= 0
+
+	return isReady && hasCommits && m.isRecordSaved() // else this node could be fenced, boot without a successor, and elect itself
 }
 
 // grantRight completes a renewal.
@@ -209,7 +217,7 @@ func (m *Machine) noteRight(promise Message) {
 	}
 }
 
-// successorHasValue reports whether a takeover would keep the master's value.
+// successorHasValue reports whether a takeover would keep the master's value. Rule 6.
 func (m *Machine) successorHasValue() bool {
 	return !m.mayHaveRight() || m.hasValue(m.successor().Node)
 }
@@ -238,7 +246,7 @@ func (m *Machine) SilentSuccessor() *SuccessorError {
 	return err
 }
 
-// checkSuccessorOf rejects a value that would not be committed soon, or that replaces the successor too early.
+// checkSuccessorOf rejects a value that would not be committed soon, or that replaces the successor too early. Rule 6.
 func (m *Machine) checkSuccessorOf(operation string, next Value) error {
 	if err := m.awaitSuccessor(operation); err != nil || m.clausesOf(next).Successor == m.clauses().Successor {
 		return err

@@ -154,12 +154,14 @@ func (m *Machine) successionText(master, successor NodeID) string {
 	if isMaster {
 		state = m.reportedRight()
 	}
-	switch o := m.successionObstacle(master, successor); {
+	o := m.successionObstacle(master, successor)
+	isObstacleCurrent := m.knowsMaster() || state != RightNone || o == obstaclePause
+	switch {
 	case isMaster && !m.alive(successor, m.config.Lease):
 		return string(successor) + " does not answer"
 	case !isMaster && m.peers[master].lastMessageAt != 0 && m.peers[master].features == 0:
 		return string(master) + " runs an earlier release; upgrade it"
-	case o != obstacleNone && (m.knowsMaster() || state != RightNone || o == obstaclePause):
+	case o != obstacleNone && isObstacleCurrent:
 		return m.obstacleText(o, master, successor)
 	case state == RightNoDevice:
 		return fmt.Sprintf("the fence devices of %s have not passed their check on %s (cssc fence list)", master, successor)

@@ -86,7 +86,7 @@ func (m *Machine) forgetCluster(voter VoterID, cluster ClusterID) error {
 	m.state = State{Voter: voter}
 	m.promise, m.newCluster, m.released, m.held = promise{}, cluster, 0, nil
 	m.forgetRegister()
-	m.retirements = retirements{}
+	m.forgetRetirements()
 	m.repeatReports()
 	m.dirty = true
 	m.forgetMaster("this node has forgotten its cluster")

@@ -80,9 +80,10 @@ func (m *Machine) inquiryEnd() Instant {
 // answerProbe sends the report, with the record if the sender has an older one or none.
 func (m *Machine) answerProbe(probe Message) {
 	report := Message{Kind: KindReport, Wire: probe.Wire, Round: probe.Round}
-	if m.isOlder(probe) && (probe.Record.Version > 0 || probe.Unproven && probe.Features >= featureResignation) && m.state.Record.Version > 0 {
+	takesRecord := probe.Record.Version > 0 || probe.Unproven && probe.Features >= featureResignation
+	if m.isOlder(probe) && takesRecord && m.state.Record.Version > 0 {
 		report.Refusal, report.Votes = RefusalRecord, m.state.Record.shares()
-	} else if m.isFailing && !m.isStopping() && m.saved.Voter == m.state.Voter && m.saved.Cluster == m.state.Cluster {
+	} else if m.isFailing && !m.isStopping() && m.saved.isSameVoter(&m.state) {
 		report.Refusal = RefusalUnsaved
 	}
 	m.resign(&report)
@@ -91,7 +92,8 @@ func (m *Machine) answerProbe(probe Message) {
 
 // noteReport takes a newer record.
 func (m *Machine) noteReport(report Message, sender *peer) {
-	isFree := m.ballot == nil && !m.isMaster() && !m.knowsMaster() && m.isUnpromised()
+	hasMaster := m.isMaster() || m.knowsMaster()
+	isFree := m.ballot == nil && !hasMaster && m.isUnpromised() // else a record could void the promise on which a lease rests
 	switch isNewer := m.hasNewerRecord(report); {
 	case isNewer && isFree && m.needsRecord(report):
 		m.storeRecord(report, Identity{})
@@ -106,13 +108,16 @@ func (m *Machine) noteReport(report Message, sender *peer) {
 // needsRecord reports whether this node takes the record of a report, because no refusal of a ballot would deliver it. A node without one
 // needs an operator's statement: it may have forgotten a promise, and with a record it could be the second node of an election.
 func (m *Machine) needsRecord(report Message) bool {
-	return m.now < m.catchUpUntil ||
-		m.hasRecord() && (m.inquiryEnd() != 0 || !m.isPromotable() || m.IsPaused() || report.Resignation != ResignsNot)
+	opensNoBallot := m.inquiryEnd() != 0 || !m.isPromotable() || m.IsPaused()
+	wantsRecord := opensNoBallot || report.Resignation != ResignsNot // rule 20: a resignation counts only with the same record
+
+	return m.now < m.catchUpUntil || m.hasRecord() && wantsRecord
 }
 
 // noteOtherCluster retires this node if an operator has founded the cluster of another one while this one was off.
 func (m *Machine) noteOtherCluster(of NodeID, record RecordNumber) {
-	if m.isInformed || !m.hasRecord() || m.isMaster() || m.state.ReplacedBy != "" || !m.isFoundedLater(record) {
+	mayHaveBeenOff := !m.isInformed && !m.isMaster() && m.hasRecord() // else a stray cluster could retire a sound node
+	if !mayHaveBeenOff || m.state.ReplacedBy != "" || !m.isFoundedLater(record) {
 		return
 	}
 	m.state.ReplacedBy, m.dirty = of, true
@@ -138,8 +143,8 @@ func (m *Machine) replacedText() string {
 // noteNewerTerm ends the mastership if the message, of whatever kind, proves that a later term has begun. A sole voter does not
 // elect itself while such messages arrive. Renewals and their answers have their own handlers.
 func (m *Machine) noteNewerTerm(message Message) {
-	if message.Record.Term <= m.state.Record.Term || message.Record.Version == 0 || message.Cluster != m.state.Cluster ||
-		message.Kind == KindRenew || message.Kind == KindPromise {
+	provesLaterTerm := message.Record.Term > m.state.Record.Term && message.Record.Version > 0 && message.Cluster == m.state.Cluster
+	if !provesLaterTerm || message.Kind == KindRenew || message.Kind == KindPromise {
 		return
 	}
 	if m.isMaster() {

@@ -48,12 +48,12 @@ func (m *Machine) PauseEnd() Instant {
 // PauseLeft returns ValueFetched.PauseLeft for another node.
 func (m *Machine) PauseLeft(now Instant) time.Duration { return max(0, m.state.Pause.End.Sub(now)) }
 
-// isPausedAgainst reports whether a pause keeps this node from supporting the given one.
+// isPausedAgainst reports whether a pause keeps this node from supporting the given one. Rule 15.
 func (m *Machine) isPausedAgainst(node Identity) bool {
 	return m.IsPaused() && !m.clauses().Pause.Master.is(node)
 }
 
-// restorePause continues the saved count. A pause without one was the last draft of this node.
+// restorePause continues the saved count. A pause without one was the last draft of this node. Rule 15.
 func (m *Machine) restorePause(boot uint64) {
 	m.pausing.boot = boot
 	if timer := m.state.Pause; m.IsPaused() && (timer.Boot != boot || boot == 0) {
@@ -108,7 +108,7 @@ func (m *Machine) pauseDue() Instant {
 	return min(timer.End, timer.End.Add(pauseSaveInterval-timer.Left))
 }
 
-// countPause ends the pause in time, and saves the rest until then.
+// countPause ends the pause in time, and saves the rest until then. Rule 15.
 func (m *Machine) countPause() {
 	switch {
 	case !m.IsPaused() || m.now < m.pauseDue():
@@ -119,19 +119,19 @@ func (m *Machine) countPause() {
 	}
 }
 
-// statePause completes a message. A promise states true time, and only for a pause that is on disk.
+// statePause completes a message. A promise states true time, and only for a pause that is on disk. Rule 16.
 func (m *Machine) statePause(message *Message) {
 	switch {
 	case message.Kind == KindRenew:
 		message.PauseLeft = m.PauseLeft(m.now)
 	case message.Kind != KindPromise:
-		message.MasterIsOff = m.isMasterRetired() && m.retiredTerm == message.Record.Term
+		message.MasterIsOff = m.isMasterRetired() && m.retirements.retiredTerm == message.Record.Term
 	case message.Stamp == m.state.Value.Stamp:
 		message.PauseLeft = m.config.masterLease(m.PauseLeft(m.now))
 	}
 }
 
-// followPause applies a renewal that this node has accepted. Another node can only have been elected after the pause.
+// followPause applies a renewal that this node has accepted. Another node can only have been elected after the pause. Rule 22.
 func (m *Machine) followPause(renewal Message) {
 	if m.isPausedAgainst(renewal.sender()) {
 		m.endPause(string(renewal.From) + " has been elected")
@@ -165,7 +165,7 @@ func (m *Machine) notePausePromise(answer Message, sent Instant, before pausePro
 	return next
 }
 
-// pausedLease returns the end of the lease that a quorum has promised for the present pause, or 0.
+// pausedLease returns the end of the lease that a quorum has promised for the present pause, or 0. Rule 16.
 func (m *Machine) pausedLease() Instant {
 	if !m.hasOwnPause() || m.isCaretaker || m.mayLosePause() {
 		return 0
@@ -190,6 +190,7 @@ func (m *Machine) hasOwnPause() bool {
 }
 
 // mayLosePause reports whether this node or its next process may announce other voters, or a value without the present pause.
+// Rules 17 and 24.
 func (m *Machine) mayLosePause() bool {
 	next := m.register.draft
 	isInDraft := next.voters != nil || next.value.Serial != 0 && m.changesPause(next.value)
@@ -202,7 +203,7 @@ func (m *Machine) changesPause(next Value) bool {
 	return m.clausesOf(next).Pause.ID != m.state.Pause.ID
 }
 
-// prepareProposal returns to the short lease if the value ends or replaces a pause, because it frees each voter that gets it.
+// prepareProposal returns to the short lease if the value ends or replaces a pause, because it frees each voter that gets it. Rule 17.
 func (m *Machine) prepareProposal(next Value) error {
 	switch pause := m.clausesOf(next).Pause; {
 	case pause.ID == m.state.Pause.ID:
@@ -248,7 +249,7 @@ func (m *Machine) pausedVice() NodeID {
 	return ""
 }
 
-// waivePause ends the count of this node's own pause. No voter is free before it has heard this node resign.
+// waivePause ends the count of this node's own pause. No voter is free before it has heard this node resign. Rule 23.
 func (m *Machine) waivePause() error {
 	if !m.hasOwnPause() {
 		return requestError("end the pause", ErrNotMaster, "the pause is not for this node")

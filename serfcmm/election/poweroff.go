@@ -105,8 +105,9 @@ func (m *Machine) target() target {
 // suspectTarget waits for one lease, because the answer of the suspect may be on its way. One that no entry names may be a sound standby.
 func (m *Machine) suspectTarget() target {
 	for _, s := range m.suspects {
-		if !s.IsReplaced && m.config.isFenceable(s.Node) && m.Retirement(s.Identity, s.Term) == EvidenceNone &&
-			(s.Voter != 0 || !m.isPresent(s.Node)) {
+		canReach := !s.IsReplaced && m.config.isFenceable(s.Node) // the device of a replaced node would hit its replacement
+		mayBeStandby := s.Voter == 0 && m.isPresent(s.Node)
+		if canReach && !mayBeStandby && m.Retirement(s.Identity, s.Term) == EvidenceNone {
 			cause := fmt.Sprintf("the services of term %d are not known to have stopped", s.Term)
 
 			return target{voter: s.Identity, at: m.since.Add(m.config.Lease), cause: cause}
@@ -119,7 +120,8 @@ func (m *Machine) suspectTarget() target {
 // stuckVoter returns a node that asks this one to power it off, or the zero value.
 func (m *Machine) stuckVoter() Identity {
 	for _, id := range m.config.Fenceable {
-		if m.resignationOf(id) != ResignsStuck || !m.isPresent(id) && m.powerOff.attempt.Node != id || !m.readiness.servesAnything() {
+		isCurrent := m.isPresent(id) || m.powerOff.attempt.Node == id // else the silence after the power-off would cancel its attempt
+		if m.resignationOf(id) != ResignsStuck || !isCurrent || !m.readiness.servesAnything() {
 			continue
 		}
 		if voter := (Identity{id, m.peers[id].voter}); m.Retirement(voter, m.state.Record.Term) != EvidenceReport { // else it boots already
@@ -131,7 +133,7 @@ func (m *Machine) stuckVoter() Identity {
 }
 
 // silentTarget is the other one of two voters. One that answers can take part in an election instead. A silent one may be serving, so it
-// keeps its power if clients would lose by a takeover, and for a while after FlapLimit takeovers.
+// keeps its power if clients would lose by a takeover, and for a while after FlapLimit takeovers. Rule 2.
 func (m *Machine) silentTarget() target {
 	other := m.otherVoter()
 	t := target{voter: other, at: m.promise.until, cause: "the master is silent"}
@@ -172,7 +174,8 @@ func (m *Machine) attemptTime() Instant {
 func (m *Machine) maintainPowerOff() {
 	t := m.target()
 	isAnswered := m.powerOff.attempt.OnlyIfOff && m.now < t.at // the question to a slow device would keep this node from voting
-	if m.isAttempting() && (t.voter.Node != m.powerOff.attempt.Node || t.onlyIfOff && !m.powerOff.attempt.OnlyIfOff || isAnswered) {
+	isUnwanted := t.voter.Node != m.powerOff.attempt.Node || t.onlyIfOff && !m.powerOff.attempt.OnlyIfOff
+	if m.isAttempting() && (isUnwanted || isAnswered) {
 		m.cancelAttempt("it would no longer help")
 	}
 	switch at := max(t.at, m.powerOff.attemptAt); {
@@ -197,7 +200,7 @@ func (m *Machine) cancelAttempt(why string) {
 	m.powerOff.attempt = Attempt{}
 }
 
-// endAttempt retires the target of a confirmed attempt.
+// endAttempt retires the target of a confirmed attempt. Rules 4 and 5.
 func (m *Machine) endAttempt(ev AttemptEnded) {
 	if ev.Attempt.ID == 0 || ev.Attempt != m.powerOff.attempt {
 		return

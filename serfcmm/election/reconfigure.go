@@ -11,7 +11,8 @@ import "slices"
 
 // updateRecord makes the next change towards the wanted record.
 func (m *Machine) updateRecord() {
-	if m.ceasing || !m.isRecordSaved() || m.hasDraft() || m.isFailing || m.now < m.restartUntil {
+	isOnDisk := m.isRecordSaved() && !m.hasDraft() && !m.isFailing // else a restart could make another change under the same number
+	if !isOnDisk || m.ceasing || m.now < m.restartUntil {
 		return
 	}
 	if m.followsTable() {
@@ -26,13 +27,13 @@ func (m *Machine) updateRecord() {
 		return
 	}
 	isResized := len(next) != len(m.state.Record.Voters)
-	if isResized && m.successor().Node != "" { // maintainRight ends its right first
+	if isResized && m.successor().Node != "" { // rule 6: maintainRight ends its right first
 		return
 	}
 	if m.awaitsNextRight() {
 		return
 	}
-	if m.IsPaused() && m.shortenLease() != nil { // the next process would keep a long lease that rests on the old voters
+	if m.IsPaused() && m.shortenLease() != nil { // rule 24: the next process would keep a long lease that rests on the old voters
 		return
 	}
 	if isResized {
@@ -75,7 +76,9 @@ func (m *Machine) wishes() []wish {
 		w := wish{Voter: v, wanted: isUnlisted || node.Vote, answers: v.ID == m.state.Voter || m.isAnswering(v.Node)}
 		if p != nil {
 			replaced := p.voter != 0 && p.voter != v.ID // the node has a new state file
-			w.wanted = w.wanted && !replaced && !p.removed && !p.isOff && (!p.leaving || m.isElectorate(m.mayStay))
+			isGone := replaced || p.removed || p.isOff
+			mustReturnVote := p.leaving && !m.isElectorate(m.mayStay) // else the nodes that stay could elect no master
+			w.wanted = w.wanted && !isGone && !mustReturnVote
 			w.answers = w.answers && !replaced
 		}
 		wishes = append(wishes, w)
@@ -86,7 +89,7 @@ func (m *Machine) wishes() []wish {
 		case me && !m.isVoter(): // the master may need a vote to change those of the others
 			wishes = append(wishes, wish{Voter: Voter{ID: m.state.Voter, Node: node.ID}, wanted: node.Vote, answers: true})
 		case !node.Vote || len(wishes) >= MaxVoters:
-		case me || p.leaving || p.removed || m.isOutdated(p):
+		case me || !m.mayGetVote(p):
 		case p.voter != 0 && m.state.Record.find(Identity{node.ID, p.voter}) < 0 && m.isAnswering(node.ID):
 			wishes = append(wishes, wish{Voter: Voter{ID: p.voter, Node: node.ID}, wanted: true, answers: true})
 		}
@@ -94,6 +97,11 @@ func (m *Machine) wishes() []wish {
 	m.wishList = wishes
 
 	return wishes
+}
+
+// mayGetVote reports whether a vote for the node would count towards a quorum for long. Otherwise it would only raise the quorum.
+func (m *Machine) mayGetVote(p *peer) bool {
+	return !p.leaving && !p.removed && !m.isOutdated(p)
 }
 
 // isNobody reports whether the voter belongs to no listed node, because its state file was replaced under
@@ -116,7 +124,11 @@ func (m *Machine) mayStay(id NodeID) bool {
 // mayLeave reports whether a node that is about to leave may do so. The remaining nodes must be able to
 // elect a master.
 func (m *Machine) mayLeave(id NodeID) bool {
-	return m.peers[id].leaving && (m.followsTable() || m.isElectorate(m.stays) && m.isQuorum(m.sumVotes(m.hasStored)))
+	if !m.peers[id].leaving {
+		return false
+	}
+
+	return m.followsTable() || m.isElectorate(m.stays) && m.isQuorum(m.sumVotes(m.hasStored))
 }
 
 // nextVoters returns the voters after the next change, or the current ones if none is possible. The goal is
@@ -198,7 +210,8 @@ func (m *Machine) removeVoters(nodes []NodeID) error {
 	}
 	for _, id := range nodes {
 		isVoter := slices.ContainsFunc(m.state.Record.Voters, func(v Voter) bool { return v.Node == id })
-		if m.peers[id] == nil && (!isVoter || id == m.config.Self || id == "") {
+		isOtherVoter := isVoter && id != m.config.Self && id != ""
+		if m.peers[id] == nil && !isOtherVoter {
 			return requestError(operation, ErrUnknownNode, "%q is not another node of the cluster", id)
 		}
 	}

@@ -27,12 +27,12 @@ type resigning struct {
 // isUnsaved reports whether a save has failed, or would.
 func (m *Machine) isUnsaved() bool { return m.isFailing || m.cannotSave }
 
-// mayHaveSavedOtherVoters reports whether this node could find a record after a boot that no other node knows.
+// mayHaveSavedOtherVoters reports whether this node could find a record after a boot that no other node knows. Rule 19.
 func (m *Machine) mayHaveSavedOtherVoters() bool {
 	return m.isRecordInDoubt || m.writing != nil && len(m.writing.Record.Voters) != len(m.state.Record.Voters)
 }
 
-// resign completes the answer to a probe.
+// resign completes the answer to a probe. Rule 19.
 func (m *Machine) resign(report *Message) {
 	switch {
 	case m.mayTakeRole() || m.state.Record.Version == 0 || m.mayHaveSavedOtherVoters():

@@ -61,7 +61,7 @@ type retirements struct {
 
 // Retirement returns why nothing of the role runs on a voter in the terms up to the given one, or EvidenceNone.
 func (m *Machine) Retirement(voter Identity, term Term) Evidence {
-	for _, r := range m.retired {
+	for _, r := range m.retirements.retired {
 		if r.voter.is(voter) && r.term >= term {
 			return r.evidence
 		}
@@ -92,13 +92,13 @@ func (m *Machine) retire(voter Identity, term Term, evidence Evidence) {
 }
 
 func (m *Machine) remember(next retirement) {
-	at := slices.IndexFunc(m.retired, func(r retirement) bool { return r.voter.Node == next.voter.Node && r.evidence == next.evidence })
+	at := slices.IndexFunc(m.retirements.retired, func(r retirement) bool { return r.voter.Node == next.voter.Node && r.evidence == next.evidence })
 	switch {
 	case at < 0:
-		m.retired = append(slices.Clip(m.retired), next)
-	case m.retired[at].term <= next.term && m.retired[at] != next:
-		m.retired = slices.Clone(m.retired)
-		m.retired[at] = next
+		m.retirements.retired = append(slices.Clip(m.retirements.retired), next)
+	case m.retirements.retired[at].term <= next.term && m.retirements.retired[at] != next:
+		m.retirements.retired = slices.Clone(m.retirements.retired)
+		m.retirements.retired[at] = next
 	default:
 		return
 	}
@@ -107,17 +107,20 @@ func (m *Machine) remember(next retirement) {
 	}
 }
 
-// retireMastership ends the waits for the master of a term. This node's messages pass that on.
+// retireMastership ends the waits for the master of a term. This node's messages pass that on. Rule 22.
 func (m *Machine) retireMastership(term Term, why string) {
-	m.retiredTerm, m.stoppingUntil = max(m.retiredTerm, term), min(m.stoppingUntil, m.now)
+	m.retirements.retiredTerm, m.stoppingUntil = max(m.retirements.retiredTerm, term), min(m.stoppingUntil, m.now)
 	m.endPause(why)
 }
 
+// forgetRetirements discards the evidence about the voters of a former cluster.
+func (m *Machine) forgetRetirements() { m.retirements = retirements{} }
+
 func (m *Machine) isMasterRetired() bool {
-	return m.retiredTerm != 0 && m.retiredTerm >= m.state.Record.Term
+	return m.retirements.retiredTerm != 0 && m.retirements.retiredTerm >= m.state.Record.Term
 }
 
-// noteEvidence takes the evidence from a message. A node releases a term or grants a vote only while nothing of the role runs.
+// noteEvidence takes the evidence from a message. A node releases a term or grants a vote only while nothing of the role runs. Rule 10.
 func (m *Machine) noteEvidence(message Message, sender *peer) {
 	switch {
 	case message.Kind == KindRelease:
@@ -147,12 +150,12 @@ func (m *Machine) noteReplacement(message *Message, sender *peer) {
 // refute drops what a renewal has proven wrong or outdated.
 func (m *Machine) refute(renewal Message) {
 	isWrong := func(r retirement) bool { return r.voter.is(renewal.sender()) && r.term >= renewal.Term }
-	if m.retiredTerm = 0; slices.ContainsFunc(m.retired, isWrong) {
-		m.retired = slices.DeleteFunc(slices.Clone(m.retired), isWrong)
+	if m.retirements.retiredTerm = 0; slices.ContainsFunc(m.retirements.retired, isWrong) {
+		m.retirements.retired = slices.DeleteFunc(slices.Clone(m.retirements.retired), isWrong)
 	}
 }
 
-// watchdogEnd returns when the watchdog of a suspect has reset it, or Forever.
+// watchdogEnd returns when the watchdog of a suspect has reset it, or Forever. Rule 13.
 func (m *Machine) watchdogEnd(s Suspect) Instant {
 	if s.Watchdog <= 0 || m.Retirement(s.Identity, s.Term) != EvidenceNone {
 		return Forever
@@ -172,17 +175,21 @@ func (m *Machine) maintainRetirements() {
 	m.maintainTakeover()
 	m.maintainPowerOff()
 	m.maintainVacancy()
-	if other := m.otherVoter(); !m.knowsMaster() && m.resignationOf(other.Node) == ResignsUnsaved && m.mayInherit() && m.proveDisk() {
+	other := m.otherVoter()
+	hasResigned := !m.knowsMaster() && m.resignationOf(other.Node) == ResignsUnsaved
+	if hasResigned && m.mayInherit() && m.proveDisk() {
 		m.inherit(other, EvidenceResignation, leap{})
 	}
 }
 
 // mayInherit reports whether this one of two voters can go on alone once the other one is retired. It must have every committed value,
-// and the other one must need its vote even after a boot.
+// and the other one must need its vote even after a boot. Rule 21.
 func (m *Machine) mayInherit() bool {
 	other := m.otherVoter()
+	isBusy := m.isMaster() || m.isAttempting() || m.serving
+	couldLead := !m.isUnsaved() && m.inquiryEnd() == 0 // else it would take the other one's vote away, and leave no master
 	switch {
-	case other.Node == "" || m.isMaster() || m.isAttempting() || m.isUnsaved() || m.serving || m.inquiryEnd() != 0:
+	case other.Node == "" || isBusy || !couldLead:
 		return false
 	case m.fencingObstacle() != "" && !m.mayTakeCare():
 		return false
@@ -201,6 +208,7 @@ func (m *Machine) isPairWith(other NodeID) bool {
 }
 
 // inherit makes this node the only voter. The term needs a leap only if the other node can be in a later one without this one's vote.
+// Rule 21.
 func (m *Machine) inherit(other Identity, evidence Evidence, by leap) {
 	m.abandonBallot(string(other.Node) + " is retired")
 	m.right = fenceRight{}

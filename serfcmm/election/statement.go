@@ -311,7 +311,7 @@ func (m *Machine) WayOut() string {
 		}
 		where = " on " + string(m.config.Nodes[at].ID)
 	}
-	if where == "" && !hasVotes && m.isUnsaved() && m.Twin() == "" {
+	if needsDisk := !hasVotes && m.Twin() == ""; where == "" && needsDisk && m.isUnsaved() {
 		conditions = append(conditions, "/var/lib/cssc is writable again")
 	}
 	flag := ""
@@ -333,8 +333,9 @@ func joinVoters(voters []Identity, separator string) string {
 
 // wayOutText is WayOut as the end of a sentence.
 func (m *Machine) wayOutText() string {
-	if way := m.WayOut(); way != "" && (!m.knowsMaster() || m.isMaster() && m.IsPaused()) &&
-		(m.powerOff.attempt.ID == 0 || m.powerOff.attempt.OnlyIfOff || m.powerOff.failedAttempts > 0) {
+	needsStatement := !m.knowsMaster() || m.isMaster() && m.IsPaused()
+	isFencing := m.isAttempting() && !m.powerOff.attempt.OnlyIfOff && m.powerOff.failedAttempts == 0 // it needs no operator yet
+	if way := m.WayOut(); way != "" && needsStatement && !isFencing {
 		return "; " + way
 	}
 

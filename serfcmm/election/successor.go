@@ -35,13 +35,15 @@ type fenceRight struct {
 func (m *Machine) FenceRight() Lease { return m.right.Lease }
 
 // hasRight reports whether this node may take over after a power-off. It then has every committed value. A new master keeps its
-// right, whomever it names, until it takes the quorum from the other node (fallback.go).
+// right, whomever it names, until it takes the quorum from the other node (fallback.go). Rules 2 and 3.
 func (m *Machine) hasRight() bool {
-	if !m.right.Valid(m.now) || m.away || m.config.FenceWindow == 0 || m.otherVoter().Node == "" || m.IsPaused() {
+	isInForce := m.right.Valid(m.now) && !m.away && !m.IsPaused()
+	if !isInForce || m.config.FenceWindow == 0 || m.otherVoter().Node == "" {
 		return false
 	}
+	isKeptAsMaster := m.hasFallback() && m.isOtherQuorum() && m.state.Record.Version == 1
 
-	return m.successor().is(m.me()) || m.hasFallback() && m.isOtherQuorum() && m.state.Record.Version == 1
+	return m.successor().is(m.me()) || isKeptAsMaster
 }
 
 func (m *Machine) rightState() RightState {
@@ -58,7 +60,7 @@ func (m *Machine) rightState() RightState {
 }
 
 // followRight applies a renewal. If the master has received an answer, the right counts from before that answer was sent. So a late
-// renewal cannot revive a right that has ended.
+// renewal cannot revive a right that has ended. Rules 3 and 5.
 func (m *Machine) followRight(renewal Message) {
 	m.cancelAttempt("the master has renewed its lease")
 	m.resetAttempts()

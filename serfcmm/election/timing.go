@@ -88,7 +88,7 @@ func (m *Machine) endTransition() {
 const viceRenewals = 5
 
 // givesBack reports whether a renewal lets the voters shorten their promises to its own length. Only promises to an earlier
-// process are ever longer then, and this one has no answers that count on them. The lease of a pause outlasts the process.
+// process are ever longer then, and this one has no answers that count on them. The lease of a pause outlasts the process. Rule 18.
 func (m *Machine) givesBack(round sentRenewal, lease time.Duration) bool {
 	if m.IsPaused() {
 		return false

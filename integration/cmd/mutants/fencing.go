@@ -12,7 +12,7 @@ func rights() []mutant {
 	return []mutant{
 		{
 			"two-node-election-without-successor", file,
-			`return id == "" || id == m.config.Self || m.peers[id] != nil && m.peers[id].hasRecord && passes(id)`,
+			`return m.peers[id] != nil && m.peers[id].hasRecord && passes(id)`,
 			`return id == id`, "the fenced node boots, and its two votes elect a node without a vote",
 		},
 		{

@@ -77,7 +77,7 @@ func pauseEnds() []mutant {
 			"the vice loses its role when the links fail",
 		},
 		{
-			"pause-outlasts-a-missed-resume", "inquiry.go", " || m.IsPaused() ||", " ||",
+			"pause-outlasts-a-missed-resume", "inquiry.go", "!m.isPromotable() || m.IsPaused()", "!m.isPromotable()",
 			"a voter that has missed a term and the resume prevents the next election",
 		},
 		{
@@ -85,7 +85,7 @@ func pauseEnds() []mutant {
 			"the statement that the master is off frees its voters after it has returned",
 		},
 		{
-			"pause-voided-on-one-node", "pause.go", "message.MasterIsOff = m.isMasterRetired() && m.retiredTerm == message.Record.Term", "",
+			"pause-voided-on-one-node", "pause.go", "message.MasterIsOff = m.isMasterRetired() && m.retirements.retiredTerm == message.Record.Term", "",
 			"cssc failover --fenced does not free the other voters",
 		},
 	}

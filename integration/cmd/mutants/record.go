@@ -46,7 +46,7 @@ func records() []mutant {
 			"the record changes again before a quorum has stored the last change",
 		},
 		{
-			"change-before-saved", "reconfigure.go", "!m.isRecordSaved() || ", "",
+			"change-before-saved", "reconfigure.go", "m.isRecordSaved() && !m.hasDraft()", "!m.hasDraft()",
 			"the master changes a record that it could not write",
 		},
 		{
@@ -66,7 +66,7 @@ func records() []mutant {
 			"a lease depends on promises of removed voters",
 		},
 		{
-			"leave-loses-quorum", "reconfigure.go", "m.isElectorate(m.stays) && m.isQuorum(m.sumVotes(m.hasStored)))", "true)",
+			"leave-loses-quorum", "reconfigure.go", "m.isElectorate(m.stays) && m.isQuorum(m.sumVotes(m.hasStored))", "true",
 			"a node leaves in order, and the others cannot elect a master",
 		},
 	}

@@ -43,7 +43,7 @@ func inquiries() []mutant {
 			"a node retires for a cluster that no operator has founded",
 		},
 		{
-			"inquiry-replaces-a-running-node", file, "if m.isInformed || !m.hasRecord() ||", "if !m.hasRecord() ||",
+			"inquiry-replaces-a-running-node", file, "!m.isInformed && !m.isMaster()", "!m.isMaster()",
 			"a wrong reset elsewhere retires the nodes of a running cluster",
 		},
 	}
@@ -169,7 +169,7 @@ func retirements() []mutant {
 			"the resigned node lists a third node that the heir does not know",
 		},
 		{
-			"heir-cannot-save", file, " || m.isUnsaved() || m.serving", " || m.serving",
+			"heir-cannot-save", file, "!m.isUnsaved() && m.inquiryEnd()", "m.inquiryEnd()",
 			"a node with a broken disk becomes the only voter",
 		},
 		{

@@ -2,7 +2,7 @@ package election
 
 //sumtype:decl
 
-// Action is what the owner must do after it has saved Result.Persist, in the order of the list.
+// Action is what the owner must do, in the order of the list. Without Options.SavesInBackground it first saves Result.Persist.
 type Action interface{ action() }
 
 // Role is the role of this node in the cluster. The zero value means that no master is known.

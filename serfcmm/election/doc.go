@@ -6,7 +6,9 @@
 // # Model
 //
 // [Machine.Step] takes one [Event] and the time of the node's lease clock. It returns a [Result]: the
-// [State] to save, and then the [Action] values to perform. The node passes through these phases:
+// [State] to save, and the [Action] values to perform. The owner saves in the background, and reports the end with [Persisted] or
+// [PersistFailed]. Until then the machine keeps back what depends on that save (saving.go). An owner that saves before it acts gets
+// the same machine behind a wrapper (compat.go). The node passes through these phases:
 //
 //	            quorum of pre-votes      quorum of votes
 //	following ────────▶ pre-voting ────────▶ campaigning ────────▶ leading ◀─┐ a quorum answers
@@ -44,7 +46,10 @@
 // asks the others whether it was retired before it votes (inquiry.go).
 //
 // With [Config.Available], one of two nodes also retires a silent one when ARP probes find nobody with the master's addresses
-// (vacancy.go).
+// (vacancy.go). That evidence can be false, so this setting gives up the first guarantee below.
+//
+// Power-off, pause, register, vacancy and retirements each have a named part of [Machine], which only their own files write. A comment
+// such as "rule 6" refers to the tables of docs/internals/fencing.md.
 //
 // A cluster begins with one voter, the first eligible voter of the node table. It founds the cluster when
 // all listed nodes have answered that they know none. An operator can also found it (founding.go). Nodes of
@@ -56,7 +61,8 @@
 //     requires that clock rates are within ρ, senders are authentic, files keep what was synced, and [Config.Available] is off.
 //   - A term has at most one master, and the terms of masterships rise with time.
 //   - All later records follow from a record that a quorum has saved.
-//   - Promise, term, vote and record are in [Result.Persist] before the message that depends on them.
+//   - Promise, term, vote and record are saved before the message that depends on them. Only a cluster of one node, and one of a pair
+//     with [Config.Available], leads in a term that it could not save.
 //   - A master whose Step comes after the end of its lease first loses the role. It neither votes nor is a candidate until
 //     [ServingChanged] reports that its services have stopped.
 //   - Equal machines that take equal steps return equal results.
@@ -88,7 +94,7 @@
 // # Testing
 //
 // testdata/scenarios holds a case for every decision, with the resulting messages. explore_test.go covers
-// the interleavings of a small cluster. Package sim simulates whole clusters with random faults. Models
+// the interleavings of a small cluster. Package sim simulates whole clusters with random faults. All save in the background. Models
 // check the rules: model/lease.m the lease with inexact clocks, model/voters the changes of the record, model/fencing the retirement.
 // "make mutants" shows which test finds which planted bug.
 package election

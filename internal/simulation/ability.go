@@ -166,7 +166,7 @@ func (j *judge) couldServe(m *machine, service string) bool {
 		return false // it cannot speak for its former self
 	}
 
-	return (j.hasMajority(m) || j.couldFenceMaster(m) || j.couldClaim(m)) &&
+	return (j.hasMajority(m) || j.couldFenceMaster(m) || j.couldEndHandover(m) || j.couldClaim(m)) &&
 		j.world.find(func(other *machine) bool { return other != m && !j.couldStop(other, m) }) == nil
 }
 
@@ -177,6 +177,15 @@ func (j *judge) couldFenceMaster(m *machine) bool {
 	master := j.lastMaster
 
 	return j.isSingleFault && master != nil && master != m && m.settings().Has("two_node") && len(j.voters()) == 2 && master.hasWorkingBoard()
+}
+
+// couldEndHandover reports whether the machine is one of a pair with fence devices, and the other has lost its power in a switchover.
+func (j *judge) couldEndHandover(m *machine) bool {
+	s := m.settings()
+	isLost := func(other *machine) bool { return s.Lists(other.name) && other.system == nil && other.hasWorkingBoard() }
+
+	return j.isHandoverFault && s.Has("two_node") && len(s.Nodes()) == 2 && len(j.voters()) == 2 && !j.ledger.mayHaveSet &&
+		j.world.find(isLost) != nil
 }
 
 // couldClaim reports whether two_node = "available" lets the machine serve, because no other one answers for an address of the master

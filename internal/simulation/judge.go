@@ -64,6 +64,8 @@ type judge struct {
 	lastStep, lastFault, lastOutage time.Duration
 	// isSingleFault reports that the last step is a fault that has met a whole and calm cluster.
 	isSingleFault bool
+	// isHandingOver reports the same of a switchover. isHandoverFault reports that the last step is a fault that has followed one.
+	isHandingOver, isHandoverFault bool
 	// lastMaster is the last machine that got a lease.
 	lastMaster *machine
 	// ever and always are the keys that some, and all, versions of cssc.toml have had.
@@ -175,11 +177,23 @@ func (j *judge) watch(ctx context.Context) {
 }
 
 // noteStep gives cssc the stated time anew.
-func (j *judge) noteStep() { j.lastStep, j.isSingleFault = j.world.now(), false }
+func (j *judge) noteStep() {
+	j.lastStep, j.isSingleFault, j.isHandingOver, j.isHandoverFault = j.world.now(), false, false, false
+}
+
+func (j *judge) noteCommand(kind string) {
+	isHandingOver := kind == "switchover" && j.isCalm()
+	j.noteStep()
+	j.isHandingOver = isHandingOver
+}
+
+func (j *judge) isCalm() bool {
+	return j.world.now()-max(j.lastStep, j.troubledAt, j.lastOutage) >= j.calmTime() && j.isWhole()
+}
 
 // noteFault is noteStep for a step after which nobody knows what doing nothing would have brought.
 func (j *judge) noteFault() {
-	j.isSingleFault = j.world.now()-max(j.lastStep, j.troubledAt, j.lastOutage) >= j.calmTime() && j.isWhole()
+	j.isSingleFault, j.isHandoverFault, j.isHandingOver = j.isCalm(), j.isHandingOver, false
 	j.lastStep, j.lastFault, j.troubledAt = j.world.now(), j.world.now(), j.world.now()
 	for _, c := range j.clients {
 		c.harm = nil

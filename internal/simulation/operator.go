@@ -108,7 +108,7 @@ func (o *operator) run(m *machine, step history.Step) error {
 	}
 	ctx, cancel := context.WithTimeout(p.life, commandTime)
 	defer cancel()
-	w.judge.noteStep()
+	w.judge.noteCommand(step.Kind)
 	s := shell{operator: o, process: p, step: step}
 	s.order = s.open()
 	err := commands()[step.Kind](s, ctx)

@@ -129,7 +129,9 @@ func (p *clientPart) handleTest(ctx context.Context, _ levels.NodeID, request po
 
 	return tasks.Get(ctx, p.Tasks, func() portsResponse {
 		for target, test := range tests {
-			if record := p.records[target]; record != nil {
+			if !test.Passes() && !test.HasEcho && slices.ContainsFunc(p.View.Checks, isOfSilentPort) {
+				delete(tests, target)
+			} else if record := p.records[target]; record != nil {
 				record.Note(request.Term, test)
 				test.HasPassed = record.HasPassed(request.Term)
 				tests[target] = test
@@ -138,6 +140,11 @@ func (p *clientPart) handleTest(ctx context.Context, _ levels.NodeID, request po
 
 		return portsResponse{tests}
 	})
+}
+
+// isOfSilentPort reports whether no machine answers this node, so that silence says nothing about the master.
+func isOfSilentPort(check levels.CheckView) bool {
+	return check.Kind == config.CheckPort && (check.State == levels.CheckFailing || check.Failures > 0)
 }
 
 // admitTest returns the ports of a request that this node tests. On a witness it keeps the checker from exiting before the next round.

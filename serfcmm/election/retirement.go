@@ -92,7 +92,8 @@ func (m *Machine) retire(voter Identity, term Term, evidence Evidence) {
 }
 
 func (m *Machine) remember(next retirement) {
-	at := slices.IndexFunc(m.retirements.retired, func(r retirement) bool { return r.voter.Node == next.voter.Node && r.evidence == next.evidence })
+	isSame := func(r retirement) bool { return r.voter.Node == next.voter.Node && r.evidence == next.evidence }
+	at := slices.IndexFunc(m.retirements.retired, isSame)
 	switch {
 	case at < 0:
 		m.retirements.retired = append(slices.Clip(m.retirements.retired), next)

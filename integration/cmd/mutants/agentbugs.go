@@ -39,7 +39,7 @@ func pauseBugs() []mutant {
 	return []mutant{
 		{
 			"pause-ignored-by-the-recovery", levelsDir + "recovery.go",
-			"!m.state.Qualified || m.state.IsPaused {", "!m.state.Qualified || m.state.IsPaused && !BUG {",
+			"!m.state.Qualified || m.state.IsPaused ||", "!m.state.Qualified || m.state.IsPaused && !BUG ||",
 			"a service fails in a pause: it is restarted while the operator works on it",
 		},
 		{

@@ -33,7 +33,7 @@ func timings() []mutant {
 			"the voters forget the longer lease of a vice that still has it",
 		},
 		{
-			"timing-vice-lease-before-bound", "vicelease.go", " || m.lease.From < g.boundSince", "",
+			"timing-vice-lease-before-bound", "vicelease.go", "m.lease.From < g.boundSince", "m.lease.From < g.boundSince && false",
 			"the vice gets a longer lease of which no quorum knows",
 		},
 		{

@@ -87,7 +87,7 @@ func (h Handicap) orEstimate(faults []Fault, checks []CheckView) Handicap {
 // orEstimate adds the ranks that version 0.3 does not publish. It assumes the worst about doubts.
 func (s Standing) orEstimate(faults []Fault, checks []CheckView) Standing {
 	if s.Handicap = s.Handicap.orEstimate(faults, checks); s.Doubts > 0 && s.Doubted == 0 {
-		s.Doubted = handicapReach
+		s.Doubted = handicapCarrier
 	}
 
 	return s

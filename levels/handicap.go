@@ -18,6 +18,7 @@ const (
 	handicapService     Handicap = 2 << 2
 	handicapAllServices Handicap = 15 << 2
 	handicapReach       Handicap = 1 << 6
+	handicapCarrier     Handicap = 2 << 6 // unlike a silence, it cannot be the fault of the gateway
 )
 
 // plus adds each count up to its maximum, so that no number of lesser faults outweighs a greater one.
@@ -63,6 +64,8 @@ func (m *Machine) checkHandicap(check *CheckView, target Target) Handicap {
 	switch {
 	case check.isWeak(), check.Unit == "" && check.Weight != CheckMajor && check.Kind != checkAsClient && !check.isOfReach():
 		return handicapMinor
+	case check.isOfReach() && check.Kind == checkOfLink:
+		return handicapCarrier
 	case check.isOfReach():
 		return handicapReach
 	case check.Weight == CheckMajor, target == Target{}:

@@ -215,7 +215,7 @@ func (m *Machine) sharedEndTime(peer *PeerState, fault *localFault) Instant {
 }
 
 // letGoTime returns when a master gives up the role for a node that may be dead. That interrupts its other services, so the fault must be
-// certain, and gets one try while any client is served. For a fault that is as old as the mastership, the election was that try.
+// certain, and gets one try while all clients get something. For a fault that is as old as the mastership, the election was that try.
 func (m *Machine) letGoTime(fault *localFault) Instant {
 	since := m.state.Recovery.MasterSince
 	isTried := m.recall(letGoFor, fault.Fault) != nil || m.faultSince(fault) <= since || m.state.Run != nil
@@ -224,11 +224,16 @@ func (m *Machine) letGoTime(fault *localFault) Instant {
 		return never
 	case !isTried:
 		return 0
-	case m.servesClients():
+	case m.servesClients() && !m.cutsOffClients(fault):
 		return never
 	default:
 		return since.Add(roundTime)
 	}
+}
+
+// cutsOffClients reports whether the services are of no use to the clients of some network, or no port of this node is answered.
+func (m *Machine) cutsOffClients(fault *localFault) bool {
+	return fault.check.Kind == checkOfLink || fault.check.Kind == checkOfPort && m.answeredPorts() == 0
 }
 
 // isWorthLettingGo reports whether clients certainly suffer from the fault. A port on which nobody answers leads to no client.

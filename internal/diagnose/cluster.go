@@ -36,10 +36,11 @@ func clusterProblems(status *levels.Status) []levels.Problem {
 		replicationProblems(status), failoverProblems(status))
 }
 
-// lacksMaster is Headless, and includes a node that is still joining after its boot, once the election gives a reason. A node that has no
-// record yet reports its missing vote instead.
+// lacksMaster is Headless, and includes a node that still joins or initializes after its boot, once the election gives a reason. A node that
+// has no record yet reports its missing vote instead.
 func lacksMaster(status *levels.Status) bool {
-	isWaiting := status.State == levels.StateJoining && status.Master == "" && status.Why != ""
+	isStarting := status.State == levels.StateJoining || status.State == levels.StateInitializing
+	isWaiting := isStarting && status.Master == "" && status.Why != ""
 
 	return status.Headless || isWaiting && !isInTransition(status)
 }

@@ -82,7 +82,9 @@ func (s *system) findsOldTool() bool {
 
 // isBlocked reports whether the unit cannot add its addresses, because an old tool or a stranger has one.
 func (u *unit) isBlocked() bool {
-	return slices.Contains(u.addresses, history.MasterAddress) && (u.system.findsOldTool() || u.system.findsStranger(history.MasterAddress))
+	const address = history.MasterAddress
+
+	return slices.Contains(u.addresses, address) && (u.system.findsOldTool() || u.system.findsStranger(address) && !u.system.holds(address))
 }
 
 // findsInUse is the probe for an address before it is added, or before the old tool is started.

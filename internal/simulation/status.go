@@ -60,7 +60,7 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	if stopped := m.system.run.settings["stopped"]; m.system.systemd.unit(unitOf(stopped)).isActive() && !j.world.operator.mayBePaused() {
 		return "stopped"
 	}
-	if status.Master == "" && !namesReason(status) {
+	if status.Master == "" && !m.system.isPreparing && !namesReason(status) {
 		return claimNoReason
 	}
 	if j.hidesAdapter(m, status) {
@@ -82,7 +82,7 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 
 // namesReason reports whether the status of a node without a master says why it has none, where an operator looks first.
 func namesReason(status *levels.Status) bool {
-	why := status.Why[len(status.Why)/2:] // a problem rewords its beginning
+	why := status.Why[strings.LastIndex(status.Why, " ")+1:] // a problem rewords its beginning
 
 	return slices.ContainsFunc(diagnose.Attention(status), func(problem levels.Problem) bool {
 		return problem.Kind == levels.ProblemOtherCluster || problem.Kind == levels.ProblemNotListed ||

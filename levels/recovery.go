@@ -133,7 +133,7 @@ func (m *Machine) isAccepted(fault *localFault) bool {
 
 // forcedMoveTime lets the operator know better than a check, which may be wrong.
 func (m *Machine) forcedMoveTime(fault *localFault) Instant {
-	isCertain := fault.Kind == FaultUnit || fault.Kind == FaultMissing || fault.check.Kind == checkOfLink
+	isCertain := fault.Kind == FaultUnit || fault.Kind == FaultMissing || fault.check.Kind == checkOfLink || fault.check.Kind == checkOfPort
 	if !isCertain || !fault.handicap.AffectsClients() || m.state.Config.Compat.Has(CompatKeepForcedMaster) {
 		return never
 	}

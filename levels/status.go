@@ -1,6 +1,9 @@
 package levels
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Status is everything that the agent publishes. Its Document is the reply to GetStatus. A published status must
 // not be changed.
@@ -80,6 +83,13 @@ func (s *Status) IsServing() bool { return s.Master != "" && s.MasterReady && s.
 // MayBeServing reports whether the outage is only a failing ping or port check of a ready master. The machines that it asks may be all
 // that has failed.
 func (s *Status) MayBeServing() bool {
+	votesOnly := slices.ContainsFunc(s.Nodes, func(n NodeView) bool { return n.Self && !n.Eligible })
+	if votesOnly { // it runs no such check, so it cannot tell a ping from a link
+		return s.MasterReady && slices.ContainsFunc(s.Nodes, func(n NodeView) bool {
+			return n.Node == s.Master && n.Handicap.IsUnreachable() && strings.HasPrefix(s.Outage, string(s.Master)+": check ")
+		})
+	}
+
 	return s.MasterReady && slices.ContainsFunc(s.Checks, func(check CheckView) bool {
 		return check.isPing() && s.Outage == string(s.Master)+": "+check.failureText()
 	})

@@ -284,7 +284,7 @@ answers, unless it has the address and is listed first. The limits:
   that no longer passes the probe.
 - A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
   services too, until one of them gives up.
-- A master whose agent has crashed cannot give up until systemd has restarted it. After a stop of the agent, the lease ends with
+- A master whose agent has crashed cannot give up until systemd has restarted it. After a stop without a handover, the lease ends with
   _restart_grace_ or a pause, and the vice waits as long if it has heard of the stop.
 - The node that is listed second gives up for any machine that begins to answer while the first is silent, even for a wrongly
   configured third one.

@@ -96,8 +96,9 @@ func (m *Machine) roleReleased(ev RoleReleased) {
 		op.Released = true
 		m.beginSuccessorWait(op, m.roleToAwait(op))
 	}
-	isViceAlready := op != nil && op.Kind == OperationSwitchover && m.state.DesiredRole == RoleVice // its lease ended during the demote
-	if !release.isBlocked() && !isViceAlready || m.state.DesiredRole == RoleMaster { // else the election has assigned another role meanwhile
+	// The election may have assigned another role meanwhile: while the release was blocked, or after the lease ended in a demote.
+	isViceAlready := op != nil && op.Kind == OperationSwitchover && m.state.DesiredRole == RoleVice
+	if !release.isBlocked() && !isViceAlready || m.state.DesiredRole == RoleMaster {
 		m.state.DesiredRole = RoleSpare
 	}
 }

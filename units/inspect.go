@@ -99,19 +99,38 @@ func (s *System) EnabledState(ctx context.Context, name string) (string, error) 
 	return state, nil
 }
 
-// Jobs returns one line for each job of PID 1: number, unit, type and state.
-func (s *System) Jobs(ctx context.Context) ([]string, error) {
+// listedJob is an entry of ListJobs.
+type listedJob struct {
+	ID                uint32
+	Unit, Type, State string
+	Job, Object       dbus.ObjectPath
+}
+
+func (s *System) listJobs(ctx context.Context) ([]listedJob, error) {
 	session, err := s.link.session(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list the jobs of systemd: %w", err)
 	}
-	var jobs []struct {
-		ID                uint32
-		Unit, Type, State string
-		Job, Object       dbus.ObjectPath
-	}
+	var jobs []listedJob
 	if err := session.call(ctx, managerObject(), systemdManager+".ListJobs").Store(&jobs); err != nil {
 		return nil, fmt.Errorf("list the jobs of systemd: %w", err)
+	}
+
+	return jobs, nil
+}
+
+// HasStopJob reports whether PID 1 has a job that stops the unit for good. That of a restart does not count.
+func (s *System) HasStopJob(ctx context.Context, unit string) (bool, error) {
+	jobs, err := s.listJobs(ctx)
+
+	return slices.ContainsFunc(jobs, func(job listedJob) bool { return job.Unit == unit && job.Type == "stop" }), err
+}
+
+// Jobs returns one line for each job of PID 1: number, unit, type and state.
+func (s *System) Jobs(ctx context.Context) ([]string, error) {
+	jobs, err := s.listJobs(ctx)
+	if err != nil {
+		return nil, err
 	}
 	lines := make([]string, len(jobs))
 	for i, job := range jobs {

@@ -252,14 +252,8 @@ func (systemPort) Running(context.Context, string) (bool, error)       { return 
 func (systemPort) InhibitDelay(context.Context) (time.Duration, error) { return time.Hour, nil }
 func (s systemPort) ShutdownAnnounced() <-chan levels.Mode             { return s.p.announced }
 
-func (s systemPort) Jobs(context.Context) ([]string, error) {
-	return read(s.p, func() []string {
-		if s.p.isStopping || s.p.has(faultAgentStopped) {
-			return []string{"1 cssc-agent.service stop running"}
-		}
-
-		return []string{"1 cssc-agent.service restart running"}
-	})
+func (s systemPort) HasStopJob(context.Context, string) (bool, error) {
+	return read(s.p, func() bool { return s.p.isStopping || s.p.has(faultAgentStopped) })
 }
 
 func (s systemPort) Inhibit(context.Context) error {

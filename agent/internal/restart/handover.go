@@ -3,7 +3,6 @@ package restart
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
@@ -27,8 +26,7 @@ const (
 
 // Jobs is an optional extension of agent.System. It is implemented by units.System.
 type Jobs interface {
-	// Jobs returns one line for each job of PID 1: number, unit, type and state.
-	Jobs(ctx context.Context) ([]string, error)
+	HasStopJob(ctx context.Context, unit string) (bool, error)
 }
 
 // Ports are what a handover needs. Without Jobs there is none.
@@ -78,9 +76,8 @@ func (r *Restart) beginHandover() {
 func (r *Restart) hasStopJob(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, jobsTimeout)
 	defer cancel()
-	jobs, err := r.ports.Jobs.Jobs(ctx)
 
-	return slices.ContainsFunc(jobs, func(job string) bool { return strings.Contains(job, " "+names.AgentUnit+" stop ") }), err
+	return r.ports.Jobs.HasStopJob(ctx, names.AgentUnit)
 }
 
 // Hold asks the successor to do without the vote of this node, on which its first lease rests.

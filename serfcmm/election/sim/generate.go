@@ -96,6 +96,9 @@ func (g *generator) disks() {
 	for range p.Nodes {
 		p.Saves = append(p.Saves, g.leases(0, pick(g, most, most, 0.01)))
 	}
+	if p.Seed%4 == 0 { // only with the fastest disks can a mastership begin right after the end of the last lease
+		p.Saves = nil
+	}
 	for range pick(g, 0, 0, 1, 2) {
 		f := Fault{Kind: pick(g, KindSlow, KindSlow, KindUnsaved), At: g.nearFault(), For: g.leases(0.1, 3), Node: g.target(), Other: NodeNone}
 		if f.Kind == KindSlow {

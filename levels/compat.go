@@ -74,9 +74,12 @@ func (h Handicap) orEstimate(faults []Fault, checks []CheckView) Handicap {
 	}
 	for _, fault := range faults {
 		isOfReach := slices.ContainsFunc(checks, func(check CheckView) bool { return check.Name == fault.Name && check.isOfReach() })
-		if fault.Kind == FaultCheck && (isOfReach || strings.HasPrefix(fault.Name, checkOfLink+":")) {
+		switch {
+		case fault.Kind == FaultCheck && strings.HasPrefix(fault.Name, checkOfLink+":"):
+			h = h.plus(handicapCarrier)
+		case fault.Kind == FaultCheck && isOfReach:
 			h = h.plus(handicapReach)
-		} else {
+		default:
 			h = h.plus(handicapService)
 		}
 	}

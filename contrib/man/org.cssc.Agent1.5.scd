@@ -593,6 +593,7 @@ peer-rejected       warning  a host is not in the node table, or uses the name o
 port-closed         warning  the node answers datagrams, but TCP connections to it fail
 port-unreached      warning  other nodes cannot connect to a checked port on the master's address
 probe-failed        warning  a resource cannot be probed
+probe-unsure        warning  the probe for the master's address fails its test, which delays a takeover
 program-outdated    warning  a service runs another program than the installed version has
 promote-failed      error    promote has failed on the node
 reload-needed       warning  the configuration files differ from the active configuration
@@ -613,7 +614,6 @@ systemd-failed      error    the agent cannot communicate with systemd
 target-stopped      error    a target was stopped, but not by the agent
 task-failed         warning  another task of the agent has failed
 two-masters         warning  within the last hour, both of two nodes were master
-probe-unsure        warning  the probe for the master's address fails its test, which delays a takeover
 unit-detached       warning  a unit of the master belongs to no level of the node
 unit-masked         warning  a unit is masked
 unit-stopped        warning  a unit was stopped, but not by the agent

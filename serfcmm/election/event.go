@@ -105,7 +105,8 @@ type (
 		IsConfirmed bool
 	}
 	// AddressProbed reports the end of a [Machine.AddressProbe]. HasAddress means that this node has one of the addresses itself, and
-	// IsTwin that the answer has come from the hardware address which the other node is known to have. Leap and Time are those of FencingConfirmed.
+	// IsTwin that the answer has come from the hardware address which the other node is known to have. Leap and Time are those
+	// of FencingConfirmed.
 	AddressProbed struct {
 		ID         uint64
 		Finding    Finding

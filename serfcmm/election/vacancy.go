@@ -95,8 +95,9 @@ func (m *Machine) awaitsVacancy() bool {
 	return isCandidate && needsProbe && (!m.hasReported(m.Twin()) || m.isUnsaved())
 }
 
-// twinHeardAt returns the time of the other node's last message that promises a master, or 0. Without a master that takes an answer, because
-// a node that does not hear this one gives no vote. Nor does one that has lost its state, or whose disk fails. A node that can save goes first.
+// twinHeardAt returns the time of the other node's last message that promises a master, or 0. Without a master that takes an answer,
+// because a node that does not hear this one gives no vote. Nor does one that has lost its state, or whose disk fails. A node that can
+// save goes first.
 func (m *Machine) twinHeardAt() Instant {
 	switch p := m.peers[m.Twin()]; {
 	case p.cluster != 0, p.hasRecord && m.knowsMaster():
@@ -122,7 +123,8 @@ func (m *Machine) doubtEnd() Instant {
 	return max(m.twinHeardAt(), m.vacancy.doubtFrom).Add(DoubtDelay)
 }
 
-// mayLeadUnsaved reports whether this node needs no disk to be master. Nobody relies on its vote, and the terms of a pair come from the clock.
+// mayLeadUnsaved reports whether this node needs no disk to be master. Nobody relies on its vote, and the terms of a pair come from
+// the clock.
 func (m *Machine) mayLeadUnsaved() bool { return m.isAlone() || m.Twin() != "" && !m.hasOtherVoters() }
 
 // leadsUnsaved reports whether this one of a pair goes on without the disk, which has failed or hangs.

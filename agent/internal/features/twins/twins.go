@@ -72,7 +72,8 @@ func (f *feature) follow(now levels.Instant) {
 	}
 }
 
-// veto says why no takeover may rest on a probe, or is empty. A mount that only a unit's link attaches escapes the check of the configuration.
+// veto says why no takeover may rest on a probe, or is empty. A mount that only a unit's link attaches escapes the check of the
+// configuration.
 func (f *feature) veto() string {
 	if len(f.Config().ProbedAddresses()) == 0 {
 		return "the master has no address to probe; add one: cssc address add ADDRESS/LENGTH"

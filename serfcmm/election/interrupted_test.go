@@ -17,16 +17,16 @@ type operation struct {
 	leaves election.NodeID
 }
 
-func (p *smallCluster) release(from, to election.NodeID) {
+func (p *smallCluster) releaseTo(to election.NodeID) {
 	p.t.Helper()
-	p.mustStep(from, election.ServingChanged{})
-	p.mustStep(from, election.ReleaseRequested{To: to})
+	p.mustStep("n1", election.ServingChanged{})
+	p.mustStep("n1", election.ReleaseRequested{To: to})
 }
 
 func operations() []operation {
 	return []operation{
-		{name: "switchover", begin: func(p *smallCluster) { p.release("n1", "n2") }},
-		{name: "release", begin: func(p *smallCluster) { p.release("n1", "") }},
+		{name: "switchover", begin: func(p *smallCluster) { p.releaseTo("n2") }},
+		{name: "release", begin: func(p *smallCluster) { p.releaseTo("") }},
 		{name: "write", begin: func(p *smallCluster) {
 			value := p.machines["n1"].Value()
 			p.mustStep("n1", election.Proposed{Base: value.Stamp, Data: value.Data + " more"})
@@ -41,7 +41,7 @@ func operations() []operation {
 		}},
 		{name: "reboot of the master", leaves: "n1", begin: func(p *smallCluster) {
 			p.mustStep("n1", election.ReadinessChanged{Readiness: election.Readiness{Up: true}, Leaving: true})
-			p.release("n1", "n2")
+			p.releaseTo("n2")
 		}},
 		{name: "reboot of the vice", leaves: "n2", begin: func(p *smallCluster) {
 			p.mustStep("n2", election.ReadinessChanged{Readiness: election.Readiness{Up: true}, Leaving: true})
@@ -148,7 +148,7 @@ func TestCutHandoverIsNoFenceRace(t *testing.T) {
 		p := newSavingCluster(t, true, "n2")
 		left := messages
 		p.isLost = func(election.Message) bool { left--; return left < 0 }
-		p.release("n1", "n2")
+		p.releaseTo("n2")
 		for range 4 * pairWindow / (10 * pairTick) {
 			p.run(10 * pairTick)
 			var cutting []election.NodeID
@@ -179,7 +179,7 @@ func TestFallbackEndsWithItsProof(t *testing.T) {
 		}
 		p := newSavingCluster(t, true, others...)
 		p.isLost = func(m election.Message) bool { return m.Kind != election.KindProbe }
-		p.release("n1", "n2")
+		p.releaseTo("n2")
 		switch name {
 		case "boot":
 			p.boot("n1")
@@ -204,7 +204,7 @@ func TestFallbackOnlyAsksWhileTheRightLasts(t *testing.T) {
 	t.Parallel()
 	p := newSavingCluster(t, true, "n2")
 	p.stalled = "n2"
-	p.release("n1", "n2")
+	p.releaseTo("n2")
 	p.run(3 * pairLease)
 	m := p.machines["n1"]
 	if why := m.View().Why; !m.Attempt().OnlyIfOff || !strings.Contains(why, "powers it off in 7s") || !strings.Contains(why, "--fenced n2") {
@@ -231,7 +231,7 @@ func TestFallbackNeedsTheRecordOnBothDisks(t *testing.T) {
 
 		return p.isCut
 	}
-	p.release("n1", "n2")
+	p.releaseTo("n2")
 	p.setFaults("n2", 0)
 	p.run(2 * pairLease)
 	p.mustStep("n2", election.ServingChanged{})

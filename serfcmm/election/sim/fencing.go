@@ -9,7 +9,7 @@ import (
 
 // With Plan.Fence the nodes have fence devices, and the simulation checks these invariants beside those of check.go:
 //
-//	F1  only a node without the role begins a power-off, never two nodes that would cut the power, and not during a pause or a promise to its target
+//	F1  only a node without the role begins a power-off, never two that cut the power, and not during a pause or a promise to its target
 //	F2  a takeover follows a confirmation of the same process, and its master has every committed write (S1)
 //	F3  the master has received a message of the successor within the window before the takeover, unless it is stuck; or the
 //	    successor has been master itself within three windows

@@ -182,7 +182,9 @@ func (j *judge) couldFenceMaster(m *machine) bool {
 // couldEndHandover reports whether the machine is one of a pair with fence devices, and the other has lost its power in a switchover.
 func (j *judge) couldEndHandover(m *machine) bool {
 	s := m.settings()
-	isLost := func(other *machine) bool { return s.Lists(other.name) && other.system == nil && other.hasWorkingBoard() }
+	isLost := func(other *machine) bool {
+		return s.Lists(other.name) && other.system == nil && other.hasWorkingBoard()
+	}
 
 	return j.isHandoverFault && s.Has("two_node") && len(s.Nodes()) == 2 && len(j.voters()) == 2 && !j.ledger.mayHaveSet &&
 		j.world.find(isLost) != nil

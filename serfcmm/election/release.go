@@ -122,6 +122,7 @@ func (m *Machine) loseMastership(why string) {
 		m.emit(KillMembers{Term: m.lease.Term, Reason: why})
 	}
 	m.noteLoss()
+	m.dropOwnViceLease()
 	m.endMastership(TopicLost, "is lost", why)
 	m.restoring = m.serving
 }

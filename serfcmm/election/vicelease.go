@@ -144,6 +144,13 @@ func (m *Machine) holdViceLease() {
 	g.holder, g.freeAt = m.config.Self, max(g.freeAt, m.now.Add(m.config.promiseLength(length)))
 }
 
+// dropOwnViceLease precedes the loss of a mastership. A twin that has taken over may have given itself that lease too.
+func (m *Machine) dropOwnViceLease() {
+	if m.Twin() != "" {
+		m.viceLease = viceLease{}
+	}
+}
+
 // ownViceLeaseDue returns when holdViceLease must run next. A cluster of one has no renewals that would wake it.
 func (m *Machine) ownViceLeaseDue() Instant {
 	if m.viceGrant.holder != m.config.Self {

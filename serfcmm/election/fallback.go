@@ -48,7 +48,8 @@ func (m *Machine) isIndispensable() bool {
 	}
 	node, _ := m.config.node(other.Node)
 	p := m.peers[other.Node]
-	isInStep := p.voter == other.Voter && p.cluster == 0 && !m.isAhead(node)
+	isByOwnVote := p.record.Term == m.state.Term && m.state.Vote.is(other) // another message may overtake the first renewal
+	isInStep := p.voter == other.Voter && p.cluster == 0 && (!m.isAhead(node) || isByOwnVote)
 
 	return isInStep && m.isPairWith(other.Node) && (m.isOwnQuorum() || m.state.Master.is(m.me()))
 }

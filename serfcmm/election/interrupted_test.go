@@ -217,6 +217,19 @@ func TestFallbackOnlyAsksWhileTheRightLasts(t *testing.T) {
 	}
 }
 
+// Goal: the last master keeps its fallback if it learns of the election by another message than a renewal.
+func TestFallbackOutlastsALostRenewal(t *testing.T) {
+	t.Parallel()
+	p := newSavingCluster(t, true, "n2")
+	p.isLost = func(m election.Message) bool { return m.Kind == election.KindRenew }
+	p.releaseTo("n2")
+	p.requireMaster("n2", pairLease/2)
+	p.stalled = "n2"
+	if !p.outlive(interruption{survivor: "n1"}, 6*pairLease) {
+		t.Errorf("no master: %s", p.machines["n1"].View().Why)
+	}
+}
+
 // Goal: a master that has given itself a vote does not inherit from a node that would boot as the sole voter.
 func TestFallbackNeedsTheRecordOnBothDisks(t *testing.T) {
 	t.Parallel()

@@ -86,14 +86,17 @@ func (m *Machine) trustsProbe() bool {
 	return clauses.Probe == ProbeWorks && !clauses.InSync.IsSet
 }
 
-// awaitsVacancy reports whether this sole voter must not be elected, because the other node may have taken over. Without a disk it cannot
-// vote for that node, so it leaves it the time to claim the role.
+// awaitsVacancy reports whether this sole voter must not be elected, because the other node may have taken over. If either lacks its disk,
+// no vote can elect that node, so this one leaves it the time to claim the role.
 func (m *Machine) awaitsVacancy() bool {
 	isCandidate := !m.isMaster() && !m.hasOtherVoters()
 	needsProbe := m.trustsProbe() && m.now >= m.vacancy.claimedUntil
 
-	return isCandidate && needsProbe && (!m.hasReported(m.Twin()) || m.isUnsaved())
+	return isCandidate && needsProbe && (!m.hasReported(m.Twin()) || m.isUnsaved() || m.peers[m.Twin()].lacksDisk())
 }
+
+// lacksDisk reports whether the node has said that it cannot save.
+func (p *peer) lacksDisk() bool { return p.cannotSave || p.resignation == ResignsUnsaved }
 
 // twinHeardAt returns the time of the other node's last message that promises a master, or 0. Without a master that takes an answer,
 // because a node that does not hear this one gives no vote. Nor does one that has lost its state, or whose disk fails. A node that can
@@ -106,7 +109,7 @@ func (m *Machine) twinHeardAt() Instant {
 		return 0
 	case m.isUnsaved():
 		return min(p.lastMessageAt, m.freeSince.Add(time.Duration(1+m.position(m.config.Self))*m.config.Lease/2))
-	case p.cannotSave || p.resignation == ResignsUnsaved:
+	case p.lacksDisk():
 		return min(p.lastMessageAt, m.freeSince)
 	default:
 		return max(min(p.lastMessageAt, m.freeSince), p.reportedAt)

@@ -41,14 +41,7 @@ func (j *judge) facts(subject *machine, service string, given []string) []string
 		if m == j.lastMaster {
 			who = append(who, "master")
 		}
-		own := j.machineFacts(m, service)
-		if subject.settings().Lists(m.name) && !m.talksTo(subject) {
-			own = append(own, "unreachable")
-		}
-		if m.agent() != nil && m.reaches(subject) && !subject.reaches(m) {
-			own = append(own, "heard-only")
-		}
-		for _, fact := range own {
+		for _, fact := range append(j.machineFacts(m, service), m.linkFacts(subject)...) {
 			for _, word := range who {
 				list = append(list, word+":"+fact)
 			}
@@ -66,6 +59,17 @@ func (j *judge) facts(subject *machine, service string, given []string) []string
 	slices.Sort(list)
 
 	return slices.Compact(list)
+}
+
+func (m *machine) linkFacts(subject *machine) (list []string) {
+	if subject.settings().Lists(m.name) && !m.talksTo(subject) {
+		list = append(list, "unreachable")
+	}
+	if m.agent() != nil && m.reaches(subject) && !subject.reaches(m) {
+		list = append(list, "heard-only")
+	}
+
+	return list
 }
 
 // rivalFacts says why a machine may not know that the other one is master.

@@ -10,7 +10,7 @@ import (
 // move that it causes must do them no lasting harm.
 const faultWebClosed = "close-web"
 
-// isProbe reports whether the order is one of the agent's probes of ports. No configuration has a check of these kinds, but for the gateway.
+// isProbe reports whether the order is one of the agent's probes of ports. Only the ping of the gateway shares a kind with them.
 func (k *check) isProbe() bool {
 	return k.Check.Kind == config.CheckTCP || k.Check.Kind == config.CheckPing || k.Check.Kind == checkwire.KindListener
 }
@@ -18,7 +18,8 @@ func (k *check) isProbe() bool {
 // passesProbe connects to the web server on the master's address, or pings that address. No process listens outside its unit.
 func (k *check) passesProbe(from *system) bool {
 	holder := from.world.find(func(m *machine) bool {
-		return m.isRunning() && m.system.holds(history.MasterAddress) && (m.system == from || m.isOnNetwork(k.port()) && from.isOnNetwork(k.port()))
+		return m.isRunning() && m.system.holds(history.MasterAddress) &&
+			(m.system == from || m.isOnNetwork(k.port()) && from.isOnNetwork(k.port()))
 	})
 	switch {
 	case holder == nil || k.Check.Kind == checkwire.KindListener:

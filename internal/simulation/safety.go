@@ -48,7 +48,8 @@ func (j *judge) checkExclusion() {
 		j.checkOldTool()
 	}
 	for i, a := range j.world.machines {
-		if a.boots > 0 && (!a.isRunning() || a.isOffNetwork() || j.world.hidesHolders() || a.hasLease() && !a.system.holds(history.MasterAddress)) {
+		if a.boots > 0 && (!a.isRunning() || a.isOffNetwork() || j.world.hidesHolders() ||
+			a.hasLease() && !a.system.holds(history.MasterAddress)) {
 			j.hiddenAt = j.world.now()
 		}
 		for _, b := range j.world.machines[:i] {

@@ -40,8 +40,10 @@ const (
 
 // pairs returns the settings of a pair in each mode. The one that depends most on the network is the likeliest.
 func pairs() []string {
-	return []string{probing, probing, probing, witnessed + ports, witnessed + ports, fencing + "cssc_witness= " + ports,
-		strict + "nodes=n1,n2 two_node= witness= no_vote= cssc_witness= " + ports}
+	return []string{
+		probing, probing, probing, witnessed + ports, witnessed + ports, fencing + "cssc_witness= " + ports,
+		strict + "nodes=n1,n2 two_node= witness= no_vote= cssc_witness= " + ports,
+	}
 }
 
 // halfDeadEpisodes returns episodes for any pair, unless they have the settings of one.

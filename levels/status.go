@@ -1,9 +1,6 @@
 package levels
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // Status is everything that the agent publishes. Its Document is the reply to GetStatus. A published status must
 // not be changed.
@@ -83,16 +80,17 @@ func (s *Status) IsServing() bool { return s.Master != "" && s.MasterReady && s.
 // MayBeServing reports whether the outage is only a failing ping or port check of a ready master. The machines that it asks may be all
 // that has failed.
 func (s *Status) MayBeServing() bool {
+	isCause := func(check CheckView) bool { return s.Outage == string(s.Master)+": "+check.failureText() }
 	votesOnly := slices.ContainsFunc(s.Nodes, func(n NodeView) bool { return n.Self && !n.Eligible })
 	if votesOnly { // it runs no such check, so it cannot tell a ping from a link
 		return s.MasterReady && slices.ContainsFunc(s.Nodes, func(n NodeView) bool {
-			return n.Node == s.Master && n.Handicap.IsUnreachable() && strings.HasPrefix(s.Outage, string(s.Master)+": check ")
+			return n.Node == s.Master && n.Handicap.IsUnreachable() && slices.ContainsFunc(n.Faults, func(f Fault) bool {
+				return f.Kind == FaultCheck && isCause(CheckView{Name: f.Name})
+			})
 		})
 	}
 
-	return s.MasterReady && slices.ContainsFunc(s.Checks, func(check CheckView) bool {
-		return check.isPing() && s.Outage == string(s.Master)+": "+check.failureText()
-	})
+	return s.MasterReady && slices.ContainsFunc(s.Checks, func(check CheckView) bool { return check.isPing() && isCause(check) })
 }
 
 // MayAnswer reports whether a request to the node is worth a try.

@@ -129,7 +129,7 @@ func (r *recoveryPart) describe(report *host.Report) {
 		report.Found.Clear(problems.Switchover)
 		r.describeFailedPeer(report)
 		r.describeOnlyCopy(report)
-		describeSilentPeer(report)
+		r.describeSilentPeer(report)
 	}
 	until, target := report.Recovery.DampedUntil, report.Recovery.DampedTarget
 	if until == 0 {
@@ -205,12 +205,12 @@ func (r *recoveryPart) hasFailedAsMaster(node levels.NodeID) bool {
 }
 
 // describeSilentPeer names the way out for a master without a carrier that hears no node to hand over to.
-func describeSilentPeer(report *host.Report) {
+func (r *recoveryPart) describeSilentPeer(report *host.Report) {
 	others := slices.DeleteFunc(slices.Clone(report.Nodes), func(n levels.NodeView) bool { return n.Node == report.Node || !n.Eligible })
 	lacksCarrier := slices.ContainsFunc(report.Checks, func(c levels.CheckView) bool {
 		return c.Kind == config.CheckLink && c.Weight != levels.CheckMinor && c.State == levels.CheckFailing
 	})
-	isStuck := report.Role == levels.RoleMaster && lacksCarrier && !report.Recovery.LetsGo
+	isStuck := report.Role == levels.RoleMaster && lacksCarrier && !report.Recovery.LetsGo && r.Election.HasLease()
 	if !isStuck || len(others) != 1 || others[0].Alive {
 		return
 	}

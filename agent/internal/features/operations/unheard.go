@@ -3,6 +3,7 @@ package operations
 import (
 	"slices"
 
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -19,13 +20,27 @@ func passOverUnheard(peers []levels.Peer, isUnheardBy func(election.NodeID) bool
 	}
 }
 
+// mayClaim reports whether a node that cannot be handed the role might take it. Where a third voter could tell, it must show that the node
+// runs and would get its vote. Otherwise the services would stop for a dead node, or for good.
+func (r *recoveryPart) mayClaim(node levels.NodeID) bool {
+	id, machine, gossip := election.NodeID(node), r.Election.Machine, r.GossipState(node)
+	cannotVote := func(voter levels.NodeID) bool { return r.GossipState(voter).ProblemKind == levels.ProblemCannotVote }
+	switch {
+	case !machine.MayClaim(id):
+		return false
+	case id == machine.Twin():
+		return machine.IsUnheardBy(id) || cannotVote(node)
+	case !machine.IsUnheardBy(id), slices.ContainsFunc(r.Config().Nodes, func(n config.Node) bool { return n.Vote && cannotVote(n.Name) }):
+		return false
+	default:
+		return r.Facts.WitnessHasCandidate || gossip.Alive && r.Config().Witness.Name == ""
+	}
+}
+
 // markClaimants finds the nodes for which this master lets go, if it can hand over to none.
 func (r *recoveryPart) markClaimants(peers []levels.Peer) {
-	machine := r.Election.Machine
 	for i := range peers {
-		id := election.NodeID(peers[i].Node)
-		isUnsaved := id == machine.Twin() && r.GossipState(peers[i].Node).ProblemKind == levels.ProblemCannotVote
-		if peers[i].MayClaim = (isUnsaved || machine.IsUnheardBy(id)) && machine.MayClaim(id); peers[i].MayClaim {
+		if peers[i].MayClaim = r.mayClaim(peers[i].Node); peers[i].MayClaim {
 			peers[i].CanTakeOver = false
 		}
 	}

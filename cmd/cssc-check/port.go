@@ -34,16 +34,19 @@ type portWatch struct {
 	// surveyAt is when the interface is read again, surveyDelay the time from then to the next reading.
 	surveyAt    time.Time
 	surveyDelay time.Duration
-	// memory is the file through which the watched machines outlast a restart of the agent, and saved is its text.
+	// memory is the file through which the watched machines outlast a boot, and saved is its text.
 	memory, saved string
+	// saving has an element while that file is being written.
+	saving chan struct{}
 }
 
 // watchPort runs the check of a port until ctx ends, and reports the result after each question.
 func (h *host) watchPort(ctx context.Context, order checkwire.Order, report func(checkwire.Result)) {
 	w := &portWatch{
 		check: order.Check, machine: portwatch.New(order.Check.Interval, order.State == levels.CheckFailing),
-		rateDir: h.rateDir, memory: filepath.Join(h.portDir, strings.ReplaceAll(order.Check.Name, "/", "_")),
+		rateDir: h.rateDir, memory: filepath.Join(h.portDir, strings.ReplaceAll(order.Check.Name, "/", "_")), saving: make(chan struct{}, 1),
 	}
+	defer w.awaitSave()
 	defer w.link.close()
 	defer func() { w.socket.close() }()
 	w.recall()
@@ -142,24 +145,38 @@ func (w *portWatch) hear(p portPacket) {
 
 // recall lets a standby find the clients again, with which its kernel has never spoken.
 func (w *portWatch) recall() {
-	text, _ := os.ReadFile(w.memory) // it is missing after a boot
+	text, _ := os.ReadFile(w.memory) // it is missing at first
 	w.saved = string(text)
+	var machines []netip.Addr
 	for word := range strings.FieldsSeq(w.saved) {
 		if ip, err := netip.ParseAddr(word); err == nil && ip.Is6() == w.check.Network.Addr().Is6() && !slices.Contains(w.check.Ignored, ip) {
-			w.machine.Learn(ip, "")
+			machines = append(machines, ip)
 		}
 	}
+	w.machine.Recall(machines)
 }
 
-// save ignores errors, because the machines can be learned again.
+// save ignores errors, because the machines can be learned again. A disk that hangs must not stop the check.
 func (w *portWatch) save() {
 	var text strings.Builder
 	for _, ip := range w.machine.Watched() {
 		text.WriteString(ip.String() + "\n")
 	}
-	if text.Len() > 0 && text.String() != w.saved {
-		w.saved = text.String()
+	if text.Len() == 0 || text.String() == w.saved || len(w.saving) > 0 {
+		return
+	}
+	w.saved = text.String()
+	w.saving <- struct{}{}
+	go func() {
+		defer func() { <-w.saving }()
 		_ = os.Mkdir(filepath.Dir(w.memory), 0o700)
-		_ = atomicfile.Write(w.memory, []byte(w.saved), atomicfile.Options{Mode: 0o600})
+		_ = atomicfile.Write(w.memory, []byte(text.String()), atomicfile.Options{Mode: 0o600})
+	}()
+}
+
+func (w *portWatch) awaitSave() {
+	select {
+	case w.saving <- struct{}{}:
+	case <-time.After(time.Second):
 	}
 }

@@ -95,7 +95,7 @@ A command gets only *PATH*, *LANG*, *USER*, *LOGNAME*, *HOME* and these:
 /run/cssc-check/socket
 	The socket for the agent. Only root can connect.
 
-/run/cssc/ports
+/var/lib/cssc/ports
 	The machines that each port check asks, for its next start.
 
 # DIAGNOSTICS

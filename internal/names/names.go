@@ -27,7 +27,6 @@ const (
 	ViceLeaseFile  = RunDir + "/vice-lease"
 	FenceRightFile = RunDir + "/fence-right"
 	PauseFile      = RunDir + "/pause"
-	PortDir        = RunDir + "/ports"
 	AddressSocket  = RunDir + "/address.socket"
 	AddressRunDir  = RunDir + "-address"
 	CheckSocket    = RunDir + "-check/socket"
@@ -39,6 +38,9 @@ const (
 	WitnessDir  = "/var/lib/cssc-witness"
 	WitnessPort = 7948
 )
+
+// PortDir has the machines that each check of a port watches.
+const PortDir = StateDir + "/ports"
 
 // WitnessKeysName is a file in StateDir.
 const WitnessKeysName = "witness-keys.json"

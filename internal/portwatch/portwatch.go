@@ -97,6 +97,14 @@ func (m *Machine) SetGateway(ip netip.Addr) {
 // Learn notes a machine that may answer. Its hardware address may be "".
 func (m *Machine) Learn(ip netip.Addr, hardware string) { m.learn(ip, hardware) }
 
+// Recall notes the machines that were watched before the start. If the loss of one would not explain their silence, there is no verdict
+// until anybody answers, or a spanning tree has had its time.
+func (m *Machine) Recall(machines []netip.Addr) {
+	for _, ip := range machines {
+		m.learn(ip, "").isWatched = len(machines) > 1
+	}
+}
+
 // HearNode notes a question of another node's check. A node that is new or greets is told of a machine outside the cluster.
 func (m *Machine) HearNode(hardware string, isGreeting bool) {
 	isNew := m.addNode(hardware)

@@ -323,3 +323,20 @@ func TestHealthyNodesSendLittle(t *testing.T) {
 		}
 	})
 }
+
+// Goal: after a boot behind a port that does not forward yet, a node does not take the silence for an empty network.
+func TestRecalledMachinesAreAwaited(t *testing.T) {
+	t.Parallel()
+	node, client := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.254")
+	for _, recalled := range [][]netip.Addr{{node}, {node, client}} {
+		m, waited := New(interval, false), time.Duration(0)
+		m.Recall(recalled)
+		for m.SetCarrier(true); m.Result().State == levels.CheckUnknown && waited < time.Hour; waited += m.AnswerTime() + m.Settle() {
+			question, _ := m.Next()
+			m.Asked(question)
+		}
+		if isAwaited := waited > 30*time.Second; isAwaited != (len(recalled) > 1) || m.Result().State != levels.CheckPassing {
+			t.Errorf("%v: %+v after %v", recalled, m.Result(), waited)
+		}
+	}
+}

@@ -34,7 +34,8 @@ func (m *Machine) hasFallback() bool {
 
 // notePartner applies a promise to this master.
 func (m *Machine) notePartner(promise Message) {
-	if m.config.FenceWindow != 0 && promise.sender() == m.otherVoter() && promise.Record == m.state.Record.RecordNumber {
+	isPartner := promise.sender() == m.otherVoter() && promise.Features >= featureFallback
+	if m.config.FenceWindow != 0 && isPartner && promise.Record == m.state.Record.RecordNumber {
 		m.fallback.partner = promise.sender()
 	}
 }

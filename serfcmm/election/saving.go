@@ -218,6 +218,9 @@ func (m *Machine) grantRenewal(renewal Message) {
 	if m.needsEcho(renewal) {
 		m.openRenewal.echo = m.echo
 	}
+	if m.Twin() != "" && m.isUnsaved() && !m.isPromiseSaved() { // it would take over, so the master must not take it for dead
+		m.reply(renewal, KindPromise, RefusalUnsaved, Endless)
+	}
 	m.answerRenewal()
 }
 

@@ -159,3 +159,18 @@ func TestDeafNodeHoldsNobodyBack(t *testing.T) {
 	p.probe(2*pairLease, election.FoundVacant, election.FoundDoubtful)
 	p.requireMasters("n1")
 }
+
+func TestMasterWithoutADiskSurvivesARestartOfItsAgent(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.breakDisk()
+	saved := p.machines["n2"].State()
+	p.isCut = true
+	p.probe(2*pairLease, election.FoundNoLink, election.FoundVacant)
+	held := p.machines["n2"].Lease()
+	p.start("n2", election.Options{State: &saved, Lease: held, Serving: true})
+	p.run(3 * pairLease)
+	if got := p.machines["n2"].Lease(); held.Term == 0 || got.Term != held.Term || got.Until != election.Forever {
+		t.Errorf("the lease %+v follows %+v", got, held)
+	}
+}

@@ -11,8 +11,11 @@ const MaxValue = 180 << 10
 // Features is the least that a node states in Message.Features if it stores a Value and honors it when it votes.
 const Features uint8 = 1
 
-// featureResignation is what this release states. Such a node also honors a Resignation, and sends its record to a node without one.
+// featureResignation is what 0.4 states. Such a node also honors a Resignation, and sends its record to a node without one.
 const featureResignation uint8 = 2
+
+// featureFallback is what this release states. Such a node does not use a right to fence while it has the quorum (rule 41).
+const featureFallback uint8 = 3
 
 // Stamp identifies and orders the values of the register. The zero value means that there is none.
 type Stamp struct {

@@ -99,7 +99,7 @@ func castsDoubt(check levels.CheckView) bool {
 	isOfNetwork := check.Unit == "" && (check.Kind == "ping" || check.Kind == "port") && check.Weight != levels.CheckMinor
 	isPassing := check.State == levels.CheckPassing && check.Failures == 0
 
-	return isOfNetwork && !isPassing && !check.NeverPassed
+	return isOfNetwork && !isPassing && !check.NeverPassed && check.State != levels.CheckIdle
 }
 
 // Explain says what the tests have found wrong, or is empty.

@@ -93,6 +93,7 @@ func TestOnlyACheckOfTheNetworkThatCanPassCastsDoubt(t *testing.T) {
 		{Kind: "port", State: levels.CheckPassing, Failures: 1}:       true,
 		{Kind: "ping", State: levels.CheckPassing}:                    false,
 		{Kind: "ping", State: levels.CheckFailing, NeverPassed: true}: false,
+		{Kind: "port", State: levels.CheckIdle}:                       false,
 		{Kind: "http", State: levels.CheckFailing}:                    false,
 	} {
 		if got, _ := new(Test).Judge(agreed.Probe{}, []levels.CheckView{check}, answerOf("")); (got == election.FoundDoubtful) != want {

@@ -129,7 +129,9 @@ func (f *feature) runTest() {
 		result := probe(ctx)
 		var known, next agreed.Probe
 		err := f.Tasks.Do(ctx, func() {
-			if f.healthyTerm() == term {
+			if outage, _ := f.Roster.ReportedOutage(f.View.Master); outage != "" && result.User == "" { // it may lack the address
+				f.testAt = f.Clock().Add(vacancy.RetryInterval)
+			} else if f.healthyTerm() == term {
 				var delay time.Duration
 				known = f.Register.Stored().Probe
 				next, delay = f.test.Note(known, f.Election.HasLease(), result)

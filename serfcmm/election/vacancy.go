@@ -205,8 +205,9 @@ func (m *Machine) noteFinding(ev AddressProbed) {
 			v.finding = FoundVacant
 		}
 	case FoundNoLink:
-		m.endLettingGo() // the other node has its chance now, and a new carrier begins a new wait
-		v.start(m.now)
+		if v.start(m.now); !m.isPresent(m.Twin()) { // the other node has its chance now, and a new carrier begins a new wait
+			m.endLettingGo()
+		}
 	case FoundOccupied, FoundNothingSure:
 		v.start(m.now)
 	case FoundVacant:

@@ -168,9 +168,18 @@ func TestMasterWithoutADiskSurvivesARestartOfItsAgent(t *testing.T) {
 	p.isCut = true
 	p.probe(2*pairLease, election.FoundNoLink, election.FoundVacant)
 	held := p.machines["n2"].Lease()
-	p.start("n2", election.Options{State: &saved, Lease: held, Serving: true})
+	p.start("n2", election.Options{State: &saved, Lease: held, Serving: true, MinTerm: held.Term})
 	p.run(3 * pairLease)
 	if got := p.machines["n2"].Lease(); held.Term == 0 || got.Term != held.Term || got.Until != election.Forever {
 		t.Errorf("the lease %+v follows %+v", got, held)
 	}
+}
+
+func TestMasterWithoutALinkLeavesTheRoleToANodeWithoutADisk(t *testing.T) {
+	t.Parallel()
+	p := newTwins(t, provenMark)
+	p.breakDisk()
+	p.release("n1", election.ReleaseRequested{LetsGo: true})
+	p.probe(3*pairLease, election.FoundNoLink, election.FoundVacant)
+	p.requireMasters("n2")
 }

@@ -28,8 +28,10 @@ type fallback struct {
 
 // hasFallback reports whether this node may take over after a power-off because it is, or has been, the master.
 func (m *Machine) hasFallback() bool {
-	return m.fallback.partner.Node != "" && m.fallback.partner == m.otherVoter() && (m.isMaster() || m.now < m.fallback.until) &&
-		m.isIndispensable()
+	hasPartner := m.fallback.partner.Node != "" && m.fallback.partner == m.otherVoter() // rule 40: else it may boot as the sole voter
+	isCurrent := m.isMaster() || m.now < m.fallback.until
+
+	return hasPartner && isCurrent && m.isIndispensable()
 }
 
 // notePartner applies a promise to this master.
@@ -44,15 +46,18 @@ func (m *Machine) notePartner(promise Message) {
 // may be one record ahead of its voters, so as many votes as it has are not enough.
 func (m *Machine) isIndispensable() bool {
 	other := m.otherVoter()
-	if m.config.FenceWindow == 0 || other.Node == "" || m.away || m.IsPaused() {
+	isFencedPair := m.config.FenceWindow != 0 && other.Node != ""
+	if !isFencedPair || m.away || m.IsPaused() {
 		return false
 	}
 	node, _ := m.config.node(other.Node)
 	p := m.peers[other.Node]
 	isByOwnVote := p.record.Term == m.state.Term && m.state.Vote.is(other) // another message may overtake the first renewal
-	isInStep := p.voter == other.Voter && p.cluster == 0 && (!m.isAhead(node) || isByOwnVote)
+	isSameVoter := p.voter == other.Voter && p.cluster == 0
+	isInStep := isSameVoter && (!m.isAhead(node) || isByOwnVote)
+	isNeeded := m.isOwnQuorum() || m.state.Master.is(m.me()) // rule 40: else the other node may have committed alone
 
-	return isInStep && m.isPairWith(other.Node) && (m.isOwnQuorum() || m.state.Master.is(m.me()))
+	return isInStep && m.isPairWith(other.Node) && isNeeded
 }
 
 func (m *Machine) isOwnQuorum() bool { return m.isQuorum(m.ownVotes()) }
@@ -105,7 +110,8 @@ func (m *Machine) cutTime() Instant {
 
 // awaitsNextRight reports whether a new master leaves the quorum with the other voter, whose fallback would end before it has a right.
 func (m *Machine) awaitsNextRight() bool {
-	if !m.hasFallback() || !m.isOtherQuorum() || m.state.Value.Serial == 0 || m.now >= m.since.Add(minViceLeases*m.config.Lease) {
+	isInHandover := m.hasFallback() && m.isOtherQuorum() && m.now < m.since.Add(minViceLeases*m.config.Lease)
+	if !isInHandover || m.state.Value.Serial == 0 {
 		return false
 	}
 	next := m.allowedSuccessor().Node

@@ -134,9 +134,9 @@ func (m *Machine) maintainRight() {
 // selectSuccessor sets the wanted successor, and tells the owner when it may be written.
 func (m *Machine) selectSuccessor(allowed, named Successor) {
 	g, patience := &m.rightGrant, minViceLeases*m.config.Lease
-	wanted := Successor{}
+	wanted, survivesSuccessor := Successor{}, m.isOwnQuorum() || m.hasFallback()
 	switch {
-	case allowed.Node != "" && m.isReadySuccessor(allowed.Node) && (m.isOwnQuorum() || m.hasFallback()):
+	case allowed.Node != "" && m.isReadySuccessor(allowed.Node) && survivesSuccessor:
 		wanted = allowed
 	case allowed == named && (m.alive(named.Node, patience) || m.now < m.since.Add(patience)):
 		wanted = named

@@ -59,7 +59,8 @@ func (m *Machine) endLettingGo() { m.lettingGoUntil = 0 }
 // it does not. That is never so if either of them needs the vote of the other.
 func (m *Machine) MayClaim(id NodeID) bool {
 	p := m.peers[id]
-	if p == nil || !m.isMaster() || m.IsPaused() || !m.mayPromote(id) || p.isRuledOut() {
+	isCandidate := p != nil && m.mayPromote(id) && !p.isRuledOut() // else the services would stop in vain
+	if !isCandidate || !m.isMaster() || m.IsPaused() {
 		return false
 	}
 	if id == m.Twin() {
@@ -74,8 +75,9 @@ func (m *Machine) MayClaim(id NodeID) bool {
 // isRuledOut reports whether the node is known to take no role.
 func (p *peer) isRuledOut() bool {
 	isLocked := p.lastMessageAt != 0 && !p.readiness.Qualified && !p.readiness.InBackoff
+	isGone := p.isOff || p.leaving || p.removed
 
-	return isLocked || p.isOff || p.leaving || p.removed
+	return isLocked || isGone
 }
 
 // HasCandidate reports whether another node that has answered within a lease could follow this master.

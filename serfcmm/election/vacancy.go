@@ -92,8 +92,16 @@ func (m *Machine) awaitsVacancy() bool {
 	isCandidate := !m.isMaster() && !m.hasOtherVoters()
 	needsProbe := m.trustsProbe() && m.now >= m.vacancy.claimedUntil
 
-	return isCandidate && needsProbe && (!m.hasReported(m.Twin()) || m.isUnsaved() || m.peers[m.Twin()].lacksDisk())
+	return isCandidate && needsProbe && !m.isTwinAccountedFor()
 }
+
+// isTwinAccountedFor reports whether the other node has answered, and would stand in an election instead of claiming the role.
+func (m *Machine) isTwinAccountedFor() bool {
+	return m.hasReported(m.Twin()) && !m.isUnsaved() && !m.peers[m.Twin()].lacksDisk()
+}
+
+// heedsProbes reports whether a finding may change the role. In a pause it would end the promise to the master.
+func (m *Machine) heedsProbes() bool { return m.trustsProbe() && !m.IsPaused() }
 
 // lacksDisk reports whether the node has said that it cannot save.
 func (p *peer) lacksDisk() bool { return p.cannotSave || p.resignation == ResignsUnsaved }
@@ -145,7 +153,7 @@ func (m *Machine) claimTime() Instant {
 
 // addressProbeTime returns when the next probe begins, or Forever.
 func (m *Machine) addressProbeTime() Instant {
-	if m.vacancy.probe != 0 || !m.trustsProbe() || m.IsPaused() || m.isCaretaker {
+	if m.vacancy.probe != 0 || !m.heedsProbes() || m.isCaretaker {
 		return Forever
 	}
 	at := Instant(0)
@@ -180,14 +188,16 @@ func (m *Machine) endAddressProbe(ev AddressProbed) {
 	}
 	wasVacant := m.vacancy.finding == FoundVacant
 	m.vacancy.probe, m.vacancy.probeEnd, m.vacancy.finding = 0, m.now, FoundNothingSure
-	if !m.trustsProbe() || m.IsPaused() || m.away || m.twinHeardAt() >= m.vacancy.probeBegin {
+	if !m.heedsProbes() || m.away || m.twinHeardAt() >= m.vacancy.probeBegin {
 		return
 	}
 	m.noteFinding(ev)
-	switch finding := m.vacancy.finding; {
+	finding := m.vacancy.finding
+	isConfirmed := wasVacant && finding == FoundVacant // rule 27: one lost packet must not make a second master
+	switch {
 	case m.isMaster():
 		m.yieldAddress(finding, ev.HasAddress)
-	case wasVacant && finding == FoundVacant && m.vacancy.probeBegin >= m.claimTime() && m.claimObstacle() == "":
+	case isConfirmed && m.vacancy.probeBegin >= m.claimTime() && m.claimObstacle() == "":
 		m.inherit(Identity{Node: m.Twin()}, EvidenceVacancy, leap{ev.Time, ev.Leap})
 	}
 }
@@ -245,7 +255,8 @@ func (m *Machine) claimObstacle() string {
 
 // noteRemoval retires this node if its twin has removed it from their cluster. A probe would otherwise let it take over.
 func (m *Machine) noteRemoval(ev Rejected) {
-	if !ev.IsUnlisted || ev.By != m.Twin() || ev.Cluster != m.state.Cluster || m.state.ReplacedBy != "" {
+	isRemoval := ev.IsUnlisted && ev.By == m.Twin() && ev.Cluster == m.state.Cluster
+	if !isRemoval || m.state.ReplacedBy != "" {
 		return
 	}
 	m.state.ReplacedBy, m.dirty = ev.By, true
@@ -258,15 +269,17 @@ func (m *Machine) noteRemoval(ev Rejected) {
 func (m *Machine) isTwinServing() bool {
 	v := &m.vacancy
 	isRecent := m.now < v.probeEnd.Add(m.config.Lease+minProbePause)
+	isOfTwin := v.finding == FoundOccupied && v.isTwinAnswering // a third machine must not refute a true statement
 
-	return !m.isMaster() && v.finding == FoundOccupied && v.isTwinAnswering && isRecent
+	return !m.isMaster() && isOfTwin && isRecent
 }
 
 // TwinWithoutValue returns the other node if it may take over and does not have this node's value on its disk, or "". A change that must
 // not be lost waits for it, or for an operator's statement.
 func (m *Machine) TwinWithoutValue() NodeID {
 	twin := m.vacancy.probingTwin
-	if p := m.peers[twin]; p == nil || p.isOff || m.isAnswering(twin) && m.hasValue(twin) {
+	hasSaved := m.isAnswering(twin) && m.hasValue(twin) // rule 31
+	if p := m.peers[twin]; p == nil || p.isOff || hasSaved {
 		return ""
 	}
 

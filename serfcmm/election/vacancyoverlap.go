@@ -16,8 +16,9 @@ func (m *Machine) Overlap() Overlap { return m.vacancy.overlap }
 // that receives nothing takes over in the end, but serves no client. Any other one answers the next renewal with that term.
 func (m *Machine) mayBeFromDeafRival(message Message) bool {
 	isLater := message.Cluster == m.state.Cluster && message.Record.Term > m.lease.Term
+	isUnasked := isLater && message.Kind != KindPromise
 
-	return m.Lease().Term != 0 && m.trustsProbe() && isLater && message.Kind != KindPromise
+	return m.Lease().Term != 0 && m.trustsProbe() && isUnasked
 }
 
 // yieldAddress ends the mastership if the other node may have the addresses. Of two that have them, the first of the table stays.
@@ -48,7 +49,8 @@ func (m *Machine) noteOverlap() {
 	if m.vacancy.finding = FoundNothingSure; m.vacancy.alone.Until == 0 || m.now < m.vacancy.alone.Until.Add(m.config.Lease/2) {
 		return
 	}
-	if len(m.masterChanges) > 0 && (m.masterChanges[0] > m.vacancy.alone.From || m.vacancy.isAloneLonger && m.unplanned) {
+	mayBeEarlier := m.vacancy.isAloneLonger && m.unplanned // the takeover may precede this process
+	if len(m.masterChanges) > 0 && (m.masterChanges[0] > m.vacancy.alone.From || mayBeEarlier) {
 		m.vacancy.alone.From = m.masterChanges[0]
 	}
 	if m.vacancy.alone.From < m.vacancy.alone.Until {

@@ -72,8 +72,8 @@ type Status struct {
 	Disk    Disk               `json:"disk,omitempty"`
 	// IsRestored reports that it has discarded an outdated state, and has no vote yet as a new voter.
 	IsRestored bool `json:"restored,omitempty"`
-	// IsAsked reports that a node without a master has lately asked for one. A witness of 0.4 does not say that.
-	IsAsked bool `json:"asked,omitempty"`
+	// HearsSeveral reports that more than one node is connected. A witness of 0.4 does not say that.
+	HearsSeveral bool `json:"several,omitempty"`
 }
 
 // Disk is the result of the witness's last save.

@@ -29,6 +29,11 @@ func (v *Voter) session(id Session) *session {
 	return nil
 }
 
+// hearsSeveral reports whether more than one node is connected. The owner closes a silent connection.
+func (v *Voter) hearsSeveral() bool {
+	return slices.ContainsFunc(v.sessions, func(s *session) bool { return s.hello.Node != v.sessions[0].hello.Node })
+}
+
 // Close records the end of a connection.
 func (v *Voter) Close(id Session) {
 	v.sessions = slices.DeleteFunc(v.sessions, func(s *session) bool { return s.id == id })

@@ -58,8 +58,6 @@ type Voter struct {
 	saver
 	// reported is the last status that all sessions have got.
 	reported Status
-	// askedUntil ends Status.IsAsked.
-	askedUntil election.Instant
 }
 
 // NewVoter returns a voter without sessions.
@@ -115,7 +113,7 @@ func (v *Voter) Tick(now election.Instant) *Output {
 func (v *Voter) Status() Status {
 	status := Status{Mark: Mark{Voter: v.savedVoter, Saves: v.saves}, Disk: v.disk, IsRestored: v.options.IsRestored}
 	if v.machine != nil {
-		status.Cluster, status.IsAsked = v.machine.State().Cluster, v.now < v.askedUntil
+		status.Cluster, status.HearsSeveral = v.machine.State().Cluster, v.hearsSeveral()
 	}
 
 	return status
@@ -183,9 +181,6 @@ func (v *Voter) receiveMessage(s *session, f *Frame) {
 	isBallot := m.Kind == election.KindPreVote || m.Kind == election.KindVote
 	if m.From != s.hello.Node || isBallot && v.isEarly() || !v.route(s, m.Cluster) {
 		return
-	}
-	if m.Kind == election.KindProbe && m.Readiness.Qualified { // a node without a master asks twice in a lease
-		v.askedUntil = v.now.Add(s.hello.Lease)
 	}
 	result := v.machine.Step(v.now, election.Received{Message: *m})
 	if state := v.machine.State(); m.Cluster == state.Cluster {

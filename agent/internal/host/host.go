@@ -51,7 +51,7 @@ type Facts struct {
 	StopsServices bool
 	// HasLeft reports that this node has left the gossip, IsLeaving that the call to do so has not returned.
 	HasLeft, IsLeaving bool
-	// WitnessHasCandidate reports that the witness hears a node without a master, and could vote for it.
+	// WitnessHasCandidate reports that the witness hears another node, and could vote for it.
 	WitnessHasCandidate bool
 	// Restarting is the unit that is being restarted for an operator, or empty.
 	Restarting string

@@ -137,7 +137,7 @@ func (f *Feature) Handle(event *witness.Event) (hasChanged bool) {
 	}
 	hasChanged = hasChanged || next != f.seen
 	f.seen = next
-	f.Facts.WitnessHasCandidate = next.contact == witness.ContactOpen && next.status.IsAsked && next.status.Disk == witness.DiskWorks
+	f.Facts.WitnessHasCandidate = next.contact == witness.ContactOpen && next.status.HearsSeveral && next.status.Disk == witness.DiskWorks
 
 	return hasChanged
 }

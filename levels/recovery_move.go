@@ -215,10 +215,12 @@ func (m *Machine) sharedEndTime(peer *PeerState, fault *localFault) Instant {
 }
 
 // letGoTime returns when a master gives up the role for a node that may be dead. That interrupts its other services, so the fault must be
-// certain, and gets one try while all clients get something. For a fault that is as old as the mastership, the election was that try.
+// certain, and gets one try while all clients get something. For a fault that is as old as the mastership, the election was that try,
+// unless it has followed a move that failed.
 func (m *Machine) letGoTime(fault *localFault) Instant {
 	since := m.state.Recovery.MasterSince
-	isTried := m.recall(letGoFor, fault.Fault) != nil || m.faultSince(fault) <= since || m.state.Run != nil
+	isOld := m.faultSince(fault) <= since && m.recall(askedInVain, Fault{}) == nil
+	isTried := m.recall(letGoFor, fault.Fault) != nil || isOld || m.state.Run != nil
 	switch {
 	case !m.isWorthLettingGo(fault):
 		return never

@@ -37,7 +37,9 @@ func electionHandicap(f *Facts) levels.Handicap {
 	handicap := standing.Handicap
 	for _, member := range f.View.EndedMembers {
 		switch {
-		case !f.IsFencedPair || member.Outcome != levels.OutcomeFailed || !member.Ended:
+		case !f.IsFencedPair || member.Outcome != levels.OutcomeFailed || !member.Ended && member.Optional:
+		case !member.Ended: // it has never started
+			handicap = max(handicap, optionalHandicap)
 		case !member.Optional:
 			handicap = max(handicap, standing.Doubted)
 		case f.View.Role != levels.RoleMaster && member.Target.Group != levels.RoleVice.String():

@@ -35,7 +35,7 @@ func (u *unsavedPart) deadline() levels.Instant { return timers.If(u.moveAt != 0
 func (u *unsavedPart) follow(now levels.Instant) {
 	u.followMaster()
 	switch {
-	case u.Disk.CanSaveVote() || u.View.Role != levels.RoleMaster || u.Election.Machine.IsPaused():
+	case u.Disk.CanSaveVote() || u.View.Role != levels.RoleMaster || u.Election.Machine.IsPaused(), u.hasTakenOverUnsaved():
 		u.moveAt, u.refusal = 0, nil
 	case u.Config().Levels.Compat.Has(levels.CompatKeepBrokenMaster) && u.Election.EndedPause() == 0: // only it can free the voters
 		u.moveAt, u.refusal = 0, nil
@@ -49,6 +49,14 @@ func (u *unsavedPart) follow(now levels.Instant) {
 			u.handOver(to)
 		}
 	}
+}
+
+// hasTakenOverUnsaved reports whether this one of an available pair is the only voter. A handover would then interrupt the services for a
+// lease, and changes would still need this disk.
+func (u *unsavedPart) hasTakenOverUnsaved() bool {
+	twin := levels.NodeID(u.Election.Machine.Twin())
+
+	return twin != "" && !u.Election.HasVote(twin)
 }
 
 // followMaster tests the disk of this node when that of the master has failed.
@@ -74,8 +82,7 @@ func (u *unsavedPart) handOver(to levels.NodeID) {
 }
 
 func (u *unsavedPart) describe(report *host.Report) {
-	hasOther := slices.ContainsFunc(report.Nodes, func(n levels.NodeView) bool { return n.Node != report.Node && n.Alive })
-	if u.refusal != nil && (hasOther || u.Election.Machine.Twin() == "") { // the last one of such a pair serves without its disk
+	if u.refusal != nil {
 		report.Found.Set("unsaved master", levels.ProblemNoSuccessor, "no other node takes over from this one: "+u.refusal.Error()+
 			"; if clients wait and the disk cannot be repaired, switch this node off")
 	}

@@ -280,8 +280,8 @@ A node takes over when the other one is silent, and ARP probes have found nobody
 /usr/share/doc/cssc/docs/two-nodes.md has the cases. A master beside a silent node gives up if it has no link, or if another machine
 answers, unless it has the address and is listed first. The limits:
 
-- Both nodes are master while the clients' network separates them and they do not hear each other. After 35 s, so they are in a network
-  that no longer passes the probe.
+- Both nodes are master while the clients' network separates them and they do not hear each other. A network that no longer passes the
+  probe has that effect after 35 s.
 - A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
   services too, until one of them gives up.
 - A master whose agent has crashed cannot give up until systemd has restarted it. After a stop without a handover, the lease ends with
@@ -417,8 +417,8 @@ _Do:_ make sure that the machine is off or reinstalled, and run *cssc failover -
 A sync of a voter's disk must take at most half of _demote after_: 600 ms by default, or half of that beside nodes of 0.1 or 0.2. Above
 _demote after_ no election succeeds. Renewals never wait for a disk.
 
-A voter whose disk is read-only or hangs gives no vote, and gets no new role unless _two_node_ is _available_. A full disk has that effect only on a copy-on-write file
-system, such as Btrfs or ZFS. Each node tests its disk once a minute. All nodes report _cannot-vote_ if a write fails or hangs for ten
+A voter whose disk is read-only or hangs gives no vote, and gets no new role unless _two_node_ is _available_. A full disk has that effect
+only on a copy-on-write file system, such as Btrfs or ZFS. Each node tests its disk once a minute. All nodes report _cannot-vote_ if a write fails or hangs for ten
 seconds, and _disk-slow_ after three slow ones in a row. A master that cannot save hands over after 12 s.
 
 ## Delays, and failures that cause no takeover

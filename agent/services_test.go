@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/eventlog"
 	"github.com/cssc-ha/cssc/internal/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -189,7 +191,8 @@ func TestMissingServiceUnit(t *testing.T) {
 	}, withWeb)
 }
 
-func TestReasonOfAStartReachesTheLog(t *testing.T) {
+// TestCommandsAreLoggedOnBothNodes requires that each node has the commands that n2 has sent to n1, and that they merge.
+func TestCommandsAreLoggedOnBothNodes(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		c.applyWeb(webService)
@@ -199,10 +202,35 @@ func TestReasonOfAStartReachesTheLog(t *testing.T) {
 		if err := other.StartService(c.t.Context(), request); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Second)
-		log, err := other.NodeLog(c.t.Context(), "n1", 0)
-		if err != nil || !strings.Contains(strings.Join(log, "\n"), "start of web.service on n1: stopped by mistake") {
-			t.Errorf("got %q, %v; want the start with its reason", log, err)
+		if _, err := other.Pause(c.t.Context(), levels.PauseRequest{Length: time.Hour, By: "test", Reason: "audit"}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := other.Resume(c.t.Context(), "test"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		c.requireDoneOn("n2", "", levels.OperationRequested{Kind: levels.OperationSwitchover, Reason: "new memory"})
+		var entries []levels.LogEntry
+		for _, node := range []levels.NodeID{"n1", "n2"} {
+			log, err := other.NodeLog(c.t.Context(), node, 0)
+			var own []levels.LogEntry
+			if err = errors.Join(err, json.Unmarshal([]byte("["+strings.Join(log, ",")+"]"), &own)); err != nil {
+				t.Fatal(err)
+			}
+			slices.Reverse(own)
+			entries = append(entries, own...)
+		}
+		var got []string
+		for _, entry := range eventlog.Merge(entries) {
+			if len(entry.SeenBy) == 2 && strings.HasSuffix(entry.By, " on n2") && entry.Generation == 0 {
+				got = append(got, entry.Text)
+			}
+		}
+		want := []string{
+			"start of web.service on n1: stopped by mistake", "pause for 1h0m0s (audit)", "resume", "switchover from n1 to n2: new memory",
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("both nodes have %q, want %q", got, want)
 		}
 	}, withWeb)
 }

@@ -29,13 +29,7 @@ func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, 
 			entry.Text = string(node) + " has lost its lease and given up the master role"
 		}
 	case levels.ReportOperationStarted:
-		entry.Kind, entry.By, entry.Text = levels.LogOperation, a.Operation.By, operationText(node, a.Operation)
-		if entry.By == levels.ByFailedMember {
-			entry.By = "cssc"
-		}
-		if a.Operation.Reason != "" {
-			entry.Text += ": " + a.Operation.Reason
-		}
+		entry = OfOperation(node, a.Operation, a.Operation.By)
 	case levels.ReportOperationFinished:
 		if a.Operation.Result != levels.ResultDone {
 			entry.Kind, entry.Text = levels.LogOperation, operationText(node, a.Operation)+" has failed: "+fact(a.Operation.Error)
@@ -43,6 +37,19 @@ func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, 
 	}
 
 	return entry, entry.Text != ""
+}
+
+// OfOperation returns the entry for the start of an operation on a node, without its time.
+func OfOperation(node levels.NodeID, operation levels.OperationView, by string) levels.LogEntry {
+	entry := levels.LogEntry{Kind: levels.LogOperation, Node: node, By: by, Text: operationText(node, operation)}
+	if by == levels.ByFailedMember {
+		entry.By = "cssc"
+	}
+	if operation.Reason != "" {
+		entry.Text += ": " + operation.Reason
+	}
+
+	return entry
 }
 
 func operationText(node levels.NodeID, operation levels.OperationView) string {

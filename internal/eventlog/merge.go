@@ -2,6 +2,7 @@ package eventlog
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -26,7 +27,8 @@ func Merge(entries []levels.LogEntry) (merged []levels.LogEntry) {
 			continue
 		}
 		seenBy := slices.Concat(merged[at].SeenBy, entry.SeenBy)
-		if isOfMastership(&entry) && slices.Contains(entry.SeenBy, entry.Node) { // the master knows best why it was elected, and the gap
+		// A master knows best why it was elected, how long the gap was, and to whom it hands over.
+		if (isOfMastership(&entry) || entry.Kind == levels.LogOperation) && slices.Contains(entry.SeenBy, entry.Node) {
 			merged[at], seenBy = entry, slices.Concat(entry.SeenBy, merged[at].SeenBy)
 		}
 		merged[at].SeenBy = seenBy
@@ -53,6 +55,33 @@ func isSame(first, other *levels.LogEntry) bool {
 	if isOfMastership(first) {
 		return first.Node == other.Node && first.Term == other.Term
 	}
+	if first.Kind == levels.LogOperation && first.By != "" { // the requesting node does not know the successor of a switchover
+		verb, _, _ := strings.Cut(first.Text, " ")
+
+		return first.Node == other.Node && first.By == other.By && strings.HasPrefix(other.Text, verb)
+	}
 
 	return first.Text == other.Text
+}
+
+// MissingUntil finds the nodes whose own entries are lost: other nodes mention them before their log begins, or they have been removed.
+// It returns the time of the last such mention. merged is the result of Merge, and listed has the present nodes and witnesses.
+func MissingUntil(merged []levels.LogEntry, listed []levels.NodeID) map[levels.NodeID]time.Time {
+	begins, until := map[levels.NodeID]time.Time{}, map[levels.NodeID]time.Time{}
+	for _, entry := range slices.Backward(merged) {
+		for _, node := range entry.SeenBy {
+			if entry.Generation == 0 { // a new node also records the configuration that was applied before its time
+				begins[node] = entry.Time
+			}
+		}
+	}
+	for _, entry := range merged {
+		begin, hasLog := begins[entry.Node]
+		isRemoved := !hasLog && entry.Node != "" && !slices.Contains(listed, entry.Node)
+		if isRemoved || hasLog && begin.Sub(entry.Time) > sameEventWindow {
+			until[entry.Node] = entry.Time
+		}
+	}
+
+	return until
 }

@@ -2,7 +2,9 @@ package eventlog
 
 import (
 	"fmt"
+	"maps"
 	"testing"
+	"time"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -17,6 +19,9 @@ func TestMergeShowsEachEventOnce(t *testing.T) {
 	}
 	elected := func(term levels.Term, text string) levels.LogEntry {
 		return levels.LogEntry{Kind: levels.LogMaster, Node: "n2", Term: term, Text: text}
+	}
+	requested := func(text string) levels.LogEntry {
+		return levels.LogEntry{Kind: levels.LogOperation, Node: "n2", By: "ada on n3", Text: text}
 	}
 	lost, back := levels.LogEntry{Kind: levels.LogNodeLost, Text: "lost"}, levels.LogEntry{Kind: levels.LogNodeBack, Text: "back"}
 	applied := levels.LogEntry{Kind: levels.LogConfiguration, Generation: 7, Text: "applied"}
@@ -53,8 +58,33 @@ func TestMergeShowsEachEventOnce(t *testing.T) {
 			},
 			[]string{"2s gap [n2 n3]"},
 		},
+		"the master knows its successor": {
+			log{seen("n3", 1, requested("switchover from n2")), seen("n2", 2, requested("switchover from n2 to n1"))},
+			[]string{"2s switchover from n2 to n1 [n2 n3]"},
+		},
+		"two operations": {
+			log{seen("n3", 1, requested("lock of n2")), seen("n2", 2, requested("unlock of n2"))},
+			[]string{"1s lock of n2 [n3]", "2s unlock of n2 [n2]"},
+		},
 		"two terms": {log{seen("n1", 1, elected(2, "n2")), seen("n3", 2, elected(3, "n2"))}, []string{"1s n2 [n1]", "2s n2 [n3]"}},
 	} {
 		requireLines(t, name, Merge(c.entries), func(e levels.LogEntry) string { return fmt.Sprint(e.Time.Sub(epoch), " ", e.Text, " ", e.SeenBy) }, c.want)
+	}
+}
+
+func TestMissingEntriesAreFound(t *testing.T) {
+	t.Parallel()
+	about := func(node levels.NodeID, second float64, seenBy ...levels.NodeID) levels.LogEntry {
+		return levels.LogEntry{Time: calendar(second), Node: node, SeenBy: seenBy}
+	}
+	merged := []levels.LogEntry{
+		{Time: calendar(0), Generation: 1, SeenBy: []levels.NodeID{"n1", "replaced"}},
+		about("replaced", 10, "n1"), about("replaced", 20, "n1"), about("removed", 30, "n1"), about("witness", 40, "n1"),
+		about("slow-clock", 50, "n1"), about("slow-clock", 55, "slow-clock"),
+		about("replaced", 100, "replaced"), about("replaced", 101, "n1"),
+	}
+	got := MissingUntil(merged, []levels.NodeID{"n1", "replaced", "witness", "slow-clock"})
+	if want := (map[levels.NodeID]time.Time{"replaced": calendar(20), "removed": calendar(30)}); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -13,14 +14,14 @@ type Notes struct {
 	entries []levels.LogEntry
 }
 
-// Note adds an entry with the present time.
+// Note adds an entry with the present time, unless it has one.
 func (w Writer) Note(entry levels.LogEntry) {
 	if w.Notes == nil {
 		return
 	}
 	w.Notes.mu.Lock()
 	defer w.Notes.mu.Unlock()
-	entry.Time = time.Now()
+	entry.Time = cmp.Or(entry.Time, time.Now())
 	w.Notes.entries = append(w.Notes.entries, entry)
 }
 

@@ -27,6 +27,8 @@ func TestTrialFirstYear(t *testing.T) {
 	s.awaitPage(harness.SettleLimit, first)
 
 	t.Log("maintenance")
+	s.run(s.witness, "cssc lock "+second.Name+" --reason 'new memory'", "cssc unlock "+second.Name)
+	s.WaitStable()
 	s.run(s.witness, "cssc lock "+first.Name)
 	s.awaitPage(harness.SettleLimit, second)
 	s.run(s.witness, "cssc unlock "+first.Name)
@@ -46,5 +48,5 @@ func TestTrialFirstYear(t *testing.T) {
 	s.WaitStable()
 	s.run(s.witness, "cssc switchover")
 	s.awaitPage(harness.SettleLimit, second)
-	s.Require(second, "cssc log", 0, "lock of "+first.Name, "node remove "+second.Name, "switchover from "+first.Name)
+	s.Require(second, "cssc log", 0, "new memory", "node remove "+second.Name, "switchover from "+first.Name)
 }

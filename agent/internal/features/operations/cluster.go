@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/eventlog"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
 )
@@ -221,6 +222,7 @@ func (f *Feature) performClusterOps(action clusterops.Action) {
 		f.Disk.ChangeDurable(func(s *store.DurableState) { s.Plan = action.Plan })
 	case clusterops.ReportStarted:
 		f.Publisher.AddUrgent(levels.ReportOperationStarted{Operation: action.Operation})
+		f.Journal.Note(eventlog.OfOperation(f.Self(), action.Operation, action.Operation.By))
 	case clusterops.ReportFinished:
 		f.Publisher.AddUrgent(levels.ReportOperationFinished{Operation: action.Operation})
 	case clusterops.Log:

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/eventlog"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -48,6 +49,7 @@ func (r *remotePart) follow(view levels.OperationView, there operationResponse, 
 	view.ID, view.Started, view.Step = r.clusterOps.nextNumber(now), now, "about to begin"
 	r.list = append(r.list, view)
 	r.Publisher.AddUrgent(levels.ReportOperationStarted{Operation: view})
+	r.Journal.Note(eventlog.OfOperation(view.Node, view, view.By+" on "+string(r.Self())))
 	follower := &remoteFollower{feature: r.Feature, shown: view, there: there}
 	r.Tasks.Run(followLimit, func(ctx context.Context) tasks.Result {
 		result, reason := follower.follow(ctx, func(progress levels.OperationView) {

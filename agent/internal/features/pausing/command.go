@@ -118,6 +118,8 @@ func (f *Feature) sendPause(ctx context.Context, request pauseRequest) (pauseRes
 	master := cmp.Or(levels.NodeID(facts.seen.Master), facts.master, f.Self())
 	answer, err := f.command.Call(ctx, master, request)
 	switch {
+	case err == nil && master != f.Self() && (request.Length > 0 || answer.WasPaused):
+		f.Journal.NoteCommand(request.By+" on "+string(f.Self()), request.text())
 	case peer.IsUnknownRequest(err):
 		return answer, fmt.Errorf("%w: %w", levels.ErrRefused, f.Register.OldVersionError(master))
 	case errors.Is(err, levels.ErrUnreachable) && facts.master != "":
@@ -126,6 +128,14 @@ func (f *Feature) sendPause(ctx context.Context, request pauseRequest) (pauseRes
 	}
 
 	return answer, err
+}
+
+func (r pauseRequest) text() string {
+	if r.Length == 0 {
+		return "resume"
+	}
+
+	return fmt.Sprintf("pause for %v (%s)", r.Length, cmp.Or(peer.Clean(r.Reason), "no reason given"))
 }
 
 func (f *Feature) handlePause(ctx context.Context, from levels.NodeID, request pauseRequest) (pauseResponse, error) {
@@ -145,16 +155,14 @@ func (f *Feature) changePause(ctx context.Context, from levels.NodeID, request p
 		return answer, err
 	}
 	request.By, request.Reason = fmt.Sprintf("%s on %s", peer.Clean(request.By), from), peer.Clean(request.Reason)
-	what := "resume"
 	if request.Length == 0 {
 		answer.WasPaused, err = f.endPause(ctx, &facts)
 	} else {
-		what = fmt.Sprintf("pause for %v (%s)", request.Length, cmp.Or(request.Reason, "no reason given"))
 		answer, err = f.beginPause(ctx, &facts, request)
 	}
-	f.Journal.Log(journal.Election, "topic", "operator", "text", what+", asked by "+request.By, "error", problems.Text(err))
+	f.Journal.Log(journal.Election, "topic", "operator", "text", request.text()+", asked by "+request.By, "error", problems.Text(err))
 	if err == nil && (request.Length > 0 || answer.WasPaused) {
-		f.Journal.NoteCommand(request.By, what)
+		f.Journal.NoteCommand(request.By, request.text())
 	}
 
 	return answer, err

@@ -58,9 +58,27 @@ func (f *Feature) Start(ctx context.Context, request levels.ServiceRequest) erro
 	if isLocal {
 		request.Node = f.Self()
 	}
-	_, err = f.method.Call(peer.WithRequester(ctx, request.By, ""), request.Node, startRequest{request.Unit, request.Restart, request.Reason})
+	ctx = peer.WithRequester(ctx, request.By, "")
+	start := startRequest{request.Unit, request.Restart, request.Reason}
+	entry := f.logEntry(ctx, request.Node, start)
+	if _, err = f.method.Call(ctx, request.Node, start); err == nil && !isLocal {
+		f.Journal.Note(entry)
+	}
 
 	return err
+}
+
+// logEntry is the same on the requesting node and on the one that has the unit, so that "cssc log" shows it once.
+func (f *Feature) logEntry(requester context.Context, node levels.NodeID, request startRequest) levels.LogEntry {
+	text := fmt.Sprintf("start of %s on %s", request.Unit, node)
+	if request.Restart {
+		text = "re" + text
+	}
+	if request.Reason != "" {
+		text += ": " + peer.Clean(request.Reason)
+	}
+
+	return levels.LogEntry{Time: time.Now(), Kind: levels.LogCommand, By: peer.Requester(requester, f.Self()), Text: text}
 }
 
 func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request startRequest) (none struct{}, _ error) {
@@ -107,11 +125,7 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 		f.Push(levels.InterruptionObserved{Active: true, Units: []string{request.Unit}})
 	}
 	f.LogRun(requester, what+" of a unit", "unit", request.Unit)
-	text := fmt.Sprintf("%s of %s on %s", what, request.Unit, f.Self())
-	if request.Reason != "" {
-		text += ": " + peer.Clean(request.Reason)
-	}
-	f.Journal.NoteCommand(peer.Requester(requester, f.Self()), text)
+	f.Journal.Note(f.logEntry(requester, f.Self(), request))
 	f.Tasks.Go(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, f.Units.TaskTimeout())
 		defer cancel()

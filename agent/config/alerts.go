@@ -40,7 +40,7 @@ func (r *reader) alert(t *table) {
 	case slices.ContainsFunc(r.config.Alerts, func(other Alert) bool { return other.Service() == entry.Service() }):
 		t.problem("unit", "another alert already starts %s; list all events in one alert", entry.Service())
 	case len(r.config.Alerts) == maxAlerts:
-		t.problem("name", "more than %d alerts; let one command notify several recipients", maxAlerts)
+		t.tooMany("name", "more than %d alerts; let one command notify several recipients", maxAlerts)
 	default:
 		r.config.Alerts = append(r.config.Alerts, entry)
 	}

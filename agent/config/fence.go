@@ -142,9 +142,9 @@ func (r *reader) fence(t *table) {
 	switch {
 	case !isNamed:
 	case entry.Number > maxFencesPerNode:
-		t.problem("node", "node %q has more than %d [[fence]] entries", entry.Node, maxFencesPerNode)
+		t.tooMany("node", "node %q has more than %d [[fence]] entries", entry.Node, maxFencesPerNode)
 	case len(r.config.Fences) == maxFences:
-		t.problem("node", "more than %d [[fence]] entries", maxFences)
+		t.tooMany("node", "more than %d [[fence]] entries", maxFences)
 	default:
 		r.config.Fences, r.fences = append(r.config.Fences, entry), append(r.fences, t.source.at(keyPath(t.path, "node"), ""))
 	}

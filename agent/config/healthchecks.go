@@ -209,7 +209,7 @@ func (r *reader) healthCheck(t *table) {
 	case twice:
 		t.problem("name", "check %q is listed twice, first at %s:%d; rename one", entry.Name, first.File, first.Line)
 	case len(r.config.Checks) == maxChecks:
-		t.problem("name", "more than %d checks; combine some in one command", maxChecks)
+		t.tooMany("name", "more than %d checks; combine some in one command", maxChecks)
 	default:
 		r.checks[entry.Name] = t.source.at(keyPath(t.path, "name"), "")
 		r.config.Checks = append(r.config.Checks, entry)

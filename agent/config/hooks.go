@@ -64,7 +64,7 @@ func (r *reader) hook(t *table) {
 	case slices.ContainsFunc(r.config.Hooks, func(other Hook) bool { return other.Name == entry.Name }):
 		t.problem("name", "hook %q is listed twice; rename one", entry.Name)
 	case len(r.config.Hooks) == maxHooks:
-		t.problem("name", "more than %d hooks; let one command call several programs", maxHooks)
+		t.tooMany("name", "more than %d hooks; let one command call several programs", maxHooks)
 	default:
 		r.config.Hooks = append(r.config.Hooks, entry)
 	}

@@ -17,7 +17,7 @@ func repeated(count int, line func(i int) string) string {
 	return text.String()
 }
 
-// TestStatedLimits loads each limit of cssc.toml(5), and then one more.
+// TestStatedLimits loads each limit of cssc.toml(5), and then more.
 func TestStatedLimits(t *testing.T) {
 	t.Parallel()
 	numbered := func(count int, format string) string {
@@ -42,6 +42,8 @@ func TestStatedLimits(t *testing.T) {
 		"services":        {maxServices, func(n int) string { return numbered(n, "[[service]]\nunit = 'job@%d'") }},
 		"checks":          {maxChecks, func(n int) string { return numbered(n, "[[check]]\nname = 'c%d'\ncommand = 'true'") }},
 		"alerts":          {maxAlerts, func(n int) string { return numbered(n, "[[alert]]\nname = 'a%d'\ncommand = 'true'") }},
+		"hooks":           {maxHooks, func(n int) string { return numbered(n, "[[hook]]\nname = 'h%d'\nmaster = 'true'") }},
+		"routes":          {maxRoutes, func(n int) string { return "[routing]\nroutes = [" + numbered(n, "'2001:db8:%x::/48 dev eth0',") + "]" }},
 		"fences":          {maxFences, func(n int) string { return fences(n, maxFencesPerNode) }},
 		"fences per node": {maxFencesPerNode, func(n int) string { return fences(n, n) }},
 		"options":         {maxParameters, func(n int) string { return fences(1, 1) + numbered(n-1, "options.o%d = 1") }},
@@ -52,8 +54,11 @@ func TestStatedLimits(t *testing.T) {
 		if _, err := load(write(t, "cssc.toml", test.text(test.limit)), "n1"); err != nil {
 			t.Errorf("%s at the limit: %.300s", name, err)
 		}
-		if _, err := load(write(t, "cssc.toml", test.text(test.limit+1)), "n1"); !strings.Contains(fmt.Sprint(err), fmt.Sprint(" ", test.limit)) {
-			t.Errorf("%s above the limit: %.300v; want an error that names %d", name, err, test.limit)
+		for _, excess := range []int{1, 3} {
+			_, err := load(write(t, "cssc.toml", test.text(test.limit+excess)), "n1")
+			if text := fmt.Sprint(err); !strings.Contains(text, fmt.Sprint(" ", test.limit)) || strings.Contains(text, "\n") {
+				t.Errorf("%s, %d above the limit: %.300v; want one error that names %d", name, excess, err, test.limit)
+			}
 		}
 	}
 	var files []string

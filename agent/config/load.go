@@ -187,6 +187,9 @@ func readFile(name string) (string, error) {
 
 // causeText returns the error without operation and path, which the problem already names.
 func causeText(err error) string {
+	if errors.Is(err, fs.ErrPermission) {
+		return "permission denied; run the command with sudo"
+	}
 	if path, ok := errors.AsType[*fs.PathError](err); ok {
 		return path.Err.Error()
 	}

@@ -491,3 +491,10 @@ func BenchmarkLoad(b *testing.B) {
 		}
 	}
 }
+
+func TestUnreadableFileAdvisesSudo(t *testing.T) {
+	t.Parallel()
+	if got := causeText(&os.PathError{Op: "open", Path: "cssc.toml", Err: os.ErrPermission}); !strings.HasSuffix(got, "with sudo") {
+		t.Errorf("got %q, want the advice to use sudo", got)
+	}
+}

@@ -52,6 +52,9 @@ type reader struct {
 const maxProblems = 200
 
 func (r *reader) report(problem Problem) {
+	if slices.Contains(r.problems, problem) { // the strings of one list have the same position
+		return
+	}
 	if len(r.problems) == maxProblems {
 		problem.Text += "; further problems are omitted"
 	}

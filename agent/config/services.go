@@ -204,7 +204,7 @@ func (r *reader) service(t *table) {
 	case slices.ContainsFunc(r.config.Services, func(s Service) bool { return s.Unit == entry.Unit && s.Stopped != entry.Stopped }):
 		t.problem("stopped", "%s is stopped for only one of its roles; set the same value in each of its entries", entry.Unit)
 	case len(r.config.Services) == maxServices:
-		t.problem("unit", "more than %d services; let one target want several, and list that target", maxServices)
+		t.tooMany("unit", "more than %d services; let one target want several, and list that target", maxServices)
 	default:
 		r.services[entry] = t.source.at(keyPath(t.path, "unit"), "")
 		r.config.Services = append(r.config.Services, entry)

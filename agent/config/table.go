@@ -89,6 +89,14 @@ func (t *table) problem(key, format string, args ...any) {
 	t.report(t.source.at(keyPath(t.path, key), fmt.Sprintf(format, args...)))
 }
 
+// tooMany is problem for a list that is too long. Only the first entry beyond the limit is reported.
+func (t *table) tooMany(key, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if !slices.ContainsFunc(t.reader.problems, func(p Problem) bool { return p.Text == text }) {
+		t.problem(key, "%s", text)
+	}
+}
+
 // lookup returns the value of a key and records that the key is known.
 func (t *table) lookup(key string) (any, bool) {
 	t.known = append(t.known, key)

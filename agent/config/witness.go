@@ -59,7 +59,7 @@ func (r *reader) witness(t *table) {
 		t.problem("id", "want %d hexadecimal digits in lower case; %s", witnessIDLength, create)
 	}
 	if w.Name = levels.NodeID(name); r.config.Witness.Name != "" {
-		t.problem("name", "a cluster has at most one witness, and %q is listed at %s:%d; remove one",
+		t.tooMany("name", "a cluster has at most one witness, and %q is listed at %s:%d; remove one",
 			r.config.Witness.Name, r.witnessPlace.File, r.witnessPlace.Line)
 
 		return

@@ -31,7 +31,7 @@ type Invitation struct {
 func (m Machine) Invitation() (Invitation, error) {
 	c, err := activeconfig.Load(m.RunDir, m.ConfigDir)
 	if err != nil {
-		return Invitation{}, cli.Fail(cli.Refused, fmt.Errorf("token: %w", err), "check the configuration: cssc verify")
+		return Invitation{}, cli.Fail(cli.Refused, fmt.Errorf("token: %w", err))
 	}
 	self, isListed := OwnEntry(&c)
 	switch {

@@ -174,6 +174,7 @@ func VoterWarnings(status *levels.Status, voters []levels.NodeID) []string {
 // RemoveNode returns the edit that removes a node and its fence devices.
 func RemoveNode(name levels.NodeID) Edit {
 	e := nodeEdit("node remove", string(name))
+	e.notes = unknownSubject(e)
 	e.change = func(text *tomltext.Document, found []int) error {
 		if witness, _ := WitnessOf(text); witness == name {
 			return cli.Fail(cli.Refused, errors.New("it is the witness, and no node"), "run: cssc witness remove")

@@ -19,13 +19,13 @@ func (e Edit) Notes(agreedText string) []string {
 	return e.notes(text)
 }
 
-func unknownService(e Edit) func(*tomltext.Document) []string {
+func unknownSubject(e Edit) func(*tomltext.Document) []string {
 	return func(text *tomltext.Document) []string {
-		if len(findEntries(text, ServiceArray, e.isSubject)) > 0 {
+		if len(findEntries(text, e.array, e.isSubject)) > 0 {
 			return nil
 		}
 
-		return []string{"the cluster has no service " + e.Subject + "; to list the services: cssc service list"}
+		return []string{fmt.Sprintf("the cluster has no %s %s; to list the %[1]ss: cssc %[1]s list", e.array, e.Subject)}
 	}
 }
 

@@ -50,7 +50,7 @@ func AddService(name string, flags ServiceFlags) (Edit, error) {
 func RemoveService(name string) (Edit, error) {
 	e, err := serviceEdit("service remove", name)
 	e.change = func(text *tomltext.Document, found []int) error { return removeService(text, found, e.Subject) }
-	e.notes = unknownService(e)
+	e.notes = unknownSubject(e)
 
 	return e, err
 }

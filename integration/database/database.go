@@ -30,6 +30,10 @@ const (
 	// installation is not typed: the lab's roots have the package, and apt would only take time.
 	installation = "both# apt-get install -y postgresql\n"
 
+	// The commands of the page that make the cluster.
+	founding     = "n1# cssc init shop n1=192.0.2.1 n2=192.0.2.2\nn2# cssc join 192.0.2.1 --token …\n"
+	witnessSetup = "w# systemctl enable --now cssc-witness\nn1# cssc witness add w=192.0.2.3\nw# cssc-witness add --token …\n"
+
 	// HostNames are lines of /etc/hosts.
 	HostNames = "192.0.2.1 n1.example\n192.0.2.2 n2.example\n192.0.2.3 n3.example"
 
@@ -42,7 +46,9 @@ const (
 // Config says how a database differs from that of the page.
 type Config struct {
 	Suite string
-	// HasThreeServers makes n3 a server instead of a witness.
+	// HasWitness runs cssc-witness on the third machine, as the page does. Otherwise that is the node n3, so that faults and upgrades can
+	// treat all machines alike. It only votes, unless HasThreeServers is set.
+	HasWitness      bool
 	HasThreeServers bool
 	// Port is set in postgresql.conf of n1.
 	Port int
@@ -50,7 +56,7 @@ type Config struct {
 	Options string
 	// UsesHostNames lists the nodes by those of HostNames.
 	UsesHostNames bool
-	// UsesScript sets it up with pg-cssc, by the page of that example.
+	// UsesScript sets it up with pg-cssc and a witness, by the page of that example.
 	UsesScript bool
 	// UsesPackages installs the Debian packages instead of the files: those of Release, or else lab.NewerVersion.
 	UsesPackages bool
@@ -112,9 +118,7 @@ func NewFenced(t lab.TB) *Database {
 	cluster.Boot(t)
 	t.Cleanup(d.printJournals)
 	d.Servers[0].Run(t, "cssc", "status", "--wait")
-	reader := manual.Open(t, d.Lab, page, installation, "",
-		"n1# cssc init shop n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3 --witness n3\n", "",
-		"n2# cssc join 192.0.2.1 --token …\nn3# cssc join 192.0.2.1 --token …\n", "")
+	reader := manual.Open(t, d.Lab, page, installation, "", founding+witnessSetup, "")
 	reader.TypeUntil(moveHeading)
 	d.Writers = StartWriters(t, d.Lab, d.port, address)
 
@@ -125,6 +129,9 @@ func (d *Database) boot(config Config) {
 	d.t.Helper()
 	server := lab.NodeConfig{Suite: config.Suite, Extra: cmp.Or(config.Extra, lab.WithPostgreSQL)}
 	nodes := []lab.NodeConfig{server, server, server}
+	if config.HasWitness || config.UsesScript {
+		nodes[2].Name = "w"
+	}
 	if !config.UsesPackages {
 		manual.Boot(d.t, d.Lab, nodes)
 
@@ -148,13 +155,15 @@ func versionOf(suite string) string {
 func (d *Database) typePage(config Config) {
 	d.t.Helper()
 	replacements := []string{installation, ""}
+	if !config.HasWitness {
+		replacements = append(replacements, founding+witnessSetup, foundingOfThree(config))
+	}
 	if config.HasThreeServers {
 		d.Servers = d.Nodes()
 		const join = "# cssc-postgresql join --token …\n"
-		replacements = append(replacements, " --witness n3", "", "both# echo", "all# echo", "n2"+join, "n3"+join+"n2"+join)
+		replacements = append(replacements, "both# echo", "all# echo", "n2"+join, "n3"+join+"n2"+join)
 	}
 	if config.UsesHostNames {
-		replacements = append(replacements, "n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3", "n1=n1.example n2=n2.example n3=n3.example")
 		for _, node := range d.Nodes() {
 			node.Run(d.t, "sh", "-c", `echo "$0" >>/etc/hosts`, HostNames)
 		}
@@ -176,6 +185,19 @@ func (d *Database) typePage(config Config) {
 		d.Nodes()[0].Run(d.t, "pg_conftool", d.Version, "main", "set", "port", strconv.Itoa(config.Port))
 	}
 	reader.TypeUntil(moveHeading)
+}
+
+// foundingOfThree returns the commands that make a cluster of three nodes.
+func foundingOfThree(config Config) string {
+	arguments := "n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3"
+	if config.UsesHostNames {
+		arguments = "n1=n1.example n2=n2.example n3=n3.example"
+	}
+	if !config.HasThreeServers {
+		arguments += " --witness n3" // the spelling of --voting-only that every release knows
+	}
+
+	return "n1# cssc init shop " + arguments + "\nn2# cssc join 192.0.2.1 --token …\nn3# cssc join 192.0.2.1 --token …\n"
 }
 
 // MoveFromScript types the steps from pg-cssc to cssc-postgresql.

@@ -49,11 +49,11 @@ func TestTrialReadmeOnEveryNodeGivesNoSecondMaster(t *testing.T) {
 	check()
 }
 
-// bootOldCluster boots two nodes with the extra and a bare witness, and watches who answers for the address.
+// bootOldCluster boots two nodes with the extra and a machine for the witness, and watches who answers for the address.
 func bootOldCluster(t *testing.T, extra lab.Extra) (l *lab.Lab, n1, n2 *lab.Node) {
 	t.Helper()
 	l = lab.New(t)
-	manual.Boot(t, l, []lab.NodeConfig{{Extra: extra}, {Extra: extra}, {}})
+	manual.Boot(t, l, []lab.NodeConfig{{Extra: extra}, {Extra: extra}, {Name: "w"}})
 	l.HostAddress(t)
 	observer := &fixture.AddressCluster{Cluster: &harness.Cluster{Cluster: &lab.Cluster{Lab: l}, T: t}}
 	observer.WatchAddress(harness.SharedAddress)

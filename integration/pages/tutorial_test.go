@@ -19,7 +19,7 @@ func TestTutorialCommandsWork(t *testing.T) {
 	t.Parallel()
 	l := lab.New(t)
 	manual.Boot(t, l, []lab.NodeConfig{
-		{Suite: lab.Bookworm, Extra: lab.WithPython}, {Suite: lab.Trixie, Extra: lab.WithPython}, {Suite: lab.Bookworm},
+		{Suite: lab.Bookworm, Extra: lab.WithPython}, {Suite: lab.Trixie, Extra: lab.WithPython}, {Name: "w"},
 	})
 	reader := manual.Open(t, l, "docs/tutorial.md")
 	reader.TypeUntil("4. A switchover")

@@ -49,7 +49,7 @@ func playDatabaseCases(t *testing.T, config database.Config, cases ...databaseCa
 // Method: three clients insert numbers through the address all the time.
 func TestPostgreSQLKeepsWhatWasAcknowledged(t *testing.T) {
 	t.Parallel()
-	playDatabaseCases(t, database.Config{},
+	playDatabaseCases(t, database.Config{HasWitness: true},
 		databaseCase{"stalled-switchover", switchOverStalled},
 		databaseCase{"power-cut", cutPowerOfMaster},
 	)

@@ -22,7 +22,7 @@ func TestTrialSharedDiskPage(t *testing.T) {
 	t.Parallel()
 	const disk = "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
 	l := lab.New(t)
-	manual.Boot(t, l, []lab.NodeConfig{{Extra: lab.WithAgents}, {Extra: lab.WithAgents}, {}})
+	manual.Boot(t, l, []lab.NodeConfig{{Extra: lab.WithAgents}, {Extra: lab.WithAgents}, {Name: "w"}})
 	n1, n2 := l.Nodes()[0], l.Nodes()[1]
 	reader := manual.OpenSection(t, l, "docs/fencing.md", "Shared disk", "n1# mkfs.ext4 -q "+disk, "both# mkdir /srv/disk",
 		disk, "/srv/disk", `fstype = "ext4"`, `fstype = "none", options = "bind"`)
@@ -35,7 +35,7 @@ func TestTrialSharedDiskPage(t *testing.T) {
 	harness.AwaitSuccess(t, n1, "cssc status --check")
 	harness.Shell(t, n2, "! findmnt /srv/data")
 	n1.PowerCut(t)
-	harness.AwaitSuccess(t, l.Nodes()[2], "cssc status | grep 'cssc failover --fenced n1'")
+	harness.AwaitSuccess(t, n2, "cssc status | grep 'cssc failover --fenced n1'")
 	harness.Shell(t, n2, "! findmnt /srv/data")
 	n1.Boot(t)
 	harness.AwaitSuccess(t, n2, "findmnt /srv/data")

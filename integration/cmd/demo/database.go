@@ -9,7 +9,7 @@ import (
 // databaseStory cuts the power of the node with the primary of PostgreSQL, while a client writes through the address.
 func (d *demo) databaseStory(suite string) {
 	d.chapter("PostgreSQL on two machines behind one address, set up by the commands of docs/postgresql.md")
-	shop := database.New(d.t, database.Config{Suite: suite})
+	shop := database.New(d.t, database.Config{Suite: suite, HasWitness: true})
 	d.printf("Clients write numbers to 192.0.2.100.")
 	master, vice := shop.Settle("at the beginning")
 

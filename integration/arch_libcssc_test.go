@@ -38,7 +38,7 @@ func TestLibcsscDeclarationsExportsAndManualAgree(t *testing.T) {
 	if !slices.Equal(explained, declared) {
 		t.Errorf("man pages of section 3:\n%v\nwant what cssc.h declares:\n%v", explained, declared)
 	}
-	if listed := functionsIn(t, "contrib/man/libcssc.3.scd", `(?m)^(?:\[\[|\|)\s+\*(cssc_[a-z_]+)\*\(3\)$`); !slices.Equal(listed, declared) {
+	if listed := functionsIn(t, "contrib/man/libcssc.3.scd", `(?m)(?:^:[< ]|\(3\),) \*(cssc_[a-z_]+)\*`); !slices.Equal(listed, declared) {
 		t.Errorf("libcssc(3) lists\n%v\nwant what cssc.h declares:\n%v", listed, declared)
 	}
 	for _, name := range declared {

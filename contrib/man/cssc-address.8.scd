@@ -56,22 +56,17 @@ outside a pause, the unit fails. Loss of carrier does not fail it.
 
 ## Conflicts and announcements
 
-Before it adds the address, the program asks by ARP or neighbor discovery whether another machine uses it, which takes up to 10 ms. It waits
-while one answers. After 3 s the unit fails, and *cssc status* shows that machine's hardware address.
+Before it adds the address, the program asks by ARP or neighbor discovery whether another machine uses it. If one still answers after 3 s,
+the unit fails. The program then keeps announcing the address (gratuitous ARP) and testing for a conflict, in which the address stays.
+*cssc status* and the journal name the other machine.
 
-The program announces the address (gratuitous ARP) five times within a second, and then every 2 s, or every 22 s while the interface
-receives nothing. It repeats the conflict test every 10 s.
-In a conflict the address stays, and is announced five more times, at most once in 10 s. *cssc status* and the journal name the other
-machine while it answers.
-
-All tests, announcements and ARP probes of an interface stay within _arp_rate_, and first announcements have precedence. Only Ethernet
-interfaces, including bonds, bridges and VLANs, get them. For IPv6 the interface needs no link-local address, and announcements have the
-router flag if it forwards packets.
+Only Ethernet interfaces, including bonds, bridges and VLANs, get tests and announcements. For IPv6 the interface needs no link-local
+address, and announcements have the router flag if it forwards packets.
 
 ## Routes
 
 The address is added with prefix length 32 or 128. If the interface has no address in its network, the program also adds a route with metric
-4096, which ends with an IPv4 address, and 2 s after the last renewal of an IPv6 one. An IPv6 address is marked as deprecated, so that
+4096. An IPv6 address is marked as deprecated, so that
 outgoing connections use the node's own.
 
 ## Virtual MAC
@@ -90,7 +85,7 @@ on the parent interface, so /proc/sys/net must be writable.
 The unit stays a oneshot service if a drop-in sets Type=oneshot, adds a second ExecStart=, or runs *--start*, also by a script.
 A full copy of the unit file stays as it is.
 
-cssc-address-early.service is deprecated. It does nothing, and is active with the agent for the units that name it.
+cssc-address-early.service is deprecated, and does nothing.
 
 # OPTIONS
 
@@ -179,8 +174,7 @@ Without *--serve*, *--start*, *--reload*, *--stop*, *--probe* or *--detach*, the
 	The ends of the leases and of a pause, written by *cssc-agent*(8).
 
 /run/cssc-address
-	The service's _socket_, the recent packets (_rate-\*_) and former settings (_saved-\*_) of each interface, and the _request_ of each active
-	unit, in a directory with its _IP_ or _NAME_.
+	The state of the service, and the request file of each active unit.
 
 # DIAGNOSTICS
 

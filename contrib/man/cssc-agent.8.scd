@@ -27,8 +27,7 @@ One agent runs on each node. The agents elect a master, see *cssc-safety*(7), an
 ## Start
 
 The service is ready as soon as it answers on the bus; units that must wait for init belong in cssc-ready.target. The agent loads /etc/cssc
-at its start, and at *cssc apply* and *cssc reload*. An edit and *systemctl daemon-reload* alone change nothing. A node takes no role until
-systemd's units match that configuration and, in a cluster of several nodes, *cssc-guard*(8) runs. The agent sees to both.
+at its start, and at *cssc apply* and *cssc reload*. An edit and *systemctl daemon-reload* alone change nothing.
 
 ## Stopping the agent does not leave the cluster
 
@@ -47,7 +46,7 @@ logind. *cssc status* says if that is too short.
 
 Shutdowns that bypass logind, such as *systemctl start reboot.target* or Ctrl-Alt-Del, first stop
 *cssc-leave.service*. It calls the callbacks, and systemd stops the units of the levels in reverse order. If the master has a
-mount unit, the takeover then waits for _restart_grace_, because systemd unmounts only after the agent has stopped.
+mount unit, the takeover then waits for _restart_grace_.
 
 ## The first election
 
@@ -98,9 +97,8 @@ the master, as JSON for clients that accept _application/json_.
 A 200 from /master carries the header _Cssc-Term_. Once you have seen a term, no later request gets a 200 with a lower one. Use the
 answer to route clients, not as a fence, because it may be outdated on arrival.
 
-Each connection carries one request. At most 128 connections are open and 500 per second are accepted; a request must
-arrive within two seconds. Further connections, and more than eight simultaneous requests for /live, are refused and
-counted. _contrib/examples/haproxy_ in the source is a tested configuration for HAProxy.
+Each connection carries one request, which must arrive within two seconds. At most 128 connections are open, 500 per second are accepted,
+and eight requests for /live run at once. _contrib/examples/haproxy_ in the source is a tested configuration for HAProxy.
 
 ## Without the cluster
 

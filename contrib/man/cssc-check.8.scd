@@ -24,24 +24,19 @@ is killed. The first 240 bytes of a failed command's output are kept.
 
 # THE PORT CHECK
 
-The implicit check _port:INTERFACE_ or _port:NETWORK_ finds an interface that has a carrier and passes nothing. It sends an ARP request or a
-neighbor solicitation from the node's own address every 0.6 seconds, or every 0.2 seconds times the number of eligible nodes if that is
-longer. While nobody answers, it asks five times as often, within _limits.arp_rate_.
-
-It asks a machine outside the cluster and a second one. It learns of them from the default route, the kernel's neighbors, and the requests
-that it hears, and never asks an _[[address]]_. Its state is:
+The implicit check _port:INTERFACE_ or _port:NETWORK_ finds an interface that has a carrier and passes nothing. It asks two machines by ARP
+or neighbor discovery, within _limits.arp_rate_; /usr/share/doc/cssc/docs/networks.md has the effects and the limits. Its state is:
 
 *passing*
 	A machine answers, or the loss of one ordinary machine or of other nodes explains the silence. It is _untested_ unless a machine
 	outside the cluster answers, and always on an interface without ARP or without an address of the node.
 
 *failing*
-	Twelve questions in a row have no answer, or 24 on a port that has just lost packets. Until then the gateway answered, or two
-	machines did; or there is a gateway, and nobody has answered since the start or the new carrier. The first answer ends it.
+	The gateway, or two machines, no longer answer. The first answer ends it.
 	The role moves only to a node whose check passes and is not untested, and so not to one of version 0.4.
 
 *unknown*
-	Nobody has answered yet since the start or the new carrier. If only one ordinary machine is known, that ends after 36 seconds.
+	Nobody has answered yet since the start or the new carrier.
 
 *idle*
 	The interface has no carrier.

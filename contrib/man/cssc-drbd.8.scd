@@ -30,7 +30,7 @@ cssc-drbd, cssc-drbd@.service - replicate a file system between two nodes of a c
 
 cssc-drbd keeps a file system on two nodes, with the DRBD 8.4 of the Linux kernel, and mounts it on the master at level 0. The disk _NAME_
 is the DRBD resource _NAME_, the unit cssc-drbd@_NAME_.service and the in-sync set drbd-_NAME_. The directory beneath the mount is
-immutable, so that nothing writes to the local disk by mistake. /usr/share/doc/cssc/docs/drbd.md describes the set-up, a handover, the
+immutable. /usr/share/doc/cssc/docs/drbd.md describes the set-up, a handover, the
 guarantees and the limits.
 
 # COMMANDS

@@ -13,19 +13,8 @@ cssc-generator - create the targets of the levels
 # DESCRIPTION
 
 systemd runs the generator at boot and at every *systemctl daemon-reload*. It reads the unit files and the configuration
-that *cssc-agent*(8) has loaded, or before the agent's first start /etc/cssc. It writes:
-
-- the targets of *cssc-units*(7), ordered so that systemd stops their units in reverse, even without the agent;
-- the dependencies that add services, addresses and resources to their targets; a node that is not eligible gets only the services of a role
-  that it has installed;
-- the condition that keeps a unit of a role from starting on other nodes;
-- a mask for each link that would start a _[[service]]_ outside its level;
-- on an eligible node, the dependencies that start cssc-address.service and *cssc-guard*(8) with the agent, and the guard's settings;
-- cssc-agent-order.target and cssc-guard-order.target, which make agent and guard stop after the levels;
-- the empty unit cssc-config-_DIGEST_.target, whose name identifies the configuration.
-
-It does not see the units of other generators, such as Podman's. The agent records these in /run/cssc/generated-members and reloads systemd
-once.
+that *cssc-agent*(8) has loaded, or before the agent's first start /etc/cssc. It writes the targets of *cssc-units*(7), adds services,
+addresses and resources to them, and keeps a unit of a role from starting on other nodes or outside its level.
 
 An invalid configuration does not block the boot: the generator reports it and creates the default levels. The agent does not start then,
 nor do the services whose entries can still be read.

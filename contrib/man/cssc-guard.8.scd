@@ -13,7 +13,7 @@ cssc-guard.service
 # DESCRIPTION
 
 The agent stops the master's services before its lease ends. The guard does so if the agent cannot, because it was killed, stopped, or
-starved of CPU time. It runs on every eligible node of a cluster of several nodes, and needs neither the bus nor systemd to kill. Half a
+starved of CPU time. It runs on every eligible node of a cluster of several nodes. Half a
 kill margin before the end of the lease, it
 
 . keeps systemd from starting units of the master;
@@ -23,28 +23,16 @@ kill margin before the end of the lease, it
 . reports a unit that survives, and with *self_fence = "reboot"* in *cssc.toml*(5) reboots the node by force.
 
 That includes units that another role also wants, and every unit that has belonged to those targets since this node became master, unless it
-has moved to _init_. Units that start again without a lease are killed again. The stop command of a resource is spared, and those of other
-units are killed only if they run at the first kill.
+has moved to _init_. Units that start again without a lease are killed again.
 
 The guard requests a real-time priority and locked memory, and continues without them; *systemctl status* shows the result.
 
-systemd restarts a guard that is stopped or hangs. WatchdogSec= is a third of the lease (at least 250 ms), and TimeoutAbortSec= a sixteenth
-(at least 50 ms). The former follows a new lease at once unless it is 0, the latter at the next daemon-reload. WatchdogSignal= is ignored.
+systemd restarts a guard that is stopped or hangs; WatchdogSec= and TimeoutAbortSec= follow the lease, and WatchdogSignal= is ignored.
 With a lease below 1.6 s, the new guard may be too late if the agent was stopped at the same moment.
 
-# SURVIVORS
-
-A unit counts as a survivor in these cases. Here "a lease" is limited to between 1 s and 30 s.
-
-- A killed process is still blocked in a system call at the end of the lease. If the agent has ended the lease early, it gets a twentieth of
-  the lease, but at least 250 ms.
-- A killed process is blocked during its exit for a lease, or has not exited after two minutes.
-- A stop command still runs, or a mount, a resource or the like is still active, and no stop has made progress for a lease.
-- systemd has been silent for a lease while the guard needs an answer. One that is only slow gets 30 s more.
-- A unit has been started again more than 20 times.
-
-The next master does not wait for these times, even with *self_fence*. The guard logs the reason for a forced reboot after the next boot,
-unless saving it takes more than a quarter of the lease (100 ms to 1 s).
+A unit _survives_ if a killed process stays blocked, if its stop makes no progress for about a lease, or if systemd does not answer or keeps
+starting it. The next master does not wait for that verdict, even with *self_fence*. The guard logs the reason for a forced reboot after the
+next boot.
 
 # HARDWARE WATCHDOG
 
@@ -53,17 +41,14 @@ no unit of the master runs or can start.
 *Stopping agent and guard on a master therefore resets the node*, but a restart of the guard does not. The set-up is in
 /usr/share/doc/cssc/docs/fencing.md.
 
-The guard refuses a device that RuntimeWatchdogSec=, RebootWatchdogSec= or KExecWatchdogSec= in *systemd-system.conf*(5) would use;
-RebootWatchdogSec= does so by default. It also refuses ipmi_watchdog with action=none, and a pretimeout that it cannot clear, unless two
-feeds fit before it. A device that cannot be stopped is fed on every node until the guard stops; unless it is armed, its timeout is then
-raised to at most 10 minutes.
+The guard refuses a device that systemd would use, as it does by default for a reboot, or that may not reset the machine in time. That page
+lists these faults.
 
 # WHAT IS NOT GUARANTEED
 
 *cssc-safety*(7) has the general limits, such as paused machines and processes outside the control groups. In addition:
 
-- The guard lists the units about 200 ms after a lease begins or the units change (later on a slow machine), and every five
-  minutes while the lease is held. It may miss new units while systemd does not answer.
+- The guard learns of a new unit after about 200 ms, later on a slow machine, and not while systemd does not answer.
 - The guard stops at most 4096 units; *cssc verify* warns if there are more.
 - The guard briefly freezes a process that systemd starts between its kill and the stop. If the guard is killed just then, systemd 257 may
   keep waiting for that process.
@@ -103,14 +88,8 @@ raised to at most 10 minutes.
 /run/cssc/lease
 	The lease, written by *cssc-agent*(8).
 
-/run/cssc/guard-members, /run/cssc/guard-watchdog, /run/cssc/guard.socket
-	The last list of units and the state of the watchdog, for a restarted guard; the socket for the agent.
-
-/var/lib/cssc/watchdog-armed, /var/lib/cssc/watchdog-resets.json
-	The mark of an armed watchdog, and the count of the boots in a row that have found it.
-
-/var/lib/cssc/forced-reboot, /run/cssc/forced-reboot
-	The reason of a forced reboot, until it is logged, and the mark of a pending one.
+/run/cssc/guard\*, /run/cssc/forced-reboot, /var/lib/cssc/watchdog-\*, /var/lib/cssc/forced-reboot
+	The guard's own state, such as the count of resets by the watchdog.
 
 # DIAGNOSTICS
 

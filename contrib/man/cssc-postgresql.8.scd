@@ -41,8 +41,7 @@ All commands need root. *init* and *join* can be repeated after an interruption.
 
 *adopt*
 	Continues with data that you have restored or upgraded on the master, while its unit was stopped. This node becomes the only one in
-	sync, and a recovery runs up to its target. Each standby keeps its old data in _DIRECTORY_.kept-_TIME_ and makes a new copy; after an
-	upgrade it needs *join* with the token that *adopt* prints. /usr/share/doc/cssc/docs/postgresql-backups.md has both procedures.
+	sync, and each standby makes a new copy. /usr/share/doc/cssc/docs/postgresql-backups.md has both procedures.
 
 *copy*
 	Replaces the data of this standby by a new copy, and waits until it is in sync. The old data are deleted when that is complete.
@@ -209,7 +208,7 @@ _DIRECTORY_.archive
 
 *journalctl -u 'cssc-postgresql\*'* shows the server's log, and each decision of the program with its reason.
 
-Every 30 s and after a change, the program makes a trial start of a second server, on a free port and without data. That omits TLS if
+The trial start runs a second server, on a free port and without data. It omits TLS if
 ssl_passphrase_command is set.
 
 # EXAMPLES

@@ -57,8 +57,7 @@ systemd calls these.
 	Try once to stop it, unless its unit has started it.
 
 *relay*
-	Copy standard input to the journal, without secrets. *start* leaves this process in the unit if a daemon keeps the agent's
-	output open.
+	Copy a daemon's output to the journal, without secrets.
 
 *validate*, *fence*
 	For *cssc-agent*(8), in transient units: run validate-all of resources, or a fence agent. The format of the input is internal. The journal
@@ -88,8 +87,8 @@ An agent gets PATH, *OCF_ROOT*, *OCF_RESOURCE_INSTANCE* (the name), *OCF_RESOURC
 parameter, and those with the prefix *OCF_RESKEY_CRM_meta_* for name, interval, timeout and on_node. It gets none of
 Pacemaker's tools.
 
-XDG_SESSION_CLASS=none keeps what *su* and *runuser* start in the unit. Before systemd 258, pam_systemd then logs that it failed
-to create a session. That is harmless as long as the module is _optional_ in /etc/pam.d, which is the default.
+Before systemd 258, pam_systemd logs a failure for *su* and *runuser* in an agent, because of XDG_SESSION_CLASS=none. That is harmless
+while the module is _optional_ in /etc/pam.d, as by default.
 
 # EXIT STATUS
 

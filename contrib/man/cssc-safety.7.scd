@@ -18,37 +18,7 @@ proof.
 The exception by default is *a stop that outlasts a lost lease on an unreachable node*: the next master starts when the lease has ended.
 With *require_stopped = true* it waits for the retirement instead.
 
-# WHAT TO CONFIGURE
-
-The rows can be combined. *cssc.toml*(5) describes the keys.
-
-[[ *you have*
-:[ *configure*
-:< *then*
-|  three or more voters; one may be a witness
-:  nothing
-:  A takeover follows after one lease. A stop may outlast it.
-|  two nodes
-:  nothing
-:  A takeover from a silent master needs an operator.
-|  two nodes without data
-:  two_node = "available"
-:  The vice takes over if nobody answers for the master's address. Two masters are possible.
-|  two nodes with fence devices
-:  two_node = "fence", [[fence]]
-:  The vice powers a silent master off, and takes over.
-|  a shared disk
-:  require_stopped = true
-:  No master starts before the last one is retired. A silent one needs an operator.
-|  the same, and fence devices
-:  also [[fence]]
-:  The next master powers a silent one off.
-|  the same, three voters and watchdogs
-:  also watchdog
-:  A stuck master is reset, and the next one waits for that.
-|  work on the network or the agents
-:  *cssc pause*
-:  The master keeps its role without contact, and no other node is elected.
+_two-nodes.md_ and _fencing.md_ there say what to configure for two nodes, and for a shared disk.
 
 # THE LEASE
 
@@ -132,51 +102,24 @@ the lease can produce two masters.
 
 ## Restarts and pauses
 
-A voter is its file in /var/lib/cssc, not its name: a node that has lost that file has no vote until the master adds it. A master whose
-agent is killed continues if the agent is back within the lease. A planned restart gets _restart_grace_, and a takeover waits that long if
-the node fails meanwhile. *cssc pause* is a long lease, and adds no condition to the guarantee.
+A voter is its file in /var/lib/cssc, not its name: a node that has lost that file has no vote until the master adds it. A planned restart of
+the agent gets _restart_grace_, and a takeover waits that long if the node fails meanwhile.
+*cssc pause* is a long lease, and adds no condition to the guarantee.
 
 ## The term
 
 Every mastership has a number, the term, which is higher than all before it. Use it as a *fencing token*: send it with every write, and let
 the storage refuse a lower term than it has seen. This is the only protection that also holds in the cases under *WHAT IS NOT GUARANTEED*.
 
-Store terms in 64 bits. *cssc failover --fenced* and *cssc voter reset* take the new term from the wall clock, so it rises even across
-nodes without contact, if two such commands are further apart than the difference of the clocks plus 2 s.
+Store terms in 64 bits. *cssc failover --fenced*, *cssc voter reset* and a takeover with _available_ take the new term from the wall clock, so it rises even across
+nodes without contact, if two of them are further apart than the difference of the clocks plus 2 s.
 
 # RETIREMENT
 
 Four things do not end with a lease: the mastership of two nodes, a pause, the vice's right to fence, and a service that does not stop.
 They end when their voter is *retired*: it is known to act in no term up to the present one. The node may return and be elected again.
-Silence is no evidence; these are:
-
-[[ *evidence*
-:[ *when*
-:< *ends*
-|  its release
-:  It releases its term, votes in a later one, or answers that nothing of the role runs.
-:  only the wait of require_stopped
-|  its resignation
-:  It cannot save its state, and nothing of the role runs. In its pause that takes *cssc resume*.
-:  everything
-|  a power-off
-:  A fence device has confirmed it.
-:  everything
-|  its watchdog
-:  Two of its timeouts have passed since the next election, or four with iTCO_wdt and wdat_wdt.
-:  the wait of require_stopped
-|  its replacement
-:  Its node answers with a new state file.
-:  only its right and vote, since the former machine may still run
-|  a vacant address
-:  With two_node = "available", it is silent, and for one lease nobody has answered for the master's addresses.
-:  its mastership; this evidence is false in a split network
-|  an operator
-:  *cssc failover --fenced* names it.
-:  everything
-
-If one of two voters resigns or is powered off, the other becomes the sole voter, provided that it has the newest cluster state, and beside
-a third eligible node the right to fence.
+Silence is no evidence. A voter is retired by its own report that it has stopped, by a confirmed power-off, by an operator, or, for
+*require_stopped*, by its watchdog. With _two_node = "available"_, a vacant address also counts.
 
 ## Who is powered off
 
@@ -191,9 +134,8 @@ Only a node that could be master uses a _[[fence]]_ entry, and never in a pause.
 
 ## Waiting for the last master
 
-With *require_stopped = true*, the cluster state names the *holder*: the last machine that was allowed to start the master's units.
-A new master starts nothing until the holder is retired. Without a recorded holder it waits for every
-other eligible node. The setting takes effect when the running master has recorded itself, and not beside nodes of 0.1 or 0.2.
+With *require_stopped = true*, a new master starts nothing until the *holder* is retired: the last machine that was allowed to start the
+master's units. The setting takes effect when the running master has recorded itself as the holder, and not beside nodes of 0.1 or 0.2.
 *cssc status* reports that, and each wait with the command that ends it.
 
 ## The operator's statement
@@ -276,9 +218,7 @@ boots while the other is off does not become master, even if it was before, unle
 
 ## Two nodes with two_node = "available"
 
-A node takes over when the other one is silent, and ARP probes have found nobody with the master's addresses for one lease;
-/usr/share/doc/cssc/docs/two-nodes.md has the cases. A master beside a silent node gives up if it has no link, or if another machine
-answers, unless it has the address and is listed first. The limits:
+_two-nodes.md_ has the cases. The limits:
 
 - Both nodes are master while the clients' network separates them and they do not hear each other. A network that no longer passes the
   probe has that effect after 35 s.
@@ -289,23 +229,17 @@ answers, unless it has the address and is listed first. The limits:
 - The node that is listed second gives up for any machine that begins to answer while the first is silent, even for a wrongly
   configured third one.
 - At most three addresses are probed, beginning with the first of each network.
-- The term of a takeover rises by the wall clock, as after *cssc failover --fenced*.
 - A lock or a resume that only one node has saved can be undone when a split heals.
 - A node that was declared off, and later serves alone, lacks the changes since then. The other node restores its configuration when it
   returns.
 
 # HOW SERVICES ARE STOPPED
 
-_demote_, the agent, *cssc-guard*(8), *self_fence* and the *watchdog* stop the services of a master that may no longer act. Each covers the
-failure of those before it.
-
 Until all of the master's units have stopped, see *cssc-units*(7), the node retries the stop, and no node that hears it takes over before it
-is powered off. Neither *--force*
-nor *cssc failover* overrides that.
+is powered off. Neither *--force* nor *cssc failover* overrides that.
 
-An _[[address]]_ ends with the lease even if all of these fail: the kernel removes it 1.0 to 1.25 s after its last renewal, and renewals
-stop 1.3 s before the end. With a lease under 1.8 s, *cssc-address*(8) or the guard must remove it. An address of the vice is on at most one
-node, too.
+An _[[address]]_ ends with the lease even if agent and guard fail, because the kernel removes it. With a lease under 1.8 s, *cssc-address*(8) or
+the guard must do so. An address of the vice is on at most one node, too.
 
 # WHAT IS NOT GUARANTEED
 
@@ -349,7 +283,8 @@ with its machine, and softdog stops with its kernel. A hypervisor calls a suspen
 _Do:_ run *cssc fence test* and *cssc doctor*; fence virtual machines through their hypervisor; discard the saved state of a former master.
 
 *A power-off of a healthy node.* A power-off cannot be recalled, so it may arrive after the node has recovered, even in a pause. With
-_power_on = false_ that node stays off, and the other one may need an operator. Of two nodes, the vice also powers off a healthy master if it reaches only that node's device, or if the master's agent is stopped for longer than
+_power_on = false_ that node stays off, and the other one may need an operator.
+Of two nodes, the vice also powers off a healthy master if it reaches only that node's device, or if the master's agent is stopped for longer than
 _restart_grace_. That makes no second master. _Do:_ add a second network; run *cssc pause* before you stop an agent.
 
 *An address that the kernel removes late.* If *cssc-address*(8) and the guard both fail, the address can outlast the lease by 0.7 s. With a
@@ -371,7 +306,7 @@ first node that reaches no other founds a second cluster. So can different node 
 *cssc join* start the agent of a new or replaced machine, or copy one file to all.
 
 *An attacker with the key.* A host that has the key and reaches the port can forge votes, and run commands as root on every node. So can root
-on any node, eligible or not, and with *insecure = true* every host. See /usr/share/doc/cssc/docs/operations.md.
+on any node, eligible or not, and with *insecure = true* every host. See _operations.md_.
 
 *A stranger at the address of a node.* A node with other keys states its record without authentication. So a host at a listed address can
 keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never heard that node.
@@ -418,7 +353,8 @@ A sync of a voter's disk must take at most half of _demote after_: 600 ms by def
 _demote after_ no election succeeds. Renewals never wait for a disk.
 
 A voter whose disk is read-only or hangs gives no vote, and gets no new role unless _two_node_ is _available_. A full disk has that effect
-only on a copy-on-write file system, such as Btrfs or ZFS. Each node tests its disk once a minute. All nodes report _cannot-vote_ if a write fails or hangs for ten
+only on a copy-on-write file system, such as Btrfs or ZFS. Each node tests its disk once a minute.
+All nodes report _cannot-vote_ if a write fails or hangs for ten
 seconds, and _disk-slow_ after three slow ones in a row. A master that cannot save hands over after 12 s.
 
 ## Delays, and failures that cause no takeover
@@ -426,8 +362,7 @@ seconds, and _disk-slow_ after three slow ones in a row. A master that cannot sa
 - A unit of the vice that does not stop delays that node's takeover until the timeout of its level.
 - systemd does not restart the agent while a unit with After=cssc-agent.service is stopping. _Do:_ give such units a short TimeoutStopSec=.
 - A service hangs, or the master loses the route to its clients, and no _[[check]]_ covers that. Nothing reports it. _Do:_ add a check.
-- A unit was stopped with *systemctl stop*. It is started again after 20 s, or never with *keep_stopped_units*.
-  _Do:_ run *cssc sync*.
+- A unit was stopped with *systemctl stop*, see *cssc-units*(7). _Do:_ run *cssc sync*.
 
 # WHAT A SERVICE MUST DO
 

@@ -41,8 +41,7 @@ _L_ is 0, 1, ... up to the configured number of levels, then _last_.
 Most services need only cssc-ready.target, for every node, or cssc-master.target. A unit that both the vice's and the master's targets want
 keeps running during the change of role. Targets that are active only while their level runs suit oneshot units.
 
-The targets without a level also start if they have no units, so that systemd shows the role. No level waits for them then, and those of
-vice, spare and offline follow 50 ms late.
+The targets without a level also start if they have no units, so that systemd shows the role.
 
 # ORDER
 
@@ -105,8 +104,8 @@ systemd does not restart it, whether systemd marks it as failed or its main proc
 
 - *Restart=* starts the unit again, unless it is in a restart loop
 - a service with *Type=oneshot* has finished, or *RemainAfterExit=yes* keeps it active
-- the unit was stopped on request, for example with *systemctl stop*; it is started again after 20 s, and the master role moves if the
-  vice runs the unit too, unless the cluster is paused or has *keep_stopped_units*
+- the unit was stopped on request, for example with *systemctl stop*; it is started again after 20 s, see _services.md_ in
+  /usr/share/doc/cssc/docs
 - a service that has a socket, a timer or a path unit exits with status 0
 - a service that states no *Type=* exits with status 0 within the time limit of its level
 
@@ -120,8 +119,8 @@ run, but at least 10 s and at most a minute. For a service that exits regularly,
 # SUBUNITS
 
 A _subunit_ has *PartOf=* a service or target of a level, and belongs to no level itself. The level waits for its start and stop, and
-its failure is that of the service. A subunit need not run if it was never started, has an unmet condition, is started on demand, or
-has *Type=oneshot* without *RemainAfterExit=*. One that the service does not want counts only when it fails.
+its failure is that of the service. A subunit need not run if it has an unmet condition, and one that the service does not want counts
+only when it fails. _services.md_ has further exceptions.
 
 # A STOP THAT FAILS
 
@@ -158,8 +157,8 @@ other node. Then mask its condition until the next reboot:
 The agent reports the service, but lets it run as long as the condition is masked. Afterwards stop the service, remove the
 link, and run *systemctl daemon-reload* again. Until then, *cssc verify* reports the unit as _masked_.
 
-After *cssc service stop*, the drop-in _50-cssc-stopped.conf_ gives the unit, and the units that only it starts, a condition that never
-holds. The journal names the path /run/cssc/cssc-service-start.
+After *cssc service stop*, systemd skips every start of the unit, and of the units that only it starts. The journal names an unmet condition
+on /run/cssc/cssc-service-start.
 
 # ROLE AND MASTER IN THE ENVIRONMENT
 
@@ -241,19 +240,7 @@ ExecStart=/usr/lib/shop/last-copy
 WantedBy=cssc-demote-0.target
 ```
 
-A script that gets the role and the term from the agent, as a separate unit:
-
-```
-[Unit]
-After=dbus.service
-
-[Service]
-Type=notify
-ExecStart=cssc run-callback --component shop --promote 2 --demote 0 -- /usr/lib/shop/switch
-
-[Install]
-WantedBy=cssc-init-0.target
-```
+_tutorial.md_ runs a script at a level with *cssc run-callback*.
 
 # SEE ALSO
 

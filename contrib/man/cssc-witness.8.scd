@@ -13,9 +13,8 @@ cssc-witness, cssc-witness.service - a tiebreaker for clusters of which this mac
 
 # DESCRIPTION
 
-A witness gives two nodes a third vote, like Corosync's quorum device, so that one takes over from the other with the guarantee
-of *cssc-safety*(7). Unlike a voting-only node, it lacks the cluster's key. It is one static program, needs neither root, systemd nor D-Bus,
-and votes for any number of clusters on one TCP port. It opens no connection, so the nodes may be behind NAT.
+A witness gives two nodes a third vote, like Corosync's quorum device. Unlike a voting-only node, it lacks the cluster's key. It needs neither
+root nor systemd, and votes for any number of clusters on one TCP port. It opens no connection.
 
 Do not run it on a node, or on the host of one. It needs a disk that keeps what it has synced.
 
@@ -76,8 +75,7 @@ whoever has the old key could pose as the witness until then; after a theft of t
 # BACKUPS
 
 Back up nothing: *cssc witness token* prints the token again, and the master gives a new vote. The witness discards a restored vote if its
-file is a copy, as after a move to another file system, or if a node has seen a later save; it saves once a minute. It gives no vote during
-the first lease after its start.
+file is a copy, or if a node has seen a later save.
 
 It can miss the rollback of a snapshot. A node that has not seen a later save can then be elected without the changes since the snapshot. It
 is a second master if the first one is cut off and has a long lease, as in a pause, or if that node was removed meanwhile. So after a

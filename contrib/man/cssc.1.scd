@@ -194,8 +194,6 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	to the one that all other nodes have. Further addresses follow after commas; a listed node keeps its own if there is no comma, and loses
 	them by a final one.
 
-	To change the address of a node, add the new one to the machine, run this command, and remove the old one from the machine.
-
 	*--witness*
 		Add a voting-only node, as in *cssc init*.
 
@@ -221,13 +219,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	that on all nodes; see _from-keepalived.md_. All nodes must answer and allow _apply_ in *remote_operations*. The cluster must have no
 	address and no pause.
 
-	Within 15 seconds, or *--timeout*, the TCP ports that were open on the addresses must answer again, and the master's services and checks
-	must work. Otherwise the move is undone, and the exit status is 1. After exit status 6, or if the command is killed, run it again on any
-	node: it finishes a move whose file is agreed, and undoes any other.
+	Unless the ports of the addresses, the master's services and its checks work in time, which *--timeout* can change, the move is undone, and
+	the exit status is 1. After exit status 6, or if the command is killed, run it again on any node.
 
 	*--back*
-		Apply the configuration from before the move, or a _FILE_ without addresses, and restore keepalived and the services that ran before. This
-		is refused if keepalived is missing or masked, or this node's keepalived.conf has none of the addresses.
+		Apply the configuration from before the move, or a _FILE_ without addresses, and restore keepalived and the services that ran before.
 
 	*--check* _URL_
 		Require this http, https or tcp URL to answer before and after the move, in place of the ports. An HTTP status must be below 400;
@@ -321,9 +317,6 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	during the command catches up when it returns. The command is refused while a node has not loaded an edit of its keyring file, and may be
 	during another rotation.
 
-	To replace the keys by hand, make three passes over the nodes, with *cssc reload* after each edit: add the new key as the second line, move
-	it to the first line, and delete the old key. The agent keeps such a file, unless *cssc status* reports an incomplete change of the keys.
-
 *cssc keys remove* _KEY_
 	Remove an unused key from every node, under the conditions of a rotation.
 
@@ -339,8 +332,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	after its last answer, and _unknown_ if it was never seen.
 
 	A unit, address or resource is _starting_, _running_, _stopping_, _stopped_ or _failed_, which includes a failing check. A check is
-	_passing_, _failing_, _idle_ or _unknown_. The command asks up to eight other nodes, master and vice first. Services and checks of one that
-	does not answer within a second are _unknown_.
+	_passing_, _failing_, _idle_ or _unknown_. The command asks up to eight other nodes, and waits a second for them.
 
 	*--check*
 		Exit with status 6 if the master is not ready, as in a switchover, or if something needs attention: a pause, a held run, a unit or level
@@ -439,7 +431,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	services of the new master run, their checks pass, and another node reaches their ports. It fails if a component fails in demote (the
 	master then keeps its role), if another node or none becomes master, or after the time limits of promote.
 
-	Without *--force*, it is refused if the chosen node is less fit, cannot start a service of the master, or has failed its last promote.
+	_operations.md_ says when it needs *--force*.
 
 	*--to* _NODE_
 		Hand over to this node. It must be eligible, unlocked, alive and up. One whose configuration differs needs *--force*.
@@ -453,18 +445,15 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Let the node hold a role again, after a lock or a failed promote.
 
 *cssc pause* [*--for* _TIME_] [*--reason* _WORDS_]
-	Enter maintenance mode: keep all roles and services as they are for _TIME_, one hour by default and 24h at most. The master keeps its
-	services and addresses without the network and without the agents. No node takes over, and faults are only reported. A switchover, a lock,
-	a rolling reboot, fencing and changes of the voters are refused. If the master fails, there is none until the pause expires, or until
-	*cssc failover --fenced*.
+	Enter maintenance mode: keep all roles and services as they are for _TIME_, one hour by default and 24h at most. No node takes over, even
+	if the master fails, and faults are only reported. _operations.md_ has the effects, and the commands that are refused.
 
 	The command returns when a majority of the voters has saved the pause, and names the nodes that have missed it. In a pause it sets a new
 	end. It is refused without a master, and during an operation.
 
 *cssc resume*
 	End the pause. The command first lists failed units, stopped units and failing checks, and asks if there are any. It is refused while no
-	majority answers the master. A pause that expires ends in any case, and a master without a majority or without its agent then loses its
-	services.
+	majority answers the master. A pause that expires ends in any case.
 
 *cssc shutdown* [_NODE_]
 	Stop the cluster services of the node in reverse order, leave the cluster, and then do one of the following:
@@ -494,17 +483,15 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	while a process holds an inhibitor, see *systemd-inhibit*(1).
 
 *cssc shutdown* *--all*
-	Shut down the nodes without a role and the spares, then the vice, then the master. The master's services stop before any eligible node, and
-	start again if the operation fails. Without *--force*, it ends if a node fails, refuses, is lost or exceeds _[shutdown] timeout_. Stopped
-	nodes keep voting while the master needs them, or until all can reboot; their journal says "stays a voter".
+	Shut down all nodes, the master last. The master's services stop before any eligible node, and start again if the operation fails. Without
+	*--force*, it ends if a node fails, refuses, is lost or exceeds _[shutdown] timeout_. Stopped nodes keep voting while the master needs them.
 
 *cssc start*
 	Rejoin the cluster after *cssc shutdown --noboot*, and start the services that it stopped.
 
 *cssc reboot* *--rolling*
-	Reboot the nodes one at a time: those without a role, the spares, the vice, and after a switchover the old master. Each must be up again
-	within 20 minutes. The command is refused if a reachable node is not up, if losing one node would cost the majority, if no vice is ready,
-	or if *cssc switchover* would be refused. Before each node, it waits up to two minutes for these conditions. *--force* proceeds even if no
+	Reboot the nodes one at a time, the master last; _operations.md_ has the order and the conditions. It is also refused if *cssc switchover*
+	would be. Before each node, it waits up to two minutes for the conditions. *--force* proceeds even if no
 	other node can run the master's services, or another operation is in progress.
 
 	*--soft-reboot*
@@ -512,8 +499,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc fence list*
 	List each _[[fence]]_ device for every node that would use it, with its last result: _on_, _off_, _reachable_ (it cannot report the power),
-	_failed_, _miswired_ or _unknown_. Each eligible node checks the devices of the others at its start, after a change and hourly, and a
-	failed one first after 30 s.
+	_failed_, _miswired_ or _unknown_. _fencing.md_ says when devices are checked.
 
 *cssc fence check*
 	Check the devices now, without switching them. The exit status is 1 unless every eligible node has answered and all devices are usable.
@@ -672,8 +658,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Draw the timeline of a transition, such as a switchover: _RUN_ of this node, or the newest finished run of any node, with the runs that
 	belong to it on every node that answers. A terminal gets a text chart, a file or a pipe a self-contained SVG.
 
-	Each node is a lane, by its own clock, each level a column, and each participant a bar. Waits are hatched, canceled runs grey, and failures
-	red.
+	Each node is a lane, by its own clock. Waits are hatched, canceled runs grey, and failures red.
 
 	*--node* _NODE_
 		_RUN_ is a run of _NODE_.
@@ -901,18 +886,6 @@ Run a web server on the master, with a virtual IP address for its clients:
 
 	# *cssc service add nginx --check http://localhost/*++
 # *cssc address add 192.0.2.100*
-
-Change a setting:
-
-	# *cssc config show > cssc.toml*++
-# *editor cssc.toml*++
-# *cssc apply cssc.toml*
-
-Take a node out for repair, and bring it back:
-
-	# *cssc lock n1 --reason 'new memory'*++
-# *cssc shutdown n1 --poweroff*++
-# *cssc unlock n1*
 
 Watch for failures from a script:
 

@@ -64,7 +64,7 @@ The node table, in order of preference for roles. Other nodes are rejected. With
 
 *vote*
 	Whether the node's vote counts for the quorum. Default: true. Nodes with neither a vote nor a role follow the master, run init and report
-	their state. Above 50 nodes, a failed one is detected more slowly, after about half a minute with 300; takeovers are not affected.
+	their state. Above 50 nodes, a failed one is detected more slowly; takeovers are not affected.
 
 # [[witness]]
 
@@ -267,8 +267,7 @@ further changed one. Those failures are only warnings; read them first with *css
 # [[check]]
 
 A health check of a service or of the node, run by *cssc-check*(8). A failing check is a fault of its node. The interface of each
-_[[address]]_ has two implicit checks on every eligible node: one of its link, which a check of the node with that *link* replaces, and one
-of its port, see *cssc-check*(8).
+_[[address]]_ has two implicit checks on every eligible node: of its port, and of its link, unless a check of the node has that *link*.
 
 *cssc apply* first tries each new or changed check where it would run now, also with *--dry-run*, and refuses one that fails on a node
 without a fault. After about a minute without a verdict, it counts as not tried.
@@ -322,7 +321,7 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link* and *co
 	level's *timeout* and the unit's _TimeoutStartSec=_. Default: false.
 
 *probe*
-	The port test: if *http* or *tcp* names a loopback address, another node connects to the same port on the master's addresses every 10 s,
+	The port test: if *http* or *tcp* names a loopback address, another node connects to the same port on the master's addresses,
 	and each standby reports a process outside *unit* that answers the check. False turns both off. Default: true.
 
 *minor*
@@ -439,7 +438,7 @@ service.
 
 # [mastership]
 
-These settings have no effect in a cluster of one. *cssc-safety*(7) says which to choose, and has the times of the profiles.
+These settings have no effect in a cluster of one. *cssc-safety*(7) has the guarantee, and the times of the profiles.
 
 *profile*
 	_default_, _fast_, _floor_ or _wide_.
@@ -459,9 +458,8 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) says which t
 
 *flap_limit*
 	How often a node hands over the master role for a fault within flap_window; 0 to 16, 0 for no limit. After that it hands over
-	only if clients are not served and a restart in place does not help. The election after a lost master is never delayed. But with
-	two_node = "fence", after that many lost masters, the vice waits half of the window, at most 30 s, before it powers off one that
-	has power. Default: 3.
+	only if clients are not served and a restart in place does not help. The election after a lost master is never delayed, but a
+	power-off of two_node = "fence" may be, see _two-nodes.md_. Default: 3.
 
 *flap_window*
 	The time window of flap_limit, and the time, at least 90 s, before a node that has failed as master gets another try while
@@ -479,9 +477,8 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) says which t
 	and takes over. Both nodes then need a _[[fence]]_ entry.
 
 	With _available_, a node takes over when the other one is silent and nobody answers ARP or neighbor discovery for the master's addresses.
-	*Both nodes are master while the clients' network separates them* (split brain). The value is refused with a third node or a witness, a
-	_[[resource]]_, a mount unit of a role, an in-sync set or require_stopped. It is also refused with services or addresses, unless the master
-	has an _[[address]]_.
+	*Both nodes are master while the clients' network separates them* (split brain). The value needs an _[[address]]_ of the
+	master before any service, and is refused with a third node, a witness, or data that cssc knows of.
 
 *require_stopped*
 	If true, a new master starts its services only after a proof that those of the previous one have stopped, see *cssc-safety*(7). Set it if
@@ -573,7 +570,7 @@ NAME is master or vice. Nodes may have different values.
 
 	_restart_
 		The node restarts the unit: at once, then after 1, 2 and 4 s, and then every 5 s. It also restarts a unit whose check
-		fails, unless other nodes share the fault and the unit answers or uses CPU time. A stopped unit is started after 20 s. A
+		fails, unless other nodes share the fault and the unit answers or uses CPU time. A
 		component is only reported. Default for the vice.
 
 	_report_
@@ -651,8 +648,7 @@ Each key keeps one behavior of an earlier release; the default is false. An upgr
 the former defaults of other tables. The cluster agrees on both files, and *cssc config end-compat* removes them; see _upgrade.md_.
 
 *keep_stopped_units*
-	A service that was stopped with systemctl or by a package script stays stopped. Without the key it is started again after 20 s, or
-	the role moves if the vice runs the service too. Set after 0.1, 0.2, 0.3 and 0.4.
+	A service that was stopped with systemctl or by a package script stays stopped. Set after 0.1, 0.2, 0.3 and 0.4.
 
 *recover_roles_only*
 	*on_member_failure* concerns only the units and components of the node's role, and _switchover_ restarts nothing. A failed unit
@@ -778,7 +774,7 @@ the former defaults of other tables. The cluster agrees on both files, and *cssc
 
 # EXAMPLES
 
-Two nodes and a voting-only node:
+Three nodes:
 
 ```
 [cluster]
@@ -793,22 +789,16 @@ address = "192.0.2.2"
 [[node]]
 name = "n3"
 address = "192.0.2.3"
-eligible = false
 
 [security]
 keyring = "/etc/cssc/keyring"
 ```
 
-Levels and a component:
+More time for one level:
 
 ```
 [sequence.init.level.3]
 timeout = "5m"
-
-[[component]]
-name = "naming"
-required = ["init:0", "shut:last"]
-on_failure = "hold"
 ```
 
 # SEE ALSO

@@ -38,7 +38,7 @@ cssc_error_t cssc_register(const cssc_regparam_t *reg_args);
 *cssc_register*() registers _callback_func_ for a level of a sequence on this node, and returns when the agent has acknowledged it. The structure and the name are copied. Zero the structure, then set the fields that you need:
 
 _component_name_
-	The name that status and journal show, the same on every node: 1 to 128 letters, digits and @.\_:-
+	The name that status and journal show, the same on every node; see LIMITS in *org.cssc.Agent1*(5).
 
 _callback_func_
 	The function to call.

@@ -16,54 +16,18 @@ cc $(pkg-config --cflags libcssc) … $(pkg-config --libs libcssc)
 
 With this library, a service registers callbacks for levels of sequences, through *org.cssc.Agent1*(5).
 
-[[ *cssc_register*(3)
-:< register a callback at a level of a sequence
-|  *cssc_unregister*(3)
-:  remove a registration
-|  *cssc_done*(3)
-:  report the end of an invocation
-|  *cssc_fail*(3)
-:  report a failed invocation, with the reason
-|  *cssc_call_peer*(3)
-:  get the node that has joined or left
-|  *cssc_notify_registration*(3)
-:  get a notification when a sequence is canceled
-|  *cssc_report_health*(3)
-:  report that a component is unhealthy or has recovered
-|  *cssc_insync_add*(3)
-:  let the cluster promote a node that has caught up
-|  *cssc_insync_remove*(3)
-:  prevent the promotion of a node that falls behind
-|  *cssc_insync_has*(3)
-:  ask whether a node is in sync
-|  *cssc_report_replicas*(3)
-:  report the lag and the state of a service's copies
-|  *cssc_checkpoint_set*(3)
-:  save a little state for the next master
-|  *cssc_checkpoint_get*(3)
-:  read it, on any node
-|  *cssc_checkpoint_notify*(3)
-:  get a notification when it changes
-|  *cssc_fd*(3)
-:  the descriptor to wait for
-|  *cssc_dispatch*(3)
-:  read messages and call the program's functions
-|  *cssc_op_request*(3)
-:  request an operation and get its result
-|  *cssc_master_ready*(3)
-:  get the master if it is ready
-|  *cssc_node_info*(3)
-:  get the current state of this node
-|  *cssc_conf_get*(3)
-:  get a value of the configuration
-|  *cssc_set_wait*(3)
-:  set the maximum wait for a missing agent
-|  *cssc_close*(3)
-:  close the connection and free all resources
-|  *cssc_strerror*(3)
-:  describe an error
-|  *cssc_error_text*(3)
-:  get the reason for the last failed call
+[[ callbacks
+:< *cssc_register*(3), *cssc_unregister*(3), *cssc_done*(3), *cssc_fail*(3), *cssc_call_peer*(3), *cssc_notify_registration*(3)
+|  event loop
+:  *cssc_fd*(3), *cssc_dispatch*(3), *cssc_set_wait*(3), *cssc_close*(3)
+|  health and replication
+:  *cssc_report_health*(3), *cssc_report_replicas*(3), *cssc_insync_add*(3), *cssc_insync_remove*(3), *cssc_insync_has*(3)
+|  state for the next master
+:  *cssc_checkpoint_set*(3), *cssc_checkpoint_get*(3), *cssc_checkpoint_notify*(3)
+|  the cluster
+:  *cssc_op_request*(3), *cssc_master_ready*(3), *cssc_node_info*(3), *cssc_conf_get*(3)
+|  errors
+:  *cssc_strerror*(3), *cssc_error_text*(3)
 
 A service that needs none of this can be a plain unit, see *cssc-units*(7). To run a command at a level, use *cssc run-callback*, see *cssc*(1).
 
@@ -105,7 +69,7 @@ A forked process can only execute another program: every function returns *CSSC_
 
 After a restart of the *agent*, *cssc_dispatch*(3) restores registrations and health reports, receives missed invocations once, and repeats every result until it is accepted.
 
-After a restart of the *message bus*, it reconnects, first after 50 milliseconds and then at least every two seconds, and registers again. Open invocations are canceled, and the agent repeats the level.
+After a restart of the *message bus*, it reconnects within two seconds, and registers again. Open invocations are canceled, and the agent repeats the level.
 
 # NOT GUARANTEED
 

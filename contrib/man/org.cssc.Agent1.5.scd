@@ -742,7 +742,7 @@ Short names have the prefix _org.freedesktop.DBus.Error_.
 |  registrations
 :  see _[limits]_ in *cssc.toml*(5)
 
-File descriptors are not accepted. Calls on one connection are processed in order; connections are served round-robin.
+File descriptors are not accepted. Calls on one connection are processed in order.
 
 # ACCESS
 

@@ -19,7 +19,9 @@ type rule struct {
 const features = "agent/internal/features/"
 
 // everywhere returns the pure packages that any package may import.
-func everywhere() []string { return []string{"internal/shell", "internal/names", "internal/plaintext"} }
+func everywhere() []string {
+	return []string{"internal/advice", "internal/shell", "internal/names", "internal/plaintext"}
+}
 
 // matches reports whether a pattern of rules names the package.
 func matches(pattern, name string) bool {
@@ -112,6 +114,7 @@ func rules() map[string]rule {
 		"internal/standby":    {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels"}},
 		"internal/vacancy":    {std: pure, imports: []string{"levels", "internal/addressunit", "internal/agreed", "serfcmm/election"}},
 		"internal/migration":  {std: slices.Concat(pure, []string{"net/netip"}), imports: []string{"levels"}},
+		"internal/advice":     {std: pure},
 		"internal/shell":      {std: pure},
 		"internal/names":      {std: []string{}},
 		"internal/plaintext":  {std: slices.Concat(pure, []string{"unicode", "net/url"})},

@@ -1,6 +1,10 @@
 package config
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cssc-ha/cssc/internal/advice"
+)
 
 // checkRequireStopped warns if nothing but an operator can prove that this node has stopped. Each node checks itself, because
 // the watchdog is a local setting.
@@ -10,7 +14,5 @@ func (r *reader) checkRequireStopped() {
 	if !c.Mastership.RequireStopped || !c.Levels.Eligible || c.ClusterOfOne() || c.Mastership.Watchdog != "" || len(c.FenceMethods(self)) > 0 {
 		return
 	}
-	c.Warnings = append(c.Warnings, Problem{Key: "mastership.require_stopped", Text: fmt.Sprintf(
-		"if %[1]s fails as master, no node takes over until it returns, or until you run \"cssc failover --fenced %[1]s\"; "+
-			"for an automatic takeover, add a [[fence]] entry for it or set watchdog", self)})
+	c.Warnings = append(c.Warnings, Problem{Key: "mastership.require_stopped", Text: fmt.Sprintf(advice.OnlyOperatorProvesStop, self)})
 }

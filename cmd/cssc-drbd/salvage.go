@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -28,7 +29,7 @@ func salvageCommand() *cobra.Command {
 			case kernel.Disk != mirror.Inconsistent || kernel.Link == mirror.LinkUp:
 				return fmt.Errorf("%s is not an incomplete copy that has lost the other; see: cssc insync list", r.device)
 			case set == nil || !slices.Equal(set.Members(), []levels.NodeID{s.status.Node}):
-				return fmt.Errorf("the cluster waits for the copy on %s; if that is gone for good, first run: cssc failover --accept-data-loss", c.Peer)
+				return fmt.Errorf(advice.SalvageAfterLoss, c.Peer)
 			}
 			err = s.salvage(ctx, c, r)
 

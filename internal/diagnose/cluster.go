@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
@@ -117,7 +118,7 @@ func quorumProblems(status *levels.Status) (list []levels.Problem, namesVoters b
 	} else if unseen := NodeNames(status.Nodes, IsUnseen); enough && status.WhyKind == levels.ProblemNoVote && len(unseen) > 0 {
 		text = "this node has no vote yet, and has not heard from " + JoinNodes(unseen, ", ")
 	} else if enough && status.WhyKind == levels.ProblemNoVote {
-		text = "this node has no vote; if most nodes have lost theirs, run on one that has not: cssc voter reset" + onlyCopyAdvice(status)
+		text = advice.VotesLost + onlyCopyAdvice(status)
 	} else if enough {
 		text = fmt.Sprintf("%d of %d voters are alive but do not answer vote requests; to find the cause: cssc doctor",
 			status.VotersHeard, status.Voters)
@@ -149,7 +150,7 @@ func voterProblems(status *levels.Status) []levels.Problem {
 			add(levels.ProblemUnlistedVoter, "has a vote but is not in the configuration; remove the vote with", applyFile)
 		case node.OtherCluster:
 			add(levels.ProblemOtherCluster,
-				"belongs to another cluster, which may have its own master; to let it join this one, run on "+name, joinFromOther)
+				"belongs to another cluster, which may have its own master; to let it join this one, run on "+name, advice.JoinFromOther)
 		case HasNotJoined(node) && mayBeSurvivor(status):
 			add(levels.ProblemNotJoined, "has no vote and has sent nothing since this agent started; start it; details", "cssc doctor")
 		case HasNotJoined(node):
@@ -223,5 +224,5 @@ func onlyCopyAdvice(status *levels.Status) string {
 		return ""
 	}
 
-	return "; if it has the only good copy of replicated data, run here instead: cssc failover --accept-data-loss"
+	return advice.OrOnlyCopy
 }

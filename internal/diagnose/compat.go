@@ -6,10 +6,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// joinFromOther moves a node of version 0.1 or 0.2 from another cluster to this one. The shutdown comes first, because a master
-// does not forget its cluster.
-const joinFromOther = "cssc shutdown --noboot && cssc voter forget && cssc start"
-
 // Complete adds the kinds and the diagnosis to the status of version 0.1 or 0.2. It leaves any other status unchanged.
 func Complete(status *levels.Status) {
 	if status.Diagnosis != nil {

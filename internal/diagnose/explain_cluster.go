@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -13,8 +14,8 @@ func masterReason(status *levels.Status) Reason {
 	switch {
 	case status.Master != "" && status.Outage != "":
 		text := fmt.Sprintf("%s is master of term %d, and %s", status.Master, status.Term, OutageText(status))
-		if _, advice := outageFix(status); advice != "" {
-			return bad("master", levels.ProblemServiceDown, text, advice)
+		if _, step := outageFix(status); step != "" {
+			return bad("master", levels.ProblemServiceDown, text, step)
 		}
 
 		return bad("master", levels.ProblemServiceDown, text)
@@ -69,12 +70,11 @@ func (e Explainer) quorumReason(status *levels.Status) Reason {
 	switch {
 	case status.Master != "" || enough:
 	case len(silent) == 0:
-		r.Do = []string{"form the cluster again with the remaining votes: cssc voter reset"}
+		r.Do = []string{advice.FormAgain}
 	case len(silent) == 1:
-		r.Do = append(r.Do, fmt.Sprintf("only if %s is off and stays off: cssc failover --fenced %s", silent[0], silent[0]))
+		r.Do = append(r.Do, fmt.Sprintf(advice.ConfirmOneOff, silent[0]))
 	default:
-		r.Do = append(r.Do, fmt.Sprintf("only if %s are off and stay off: cssc failover --fenced %s",
-			JoinNodes(silent, ", "), JoinNodes(silent, ",")))
+		r.Do = append(r.Do, fmt.Sprintf(advice.ConfirmAllOff, JoinNodes(silent, ", "), JoinNodes(silent, ",")))
 	}
 
 	return r
@@ -113,7 +113,7 @@ func voteReason(status *levels.Status, node levels.NodeView) []Reason {
 			name+" has a vote but is not in the configuration", applyFile)}
 	case node.OtherCluster:
 		return []Reason{bad("voter", levels.ProblemOtherCluster,
-			name+" has no vote: it belongs to another cluster", "on "+name+": "+joinFromOther)}
+			name+" has no vote: it belongs to another cluster", "on "+name+": "+advice.JoinFromOther)}
 	case HasNotJoined(node) && mayBeSurvivor(status):
 		return []Reason{bad("voter", levels.ProblemNotJoined, name+" has no vote: it is off, or has not joined", "start it")}
 	case HasNotJoined(node):

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -19,7 +20,7 @@ func (e Explainer) holderReasons(status *levels.Status) []Reason {
 	wait := e.Duration(time.Duration(h.WatchdogWait) * time.Microsecond)
 	switch {
 	case h.NeedsOperator():
-		text += fmt.Sprintf("an operator must confirm that it is off: cssc failover --fenced %s", h.Node)
+		text += fmt.Sprintf(advice.OperatorConfirms, h.Node)
 	case h.WatchdogWait == 0:
 		text += "the next master powers it off"
 	case h.HasFenceDevice:

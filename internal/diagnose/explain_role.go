@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -114,7 +115,7 @@ func noVoteReason(status *levels.Status, name string) Reason {
 	if len(NodeNames(status.Nodes, func(n levels.NodeView) bool { return !n.Alive })) > 0 {
 		r.Do = []string{
 			"start the missing nodes; this node then votes again automatically",
-			"if one of them never returns: wait longer than the lease and restart_grace, then run: cssc voter reset",
+			advice.ResetAfterWait,
 		}
 	}
 

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 var (
@@ -47,6 +49,5 @@ type SuccessorError struct {
 
 // Error says how to end the wait.
 func (e *SuccessorError) Error() string {
-	return fmt.Sprintf("%[1]s is silent and may take over for another %[2]v; wait, or only if %[1]s is off, run on the master: "+
-		"cssc failover --fenced %[1]s", e.Node, e.Left)
+	return fmt.Sprintf(advice.SilentSuccessor, e.Node, e.Left)
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // Succession says whether a cluster of two voters can fail over by itself. It is zero on a node that is not one of two such voters.
@@ -164,7 +166,7 @@ func (m *Machine) successionText(master, successor NodeID) string {
 	case o != obstacleNone && isObstacleCurrent:
 		return m.obstacleText(o, master, successor)
 	case state == RightNoDevice:
-		return fmt.Sprintf("the fence devices of %s have not passed their check on %s (cssc fence list)", master, successor)
+		return fmt.Sprintf(advice.FenceDevicesUnchecked, master, successor)
 	case state == RightUnfit:
 		return fmt.Sprintf("%s would serve worse, so it does not power %s off; it takes over only if that is off already", successor, master)
 	case state == RightHeld && (!m.knowsMaster() || isMaster && m.isOwnQuorum() || !isMaster && m.isOtherQuorum()):
@@ -203,7 +205,7 @@ func (m *Machine) takeoverText() string {
 	s, t := m.Succession(), m.target()
 	switch isFencing := m.isFencing(); {
 	case isFencing && m.powerOff.failedAttempts > 0:
-		return fmt.Sprintf("no device has confirmed that %s is off; this node tries again while it may; see: cssc fence history", t.voter.Node)
+		return fmt.Sprintf(advice.PowerOffUnconfirmed, t.voter.Node)
 	case isFencing:
 		return fmt.Sprintf("this node powers %s off, and then takes over: %s", t.voter.Node, t.cause)
 	case m.otherVoter().Node == "" || m.isPresent(s.Master):

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // follower is what a node knows about its master.
@@ -90,7 +92,7 @@ func (m *Machine) receive(message Message) {
 		return
 	}
 	if sender.cluster != 0 {
-		m.dropMessage(message, "it belongs to another cluster; to see what to do: cssc status")
+		m.dropMessage(message, advice.OfOtherCluster)
 		m.noteOtherCluster(message.From, message.Record)
 		if message.Kind == KindProbe {
 			m.answerProbe(message)

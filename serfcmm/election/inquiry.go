@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // While a node was off, an operator may have retired it, together with enough others to elect a master. So a node that has known no master
@@ -134,10 +136,10 @@ func (m *Machine) isFoundedLater(record RecordNumber) bool {
 
 func (m *Machine) replacedText() string {
 	if by := m.state.ReplacedBy; by == m.Twin() && m.peers[by].cluster == 0 {
-		return fmt.Sprintf("%s has removed this node; to add it again, run there: cssc node add %s=ADDRESS", by, m.config.Self)
+		return fmt.Sprintf(advice.RemovedByTwin, by, m.config.Self)
 	}
 
-	return "an operator has founded a new cluster while this node was off; to join it, run on " + string(m.state.ReplacedBy) + ": cssc merge"
+	return fmt.Sprintf(advice.Refounded, m.state.ReplacedBy)
 }
 
 // noteNewerTerm ends the mastership if the message, of whatever kind, proves that a later term has begun. A sole voter does not
@@ -165,12 +167,9 @@ func (m *Machine) inquiryText() string {
 			m.timeLeft(m.inquiryEnd()), joinNodes(awaited, ", "))
 	}
 
-	condition, flag := "", ""
 	if !m.mayFoundWithData() {
-		condition, flag = " and have no newer data", " --accept-data-loss"
+		return fmt.Sprintf(advice.SoleVoterWithoutData, m.timeLeft(m.inquiryUntil), joinNodes(awaited, ", "), joinNodes(awaited, ","))
 	}
 
-	return fmt.Sprintf("this node is the only voter and waits up to %v for an answer from %s, in case another node has taken over; "+
-		"only if they are off and stay off%s, run: cssc failover%s --fenced %s", m.timeLeft(m.inquiryUntil), joinNodes(awaited, ", "),
-		condition, flag, joinNodes(awaited, ","))
+	return fmt.Sprintf(advice.SoleVoter, m.timeLeft(m.inquiryUntil), joinNodes(awaited, ", "), joinNodes(awaited, ","))
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // A replicated service keeps in the value which nodes have all of its acknowledged writes, and removes a node before it acknowledges
@@ -83,7 +85,7 @@ func (m *Machine) promotableTarget(to NodeID) NodeID {
 
 // outOfSyncText explains why this node is no candidate.
 func (m *Machine) outOfSyncText(gone []Identity) string {
-	override := "if that data is gone for good, run: " + lossCommand(gone)
+	command := advice.Failover(joinVoters(gone, ","), true)
 	var others []NodeID
 	for _, member := range m.clauses().InSync.Members {
 		if p := m.peers[member.Node]; member.Node != m.config.Self && (p == nil || p.mayBe(member.Voter)) {
@@ -91,16 +93,13 @@ func (m *Machine) outOfSyncText(gone []Identity) string {
 		}
 	}
 	if len(others) == 0 {
-		return "it is not in sync, and the nodes that were have lost their state files; " +
-			"run on the node with the best copy of the data: " + lossCommand(gone)
+		return fmt.Sprintf(advice.InSyncNodesWiped, command)
 	}
-
-	text := "it is not in sync: acknowledged writes may be only on " + joinNodes(others, ", ") + "; "
 	if i := slices.IndexFunc(others, m.isPresent); i >= 0 {
-		text += fmt.Sprintf("%s answers, so first see what keeps it from the role: cssc explain %[1]s; only ", others[i])
+		return fmt.Sprintf(advice.InSyncNodeAnswers, joinNodes(others, ", "), others[i], command)
 	}
 
-	return text + override
+	return fmt.Sprintf(advice.InSyncNodesSilent, joinNodes(others, ", "), command)
 }
 
 // mayBe reports whether the node may still have that state file, and so its data.
@@ -141,16 +140,7 @@ func (m *Machine) foundingLossError(operation string, gone []Identity) error {
 		why = "this node was in sync when it last heard a master, but without a majority it cannot know whether it still is"
 	}
 
-	return requestError(operation, ErrDataLoss, "%s; bring the other nodes back, or, to continue with the data of this node, run: %s",
-		why, lossCommand(gone))
-}
-
-func lossCommand(gone []Identity) string {
-	if len(gone) == 0 {
-		return "cssc failover --accept-data-loss"
-	}
-
-	return "cssc failover --accept-data-loss --fenced " + joinVoters(gone, ",")
+	return requestError(operation, ErrDataLoss, advice.FoundingLosesData, why, advice.Failover(joinVoters(gone, ","), true))
 }
 
 // lacksValue reports whether this node has no value although its cluster may have one.
@@ -195,13 +185,11 @@ func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {
 	case !ev.AcceptsDataLoss:
 		return requestError(takingOver, ErrDataLoss, "this node is no candidate: %s", m.outOfSyncText(gone))
 	case hasVotes && !m.IsInSync() && m.presentMember() != "":
-		return requestError(takingOver, ErrNotNeeded, "%s is in sync and can take over without a loss; if it does not, run there: cssc status",
-			m.presentMember())
+		return requestError(takingOver, ErrNotNeeded, advice.LossNotNeeded, m.presentMember())
 	case hasVotes && m.ownObstacle() != "":
 		return requestError(takingOver, ErrNotNeeded, "this node cannot be the master: %s", m.ownObstacle())
 	case m.isPausedAgainst(m.me()) && !slices.ContainsFunc(gone, paused.is):
-		return requestError(takingOver, ErrNotNeeded, "the cluster is paused; first run: cssc resume; or, only if %s is off, run: %s",
-			paused.Node, lossCommand(append(gone, paused)))
+		return requestError(takingOver, ErrNotNeeded, advice.LossInPause, paused.Node, joinVoters(append(gone, paused), ","))
 	case hasVotes && m.mayHaveElectedOther():
 		return requestError(takingOver, ErrPending, "this node has voted for %s, and does not know the result yet", m.promise.to.Node)
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // A pause is a long promise to one node. It is a clause of the value, so it is saved, ordered and inherited with that:
@@ -275,5 +277,5 @@ func (m *Machine) pauseText() string {
 		return fmt.Sprintf("the cluster is paused, and %s has lost its state; no other node takes over%s%s", master, until, m.wayOutText())
 	}
 
-	return fmt.Sprintf("the cluster is paused, and %s does not take its role; to let another node take over, run: cssc resume", master)
+	return fmt.Sprintf(advice.PausedMasterIdle, master)
 }

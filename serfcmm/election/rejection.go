@@ -1,6 +1,10 @@
 package election
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cssc-ha/cssc/internal/advice"
+)
 
 // A listed node that runs and does not admit this one may belong to a cluster that has continued without it. So a node that has known no
 // master since its boot neither votes nor is a candidate while such a node may have a newer record, however many votes it could get.
@@ -132,17 +136,14 @@ func (m *Machine) endRejections() {
 
 // rejectionText explains the wait.
 func (m *Machine) rejectionText() string {
-	const removed = "if this node was removed, run here: systemctl disable --now cssc-agent"
 	by := m.rejecter()
 	if by != m.state.OutdatedBy {
-		return fmt.Sprintf("%s runs and rejects this node, so the cluster may have continued without it; %s; "+
-			"otherwise give %[1]s the keyring and cssc.toml of the cluster, or stop what listens on its port", by, removed)
+		return fmt.Sprintf(advice.Rejected, by)
 	}
 	wayOut := ""
 	if !m.isRejectedBy(by) {
 		wayOut = m.wayOutText()
 	}
 
-	return fmt.Sprintf("%s has other keys and a newer record of the voters, so the cluster has continued without this node; %s; "+
-		"otherwise copy the keyring of %[1]s to this node, then run: cssc reload%[3]s", by, removed, wayOut)
+	return fmt.Sprintf(advice.OutdatedKeys, by, wayOut)
 }

@@ -1,6 +1,10 @@
 package election
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/advice"
+)
 
 const resetting = "reset the voter"
 
@@ -16,15 +20,13 @@ func (m *Machine) resetVoter(by leap) error {
 	case first != "" && first != m.config.Self && m.hasRecord():
 		return requestError(resetting, ErrNotNeeded, "%s has the record of the voters, too; run the command there", first)
 	case first != "" && first != m.config.Self:
-		return requestError(resetting, ErrNotNeeded, "%s has a record of the voters and can give this node a vote as master; "+
-			"if it has no quorum, run there: cssc voter reset%s", first, m.wayOutText())
+		return requestError(resetting, ErrNotNeeded, advice.ResetElsewhere, first, m.wayOutText())
 	case !m.hasRecord() && m.presentFounder() != "" && m.presentFounder() != m.config.Self:
 		return requestError(resetting, ErrNotNeeded, "%s founds the cluster; run the command there", m.presentFounder())
 	case !m.knowsMaster() && m.ownObstacle() == "" && m.catchUp():
 		return requestError(resetting, ErrPending, "this node fetches the cluster state from the nodes that answer")
 	case !m.hasRecord() && m.keeperOfRecord() != "":
-		return requestError(resetting, ErrNotNeeded, "%s has a record of the voters, but cannot be the master itself; "+
-			"if all eligible nodes have lost theirs, run there: cssc voter forget", m.keeperOfRecord())
+		return requestError(resetting, ErrNotNeeded, advice.ForgetElsewhere, m.keeperOfRecord())
 	case !hadRecord && (m.hasVotes() || m.isMaster()): // the record that it has taken is enough for an election
 		return nil
 	}

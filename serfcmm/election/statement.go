@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // An operator's statement has one meaning: the voters that it names are gone. They are retired, and if the others are then no electorate,
@@ -146,8 +148,7 @@ func (m *Machine) masterRefusal(ev FencingConfirmed) error {
 	case err != nil:
 		return err
 	case ev.AcceptsDataLoss && m.knowsMaster():
-		return requestError(takingOver, ErrNotNeeded, "%s is the master; if it cannot serve, first run: cssc lock --force %[1]s; "+
-			"if that is refused, switch it off", m.masterID)
+		return requestError(takingOver, ErrNotNeeded, advice.LockMasterFirst, m.masterID)
 	case m.isMaster():
 		return requestError(takingOver, ErrNotNeeded, "this node is the master")
 	}
@@ -245,7 +246,7 @@ func (m *Machine) foundAnew(operation string, gone []Identity, by leap) error {
 		return requestError(operation, ErrNotNeeded, "this node cannot save its state; make /var/lib/cssc writable, "+
 			"or if the disk cannot be repaired, %s", m.deadDiskText())
 	case m.ownObstacle() == notQualified:
-		return requestError(operation, ErrNotNeeded, "this node cannot be the master: %s; if it is locked, first run: cssc unlock", notQualified)
+		return requestError(operation, ErrNotNeeded, advice.UnlockFirst, notQualified)
 	case m.ownObstacle() != "":
 		return requestError(operation, ErrNotNeeded, "this node cannot be the master: %s", m.ownObstacle())
 	case m.stoppingNode() != "":
@@ -288,7 +289,7 @@ func (m *Machine) WayOut() string {
 		case !m.isPresent(node.ID):
 			off = append(off, node.ID)
 		case m.IsReplaced(node.ID):
-			conditions = append(conditions, "the former "+string(node.ID)+" is off or was reinstalled")
+			conditions = append(conditions, fmt.Sprintf(advice.WasReplaced, node.ID))
 		case m.resignationOf(node.ID) == ResignsUnsaved:
 			conditions = append(conditions, string(node.ID)+" stays connected")
 		default:
@@ -300,9 +301,9 @@ func (m *Machine) WayOut() string {
 	case len(gone) == 0:
 		return ""
 	case len(off) == 1:
-		conditions = slices.Insert(conditions, 0, string(off[0])+" is off and stays off")
+		conditions = slices.Insert(conditions, 0, fmt.Sprintf(advice.IsOff, off[0]))
 	case len(off) > 1:
-		conditions = slices.Insert(conditions, 0, joinNodes(off, ", ")+" are off and stay off")
+		conditions = slices.Insert(conditions, 0, fmt.Sprintf(advice.AreOff, joinNodes(off, ", ")))
 	}
 	where := ""
 	if at := slices.IndexFunc(m.config.Nodes, m.couldFound); !hasVotes && !m.self().Eligible {
@@ -314,12 +315,12 @@ func (m *Machine) WayOut() string {
 	if needsDisk := !hasVotes && m.Twin() == ""; where == "" && needsDisk && m.isUnsaved() {
 		conditions = append(conditions, "/var/lib/cssc is writable again")
 	}
-	flag := ""
-	if where == "" && m.mustAcceptLoss() {
-		conditions, flag = append(conditions, "you accept that acknowledged writes may be lost"), " --accept-data-loss"
+	acceptsLoss := where == "" && m.mustAcceptLoss()
+	if acceptsLoss {
+		conditions = append(conditions, advice.AcceptsLoss)
 	}
 
-	return fmt.Sprintf("only if %s, run%s: cssc failover%s --fenced %s", strings.Join(conditions, " and "), where, flag, joinNodes(gone, ","))
+	return fmt.Sprintf(advice.WayOut, strings.Join(conditions, " and "), where, advice.Failover(joinNodes(gone, ","), acceptsLoss))
 }
 
 func joinVoters(voters []Identity, separator string) string {

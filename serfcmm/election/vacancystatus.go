@@ -1,6 +1,10 @@
 package election
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cssc-ha/cssc/internal/advice"
+)
 
 // vacancyObstacle says why one of two nodes would not take over by a probe, or is empty.
 func (m *Machine) vacancyObstacle(successor NodeID) string {
@@ -9,7 +13,7 @@ func (m *Machine) vacancyObstacle(successor NodeID) string {
 	case m.clauses().InSync.IsSet:
 		return "the cluster has an in-sync set"
 	case m.clauses().Probe == ProbeUntested:
-		return "no probe has found an address of the master yet; to see why, run on " + string(successor) + ": cssc status"
+		return fmt.Sprintf(advice.ProbeUntested, successor)
 	case m.clauses().Probe == ProbeBlind:
 		return "the probe for the master's address has failed its test"
 	case m.IsPaused():
@@ -33,8 +37,7 @@ func (m *Machine) vacancyText() string {
 	}
 	switch m.vacancy.finding {
 	case FoundOccupied:
-		return fmt.Sprintf("%s is silent, but the master's address answers, so this node waits; "+
-			"check the link and the firewall between the nodes; if clients get no answer, run on %[1]s: cssc lock --force", m.Twin())
+		return fmt.Sprintf(advice.AddressOccupied, m.Twin())
 	case FoundDoubtful:
 		return fmt.Sprintf("%s is silent, but this node might not hear its address; it takes over in %v, or when that doubt ends",
 			m.Twin(), m.timeLeft(m.doubtEnd()))

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 )
 
 // Phase is the state of this node in the election. The zero value is unknown.
@@ -212,7 +214,7 @@ func (m *Machine) why() (Cause, string) {
 	case m.isAttempting() && !m.powerOff.attempt.OnlyIfOff:
 		return CauseNoMaster, "no master: " + m.takeoverText() + m.wayOutText()
 	case m.isLastMasterStopping():
-		return CauseNoMaster, "no master: " + m.stoppingText() + "; run there: cssc status"
+		return CauseNoMaster, "no master: " + m.stoppingText() + advice.StatusThere
 	case !m.quorate():
 		return CauseNoQuorum, "no majority of voters can be reached: " + m.missingVotesText() + m.wayOutText()
 	case !m.isElectorate(m.canVote) && m.hasOtherVoters() && m.self().Eligible:
@@ -252,10 +254,8 @@ func (m *Machine) outlastsLease(until Instant) bool {
 
 // longPromiseText names a voter that delays the election by a promise that outlasts a lease, or is empty.
 func (m *Machine) longPromiseText() string {
-	const text = "%s may not vote for another %v: it promised that to %s for a planned restart or a longer lease; " +
-		"only if %[3]s is off and stays off, run on %[1]s: cssc failover --fenced %[3]s"
 	if !m.isUnpromised() && m.outlastsLease(m.promise.until) {
-		return fmt.Sprintf(text, m.config.Self, m.timeLeft(m.promise.until), m.promise.to.Node)
+		return fmt.Sprintf(advice.LongPromise, m.config.Self, m.timeLeft(m.promise.until), m.promise.to.Node)
 	}
 	master := m.state.Master.Node
 	if master == "" || m.isPresent(master) {
@@ -263,7 +263,7 @@ func (m *Machine) longPromiseText() string {
 	}
 	for _, node := range m.config.Nodes {
 		if p := m.peers[node.ID]; p != nil && m.now < p.promisedUntil && m.isPresent(node.ID) {
-			return fmt.Sprintf(text, node.ID, m.timeLeft(p.promisedUntil), master)
+			return fmt.Sprintf(advice.LongPromise, node.ID, m.timeLeft(p.promisedUntil), master)
 		}
 	}
 
@@ -289,9 +289,8 @@ func (m *Machine) formingText() string {
 	case missing == "" && founder != m.config.Self:
 		return "this node waits for " + string(founder) + " to found the cluster"
 	case missing == "":
-		return "this node has lost its vote state and waits for a master to add it; if no other node is left, run: cssc voter reset"
+		return advice.VoteStateLost
 	default:
-		return "a new cluster is founded when all nodes have answered with the same node table; missing: " + missing +
-			"; if they are off and stay off, run: cssc voter reset"
+		return fmt.Sprintf(advice.FoundersMissing, missing)
 	}
 }

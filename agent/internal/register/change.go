@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -81,8 +82,7 @@ func (r *Register) UpdateForGood(ctx context.Context, edit func(*agreed.State) e
 	return r.update(ctx, edit, func(ctx context.Context, request exchangeRequest) (exchangeResponse, error) {
 		answer, err := r.exchange(ctx, request)
 		if err == nil && answer.LaggingTwin != "" {
-			err = fmt.Errorf("%w, and %[2]s has not saved the cluster state; bring it back, or only if %[2]s is off and stays off until it "+
-				"reaches this cluster, run on the master: cssc failover --fenced %[2]s", errNeedsBoth, peer.Clean(answer.LaggingTwin))
+			err = fmt.Errorf(advice.TwinLags, errNeedsBoth, peer.Clean(answer.LaggingTwin))
 		}
 
 		return answer, err

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/freespace"
 	"github.com/cssc-ha/cssc/internal/names"
 	"github.com/cssc-ha/cssc/internal/shell"
@@ -149,8 +150,7 @@ const (
 func state(f Facts) []Result {
 	var results []Result
 	for _, file := range f.Host.Damaged {
-		results = append(results, warn("a damaged state file was set aside: "+file,
-			"check the disk, then remove the file; if this node does not vote: cssc voter reset"))
+		results = append(results, warn("a damaged state file was set aside: "+file, advice.DamagedStateFile))
 	}
 	for _, place := range []struct {
 		path  string

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
@@ -94,7 +95,7 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 		return warn(words+fmt.Sprintf("%s continues alone, and no node can take over from it", a.Master),
 			"add a witness, on any small machine: cssc witness add NAME=ADDRESS")
 	case !enough && a.Voters == 2:
-		return warn(words+"no node takes over automatically", "when you are sure that it is off: cssc failover --fenced "+name,
+		return warn(words+"no node takes over automatically", fmt.Sprintf(advice.WhenSureOff, name),
 			"add a witness, on any small machine: cssc witness add NAME=ADDRESS", "or see two_node in cssc.toml(5)")
 	case !enough && a.VotersHeard == a.Voters && slices.ContainsFunc(a.Nodes, func(n levels.NodeView) bool { return n.StateLags }):
 		return warn(words+fmt.Sprintf("no quorum, %d of %d: a change of the voters waits for nodes that lack the cluster state", left, all),
@@ -126,7 +127,7 @@ func checkTakeover(f Facts, words string) Result {
 		return warn(words+fmt.Sprintf("but %s would not take over now: %s", successor, delayOf(f, successor)), "cssc explain "+string(successor))
 	case a.Holder.NeedsOperator():
 		return warn(words+fmt.Sprintf("%s is elected, but starts nothing until %s answers (require_stopped)", successor, name),
-			"when you are sure that it is off: cssc failover --fenced "+name, "add a [[fence]] entry for it, or a watchdog")
+			fmt.Sprintf(advice.WhenSureOff, name), "add a [[fence]] entry for it, or a watchdog")
 	case weakness(f, successor) != "":
 		return warn(words+fmt.Sprintf("%s takes over, but it %s", successor, weakness(f, successor)), "cssc explain "+string(successor))
 	case successor == a.Vice && a.Obstacle != "":

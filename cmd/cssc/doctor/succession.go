@@ -1,6 +1,9 @@
 package doctor
 
 import (
+	"fmt"
+
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -12,8 +15,7 @@ func checkLossOfTwo(f Facts, node levels.NodeView, words string) Result {
 	case node.Node != a.Master:
 		return pass("%s%s continues alone", words, a.Master)
 	case !s.Ready || obstacle != "":
-		return warn(words+"no node takes over automatically: "+obstacle,
-			"when you are sure that it is off: cssc failover --fenced "+string(node.Node))
+		return warn(words+"no node takes over automatically: "+obstacle, fmt.Sprintf(advice.WhenSureOff, node.Node))
 	case weakness(f, s.Successor) != "":
 		return warn(words+string(s.Successor)+" takes over, but it "+weakness(f, s.Successor), "cssc explain "+string(s.Successor))
 	case s.ByProbe:

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/internal/core"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/internal/membership"
 	"github.com/cssc-ha/cssc/levels"
@@ -85,8 +86,7 @@ func (r *applyRun) checkPausedMaster() error {
 	case pause == nil, pause.Master == r.Self():
 		return nil
 	case !r.cluster.Find(pause.Master).Answers():
-		return fmt.Errorf("%w: the cluster is paused, and its master %s does not answer; bring it back, or only if it is off and stays off, "+
-			"run: cssc failover --fenced %[2]s", levels.ErrRefused, pause.Master)
+		return fmt.Errorf(advice.ApplyWithoutPausedMaster, levels.ErrRefused, pause.Master)
 	case r.cluster.Election.Master == "":
 		return fmt.Errorf("%w: the cluster is paused, and %s is not its master now; see: cssc explain %[2]s", levels.ErrRefused, pause.Master)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/holder"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -136,7 +137,7 @@ func offCondition(silent []holder.Wait) string {
 	case len(silent) > 1:
 		return "only if " + problems.Names(waitNodes(silent)) + " are off"
 	case silent[0].IsReplaced:
-		return "only if the former " + string(silent[0].Node) + " is off or was reinstalled"
+		return "only if " + fmt.Sprintf(advice.WasReplaced, silent[0].Node)
 	default:
 		return "only if " + string(silent[0].Node) + " is off"
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/holder"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -79,7 +80,7 @@ func (p *holderPart) confirmOff(request confirmOffRequest) (wasWaiting bool, _ e
 		return !slices.Contains(waitNodes(p.plan.Waits), levels.NodeID(node))
 	})
 	if len(off) == 0 {
-		return true, fmt.Errorf("%w: the master waits for %s; only if that is off, run: %s",
+		return true, fmt.Errorf(advice.WaitsForOthers,
 			levels.ErrRefused, problems.Names(waitNodes(p.plan.Waits)), confirmOffCommand(p.plan.Waits))
 	}
 	for _, wait := range p.plan.Waits {
@@ -107,12 +108,7 @@ func waitNodes(waits []holder.Wait) []levels.NodeID {
 }
 
 func confirmOffCommand(waits []holder.Wait) string {
-	var nodes []string
-	for _, wait := range waits {
-		nodes = append(nodes, string(wait.Node))
-	}
-
-	return "cssc failover --fenced " + strings.Join(nodes, ",")
+	return advice.Failover(strings.ReplaceAll(problems.Names(waitNodes(waits)), " ", ""), false)
 }
 
 // Failover is agent.Agent.Failover.

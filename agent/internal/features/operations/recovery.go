@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/takeover"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -174,7 +175,7 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 	if report.Role != levels.RoleMaster || !hasFailed {
 		return
 	}
-	locks, heir := []string{"cssc lock --force " + string(report.Node)}, levels.NodeID("")
+	locks, heir := []string{fmt.Sprintf(advice.LockByForce, report.Node)}, levels.NodeID("")
 	for i := range report.Nodes {
 		switch node := &report.Nodes[i]; {
 		case node.Node == report.Node || !node.Eligible || !node.Alive && isUp:
@@ -182,7 +183,7 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 			heir = cmp.Or(heir, node.Node)
 		case !node.Qualified:
 		case r.hasFailedAsMaster(node.Node):
-			locks = slices.Insert(locks, 0, "cssc lock --force "+string(node.Node))
+			locks = slices.Insert(locks, 0, fmt.Sprintf(advice.LockByForce, node.Node))
 		default:
 			return
 		}
@@ -190,12 +191,11 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 	if heir == "" {
 		return
 	}
-	steps := fmt.Sprintf("%s, then on %s: cssc failover --accept-data-loss", strings.Join(locks, ", "), heir)
+	text := fmt.Sprintf(advice.OnlyCopyLock, strings.Join(locks, ", "), heir)
 	if !r.Disk.CanSaveVote() || !isUp { // so it cannot be locked
-		steps = fmt.Sprintf("switch it off, then on %s: cssc failover --accept-data-loss --fenced %s", heir, report.Node)
+		text = fmt.Sprintf(advice.OnlyCopySwitchOff, heir, report.Node)
 	}
-	report.Found.Set("only copy", levels.ProblemNoSuccessor,
-		"no other node can run the services with all data, so repair this one; only if that is impossible, give up its last writes: "+steps)
+	report.Found.Set("only copy", levels.ProblemNoSuccessor, text)
 }
 
 func (r *recoveryPart) hasFailedAsMaster(node levels.NodeID) bool {
@@ -214,6 +214,5 @@ func (r *recoveryPart) describeSilentPeer(report *host.Report) {
 	if !isStuck || len(others) != 1 || others[0].Alive {
 		return
 	}
-	report.Found.Set("silent peer", levels.ProblemNoSuccessor, fmt.Sprintf("this node cannot hand over, because it does not hear %[1]s; "+
-		"repair the network, or switch this node off, then on %[1]s: cssc failover --fenced %[2]s", others[0].Node, report.Node))
+	report.Found.Set("silent peer", levels.ProblemNoSuccessor, fmt.Sprintf(advice.CannotHandOver, others[0].Node, report.Node))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -32,9 +33,7 @@ func (f *Feature) withReturnWarning(ctx context.Context, kind levels.OperationKi
 		when = "first"
 	}
 
-	return append(plan, fmt.Sprintf("%s%s cannot become master after this while there is no answer from %s; "+
-		"only if that is off and stays off, run %s on %[2]s: cssc failover --fenced %[5]s",
-		levels.PlanWarning, f.Self(), names, when, strings.ReplaceAll(names, " ", "")))
+	return append(plan, fmt.Sprintf(advice.ReturnNeedsVoters, levels.PlanWarning, f.Self(), names, when, strings.ReplaceAll(names, " ", "")))
 }
 
 // needsSilentVoter reports whether the nodes that answer lack a majority, or the second node that an election needs beside other voters.

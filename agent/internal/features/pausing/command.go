@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/internal/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -123,8 +124,7 @@ func (f *Feature) sendPause(ctx context.Context, request pauseRequest) (pauseRes
 	case peer.IsUnknownRequest(err):
 		return answer, fmt.Errorf("%w: %w", levels.ErrRefused, f.Register.OldVersionError(master))
 	case errors.Is(err, levels.ErrUnreachable) && facts.master != "":
-		return answer, fmt.Errorf("%w: the master %s does not answer; start its agent or repair the network; "+
-			"only if it is off and stays off, run: cssc failover --fenced %[2]s", levels.ErrRefused, master)
+		return answer, fmt.Errorf(advice.PausedMasterSilent, levels.ErrRefused, master)
 	}
 
 	return answer, err

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
+	"github.com/cssc-ha/cssc/internal/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -24,8 +25,7 @@ type Feature struct {
 // New adds the feature.
 func New(h *host.Host) *Feature {
 	f := &Feature{Host: h}
-	access := peer.Needs(levels.OperationShutdown.String(), levels.OperationStart.String()).
-		WithAdvice("cssc shutdown --noboot && cssc voter forget && cssc start")
+	access := peer.Needs(levels.OperationShutdown.String(), levels.OperationStart.String()).WithAdvice(advice.JoinFromOther)
 	f.merge = peer.Register(h.Peers, peer.Spec{Name: "merge", Access: access, Timeout: peer.RequestTimeout}, f.handleMerge)
 	h.Add(host.Hooks{Gossip: func(state *levels.GossipState) { state.Membership = f.membership(f.View) }})
 
